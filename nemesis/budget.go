@@ -23,7 +23,7 @@ func (v View) losable() (int, error) {
 	most, lost := minority(len(v.Nodes)), 0
 	for _, d := range v.Held {
 		if len(d.Removed) > 0 {
-			return 0, fmt.Errorf("no disk may be lost while %s is not a member", list(d.Removed))
+			return 0, fmt.Errorf("no disk may be lost while %s is not a member", words(d.Removed))
 		}
 		lost += len(d.Lost)
 	}
@@ -61,7 +61,7 @@ func (t Targets) checkLosers() error {
 func (t Targets) bindLeavers(v View) (Targets, error) {
 	for _, d := range v.Held {
 		if len(d.Lost) > 0 {
-			return t, fmt.Errorf("no member may be removed while %s is without its disk", list(d.Lost))
+			return t, fmt.Errorf("no member may be removed while %s is without its disk", words(d.Lost))
 		}
 	}
 	bound, err := t.Bind(v)

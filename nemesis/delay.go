@@ -1,9 +1,9 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"senkei/harness/cluster"
@@ -23,15 +23,14 @@ const (
 	delayMax = time.Minute
 )
 
-var delayKind = Describe[Delay](Kind{
+var delayKind = describeRouted[Delay](Kind{
 	Summary: "packets on some links late",
 	Example: "{at: 3s, for: 2s, fault: delay, targets: leader, delay: 50ms, jitter: 10ms}",
-	Parameters: append(routeParameters(),
-		Parameter{"delay", "by how much each packet is late in the mean, on top of the usual", "1ms to 1m0s"},
-		Parameter{"jitter", "by how much the delay varies, up and down; packets keep their order", "0s to delay"},
-		distributionParameter()),
-	NodesMin: 2,
-	TooFew:   errNoLinks.Error(),
+	Parameters: []Parameter{
+		{"delay", "by how much each packet is late in the mean, on top of the usual", "1ms to 1m0s"},
+		{"jitter", "by how much the delay varies, up and down; packets keep their order", "0s to delay"},
+		distributionParameter(),
+	},
 	Draw: func(d *Draws) Fault {
 		f := Delay{Route: Route{Targets: d.Targets()}, Delay: d.Milliseconds(10, 200)}
 		if d.Rand.IntN(2) == 0 {
@@ -103,15 +102,5 @@ func (f Delay) Check() error {
 	case f.Jitter < 0 || f.Jitter > f.Delay:
 		return fmt.Errorf("jitter: %s is not between 0s and the delay of %s", f.Jitter, f.Delay)
 	}
-	if err := checkDistribution(f.Distribution); err != nil {
-		return err
-	}
-	return f.Route.Check()
-}
-
-func checkDistribution(d cluster.Distribution) error {
-	if d != "" && !slices.Contains(cluster.Distributions, d) {
-		return fmt.Errorf("distribution %.40q is unknown; choose one of %s", d, words(cluster.Distributions))
-	}
-	return nil
+	return cmp.Or(oneOf("distribution", f.Distribution, cluster.Distributions), f.Route.Check())
 }

@@ -19,11 +19,7 @@ type Draws struct {
 func (d *Draws) Turn(name string, n int) int {
 	left := d.cycles[name]
 	if len(left) == 0 {
-		left = make([]int, n)
-		for i := range left {
-			left[i] = i
-		}
-		d.Rand.Shuffle(n, func(i, j int) { left[i], left[j] = left[j], left[i] })
+		left = d.Rand.Perm(n)
 	}
 	d.cycles[name] = left[1:]
 	return left[0]

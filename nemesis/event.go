@@ -3,6 +3,7 @@ package nemesis
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"time"
 
@@ -65,12 +66,7 @@ func (e Event) check() error {
 	if d, timed := e.Pause(); timed {
 		return checkTime("after", d)
 	}
-	for _, known := range events {
-		if e == known {
-			return nil
-		}
-	}
-	if e.Step() == 0 {
+	if !slices.Contains(events, e) && e.Step() == 0 {
 		return fmt.Errorf("after: unknown word %.40q; choose one of %s, a time such as 200ms, or what becomes of an earlier step, such as step 1 holds (or begins, ends, is over)", e, words(events))
 	}
 	return nil

@@ -19,13 +19,10 @@ const (
 	flapMax = 2 * time.Second
 )
 
-var flapKind = Describe[Flap](Kind{
-	Summary: "links that come and go",
-	Example: "{at: 3s, for: 2s, fault: flap, targets: leader, period: 200ms}",
-	Parameters: append(routeParameters(),
-		Parameter{"period", "how long each cut lasts, and each time between two", "20ms to 2s"}),
-	NodesMin: 2,
-	TooFew:   errNoLinks.Error(),
+var flapKind = describeRouted[Flap](Kind{
+	Summary:    "links that come and go",
+	Example:    "{at: 3s, for: 2s, fault: flap, targets: leader, period: 200ms}",
+	Parameters: []Parameter{{"period", "how long each cut lasts, and each time between two", "20ms to 2s"}},
 	Draw: func(d *Draws) Fault {
 		return Flap{Route{Targets: d.Targets()}, d.Milliseconds(50, 1000)}
 	},

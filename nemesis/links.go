@@ -96,7 +96,7 @@ func unheard(links []Link) string {
 	}
 	var texts []string
 	for _, n := range slices.Sorted(maps.Keys(silent)) {
-		texts = append(texts, fmt.Sprintf("%s no longer hears %s", n, list(silent[n])))
+		texts = append(texts, fmt.Sprintf("%s no longer hears %s", n, words(silent[n])))
 	}
 	return strings.Join(texts, "; ")
 }

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -70,12 +71,8 @@ func (m Mix) Plan(rng *rand.Rand, p Profile) (Schedule, error) {
 	if m.scenes != nil {
 		return m.play(rng, p)
 	}
-	if p.Interval == 0 {
-		p.Interval = min(m.interval, p.Duration)
-	}
-	if p.Hold == 0 {
-		p.Hold = min(m.hold, p.Duration)
-	}
+	p.Interval = cmp.Or(p.Interval, min(m.interval, p.Duration))
+	p.Hold = cmp.Or(p.Hold, min(m.hold, p.Duration))
 	p.Overlap = m.overlap
 	return Plan(rng, p)
 }

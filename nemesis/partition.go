@@ -205,17 +205,11 @@ func (f Partition) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (s
 	if len(kinds) == 0 {
 		kinds = []string{""}
 	}
-	var saw []string
-	for _, kind := range kinds {
-		text, err := test(ctx, c, f.cut(), cluster.LinkTest{Packets: 5, Wait: quiet, Kind: kind}, func(r cluster.LinkResult) bool {
+	return probeEach(kinds, func(kind string) (string, error) {
+		return test(ctx, c, f.cut(), cluster.LinkTest{Packets: 5, Wait: quiet, Kind: kind}, func(r cluster.LinkResult) bool {
 			return (r.Heard == 0) == bool(want)
 		}, want, map[Wanted]string{InForce: "nothing heard", Healed: "something heard"}[want])
-		if err != nil {
-			return text, err
-		}
-		saw = append(saw, text)
-	}
-	return strings.Join(saw, "; "), nil
+	})
 }
 
 // Damage returns the links.
@@ -232,16 +226,16 @@ func (f Partition) String() string {
 }
 
 func (f Partition) describe() string {
-	targets, rest := f.Targets.String(), list(f.rest)
+	targets, rest := f.Targets.String(), words(f.rest)
 	switch {
 	case f.Shape == Bridge && len(f.Groups) == 2:
-		return fmt.Sprintf("%s cut off from %s, but for a bridge", list(f.Groups[0]), list(f.Groups[1]))
+		return fmt.Sprintf("%s cut off from %s, but for a bridge", words(f.Groups[0]), words(f.Groups[1]))
 	case f.Shape == Halves && len(f.Groups) == 2:
-		return fmt.Sprintf("%s cut off from %s", list(f.Groups[0]), list(f.Groups[1]))
+		return fmt.Sprintf("%s cut off from %s", words(f.Groups[0]), words(f.Groups[1]))
 	case f.Shape == Halves && len(f.Groups) > 2:
 		var groups []string
 		for _, g := range f.Groups {
-			groups = append(groups, list(g))
+			groups = append(groups, words(g))
 		}
 		return strings.Join(groups, " | ") + " cut off from each other"
 	case f.Shape == Ring && len(f.Links) > 0:

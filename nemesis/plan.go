@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -117,14 +118,8 @@ func newPlanner(rng *rand.Rand, p Profile) *planner {
 		nodes:    p.Nodes,
 		kinds:    p.Kinds,
 		leaders:  p.Offers == nil || p.Offers.Lacks(cluster.CanTellStatus) == nil,
-		interval: p.Interval, hold: p.Hold, overlap: p.Overlap,
+		interval: cmp.Or(p.Interval, p.apart(DefaultInterval, 1)), hold: cmp.Or(p.Hold, DefaultHold), overlap: p.Overlap,
 		idle: min(warmUpMax, p.Duration/10).Truncate(planRounding),
-	}
-	if p.Interval == 0 {
-		pl.interval = p.apart(DefaultInterval, 1)
-	}
-	if p.Hold == 0 {
-		pl.hold = DefaultHold
 	}
 	// around draws up to one and a half times the mean. If a whole cycle must fit
 	// even then, this is the most that one fault may take of it.

@@ -99,6 +99,19 @@ func readDisks(ctx context.Context, c cluster.Cluster, nodes []history.NodeID, l
 	})
 }
 
+// probeEach runs one probe after the other, up to the first that fails, and joins what they saw.
+func probeEach[T any](all []T, probe func(T) (saw string, err error)) (string, error) {
+	var saw []string
+	for _, one := range all {
+		text, err := probe(one)
+		if err != nil {
+			return text, err
+		}
+		saw = append(saw, text)
+	}
+	return strings.Join(saw, "; "), nil
+}
+
 // askLeader asks the node that leads in the highest term whether the nodes are voters.
 func askLeader(ctx context.Context, c cluster.Cluster, nodes []history.NodeID, voters bool) (string, error) {
 	observer, err := cluster.As[cluster.Observer](c)

@@ -12,13 +12,10 @@ type Reset struct {
 	Route `yaml:",inline"`
 }
 
-var resetKind = Describe[Reset](Kind{
-	Summary:    "connections reset on some links, and new ones refused",
-	Example:    "{at: 3s, for: 2s, fault: reset, targets: leader}",
-	Parameters: routeParameters(),
-	NodesMin:   2,
-	TooFew:     errNoLinks.Error(),
-	Draw:       func(d *Draws) Fault { return Reset{Route{Targets: d.Targets()}} },
+var resetKind = describeRouted[Reset](Kind{
+	Summary: "connections reset on some links, and new ones refused",
+	Example: "{at: 3s, for: 2s, fault: reset, targets: leader}",
+	Draw:    func(d *Draws) Fault { return Reset{Route{Targets: d.Targets()}} },
 })
 
 func (Reset) Kind() string { return "reset" }

@@ -1,9 +1,9 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	"senkei/harness/cluster"
 	"senkei/history"
@@ -149,11 +149,5 @@ func (f Restart) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (str
 func (f Restart) Damage() Damage { return Damage{Nodes: f.Targets.Names, Momentary: true} }
 
 func (f Restart) Check() error {
-	if f.Order != "" && !slices.Contains(orders, f.Order) {
-		return fmt.Errorf("order %.40q is unknown; choose one of %s", f.Order, words(orders))
-	}
-	if f.Version != "" && !slices.Contains(versions, f.Version) {
-		return fmt.Errorf("version %.40q is unknown; choose one of %s", f.Version, words(versions))
-	}
-	return f.Targets.Check()
+	return cmp.Or(oneOf("order", f.Order, orders), oneOf("version", f.Version, versions), f.Targets.Check())
 }

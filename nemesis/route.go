@@ -40,14 +40,16 @@ const (
 
 var parts = []Part{Half, Rest}
 
-// routeParameters describes the fields of a Route.
-func routeParameters() []Parameter {
-	return []Parameter{
+// describeRouted is Describe for a fault that embeds a Route. It puts the route's parameters first.
+func describeRouted[F Fault](k Kind) Kind {
+	k.NodesMin, k.TooFew = 2, errNoLinks.Error()
+	k.Parameters = append([]Parameter{
 		{"targets", "the nodes whose links suffer", TargetsParameter(AnySpec...).Range},
 		{"direction", "only what the targets send (out) or receive (in); without it both", words(directions)},
 		{"part", "only the links to half of the other nodes, or to the rest, to whom none is shaped; without it all", words(parts)},
 		{"links", "the links that suffer, in place of targets", "a list such as [n1>n2, n2>n1]"},
-	}
+	}, k.Parameters...)
+	return Describe[F](k)
 }
 
 var errNoLinks = errors.New("a single node has no links")

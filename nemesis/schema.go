@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"maps"
 	"reflect"
 
 	"senkei/harness/schema"
@@ -13,9 +14,7 @@ func (t Table) Schema() []byte {
 	for _, k := range t {
 		step := of.Object(reflect.TypeFor[faultStep[nothing]]())
 		fields := step["properties"].(map[string]any)
-		for name, field := range of.Object(reflect.TypeOf(k.zero))["properties"].(map[string]any) {
-			fields[name] = field
-		}
+		maps.Copy(fields, of.Object(reflect.TypeOf(k.zero))["properties"].(map[string]any))
 		for _, p := range k.Parameters {
 			if field, known := fields[p.Name].(map[string]any); known {
 				field["description"] = p.Meaning + ": " + p.Range

@@ -80,12 +80,7 @@ func shuffled(v View) []history.NodeID {
 
 // others returns the nodes that are no targets, sorted.
 func others(nodes, targets []history.NodeID) []history.NodeID {
-	var rest []history.NodeID
-	for _, n := range nodes {
-		if !slices.Contains(targets, n) {
-			rest = append(rest, n)
-		}
-	}
+	rest := slices.DeleteFunc(slices.Clone(nodes), func(n history.NodeID) bool { return slices.Contains(targets, n) })
 	slices.Sort(rest)
 	return rest
 }

@@ -78,13 +78,10 @@ func (corrupted) facts() harmFacts {
 func shareKind[H harm]() Kind {
 	var h H
 	is := h.facts()
-	return Describe[Share[H]](Kind{
-		Summary: is.summary,
-		Example: fmt.Sprintf("{at: 3s, for: 2s, fault: %s, targets: leader, percent: 10}", is.kind),
-		Parameters: append(routeParameters(),
-			Parameter{"percent", "the share of the packets that " + is.packets, "1 to 100"}),
-		NodesMin: 2,
-		TooFew:   errNoLinks.Error(),
+	return describeRouted[Share[H]](Kind{
+		Summary:    is.summary,
+		Example:    fmt.Sprintf("{at: 3s, for: 2s, fault: %s, targets: leader, percent: 10}", is.kind),
+		Parameters: []Parameter{{"percent", "the share of the packets that " + is.packets, "1 to 100"}},
 		Draw: func(d *Draws) Fault {
 			return Share[H]{Route{Targets: d.Targets()}, 1 + d.Rand.IntN(30)}
 		},

@@ -70,7 +70,7 @@ func (t Targets) String() string {
 	if t.Spec != "" {
 		return string(t.Spec)
 	}
-	return list(t.Names)
+	return words(t.Names)
 }
 
 // IsZero reports whether nobody is named.
@@ -223,14 +223,9 @@ func (s Spec) draw(v View) ([]history.NodeID, error) {
 
 // free returns the nodes that no fault in force holds.
 func (v View) free() []history.NodeID {
-	var free []history.NodeID
-	for _, n := range v.Nodes {
-		held := slices.ContainsFunc(v.Held, func(d Damage) bool { return slices.Contains(d.Nodes, n) })
-		if !held {
-			free = append(free, n)
-		}
-	}
-	return free
+	return slices.DeleteFunc(slices.Clone(v.Nodes), func(n history.NodeID) bool {
+		return slices.ContainsFunc(v.Held, func(d Damage) bool { return slices.Contains(d.Nodes, n) })
+	})
 }
 
 // know refuses names that are no nodes of the cluster.
@@ -250,7 +245,7 @@ type UnknownNodeError struct {
 }
 
 func (e *UnknownNodeError) Error() string {
-	return fmt.Sprintf("unknown node %q; the nodes are %s", e.Name, list(e.Nodes))
+	return fmt.Sprintf("unknown node %q; the nodes are %s", e.Name, words(e.Nodes))
 }
 
 // namesMax bounds how many nodes one fault may name.
@@ -276,16 +271,20 @@ func checkNames(names []history.NodeID) error {
 	return nil
 }
 
-func list(names []history.NodeID) string { return joined(names, ", ") }
+// oneOf refuses the value of an optional field unless it is empty or one of the known ones.
+func oneOf[S ~string](field string, value S, known []S) error {
+	if value != "" && !slices.Contains(known, value) {
+		return fmt.Errorf("%s %.40q is unknown; choose one of %s", field, value, words(known))
+	}
+	return nil
+}
 
-func words[S ~string](all []S) string { return joined(all, ", ") }
-
-func joined[S ~string](all []S, sep string) string {
+func words[S ~string](all []S) string {
 	texts := make([]string, len(all))
 	for i, s := range all {
 		texts[i] = string(s)
 	}
-	return strings.Join(texts, sep)
+	return strings.Join(texts, ", ")
 }
 
 // HitBy returns the nodes that a bound fault was aimed at; nobody where it has no targets.

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,21 +27,20 @@ type Traffic struct {
 	Kbps      int `yaml:"kbps,omitempty" json:"kbps,omitempty"` // kbit/s; 0 is no limit
 }
 
-var trafficKind = Describe[Traffic](Kind{
+var trafficKind = describeRouted[Traffic](Kind{
 	Summary: "links worse in several ways, all at once",
 	Example: "{at: 3s, for: 2s, fault: traffic, targets: all, delay: 20ms, loss: 10}",
-	Parameters: append(routeParameters(),
-		Parameter{"delay", "by how much every packet is late, on top of the usual", "0s to 1m0s"},
-		Parameter{"jitter", "the most that is drawn anew for each packet on top of delay", "0s to 1m0s"},
+	Parameters: []Parameter{
+		{"delay", "by how much every packet is late, on top of the usual", "0s to 1m0s"},
+		{"jitter", "the most that is drawn anew for each packet on top of delay", "0s to 1m0s"},
 		distributionParameter(),
-		Parameter{"loss", "the share of the packets that never arrive, in percent", "0 to 100"},
-		Parameter{"duplicate", "the share of the packets that arrive twice, in percent", "0 to 100"},
-		Parameter{"reorder", "the share of the packets that are overtaken by later ones, in percent", "0 to 100"},
-		Parameter{"corrupt", "the share of the packets that arrive with a wrong bit, in percent", "0 to 100"},
-		Parameter{"kbps", "what each link carries at most, in kbit/s", "0 for no limit, or 8 to 10000000"}),
-	NodesMin: 2,
-	TooFew:   errNoLinks.Error(),
-	Draw:     drawTraffic,
+		{"loss", "the share of the packets that never arrive, in percent", "0 to 100"},
+		{"duplicate", "the share of the packets that arrive twice, in percent", "0 to 100"},
+		{"reorder", "the share of the packets that are overtaken by later ones, in percent", "0 to 100"},
+		{"corrupt", "the share of the packets that arrive with a wrong bit, in percent", "0 to 100"},
+		{"kbps", "what each link carries at most, in kbit/s", "0 for no limit, or 8 to 10000000"},
+	},
+	Draw: drawTraffic,
 })
 
 // drawTraffic draws a network that is worse than usual: half of the time on all links, else on
@@ -104,15 +104,7 @@ func (f Traffic) shape() cluster.Traffic {
 
 // Probe looks for each way by which the links are worse, as the kind does that is named after it.
 func (f Traffic) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
-	var saw []string
-	for _, one := range f.ways() {
-		text, err := one.Probe(ctx, c, want)
-		if err != nil {
-			return text, err
-		}
-		saw = append(saw, text)
-	}
-	return strings.Join(saw, "; "), nil
+	return probeEach(f.ways(), func(way Probed) (string, error) { return way.Probe(ctx, c, want) })
 }
 
 // ways are the single faults that it consists of. A delay hides what is overtaken, and a limit
@@ -172,8 +164,5 @@ func (f Traffic) Check() error {
 			return err
 		}
 	}
-	if err := checkDistribution(f.Distribution); err != nil {
-		return err
-	}
-	return f.Route.Check()
+	return cmp.Or(oneOf("distribution", f.Distribution, cluster.Distributions), f.Route.Check())
 }
