@@ -64,12 +64,9 @@ func value(v any, as string) (history.Value, error) {
 	case nil:
 		return history.Absent, nil
 	case []any:
-		items := make([]history.Value, len(v))
-		for i, item := range v {
-			var err error
-			if items[i], err = value(item, as); err != nil {
-				return history.Absent, err
-			}
+		items, err := convert(v, func(item any) (history.Value, error) { return value(item, as) })
+		if err != nil {
+			return history.Absent, err
 		}
 		return history.List(items...), nil
 	case text:
@@ -110,12 +107,9 @@ func (r *Rule) value(v any) (history.Value, error) {
 	if !several || !strings.Contains(r.Value.text, "*") {
 		return r.made(v)
 	}
-	items := make([]history.Value, len(all))
-	for i, one := range all {
-		var err error
-		if items[i], err = r.made(one); err != nil {
-			return history.Absent, err
-		}
+	items, err := convert(all, r.made)
+	if err != nil {
+		return history.Absent, err
 	}
 	return history.List(items...), nil
 }

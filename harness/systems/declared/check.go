@@ -11,10 +11,7 @@ import (
 
 // check says what is wrong with a description that could be read.
 func (d *Description) check() error {
-	if err := lacking(d); err != nil {
-		return err
-	}
-	for _, check := range []func() error{d.checkNames, d.checkProcesses, d.checkQuestions, d.checkObjects, d.checkTransactions, d.checkProgram} {
+	for _, check := range []func() error{d.checkFields, d.checkNames, d.checkProcesses, d.checkQuestions, d.checkObjects, d.checkTransactions, d.checkProgram} {
 		if err := check(); err != nil {
 			return err
 		}
@@ -163,10 +160,8 @@ func (d *Description) checkQuestion(q *Question, taken map[string]string) error 
 		return err
 	}
 	for _, r := range q.Answers {
-		for _, e := range r.Where {
-			if _, err := e.Value.fill(scope.with(maps.Clone(taken))); err != nil {
-				return err
-			}
+		if _, err := fillPairs(r.Where, scope); err != nil {
+			return err
 		}
 	}
 	return checkRules(q.Answers, protocol, statements(q, taken))

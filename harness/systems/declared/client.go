@@ -117,7 +117,10 @@ func (c *client) steps(ctx context.Context, at cluster.Node, op *Operation, in h
 	for i, q := range questions {
 		r, err := q.fill(scope)
 		if err != nil {
-			return history.Output{}, early(i, err)
+			if i == 0 { // nothing was sent yet
+				err = never(err)
+			}
+			return history.Output{}, err
 		}
 		r.reads = in.F.Looks()
 		l := c.line(r.protocol, at.Ports[c.s.d.port(q)])
@@ -150,14 +153,6 @@ func (c *client) steps(ctx context.Context, at cluster.Node, op *Operation, in h
 }
 
 var outcomes = map[history.Outcome]string{history.Unknown: "info", history.OK: "ok", history.Failed: "fail"}
-
-// early marks an error before the first request.
-func early(step int, err error) error {
-	if step > 0 {
-		return err
-	}
-	return fmt.Errorf("%w: %w", err, cluster.ErrNoEffect)
-}
 
 // exchange tells of a request that was answered, and of which err came.
 func exchange(at cluster.Node, in history.Input, r request, a answer, rule *Rule, err error) Exchange {

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// lacking says which field is missing that must be there, or which word is none of those that
+// checkFields says which field is missing that must be there, or which word is none of those that
 // its field knows. The tags of the fields say both, for the JSON schema too.
-func lacking(d *Description) error { return lack(reflect.ValueOf(*d), "", place{1, 1}) }
+func (d *Description) checkFields() error { return lack(reflect.ValueOf(*d), "", place{1, 1}) }
 
 var wordType = reflect.TypeFor[Word]()
 

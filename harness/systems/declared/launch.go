@@ -3,6 +3,7 @@ package declared
 import (
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"senkei/harness/cluster"
@@ -72,23 +73,12 @@ func (d *Description) process(name string, p *Process, s standing, o Options) (c
 			started.Pack = append(started.Pack, d.path(path.text))
 		}
 	}
-	for _, args := range [][]Text{before, p.Args} {
-		for _, arg := range args {
-			text, err := arg.fill(s)
-			if err != nil {
-				return started, err
-			}
-			started.Args = append(started.Args, text)
-		}
+	var err error
+	if started.Args, err = fillAll(slices.Concat(before, p.Args), s); err != nil {
+		return started, err
 	}
-	for _, v := range p.Env {
-		text, err := v.Value.fill(s)
-		if err != nil {
-			return started, err
-		}
-		started.Env = append(started.Env, v.Name.text+"="+text)
-	}
-	return started, nil
+	started.Env, err = fillEnv(p.Env, s)
+	return started, err
 }
 
 // path is one of the file system; those of a description are relative to its folder.

@@ -1,6 +1,7 @@
 package declared
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,11 +47,7 @@ func unsent(err error) error {
 
 // brief is what people see of an answer.
 func brief(a answer) string {
-	said := a.text
-	if a.failure != "" {
-		said = a.failure
-	}
-	said = clipped(said)
+	said := clipped(cmp.Or(a.failure, a.text))
 	if a.status != 0 {
 		return fmt.Sprintf("%d %s", a.status, said)
 	}

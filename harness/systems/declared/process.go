@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
@@ -47,25 +48,15 @@ func (s *System) startProgram(at cluster.Node) (*process, error) {
 
 // program is the command that the description names.
 func (s *System) program(at cluster.Node) (*exec.Cmd, error) {
-	var words []string
 	scope := standing{cluster.Endpoint{ID: at.ID, Nodes: []history.NodeID{at.ID}}, s.d.folder}
-	for _, w := range s.d.Program.Run {
-		word, err := w.fill(scope)
-		if err != nil {
-			return nil, err
-		}
-		words = append(words, word)
+	words, err := fillAll(s.d.Program.Run, scope)
+	if err != nil {
+		return nil, err
 	}
+	env, err := fillEnv(s.d.Program.Env, scope)
 	cmd := exec.Command(s.d.executable(words[0]), words[1:]...)
-	cmd.Dir, cmd.Env, cmd.WaitDelay = s.d.folder, ownEnvironment(os.Environ()), waitDelay
-	for _, v := range s.d.Program.Env {
-		text, err := v.Value.fill(scope)
-		if err != nil {
-			return nil, err
-		}
-		cmd.Env = append(cmd.Env, v.Name.text+"="+text)
-	}
-	return cmd, nil
+	cmd.Dir, cmd.Env, cmd.WaitDelay = s.d.folder, append(ownEnvironment(os.Environ()), env...), waitDelay
+	return cmd, err
 }
 
 // elsewhere begins the names of variables that tell client libraries of other servers than the one under test.
@@ -73,18 +64,11 @@ var elsewhere = []string{"PG", "MYSQL", "MARIADB", "REDIS", "ETCDCTL_", "NATS_",
 
 // ownEnvironment is the user's without what leads or changes clients of databases, and without proxies.
 func ownEnvironment(all []string) []string {
-	var own []string
-	for _, v := range all {
+	return slices.DeleteFunc(slices.Clone(all), func(v string) bool {
 		name, _, _ := strings.Cut(v, "=")
-		leads := strings.HasSuffix(strings.ToLower(name), "_proxy")
-		for _, prefix := range elsewhere {
-			leads = leads || strings.HasPrefix(name, prefix)
-		}
-		if !leads {
-			own = append(own, v)
-		}
-	}
-	return own
+		begins := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
+		return strings.HasSuffix(strings.ToLower(name), "_proxy") || slices.ContainsFunc(elsewhere, begins)
+	})
 }
 
 func (p *process) start() error {

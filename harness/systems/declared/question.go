@@ -104,14 +104,8 @@ func (q *Question) fill(scope any) (request, error) {
 	if err != nil {
 		return r, err
 	}
-	for _, w := range words {
-		word, err := w.fill(scope)
-		if err != nil {
-			return r, err
-		}
-		r.words = append(r.words, word)
-	}
-	return r, nil
+	r.words, err = fillAll(words, scope)
+	return r, err
 }
 
 func (q *Question) fillHTTP(r request, scope any) (request, error) {
@@ -131,15 +125,10 @@ func (q *Question) fillHTTP(r request, scope any) (request, error) {
 }
 
 // fillBody fills what goes with a request: its headers and its body.
-func (q *Question) fillBody(r request, scope any) (request, error) {
-	for _, h := range q.Headers {
-		v, err := h.Value.fill(scope)
-		if err != nil {
-			return r, err
-		}
-		r.headers = append(r.headers, [2]string{h.Name.text, v})
+func (q *Question) fillBody(r request, scope any) (_ request, err error) {
+	if r.headers, err = fillPairs(q.Headers, scope); err != nil {
+		return r, err
 	}
-	body, err := q.Body.fill(scope)
-	r.body = body
+	r.body, err = q.Body.fill(scope)
 	return r, err
 }

@@ -63,12 +63,8 @@ func (r *Rule) means(f Word, more bool) error {
 
 // checkSuccess refuses an operation that no answer lets succeed.
 func (d *Description) checkSuccess(f Word, steps []*Question) error {
-	for _, q := range steps {
-		if anyIs(q.Answers, "ok", "absent") {
-			return nil
-		}
-	}
-	if anyIs(d.Clients.Answers, "ok", "absent") {
+	succeeds := func(q *Question) bool { return anyIs(q.Answers, "ok", "absent") }
+	if slices.ContainsFunc(steps, succeeds) || anyIs(d.Clients.Answers, "ok", "absent") {
 		return nil
 	}
 	return f.faultf("%s can never succeed: none of its rules says ok", f)

@@ -3,6 +3,7 @@ package declared
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -153,15 +154,8 @@ type Status struct {
 }
 
 func (s Statuses) fit(status int) bool {
-	for _, one := range s {
-		if one.fits(status) {
-			return true
-		}
-	}
-	return len(s) == 0
+	return len(s) == 0 || slices.ContainsFunc(s, func(one Status) bool { return one.low <= status && status <= one.high })
 }
-
-func (s Status) fits(status int) bool { return s.low <= status && status <= s.high }
 
 // UnmarshalYAML takes 200, 2xx, or a list of these.
 func (s *Statuses) UnmarshalYAML(n ast.Node) error {

@@ -18,15 +18,8 @@ func (s *Stream) fill(scope any) (*stream, error) {
 	if s == nil {
 		return nil, nil
 	}
-	filled := &stream{items: s.Items.text}
-	for _, u := range s.Until {
-		want, err := u.Value.fill(scope)
-		if err != nil {
-			return nil, err
-		}
-		filled.until = append(filled.until, [2]string{u.Name.text, want})
-	}
-	return filled, nil
+	until, err := fillPairs(s.Until, scope)
+	return &stream{items: s.Items.text, until: until}, err
 }
 
 // read returns the items up to the last one that is wanted, with what came together with it.

@@ -1,8 +1,10 @@
 package declared
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -154,19 +156,12 @@ func (s *System) affirmed(ctx context.Context, at cluster.Node, q *Question) err
 	if err != nil {
 		return err
 	}
-	if len(q.Answers) == 0 {
-		if a.failure != "" || a.status >= 300 {
-			return fmt.Errorf("it answered %s", brief(a))
-		}
-		return nil
+	ok := len(q.Answers) == 0 && a.failure == "" && a.status < 300
+	if i := slices.IndexFunc(q.Answers, func(r Rule) bool { return r.fits(a, s.asking(at, history.Input{})) }); i >= 0 {
+		ok = q.Answers[i].Is.text == "ok"
 	}
-	for i := range q.Answers {
-		if q.Answers[i].fits(a, s.asking(at, history.Input{})) {
-			if q.Answers[i].Is.text == "ok" {
-				return nil
-			}
-			break
-		}
+	if ok {
+		return nil
 	}
 	return fmt.Errorf("it answered %s", brief(a))
 }
@@ -192,10 +187,5 @@ func (s *System) asking(at cluster.Node, in history.Input) asking {
 
 // port is the name of the port that a question is for.
 func (d *Description) port(q *Question) string {
-	for _, w := range []Word{q.TCP, q.Port, d.Clients.Port} {
-		if w.text != "" {
-			return w.text
-		}
-	}
-	return d.Ports[0].Name.text
+	return cmp.Or(q.TCP.text, q.Port.text, d.Clients.Port.text, d.Ports[0].Name.text)
 }

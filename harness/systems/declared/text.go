@@ -106,6 +106,39 @@ func (t Text) fill(data any) (string, error) {
 	return b.String(), nil
 }
 
+// fillAll fills in each of the texts.
+func fillAll(texts []Text, data any) ([]string, error) {
+	return convert(texts, func(t Text) (string, error) { return t.fill(data) })
+}
+
+// fillPairs fills in the values of a mapping, and returns each with its name.
+func fillPairs(mapping Ordered[Text], data any) ([][2]string, error) {
+	return convert(mapping, func(e Entry[Text]) ([2]string, error) {
+		text, err := e.Value.fill(data)
+		return [2]string{e.Name.text, text}, err
+	})
+}
+
+// fillEnv fills in environment variables, and returns each as NAME=value.
+func fillEnv(env Ordered[Text], data any) ([]string, error) {
+	return convert(env, func(e Entry[Text]) (string, error) {
+		text, err := e.Value.fill(data)
+		return e.Name.text + "=" + text, err
+	})
+}
+
+// convert applies to to each element. It stops at the first error.
+func convert[T, U any](all []T, to func(T) (U, error)) (converted []U, err error) {
+	for _, one := range all {
+		u, err := to(one)
+		if err != nil {
+			return nil, err
+		}
+		converted = append(converted, u)
+	}
+	return converted, nil
+}
+
 // standing is what templates of a node see: where it stands among the others.
 type standing struct {
 	e      cluster.Endpoint
@@ -134,14 +167,7 @@ func names(nodes []history.NodeID, without history.NodeID) []string {
 }
 
 // Number is the place of the node among all, counted from 1.
-func (s standing) Number() int {
-	for i, n := range s.e.Nodes {
-		if n == s.e.ID {
-			return i + 1
-		}
-	}
-	return 0
-}
+func (s standing) Number() int { return slices.Index(s.e.Nodes, s.e.ID) + 1 }
 
 // Listen is the host and port that this node listens on.
 func (s standing) Listen(port string) (string, error) { return s.known(s.e.Listen, port) }

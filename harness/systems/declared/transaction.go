@@ -106,7 +106,7 @@ func (c *client) transact(ctx context.Context, at cluster.Node, store Object, in
 	return history.Output{Value: history.Transaction(ms...)}, nil
 }
 
-// never marks an error of a transaction that was not asked to commit.
+// never marks the error of an operation that had no effect, such as a transaction that was not asked to commit.
 func never(err error) error {
 	if errors.Is(err, cluster.ErrNoEffect) {
 		return err
