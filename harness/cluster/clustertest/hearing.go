@@ -10,8 +10,6 @@ import (
 
 // hearing tells over which links something arrives, by what a store shows of it.
 type hearing interface {
-	// all returns once every node hears every other.
-	all(f *fixture)
 	// allBut returns once every node hears every other but over the links that are cut, and
 	// fails where anything arrives over one of those. They are all links into some node, or
 	// none.
@@ -23,8 +21,6 @@ const settled = 500 * time.Millisecond
 
 // counting looks at the numbers that the nodes of this package's store send each other.
 type counting struct{}
-
-func (counting) all(f *fixture) { counting{}.allBut(f, nil) }
 
 func (h counting) allBut(f *fixture, cut []cluster.Link) {
 	f.t.Helper()
@@ -57,8 +53,6 @@ func (counting) heard(f *fixture, l cluster.Link) string {
 
 // following looks at whom nodes take for their leader: who hears nobody has none.
 type following struct{ observer cluster.Observer }
-
-func (h following) all(f *fixture) { h.allBut(f, nil) }
 
 func (h following) allBut(f *fixture, cut []cluster.Link) {
 	f.t.Helper()

@@ -76,30 +76,16 @@ func Run(t *testing.T, s Subject) {
 		s.nothingLeft(t)
 	})
 	t.Run("a failed start says what the node said, and leaves nothing behind", func(t *testing.T) {
-		if s.Leftovers == nil {
-			t.Skip("it starts no processes")
-		}
-		ctx, cancel := context.WithTimeout(t.Context(), waitMost)
-		defer cancel()
-		_, err := s.Runtime(t).Start(ctx, misled{s.System}, history.OnRegister, nodes)
+		err := s.failedStart(t, misled{s.System})
 		require.ErrorContains(t, err, "n2")
 		require.ErrorContains(t, err, "-no-such-flag")
-		require.NoError(t, ctx.Err())
-		s.nothingLeft(t)
 	})
 	t.Run("a cluster that does not form says which node has exited, and what that said", func(t *testing.T) {
-		if s.Leftovers == nil {
-			t.Skip("it starts no processes")
-		}
-		ctx, cancel := context.WithTimeout(t.Context(), waitMost)
-		defer cancel()
-		_, err := s.Runtime(t).Start(ctx, falling{s.System}, history.OnRegister, nodes)
+		err := s.failedStart(t, falling{s.System})
 		require.ErrorContains(t, err, "the others are too few")
 		require.ErrorContains(t, err, "n2 ")
 		require.ErrorContains(t, err, "crashes")
 		require.NotContains(t, err.Error(), "n1 ")
-		require.NoError(t, ctx.Err())
-		s.nothingLeft(t)
 	})
 }
 
@@ -108,6 +94,19 @@ var (
 	pausing = []cluster.Capability{cluster.CanPause}
 	cutting = []cluster.Capability{cluster.CanCutLinks}
 )
+
+// failedStart returns the error of a system that cannot start. The start must fail in time and leave nothing behind.
+func (s Subject) failedStart(t *testing.T, sys cluster.System) error {
+	if s.Leftovers == nil {
+		t.Skip("it starts no processes")
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), waitMost)
+	defer cancel()
+	_, err := s.Runtime(t).Start(ctx, sys, history.OnRegister, nodes)
+	require.NoError(t, ctx.Err())
+	s.nothingLeft(t)
+	return err
+}
 
 func (s Subject) nothingLeft(t *testing.T) {
 	if s.Leftovers != nil {
@@ -234,36 +233,36 @@ func (f *fixture) testCutIn()  { f.testCut(into("n1")) }
 func (f *fixture) testCutOut() { f.testCut(outOf("n1")) }
 
 func (f *fixture) testCut(cut []cluster.Link) {
-	f.hearing.all(f)
+	f.hearing.allBut(f, nil)
 	f.must(f.network().Cut(f.ctx, cut))
 	f.hearing.allBut(f, cut)
 	f.must(f.network().Mend(f.ctx, cut))
 	f.must(f.network().Mend(f.ctx, cut))
-	f.hearing.all(f)
+	f.hearing.allBut(f, nil)
 }
 
 func (f *fixture) testCutBothWays() {
 	in, out := into("n1"), outOf("n1")
-	f.hearing.all(f)
+	f.hearing.allBut(f, nil)
 	f.must(f.network().Cut(f.ctx, slices.Concat(in, out)))
 	f.hearing.allBut(f, slices.Concat(in, out))
 	f.must(f.network().Mend(f.ctx, out))
 	f.hearing.allBut(f, in)
 	f.must(f.network().Mend(f.ctx, slices.Concat(in, out)))
-	f.hearing.all(f)
+	f.hearing.allBut(f, nil)
 }
 
 func (f *fixture) testCutOverRestart() {
 	cut := into("n1")
 	for _, n := range []history.NodeID{"n1", "n2"} {
-		f.hearing.all(f)
+		f.hearing.allBut(f, nil)
 		f.must(f.network().Cut(f.ctx, cut))
 		f.must(f.killer().Kill(f.ctx, n))
 		f.must(f.killer().Restart(f.ctx, n))
 		f.hearing.allBut(f, cut)
 		f.must(f.network().Mend(f.ctx, cut))
 	}
-	f.hearing.all(f)
+	f.hearing.allBut(f, nil)
 }
 
 func (f *fixture) testAct() {

@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -88,10 +89,7 @@ func findDaemon() (endpoint, error) {
 		return endpoint{host: host}, nil
 	}
 	home, _ := os.UserHomeDir() // without one there are no contexts
-	folder := os.Getenv("DOCKER_CONFIG")
-	if folder == "" {
-		folder = filepath.Join(home, ".docker")
-	}
+	folder := cmp.Or(os.Getenv("DOCKER_CONFIG"), filepath.Join(home, ".docker"))
 	name := os.Getenv("DOCKER_CONTEXT")
 	if name == "" {
 		var config struct{ CurrentContext string }

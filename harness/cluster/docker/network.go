@@ -103,27 +103,20 @@ func (c *Cluster) TestLinks(ctx context.Context, links []cluster.Link, t cluster
 	if err := c.check("test", links); err != nil {
 		return nil, err
 	}
-	first := c.tests.Add(uint64(len(links)))
-	results, numbers := make([]cluster.LinkResult, len(links)), make([]int, len(links))
-	for i := range links {
-		numbers[i] = i
-	}
-	err := live.SideBySide(numbers, func(i int) error {
-		from, to := c.nodes[links[i].From], c.nodes[links[i].To]
-		var err error
+	return live.Gather(links, func(l cluster.Link) (result cluster.LinkResult, err error) {
+		from, to := c.nodes[l.From], c.nodes[l.To]
 		if t.Connect {
-			results[i], err = from.agent.Dial(ctx, agent.Dial{To: to.ip, WaitMS: int(t.Wait / time.Millisecond)})
+			result, err = from.agent.Dial(ctx, agent.Dial{To: to.ip, WaitMS: int(t.Wait / time.Millisecond)})
 		} else {
-			results[i], err = testLink(ctx, from, to, first+uint64(i), t)
+			result, err = testLink(ctx, from, to, c.tests.Add(1), t)
 		}
 		if err != nil {
-			return fmt.Errorf("test the link from %s to %s: %w", links[i].From, links[i].To, err)
+			return result, fmt.Errorf("test the link from %s to %s: %w", l.From, l.To, err)
 		}
-		results[i].Link = links[i]
-		results[i].Corrupted = min(results[i].Corrupted, results[i].Sent-results[i].Heard) // others go to the same node
-		return nil
+		result.Link = l
+		result.Corrupted = min(result.Corrupted, result.Sent-result.Heard) // others go to the same node
+		return result, nil
 	})
-	return results, err
 }
 
 // testLink sends packets from one agent to another.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
 	cerrdefs "github.com/containerd/errdefs"
@@ -15,6 +14,7 @@ import (
 	"github.com/docker/docker/api/types/volume"
 	"github.com/docker/docker/client"
 
+	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"
 )
 
@@ -43,7 +43,7 @@ func remove(ctx context.Context, cli *client.Client, labels map[string]string,
 		}
 		f.Add("label", key)
 	}
-	var programs, nets, rest removals
+	var programs, nets, rest []removal
 	list, err := cli.ContainerList(ctx, container.ListOptions{All: true, Filters: f})
 	for _, item := range list {
 		if doomed(item.Labels) {
@@ -51,27 +51,33 @@ func remove(ctx context.Context, cli *client.Client, labels map[string]string,
 			if strings.HasSuffix(name(item), netSuffix) {
 				containers = &nets
 			}
-			containers.add("container "+name(item), func() error {
+			*containers = append(*containers, removal{"container " + name(item), func() error {
 				return cli.ContainerRemove(ctx, item.ID, container.RemoveOptions{Force: true, RemoveVolumes: true})
-			})
+			}})
 		}
 	}
 	networks, networkErr := cli.NetworkList(ctx, network.ListOptions{Filters: f})
 	for _, item := range networks {
 		if doomed(item.Labels) {
-			rest.add("network "+item.Name, func() error { return cli.NetworkRemove(ctx, item.ID) })
+			rest = append(rest, removal{"network " + item.Name, func() error { return cli.NetworkRemove(ctx, item.ID) }})
 		}
 	}
 	volumes, volumeErr := cli.VolumeList(ctx, volume.ListOptions{Filters: f})
 	for _, item := range volumes.Volumes {
 		if doomed(item.Labels) {
-			rest.add("volume "+item.Name, func() error { return cli.VolumeRemove(ctx, item.Name, false) })
+			rest = append(rest, removal{"volume " + item.Name, func() error { return cli.VolumeRemove(ctx, item.Name, false) }})
 		}
 	}
 	removed, failed := 0, []error{err, networkErr, volumeErr}
-	for _, r := range []removals{programs, nets, rest} {
-		n, err := r.run(log)
-		removed, failed = removed+n, append(failed, err)
+	for _, independent := range [][]removal{programs, nets, rest} {
+		done, err := live.Gather(independent, removal.run)
+		for i, r := range independent {
+			if done[i] {
+				removed++
+				log("removed " + r.what)
+			}
+		}
+		failed = append(failed, err)
 	}
 	return removed, errors.Join(failed...)
 }
@@ -83,14 +89,10 @@ func name(c container.Summary) string {
 	return c.ID
 }
 
-// removals are requests that do not depend on each other.
-type removals struct {
-	what []string
-	do   []func() error
-}
-
-func (r *removals) add(what string, do func() error) {
-	r.what, r.do = append(r.what, what), append(r.do, do)
+// removal is a request to remove one thing.
+type removal struct {
+	what string
+	do   func() error
 }
 
 // busyTries is how often, at busyEvery, what is in use is tried again: somebody else may be
@@ -100,36 +102,15 @@ const (
 	busyEvery = 100 * time.Millisecond
 )
 
-// persist carries out a removal.
-func persist(do func() error) error {
-	err := do()
+// run reports whether it removed the thing. If that is gone already, somebody else removed it, which is no error.
+func (r removal) run() (removed bool, err error) {
+	err = r.do()
 	for try := 0; try < busyTries && (cerrdefs.IsConflict(err) || cerrdefs.IsPermissionDenied(err)); try++ {
 		<-time.After(busyEvery)
-		err = do()
+		err = r.do()
 	}
-	return err
-}
-
-// run carries them out side by side. What is gone already counts as removed by
-// somebody else.
-func (r *removals) run(log func(string)) (int, error) {
-	failed := make([]error, len(r.do))
-	var running sync.WaitGroup
-	for i, do := range r.do {
-		running.Go(func() { failed[i] = persist(do) })
+	if err != nil && !cerrdefs.IsNotFound(err) {
+		return false, fmt.Errorf("remove %s: %w", r.what, err)
 	}
-	running.Wait()
-	removed := 0
-	for i, what := range r.what {
-		switch {
-		case failed[i] == nil:
-			removed++
-			log("removed " + what)
-		case cerrdefs.IsNotFound(failed[i]):
-			failed[i] = nil
-		default:
-			failed[i] = fmt.Errorf("remove %s: %w", what, failed[i])
-		}
-	}
-	return removed, errors.Join(failed...)
+	return err == nil, nil
 }

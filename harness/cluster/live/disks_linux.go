@@ -202,10 +202,8 @@ func (d disked) ReturnDisks(ctx context.Context, nodes ...history.NodeID) error 
 const forgotten = time.Second
 
 func wait(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()

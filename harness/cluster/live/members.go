@@ -5,7 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
+	"maps"
+	"slices"
 	"time"
 
 	"senkei/harness/cluster"
@@ -103,23 +104,14 @@ func (o observer) change(ctx context.Context, within time.Duration, nodes []hist
 func (o observer) decided(ctx context.Context) (cluster.Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookWithin)
 	defer cancel()
+	// A node that does not answer has an empty status, so it does not lead.
+	all, _ := Gather(slices.Collect(maps.Keys(o.shell.addrs)), func(n history.NodeID) (cluster.Status, error) { return o.Status(ctx, n) })
 	var leader cluster.Status
-	var mu sync.Mutex
-	var asked sync.WaitGroup
-	for n := range o.shell.addrs {
-		asked.Go(func() {
-			status, err := o.Status(ctx, n)
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil || !status.Leads {
-				return
-			}
-			if status.Term > leader.Term {
-				leader = status
-			}
-		})
+	for _, status := range all {
+		if status.Leads && status.Term > leader.Term {
+			leader = status
+		}
 	}
-	asked.Wait()
 	switch {
 	case leader.Node == "":
 		return leader, errNoLeader

@@ -30,13 +30,19 @@ func Each[N any](verb string, ids []history.NodeID, nodes map[history.NodeID]N, 
 
 // SideBySide does something to each at the same time, and returns all errors in their order.
 func SideBySide[T any](all []T, do func(T) error) error {
-	failed := make([]error, len(all))
+	_, err := Gather(all, func(one T) (struct{}, error) { return struct{}{}, do(one) })
+	return err
+}
+
+// Gather is SideBySide with results. They are in the order of all, and include the results of calls that failed.
+func Gather[T, R any](all []T, do func(T) (R, error)) ([]R, error) {
+	results, failed := make([]R, len(all)), make([]error, len(all))
 	var running sync.WaitGroup
 	for i, one := range all {
-		running.Go(func() { failed[i] = do(one) })
+		running.Go(func() { results[i], failed[i] = do(one) })
 	}
 	running.Wait()
-	return errors.Join(failed...)
+	return results, errors.Join(failed...)
 }
 
 const (

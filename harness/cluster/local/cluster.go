@@ -105,7 +105,7 @@ func (c *Cluster) letGo() {
 		c.Shell.Close()
 	}
 	for _, l := range c.links {
-		l.flaps.end()
+		l.flaps.replace(nil)
 	}
 	for _, p := range c.proxies {
 		p.close()

@@ -26,7 +26,7 @@ func (c *Cluster) Inspect(ctx context.Context, id history.NodeID) (cluster.Condi
 		return cluster.Condition{}, fmt.Errorf("%q is not a node of this cluster", id)
 	}
 	is, err := n.inspect()
-	if err != nil || n.slowed.share() == 0 || is.Motion == cluster.Stopped {
+	if err != nil || !n.slowed.busy() || is.Motion == cluster.Stopped {
 		return is, err
 	}
 	all, ran := n.family(), 0

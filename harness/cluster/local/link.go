@@ -20,7 +20,7 @@ type link struct {
 	cut    bool
 	relays map[*relay]struct{}
 	shaped atomic.Pointer[shape] // nil while nothing is late
-	flaps  flapping
+	flaps  chore
 }
 
 func newLink() *link { return &link{relays: map[*relay]struct{}{}} }
@@ -90,13 +90,13 @@ func (l *link) hole(alone *pair) *relay {
 func (l *link) worsen(t cluster.Traffic) {
 	l.shaped.Store(&shape{traffic: t})
 	if t.Flap > 0 {
-		l.flaps.begin(l, t.Flap)
+		l.flaps.replace(func(over <-chan struct{}) { l.flap(t.Flap, over) })
 	}
 }
 
 // ease lets everything pass at once, also what is on its way.
 func (l *link) ease() {
-	l.flaps.end()
+	l.flaps.replace(nil)
 	l.shaped.Store(nil)
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -229,44 +229,21 @@ func (p *relay) end(err error) {
 	}
 }
 
-// flapping cuts a link and mends it in turns.
-type flapping struct {
-	mu      sync.Mutex
-	over    chan struct{} // nil while it does not
-	running sync.WaitGroup
-}
-
-func (f *flapping) begin(l *link, every time.Duration) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	over := make(chan struct{})
-	f.over = over
-	f.running.Go(func() {
-		turn := time.NewTicker(every)
-		defer turn.Stop()
-		defer l.mend()
-		for cut := true; ; cut = !cut {
-			if cut {
-				l.sever()
-			} else {
-				l.mend()
-			}
-			select {
-			case <-turn.C:
-			case <-over:
-				return
-			}
+// flap cuts the link and mends it in turns. When over is closed, it leaves the link whole.
+func (l *link) flap(every time.Duration, over <-chan struct{}) {
+	turn := time.NewTicker(every)
+	defer turn.Stop()
+	defer l.mend()
+	for cut := true; ; cut = !cut {
+		if cut {
+			l.sever()
+		} else {
+			l.mend()
 		}
-	})
-}
-
-// end returns when the link is whole for good.
-func (f *flapping) end() {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.over != nil {
-		close(f.over)
-		f.running.Wait()
-		f.over = nil
+		select {
+		case <-turn.C:
+		case <-over:
+			return
+		}
 	}
 }

@@ -24,22 +24,14 @@ func (c *Cluster) TestLinks(ctx context.Context, links []cluster.Link, t cluster
 	if err != nil {
 		return nil, err
 	}
-	results := make([]cluster.LinkResult, len(links))
-	numbers := make([]int, len(links))
-	for i := range links {
-		numbers[i] = i
-	}
-	err = live.SideBySide(numbers, func(i int) error {
-		l := c.links[links[i]]
-		if l == nil {
-			return fmt.Errorf("test the link %s to %s: no such link", links[i].From, links[i].To)
+	return live.Gather(links, func(l cluster.Link) (cluster.LinkResult, error) {
+		if c.links[l] == nil {
+			return cluster.LinkResult{}, fmt.Errorf("test the link %s to %s: no such link", l.From, l.To)
 		}
-		var err error
-		results[i], err = testLink(ctx, l, t)
-		results[i].Link, results[i].Around = links[i], past[links[i]]
-		return err
+		result, err := testLink(ctx, c.links[l], t)
+		result.Link, result.Around = l, past[l]
+		return result, err
 	})
-	return results, err
 }
 
 func testLink(ctx context.Context, l *link, t cluster.LinkTest) (cluster.LinkResult, error) {

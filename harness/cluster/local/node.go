@@ -19,7 +19,7 @@ type node struct {
 	programs []*program
 	// serves is called once all programs run, and returns when the node serves, or has stopped.
 	serves func(ctx context.Context) error
-	slowed throttle
+	slowed chore
 
 	mu sync.Mutex // held by one action at a time
 	// preparing is held while programs come, as others may be asked already who dialled.
@@ -100,7 +100,7 @@ func (n *node) on(ctx context.Context, do func(*process, context.Context) error)
 
 // end makes sure that the node does not run.
 func (n *node) end(ctx context.Context) error {
-	n.slowed.set(n, 0)
+	n.throttle(0)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	var failed []error

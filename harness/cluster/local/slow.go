@@ -26,7 +26,7 @@ func (c *Cluster) Limit(ctx context.Context, l cluster.Limits, nodes ...history.
 		return errors.ErrUnsupported
 	}
 	return live.Each("limit", nodes, c.nodes, func(n *node) error {
-		n.slowed.set(n, l.CPU)
+		n.throttle(l.CPU)
 		if l.CPU > 0 {
 			return nil
 		}
@@ -34,34 +34,42 @@ func (c *Cluster) Limit(ctx context.Context, l cluster.Limits, nodes ...history.
 	})
 }
 
-// throttle stops and wakes the processes of a node in turns.
-type throttle struct {
+// chore is a goroutine that keeps a fault going, such as a slow node or a link that flaps.
+type chore struct {
 	mu      sync.Mutex
-	percent int // of the time in which the node runs; 0 is all of it
-	over    chan struct{}
+	over    chan struct{} // nil while nothing runs
 	running sync.WaitGroup
 }
 
-// set changes the share and returns once the one before is no longer in force.
-func (t *throttle) set(n *node, percent int) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.over != nil {
-		close(t.over)
-		t.running.Wait()
-		t.over = nil
+// replace ends the current work and waits for it. Then it starts the new work, unless that is nil.
+func (c *chore) replace(work func(over <-chan struct{})) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.over != nil {
+		close(c.over)
+		c.running.Wait()
+		c.over = nil
 	}
-	if t.percent = percent; percent > 0 {
+	if work != nil {
 		over := make(chan struct{})
-		t.over = over
-		t.running.Go(func() { slow(n, slowPeriod*time.Duration(percent)/100, over) })
+		c.over = over
+		c.running.Go(func() { work(over) })
 	}
 }
 
-func (t *throttle) share() int {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.percent
+// busy reports whether there is work.
+func (c *chore) busy() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.over != nil
+}
+
+// throttle lets the node run for this share of the time; 0 lifts the limit.
+func (n *node) throttle(percent int) {
+	n.slowed.replace(nil)
+	if percent > 0 {
+		n.slowed.replace(func(over <-chan struct{}) { slow(n, slowPeriod*time.Duration(percent)/100, over) })
+	}
 }
 
 // slow lets a node run for so much of each period, until it is over.

@@ -30,12 +30,16 @@ func list() ([]int, error) {
 	return ids, nil
 }
 
-func find(id int) (p Process, parent int, lives bool) {
+func statOf(id int) (procfs.ProcStat, error) {
 	proc, err := procfs.NewProc(id)
 	if err != nil {
-		return Process{}, 0, false
+		return procfs.ProcStat{}, err
 	}
-	stat, err := proc.Stat()
+	return proc.Stat()
+}
+
+func find(id int) (p Process, parent int, lives bool) {
+	stat, err := statOf(id)
 	if err != nil || stat.State == "Z" || stat.State == "X" {
 		return Process{}, 0, false
 	}
@@ -45,12 +49,8 @@ func find(id int) (p Process, parent int, lives bool) {
 // Ended reports whether the process has certainly ended. /proc may hide those of other users, but a
 // signal finds them.
 func (p Process) Ended() bool {
-	proc, err := procfs.NewProc(p.ID)
-	if err == nil {
-		var stat procfs.ProcStat
-		if stat, err = proc.Stat(); err == nil {
-			return stat.State == "Z" || stat.State == "X" || stat.Starttime != p.Began
-		}
+	if stat, err := statOf(p.ID); err == nil {
+		return stat.State == "Z" || stat.State == "X" || stat.Starttime != p.Began
 	}
 	return errors.Is(unix.Kill(p.ID, 0), unix.ESRCH)
 }
@@ -68,11 +68,7 @@ func (p Process) send(s Signal) error {
 
 // Stands reports whether the process stands still.
 func (p Process) Stands() bool {
-	proc, err := procfs.NewProc(p.ID)
-	if err != nil {
-		return false
-	}
-	stat, err := proc.Stat()
+	stat, err := statOf(p.ID)
 	return err == nil && stat.State == "T"
 }
 

@@ -50,9 +50,7 @@ func Look() (Table, error) {
 
 // All lists all processes by their ids.
 func (t Table) All() []Process {
-	all := slices.Collect(maps.Values(t.living))
-	slices.SortFunc(all, func(a, b Process) int { return a.ID - b.ID })
-	return all
+	return slices.SortedFunc(maps.Values(t.living), func(a, b Process) int { return a.ID - b.ID })
 }
 
 // Family returns a process and all that descend from it, the process first, and nobody if it

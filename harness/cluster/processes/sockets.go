@@ -30,27 +30,24 @@ func (s Socket) Closed() bool { return s.inode == 0 }
 
 // HeldBy reports whether a process has the socket open.
 func (s Socket) HeldBy(id int) bool {
+	return slices.Contains(openFiles(id), fmt.Sprintf("socket:[%d]", s.inode))
+}
+
+// openFiles names the files and sockets that a process has open. It returns nothing if the process has ended.
+func openFiles(id int) []string {
 	proc, err := procfs.NewProc(id)
 	if err != nil {
-		return false
+		return nil
 	}
-	files, err := proc.FileDescriptorTargets()
-	return err == nil && slices.Contains(files, fmt.Sprintf("socket:[%d]", s.inode))
+	files, _ := proc.FileDescriptorTargets() // nil after an error
+	return files
 }
 
 // Connections finds the TCP connections that some processes hold, and one holder of each.
 func Connections(ids []int) (map[Ends]int, error) {
 	holders := map[string]int{}
 	for _, id := range ids {
-		proc, err := procfs.NewProc(id)
-		if err != nil {
-			continue // it has ended
-		}
-		files, err := proc.FileDescriptorTargets()
-		if err != nil {
-			continue
-		}
-		for _, f := range files {
+		for _, f := range openFiles(id) {
 			holders[f] = id
 		}
 	}
