@@ -80,10 +80,7 @@ func showsRead(c *checker.Core, d durability.Dirty) bool {
 
 // countDirty says how many reads were dirty, beside those of which it is not certain.
 func countDirty(reads, doubtful int, keys []string) string {
-	text := fmt.Sprintf("%d dirty reads", reads)
-	if reads == 1 {
-		text = "1 dirty read"
-	}
+	text := history.Count(reads, "dirty read")
 	if doubtful > 0 {
 		text = "at least " + text
 	}

@@ -135,7 +135,10 @@ func (d Dir) namedHistory(ctx context.Context, t Test) (history.History, error) 
 // Where the time is over before it has, there is no judgement, and the violation stands.
 func (k *kept) stillHolds(ctx context.Context, path string, read func() (history.History, error), initial history.Initial, linearizable checker.Verdict, lim checker.Limits) (*consistency.Judgement, error) {
 	h := k.History
-	if k.shelf != nil && linearizable.Status == checker.Invalid && consistency.Applies(h) {
+	if linearizable.Status != checker.Invalid || !consistency.Applies(h) {
+		return nil, nil
+	}
+	if k.shelf != nil {
 		if isLong(path, heldTimes) {
 			return nil, nil
 		}
@@ -143,18 +146,11 @@ func (k *kept) stillHolds(ctx context.Context, path string, read func() (history
 		if h, err = Until(ctx, read); ended(ctx) != nil {
 			return nil, nil
 		}
-		if err != nil {
+		if err != nil || !consistency.Applies(h) {
 			return nil, err
 		}
 	}
-	return stillHolds(ctx, h, initial, linearizable, lim), nil
-}
-
-func stillHolds(ctx context.Context, h history.History, initial history.Initial, linearizable checker.Verdict, lim checker.Limits) *consistency.Judgement {
-	if linearizable.Status != checker.Invalid || !consistency.Applies(h) {
-		return nil
-	}
-	return new(consistency.Judge(ctx, h, initial, linearizable, lim))
+	return new(consistency.Judge(ctx, h, initial, linearizable, lim)), nil
 }
 
 // writeVerdict writes the files that a verdict leaves.
@@ -173,21 +169,22 @@ func (d Dir) writeVerdict(ctx context.Context, t Test, w workloads.Workload, k *
 	return WriteFile(d.Report(), func(w io.Writer) error { return report.Write(w, content) })
 }
 
-// proven is a verdict on so many operations, Unknown if they can prove nothing.
-func proven(v checker.Verdict, operations, succeeded int) checker.Verdict {
-	if why := checker.Unproven(operations, succeeded); why != "" && v.Status != checker.Invalid {
-		v.Status, v.Summary, v.Reason = checker.Unknown, checker.NothingProved, why
-	}
-	return v
-}
-
 // JudgeHistory judges a history that comes without a run directory.
 func JudgeHistory(ctx context.Context, h history.History, property checker.Property, lim checker.Limits) Result {
-	k := hold(h)
-	v := proven(k.tellDirty(property, k.judge(ctx, property, lim), k.ofKey()), k.counts.Total(), k.succeeded)
-	r := summarize(v, v, k)
-	r.Consistency = stillHolds(ctx, h, checker.InitialOf(property), v, lim)
+	r, _ := hold(h).judgeAlone(ctx, "", nil, property, lim) // only read can fail, and a history that is held is not read
 	return r
+}
+
+// judgeAlone judges a history without a run directory. The verdict is Unknown if the operations can prove nothing.
+// path and read are for stillHolds.
+func (k *kept) judgeAlone(ctx context.Context, path string, read func() (history.History, error), p checker.Property, lim checker.Limits) (r Result, err error) {
+	v := k.tellDirty(p, k.judge(ctx, p, lim), k.ofKey())
+	if why := checker.Unproven(k.counts.Total(), k.succeeded); why != "" && v.Status != checker.Invalid {
+		v.Status, v.Summary, v.Reason = checker.Unknown, checker.NothingProved, why
+	}
+	r = summarize(v, v, k)
+	r.Consistency, err = k.stillHolds(ctx, path, read, checker.InitialOf(p), v, lim)
+	return r, err
 }
 
 // tellingFirst puts the violations that say most before the others: those during a

@@ -82,16 +82,14 @@ func JudgeLong(ctx context.Context, path string, o formats.Options, p checker.Ke
 		return Result{}, nil, err
 	}
 	defer func() { err = errors.Join(err, k.close()) }()
-	v := proven(k.tellDirty(p, k.judge(ctx, p, lim), k.ofKey()), k.counts.Total(), k.succeeded)
-	r = summarize(v, v, k)
 	read := func() (history.History, error) { return formats.All().ReadFile(path, o) }
-	if r.Consistency, err = k.stillHolds(ctx, path, read, checker.InitialOf(p), v, lim); err != nil {
+	if r, err = k.judgeAlone(ctx, path, read, p, lim); err != nil {
 		return Result{}, nil, err
 	}
-	FindLines(ctx, path, o, v)
+	FindLines(ctx, path, o, r.Checks)
 	if with == nil {
 		return r, k.Notes, nil
 	}
-	k.show(checker.CoreOf(v.Evidence))
+	k.show(checker.CoreOf(r.Checks.Evidence))
 	return r, k.Notes, errors.Join(with(r, k.History, k.all()), k.broken)
 }

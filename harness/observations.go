@@ -1,8 +1,6 @@
 package harness
 
 import (
-	"errors"
-	"io/fs"
 	"slices"
 	"time"
 
@@ -71,20 +69,13 @@ func (l *observationLog) count(i int, s cluster.Status) {
 
 // observations returns what the nodes of a run answered; nothing where that was not noted.
 func (d Dir) observations() ([]expect.Observation, error) {
-	all, err := ReadFile(d.observed(), expect.Decode)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	return all, err
+	return optional(ReadFile(d.observed(), expect.Decode))
 }
 
 // evidenceBytesMax bounds evidence.jsonl. What a run of many hours would add beyond it is not kept.
 const evidenceBytesMax = 256 << 20
 
-// evidenceLog writes what was seen of faults to evidence.jsonl.
-type evidenceLog struct{ boundedLog }
-
-// seen is a line of it.
+// seen is a line of evidence.jsonl: what was seen of a fault.
 type seen struct {
 	Time  time.Duration `json:"time"` // ns since the run began
 	Step  int           `json:"fault"`
@@ -94,12 +85,8 @@ type seen struct {
 	Error string        `json:"error,omitempty"` // what was not as wanted
 }
 
-func newEvidenceLog(path string) (*evidenceLog, error) {
-	l, err := newBoundedLog(path, evidenceBytesMax)
-	return &evidenceLog{l}, err
-}
-
-func (l *evidenceLog) add(look loop.Look) error {
+// addLook writes a line of evidence.jsonl.
+func (l *boundedLog) addLook(look loop.Look) error {
 	s := seen{Time: look.At, Step: look.Step, Text: look.Fault, Want: "in force", Saw: look.Saw}
 	if look.Want == nemesis.Healed {
 		s.Want = "healed"

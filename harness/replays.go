@@ -1,9 +1,7 @@
 package harness
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 
 	"senkei/checker"
@@ -24,12 +22,7 @@ func (r Replays) String() string {
 func (d Dir) replays() string { return filepath.Join(string(d), "replays.json") }
 
 // readReplays returns the counts that AddReplays has left.
-func (d Dir) readReplays() (r Replays, err error) {
-	if err = readJSON(d.replays(), &r); errors.Is(err, fs.ErrNotExist) {
-		return Replays{}, nil
-	}
-	return r, err
-}
+func (d Dir) readReplays() (Replays, error) { return optional(readJSON[Replays](d.replays())) }
 
 // replayed says how often the violation came back, if anybody has tried.
 func (d Dir) replayed() string {

@@ -74,7 +74,7 @@ func Run(ctx context.Context, t Test, p Parts, dir Dir) error {
 	if err != nil {
 		return errors.Join(err, rec.Close())
 	}
-	evidence, err := newEvidenceLog(dir.evidence())
+	evidence, err := newBoundedLog(dir.evidence(), evidenceBytesMax)
 	if err != nil {
 		return errors.Join(err, rec.Close(), observed.close())
 	}
@@ -82,7 +82,7 @@ func Run(ctx context.Context, t Test, p Parts, dir Dir) error {
 	if err != nil {
 		return errors.Join(err, rec.Close(), observed.close(), evidence.close())
 	}
-	r := newRun(ctx, t, p, c, rec, observed, evidence)
+	r := newRun(ctx, t, p, c, rec, observed, &evidence)
 	r.loop.StartClients(starter)
 	r.progress.dir = dir
 	if t.Runtime != Simulated {
@@ -131,7 +131,7 @@ type run struct {
 	detach   bool                  // the nodes shall outlive the run, as they are
 }
 
-func newRun(ctx context.Context, t Test, p Parts, c cluster.Cluster, rec *history.Recorder, observed *observationLog, evidence *evidenceLog) *run {
+func newRun(ctx context.Context, t Test, p Parts, c cluster.Cluster, rec *history.Recorder, observed *observationLog, evidence *boundedLog) *run {
 	r := &run{test: t, cluster: c, phase: p.Workload.Phases(t.options()), worked: map[history.Func]bool{}}
 	property := p.Workload.Property
 	if keyed, ok := property.(checker.Keyed); ok && t.mayReadStale() {
@@ -152,9 +152,9 @@ func newRun(ctx context.Context, t Test, p Parts, c cluster.Cluster, rec *histor
 	}
 	tasks := []loop.Task{r.injector, r.poller, r.progress}
 	if t.Runtime == Simulated { // where nobody else can meddle
-		r.injector.Watch(0, evidence.add)
+		r.injector.Watch(0, evidence.addLook)
 	} else {
-		r.injector.Watch(witnessEvery, evidence.add)
+		r.injector.Watch(witnessEvery, evidence.addLook)
 		if r.witness = newWitness(c, r.injector, r.problem); r.witness != nil {
 			tasks = append(tasks, r.witness)
 		}

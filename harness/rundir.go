@@ -129,8 +129,8 @@ func (d Dir) schedule() string { return filepath.Join(string(d), "schedule.yaml"
 
 // ReadTest returns what the run was asked to do.
 func (d Dir) ReadTest() (Test, error) {
-	var t Test
-	if err := readJSON(d.test(), &t); err != nil {
+	t, err := readJSON[Test](d.test())
+	if err != nil {
 		return Test{}, fmt.Errorf("%s is not a run directory: %w", d, err)
 	}
 	return t, nil
@@ -139,8 +139,8 @@ func (d Dir) ReadTest() (Test, error) {
 // ReadResult returns the verdict that was reached last. Where there is none, the error is
 // fs.ErrNotExist; where the file holds something else, the error says the remedy.
 func (d Dir) ReadResult() (Result, error) {
-	r := Result{Report: d.Report()}
-	err := readJSON(d.result(), &r)
+	r, err := readJSON[Result](d.result())
+	r.Report = d.Report()
 	if errors.Is(err, fs.ErrNotExist) {
 		return Result{}, err
 	}
@@ -162,11 +162,7 @@ func (d Dir) writeSchedule(s nemesis.Schedule) error {
 // Schedule returns the faults as they were in force, which are of these kinds; none where the run
 // was not finished.
 func (d Dir) Schedule(kinds nemesis.Table) (nemesis.Schedule, error) {
-	s, err := ReadFile(d.schedule(), func(r io.Reader) (nemesis.Schedule, error) { return nemesis.ReadSchedule(r, kinds) })
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	return s, err
+	return optional(ReadFile(d.schedule(), func(r io.Reader) (nemesis.Schedule, error) { return nemesis.ReadSchedule(r, kinds) }))
 }
 
 // note adds what was noticed on the way for whoever watches the run from elsewhere. No verdict
@@ -222,15 +218,22 @@ func ReadFile[T any](path string, read func(io.Reader) (T, error)) (value T, err
 	return value, err
 }
 
-func readJSON(path string, v any) error {
-	data, err := os.ReadFile(path)
-	if err != nil {
-		return err
+// optional takes the result of reading a file, and turns a missing file into the zero value.
+func optional[T any](value T, err error) (none T, _ error) {
+	if errors.Is(err, fs.ErrNotExist) {
+		return none, nil
 	}
-	if err := json.Unmarshal(data, v); err != nil {
-		return fmt.Errorf("%s: %w", path, err)
-	}
-	return nil
+	return value, err
+}
+
+func readJSON[T any](path string) (T, error) {
+	return ReadFile(path, func(r io.Reader) (value T, err error) {
+		data, err := io.ReadAll(r)
+		if err == nil {
+			err = json.Unmarshal(data, &value)
+		}
+		return value, err
+	})
 }
 
 // WriteJSON writes a file, as WriteFile does, that people can read too.

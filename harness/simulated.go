@@ -1,9 +1,7 @@
 package harness
 
 import (
-	"errors"
 	"io"
-	"io/fs"
 	"path/filepath"
 	"slices"
 	"time"
@@ -45,14 +43,7 @@ func (r SimulatedRun) Write(dir Dir) error {
 func (d Dir) trace() string { return filepath.Join(string(d), "trace.json") }
 
 // messages returns what the nodes of a simulated run said to each other; nil for others.
-func (d Dir) messages() (*report.Trace, error) {
-	t := &report.Trace{}
-	err := readJSON(d.trace(), t)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	return t, err
-}
+func (d Dir) messages() (*report.Trace, error) { return optional(readJSON[*report.Trace](d.trace())) }
 
 // drawnTime is how much of a run a diagram of its messages shows.
 const drawnTime = 2 * time.Second

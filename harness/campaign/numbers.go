@@ -20,22 +20,19 @@ func AllNumbers(c Campaign) Numbers {
 
 // String writes numbers that follow one another as two, such as 1-40,43.
 func (n Numbers) String() string {
-	var text strings.Builder
+	var parts []string
 	for from := 0; from < len(n); {
 		to := from
 		for to+1 < len(n) && n[to+1] == n[to]+1 {
 			to++
 		}
-		if from > 0 {
-			text.WriteByte(',')
-		}
-		text.WriteString(strconv.Itoa(n[from]))
+		part := strconv.Itoa(n[from])
 		if to > from {
-			text.WriteString("-" + strconv.Itoa(n[to]))
+			part += "-" + strconv.Itoa(n[to])
 		}
-		from = to + 1
+		parts, from = append(parts, part), to+1
 	}
-	return text.String()
+	return strings.Join(parts, ",")
 }
 
 // ParseNumbers reads what String writes.

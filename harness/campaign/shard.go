@@ -34,20 +34,18 @@ func (c Campaign) Shards() []Shard {
 	}
 	for _, s := range c.Simulations {
 		for piece := range s.pieces() {
-			cut := s.piece(piece)
-			add(Shard{Part: s.Place(), Simulation: &cut})
+			add(Shard{Part: s.Place(), Simulation: new(s.piece(piece))})
 		}
 	}
 	if c.Runs != nil {
 		cells := c.Runs.Cells()
-		for from, to := range cuts(len(cells), cmp.Or(c.Runs.Shards, len(cells))) {
-			add(Shard{Part: "runs", Runs: cells[from:to]})
+		for _, piece := range cut(cells, cmp.Or(c.Runs.Shards, len(cells))) {
+			add(Shard{Part: "runs", Runs: piece})
 		}
 	}
 	if c.Histories != nil {
-		files := c.Histories.Files
-		for from, to := range cuts(len(files), max(1, c.Histories.Shards)) {
-			add(Shard{Part: "histories", Files: files[from:to]})
+		for _, piece := range cut(c.Histories.Files, max(1, c.Histories.Shards)) {
+			add(Shard{Part: "histories", Files: piece})
 		}
 	}
 	if len(c.Plans) > 0 {
@@ -78,16 +76,13 @@ func (c Campaign) count() int {
 	return n
 }
 
-// cuts yields the bounds of so many pieces of nearly the same size, none of them empty.
-func cuts(length, pieces int) func(yield func(from, to int) bool) {
-	pieces = min(pieces, length)
-	return func(yield func(from, to int) bool) {
-		for i := range pieces {
-			if !yield(i*length/pieces, (i+1)*length/pieces) {
-				return
-			}
-		}
+// cut cuts a list into n pieces of nearly the same size, or into fewer so that none is empty.
+func cut[T any](all []T, n int) (pieces [][]T) {
+	n = min(n, len(all))
+	for i := range n {
+		pieces = append(pieces, all[i*len(all)/n:(i+1)*len(all)/n])
 	}
+	return pieces
 }
 
 func (s Simulation) pieces() int { return max(1, s.Shards) }

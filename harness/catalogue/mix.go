@@ -13,19 +13,7 @@ const mixedWorkloads = 15
 // and election ask for registers, and so do two in three of the others; the rest asks for one object
 // after the other.
 func Mixed(seed uint64) (simulation.Plan, workloads.Workload, error) {
-	name := simulation.Profiles()[0].Name
-	switch seed % 8 {
-	case 3:
-		name = "member"
-	case 4:
-		name = "tight"
-	case 5:
-		name = "disk"
-	case 1, 7:
-		name = "lease"
-	case 6:
-		name = "election"
-	}
+	name := [...]string{"swarm", "lease", "swarm", "member", "tight", "disk", "election", "lease"}[seed%8]
 	profile, err := simulation.FindProfile(name)
 	if err != nil {
 		return simulation.Plan{}, workloads.Workload{}, err

@@ -1,6 +1,7 @@
 package loop
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -109,10 +110,7 @@ func (k *Injector) Vanished() []string { return k.vanished }
 func (k *Injector) Missed() []string { return k.missed }
 
 func (k *Injector) miss(s *step, why error) {
-	fault := s.fault
-	if fault == nil {
-		fault = s.Fault
-	}
+	fault := cmp.Or(s.fault, s.Fault)
 	reason := strings.TrimPrefix(why.Error(), fault.String()+": ")
 	k.missed = append(k.missed, fmt.Sprintf("step %d at %v, %s: %s", s.id, s.At, fault, reason))
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"embed"
 	"encoding/json"
 	"fmt"
@@ -128,14 +129,11 @@ func newPage(r Report) *page {
 	e := newEvidenceView(r, c)
 	sum := newTotals(r, c)
 	p := &page{
-		Title: clip(r.Name, nameRunes), Promise: clip(r.Promise, sentenceRunes), Judged: clip(r.Judged, sentenceRunes), Banner: newBanner(r.Verdict), Explanation: e.explanation, Weaker: newStillHolds(r.Consistency, r.Verdict.Reason), Trace: newDiagram(r, c, e.marked), clock: c, marked: e.marked, total: sum.operations,
+		Title: clip(cmp.Or(r.Name, "Run"), nameRunes), Promise: clip(r.Promise, sentenceRunes), Judged: clip(r.Judged, sentenceRunes), Banner: newBanner(r.Verdict), Explanation: e.explanation, Weaker: newStillHolds(r.Consistency, r.Verdict.Reason), Trace: newDiagram(r, c, e.marked), clock: c, marked: e.marked, total: sum.operations,
 		Empty: sum.operations == 0, HasTimes: c.timed,
 		Notes:  clipAll(r.Notes, sentenceRunes, maxNotes),
 		Counts: sum.rows(), Errors: sum.reasons.rows(), Verdicts: verdictRows(r.Verdict, 0, nil), Expected: expectedRows(r.Expectations), Availability: newAvailability(r),
 		Replay: clip(r.Replay, commandRunes), Again: clip(r.Again, commandRunes), Replayed: r.Replayed, Alongside: clipAll(r.Alongside, nameRunes, maxNotes),
-	}
-	if p.Title == "" {
-		p.Title = "Run"
 	}
 	if p.Explanation != nil && p.Explanation.Lead != "" && strings.HasPrefix(p.Banner.Reason, p.Explanation.Lead) {
 		p.Banner.Reason = "" // the explanation follows at once

@@ -30,27 +30,24 @@ func Bundle(dir harness.Dir, p Parts) error {
 	if err := os.MkdirAll(in("bin"), 0o755); err != nil {
 		return err
 	}
+	copies, args := map[string]string{}, "" // sources by their targets
 	for _, path := range p.Binaries {
-		if err := copied(path, in("bin", filepath.Base(path))); err != nil {
-			return err
-		}
+		copies[in("bin", filepath.Base(path))] = path
 	}
-	args := ""
 	if p.System != "" {
 		args += ` --system "$here/system.yaml"`
-		if err := copied(p.System, in("system.yaml")); err != nil {
-			return err
-		}
+		copies[in("system.yaml")] = p.System
 	}
 	for _, process := range slices.Sorted(maps.Keys(p.Programs)) {
 		args += fmt.Sprintf(` --binary "%s=$here/bin/%[1]s"`, process)
-		if err := copied(p.Programs[process], in("bin", process)); err != nil {
-			return err
-		}
+		copies[in("bin", process)] = p.Programs[process]
 	}
 	for _, process := range slices.Sorted(maps.Keys(p.Upgrades)) {
 		args += fmt.Sprintf(` --upgrade "%s=$here/bin/%[1]s-upgrade"`, process)
-		if err := copied(p.Upgrades[process], in("bin", process+"-upgrade")); err != nil {
+		copies[in("bin", process+"-upgrade")] = p.Upgrades[process]
+	}
+	for to, from := range copies {
+		if err := copied(from, to); err != nil {
 			return err
 		}
 	}

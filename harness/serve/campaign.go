@@ -1,7 +1,6 @@
 package serve
 
 import (
-	"io"
 	"io/fs"
 	"net/http"
 	"net/url"
@@ -74,22 +73,11 @@ func (s *Store) shards(name string) (campaign.Result, error) {
 		}
 		all = append(all, r)
 	}
-	own := all[:0]
-	for _, r := range all {
-		if r.ID == latest.ID && r.Version == latest.Version {
-			own = append(own, r)
-		}
-	}
-	return campaign.Merge(own...)
+	return campaign.Merge(slices.DeleteFunc(all, func(r campaign.Result) bool { return r.ID != latest.ID || r.Version != latest.Version })...)
 }
 
 func (s *Store) shard(name string) (campaign.Result, error) {
-	file, err := s.root.Open(name)
-	if err != nil {
-		return campaign.Result{}, err
-	}
-	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, campaign.ShardBytesMax+1))
+	text, err := s.readFile(name, campaign.ShardBytesMax+1)
 	if err != nil {
 		return campaign.Result{}, err
 	}

@@ -2,6 +2,7 @@ package serve
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -57,7 +58,7 @@ func (s *Store) follow(ctx context.Context, r Run, tell func(Moment) error) erro
 	var reading sync.WaitGroup
 	defer reading.Wait()
 	defer cancel()
-	reading.Go(func() { c.read(growing{ctx, file}, file) })
+	reading.Go(func() { c.read(reader{ctx, file, true}) })
 	var before []int
 	for {
 		select {
@@ -84,12 +85,8 @@ func (s *Store) follow(ctx context.Context, r Run, tell func(Moment) error) erro
 // noticed returns the keys that a run has noticed to be violated.
 func (s *Store) noticed(run string) []string {
 	keys := []string{}
-	file, err := s.root.Open(run + "/noticed.jsonl")
-	if err != nil {
-		return keys
-	}
-	defer file.Close()
-	lines := json.NewDecoder(io.LimitReader(file, 1<<20))
+	text, _ := s.readFile(run+"/noticed.jsonl", 1<<20) // most runs have no such file
+	lines := json.NewDecoder(bytes.NewReader(text))
 	var notice struct{ Key string }
 	for lines.Decode(&notice) == nil {
 		keys = append(keys, notice.Key)
@@ -109,21 +106,8 @@ func (s *Store) recorded(ctx context.Context, r Run) (result harness.Result, all
 		return result, true
 	}
 	c := newCounter()
-	c.read(until{ctx, file}, file)
+	c.read(reader{ctx, file, false})
 	return harness.Result{Counts: c.m.Counts, Faults: c.faults, Leaders: c.m.Leaders, Duration: harness.Duration(c.last)}, ctx.Err() == nil
-}
-
-// until reads a file as long as ctx lasts.
-type until struct {
-	ctx  context.Context
-	file *os.File
-}
-
-func (u until) Read(p []byte) (int, error) {
-	if u.ctx.Err() != nil {
-		return 0, io.EOF
-	}
-	return u.file.Read(p)
 }
 
 // counter counts the events of a history.
@@ -149,9 +133,10 @@ func (c *counter) moment() Moment {
 }
 
 // read counts what comes from a file, and closes that.
-func (c *counter) read(from io.Reader, file *os.File) {
-	defer file.Close()
-	if strings.HasSuffix(file.Name(), ".zst") {
+func (c *counter) read(r reader) {
+	defer r.file.Close()
+	from := io.Reader(r)
+	if strings.HasSuffix(r.file.Name(), ".zst") {
 		unpacked, err := zstd.NewReader(from, zstd.WithDecoderConcurrency(1))
 		if err != nil {
 			return
@@ -211,22 +196,23 @@ func (c *counter) count(line []byte) {
 
 var outcomes = map[string]history.Outcome{"ok": history.OK, "fail": history.Failed, "info": history.Unknown}
 
-// growing reads a file that another process writes: its end is where more is waited for.
-type growing struct {
-	ctx  context.Context
-	file *os.File
+// reader reads a file until ctx ends. If the file grows, because another process writes it, it waits for more at the end.
+type reader struct {
+	ctx   context.Context
+	file  *os.File
+	grows bool
 }
 
-func (g growing) Read(p []byte) (int, error) {
-	for {
-		n, err := g.file.Read(p)
-		if n > 0 || !errors.Is(err, io.EOF) {
+func (r reader) Read(p []byte) (int, error) {
+	for r.ctx.Err() == nil {
+		n, err := r.file.Read(p)
+		if n > 0 || !r.grows || !errors.Is(err, io.EOF) {
 			return n, err
 		}
 		select {
-		case <-g.ctx.Done():
-			return 0, g.ctx.Err()
+		case <-r.ctx.Done():
 		case <-time.After(lookEvery / 2):
 		}
 	}
+	return 0, r.ctx.Err()
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"slices"
@@ -108,11 +109,7 @@ func (s *Store) Runs() ([]Run, error) {
 func (s *Store) forget(seen map[string]bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for name := range s.runs {
-		if !seen[name] {
-			delete(s.runs, name)
-		}
-	}
+	maps.DeleteFunc(s.runs, func(name string, _ known) bool { return !seen[name] })
 }
 
 // Run returns the run in a folder of the store. The error is fs.ErrNotExist where none is.
@@ -167,13 +164,18 @@ func (s *Store) read(name string) (Run, error) {
 }
 
 func (s *Store) readJSON(name string, v any) error {
+	text, err := s.readFile(name, fileBytesMax)
+	return cmp.Or(err, json.Unmarshal(text, v))
+}
+
+// readFile reads a file of the store, up to a limit in bytes.
+func (s *Store) readFile(name string, limit int64) ([]byte, error) {
 	file, err := s.root.Open(name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, fileBytesMax))
-	return errors.Join(err, json.Unmarshal(text, v))
+	return io.ReadAll(io.LimitReader(file, limit))
 }
 
 // unjudged is the state of a run without a verdict. One that is not over goes on as long as its process does or,

@@ -2,8 +2,10 @@ package bugs
 
 import (
 	"bufio"
+	"cmp"
 	"embed"
 	"fmt"
+	"io/fs"
 	"net/textproto"
 	"slices"
 	"strings"
@@ -41,22 +43,19 @@ func Layers() []string {
 // All returns the catalogue, ordered by name. An error is a patch file that is not what
 // it should be.
 func All() ([]Bug, error) {
-	entries, err := patches.ReadDir(".")
+	files, err := fs.Glob(patches, "*.patch") // sorted
 	if err != nil {
 		return nil, err
 	}
 	var all []Bug
-	for _, entry := range entries { // ReadDir sorts
-		if !strings.HasSuffix(entry.Name(), ".patch") {
-			continue
-		}
-		text, err := patches.ReadFile(entry.Name())
+	for _, file := range files {
+		text, err := patches.ReadFile(file)
 		if err != nil {
 			return nil, err
 		}
-		bug, err := parse(strings.TrimSuffix(entry.Name(), ".patch"), string(text))
+		bug, err := parse(strings.TrimSuffix(file, ".patch"), string(text))
 		if err != nil {
-			return nil, fmt.Errorf("read the patch %s: %w", entry.Name(), err)
+			return nil, fmt.Errorf("read the patch %s: %w", file, err)
 		}
 		all = append(all, bug)
 	}
@@ -66,10 +65,7 @@ func All() ([]Bug, error) {
 // Plan returns the directed plan of the bug, the content of NAME.json: what `senkei replay` takes,
 // and what shows the bug for certain. It is empty where there is none yet.
 func (b Bug) Plan() []byte {
-	text, err := patches.ReadFile(b.Name + ".json")
-	if err != nil {
-		return nil
-	}
+	text, _ := patches.ReadFile(b.Name + ".json") // nil if there is none
 	return text
 }
 
@@ -79,29 +75,22 @@ func Number(name string) (int, error) {
 	if name == "" {
 		return 0, nil
 	}
-	all, err := All()
-	if err != nil {
-		return 0, err
-	}
-	i := slices.IndexFunc(all, func(b Bug) bool { return b.Name == name })
-	if i < 0 {
-		_, err = Get(name)
-	}
-	return i + 1, err
+	_, number, err := find(name)
+	return number, err
 }
 
 // Get returns the bug with this name. The error says where they are listed.
 func Get(name string) (Bug, error) {
+	bug, _, err := find(name)
+	return bug, err
+}
+
+func find(name string) (bug Bug, number int, err error) {
 	all, err := All()
-	if err != nil {
-		return Bug{}, err
+	if i := slices.IndexFunc(all, func(b Bug) bool { return b.Name == name }); i >= 0 {
+		return all[i], i + 1, nil
 	}
-	for _, bug := range all {
-		if bug.Name == name {
-			return bug, nil
-		}
-	}
-	return Bug{}, fmt.Errorf("unknown bug %q; senkei bugs lists all", name)
+	return Bug{}, 0, cmp.Or(err, fmt.Errorf("unknown bug %q; senkei bugs lists all", name))
 }
 
 // parse reads a patch file: fields as in a mail's header, each exactly once but for Live, which may be

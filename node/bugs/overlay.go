@@ -106,14 +106,10 @@ func locate(hunks []*gitdiff.TextFragment, source string) error {
 		}
 		// Counting overlapping matches too, since each is a place.
 		at, places := 0, 0
-		for from := 0; ; {
-			next := strings.Index(source[from:], old)
-			if next < 0 {
-				break
+		for from := range len(source) {
+			if strings.HasPrefix(source[from:], old) {
+				at, places = from, places+1
 			}
-			at = from + next
-			from = at + 1
-			places++
 		}
 		if places != 1 {
 			return fmt.Errorf("hunk %d (%s): its old lines stand in the file %d times, not once", i+1, hunk.Header(), places)

@@ -1,6 +1,7 @@
 package labs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,8 +37,7 @@ func (w Work) Judge(ctx context.Context, kept func(rule string)) (*Finding, erro
 	for _, pkg := range w.Lab.packages() {
 		programs[pkg] = filepath.Join(dir, strings.ReplaceAll(pkg, "/", "-")+".test")
 		err := w.build(ctx, pkg, programs[pkg], "test", "-c", "-vet=off")
-		var broken errCompile
-		if errors.As(err, &broken) {
+		if broken, ok := errors.AsType[errCompile](err); ok {
 			return &Finding{Text: broken.text}, nil
 		}
 		if err != nil {
@@ -112,13 +112,7 @@ func (d difference) tell(rule string) string {
 	for _, command := range d.commands {
 		fmt.Fprintf(&text, "    %s\n", command)
 	}
-	none := func(line string) string {
-		if line == "" {
-			return "(nothing)"
-		}
-		return line
-	}
-	fmt.Fprintf(&text, "must give  %s\nand gives  %s", none(d.wanted), none(d.found))
+	fmt.Fprintf(&text, "must give  %s\nand gives  %s", cmp.Or(d.wanted, "(nothing)"), cmp.Or(d.found, "(nothing)"))
 	return text.String()
 }
 

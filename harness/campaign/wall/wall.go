@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -194,16 +195,11 @@ type kill struct {
 // Write writes the page.
 func (w Wall) Write(out io.Writer) error {
 	byName := map[string][]campaign.Result{}
-	var names []string
 	for _, r := range w.Results {
-		if byName[r.Campaign] == nil {
-			names = append(names, r.Campaign)
-		}
 		byName[r.Campaign] = append(byName[r.Campaign], r)
 	}
-	slices.Sort(names)
 	p := page{Style: template.CSS(style), Policy: report.Policy(report.Digest(style), "'none'"), Results: len(w.Results)}
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		c := w.campaign(byName[name])
 		for _, b := range c.Beats {
 			if p.From.IsZero() || b.At.Before(p.From) {
@@ -295,9 +291,8 @@ func kills(all []campaign.Summary) (sorted []kill) {
 			}
 		}
 	}
-	for _, k := range byPart {
-		sorted = append(sorted, *k)
+	for _, name := range slices.Sorted(maps.Keys(byPart)) {
+		sorted = append(sorted, *byPart[name])
 	}
-	slices.SortFunc(sorted, func(a, b kill) int { return cmp.Compare(a.Place, b.Place) })
 	return sorted
 }
