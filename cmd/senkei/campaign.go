@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -9,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -97,12 +97,7 @@ func (f *campaignFlags) run(cmd *cobra.Command, c campaign.Campaign) error {
 	if err := dir.begin(c); err != nil {
 		return err
 	}
-	var own []campaign.Shard
-	for _, s := range c.Shards() {
-		if share.Has(s.Number) {
-			own = append(own, s)
-		}
-	}
+	own := slices.DeleteFunc(c.Shards(), func(s campaign.Shard) bool { return !share.Has(s.Number) })
 	show := newCampaignMeter(cmd.ErrOrStderr(), len(own))
 	work := f.here
 	if f.on == onKubernetes {
@@ -138,15 +133,30 @@ func (f *campaignFlags) run(cmd *cobra.Command, c campaign.Campaign) error {
 	return nil
 }
 
-// here runs the shards on this machine.
-func (f *campaignFlags) here(cmd *cobra.Command, c campaign.Campaign, dir campaignDir, own []campaign.Shard, show *campaignMeter) ([]campaign.Result, error) {
-	h, err := newHand(c, string(dir), f.jobs)
-	if err != nil {
-		return nil, err
-	}
+// here runs the shards on this machine, and returns the result of each. It does not repeat a shard that has a result.
+func (f *campaignFlags) here(cmd *cobra.Command, c campaign.Campaign, dir campaignDir, own []campaign.Shard, show *campaignMeter) (all []campaign.Result, err error) {
+	h := &hand{campaign: c, dir: string(dir), jobs: f.jobs, close: func() {}, show: show}
 	defer func() { h.close() }()
-	h.begun = show.begun
-	return dir.run(cmd.Context(), h, own, show.ended)
+	if c.Runs != nil {
+		if h.options, err = optionsOf(c.Runs.Matrix); err != nil {
+			return nil, err
+		}
+	}
+	for _, s := range own {
+		name := shardFile(s.Number)
+		r, err := dir.before(name, campaign.NewResult(c, version))
+		if errors.Is(err, fs.ErrNotExist) {
+			if r, err = h.run(cmd.Context(), s); err == nil {
+				err = dir.write(name, r)
+			}
+		}
+		if err != nil {
+			return all, err
+		}
+		show.ended(r)
+		all = append(all, r)
+	}
+	return all, nil
 }
 
 // worstOf is the exit code of the worst of the shards that are there.
@@ -199,26 +209,6 @@ func (d campaignDir) begin(c campaign.Campaign) error {
 
 func (d campaignDir) write(name string, r campaign.Result) error {
 	return harness.WriteFile(filepath.Join(string(d), name), r.Write)
-}
-
-// run runs the shards, and returns the result of each. One that is there already is not run
-// again.
-func (d campaignDir) run(ctx context.Context, h *hand, shards []campaign.Shard, ended func(campaign.Result)) (all []campaign.Result, err error) {
-	for _, s := range shards {
-		name := shardFile(s.Number)
-		r, err := d.before(name, campaign.NewResult(h.campaign, version))
-		if errors.Is(err, fs.ErrNotExist) {
-			if r, err = h.run(ctx, s); err == nil {
-				err = d.write(name, r)
-			}
-		}
-		if err != nil {
-			return all, err
-		}
-		ended(r)
-		all = append(all, r)
-	}
-	return all, nil
 }
 
 // before returns the result that an earlier call has left, if it is of the same campaign and the

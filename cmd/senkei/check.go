@@ -302,9 +302,7 @@ func (j judging) checkLong(ctx context.Context, path string, m specs.Spec, lim c
 	if errors.Is(err, harness.ErrNotLong) {
 		return r, false, nil
 	}
-	for _, note := range notes {
-		fmt.Fprintln(j.source.warn(), "note:", note)
-	}
+	j.note(notes)
 	r.Report = j.report.Path
 	return r, true, err
 }

@@ -21,8 +21,8 @@ Dockerfile; then docker compose up -d --build starts them, docker compose logs n
 follows one and docker compose down removes them.`,
 		Args: arguments(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if nodes < 1 || nodes > compose.MaxNodes {
-				return usagef("--nodes %d: choose 1 to %d", nodes, compose.MaxNodes)
+			if err := between("--nodes", nodes, 1, compose.MaxNodes); err != nil {
+				return err
 			}
 			if file.Path == "-" {
 				return compose.Write(cmd.OutOrStdout(), nodes)

@@ -13,7 +13,6 @@ import (
 	"senkei/harness"
 	"senkei/history"
 	"senkei/history/formats"
-	"senkei/history/txn"
 	"senkei/history/txn/files"
 )
 
@@ -120,11 +119,7 @@ func (s source) transactionsAs(ctx context.Context, path, to string) (func(io.Wr
 	if len(s.initial) > 0 {
 		return nil, usagef("--initial: the keys of transactions begin with nothing; leave it out")
 	}
-	o, err := s.options(ctx, path)
-	if err != nil {
-		return nil, err
-	}
-	h, err := harness.Until(ctx, func() (*txn.History, error) { return formats.All().ReadTransactions(path, o) })
+	h, err := s.transactions(ctx, path)
 	switch {
 	case err != nil:
 		return nil, err

@@ -89,15 +89,11 @@ func (f *runFlags) checkSystem(cmd *cobra.Command, name string) (err error) {
 	options := declared.Options{Binaries: f.programs, Processes: where.name == "local"}
 	trial := declared.NewTrial(sys.described, options, out)
 	system := trial.System()
-	var nodes []history.NodeID
-	for i := range cmp.Or(sys.described.Nodes, 3) {
-		nodes = append(nodes, history.NodeID(fmt.Sprintf("n%d", i+1)))
-	}
 	runtime := where.new(runtimeOptions{
 		run: "check-" + time.Now().UTC().Format("20060102-150405.000"), dir: dir, agent: b.agent, opTimeout: time.Second,
 		progress: func(line string) { fmt.Fprintf(out, "  %s\n", line) },
 	})
-	c, err := runtime.Start(ctx, system, history.OnRegister, nodes)
+	c, err := runtime.Start(ctx, system, history.OnRegister, nodeNames(cmp.Or(sys.described.Nodes, 3)))
 	if err != nil {
 		return fmt.Errorf("start %s: %w", sys.name, err)
 	}

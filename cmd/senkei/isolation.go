@@ -35,14 +35,10 @@ func (j *judging) checkLevels(ctx context.Context, path string) (r isolation.Rep
 	if !j.plainly() {
 		return r, false, nil
 	}
-	o, err := j.source.options(ctx, path)
-	if err != nil {
-		return r, true, err
-	}
 	if j.report.Path != "" && !formats.TransactionsAlone(path) {
 		return r, false, nil // the report needs all that was recorded, such as times and faults
 	}
-	h, err := harness.Until(ctx, func() (*txn.History, error) { return formats.All().ReadTransactions(path, o) })
+	h, err := j.transactions(ctx, path)
 	if err != nil || h == nil {
 		return r, err != nil, err
 	}

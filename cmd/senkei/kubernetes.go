@@ -96,7 +96,7 @@ func (f *campaignFlags) onPods(cmd *cobra.Command, c campaign.Campaign, dir camp
 		done[s.Number] = r
 		show.ended(r)
 	}
-	show.tell(fmt.Sprintf("Job %s in the namespace %s", campaign.JobName(c), cluster.Namespace))
+	show.keep(fmt.Sprintf("Job %s in the namespace %s", campaign.JobName(c), cluster.Namespace))
 	err = cluster.Run(cmd.Context(), c, missing, o, like, kubernetes.Listener{
 		Ended: func(r campaign.Result) error {
 			number := r.Done[0].Number
@@ -111,7 +111,7 @@ func (f *campaignFlags) onPods(cmd *cobra.Command, c campaign.Campaign, dir camp
 			return dir.write(shardFile(number), r)
 		},
 		Progress: show.inPods,
-		Tell:     show.tell,
+		Tell:     show.keep,
 	})
 	return slices.Collect(maps.Values(done)), err
 }
@@ -121,10 +121,4 @@ func (m *campaignMeter) inPods(n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.pods = n
-}
-
-// tell shows a sentence on a line of its own, which stays.
-func (m *campaignMeter) tell(text string) {
-	m.redraw(text)
-	m.finish()
 }

@@ -57,13 +57,15 @@ func labStartCommand() *cobra.Command {
 	}
 }
 
-// openLab finds the working copy that the first argument names.
-func openLab(args []string) (labs.Work, error) {
-	w, err := labs.Open(args[0])
-	if err != nil {
-		return w, usage{err}
+// inLab makes a command work on the working copy that its first argument names.
+func inLab(do func(cmd *cobra.Command, w labs.Work, args []string) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		w, err := labs.Open(args[0])
+		if err != nil {
+			return usage{err}
+		}
+		return do(cmd, w, args)
 	}
-	return w, nil
 }
 
 func labHintCommand() *cobra.Command {
@@ -71,11 +73,7 @@ func labHintCommand() *cobra.Command {
 		Use:   "hint DIR [STEP]",
 		Short: "Show a hint: a small one (1), a larger one (2), or nearly the solution (3)",
 		Args:  arguments(cobra.RangeArgs(1, 2)),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			w, err := openLab(args)
-			if err != nil {
-				return err
-			}
+		RunE: inLab(func(cmd *cobra.Command, w labs.Work, args []string) (err error) {
 			step := 1
 			if len(args) == 2 {
 				if step, err = strconv.Atoi(args[1]); err != nil || step < 1 || step > labs.HintSteps {
@@ -84,7 +82,7 @@ func labHintCommand() *cobra.Command {
 			}
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s\n\n%s\n", w.Lab.English.Hints[step-1], w.Lab.Japanese.Hints[step-1])
 			return err
-		},
+		}),
 	}
 }
 
@@ -93,11 +91,7 @@ func labSolveCommand() *cobra.Command {
 		Use:   "solve DIR",
 		Short: "Compare your code with the real code",
 		Args:  arguments(cobra.ExactArgs(1)),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			w, err := openLab(args)
-			if err != nil {
-				return err
-			}
+		RunE: inLab(func(cmd *cobra.Command, w labs.Work, args []string) (err error) {
 			for _, f := range w.Lab.Functions {
 				diff := exec.CommandContext(cmd.Context(), "diff", "-u", "--label", "yours/"+f.Path, "--label", "real/"+f.Path,
 					filepath.Join(w.Dir, f.Path), filepath.Join(w.Root, f.Path))
@@ -108,7 +102,7 @@ func labSolveCommand() *cobra.Command {
 				}
 			}
 			return nil
-		},
+		}),
 	}
 }
 
@@ -122,12 +116,8 @@ func labCheckCommand() *cobra.Command {
 that is broken. Then simulated clusters run your code with different faults for each seed. The first
 failure is shrunk and can be opened in the player.`,
 		Args: arguments(cobra.ExactArgs(1)),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: inLab(func(cmd *cobra.Command, w labs.Work, args []string) (err error) {
 			if _, err := parseSeeds(seeds); seeds != "" && err != nil {
-				return err
-			}
-			w, err := openLab(args)
-			if err != nil {
 				return err
 			}
 			out := cmd.OutOrStdout()
@@ -143,7 +133,7 @@ failure is shrunk and can be opened in the player.`,
 				return nil
 			}
 			return labClusters(cmd, w, seeds, nodes)
-		},
+		}),
 	}
 	cmd.Flags().StringVar(&seeds, "seeds", "1-300", "which seeds to simulate, such as 7 or 1-10000; empty for none")
 	cmd.Flags().BoolVar(&nodes, "nodes", false, "finally run real nodes for 20 s, in containers if Docker is available")

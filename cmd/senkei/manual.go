@@ -9,12 +9,9 @@ import (
 	"github.com/spf13/cobra/doc"
 )
 
-// packaged are the commands that only the making of packages needs.
-func packaged() []*cobra.Command { return []*cobra.Command{manualCommand()} }
-
-// manualCommand writes man pages for packages.
-func manualCommand() *cobra.Command {
-	return &cobra.Command{
+// packaged returns the commands that are needed only to make packages. One writes the man pages.
+func packaged() []*cobra.Command {
+	return []*cobra.Command{{
 		Use: "manual FOLDER", Short: "Write man pages", Hidden: true, Args: arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			header := &doc.GenManHeader{Section: "1", Source: "Senkei " + versionText(), Manual: "Senkei"}
@@ -23,5 +20,5 @@ func manualCommand() *cobra.Command {
 			}
 			return nil
 		},
-	}
+	}}
 }

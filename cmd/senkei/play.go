@@ -49,7 +49,7 @@ writes. If there is none, or it lacks the bug that you ask for, one is built fro
 			if err != nil {
 				return err
 			}
-			return servePage(cmd, listen, text, bug, saved)
+			return servePlayer(cmd, listen, bug, saved, pageHandler(text))
 		},
 	}
 	cmd.Flags().StringVar(&bug, "bug", "", "build the known bug `NAME` into the node; senkei bugs lists them")
@@ -106,17 +106,8 @@ func buildPage(ctx context.Context, bug string) ([]byte, error) {
 	return page.Build(ctx, root, bug)
 }
 
-// servePage serves one page until the context ends.
-func servePage(cmd *cobra.Command, address string, text []byte, bug string, saved *play.Saved) error {
-	fragment, err := fragmentOf(bug, saved)
-	if err != nil {
-		return err
-	}
-	return serveHere(cmd, address, fragment, pageHandler(text))
-}
-
-// fragmentOf is the end of the address that opens a session.
-func fragmentOf(bug string, saved *play.Saved) (string, error) {
+// servePlayer serves the player until the context ends. The address that it prints opens the bug and the saved run.
+func servePlayer(cmd *cobra.Command, address, bug string, saved *play.Saved, pages http.Handler) error {
 	var parts []string
 	if bug != "" {
 		parts = append(parts, "bug="+bug)
@@ -124,14 +115,11 @@ func fragmentOf(bug string, saved *play.Saved) (string, error) {
 	if saved != nil {
 		packed, err := play.Pack(*saved)
 		if err != nil {
-			return "", err
+			return err
 		}
 		parts = append(parts, "s="+packed)
 	}
-	if len(parts) == 0 {
-		return "", nil
-	}
-	return "#" + strings.Join(parts, "&"), nil
+	return serveHere(cmd, address, strings.TrimSuffix("#"+strings.Join(parts, "&"), "#"), pages)
 }
 
 func pageHandler(text []byte) http.Handler {

@@ -36,12 +36,8 @@ func playOwn(cmd *cobra.Command, address, command string, saved *play.Saved) err
 	if err != nil {
 		return err
 	}
-	fragment, err := fragmentOf("", saved)
-	if err != nil {
-		return err
-	}
 	calls := &play.Caller{Player: player, Version: version, Made: workloads.Register().Property}
-	return serveHere(cmd, address, fragment, ownPages(text, calls))
+	return servePlayer(cmd, address, "", saved, ownPages(text, calls))
 }
 
 // ownPages serves the page and answers its calls, one at a time. It refuses calls from other pages.

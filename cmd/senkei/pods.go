@@ -55,8 +55,7 @@ func campaignAttachCommand() *cobra.Command {
 
 // campaignShardCommand is what a pod does.
 func campaignShardCommand() *cobra.Command {
-	var dir string
-	var jobs int
+	var f campaignFlags
 	cmd := &cobra.Command{
 		Use:    "shard NUMBERS",
 		Hidden: true,
@@ -75,32 +74,27 @@ func campaignShardCommand() *cobra.Command {
 			if err != nil {
 				return usagef("%s: %w", campaign.CampaignVariable, err)
 			}
-			err = runShard(cmd, c, numbers[i], campaignDir(dir), jobs)
+			err = f.runShard(cmd, c, numbers[i])
 			if cmd.Context().Err() != nil {
 				return verdict(exitFailed) // and no verdict, so that the shard is begun again
 			}
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&dir, "out", campaign.PodFolder, "the folder to keep the result in")
-	cmd.Flags().IntVar(&jobs, "jobs", runtime.NumCPU(), "how many processes share the shard")
+	cmd.Flags().StringVar(&f.dir, "out", campaign.PodFolder, "the folder to keep the result in")
+	cmd.Flags().IntVar(&f.jobs, "jobs", runtime.NumCPU(), "how many processes share the shard")
 	return cmd
 }
 
-func runShard(cmd *cobra.Command, c campaign.Campaign, number int, dir campaignDir, jobs int) error {
-	all := c.Shards()
+func (f *campaignFlags) runShard(cmd *cobra.Command, c campaign.Campaign, number int) error {
+	all, dir := c.Shards(), campaignDir(f.dir)
 	if number > len(all) {
 		return usagef("the campaign has %d shards, and none is number %d", len(all), number)
 	}
 	if err := dir.begin(c); err != nil {
 		return err
 	}
-	h, err := newHand(c, string(dir), jobs)
-	if err != nil {
-		return err
-	}
-	defer func() { h.close() }()
-	done, err := dir.run(cmd.Context(), h, all[number-1:number], func(campaign.Result) {})
+	done, err := f.here(cmd, c, dir, all[number-1:number], &campaignMeter{}) // a pod shows no progress
 	if err != nil {
 		return err
 	}

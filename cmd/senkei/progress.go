@@ -67,12 +67,6 @@ func (m *meter) notice(v harness.Violation) {
 	m.keep(fmt.Sprintf("  violation %s at %.1f s", where, v.At.Seconds()))
 }
 
-// keep shows a line that stays.
-func (m *meter) keep(text string) {
-	m.redraw(text)
-	m.finish()
-}
-
 // text is the line for a snapshot. On a narrow terminal it leaves out what matters least, so that the leader and the
 // faults are seen.
 func (m *meter) text(s harness.Snapshot) string {

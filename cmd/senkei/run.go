@@ -410,10 +410,16 @@ func (f *runFlags) test(runtimeName string) harness.Test {
 		t.Promise, t.Promised, t.Direct = d.Sentence(), d.Promise.Consistency.String(), d.AsksOwnNode()
 		t.Crash, t.StaleReads = d.Promise.Crash.String(), d.Promise.Reads.String() == "stale"
 	}
-	for i := range f.nodes {
-		t.Nodes = append(t.Nodes, history.NodeID(fmt.Sprintf("n%d", i+1)))
-	}
+	t.Nodes = nodeNames(f.nodes)
 	return t
+}
+
+// nodeNames returns n1, n2 and so on.
+func nodeNames(count int) (names []history.NodeID) {
+	for i := range count {
+		names = append(names, history.NodeID(fmt.Sprintf("n%d", i+1)))
+	}
+	return names
 }
 
 // plan reads the schedule or draws it. The kinds in a schedule file take the place of

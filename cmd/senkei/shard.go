@@ -26,19 +26,7 @@ type hand struct {
 	options  matrix.Options // of live runs
 	bugged   string         // the path of a senkei that can have any bug; empty before it is needed
 	close    func()         // removes what was built
-	// begun is called with the tally of a shard's simulated runs before they begin.
-	begun func(*tally)
-}
-
-func newHand(c campaign.Campaign, dir string, jobs int) (*hand, error) {
-	h := &hand{campaign: c, dir: dir, jobs: jobs, close: func() {}, begun: func(*tally) {}}
-	if c.Runs != nil {
-		var err error
-		if h.options, err = optionsOf(c.Runs.Matrix); err != nil {
-			return nil, err
-		}
-	}
-	return h, nil
+	show     *campaignMeter // follows the simulated runs
 }
 
 // run runs one shard.
@@ -90,7 +78,7 @@ func (h *hand) simulate(ctx context.Context, s campaign.Simulation, d *campaign.
 	}
 	first, last := s.Range()
 	t := &tally{began: d.Began, planned: int(last-first) + 1}
-	h.begun(t)
+	h.show.begun(t)
 	args := append([]string{"sim", "--seeds=" + s.Seeds, "--keep=0"}, s.Args()...)
 	if err := t.share(ctx, path, args, min(h.jobs, t.planned)); err != nil {
 		return err

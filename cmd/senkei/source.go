@@ -16,6 +16,7 @@ import (
 	"senkei/history"
 	"senkei/history/formats"
 	"senkei/history/instant"
+	"senkei/history/txn"
 )
 
 // source is how a history file is read.
@@ -58,8 +59,8 @@ func locate(name string) (file string, isRun bool, err error) {
 // options are how a file is read, which is shown on the gauge of the context.
 func (s source) options(ctx context.Context, path string) (o formats.Options, err error) {
 	const ratioMax = 1_000_000
-	if s.unpackRatio < 1 || s.unpackRatio > ratioMax {
-		return o, usagef("--unpack-ratio %d: choose 1 to %d", s.unpackRatio, ratioMax)
+	if err := between("--unpack-ratio", s.unpackRatio, 1, ratioMax); err != nil {
+		return o, err
 	}
 	o.Format, o.Keyed, o.Columns, o.RatioMax = s.format, s.keyed, s.columns, s.unpackRatio
 	o.Begun, o.Gaps = len(s.initial) > 0, s.gaps
@@ -109,6 +110,15 @@ func (s source) read(ctx context.Context, path string) (history.History, error) 
 	}
 	s.note(h.Notes)
 	return h, err
+}
+
+// transactions reads a file of transactions until ctx ends. It returns nil if the file holds other operations.
+func (s source) transactions(ctx context.Context, path string) (*txn.History, error) {
+	o, err := s.options(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	return harness.Until(ctx, func() (*txn.History, error) { return formats.All().ReadTransactions(path, o) })
 }
 
 // kept returns a file that can be read more than once: the one at path or, if that is a pipe, a copy of what comes out

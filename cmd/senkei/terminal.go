@@ -129,6 +129,12 @@ func (l *liveLine) finish() {
 	l.end("\n")
 }
 
+// keep shows a line that stays.
+func (l *liveLine) keep(text string) {
+	l.redraw(text)
+	l.finish()
+}
+
 // erase takes the line away.
 func (l *liveLine) erase() {
 	l.mu.Lock()

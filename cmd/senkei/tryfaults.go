@@ -118,11 +118,7 @@ func (f *tryFlags) start(ctx context.Context, where runtimeEntry, b binaries, di
 	sys := f.tested.new(&f.runFlags, b, where.name)
 	run := fmt.Sprintf("faults-%s-%04x", time.Now().UTC().Format("20060102-150405"), rand.Uint32N(1<<16))
 	runtime := where.new(runtimeOptions{run: run, dir: dir, agent: b.agent, seed: rand.Uint64(), opTimeout: 2 * time.Second, disks: disks, progress: func(string) {}})
-	var nodes []history.NodeID
-	for i := range f.nodes {
-		nodes = append(nodes, history.NodeID(fmt.Sprintf("n%d", i+1)))
-	}
-	return runtime.Start(ctx, sys, history.OnRegister, nodes)
+	return runtime.Start(ctx, sys, history.OnRegister, nodeNames(f.nodes))
 }
 
 // faultTable prints rows as they come, and sums them up.

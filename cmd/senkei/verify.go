@@ -53,9 +53,6 @@ leaves something unknown.`,
 				return err
 			}
 			c, err := certificate.Decode(in, h)
-			if errors.Is(err, certificate.ErrVersion) {
-				return usage{err}
-			}
 			if err == nil {
 				h, err = from.agreed(h, c)
 			}

@@ -9,17 +9,12 @@ import (
 
 	"senkei/checker/certificate"
 	"senkei/checker/verify/levels"
-	"senkei/history/formats"
 	"senkei/history/txn"
 )
 
 // verifyTransactions checks a certificate that says which isolation levels allow a history file.
 func (s source) verifyTransactions(ctx context.Context, out io.Writer, path string, in io.Reader) error {
-	o, err := s.options(ctx, path)
-	if err != nil {
-		return err
-	}
-	h, err := formats.All().ReadTransactions(path, o)
+	h, err := s.transactions(ctx, path)
 	if err != nil {
 		return err
 	}
