@@ -2,12 +2,22 @@ package checker
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"senkei/history"
 )
+
+// CheckKeys is Check for a Keyed property: it judges one key after another and merges the verdicts.
+func CheckKeys(ctx context.Context, p Keyed, h history.History, lim Limits) Verdict {
+	var verdicts []Verdict
+	for key, ops := range h.ByKey() {
+		verdicts = append(verdicts, p.CheckKey(ctx, key, history.History{Ops: ops, Faults: h.Faults}, lim))
+	}
+	return MergeKeys(p.Name(), verdicts...)
+}
 
 // MergeKeys merges the verdicts on the keys of a history. Where some are broken, the summary says
 // how many, and which.
@@ -58,10 +68,7 @@ func ListKeys(keys []string) string {
 	const most = 10
 	var names []string
 	for _, key := range keys[:min(len(keys), most)] {
-		if key == "" {
-			key = `""`
-		}
-		names = append(names, history.ShowKey(key))
+		names = append(names, history.ShowKey(cmp.Or(key, `""`)))
 	}
 	text := strings.Join(names, ", ")
 	if more := len(keys) - most; more > 0 {

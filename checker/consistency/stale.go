@@ -23,11 +23,7 @@ type staleReads struct{ checker.Keyed }
 
 // Check judges each key, see checker.Keyed.
 func (s staleReads) Check(ctx context.Context, h history.History, lim checker.Limits) checker.Verdict {
-	var verdicts []checker.Verdict
-	for key, ops := range h.ByKey() {
-		verdicts = append(verdicts, s.CheckKey(ctx, key, history.History{Ops: ops, Faults: h.Faults}, lim))
-	}
-	return checker.MergeKeys(s.Name(), verdicts...)
+	return checker.CheckKeys(ctx, s, h, lim)
 }
 
 // CheckKey judges one key. It leaves no order as evidence, because there is none that keeps the order of time.
@@ -96,15 +92,13 @@ func inTime(c checker.Core, h history.History) *checker.Core {
 	for _, op := range h.Ops {
 		was[op.ID] = op
 	}
-	back := func(op history.Op) history.Op {
+	c.Ops, c.Named, c.Refused = slices.Clone(c.Ops), slices.Clone(c.Named), slices.Clone(c.Refused)
+	c.Each(func(op *history.Op) {
 		op.Invoke = was[op.ID].Invoke
 		if op.Complete != history.Never {
 			op.Complete = was[op.ID].Complete
 		}
-		return op
-	}
-	c.Ops, c.Named, c.Refused = slices.Clone(c.Ops), slices.Clone(c.Named), slices.Clone(c.Refused)
-	c.Each(func(op *history.Op) { *op = back(*op) })
+	})
 	from := c.Culprit.Invoke
 	for _, op := range c.Ops {
 		from = min(from, op.Complete)

@@ -122,7 +122,7 @@ func around(h history.History, change, look history.Op) []string {
 	}
 	switch {
 	case len(faults) > 0:
-		return append(said, history.Sentence("in force between: "+some(faults)))
+		return append(said, history.Sentence("in force between: "+history.Clauses(faults, spansMax)))
 	case len(h.Faults) > 0:
 		return append(said, "No fault was in force between.")
 	default: // there may have been faults that the history does not tell of
@@ -153,13 +153,4 @@ func failover(leaders []history.LeaderChange, change, look history.Op) (said []s
 		said = []string{fmt.Sprintf("The leader was %s all the time.", leaders[0].Node)}
 	}
 	return said, change.Invoke, look.Invoke
-}
-
-// some lists the first few of a list.
-func some(all []string) string {
-	text := strings.Join(all[:min(len(all), spansMax)], "; ")
-	if more := len(all) - spansMax; more > 0 {
-		text += fmt.Sprintf("; and %d more", more)
-	}
-	return text
 }

@@ -74,10 +74,7 @@ type seen struct {
 }
 
 func newRecord(h *txn.History) *record {
-	r := &record{h: h, counts: make([]bool, len(h.Txns)), slots: make([]slot, len(h.Versions)), partly: make([]bool, len(h.Versions)), shared: map[[2]int32]slot{}}
-	for v := range r.slots {
-		r.slots[v] = none
-	}
+	r := &record{h: h, counts: make([]bool, len(h.Txns)), slots: nones(len(h.Versions)), partly: make([]bool, len(h.Versions)), shared: map[[2]int32]slot{}}
 	most := len(h.Keys) + len(h.Versions) // slots, except where several transactions wrote the same
 	r.writer, r.key, r.shown = make([]int32, 0, most), make([]int32, 0, most), make([]slot, 0, most)
 	for k := range h.Keys {

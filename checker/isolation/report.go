@@ -91,9 +91,7 @@ func (e *Examination) Report(ctx context.Context, asked Level) Report {
 func (e *Examination) anomalies(ctx context.Context) (all []Finding) {
 	_, cycles := e.cycles(ctx)
 	count := maps.Clone(cycles)
-	for a, n := range e.r.flawCount {
-		count[a] = n
-	}
+	maps.Copy(count, e.r.flawCount)
 	for a, n := range count {
 		all = append(all, Finding{a, n})
 	}

@@ -21,14 +21,11 @@ func (g *graph) tangles() []*tangle {
 	var (
 		index = make([]int32, g.nodes) // when a node was met, from 1
 		low   = make([]int32, g.nodes) // the first node that its branch leads back to
-		inOne = make([]int32, len(g.r.h.Txns))
+		inOne = nones(len(g.r.h.Txns))
 		stack []int32
 		found []*tangle
 		met   int32
 	)
-	for i := range inOne {
-		inOne[i] = none
-	}
 	type frame struct {
 		node int32
 		next uint32

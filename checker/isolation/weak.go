@@ -71,10 +71,7 @@ func (r *record) sources(before func(a, b int32)) {
 
 // replaced adds the order of writes as reads of lists show it.
 func (r *record) replaced(before func(a, b int32)) {
-	last := make([]int32, len(r.h.Keys))
-	for k := range last {
-		last[k] = none
-	}
+	last := nones(len(r.h.Keys))
 	for s := len(r.h.Keys); s < len(r.writer) && r.h.Lists; s++ {
 		k, writer := r.key[s], r.writer[s]
 		if last[k] != none && writer != none && last[k] != writer {
@@ -88,10 +85,7 @@ func (r *record) replaced(before func(a, b int32)) {
 
 // inSessions adds the order within each session.
 func (r *record) inSessions(before func(a, b int32)) {
-	last := make([]int32, len(r.h.Sessions))
-	for s := range last {
-		last[s] = none
-	}
+	last := nones(len(r.h.Sessions))
 	for i, t := range r.h.Txns {
 		if !r.counts[i] {
 			continue

@@ -406,26 +406,19 @@ func (t teller) step(s Step) string {
 		return fmt.Sprintf("%s had committed before %s began", from, to)
 	}
 	key, a, b := t.key(s.Key), t.h.Ops[s.FromOp], t.h.Ops[s.ToOp]
-	write := func(op txn.Op) string {
-		if t.h.Lists {
-			return fmt.Sprintf("appended %s to it", t.value(op.Version))
-		}
-		return fmt.Sprintf("wrote %s to it", t.value(op.Version))
+	verb := "wrote"
+	if t.h.Lists {
+		verb = "appended"
 	}
-	switch {
-	case s.Kind == ReadWrite:
-		return fmt.Sprintf("%s read %s before %s %s", from, key, to, write(b))
-	case s.Kind == WriteRead && t.h.Lists:
-		return fmt.Sprintf("%s appended %s to %s before %s read it", from, t.value(a.Version), key, to)
-	case s.Kind == WriteRead:
-		return fmt.Sprintf("%s wrote %s to %s before %s read it", from, t.value(a.Version), key, to)
-	case t.h.Lists:
-		text := fmt.Sprintf("%s appended %s to %s before %s %s", from, t.value(a.Version), key, to, write(b))
-		if s.Witness != none && s.Witness != s.From && s.Witness != s.To {
-			text += ", as " + t.name(s.Witness) + " read"
-		}
-		return text
-	default:
-		return fmt.Sprintf("%s wrote %s to %s before %s %s", from, t.value(a.Version), key, to, write(b))
+	switch s.Kind {
+	case ReadWrite:
+		return fmt.Sprintf("%s read %s before %s %s %s to it", from, key, to, verb, t.value(b.Version))
+	case WriteRead:
+		return fmt.Sprintf("%s %s %s to %s before %s read it", from, verb, t.value(a.Version), key, to)
 	}
+	text := fmt.Sprintf("%s %s %s to %s before %s %s %s to it", from, verb, t.value(a.Version), key, to, verb, t.value(b.Version))
+	if t.h.Lists && s.Witness != none && s.Witness != s.From && s.Witness != s.To {
+		text += ", as " + t.name(s.Witness) + " read"
+	}
+	return text
 }

@@ -23,19 +23,18 @@ func (l linearizable) Initial() history.Initial { return l.initial }
 
 // begin puts the steps to the first state of a key before its history, whose events move back. So
 // every engine meets the first state, and each decision knows where the object's first values are from.
-func (l linearizable) begin(key string, h history.History) (history.History, beginning, error) {
-	steps, err := l.steps(key, h.Ops)
-	b := beginning{steps: steps, back: 2 * len(steps)}
-	if len(steps) == 0 {
-		return h, b, err
+func (l linearizable) begin(key string, h history.History) (_ history.History, steps int, err error) {
+	first, err := l.steps(key, h.Ops)
+	if len(first) == 0 {
+		return h, 0, err
 	}
-	h.Ops = slices.Concat(steps, h.Ops)
+	h.Ops = slices.Concat(first, h.Ops)
 	for i := range h.Ops {
-		moveOp(&h.Ops[i], b.back)
+		moveOp(&h.Ops[i], 2*len(first))
 	}
 	h.Faults = slices.Clone(h.Faults)
-	b.moveFaults(h.Faults, b.back)
-	return h, b, err
+	moveFaults(h.Faults, 2*len(first))
+	return h, len(first), err
 }
 
 // steps returns those to the first state of a key, see model.Begin.
@@ -43,27 +42,18 @@ func (l linearizable) steps(key string, ops []history.Op) ([]history.Op, error) 
 	return model.Begin(l.model, l.initial.Of(key), ops)
 }
 
-// beginning is what stands before the history of a key.
-type beginning struct {
-	steps []history.Op
-	back  int // by how many positions the history moved
-}
-
-// order takes the steps out of an order.
-func (b beginning) order(ids []int) []int {
-	if len(b.steps) == 0 {
-		return ids
-	}
+// orderWithoutSteps takes the steps out of an order.
+func orderWithoutSteps(ids []int) []int {
 	return slices.DeleteFunc(ids, func(id int) bool { return id < 0 })
 }
 
-// restore moves what a core tells of back to where it was.
-func (b beginning) restore(c *checker.Core) {
-	if len(b.steps) == 0 {
-		return
-	}
-	c.Each(func(op *history.Op) { moveOp(op, -b.back) })
-	b.moveFaults(c.Faults, -b.back)
+// asWritten shows a core as the history has it: not as the model read it, and not moved by the steps that begin added.
+func asWritten(c *checker.Core, steps int) {
+	c.Each(func(op *history.Op) {
+		*op = model.Plain(*op)
+		moveOp(op, -2*steps)
+	})
+	moveFaults(c.Faults, -2*steps)
 }
 
 func moveOp(op *history.Op, by int) {
@@ -71,7 +61,7 @@ func moveOp(op *history.Op, by int) {
 	op.Complete = history.Moved(op.Complete, by)
 }
 
-func (beginning) moveFaults(faults []history.Span, by int) {
+func moveFaults(faults []history.Span, by int) {
 	for i := range faults {
 		faults[i] = faults[i].Moved(by)
 	}

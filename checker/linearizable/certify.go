@@ -37,12 +37,13 @@ func Certify(p checker.Keyed, h history.History, v checker.Verdict) certificate.
 
 func certify(of certified, key string, ops []history.Op, v checker.Verdict) certificate.Key {
 	happened := slices.ContainsFunc(ops, func(op history.Op) bool { return op.Outcome == history.OK })
-	switch {
-	case v.Evidence != nil:
+	order, isOrder := v.Evidence.(*checker.Order)
+	switch core := checker.CoreOf(v.Evidence); {
+	case isOrder:
+		return certificate.Key{Key: key, Status: certificate.Valid, Order: order.IDs}
+	case core != nil:
 		steps, _ := of.steps(key, ops) // else there was no evidence
-		p := proofOf{model: of.Model(), steps: steps, ops: ops, key: certificate.Key{Key: key}}
-		v.Evidence.Visit(&p)
-		return p.key
+		return certificate.Key{Key: key, Status: certificate.Invalid, Violation: completed(of.Model(), steps, ops, *core)}
 	case v.Status == checker.Valid && !happened:
 		return certificate.Key{Key: key, Status: certificate.Valid}
 	case v.Status == checker.Valid:
@@ -51,22 +52,6 @@ func certify(of certified, key string, ops []history.Op, v checker.Verdict) cert
 		return certificate.Undecided(key, cmp.Or(v.Reason, "it was not judged"))
 	}
 }
-
-// proofOf is a visitor that makes the proof of a key out of the evidence of its verdict.
-type proofOf struct {
-	model      string
-	steps, ops []history.Op
-	key        certificate.Key
-}
-
-func (p *proofOf) Order(o *checker.Order) { p.key.Status, p.key.Order = certificate.Valid, o.IDs }
-
-func (p *proofOf) Core(c *checker.Core) {
-	p.key.Status, p.key.Violation = certificate.Invalid, completed(p.model, p.steps, p.ops, *c)
-}
-
-// Availability proves nothing of a key.
-func (*proofOf) Availability(*checker.Availability) {}
 
 // completed returns the operations of a core as a certificate has them, with what the verifier
 // does not let go: some models know more of what can be left out than it does. What they left

@@ -110,7 +110,7 @@ func (p portfolio) faultByZones(ctx context.Context, z *zones.Zones, wrong zones
 	position := p.shortestByZones(ctx, z, wrong, ops)
 	f := finding{culprit: ops[slices.IndexFunc(ops, func(op history.Op) bool { return op.Complete == position })], bad: ops}
 	if wrong, _, applies := z.Decide(position); applies {
-		core := minimize.Chosen(ops, z.Positions(z.Core(wrong, position)))
+		core := model.Chosen(ops, z.Positions(z.Core(wrong, position)))
 		if slices.Contains(core, f.culprit) { // else it shows only together with what it needs
 			f.bad = core
 		}
@@ -188,7 +188,7 @@ func (p portfolio) shortestDecided(ctx context.Context, d decider, ops []history
 		return a, suggested()
 	})
 	culprit := ops[ends[bad]]
-	return finding{culprit: culprit, why: decision.Why, parts: decision.Parts, bad: proven(ops, decision, culprit), essential: minimize.Chosen(ops, decision.Essential)}
+	return finding{culprit: culprit, why: decision.Why, parts: decision.Parts, bad: proven(ops, decision, culprit), essential: model.Chosen(ops, decision.Essential)}
 }
 
 // proven returns the operations of a proof, or all if it has none, as they were known at the end
@@ -196,7 +196,7 @@ func (p portfolio) shortestDecided(ctx context.Context, d decider, ops []history
 // did not do.
 func proven(ops []history.Op, decision model.Decision, culprit history.Op) []history.Op {
 	if decision.Proof != nil {
-		ops = minimize.Chosen(ops, decision.Proof)
+		ops = model.Chosen(ops, decision.Proof)
 	}
 	bad := minimize.Prefix(ops, culprit)
 	if decision.Parts != nil {

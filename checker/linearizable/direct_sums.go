@@ -68,7 +68,7 @@ func (p portfolio) decideBySums(ctx context.Context, ops []history.Op) direct {
 // out, if a step to a first state stands for it.
 func summedUp(ops []history.Op, terms model.Sums, proof *sums.Proof) finding {
 	f := finding{culprit: ops[proof.Culprit], steps: []history.Op{}}
-	f.bad = minimize.Prefix(minimize.Chosen(ops, proof.Ops), f.culprit)
+	f.bad = minimize.Prefix(model.Chosen(ops, proof.Ops), f.culprit)
 	if proof.First == sums.Nowhere {
 		f.steps = nil
 		return f

@@ -35,7 +35,7 @@ func (l linearizable) explain(ctx context.Context, key string, h history.History
 	core := e.Ops // with the steps
 	e.Ops = model.Apart(core)
 	explain.Follow(ctx, l.Object, e, l.limits.MemoryBytes)
-	e.Ops, e.Order = withoutSteps(slices.Clone(core)), slices.DeleteFunc(e.Order, func(id int) bool { return id < 0 })
+	e.Ops, e.Order = withoutSteps(slices.Clone(core)), orderWithoutSteps(e.Order)
 	from := culprit.Invoke
 	for _, op := range e.Ops {
 		from = min(from, op.Complete)

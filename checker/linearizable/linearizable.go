@@ -1,6 +1,7 @@
 package linearizable
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -38,11 +39,7 @@ func (l linearizable) Admit(in history.Input) error { return l.model.Admit(in) }
 
 // Check judges each key, see checker.Keyed.
 func (l linearizable) Check(ctx context.Context, h history.History, lim checker.Limits) checker.Verdict {
-	var verdicts []checker.Verdict
-	for key, ops := range h.ByKey() {
-		verdicts = append(verdicts, l.CheckKey(ctx, key, history.History{Ops: ops, Faults: h.Faults}, lim))
-	}
-	return checker.MergeKeys(l.Name(), verdicts...)
+	return checker.CheckKeys(ctx, l, h, lim)
 }
 
 // doubt says which key was not decided, why, and how far the search came. The steps to its first state
@@ -65,10 +62,7 @@ func (l linearizable) doubt(key string, operations, steps int, out outcome) stri
 
 // named returns the key as a sentence mentions it: quoted if it is empty.
 func named(key string) string {
-	if key == "" {
-		return `""`
-	}
-	return key
+	return cmp.Or(key, `""`)
 }
 
 func size(bytes int64) string {

@@ -31,7 +31,7 @@ func (l linearizable) CheckKey(ctx context.Context, key string, h history.Histor
 	v := checker.Verdict{Property: l.Name(), Key: key, Summary: checker.NothingProved}
 	operations := len(h.Ops)
 	h.Ops = model.Read(l.model, h.Ops)
-	h, b, err := l.begin(key, h)
+	h, steps, err := l.begin(key, h)
 	if err != nil {
 		v.Reason = fmt.Sprintf("key %s: %v", named(key), err)
 		return v
@@ -44,24 +44,18 @@ func (l linearizable) CheckKey(ctx context.Context, key string, h history.Histor
 			v.Summary += ": " + p.Promise()
 		}
 		if f.order != nil {
-			v.Evidence = &checker.Order{IDs: b.order(f.order)}
+			v.Evidence = &checker.Order{IDs: orderWithoutSteps(f.order)}
 		}
 	case engine.Illegal:
 		core := l.explain(ctx, key, h, f)
-		b.restore(core)
-		asWritten(core)
+		asWritten(core, steps)
 		core.Sentences = append(core.Sentences, began(key, l.initial.Of(key))...)
 		v.Status, v.Summary = checker.Invalid, "the history is not linearizable"
 		v.Reason, v.Evidence = core.Sentences[0], core
 	default:
-		v.Reason = l.doubt(key, operations, len(b.steps), f.outcome)
+		v.Reason = l.doubt(key, operations, steps, f.outcome)
 	}
 	return v
-}
-
-// asWritten shows the operations of a core as the history has them, and not as the model read them.
-func asWritten(c *checker.Core) {
-	c.Each(func(op *history.Op) { *op = model.Plain(*op) })
 }
 
 // finding is the answer for the operations of one key. Where it is illegal, bad is a part

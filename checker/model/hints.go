@@ -50,3 +50,12 @@ func Relevant(ops []history.Op) []history.Op {
 		return op.Outcome == history.Failed || op.Outcome == history.Unknown && op.In.F == history.Read
 	})
 }
+
+// Chosen returns the operations at some positions.
+func Chosen(ops []history.Op, positions []int) []history.Op {
+	some := make([]history.Op, len(positions))
+	for n, at := range positions {
+		some[n] = ops[at]
+	}
+	return some
+}

@@ -205,11 +205,10 @@ func (Bank) Step(s BankState, op history.Op) (next BankState, ok bool) {
 // add puts an amount into an account, unless what that holds is never known.
 func (s BankState) add(account history.Value, amount int64) BankState {
 	account = accountOf(account)
-	if hidden, _ := s.dict.get(unshown); hidden != history.Absent {
-		for other := range hidden.Elements() {
-			if other == account {
-				return s
-			}
+	hidden, _ := s.dict.get(unshown)
+	for other := range hidden.Elements() {
+		if other == account {
+			return s
 		}
 	}
 	return BankState{s.dict.plus(account, amount)}
@@ -319,7 +318,7 @@ func (Bank) Explain(ops, some []history.Op, _ history.Op) []string {
 		return nil
 	}
 	claim := fmt.Sprintf("%s's read%s found %s", who(last), last.On(), last.Out.Value)
-	reads := readsOf(some)
+	reads := withFunc(some, history.Read)
 	was, by, known := total(ops, reads[0])
 	if is := found.sum(); known && is != was && len(reads) <= 2 && (len(reads) == 2 || by == "") {
 		if by == "" {
@@ -331,26 +330,18 @@ func (Bank) Explain(ops, some []history.Op, _ history.Op) []string {
 		}
 		return telling(fmt.Sprintf("%s, which makes %d, but %s %d: %s", claim, is, by, was, change))
 	}
-	var moved []string
-	for _, op := range some {
-		if op.In.F == history.Transfer {
-			moved = append(moved, op.Request())
-		}
-	}
-	together := ""
+	moved, together := withFunc(some, history.Transfer), ""
 	if len(moved) > 0 {
-		together = " together with " + history.Enumerate(moved)
+		together = " together with " + requests(moved)
 	}
 	switch {
 	case len(reads) == 1:
 		return telling(fmt.Sprintf("%s, but no combination of the transfers begun by then leads there%s", claim, together))
 	case len(reads) == 2:
 		first := reads[0]
-		outside := func(op history.Op) bool {
-			return op.In.F == history.Transfer && !(precedes(first, op) && precedes(op, last))
-		}
-		if len(moved) > 0 && !slices.ContainsFunc(some, outside) {
-			return telling(fmt.Sprintf("%s after %s's read%s had found %s, but %s had been acknowledged in between, and no other transfers make up for that", claim, who(first), first.On(), first.Out.Value, history.Enumerate(moved)))
+		outside := func(op history.Op) bool { return !precedes(first, op) || !precedes(op, last) }
+		if len(moved) > 0 && !slices.ContainsFunc(moved, outside) {
+			return telling(fmt.Sprintf("%s after %s's read%s had found %s, but %s had been acknowledged in between, and no other transfers make up for that", claim, who(first), first.On(), first.Out.Value, requests(moved)))
 		}
 		return telling(fmt.Sprintf("%s, and %s's read%s found %s: no combination of transfers leads from one to the other%s", claim, who(first), first.On(), first.Out.Value, together))
 	default:

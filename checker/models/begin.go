@@ -47,11 +47,14 @@ func presenceOf(op history.Op, told string) string {
 }
 
 // holding returns the steps of a cell that begins with any value.
-func holding(v history.Value) ([]history.Op, error) {
+func holding(v history.Value) ([]history.Op, error) { return oneStep(history.Write, v) }
+
+// oneStep returns the step that puts v into an object, or none if v is Absent.
+func oneStep(f history.Func, v history.Value) ([]history.Op, error) {
 	if v == history.Absent {
 		return nil, nil
 	}
-	return []history.Op{step(history.Write, v)}, nil
+	return []history.Op{step(f, v)}, nil
 }
 
 // Begin takes any value, such as 17.
@@ -118,10 +121,7 @@ func (Mutex) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 
 // Begin takes the name of who holds the mutex.
 func (OwnedMutex) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
-	if v == history.Absent {
-		return nil, nil
-	}
-	return []history.Op{step(history.Acquire, v)}, nil
+	return oneStep(history.Acquire, v)
 }
 
 // Begin takes the last token that was given back, or {"held": token}.
@@ -150,14 +150,10 @@ func (Lease) Begin(v history.Value, ops []history.Op) ([]history.Op, error) {
 
 // Begin takes the number of permits.
 func (m Semaphore) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
-	if v == history.Absent {
-		return nil, nil
-	}
-	permits := step(history.Write, v)
-	if m.Admit(permits.In) != nil {
+	if v != history.Absent && m.Admit(history.Input{F: history.Write, Value: v}) != nil {
 		return nil, fmt.Errorf("a semaphore begins with 1 to %d permits, such as 3", int64(permitsMax))
 	}
-	return []history.Op{permits}, nil
+	return holding(v)
 }
 
 // Begin takes the list of the elements.
@@ -170,10 +166,7 @@ func (Counter) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	if _, ok := whole(v, startMax); !ok && v != history.Absent {
 		return nil, fmt.Errorf("a counter begins with a whole number from -%d to %d, such as 100", int64(startMax), int64(startMax))
 	}
-	if v == history.Absent {
-		return nil, nil
-	}
-	return []history.Op{step(history.Add, v)}, nil
+	return oneStep(history.Add, v)
 }
 
 // startMax bounds the numbers with which something begins, so that no history makes them overflow.

@@ -3,6 +3,7 @@ package models
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"senkei/history"
 )
@@ -11,7 +12,7 @@ import (
 func (Counter) Explain(ops, some []history.Op, _ history.Op) []string {
 	last := some[len(some)-1]
 	found, isNumber := numberOf(last.Out.Value)
-	switch reads := readsOf(some); {
+	switch reads := withFunc(some, history.Read); {
 	case last.In.F != history.Read:
 		return nil
 	case !isNumber:
@@ -25,13 +26,9 @@ func (Counter) Explain(ops, some []history.Op, _ history.Op) []string {
 	}
 }
 
-func readsOf(some []history.Op) (reads []history.Op) {
-	for _, op := range some {
-		if op.In.F == history.Read {
-			reads = append(reads, op)
-		}
-	}
-	return reads
+// withFunc returns the operations of one function.
+func withFunc(some []history.Op, f history.Func) []history.Op {
+	return slices.DeleteFunc(slices.Clone(some), func(op history.Op) bool { return op.In.F != f })
 }
 
 // numberOf returns what a read of a counter says: nothing is 0.

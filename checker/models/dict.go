@@ -72,6 +72,12 @@ func (d dict) get(key history.Value) (history.Value, bool) {
 	return s.leaf.Value().value, true
 }
 
+// at returns the value of a key that is a number; Absent if the dict lacks it.
+func (d dict) at(n int64) history.Value {
+	v, _ := d.get(history.Int(n))
+	return v
+}
+
 func (d dict) has(key history.Value) bool {
 	_, ok := d.get(key)
 	return ok

@@ -61,12 +61,12 @@ func allBy(name string, some []history.Op) bool {
 
 // allOf reports whether all operations are of one function.
 func allOf(some []history.Op, f history.Func) bool {
-	for _, op := range some {
-		if op.In.F != f {
-			return false
-		}
-	}
-	return len(some) > 0
+	return len(some) > 0 && !slices.ContainsFunc(some, func(op history.Op) bool { return op.In.F != f })
+}
+
+// allBefore reports whether all operations had ended when last began.
+func allBefore(some []history.Op, last history.Op) bool {
+	return !slices.ContainsFunc(some, func(op history.Op) bool { return !precedes(op, last) })
 }
 
 // telling makes sentences of what is told.

@@ -34,14 +34,9 @@ type FIFOQueueState struct {
 func (s FIFOQueueState) String() string {
 	var items []history.Value
 	for n := s.head; n < s.tail; n++ {
-		items = append(items, s.at(n))
+		items = append(items, s.elements.at(n))
 	}
 	return enumerate("[", items, "]")
-}
-
-func (s FIFOQueueState) at(n int64) history.Value {
-	v, _ := s.elements.get(history.Int(n))
-	return v
 }
 
 func (s FIFOQueueState) pop() FIFOQueueState {
@@ -61,8 +56,8 @@ func (FIFOQueue) Admit(in history.Input) error {
 	return only(in, history.Enqueue, history.Dequeue, history.Drain)
 }
 
-func (m FIFOQueue) Hints() model.Hints[FIFOQueueState] {
-	return model.Hints[FIFOQueueState]{Kind: m.kind, StateBytes: func(s FIFOQueueState) int { return s.elements.bytes() + s.turns.bytes() }, Removable: marking(foundEmpty)}
+func (FIFOQueue) Hints() model.Hints[FIFOQueueState] {
+	return model.Hints[FIFOQueueState]{Kind: kindOfTaking, StateBytes: func(s FIFOQueueState) int { return s.elements.bytes() + s.turns.bytes() }, Removable: marking(foundEmpty)}
 }
 
 func (FIFOQueue) Init() FIFOQueueState { return FIFOQueueState{} }
@@ -78,7 +73,7 @@ func (FIFOQueue) Step(s FIFOQueueState, op history.Op) (next FIFOQueueState, ok 
 		turns, inTurn := s.turns.after(op.In)
 		s.turns = turns
 		// Nothing is never an element, so it stands for the empty queue.
-		return s.pop(), inTurn && (!told(op) || op.Out.Value == s.at(s.head))
+		return s.pop(), inTurn && (!told(op) || op.Out.Value == s.elements.at(s.head))
 	case history.Drain:
 		return FIFOQueueState{head: s.tail, tail: s.tail, turns: s.turns}, !told(op) || s.equals(op.Out.Value)
 	default:
@@ -91,7 +86,7 @@ func (FIFOQueue) Step(s FIFOQueueState, op history.Op) (next FIFOQueueState, ok 
 func (s FIFOQueueState) equals(list history.Value) bool {
 	n := s.head
 	for v := range list.Elements() {
-		if n == s.tail || v != s.at(n) {
+		if n == s.tail || v != s.elements.at(n) {
 			return false
 		}
 		n++
@@ -109,18 +104,18 @@ func (FIFOQueue) Why(s FIFOQueueState, op history.Op) string {
 	case s.head == s.tail:
 		return fmt.Sprintf("it returned %s but the queue was empty", op.Out.Value)
 	default:
-		return fmt.Sprintf("it returned %s but the oldest element was %s", op.Out.Value, s.at(s.head))
+		return fmt.Sprintf("it returned %s but the oldest element was %s", op.Out.Value, s.elements.at(s.head))
 	}
 }
 
-// foundEmpty reports whether op is a dequeue that found its queue empty, which changes nothing.
-// What may be gone from an unordered one by then may just as well go later.
+// foundEmpty reports whether op is a dequeue or a pop that found nothing, which changes nothing.
+// What may be gone from an unordered queue by then may just as well go later.
 func foundEmpty(op *history.Op) bool {
-	return op.In.F == history.Dequeue && told(*op) && op.Out.Value == history.Absent
+	return goesBy(*op) && told(*op) && op.Out.Value == history.Absent
 }
 
-// kind knows dequeues that found the queue empty.
-func (FIFOQueue) kind(op *history.Op) model.Kind {
+// kindOfTaking knows dequeues and pops that found nothing.
+func kindOfTaking(op *history.Op) model.Kind {
 	if foundEmpty(op) && op.In.Expect == history.Absent { // a turn is remembered
 		return model.Finds
 	}

@@ -77,7 +77,7 @@ func lineUp(ops []history.Op) (moments []moment, ok bool) {
 		if k < len(empties) {
 			group, rest = q.partAt(empties[k], stays)
 		}
-		line, ok := inLine(group, followers(ops, group))
+		line, ok := inLine(group, followers(ops, group, func(s stay) int { return s.dequeue }))
 		if !ok {
 			return nil, false
 		}

@@ -73,12 +73,9 @@ func (Lease) Decide(ops []history.Op) (model.Decision, bool) {
 	why := "token %d was given although %d had been given before"
 	switch {
 	case before == after:
-		why = "token %d was released before it was given"
+		return refuted(l.proof(ops, early.op, late.op), "token %d was released before it was given", after), true
 	case ops[late.op].In.F == history.Release:
 		why = "the lease was released with token %d although %d had been given before"
-	}
-	if before == after {
-		return refuted(l.proof(ops, early.op, late.op), why, after), true
 	}
 	return refuted(l.proof(ops, early.op, late.op), why, after, before), true
 }
@@ -179,21 +176,15 @@ func (l leases) ranked(ops []history.Op) []ranked {
 			some = append(some, ranked{op: i, invoke: op.Invoke, complete: endOf(op)})
 		}
 	}
-	order := make([]int, len(some))
-	for n := range order {
-		order[n] = n
+	order := make([]*ranked, len(some))
+	for n := range some {
+		order[n] = &some[n]
 	}
-	released := func(n int) int {
-		if ops[some[n].op].In.F == history.Release {
-			return 1
-		}
-		return 0
-	}
-	slices.SortFunc(order, func(a, b int) int {
-		return cmp.Or(cmp.Compare(l.tokenOf(ops, some[a].op), l.tokenOf(ops, some[b].op)), cmp.Compare(released(a), released(b)))
+	slices.SortFunc(order, func(a, b *ranked) int {
+		return cmp.Or(cmp.Compare(l.tokenOf(ops, a.op), l.tokenOf(ops, b.op)), cmp.Compare(ops[a.op].In.F, ops[b.op].In.F)) // "acquire" < "release"
 	})
-	for rank, n := range order {
-		some[n].least, some[n].most = rank, rank
+	for rank, r := range order {
+		r.least, r.most = rank, rank
 	}
 	return some
 }

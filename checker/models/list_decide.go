@@ -27,18 +27,7 @@ func (List) Decide(ops []history.Op) (model.Decision, bool) {
 	if wrong := l.learn(); wrong != nil {
 		return *wrong, true
 	}
-	some := l.ranks()
-	_, late, found := crossed(some)
-	if !found {
-		return model.Decision{Legal: true}, true
-	}
-	early := cheapest(some, late, func(r ranked) int {
-		if ops[r.op].In.F == history.Append && ops[late.op].In.F == history.Read {
-			return 0 // that costs no second read
-		}
-		return r.least
-	})
-	return l.membership().refute(early.op, late.op), true
+	return l.membership().decide(l.ranks()), true
 }
 
 // Order returns the order by rank. An append of unknown outcome stands in it if a read returned
@@ -86,14 +75,16 @@ func (l *listReads) learn() *model.Decision {
 		if v != history.Absent && !strings.HasPrefix(string(v), "[") {
 			return new(refuted([]int{i}, "a read returned %s, which is not a list", v))
 		}
-		l.consider(v, i)
+		if l.witness == nowhere || len(v) > len(l.longest) {
+			l.longest, l.witness = v, i
+		}
 	}
 	l.places = slices.Repeat([]int{nowhere}, len(l.ops))
 	for v := range l.longest.Elements() {
 		if wrong := l.place(v, l.witness); wrong != nil {
 			return wrong
 		}
-		l.places[l.appends[v]] = l.size()
+		l.places[l.appends[v]] = len(l.elements)
 		l.grow(v)
 	}
 	for _, i := range l.reads {
@@ -121,7 +112,7 @@ func (l *listReads) place(v history.Value, read int) *model.Decision {
 func (l *listReads) disagree(v history.Value, read int) *model.Decision {
 	at := 0
 	for here := range v.Elements() {
-		if there := l.at(at); here != there {
+		if there := l.elements[at]; here != there {
 			if by, appended := l.appends[here]; !appended || l.places[by] != nowhere && l.places[by] < at {
 				return l.place(here, read)
 			}
@@ -149,7 +140,7 @@ func (l *listReads) ranks() []ranked {
 			r.least = 2 * (l.places[i] + 1)
 			r.most = r.least
 		case told(*op):
-			r.least, r.most = 2*(l.size()+1), anyRank
+			r.least, r.most = 2*(len(l.elements)+1), anyRank
 		default:
 			continue
 		}

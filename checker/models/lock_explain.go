@@ -143,13 +143,8 @@ func tokensWrong(kind string, some []history.Op) []string {
 // never have returned their tokens.
 func tokenTooSmall(lock string, some []history.Op) []string {
 	last, others := some[len(some)-1], some[:len(some)-1]
-	if last.In.F != history.Acquire || last.Out.Value == history.Absent {
+	if last.In.F != history.Acquire || last.Out.Value == history.Absent || !allBefore(others, last) {
 		return nil
-	}
-	for _, op := range others {
-		if !precedes(op, last) {
-			return nil
-		}
 	}
 	return telling(fmt.Sprintf("%s gave %s token %s, which is too small: %s had acquired or released it with tokens of their own before", lock, who(last), last.Out.Value, processes(others)))
 }

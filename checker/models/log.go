@@ -26,16 +26,11 @@ type LogState struct{ dict dict }
 
 func (s LogState) length() int64 { return int64(s.dict.size) }
 
-func (s LogState) at(offset int64) history.Value {
-	v, _ := s.dict.get(history.Int(offset))
-	return v
-}
-
 // String returns the entries in their order, such as "[1, 2]".
 func (s LogState) String() string {
 	var items []history.Value
 	for offset := range s.length() {
-		items = append(items, s.at(offset))
+		items = append(items, s.dict.at(offset))
 	}
 	return enumerate("[", items, "]")
 }
@@ -75,7 +70,7 @@ func (s LogState) holds(op history.Op) bool {
 	offset, _ := whole(op.In.Value, math.MaxInt64)
 	first := offset
 	for v := range op.Out.Value.Elements() {
-		if offset >= s.length() || v != s.at(offset) {
+		if offset >= s.length() || v != s.dict.at(offset) {
 			return false
 		}
 		offset++
@@ -93,8 +88,8 @@ func (Log) Why(s LogState, op history.Op) string {
 		if offset >= s.length() {
 			return fmt.Sprintf("it returned %s at offset %d but the log had %d entries", v, offset, s.length())
 		}
-		if v != s.at(offset) {
-			return fmt.Sprintf("it returned %s at offset %d but that held %s", v, offset, s.at(offset))
+		if v != s.dict.at(offset) {
+			return fmt.Sprintf("it returned %s at offset %d but that held %s", v, offset, s.dict.at(offset))
 		}
 		offset++
 	}

@@ -21,20 +21,11 @@ func (Log) Explain(ops, some []history.Op, _ history.Op) []string {
 	if len(some) == 1 || last.In.F != history.Poll || len(foundBy(last)) > 0 { // it need not have returned more
 		return tooOften(ops, some, "appended")
 	}
-	var entries []string
-	for _, op := range some[:len(some)-1] {
-		if op.In.F != history.Append || !precedes(op, last) {
-			return nil
-		}
-		entries = append(entries, op.Request())
+	others := some[:len(some)-1]
+	if !allOf(others, history.Append) || !allBefore(others, last) {
+		return nil
 	}
-	return telling(fmt.Sprintf("%s's %s%s returned nothing, but the log was longer: %s had been acknowledged before the poll began", who(last), pollOf(last), last.On(), history.Enumerate(entries)))
-}
-
-// pollOf names a poll without its key.
-func pollOf(op history.Op) string {
-	op.In.Key = ""
-	return op.In.String()
+	return telling(fmt.Sprintf("%s returned nothing, but the log was longer: %s had been acknowledged before the poll began", last.Request(), requests(others)))
 }
 
 // offsetsWrong explains an offset that holds two entries, lies beyond the end of the log, or is lower than an earlier one.
@@ -56,10 +47,11 @@ func offsetsWrong(ops, some []history.Op) []string {
 	}
 	x, isOffset := whole(first.Out.Value, math.MaxInt64)
 	y, isOffsetToo := whole(last.Out.Value, math.MaxInt64)
-	if first.In.F == history.Append && last.In.F == history.Append && isOffset && isOffsetToo && x == y {
+	offsets := allOf(some, history.Append) && isOffset && isOffsetToo
+	if offsets && x == y {
 		return telling(fmt.Sprintf("offset %d was given twice: to %s and to %s", x, first.Request(), last.Request()))
 	}
-	if first.In.F == history.Append && last.In.F == history.Append && isOffset && isOffsetToo && y < x && precedes(first, last) {
+	if offsets && y < x && precedes(first, last) {
 		return telling(fmt.Sprintf("%s got offset %d after %s had got offset %d", last.Request(), y, first.Request(), x))
 	}
 	return nil
@@ -69,12 +61,7 @@ func offsetsWrong(ops, some []history.Op) []string {
 func offsetTaken(some []history.Op) []string {
 	last, others := some[len(some)-1], some[:len(some)-1]
 	offset, isOffset := whole(last.Out.Value, math.MaxInt64)
-	for _, op := range others {
-		if op.In.F != history.Append || !precedes(op, last) {
-			return nil
-		}
-	}
-	if !isOffset || offset >= int64(len(others)) {
+	if !isOffset || offset >= int64(len(others)) || !allOf(others, history.Append) || !allBefore(others, last) {
 		return nil
 	}
 	return telling(fmt.Sprintf("%s got offset %d, but the log was longer: %s had been acknowledged before the append began", last.Request(), offset, requests(others)))

@@ -17,6 +17,21 @@ type membership struct {
 	shows func(v history.Value) int // position of a read that returned v
 }
 
+// decide answers for operations with their ranks: they are legal unless two of them crossed.
+func (m membership) decide(some []ranked) model.Decision {
+	_, late, found := crossed(some)
+	if !found {
+		return model.Decision{Legal: true}
+	}
+	early := cheapest(some, late, func(r ranked) int {
+		if m.ops[r.op].In.F != history.Read && m.ops[late.op].In.F == history.Read {
+			return 0 // that costs no second read
+		}
+		return r.least
+	})
+	return m.refute(early.op, late.op)
+}
+
 // refute explains two operations that crossed: no order has early before late, and yet it had
 // ended before that began.
 func (m membership) refute(early, late int) model.Decision {

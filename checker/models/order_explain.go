@@ -11,15 +11,6 @@ import (
 // contrary tells of two reads, each of which lacks what the other one returned, though nothing is ever
 // removed.
 func contrary(a, b history.Op) []string {
-	lacking := func(found, by history.Op) history.Value {
-		theirs := foundBy(by)
-		for _, v := range foundBy(found) {
-			if !slices.Contains(theirs, v) {
-				return v
-			}
-		}
-		return history.Absent
-	}
 	x, y := lacking(a, b), lacking(b, a)
 	if x == history.Absent || y == history.Absent {
 		return nil
@@ -79,14 +70,11 @@ func wrongOrder(ops []history.Op, read history.Op, places map[history.Value]int)
 func tooFew(some []history.Op) []string {
 	last, others := some[len(some)-1], some[:len(some)-1]
 	found := foundBy(last)
-	if puts(last.In.F) || goesBy(last) && len(found) > 0 {
+	if puts(last.In.F) || goesBy(last) && len(found) > 0 || !allBefore(others, last) || slices.ContainsFunc(others, func(op history.Op) bool { return !puts(op.In.F) }) {
 		return nil
 	}
 	came := map[history.Value]int{}
 	for _, op := range others {
-		if !puts(op.In.F) || !precedes(op, last) {
-			return nil
-		}
 		came[op.In.Value]++
 	}
 	why := ""

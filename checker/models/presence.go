@@ -3,6 +3,7 @@ package models
 import (
 	"iter"
 	"math/bits"
+	"slices"
 )
 
 // presence counts, for each moment, what is there. It is a segment tree (Bentley, "Solutions to
@@ -63,11 +64,7 @@ type pushes struct {
 
 func newPushes(ops int) *pushes {
 	leaves := 1 << bits.Len(uint(ops))
-	p := &pushes{leaves, make([]int32, 2*leaves), make([]int32, ops)}
-	for i := range p.last {
-		p.last[i] = nowhere
-	}
-	return p
+	return &pushes{leaves, slices.Repeat([]int32{nowhere}, 2*leaves), make([]int32, ops)}
 }
 
 // set says that the push of an element had ended before a moment; nowhere takes it out.

@@ -66,7 +66,7 @@ func (PriorityQueue) Admit(in history.Input) error {
 func (PriorityQueue) Read(ops []history.Op) []history.Op { return model.Gradual(ops) }
 
 func (m PriorityQueue) Hints() model.Hints[PriorityQueueState] {
-	return model.Hints[PriorityQueueState]{Kind: FIFOQueue{}.kind, StateBytes: func(s PriorityQueueState) int { return s.dict.bytes() + s.turns.bytes() }, Removable: marking(foundEmpty)}
+	return model.Hints[PriorityQueueState]{Kind: kindOfTaking, StateBytes: func(s PriorityQueueState) int { return s.dict.bytes() + s.turns.bytes() }, Removable: marking(foundEmpty)}
 }
 
 func (PriorityQueue) Init() PriorityQueueState { return PriorityQueueState{} }

@@ -47,20 +47,10 @@ func decidePriority(ops []history.Op) (model.Decision, bool) {
 
 // inTurn reports whether what drains returned leaves in the order in which it stands there.
 func (l leaving) inTurn() bool {
-	var drained []int
-	for i, e := range l.elements {
-		if e.dequeue != nowhere && hasTurn(l.ops[e.dequeue]) {
-			drained = append(drained, i)
-		}
-	}
-	slices.SortFunc(drained, func(a, b int) int { return cmp.Compare(l.elements[a].dequeue, l.elements[b].dequeue) })
-	last := map[history.Value]int{} // by drain
-	for _, i := range drained {
-		drain, _ := model.TurnOf(l.ops[l.elements[i].dequeue].In)
-		if before, follows := last[drain]; follows && cmp.Or(cmp.Compare(l.leaves[before], l.leaves[i]), cmp.Compare(before, i)) > 0 {
+	for before, next := range followers(l.ops, l.elements, func(e queued) int { return e.dequeue }) {
+		if next != nowhere && cmp.Or(cmp.Compare(l.leaves[before], l.leaves[next]), cmp.Compare(before, int(next))) > 0 {
 			return false
 		}
-		last[drain] = i
 	}
 	return true
 }
@@ -174,9 +164,7 @@ func newLeaving(ops []history.Op, elements []queued) leaving {
 			l.stuck = i
 			break
 		}
-		for m := l.free.from(firstBehind(ops, e.entered)); m < l.leaves[i]; m = l.free.from(m) {
-			l.free.skip(m)
-		}
+		l.free.skipAll(firstBehind(ops, e.entered), l.leaves[i])
 	}
 	return l
 }

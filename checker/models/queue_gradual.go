@@ -106,18 +106,18 @@ func dequeuesApart(ops []history.Op) (apart []history.Op, from []int) {
 
 // followers returns for each element of a group the one that the same gradual drain returned next, as
 // indexes; nowhere where there is none.
-func followers(ops []history.Op, group []stay) []int32 {
+func followers[E any](ops []history.Op, group []E, dequeue func(E) int) []int32 {
 	next := slices.Repeat([]int32{nowhere}, len(group))
 	var drained []int32
-	for i, s := range group {
-		if s.dequeue != nowhere && hasTurn(ops[s.dequeue]) {
+	for i, e := range group {
+		if by := dequeue(e); by != nowhere && hasTurn(ops[by]) {
 			drained = append(drained, int32(i))
 		}
 	}
-	slices.SortFunc(drained, func(a, b int32) int { return cmp.Compare(group[a].dequeue, group[b].dequeue) })
+	slices.SortFunc(drained, func(a, b int32) int { return cmp.Compare(dequeue(group[a]), dequeue(group[b])) })
 	last := map[history.Value]int32{} // by drain
 	for _, i := range drained {
-		drain, _ := model.TurnOf(ops[group[i].dequeue].In)
+		drain, _ := model.TurnOf(ops[dequeue(group[i])].In)
 		if before, follows := last[drain]; follows {
 			next[before] = i
 		}

@@ -3,6 +3,7 @@ package models
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"senkei/history"
 )
@@ -89,6 +90,13 @@ func (s skips) from(i int) int {
 // skip leaves a number out.
 func (s skips) skip(i int) { s[i] = int32(i + 1) }
 
+// skipAll leaves out the numbers from one up to, but not including, another.
+func (s skips) skipAll(from, until int) {
+	for i := s.from(from); i < until; i = s.from(i) {
+		s.skip(i)
+	}
+}
+
 // endedBy reports whether one of ops was known to have ended by a moment.
 func endedBy(ops []history.Op, op, moment int) bool {
 	return moment == len(ops) || ops[op].Complete < ops[moment].Invoke
@@ -96,11 +104,5 @@ func endedBy(ops []history.Op, op, moment int) bool {
 
 // firstBehind returns the first moment after a position in the history.
 func firstBehind(ops []history.Op, position int) int {
-	i, _ := slices.BinarySearchFunc(ops, position, func(op history.Op, at int) int {
-		if op.Invoke > at {
-			return 1
-		}
-		return -1
-	})
-	return i
+	return sort.Search(len(ops), func(i int) bool { return ops[i].Invoke > position })
 }

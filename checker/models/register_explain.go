@@ -55,9 +55,10 @@ func (t explanation) wronglyRefused() []string {
 // operation found it, or of one that began there and was not found. That need not be the culprit: it may be what the culprit turned out not to have
 // stored.
 func (t explanation) neverStored() []string {
+	brings := func(op *history.Op) bool { return op.In.F != history.CAS || op.In.Expect != op.In.Value } // where it was not yet
 	for _, op := range append([]history.Op{t.culprit}, t.some...) {
 		v, ok := saw(op)
-		if ok && v != history.Absent && (t.timesStored(v) == 0 || len(t.some) == 1 && op.ID == t.some[0].ID && !t.cameIn(v)) {
+		if ok && v != history.Absent && (len(t.storers(v)) == 0 || len(t.some) == 1 && op.ID == t.some[0].ID && !slices.ContainsFunc(t.storers(v), brings)) {
 			return telling(claim(op, v) + t.whyNot(op, v))
 		}
 		if first := t.first(); ok && v == history.Absent && first != history.Absent && len(t.some) == 1 {
@@ -347,32 +348,17 @@ func left(op history.Op) (history.Value, bool) {
 	return saw(op)
 }
 
-// cameIn reports whether an operation may have stored v where it was not yet, by the time the culprit
-// ended.
-func (t explanation) cameIn(v history.Value) bool {
-	for i := range t.ops {
-		if op := &t.ops[i]; op.In.Value != v || op.Invoke > t.culprit.Complete || op.In.F == history.CAS && op.In.Expect == v {
-			continue
-		}
-		if _, ok := stores(t.ops[i]); ok {
-			return true
-		}
-	}
-	return false
-}
-
-// timesStored counts the operations that may have stored v by the time the culprit ended.
-func (t explanation) timesStored(v history.Value) int {
-	n := 0
+// storers returns the operations that may have stored v by the time the culprit ended.
+func (t explanation) storers(v history.Value) (all []*history.Op) {
 	for i := range t.ops { // an operation is too large to copy it just for a look
 		if op := &t.ops[i]; op.In.Value != v || op.Invoke > t.culprit.Complete {
 			continue
 		}
 		if _, ok := stores(t.ops[i]); ok {
-			n++
+			all = append(all, &t.ops[i])
 		}
 	}
-	return n
+	return all
 }
 
 // onlyOnce reports whether v came into the register at most once: by one operation or, if
@@ -381,5 +367,5 @@ func (t explanation) onlyOnce(v history.Value) bool {
 	if v == history.Absent {
 		return t.first() == history.Absent && !slices.ContainsFunc(t.ops, func(op history.Op) bool { return op.In.F == history.Delete })
 	}
-	return t.timesStored(v) == 1
+	return len(t.storers(v)) == 1
 }

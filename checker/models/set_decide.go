@@ -30,18 +30,7 @@ func (Set) Decide(ops []history.Op) (model.Decision, bool) {
 	if wrong := s.rank(ops); wrong != nil {
 		return *wrong, true
 	}
-	some := s.ranks(ops)
-	_, late, found := crossed(some)
-	if !found {
-		return model.Decision{Legal: true}, true
-	}
-	early := cheapest(some, late, func(r ranked) int {
-		if ops[r.op].In.F == history.Add && ops[late.op].In.F == history.Read {
-			return 0 // that costs no second read
-		}
-		return r.least
-	})
-	return s.membership(ops).refute(early.op, late.op), true
+	return s.membership(ops).decide(s.ranks(ops)), true
 }
 
 // Order returns the order by rank. An add of unknown outcome stands in it if it is the one

@@ -64,14 +64,10 @@ const shown = 20
 // enumerate writes the elements of a state, such as "{1, 2}".
 func enumerate(open string, items []history.Value, end string) string {
 	var texts []string
-	for i, item := range items {
-		if i == shown {
-			texts = append(texts, fmt.Sprintf("… %d more", len(items)-shown))
-			break
-		}
+	for _, item := range items {
 		texts = append(texts, item.String())
 	}
-	return open + strings.Join(texts, ", ") + end
+	return open + history.Some(texts, shown) + end
 }
 
 // observing returns the kind of operations of which these functions only find something.

@@ -19,22 +19,16 @@ var (
 	_ model.Hinter[StackState]    = Stack{}
 )
 
-// StackState holds the elements by their height.
+// StackState holds the elements by their height, from 1.
 type StackState struct{ dict dict }
 
 // String returns the elements, the top one first, such as "[2, 1]".
 func (s StackState) String() string {
 	var items []history.Value
 	for height := s.dict.size; height > 0; height-- {
-		items = append(items, s.at(height))
+		items = append(items, s.dict.at(int64(height)))
 	}
 	return enumerate("[", items, "]")
-}
-
-// at returns the element at a height, from 1; Absent where there is none.
-func (s StackState) at(height int) history.Value {
-	v, _ := s.dict.get(history.Int(int64(height)))
-	return v
 }
 
 func (Stack) ID() string   { return "stack" }
@@ -43,8 +37,8 @@ func (Stack) Name() string { return "stack" }
 // Admit knows push and pop.
 func (Stack) Admit(in history.Input) error { return only(in, history.Push, history.Pop) }
 
-func (m Stack) Hints() model.Hints[StackState] {
-	return model.Hints[StackState]{Kind: m.kind, StateBytes: func(s StackState) int { return s.dict.bytes() }, Removable: marking(poppedNothing)}
+func (Stack) Hints() model.Hints[StackState] {
+	return model.Hints[StackState]{Kind: kindOfTaking, StateBytes: func(s StackState) int { return s.dict.bytes() }, Removable: marking(foundEmpty)}
 }
 
 func (Stack) Init() StackState { return StackState{} }
@@ -57,7 +51,7 @@ func (Stack) Step(s StackState, op history.Op) (next StackState, ok bool) {
 		return StackState{s.dict.put(history.Int(int64(top+1)), op.In.Value)}, true
 	case history.Pop:
 		// Nothing is never an element, so it stands for the empty stack.
-		if ok = !told(op) || op.Out.Value == s.at(top); top > 0 && ok {
+		if ok = !told(op) || op.Out.Value == s.dict.at(int64(top)); top > 0 && ok {
 			return StackState{s.dict.remove(history.Int(int64(top)))}, true
 		}
 		return s, ok
@@ -71,17 +65,5 @@ func (Stack) Why(s StackState, op history.Op) string {
 	if s.dict.size == 0 {
 		return fmt.Sprintf("it returned %s but the stack was empty", op.Out.Value)
 	}
-	return fmt.Sprintf("it returned %s but %s was on top", op.Out.Value, s.at(s.dict.size))
-}
-
-// poppedNothing reports whether op is a pop that found its stack empty, which changes nothing.
-func poppedNothing(op *history.Op) bool {
-	return op.In.F == history.Pop && told(*op) && op.Out.Value == history.Absent
-}
-
-func (Stack) kind(op *history.Op) model.Kind {
-	if poppedNothing(op) {
-		return model.Finds
-	}
-	return model.Transforms
+	return fmt.Sprintf("it returned %s but %s was on top", op.Out.Value, s.dict.at(int64(s.dict.size)))
 }

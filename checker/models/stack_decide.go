@@ -210,7 +210,10 @@ func (m Stack) Order(ops []history.Op) []int {
 	}
 	p := newPiling(ops, q.buriedTaken(ops))
 	var moments []moment
-	free := p.emptyMoments()
+	free := newSkips(len(ops)) // the moments at which nothing is on the stack for certain
+	for _, s := range p.certain {
+		free.skipAll(min(s.from, len(ops)), s.until)
+	}
 	for _, i := range q.empties {
 		moments = append(moments, moment{at: free.from(i), kind: findsNone, op: i})
 	}
@@ -235,15 +238,4 @@ func (m Stack) Order(ops []history.Op) []int {
 		}
 	}
 	return inTime(moments)
-}
-
-// emptyMoments leaves out the moments at which something is on the stack for certain.
-func (p *piling) emptyMoments() skips {
-	free := newSkips(len(p.ops))
-	for _, s := range p.certain {
-		for m := free.from(min(s.from, len(p.ops))); m < s.until; m = free.from(m) {
-			free.skip(m)
-		}
-	}
-	return free
 }

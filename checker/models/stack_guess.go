@@ -10,16 +10,17 @@ import (
 // byHeight returns guesses which of some equal elements a pop took: the topmost, if operations took effect as
 // they began or ended.
 func byHeight() []guess {
-	began := func(op history.Op) int { return op.Invoke }
-	ended := func(op history.Op) int { return op.Complete }
 	var all []guess
-	for _, push := range []func(history.Op) int{ended, began} {
-		for _, pop := range []func(history.Op) int{ended, began} {
+	for _, push := range []func(history.Op) int{endedAt, beganAt} {
+		for _, pop := range []func(history.Op) int{endedAt, beganAt} {
 			all = append(all, func(ops []history.Op) []pair { return topmost(ops, push, pop) })
 		}
 	}
 	return all
 }
+
+func beganAt(op history.Op) int { return op.Invoke }
+func endedAt(op history.Op) int { return op.Complete }
 
 // guessMax is how many elements, and how many operations, a guess looks back.
 const guessMax = 1 << 10

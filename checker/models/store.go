@@ -3,7 +3,6 @@ package models
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"senkei/checker/model"
 	"senkei/history"
@@ -33,13 +32,9 @@ type StoreState struct{ dict dict }
 func (s StoreState) String() string {
 	var pairs []string
 	for _, key := range s.dict.keys() {
-		if len(pairs) == shown {
-			pairs = append(pairs, fmt.Sprintf("… %d more", s.dict.size-shown))
-			break
-		}
 		pairs = append(pairs, fmt.Sprintf("%s: %s", string(key), s.get(string(key))))
 	}
-	return "{" + strings.Join(pairs, ", ") + "}"
+	return "{" + history.Some(pairs, shown) + "}"
 }
 
 func (s StoreState) get(key string) history.Value {
@@ -67,7 +62,7 @@ func (Store) Init() StoreState { return StoreState{} }
 func (Store) prepare(ops []history.Op) model.Model[StoreState] {
 	read := make(map[history.Value][]history.Micro, len(ops))
 	for i := range ops {
-		if done := carriedOut(&ops[i]); read[done] == nil {
+		if done := ops[i].Done(); read[done] == nil {
 			read[done] = slices.Collect(done.Micros())
 		}
 	}
@@ -91,20 +86,12 @@ func (m Store) Why(s StoreState, op history.Op) string {
 	return fmt.Sprintf("it appended %s to %s but that held %s, which is not a list", wrong.Value, wrong.Key, held)
 }
 
-// carriedOut returns what a transaction did, as far as that is known.
-func carriedOut(op *history.Op) history.Value {
-	if op.Outcome == history.OK {
-		return op.Out.Value
-	}
-	return op.In.Value
-}
-
 // micros returns what op did.
 func (m Store) micros(op *history.Op) []history.Micro {
 	if op.In.F != history.Txn {
 		panic(foreign("store", op.In))
 	}
-	done := carriedOut(op)
+	done := op.Done()
 	if read, ok := m.read[done]; ok {
 		return read
 	}

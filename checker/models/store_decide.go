@@ -73,7 +73,7 @@ func newStoreKeys(ops []history.Op) storeKeys {
 		if ops[i].Outcome == history.Failed {
 			continue
 		}
-		for m := range carriedOut(&ops[i]).Micros() {
+		for m := range ops[i].Done().Micros() {
 			u := keys[m.Key]
 			u.written, u.appended = u.written || m.F == history.Write, u.appended || m.F == history.Append
 			if m.F == history.Write || m.F == history.Read && told(ops[i]) {
@@ -154,7 +154,7 @@ func (s storeKeys) transactions(f history.Func) *txn.History {
 			clients[e.op], idle = idle[len(idle)-1], idle[:len(idle)-1]
 		}
 		one.Client = clients[e.op]
-		for m := range carriedOut(op).Micros() {
+		for m := range op.Done().Micros() {
 			if s.kind[m.Key] == f {
 				one.Ops = append(one.Ops, m)
 			}

@@ -57,7 +57,7 @@ func byKey(transaction history.Value) map[string][]history.Micro {
 // lists, or contradicts what it had itself read or written before.
 func isComplex(op history.Op) bool {
 	held, known := history.Absent, false
-	for m := range carriedOut(&op).Micros() {
+	for m := range op.Done().Micros() {
 		if m.F == history.Append || m.Value.IsList() || told(op) && m.F == history.Read && known && m.Value != held {
 			return true
 		}
@@ -72,7 +72,7 @@ func isComplex(op history.Op) bool {
 func (storeKey) register(op history.Op) history.Op {
 	var found, stored history.Value
 	reads, writes, key := false, false, ""
-	for m := range carriedOut(&op).Micros() {
+	for m := range op.Done().Micros() {
 		switch key = m.Key; {
 		case m.F == history.Write:
 			stored, writes = m.Value, true

@@ -103,16 +103,10 @@ var ofEqual = []guess{lastAlone, pairsAlone}
 // are there for certain from the end of one operation to the beginning of another one, and no other pairs let them
 // be there for less time.
 func lastAlone(ops []history.Op) []pair {
-	ended := func(op history.Op) int { return op.Complete }
-	began := func(op history.Op) int { return op.Invoke }
 	pairs := []pair{}
 	all, _ := twinsOf(ops)
 	for _, t := range all {
-		some := make([]history.Op, len(t.ops))
-		for k, i := range t.ops {
-			some[k] = ops[i]
-		}
-		found := topmost(some, ended, began)
+		found := topmost(model.Chosen(ops, t.ops), endedAt, beganAt)
 		if found == nil {
 			return nil
 		}
@@ -147,11 +141,7 @@ func pairsAlone(ops []history.Op) []pair {
 func (t twins) alone(ops []history.Op, others []int) (some []int, p *pairing, legal, applies bool) {
 	some = slices.Concat(t.ops, others)
 	slices.Sort(some)
-	part := make([]history.Op, len(some))
-	for k, i := range some {
-		part[k] = ops[i]
-	}
-	p = newPairing(part)
+	p = newPairing(model.Chosen(ops, some))
 	legal, applies = p.search()
 	return some, p, legal, applies
 }

@@ -16,10 +16,8 @@ func (VersionedRegister) Explain(ops, some []history.Op, culprit history.Op) []s
 
 // Explain names the watch that is wrong, or else says the same as VersionedRegister's.
 func (WatchedRegister) Explain(ops, some []history.Op, culprit history.Op) []string {
-	for _, op := range some {
-		if op.In.F == history.Watch {
-			return watchWrong(ops, some)
-		}
+	if len(withFunc(some, history.Watch)) > 0 {
+		return watchWrong(ops, some)
 	}
 	return VersionedRegister{}.Explain(ops, some, culprit)
 }

@@ -48,8 +48,9 @@ func (VersionedRegister) Admit(in history.Input) error {
 	return only(in, history.Read, history.Write, history.CAS, history.Delete)
 }
 
+// Hints prunes like KV: later changes still have greater revisions when a change that nobody saw is dropped.
 func (m VersionedRegister) Hints() model.Hints[VersionedState] {
-	return model.Hints[VersionedState]{Kind: m.kind, Prune: m.prune, Removable: m.removable}
+	return model.Hints[VersionedState]{Kind: m.kind, Prune: KV{}.prune, Removable: KV{}.removable}
 }
 
 // Init returns the absent value at revision 0.
@@ -100,13 +101,6 @@ func (VersionedRegister) Why(s VersionedState, op history.Op) string {
 	}
 	return fmt.Sprintf("it returned revision %d but the register held %s", op.Out.Revision, s)
 }
-
-// prune prunes like KV. That is allowed because later changes still have greater revisions when a change that
-// nobody saw is dropped.
-func (VersionedRegister) prune(ops []history.Op) []history.Op { return KV{}.prune(ops) }
-
-// removable marks the same operations as KV's.
-func (VersionedRegister) removable(ops []history.Op) []bool { return KV{}.removable(ops) }
 
 // kind knows what finds a value and tells no revision, from which nothing is learnt.
 func (VersionedRegister) kind(op *history.Op) model.Kind {

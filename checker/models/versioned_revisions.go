@@ -151,12 +151,10 @@ func (r *revisions) meet(v *version, i int, value history.Value, finds bool) *mo
 			v.maker = i
 		}
 	case value != v.value:
-		d := r.prove([]int{i, v.seen}, "revision %d was seen with two values, %s and %s", v.revision, v.value, value)
-		return &d
+		return new(r.prove([]int{i, v.seen}, "revision %d was seen with two values, %s and %s", v.revision, v.value, value))
 	case finds:
 	case v.maker != nowhere:
-		d := r.prove([]int{i, v.maker}, "two changes were given revision %d", v.revision)
-		return &d
+		return new(r.prove([]int{i, v.maker}, "two changes were given revision %d", v.revision))
 	default:
 		v.maker = i
 	}

@@ -10,18 +10,11 @@ import (
 // value is such a beginning is seen by its text, so that long lists are compared as fast as
 // memory is read.
 type versions struct {
-	longest history.Value // of those that were considered
+	longest history.Value // that a read returned
 	witness int           // who returned it; nowhere if nobody returned anything
 	// elements are those of the longest version, and ends where the text of each ends in it.
 	elements []history.Value
 	ends     []int
-}
-
-// consider takes v, a list or nothing, as the longest version, if it is.
-func (l *versions) consider(v history.Value, by int) {
-	if l.witness == nowhere || len(v) > len(l.longest) {
-		l.longest, l.witness = v, by
-	}
 }
 
 // grow adds the next element.
@@ -32,12 +25,6 @@ func (l *versions) grow(v history.Value) {
 	}
 	l.elements, l.ends = append(l.elements, v), append(l.ends, end)
 }
-
-// size is how many elements the longest version has.
-func (l *versions) size() int { return len(l.elements) }
-
-// at returns the element at a place.
-func (l *versions) at(place int) history.Value { return l.elements[place] }
 
 // begins reports whether the longest version begins with v. Text is canonical, so that one list
 // begins with another exactly if its text does, up to the bracket, and an element ends there.

@@ -47,10 +47,7 @@ func (s WatchedState) String() string {
 	for _, v := range s.all() {
 		items = append(items, history.Value(v.String()))
 	}
-	if len(items) > shown {
-		items = items[len(items)-shown:]
-	}
-	return enumerate("[", items, "]")
+	return enumerate("[", items[max(0, len(items)-shown):], "]")
 }
 
 func (v ranged) String() string {

@@ -73,11 +73,7 @@ func (t *trial) reduce() []history.Op {
 		}
 		t.told = stay
 	}
-	some := make([]history.Op, len(t.told))
-	for n, i := range t.told {
-		some[n] = t.ops[i]
-	}
-	return some
+	return model.Chosen(t.ops, t.told)
 }
 
 // frees reports whether the results of some operations can be done without, by position.

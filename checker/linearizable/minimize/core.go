@@ -67,14 +67,14 @@ func (m Minimizer) smallCore(bad []history.Op, culprit int) []history.Op {
 			return nil, engine.Legal
 		}
 		slices.Sort(part)
-		a, _ := m.Decide(Chosen(bad, part), 0)
+		a, _ := m.Decide(model.Chosen(bad, part), 0)
 		return part, a
 	}
 	for i := len(bad) - 1; i >= max(0, len(bad)-tries); i-- {
 		switch part, a := closed(slices.Compact([]int{last, i})); a {
 		case engine.Legal:
 		case engine.Illegal:
-			return Chosen(bad, fewest(part, last, closed))
+			return model.Chosen(bad, fewest(part, last, closed))
 		default:
 			return nil
 		}

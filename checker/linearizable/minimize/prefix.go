@@ -50,15 +50,6 @@ func EndAt(ops []history.Op, ends []int, position int) int {
 	return i
 }
 
-// Chosen returns the operations at some positions.
-func Chosen(ops []history.Op, positions []int) []history.Op {
-	some := make([]history.Op, len(positions))
-	for n, at := range positions {
-		some[n] = ops[at]
-	}
-	return some
-}
-
 // IdsAt returns the IDs of the operations at some positions.
 func IdsAt(ops []history.Op, positions []int) []int {
 	ids := make([]int, len(positions))

@@ -55,28 +55,29 @@ func explore(ctx context.Context, o engine.Object, ops []history.Op, bytes int64
 // operations puts ops into Porcupine's form. Time is the position in the history, never
 // a clock. What has no end within it ends after everything else.
 func operations(ops []history.Op) []porcupine.Operation {
-	end := 0
-	for _, op := range ops {
-		end = max(end, op.Invoke+1)
-		if op.Complete != history.Never {
-			end = max(end, op.Complete+1)
-		}
-	}
+	end := lastEvent(ops) + 1
 	clients := map[history.Process]int{}
 	list := make([]porcupine.Operation, len(ops))
 	for i, op := range ops {
 		if _, ok := clients[op.Process]; !ok {
 			clients[op.Process] = len(clients)
 		}
-		until := op.Complete
-		if until == history.Never {
-			until = end
-		}
 		list[i] = porcupine.Operation{
-			ClientId: clients[op.Process], Input: &ops[i], Call: int64(op.Invoke), Return: int64(until),
+			ClientId: clients[op.Process], Input: &ops[i], Call: int64(op.Invoke), Return: int64(min(op.Complete, end)),
 		}
 	}
 	return list
+}
+
+// lastEvent returns the last position at which one of ops began or ended.
+func lastEvent(ops []history.Op) (last int) {
+	for _, op := range ops {
+		last = max(last, op.Invoke)
+		if op.Complete != history.Never {
+			last = max(last, op.Complete)
+		}
+	}
+	return last
 }
 
 // porcupineModel returns an object in Porcupine's form, within the budget. Its states are numbers.

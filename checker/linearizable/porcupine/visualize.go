@@ -12,6 +12,7 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/linearizable/engine"
+	"senkei/checker/linearizable/minimize"
 	"senkei/checker/model"
 	"senkei/history"
 )
@@ -63,13 +64,7 @@ func first(all []history.Op, n int) []history.Op {
 	if n == len(all) {
 		return all
 	}
-	cut := make([]history.Op, n)
-	for i, op := range all[:n] {
-		if cut[i], _ = op.KnownAt(all[n].Invoke); cut[i].Complete != op.Complete {
-			cut[i].End = all[n].Start
-		}
-	}
-	return cut
+	return minimize.Prefix(all[:n], history.Op{Complete: all[n].Invoke, End: all[n].Start})
 }
 
 // steps counts what the page must hold: every step of every partial order.
@@ -87,13 +82,7 @@ func steps(info porcupine.LinearizationInfo) int {
 // that is not all.
 func annotations(faults []history.Span, all []history.Op, n int) []porcupine.Annotation {
 	const faultColor, noteColor = "#f6c1c1", "#f3e2a0"
-	end := 0
-	for _, op := range first(all, n) {
-		end = max(end, op.Invoke)
-		if op.Complete != history.Never {
-			end = max(end, op.Complete)
-		}
-	}
+	end := lastEvent(first(all, n))
 	var list []porcupine.Annotation
 	for _, s := range faults {
 		if s.From > end {
