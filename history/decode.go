@@ -144,21 +144,18 @@ func (d *decoder) object() []byte {
 			named = append(named, field)
 		}
 	}
-	if len(named) == 0 {
+	switch len(named) {
+	case 0:
 		return nil
+	case 1:
+		return named[0].value
 	}
 	slices.SortFunc(named, func(x, y other) int { return bytes.Compare(x.name, y.name) })
-	key := named[0].value
-	for i, field := range named[1:] {
-		if i == 0 {
-			key = append([]byte("["), key...)
-		}
-		key = append(append(key, ','), field.value...)
+	var parts [][]byte
+	for _, field := range named {
+		parts = append(parts, field.value)
 	}
-	if len(named) > 1 {
-		key = append(key, ']')
-	}
-	return key
+	return fmt.Appendf(nil, "[%s]", bytes.Join(parts, []byte(",")))
 }
 
 // answer returns what an operation of the function f found, from an event that calls it otherwise, see

@@ -39,8 +39,8 @@ func Set(items ...Value) (Value, error) {
 // Map returns a map: an object where its keys are texts, of which none is a reserved name. A
 // key that stands twice is an error.
 func Map(entries ...Entry) (Value, error) {
-	entries = ascending(entries)
-	if err := unique(entries); err != nil {
+	entries, err := ascending(entries)
+	if err != nil {
 		return Absent, err
 	}
 	if !slices.ContainsFunc(entries, func(e Entry) bool { return !isName(e.Key) }) {
@@ -135,19 +135,16 @@ func isName(key Value) bool {
 	return ok && !slices.Contains(reserved, text)
 }
 
-func ascending(entries []Entry) []Entry {
+// ascending returns the entries sorted by key. A key that stands twice is an error.
+func ascending(entries []Entry) ([]Entry, error) {
 	entries = slices.Clone(entries)
 	slices.SortFunc(entries, func(a, b Entry) int { return cmp.Compare(a.Key, b.Key) })
-	return entries
-}
-
-func unique(entries []Entry) error {
 	for i := range entries[min(1, len(entries)):] {
 		if entries[i].Key == entries[i+1].Key {
-			return fmt.Errorf("an object with %s twice", clip(entries[i].Key.String()))
+			return nil, fmt.Errorf("an object with %s twice", clip(entries[i].Key.String()))
 		}
 	}
-	return nil
+	return entries, nil
 }
 
 func appendObject(entries []Entry) Value {
@@ -165,8 +162,8 @@ func appendObject(entries []Entry) Value {
 
 // object returns the object of a JSON text.
 func object(entries []Entry) (Value, error) {
-	entries = ascending(entries)
-	if err := unique(entries); err != nil {
+	entries, err := ascending(entries)
+	if err != nil {
 		return Absent, err
 	}
 	v := appendObject(entries)

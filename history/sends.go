@@ -89,9 +89,7 @@ func (a *Assembler) unfold() error {
 			if err != nil {
 				return Wrong(e.line, "%v", err)
 			}
-			if parts[i] = some; !paired {
-				other = -1
-			}
+			parts[i] = some
 			for _, p := range some {
 				u.all = append(u.all, kept{Event: p.in, line: e.line, at: e.at})
 			}
@@ -139,10 +137,10 @@ func (u *unfolding) learn(answer Value) error {
 
 // parts returns what an operation did to each log.
 func (u *unfolding) parts(a *Assembler, asked, told *Event) (some []part, err error) {
-	add := func(f Func, log string, in, out Value, result Value) {
+	add := func(f Func, log string, v, result Value) {
 		p := part{
-			in:   Event{Time: asked.Time, stamp: asked.stamp, Type: typeInvoke, F: string(f), Key: log, Value: in, Node: asked.Node},
-			told: Event{Time: told.Time, stamp: told.stamp, Type: told.Type, F: string(f), Key: log, Value: out, Result: result, Error: told.Error, Node: told.Node},
+			in:   Event{Time: asked.Time, stamp: asked.stamp, Type: typeInvoke, F: string(f), Key: log, Value: v, Node: asked.Node},
+			told: Event{Time: told.Time, stamp: told.stamp, Type: told.Type, F: string(f), Key: log, Value: v, Result: result, Error: told.Error, Node: told.Node},
 		}
 		if told.Type == typeOK && result == "" { // no broker acknowledged it
 			p.told.Type, p.told.Error = typeInfo, "no offset was told"
@@ -159,13 +157,11 @@ func (u *unfolding) parts(a *Assembler, asked, told *Event) (some []part, err er
 		p.told.Process, p.told.Client = p.in.Process, p.in.Client
 		some = append(some, p)
 	}
-	answers := slices.Collect(told.Value.Elements())
-	if told.Type == typeOK && len(answers) != len(slices.Collect(asked.Value.Elements())) {
+	micros, answers := slices.Collect(asked.Value.Elements()), slices.Collect(told.Value.Elements())
+	if told.Type == typeOK && len(answers) != len(micros) {
 		return nil, errors.New("the answer tells of another number of sends and polls than were asked for; make both the same")
 	}
-	i := -1
-	for micro := range asked.Value.Elements() {
-		i++
+	for i, micro := range micros {
 		what, log, v := doneBy(micro)
 		switch {
 		case what == "send" && told.Type == typeOK:
@@ -178,12 +174,12 @@ func (u *unfolding) parts(a *Assembler, asked, told *Event) (some []part, err er
 				return nil, errors.New("a send of " + v.String() + " to " + ShowKey(log) + " ends as one of " + one.value.String() + " to " + ShowKey(key) + "; make both the same")
 			}
 			if tells {
-				add(Append, log, v, v, Int(u.place(log, one.offset)))
+				add(Append, log, v, Int(u.place(log, one.offset)))
 			} else {
-				add(Append, log, v, v, "")
+				add(Append, log, v, "")
 			}
 		case what == "send":
-			add(Append, log, v, v, "")
+			add(Append, log, v, "")
 		case what != "poll":
 			return nil, errors.New(clip(string(raw(micro))) + " is neither a send nor a poll; write [:send log entry] or [:poll]")
 		case told.Type == typeOK:
@@ -200,7 +196,7 @@ func (u *unfolding) parts(a *Assembler, asked, told *Event) (some []part, err er
 				}
 				if from >= 0 {
 					from = u.unread(log, from)
-					add(Poll, log, Int(from), Int(from), List(values...))
+					add(Poll, log, Int(from), List(values...))
 				}
 			}
 		}
@@ -238,11 +234,10 @@ func doneBy(micro Value) (what, log string, v Value) {
 
 // polledBy yields the entries of each log that [:poll {log [[offset entry]]}] tells.
 func polledBy(micro Value) func(func(Value, Value) bool) {
-	parts := slices.Collect(micro.Elements())
-	if len(parts) < 2 {
-		return func(func(Value, Value) bool) {}
+	if parts := slices.Collect(micro.Elements()); len(parts) > 1 {
+		return parts[1].Entries()
 	}
-	return parts[1].Entries()
+	return Absent.Entries()
 }
 
 // logOf returns the key of a log. JSON has only texts for the names of a map.

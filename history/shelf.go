@@ -15,11 +15,9 @@ import (
 // histories that are too long to be held: beyond a bound they lie in a temporary file, so that
 // memory follows the number of keys. Operations may come in any order. Start at NewShelf.
 type Shelf struct {
-	numbers map[string]int
-	names   []string
-	keys    []shelved // by number
-	order   []int     // numbers by name; made by Keys
-	held    int       // bytes in memory
+	keys    map[string]*shelved
+	names   []string // of the keys; Keys sorts them
+	held    int      // bytes in memory
 	heldMax int
 	dir     string
 	file    *os.File
@@ -48,18 +46,16 @@ const shelfBytes = 128 << 20
 // NewShelf returns an empty Shelf that puts its file, if it needs one, into a directory; empty
 // means the system's for temporary files.
 func NewShelf(dir string) *Shelf {
-	return &Shelf{numbers: map[string]int{}, heldMax: shelfBytes, dir: dir}
+	return &Shelf{keys: map[string]*shelved{}, heldMax: shelfBytes, dir: dir}
 }
 
 // Put takes an operation. An error means that the file could not be written.
 func (s *Shelf) Put(op *Op) error {
-	n, known := s.numbers[op.In.Key]
-	if !known {
-		n = len(s.keys)
-		s.numbers[op.In.Key] = n
-		s.names, s.keys = append(s.names, op.In.Key), append(s.keys, shelved{})
+	k := s.keys[op.In.Key]
+	if k == nil {
+		k = &shelved{}
+		s.keys[op.In.Key], s.names = k, append(s.names, op.In.Key)
 	}
-	k := &s.keys[n]
 	before := len(k.text)
 	k.text = k.last.append(k.text, op)
 	k.ops++
@@ -79,8 +75,8 @@ func (s *Shelf) store() error {
 		s.file = f
 	}
 	out := bufio.NewWriterSize(s.file, 1<<20)
-	for i := range s.keys {
-		if k := &s.keys[i]; len(k.text) > 0 {
+	for _, name := range s.names {
+		if k := s.keys[name]; len(k.text) > 0 {
 			out.Write(k.text) // an error stays until Flush
 			k.stored = append(k.stored, extent{s.size, len(k.text)})
 			s.size += int64(len(k.text))
@@ -96,27 +92,19 @@ func (s *Shelf) store() error {
 
 // Keys returns the keys in ascending order.
 func (s *Shelf) Keys() []string {
-	if len(s.order) < len(s.names) {
-		s.order = make([]int, len(s.names))
-		for i := range s.order {
-			s.order[i] = i
-		}
-		slices.SortFunc(s.order, func(a, b int) int { return cmp.Compare(s.names[a], s.names[b]) })
+	if !slices.IsSorted(s.names) {
+		slices.Sort(s.names)
 	}
-	keys := make([]string, len(s.order))
-	for i, n := range s.order {
-		keys[i] = s.names[n]
-	}
-	return keys
+	return slices.Clone(s.names)
 }
 
 // Len is how many operations a key has, by its index in Keys.
-func (s *Shelf) Len(key int) int { return s.keys[s.order[key]].ops }
+func (s *Shelf) Len(key int) int { return s.keys[s.names[key]].ops }
 
 // Ops returns the operations of a key, by its index in Keys, in the order of Invoke. Several
 // goroutines may ask at once.
 func (s *Shelf) Ops(key int) ([]Op, error) {
-	k, name := &s.keys[s.order[key]], s.names[s.order[key]]
+	k, name := s.keys[s.names[key]], s.names[key]
 	size := len(k.text)
 	for _, e := range k.stored {
 		size += e.size
@@ -159,17 +147,14 @@ func (m *mark) append(to []byte, op *Op) []byte {
 	to = binary.AppendUvarint(to, ended)
 	to = binary.AppendVarint(to, int64(op.Start)-int64(m.start))
 	to = binary.AppendVarint(to, int64(op.End-op.Start))
-	swapped := Outcome(0)
+	flags := byte(op.Outcome)
 	if op.Out.Swapped {
-		swapped = 4
+		flags |= 4
 	}
-	named := Outcome(0)
-	if op.Client != "" {
-		named = 8
-	}
-	to = append(to, byte(op.Outcome|swapped|named))
-	if op.Client != "" {
-		to = appendCounted(to, op.Client)
+	if op.Client == "" {
+		to = append(to, flags)
+	} else {
+		to = appendCounted(append(to, flags|8), op.Client)
 	}
 	to = binary.AppendUvarint(to, op.Out.Revision)
 	for _, text := range []string{string(op.In.F), string(op.Node), string(op.In.Value), string(op.In.Expect), string(op.Out.Value), op.Err} {

@@ -28,27 +28,28 @@ func (v Value) String() string {
 	}
 	text := string(v)
 	if strings.Contains(text, `{"#`) {
-		text = v.edn()
+		text = v.Spelled(",", ":", func(v Value) string { return string(raw(v)) })
 	}
 	return printable(text)
 }
 
-// edn writes a value that JSON has no words for.
-func (v Value) edn() string {
+// Spelled writes a value with EDN's symbols, tags and sets. between stands between elements, colon between a key and
+// its value, and scalar writes everything else.
+func (v Value) Spelled(between, colon string, scalar func(Value) string) string {
 	if text, ok := v.Symbol(); ok {
 		return text
 	}
 	if tag, inner, ok := v.Tagged(); ok {
-		return "#" + tag + " " + inner.edn()
+		return "#" + tag + " " + inner.Spelled(between, colon, scalar)
 	}
 	var items []string
 	for item := range v.Elements() {
-		items = append(items, item.edn())
+		items = append(items, item.Spelled(between, colon, scalar))
 	}
 	for key, value := range v.Entries() {
-		items = append(items, key.edn()+":"+value.edn())
+		items = append(items, key.Spelled(between, colon, scalar)+colon+value.Spelled(between, colon, scalar))
 	}
-	inner := strings.Join(items, ",")
+	inner := strings.Join(items, between)
 	switch {
 	case v.IsSet():
 		return "#{" + inner + "}"
@@ -57,7 +58,7 @@ func (v Value) edn() string {
 	case v.IsList():
 		return "[" + inner + "]"
 	default:
-		return string(raw(v))
+		return scalar(v)
 	}
 }
 
@@ -94,6 +95,14 @@ func Some(texts []string, most int) string {
 		texts = append(slices.Clone(texts[:most]), fmt.Sprintf("… %d more", len(texts)-most))
 	}
 	return strings.Join(texts, ", ")
+}
+
+// Clauses is Some for texts that may contain commas: "a; b; and 3 more".
+func Clauses(texts []string, most int) string {
+	if len(texts) > most {
+		texts = append(slices.Clone(texts[:most]), fmt.Sprintf("and %d more", len(texts)-most))
+	}
+	return strings.Join(texts, "; ")
 }
 
 // ShellWord writes a word so that a shell takes it as one.

@@ -84,15 +84,11 @@ func (v Value) Text() (string, bool) {
 func ParseValue(text []byte) (Value, error) {
 	s := scanner{text: text}
 	canonical, err := s.value(nil, 0)
-	if err == nil {
-		if _, err = s.peek(); err == nil {
-			err = s.unexpected("the end")
-		} else {
-			err = nil
-		}
-	}
 	if err != nil {
 		return Absent, err
+	}
+	if _, err := s.peek(); err == nil {
+		return Absent, s.unexpected("the end")
 	}
 	return orAbsent(Value(canonical)), nil
 }
@@ -106,12 +102,7 @@ func orAbsent(v Value) Value {
 }
 
 // MarshalJSON writes the value itself, and null for Absent.
-func (v Value) MarshalJSON() ([]byte, error) {
-	if v == Absent {
-		return []byte("null"), nil
-	}
-	return []byte(v), nil
-}
+func (v Value) MarshalJSON() ([]byte, error) { return []byte(raw(v)), nil }
 
 // UnmarshalJSON reads a value as ParseValue does.
 func (v *Value) UnmarshalJSON(text []byte) error {

@@ -1,7 +1,6 @@
 package history
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -138,13 +137,7 @@ func shown(v Value) string {
 	return clip(string(v))
 }
 
-func parseTerm(v Value) (uint64, error) {
-	term, err := strconv.ParseUint(string(v), 10, 64)
-	if err != nil {
-		return 0, fmt.Errorf("term %s: %w", shown(v), err)
-	}
-	return term, nil
-}
+func parseTerm(v Value) (uint64, error) { return strconv.ParseUint(string(v), 10, 64) }
 
 // vocabulary lists the functions for an error message.
 func vocabulary() string {

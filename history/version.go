@@ -2,6 +2,7 @@ package history
 
 import (
 	"iter"
+	"slices"
 	"strconv"
 )
 
@@ -25,12 +26,8 @@ func Versions(of ...Version) Value {
 func (v Value) Versions() iter.Seq[Version] {
 	return func(yield func(Version) bool) {
 		for item := range v.Elements() {
-			var parts []Value
-			for part := range item.Elements() {
-				parts = append(parts, part)
-			}
 			var one Version
-			if len(parts) == 2 {
+			if parts := slices.Collect(item.Elements()); len(parts) == 2 {
 				one.Revision, _ = strconv.ParseUint(string(parts[0]), 10, 64)
 				one.Value = parts[1]
 			}

@@ -67,16 +67,10 @@ func (in Input) key(preposition string) string {
 func describeTransaction(v Value) string {
 	const most = 8
 	var parts []string
-	n := 0
 	for m := range v.Micros() {
-		if n++; n <= most {
-			parts = append(parts, m.String())
-		}
+		parts = append(parts, m.String())
 	}
-	if n > most {
-		parts = append(parts, fmt.Sprintf("… %d more", n-most))
-	}
-	return "[" + strings.Join(parts, ", ") + "]"
+	return "[" + Some(parts, most) + "]"
 }
 
 // String describes the operation and its result, such as "read of k1 = 7", "write of 8 to

@@ -227,8 +227,7 @@ func (p *parsed) check() error {
 	case p.Process == nil && p.Client == "":
 		return history.Wrong(p.line, ":process is missing; write a client's number or name, or :nemesis")
 	case p.monitor && p.isOther(): // which Encode writes as an event of the nemesis
-		who := history.Monitor
-		p.Process = &who
+		p.Process = new(history.Monitor)
 		p.Value = history.Value(p.value.Text)
 	case len(p.others) > 0:
 		if !p.hasKey() {
@@ -295,8 +294,7 @@ func (p *parsed) time(v *form.Form) {
 
 func (p *parsed) process(v *form.Form) error {
 	if n, err := strconv.ParseInt(v.Text, 10, 32); v.Kind == form.Number && err == nil && n >= 0 {
-		who := history.Process(n)
-		p.Process = &who
+		p.Process = new(history.Process(n))
 		return nil
 	}
 	if v.Kind == form.Number {
@@ -307,8 +305,7 @@ func (p *parsed) process(v *form.Form) error {
 		return errors.New("write a client's number or name, or :nemesis")
 	}
 	if p.Client == "nemesis" {
-		who := history.Nemesis
-		p.Process, p.Client = &who, ""
+		p.Process, p.Client = new(history.Nemesis), ""
 	}
 	return nil
 }

@@ -124,39 +124,18 @@ func toKey(f form.Form) (string, error) {
 func writeKey(key string) string { return writeValue(history.KeyValue(key)) }
 
 // writeValue is the inverse of toValue.
-func writeValue(v history.Value) string {
-	if v == history.Absent || v == "null" {
+func writeValue(v history.Value) string { return v.Spelled(" ", " ", writeScalar) }
+
+func writeScalar(v history.Value) string {
+	switch text, isText := v.Text(); {
+	case v == history.Absent || v == "null":
 		return "nil"
-	}
-	if text, ok := v.Text(); ok {
-		if isKeyword(text) {
-			return text
-		}
-		return form.Quote(text)
-	}
-	if text, ok := v.Symbol(); ok {
-		return text
-	}
-	if tag, inner, ok := v.Tagged(); ok {
-		return "#" + tag + " " + writeValue(inner)
-	}
-	var items []string
-	for item := range v.Elements() {
-		items = append(items, writeValue(item))
-	}
-	for key, value := range v.Entries() {
-		items = append(items, writeValue(key)+" "+writeValue(value))
-	}
-	inner := strings.Join(items, " ")
-	switch {
-	case v.IsSet():
-		return "#{" + inner + "}"
-	case v.IsMap():
-		return "{" + inner + "}"
-	case v.IsList():
-		return "[" + inner + "]"
-	default:
+	case !isText:
 		return string(v)
+	case isKeyword(text):
+		return text
+	default:
+		return form.Quote(text)
 	}
 }
 

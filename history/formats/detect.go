@@ -49,7 +49,7 @@ func (t Table) detect(in *bufio.Reader) (Format, error) {
 	if strings.HasPrefix(head, "JEPSEN\x00") {
 		return Format{}, history.Wrong(0, "this is an internal file of Jepsen; name history.edn or jepsen.log in the same directory, or the directory")
 	}
-	return Format{}, history.Wrong(0, "unknown format; if it is one of %s, pass --format", names(t, ", "))
+	return Format{}, history.Wrong(0, "unknown format; if it is one of %s, pass --format", strings.Join(t.names(), ", "))
 }
 
 // pythons matches a dictionary in single quotes.

@@ -135,20 +135,14 @@ func (t Table) Find(name string) (Format, error) {
 			return f, nil
 		}
 	}
-	return Format{}, fmt.Errorf("unknown format %q; choose one of %s", name, names(t, ", "))
+	return Format{}, fmt.Errorf("unknown format %q; choose one of %s", name, strings.Join(t.names(), ", "))
 }
 
-func listed(formats []Format) string {
-	last := len(formats) - 1
-	return names(formats[:last], ", ") + " and " + formats[last].Name
-}
-
-func names(formats []Format, separator string) string {
-	var list []string
-	for _, f := range formats {
-		list = append(list, f.Name)
+func (t Table) names() (all []string) {
+	for _, f := range t {
+		all = append(all, f.Name)
 	}
-	return strings.Join(list, separator)
+	return all
 }
 
 // ReadFile reads the history file at path. What is wrong in it is a *history.LineError that
@@ -198,10 +192,10 @@ func (t Table) ReadFile(path string, o Options) (history.History, error) {
 // Read reads a history as a stream. What is wrong in it, damaged compression included, is a
 // *history.LineError.
 func (t Table) Read(r io.Reader, o Options) (history.History, error) {
-	var forced Format
+	var f Format
 	if o.Format != "" {
 		var err error
-		if forced, err = t.Find(o.Format); err != nil {
+		if f, err = t.Find(o.Format); err != nil {
 			return history.History{}, err
 		}
 	}
@@ -211,7 +205,6 @@ func (t Table) Read(r io.Reader, o Options) (history.History, error) {
 	}
 	defer plain.Close()
 	in := textOf(bufio.NewReaderSize(plain, headBytes))
-	f := forced
 	if o.Format == "" {
 		likely := t
 		if len(o.Columns) > 0 {
@@ -223,7 +216,7 @@ func (t Table) Read(r io.Reader, o Options) (history.History, error) {
 	}
 	if o.Keyed && !f.Keyable {
 		keyable := slices.DeleteFunc(slices.Clone(t), func(f Format) bool { return !f.Keyable })
-		return history.History{}, history.Wrong(0, "the file is %s, and only the values of %s can be keyed; leave out --keyed", f.Name, listed(keyable))
+		return history.History{}, history.Wrong(0, "the file is %s, and only the values of %s can be keyed; leave out --keyed", f.Name, history.Enumerate(keyable.names()))
 	}
 	h, err := f.Decode(in, o)
 	if err == nil && o.Each == nil && len(h.Ops) == 0 {

@@ -155,15 +155,6 @@ func (c *cells) value(text string) (history.Value, error) {
 	return history.Text(text), nil
 }
 
-// number reads a number of JSON.
-func number(text string) (history.Value, bool) {
-	if text[0] > '9' || text[0] == '"' {
-		return "", false
-	}
-	v, err := history.ParseValue([]byte(text))
-	return v, err == nil
-}
-
 func isNumber(text string) bool {
 	_, isWhole := whole(text)
 	return isWhole || text != "" && text[0] <= '9' && numeral.MatchString(text)

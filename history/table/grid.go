@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"senkei/history"
@@ -102,12 +103,7 @@ func quotedField(text []byte, at int, separator byte) (field, int, error) {
 
 // isBlank reports whether nothing stands in a row.
 func isBlank(row []field) bool {
-	for _, f := range row {
-		if len(f.text) > 0 {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(row, func(f field) bool { return len(f.text) > 0 })
 }
 
 // rows yields the rows of a text, with the line where each begins, from 0, and where it ends. What

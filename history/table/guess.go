@@ -40,11 +40,11 @@ func (h *head) layout() (l *layout, note string, err error) {
 // the flag that says so. What several columns may be stays open in it. It is certain if each column has its
 // role in the usual order, and no other two can be the times.
 func (h *head) guess(l *layout) (certain bool, flag string) {
-	var given []string
+	var given []role
 	pick := func(r role, column int) {
 		if column >= 0 && !l.has(r) {
 			h.give(l, r, column)
-			given = append(given, r.String()+"="+h.name(column))
+			given = append(given, r)
 		}
 	}
 	pick(event, h.free(l, 0, func(i int) bool { return h.fits(event, i) }))
@@ -74,14 +74,24 @@ func (h *head) guess(l *layout) (certain bool, flag string) {
 	}
 	lacking := l.missing(h.asks(l))
 	certain = len(lacking) == 0 && !isOpen && (l.events() && !l.has(key) || len(pairs) == 1 && l.has(key)) && l.has(value) && h.free(l, 0, h.filled) < 0 && slices.IsSorted(l.usual())
-	slices.SortFunc(given, func(a, b string) int { return h.place(a) - h.place(b) })
 	if isOpen {
 		lacking = append(lacking, client)
 	}
-	for _, r := range lacking {
-		given = append(given, r.String()+"=NUMBER")
+	return certain, h.flag(l, given, lacking, "NUMBER")
+}
+
+// flag writes --columns: first the roles that were given a column, in the order of the columns, then the lacking
+// ones with a placeholder.
+func (h *head) flag(l *layout, given, lacking []role, placeholder string) string {
+	slices.SortFunc(given, func(a, b role) int { return l.at[a] - l.at[b] })
+	var parts []string
+	for _, r := range given {
+		parts = append(parts, r.String()+"="+h.name(l.at[r]))
 	}
-	return certain, "--columns " + history.ShellWord(strings.Join(given, ","))
+	for _, r := range lacking {
+		parts = append(parts, r.String()+"="+placeholder)
+	}
+	return "--columns " + history.ShellWord(strings.Join(parts, ","))
 }
 
 // isRequest reports whether a column tells of each operation that carries a value what that is, and of some
@@ -171,12 +181,6 @@ func (h *head) asker(l *layout) (column int, isOpen bool) {
 		return shared[0], false
 	}
 	return -1, true
-}
-
-// place returns which column a part of the flag names.
-func (h *head) place(part string) int {
-	_, name, _ := strings.Cut(part, "=")
-	return h.named(name)
 }
 
 // name returns what --columns calls a column.

@@ -210,8 +210,8 @@ func (h *head) named(name string) int {
 func (h *head) called(r role, l *layout) int {
 	wanted := called[r]
 	if r == end { // what stands for nothing else comes first: a response may be a result
-		wanted = slices.Clone(wanted)
-		slices.SortStableFunc(wanted, func(a, b string) int { return cmp.Compare(rank(a), rank(b)) })
+		shared := func(name string) bool { return !isOnly(end, name) }
+		wanted = append(slices.DeleteFunc(slices.Clone(wanted), shared), wanted...)
 		if l.has(start) {
 			wanted = append(slices.Clone(partners[h.spoken(l.at[start])]), wanted...)
 		}
@@ -237,14 +237,6 @@ func (h *head) ends(l *layout, column int, name string) bool {
 		return false
 	}
 	return l.has(start) && (h.filled(column) || isPartner) && h.follows(l.at[start], column)
-}
-
-// rank is 0 for a name that stands for the end of an operation alone, and 1 for others.
-func rank(name string) int {
-	if isOnly(end, name) {
-		return 0
-	}
-	return 1
 }
 
 // spoken is what people would call a column, without the unit of its times.

@@ -1,11 +1,6 @@
 package table
 
-import (
-	"slices"
-	"strings"
-
-	"senkei/history"
-)
+import "slices"
 
 // The names of columns may be of any language. What --columns has to say is suggested only as far as the cells
 // prove it: whoever copies a wrong flag gets a wrong verdict.
@@ -13,11 +8,11 @@ import (
 // proven gives columns the roles that their cells prove, and returns the flag that says so, with NAME for
 // what else the columns that are left may hold.
 func (h *head) proven(l *layout) (flag string) {
-	var given []string
+	var given []role
 	pick := func(r role, test func(int) bool) {
 		if column := h.only(l, test); column >= 0 && !l.has(r) && l.wants(r) {
 			h.give(l, r, column)
-			given = append(given, r.String()+"="+h.name(column))
+			given = append(given, r)
 		}
 	}
 	pick(event, func(i int) bool { return h.fits(event, i) })
@@ -35,11 +30,7 @@ func (h *head) proven(l *layout) (flag string) {
 		pick(start, exact)
 	}
 	pick(status, func(i int) bool { return h.all(i, saysHow) && !h.all(i, isTruth) })
-	slices.SortFunc(given, func(a, b string) int { return h.place(a) - h.place(b) })
-	for _, r := range h.open(l) {
-		given = append(given, r.String()+"=NAME")
-	}
-	return "--columns " + history.ShellWord(strings.Join(given, ","))
+	return h.flag(l, given, h.open(l), "NAME")
 }
 
 // open returns what rows have to tell and do not, and what else may stand in the columns that are left.

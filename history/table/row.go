@@ -200,9 +200,8 @@ func position(f field) (int, error) {
 	}
 	n, ok := whole(text)
 	if !ok {
-		if v, isNumber := number(string(text)); isNumber { // such as 12.0
-			n, ok = whole(v)
-		}
+		v, _ := history.ParseValue(text) // such as 12.0
+		n, ok = whole(v)
 	}
 	if !ok {
 		return 0, fmt.Errorf("%q is not a whole number", clip(string(text)))

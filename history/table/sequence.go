@@ -200,8 +200,7 @@ func (s *sequence) tell(p *placed, ends, emptyIsNothing bool) error {
 	}
 	if p.isAside() {
 		e, p.process = p.beside(ends), aside[p.client]
-	}
-	if !p.isAside() {
+	} else {
 		e.Client = s.lanes.called(p.who, p.process)
 	}
 	if position > 0 {

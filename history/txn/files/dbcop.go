@@ -20,16 +20,13 @@ func BeginsDbcop(head string) bool { return beginsDbcop.MatchString(head) }
 // as {"events":[{"Write":{"variable":7,"version":41}}],"committed":true}. An event may also be ["w",7,41]. The version
 // null, or a 0 that nobody wrote, means that nobody had written yet. sizeBytes is how long the file is, 0 if unknown.
 func ReadDbcop(r io.Reader, sizeBytes int64) (*txn.History, error) {
-	var notes []string
-	b, session, read := txn.Builder{ZeroInitial: true}, 0, int64(0)
+	b, session := reading{Builder: txn.Builder{ZeroInitial: true}, sizeBytes: sizeBytes}, 0
 	worker := func() func(*history.Piece, *dbcopBatch) {
 		var u usual
 		return func(p *history.Piece, to *dbcopBatch) { to.read(&u, p) }
 	}
 	err := history.ReadPieces(r, &dbcopSplitter{}, worker, func(p *history.Piece, of *dbcopBatch) error {
-		if read += int64(len(p.Text)); sizeBytes > 0 {
-			b.Told = min(1, float64(read)/float64(sizeBytes))
-		}
+		b.progress(p)
 		for i := range of.events {
 			e := &of.events[i]
 			session += int(e.index)
@@ -40,20 +37,13 @@ func ReadDbcop(r io.Reader, sizeBytes int64) (*txn.History, error) {
 		}
 		session += of.ended
 		if of.cut > 0 {
-			notes = append(notes, fmt.Sprintf("The file ends within the transaction on line %d: it is cut off and was left out.", of.cut))
+			b.notes = append(b.notes, fmt.Sprintf("The file ends within the transaction on line %d: it is cut off and was left out.", of.cut))
 		} else if p.Open && of.err == nil {
-			notes = append(notes, "The file ends within the list of sessions: it is cut off.")
+			b.notes = append(b.notes, "The file ends within the list of sessions: it is cut off.")
 		}
 		return of.err
 	})
-	if err != nil {
-		return nil, err
-	}
-	h, err := b.History()
-	if err == nil {
-		h.Notes = notes
-	}
-	return h, err
+	return b.finish(err)
 }
 
 // dbcopSplitter is a history.Splitter behind transactions: where a } stands in two lists.

@@ -19,18 +19,14 @@ var ErrUnusual = errors.New("the file is not written as transactions usually are
 // a client of its own. sizeBytes is how long the file is, 0 if unknown. It returns ErrUnusual for a file that package
 // history or edn has to read.
 func ReadEvents(r io.Reader, isEDN bool, sizeBytes int64) (*txn.History, error) {
-	var b txn.Builder
-	bytesRead := 0
-	var notes []string
+	b := reading{sizeBytes: sizeBytes}
 	latest := int64(-1)
 	worker := func() func(*history.Piece, *batch) {
 		u := usual{edn: isEDN}
 		return func(p *history.Piece, to *batch) { to.read(&u, p) }
 	}
 	err := history.ReadPieces(r, &splitter{}, worker, func(p *history.Piece, events *batch) error {
-		if bytesRead += len(p.Text); sizeBytes > 0 {
-			b.Told = min(1, float64(bytesRead)/float64(sizeBytes))
-		}
+		b.progress(p)
 		for i := range events.events {
 			e := &events.events[i]
 			switch {
@@ -52,18 +48,37 @@ func ReadEvents(r io.Reader, isEDN bool, sizeBytes int64) (*txn.History, error) 
 		case events.unusual, events.closed && !p.Open: // it ends a list that did not begin
 			return ErrUnusual
 		case events.cut > 0:
-			notes = append(notes, fmt.Sprintf("The file ends within the event on line %d: it is cut off and was left out.", events.cut))
+			b.notes = append(b.notes, fmt.Sprintf("The file ends within the event on line %d: it is cut off and was left out.", events.cut))
 		case p.Open && !events.closed:
-			notes = append(notes, "The file ends within the list of events: it is cut off.")
+			b.notes = append(b.notes, "The file ends within the list of events: it is cut off.")
 		}
 		return nil
 	})
+	return b.finish(err)
+}
+
+// reading builds a history from the pieces of a file.
+type reading struct {
+	txn.Builder
+	sizeBytes, readBytes int64
+	notes                []string
+}
+
+// progress counts a piece, so that the Builder can estimate how much room the whole file needs.
+func (r *reading) progress(p *history.Piece) {
+	if r.readBytes += int64(len(p.Text)); r.sizeBytes > 0 {
+		r.Told = min(1, float64(r.readBytes)/float64(r.sizeBytes))
+	}
+}
+
+// finish returns the history with its notes, unless reading ended with an error.
+func (r *reading) finish(err error) (*txn.History, error) {
 	if err != nil {
 		return nil, err
 	}
-	h, err := b.History()
+	h, err := r.History()
 	if err == nil {
-		h.Notes = notes
+		h.Notes = r.notes
 	}
 	return h, err
 }

@@ -19,18 +19,14 @@ func BeginsPlume(head string) bool {
 // transaction 3 of session 1 wrote 41 to the key 7. What the transaction -1 wrote was aborted. A key holds 0 until
 // somebody writes to it. sizeBytes is how long the file is, 0 if unknown.
 func ReadPlume(r io.Reader, sizeBytes int64) (*txn.History, error) {
-	p := plume{sessions: map[int64]*session{}, ended: map[transaction]bool{}, size: sizeBytes}
-	p.ZeroInitial = true
+	p := plume{sessions: map[int64]*session{}, ended: map[transaction]bool{}}
+	p.ZeroInitial, p.sizeBytes = true, sizeBytes
 	worker := func() func(*history.Piece, *rows) { return readRows }
-	if err := history.ReadPieces(r, lines{}, worker, p.take); err != nil {
-		return nil, err
+	err := history.ReadPieces(r, lines{}, worker, p.take)
+	for i := 0; i < len(p.order) && err == nil; i++ {
+		err = p.end(p.order[i])
 	}
-	for _, s := range p.order {
-		if err := p.end(s); err != nil {
-			return nil, err
-		}
-	}
-	return p.History()
+	return p.finish(err)
 }
 
 // lines is a history.Splitter between lines.
@@ -115,12 +111,10 @@ func (r *row) read(text string) bool {
 
 // plume builds the history.
 type plume struct {
-	txn.Builder
+	reading
 	sessions map[int64]*session
 	order    []*session
 	ended    map[transaction]bool
-	size     int64
-	read     int64
 }
 
 // session is one of the file, with its latest transaction.
@@ -134,9 +128,7 @@ type session struct {
 
 // take takes in the operations of a piece. Those of one transaction stand together among those of its session.
 func (p *plume) take(piece *history.Piece, read *rows) error {
-	if p.read += int64(len(piece.Text)); p.size > 0 {
-		p.Told = min(1, float64(p.read)/float64(p.size))
-	}
+	p.progress(piece)
 	for i := range read.rows {
 		r := &read.rows[i]
 		s := p.sessions[r.session]
