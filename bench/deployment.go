@@ -55,13 +55,13 @@ func start(ctx context.Context, s rival, n int, dir string) (*deployment, error)
 			ID: id, Nodes: ids, Listen: peers[id], Peers: peers, DataDir: filepath.Join(dir, s.Name()+"-"+string(id)),
 		}})
 	}
-	for i := range c.nodes {
-		if err := c.launch(i); err != nil {
-			c.close()
-			return nil, err
-		}
+	for i := 0; i < n && err == nil; i++ {
+		err = c.launch(i)
 	}
-	if err := c.awaitHealthy(ctx); err != nil {
+	if err == nil {
+		err = c.awaitHealthy(ctx)
+	}
+	if err != nil {
 		c.close()
 		return nil, err
 	}

@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"net/url"
-	"os"
 	"os/signal"
 	"strconv"
 	"strings"
@@ -35,15 +34,11 @@ func (*etcd) Name() string    { return "etcd" }
 func (*etcd) version() string { return version.Version }
 
 func (*etcd) Launch(e cluster.Endpoint) cluster.Launch {
-	binary, err := os.Executable()
-	if err != nil {
-		binary = os.Args[0]
-	}
 	var peers []string
 	for _, id := range e.Nodes {
 		peers = append(peers, string(id)+"=http://"+e.Peers[id][peerPort])
 	}
-	return cluster.Launch{Processes: []cluster.Process{{Binary: binary, Args: []string{
+	return cluster.Launch{Processes: []cluster.Process{{Binary: self(), Args: []string{
 		etcdCommand, "-name", string(e.ID), "-peer", e.Listen[peerPort], "-client", e.Listen[clientPort],
 		"-dir", e.DataDir, "-cluster", strings.Join(peers, ","),
 	}}}}
@@ -59,8 +54,8 @@ func (*etcd) Functions(o history.Object) []history.Func {
 	return []history.Func{history.Read, history.Write}
 }
 
-// runEtcd is one etcd node until SIGTERM or SIGINT. It returns the exit code.
-func runEtcd(args []string) int {
+// runEtcd is one etcd node until SIGTERM or SIGINT.
+func runEtcd(args []string) error {
 	cfg := embed.NewConfig()
 	cfg.LogLevel = "error"
 	var peer, client string
@@ -78,16 +73,14 @@ func runEtcd(args []string) int {
 	defer stop()
 	e, err := embed.StartEtcd(cfg)
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "etcd:", err)
-		return 1
+		return err
 	}
 	defer e.Close()
 	select {
 	case <-ctx.Done():
-		return 0
+		return nil
 	case err := <-e.Err():
-		fmt.Fprintln(os.Stderr, "etcd:", err)
-		return 1
+		return err
 	}
 }
 

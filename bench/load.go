@@ -121,25 +121,21 @@ func text(rng *rand.Rand) string {
 func fill(ctx context.Context, all clients) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	errs := make(chan error, len(all))
+	var first error
+	var failing sync.Once
+	var running sync.WaitGroup
 	for i, c := range all {
-		go func() { // ends before fill does, which takes what it sends
+		running.Go(func() {
 			rng := rand.New(rand.NewPCG(uint64(i), 1))
 			for k := i; k < keysMax; k += len(all) {
 				if err := write(ctx, c, key(k), text(rng)); err != nil {
-					errs <- fmt.Errorf("fill %s: %w", key(k), err)
+					failing.Do(func() { first = fmt.Errorf("fill %s: %w", key(k), err) })
+					cancel()
 					return
 				}
 			}
-			errs <- nil
-		}()
+		})
 	}
-	var first error
-	for range all {
-		if err := <-errs; err != nil && first == nil {
-			first = err
-			cancel()
-		}
-	}
+	running.Wait()
 	return first
 }

@@ -6,6 +6,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -41,14 +42,21 @@ func runSelf(args []string) {
 	if len(args) < 2 {
 		return
 	}
-	switch args[1] {
-	case etcdCommand:
-		os.Exit(runEtcd(args[2:]))
-	case trialCommand:
-		os.Exit(runTrial(args[2:]))
-	case readingCommand:
-		os.Exit(runReading(args[2:]))
+	run := map[string]func([]string) error{etcdCommand: runEtcd, trialCommand: runTrial, readingCommand: runReading}[args[1]]
+	if run == nil {
+		return
 	}
+	if err := run(args[2:]); err != nil {
+		fmt.Fprintf(os.Stderr, "%s: %v\n", args[1], err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+// self returns the path of this binary.
+func self() string {
+	path, _ := os.Executable() // empty if unknown
+	return cmp.Or(path, os.Args[0])
 }
 
 // options are what subcommands can be told: where the result goes, and, if they start

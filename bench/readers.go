@@ -26,20 +26,12 @@ const (
 	regexpReader = "regular expressions, line by line (as Porcupine's tests read logs)"
 )
 
-// runReading does what the arguments say. It returns the exit code.
-func runReading(args []string) int {
-	err := errors.New("give what to do, and a file")
-	if len(args) > 1 {
-		err = read(args[0], args[1], args[2:])
+// runReading reads a file with the reader that the first argument names, or writes one.
+func runReading(args []string) error {
+	if len(args) < 2 {
+		return errors.New("give what to do, and a file")
 	}
-	if err != nil {
-		fmt.Fprintf(os.Stderr, "%s: %v\n", readingCommand, err)
-		return 1
-	}
-	return 0
-}
-
-func read(what, path string, more []string) error {
+	what, path, more := args[0], args[1], args[2:]
 	if what == "write" {
 		var of recording
 		if err := json.Unmarshal([]byte(more[0]), &of); err != nil {

@@ -125,7 +125,7 @@ func isolationRows() []effortRow {
 func effortRows() []effortRow {
 	check := func(r reading, path string) []string { return []string{r.senkei, "check", path, "--check-time", "10m"} }
 	trial := func(name string) func(reading, string) []string {
-		return func(_ reading, path string) []string { return []string{"", readingCommand, name, path} }
+		return func(_ reading, path string) []string { return []string{self(), readingCommand, name, path} }
 	}
 	return []effortRow{
 		{"senkei check", million, 2, 500e6, 0, check},
@@ -170,7 +170,7 @@ func (r reading) run(ctx context.Context, progress io.Writer) (result *efforts, 
 			fmt.Fprintf(progress, "write %s\n", w.of)
 			text, err := json.Marshal(w.of)
 			if err == nil {
-				_, err = spend(ctx, []string{"", readingCommand, "write", path, string(text)}, 0)
+				_, err = spend(ctx, []string{self(), readingCommand, "write", path, string(text)}, 0)
 			}
 			if err != nil {
 				return nil, err
@@ -210,16 +210,9 @@ func (r reading) measure(ctx context.Context, w effortRow, path string) (effort,
 	return e, err
 }
 
-// spend runs a command, this program where the name is empty, and measures what that takes.
+// spend runs a command and measures what that takes.
 // It must end with an exit code. This process is to stay small: what it holds itself counts as held by those that it starts.
 func spend(ctx context.Context, args []string, code int) (effort, error) {
-	if args[0] == "" {
-		self, err := os.Executable()
-		if err != nil {
-			return effort{}, err
-		}
-		args[0] = self
-	}
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	var said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &said, &said

@@ -77,18 +77,11 @@ func (r recording) write(path string) error {
 		}
 	}
 	w := &eventWriter{out: bufio.NewWriterSize(to, 1<<20), edn: r.EDN}
-	if err := r.play(w); err != nil {
-		return err
-	}
-	if err := w.out.Flush(); err != nil {
-		return err
-	}
+	err = errors.Join(r.play(w), w.out.Flush())
 	if r.Packed {
-		if err := to.Close(); err != nil {
-			return err
-		}
+		err = errors.Join(err, to.Close())
 	}
-	return f.Close()
+	return errors.Join(err, f.Close())
 }
 
 // writeTable writes the file as senkei convert makes one of the same history in JSON Lines.

@@ -2,7 +2,8 @@ package main
 
 import (
 	"fmt"
-	"strings"
+
+	"senkei/history"
 )
 
 // target is what the checker has set itself.
@@ -110,7 +111,7 @@ func judge(all []match, text string, about func(match) bool, meets func(match) (
 	}
 	for _, s := range []state{missed, open} {
 		if len(said[s]) > 0 {
-			return target{text, s, fmt.Sprintf("%d of %d rows: %s", len(said[s]), n, joined(said[s], few))}
+			return target{text, s, fmt.Sprintf("%d of %d rows: %s", len(said[s]), n, history.Clauses(said[s], few))}
 		}
 	}
 	switch {
@@ -119,15 +120,6 @@ func judge(all []match, text string, about func(match) bool, meets func(match) (
 	case n > few:
 		return target{text, met, fmt.Sprintf("%d rows", n)}
 	default:
-		return target{text, met, joined(said[met], few)}
+		return target{text, met, history.Clauses(said[met], few)}
 	}
-}
-
-// joined lists the first texts.
-func joined(texts []string, most int) string {
-	rest := ""
-	if len(texts) > most {
-		rest = fmt.Sprintf("; and %d more", len(texts)-most)
-	}
-	return strings.Join(texts[:min(len(texts), most)], "; ") + rest
 }

@@ -77,21 +77,16 @@ type outcome struct {
 // check judges a history that it has already in its own form.
 type check func() (verdict, bound)
 
-// runTrial does what the JSON text of a trial says. It returns the exit code.
-func runTrial(args []string) int {
+// runTrial does what the JSON text of a trial says.
+func runTrial(args []string) error {
+	if len(args) != 1 {
+		return errors.New("give one trial, as JSON")
+	}
 	var t trial
-	err := errors.New("give one trial, as JSON")
-	if len(args) == 1 {
-		err = json.Unmarshal([]byte(args[0]), &t)
+	if err := json.Unmarshal([]byte(args[0]), &t); err != nil {
+		return err
 	}
-	if err == nil {
-		err = t.run(os.Stdout)
-	}
-	if err != nil {
-		fmt.Fprintf(os.Stderr, "%s: %v\n", trialCommand, err)
-		return 1
-	}
-	return 0
+	return t.run(os.Stdout)
 }
 
 func (t trial) run(w io.Writer) error {

@@ -22,15 +22,11 @@ const (
 // inProcess runs the trial in a process of its own, which it kills at a limit that the
 // checker does not keep.
 func (t trial) inProcess(ctx context.Context) (outcome, error) {
-	binary, err := os.Executable()
-	if err != nil {
-		return outcome{}, err
-	}
 	text, err := json.Marshal(t)
 	if err != nil {
 		return outcome{}, err
 	}
-	cmd := exec.CommandContext(ctx, binary, trialCommand, string(text))
+	cmd := exec.CommandContext(ctx, self(), trialCommand, string(text))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	var said bytes.Buffer
 	cmd.Stderr = &said

@@ -2,6 +2,7 @@ package golden
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -71,12 +72,8 @@ func section(t testing.TB, text string) {
 		return
 	}
 	sections[t.Name()] = text
-	var names, all []string
-	for name := range sections {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
+	var all []string
+	for _, name := range slices.Sorted(maps.Keys(sections)) {
 		all = append(all, head+name+"\n"+sections[name])
 	}
 	require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))

@@ -72,7 +72,18 @@ func writeZip(path, tree string) error {
 
 func each(archive, suffix, tree string, add func(name, source string, info fs.FileInfo) error) error {
 	folder := strings.TrimSuffix(filepath.Base(archive), suffix)
-	return filepath.WalkDir(tree, func(source string, d fs.DirEntry, err error) error {
+	return walk(tree, func(inside, source string, info fs.FileInfo) error {
+		name := filepath.ToSlash(filepath.Join(folder, inside))
+		if info.IsDir() {
+			name += "/"
+		}
+		return add(name, source, info)
+	})
+}
+
+// walk visits everything in a tree, with its path inside the tree and its whole path.
+func walk(tree string, visit func(inside, source string, info fs.FileInfo) error) error {
+	return filepath.Walk(tree, func(source string, info fs.FileInfo, err error) error {
 		if err != nil {
 			return err
 		}
@@ -80,15 +91,7 @@ func each(archive, suffix, tree string, add func(name, source string, info fs.Fi
 		if err != nil {
 			return err
 		}
-		info, err := d.Info()
-		if err != nil {
-			return err
-		}
-		name := filepath.ToSlash(filepath.Join(folder, inside))
-		if d.IsDir() {
-			name += "/"
-		}
-		return add(name, source, info)
+		return visit(inside, source, info)
 	})
 }
 

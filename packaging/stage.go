@@ -182,23 +182,16 @@ func writeFile(path string, text []byte) error {
 // copyTree copies files and links into a folder that may hold others, each by a rename, so that a senkei that runs is
 // never half written.
 func copyTree(from, to string) error {
-	return filepath.WalkDir(from, func(path string, d fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		name, err := filepath.Rel(from, path)
-		if err != nil {
-			return err
-		}
+	return walk(from, func(name, path string, info fs.FileInfo) error {
 		target := filepath.Join(to, name)
-		if d.IsDir() {
+		if info.IsDir() {
 			return os.MkdirAll(target, 0o755)
 		}
 		next := target + ".new"
 		if err := os.Remove(next); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		if d.Type()&fs.ModeSymlink != 0 {
+		if info.Mode()&fs.ModeSymlink != 0 {
 			leads, err := os.Readlink(path)
 			if err != nil {
 				return err
@@ -206,10 +199,6 @@ func copyTree(from, to string) error {
 			return errors.Join(os.Symlink(leads, next), os.Rename(next, target))
 		}
 		text, err := os.ReadFile(path)
-		if err != nil {
-			return err
-		}
-		info, err := d.Info()
 		if err != nil {
 			return err
 		}

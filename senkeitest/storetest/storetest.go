@@ -4,6 +4,7 @@
 package storetest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -49,13 +50,13 @@ func Run(t testing.TB, sys cluster.System, o harness.Test) harness.Result {
 
 // complete fills in what o leaves out.
 func complete(sys cluster.System, o harness.Test) harness.Test {
-	orElse(&o.Workload, Defaults.Workload)
-	orElse(&o.Clients, Defaults.Clients)
-	orElse(&o.Keys, Defaults.Keys)
-	orElse(&o.OpsPerKey, Defaults.OpsPerKey)
-	orElse(&o.Time, harness.Duration(10*time.Second))
-	orElse(&o.OpTimeout, harness.Duration(time.Second))
-	orElse(&o.Seed, rand.Uint64N(1_000_000))
+	o.Workload = cmp.Or(o.Workload, Defaults.Workload)
+	o.Clients = cmp.Or(o.Clients, Defaults.Clients)
+	o.Keys = cmp.Or(o.Keys, Defaults.Keys)
+	o.OpsPerKey = cmp.Or(o.OpsPerKey, Defaults.OpsPerKey)
+	o.Time = cmp.Or(o.Time, harness.Duration(10*time.Second))
+	o.OpTimeout = cmp.Or(o.OpTimeout, harness.Duration(time.Second))
+	o.Seed = cmp.Or(o.Seed, rand.Uint64N(1_000_000))
 	if len(o.Nodes) == 0 {
 		o.Nodes = Defaults.Nodes
 	}
@@ -63,13 +64,6 @@ func complete(sys cluster.System, o harness.Test) harness.Test {
 	o.Name = o.System + "-" + o.Workload
 	o.Replay = fmt.Sprintf("the same test with Seed: %d", o.Seed)
 	return o
-}
-
-func orElse[T comparable](v *T, otherwise T) {
-	var none T
-	if *v == none {
-		*v = otherwise
-	}
 }
 
 // run also returns where the run is kept.
