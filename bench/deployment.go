@@ -29,7 +29,7 @@ type deployment struct {
 	nodes []*process
 }
 
-// process is one node and where it is reached. Beside its data stands a file with what it says.
+// process is one node and its addresses. Its output goes to a log file next to its data directory.
 type process struct {
 	cluster.Endpoint
 	cmd    *exec.Cmd

@@ -155,8 +155,8 @@ func (w *writers) await(ctx context.Context, length time.Duration) error {
 	}
 }
 
-// keepWriting writes one after the other until ctx ends, and tells of those that were
-// acknowledged.
+// keepWriting sends one write after another until ctx ends. It reports each acknowledged write on
+// the channel.
 func keepWriting(ctx context.Context, c cluster.Client, seed uint64, writes chan<- acknowledged) {
 	rng := rand.New(rand.NewPCG(seed, 2))
 	value := text(rng)

@@ -1,8 +1,8 @@
-// Command senkei-bench measures Senkei beside others: the same load, the same machine, one
-// run. For the node beside etcd it starts both clusters itself, as processes on 127.0.0.1,
-// and removes them in the end; start at compareTo (rounds of load) and killing (leaders).
-// For the checker beside Porcupine each check has a process of its own; start at contest. So has
-// each reader beside others; start at reading.
+// Command senkei-bench compares Senkei with other tools under the same load, on the same machine,
+// in one run. To compare the node with etcd, it starts both clusters as processes on 127.0.0.1 and
+// removes them afterwards; start at compareTo (rounds of load) and killing (leaders). To compare
+// the checker with Porcupine, it runs each check in its own process; start at contest. Readers are
+// compared the same way; start at reading.
 package main
 
 import (

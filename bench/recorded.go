@@ -180,7 +180,7 @@ type usedKey struct {
 	key       string
 	number    int
 	events    []dueEvent // to come
-	processes []int      // of the clients; those of the key before come first
+	processes []int      // the clients' process numbers; those kept from the previous key come first
 }
 
 type dueEvent struct {
@@ -211,8 +211,8 @@ func (l *usedKey) begin(number int, processes *int) error {
 	return nil
 }
 
-// enroll gives the clients of the key their numbers: those of the key before, as long as they
-// have no operation of unknown outcome, and then new ones.
+// enroll assigns process numbers to the key's clients. It reuses the previous key's numbers, except
+// for processes that had an operation of unknown outcome, and then adds new ones.
 func (l *usedKey) enroll(ops []history.Op, retired map[history.Process]bool, last history.Process, processes *int) {
 	numbers := make([]int, last+1)
 	for p := range numbers {

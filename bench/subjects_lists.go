@@ -40,7 +40,7 @@ type lists struct {
 const (
 	listsOfStore  = 100
 	ofTransaction = 4
-	aRead         = 50 // so many operations have one
+	aRead         = 50 // one operation in this many is a read
 )
 
 func (l *lists) ask(r *rand.Rand, n int, _ bool) history.Input {

@@ -83,7 +83,7 @@ func metIf(ok bool) state {
 	return missed
 }
 
-// isFaster says whether Senkei is at least so many times as fast as Porcupine.
+// isFaster says whether Senkei is faster than Porcupine by a factor of least or more.
 func (m match) isFaster(least float64) state {
 	factor := m.factor()
 	switch {

@@ -38,8 +38,8 @@ func (c coverage) Scan(keys iter.Seq2[string, []history.Op], faults []history.Sp
 	return Verdict{Property: c.Name(), Summary: NothingProved, Reason: strings.Join(missing, "; ")}
 }
 
-// Unproven says why so many operations can prove nothing, whatever they are judged by: there is none,
-// or none that succeeded. It is empty where neither is so.
+// Unproven says why a history with these counts can't prove any property: it has no operations, or
+// none succeeded. Otherwise it returns "".
 func Unproven(operations, succeeded int) string {
 	switch {
 	case operations == 0:

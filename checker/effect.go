@@ -28,7 +28,7 @@ func (n noEffect) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) V
 	return Verdict{Property: n.Name(), Status: Valid}
 }
 
-// seenThoughFailed tells of the first operation that saw what only a failed one brought in.
+// seenThoughFailed describes the first operation that saw a value which only a failed operation wrote.
 func seenThoughFailed(ops []history.Op) string {
 	failed := map[history.Value]*history.Op{}
 	for i := range ops {
@@ -75,8 +75,8 @@ func brings(in history.Input) bool {
 	}
 }
 
-// finds reports whether an answer tells what the object held. That of an append may be an offset, and
-// that of an acquisition a token.
+// finds reports whether a function's answer shows what the object held. An append's answer doesn't,
+// because it may be an offset, and an acquire's may be a token.
 func finds(f history.Func) bool {
 	switch f {
 	case history.CAS, history.Dequeue, history.Pop, history.Drain:

@@ -19,8 +19,8 @@ type EvidenceVisitor interface {
 // Order shows that the operations of a key are linearizable: it is an order that the model
 // allows and that keeps every operation before those that began after its end.
 type Order struct {
-	// IDs are those of the operations in the order: all that are known to have happened, and
-	// those of unknown outcome that did.
+	// IDs lists the operations in that order. It includes every operation known to have happened,
+	// and each operation of unknown outcome that took effect.
 	IDs []int `json:"ids"`
 }
 
@@ -61,7 +61,7 @@ type Core struct {
 	State string `json:"state"`
 	// Refused lists each operation that could have come next, with the model's reason.
 	Refused []Refusal `json:"refused"`
-	// Faults were in force between the first completion in Ops and that of Culprit.
+	// Faults were in force between the first completion in Ops and Culprit's completion.
 	Faults []history.Span `json:"faults"`
 }
 

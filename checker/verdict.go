@@ -71,11 +71,11 @@ type Verdict struct {
 // NothingProved is the Summary of an Unknown verdict of any property.
 const NothingProved = "nothing is proved either way"
 
-// Merge combines verdicts under one name: Invalid beats Unknown beats Valid. The summary and
-// the reason are those of the worst part, the first one of several, and so is the evidence, if
-// it is Invalid: that one part is valid shows nothing of the others. If all are valid, the
-// summary is what each of them has to say. Merging nothing is Unknown: an unchecked history is
-// never valid.
+// Merge combines verdicts under one name: Invalid beats Unknown beats Valid. The summary and the
+// reason come from the worst part, or the first of several equally bad ones. So does the evidence,
+// but only if that part is Invalid: one valid part proves nothing about the others. If all parts
+// are valid, the summary joins their summaries. Merging nothing gives Unknown: an unchecked history
+// is never valid.
 func Merge(name string, parts ...Verdict) Verdict {
 	if len(parts) == 0 {
 		return Verdict{Property: name, Summary: NothingProved, Reason: "nothing was checked"}

@@ -31,7 +31,7 @@ type Assembler struct {
 	keysInside bool // values hold the keys, see Value.Named
 	options    Options
 	kept       []kept // to be sorted, or unfolded
-	sends      bool   // operations are those of Jepsen's Kafka test, see unfold
+	sends      bool   // the operations come from Jepsen's Kafka test, see unfold
 	begun      int    // operations so far
 	free       []int  // where in h.Ops an operation was that has been handed over
 	latest     time.Duration
@@ -59,8 +59,8 @@ func (a *Assembler) Preview(e *Event, others []Field) {
 	a.previewed[processName(e)] = *e
 }
 
-// Reserve makes room, if the first events of a text, of which they take so many bytes, tell how
-// many operations all of it may have.
+// Reserve estimates the number of operations in a file from its first events, which take textBytes,
+// and makes room for them.
 func (a *Assembler) Reserve(events, textBytes int) {
 	if a.options.SizeBytes > int64(textBytes) && events > 0 {
 		operations := int64(events) * a.options.SizeBytes / int64(textBytes) / 2
@@ -68,7 +68,7 @@ func (a *Assembler) Reserve(events, textBytes int) {
 	}
 }
 
-// Expect makes room for so many operations, if they are to be kept.
+// Expect makes room for the given number of operations, if operations are being kept.
 func (a *Assembler) Expect(operations int) {
 	if a.options.Each == nil && a.h.Ops == nil && operations > 0 {
 		a.h.Ops = make([]Op, 0, operations)
@@ -79,15 +79,15 @@ func (a *Assembler) wrong(format string, args ...any) error {
 	return &LineError{Line: a.line, Text: fmt.Sprintf(format, args...), Ordered: a.indexed}
 }
 
-// Add takes the next event, which stands on this line of its file, from 1. What is wrong
-// with it is a *LineError, after which the Assembler is of no more use. It needs process,
-// type, f and, for a function that has one, value; a missing index continues from the
-// event before, a missing time is 0, a missing key is "", and a completion may leave out
-// the key and the value that it repeats. A refused compare-and-set, a fail with "observed",
-// becomes an OK with Swapped false. Where a read, a write or an operation without f has the
-// operations of a transaction as its value, it is one. Events of the nemesis that carry no
-// fault number and no phase say nothing certain about when a fault was in force, and of those
-// of the monitor only "leader" is known; both are passed over and counted.
+// Add takes the next event and its line number, counted from 1. An invalid event gives a
+// *LineError, and the Assembler can't be used after that. An event needs process, type and f, and a
+// value if its function has one. A missing index continues from the previous event, a missing time
+// is 0, and a missing key is "". A completion may omit the key and the value that it repeats. A
+// refused compare-and-set, which is a fail with "observed", becomes an OK with Swapped false. A
+// read, a write or an operation without f counts as a transaction if its value is a transaction's
+// operations. Nemesis events without a fault number and a phase are skipped and counted, because
+// they don't say for certain when a fault was in force. Monitor events other than "leader" are
+// skipped.
 func (a *Assembler) Add(line int, e Event) error { return a.take(line, &e) }
 
 // take is Add of an event that it may change.
@@ -370,9 +370,9 @@ func (a *Assembler) monitor(e *Event, position int) error {
 	return nil
 }
 
-// History returns what was built, in the order that the options ask for. Operations still open
-// have an unknown outcome. A fault that was not healed gets its End here: the latest time that
-// the history knows of. Clients that have a name get numbers behind those of the others.
+// History returns what was built, in the order that the options ask for. Operations still open have
+// an unknown outcome. A fault that was not healed ends at the latest time in the history. Named
+// clients get numbers above all numbered clients.
 func (a *Assembler) History() (History, error) {
 	if err := a.sort(); err != nil {
 		return History{}, err

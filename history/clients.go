@@ -26,8 +26,8 @@ const (
 	retired       // the outcome of its operation is unknown, and no other may follow
 )
 
-// standings are those of all clients. Those with a small number, as nearly all have, stand in
-// a table.
+// standings holds every client's standing. Clients with a small number, which is nearly all of
+// them, are kept in a table.
 type standings struct {
 	few  []standing
 	many map[Process]standing
@@ -77,9 +77,9 @@ func (a *Assembler) unnumbered() Process {
 	return namedFrom + Process(a.others-1)
 }
 
-// successor returns a new process for a client that goes on although the outcome of its operation
-// is unknown. That operation may still take effect, beside what the client does next, so both
-// cannot be of one process.
+// successor returns a new process for a client that continues after an operation of unknown
+// outcome. That operation may still take effect while the client's next one runs, so the two can't
+// belong to one process.
 func (a *Assembler) successor() Process {
 	a.successors++
 	return a.unnumbered()
@@ -115,8 +115,8 @@ func isNumeric(client string) bool {
 	return err == nil
 }
 
-// labels name the processes of clients that have names. A file tells operations of one name that
-// overlap from nothing else, so what a client did as another process is that of "alice 2".
+// labels names the processes of named clients. A file can't tell overlapping operations with the
+// same name apart, so a client's second process gets a label such as "alice 2".
 func (h History) labels() map[Process]string {
 	labels, used, times := map[Process]string{}, map[string]bool{}, map[string]int{}
 	for i := range h.Ops {
@@ -138,7 +138,7 @@ func (h History) labels() map[Process]string {
 	return labels
 }
 
-// Readers is the first process of final reads that have clients of their own, above those of all others.
+// Readers is the first process of the separate clients that do final reads. It is above all other processes.
 const Readers Process = 1 << 30
 
 // finalReader is what the names of these clients begin with.
@@ -165,7 +165,7 @@ func ClientName(first Process) string {
 	return fmt.Sprint("client ", int(first))
 }
 
-// NameClients returns what gives operations of a run with so many clients the names of these.
+// NameClients returns a function that names each operation's client, for a run with these numbers of clients.
 func NameClients(clients, readers int) func(*Op) {
 	names := map[Process]string{}
 	return func(op *Op) {

@@ -40,7 +40,7 @@ func (s Span) Certain() Span {
 	return s
 }
 
-// Moved returns the fault so many positions later.
+// Moved returns the fault shifted later by the given number of positions.
 func (s Span) Moved(by int) Span {
 	s.From, s.To = s.From+by, Moved(s.To, by)
 	if s.Seen > 0 {

@@ -17,9 +17,9 @@ func (i Initial) Of(key string) Value {
 	return i.Every
 }
 
-// Written returns h with a write of what each key begins with before everything else, by a client of
-// its own. Whoever takes registers to begin empty reads it as it is meant. Certificates of version 2
-// are of such histories.
+// Written returns h with an extra client that writes each key's initial value before everything
+// else. A tool that assumes empty registers then reads the history correctly. Version 2
+// certificates refer to such histories.
 func (i Initial) Written(h History) History {
 	by, ops := Process(0), []Op(nil)
 	for _, op := range h.Ops {

@@ -50,8 +50,8 @@ func ShowKey(key string) string {
 	return printable(key)
 }
 
-// NoteKeys returns a note if some keys differ only in their quotes, as 1 and "1": whoever prints keys
-// may mean one object by both.
+// NoteKeys returns a note if some keys differ only in their quotes, such as 1 and "1". The program
+// that printed them may mean the same object by both.
 func NoteKeys(keys iter.Seq[string]) (notes []string) {
 	const most = 6
 	quoted := map[string]bool{}

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// ListItemsMax is the most elements that a list or a map from outside may have, those of
-// inner ones not counted.
+// ListItemsMax is the most elements that a list or a map from outside may have. Elements of nested
+// ones don't count.
 const ListItemsMax = 1 << 20
 
 // List returns a list of values as one value.

@@ -12,7 +12,7 @@ type notes struct {
 	faults   int      // events of the nemesis that say nothing certain
 	kinds    []string // their functions
 	latest   int64    // time
-	backward int      // events of clients whose time is before that of an earlier one
+	backward int      // client events with an earlier time than an event before them
 	erring   int      // oks that have an error text
 	erred    []string // lines of the first ones
 	others   []string

@@ -18,7 +18,7 @@ func offsetOf(v Value) (int64, bool) {
 	return n, err == nil && n >= 0
 }
 
-// numberedLog is what operations tell of the offsets of one log.
+// numberedLog is what the operations show about the offsets of one log.
 type numberedLog struct {
 	ops     []int           // appends that did not fail, and polls with an answer
 	told    map[Value]int64 // by appends

@@ -19,9 +19,8 @@ const (
 	sentenceRunes = 300
 )
 
-// String returns the value as a person reads it: its JSON text, or that of EDN where JSON has
-// no words, shortened in the middle if it is long; "nothing" where there is none. Different
-// values may look the same.
+// String returns the value for people to read: as JSON, or as EDN if JSON can't express it. A long
+// value is shortened in the middle, and Absent is "nothing". Different values may look the same.
 func (v Value) String() string {
 	if v == Absent {
 		return "nothing"
@@ -116,9 +115,9 @@ func ShellWord(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// Shorten cuts the middle out of a text of more than so many characters, at least 40, and
-// says there how long it was. What makes two long texts differ may stand at either end. A word is not cut, unless it is
-// longer than half of an end.
+// Shorten cuts the middle out of a text longer than runesMax characters, and puts the text's length
+// there. runesMax is at least 40. Both ends stay, because two long texts may differ at either.
+// Words aren't cut, unless a word is longer than half of an end.
 func Shorten(text string, runesMax int) string {
 	if len(text) <= runesMax || utf8.RuneCountInString(text) <= runesMax {
 		return text

@@ -50,7 +50,7 @@ func (e *Event) told() (instant.Time, error) {
 // isTimed reports whether the event has a time, be it 0.
 func (e *Event) isTimed() bool { return e.Time != 0 || e.stamp != nil }
 
-// times turns those of a file into nanoseconds.
+// times converts a file's times to nanoseconds.
 type times struct {
 	scale  instant.Scale
 	dates  bool  // they are no nanoseconds since the run began

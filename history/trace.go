@@ -2,9 +2,8 @@ package history
 
 import "time"
 
-// Trace is what the clients and nodes of a simulated run said to each other, message by message,
-// and what became of the nodes meanwhile. Times count from the beginning of the run, as those of
-// the history do.
+// Trace records every message between the clients and nodes of a simulated run, and what happened
+// to the nodes meanwhile. Times count from the beginning of the run, as in the history.
 type Trace struct {
 	Messages []TraceEvent // in the order in which they left
 	// Moments are turns of events at one node, by At. They are few, and tell for long who leads.
@@ -21,10 +20,10 @@ type TraceEvent struct {
 	At       time.Duration // when a message left
 	Arrived  time.Duration // of a message; meaningless if Lost
 	Lost     string        // why a message did not arrive; empty if it did
-	// Kind is that of a message ("Append", "VoteReply", "forward", "request", "reply", …), or of a
-	// moment: a role ("leader", "candidate", "pre-candidate", "follower"), "crash", "power",
-	// "restart", "pause", "resume", "commit", "fault", "note" or "violation", which is where an
-	// invariant of the nodes broke.
+	// Kind is a message's kind ("Append", "VoteReply", "forward", "request", "reply", …) or a
+	// moment's: a role ("leader", "candidate", "pre-candidate", "follower"), "crash", "power",
+	// "restart", "pause", "resume", "commit", "fault", "note" or "violation". A violation marks
+	// where an invariant of the nodes broke.
 	Kind string
 	Text string // the rest, such as "entries 12/3 to 14/3 after 11/3, commit 10"
 }

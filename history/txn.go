@@ -86,7 +86,7 @@ func (v Value) micro() Micro {
 	return Micro{F: f, Key: KeyOf(parts[1]), Value: parts[2]}
 }
 
-// microFunc knows the names of Elle and those of Knossos, as texts and as keywords.
+// microFunc accepts Elle's and Knossos' names, as texts and as keywords.
 func microFunc(name Value) (Func, bool) {
 	switch name {
 	case `"r"`, `"read"`, `":r"`, `":read"`:

@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// Within returns what op did within some parts of its object, and false if that is nothing.
-// Parts are the keys of a store for a transaction, and else the elements of a set, a list, a queue
-// or a stack, as their text: what brings or takes an element is within that, and a read or a drain
-// tells of every one whether it is there. A part of a store may also be an element of what one key holds, see
-// ElementOf: appends of other elements are left out, and these are left out of lists. No parts
-// are all.
+// Within returns what op did within some parts of its object, and false if that is nothing. For a
+// transaction, parts are a store's keys. Otherwise they are the elements of a set, list, queue or
+// stack, as text. An operation that adds or takes an element is within that element. A read or a
+// drain shows for every element whether it is there. A part of a store may also be one element of a
+// key's list, see ElementOf: then appends of other elements are left out, and lists omit those
+// elements. No parts means all parts.
 func (op Op) Within(parts []string) (Op, bool) {
 	switch {
 	case len(parts) == 0:

@@ -97,7 +97,7 @@ func written(err error, path string) error {
 // numbered matches a version that begins with a number, as the managers of packages want it.
 var numbered = regexp.MustCompile(`^v?(\d+(\.\d+)*.*)$`)
 
-// number is the version as the managers of packages order it: that of a tag, or 0 and the commit.
+// number is the version in a form that package managers can sort: the tag's version, or 0 and the commit.
 func number(version string) string {
 	if m := numbered.FindStringSubmatch(version); m != nil && strings.Contains(m[1], ".") {
 		return m[1]

@@ -57,7 +57,7 @@ func (b builder) stage(p platform) (string, error) {
 	return tree, b.manuals(filepath.Join(tree, "share"))
 }
 
-// binaries builds senkei, and beside it what containers on this platform need.
+// binaries builds senkei, and next to it the binaries that containers need on this platform.
 func (b builder) binaries(p platform, bin string) error {
 	if p.os == "linux" {
 		if err := b.binary(p, filepath.Join(bin, "senkei")); err != nil {
@@ -116,7 +116,7 @@ func (b builder) manuals(share string) error {
 // licence matches the files in which a module says how it may be used.
 var licence = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents)`)
 
-// licences copies those of all modules that the binary holds.
+// licences copies the licence files of all modules in the binary.
 func (b builder) licences(p platform, to string) error {
 	var modules bytes.Buffer
 	err := b.run(&modules, p, "go", "list", "-deps", "-tags", tags, "-f", "{{with .Module}}{{if not .Main}}{{.Path}} {{.Dir}}{{end}}{{end}}", "./cmd/senkei")

@@ -120,7 +120,7 @@ type realContext struct {
 	until time.Time
 }
 
-// Err is that of the context around it, or else says whether the time is up.
+// Err returns the embedded context's error, or else reports whether the time is up.
 func (c realContext) Err() error {
 	if err := c.Context.Err(); err != nil || wall().Before(c.until) {
 		return err

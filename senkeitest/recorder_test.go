@@ -225,7 +225,7 @@ func TestAFailureLeavesHistoryAndReport(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// Whoever asks for artifacts finds them where go test puts them.
+// A user who asks for artifacts finds them where go test puts them.
 func TestArtifactsAreInTheArtifactDirectory(t *testing.T) {
 	require.NoError(t, flagArtifacts("true"))
 	defer func() { require.NoError(t, flagArtifacts("false")) }()

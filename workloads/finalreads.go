@@ -5,9 +5,9 @@ import "senkei/history"
 // readAttemptsMax bounds how often the final reads ask for one key.
 const readAttemptsMax = 5
 
-// finalReads asks the same of each key once, by whoever is free, so that the keys spread over the
-// nodes and a node that does not answer holds up only its own clients. What ended otherwise than
-// OK is repeated after the others.
+// finalReads sends the same request once for each key, through any free client. So the keys spread
+// over the nodes, and a node that doesn't answer holds up only its own clients. A request that
+// doesn't end OK is retried after the others.
 type finalReads struct {
 	waiting []attempt
 	open    map[history.Process]attempt

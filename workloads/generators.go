@@ -9,9 +9,8 @@ import (
 // restAfterFailure keeps a client from asking a node that is down all the time.
 const restAfterFailure = 50 * time.Millisecond
 
-// Timed wraps a generator that has no regard to time, as the main phase of a workload: so many
-// requests a second as o.Rate says. Without a rate a client rests a while after an operation that
-// was not answered with a result.
+// Timed turns a generator that ignores time into a workload's main phase, with o.Rate requests a
+// second. Without a rate, a client rests for a while after an operation that returned no result.
 func Timed(g Generator, o Options) Generator {
 	if o.Rate == 0 {
 		return rest(g, restAfterFailure)

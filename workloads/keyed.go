@@ -127,7 +127,7 @@ func (k *keyed) keys() []string {
 	return keys
 }
 
-// phases are those of a workload whose final phase asks the same of every key.
+// phases returns the phases of a workload whose final phase sends the same request for every key.
 func (k *keyed) phases(o Options, final history.Input) Phases {
 	return Phases{
 		Main:    Timed(k, o),

@@ -8,9 +8,9 @@ import (
 	"senkei/history"
 )
 
-// Lock is the workload in which clients acquire and release locks, after Jepsen's lock tests.
-// Who holds one releases it; one that nobody is known to hold and that cannot be had, because
-// whoever acquired it was not told, is released by whoever notices.
+// Lock is the workload in which clients acquire and release locks, after Jepsen's lock tests. A
+// client that holds a lock releases it. A lock can get stuck when its holder never heard that it
+// had acquired it. Any client that notices a stuck lock without a known holder releases it.
 func Lock() Workload {
 	return locks("lock", "acquisitions and releases of locks, judged as a linearizable mutex",
 		history.OnLock, specs.Mutex.Property)

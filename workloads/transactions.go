@@ -42,7 +42,7 @@ func (w Workload) At(level isolation.Level) Workload {
 	return w
 }
 
-// transactions is the main phase of such a workload. Its keys are named as those of other workloads.
+// transactions is the main phase of such a workload. It names its keys as other workloads do.
 type transactions struct {
 	options Options
 	draw    func(t *transactions, rng *rand.Rand) []history.Micro
@@ -162,7 +162,7 @@ func WriteSkew() Workload {
 	return transactional("write-skew", "transactions that read two registers and write one of them, judged by an isolation level", pairs)
 }
 
-// pairs draws a key with the one beside it. The last one of an odd number is beside the first.
+// pairs draws a key and its neighbour. With an odd number of keys, the last key's neighbour is the first.
 func pairs(t *transactions, rng *rand.Rand) []history.Micro {
 	first := t.drawn(rng) &^ 1
 	second := (first + 1) % len(t.keys)

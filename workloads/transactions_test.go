@@ -10,7 +10,7 @@ import (
 	"senkei/history"
 )
 
-// drawn asks a workload for so many transactions, and returns what they do.
+// drawn asks a workload for count transactions, and returns what they do.
 func drawn(w Workload, o Options, count int) (phases Phases, all [][]history.Micro) {
 	phases = w.Phases(o)
 	v := View{Free: simulate(o, 1).clients, Rand: rand.New(rand.NewPCG(1, 0))}

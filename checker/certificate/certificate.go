@@ -45,8 +45,8 @@ type Key struct {
 	Status Status `json:"verdict"`
 	// Initial is what the key began with; Absent where nobody said.
 	Initial history.Value `json:"initial,omitempty"`
-	// Order holds, of a valid key, the IDs of operations in an order that the model allows:
-	// all that are known to have happened, and those of unknown outcome that did.
+	// Order holds the operation IDs of a valid key, in an order that the model allows. It includes every
+	// operation known to have happened, and each operation of unknown outcome that took effect.
 	Order []int `json:"order,omitempty"`
 	// Violation proves an invalid key.
 	Violation *Violation `json:"violation,omitempty"`

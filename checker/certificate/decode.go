@@ -15,7 +15,7 @@ import (
 const (
 	headBytesMax   = 64 << 10
 	reasonBytesMax = 256     // of a key that is unknown
-	opBytesMax     = 2 << 10 // for an operation, beside its key: an ID, or a line with a reason, escaped
+	opBytesMax     = 2 << 10 // per operation, not counting its key: an ID, or a line with a reason, escaped
 	escapedMax     = 6       // bytes that JSON may need for one
 )
 

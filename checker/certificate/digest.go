@@ -35,8 +35,8 @@ func Digest(h history.History) string {
 	return hex.EncodeToString(sum.Sum(nil))
 }
 
-// DigestTransactions returns, in hexadecimal, a SHA-256 of all that a verdict on h can rest on, as Digest does. What
-// sessions are called, and where the file tells of a transaction, does not count.
+// DigestTransactions returns a SHA-256, in hexadecimal, of everything that a verdict on h can
+// depend on, as Digest does. Session names and the transactions' line numbers don't count.
 func DigestTransactions(h *txn.History) string {
 	const full = 1 << 12
 	sum, b := sha256.New(), make([]byte, 0, full+64)

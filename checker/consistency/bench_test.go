@@ -173,8 +173,8 @@ func (l large) draw() history.History {
 	return h
 }
 
-// BenchmarkModels measures each part of the judgement on histories as large as long runs give,
-// beside time the bytes that are allocated, which is at least what is held.
+// BenchmarkModels measures each part of the judgement on histories as large as a long run's. It
+// reports time and allocated bytes, which are an upper bound on the memory held.
 func BenchmarkModels(b *testing.B) {
 	ctx := context.Background()
 	for _, l := range larges {

@@ -222,13 +222,13 @@ func (o *order) hear(t *touches) {
 	}
 }
 
-// causal judges causal consistency, of its three variants the weakest, CC: of each operation,
-// what precedes it can be put into one order that explains its own result. It looks for the bad
-// patterns of Bouajjani, Enea, Guerraoui and Hamza ("On verifying causal consistency", POPL
-// 2017, table 2): ThinAirRead, CyclicCO, WriteCOInitRead and WriteCORead. The stronger variants
-// of that paper, causal memory (CM) and causal convergence (CCv), add further patterns, so a
-// break of CC breaks them too. A compare-and-set that swapped is a read and a write in one;
-// those of others count as writes.
+// causal judges CC, the weakest of the three variants of causal consistency: for each operation,
+// its causal past can be put into one order that explains its result. It looks for the bad patterns
+// of Bouajjani, Enea, Guerraoui and Hamza ("On verifying causal consistency", POPL 2017, table 2):
+// ThinAirRead, CyclicCO, WriteCOInitRead and WriteCORead. The paper's stronger variants, causal
+// memory (CM) and causal convergence (CCv), add more patterns, so breaking CC breaks them too. A
+// compare-and-set that swapped is both a read and a write. To other operations it counts as a
+// write.
 func (o *order) causal(ctx context.Context) Verdict {
 	if len(o.impossible) > 0 {
 		return o.broken(Causal, o.impossible[0].why, o.impossible[0].access)

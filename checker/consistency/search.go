@@ -18,8 +18,8 @@ const (
 	found
 )
 
-// looksMax bounds, beside time and memory, the search for an order, which looks at what each
-// session does next. It is one to three seconds.
+// looksMax limits the search for an order, in addition to time and memory. It counts how often the
+// search looks at a session's next access, and amounts to one to three seconds.
 const looksMax = 30_000_000
 
 // search looks for one order of all accesses that keeps the order of each session and explains
@@ -51,7 +51,7 @@ type taken struct {
 	held   int32
 }
 
-// searchBytes is about what a search holds for each access, beside the states that it remembers.
+// searchBytes estimates a search's memory per access, not counting the states that it remembers.
 const searchBytes = 64
 
 func newSearch(ctx context.Context, r *record, memoryBytes int64) *search {

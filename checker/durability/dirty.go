@@ -7,15 +7,15 @@ import (
 	"senkei/history"
 )
 
-// Dirty is a value that clients were shown although no change to it was ever acknowledged, and that nobody found later,
-// when an older one was there again. If it vanished, these were dirty reads, as databases call those of a change that is
-// taken back.
+// Dirty is a value that clients read although its write was never acknowledged. Later, clients
+// found an older value again, and nobody found this one. If the value vanished, those reads were
+// dirty reads: the database term for reading a change that is then rolled back.
 type Dirty struct {
 	Value history.Value
 	Reads []history.Op // that found it, refused compare-and-sets among them
 	// Certain is set where it vanished. Else what was found later may be stale.
 	Certain bool
-	// Sentences tell of the last of the reads, and of what was found later.
+	// Sentences describe the last of these reads, and what was found later.
 	Sentences []string
 	Named     []history.Op // by Sentences
 }
@@ -85,7 +85,7 @@ type register struct {
 	replaced map[history.Value]bool          // by an acknowledged compare-and-set, which is a change that rests on them
 }
 
-// newRegister returns nil where the operations are not those of a register.
+// newRegister returns nil if any operation is not a read, write or compare-and-set.
 func newRegister(initial history.Value, ops []history.Op) *register {
 	r := &register{initial: initial, nodes: map[history.NodeID]bool{}, reads: map[history.Value][]history.Op{}, stored: map[history.Value][]*history.Op{}, replaced: map[history.Value]bool{}}
 	for i, op := range ops {
@@ -139,7 +139,7 @@ func (r *register) line(v history.Value) (line, bool) {
 	return l, false
 }
 
-// tell tells of the last read of a value, and of a later one that found an older value.
+// tell describes the last read of a value, and a later read that found an older value.
 func (d *Dirty) tell(h history.History, change, read, later history.Op, l line) {
 	d.Named = []history.Op{change, read, later}
 	first := l.values[len(l.values)-1]

@@ -125,7 +125,7 @@ func around(h history.History, change, look history.Op) []string {
 		return append(said, history.Sentence("in force between: "+history.Clauses(faults, spansMax)))
 	case len(h.Faults) > 0:
 		return append(said, "No fault was in force between.")
-	default: // there may have been faults that the history does not tell of
+	default: // there may have been faults that the history doesn't record
 		return said
 	}
 }

@@ -54,7 +54,7 @@ func TestWhatIsGoneWithAllFaultsHealedIsAViolation(t *testing.T) {
 
 // recorded is a history of one key, a line an event:
 //
-//	+MS PROCESS F VALUE        an invocation, so many milliseconds after the event before
+//	+MS PROCESS F VALUE        an invocation, MS milliseconds after the previous event
 //	+MS PROCESS = VALUE        its acknowledgement
 //	+MS PROCESS failed         its failure
 //	+MS leads NODE | cut TEXT | healed

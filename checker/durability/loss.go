@@ -122,8 +122,8 @@ func (l *losing) weaken(changes []history.Op) {
 	}
 }
 
-// name finds what is lost: of the changes in the order in which they were acknowledged, each that
-// the last look cannot show beside those before it that are not lost.
+// name finds the lost changes. It goes through the changes in the order they were acknowledged. A
+// change is lost if the last look can't show it together with the earlier changes that aren't lost.
 func (l *losing) name() {
 	for from := 0; len(l.lost) < lostMax && !l.doubt; {
 		from += sort.Search(len(l.acked)-from, func(n int) bool {

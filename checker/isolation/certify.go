@@ -48,7 +48,7 @@ func (e *Examination) refute(ctx context.Context, v Verdict) (flaw *int32, cases
 	p := prover{h: small, level: string(v.Level), first: map[[2]int32]int{}, snapshots: shapes[v.Level].snapshots}
 	p.reason = levels.Steps(small, p.level, p.first)
 	cases = p.cases(ctx)
-	for n := range cases { // tell of the whole history
+	for n := range cases { // translate positions in the part to positions in the whole history
 		for m := range cases[n].Either {
 			cases[n].Either[m] = core[cases[n].Either[m]]
 		}

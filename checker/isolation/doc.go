@@ -6,7 +6,7 @@
 //   - graph.go, moments.go, sort.go: what must come before what, and an order of it
 //   - choose.go: the order of writes that no read shows
 //   - cycle.go, tangle.go, hunt.go: the shortest cycles of each kind
-//   - core.go, explain.go: the few transactions that show why a level does not allow a history; words.go tells of them
+//   - core.go, explain.go: the few transactions that show why a level does not allow a history; words.go describes them
 //   - report.go, property.go: all of that together, for a file and for a run
 //   - weak.go, causal.go: the levels below snapshot isolation
 package isolation

@@ -284,7 +284,7 @@ func sameVersions(h, part *txn.History, some []int32) (same []int32) {
 	return same
 }
 
-// inFull tells of the whole history what was found in a part of it.
+// inFull translates a refutation that was found in a part of the history to the whole history.
 func (f *Refutation) inFull(r *record, part *txn.History, some []int32) {
 	h := r.h
 	op := func(i, n int32) int32 {

@@ -11,7 +11,7 @@ import (
 
 // Report is what a history shows of the isolation that its database gives.
 type Report struct {
-	// Verdict is the answer for Level: what was asked for, or else the strongest level that the history can tell of.
+	// Verdict is the answer for Level: the level asked for, or else the strongest one this history can be judged by.
 	Verdict checker.Status `json:"verdict"`
 	Level   Level          `json:"level"`
 

@@ -35,7 +35,7 @@ type Role struct {
 	Did  string `json:"did"`
 }
 
-// teller tells of transactions by names.
+// teller describes transactions, and calls each by a name.
 type teller struct {
 	h    *txn.History
 	name func(i int32) string
@@ -214,7 +214,7 @@ func written(ops []txn.Op, key int32) (versions []int32) {
 	return versions
 }
 
-// flaw tells of one read that no order explains.
+// flaw describes a single read that no order explains.
 func (t teller) flaw(r *record, f Flaw) string {
 	who, key, found := t.name(f.Txn), "", ""
 	if f.Op != none {
@@ -256,7 +256,7 @@ func (t teller) flaw(r *record, f Flaw) string {
 	}
 }
 
-// unrepeatable tells of a transaction that read a key twice and found different things.
+// unrepeatable describes a transaction that read a key twice and got different results.
 func (t teller) unrepeatable(f Flaw) string {
 	ops := t.h.OpsOf(f.Txn)
 	op, before := ops[f.Op], f.Op-1
@@ -270,7 +270,7 @@ func (t teller) unrepeatable(f Flaw) string {
 	return fmt.Sprintf("%s read %s from %s and then %s, although it %s.", t.name(f.Txn), t.read(f.Txn, before), t.key(op.Key()), t.read(f.Txn, f.Op), but)
 }
 
-// torn tells of a transaction of which a read shows an element, but not one that it had appended before.
+// torn describes a read that shows one of a transaction's appends, but not an earlier one.
 func (t teller) torn(r *record, f Flaw) string {
 	missing := t.h.OpsOf(f.Txn)[f.Op]
 	for i := range t.h.Txns {
@@ -289,7 +289,7 @@ func (t teller) torn(r *record, f Flaw) string {
 	return fmt.Sprintf("No read shows %s, which %s appended to %s before other elements.", t.value(missing.Version), t.name(f.Txn), t.key(missing.Key()))
 }
 
-// lostUpdate tells of two transactions that replaced the same version.
+// lostUpdate describes two transactions that replaced the same version.
 func (t teller) lostUpdate(f Flaw) string {
 	key, verb := t.key(t.h.Versions[f.Versions[0]].Key), "wrote"
 	if t.h.Lists {
@@ -350,7 +350,7 @@ const (
 	circular   = "circular information flow"
 )
 
-// readSkew tells of a transaction that saw one write of another one, but not a second one.
+// readSkew describes a transaction that saw one of another transaction's writes, but missed a second.
 func (t teller) readSkew(saw, missed Step) string {
 	a, b := t.h.Ops[saw.FromOp], t.h.Ops[missed.ToOp]
 	if t.h.Lists {
@@ -361,7 +361,7 @@ func (t teller) readSkew(saw, missed Step) string {
 		t.name(saw.To), t.name(saw.From), t.key(saw.Key), t.value(a.Version), t.key(missed.Key), t.value(b.Version))
 }
 
-// staleRead tells of a transaction that missed what had been written before it began.
+// staleRead describes a transaction that missed a write committed before it began.
 func (t teller) staleRead(s Step) string {
 	missed := t.value(t.h.Ops[s.ToOp].Version)
 	if t.h.Lists {

@@ -13,8 +13,8 @@ import (
 	"senkei/history"
 )
 
-// direct is an answer without a search, Undecided where none applies, and how to find what a
-// verdict says beside it.
+// direct is an answer reached without a search, or Undecided if no such method applies. Its
+// functions compute the verdict's evidence on demand.
 type direct struct {
 	engine.Answer
 	order func() []int   // where Legal: the positions of a legal order
@@ -70,7 +70,7 @@ func (p portfolio) findDirectly(ctx context.Context, ops []history.Op) (f findin
 	return f, d.Answer != engine.Undecided
 }
 
-// zonesFit reports whether the memory is enough for zones of so many operations.
+// zonesFit reports whether zones for this number of operations fit in memory.
 func (p portfolio) zonesFit(operations int) bool {
 	each := int64(zones.BytesMax)
 	if p.limits.Orders {

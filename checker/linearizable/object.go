@@ -60,7 +60,7 @@ type cell interface {
 	zones(ops []history.Op) *zones.Zones
 	// inferred returns those by what the cell infers, if it does.
 	inferred(ops []history.Op) (z *zones.Zones, ok bool)
-	// windows returns how to open those of one value, and those of the cell.
+	// windows returns two ways to open a window: on a single value, and on the whole cell.
 	windows(ops []history.Op) []relax.Open
 }
 

@@ -30,12 +30,12 @@ const (
 	turnSteps = 1 << 13
 	// With whole turns from the beginning 15 histories take up to 3.8 times as many steps.
 	firstTurnSteps = turnSteps / 8
-	// The depth-first search goes on alone for a step for each operation and so many more,
-	// enough where hardly anything leads astray: without them 10 histories take up to 2.7 times
-	// as many steps; 20,000 would spare some a quarter and cost others 3.8 times as many.
+	// The depth-first search runs alone for one step per operation plus aloneMore, which is enough
+	// if it hardly backtracks. Without the extra steps, 10 histories take up to 2.7 times as many
+	// steps. With 20,000, some would save a quarter and others would take 3.8 times as many.
 	aloneMore = 500
-	// The windows get so many rounds beside it before the frontier search enters: without
-	// them 2 histories take twice as many steps, with 10 rounds nothing changes.
+	// The windows run alongside it for this many rounds before the frontier search starts. Without
+	// these rounds, 2 histories take twice as many steps; 10 rounds change nothing.
 	roundsOfWindows = 3
 )
 
@@ -69,8 +69,8 @@ type competitor struct {
 	ended  engine.Answer
 }
 
-// decide answers for ops, by Invoke. Beyond so many steps a search gives up, as if time
-// were over; 0 is no limit.
+// decide judges ops, sorted by Invoke. After stepsMax steps a search gives up as if it had run out
+// of time; 0 means no limit.
 func (p portfolio) decide(ctx context.Context, ops []history.Op, stepsMax int) outcome {
 	a := engine.Ended(ctx)
 	if a == engine.Undecided {

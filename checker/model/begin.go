@@ -9,10 +9,10 @@ import (
 
 // Beginner is a Model of an object that need not begin as Init has it.
 //
-// What an object begins with is said by steps that lead there from Init. So a model describes each
-// first state once, and whatever reasons about where a value came from needs no other rules for
-// those that were always there. The steps are no operations of the history: nobody did them, and
-// nothing tells of them.
+// An object's first state is described by steps that lead there from Init. So a model describes
+// each first state once, and code that traces where a value came from needs no special rules for
+// initial values. The steps are not operations of the history: no client performed them, and
+// nothing reports them.
 type Beginner interface {
 	// Begin returns the steps to the first state that v describes, each with its request and its
 	// answer. v is Absent where nobody said what the object begins with; ops are all operations on

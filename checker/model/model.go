@@ -37,9 +37,9 @@ type Hinter[S comparable] interface {
 	Hints() Hints[S]
 }
 
-// Hints are what a model knows of its operations beyond Step. Each is optional: nil knows
-// nothing. Operations come to them by Invoke, without what Relevant leaves out, those of unknown
-// outcome with Complete Never, and are left as they are.
+// Hints are what a model knows about its operations beyond Step. Each hint is optional and may be
+// nil. Hints get the operations sorted by Invoke and filtered by Relevant, and must not change
+// them. An operation of unknown outcome has Complete set to Never.
 type Hints[S comparable] struct {
 	// Kind says what op does, whatever the state; Transforms is always right. It spares searches
 	// a great many orders. A Cell needs none: its Access says more.
@@ -145,8 +145,8 @@ const (
 // elements of a set.
 type Composite[S comparable] interface {
 	Model[S]
-	// Parts returns the names of the parts that op tells of. Of a legal order of operations a
-	// legal one of what they did within some of the parts is left, see history.Op.Within.
+	// Parts returns the names of the parts that op touches. A legal order stays legal when its
+	// operations are restricted to some of the parts; see history.Op.Within.
 	Parts(op history.Op) []string
 	// Divide returns what ops did to those parts that are cells of their own, in ascending order
 	// of their names; nil if none is. A history that is wrong for one of these is wrong, and a
@@ -174,9 +174,9 @@ type Decider[S comparable] interface {
 	// count for nothing. applies is false, and d of no meaning, where the decision does
 	// not apply: then a search has to answer.
 	Decide(ops []history.Op) (d Decision, applies bool)
-	// Order returns the positions in ops of an order that the model allows: all that are
-	// known to have happened, and those of unknown outcome that did. Decide must have
-	// applied to ops, and have found them legal.
+	// Order returns positions in ops, in an order that the model allows. It includes every
+	// operation known to have happened, and each operation of unknown outcome that took effect.
+	// Decide must have applied to ops and found them legal.
 	Order(ops []history.Op) []int
 }
 

@@ -49,8 +49,8 @@ func (c contender) modest() contender {
 	return c
 }
 
-// contenders leaves out the objects that give away a revision or a token: those of the
-// oracle have only a few.
+// contenders omits the objects that return a revision or a token, because the oracle's objects have
+// only a few of those.
 func contenders() []contender {
 	byName := map[string]subject{}
 	for _, s := range subjects() {

@@ -310,7 +310,7 @@ func sumsOfBank(ops []history.Op) (model.Sums, bool) {
 	return s, true
 }
 
-// Explain tells of money that was made or lost, and else which transfers cannot lead to what was read.
+// Explain reports money that was created or lost, or else the transfers that can't lead to what was read.
 func (Bank) Explain(ops, some []history.Op, _ history.Op) []string {
 	last := some[len(some)-1]
 	found, isRead := BankState{}.read(last.Out.Value)

@@ -52,9 +52,9 @@ func (s subject) order(ops []history.Op, now object) ([]int, bool) {
 	return nil, false
 }
 
-// allows reports whether the object can do the operations in this order, of which those of
-// unknown outcome that have to wait do nothing. What an unordered queue does of unknown
-// outcome may come later than it stands, as its model says.
+// allows reports whether the object can perform the operations in this order. An operation of
+// unknown outcome that would have to wait does nothing. In an unordered queue, such an operation
+// may take effect later than its place in the order, as the model says.
 func (s subject) allows(ops []history.Op, now object) bool {
 	if len(ops) == 0 {
 		return true

@@ -86,8 +86,8 @@ func explainStep(ops, some []history.Op, before, read history.Op) []string {
 	}
 }
 
-// bounds returns what was added between two reads, at least and at most, and those of some that were
-// added there for certain.
+// bounds returns the least and the most that was added between two reads. It also returns the adds
+// in some that certainly took effect between them.
 func bounds(ops, some []history.Op, before, read history.Op) (least, most int64, must []history.Op) {
 	certain := map[int]bool{}
 	for _, op := range some {

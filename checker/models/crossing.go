@@ -8,8 +8,8 @@ import (
 	"senkei/history"
 )
 
-// ranked is an operation whose rank in every legal order is known, more or less: operations
-// of lower rank come first, those of one rank in any order.
+// ranked is an operation whose rank in every legal order is known within bounds. Operations of
+// lower rank come first. Operations of equal rank may come in any order.
 type ranked struct {
 	op               int // position in the history
 	invoke, complete int
@@ -55,9 +55,9 @@ func cheapest(some []ranked, late ranked, cost func(ranked) int) (early ranked) 
 // inRankOrder returns the positions of some operations, which come by invoke and of which no
 // two crossed, in an order that keeps their ranks and real time. It takes O(n log n).
 //
-// Each operation is given the lowest rank that is neither below its own least nor below that
-// of an operation that had ended before it began. That is at most its most, because none
-// crossed. The order is by this rank, and within a rank by invoke.
+// Each operation gets the lowest rank that is at least its own least, and at least the least of
+// every operation that ended before it began. That rank doesn't exceed its most, because no
+// operations crossed. The result is sorted by this rank, and then by invoke.
 func inRankOrder(some []ranked) []int {
 	type place struct{ rank, index int }
 	ends := endsOf(some)

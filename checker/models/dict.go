@@ -47,8 +47,8 @@ const (
 	perHash   = 64 / digitBits // digits that one hash gives
 )
 
-// digit is where a key stands in a branch at this depth. Keys whose hashes are equal part
-// at the next hash, which is that of the key with a letter more.
+// digit is a key's slot in a branch at this depth. Keys with equal hashes are separated by the next
+// hash, which is computed from the key plus one more character.
 func digit(key history.Value, depth int) int {
 	salted := string(key) + strings.Repeat("#", depth/perHash)
 	return int(xxhash.Sum64String(salted) >> (depth % perHash * digitBits) % fanOut)

@@ -76,7 +76,7 @@ func stalePoll(ops []history.Op) {
 	late.Out.Value = "[]"
 }
 
-// textCell is a key of a store, of which so many operations in a hundred are writes, deletes and swaps.
+// textCell is a key of a store. writes, deletes and cas are percentages of its operations.
 func textCell(pieces func(r *rand.Rand, n int) string, writes, deletes, cas int) busyObject {
 	return func(r *rand.Rand) (func() history.Input, func(history.Input) history.Output) {
 		n := 0
@@ -170,8 +170,8 @@ func logOf(values int, offsets bool) busyObject {
 	}
 }
 
-// collectionOf is a queue or a stack that begins empty, of which so many operations in a hundred put one of some
-// different elements there.
+// collectionOf is a queue or a stack that begins empty. puts is the percentage of operations that
+// add an element, and elements is the number of different elements.
 func collectionOf(empty object, put, take history.Func, elements, puts int) busyObject {
 	return func(r *rand.Rand) (func() history.Input, func(history.Input) history.Output) {
 		now := empty

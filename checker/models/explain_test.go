@@ -52,7 +52,7 @@ func (s subject) reconciled(ops []history.Op, some map[int]bool, now object) boo
 	return false
 }
 
-// manifold objects have so many answers to a request that trying all takes ten times as long.
+// manifold objects have enough possible answers to a request that trying them all takes ten times as long.
 var manifold = []string{"unique names", "lease", "versioned register", "versioned register without deletes", "watched register"}
 
 func TestAnExplanationFollowsFromTheOperationsThatItNames(t *testing.T) {

@@ -14,14 +14,14 @@ import (
 // for certain. An element that must go after a moment comes after it, and all others come and
 // go before it. So the moments part the elements into groups, and each group has its time.
 //
-// Then the elements of each group are put in line: x before y if the enqueue of x had ended
-// before that of y began, or so for their dequeues. Here an enqueue has ended at the latest
-// when its element was taken out, and a dequeue begins at the earliest with the enqueue of
-// its element; those never taken out go last. Each of the two relations is an interval order:
-// if x is before y, and u before v, then x is before v or u before y. Thus a shortest ring of
-// both would have two elements, one overtaking the other one, which Decide has ruled out. And
-// none of it leads from one group into an earlier one: if x comes and goes after a moment, so
-// does what x is before.
+// Then the elements of each group are put in line: x goes before y if x's enqueue ended before y's
+// began, or if x's dequeue ended before y's began. Here an enqueue ends at the latest when its
+// element is taken out, and a dequeue begins at the earliest with its element's enqueue. Elements
+// that are never taken out go last. Both relations are interval orders: if x is before y, and u
+// before v, then x is before v or u before y. So a shortest cycle in their union would have two
+// elements, one overtaking the other, and Decide has ruled that out. Neither relation leads from a
+// group into an earlier one: if x comes and goes after a moment, so does everything that x is
+// before.
 //
 // Last, each enqueue takes effect as soon as it has begun, its group's time has come and those
 // in line before it have; each dequeue does so likewise, and after its enqueue. Nothing that

@@ -31,7 +31,7 @@ type pairing struct {
 	gone    []bool      // by position: the operations that have their place
 	puts    []int       // positions of the enqueues, by the beginning
 	takes   []int       // and of the dequeues that returned something or nothing
-	empties []int       // those of takes that found nothing
+	empties []int       // the dequeues in takes that found nothing
 	maybe   []int       // enqueues of unknown outcome
 	lost    []int       // dequeues of unknown outcome
 	before  map[int]int // of the dequeues of a drain: the one before each

@@ -13,7 +13,7 @@ type origins struct {
 	lengths []int // of texts, in bytes, each once
 }
 
-// appends are those of one text.
+// appends counts the appends of one text.
 type appends struct {
 	n, last int // how many, and the position of the last one
 }

@@ -25,7 +25,7 @@ type texts struct {
 	does  map[int]onTexts // by ID of the operation
 }
 
-// node is the beginning, of so many bytes, that the texts found[from:to] share, and no others.
+// node is a prefix of size bytes that the texts in found[from:to] share, and no other text has.
 type node struct{ from, to, size int }
 
 // The first nodes: nothing is there, and a text that nobody found.

@@ -38,7 +38,7 @@ func (List) Order(ops []history.Op) []int {
 	return inRankOrder(l.ranks())
 }
 
-// listReads is what reads tell of a list.
+// listReads is what the reads show about a list.
 type listReads struct {
 	ops     []history.Op
 	appends map[history.Value]int // by element: the position of its append

@@ -11,10 +11,10 @@ import (
 // Decide applies if no entry was appended twice. It takes O(n log n), and time linear in
 // what the polls returned.
 //
-// An append of known outcome tells an offset, if it returned one, and a poll those of the
-// entries that it returned. Left out may be every poll, and an append if something tells an
-// offset of its entry that is above all those that the operations that stay tell, or if it
-// began after all of these had ended. (So it only moves entries of which nothing is told.)
+// An append of known outcome shows its offset, if it returned one. A poll shows the offsets of the
+// entries it returned. Any poll may be left out. An append may be left out if its entry is shown at
+// an offset above all that the remaining operations show, or if it began after all of them had
+// ended. (So it only moves entries whose offsets are unknown.)
 //
 // The offset of an entry is told by its append, or by a poll that returned it. So the
 // appends rank by offset; a poll that returned entries comes after the last of them, and one
@@ -68,7 +68,7 @@ func (Log) Order(ops []history.Op) []int {
 	return inRankOrder(some)
 }
 
-// logOffsets is what the operations tell of the offsets of entries.
+// logOffsets is what the operations show about the offsets of entries.
 type logOffsets struct {
 	ops     []history.Op
 	appends map[history.Value]int // by entry: the position of its append
@@ -160,8 +160,8 @@ func (l *logOffsets) fill() (tail int) {
 	return len(last)
 }
 
-// unplaced returns the appends whose offset is not told, by Invoke: those of unknown outcome
-// and those that are known to have happened.
+// unplaced returns the appends whose offset is unknown, by Invoke. The ones in lost have an unknown
+// outcome, and the ones in tail are known to have happened.
 func (l *logOffsets) unplaced() (lost, tail []int) {
 	for i, op := range l.ops {
 		switch {
@@ -186,9 +186,9 @@ func (l *logOffsets) holes() []int {
 	return holes
 }
 
-// ranks returns the operations with their ranks: an odd number for the append at an offset,
-// the even ones before and after it for the polls. clear is false if a poll that returned
-// nothing counts appends whose offset is not told, of which there are so many.
+// ranks returns the operations with their ranks. The append at an offset gets an odd number, and
+// polls get the even numbers before and after it. tail is the number of appends whose offset is
+// unknown. clear is false if an empty poll depends on how many of them had happened.
 func (l *logOffsets) ranks(tail int) (some []ranked, clear bool) {
 	clear, some = true, make([]ranked, 0, len(l.ops))
 	for i, op := range l.ops {
@@ -214,7 +214,7 @@ func (l *logOffsets) ranks(tail int) (some []ranked, clear bool) {
 				r.least = int(2 * end)
 			case offset <= int64(l.length):
 				r.most = int(2 * offset)
-			default: // it may come at any time, if there never were so many entries
+			default: // it may come at any time, if the log never reached that offset
 				clear = clear && offset >= int64(l.length+tail)
 			}
 		}

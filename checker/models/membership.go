@@ -69,8 +69,8 @@ func lacking(one, other history.Op) history.Value {
 	return history.Absent
 }
 
-// refuted returns the decision that some operations prove within some elements, with what put
-// those of them in that they returned.
+// refuted returns the decision that some operations prove, restricted to some elements. For each of
+// these elements that the operations returned, the proof also gets the operation that added it.
 func (m membership) refuted(elements []history.Value, proof []int, why string, args ...any) model.Decision {
 	var parts []string
 	for _, v := range elements {

@@ -4,8 +4,8 @@ import (
 	"senkei/history"
 )
 
-// Mutex is a lock that one client at a time can hold, after Knossos: whoever asks may
-// release it. It begins free.
+// Mutex is a lock that one client at a time can hold. As in Knossos, any client may release it. It
+// begins free.
 type Mutex struct{}
 
 // MutexState says whether the mutex is held.

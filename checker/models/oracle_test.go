@@ -25,7 +25,7 @@ import (
 
 var histories = flag.Int("histories", 3000, "random histories of each model to compare with trying every order")
 
-// subject is one model beside its object.
+// subject pairs a model with its object.
 type subject struct {
 	name  string
 	model tested
@@ -133,7 +133,7 @@ func pick[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
 
 func digit(r *rand.Rand) history.Value { return history.Value(strconv.Itoa(r.IntN(3))) }
 
-// ask draws one of these functions; those of asking have a value.
+// ask draws one of these functions. The functions in asking get a value.
 func ask(asking map[history.Func]func(*rand.Rand) history.Value, funcs ...history.Func) func(*rand.Rand) history.Input {
 	return func(r *rand.Rand) history.Input {
 		in := history.Input{F: pick(r, funcs...)}
@@ -204,7 +204,7 @@ func guessText(r *rand.Rand, in history.Input) history.Output {
 	return history.Output{Value: letters(r, 3)}
 }
 
-// letters returns a text of at most so many different letters, or nothing.
+// letters returns a text with no more than most different letters, or nothing.
 func letters(r *rand.Rand, most int) history.Value {
 	text := ""
 	for _, i := range r.Perm(8)[:1+r.IntN(most)] {
@@ -382,8 +382,8 @@ func guessToken(r *rand.Rand, _ history.Input) history.Output {
 	return history.Output{Value: pick[history.Value](r, "", "1", "2", "3", "4", `"no"`)}
 }
 
-// possible decides by trying every order of the operations and every choice of those of
-// unknown outcome, on the object.
+// possible decides on the object itself. It tries every order of the operations, with every subset
+// of the operations of unknown outcome.
 func (s subject) possible(ops []history.Op, now object) bool {
 	if !slices.ContainsFunc(ops, func(op history.Op) bool { return op.Outcome == history.OK }) {
 		return true
@@ -519,7 +519,7 @@ func (s subject) change(r *rand.Rand, ops []history.Op) {
 	}
 }
 
-// dump tells of operations, once a test fails: what is right is not worth the words.
+// dump formats operations lazily, so that only a failing test pays for it.
 type dump []history.Op
 
 func (ops dump) String() string {

@@ -8,8 +8,8 @@ import (
 	"senkei/history"
 )
 
-// contrary tells of two reads, each of which lacks what the other one returned, though nothing is ever
-// removed.
+// contrary describes two reads that each lack an element the other returned, although nothing is
+// ever removed.
 func contrary(a, b history.Op) []string {
 	x, y := lacking(a, b), lacking(b, a)
 	if x == history.Absent || y == history.Absent {
@@ -19,7 +19,7 @@ func contrary(a, b history.Op) []string {
 		who(a), a.On(), x, y, who(b), b.On(), y, x))
 }
 
-// forked tells of two reads of a list that only grows, of which none begins with the other.
+// forked describes two reads of an append-only list where neither result is a prefix of the other.
 func forked(some []history.Op) []string {
 	if len(some) != 2 || !allOf(some, history.Read) {
 		return nil
@@ -32,8 +32,8 @@ func forked(some []history.Op) []string {
 		who(some[0]), some[0].On(), some[0].Out.Value, who(some[1]), some[1].On(), some[1].Out.Value))
 }
 
-// wrongOrder tells of something that a read shows behind something else, although it had been appended
-// before that was. places says where the read shows what.
+// wrongOrder describes a read that shows two elements in the opposite order of their appends.
+// places gives each element's position in the read.
 func wrongOrder(ops []history.Op, read history.Op, places map[history.Value]int) []string {
 	times := map[history.Value]int{}
 	for i := range ops {
@@ -66,7 +66,7 @@ func wrongOrder(ops []history.Op, read history.Op, places map[history.Value]int)
 	return nil
 }
 
-// tooFew tells of an operation that lacks some of the elements that others had put there before it began.
+// tooFew describes an operation that lacks some elements that were added before it began.
 func tooFew(some []history.Op) []string {
 	last, others := some[len(some)-1], some[:len(some)-1]
 	found := foundBy(last)

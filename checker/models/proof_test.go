@@ -99,8 +99,8 @@ func elementsOfQueue(op history.Op) []history.Value {
 // comes reports whether an operation brings an element.
 func comes(op history.Op) bool { return op.In.F == history.Enqueue || op.In.F == history.Push }
 
-// queueRule spares whole elements, dequeues and drains that found nothing, and those of unknown
-// outcome that can have taken nothing that stays, or came too late to matter.
+// queueRule spares whole elements, and dequeues and drains that found nothing. It also spares dequeues and
+// drains of unknown outcome that can't have taken a remaining element, or that came too late to matter.
 func queueRule(ops []history.Op, stays []bool, i int) bool {
 	op := ops[i]
 	if all := elementsOfQueue(op); len(all) > 0 {
@@ -131,7 +131,7 @@ func queueRule(ops []history.Op, stays []bool, i int) bool {
 	return true
 }
 
-// offsets returns what an operation tells of the offsets of entries.
+// offsets returns the offsets of entries that an operation shows.
 func offsets(op history.Op) map[history.Value]int {
 	all := map[history.Value]int{}
 	if op.Outcome != history.OK {

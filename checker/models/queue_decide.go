@@ -226,11 +226,10 @@ func lostBefore(ops []history.Op, position int) []int {
 // handOut lets the dequeues of unknown outcome take elements that no other one returned: the
 // first dequeue takes the element that was in the queue first, and so on.
 //
-// No other choice is better. If some number of elements must be gone by some moment, so
-// many of these dequeues must have begun by then, and then the first ones have. Where an
-// element must be gone by a deadline, so must all that were in the queue before it: in a FIFO
-// queue because they leave before it, and everywhere if the deadline is a dequeue that finds
-// the queue empty.
+// No other choice is better. If n elements must be gone by some moment, n of these dequeues must
+// have begun by then, and so the first n have. If an element must be gone by a deadline, so must
+// all elements that were in the queue before it. In a FIFO queue, that is because they leave before
+// it. In any queue, it holds if the deadline is a dequeue that finds the queue empty.
 func (q queueStory) handOut(ops []history.Op) []queued {
 	elements := slices.Clone(q.elements)
 	var left []*queued

@@ -19,9 +19,9 @@ type drain struct {
 	rank  int // see ranks
 }
 
-// ranks number the moments of a history with drains: those of its events, and behind each event
-// those of the drains that come there. A drain has a rank for each element that it took, in their
-// order, and then one of its own.
+// ranks number the moments of a history with drains. Each event has a rank, and the drains that
+// take effect right after an event follow it. A drain has one rank for each element that it took,
+// in their order, and then one of its own.
 type ranks struct{ behind int } // the last turn behind an event, after all drains
 
 // of returns the rank of a position, or of a turn behind it.
@@ -178,7 +178,7 @@ func (q *queueStory) decide(ops []history.Op) model.Decision {
 	return q.decideEmpties(ops, elements)
 }
 
-// decideQueue decides whether ops are those of a queue, which may give its elements back in order.
+// decideQueue decides whether ops are legal for a queue; for a FIFO queue if inOrder is set.
 //
 // A violation without the drains of unknown outcome is one if it stays so however much such a drain
 // may have taken, at any moments. Else there may be moments at which they explain everything, see

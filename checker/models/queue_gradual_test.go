@@ -18,7 +18,7 @@ import (
 	"senkei/history"
 )
 
-// drained is a queue whose drains are gradual, beside its object.
+// drained pairs a queue whose drains are gradual with its object.
 type drained struct {
 	name    string
 	judge   checker.Keyed

@@ -37,9 +37,9 @@ func inTime(moments []moment) []int {
 	return order
 }
 
-// emptyMoments returns a moment for each operation that found nothing, by time: right after
-// it began, or else right after the first later moment at which the queue may have been
-// empty, if the elements are handed out like this. There are those of the drains as well.
+// emptyMoments returns a moment for each operation that found nothing, sorted by time. The moment
+// is right after the operation began, or else right after the first later point at which the queue
+// may have been empty, given how the elements are handed out. The drains' moments are included.
 func (q queueStory) emptyMoments(ops []history.Op, elements []queued) []moment {
 	spans := joined(heldOf(elements))
 	moments := make([]moment, 0, len(q.drains)+len(q.empties)+2*len(elements))

@@ -7,8 +7,8 @@ import (
 
 // Shared says how a queue reads drains during which something else may have taken elements.
 type Shared struct {
-	// Drains says that each client dequeued until it found nothing, whoever else took elements meanwhile.
-	// Else a drain took all elements at one moment.
+	// Drains says that each client dequeued until it found nothing, even while others took
+	// elements. Otherwise a drain took all elements at one moment.
 	Drains bool
 }
 

@@ -51,9 +51,9 @@ func (t explanation) wronglyRefused() []string {
 	return nil
 }
 
-// neverStored tells of a value that nobody had begun to store when the culprit ended, although an
-// operation found it, or of one that began there and was not found. That need not be the culprit: it may be what the culprit turned out not to have
-// stored.
+// neverStored describes a value that an operation found although nobody had begun to store it when
+// the culprit ended, or an initial value that an operation didn't find. That operation need not be
+// the culprit: it may have found what the culprit turned out not to have stored.
 func (t explanation) neverStored() []string {
 	brings := func(op *history.Op) bool { return op.In.F != history.CAS || op.In.Expect != op.In.Value } // where it was not yet
 	for _, op := range append([]history.Op{t.culprit}, t.some...) {
@@ -149,7 +149,7 @@ func (t explanation) lastAsked(finder history.Op) string {
 	return ""
 }
 
-// lostUpdate tells of two compare-and-sets that replaced a value which was stored once.
+// lostUpdate describes two compare-and-sets that both replaced a value that was stored only once.
 func (t explanation) lostUpdate() []string {
 	if len(t.some) != 2 || !t.some[0].Out.Swapped || !t.some[1].Out.Swapped || t.some[0].In.Expect != t.some[1].In.Expect {
 		return nil
@@ -169,8 +169,8 @@ func (t explanation) lostUpdate() []string {
 	return telling(fmt.Sprintf("%s by %s, but %s had replaced the same %s", claim(last, v), last.In.Value, first.Request(), v), once)
 }
 
-// outdated tells of an operation that was told a lower revision than another one that had ended before it
-// began. That says for certain which of them found something old.
+// outdated describes an operation that got a lower revision than one that had ended before it
+// began. That shows for certain which of the two found a stale value.
 func (t explanation) outdated() []string {
 	for _, late := range t.some {
 		for _, early := range t.some {
@@ -260,8 +260,8 @@ func (t explanation) surelyNewer(witness history.Op, than history.Value) bool {
 	return true
 }
 
-// eitherIsOld tells of two operations that found different values although nothing was stored any more.
-// Which of the values is the newer one is not known.
+// eitherIsOld describes two operations that found different values although nothing was stored in
+// between. It is unknown which value is newer.
 func (t explanation) eitherIsOld(early, late history.Op, found history.Value) []string {
 	first, _ := left(early)
 	return telling(
@@ -316,8 +316,8 @@ func (t explanation) shows(op history.Op, v history.Value) string {
 	}
 }
 
-// backAgain tells of a value that was found, gone and found again, though it was stored once. Which of
-// the operations found something old cannot be told.
+// backAgain describes a value that was stored once, but was found, then gone, then found again. It
+// is unknown which operation found a stale value.
 func (t explanation) backAgain() []string {
 	if len(t.some) != 3 || !precedes(t.some[0], t.some[1]) || !precedes(t.some[1], t.some[2]) {
 		return nil

@@ -7,10 +7,10 @@ import (
 	"senkei/history"
 )
 
-// Semaphore lets as many clients in at a time as it has permits (Dijkstra, "Cooperating
-// sequential processes", 1965): an acquire takes one, a release gives one back, whoever took it.
-// It begins with one permit; a write of a number makes it that many, all of them free, as
-// --initial does. More is never given back than was taken.
+// Semaphore admits as many clients at a time as it has permits (Dijkstra, "Cooperating sequential
+// processes", 1965). An acquire takes a permit, and a release returns one, no matter who took it.
+// It begins with one permit. A write of a number, or --initial, sets that many permits, all free.
+// Clients can't return more permits than were taken.
 type Semaphore struct{}
 
 // permitsMax is the most permits of a semaphore.

@@ -10,8 +10,8 @@ import (
 	"senkei/history/txn"
 )
 
-// Explain tells why some transactions contradict each other, if they do so by what they did to keys of one kind. Where they
-// do so only with those that stored what they read, it tells of these, too.
+// Explain says why some transactions contradict each other, if keys of one kind are enough to show it. If the
+// contradiction also needs the transactions that wrote what they read, it describes those too.
 func (Store) Explain(ops, some []history.Op, _ history.Op) []string {
 	s := newStoreKeys(ops)
 	for _, f := range []history.Func{history.Append, history.Write} {

@@ -73,12 +73,12 @@ func (s sightings) seenBy(micros []history.Micro) int {
 // prune drops transactions of unknown outcome that stored only what nobody found, and ends
 // others where something that only they can have stored was first found.
 //
-// Let w be one of the former. If the other operations can be ordered, then also with w: it
-// need not have taken effect. If they can be ordered with w, then also without: what a result
-// tells of a key is what the last write before it stored there, if any, with all that was
-// appended since. All of that was found, so that w did none of it. An append that is known to
-// have happened still finds a list or nothing, because no write of a list goes; one of unknown
-// outcome that finds one only now need not have taken effect.
+// Let w be a dropped transaction. If the other operations can be ordered, they can also be ordered
+// with w, because w need not have taken effect. If they can be ordered with w, they can also be
+// ordered without it: a result shows what the last write before it stored in a key, if any, plus
+// everything appended since. All of that was found, so none of it came from w. An append that is
+// known to have happened still finds a list or nothing, because no write of a list is dropped. An
+// append of unknown outcome that only now finds a list need not have taken effect.
 func (m Store) prune(ops []history.Op) []history.Op {
 	s := m.sightings(ops)
 	kept := slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool {

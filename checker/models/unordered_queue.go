@@ -102,7 +102,7 @@ func (UnorderedQueue) Step(s UnorderedQueueState, op history.Op) (next Unordered
 	}
 }
 
-// empty takes all elements, if so many can have been missing.
+// empty takes all elements. That is legal if gone of them can have been missing.
 func (s UnorderedQueueState) empty(gone int64) (next UnorderedQueueState, ok bool) {
 	return UnorderedQueueState{missing: s.missing - gone, turns: s.turns}, gone <= s.missing
 }

@@ -164,8 +164,8 @@ func (r *revisions) refute(early, late int) model.Decision {
 	return r.prove([]int{early, late}, "revision %d was returned after revision %d, by a later operation", y.Out.Revision, x.Out.Revision)
 }
 
-// prove returns the decision that some operations prove, with what may have made the versions
-// that they tell of; with all, where that takes swaps.
+// prove returns the decision that some operations prove, together with the changes that may have
+// made the versions they show. If that involves a compare-and-set, the proof is all operations.
 func (r *revisions) prove(some []int, why string, args ...any) model.Decision {
 	type change struct {
 		revision uint64
@@ -205,10 +205,10 @@ func (r *revisions) prove(some []int, why string, args ...any) model.Decision {
 // numbered returns ops, whose results all tell revisions, with one for the value that the register
 // began with: a step to it tells none. If any revision lets the others be ordered, so does this one.
 //
-// Where the lowest revision that is told is that of the same value, and no change tells that it made
-// it, it is the first: had a change of unknown outcome made it, nothing that tells a revision could
-// have come before that change, so that the order stays legal without it. Else nobody saw the first
-// value's revision, and the lowest there is leaves most room.
+// Suppose the lowest revision that any result shows belongs to the same value, and no change claims it. Then
+// it is the first revision: if a change of unknown outcome had made it, no operation with a revision could
+// have come before that change, so the order stays legal without the change. Otherwise nobody saw the first
+// value's revision, and the lowest possible one leaves the most room.
 //
 // lowest is the position of an operation that shows which revision that is; nowhere if none has to.
 func numbered(ops []history.Op) (all []history.Op, lowest int) {

@@ -25,7 +25,7 @@ var (
 // VersionedState is a value and what is known of its revision.
 type VersionedState struct {
 	Value history.Value
-	// Revision is that of the last change; where nobody was told, the smallest that it can
+	// Revision is the last change's revision. If no client saw it, this is the smallest that it can
 	// be.
 	Revision uint64
 	Exact    bool // whether Revision was told

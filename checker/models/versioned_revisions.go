@@ -14,10 +14,10 @@ type version struct {
 	revision uint64
 	value    history.Value
 	maker    int // position of the change, or nowhere
-	seen     int // position of something that tells of it, or nowhere
+	seen     int // position of an operation that shows it, or nowhere
 }
 
-// revisions is what operations tell of versions.
+// revisions is what the operations show about versions.
 type revisions struct {
 	ops []history.Op
 	all []version // ascending
@@ -142,7 +142,7 @@ func finding(op *history.Op) (v history.Value, finds bool) {
 	return op.Out.Value, true
 }
 
-// meet takes what the operation at position i tells of a version.
+// meet records what the operation at position i shows about a version.
 func (r *revisions) meet(v *version, i int, value history.Value, finds bool) *model.Decision {
 	switch {
 	case v.seen == nowhere:

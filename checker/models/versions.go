@@ -12,7 +12,7 @@ import (
 type versions struct {
 	longest history.Value // that a read returned
 	witness int           // who returned it; nowhere if nobody returned anything
-	// elements are those of the longest version, and ends where the text of each ends in it.
+	// elements holds the longest version's elements. ends holds where each one ends in its text.
 	elements []history.Value
 	ends     []int
 }

@@ -42,7 +42,7 @@ func watchOf(op history.Op) string {
 	return fmt.Sprintf("%s's watch%s after revision %s%s", who(op), of, op.In.Value, op.On())
 }
 
-// watchAlone tells of a watch that returned revisions out of order, or older ones than it was asked for.
+// watchAlone describes a watch that returned revisions out of order, or older ones than it asked for.
 func watchAlone(op history.Op) []string {
 	if op.In.F != history.Watch || !told(op) {
 		return nil
@@ -64,7 +64,7 @@ func watchAlone(op history.Op) []string {
 	return nil
 }
 
-// returnedTooOften tells of a watch that returned a value at more revisions than there were writes of it.
+// returnedTooOften describes a watch that returned a value at more revisions than it was written.
 func returnedTooOften(ops []history.Op, watch history.Op) []string {
 	if watch.In.F != history.Watch || !told(watch) {
 		return nil
@@ -93,7 +93,7 @@ func returnedTooOften(ops []history.Op, watch history.Op) []string {
 	return nil
 }
 
-// skipped tells of a watch that left out a revision, or returned another value for it, although another operation shows it.
+// skipped describes a watch that omitted a revision which another operation shows, or returned another value for it.
 func skipped(watch, other history.Op) []string {
 	if watch.In.F != history.Watch || !told(watch) || other.In.F == history.Watch || other.Out.Revision == 0 {
 		return nil
@@ -116,7 +116,7 @@ func skipped(watch, other history.Op) []string {
 	return nil
 }
 
-// behind tells of an operation that shows the register at an older revision than another one had seen before.
+// behind describes an operation that shows an older revision than an earlier operation had seen.
 func behind(before, op history.Op) []string {
 	newer, older := seen(before), seen(op)
 	if op.In.F == history.Watch && told(op) {

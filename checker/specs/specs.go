@@ -1,9 +1,9 @@
 // Package specs is the table of sequential specifications that Senkei knows: models with
 // what they are called and how they are judged and verified.
 //
-// What judges and verifies a model has some parts that are generic and compiled anew for its states.
-// That happens here once, and not in every package that judges something; whoever has a model of
-// one's own calls linearizable.Of.
+// The code that judges and verifies a model is partly generic, and is compiled again for each type
+// of state. That happens once, here, instead of in every package that judges something. For a model
+// of your own, call linearizable.Of.
 package specs
 
 import (

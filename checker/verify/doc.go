@@ -3,5 +3,5 @@
 //
 //   - verify.go: Certificate; orders are legal and complete
 //   - refute.go: a core has no legal order
-//   - removable.go: what may be left out of a history beside a core
+//   - removable.go: which operations outside a core may be left out of a history
 package verify

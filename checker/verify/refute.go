@@ -15,11 +15,11 @@ type config[S comparable] struct {
 	state S
 }
 
-// refute tries every order of a core, by Invoke, and returns an error if one is legal. Nothing
-// comes after the first end of what is left, which is that of an operation that began before,
-// and so stands before it in the core. What never changes anything goes as soon as it can.
-// Operations of unknown outcome are left out where they change nothing, and go after those
-// before them that ask for the same.
+// refute tries every order of a core, which is sorted by Invoke, and returns an error if one is
+// legal. The next operation must have begun before the earliest end among the remaining ones. That
+// end belongs to an operation that began earlier, and so stands earlier in the core. An operation
+// that never changes anything goes as soon as it can. Operations of unknown outcome are left out if
+// they change nothing, and go after earlier operations with the same request.
 func refute[S comparable](m Model[S], core []history.Op) error {
 	tried, todo := map[config[S]]bool{}, []config[S]{{string(make([]byte, len(core)/8+1)), m.Init()}}
 	for len(todo) > 0 {

@@ -7,9 +7,9 @@ import (
 	"senkei/history"
 )
 
-// Removable returns which operations may be left out, all at once, where those of the core stay:
-// if there is a legal order with them, there is one without. Operations come by Invoke. Take a
-// legal order, and leave them out:
+// Removable returns which operations may be left out, all at once, as long as the core's operations
+// stay: if there is a legal order with them, there is one without. Operations are sorted by Invoke.
+// Take a legal order, and leave them out:
 //
 //   - What never changes anything, nothing notices.
 //   - A cell: a store of a value that the core does not see. Whatever of the core sees a value
@@ -73,8 +73,8 @@ var cells = map[string]bool{
 	"priority-queue": false, "stack": false,
 }
 
-// effect returns the values that op tells of, those that it may store or take, none if it
-// never changes anything, and whether it is known that it changes no others.
+// effect returns the values that op sees, and the values that it may store or take; there are none
+// of the latter if it never changes anything. known says that it certainly changes no others.
 func effect(model string, op history.Op) (sees, changes []history.Value, known bool) {
 	_, ruled := cells[model]
 	told, asked, found := op.Outcome == history.OK, op.In.Value, slices.Collect(op.Out.Value.Elements())

@@ -15,9 +15,9 @@ import (
 
 // Encode writes h as one map per line, which Jepsen's tools can read. Decode returns the same history.
 //
-// If every operation has a key, values are written as [key value], as in {:f :write, :value [5 1]}. If some have
-// none, or no value proves that it is such a pair, the key gets a field of its own, :key. Jepsen ignores the fields
-// :observed, :result, :revision and :node, and those of faults, :fault, :phase and :text.
+// If every operation has a key, values are written as [key value], as in {:f :write, :value [5 1]}. If some
+// have none, or no value proves that it is such a pair, the key gets a field of its own, :key. Jepsen ignores
+// the fields :observed, :result, :revision and :node, and the fault fields :fault, :phase and :text.
 func Encode(w io.Writer, h history.History) error {
 	keyed := !slices.ContainsFunc(h.Ops, func(op history.Op) bool { return op.In.Key == "" }) && slices.ContainsFunc(h.Ops, showsPair)
 	events, err := h.Events()

@@ -12,7 +12,7 @@ import (
 // batch are the events of a piece of a file.
 type batch struct {
 	parsed []parsed
-	items  []form.Form // room for those of their values
+	items  []form.Form // buffer for the items of their values
 	cut    int         // line of what is cut off at the end of the file; 0 for none
 	err    error       // of what follows the events
 }

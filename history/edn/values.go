@@ -10,11 +10,11 @@ import (
 	"senkei/history/edn/form"
 )
 
-// How values and keys of Clojure become those of a history, and back.
+// This file converts Clojure's values and keys to a history's, and back.
 //
-// A keyword becomes a text that begins with a colon, and such a text becomes a keyword again;
-// so a string that looks like a keyword becomes a history.Symbol, as do symbols, characters
-// and ratios. Sets, maps and tagged values are those of history.
+// A keyword becomes a text that begins with a colon, and such a text becomes a keyword again. So a
+// string that looks like a keyword becomes a history.Symbol, as do symbols, characters and ratios.
+// Sets, maps and tagged values map to their equivalents in package history.
 
 // keyword matches what form.Reader reads as a keyword.
 var keyword = regexp.MustCompile("^:[^ \t\r\n,;\"()\\[\\]{}]+$")

@@ -50,9 +50,8 @@ func packing(magic []byte) string {
 	}
 }
 
-// decompress returns what r holds, unpacked if it is gzip or zstd by its first bytes, but no
-// more than so many times its size. Closing
-// it does not close r.
+// decompress returns r's content, unpacked if its first bytes say gzip or zstd. The content may be
+// at most ratioMax times the packed size. Closing the result does not close r.
 func decompress(r io.Reader, ratioMax int64) (io.ReadCloser, error) {
 	from := new(int64)
 	in := bufio.NewReader(told{r, func(bytes int) { *from += int64(bytes) }})

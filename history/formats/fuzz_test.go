@@ -82,7 +82,7 @@ type verdict struct {
 	status checker.Status
 }
 
-// judge judges by a model that knows most functions, if it knows those of the history.
+// judge uses a model that knows most functions, provided it knows all that the history uses.
 func judge(t *testing.T, h history.History) checker.Status {
 	for _, op := range h.Ops {
 		if (models.KV{}).Admit(op.In) != nil {
@@ -92,7 +92,7 @@ func judge(t *testing.T, h history.History) checker.Status {
 	return linearizable.Of(models.KV{}).Check(t.Context(), h, checker.Limits{MemoryBytes: 1 << 20}).Status
 }
 
-// seed adds histories of every format, and those of people who test stores.
+// seed adds histories in every format, and histories by people who test stores.
 func seed(f *testing.F) {
 	for _, variants := range texts {
 		for _, text := range variants {

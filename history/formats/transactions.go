@@ -26,7 +26,7 @@ type Transactional struct {
 	decode func(r io.Reader, sizeBytes int64) (*txn.History, error)
 }
 
-// ForTransactions returns the formats that Table.ReadTransactions knows beside those that others know, too.
+// ForTransactions returns the formats that only Table.ReadTransactions reads.
 func ForTransactions() []Transactional {
 	return []Transactional{
 		{"plume", "a line for each operation, such as w(7,41,1,3): Plume, AWDIT, PolySI", files.WritePlume, files.BeginsPlume, files.ReadPlume},

@@ -250,7 +250,7 @@ func logsOf(t *rapid.T, text string) file {
 	return file{strings.Join(apart, ""), formats.Options{Options: history.Options{Order: history.ByTime}}}
 }
 
-// fields matches what Jepsen's history.txt tells of an event.
+// fields matches the parts of an event that Jepsen's history.txt shows.
 var fields = regexp.MustCompile(`:process (\S+), :type (\S+), :f (\S+), :value (.*?)(?:, :error .*)?\}\n`)
 
 // linesOf writes a history in EDN as Jepsen's history.txt.
@@ -268,8 +268,8 @@ type column struct {
 	of   func(op history.Op) history.Value
 }
 
-// columnsOf draws the columns of a table: what they are called, their order, the unit of times, and
-// whether what came back stands beside what was asked for.
+// columnsOf draws a table's columns: their names, their order, the unit of times, and whether
+// results have a column separate from requests.
 func columnsOf(t *rapid.T, h history.History) []column {
 	pick := func(what string, from ...string) string { return rapid.SampledFrom(from).Draw(t, what) }
 	at, unit := timesOf(t)

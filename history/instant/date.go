@@ -11,7 +11,7 @@ type cursor struct {
 	bad  bool
 }
 
-// digits reads a number of so many digits.
+// digits reads a number with count digits.
 func (c *cursor) digits(count int) int {
 	if c.bad || countDigits(c.rest) < count {
 		c.bad = true

@@ -85,7 +85,7 @@ func (o *Order) Sort(edges []Edge) (touching int) {
 	return touching
 }
 
-// line returns whose order an edge belongs to: that of its client, unless that has none.
+// line returns the sequence that an edge belongs to: its client's, or one of its own if the client has no order.
 func (o *Order) line(e *Edge) int {
 	if !e.Alone && !o.parallel[e.Client] {
 		return e.Client

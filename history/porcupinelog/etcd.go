@@ -1,7 +1,6 @@
-// Package porcupinelog reads and writes the two log formats whose histories Porcupine ships
-// under test_data: those of Jepsen's old etcd test and those of a key-value store. It reads
-// no other lines than these, and writes nothing that they cannot say. Start at DecodeEtcd
-// and DecodeKV.
+// Package porcupinelog reads and writes the two log formats that Porcupine ships under test_data:
+// logs of Jepsen's old etcd test, and logs of a key-value store. It reads no other lines, and
+// writes nothing that these formats can't express. Start at DecodeEtcd and DecodeKV.
 package porcupinelog
 
 import (
@@ -105,7 +104,7 @@ func EncodeEtcd(w io.Writer, h history.History) error {
 	})
 }
 
-// encode writes the events of clients one by one, but for those of operations that failed.
+// encode writes the clients' events one by one. It skips failed operations.
 func encode(w io.Writer, h history.History, line func(history.Event, history.Op) (string, error)) error {
 	events, err := h.Events()
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"senkei/history"
 )
 
-// How an operation ended stands in a column of its own, in those of errors, or in that of results.
+// An operation's outcome stands in a status column, in error columns, or in the result column.
 
 // statusOf reads how an operation ended. HTTP's codes from 200 say that it worked, 404 that there was
 // nothing of that name, and others nothing about its effect.
@@ -65,8 +65,8 @@ func (l *layout) errorOf(text string) word {
 	return doubt
 }
 
-// fail takes what a column of errors tells of a row. Nobody knows the effect of an operation that
-// worked and has an error, but in the tables that Encode writes.
+// fail applies a cell of an error column to its row. An operation that succeeded but has an error
+// gets an unknown outcome, except in the tables that Encode writes.
 func (l *layout) fail(text string, to *row) {
 	says := l.errorOf(text)
 	if says == mute {
@@ -153,8 +153,8 @@ func (h *head) observes(l *layout) bool {
 	})
 }
 
-// resolve settles what it means that there was nothing of that name: whoever looked found nothing,
-// what was to be deleted is gone, and no change happened.
+// resolve decides what "not found" means for an operation: a read found nothing, a delete
+// succeeded, and a write had no effect.
 func (o *operation) resolve() {
 	if o.how != absent {
 		return

@@ -94,8 +94,8 @@ func (h *head) flag(l *layout, given, lacking []role, placeholder string) string
 	return "--columns " + history.ShellWord(strings.Join(parts, ","))
 }
 
-// isRequest reports whether a column tells of each operation that carries a value what that is, and of some
-// others nothing.
+// isRequest reports whether a column holds the value of every operation that carries one, and is
+// blank for some other operations.
 func (h *head) isRequest(l *layout, column int) bool {
 	blank := false
 	for cell, asks := range h.exchanged(l, column) {
@@ -107,7 +107,7 @@ func (h *head) isRequest(l *layout, column int) bool {
 	return blank && h.filled(column)
 }
 
-// isAnswer reports whether a column tells of operations that carry a value at most how they ended.
+// isAnswer reports whether a column holds at most an outcome for the operations that carry a value.
 func (h *head) isAnswer(l *layout, column int) bool {
 	for cell, asks := range h.exchanged(l, column) {
 		if asks && !isNothing(cell) && endings[plain(cell)] == mute {

@@ -28,8 +28,8 @@ func (h *head) repeats(l *layout) bool {
 	return repeated && told
 }
 
-// asksByName reports whether the value of a read names a key and nothing else, as in {"key":"a"}, so that
-// those of others hold a key as well.
+// asksByName reports whether a read's value names a key and nothing else, as in {"key":"a"}. If so,
+// the other operations' values hold a key too.
 func (h *head) asksByName(l *layout) bool {
 	if l.has(key) || !l.has(value) {
 		return false

@@ -43,7 +43,7 @@ type lane struct {
 	begun    bool
 }
 
-// know tells of further clients. Those that have numbers keep them, as far as they are free.
+// know registers new clients. A numbered client keeps its number if that number is free.
 func (l *lanes) know(names []string) {
 	from := len(l.clients)
 	for _, name := range names[from:] {

@@ -21,7 +21,7 @@ type layout struct {
 	// objects are columns that name the object together, as a topic and a partition do; nil where
 	// one does.
 	objects  []int
-	failures []int // columns that tell errors beside the first one
+	failures []int // error columns other than the first
 	moved    []int // columns that tell what a transfer does, see head.moves
 	// confirmed are the functions of which some operations are said to have worked: where nothing
 	// is said of others, nobody knows.
@@ -132,7 +132,7 @@ func (h *head) find() (*layout, error) {
 		}
 	}
 	if k := l.at[key]; !l.has(value) && !settled[key] && k >= 0 && h.asks(l) && slices.Contains(called[value], h.spoken(k)) {
-		l.at[key] = -1 // an item is what a queue holds, unless something else stands beside it
+		l.at[key] = -1 // an item is a queue's element, unless another column holds the value
 		h.give(l, value, k)
 	}
 	if !settled[key] {

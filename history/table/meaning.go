@@ -10,9 +10,9 @@ import (
 	"senkei/history"
 )
 
-// A table has one, two or three columns for what was asked, what came back and how that ended,
-// and only whoever made it knows which. meaning works it out for each row. Where two rows together
-// can mean two things, it refuses them.
+// A table has one, two or three columns for the request, the result and the outcome, and only its
+// author knows which is which. meaning works it out for each row. It refuses two rows that are
+// ambiguous together.
 type meaning struct {
 	*layout
 	functions map[string]history.Func // see history.Options
@@ -35,7 +35,7 @@ const (
 	wroteWord                 // somebody wrote a text such as ok or timeout
 	readWord                  // such a word is taken to say how a read ended
 	foundInValue              // what a read found stands in the column of values
-	foundInResult             // it stands in that of results
+	foundInResult             // it stands in the result column
 	foundBlank                // nothing is told of a read, or of another operation that finds something
 	foundAnything             // something is, be it a word for nothing
 	foundOK                   // all that is told of a read is that it worked

@@ -42,7 +42,7 @@ var roleNames = [roleCount]string{
 
 func (r role) String() string { return roleNames[r] }
 
-// roleOf knows the names of the roles, and those of the fields of an event.
+// roleOf accepts the names of roles, and the names of an event's fields.
 func roleOf(name string) (role, bool) {
 	switch name {
 	case "process":

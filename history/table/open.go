@@ -109,8 +109,8 @@ func Begins(text string) bool {
 	return width > 2
 }
 
-// nameless takes the first row for the header if it holds no time where all others have two: its
-// names are those of another language.
+// nameless takes the first row as the header if it holds no time while all other rows hold two. Its
+// column names are then in another language.
 func (h *head) nameless() {
 	if len(h.rows) < 2 || slices.ContainsFunc(h.rows[0], isTime) {
 		return

@@ -32,8 +32,8 @@ var aside = map[string]history.Process{"nemesis": history.Nemesis, ":nemesis": h
 // isAside reports whether the row tells something else than an operation of a client.
 func (o *operation) isAside() bool { return aside[o.client] != 0 }
 
-// beside returns the event with which a fault begins or ends, or at which a node began to lead. A
-// fault has its key as its number, or that of its line.
+// beside returns the event at which a fault begins or ends, or a node becomes leader. A fault's
+// number is its key, or else its line number.
 func (o *operation) beside(ends bool) history.Event {
 	e := history.Event{Type: "info", F: string(o.f), Value: o.asked, Node: o.node}
 	if aside[o.client] == history.Monitor {

@@ -2,8 +2,8 @@ package table
 
 import "slices"
 
-// The names of columns may be of any language. What --columns has to say is suggested only as far as the cells
-// prove it: whoever copies a wrong flag gets a wrong verdict.
+// Column names may be in any language. A value for --columns is suggested only as far as the cells
+// prove it, because a user who copies a wrong flag gets a wrong verdict.
 
 // proven gives columns the roles that their cells prove, and returns the flag that says so, with NAME for
 // what else the columns that are left may hold.

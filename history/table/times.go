@@ -144,9 +144,9 @@ func date(year string, month int, day string) string {
 	return fmt.Sprintf("%s-%02d-%02s", year, month, day)
 }
 
-// decimalComma reports whether the times of a table have a decimal comma: whether one of them
-// can mean nothing else, and none has a decimal point or divides thousands with commas. Where semicolons
-// separate the cells, the comma is that of numbers, unless points stand in others.
+// decimalComma reports whether a table's times use a decimal comma. They do if one time can mean
+// nothing else, and none has a decimal point or separates thousands with commas. If semicolons
+// separate the cells, a comma in a number is a decimal comma, unless other numbers have points.
 func decimalComma(separator byte, times func(func(string) bool)) bool {
 	certain, likely, points := false, false, false
 	for text := range times {

@@ -8,8 +8,8 @@ import (
 	"senkei/history"
 )
 
-// An acquire may be told a token. Some programs write in its place why there is none, in any language, and
-// whoever takes that for a token says that the client got the lock.
+// An acquire may return a token. Some programs instead write why there is none, in any language.
+// Mistaking that for a token would claim that the client got the lock.
 
 var (
 	// tokenLike matches a text that can be a token: hardly any is made of letters alone.

@@ -88,7 +88,7 @@ func plain(text string) string {
 	return strings.ToLower(strings.TrimRight(strings.TrimLeft(narrow(text), ": "), ". "))
 }
 
-// narrow writes the wide letters and digits of East Asian keyboards as those of ASCII.
+// narrow converts the full-width letters and digits of East Asian keyboards to ASCII.
 func narrow(text string) string {
 	if strings.IndexByte(text, 0xef) < 0 { // with which all of them begin
 		return text

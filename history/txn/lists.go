@@ -92,8 +92,8 @@ func (b *Builder) others(me, key int32, elements string) string {
 	return rest
 }
 
-// without takes off the end of a read whatever the transaction itself has appended, in any order. Own elements before those of
-// others stay: another transaction appended behind them, and the read saw that.
+// without strips the transaction's own appends, in any order, from the end of a read. Own elements that come
+// before another transaction's stay: that transaction appended after them, and the read saw it.
 func (b *Builder) without(me, key int32, elements string) string {
 	all := each(elements)
 	for n := len(all) - 1; n >= 0; n-- {

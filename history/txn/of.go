@@ -8,8 +8,8 @@ import (
 	"senkei/history"
 )
 
-// Of returns the transactions of a history. Line counts its events. All its operations must be transactions. Those of
-// unknown outcome end behind all others.
+// Of returns the transactions of a history, which must have no other operations. Line counts the
+// history's events. Transactions of unknown outcome end after all others.
 func Of(h history.History) (*History, error) {
 	type event struct {
 		position int
@@ -61,7 +61,7 @@ func (h *History) Did(txn int32) (did []history.Micro) {
 	return did
 }
 
-// Recorded returns transactions on registers as operations, one after the other, for whoever draws them.
+// Recorded returns transactions on registers as consecutive operations, so that they can be drawn.
 func (h *History) Recorded() history.History {
 	all := history.History{Notes: h.Notes}
 	for i, t := range h.Txns {

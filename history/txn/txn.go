@@ -56,8 +56,8 @@ type Txn struct {
 	// Session numbers the sequence of transactions it belongs to. A transaction of unknown
 	// outcome ends its session: what its process does later belongs to a new one.
 	Session int32
-	// Began is how many transactions of the history had ended when it began: those before that
-	// place, other than those of unknown outcome, precede it in real time. 0 where Timed is false.
+	// Began is how many transactions had ended when this one began. They precede it in real time,
+	// unless their outcome is unknown. It is 0 if Timed is false.
 	Began   int32
 	Line    uint32  // where the history's file tells its end: a line or an event, from 1; 0 if unknown
 	Outcome Outcome // only the writes of a transaction that has not Committed are among its operations
@@ -74,10 +74,10 @@ const (
 // Op is one operation of a transaction.
 type Op struct {
 	what uint32 // the kind in the lowest bit, the key above
-	// Version says what was written or read: a place in History.Versions. For a read of a list it is the number
-	// of elements that others had put there, without what the transaction itself had appended before:
-	// it saw so many of the key's order, also where it is Incompatible and shows other elements behind
-	// these. For a read of a register, it is Nothing where the key held nothing yet.
+	// Version is what was written or read, as an index in History.Versions. For a read of a list it is the
+	// number of elements that other transactions had put there; the transaction's own earlier appends don't
+	// count. The read saw that many elements of the key's order, even if it is Incompatible and shows other
+	// elements after them. For a read of a register, it is Nothing if the key held nothing yet.
 	Version int32
 }
 
@@ -103,9 +103,9 @@ type Version struct {
 const (
 	// Nobody is the writer of a value that was read but never written.
 	Nobody int32 = -1
-	// Several is the writer of a value that more than one transaction may have written, so that it
-	// cannot be told which of them a read saw. An aborted transaction does not count beside another
-	// one, nor does a register's second write of one value by the same transaction. A second append does.
+	// Several is the writer of a value that more than one transaction may have written, so it is unknown
+	// which of them a read saw. An aborted transaction doesn't count if there is another writer. Nor does a
+	// transaction's second write of the same value to a register. A second append does count.
 	Several int32 = -2
 )
 

@@ -22,9 +22,9 @@ const (
 // turns, so that several can compete.
 type Engine interface {
 	Name() string
-	// Turn goes on for about so many steps of the model, and returns how the search ended,
-	// or Undecided. Once it has ended, Turn is not called again. A turn that ctx ends, or
-	// that holds more than so many bytes, ends the search.
+	// Turn runs for about the given number of model steps. It returns how the search ended, or
+	// Undecided. Turn is not called again after the search has ended. The search also ends if ctx
+	// does, or if it holds more than the given number of bytes.
 	Turn(ctx context.Context, steps int, bytes int64) Answer
 	// Reached returns how many beginnings and ends of operations the search has found a legal
 	// order for; Unreached where it cannot tell.
@@ -52,7 +52,7 @@ const (
 	Beyond   = int64(1) << 60
 )
 
-// Spent reports whether a budget is used up by a search that holds so many bytes.
+// Spent reports whether a search has used up its budget: it holds more than bytes, or ctx has ended.
 func Spent(ctx context.Context, held, bytes int64) Answer {
 	if held > bytes {
 		return OutOfMemory

@@ -21,10 +21,10 @@ const (
 // few most often, such as two acquires of one lock between which nobody released it. Leaving out any of
 // them would leave no contradiction, unless the steps ran out. Later ones are preferred.
 //
-// A core is something else: operations without which the history would be another one, such as the release
-// before these two acquires. So ops, which have no legal order, are looked through first as if there were
-// only those of core, and then all of them, if what was found rests on what others were told. Where the
-// steps run out before that is known, it is taken for granted.
+// A core is different: it also has the operations that the history needs to stay the same, such as
+// the release before these two acquires. ops have no legal order. Essential first searches the
+// core's operations alone. If the result depends on what other operations returned, it searches all
+// of ops. If the steps run out before that is known, it accepts the first result.
 func Essential(ctx context.Context, o engine.Object, ops, core []history.Op, bytes int64) []history.Op {
 	t := newTrial(ctx, o, core, bytes)
 	some := t.reduce()

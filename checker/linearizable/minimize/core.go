@@ -10,11 +10,11 @@ import (
 
 // Minimizer makes a history that is not linearizable smaller, as long as it certainly stays so.
 type Minimizer struct {
-	// Decide judges operations, by Invoke, in about so many steps, 0 for no limit, and says how
-	// many it took.
+	// Decide judges operations, sorted by Invoke, in about stepsMax steps; 0 means no limit. It
+	// also returns how many steps it took.
 	Decide func(ops []history.Op, stepsMax int) (a engine.Answer, steps int)
-	// Removable and Closure are model.Hints, and Parts that of a model.Composite; nil where the
-	// model has none.
+	// Removable and Closure come from model.Hints, and Parts from model.Composite. Each is nil if
+	// the model lacks it.
 	Removable func(ops []history.Op) []bool
 	Closure   func(ops []history.Op) func(part []int, most int) []int
 	Parts     func(op history.Op) []string
@@ -96,8 +96,8 @@ func fewest(part []int, keep int, closed func(part []int) ([]int, engine.Answer)
 	return part
 }
 
-// A reduction takes no more steps than CoreSteps, and those of so many searches in which
-// hardly anything leads astray.
+// A reduction takes at most CoreSteps, plus the steps of coreTries searches that hardly ever
+// backtrack.
 const (
 	CoreSteps = 1 << 16
 	coreTries = 20
@@ -113,7 +113,7 @@ type reduction struct {
 	over    bool
 }
 
-// dropRuns tries to leave out each run of so many removable operations, the first ones first.
+// dropRuns tries to drop the removable operations in runs of the given length, from first to last.
 func (r *reduction) dropRuns(bad []history.Op, run int) []history.Op {
 	removable := r.Removable(bad)
 	drop := map[int]bool{}

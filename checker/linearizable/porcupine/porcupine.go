@@ -110,7 +110,7 @@ func porcupineModel(b *budget) porcupine.Model {
 		},
 		Hash:              func(state any) uint64 { return maphash.Comparable(seed, state.(int32)) },
 		DescribeOperation: func(input, _ any) string { return input.(*history.Op).String() },
-		// Porcupine's page takes the description of a state for HTML, that of an operation not.
+		// Porcupine's page treats a state's description as HTML, but not an operation's.
 		DescribeState: func(state any) string { return markup.Replace(b.states.Text(state.(int32))) },
 	}
 }

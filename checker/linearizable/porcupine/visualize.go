@@ -24,13 +24,12 @@ const (
 	visualStepsMax = 200_000 // over all partial orders drawn
 )
 
-// Visualize writes Porcupine's own picture of one key's operations, with faults beside
-// them, as a self-contained HTML page. h holds the operations of the key and all faults
-// of the run. What takes no part in the search is not drawn: failed operations, reads of
-// unknown outcome, and what the model prunes; an operation of unknown outcome ends where
-// its effect was seen. Of a long history only the beginning is drawn, and the page says
-// so. The search behind the picture obeys ctx and lim; where they end, the partial orders
-// found by then are shown.
+// Visualize writes Porcupine's own picture of one key's operations and the faults, as a
+// self-contained HTML page. h holds the key's operations and all faults of the run. Operations that
+// the search ignores aren't drawn: failed operations, reads of unknown outcome, and whatever the
+// model prunes. An operation of unknown outcome ends where its effect was seen. For a long history
+// only the beginning is drawn, and the page says so. The search behind the picture obeys ctx and
+// lim. If it is cut short, the page shows the partial orders found by then.
 func Visualize[S comparable](ctx context.Context, m model.Model[S], lim checker.Limits, h history.History, w io.Writer) error {
 	lim.MemoryBytes = cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes)
 	o := engine.ObjectOf(m)
@@ -78,8 +77,8 @@ func steps(info porcupine.LinearizationInfo) int {
 	return n
 }
 
-// annotations puts the faults beside the first n of all operations, and a note where
-// that is not all.
+// annotations marks the faults that occurred during the first n operations. It adds a note if later
+// operations are cut off.
 func annotations(faults []history.Span, all []history.Op, n int) []porcupine.Annotation {
 	const faultColor, noteColor = "#f6c1c1", "#f3e2a0"
 	end := lastEvent(first(all, n))

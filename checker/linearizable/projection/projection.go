@@ -5,11 +5,11 @@ import (
 	"senkei/history"
 )
 
-// Model is a cell of which only one question is asked: does it hold a certain value?
-// Its operations are those of the cell as far as they bear on that, so that a history whose
-// projection is not linearizable is not linearizable either; the other way round that does
-// not hold. There are but two states and few kinds of operations, so a search goes astray
-// much less often than in the history itself, where values come again and again.
+// Model is a cell that answers one question: does it hold a certain value? Its operations are the
+// cell's, reduced to what matters for that question. So if a history's projection is not
+// linearizable, neither is the history. The converse doesn't hold. There are only two states and a
+// few kinds of operations, so a search backtracks much less than on the history itself, where
+// values keep repeating.
 type Model struct{}
 
 var (

@@ -93,7 +93,7 @@ func startStates[S comparable](m model.Cell[S], ops, window []history.Op, positi
 	return states
 }
 
-// overlapping returns those of ops that are open somewhere in a window.
+// overlapping returns the operations that are open at some point in a window.
 func overlapping(ops []history.Op, from, to int) []history.Op {
 	var part []history.Op
 	for i := range ops {

@@ -82,7 +82,7 @@ func (w *windows) Turn(ctx context.Context, steps int, bytes int64) engine.Answe
 	return engine.Ended(ctx)
 }
 
-// look opens the window with so many events to either side, if it begins after the beginning.
+// look opens the window that reaches around events to either side, unless it would reach the history's start.
 func (w *windows) look(around int) {
 	w.around, w.Current = around, nil
 	if around <= min(w.at-1, windowMost) && w.at < len(w.Events) {

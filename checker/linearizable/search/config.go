@@ -9,12 +9,12 @@ package search
 //   - may, a bit for each slot: the operation may take effect from here on;
 //   - for each crashed class, how many of its operations have taken effect.
 //
-// Of a new operation both bits are set; of one that took effect, neither. Of one that overwrites,
-// may can be set alone: another one has overwritten the state since it began, so that it may have
-// taken effect just before that, where nobody could tell. So can that of one that extends, also where it
-// changes nothing. Then it need not take effect visibly,
-// but it may. Of what only observes, may is never set: it takes effect by itself as soon as a
-// state allows it, which does no harm.
+// A new operation has both bits set, and one that took effect has neither. An operation that
+// overwrites can have may alone: another operation has overwritten the state since it began, so it
+// may have taken effect unseen just before that. The same goes for an operation that extends, even
+// if it changes nothing. Such an operation may still take effect visibly, but it needn't. An
+// operation that only observes never has may set: it takes effect by itself as soon as a state
+// allows it, which does no harm.
 //
 // Invariant: must is set only where may is, but for what observes.
 type configuration []uint64

@@ -177,8 +177,8 @@ func (d *Depth) Order() []int32 {
 	return arrange(d.object, d.Timeline, d.way(), len(d.Events))
 }
 
-// Furthest returns some of ops, by position, in a legal order that cannot go on, or not in so
-// many steps: of those that a depth-first search comes upon one that gets furthest.
+// Furthest returns positions in ops, in a legal order that can't be extended, at least not within
+// the given steps. It picks the order that gets furthest among those a depth-first search finds.
 func Furthest(ctx context.Context, o engine.Object, ops []history.Op, steps int, bytes int64) []int32 {
 	o = o.Prepared(ops)
 	t := NewTimeline(ops, o.Kind)

@@ -7,9 +7,9 @@ import (
 	"senkei/history"
 )
 
-// Free looks for a legal order of ops, by Invoke, in which those that are free (by position) need
-// not take effect, and may return anything. Only their requests and their times still count. It
-// takes so many steps at most, and returns how many it took.
+// Free looks for a legal order of ops, which are sorted by Invoke. The operations marked in free
+// (by position) need not take effect, and may return anything. Only their requests and their times
+// still count. Free takes at most the given number of steps, and returns how many it took.
 //
 // So an order that there is not is ruled out by what the other operations returned.
 func Free(ctx context.Context, o engine.Object, ops []history.Op, free []bool, steps int, bytes int64) (engine.Answer, int) {

@@ -149,8 +149,8 @@ func (t *Timeline) pack() {
 	}
 }
 
-// TimelineBytes bounds what the timeline of so many operations occupies, with two copies of
-// these: the one that was searched for what can be left out, and the one that is left.
+// TimelineBytes bounds the memory of a timeline with this number of operations. It includes two
+// copies of the operations: one before pruning and one after.
 func TimelineBytes(ops int) int64 {
 	const besides = 80
 	return int64(ops) * (2*int64(reflect.TypeFor[history.Op]().Size()) + besides)

@@ -74,9 +74,9 @@ func (c *choice) group(amount uint64) *group {
 // partialsMax bounds what is remembered of a half.
 const partialsMax = 1 << 14
 
-// prepare lists what each half of the groups can come to (Horowitz and Sahni, "Computing partitions
-// with applications to the knapsack problem", Journal of the ACM 21, 1974). Where that is too much
-// with so many crashed adds, it lets fewer take effect, and returns false.
+// prepare lists the sums that each half of the groups can reach (Horowitz and Sahni, "Computing
+// partitions with applications to the knapsack problem", Journal of the ACM 21, 1974). If the lists
+// get too long with the given number of crashed adds, it lets fewer take effect and returns false.
 func (c *choice) prepare(s *Sums, crashes int) (complete bool) {
 	crashed := 0
 	for _, g := range c.groups {

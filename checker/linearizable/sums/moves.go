@@ -81,7 +81,7 @@ func (s *Sums) available(n *node, limit int) available {
 	return all
 }
 
-// alike returns those of some adds that have the amount of one on the way, or that end before a limit: a
+// alike returns the adds in all that have the same amount as an add in way, or that end by limit: a
 // read may have begun by then.
 func (s *Sums) alike(all, way available, limit int) available {
 	amounts := map[uint64]bool{}

@@ -17,7 +17,7 @@ type Sums struct {
 	adds    []add // of known outcome, by begin
 	crashed []add // of unknown outcome, by begin
 	reads   []read
-	// firstEnd is the first end of the reads from an index on, and firstAdded that of the adds.
+	// firstEnd is the earliest end among the reads from an index on. firstAdded is the same for the adds.
 	firstEnd, firstAdded []int
 	start                uint64
 	known                bool // whether it begins with start
@@ -42,8 +42,8 @@ type read struct {
 	sum        uint64
 }
 
-// New prepares ops, by Invoke, without those that failed and the reads of unknown outcome. It gives up
-// when ctx ends, and where it would hold more than so many bytes.
+// New prepares ops, which are sorted by Invoke and have no failed operations or reads of unknown
+// outcome. It gives up when ctx ends, or if it would need more than the given number of bytes.
 func New(ctx context.Context, ops []history.Op, sums model.Sums, bytes int64) *Sums {
 	s := &Sums{ctx: ctx, bytes: bytes, start: sums.Start, known: sums.Known, rises: sums.Plain}
 	for i := range ops {

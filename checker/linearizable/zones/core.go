@@ -193,8 +193,8 @@ func (p *proof) addConflict(a, b int32) {
 	}
 }
 
-// zone returns that of the shortest beginning of a chain that must both precede and follow
-// another one; of the whole chain if there is none.
+// zone returns the zone of the shortest prefix of a chain that must both precede and follow another
+// chain. If there is no such prefix, it returns the whole chain's zone.
 func (p *proof) zone(head int32, other chain) chain {
 	zone := chain{head: head, end: math.MaxInt, start: always}
 	for v := head; v != none && (zone.end >= other.start || other.end >= zone.start); v = p.clusters[v].next {

@@ -11,7 +11,7 @@ type ids[S comparable] struct {
 	n       int32
 }
 
-// newIDs returns ids for at most so many values.
+// newIDs returns ids with room for the given number of values.
 func newIDs[S comparable](values int) *ids[S] {
 	const spread = 2
 	return &ids[S]{numbers: make([]int32, spread*values), others: map[S]int32{}}

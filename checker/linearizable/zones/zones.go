@@ -14,11 +14,11 @@ import (
 //
 // # Clusters and chains
 //
-// A value, the operation that stores it and those that find it are a cluster. The value is
-// stored once, so in every legal order a cluster stands together, the store first. A swap
-// that finds a and stores b ties the cluster of b to the end of that of a; what is tied
-// together is a chain, and in a legal order it stands together as well, cluster after
-// cluster. The cell's first value heads a chain that nobody stored.
+// A cluster is a value, the operation that stores it and the operations that find it. The value is
+// stored once, so a cluster is contiguous in every legal order, with the store first. A swap that
+// finds a and stores b ties b's cluster to the end of a's. Clusters that are tied together form a
+// chain. A chain is contiguous in a legal order too, cluster after cluster. The cell's first value
+// heads a chain that nobody stored.
 //
 // So the history is not linearizable if something finds a value that nothing stored, if
 // two swaps find the same value, if swaps are tied in a ring, or if an operation of a chain
@@ -62,7 +62,7 @@ type access struct {
 	found, stored int32
 	contradictory bool // no cell can give this result
 	unknown       bool // the outcome of the operation
-	open          bool // whether found and stored are those of an unknown outcome
+	open          bool // whether found and stored assume that the outcome is unknown
 	invoke        int
 	complete      int // history.Never where the outcome is unknown
 }

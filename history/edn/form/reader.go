@@ -16,8 +16,8 @@ const nestingMax = 64
 // Reader reads the forms of a text, one after another. Where the whole text is one list or vector,
 // as a history printed at once is, it reads the forms in that. What it returns holds parts of the text.
 type Reader struct {
-	// Items is the room for the elements of inner collections. Whoever empties it is done with all
-	// forms that were read before.
+	// Items is the buffer for the elements of inner collections. Emptying it invalidates all forms
+	// read so far.
 	Items []Form
 
 	text  string

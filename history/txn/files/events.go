@@ -98,7 +98,7 @@ type splitter struct {
 	lines bool
 }
 
-// Begin is that of history.Splitter.
+// Begin implements history.Splitter.
 func (s *splitter) Begin(text []byte) {
 	s.Splitter.Begin(text)
 	first, _, more := bytes.Cut(bytes.TrimLeft(text, " \t\r\n"), []byte("\n"))
@@ -106,7 +106,7 @@ func (s *splitter) Begin(text []byte) {
 	s.lines = more && end > 0
 }
 
-// Split is that of history.Splitter.
+// Split implements history.Splitter.
 func (s *splitter) Split(text []byte) (end, at int, err error) {
 	if s.lines {
 		return bytes.LastIndexByte(text, '\n') + 1, 0, nil

@@ -126,7 +126,7 @@ type session struct {
 	own  int // ops before this one lie in no piece of the file
 }
 
-// take takes in the operations of a piece. Those of one transaction stand together among those of its session.
+// take adds a piece's operations. Within a session, each transaction's operations are consecutive.
 func (p *plume) take(piece *history.Piece, read *rows) error {
 	p.progress(piece)
 	for i := range read.rows {
