@@ -32,9 +32,9 @@ var aside = map[string]history.Process{"nemesis": history.Nemesis, ":nemesis": h
 // isAside reports whether the row tells something else than an operation of a client.
 func (o *operation) isAside() bool { return aside[o.client] != 0 }
 
-// beside returns the event at which a fault begins or ends, or a node becomes leader. A fault's
+// asideEvent returns the event at which a fault begins or ends, or a node becomes leader. A fault's
 // number is its key, or else its line number.
-func (o *operation) beside(ends bool) history.Event {
+func (o *operation) asideEvent(ends bool) history.Event {
 	e := history.Event{Type: "info", F: string(o.f), Value: o.asked, Node: o.node}
 	if aside[o.client] == history.Monitor {
 		return e

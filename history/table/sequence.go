@@ -199,7 +199,7 @@ func (s *sequence) tell(p *placed, ends, emptyIsNothing bool) error {
 		p.process, p.isOpen = s.lanes.begin(p.who), true
 	}
 	if p.isAside() {
-		e, p.process = p.beside(ends), aside[p.client]
+		e, p.process = p.asideEvent(ends), aside[p.client]
 	} else {
 		e.Client = s.lanes.called(p.who, p.process)
 	}
