@@ -65,7 +65,7 @@ func TestATrialThatCannotBeSaysWhy(t *testing.T) {
 	golden.Says(t, err)
 	_, err = trialOf(row{"set", 1, 5, 0, false}, "knossos").inProcess(t.Context())
 	golden.Says(t, err)
-	require.Equal(t, 1, runTrial(nil))
+	require.Equal(t, 1, exitCode(trialCommand, runTrial(nil)))
 }
 
 func TestAContestMeasuresBothCheckersInEachRound(t *testing.T) {

@@ -43,14 +43,18 @@ func runSelf(args []string) {
 		return
 	}
 	run := map[string]func([]string) error{etcdCommand: runEtcd, trialCommand: runTrial, readingCommand: runReading}[args[1]]
-	if run == nil {
-		return
+	if run != nil {
+		os.Exit(exitCode(args[1], run(args[2:])))
 	}
-	if err := run(args[2:]); err != nil {
-		fmt.Fprintf(os.Stderr, "%s: %v\n", args[1], err)
-		os.Exit(1)
+}
+
+// exitCode prints the error of a command, if there is one, and returns the command's exit code.
+func exitCode(command string, err error) int {
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "%s: %v\n", command, err)
+		return 1
 	}
-	os.Exit(0)
+	return 0
 }
 
 // self returns the path of this binary.
