@@ -18,7 +18,8 @@ import (
 )
 
 // disk is a file with a line for each batch: its checksum, a blank, and the batch as JSON. A crash leaves a part of
-// the last line, which the next life drops. That one also begins a file without what was overwritten.
+// the last line, which the next start drops. Damage in any other line is an error. Each start rewrites the file
+// without the values that were overwritten.
 type disk struct {
 	file *os.File
 
@@ -71,7 +72,7 @@ func readDisk(path string) (map[string][]byte, error) {
 		return nil, err
 	}
 	defer file.Close()
-	for lines := bufio.NewReader(file); ; {
+	for lines, number := bufio.NewReader(file), 1; ; number++ {
 		line, err := lines.ReadBytes('\n')
 		if err != nil && !errors.Is(err, io.EOF) {
 			return nil, err
@@ -79,7 +80,10 @@ func readDisk(path string) (map[string][]byte, error) {
 		sum, text, _ := bytes.Cut(bytes.TrimSuffix(line, []byte("\n")), []byte(" "))
 		var b batch
 		if err != nil || string(sum) != checksum(text) || json.Unmarshal(text, &b) != nil {
-			return held, nil // the write that a crash cut short, of which nobody was told
+			if _, err := lines.Peek(1); errors.Is(err, io.EOF) {
+				return held, nil // a crash cut the last write short, so it was never acknowledged
+			}
+			return nil, fmt.Errorf("%s: line %d is damaged, and the node would lose the writes from there on; restore the file, or remove it to start with an empty disk", path, number)
 		}
 		for _, key := range b.Delete {
 			delete(held, key)

@@ -157,6 +157,33 @@ func TestABatchThatACrashCutShortIsGoneAsAWhole(t *testing.T) {
 	require.NoError(t, d.close())
 }
 
+func TestANodeDoesNotStartFromADiskThatIsDamagedInTheMiddle(t *testing.T) {
+	o := Options{ID: "n1", Members: []string{"n1"}, Listen: "127.0.0.1:0", Dir: t.TempDir()}
+	path := filepath.Join(o.Dir, "disk")
+	d, _, err := openDisk(path) // writes line 1
+	require.NoError(t, err)
+	require.NoError(t, d.append([]machine.Write{{Delete: []string{"second"}}, {Delete: []string{"third"}}}))
+	require.NoError(t, d.close())
+	whole, err := os.ReadFile(path)
+	require.NoError(t, err)
+	damage := func(word string) string {
+		text := strings.Replace(string(whole), word, "rot", 1)
+		require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
+		return text
+	}
+	over, cancel := context.WithCancel(t.Context())
+	cancel()
+
+	damaged := damage("second")
+	require.ErrorContains(t, Run(over, newEcho, o), path+": line 2 ")
+	left, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.Equal(t, damaged, string(left), "the file stays as it was")
+
+	damage("third")
+	require.NoError(t, Run(over, newEcho, o), "a crash can damage the last line")
+}
+
 func TestTwoNodesDoNotShareAFolder(t *testing.T) {
 	dir := t.TempDir()
 	urls, end := pair(t, dir)
