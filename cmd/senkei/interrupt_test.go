@@ -110,6 +110,25 @@ func TestAnInterruptedCampaignSumsUpWhatItCameTo(t *testing.T) {
 	golden.Says(t, regexp.MustCompile(`after \d+`).ReplaceAllString(first, "after some"))
 }
 
+func TestAnInterruptionDoesNotWaitForNodesOfOnesOwn(t *testing.T) {
+	// Each program hangs from the moment that it creates the file: one at its start, the other at its first request.
+	for _, when := range []string{"start", "request"} {
+		t.Chdir(t.TempDir())
+		script := `while read -r event; do case $event in *'"` + when + `"'*) : >hangs; sleep 30;; esac; echo []; done`
+		require.NoError(t, os.WriteFile("node.sh", []byte(script), 0o644))
+		ctx, interrupt := context.WithCancel(t.Context())
+		go func() {
+			defer interrupt()
+			for _, err := os.Stat("hangs"); err != nil && ctx.Err() == nil; _, err = os.Stat("hangs") {
+				time.Sleep(10 * time.Millisecond)
+			}
+		}()
+		code, stderr := stopped(t, ctx, "sim", "--node", "sh node.sh", "--nodes", "1", "--profile", "write")
+		require.Equal(t, exitUnknown, code, stderr)
+		require.NoDirExists(t, "store", "a run that was cut short is no finding")
+	}
+}
+
 func TestWhatAnInterruptedCommandCameToIsSummedUp(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)

@@ -109,7 +109,10 @@ func (f *simFlags) tryOwn(cmd *cobra.Command, all seeds) error {
 		return err
 	}
 	defer f.own.close()
-	if err := f.own.host.Try(); err != nil {
+	// Ctrl-C kills the programs, since a run may take long. The runs under way then fail, and are not counted.
+	spare := context.AfterFunc(cmd.Context(), f.own.host.Interrupt)
+	defer spare()
+	if err := f.own.host.Try(); err != nil && cmd.Context().Err() == nil {
 		return usagef("--node: %w", err)
 	}
 	errs := cmd.ErrOrStderr()
@@ -125,15 +128,19 @@ func (f *simFlags) tryOwn(cmd *cobra.Command, all seeds) error {
 	stop := newLiveLine(errs).follow(10*time.Second, progress.progress)
 	t := &trial.Trial{
 		Options: f.options(), Workload: w, Profiles: []simulation.Profile{profile}, First: all.first, Last: all.last, Jobs: f.jobs,
-		Ran: progress.ran,
+		Ran: func() {
+			if cmd.Context().Err() == nil {
+				progress.ran()
+			}
+		},
 	}
 	counts, failed := t.Run(ctx)
 	stop()
 	out := cmd.OutOrStdout()
-	if failed != nil {
+	if failed != nil && spare() { // shrinking ends by itself at a Ctrl-C, and the failure is still saved
 		return f.tellOwn(cmd, t, failed, w)
 	}
-	if cmd.Context().Err() != nil && progress.runs < progress.planned {
+	if cmd.Context().Err() != nil && (failed != nil || progress.runs < progress.planned) {
 		fmt.Fprintf(out, "Interrupted after %d of %d runs.\n", progress.runs, progress.planned)
 		return verdict(exitUnknown)
 	}

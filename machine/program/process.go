@@ -2,6 +2,7 @@ package program
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -38,9 +39,10 @@ var errLong = fmt.Errorf("answered with a line of more than %d MB", lineMax>>20)
 
 // launch starts a process. Its random order of sets is switched off, where it is written in Python, and so is the buffer
 // that would keep its answers back.
-func launch(command []string, patience time.Duration, said io.Writer) *process {
+func launch(ctx context.Context, command []string, patience time.Duration, said io.Writer) *process {
 	p := &process{name: strings.Join(command, " "), patience: patience}
-	p.cmd = exec.Command(command[0], command[1:]...)
+	p.cmd = exec.CommandContext(ctx, command[0], command[1:]...)
+	p.cmd.Cancel = func() error { p.kill(); return nil }
 	p.cmd.Env = append(os.Environ(), "PYTHONHASHSEED=0", "PYTHONUNBUFFERED=1")
 	p.cmd.Stderr, p.cmd.WaitDelay = &p.said, time.Second
 	lead(p.cmd)

@@ -9,6 +9,7 @@
 package program
 
 import (
+	"context"
 	"errors"
 	"io"
 	"strings"
@@ -30,6 +31,8 @@ type Host struct {
 
 	command  []string
 	patience time.Duration
+	life     context.Context // ends with Interrupt, and so do all processes
+	end      context.CancelFunc
 
 	mu   sync.Mutex
 	idle []*process
@@ -43,7 +46,8 @@ func New(command string) (*Host, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Host{command: words, patience: patience}, nil
+	life, end := context.WithCancel(context.Background())
+	return &Host{command: words, patience: patience, life: life, end: end}, nil
 }
 
 func split(command string) ([]string, error) {
@@ -108,7 +112,7 @@ func (h *Host) take() *process {
 		h.idle = h.idle[1:]
 		return p
 	}
-	p := launch(h.command, h.patience, h.Said)
+	p := launch(h.life, h.command, h.patience, h.Said)
 	h.all = append(h.all, p)
 	return p
 }
@@ -120,6 +124,9 @@ func (h *Host) release(p *process) {
 		h.idle = append(h.idle, p)
 	}
 }
+
+// Interrupt kills all processes and starts no more. Every node fails at its next event, or at once if it waits for an answer.
+func (h *Host) Interrupt() { h.end() }
 
 // Close ends all processes.
 func (h *Host) Close() {

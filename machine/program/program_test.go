@@ -2,6 +2,7 @@ package program
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -21,7 +22,7 @@ import (
 // answer is given again and again.
 func TestMain(m *testing.M) {
 	if len(os.Args) == 2 && os.Args[1] == "parent" { // starts a program that does not read, and waits
-		fmt.Println(launch([]string{"sleep", "60"}, time.Hour, nil).cmd.Process.Pid)
+		fmt.Println(launch(context.Background(), []string{"sleep", "60"}, time.Hour, nil).cmd.Process.Pid)
 		time.Sleep(time.Minute)
 	}
 	if len(os.Args) != 2 || !strings.HasPrefix(os.Args[1], "says:") {
