@@ -9,8 +9,8 @@ import (
 	"senkei/history"
 )
 
-// tellDirty tells of the violated keys which values were read dirty, or may have been, and how many such reads are
-// certain. Without that, a value that vanished looks like a newer one, and each read after it like a stale one.
+// tellDirty adds to each violated key the values that were or may have been read dirty, and counts the certain dirty
+// reads. Otherwise a value that vanished would look like a newer one, and every later read would look stale.
 func (k *kept) tellDirty(p checker.Property, object checker.Verdict, operations func(key string) ([]history.Op, error)) checker.Verdict {
 	if _, ok := p.(checker.Keyed); !ok || object.Status != checker.Invalid {
 		return object
@@ -78,7 +78,7 @@ func showsRead(c *checker.Core, d durability.Dirty) bool {
 	})
 }
 
-// countDirty says how many reads were dirty, beside those of which it is not certain.
+// countDirty says how many reads were certainly dirty. If others may have been, it says "at least".
 func countDirty(reads, doubtful int, keys []string) string {
 	text := history.Count(reads, "dirty read")
 	if doubtful > 0 {

@@ -11,7 +11,7 @@ type Gauge struct{ size, read, keys, judged atomic.Int64 }
 
 // Progress is what a Gauge shows.
 type Progress struct {
-	// Size is that of the file in bytes, 0 where it is no file; Read is how much of it was read.
+	// Size is the file's size in bytes, or 0 if it is not a file. Read is how much was read.
 	Size, Read int64
 	// Keys is how many keys there are, 0 until all is read; Judged is how many have a verdict.
 	Keys, Judged int64
@@ -25,7 +25,7 @@ func (g *Gauge) Show() Progress {
 // ReadOf notes that a file of this size will be read.
 func (g *Gauge) ReadOf(size int64) { g.size.Store(size) }
 
-// Advance notes that so many more bytes were read.
+// Advance adds to the number of bytes read.
 func (g *Gauge) Advance(bytes int) { g.read.Add(int64(bytes)) }
 
 type gaugeKey struct{}

@@ -23,12 +23,11 @@ import (
 	"senkei/workloads"
 )
 
-// Judge reaches the verdict of a run from its files alone, and writes result.json,
-// report.html and timeline.html beside them. The run is judged by durability, by its workload's
-// property and by those that the table makes of what it left; of violations, the first in this
-// order is told. A long history is not held for that, unless a
-// property or lim.Orders needs it whole. Where ctx is cancelled, rather than that its time is
-// over, before a violation is found, the error is ErrInterrupted and the files stay.
+// Judge judges a run from its files alone, and writes result.json, report.html and timeline.html next to them.
+// It checks durability, then the workload's property, then the properties in table. It reports the first
+// violation in that order. A long history is not held in memory, unless a property or lim.Orders needs all of
+// it. If ctx is cancelled (not timed out) before a violation is found, Judge returns ErrInterrupted and changes
+// no files.
 func Judge(ctx context.Context, dir Dir, w workloads.Workload, table []RunProperty, lim checker.Limits) (r Result, err error) {
 	t, err := dir.ReadTest()
 	if err != nil {
@@ -84,7 +83,7 @@ func Judge(ctx context.Context, dir Dir, w workloads.Workload, table []RunProper
 	return r, err
 }
 
-// propertiesOf are those of the table that concern a run.
+// propertiesOf returns the table's properties that apply to a run.
 func propertiesOf(r Recorded, table []RunProperty) (all []checker.Property, err error) {
 	for _, of := range table {
 		p, err := of(r)
@@ -307,7 +306,7 @@ func writeTimeline(ctx context.Context, dir Dir, w workloads.Workload, lim check
 }
 
 const (
-	// guardSlack is what garbage may occupy beside the budget and what was there before.
+	// guardSlack is the room for garbage, on top of the budget and the memory already in use.
 	guardSlack = 48 << 20
 	guardEvery = 20 * time.Millisecond
 	// guardGarbage is how much garbage may gather between two collections: a long history
@@ -315,10 +314,9 @@ const (
 	guardGarbage = 384 << 20
 )
 
-// guardMemory returns a context that ends with the cause checker.ErrMemory if the process
-// holds so many bytes more than now, whoever holds them: searches count what they hold
-// themselves, but not what a model allocates. Until release is called, the garbage collector
-// works as hard as it takes to stay near that.
+// guardMemory returns a context that ends with the cause checker.ErrMemory if the live heap grows by more than
+// bytes. It watches the whole process, because searches count their own memory but not what a model allocates.
+// Until release is called, the garbage collector works as hard as needed to stay near the limit.
 func guardMemory(parent context.Context, bytes int64) (ctx context.Context, release func()) {
 	ctx, cancel := context.WithCancelCause(parent)
 	runtime.GC()
@@ -349,8 +347,7 @@ func guardMemory(parent context.Context, bytes int64) (ctx context.Context, rele
 	}
 }
 
-// garbagePercent is how much garbage may gather beside so many bytes in use, in percent of
-// these.
+// garbagePercent is how much garbage may build up, as a percentage of the bytes in use.
 func garbagePercent(inUse int64) int { return int(min(100, 100*guardGarbage/max(1, inUse))) }
 
 // live returns how many bytes of the heap were in use when the garbage collector looked

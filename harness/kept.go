@@ -136,8 +136,8 @@ func (p *part) put(op *history.Op) {
 // around is how long before and after a violation a report shows every operation.
 const around = time.Second
 
-// show sees to it that the part which is held of a long history has the operations of a
-// violation, and an even share of those of its key and of those near to it.
+// show adds a violation's operations to the part of a long history that is held in memory. It also adds an even
+// sample of the operations on the same key or near the same time.
 func (k *kept) show(violation *checker.Core) {
 	if k.shelf == nil || violation == nil {
 		return

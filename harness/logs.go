@@ -30,8 +30,8 @@ var stamps = []struct {
 	{regexp.MustCompile(`\d{1,2} [A-Z][a-z]{2} \d{4} \d\d:\d\d:\d\d(\.\d+)?`), []string{"2 Jan 2006 15:04:05"}},
 }
 
-// stamped returns when a line was logged. Where it names no zone, it is that of the two in which it was logged
-// during the run.
+// stamped returns when a line was logged. If the line names no zone, stamped takes UTC or local time, whichever
+// puts the line within the run.
 func stamped(line string, t Test) (time.Time, bool) {
 	line = line[:min(len(line), 200)]
 	for _, s := range stamps {

@@ -21,7 +21,7 @@ const (
 // IsLong reports whether JudgeLong is for the history file at path.
 func IsLong(path string) bool { return isLong(path, 1) }
 
-// isLong reports whether the file at path is so many times as long as what is held.
+// isLong reports whether the file at path weighs more than times × longBytes.
 func isLong(path string, times int64) bool {
 	return formats.Weight(path) > times*longBytes
 }

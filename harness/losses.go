@@ -14,9 +14,9 @@ import (
 // lossesMax bounds how many violated keys are looked at for what they lost.
 const lossesMax = 100
 
-// durability judges whether acknowledged writes are lost for good. Whatever is lost violates the
-// property of the object as well, so that only the keys are looked at of which that is said, the
-// most telling ones first, and those of which a client was told that they are gone.
+// durability judges whether acknowledged writes are lost for good. A lost write also violates the object's
+// property. So it looks only at the violated keys, most telling first, and at keys that the store reported as
+// gone.
 func (k *kept) durability(ctx context.Context, t Test, p checker.Property, object checker.Verdict, lim checker.Limits) checker.Verdict {
 	keyed, ok := p.(checker.Keyed)
 	if !ok {

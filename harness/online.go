@@ -42,10 +42,10 @@ type Violation struct {
 	At time.Duration `json:"at"`
 }
 
-// onlineChecker judges keys beside the loop, so that a person learns of a violation early. It
-// looks at a key when none of its operations is open: any beginning of a linearizable
-// history is linearizable, so that what is wrong then stays wrong. The loop never waits
-// for it: what it cannot take at once is skipped, and what it cannot decide means nothing.
+// onlineChecker judges keys while the loop runs, so that the user learns of a violation early. It judges a key
+// when none of its operations is open. Every prefix of a linearizable history is linearizable, so a violation
+// found then is final. The loop never waits for the checker: work that it cannot take at once is skipped, and
+// undecided results are ignored.
 type onlineChecker struct {
 	keys    map[string]*keyInUse // of the loop alone; nil for keys that were let go
 	held    int                  // operations in keys
@@ -97,10 +97,9 @@ func (s snapshot) history() history.History {
 	return history.History{Ops: all}
 }
 
-// checkOnline starts an online checker, which the caller closes. Where retired reports that
-// nothing but a final read of a key follows, the key is let go; keys of which nobody can tell
-// are held until onlineOpsMax is reached. Of the properties that are not judged key by key only those of
-// transactions are judged online.
+// checkOnline starts an online checker, which the caller closes. The checker drops a key once retired reports
+// that only its final read will follow. It holds other keys until onlineOpsMax is reached. It judges properties
+// that go key by key, and properties of transactions, but no others.
 func checkOnline(ctx context.Context, p checker.Property, retired func(key string) bool) *onlineChecker {
 	ctx, cancel := context.WithCancel(ctx)
 	c := &onlineChecker{keys: map[string]*keyInUse{}, heldMax: onlineOpsMax, retired: retired, queue: make(chan snapshot, onlineQueueMax), cancel: cancel}

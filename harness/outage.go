@@ -73,8 +73,8 @@ func (a apart) CheckKey(ctx context.Context, key string, h history.History, lim 
 	return v
 }
 
-// between returns the operations by which the time after so many outages can be judged, up to the next one. Changes that
-// were asked for before it, or that an outage met, may have taken effect in it, and what others found says nothing of it.
+// between returns the operations for judging the period between outage number after and the next one. A change sent
+// earlier, or cut by an outage, may take effect in the period, so it becomes unknown. Such reads are dropped.
 func between(ops []history.Op, outages []Outage, after int) []history.Op {
 	began, ends := time.Duration(-1), time.Duration(math.MaxInt64)
 	if after > 0 {

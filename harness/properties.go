@@ -20,10 +20,10 @@ import (
 // RunProperty makes a property of what a run left; nil where it does not concern that run.
 type RunProperty func(r Recorded) (checker.Property, error)
 
-// RunProperties is the table of those that every run is judged by, beside its workload's and
-// durability.
+// RunProperties returns the properties that every run is judged by, in addition to durability and its
+// workload's property.
 //
-// A schedule may hold kinds of fault of one's own beside those of package nemesis.
+// own lists the kinds of fault that a schedule may have in addition to package nemesis's.
 func RunProperties(own ...nemesis.Kind) []RunProperty {
 	kinds := append(nemesis.Kinds(), own...)
 	return []RunProperty{soundness, coverage, narrowed, classified, invariants, deaths(kinds), expectations(kinds), availability(kinds), served, understood, crossed(kinds)}
@@ -157,7 +157,7 @@ func served(r Recorded) (checker.Property, error) {
 	})
 }
 
-// understood is whether the answers of a described store had a meaning. Those of Senkei's own node always have.
+// understood is whether a described store's answers could be understood. Senkei's own node's always can.
 func understood(r Recorded) (checker.Property, error) {
 	if r.Test.Promise == "" {
 		return nil, nil
@@ -188,7 +188,7 @@ func invariants(r Recorded) (checker.Property, error) {
 	}})
 }
 
-// Recorded is what a run left, beside its history.
+// Recorded is what a run left, other than its history.
 type Recorded struct {
 	Dir      Dir
 	Test     Test

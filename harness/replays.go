@@ -32,7 +32,7 @@ func (d Dir) replayed() string {
 	return ""
 }
 
-// AddReplays adds tries to those of before.
+// AddReplays adds tries to the saved counts.
 func (d Dir) AddReplays(more Replays) error {
 	all, err := d.readReplays()
 	if err != nil {

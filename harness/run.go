@@ -408,7 +408,7 @@ func (l *listener) Done(op history.Op) {
 	l.Generator.Done(op)
 }
 
-// inVain reports whether asking again is of no use: whoever asked did not understand the answer, and nobody ever has.
+// inVain reports whether asking again is useless: no answer was understood, now or earlier in the run.
 func (l *listener) inVain() bool { return l.unclear > 0 && l.others == 0 }
 
 // ask lets the clients do from now on what a generator says.

@@ -59,8 +59,8 @@ const packedEnding = ".zst"
 // first. A run that died has left its log alone.
 var jepsenHistories = []string{"history.edn", "history.edn.gz", "history.txt", "history.txt.gz", "jepsen.log", "jepsen.log.gz"}
 
-// Locate returns the history file that a path names: a file, or that of a run whose directory it
-// is, one of Senkei's or of Jepsen's. Only the former has a workload and a result.
+// Locate returns the history file that a path names. The path is the file itself, or the directory of a Senkei
+// or Jepsen run. Only a Senkei run has a workload and a result.
 func Locate(path string) (file string, isRun bool, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -165,8 +165,8 @@ func (d Dir) Schedule(kinds nemesis.Table) (nemesis.Schedule, error) {
 	return optional(ReadFile(d.schedule(), func(r io.Reader) (nemesis.Schedule, error) { return nemesis.ReadSchedule(r, kinds) }))
 }
 
-// note adds what was noticed on the way for whoever watches the run from elsewhere. No verdict
-// rests on it.
+// note records violations noticed during the run, for other processes that watch it. No verdict depends on
+// them.
 func (d Dir) note(noticed []Violation) error {
 	file, err := os.OpenFile(d.noticed(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 // versionLines is how many lines of a log are looked at: stores tell their version as they start.
 const versionLines = 300
 
-// storeVersion returns the version of the store under test as one of its nodes logged it; empty where none did.
-// The reference node has that of Senkei.
+// storeVersion returns the version of the store under test as one of its nodes logged it, or "" if none did.
+// The reference node has Senkei's version.
 func (d Dir) storeVersion(t Test) string {
 	if t.System == "node" {
 		return t.Version

@@ -14,8 +14,8 @@ import (
 	"senkei/workloads"
 )
 
-// Test says what a run was asked to do and how it ended: the content of test.json. With
-// the history beside it, a verdict can be reached again at any time.
+// Test is the content of test.json: what a run was asked to do and how it ended. Together with the history, it
+// is enough to judge the run again at any time.
 type Test struct {
 	Name   string `json:"name"`
 	System string `json:"system"`
@@ -44,7 +44,7 @@ type Test struct {
 	// OpsPerKey bounds the operations on one key.
 	OpsPerKey int     `json:"ops_per_key"`
 	Rate      float64 `json:"rate"` // operations that begin a second; 0 is unbounded
-	// Skew, Reads and ValueBytes are those of workloads.Options.
+	// Skew, Reads and ValueBytes are as in workloads.Options.
 	Skew       float64 `json:"skew,omitempty"`
 	Reads      float64 `json:"reads,omitempty"`
 	ValueBytes int     `json:"value_bytes,omitempty"`
@@ -57,8 +57,8 @@ type Test struct {
 	Judged    string   `json:"judged,omitempty"`
 	Time      Duration `json:"time"` // of the main phase
 	OpTimeout Duration `json:"op_timeout"`
-	// Hold and Interval are those of drawn faults, and Recover is how long the nodes may take
-	// until they agree again; 0 is what does for most stores.
+	// Hold and Interval apply to drawn faults. Recover is how long the nodes may take to agree again. 0 means a
+	// default that suits most stores.
 	Hold     Duration `json:"hold,omitzero"`
 	Interval Duration `json:"interval,omitzero"`
 	Recover  Duration `json:"recover,omitzero"`
@@ -81,7 +81,7 @@ type Test struct {
 	// Compress has the history packed with zstd.
 	Compress bool `json:"compress,omitempty"`
 
-	// NodeArgs are what each node was given beside what the runtime decides.
+	// NodeArgs are the flags that each node got in addition to the runtime's.
 	NodeArgs []string `json:"node_args,omitempty"`
 	// Binaries are executables that processes of the system were started from, as NAME=PATH.
 	Binaries []string `json:"binaries,omitempty"`
@@ -99,8 +99,8 @@ type Test struct {
 	Silent map[history.NodeID]Duration `json:"silent,omitempty"`
 	// Outages are when all nodes were down, of a store that keeps nothing in a crash.
 	Outages []Outage `json:"outages,omitempty"`
-	// Problems are what went wrong in the harness or with a node, beside the history. A
-	// run with problems proves nothing.
+	// Problems lists what went wrong in the harness or with a node, outside the history. A run with problems
+	// proves nothing.
 	Problems []string `json:"problems,omitempty"`
 	// Missed are the steps of the schedule that the run did not get, each with the reason.
 	Missed []string `json:"missed,omitempty"`
@@ -166,16 +166,16 @@ type Result struct {
 	Replay   string          `json:"replay"`
 	Report   string          `json:"-"`      // path of the page for people; empty where there is none
 	Checks   checker.Verdict `json:"checks"` // the merged verdict with its parts
-	// Expectations are the parts of the verdicts beside the one on the workload's property: what
-	// the schedule expected, each with a Reason.
+	// Expectations are the parts of all verdicts except the one on the workload's property. They say what the
+	// schedule expected, each with a Reason.
 	Expectations []checker.Verdict `json:"expectations,omitempty"`
 	// Consistency says what a history of registers that is not linearizable still satisfies;
 	// nil for others.
 	Consistency *consistency.Judgement `json:"consistency,omitempty"`
 	// History is what was judged where proof of the verdict was asked for, see Limits.Orders.
 	History *history.History `json:"-"`
-	// Unwritten is why the files that tell the verdict are not there, or are those of before: the
-	// disk was full. It is empty where they are.
+	// Unwritten is set if a full disk kept the verdict's files from being written. They are then missing or out of
+	// date. It holds the error.
 	Unwritten string `json:"unwritten,omitempty"`
 }
 

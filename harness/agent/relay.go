@@ -24,7 +24,7 @@ const dialWithin = 5 * time.Second
 
 func relayConfig() *yamux.Config {
 	c := yamux.DefaultConfig()
-	c.LogOutput = io.Discard // errors reach whoever uses a connection
+	c.LogOutput = io.Discard // errors reach the user of a connection
 	return c
 }
 

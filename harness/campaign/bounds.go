@@ -15,8 +15,7 @@ import (
 	"senkei/history"
 )
 
-// Bounds of a result: whoever runs a shard keeps to them, and what is read beyond them is
-// refused.
+// Limits of a result. The process that runs a shard stays within them, and readers refuse anything larger.
 const (
 	// ShardBytesMax is the most that the result of one shard takes.
 	ShardBytesMax = 256 << 10
@@ -32,8 +31,8 @@ const (
 	nameBytesMax = 200
 	// BrokenMax is how many times a shard was begun again are told of.
 	BrokenMax = 8
-	countMax  = 1 << 45 // so that those of all shards add up in 63 bits
-	// tookMax bounds a shard's times, so that those of all shards add up in 63 bits.
+	countMax  = 1 << 45 // so that the sum over all shards fits in 63 bits
+	// tookMax bounds a shard's times, so that their sum over all shards fits in 63 bits.
 	tookMax = 24 * time.Hour
 )
 

@@ -93,7 +93,7 @@ func (c Campaign) ID() string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// Bugs are those of the simulations and the canary, each once, sorted.
+// Bugs returns the bugs of the simulations and the canary, sorted and without duplicates.
 func (c Campaign) Bugs() []string {
 	all := map[string]bool{}
 	for _, s := range c.Simulations {

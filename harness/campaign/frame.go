@@ -20,8 +20,7 @@ const (
 	frameWord = "senkei-result"
 	// FrameBytesMax is the most that the line takes, and how much of one a reader looks at.
 	FrameBytesMax = 2 * ShardBytesMax
-	// logBytesMax is how much of a log is read at most: whoever prints without end is not
-	// listened to any longer.
+	// logBytesMax is how much of a log is read at most, in case a pod never stops printing.
 	logBytesMax = 16 << 20
 )
 
@@ -44,9 +43,9 @@ func WriteFrame(w io.Writer, r Result) error {
 // ErrNoFrame says that a log holds no result.
 var ErrNoFrame = errors.New("the log holds no whole result")
 
-// ReadFrames returns the results of one shard that stand in a log, however much else does; most
-// of them are what retries repeated. The error is ErrNoFrame, that of the log, or says what is
-// wrong with the last line that pretended to be one.
+// ReadFrames returns a shard's results from a log, and skips all other lines. Retries may have repeated the
+// result. The error is ErrNoFrame, a read error, or says what is wrong with the last line that looked like a
+// result.
 func ReadFrames(log io.Reader) ([]Result, error) {
 	limited := &io.LimitedReader{R: log, N: logBytesMax}
 	lines := bufio.NewReaderSize(limited, 64<<10)

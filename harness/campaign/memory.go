@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Status is how a group of findings stands to those of before.
+// Status says how a group of findings compares with earlier results.
 type Status string
 
 // The statuses of a group.
@@ -17,7 +17,7 @@ const (
 	Gone  Status = "gone"       // seen before, not now
 )
 
-// Remembered is a group and how it stands to those of before.
+// Remembered is a group and how it compares with earlier results.
 type Remembered struct {
 	Group
 	Status Status
@@ -25,9 +25,9 @@ type Remembered struct {
 	Seen int
 }
 
-// Compare says how the groups of a result stand to those of earlier ones, which come in the order
-// of time. The new come first, then what is back again, known, and gone. Where shards are
-// missing, nothing of their parts is known to be gone; whoever shows this must say so.
+// Compare compares the groups of a result with earlier results, which must be oldest first. It returns new
+// groups first, then the ones that are back, known and gone. If shards are missing, a group of their parts may
+// only seem gone, and the caller must say so.
 func Compare(now Summary, earlier ...Summary) []Remembered {
 	seen, last := map[string]Remembered{}, map[string]bool{}
 	for _, s := range earlier {

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// Numbers are those of some shards, ascending, each once.
+// Numbers are shard numbers, ascending and without duplicates.
 type Numbers []int
 
-// AllNumbers are those of a campaign's shards.
+// AllNumbers returns the numbers of all of a campaign's shards.
 func AllNumbers(c Campaign) Numbers {
 	all := make(Numbers, c.count())
 	for i := range all {

@@ -1,6 +1,6 @@
 package campaign
 
-// What a pod is told in its environment. The index is that of a Job of the kind Indexed, from 0.
+// The environment variables of a pod. The index is the pod's index in an Indexed Job, from 0.
 const (
 	CampaignVariable = "SENKEI_CAMPAIGN"
 	IndexVariable    = "JOB_COMPLETION_INDEX"

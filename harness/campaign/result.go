@@ -19,7 +19,7 @@ type Result struct {
 	Done     []Done `json:"done"`    // by number, each once
 }
 
-// formatVersion is raised by whoever changes what a result means.
+// formatVersion must be raised whenever the meaning of a result changes.
 const formatVersion = 1
 
 // NewResult is a result of no shards.
@@ -68,7 +68,7 @@ type Cost struct {
 	CPU   time.Duration `json:"cpu"`  // of all processes, nanoseconds
 	// Kept are the folders of the findings' runs, by group, on the machine that ran the shard.
 	Kept map[string]string `json:"kept,omitempty"`
-	// Broken says why the shard had to be begun again, once for each time, as whoever had it run saw it.
+	// Broken has the reason for each restart of the shard, as seen by the senkei that collected it.
 	Broken []string `json:"broken,omitempty"`
 }
 
@@ -97,7 +97,7 @@ func (f Finding) Name() string {
 	return hex.EncodeToString(sum[:6])
 }
 
-// Exit codes of a shard: those of a run.
+// Exit codes of a shard. They are the same as a run's.
 const (
 	ExitValid   = 0
 	ExitFinding = 1
@@ -105,8 +105,8 @@ const (
 	ExitUsage   = 254 // the campaign makes no sense to who was to run it
 )
 
-// ExitCode is what whoever runs the shard exits with. A canary that was found is as it should
-// be; one that was not is blindness.
+// ExitCode is the exit code of the process that runs the shard. Finding the canary is a success. Missing it
+// means that the campaign is blind.
 func (f Facts) ExitCode() int {
 	switch {
 	case f.Canary && f.Failed == 0:

@@ -134,8 +134,8 @@ func (s Simulation) Place() string {
 	return strings.Join(words, " ")
 }
 
-// Share is one of several equal shares of all shards, for whoever has a number of machines that
-// do not know of one another.
+// Share is one of several equal parts of the shards. It lets machines split a campaign without knowing of each
+// other.
 type Share struct{ Which, Of int }
 
 // ParseShare reads a text such as 3/8. It returns false where the text is none.

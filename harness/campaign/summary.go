@@ -17,7 +17,7 @@ type Summary struct {
 	Broken     []Broken
 	Began      time.Time // of the first shard
 	CPU        time.Duration
-	Runs       int // without those of canaries, as all counts
+	Runs       int // like all counts, without the canary
 	Failed     int
 	Unknown    int
 	Digest     uint64
@@ -39,7 +39,7 @@ type Broken struct {
 
 // Group is all findings with one key.
 type Group struct {
-	Finding       // Seeds are the smallest, Plan is the smallest, Text that of the first shard
+	Finding       // has the smallest Seeds, the smallest Plan and the first shard's Text
 	Shards  []int // ascending
 	// Rest is how many runs of the same finder and place were not shrunk, so that they may belong
 	// here or to another group of the two.
@@ -219,8 +219,8 @@ func Gather(findings []Finding) []Finding {
 	return all[:min(len(all), FindingsMax)]
 }
 
-// ExitCode is that of the whole: 1 where something was found, 2 where the campaign is blind, not
-// whole, in dispute with itself, or has unknown runs, 0 where all is well.
+// ExitCode is the campaign's exit code. It is 1 if something was found. It is 2 if the campaign is blind, is
+// incomplete, or has conflicting results or unknown runs. Otherwise it is 0.
 func (s Summary) ExitCode() int {
 	switch {
 	case s.Failed > 0:

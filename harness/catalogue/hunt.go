@@ -27,7 +27,7 @@ type Order struct {
 // Result is what came of looking for one bug.
 type Result struct {
 	Bug string `json:"bug"`
-	// Directed is the class of finding that the directed plan led to, after so many Tries.
+	// Directed is the class of finding that the directed plan led to. Tries counts the seeds it took.
 	Directed string              `json:"directed"`
 	Tries    int                 `json:"tries"`
 	Plan     *simulation.Failure `json:"plan,omitempty"`    // nil where there is none
@@ -44,8 +44,8 @@ type Result struct {
 	BlindRuns int            `json:"blind_runs"`
 	First     uint64         `json:"first"` // the seed of the first find
 	CPU       time.Duration  `json:"cpu"`   // processor time until then
-	// Called counts the runs in which the code with the bug was called, and Changed those of the
-	// first ones of them that went otherwise than without the bug, as long as nothing was found.
+	// Called counts the runs that called the code with the bug. Until the bug is found, the first of them are also
+	// run without it, and Changed counts how many differed.
 	Called  int `json:"called"`
 	Changed int `json:"changed"`
 
@@ -199,7 +199,7 @@ func (h *hunter) searchBlind() error {
 	return nil
 }
 
-// comparedMax is how many runs are compared with those of a node without the bug.
+// comparedMax is how many runs are repeated without the bug, for comparison.
 const comparedMax = 10
 
 // compare looks whether the bug changed anything in a run that found nothing.

@@ -62,8 +62,8 @@ func finders(found map[string]int) string {
 	return strings.Join(names, ", ")
 }
 
-// Page writes a page about the results, layer by layer. The pictures of its stories lie in a folder
-// beside it, each under the name of its bug.
+// Page writes a page about the results, layer by layer. It links the stories' pictures from a folder next to
+// the page, where each is named after its bug.
 func Page(results []Result, folder string) (p Report, err error) {
 	of := map[string]Result{}
 	for _, r := range results {

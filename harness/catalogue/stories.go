@@ -13,8 +13,8 @@ import (
 	"senkei/workloads"
 )
 
-// story is what a page tells of a bug beside its line in the table, with a picture of what happens
-// when its directed plan is carried out.
+// story is a longer text about a bug, in addition to its row in the table. The page shows it with a picture of
+// the bug's directed plan.
 type story struct {
 	bug, title, text string
 	last             time.Duration // how much the picture shows before what is found; 0 is all

@@ -5,9 +5,9 @@ import (
 	"fmt"
 )
 
-// Capability names one thing that can be done with a cluster beside serving clients. Faults
-// say which they need (nemesis.Fault.Needs), runtimes which they offer (Runtime.Offers), and
-// a cluster that has started has it by an interface of this package, which As finds.
+// Capability names something that a cluster can do other than serve clients. Faults list the ones they need
+// (nemesis.Fault.Needs), and runtimes the ones they offer (Runtime.Offers). A running cluster implements each
+// through an interface of this package, which As finds.
 type Capability string
 
 const (

@@ -30,7 +30,7 @@ type Cluster interface {
 	// completion. A process whose operation ends with an unknown outcome must not be
 	// used again.
 	Invoke(p history.Process, n history.NodeID, in history.Input)
-	// Act begins an action beside the operations and returns at once. Await delivers its
+	// Act starts an action that runs concurrently with the operations, and returns at once. Await delivers its
 	// completion, with the same pointer.
 	Act(a *Action)
 	// Await returns the next completion, or false when the clock reaches until or
@@ -40,14 +40,14 @@ type Cluster interface {
 	Close() error
 }
 
-// Action is administrative work beside the operations, such as injecting a fault.
+// Action is administrative work that runs alongside the operations, such as injecting a fault.
 type Action struct {
 	Name string // for people, such as "inject kill n1"
 	// Timeout bounds it on a real clock; 0 leaves it unbounded. On a virtual clock an action
 	// bounds itself.
 	Timeout time.Duration
 	Do      func(ctx context.Context) error
-	// Done takes what Do returned. Whoever awaits completions calls it, runtimes do not.
+	// Done takes what Do returned. The caller of Await calls it; runtimes do not.
 	Done func(err error) error
 }
 
@@ -117,10 +117,9 @@ type Leadership interface {
 	Transfer(ctx context.Context, to history.NodeID) error
 }
 
-// Replacer takes nodes out of service together with their disks and puts a blank server
-// with a new name in the place of each, which joins the cluster. Replace returns when the
-// old one is no member any more and the new one votes. The place keeps its own name, by
-// which clients and faults go on to find whoever stands there.
+// Replacer retires nodes together with their disks. For each, a blank server with a new name joins the cluster.
+// Replace returns when the old server is no longer a member and the new one votes. Clients and faults keep
+// using the old node name, which now leads to the new server.
 type Replacer interface {
 	Replace(ctx context.Context, nodes ...history.NodeID) error
 }

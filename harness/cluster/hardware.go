@@ -24,7 +24,7 @@ type Clocks interface {
 	Strobe(ctx context.Context, by, period time.Duration, nodes ...history.NodeID) error
 }
 
-// ClockReading is what the processes of a node take for the time, beside the true one.
+// ClockReading compares the time that a node's processes see with the true time.
 type ClockReading struct {
 	Ahead  time.Duration // negative is behind
 	Rate   int           // percent of the true speed
@@ -96,7 +96,7 @@ type DiskTest struct {
 
 // DiskDamage is what the bytes on a node's disk show of what was done to them.
 type DiskDamage struct {
-	// Rotten tells of each byte that was not what had been written when the node started last.
+	// Rotten describes each byte that differed from what had been written when the node last started.
 	Rotten []string
 	// Swapped says that the disk is not the one that the node wrote last.
 	Swapped bool

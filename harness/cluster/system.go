@@ -17,7 +17,7 @@ import (
 // SystemAs finds.
 type System interface {
 	Name() string
-	// Ports are those of each node. The first is the one that people are told of.
+	// Ports returns the ports that each node has. The first is the one shown to users.
 	Ports() []Port
 	// Launch says how the node that stands at e is started. It reads and starts nothing. How many
 	// processes there are, and which of Image, Build and Binary each names, is the same for every
@@ -59,7 +59,7 @@ type Endpoint struct {
 	// Peers are the ports of every node, this one too, as other nodes dial them. Each node has one
 	// address, which all may pass on to each other.
 	Peers map[history.NodeID]Ports
-	// Direct are the ports on which every node really listens, if Peers has those of proxies. Link faults do not
+	// Direct has the ports on which each node really listens, if Peers points to proxies. Link faults do not
 	// affect what is sent there.
 	Direct  map[history.NodeID]Ports
 	DataDir string // an existing, writable directory that survives a kill
@@ -67,8 +67,8 @@ type Endpoint struct {
 
 // Launch says how one node is started.
 type Launch struct {
-	// Processes are those of one machine, at least one: they are killed, paused and cut off
-	// together. They start in this order.
+	// Processes are one machine's processes, at least one. They are killed, paused and cut off together. They
+	// start in this order.
 	Processes []Process
 	// Files are the contents of files that lie in Endpoint.DataDir, by their names, when the
 	// node starts for the first time. Afterwards they are the node's.
@@ -93,11 +93,11 @@ type Process struct {
 	Upgrade string
 
 	Args []string // after the executable, or the entry point of the image
-	Env  []string // NAME=value, beside what the runtime sets
+	Env  []string // NAME=value, in addition to what the runtime sets
 }
 
-// Upgradable returns the system with other versions of its binaries, by the names of the processes. One
-// without a name has that of the system.
+// Upgradable returns the system with second versions of its binaries, keyed by process name. A process without
+// a name goes by the system's name.
 func Upgradable(s System, versions map[string]string) System { return upgradable{s, versions} }
 
 type upgradable struct {

@@ -7,8 +7,8 @@ import (
 	"senkei/history"
 )
 
-// Traffic is how a link treats what is sent over it while it is shaped. Percentages are those of
-// the packets, 0 to 100, or of the messages where a runtime knows no packets.
+// Traffic is how a shaped link treats what is sent over it. Percentages are 0 to 100. They count packets, or
+// messages if the runtime has no packets.
 type Traffic struct {
 	Delay        time.Duration `json:"delay,omitempty"`  // on top of the usual
 	Jitter       time.Duration `json:"jitter,omitempty"` // the most that is drawn on top of Delay
@@ -100,9 +100,9 @@ func (t Traffic) Needs() []Capability {
 	return all
 }
 
-// Shaper worsens links, which goes on beside any cut and outlives restarts of the nodes at either
-// end. Shape names only links that are not shaped. Unshape leaves links that are not shaped
-// alone, so that a heal can be repeated.
+// Shaper degrades links. Shaping is independent of cuts, and survives restarts of the nodes at either end.
+// Shape must be given links that are not shaped yet. Unshape ignores links that are not shaped, so a heal can
+// be repeated.
 type Shaper interface {
 	Shape(ctx context.Context, links []Link, t Traffic) error
 	Unshape(ctx context.Context, links []Link) error
@@ -130,13 +130,13 @@ type LinkResult struct {
 	Delay     time.Duration // the median of those that were heard, on top of the usual where that is known
 	Reset     bool          // the connection was refused or reset
 	Rate      int           // kbit/s from the first to the last that was heard; 0 where fewer than two were
-	// Around tells of a connection between the two nodes that the link does not carry, so that nothing that befalls
-	// the link is felt there: "from 127.0.0.1:4001 to 127.0.0.1:4002". It is empty where there is none, or nobody can tell.
+	// Around describes a connection between the two nodes that bypasses the link, and so its faults: "from
+	// 127.0.0.1:4001 to 127.0.0.1:4002". It is empty if there is none, or the runtime cannot tell.
 	Around string
 }
 
-// LinkTester sends packets of its own over links, beside those of the nodes and with other means
-// than those that cut and shape links. The nodes need not run.
+// LinkTester sends test packets over links, in addition to the nodes' traffic. It does not rely on the code
+// that cuts and shapes links. The nodes need not run.
 type LinkTester interface {
 	TestLinks(ctx context.Context, links []Link, t LinkTest) ([]LinkResult, error)
 }

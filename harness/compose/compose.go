@@ -36,9 +36,8 @@ func on() string {
 	return "-linux-" + runtime.GOARCH
 }
 
-// Write writes the file for the nodes node1 to nodeN, of which there are 1 to
-// MaxNodes. Their client ports are published on 127.0.0.1, from 8001 on. The file
-// belongs beside the Dockerfile.
+// Write writes the file for the nodes node1 to nodeN, where N is 1 to MaxNodes. Their client ports are
+// published on 127.0.0.1, starting at 8001. The file belongs next to the Dockerfile.
 func Write(w io.Writer, nodes int) error {
 	if nodes < 1 || nodes > MaxNodes {
 		return fmt.Errorf("a compose file takes 1 to %d nodes, not %d", MaxNodes, nodes)

@@ -62,8 +62,7 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 // pollWithin is how long it is at most from one poll of the nodes to the next.
 const pollWithin = 600 * time.Millisecond
 
-// late tells of each time in which Senkei did not get to ask the nodes, and returns how long that
-// was in all.
+// late calls tell for each period in which Senkei did not get to poll the nodes. It returns their total length.
 func late(seen []Observation, tell func(from, to time.Duration)) (sum time.Duration) {
 	for i := 1; i < len(seen); i++ {
 		from, to := seen[i-1].Asked+pollWithin, seen[i].Asked

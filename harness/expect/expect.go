@@ -12,7 +12,7 @@ import (
 	"senkei/nemesis"
 )
 
-// Name is that of the property.
+// Name is the property's name.
 const Name = "expectations"
 
 // Expectation is one thing that must be observed in a run: what a step of the schedule expects.
@@ -103,7 +103,7 @@ func (e Expectation) windows(seen record) []history.Span {
 	return windows
 }
 
-// summaries say what a verdict means. Merged, that of the worst part remains.
+// summaries say what a verdict means. A merged verdict keeps the summary of its worst part.
 var summaries = map[checker.Status]string{
 	checker.Valid:   "every expectation was met",
 	checker.Invalid: "an expectation was not met",
@@ -207,8 +207,8 @@ func (r record) tried(from, to time.Duration) bool {
 	})
 }
 
-// puzzle tells of a change between two times of which nobody knows whether the store acknowledged it, as the answer
-// could not be understood; it is empty where there is none.
+// puzzle describes a change between two times whose answer Senkei could not understand, so the store may have
+// acknowledged it. It returns "" if there is none.
 func (r record) puzzle(from, to time.Duration) (why string) {
 	r.any(func(op history.Op) bool {
 		if op.In.F != history.Read && op.Start < to && op.End >= from && cluster.Marked(op, cluster.ErrMayServe) {

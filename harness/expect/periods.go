@@ -120,7 +120,7 @@ func mark[T comparable](set map[T]bool, all []T) {
 	}
 }
 
-// together reports whether so many of the nodes all hear each other.
+// together reports whether a group of many nodes exists in which all hear each other.
 func together(nodes []history.NodeID, many int, hear func(a, b history.NodeID) bool) bool {
 	if many <= 0 {
 		return true

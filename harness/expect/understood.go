@@ -9,8 +9,8 @@ import (
 	"senkei/history"
 )
 
-// Understood tells of answers that nobody understood. Their operations are unknown, which breaks no promise, so that it
-// is always Valid. The person who described the store can say what such answers mean.
+// Understood reports answers that Senkei could not understand. Their operations are unknown, which breaks no promise,
+// so the verdict is always Valid. The author of the store's description can add rules for such answers.
 type Understood struct{}
 
 func (Understood) Name() string { return "understood answers" }

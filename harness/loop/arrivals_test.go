@@ -19,7 +19,7 @@ import (
 type paused struct {
 	cluster.Cluster
 	now  time.Duration
-	open []answer // by their end, except that those of the pause come late
+	open []answer // by their end, but answers from the pause come late
 }
 
 type answer struct {

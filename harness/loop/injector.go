@@ -236,7 +236,7 @@ func (k *Injector) Touched(n history.NodeID) (times int, now bool) {
 	return k.touched[n], k.any(func(s *step) bool { return s.fault != nil && slices.Contains(s.fault.Damage().Nodes, n) })
 }
 
-// view is what a fault with this number is bound to now, when its step was over so many times.
+// view returns what step id is bound to now. turn is how often the step has been over.
 func (k *Injector) view(id, turn int) nemesis.View {
 	v := nemesis.View{Nodes: k.cluster.Nodes(), Leader: k.leader(), Rand: rand.New(rand.NewPCG(k.seed, uint64(id)+uint64(turn)<<32))}
 	v.Hit = func(step int) []history.NodeID { return k.hits[step] }
@@ -327,7 +327,7 @@ func (k *Injector) healed(s *step, saw string, failure error) error {
 	return nil
 }
 
-// act does something for a fault beside the operations, and hands over what it saw.
+// act runs an action for a fault, alongside the operations, and passes what it saw to done.
 func (k *Injector) act(what string, s *step, do func(context.Context, cluster.Cluster) (string, error), done func(saw string, failure error) error) {
 	saw := ""
 	k.cluster.Act(&cluster.Action{

@@ -24,7 +24,7 @@ type Loop struct {
 	starter   cluster.ClientStarter // nil where clients need no time for their start
 }
 
-// Task is something that happens beside the operations, such as injecting faults.
+// Task is work that the loop does alongside the operations, such as injecting faults.
 type Task interface {
 	// Due does what is due and returns when it wants to be called again, at the latest. An
 	// error ends the phase.
@@ -71,8 +71,8 @@ func (l *Loop) Enlist(n int, first history.Process, nodes []history.NodeID) {
 	l.clients = newClients(n, first, nodes)
 }
 
-// Overlap lets clients begin operations while earlier ones are open, at most so many in all; 0 lets
-// each wait for its answer, which is how they begin. No operation may be open.
+// Overlap lets clients start operations while earlier ones are open, up to most in total. With 0, the default,
+// each client waits for its answer. No operation may be open during the call.
 func (l *Loop) Overlap(most int) {
 	if l.starter != nil {
 		return

@@ -6,9 +6,8 @@ import (
 	"senkei/history"
 )
 
-// Recorder takes what happens, in the order in which it happens. Times are those of the
-// cluster's clock. An error ends the run: what follows would not be recorded.
-// *history.Recorder is one that writes a file.
+// Recorder receives events in the order in which they happen. Times come from the cluster's clock. An error
+// ends the run, because later events would not be recorded. *history.Recorder is a Recorder that writes a file.
 type Recorder interface {
 	Invoke(p history.Process, n history.NodeID, in history.Input, now time.Duration) error
 	Complete(p history.Process, out history.Output, outcome history.Outcome, errText string, now time.Duration) (history.Op, error)

@@ -19,7 +19,7 @@ const (
 	servedWithin = 15 * time.Second
 )
 
-// scenes are those of a plan.
+// scenes tracks the scenes of a plan.
 type scenes struct {
 	times  []time.Duration // before which the first, the second, … must not begin
 	coming []*scene        // in the order of the plan
@@ -189,8 +189,8 @@ func (k *Injector) shows(what string, by history.NodeID) {
 	a.played[a.on.name].seen[e] = true
 }
 
-// Tried returns those of the kinds that the run is to have had: of a plan of scenes not all may have had their turn, or their
-// moment. Where none had, all are wanted.
+// Tried returns the kinds that the run should have had. In a plan of scenes, a kind counts only if its scene
+// was played and its moment came. If that holds for no kind, all count.
 func (k *Injector) Tried(kinds []string) []string {
 	if len(k.scenes.played) == 0 || len(k.scenes.tried) == 0 {
 		return kinds

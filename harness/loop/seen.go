@@ -22,8 +22,8 @@ type Look struct {
 	Err   error // what was not as wanted, or could not be told
 }
 
-// Watch makes the injector look again and again, so often, at each fault in force, and tells of
-// these looks and of those that begin and end a fault. Without a time it looks at these alone.
+// Watch makes the injector probe each fault in force at this interval. It calls tell with these probes, and
+// with the probes that confirm injection and healing. With an interval of 0, only the latter take place.
 func (k *Injector) Watch(every time.Duration, tell func(Look) error) {
 	k.lookEvery, k.tell = every, tell
 }
@@ -47,7 +47,7 @@ func (s *step) healSeen(ctx context.Context, c cluster.Cluster) (saw string, err
 // blindWithin is for how long nobody may be able to look at a fault that is taken to be in force.
 const blindWithin = time.Minute
 
-// told tells of a look, unless nothing was seen.
+// told reports a probe, unless it saw nothing.
 func (k *Injector) told(s *step, want nemesis.Wanted, saw string, failure error) error {
 	if k.tell == nil || saw == "" && failure == nil {
 		return nil

@@ -1,6 +1,6 @@
-// Package matrix is many runs that differ in their system, workload, faults, runtime and seed:
-// which there are, what came of each, and one summary of all. It starts nothing itself: whoever
-// calls Run says how one is carried out. Start at Read and Run.
+// Package matrix describes many runs that differ in system, workload, faults, runtime and seed. It lists the
+// runs, keeps their outcomes and sums them up. It starts nothing itself: the caller of Run says how to carry
+// out a run. Start at Read and Run.
 //
 //	matrix.go   Matrix: what is asked for, from a file or from flags, and its cells
 //	outcome.go  what came of a cell, and where that is kept

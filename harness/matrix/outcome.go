@@ -23,8 +23,8 @@ const (
 	Failed     Status = "failed"      // the harness failed, or was asked for what makes no sense
 )
 
-// severity orders what the cells came to: an exit code is that of the worst. What the harness
-// failed to do proves nothing of any system, and comes first lest it be overlooked.
+// severity orders statuses from best to worst. The worst one decides the exit code. A harness failure proves
+// nothing about any system, and ranks worst so that nobody overlooks it.
 var severity = []Status{NotOffered, Valid, Unknown, Violation, Failed}
 
 // Outcome is what came of a cell.

@@ -68,7 +68,7 @@ func results(all []Outcome) string {
 	return text.String()
 }
 
-// why is what a person needs to know of an outcome beside its status.
+// why is what a reader needs to know about an outcome other than its status.
 func (o Outcome) why() string {
 	if o.Status == Violation && o.Violated != "" {
 		return "It violates: " + plain(o.Violated) + "."
@@ -116,8 +116,8 @@ func finds(all []Outcome) string {
 	return "\nHow long a run lasted until it found the bug: the median of the tries, where most found it.\n\n" + markdown(lines)
 }
 
-// median is how long the median try with a bug took to find it. Where most did not find it, found is false: their time is
-// that of the run, and says nothing.
+// median returns how long the median try took to find a bug. found is false unless most tries found it: a try
+// that did not just lasted as long as the run, which says nothing.
 func median(tries []Outcome) (after time.Duration, found bool) {
 	var times []time.Duration
 	for _, o := range tries {

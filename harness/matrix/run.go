@@ -28,9 +28,9 @@ type Options struct {
 	Tell func(number, of int, o Outcome, done bool)
 }
 
-// Run carries out the cells in their order, and returns what came of each. A cell that an earlier
-// call has carried out with the same arguments, and that did not fail, is not run again. Where
-// ctx ends, the cells under way come to nothing, and the error is that of ctx.
+// Run carries out the cells in order, and returns their outcomes. It skips a cell that an earlier call ran with
+// the same arguments, unless that failed. If ctx ends, Run discards the cells under way and returns ctx's
+// error.
 func Run(ctx context.Context, m Matrix, o Options) ([]Outcome, error) {
 	cells := o.Only
 	if cells == nil {

@@ -81,9 +81,8 @@ func counted(all []Outcome) string {
 	return cmp.Or(strings.Join(parts, ", "), "-")
 }
 
-// Worst is the status that the exit code of the whole is made of: that of a cell that failed
-// before a violation, that before an unknown, and valid last. Cells that cannot be had do not
-// count, unless there are no others.
+// Worst returns the status that decides the matrix's exit code. From worst to best, the order is failed,
+// violation, unknown and valid. Cells that are not offered count only if there are no others.
 func Worst(all []Outcome) Status {
 	worst := NotOffered
 	for _, o := range all {

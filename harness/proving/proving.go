@@ -37,8 +37,8 @@ const (
 
 var errNoProbe = errors.New("nothing looks for it but what injects it")
 
-// Faults tries each step of the kinds that a cluster with these offers can have, and tells of
-// each row as soon as it is known. Faults on the cluster must be healed before.
+// Faults tries each example step of the kinds that the offers allow, and reports each row as soon as it is
+// known. Earlier faults on the cluster must be healed first.
 func Faults(ctx context.Context, c cluster.Cluster, offers cluster.Offers, kinds nemesis.Table, told func(Row)) {
 	for _, kind := range kinds {
 		steps, err := kind.Steps()

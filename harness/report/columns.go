@@ -18,8 +18,8 @@ import (
 // would repeat its words; a column of small numbers deflates to a few bits each.
 type operations struct {
 	Count int `json:"count"`
-	// Columns holds one column after the other, Count numbers each, as unsigned
-	// LEB128, deflated (RFC 1950) and in base64. The order is that of columnsOf.
+	// Columns holds one column after the other, in the order of columnsOf. Each has Count numbers, as unsigned
+	// LEB128. The whole is deflated (RFC 1950) and in base64.
 	Columns string `json:"columns"`
 	// Strings holds the tables that the columns point into, as JSON, packed likewise.
 	Strings string `json:"strings"`

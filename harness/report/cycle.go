@@ -35,8 +35,8 @@ func (s *sketch) role(id int) (role checker.Role, ok bool) {
 	return role, true
 }
 
-// drawTransactions draws a row for each transaction: first those of the cycle in its order, so that most arrows lead
-// from one row to the next one.
+// drawTransactions draws a row for each transaction. The cycle's transactions come first and in order, so that
+// most arrows lead from one row to the next.
 func (s *sketch) drawTransactions() {
 	place := func(op history.Op) int {
 		at := slices.IndexFunc(s.e.Cycle, func(c checker.Precedence) bool { return c.Before == op.ID })

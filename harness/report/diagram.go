@@ -32,8 +32,8 @@ type diagramData struct {
 	To    int64     `json:"to"`
 	Rows  []rowData `json:"rows"`
 	Count int       `json:"count"`
-	// Columns holds one column after the other, as those of the operations. The order is
-	// that of traceColumns.
+	// Columns holds one column after the other, in the order of traceColumns. It is encoded like
+	// operations.Columns.
 	Columns string `json:"columns"`
 	// Strings holds the texts that the columns point into, and the spans, as JSON, packed.
 	Strings string `json:"strings"`
@@ -42,7 +42,7 @@ type diagramData struct {
 type rowData struct {
 	Name   string `json:"name"`
 	Client bool   `json:"client"`
-	// Processes are those of the client whose operations the diagram may show.
+	// Processes lists the client's processes whose operations the diagram may show.
 	Processes []int `json:"processes"`
 }
 

@@ -31,7 +31,7 @@ func unpack(t require.TestingT, text string) []byte {
 	return data
 }
 
-// unpackColumns reads so many columns of so many rows.
+// unpackColumns reads the given number of columns and rows.
 func unpackColumns(t require.TestingT, text string, columns, rows int) [][]uint64 {
 	data := unpack(t, text)
 	all := make([][]uint64, columns)

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// latencies are those of any number of operations, in microseconds, in bounded memory: exact
-// while they are few, and then within half a percent.
+// latencies holds the latencies of any number of operations, in microseconds and in bounded memory. They are
+// exact while there are few, and within half a percent after that.
 type latencies struct {
 	few    []int64
 	counts []uint32 // by place; nil while few holds all

@@ -36,7 +36,7 @@ type meter struct {
 	buckets []bucket
 }
 
-// newMeter makes buckets for about so many operations.
+// newMeter makes buckets for roughly this number of operations.
 func newMeter(operations int, c clock) *meter {
 	if !c.timed || operations == 0 {
 		return &meter{}
@@ -73,8 +73,7 @@ func (m *meter) read() *measures {
 	return r
 }
 
-// bucketWidth is the smallest round width of at least 10 ms that needs at most so many
-// buckets.
+// bucketWidth returns the smallest round width, 10 ms or more, that reaches end within this number of buckets.
 func bucketWidth(end, buckets int64) int64 {
 	for unit := int64(10_000); ; unit *= 10 {
 		for _, w := range []int64{unit, 2 * unit, 5 * unit} {

@@ -46,8 +46,8 @@ func newParticipants(m *marked, c clock, t *Trace) participants {
 	return all
 }
 
-// of is the involvement of a message, which is that of the operation in which a client sends or
-// hears it. A client often begins an operation at the very moment that the last one ends.
+// of returns a message's involvement. A message inherits it from the operation in which a client sends or
+// receives it. A client often starts an operation at the very moment that its last one ends.
 func (c participants) of(from party, sent int64, to party, heard int64) involvement {
 	most := notInvolved
 	for _, r := range c[from] {

@@ -7,9 +7,9 @@ import (
 	"fmt"
 )
 
-// Policy is a content security policy that lets the browser load nothing, and use no styles
-// and scripts but those of these sources: even if a text of a run got through as markup, it
-// could neither run nor reach out.
+// Policy returns a content security policy that lets the browser load nothing, and allows only styles and
+// scripts from these sources. Even if a run's text got through as markup, it could neither run nor reach the
+// network.
 func Policy(styles, scripts string) string {
 	return fmt.Sprintf("default-src 'none'; img-src data:; base-uri 'none'; form-action 'none'; style-src %s; script-src %s", styles, scripts)
 }
@@ -20,8 +20,8 @@ func Digest(text string) string {
 	return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 }
 
-// Confine puts a page that another program made under a policy like that of a report: its
-// first script is the only one that runs. Styles may be written anywhere.
+// Confine gives another program's page a policy like a report's. Only its first script runs. Styles are allowed
+// anywhere.
 func Confine(page []byte) ([]byte, error) {
 	_, rest, hasScript := bytes.Cut(page, []byte("<script>"))
 	script, _, ends := bytes.Cut(rest, []byte("</script>"))

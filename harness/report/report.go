@@ -57,14 +57,13 @@ type Report struct {
 	// Trace is nil where nothing was traced.
 	Trace     *Trace
 	Notes     []string // sentences that a reader must know, such as a fault that could not be had
-	Alongside []string // names of files beside the page that it shall link to
+	Alongside []string // names of files next to the page, which it links to
 }
 
 // Mark stands near the beginning of every page and of nothing else.
 const Mark = `<meta name="generator" content="Senkei">`
 
-// Write writes the page. The error is that of w, or says that the page would not
-// fit in MaxBytes.
+// Write writes the page. It fails if w does, or if the page would not fit in MaxBytes.
 func Write(w io.Writer, r Report) error {
 	text, err := render(r)
 	if err != nil {

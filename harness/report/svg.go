@@ -18,7 +18,7 @@ const (
 	columnWidth = 280
 )
 
-// familyColours are those of the page on paper.
+// familyColours are the colours of the printed page.
 var familyColours = [...]string{otherFamily: "#59616b", electionFamily: "#7b3fa0", replicationFamily: "#3f73b5", clientFamily: "#2c7a4b"}
 
 const brokenColour = "#c4122f"
@@ -88,7 +88,7 @@ func tells(e traceEvent) bool {
 
 func (d *drawing) printf(format string, args ...any) { fmt.Fprintf(&d.out, format+"\n", args...) }
 
-// x is the middle of a column, and y that of a line.
+// x returns the middle of a column, and y the middle of a line.
 func x(row int) int  { return timeWidth + 20 + columnWidth*row }
 func y(line int) int { return headHeight + lineHeight*line + lineHeight/2 }
 

@@ -56,7 +56,7 @@ func label(op history.Op) string {
 	return op.Label(func(s string) string { return clip(s, valueRunes) })
 }
 
-// latency writes a duration of so many microseconds.
+// latency formats a duration in microseconds.
 func latency(us int64) string { return history.Lasted(time.Duration(us) * time.Microsecond) }
 
 // elapsed writes the length of a run, in which milliseconds do not matter.

@@ -13,9 +13,8 @@ const maxDrawn = 400_000
 // aroundMicros is how far before and after the violation every operation is kept.
 const aroundMicros = 1_000_000
 
-// picker chooses which operations to draw when not all fit: first those of the
-// explanation, then those of its key and those near the violation, then an even
-// share of the others.
+// picker chooses which operations to draw when not all fit. The explanation's operations come first. Next come
+// operations on its key or near the violation, and then an even sample of the rest.
 type picker struct {
 	all                int   // operations, also those that are not there to be chosen from
 	order              []int // indexes of the operations, ascending by start

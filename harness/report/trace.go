@@ -7,8 +7,8 @@ import (
 	"senkei/history"
 )
 
-// Trace is what a simulated run's clients and nodes said to each other, and what of it to show.
-// The kinds of messages that the page knows are those of familyOf.
+// Trace is the messages between a simulated run's clients and nodes, and which part to show. familyOf lists the
+// kinds of messages that the page knows.
 type Trace struct {
 	history.Trace
 	// From and To bound the time to show. Where both are 0 that is everything. What is known of
@@ -65,8 +65,8 @@ const (
 	clientFamily
 )
 
-// familyOf sorts messages by their kinds: the names of Raft's, and those of what clients
-// and nodes ask each other for.
+// familyOf groups messages by kind. It knows Raft's messages, and the requests that clients and nodes send each
+// other.
 func familyOf(kind string) family {
 	switch kind {
 	case "PreVote", "PreVoteReply", "Vote", "VoteReply", "TimeoutNow":

@@ -50,7 +50,7 @@ func (s *tracer) rows() map[party]int {
 
 func ms(at float64) time.Duration { return time.Duration(at * float64(time.Millisecond)) }
 
-// send tells of a message and returns when it arrives, or would have arrived.
+// send records a message and returns when it arrives, or would have arrived.
 func (s *tracer) send(at float64, from, to int, kind, text string) float64 {
 	s.hops++
 	arrives := at + 0.7 + float64(s.hops*37%11)*0.16
@@ -61,7 +61,7 @@ func (s *tracer) send(at float64, from, to int, kind, text string) float64 {
 	return arrives
 }
 
-// ask tells of a message and of its answer, if neither is lost, and returns when that arrives.
+// ask records a message and its answer, unless one is lost, and returns when the answer arrives.
 func (s *tracer) ask(at float64, from, to int, kind, text, answer, says string) (back float64, ok bool) {
 	there := s.send(at, from, to, kind, text)
 	if s.cut[[2]int{from, to}] != "" {
@@ -86,8 +86,7 @@ func (s *tracer) append(at float64, leader int, followers []int, text, says stri
 	return first
 }
 
-// call tells of a client's request, which the node answers at some time, and returns its
-// operation.
+// call records a client's request, which the node answers at some time, and returns its operation.
 func (s *tracer) call(at float64, client, node int, in history.Input, out history.Output, answer func(heard float64) float64) history.Op {
 	op := history.Op{Process: history.Process(client), Node: s.on(node), In: in, Out: out, Outcome: history.OK, Start: ms(at)}
 	asks := fmt.Sprintf("write %s to %s", in.Value, in.Key)
@@ -179,8 +178,8 @@ func leaderCutOff() Report {
 	return r
 }
 
-// crowded is a run of five nodes and eight clients with about so many messages, and
-// nodes that crash and pause; the clock of its messages is coarse, so that many coincide.
+// crowded is a run of five nodes and eight clients with roughly this number of messages. Nodes crash and pause.
+// The messages' clock is coarse, so many of them coincide.
 func crowded(messages int) Report {
 	rng := rand.New(rand.NewPCG(1, 2))
 	s := newTracer(8, 5)

@@ -21,7 +21,7 @@ type traceEvent struct {
 	involved involvement // in the violation
 }
 
-// A diagram is at most this high, and knows at most so many spans of rows.
+// The most rows and spans that a diagram has.
 const (
 	maxTraceRows = 40
 	maxSpans     = 2000

@@ -277,7 +277,7 @@ func (c *violationView) Why(n int) string {
 	}
 }
 
-// Down is y moved down, or x moved right, by so many pixels.
+// Down moves y down, or x right, by a number of pixels.
 func (c *violationView) Down(y, by float64) float64 { return y + by }
 
 // Certain is the width of a band from when its fault was seen in force.

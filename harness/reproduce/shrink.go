@@ -70,7 +70,7 @@ func (s *shrinker) try(less Recorded) bool {
 
 func (r Recorded) size() int { return len(r.Operations) + len(r.Faults) }
 
-// last leaves so many of the faults that began before the violation, and what clients did around them.
+// last keeps the last n faults that began before the violation, and the operations around them.
 func (r Recorded) last(n int) Recorded {
 	r.Faults = slices.DeleteFunc(slices.Clone(r.Faults), func(s nemesis.Step) bool { return s.At >= r.Violation.At })
 	r.Faults = r.Faults[max(0, len(r.Faults)-n):]
@@ -106,7 +106,7 @@ func (r Recorded) oneKey() Recorded {
 	return r
 }
 
-// clients leaves the operations of so many clients, first of those that show the violation.
+// clients keeps the operations of n clients. It prefers the clients that show the violation.
 func (r Recorded) clients(n int) Recorded {
 	left := slices.Clone(r.Violation.Clients)
 	for _, op := range r.Operations {

@@ -12,7 +12,7 @@ import (
 	"github.com/goccy/go-yaml"
 )
 
-// Read reads a value from YAML of at most so many bytes. An error names the line, or the remedy.
+// Read reads a value from at most bytesMax bytes of YAML. An error names the line, or the remedy.
 func Read[T any](r io.Reader, bytesMax int64) (value T, err error) {
 	text, err := io.ReadAll(io.LimitReader(r, bytesMax+1))
 	if err != nil {

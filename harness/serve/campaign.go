@@ -50,8 +50,8 @@ func (s *Store) campaign(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// shards puts the results together that lie in a campaign's folder. Those of an earlier version are
-// left out, and what is no result.
+// shards merges the results in a campaign's folder. It skips results of an earlier version, and files that are
+// not results.
 func (s *Store) shards(name string) (campaign.Result, error) {
 	dir := path.Join(campaignsDir, name, "shards")
 	if !fs.ValidPath(dir) || strings.Contains(name, "/") {

@@ -19,7 +19,7 @@ import (
 //go:embed assets
 var assets embed.FS
 
-// ownStyle is what lists and runs need beside the style of reports.
+// ownStyle is the CSS that lists and runs add to the reports' style.
 //
 //go:embed assets/serve.css
 var ownStyle string

@@ -39,7 +39,7 @@ func Main() int {
 	return 0
 }
 
-// stdio is the stream to whoever started this process.
+// stdio is the stream to the process that started this one.
 type stdio struct {
 	io.Reader
 	io.WriteCloser

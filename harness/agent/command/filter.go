@@ -22,7 +22,7 @@ import (
 //	               ip saddr PEER jump cut         for every cut peer
 //	               ip saddr PEER counter queue    for every shaped peer, or
 //	               ip saddr PEER reject with tcp reset }
-//	chain output { ip daddr PEER jump cut         for every muted peer, beside the agent's own port }
+//	chain output { ip daddr PEER jump cut         for every muted peer, except from the agent's own port }
 //	chain cut    { a bare acknowledgement accept; drop }
 //
 // A drop on the sender's side would fail its sendto with EPERM, and a real network

@@ -110,9 +110,9 @@ func cutRules() [][]expr.Any {
 	return append(rules, []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}})
 }
 
-// bareAcknowledgement accepts a TCP segment of nothing but a header of so many words,
-// which acknowledges and neither ends nor resets its connection. It may be the second
-// one of a handshake, never the first.
+// bareAcknowledgement accepts a TCP segment that is only a header with this number of words. The segment must
+// acknowledge, and must not end or reset its connection. It may be the second segment of a handshake, but never
+// the first.
 func bareAcknowledgement(words uint16) []expr.Any {
 	const (
 		fin, rst, ack  = 0x01, 0x04, 0x10

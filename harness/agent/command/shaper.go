@@ -223,7 +223,7 @@ func (s *shaper) verdict(p parcel) {
 	}
 }
 
-// failed tells of packets that did not go on as they should have.
+// failed reports packets that were not passed on as they should have been.
 func (s *shaper) failed() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -19,8 +19,8 @@ import (
 	"senkei/history"
 )
 
-// collector takes the results of one Job. A pod whose result was taken is removed: so those that are
-// there are still wanted, also by whoever goes on in the collector's place.
+// collector collects the results of one Job. It removes a pod once it has its result. So every remaining pod
+// still has to be collected, even if another collector takes over.
 type collector struct {
 	*Cluster
 	Listener

@@ -55,6 +55,6 @@ func onPods(t *testing.T, senkei, file string, pods int) campaign.Result {
 	dir := filepath.Join(t.TempDir(), "out")
 	run := exec.Command(senkei, "campaign", "run", file, "--on", "kubernetes", "--pods", strconv.Itoa(pods), "--out", dir)
 	run.Stdout, run.Stderr = os.Stderr, os.Stderr
-	_ = run.Run() // the exit code is that of the worst shard, which the result tells as well
+	_ = run.Run() // it exits like the worst shard, which the result also shows
 	return resultIn(t, dir)
 }

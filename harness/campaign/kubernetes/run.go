@@ -31,20 +31,19 @@ const (
 	lookEvery = time.Second
 	// answerWithin bounds each of its answers.
 	answerWithin = 30 * time.Second
-	// awayMax is how long an API server may stay away before whoever watches gives up. The
-	// campaign goes on without it.
+	// awayMax is how long the API server may be unreachable before Senkei stops watching. The campaign keeps
+	// running.
 	awayMax = 30 * time.Minute
 	// jobShardsMax is how many shards one Job runs, so that a pod can be told their numbers.
 	jobShardsMax = 16_000
 )
 
-// Run runs the shards of a campaign that have these numbers, and removes what it made. Shards whose
-// result was lost are run again by another Job, until one brings nothing more: then they stay
-// missing. A Job that is there already is gone on with. Like is a result without shards, which those
-// of the pods must fit. Where ctx ends, or the API server stays away, the campaign goes on in the
-// cluster, and Run can be called again.
+// Run runs the shards with these numbers, and removes what it created. If results are lost, a new Job repeats
+// their shards. Once a Job brings no new result, the rest stay missing. If the Job already exists, Run
+// continues it. like is a result without shards, and the pods' results must match it. If ctx ends or the API
+// server stays unreachable, the campaign keeps running in the cluster, and Run can be called again.
 func (c *Cluster) Run(ctx context.Context, of campaign.Campaign, missing campaign.Numbers, o Options, like campaign.Result, w Listener) error {
-	if len(missing) == 0 { // whoever watched before may not have come to this
+	if len(missing) == 0 { // an earlier call may have stopped before it removed the Job
 		return c.end(ctx, campaign.JobName(of), w)
 	}
 	for len(missing) > 0 {

@@ -39,7 +39,7 @@ const (
 //go:embed assets
 var assets embed.FS
 
-// ownStyle is what the wall needs beside the style of reports.
+// ownStyle is the CSS that the wall adds to the reports' style.
 //
 //go:embed assets/wall.css
 var ownStyle string
@@ -135,7 +135,7 @@ func (c section) Headline() string {
 	}
 }
 
-// Class is that of a verdict.
+// Class is the CSS class of the verdict.
 func (c section) Class() string {
 	switch {
 	case c.found(campaign.New, campaign.Back, campaign.Known) > 0:
@@ -153,7 +153,7 @@ type beat struct {
 	Canary campaign.Canary
 }
 
-// Class is that of a verdict.
+// Class is the CSS class of the verdict.
 func (b beat) Class() string {
 	return map[campaign.Canary]string{campaign.Found: "valid", campaign.Missed: "invalid"}[b.Canary]
 }
@@ -189,7 +189,7 @@ type kill struct {
 	Bug, Place        string
 	Last, First, Most int // runs; 0 where it was not met
 	CPU               time.Duration
-	Missed, Times     int // results in which it was not met, of so many
+	Missed, Times     int // results that missed the bug, and all results
 }
 
 // Write writes the page.
@@ -266,7 +266,7 @@ func weeks(all []campaign.Summary) []week {
 	return sorted[:min(len(sorted), weeksMax)]
 }
 
-// kills are those of all parts with a bug, the canary among them.
+// kills returns a kill for each part with a bug, including the canary.
 func kills(all []campaign.Summary) (sorted []kill) {
 	byPart := map[string]*kill{}
 	for _, s := range all {

@@ -18,8 +18,8 @@ import (
 	"github.com/docker/docker/client"
 )
 
-// An image of our own reaches the daemon as an archive like that of `docker save`: one layer with all files, its
-// configuration, and a manifest that names both. So no builder is needed.
+// Our own images reach the daemon as an archive in the format of `docker save`. It has one layer with all
+// files, a configuration, and a manifest that names both. So no builder is needed.
 
 // configuration is the part of an image's configuration that the daemon needs.
 type configuration struct {

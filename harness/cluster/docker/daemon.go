@@ -173,7 +173,7 @@ func otherSocket(usual, home, runtime string) string {
 	return ""
 }
 
-// options are those of a client of this daemon.
+// options returns the client options for this daemon.
 func (at endpoint) options() ([]client.Opt, error) {
 	if strings.HasPrefix(at.host, "ssh://") { // which ssh(1) takes as it is
 		return nil, fmt.Errorf("it is reached over SSH, which Senkei does not speak. Bring its socket here, and name that:\n"+

@@ -75,7 +75,7 @@ func TestHealLeavesTheRunsOfOtherMachinesThatShareTheDaemon(t *testing.T) {
 	require.Equal(t, 3, daemon.removed)
 }
 
-// With Docker Desktop the id of a container's process is that of a stranger here, or of nobody.
+// With Docker Desktop, a container's process id belongs to an unrelated process here, or to none.
 func TestNoProcessOfThisMachineIsTakenForOneOfAContainerElsewhere(t *testing.T) {
 	folder := home(t)
 	t.Setenv("DOCKER_HOST", listen(t, folder, "daemon", &shared{pid: os.Getpid()}))

@@ -98,7 +98,7 @@ func (c *Cluster) told(n *node) agent.Rules {
 	return r
 }
 
-// TestLinks lets the agents of the senders send UDP packets to those of the receivers.
+// TestLinks has each sender's agent send UDP packets to the receiver's agent.
 func (c *Cluster) TestLinks(ctx context.Context, links []cluster.Link, t cluster.LinkTest) ([]cluster.LinkResult, error) {
 	if err := c.check("test", links); err != nil {
 		return nil, err

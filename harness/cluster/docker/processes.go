@@ -42,7 +42,7 @@ func (c *Cluster) Limit(ctx context.Context, l cluster.Limits, ids ...history.No
 	}
 	if l.Memory > 0 {
 		update.Memory = mebibyte * int64(l.Memory)
-		update.MemorySwap = update.Memory // none beside it
+		update.MemorySwap = update.Memory // no swap
 	}
 	lift := l == (cluster.Limits{})
 	return live.Each("limit", ids, c.nodes, func(n *node) error {
@@ -81,8 +81,8 @@ func (c *Cluster) confine(ctx context.Context, p *program, update container.Upda
 	return c.restart(ctx, p)
 }
 
-// processes returns all processes in the containers of a node. The daemon's own word, State.Pid, would not
-// do: it may be an id of another machine or of another namespace, and here that of a stranger.
+// processes returns all processes in a node's containers. It cannot use the daemon's State.Pid: that id may
+// come from another machine or namespace, and belong to an unrelated process here.
 func (c *Cluster) processes(ctx context.Context, id history.NodeID) ([]processes.Process, error) {
 	var all []processes.Process
 	for _, p := range c.nodes[id].programs {
@@ -123,9 +123,9 @@ func inContainer(id string) ([]processes.Process, error) {
 	return all, nil
 }
 
-// names reports whether the control groups of a process are those of a container. A group is called
-// /docker/ID, or docker-ID.scope or libpod-ID.scope where systemd makes it, and may hold others. Seen from
-// another group it may begin with "..".
+// names reports whether a process's control groups name a container. A container's group is /docker/ID, or
+// docker-ID.scope or libpod-ID.scope under systemd, and may have subgroups. Seen from another group, the path
+// may begin with "..".
 func names(groups, id string) bool { return len(id) == idBytes && strings.Contains(groups, id) }
 
 // idBytes is the length of a container's whole id, which no other group has in its name.

@@ -99,7 +99,7 @@ func (d *Disk) Settle() error {
 	return d.clearKept()
 }
 
-// Close takes the disk away, whoever uses it. Its files stay in the directory that New was given.
+// Close unmounts the disk, even if it is in use. Its files stay in the directory that New was given.
 func (d *Disk) Close() error {
 	d.changing.Lock()
 	defer d.changing.Unlock()
@@ -169,7 +169,7 @@ func (d *Disk) mount() error {
 	if err != nil {
 		return err
 	}
-	var never time.Duration // whoever changes a file through another name must be heard at once
+	var never time.Duration // no caching: a change made through another name must show at once
 	silent := log.New(io.Discard, "", 0)
 	o := &fs.Options{
 		EntryTimeout: &never, AttrTimeout: &never, NegativeTimeout: &never, Logger: silent,

@@ -9,7 +9,7 @@
 //	content.go   what the disk would hold of files
 //	names.go     what the disk would hold of directories
 //	loss.go      a loss of power: the disk becomes what it would hold
-//	syncs.go    calls of sync and syncfs, which FUSE does not tell of
+//	syncs.go    calls of sync and syncfs, which FUSE does not report
 //	trouble.go   slow, stalled, failing and full disks, for some files or all
 //	damage.go    disks that rot, and disks put back to what they were
 //	probe.go     own writes, to see what a disk does

@@ -19,9 +19,9 @@ import (
 	"senkei/harness/cluster/owner"
 )
 
-// Linux tells a file system in user space of fsync, fdatasync and msync, but not of sync and syncfs
-// (FUSE_SYNCFS is for virtiofs). A disk that did not hear of these would lose what a program had every right
-// to call safe. So the kernel's tracing of system calls tells of them.
+// Linux passes fsync, fdatasync and msync to a FUSE file system, but not sync and syncfs (FUSE_SYNCFS is for
+// virtiofs). A disk that missed these calls would lose data that the program had properly synced. So the disk
+// learns of them from the kernel's system call tracing.
 
 // syncWatcher reads from the kernel who calls sync and syncfs.
 type syncWatcher struct {
@@ -118,7 +118,7 @@ func (w *syncWatcher) catchUp() error {
 // called matches a line such as "  postgres-812   [001] .....  37.026506: sys_syncfs(fd: 1f)".
 var called = regexp.MustCompile(`-(\d+) +\[\d+\].*: sys_sync(?:fs\(fd: ([0-9a-f]+)\))?`)
 
-// read tells of all that the pipe holds.
+// read reports every call that is in the pipe.
 func (w *syncWatcher) read(pipe int) {
 	w.reading.Lock()
 	defer w.reading.Unlock()

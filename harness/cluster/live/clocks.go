@@ -33,7 +33,7 @@ func (c *Clocks) Jump(ctx context.Context, by time.Duration, nodes ...history.No
 	return c.change(ctx, nodes, func(clock vdso.Clock) vdso.Clock { return clock.Jump(by) })
 }
 
-// Rate lets clocks run at so many percent of the true speed.
+// Rate sets the speed of clocks, as a percentage of the true speed.
 func (c *Clocks) Rate(ctx context.Context, percent int, nodes ...history.NodeID) error {
 	return c.change(ctx, nodes, func(clock vdso.Clock) vdso.Clock { return clock.Speed(vdso.TrueTime(), percent) })
 }

@@ -41,7 +41,7 @@ type wrapped struct{ cluster.System }
 
 func (w wrapped) Unwrap() cluster.System { return w.System }
 
-// blind is a system whose members can be changed by whoever knows who leads.
+// blind is a system that can change its members, but only for a caller that knows the leader.
 type blind struct{ fake }
 
 func (*blind) AddMember(context.Context, cluster.Node, history.NodeID, cluster.Ports) error {

@@ -126,7 +126,7 @@ func (n *node) excuse(may bool) {
 	}
 }
 
-// allCrashes tells of each time that something of the node ended without a kill.
+// allCrashes describes each time that one of the node's programs ended without being killed.
 func (n *node) allCrashes() []string {
 	var all []string
 	for _, p := range n.programs {

@@ -49,7 +49,7 @@ func Orphans(judge *owner.Judge) ([]Orphan, error) {
 	}
 	for _, dir := range dirs {
 		if !judge.Condemns(dir.Run, dir.Owner) || owner.Gone(dir.Owner) != nil {
-			continue // the numbers may be those of another machine's processes
+			continue // the process ids may be from another machine
 		}
 		for _, m := range noted(dir.Path) {
 			runs[m.ID] = dir.Run

@@ -9,11 +9,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// port is a TCP port of 127.0.0.1 that no other process gets, whether a node listens
-// on it or is dead: it stays bound by a socket that never listens. A listener with
-// SO_REUSEADDR, which servers set to restart at once, may bind beside it, and only the
-// kernel's choice of ports passes it by. Nothing that dials a dead node can therefore
-// reach a stranger, or itself.
+// port is a TCP port of 127.0.0.1 that no other process gets, even while its node is dead. A socket that never
+// listens keeps it bound, so the kernel skips it when it picks a port. A listener with SO_REUSEADDR, which
+// servers set to restart at once, can still bind it. So dialling a dead node never reaches an unrelated
+// process, or the dialler itself.
 type port struct {
 	fd     int
 	number int

@@ -78,7 +78,7 @@ func (p *program) alive() (*process, error) {
 	return nil, errors.New(why)
 }
 
-// allCrashes tells of each life that ended without a kill.
+// allCrashes describes each time that the program ended without being killed.
 func (p *program) allCrashes() []string {
 	if p.current == nil {
 		return p.crashes

@@ -21,8 +21,8 @@ const connsMax = 1024
 // the one by which all know that port.
 type proxy struct {
 	target string // host:port on which the node listens
-	// links returns those between whoever dials and the node: what the dialler sends goes
-	// forward. Whoever is not a node of the cluster gets links that nobody cuts.
+	// links returns the links between the dialler and the node. The dialler's data goes forward. A dialler that is
+	// not a node of the cluster gets links that are never cut.
 	links    func(dialled *net.TCPConn) (forward, backward *link)
 	listener net.Listener
 	ctx      context.Context

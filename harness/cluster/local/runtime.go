@@ -146,8 +146,8 @@ func writeFiles(dir string, files map[string]string) error {
 	return nil
 }
 
-// makeDirs makes the directory of the logs, and that of the data with one directory
-// for each node in it.
+// makeDirs creates the log directory and the data directory. The data directory has a subdirectory for each
+// node.
 func (c *Cluster) makeDirs(o Options) error {
 	c.logs = filepath.Join(o.Dir, "nodes")
 	if err := os.MkdirAll(c.logs, 0o755); err != nil {

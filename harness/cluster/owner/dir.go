@@ -19,8 +19,8 @@ const (
 // Dir is the temporary directory of a run.
 type Dir struct{ Path, Run, Owner string }
 
-// TempDir makes a temporary directory for a run, which the caller removes, or whoever heals once
-// this process is dead. An error leaves nothing behind.
+// TempDir creates a temporary directory for a run. The caller removes it, or `senkei heal` does once this
+// process is dead. An error leaves nothing behind.
 func TempDir(run string) (Dir, error) {
 	name := tempPrefix + strings.ReplaceAll(run, string(filepath.Separator), "-") + "-*"
 	path, err := os.MkdirTemp("", name)
@@ -57,8 +57,7 @@ func (d Dir) Kept() bool {
 	return err == nil
 }
 
-// Remove takes away what was mounted, whoever uses it, and then the directory. It may be called
-// again.
+// Remove undoes the mounts, even if they are in use, and then deletes the directory. It may be called again.
 func (d Dir) Remove() error {
 	mounts, err := os.ReadFile(filepath.Join(d.Path, mountsFile))
 	if err != nil && !os.IsNotExist(err) {

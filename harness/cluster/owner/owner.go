@@ -107,8 +107,8 @@ func (i identity) goneAnywhere() error {
 	return nil
 }
 
-// goneWithoutPlace judges an identity that says only PID:BEGAN, as those of version 0ade458 do. It is one of
-// this machine if a run has left its directory here.
+// goneWithoutPlace judges an identity of the form PID:BEGAN, which version 0ade458 writes. The identity belongs
+// to this machine if its run left a directory here.
 func (i identity) goneWithoutPlace() error {
 	if err := i.goneHere(); err != nil {
 		return err

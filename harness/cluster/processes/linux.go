@@ -46,8 +46,8 @@ func find(id int) (p Process, parent int, lives bool) {
 	return Process{ID: id, Began: stat.Starttime}, stat.PPID, true
 }
 
-// Ended reports whether the process has certainly ended. /proc may hide those of other users, but a
-// signal finds them.
+// Ended reports whether the process has certainly ended. /proc may hide other users' processes, but a signal
+// finds them.
 func (p Process) Ended() bool {
 	if stat, err := statOf(p.ID); err == nil {
 		return stat.State == "Z" || stat.State == "X" || stat.Starttime != p.Began
@@ -72,8 +72,8 @@ func (p Process) Stands() bool {
 	return err == nil && stat.State == "T"
 }
 
-// Threads counts the threads of the process, and those of them that stand still. A process that
-// has ended meanwhile has none: a database ends a process with each connection.
+// Threads counts the process's stopped threads and all its threads. A process that has just ended has none.
+// That is common: a database may end a process with each connection.
 func (p Process) Threads() (stopped, all int, err error) {
 	threads, err := procfs.AllThreads(p.ID)
 	if err != nil {

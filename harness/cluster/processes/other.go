@@ -54,7 +54,7 @@ func find(id int) (p Process, parent int, lives bool) {
 	return Process{ID: id, Began: uint64(began)}, int(of), true
 }
 
-// states are those of a process as far as the system tells them.
+// states returns a process's states, if the system reports them.
 func states(p *process.Process) []string {
 	all, _ := p.Status() // Windows has none
 	return all
@@ -162,7 +162,7 @@ func addrPort(a net.Addr) netip.AddrPort {
 	return netip.AddrPortFrom(ip.Unmap(), uint16(a.Port))
 }
 
-// Closed reports whether whoever dialled has given up.
+// Closed reports whether the dialler has given up.
 func (s Socket) Closed() bool { return len(s.holders) == 0 }
 
 // HeldBy reports whether a process has the socket open.

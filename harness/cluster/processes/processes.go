@@ -53,9 +53,8 @@ func (t Table) All() []Process {
 	return slices.SortedFunc(maps.Values(t.living), func(a, b Process) int { return a.ID - b.ID })
 }
 
-// Family returns a process and all that descend from it, the process first, and nobody if it
-// has ended. A child may leave the session and the process group of its parent, as those of
-// PostgreSQL do, so only the parents' ids tell.
+// Family returns a process followed by all its descendants, or nothing if it has ended. It goes by parent ids,
+// because a child may leave its parent's session and process group, as PostgreSQL's children do.
 func (t Table) Family(id int) []Process {
 	p, lives := t.living[id]
 	if !lives {

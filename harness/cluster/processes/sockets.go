@@ -24,8 +24,8 @@ func Dialled(from, to netip.AddrPort) (Socket, error) {
 	return Socket{inode}, err
 }
 
-// Closed reports whether whoever dialled has given up. To look for it all the same would keep a busy
-// machine from ever catching up, where many give up.
+// Closed reports whether the dialler has given up. Callers skip the search for such a socket: when many
+// diallers give up, a busy machine would never catch up.
 func (s Socket) Closed() bool { return s.inode == 0 }
 
 // HeldBy reports whether a process has the socket open.

@@ -61,7 +61,7 @@ func (c Clock) Jump(by time.Duration) Clock {
 // that has become slower must not go back.
 const settling = 5 * time.Millisecond
 
-// Speed lets both clocks run at so many percent of the true speed from now on, 1 to 1000.
+// Speed sets the speed of both clocks from now on, as 1 to 1000 percent of the true speed.
 func (c Clock) Speed(now Now, percent int) Clock {
 	slope := int64(percent-100) << 32 / 100
 	if slope < c.steady.slope {
@@ -78,7 +78,7 @@ func (c Clock) Strobe(by, period time.Duration) Clock {
 	return c
 }
 
-// Reading is what a process takes for the time, beside the true one.
+// Reading compares the time that a process sees with the true time.
 type Reading struct {
 	Ahead   time.Duration // of the wall clock; negative is behind
 	Percent int           // of the true speed

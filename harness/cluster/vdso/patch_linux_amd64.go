@@ -253,7 +253,7 @@ func Available() error {
 	return nil
 }
 
-// TrueTime is that of this machine.
+// TrueTime reads this machine's clocks.
 func TrueTime() Now {
 	var wall, steady unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_REALTIME, &wall) // every Linux has both

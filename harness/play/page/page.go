@@ -44,7 +44,7 @@ const BytesMax = 8 << 20
 // page is what the template shows.
 type page struct {
 	Bug     string        // that the program was built with
-	Node    string        // the command of somebody's own node, which no browser runs: whoever serves the page is asked then
+	Node    string        // the command of the user's own node; a browser cannot run it, so the page asks its server
 	Program template.HTML // compressed, in base64
 	Bugs    template.JS   // what is known of bugs
 	// Histories are those that the page offers.
@@ -95,8 +95,8 @@ func assemble(program program, catalogue []Bug, histories []History) ([]byte, er
 	return out.Bytes(), nil
 }
 
-// pack compresses a program. Base64 costs a third, but a script cannot read a file beside the
-// page when that is opened from a disk.
+// pack compresses a program. Base64 adds a third, but a page that is opened from disk cannot read a file next
+// to it.
 func pack(code []byte) (string, error) {
 	var out bytes.Buffer
 	w, err := gzip.NewWriterLevel(&out, gzip.BestCompression)

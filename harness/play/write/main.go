@@ -1,5 +1,5 @@
-// Command write leaves the player's page in a file. It stands apart from senkei, which takes
-// minutes to compile for the first time: whoever wants to watch Raft has the page in one.
+// Command write writes the player's page to a file. It is separate from senkei, whose first build takes
+// minutes: this way, the page is ready in one minute.
 //
 //	go run ./harness/play/write FILE [BUG]
 package main

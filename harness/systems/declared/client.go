@@ -58,7 +58,7 @@ func (c *client) Invoke(ctx context.Context, in history.Input) (history.Output, 
 		out.Value, err = inWords(c.object, in, out.Value)
 	}
 	if err != nil {
-		c.leader = cluster.Node{} // whoever leads now is asked next
+		c.leader = cluster.Node{} // the next operation looks for the leader again
 	}
 	return out, c.s.weigh(c.object, in.F, err)
 }
@@ -154,7 +154,7 @@ func (c *client) steps(ctx context.Context, at cluster.Node, op *Operation, in h
 
 var outcomes = map[history.Outcome]string{history.Unknown: "info", history.OK: "ok", history.Failed: "fail"}
 
-// exchange tells of a request that was answered, and of which err came.
+// exchange describes a request that was answered. err is the error that the answer led to.
 func exchange(at cluster.Node, in history.Input, r request, a answer, rule *Rule, err error) Exchange {
 	e := Exchange{Node: at.ID, Input: in, Request: r.String(), Answer: brief(a), Is: "info"}
 	if rule != nil {
@@ -203,7 +203,7 @@ func (c *client) Close() error {
 	return nil
 }
 
-// rules are those of a question, and then those of all.
+// rules returns the question's own rules, followed by the common ones.
 func (d *Description) rules(q *Question) []*Rule {
 	var all []*Rule
 	for i := range q.Answers {

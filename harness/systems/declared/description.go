@@ -57,7 +57,7 @@ type Question struct {
 	Answers  []Rule        `yaml:"answers" doc:"the first rule that fits decides; what none names is info"`
 }
 
-// Stream is an answer that goes on, such as that of a watch.
+// Stream is an answer that keeps coming, such as a watch's.
 type Stream struct {
 	Items Word          `yaml:"items" doc:"the path of a list in each JSON value of the stream" must:"yes"`
 	Until Ordered[Text] `yaml:"until" doc:"what stands at these paths in the last item that is wanted, as templates" must:"yes"`
@@ -108,7 +108,7 @@ type Leader struct {
 	Claims   *Question `yaml:"claims" doc:"a question that a node which believes to lead answers with ok"`
 }
 
-// Times are those of a store.
+// Times are the timings that suit a store.
 type Times struct {
 	Hold      Duration `yaml:"hold" doc:"how long a fault is in force"`
 	Interval  Duration `yaml:"interval" doc:"from one fault to the next"`

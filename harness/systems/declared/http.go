@@ -22,7 +22,7 @@ type httpLine struct {
 func newHTTPLine(address string) *httpLine {
 	return &httpLine{address, &http.Client{
 		Transport: &http.Transport{},
-		// A redirect is an answer: whoever follows it asks another node than the history says.
+		// A redirect is an answer. Following it would ask a different node than the history says.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }

@@ -81,7 +81,7 @@ func (d *Description) process(name string, p *Process, s standing, o Options) (c
 	return started, err
 }
 
-// path is one of the file system; those of a description are relative to its folder.
+// path resolves a path in a description, which is relative to the description's folder.
 func (d *Description) path(path string) string {
 	if filepath.IsAbs(path) {
 		return path

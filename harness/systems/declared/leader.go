@@ -72,7 +72,7 @@ func (s *System) naming(ctx context.Context, at cluster.Node) string {
 	return clipped(shown(v))
 }
 
-// leading is what stands where the node names the leader, and what it tells of its term and its log.
+// leading returns the node's name for the leader, and what it reports about its term and its log.
 func (s *System) leading(ctx context.Context, at cluster.Node) (name any, told cluster.Status, err error) {
 	how := s.d.Leader
 	a, err := s.once(ctx, at, &how.Question)

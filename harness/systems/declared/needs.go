@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// besides matches an argument that names a file beside the description.
+// besides matches an argument that names a file in the description's folder.
 var besides = regexp.MustCompile(`^\{\{\s*\.Folder\s*\}\}/([^{}]+)$`)
 
 // Needs says what a machine needs besides the description to start this store: programs that are found in PATH, and files by
@@ -50,5 +50,5 @@ func (d *Description) Needs(processes bool) (programs, files []string) {
 	return slices.Compact(programs), files
 }
 
-// Beside reads a file that stands at this path from the description's folder.
+// Beside reads a file by its path relative to the description's folder.
 func (d *Description) Beside(name string) ([]byte, error) { return os.ReadFile(d.path(name)) }

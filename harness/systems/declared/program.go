@@ -87,7 +87,7 @@ func (c *programClient) Invoke(ctx context.Context, in history.Input) (history.O
 	said, err := c.p.exchange(ctx, question)
 	if err != nil {
 		e.Answer = noAnswer + err.Error()
-		c.end() // an answer that comes late would be taken for that of the next question
+		c.end() // a late answer would be mistaken for the answer to the next question
 		c.s.trace(e)
 		if ctx.Err() == nil { // the program ended, perhaps by a mistake of its own
 			err = fmt.Errorf("%w: %w", cluster.ErrMayServe, err)

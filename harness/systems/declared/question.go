@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// questions are those of an operation, in turn.
+// questions returns an operation's questions, in order.
 func (o *Operation) questions() []*Question {
 	if len(o.Steps) == 0 {
 		return []*Question{&o.Question}
@@ -47,7 +47,7 @@ func (q *Question) place() place {
 	return place{}
 }
 
-// inside gives an error without a place that of what it is about.
+// inside gives an error the place p, unless it already has one.
 func inside(err error, p place) error {
 	var f *fault
 	if errors.As(err, &f) && f.line == 0 {

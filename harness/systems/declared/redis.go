@@ -100,7 +100,7 @@ func (r *respReader) value(depth int) (any, error) {
 	}
 }
 
-// bulk reads a text of so many bytes.
+// bulk reads a text of size bytes.
 func (r *respReader) bulk(kind byte, size int) (any, error) {
 	r.left -= size
 	b := make([]byte, size+len("\r\n"))
@@ -247,8 +247,8 @@ func listen(conn net.Conn, to chan<- redisReply, dropped <-chan struct{}) {
 	}
 }
 
-// exchange sends a command and waits for the reply. Without one the connection is dropped: a
-// reply that comes late would be taken for that of the next command.
+// exchange sends a command and waits for the reply. If none comes, it drops the connection: a late reply would
+// be mistaken for the reply to the next command.
 func (l *redisLine) exchange(ctx context.Context, words []string) (any, error) {
 	conn := l.conn
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()

@@ -144,7 +144,7 @@ func (p Pattern) group(in, name string) (found any, ok bool) {
 	return text(in[at[2*i]:at[2*i+1]]), true
 }
 
-// Statuses are those of HTTP that a rule is for; none are all.
+// Statuses are the HTTP statuses that a rule applies to. An empty list means all.
 type Statuses []Status
 
 // Status is one status, or a hundred of them.

@@ -15,7 +15,7 @@ import (
 const mysqlGreeting = "\x45\x00\x00\x00\x0a5\x00\x01\x00\x00\x0012345678\x00\x00\x82\x2d\x02\x00\x08\x00\x15" +
 	"\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00" + "123456789012\x00mysql_native_password\x00"
 
-// silentServer greets whoever comes, hears them out and hangs up without an answer.
+// silentServer greets each client, reads its request and hangs up without an answer.
 func silentServer(t *testing.T, greeting string) net.Listener {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)

@@ -28,7 +28,7 @@ type sqlLine struct {
 	err  error // why there is none
 	conn *sql.Conn
 	tx   *sql.Tx
-	// socket is that of the connection. To close it is the only way to end what database/sql waits for.
+	// socket is the connection's socket. Closing it is the only way to stop database/sql from waiting.
 	socket atomic.Pointer[net.Conn]
 }
 

@@ -17,7 +17,7 @@ func TestAnAnswerThatGoesOnIsReadUpToTheItemThatIsWantedLast(t *testing.T) {
 		_, _ = io.WriteString(w, `{"created": true}{"events": [{"rev": 4, "v": "MQ=="}]}{"events": [{"rev": 6, "v": "Mg=="}, {"rev": 7, "v": "Mw=="}]}`)
 		w.(http.Flusher).Flush()
 		if r.URL.RawQuery == "6" {
-			<-r.Context().Done() // whoever has heard enough hangs up
+			<-r.Context().Done() // the client hangs up when it has read enough
 		}
 	}))
 	defer s.Close()

@@ -52,7 +52,7 @@ func New(d *Description, o Options) cluster.System {
 // Name returns the name that the description gives.
 func (s *System) Name() string { return s.d.System.text }
 
-// Ports returns those of the description.
+// Ports returns the description's ports.
 func (s *System) Ports() []cluster.Port {
 	var all []cluster.Port
 	for _, p := range s.d.Ports {
@@ -111,7 +111,7 @@ func (s *System) Form(ctx context.Context, nodes []cluster.Node) error {
 	return nil
 }
 
-// Times returns those of the description.
+// Times returns the description's times.
 func (s *System) Times() cluster.Times {
 	t := s.d.Times
 	return cluster.Times{Hold: t.Hold.Duration, Interval: t.Interval.Duration, Recover: t.Recover.Duration, OpTimeout: t.OpTimeout.Duration}
@@ -131,7 +131,7 @@ func (d *Description) Functions(o history.Object) []history.Func {
 	}
 	object, _ := d.Objects.get(string(o))
 	if _, whole := object.get(string(history.Txn)); o == history.OnStore && len(object) > 0 && !whole {
-		return append(all, history.Txn) // its functions are those of a transaction
+		return append(all, history.Txn) // the object's functions are the steps of a transaction
 	}
 	for _, f := range object {
 		all = append(all, history.Func(f.Name.text))

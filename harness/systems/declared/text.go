@@ -23,7 +23,7 @@ type Text struct {
 	template *template.Template // nil where there is nothing to fill in
 }
 
-// functions are those of every template.
+// functions are available in every template.
 var functions = template.FuncMap{
 	"quote":  strconv.Quote,
 	"json":   func(s string) string { return string(history.Text(s)) },

@@ -16,7 +16,7 @@ import (
 // System starts nodes from a senkei-node binary.
 type System struct {
 	Path string   // of the binary, static; empty means senkei-node
-	Args []string // flags beside those that an Endpoint decides, such as --election-timeout 300ms
+	Args []string // flags in addition to the Endpoint's, such as --election-timeout 300ms
 }
 
 var (
@@ -70,7 +70,7 @@ func (System) Status(ctx context.Context, at cluster.Node) (cluster.Status, erro
 	return status(answer), nil
 }
 
-// Functions are those of the reference store.
+// Functions returns the reference store's functions.
 func (System) Functions(o history.Object) []history.Func { return reference.Functions(o) }
 
 // leaseReads is the flag of a node whose leader answers reads by its lease.

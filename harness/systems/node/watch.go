@@ -8,8 +8,8 @@ import (
 	"senkei/node/kv"
 )
 
-// stream is one watch of a client, over one connection. Operations that go on where the one
-// before ended share it, so that it lives through faults like that of a real client.
+// stream is a client's watch, over one connection. An operation that continues where the previous one ended
+// reuses it. So the watch lives through faults, as a real client's does.
 type stream struct {
 	query  kv.Query
 	told   uint64 // revision of the latest event, or where the watch began

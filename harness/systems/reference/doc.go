@@ -1,6 +1,6 @@
-// Package reference puts the operations of a history into the words of the reference store
-// and its answers back into those of a history. The system "node" uses it over HTTP, the
-// simulator directly, so that both mean the same. It is pure. Start at Begin.
+// Package reference translates a history's operations into requests to the reference store, and its answers
+// back into results. The system "node" uses it over HTTP and the simulator uses it directly, so both mean the
+// same. It is pure. Start at Begin.
 //
 //	step.go      Step: one request, and what its result leads to; what there is for each object
 //	register.go  registers, counters, names that are given once, and texts: a value a key

@@ -8,9 +8,8 @@ import (
 	"senkei/node/kv"
 )
 
-// A lock is held while its key is there, and free while it is not. The token of one that is
-// fenced is the key's revision, which is that of the acquisition and grows with each. That of a lease
-// goes by itself.
+// A lock is held while its key exists, and free otherwise. A fenced lock's token is the key's revision. That is
+// set by the acquisition, so it grows with each one. A lease's key expires by itself.
 
 // held is what the key of a lock holds.
 const held = "held"

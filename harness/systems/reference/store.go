@@ -46,8 +46,7 @@ func registerOrList(key string, r kv.Result) (history.Value, error) {
 	return value(key, r)
 }
 
-// The balance of each account of a bank that ever had a transfer is stored under the name of the
-// bank, a slash, and that of the account.
+// A bank stores an account's balance under the key BANK/ACCOUNT, once the account has had a transfer.
 
 func account(bank string, name history.Value) string { return bank + "/" + string(name) }
 
