@@ -77,8 +77,8 @@ type Request struct {
 	history.Input
 }
 
-// What an administrator asks for, beside what clients do, as a Request whose Key is the ID of a node. The reply comes
-// once the change is committed. Asked for what is so already, a node replies all the same. Only the profile
+// Functions that an administrator asks for, not a client. Each is a Request whose Key is a node's ID. The reply
+// comes once the change is committed. A node also replies if there is nothing to change. Only the profile
 // change-members has administrators.
 const (
 	Leave history.Func = "leave" // the node is no member any more, and goes on running

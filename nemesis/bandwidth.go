@@ -44,8 +44,8 @@ func (Bandwidth) Needs() []cluster.Capability {
 	return []cluster.Capability{cluster.CanLimit, cluster.CanTestLinks}
 }
 
-// Probe measures how fast packets of its own arrive that were sent at once: about as many as
-// the link carries in a tenth of a second. Beside the traffic of the nodes fewer do.
+// Probe sends a burst of packets and measures how fast they arrive. The burst is about what the link carries in
+// a tenth of a second. Fewer arrive if the nodes' traffic competes with it.
 func (f Bandwidth) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
 	t := cluster.LinkTest{Packets: min(max(f.Kbps/(8*ratedBytes*10/1000), 4), 1000), Bytes: ratedBytes, Wait: 4 * time.Second}
 	return test(ctx, c, f.on, t, func(r cluster.LinkResult) bool {

@@ -13,8 +13,8 @@ import (
 	"senkei/history"
 )
 
-// A replacement is over when the new servers vote, which takes an unknown time: that of a
-// replace, and that of healing a rotten disk.
+// A replacement is over when the new servers vote, which takes an unknown time. That holds for a replace, and
+// for healing a rotten disk.
 func TestAPlanNeverLosesMoreDisksThanAStoreSurvives(t *testing.T) {
 	losses := 0
 	rapid.Check(t, func(t *rapid.T) {

@@ -2,9 +2,8 @@
 // binding are pure; only Inject and Heal touch a cluster, through its capabilities. The package
 // reads no clock and starts nothing: the harness decides when a step is due.
 //
-// fault.go has the contract of a fault, and how one acts through a capability. kind.go has that of a
-// kind, and the table of kinds. One file holds all that is known of a kind, or of kinds that differ in
-// one thing only:
+// fault.go defines a fault, and how it acts through a capability. kind.go defines a kind, and has the table of
+// kinds. Each kind has a file of its own, which it shares only with kinds that differ in a single thing:
 //
 //	halt                   processes killed, terminated, without power, or paused
 //	partition, traffic     links cut, links worse in several ways

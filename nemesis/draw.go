@@ -40,8 +40,8 @@ func (d *Draws) Targets() Targets {
 	}
 }
 
-// FewTargets draws the targets of faults that take nodes out of the cluster: a third of the
-// time the leader, never so many that only a few nodes are left to be hit by other faults.
+// FewTargets draws the targets of faults that take nodes out of the cluster. A third of the time it draws the
+// leader. It always leaves most nodes free for other faults.
 func (d *Draws) FewTargets() Targets {
 	if d.Rand.IntN(3) == 0 {
 		return Targets{Spec: Leader}

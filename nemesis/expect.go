@@ -10,9 +10,8 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
-// Expectation says what must be observed of a cluster while a step lasts, beside that its history
-// is right: of one thing, such as the commits, what it is to be, such as none. Package expect
-// judges it.
+// Expectation says what a cluster must show while a step lasts, in addition to a correct history. It names one
+// thing, such as the commits, and its expected value, such as none. Package expect judges it.
 type Expectation struct {
 	Of Observable `json:"of"`
 	Is string     `json:"is"`

@@ -52,8 +52,8 @@ type Damage struct {
 	// long as the fault is in force. Elsewhere they may still do some of their work.
 	Whole bool
 
-	// Removed and Lost are those of Nodes that count against the budget: no members, and
-	// without what their disks held.
+	// Removed and Lost are the Nodes that count against the budget. Removed nodes are no longer members, and Lost
+	// nodes have lost what their disks held.
 	Removed, Lost []history.NodeID
 
 	// Momentary is set where the fault is over once Inject has returned, so that nothing is to

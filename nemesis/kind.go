@@ -41,8 +41,7 @@ func Kinds() Table {
 	}
 }
 
-// Kind is all that is known of one kind of fault beside what the faults themselves do. It is
-// made by Describe.
+// Kind describes one kind of fault, apart from what its faults do. Describe makes one.
 type Kind struct {
 	Summary    string      // one line for `senkei faults`
 	Example    string      // a step of a schedule file

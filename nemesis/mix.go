@@ -48,8 +48,8 @@ func FindMix(name string) (Mix, error) {
 	return Mix{}, fmt.Errorf("profile %.40q is unknown; choose one of %s", name, strings.Join(names, ", "))
 }
 
-// Plan draws a schedule with those of the kinds in p that belong to the mix and can be had. What p says
-// of times goes before what the mix says. It is a function of what rng yields and of p.
+// Plan draws a schedule from the kinds in p that belong to the mix and are available. Times in p override the
+// mix's times. The result depends only on p and on what rng yields.
 func (m Mix) Plan(rng *rand.Rand, p Profile) (Schedule, error) {
 	var why error
 	p.Kinds = slices.DeleteFunc(slices.Clone(p.Kinds), func(k Kind) bool {

@@ -106,8 +106,8 @@ type planner struct {
 	idle           time.Duration // when the last of the steps ends
 }
 
-// apart returns the mean time between the beginnings of what takes so many steps: the one wanted or, for a duration of many
-// hours, as long as keeps the plan within stepsMax.
+// apart returns the mean time between the starts of groups with this number of steps. That is wanted, unless
+// the run lasts many hours: then it is long enough to keep the plan within stepsMax.
 func (p Profile) apart(wanted time.Duration, steps int) time.Duration {
 	return max(wanted, time.Duration(steps)*p.Duration/(stepsMax*3/4))
 }
@@ -168,9 +168,9 @@ func (p *planner) last() Step {
 	return p.steps[len(p.steps)-1]
 }
 
-// together returns the step bound to nodes and links that the faults in force at its
-// beginning leave to it, and whether there are any. Beside a fault that hits the leader
-// nothing begins, because only the run will tell which node that is.
+// together binds a step to nodes and links that are not held by the faults in force at its start, and reports
+// whether it could. Nothing starts during a fault that hits the leader, because only the run will tell which
+// node that is.
 func (p *planner) together(step Step) (Step, bool) {
 	var held []Damage
 	for _, s := range p.steps {

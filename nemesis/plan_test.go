@@ -84,8 +84,8 @@ func TestACrowdedPlanNeverContradictsItself(t *testing.T) {
 	}
 }
 
-// requireConsistent holds a plan to this: whoever leads, a step finds nodes that run and
-// links that are whole, unless it hits the leader itself.
+// requireConsistent checks that, no matter which node leads, each step finds running nodes and whole links,
+// unless it hits the leader itself.
 func requireConsistent(t require.TestingT, p Profile, s Schedule, leader history.NodeID) {
 	var force Schedule
 	for _, step := range s {

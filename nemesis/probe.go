@@ -133,7 +133,7 @@ func askLeader(ctx context.Context, c cluster.Cluster, nodes []history.NodeID, v
 	})
 }
 
-// seenMax bounds how many nodes or links a probe tells of.
+// seenMax bounds how many nodes or links a probe lists.
 const seenMax = 6
 
 // ErrOtherwise means that a probe could look, and saw something else than was wanted.

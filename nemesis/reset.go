@@ -6,8 +6,8 @@ import (
 	"senkei/harness/cluster"
 )
 
-// Reset ends connections: whoever sends something is told at once that the other side knows of no
-// connection, or refuses one, where a partition would leave it without an answer.
+// Reset ends connections. A sender learns at once that the other side has reset or refused the connection. In a
+// partition it would get no answer.
 type Reset struct {
 	Route `yaml:",inline"`
 }

@@ -12,8 +12,8 @@ import (
 	"senkei/history"
 )
 
-// Route says which links a fault is on: those of Targets, all or only one way, or the ones that
-// are listed. It is embedded in faults that shape links.
+// Route says which links a fault is on: the links of Targets, both ways or one way, or a list of links. Faults
+// that shape links embed it.
 type Route struct {
 	Targets Targets `yaml:"targets,omitempty" json:"targets,omitzero"`
 	// Direction leaves only the links that lead out of the targets, or into them.

@@ -48,7 +48,7 @@ func (m Mix) play(rng *rand.Rand, p Profile) (Schedule, error) {
 		pause := d.some(0, 500)
 		for _, step := range next.steps(d, pause, len(s)+1) {
 			step.At, step.Scene = at, next.name
-			if step.After[0] == pause { // for whoever reads the plan from a file, where the scene is not named
+			if step.After[0] == pause { // a plan that is read from a file has no scene names, so it needs the time
 				step.After = slices.Insert(step.After, 0, Event(at.String()))
 			}
 			s = append(s, step)

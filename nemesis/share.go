@@ -110,7 +110,7 @@ func (f Share[H]) Needs() []cluster.Capability {
 
 // Probe sends packets of its own, and counts those that it happens to.
 func (f Share[H]) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
-	// So many packets show it in all but one of a million tests.
+	// With this many packets, only one test in a million misses the fault.
 	t := cluster.LinkTest{Packets: min(4000, 1400/f.Percent+10), Wait: quiet}
 	return test(ctx, c, f.on, t, func(r cluster.LinkResult) bool {
 		return (f.facts().count(r) > 0) == bool(want)

@@ -27,8 +27,8 @@ type Step struct {
 	Times int
 	Every time.Duration
 
-	// Scene names the short play that the step is a part of, where a plan has more plays than a run has time for: the run
-	// chooses among them. At is then the time of the play, and its steps have this in common with those of no other.
+	// Scene names the short play that the step is part of. A plan may have more plays than a run has time for, and
+	// the run then chooses among them. At is the play's time: all its steps share it, and no other play has it.
 	Scene string
 
 	// Led is who led when the fault was begun, in the schedule of a run; it means nothing for another one.
@@ -45,13 +45,13 @@ func (s Step) Start() time.Duration { return cmp.Or(s.Begun, s.At) }
 
 func (s Step) end() time.Duration { return s.At + s.For }
 
-// Again reports whether the step begins once more after it was over so many times.
+// Again reports whether the step begins once more after this number of turns.
 func (s Step) Again(turns int) bool { return turns < s.Times || s.Times == 0 && s.Every > 0 }
 
 // last is when the last repetition begins that the step asks for, of one with At.
 func (s Step) last() time.Duration { return s.At + time.Duration(max(s.Times, 1)-1)*s.Every }
 
-// faultStep is a step as the file has it. The fields of the fault stand beside the others.
+// faultStep is a step as written in the file. The fault's fields are inline with the others.
 type faultStep[F Fault] struct {
 	When   timing       `yaml:",inline"`
 	Fault  string       `yaml:"fault"`

@@ -42,7 +42,7 @@ const (
 	LeaderAndFollower Spec = "leader-and-follower"
 )
 
-// AnySpec is all there are, beside SameAs.
+// AnySpec lists every Spec except SameAs.
 var AnySpec = []Spec{One, Some, MinorityThird, Minority, Majority, Leader, Follower, Followers, FollowersButOne, LeaderAndFollower, All}
 
 // sameAs begins the specification of those that an earlier step has hit.
@@ -118,8 +118,8 @@ func (t Targets) Check() error {
 	return nil
 }
 
-// Bind returns the targets by name, sorted: those whom they mean now. Beside an error it returns
-// them as they are.
+// Bind returns the sorted names of the nodes that the targets mean now. On an error it returns the targets
+// unchanged.
 func (t Targets) Bind(v View) (Targets, error) {
 	names, err := t.choose(v)
 	if err != nil {

@@ -43,8 +43,8 @@ var trafficKind = describeRouted[Traffic](Kind{
 	Draw: drawTraffic,
 })
 
-// drawTraffic draws a network that is worse than usual: half of the time on all links, else on
-// those of some nodes, and each of delay, loss, duplication and reordering half of the time.
+// drawTraffic draws a network that is worse than usual. Half of the time it affects all links, otherwise the
+// links of some nodes. Delay, loss, duplication and reordering each have a chance of one half.
 func drawTraffic(d *Draws) Fault {
 	f := Traffic{Route: Route{Targets: Targets{Spec: All}}}
 	if d.Rand.IntN(2) == 0 {

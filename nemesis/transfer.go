@@ -75,7 +75,7 @@ func (f Transfer) Inject(ctx context.Context, c cluster.Cluster) error {
 	return With(c, f.String(), func(l cluster.Leadership) error { return l.Transfer(ctx, f.To) })
 }
 
-// Heal does nothing: whoever leads, the cluster is whole.
+// Heal does nothing: the cluster is whole no matter which node leads.
 func (f Transfer) Heal(context.Context, cluster.Cluster) error { return nil }
 
 // Probe asks the node whether it leads, which may be over soon.

@@ -52,7 +52,7 @@ func (f *runFlags) newStage(cmd *cobra.Command, dir harness.Dir) (*stage, reprod
 	f.Bug, f.NodeArgs = t.Bug, t.NodeArgs
 	f.Binaries, f.Upgrades = append(t.Binaries, f.Binaries...), append(t.Upgrades, f.Upgrades...) // the latter ones count
 	if bundled(dir) {
-		f.Bug = "" // the node beside this senkei has it
+		f.Bug = "" // the bundled node already has the bug
 	}
 	if err := f.findStore(); err != nil {
 		return nil, none, err

@@ -68,9 +68,9 @@ func (on platform) file(name string) string {
 	return name
 }
 
-// command returns the path of a command of Senkei for a platform: of the executable that lies beside this
-// one, as `make build` leaves it, or of a senkei for that platform under the command's name, whose part it
-// plays then. Where there is neither, or a bug is asked for, it builds one from the source tree.
+// command returns the path of a Senkei command for a platform. It prefers the executable that `make build` puts
+// next to this one. Otherwise it gives a senkei for that platform the command's name, so that it acts as the
+// command. If there is neither, or a bug is asked for, it builds the command from the source tree.
 func (b *binaries) command(ctx context.Context, name, bug string, on platform) (path string, err error) {
 	if path := sibling(on.file(name)); path != "" && bug == "" {
 		return path, nil
@@ -93,7 +93,7 @@ func (b *binaries) command(ctx context.Context, name, bug string, on platform) (
 	return path, build(ctx, bug, name, path, on)
 }
 
-// ownPath is that of this executable, where it is senkei: a program of tests cannot play the part of a node. main sets it.
+// ownPath is the path of this executable. Only main sets it, because a test binary cannot act as a node.
 var ownPath string
 
 // twin gives an executable another name besides. It stays what it is while another version is installed.
@@ -154,7 +154,7 @@ func knownBug(bug string) error {
 // remove deletes what was built for this run, if anything was.
 func (b binaries) remove() error { return os.RemoveAll(b.temp) }
 
-// sibling returns the path of an executable beside this one, or nothing.
+// sibling returns the path of an executable in this one's folder, or "" if there is none.
 func sibling(name string) string {
 	self, err := os.Executable()
 	if err != nil {

@@ -16,9 +16,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// writeHopelessQueue writes what a hundred clients did with a FIFO queue of noughts and ones,
-// each operation in its turn while nearly all are open; near the end a dequeue tells the wrong
-// one. The queue can stand in so many ways that nobody can rule out all of them.
+// writeHopelessQueue writes a history of a hundred clients on a FIFO queue of zeros and ones. Operations take
+// effect in turn while nearly all are open. Near the end, a dequeue returns the wrong value. The queue has too
+// many possible states to rule them all out.
 func writeHopelessQueue(t *testing.T, path string) {
 	const clients, operations = 100, 20_000
 	f, err := os.Create(path)

@@ -165,7 +165,7 @@ func (f *findFlags) known(all []bugs.Bug) ([]catalogue.Result, *os.File, error) 
 
 // conclude writes new plans and the page, and sums up.
 func (f *findFlags) conclude(out io.Writer, results []catalogue.Result) error {
-	pictures := strings.TrimSuffix(f.write, filepath.Ext(f.write)) // a folder beside the page
+	pictures := strings.TrimSuffix(f.write, filepath.Ext(f.write)) // a folder next to the page
 	page, err := catalogue.Page(results, filepath.Base(pictures))
 	if err != nil {
 		return err

@@ -154,7 +154,7 @@ func (j *judging) validateOutputs(input string) error {
 	return nil
 }
 
-// flags are those of every command that judges a history file.
+// flags adds the flags of every command that judges a history file.
 func (j *judging) flags(cmd *cobra.Command) {
 	j.limits.flags(cmd)
 	j.source.flags(cmd)
@@ -186,7 +186,7 @@ func (j judging) checkRun(ctx context.Context, dir harness.Dir) (harness.Result,
 	return r, j.certified(ctx, r, m, *r.History)
 }
 
-// checkFile judges a file by a model, that which is named or that of a workload.
+// checkFile judges a file by the model that --model names, or by the model of --workload.
 func (j judging) checkFile(ctx context.Context, path string) (harness.Result, error) {
 	if j.workload != "" && j.model != "" {
 		return harness.Result{}, usagef("--workload and --model both choose how to judge a history file; pass only one")

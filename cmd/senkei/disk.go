@@ -18,8 +18,8 @@ const (
 	unboundedRate = 5000
 )
 
-// diskUse says how much of the disk a run will take, beside what its nodes store, and how much
-// there is, both in bytes.
+// diskUse says how much disk space a run will need, not counting its nodes' data, and how much is free. free is
+// in bytes.
 func diskUse(t harness.Test, free uint64) string {
 	rate, as := t.Rate, ""
 	if rate == 0 {

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 )
 
-// extraAnswers takes what is logged through the standard logger, where net/http tells of each answer that came when none
-// was due. It counts these and passes on the rest.
+// extraAnswers filters the standard logger, where net/http logs each response that came without a request. It
+// counts those lines and passes on the rest.
 type extraAnswers struct {
 	out   io.Writer
 	count atomic.Int64

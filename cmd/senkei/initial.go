@@ -82,8 +82,8 @@ func begun(m specs.Spec, initial history.Initial) (specs.Spec, error) {
 	return m, nil
 }
 
-// resolved finds the keys that initial names among those of a history. Where operations have no key,
-// those of a store, or the accounts of a bank, are meant.
+// resolved matches the keys that initial names to the history's keys. If operations have no key, the names are
+// the keys of a store or the accounts of a bank.
 func resolved(m specs.Spec, initial history.Initial, keys []string) (history.Initial, error) {
 	if part, hasParts := partsNamed[m.ID]; hasParts && slices.Equal(keys, []string{""}) {
 		return together(initial, part)

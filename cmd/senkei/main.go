@@ -20,7 +20,7 @@ import (
 	"senkei/history"
 )
 
-// Exit codes. That of a valid verdict, and of a certificate that holds, is 0.
+// Exit codes. A valid verdict, or a certificate that holds, exits with 0.
 const (
 	exitInvalid  = 1   // a violation was found, or a certificate is rejected
 	exitUnknown  = 2   // neither

@@ -199,7 +199,7 @@ func execution(ctx context.Context, args []string) matrix.Outcome {
 	return o
 }
 
-// verdicts are those of runs by their exit codes.
+// verdicts maps the exit code of a run to its status.
 var verdicts = map[int]matrix.Status{0: matrix.Valid, exitInvalid: matrix.Violation, exitUnknown: matrix.Unknown}
 
 func tellCell(out io.Writer, number, of int, o matrix.Outcome, done bool) {
@@ -219,7 +219,7 @@ func tellCell(out io.Writer, number, of int, o matrix.Outcome, done bool) {
 	}
 }
 
-// exitCodes are those of runs, and of a matrix whose worst one is like that.
+// exitCodes maps a status to its exit code. A matrix exits like its worst run.
 var exitCodes = map[matrix.Status]int{
 	matrix.Valid: 0, matrix.Violation: exitInvalid, matrix.Unknown: exitUnknown, matrix.NotOffered: exitUsage, matrix.Failed: exitFailed,
 }

@@ -11,8 +11,8 @@ import (
 	node "senkei/node/command"
 )
 
-// played returns the part that this process plays instead of the command line: that of a node or of an agent, which a
-// run starts from its own binary. A link says which by its name, senkei-node, a person by the first argument.
+// played returns the main function of the node or the agent if this process is to be one, or nil. A run starts both
+// from its own binary, through a link with a name such as senkei-node. A user chooses by the first argument.
 func played(args []string) func() int {
 	name, rest := strings.TrimSuffix(filepath.Base(args[0]), ".exe"), args[1:]
 	switch {

@@ -50,9 +50,8 @@ func selfWith(ctx context.Context, bug string) (path string, remove func(), err 
 	return path, func() { _ = b.remove() }, err // what a temporary directory leaves does no harm
 }
 
-// prepared returns the path of a senkei with all bugs that lies beside the one that runs, as
-// `senkei campaign prepare` leaves it, or nothing. One that is older than this senkei does not
-// count: it would test other sources.
+// prepared returns the path of the senkei with all bugs that `senkei campaign prepare` puts next to this one,
+// or "". It ignores one that is older than this senkei, because that would test other sources.
 func prepared() string {
 	path := sibling(thisPlatform.file(preparedName))
 	self, err := os.Executable()

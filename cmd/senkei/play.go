@@ -70,7 +70,7 @@ func savedIn(args []string) (saved *play.Saved, command string, err error) {
 	return &play.Saved{Bug: f.Bug, Plan: f.Plan}, f.Node, nil
 }
 
-// pageFile is what make play leaves beside senkei.
+// pageFile is the page that make play puts next to senkei.
 const pageFile = "senkei-play.html"
 
 // pageWith returns a page whose node can have a bug, or none.

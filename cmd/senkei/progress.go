@@ -95,7 +95,7 @@ func (m *meter) text(s harness.Snapshot) string {
 	return text
 }
 
-// joined puts the parts that say something beside each other.
+// joined joins the parts that are not empty.
 func joined(parts []string) string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(parts), func(part string) bool { return part == "" }), "  ")
 }

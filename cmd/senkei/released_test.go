@@ -112,8 +112,8 @@ func TestEveryCommandAndFlagOfTheFirstReleaseIsStillThere(t *testing.T) {
 	}
 }
 
-// TestEveryFieldOfTheFirstReleaseIsStillThere looks up each line of two files in the schema of stores and in that of
-// schedules, such as "clients.of" or, for a word that a field may hold, "clients.of=leader".
+// TestEveryFieldOfTheFirstReleaseIsStillThere looks up each line of two files in the store schema and the schedule
+// schema. A line is a field, such as "clients.of", or a field with an allowed value, such as "clients.of=leader".
 func TestEveryFieldOfTheFirstReleaseIsStillThere(t *testing.T) {
 	for file, command := range map[string]string{"fields.txt": "system", "schedule-fields.txt": "faults"} {
 		code, stdout, _ := senkei(command, "schema")

@@ -129,8 +129,8 @@ func printKept(out io.Writer, dir harness.Dir) error {
 	return nil
 }
 
-// meanwhile tells what happened to the store. It leaves out what did not happen: a history from elsewhere
-// need not tell of it.
+// meanwhile says what happened to the store. It omits counts of zero, because another tool's history may not
+// record such events.
 func meanwhile(r harness.Result) string {
 	text := ""
 	if len(r.Faults) > 0 {

@@ -166,7 +166,7 @@ func again(what string, s campaign.Simulation) string {
 	return strings.Join(append([]string{"senkei replay", what}, s.Args()...), " ")
 }
 
-// options are those of every run.
+// options returns the options that all runs share.
 func (f *simFlags) options() simulation.Options {
 	return simulation.Options{Node: f.own.node(), Limits: f.limits.checker(), CheckTime: f.limits.time, Blind: f.Blind}
 }

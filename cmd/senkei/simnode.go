@@ -99,7 +99,7 @@ const ownShrinkTime = 30 * time.Second
 // ownTime is how long seeds are begun where nobody said which: a program may take a second for one.
 const ownTime = time.Minute
 
-// tryOwn runs the seeds on somebody's own nodes, and tells of the first that fails.
+// tryOwn runs the seeds on the user's own nodes, and reports the first that fails.
 func (f *simFlags) tryOwn(cmd *cobra.Command, all seeds) error {
 	if f.Bug != "" || f.corpus != "" {
 		return usagef("--bug and --corpus work only with the reference node: leave out --node")
@@ -165,7 +165,7 @@ func (t *tally) ran() {
 	t.runs++
 }
 
-// tellOwn makes a failure smaller, keeps it and tells of it.
+// tellOwn shrinks a failure, saves it and reports it.
 func (f *simFlags) tellOwn(cmd *cobra.Command, t *trial.Trial, failed *trial.Failed, w workloads.Workload) error {
 	ctx, cancel := context.WithTimeout(cmd.Context(), ownShrinkTime)
 	defer cancel()

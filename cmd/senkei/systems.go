@@ -142,7 +142,7 @@ func (s systemEntry) programs(flag string, named []string) (map[string]string, e
 	return all, nil
 }
 
-// objectsOf tells of a system what its clients can do.
+// objectsOf lists what a system's clients can do.
 func objectsOf(s systemEntry) string {
 	var all []string
 	for _, o := range history.Objects() {

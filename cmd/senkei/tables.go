@@ -21,8 +21,8 @@ import (
 	"senkei/workloads"
 )
 
-// The tables of what there is. Nothing registers itself: whoever adds a workload or a
-// runtime adds a line here.
+// The tables of workloads and runtimes. Nothing registers itself: to add a workload or a runtime, add a line
+// here.
 
 func allWorkloads() []workloads.Workload { return workloads.All() }
 

@@ -49,7 +49,7 @@ func New(s machine.Start) *Node {
 	return n
 }
 
-// Step is that of machine.Node.
+// Step implements machine.Node.
 func (n *Node) Step(_ time.Duration, e machine.Event) (a machine.Answer) {
 	if !n.leads {
 		n.follow(e, &a)

@@ -3,7 +3,7 @@
 //
 //   - store.go   Node: events, clients and the keys
 //   - library.go what the library wants done, in its order, and what a restart finds
-//   - tells.go   what the node tells of itself, for the rules of Raft and the diagram
+//   - tells.go   what the node reports about itself, for the rules of Raft and the diagram
 package etcdraft
 
 import (
@@ -72,7 +72,7 @@ type command struct {
 	Input         history.Input
 }
 
-// Step is that of machine.Node.
+// Step implements machine.Node.
 func (n *Node) Step(now time.Duration, e machine.Event) machine.Answer {
 	var a machine.Answer
 	switch e := e.(type) {

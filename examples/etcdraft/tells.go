@@ -9,7 +9,7 @@ import (
 	"senkei/machine"
 )
 
-// tells is what the node tells of itself. It is optional: without it, clients alone judge the node.
+// tells is what the node reports about itself. It is optional: without it, only clients judge the node.
 type tells struct {
 	now     machine.Status
 	changed bool

@@ -6,7 +6,7 @@
 //	disk.go   a file of batches, each of them there as a whole or not at all
 //	lock_*.go keeps two nodes from one folder
 //	http.go   messages to and from other nodes, and what clients ask
-//	view.go   what the node tells of itself
+//	view.go   what the node reports about itself
 package host
 
 import (
@@ -34,7 +34,7 @@ type Options struct {
 
 const (
 	tick = 20 * time.Millisecond // as in the simulation
-	// eventsMax is how many events may wait for the node. Whoever brings more waits.
+	// eventsMax is how many events may wait for the node. Beyond that, senders block.
 	eventsMax = 1024
 )
 

@@ -18,7 +18,7 @@ import (
 	"senkei/machine"
 )
 
-// echo keeps what it is told on its disk and on that of the other node, and answers once both have it.
+// echo stores each value on its own disk and on the other node's, and answers once both have it.
 type echo struct {
 	other   string
 	value   []byte

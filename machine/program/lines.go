@@ -204,7 +204,7 @@ func (a action) reply() machine.Reply {
 	}
 }
 
-// status is what a program tells of itself. What it leaves out stays as it was.
+// status is what a program reports about itself. Fields that it omits keep their values.
 type status struct {
 	Leader  given[string] `json:"leader"`
 	Term    given[uint64] `json:"term"`
@@ -221,7 +221,7 @@ type given[T any] struct {
 	value T
 }
 
-// UnmarshalJSON is that of encoding/json.
+// UnmarshalJSON implements json.Unmarshaler.
 func (g *given[T]) UnmarshalJSON(text []byte) error {
 	g.is = true
 	return json.Unmarshal(text, &g.value)
@@ -237,7 +237,7 @@ func (g given[T]) or(old T) T {
 // entry is one of a log: an object with a term, and whatever else the program keeps there.
 type entry machine.Entry
 
-// UnmarshalJSON is that of encoding/json.
+// UnmarshalJSON implements json.Unmarshaler.
 func (e *entry) UnmarshalJSON(text []byte) error {
 	var told struct{ Term *uint64 }
 	if err := json.Unmarshal(text, &told); err != nil || told.Term == nil {

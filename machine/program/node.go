@@ -41,7 +41,7 @@ func (n *node) begin(s machine.Start) {
 	n.do(s.Now, actions, &n.early)
 }
 
-// Step is that of machine.Node.
+// Step implements machine.Node.
 func (n *node) Step(now time.Duration, e machine.Event) machine.Answer {
 	a := n.early
 	n.early = machine.Answer{}

@@ -18,7 +18,7 @@ var patches embed.FS
 
 // Bug is one entry of the catalogue: the fields that head its patch file, and the patch.
 type Bug struct {
-	Name     string // that of the patch file, without .patch
+	Name     string // the patch file's name, without .patch
 	Layer    string // of the node: one of Layers
 	Wrong    string // what the node does wrong
 	Rule     string // which sentence of the paper, or of a contract, it breaks

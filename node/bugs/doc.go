@@ -4,7 +4,7 @@
 // at All and Build.
 //
 //	bugs.go     Bug: the catalogue, read from *.patch
-//	overlay.go  a patch applied beside the tree, for go build -overlay
+//	overlay.go  a patch applied to copies outside the tree, for go build -overlay
 //	every.go    several versions of a file in one, of which package chosen picks one at run time
 //	build.go    the source tree, and a build of it with a bug
 //	*.patch     one bug each: what is wrong, where it was seen, what must find it, and the diff

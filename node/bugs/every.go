@@ -103,7 +103,7 @@ func parseSource(path string, text []byte) (*source, error) {
 	return s, nil
 }
 
-// nameOf is that of the first thing that a declaration declares; imports have none.
+// nameOf returns the first name that a declaration declares, or "" for imports.
 func (s *source) nameOf(decl ast.Decl) string {
 	switch d := decl.(type) {
 	case *ast.FuncDecl:

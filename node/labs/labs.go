@@ -12,7 +12,7 @@ import (
 //go:embed *.yaml
 var files embed.FS
 
-// names are those of the labs, in the order in which one does them.
+// names lists the labs in the order in which students do them.
 var names = []string{"election", "replication", "storage", "snapshots", "membership"}
 
 // Lab is one part of the node to write.
@@ -20,8 +20,8 @@ type Lab struct {
 	Name      string `yaml:"-"`
 	Hours     string `yaml:"hours"` // that it takes somebody who has read the paper, such as "3 to 5"
 	Functions []File `yaml:"functions"`
-	// Scripts are those of node/raft/testdata that must be kept, in the order of learning. The
-	// comment with which each begins is the rule.
+	// Scripts names the scripts in node/raft/testdata that must pass, in teaching order. Each script's first
+	// comment is its rule.
 	Scripts []string `yaml:"scripts"`
 	Tests   []Test   `yaml:"tests"` // follow the scripts
 	English Text     `yaml:"en"`

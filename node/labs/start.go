@@ -121,7 +121,7 @@ type function struct {
 	results  bool
 }
 
-// functions returns those of a file.
+// functions returns the functions of a file.
 func functions(path string, source []byte) ([]function, error) {
 	set := token.NewFileSet()
 	file, err := parser.ParseFile(set, path, source, parser.SkipObjectResolution)
