@@ -62,7 +62,10 @@ func (d *Disks) write() error {
 		return err
 	}
 	_, err = file.Write(text)
-	if err = errors.Join(err, file.Sync(), file.Close(), os.Rename(next, d.path)); err != nil {
+	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	if err := os.Rename(next, d.path); err != nil {
 		return err
 	}
 	if runtime.GOOS == "windows" { // where folders cannot be synced
@@ -84,7 +87,11 @@ func (d *Disks) meet(id raft.ID, name string) error {
 		return nil
 	case "":
 		d.Others[id] = name
-		return d.write()
+		err := d.write()
+		if err != nil {
+			delete(d.Others, id) // so that the next connection writes it again
+		}
+		return err
 	default:
 		return fmt.Errorf("server %q comes back with another disk than it had, and has forgotten what it voted and acknowledged: "+
 			"bring that disk back, or remove the server and add a new one under another name", id)
