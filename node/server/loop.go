@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"senkei/node/limits"
@@ -156,13 +157,19 @@ func (s *Server) publish() {
 	now := s.replica.Status()
 	now.Peers = s.replica.Peers()
 	before := s.status.Swap(&now)
-	if now.ConfigurationIndex != before.ConfigurationIndex || now.FirstIndex != before.FirstIndex {
+	if reconfigured(*before, now) || now.FirstIndex != before.FirstIndex {
 		s.introduce()
 	}
 	if now.Leader != raft.None && (now.Leader != before.Leader || now.Term != before.Term) {
 		s.metrics.leaderChanges.Inc()
 	}
 	s.trace.changed(*before, now)
+}
+
+// reconfigured reports whether another configuration is in force. A new leader's can stand at the index of the one that
+// it overwrites.
+func reconfigured(before, now replica.Status) bool {
+	return now.ConfigurationIndex != before.ConfigurationIndex || !slices.Equal(now.Configuration.Servers, before.Configuration.Servers)
 }
 
 // introduce tells the transport where the other servers are. What the operator said of an

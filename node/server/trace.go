@@ -42,8 +42,7 @@ func newTrace(out io.Writer, log *slog.Logger) *trace {
 }
 
 func (t *trace) changed(before, now replica.Status) {
-	reconfigured := now.ConfigurationIndex != before.ConfigurationIndex
-	if t == nil || !reconfigured && now.Role == before.Role && now.Term == before.Term &&
+	if t == nil || !reconfigured(before, now) && now.Role == before.Role && now.Term == before.Term &&
 		now.Leader == before.Leader && now.Commit == before.Commit {
 		return
 	}
@@ -51,7 +50,7 @@ func (t *trace) changed(before, now replica.Status) {
 		Time: time.Now(), Node: now.ID, Role: now.Role.String(), Term: now.Term, Leader: now.Leader,
 		Commit: now.Commit, ConfigurationIndex: now.ConfigurationIndex,
 	}
-	if reconfigured {
+	if reconfigured(before, now) {
 		for _, s := range now.Configuration.Servers {
 			line.Configuration = append(line.Configuration, traceMember{s.ID, !s.Learner})
 		}
