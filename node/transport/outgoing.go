@@ -81,8 +81,10 @@ func (t *Transport) connectOnce(ctx context.Context, p *peer, r route, onSettled
 	tcp, conn, err := t.dial(ctx, p.id, r.addr)
 	if err != nil {
 		// Old news would only delay the new once the peer is back; Raft repeats what
-		// still matters.
-		p.dropped.Add(uint64(p.queue.drop()))
+		// still matters. A dial that was called off leaves the frames for the next route.
+		if ctx.Err() == nil {
+			p.dropped.Add(uint64(p.queue.drop()))
+		}
 		return false, err
 	}
 	// As in serve, TLS says no farewell.
