@@ -5,10 +5,12 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/require"
 
 	"senkei/node/kv"
@@ -56,6 +58,7 @@ func ask(store *fakeStore, method, target, body string, headers ...string) *http
 }
 
 func TestAnOperationReachesTheStoreAsItWasAsked(t *testing.T) {
+	longestID, longestAddress := strings.Repeat("n", limits.IDBytesMax), strings.Repeat("h", limits.AddressBytesMax-6)+":65535"
 	for _, c := range []struct {
 		says, method, target, body string
 		headers                    []string
@@ -81,6 +84,22 @@ func TestAnOperationReachesTheStoreAsItWasAsked(t *testing.T) {
 			replica.Request{Read: &replica.Read{Query: kv.Query{Key: "x"}, Consistency: replica.Lease}}},
 		{"an increment", "POST", "/kv/x/increment", `{"by":-5}`, nil, replica.Request{Command: kv.Command{Op: kv.Increment, Key: "x", Delta: -5}}},
 		{"an increment by one", "POST", "/kv/x/increment", "", nil, replica.Request{Command: kv.Command{Op: kv.Increment, Key: "x", Delta: 1}}},
+		{"a forwarded read", "GET", "/kv/a+b?forward=true", "", nil, replica.Request{Read: &replica.Read{Query: kv.Query{Key: "a+b"}}, Forward: true}},
+		{"the shortest lease", "PUT", "/kv/x?lease=1ms", "v", nil, replica.Request{Command: kv.Command{Op: kv.Put, Key: "x", Value: "v", Lease: 1}}},
+		{"the longest lease", "POST", "/kv/x/cas?lease=24h&forward=true", `{"expect":"","value":"v"}`, nil,
+			replica.Request{Command: kv.Command{Op: kv.CompareAndSet, Key: "x", Value: "v", Lease: 86_400_000}, Forward: true}},
+		{"a renewal", "POST", "/kv/x/renew?forward=true", `{"revision":7}`, nil,
+			replica.Request{Command: kv.Command{Op: kv.Renew, Key: "x", Revision: 7}, Forward: true}},
+		{"an increment by nothing", "POST", "/kv/x/increment", `{"by":0}`, nil, replica.Request{Command: kv.Command{Op: kv.Increment, Key: "x"}}},
+		{"a deletion with the last number", "DELETE", "/kv/x?forward=true", "", []string{"Senkei-Client", "c", "Senkei-Seq", "18446744073709551615"},
+			replica.Request{Command: kv.Command{Op: kv.Delete, Key: "x", Client: "c", Seq: 1<<64 - 1}, Forward: true}},
+		{"a transaction that stays here", "POST", "/txn", `{"then":[{"increment":{"key":"n","by":0}}]}`, nil,
+			replica.Request{Command: kv.Command{Op: kv.Transact, Txn: &kv.Txn{Then: []kv.TxnOp{Increment("n", 0)}}}}},
+		{"the first key up to one", "GET", "/kv?to=a+b&limit=1", "", nil, replica.Request{Read: &replica.Read{Query: kv.Query{Range: true, End: "a b", Limit: 1}}}},
+		{"a forwarded removal of the longest name", "DELETE", "/members/" + longestID + "?forward=true", "", nil,
+			replica.Request{Change: &raft.Change{Kind: raft.RemoveServer, Server: raft.Server{ID: raft.ID(longestID)}}, Forward: true}},
+		{"a member with the longest address", "POST", "/members", `{"id":"n4","address":"` + longestAddress + `"}`, nil,
+			replica.Request{Change: &raft.Change{Kind: raft.AddServer, Server: raft.Server{ID: "n4", Addr: longestAddress}}}},
 		{"everything", "GET", "/kv", "", nil, replica.Request{Read: &replica.Read{Query: kv.Query{Range: true}}}},
 		{"a prefix", "GET", "/kv?prefix=a%26&limit=5&forward=true", "", nil,
 			replica.Request{Read: &replica.Read{Query: kv.Query{Range: true, Key: "a&", End: "a'", Limit: 5}}, Forward: true}},
@@ -144,6 +163,26 @@ func TestARequestThatMakesNoSenseIsRefusedAndNotAsked(t *testing.T) {
 		{"an increment of no number", "POST", "/kv/x/increment", `{"by":1.5}`, nil, 400, replica.Invalid},
 		{"an increment out of range", "POST", "/kv/x/increment", `{"by":9223372036854775808}`, nil, 400, replica.Invalid},
 		{"an increment of something else", "POST", "/kv/x/increment", `{"add":1}`, nil, 400, replica.Invalid},
+		{"a lease that is too short", "PUT", "/kv/x?lease=999us", "v", nil, 400, replica.Invalid},
+		{"a lease that is too long", "PUT", "/kv/x?lease=24h1ms", "v", nil, 400, replica.Invalid},
+		{"a lease without a unit", "PUT", "/kv/x?lease=10", "v", nil, 400, replica.Invalid},
+		{"an append with a lease", "POST", "/kv/x/append?lease=1s", "v", nil, 400, replica.Invalid},
+		{"a transaction with a lease", "POST", "/txn?lease=1s", `{"then":[{"get":{"key":"x"}}]}`, nil, 400, replica.Invalid},
+		{"a renewal that is read", "GET", "/kv/x/renew", "", nil, 405, UnknownMethod},
+		{"a renewal of no revision", "POST", "/kv/x/renew", "", nil, 400, replica.Invalid},
+		{"a renewal with more than it needs", "POST", "/kv/x/renew", `{"revision":7,"lease":1}`, nil, 400, replica.Invalid},
+		{"a number without a session", "PUT", "/kv/x", "v", []string{"Senkei-Seq", "1"}, 400, replica.Invalid},
+		{"no number and no session", "PUT", "/kv/x", "v", []string{"Senkei-Seq", "x"}, 400, replica.Invalid},
+		{"a prefix that is not escaped", "GET", "/kv?prefix=%zz", "", nil, 400, replica.Invalid},
+		{"a watch that is posted", "POST", "/watch", "", nil, 405, UnknownMethod},
+		{"a watch of an empty key", "GET", "/watch?key=", "", nil, 400, replica.Invalid},
+		{"a watch of a key and a range", "GET", "/watch?key=a&to=b", "", nil, 400, replica.Invalid},
+		{"a watch of a prefix and more", "GET", "/watch?prefix=a&from=a", "", nil, 400, replica.Invalid},
+		{"a watch after no revision", "GET", "/watch?after=-1", "", nil, 400, replica.Invalid},
+		{"a watch with a limit", "GET", "/watch?limit=1", "", nil, 400, replica.Invalid},
+		{"a stale addition", "POST", "/members?consistency=stale", `{"id":"n4","address":"host:7004"}`, nil, 400, replica.Invalid},
+		{"a stale removal", "DELETE", "/members/n4?consistency=stale", "", nil, 400, replica.Invalid},
+		{"a member with a high port", "POST", "/members", `{"id":"n4","address":"host:65536"}`, nil, 400, replica.Invalid},
 		{"a range that is written", "PUT", "/kv", "v", nil, 405, UnknownMethod},
 		{"a prefix and more", "GET", "/kv?prefix=a&to=b", "", nil, 400, replica.Invalid},
 		{"a range that ends before it begins", "GET", "/kv?from=b&to=a", "", nil, 400, replica.Invalid},
@@ -200,6 +239,8 @@ func TestAnAnswerSaysWhatTheOperationDid(t *testing.T) {
 			`{"code":"not_found","message":"the key does not exist","definite":true,"found":false}`},
 		{"a write", "PUT", "/kv/x", "v", kv.Result{Revision: 9}, 200, `{"revision":9}`},
 		{"an append", "POST", "/kv/x/append", "v", kv.Result{Revision: 9}, 200, `{"revision":9}`},
+		{"a renewal", "POST", "/kv/x/renew", `{"revision":7}`, kv.Result{Found: true}, 200, `{"found":true}`},
+		{"a read of an empty text", "GET", "/kv/x", "", kv.Result{Found: true, Revision: 7}, 200, `{"found":true,"value":"","revision":7}`},
 		{"a deletion", "DELETE", "/kv/x", "", kv.Result{Found: true}, 200, `{"found":true}`},
 		{"a deletion of nothing", "DELETE", "/kv/x", "", kv.Result{}, 200, `{"found":false}`},
 		{"a swap", "POST", "/kv/x/cas", `{"expect":"a","value":"b"}`, kv.Result{Swapped: true, Revision: 7}, 200,
@@ -228,6 +269,7 @@ func TestAnAnswerSaysWhatTheOperationDid(t *testing.T) {
 			w := ask(&fakeStore{result: c.result}, c.method, c.target, c.body)
 			require.Equal(t, c.status, w.Code)
 			require.JSONEq(t, c.want, w.Body.String())
+			require.True(t, jsontext.Value(w.Body.Bytes()).IsValid(), "no name stands twice")
 			require.Equal(t, "application/json", w.Header().Get("Content-Type"))
 		})
 	}
@@ -254,6 +296,9 @@ func TestAFailureSaysWhetherItCanHaveHadAnEffect(t *testing.T) {
 		{replica.Error{Code: replica.OutOfRange, Definite: true}, 422},
 		{replica.Error{Code: replica.ResultTooLarge, Definite: true}, 422},
 		{replica.Error{Code: replica.ChangePending, Definite: true}, 409},
+		{replica.Error{Code: replica.Compacted, Definite: true}, 410},
+		{replica.Error{Code: replica.UpgradePending, Definite: true}, 503},
+		{replica.Error{Code: replica.TransferFailed, Definite: true}, 503},
 		{replica.Error{Code: replica.TransferFailed}, 504},
 	} {
 		t.Run(string(c.failure.Code), func(t *testing.T) {
@@ -264,6 +309,10 @@ func TestAFailureSaysWhetherItCanHaveHadAnEffect(t *testing.T) {
 			require.Equal(t, c.failure, replica.Error{Code: e.Code, Definite: e.Definite, Leader: e.Leader})
 			require.Equal(t, (&fakeStore{}).ClientAddr(c.failure.Leader), e.LeaderAddress)
 			require.Contains(t, e.Message, " ", "a sentence")
+			require.Equal(t, e.Leader == "n2", strings.HasSuffix(e.Message, " does"), e.Message)
+			inDoubt := !e.Definite && slices.Contains([]Code{replica.LeaderLost, replica.Timeout, Stopping}, e.Code)
+			require.Equal(t, inDoubt, strings.HasSuffix(e.Message, "is unknown"), e.Message)
+			require.Nil(t, e.Operation, "that is of transactions")
 		})
 	}
 }
@@ -289,6 +338,10 @@ func TestStatusHealthAndMetricsAreServed(t *testing.T) {
 	require.Equal(t, http.StatusOK, ask(store, "GET", "/healthz", "").Code)
 	require.Equal(t, "metrics", ask(store, "GET", "/metrics", "").Body.String())
 
+	require.JSONEq(t, `{"ok":true}`, ask(store, "GET", "/healthz", "").Body.String())
+	require.Equal(t, http.StatusOK, ask(store, "HEAD", "/healthz", "").Code)
+	require.Equal(t, "GET, HEAD", ask(store, "POST", "/metrics", "").Header().Get("Allow"))
+
 	store.stopped = true
 	require.Equal(t, http.StatusServiceUnavailable, ask(store, "GET", "/healthz", "").Code)
 }
@@ -307,6 +360,14 @@ func TestBodiesThatTogetherExceedTheBoundAreRefused(t *testing.T) {
 	h.ServeHTTP(w, httptest.NewRequest("PUT", "/kv/x", strings.NewReader("v")))
 	require.Equal(t, http.StatusOK, w.Code)
 	require.True(t, h.bodies.TryAcquire(limits.BodiesBytesMax), "the request gave back what it took")
+}
+
+func TestEachCharacterIsEscapedWhereItStandsAlone(t *testing.T) {
+	for c := range rune(0x100) {
+		var text string
+		require.NoError(t, json.Unmarshal(appendText(nil, string(c)), &text))
+		require.Equal(t, string(c), text)
+	}
 }
 
 // FuzzRequest: whatever is sent, either the store is asked for something valid or the

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -35,6 +36,22 @@ func TestALineIsTheJSONOfItsChanges(t *testing.T) {
 		require.NoError(t, json.Unmarshal(told.Bytes(), &got))
 		require.Equal(t, want, got)
 		require.Equal(t, 1, strings.Count(told.String(), "\n"))
+	}
+}
+
+func TestALineHoldsOnePieceOutsideTheBacklogAndBreaksOffOnlyBeforeItsEnd(t *testing.T) {
+	for bytes, slow := range map[int]bool{pieceBytes / 2: false, 100 * pieceBytes: true} {
+		b := newBacklog(1, time.Hour)
+		require.NoError(t, b.wait(t.Context(), 1))
+		l := b.newLine([]kv.Event{change(bytes)}, 1)
+		piece, more := l.next(nil)
+		require.Less(t, len(piece), 2*pieceBytes)
+		require.Equal(t, slow, more)
+		b.waiting.Add(1)
+		l.yield()
+		require.Equal(t, slow, l.slow)
+		require.True(t, l.events == nil && b.room.TryAcquire(1), "it lets go of the changes and of their room")
+		l.timer.Stop()
 	}
 }
 
@@ -95,4 +112,53 @@ func TestAClientThatDoesNotReadIsGivenUpForThoseWhoDo(t *testing.T) {
 		last = changes.Revision
 	}
 	require.Equal(t, uint64(7), last, "what breaks off was not told")
+}
+
+// watchedStore tells a watch one change. Then it fails if it has a failure, and else is silent.
+type watchedStore struct {
+	fakeStore
+	first chan kv.Watch
+}
+
+func (s *watchedStore) Do(ctx context.Context, r replica.Request) replica.Reply {
+	if r.Watch.After < 8 {
+		s.first <- *r.Watch
+		return replica.Reply{Result: kv.Result{Code: kv.Done, Revision: 8, Events: []kv.Event{change(100 << 10)}}}
+	}
+	if s.failure == nil {
+		<-ctx.Done()
+	}
+	return replica.Reply{Err: &replica.Error{Code: replica.Compacted, Definite: true}}
+}
+
+func TestAClientWatchesWhatItNamesUntilItLeavesOrHearsAnError(t *testing.T) {
+	for end, q := range map[string]Query{"break": {Key: "a b+"}, "cancel": Between("a", "b"), "error": Between("a", "")} {
+		store := &watchedStore{first: make(chan kv.Watch, 1)}
+		if end == "error" {
+			store.failure = &replica.Error{}
+		}
+		server := httptest.NewServer(NewHandler(store, HandlerOptions{Token: "secret"}))
+		client := NewClient(server.Listener.Addr().String(), Options{Token: "secret"})
+		ctx, cancel := context.WithCancel(t.Context())
+		var got []Changes
+		var last error
+		for changes, err := range client.Watch(ctx, q, 5) {
+			if last = err; err == nil {
+				got = append(got, changes)
+			}
+			if end == "break" {
+				break
+			}
+			if end == "cancel" {
+				cancel()
+			}
+		}
+		server.Close() // which waits until the client has hung up
+		cancel()
+		require.Len(t, got, 1, "%v", last)
+		require.Equal(t, Changes{Revision: 8, Events: []Event{Event(change(100 << 10))}}, got[0])
+		require.Equal(t, kv.Watch{Query: q, After: 5}, <-store.first)
+		require.Equal(t, map[string]Code{"cancel": Unanswered, "error": replica.Compacted}[end], CodeOf(last))
+		require.Equal(t, end == "cancel", errors.Is(last, context.Canceled))
+	}
 }

@@ -58,7 +58,7 @@ func TestWithoutTheTokenOnlyTheHealthIsServed(t *testing.T) {
 		h.ServeHTTP(w, r)
 		return w
 	}
-	for _, target := range []string{"/kv/x", "/kv", "/members", "/status", "/metrics", "/nowhere"} {
+	for _, target := range []string{"/kv/x", "/kv", "/members", "/status", "/metrics", "/watch?after=x", "/healthz/", "/nowhere"} {
 		for _, authorization := range []string{"", "secret", "Bearer", "Bearer ", "Bearer secre", "Bearer secrets", "Basic secret"} {
 			w := ask(target, authorization)
 			require.Equal(t, http.StatusUnauthorized, w.Code, "%s %q", target, authorization)

@@ -102,6 +102,11 @@ func TestARefusedTransactionSaysWhichOperationCannotBeDone(t *testing.T) {
 	require.JSONEq(t, `{"code":"not_number","definite":true,"operation":0,"message":
 		"an operation of the transaction cannot be done, so none was: the key holds a value that is no decimal number of 64 bits"}`, w.Body.String())
 
+	for _, code := range []Code{replica.TooLarge, replica.OutOfRange, replica.ResultTooLarge} {
+		store.result.FailedOp, store.failure.Code = 3, code
+		require.Contains(t, ask(store, "POST", "/txn", everyTxnJSON).Body.String(), `"operation":3`)
+	}
+
 	store.failure = &replica.Error{Code: replica.Timeout}
 	require.NotContains(t, ask(store, "POST", "/txn", everyTxnJSON).Body.String(), "operation\":")
 }

@@ -136,5 +136,6 @@ func TestADiskThatHangsDoesNotKeepTheServerFromEnding(t *testing.T) {
 		require.ErrorContains(t, d.close(), "the disk did not finish its last write")
 		require.Equal(t, closeTimeout, time.Since(began))
 		<-d.ended
+		require.False(t, s.closed, "the storage is not closed under a write")
 	})
 }

@@ -3,6 +3,12 @@ package server
 import (
 	"context"
 	"fmt"
+	"io"
+	"log/slog"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -15,6 +21,7 @@ import (
 	"senkei/node/kv"
 	"senkei/node/raft"
 	"senkei/node/replica"
+	"senkei/node/storage"
 	"senkei/node/storage/memory"
 	"senkei/node/transport/transporttest"
 )
@@ -22,13 +29,21 @@ import (
 // virtualDisk takes a while for each write, and keeps what a loss of power would leave.
 type virtualDisk struct {
 	*memory.Store
-	left atomic.Pointer[memory.Store]
+	left   atomic.Pointer[memory.Store]
+	slower atomic.Int64 // nanoseconds that each write takes longer
+	failed chan error
+	rounds atomic.Int64 // of the server's loop
+	stall  atomic.Int64 // nanoseconds for which the loop stops before its next round
 }
 
-func newVirtualDisk() *virtualDisk { return &virtualDisk{Store: memory.New()} }
+func newVirtualDisk() *virtualDisk { return virtualDiskOf(memory.New()) }
+
+func virtualDiskOf(s *memory.Store) *virtualDisk {
+	return &virtualDisk{Store: s, failed: make(chan error, 1)}
+}
 
 func (d *virtualDisk) Persist(batch []replica.Persist) error {
-	time.Sleep(5 * time.Millisecond)
+	time.Sleep(5*time.Millisecond + time.Duration(d.slower.Load()))
 	err := d.Store.Persist(batch)
 	left := d.Clone()
 	left.PowerLoss(0)
@@ -36,37 +51,148 @@ func (d *virtualDisk) Persist(batch []replica.Persist) error {
 	return err
 }
 
+// Failed is what the loop calls before each round. So a test can count the rounds here, and delay one.
+func (d *virtualDisk) Failed() <-chan error {
+	d.rounds.Add(1)
+	time.Sleep(time.Duration(d.stall.Swap(0)))
+	return d.failed
+}
+
+// pass lets virtual time go by, and then everybody do what is due.
+func pass(d time.Duration) {
+	time.Sleep(d)
+	synctest.Wait()
+}
+
+// The settings of servers on virtual time.
+const (
+	electionTimeout = 200 * time.Millisecond
+	requestTimeout  = 2 * time.Second
+)
+
 // virtual are servers on virtual time, with all their goroutines. Clients call them directly.
 type virtual struct {
 	t       *testing.T
 	network transporttest.Network
-	names   []raft.ID // of those that the cluster begins with
-	lives   uint64    // of all servers
+	names   []raft.ID     // of those that the cluster begins with
+	lives   uint64        // of all servers
+	adjust  func(*Config) // may be nil
+}
+
+// virtually runs a test on virtual time. It fails if a goroutine is left in the end.
+func virtually(t *testing.T, founders int, test func(t *testing.T, v *virtual)) {
+	synctest.Test(t, func(t *testing.T) {
+		test(t, &virtual{t: t, names: []raft.ID{"n1", "n2", "n3", "n4", "n5"}[:founders]})
+	})
 }
 
 type virtualServer struct {
 	*Server
-	stop func() error
+	store *virtualDisk
+	stop  func() error // returns what Run did, also if that has ended by itself
 }
 
-func (v *virtual) start(name raft.ID, disk *virtualDisk) virtualServer {
-	var founders []raft.Server
-	for _, other := range v.names {
-		founders = append(founders, raft.Server{ID: other, Addr: string(other)})
-	}
+func (v *virtual) config(name raft.ID, disk storage.Store) Config {
 	v.lives++
-	s, err := New(Config{
+	cfg := Config{
 		Replica: replica.Config{
-			ID: name, Seed: v.lives, ElectionTimeout: 200 * time.Millisecond, HeartbeatInterval: 20 * time.Millisecond, RequestTimeout: 2 * time.Second,
+			ID: name, Seed: v.lives, ElectionTimeout: electionTimeout, HeartbeatInterval: 20 * time.Millisecond, RequestTimeout: requestTimeout,
 		},
-		Bootstrap: raft.NewConfiguration(founders...), Storage: disk, Dial: v.network.Dial,
-		Peers: v.network.Listen(string(name)), Clients: v.network.Listen(string(name) + " for clients"), PeerAdvertise: string(name),
-	})
+		Storage: disk, Dial: v.network.Dial, PeerAdvertise: string(name), Advertise: string(name) + " for clients",
+		Peers: v.network.Listen(string(name)), Clients: v.network.Listen(string(name) + " for clients"),
+	}
+	if slices.Contains(v.names, name) {
+		cfg.Bootstrap = voters(v.names...)
+	}
+	if v.adjust != nil {
+		v.adjust(&cfg)
+	}
+	return cfg
+}
+
+// voters is a configuration in which each server has its name for an address.
+func voters(names ...raft.ID) raft.Configuration {
+	var servers []raft.Server
+	for _, name := range names {
+		servers = append(servers, raft.Server{ID: name, Addr: string(name)})
+	}
+	return raft.NewConfiguration(servers...)
+}
+
+// start runs a server until it is stopped, or until the end of the test.
+func (v *virtual) start(name raft.ID, disk *virtualDisk) virtualServer {
+	s, err := New(v.config(name, disk))
 	require.NoError(v.t, err)
-	ctx, cancel := context.WithCancel(v.t.Context())
+	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- s.Run(ctx) }()
-	return virtualServer{s, func() error { cancel(); return <-ended }}
+	stop := sync.OnceValue(func() error { cancel(); return <-ended })
+	v.t.Cleanup(func() { _ = stop() })
+	return virtualServer{s, disk, stop}
+}
+
+// startAll starts the founders and gives them the time to elect. The leader comes first.
+func (v *virtual) startAll() []virtualServer {
+	var all []virtualServer
+	for _, name := range v.names {
+		all = append(all, v.start(name, newVirtualDisk()))
+	}
+	pass(3 * time.Second)
+	i := slices.IndexFunc(all, func(s virtualServer) bool { return s.is().Role == raft.Leader })
+	require.NotEqual(v.t, -1, i, "nobody leads")
+	all[0], all[i] = all[i], all[0]
+	return all
+}
+
+// idle returns a server whose loop and disk do not run, so that the test can take their place.
+func (v *virtual) idle(name raft.ID) *Server {
+	s, err := New(v.config(name, memory.New()))
+	require.NoError(v.t, err)
+	v.t.Cleanup(func() {
+		close(s.ended)
+		require.NoError(v.t, s.peers.Close())
+	})
+	return s
+}
+
+// ask sends a request over HTTP and returns the connection, from which the answer can be read.
+func (v *virtual) ask(name raft.ID, request string) net.Conn {
+	conn, err := v.network.Dial(v.t.Context(), string(name)+" for clients")
+	require.NoError(v.t, err)
+	v.t.Cleanup(func() { _ = conn.Close() })
+	_, err = io.WriteString(conn, request)
+	require.NoError(v.t, err)
+	return conn
+}
+
+// lines is a log that goroutines share.
+type lines struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (l *lines) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(p)
+}
+
+func (l *lines) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.String()
+}
+
+func (l *lines) logger() *slog.Logger { return slog.New(slog.NewTextHandler(l, nil)) }
+
+func (s virtualServer) is() replica.Status {
+	status, _ := s.Status()
+	return status
+}
+
+func (s virtualServer) runs() bool {
+	_, running := s.Status()
+	return running
 }
 
 func (s virtualServer) put(key string) *replica.Error {
@@ -113,7 +239,7 @@ func TestAFoundedServerKeepsWhatItPromisedThroughRestarts(t *testing.T) {
 			clients.Wait()
 			require.Nil(t, told[fmt.Sprintf("%d.0", life)])
 			require.NotNil(t, told[fmt.Sprintf("%d.29", life)])
-			disk = &virtualDisk{Store: disk.left.Load().Clone()}
+			disk = virtualDiskOf(disk.left.Load().Clone())
 		}
 	})
 }
@@ -184,4 +310,92 @@ func TestServersAnswerEveryRequestInTimeAndForgetNothing(t *testing.T) {
 			require.NoError(t, s.stop())
 		}
 	})
+}
+
+// TestServersAgreeAfterFaultsThatFollowFromASeed: links break, disks are slow, loops stall, and servers stop or lose their
+// power, one or all at once. The log is short, so that who comes back needs a snapshot. The disks have names, and no
+// server may be taken for one that has forgotten something.
+func TestServersAgreeAfterFaultsThatFollowFromASeed(t *testing.T) {
+	for seed := range uint64(4) {
+		virtually(t, 3, func(t *testing.T, v *virtual) {
+			draw, dirs := rand.New(rand.NewPCG(seed, 0)), map[raft.ID]string{"n1": t.TempDir(), "n2": t.TempDir(), "n3": t.TempDir()}
+			v.adjust = func(cfg *Config) {
+				cfg.Replica.SnapshotMargin, cfg.Replica.ChunkBytes = 4, 512
+				cfg.Disks = openDisks(t, dirs[cfg.Replica.ID])
+			}
+			servers := v.startAll()
+			powerCut := func(hit []virtualServer) {
+				for _, s := range hit {
+					s.store.failed <- errDisk
+				}
+				for _, s := range hit {
+					require.ErrorIs(t, s.stop(), errDisk)
+					s.store.PowerLoss(draw.IntN(s.store.Unsynced() + 1))
+				}
+			}
+			var mu sync.Mutex
+			told := map[string]*replica.Error{}
+			for round, fault := range draw.Perm(6) {
+				var clients sync.WaitGroup
+				for i := range 20 {
+					s := servers[draw.IntN(3)]
+					clients.Go(func() {
+						time.Sleep(time.Duration(i) * 20 * time.Millisecond)
+						key := fmt.Sprintf("%d.%d", round, i)
+						err := s.put(key)
+						mu.Lock()
+						defer mu.Unlock()
+						told[key] = err
+					})
+				}
+				time.Sleep(time.Duration(draw.IntN(100)) * time.Millisecond)
+				hit := draw.IntN(3)
+				s := servers[hit]
+				switch fault {
+				case 0:
+					v.network.Cut(string(s.is().ID))
+				case 1:
+					s.store.slower.Store(int64(time.Second))
+				case 2:
+					s.store.stall.Store(int64(time.Second))
+				case 3:
+					require.NoError(t, s.stop())
+				case 4:
+					powerCut(servers[hit : hit+1])
+				case 5:
+					powerCut(servers)
+				}
+				clients.Wait()
+				v.network.Mend(string(s.is().ID))
+				s.store.slower.Store(0)
+				for i, s := range servers {
+					if fault == 5 || fault >= 3 && i == hit {
+						servers[i] = v.start(s.is().ID, s.store)
+					}
+				}
+				pass(2 * time.Second)
+			}
+			pass(2 * time.Second)
+			all := servers[0].Do(t.Context(), replica.Request{Forward: true, Read: &replica.Read{Query: kv.Prefix("")}})
+			require.Nil(t, all.Err, "seed %d", seed)
+			require.Greater(t, len(all.Result.Items), 20, "seed %d", seed)
+			for key, err := range told {
+				found := slices.ContainsFunc(all.Result.Items, func(r kv.ItemRecord) bool { return r.Key == key })
+				require.True(t, err == nil && found || err != nil && !(err.Definite && found), "seed %d: %s was told %+v", seed, key, err)
+			}
+			pass(time.Second)
+			for _, s := range servers {
+				require.Equal(t, servers[0].is().StateHash, s.is().StateHash, "seed %d", seed)
+				require.Zero(t, s.inbox.raft.bytes.Load())
+				require.Zero(t, s.inbox.clients.bytes.Load())
+			}
+			for _, s := range servers {
+				applied := s.is().Applied
+				require.NoError(t, s.stop())
+				require.LessOrEqual(t, len(s.waiting), 1, "only the hand-over may be open")
+				require.GreaterOrEqual(t, s.store.Extent().Applied, applied, "the state is on the disk")
+				require.Greater(t, s.store.Extent().Base, uint64(1), "the log on the disk is compacted")
+			}
+		})
+	}
 }

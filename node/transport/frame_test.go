@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -90,6 +91,15 @@ func TestFramesAreReadAsTheyWereWritten(t *testing.T) {
 }
 
 // BenchmarkWrite measures one flush of frames over a loopback connection.
+func TestAWriterKeepsItsBufferButNotThatOfABurst(t *testing.T) {
+	w, small := frameWriter{conn: io.Discard}, make([]byte, copiedBytesMax)
+	require.NoError(t, w.write(small))
+	kept := cap(w.buffer)
+	require.Greater(t, kept, len(small))
+	require.NoError(t, w.write(slices.Repeat([][]byte{small}, 32)...))
+	require.Equal(t, kept, cap(w.buffer))
+}
+
 func BenchmarkWrite(b *testing.B) {
 	for _, c := range []struct{ frames, bytes int }{{1, 200}, {100, 200}, {4, 1 << 20}} {
 		b.Run(fmt.Sprintf("%d×%dB", c.frames, c.bytes), func(b *testing.B) {

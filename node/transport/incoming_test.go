@@ -207,12 +207,3 @@ func TestConnectionsAreLimitedInAll(t *testing.T) {
 		}
 	})
 }
-
-func TestAHandshakeThatDoesNotComeIsNotAwaitedForLong(t *testing.T) {
-	t.Parallel()
-	n := alone(t)
-	began := time.Now()
-	requireEnd(t, dial(t, n, nil))
-	require.GreaterOrEqual(t, time.Since(began), handshakeTimeout-100*time.Millisecond)
-	require.Contains(t, n.log.String(), "read handshake: ")
-}

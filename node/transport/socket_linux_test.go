@@ -26,3 +26,27 @@ func TestDialledSocketsGiveUpUnacknowledgedDataSoon(t *testing.T) {
 	require.NoError(t, conn.Close())
 	require.NoError(t, listener.Close())
 }
+
+func TestBothEndsAskSoonWhetherASilentPeerIsStillThere(t *testing.T) {
+	idleSeconds := func(conn net.Conn) (seconds int) {
+		raw, err := conn.(*net.TCPConn).SyscallConn()
+		require.NoError(t, err)
+		require.NoError(t, raw.Control(func(fd uintptr) {
+			on, _ := unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_KEEPALIVE)
+			require.NotZero(t, on)
+			seconds, _ = unix.GetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_KEEPIDLE)
+		}))
+		return seconds
+	}
+	n := start(t, "n1", reserve(t), nil).end(t)
+	conn, err := n.cfg.Dial(t.Context(), n.Addr().String())
+	require.NoError(t, err)
+	defer conn.Close()
+	_, err = conn.Write(append(greeting(t), frame(nil)...))
+	require.NoError(t, err)
+	n.next(t)
+	require.Equal(t, 1, idleSeconds(conn))
+	n.mu.RLock()
+	defer n.mu.RUnlock()
+	require.Equal(t, 5, idleSeconds(n.peers["n2"].inbound.conn))
+}

@@ -169,6 +169,27 @@ func TestADiskThatFailsWhileOpeningIsAnError(t *testing.T) {
 	require.ErrorIs(t, err, errorfs.ErrInjected)
 }
 
+func TestATableThatCannotBeReadIsAnErrorAndNotTheEndOfTheData(t *testing.T) {
+	fs := newBrokenFS(func(op errorfs.Op) bool { return filepath.Ext(op.Path) == ".sst" })
+	s := open(t, fs)
+	storagetest.Founded(t, s)
+	require.NoError(t, s.db.Flush())
+	fs.broken.Store(true)
+	require.ErrorIs(t, s.scan(nil, func(_, _ []byte) error { return nil }), errorfs.ErrInjected)
+	_, err := s.Load()
+	require.ErrorIs(t, err, errorfs.ErrInjected)
+	require.ErrorIs(t, s.Close(), errorfs.ErrInjected)
+	_, err = Open("data", Options{FS: fs})
+	require.ErrorIs(t, err, errorfs.ErrInjected)
+}
+
+func TestADiskThatFailsWhileClosingIsAnError(t *testing.T) {
+	fs := newBrokenFS(isLog)
+	s := open(t, fs)
+	fs.broken.Store(true)
+	require.ErrorIs(t, s.Close(), errorfs.ErrInjected)
+}
+
 func TestGuardTurnsEveryKindOfReportIntoTheFirstFailure(t *testing.T) {
 	broken := errors.New("broken")
 	for name, action := range map[string]func(f *failure) error{

@@ -13,6 +13,7 @@ import (
 	"senkei/node/limits"
 	"senkei/node/raft"
 	"senkei/node/replica"
+	"senkei/node/storage"
 	"senkei/node/storage/storagetest"
 )
 
@@ -64,6 +65,7 @@ func TestLargeRoundsGoPastTheMemtable(t *testing.T) {
 func TestLoadNamesWhatIsDamaged(t *testing.T) {
 	entry := func(e raft.Entry) []byte { return appendEntry(nil, e) }
 	base := func(index uint64) []byte { return codec.Marshal(raft.SnapshotMeta{Index: index, Term: 1}) }
+	nameless := raft.SnapshotMeta{Configuration: raft.Configuration{Servers: []raft.Server{{}}}}
 	for name, c := range map[string]struct {
 		key, value []byte // written over an intact store; a nil value removes the key
 		want       string
@@ -82,23 +84,30 @@ func TestLoadNamesWhatIsDamaged(t *testing.T) {
 			logKey(3), append([]byte{cborEntry}, codec.Marshal(raft.Entry{Index: 3, Term: 2})...),
 			"log entry 3: a command in the layout of other entries",
 		},
-		"an unreadable entry":         {logKey(2), []byte{cborEntry, 'x'}, "log entry 2: "},
-		"an entry in a new layout":    {logKey(2), []byte("x"), "log entry 2: unknown layout 120"},
-		"an empty entry":              {logKey(2), []byte{}, "log entry 2: no bytes"},
-		"a short log key":             {logKey(2)[:5], []byte("x"), "log key 6c00000000: 5 bytes"},
-		"a state ahead":               {[]byte{statePrefix}, encodeState(0, 9), "the state reaches entry 9, but the log ends at entry 3"},
-		"a short state":               {[]byte{statePrefix}, []byte{9}, "generation and applied index: 1 bytes instead of 16"},
-		"a state of nothing":          {[]byte{statePrefix}, encodeState(1, 1), "it is of generation 0, but the state is of generation 1"},
-		"a chunk of no snapshot":      {nameKey(itemPrefix, 1, "k"), appendItem(nil, kv.Item{}), "it is of generation 1, but the state is of generation 0"},
-		"a base within the log":       {[]byte{basePrefix}, base(2), "log entry 3 is missing: entry 1 follows entry 2"},
-		"an unreadable base":          {[]byte{basePrefix}, []byte("x"), "base of the log: "},
-		"an unreadable hard state":    {[]byte{hardPrefix}, []byte("x"), "hard state: "},
-		"an unreadable staged record": {[]byte{stagingPrefix}, []byte("x"), "staged snapshot: "},
-		"an unreadable key":           {nameKey(itemPrefix, 0, "k"), []byte{}, `key "k": its revision: `},
-		"a short key":                 {[]byte{itemPrefix, 0}, []byte("x"), `record "k\x00": its key has no known meaning`},
-		"an unreadable session":       {nameKey(sessionPrefix, 0, "c"), []byte("x"), `session of client "c": `},
-		"an unknown record":           {[]byte("zzz"), []byte("x"), `record "zzz": its key has no known meaning`},
-		"an unknown single record":    {[]byte("z"), []byte("x"), `record "z": its key has no known meaning`},
+		"an unreadable entry":               {logKey(2), []byte{cborEntry, 'x'}, "log entry 2: "},
+		"an entry in a new layout":          {logKey(2), []byte("x"), "log entry 2: unknown layout 120"},
+		"an empty entry":                    {logKey(2), []byte{}, "log entry 2: no bytes"},
+		"a short log key":                   {logKey(2)[:5], []byte("x"), "log key 6c00000000: 5 bytes"},
+		"a state ahead":                     {[]byte{statePrefix}, encodeState(0, 9), "the state reaches entry 9, but the log ends at entry 3"},
+		"a short state":                     {[]byte{statePrefix}, []byte{9}, "generation and applied index: 1 bytes instead of 16"},
+		"a state of nothing":                {[]byte{statePrefix}, encodeState(1, 1), "it is of generation 0, but the state is of generation 1"},
+		"a chunk of no snapshot":            {nameKey(itemPrefix, 1, "k"), appendItem(nil, kv.Item{}), "it is of generation 1, but the state is of generation 0"},
+		"a base within the log":             {[]byte{basePrefix}, base(2), "log entry 3 is missing: entry 1 follows entry 2"},
+		"an unreadable base":                {[]byte{basePrefix}, []byte("x"), "base of the log: "},
+		"an unreadable hard state":          {[]byte{hardPrefix}, []byte("x"), "hard state: "},
+		"an unreadable staged record":       {[]byte{stagingPrefix}, []byte("x"), "staged snapshot: "},
+		"an unreadable key":                 {nameKey(itemPrefix, 0, "k"), []byte{}, `key "k": its revision: `},
+		"a short key":                       {[]byte{itemPrefix, 0}, []byte("x"), `record "k\x00": its key has no known meaning`},
+		"an unreadable session":             {nameKey(sessionPrefix, 0, "c"), []byte("x"), `session of client "c": `},
+		"an unknown record":                 {[]byte("zzz"), []byte("x"), `record "zzz": its key has no known meaning`},
+		"a long key of a single record":     {[]byte{hardPrefix, 0}, []byte("x"), `record "h\x00": its key has no known meaning`},
+		"a long log key":                    {append(logKey(3), 0), []byte("x"), "10 bytes instead of 9"},
+		"a long state":                      {[]byte{statePrefix}, append(encodeState(0, 1), 0), "17 bytes instead of 16"},
+		"a command cut short":               {logKey(2), []byte{plainCommand}, "log entry 2: its term: "},
+		"a session of no snapshot":          {nameKey(sessionPrefix, 1, "c"), codec.Marshal(kv.Session{}), "it is of generation 1"},
+		"a base with a nameless server":     {[]byte{basePrefix}, codec.Marshal(nameless), "base of the log: "},
+		"a snapshot with a nameless server": {[]byte{stagingPrefix}, codec.Marshal(storage.Staging{Meta: nameless}), "staged snapshot: "},
+		"an unknown single record":          {[]byte("z"), []byte("x"), `record "z": its key has no known meaning`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			fs := vfs.NewMem()
@@ -117,6 +126,8 @@ func TestLoadNamesWhatIsDamaged(t *testing.T) {
 				_, err = s.Load()
 				require.Error(t, s.Persist(storagetest.Persist(storagetest.Entries(4, 2, 1))), "nothing is written to a damaged store")
 				require.Error(t, s.Close())
+			} else {
+				_, err = Open("data", Options{FS: fs}) // the first try has given the directory back
 			}
 			require.ErrorContains(t, err, c.want)
 			require.ErrorContains(t, err, "data", "the error says where")

@@ -33,6 +33,9 @@ func (n *Network) Listen(addr string) net.Listener {
 
 // Dial connects to an address.
 func (n *Network) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
 	n.mu.Lock()
 	l := n.listeners[addr]
 	if l == nil || n.cut[addr] {

@@ -1,0 +1,317 @@
+package api
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/semaphore"
+
+	"senkei/node/kv"
+	"senkei/node/limits"
+	"senkei/node/replica"
+	"senkei/node/transport/transporttest"
+)
+
+// question is a request that waits for the test's answer.
+type question struct {
+	replica.Request
+	ctx    context.Context
+	answer chan<- replica.Reply
+}
+
+// tell answers a watch.
+func (q question) tell(revision uint64, events ...kv.Event) {
+	q.answer <- replica.Reply{Result: kv.Result{Code: kv.Done, Revision: revision, Events: events}}
+	synctest.Wait()
+}
+
+// played is a node's HTTP server on virtual time, whose store the test plays.
+type played struct {
+	fakeStore
+	*Handler
+	t         *testing.T
+	network   transporttest.Network
+	questions chan question
+}
+
+func play(t *testing.T, test func(t *testing.T, p *played)) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &played{t: t, questions: make(chan question, 2*limits.WatchesMax)}
+		p.status.Applied, p.status.Commit = 7, 8
+		p.Handler = NewHandler(p, HandlerOptions{})
+		server, l := NewServer(p.Handler, slog.New(slog.DiscardHandler)), p.network.Listen("n1")
+		go func() { _ = server.Serve(l) }()
+		defer func() { _ = server.Close(); time.Sleep(time.Minute) }()
+		test(t, p)
+	})
+}
+
+func (p *played) Do(ctx context.Context, r replica.Request) replica.Reply {
+	if r.Watch != nil {
+		r.Watch = new(*r.Watch)
+	}
+	answer := make(chan replica.Reply, 1)
+	p.questions <- question{r, ctx, answer}
+	select {
+	case reply := <-answer:
+		return reply
+	case <-ctx.Done():
+		return replica.Reply{Err: &replica.Error{Code: replica.Timeout}}
+	}
+}
+
+// asked returns the one question that is new.
+func (p *played) asked() question {
+	p.t.Helper()
+	synctest.Wait()
+	require.Equal(p.t, 1, len(p.questions))
+	return <-p.questions
+}
+
+// send writes text to a new connection.
+func (p *played) send(text string) net.Conn {
+	conn, err := p.network.Dial(p.t.Context(), "n1")
+	require.NoError(p.t, err)
+	p.t.Cleanup(func() { _ = conn.Close() })
+	go func() { _, _ = io.WriteString(conn, text) }()
+	return conn
+}
+
+func (p *played) get(target string) net.Conn {
+	return p.send("GET " + target + " HTTP/1.1\r\nHost: n1\r\n\r\n")
+}
+
+func response(t *testing.T, conn net.Conn) *http.Response {
+	resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	require.NoError(t, err)
+	return resp
+}
+
+func text(t *testing.T, r io.Reader) string {
+	all, err := io.ReadAll(r)
+	require.NoError(t, err)
+	return string(all)
+}
+
+// requireRoom wants exactly so much of a semaphore to be free.
+func requireRoom(t *testing.T, room *semaphore.Weighted, free int64) {
+	t.Helper()
+	synctest.Wait()
+	require.True(t, room.TryAcquire(free), "there is less room")
+	require.False(t, room.TryAcquire(1), "there is more room")
+	room.Release(free)
+}
+
+func TestASlowClientHoldsAConnectionOnlyForAWhile(t *testing.T) {
+	for sent, want := range map[string]time.Duration{
+		"GET /status HTTP/1.1\r\n":                                       5 * time.Second,
+		"PUT /kv/x HTTP/1.1\r\nHost: n1\r\nContent-Length: 2\r\n\r\nv":   30 * time.Second,
+		"GET /healthz HTTP/1.1\r\nHost: n1\r\n\r\n":                      5 * time.Minute,
+		"GET /" + strings.Repeat("x", 2*limits.HeaderBytesMax) + " HTTP": 0,
+	} {
+		play(t, func(t *testing.T, p *played) {
+			began := time.Now()
+			text(t, p.send(sent))
+			require.Equal(t, want, time.Since(began).Truncate(time.Second), "%.20s", sent)
+			requireRoom(t, p.bodies, limits.BodiesBytesMax)
+		})
+	}
+	play(t, func(t *testing.T, p *played) {
+		deaf := p.get("/healthz")
+		time.Sleep(time.Minute + 1)
+		require.Empty(t, text(t, deaf))
+	})
+}
+
+func TestTheStoreHearsThatAClientHasLeft(t *testing.T) {
+	for _, target := range []string{"/kv/x", "/watch"} {
+		play(t, func(t *testing.T, p *played) {
+			conn, q := p.get(target), p.asked()
+			require.NoError(t, q.ctx.Err())
+			require.NoError(t, conn.Close())
+			requireRoom(t, p.watches, limits.WatchesMax)
+			require.Error(t, q.ctx.Err())
+		})
+	}
+}
+
+func TestABodyHoldsItsRoomUntilItIsAnsweredOrRefused(t *testing.T) {
+	play(t, func(t *testing.T, p *played) {
+		const put = "PUT /kv/x HTTP/1.1\r\nHost: n1\r\n"
+		const sized, chunked = put + "Content-Length: 3\r\n\r\nabc", put + "Transfer-Encoding: chunked\r\n\r\n1\r\nv\r\n0\r\n\r\n"
+		first, q1 := p.send(sized), p.asked()
+		requireRoom(t, p.bodies, limits.BodiesBytesMax-3)
+		second, q2 := p.send(chunked), p.asked()
+		requireRoom(t, p.bodies, limits.BodiesBytesMax-3-bodyBytesMax)
+		require.Equal(t, http.StatusServiceUnavailable, response(t, p.send(chunked)).StatusCode)
+		require.Equal(t, http.StatusBadRequest, response(t, p.send(strings.Replace(sized, "/x", "/x?no", 1))).StatusCode)
+		require.Empty(t, p.questions)
+		q1.tell(1)
+		q2.answer <- replica.Reply{Err: &replica.Error{Code: replica.LeaderLost}}
+		require.Equal(t, http.StatusOK, response(t, first).StatusCode)
+		require.Equal(t, http.StatusGatewayTimeout, response(t, second).StatusCode)
+		requireRoom(t, p.bodies, limits.BodiesBytesMax)
+	})
+}
+
+func TestTheLongestBodyIsTakenAndALongerOneIsTooLarge(t *testing.T) {
+	serve := func(method, target, body string, length int64) int {
+		r, w := httptest.NewRequest(method, target, strings.NewReader(body)), httptest.NewRecorder()
+		r.ContentLength = length
+		NewHandler(&fakeStore{}, HandlerOptions{}).ServeHTTP(w, r)
+		return w.Code
+	}
+	value := strings.Repeat("v", limits.ValueBytesMax)
+	require.Equal(t, http.StatusOK, serve("PUT", "/kv/x", value, limits.ValueBytesMax))
+	require.Equal(t, http.StatusOK, serve("PUT", "/kv/x", value, -1))
+	require.Equal(t, http.StatusOK, serve("POST", "/kv/x/cas", `{"expect":"`+value+`","value":"`+value+`"}`, -1))
+	require.Equal(t, http.StatusOK, serve("POST", "/txn", `{"then":[{"put":{"key":"x","value":"`+value+`"}}]}`, -1))
+	for _, target := range []string{"/kv/x/append", "/kv/x/cas", "/kv/x/increment", "/kv/x/renew", "/txn", "/members", "/leader"} {
+		require.Equal(t, http.StatusRequestEntityTooLarge, serve("POST", target, "", 1<<40), target)
+	}
+}
+
+func TestAWatchAsksForWhatItNames(t *testing.T) {
+	for query, want := range map[string]kv.Watch{
+		"":                     {Query: kv.Query{Range: true}, After: 7},
+		"key=a%2Fb&after=0":    {Query: kv.Query{Key: "a/b"}},
+		"prefix=a&after=9":     {Query: kv.Prefix("a"), After: 9},
+		"from=a&to=m&after=12": {Query: kv.Query{Range: true, Key: "a", End: "m"}, After: 12},
+	} {
+		play(t, func(t *testing.T, p *played) {
+			p.get("/watch?" + query)
+			require.Equal(t, replica.Request{Watch: &want}, p.asked().Request)
+		})
+	}
+}
+
+func TestAWatchTellsEachLineAtOnceForHoursAndAnErrorLast(t *testing.T) {
+	play(t, func(t *testing.T, p *played) {
+		conn := p.get("/watch")
+		p.asked().tell(9, kv.Event{Key: "k", Revision: 8, Deleted: true})
+		resp := response(t, conn)
+		require.Equal(t, http.StatusOK, resp.StatusCode)
+		require.Equal(t, "application/x-ndjson", resp.Header.Get("Content-Type"))
+		lines := bufio.NewReader(resp.Body)
+		want := `{"revision":9,"events":[{"key":"k","revision":8,"deleted":true}]}`
+		for revision := uint64(9); revision < 12; revision++ {
+			line, err := lines.ReadString('\n')
+			require.NoError(t, err)
+			require.Equal(t, want+"\n", line)
+			q := p.asked()
+			require.Equal(t, revision, q.Watch.After)
+			time.Sleep(time.Hour)
+			q.tell(revision + 1)
+			want = fmt.Sprintf(`{"revision":%d,"events":[]}`, revision+1)
+		}
+		_, err := lines.ReadString('\n')
+		require.NoError(t, err)
+		p.asked().answer <- replica.Reply{Err: &replica.Error{Code: Stopping, Definite: true}}
+		require.Equal(t, `{"code":"stopping","message":"the server is stopping","definite":true}`+"\n", text(t, lines))
+
+		conn = p.get("/watch")
+		p.asked().answer <- replica.Reply{Err: &replica.Error{Code: replica.Compacted, Definite: true}}
+		require.Equal(t, http.StatusGone, response(t, conn).StatusCode, "before the first line an error has its status")
+		requireRoom(t, p.watches, limits.WatchesMax)
+	})
+}
+
+func TestWatchesAreBoundedAndThoseThatAreRefusedTakeNoPlace(t *testing.T) {
+	play(t, func(t *testing.T, p *played) {
+		requireRoom(t, p.watches, limits.WatchesMax)
+		p.watches.TryAcquire(limits.WatchesMax - 1)
+		require.Equal(t, http.StatusBadRequest, response(t, p.get("/watch?key=")).StatusCode)
+		p.get("/watch")
+		p.asked()
+		require.Contains(t, text(t, response(t, p.get("/watch")).Body), `"overloaded"`)
+		requireRoom(t, p.watches, 0)
+	})
+}
+
+// change is an event whose key and value have so many bytes together.
+func change(bytes int) kv.Event {
+	return kv.Event{Key: "k", Value: strings.Repeat("v", bytes-1), Revision: 8}
+}
+
+func TestAClientThatDoesNotReadHoldsTheBacklogForAMinuteWhileNobodyNeedsIt(t *testing.T) {
+	for bytes, held := range map[int]int64{pieceBytes: 0, 10 * pieceBytes: 10 * pieceBytes} {
+		play(t, func(t *testing.T, p *played) {
+			p.get("/watch")
+			p.asked().tell(8, change(bytes))
+			time.Sleep(time.Minute - 1)
+			requireRoom(t, p.backlog.room, limits.BacklogBytesMax-held)
+			time.Sleep(time.Nanosecond)
+			requireRoom(t, p.backlog.room, limits.BacklogBytesMax)
+			requireRoom(t, p.watches, limits.WatchesMax)
+			require.Empty(t, p.questions)
+		})
+	}
+}
+
+// TestAWatchThatWaitsForRoomAsksAgainAndGivesBackWhatItGot has room for the line of one client, who does not read.
+func TestAWatchThatWaitsForRoomAsksAgainAndGivesBackWhatItGot(t *testing.T) {
+	const unit, room = 10 * pieceBytes, 30 * pieceBytes
+	for says, c := range map[string]struct {
+		then func(question)
+		held int64
+	}{
+		"less":     {func(q question) { q.tell(9, change(unit)) }, 2 * unit},
+		"as much":  {func(q question) { q.tell(9, change(2*unit)) }, 2 * unit},
+		"more":     {func(q question) { q.tell(9, change(room)) }, room},
+		"an error": {func(q question) { q.answer <- replica.Reply{Err: &replica.Error{Code: replica.Compacted}} }, 0},
+	} {
+		t.Run(says, func(t *testing.T) {
+			play(t, func(t *testing.T, p *played) {
+				p.backlog.room.TryAcquire(limits.BacklogBytesMax - room)
+				stuck := p.get("/watch")
+				p.asked().tell(8, change(room))
+				time.Sleep(10*time.Second + 1) // in which nobody needs the room
+				conn := p.get("/watch")
+				p.asked().tell(8, change(2*unit))
+				time.Sleep(time.Second - 2)
+				require.Empty(t, p.questions)
+				time.Sleep(time.Nanosecond)
+				q := p.asked()
+				require.Equal(t, uint64(7), q.Watch.After, "it has told nothing yet")
+				require.Zero(t, p.backlog.waiting.Load())
+				c.then(q)
+				requireRoom(t, p.backlog.room, room-c.held)
+
+				told := strings.Split(text(t, response(t, stuck).Body), "\n")
+				require.Len(t, told, 3)
+				require.Contains(t, told[1], `{"code":"too_slow"`)
+				require.NoError(t, conn.Close())
+				requireRoom(t, p.backlog.room, room)
+			})
+		})
+	}
+}
+
+func TestAWatchWaitsForRoomWithNothingInItsHandsUntilItsClientLeaves(t *testing.T) {
+	play(t, func(t *testing.T, p *played) {
+		const unit = 10 * pieceBytes
+		p.backlog.room.TryAcquire(limits.BacklogBytesMax)
+		conn := p.get("/watch")
+		p.asked().tell(8, change(unit))
+		p.backlog.room.Release(unit)
+		p.asked().tell(9, change(2*unit))
+		p.backlog.room.Release(unit)
+		p.asked().tell(10, change(3*unit))
+		require.NoError(t, conn.Close())
+		requireRoom(t, p.backlog.room, 2*unit)
+		requireRoom(t, p.watches, limits.WatchesMax)
+		require.Zero(t, p.backlog.waiting.Load())
+		require.Empty(t, p.questions)
+	})
+}
