@@ -149,6 +149,12 @@ func explain(failure *replica.Error) string {
 		return "this server does not remember all changes after that revision: read the keys, and watch on after the revision of the answer"
 	case replica.ChangePending:
 		return "another change of the members is under way: try again once it is done"
+	case replica.LastVoter:
+		return "the change would leave no member that votes"
+	case replica.TooManyServers:
+		return fmt.Sprintf("the cluster already has %d members, which is the limit", limits.ServersMax)
+	case replica.NoTransferee:
+		return "there is no such other member that votes and answers"
 	case replica.UpgradePending:
 		return "a server of the cluster runs an older version that does not know this kind of request: upgrade it first"
 	case replica.TransferFailed:
