@@ -48,6 +48,9 @@ type Replica struct {
 	leader       raft.ID
 	term         uint64
 	transferring raft.ID
+	// missedLeader says that a request found no leader during this step. That counts as a change, even if the same
+	// leader is heard again before the step ends.
+	missedLeader bool
 
 	effects []Effect // of the step under way, or of the latest; the room is used again
 }
@@ -81,7 +84,7 @@ func New(cfg Config, disk Disk, now time.Duration) (*Replica, error) {
 	cfg.Bounds = cfg.Bounds.Usual()
 	start := raft.Disk{Hard: disk.Hard, Base: disk.Base, Entries: disk.Entries, Applied: disk.State.Applied}
 	r := &Replica{
-		cfg: cfg, now: now, tickedAt: now, term: disk.Hard.Term, marks: cfg.Marks,
+		cfg: cfg, now: now, raftClock: now, tickedAt: now, term: disk.Hard.Term, marks: cfg.Marks,
 		rand:  rand.New(rand.NewPCG(cfg.Seed, 1)),
 		store: kv.Restore(disk.State, cfg.Bounds.Sessions),
 		open:  newRequests(), follow: newFollowerReads(), knows: map[raft.ID]kv.Generation{},
@@ -99,7 +102,7 @@ func New(cfg Config, disk Disk, now time.Duration) (*Replica, error) {
 		ID: cfg.ID, Seed: cfg.Seed, ElectionTimeout: cfg.ElectionTimeout, HeartbeatInterval: cfg.HeartbeatInterval,
 		Lease: cfg.Lease, SnapshotMargin: cmp.Or(cfg.SnapshotMargin, DefaultSnapshotMargin),
 		Bounds: cfg.Bounds, Marks: cfg.Marks,
-	}, start, 0)
+	}, start, now)
 	return r, err
 }
 

@@ -350,6 +350,30 @@ func TestAReplicaThatWasStalledHearsItsLeaderBeforeItCampaigns(t *testing.T) {
 	require.Equal(t, term, c.replicas[leader].Status().Term, "an election was held although nobody failed")
 }
 
+func TestARequestGoesOnIfTheLeaderIsLostAndHeardAgainInOneStep(t *testing.T) {
+	c := newCluster(t, 3)
+	leader, follower := c.leader(), c.follower()
+	c.now += 50 * time.Millisecond
+	c.step(leader, Tick{})
+	i := slices.IndexFunc(c.mail, func(m letter) bool { return m.to == follower })
+	write := passedOn(put("k", "v"))
+	write.ID = 99
+	c.step(follower, TimeOut{}, Tick{}, write, Received{From: leader, Data: c.mail[i].data})
+	c.run(50 * time.Millisecond)
+	c.ok(write.ID)
+}
+
+func TestARestartedReplicaVotesForNobodyAtFirstWhateverItsClockShows(t *testing.T) {
+	c := newClusterWith(t, 3, Config{Lease: 200 * time.Millisecond})
+	leader, follower := c.leader(), c.follower()
+	c.run(time.Second)
+	c.restart(follower) // the leader's lease may rest on it
+	was := c.replicas[follower].Status()
+	vote := raft.Message{Type: raft.Vote, From: leader, To: follower, Term: was.Term + 1, Index: was.LastIndex, LogTerm: was.Term}
+	c.step(follower, Received{From: leader, Data: encode(envelope{Raft: &vote})})
+	require.Equal(t, was.Term, c.replicas[follower].Status().Term)
+}
+
 func TestAnInvalidCommandIsRefusedBeforeItReachesTheLog(t *testing.T) {
 	c := newCluster(t, 1)
 	leader := c.leader()

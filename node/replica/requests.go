@@ -168,6 +168,7 @@ func (r *Replica) start(req *request) {
 		r.finish(req, Reply{Err: &Error{Code: NotLeader, Definite: true, Leader: leader}})
 	case leader == raft.None: // it stays parked
 		r.marks.Hit(marks.RequestParked)
+		r.missedLeader = r.leader != raft.None
 	case req.read != nil:
 		r.follow.wait(req)
 	default:
@@ -248,11 +249,11 @@ func code(err error) Code {
 // the new one.
 func (r *Replica) followLeadership() bool {
 	leader, term, transferee := r.raft.Leader(), r.raft.Term(), r.raft.Transferring()
-	if leader == r.leader && term == r.term && (transferee == r.transferring || r.transferring == raft.None) {
+	if leader == r.leader && term == r.term && !r.missedLeader && (transferee == r.transferring || r.transferring == raft.None) {
 		r.transferring = transferee
 		return false
 	}
-	r.leader, r.term, r.transferring = leader, term, transferee
+	r.leader, r.term, r.transferring, r.missedLeader = leader, term, transferee, false
 	r.follow.waiting = [2][]*request{} // they are open, and so among those below
 	for _, req := range r.open.all() {
 		r.reconsider(req)
