@@ -51,7 +51,7 @@ var (
 // invariants returns the classes of broken invariants that the simulation's sources name.
 func invariants(t *testing.T) map[string]bool {
 	all := map[string]bool{}
-	for _, pattern := range []string{"*.go", "invariants/*.go"} {
+	for _, pattern := range []string{"*.go", "invariants/*.go", "steps/*.go"} {
 		files, err := filepath.Glob(filepath.Join(repository, "harness/cluster/sim", pattern))
 		require.NoError(t, err)
 		for _, path := range files {

@@ -127,7 +127,7 @@ func (p Plan) Validate() error {
 		s.ElectionTimeout, s.HeartbeatInterval, s.Lease, s.RequestTimeout, s.Tick, s.WorkMax,
 		s.Network.DelayMin, s.Network.DelayMax, s.Network.Jitter, s.Network.ReorderBy, s.Network.LateBy,
 		s.Disk.SyncMin, s.Disk.SyncMax, s.Client.DelayMin, s.Client.DelayMax, s.Client.RetryAfter, s.Client.OpTimeout,
-		s.Visitors.Every, p.Safety, p.Liveness,
+		s.Visitors.Every, s.Visitors.Operator, p.Safety, p.Liveness,
 	}
 	outside := func(d time.Duration) bool { return d < 0 || d > timeMax }
 	switch {
@@ -151,6 +151,8 @@ func (p Plan) Validate() error {
 		return fmt.Errorf("a bound is negative, or above that of real nodes")
 	case s.Visitors.Count < 0 || s.Visitors.Count > clientsMax || s.Visitors.Count > 0 && s.Visitors.Every < time.Millisecond:
 		return fmt.Errorf("%d visitors, each every %v", s.Visitors.Count, s.Visitors.Every)
+	case s.Visitors.Operator > 0 && s.Visitors.Operator < time.Millisecond:
+		return fmt.Errorf("an operator who comes every %v, more often than every millisecond", s.Visitors.Operator)
 	case len(p.Order) != len(p.Nodes):
 		return fmt.Errorf("the order names %d of %d nodes", len(p.Order), len(p.Nodes))
 	}

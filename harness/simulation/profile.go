@@ -27,6 +27,7 @@ type Profile struct {
 // draft is a plan in the making.
 type draft struct {
 	Plan
+	own      bool     // the nodes are somebody's own
 	kinds    []string // of faults
 	count    int      // operations, about
 	keys     int
@@ -122,7 +123,7 @@ func standard(seed uint64, profile Profile, w workloads.Workload) draft {
 			Clients: 8, Safety: 30 * time.Second, Liveness: livenessTime,
 			Settings: usual(),
 		},
-		kinds: profile.kinds, count: 500, keys: 3, perKey: 100, interval: 1200 * time.Millisecond, hold: 1500 * time.Millisecond,
+		own: profile.own != nil, kinds: profile.kinds, count: 500, keys: 3, perKey: 100, interval: 1200 * time.Millisecond, hold: 1500 * time.Millisecond,
 	}
 	d.name(5)
 	return d
@@ -242,6 +243,7 @@ func swarm(rng *rand.Rand, d *draft) {
 	d.interval = min(d.Safety, pick[time.Duration](rng, 300, 1000, 2500)*time.Millisecond)
 	d.hold = min(d.Safety, pick[time.Duration](rng, 200, 700, 2000)*time.Millisecond)
 	invite(rand.New(rand.NewPCG(d.Seed, 5)), s) // by draws of its own, which leave the rest of the seed's plan as it is
+	sharpen(d)
 }
 
 // storm has all kinds in one plan.

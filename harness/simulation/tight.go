@@ -1,12 +1,14 @@
 package simulation
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"time"
 
 	"senkei/harness/cluster/sim"
 	"senkei/nemesis"
+	"senkei/workloads"
 )
 
 // tight brings servers to their limits, which are so low that a few entries reach them, while visitors ask for
@@ -50,7 +52,8 @@ func tight(rng *rand.Rand, d *draft) {
 		}
 		b.UncommittedBytes = pick(rng, 0, 300, 1000)
 	}
-	d.combined, d.rest = append(slices.Clip(allCombinations), leaderRemoved), pick(rng, time.Duration(1), 8)
+	d.combined, d.rest = append(slices.Clip(allCombinations), leaderRemoved, receiverFallsSilent), pick(rng, time.Duration(1), 8)
+	sharpen(d)
 }
 
 // invite lets visitors come to some clusters, of which some have low limits: the workload asks for little of what there is.
@@ -67,6 +70,46 @@ func invite(rng *rand.Rand, s *Settings) {
 	b.Open = pick(rng, 0, 10)
 	b.InflightEntries = pick(rng, 0, 3)
 	b.LogBytes = pick(rng, 0, 3000)
+}
+
+// sharpen adds what makes rare things meet, each to some of the plans: old messages that come again, a careless operator,
+// long steps, slow disks and more low limits. It draws by itself, and so leaves the rest of the seed's plan as it is.
+func sharpen(d *draft) {
+	if d.own {
+		return // such nodes choose their own timeouts and limits
+	}
+	rng, s := rand.New(rand.NewPCG(d.Seed, 6)), &d.Settings
+	s.Network.Echo = pick(rng, 0, 2000, 7000)
+	s.Visitors.Operator = s.ElectionTimeout * pick(rng, time.Duration(0), 1, 4)
+	s.WorkMax = pick(rng, s.WorkMax, s.WorkMax, s.WorkMax, s.ElectionTimeout/8)
+	s.Disk.SyncMax = max(s.Disk.SyncMax, pick(rng, 0, 0, 0, s.ElectionTimeout/4))
+	if rng.IntN(2) == 0 {
+		return
+	}
+	b := &s.Bounds
+	b.EventBytes = pick(rng, 0, 400)
+	b.Forwards = pick(rng, 0, 2, 8)
+	b.GroupBytes = pick(rng, 0, 30)
+	b.AppendBytes = cmp.Or(b.AppendBytes, pick(rng, 0, 120))
+	b.InflightBytes = cmp.Or(b.InflightBytes, pick(rng, 0, 0, 400))
+	b.UncommittedBytes = cmp.Or(b.UncommittedBytes, pick(rng, 0, 0, 300))
+	if d.Workload == workloads.Register().Name { // other workloads need whole ranges and long values
+		b.ValueBytes = pick(rng, 0, 2, 20)
+		b.RangeItems = pick(rng, 0, 1, 3)
+		b.RangeBytes = pick(rng, 0, 5, 24)
+		b.ResultBytes = pick(rng, 0, 5, 24)
+	}
+}
+
+// receiverFallsSilent lets a server fall behind, withholds the snapshot that it needs, and then pauses it for longer than
+// a leader keeps a snapshot.
+func receiverFallsSilent(c *combiner, at time.Duration) []nemesis.Step {
+	one, away := c.one(), c.between(200, 300)
+	return []nemesis.Step{
+		{At: at, For: away, Fault: nemesis.Kill{Targets: one}},
+		{At: at, For: c.between(600, 700), Fault: nemesis.Partition{Shape: nemesis.Isolate, Targets: one, Messages: []string{"Snapshot"}}},
+		{At: at + away + c.between(100, 200), For: c.between(1500, 2400), Fault: nemesis.Pause{Targets: one}},
+	}
 }
 
 // leaderRemoved removes the leader while only one other hears it.

@@ -13,9 +13,13 @@ import (
 
 func TestTheStoreDoesWhatTheOracleSays(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		limit, sizeBytes := rapid.IntRange(1, 4).Draw(t, "limit"), rapid.IntRange(1, 400).Draw(t, "bytes")
-		store, want := kv.New(limit), oracle.New(limit, sizeBytes)
-		store.Bound(limits.Bounds{Events: limits.EventsMax, SessionBytes: sizeBytes})
+		small := func(name string, most int) int { return rapid.IntRange(0, most).Draw(t, name) } // 0 is the usual limit
+		b := limits.Bounds{
+			Sessions: 1 + small("sessions", 3), SessionBytes: small("session bytes", 400), ValueBytes: small("value bytes", 8),
+			RangeItems: small("range items", 4), RangeBytes: small("range bytes", 20), ResultBytes: small("result bytes", 30),
+		}
+		store, want := kv.New(b.Sessions), oracle.New(b)
+		store.Bound(b)
 		var earlier []kv.Result // what a query found after each entry
 		everything := kv.Prefix("")
 		for index := range rapid.Uint64Range(0, 60).Draw(t, "length") {
@@ -35,7 +39,9 @@ func TestTheStoreDoesWhatTheOracleSays(t *testing.T) {
 			require.NoError(t, q.Validate())
 			require.Equal(t, want.Read(q, index+1), store.Read(q))
 			w := kv.Watch{Query: q, After: rapid.Uint64Range(0, index+1).Draw(t, "after")}
-			require.Equal(t, want.Changes(w, index+1), store.Changes(w).Events)
+			page := store.Changes(w)
+			require.Equal(t, want.Changes(w, page.Revision), page.Events)
+			require.True(t, len(page.Events) > 0 || page.Revision == index+1, "an empty page is the last one")
 			earlier = append(earlier, store.Read(everything))
 		}
 		for i, found := range earlier {

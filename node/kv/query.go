@@ -1,6 +1,7 @@
 package kv
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"unicode/utf8"
@@ -85,10 +86,7 @@ func (s *Store) Read(q Query) Result {
 }
 
 func (s *Store) readRange(q Query) Result {
-	limit := q.Limit
-	if limit == 0 {
-		limit = limits.RangeItemsMax
-	}
+	limit := min(cmp.Or(q.Limit, limits.RangeItemsMax), s.bounds.RangeItems)
 	result := Result{Code: Done, Revision: s.applied}
 	sizeBytes := 0
 	s.items.Ascend(q.Key, func(key string, item Item) bool {
@@ -96,7 +94,7 @@ func (s *Store) readRange(q Query) Result {
 			return false
 		}
 		sizeBytes += len(key) + len(item.Value)
-		if n := len(result.Items); n == limit || n > 0 && sizeBytes > limits.RangeBytesMax {
+		if n := len(result.Items); n == limit || n > 0 && sizeBytes > s.bounds.RangeBytes {
 			result.More = true
 			return false
 		}

@@ -18,6 +18,7 @@ type Store struct {
 	sessions *sessionTable
 	recent   recent          // for who watches
 	leased   map[string]Item // Invariant: the items that have a lease
+	bounds   limits.Bounds   // none is 0
 }
 
 // New returns an empty store that keeps at most limit sessions, at least 1. The limit
@@ -30,7 +31,8 @@ func Restore(from State, limit int) *Store {
 		applied:  from.Applied,
 		items:    new(btree.Map[string, Item]),
 		sessions: newSessionTable(limit, from.Sessions),
-		recent:   recent{limit: limits.EventsMax, since: from.Applied},
+		recent:   recent{since: from.Applied},
+		bounds:   limits.Bounds{}.Usual(),
 		leased:   map[string]Item{},
 	}
 	for key, item := range from.Items {
@@ -39,6 +41,13 @@ func Restore(from State, limit int) *Store {
 		s.itemsSum += hashItem(key, item)
 	}
 	return s
+}
+
+// Bound lowers the limits of the store, all but the number of sessions. The limits decide which commands take effect,
+// so every replica of a cluster must use the same.
+func (s *Store) Bound(b limits.Bounds) {
+	s.bounds = b.Usual()
+	s.sessions.bytesMax = s.bounds.SessionBytes
 }
 
 // Apply applies the entry with the given log index, which must be the one after
@@ -58,7 +67,7 @@ func (s *Store) Apply(index uint64, c *Command) (Result, Change) {
 		return result, change
 	}
 	result := s.execute(index, c, &change)
-	s.recent.add(index, change.Items)
+	s.recent.add(index, change.Items, &s.bounds)
 	if c.Client != "" {
 		change.Sessions = s.sessions.put(c.Client, Session{Seq: c.Seq, Result: result, Index: index})
 	}
@@ -119,7 +128,7 @@ func (s *Store) write(index uint64, w write, change *Change) Result {
 		return Result{Code: Done, Found: s.remove(w.key, change)}
 	case Append:
 		held, _ := s.items.Get(w.key)
-		if len(held.Value)+len(w.value) > limits.ValueBytesMax {
+		if len(held.Value)+len(w.value) > s.bounds.ValueBytes {
 			return Result{Code: TooLarge}
 		}
 		s.set(w.key, Item{Value: held.Value + w.value, Revision: index}, change)

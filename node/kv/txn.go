@@ -188,7 +188,7 @@ func (s *Store) transact(index uint64, t *Txn, change *Change) Result {
 		}
 		sizeBytes += one.bytes()
 		items += len(one.Items)
-		if sizeBytes > limits.ResultBytesMax || items > limits.RangeItemsMax {
+		if sizeBytes > s.bounds.ResultBytes || items > s.bounds.RangeItems {
 			one.Code = ResultTooLarge
 		}
 		if one.Code != Done {

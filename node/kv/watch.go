@@ -29,13 +29,12 @@ type Watch struct {
 // recent remembers the latest changes for those who watch. It is no part of the replicated
 // state, and begins anew with a restart and with a snapshot.
 type recent struct {
-	limit  int     // of events
 	events []Event // by revision and key
 	bytes  int     // Invariant: the sum of Event.size over events
 	since  uint64  // Invariant: every change after this index is among events
 }
 
-func (r *recent) add(index uint64, items map[string]*Item) {
+func (r *recent) add(index uint64, items map[string]*Item, b *limits.Bounds) {
 	before := len(r.events)
 	for key, item := range items {
 		e := Event{Key: key, Revision: index, Deleted: item == nil}
@@ -50,7 +49,7 @@ func (r *recent) add(index uint64, items map[string]*Item) {
 		r.bytes += e.size()
 	}
 	slices.SortFunc(r.events[before:], func(a, b Event) int { return cmp.Compare(a.Key, b.Key) })
-	for len(r.events) > r.limit || r.bytes > limits.EventBytesMax {
+	for len(r.events) > b.Events || r.bytes > b.EventBytes {
 		r.forget(r.events[0].Revision)
 	}
 }
@@ -70,12 +69,6 @@ func (r *recent) after(revision uint64) int {
 	return sort.Search(len(r.events), func(i int) bool { return r.events[i].Revision > revision })
 }
 
-// Bound sets how many of the latest changes are kept for those who watch, and how many bytes sessions hold together. Without
-// it they are those of package limits. The latter decides which commands take effect, as the number of sessions does.
-func (s *Store) Bound(b limits.Bounds) {
-	s.recent.limit, s.sessions.bytesMax = b.Events, b.SessionBytes
-}
-
 // Changes answers a valid watch with what there is to tell: in Result.Events as much as a range
 // read returns, but never a part of a revision. Result.Revision is where the next watch goes on.
 // The store remembers only the latest changes; the code is Compacted where it has forgotten some
@@ -91,7 +84,7 @@ func (s *Store) Changes(w Watch) Result {
 			continue
 		}
 		n := len(found.Events)
-		full := n >= limits.RangeItemsMax || sizeBytes > limits.RangeBytesMax
+		full := n >= s.bounds.RangeItems || sizeBytes > s.bounds.RangeBytes
 		if full && found.Events[n-1].Revision < e.Revision {
 			found.Revision = found.Events[n-1].Revision
 			break

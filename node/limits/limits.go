@@ -45,6 +45,9 @@ const (
 	RequestsMax = 4096
 	// OpenMax bounds the requests that a replica works on.
 	OpenMax = 16384
+	// ForwardsMax bounds how far a forwarded request may fall behind a later one of the same sender. A request that
+	// falls further behind counts as a repetition, and its sender times out.
+	ForwardsMax = 4096
 	// WatchesMax bounds the watches that a node serves at the same time.
 	WatchesMax = 1024
 	// RoundBytesMax bounds what the node's loop takes of Raft's messages at once, and of what clients ask, unless the
@@ -98,6 +101,9 @@ const (
 	// proposals beyond it are refused. A slow cluster must be done with that much before requests time out, or it
 	// leaves in doubt what it could have refused.
 	UncommittedBytesMax = 5 << 20
+	// GroupBytesMax bounds the entries that one synced write makes durable, unless the first ones alone are longer. A
+	// server acknowledges nothing during such a write.
+	GroupBytesMax = 2 << 20
 	// ChunkBytesMax bounds the records of one chunk of a snapshot, unless the first alone is
 	// longer. Every server must use the same, because it decides where chunks end.
 	ChunkBytesMax = 256 << 10

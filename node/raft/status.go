@@ -56,6 +56,9 @@ func (r *Raft) Servers() Configuration { return r.log.configs.servers() }
 // Snapshots returns how many snapshots were sent and installed since the start, whole ones.
 func (r *Raft) Snapshots() (sent, installed uint64) { return r.sent, r.installed }
 
+// Round returns the latest round of reads that this server has begun as a leader.
+func (r *Raft) Round() uint64 { return r.reads.round }
+
 // HoldsLease reports whether a lease read would be answered at once, as far as the last Clock
 // tells.
 func (r *Raft) HoldsLease() bool { return r.role == Leader && r.leased() }

@@ -12,23 +12,28 @@ func Describe(s Send) (kind, text string) {
 	if s.Message != nil {
 		return s.Message.Type.String(), describeRaft(*s.Message)
 	}
-	e, err := decode(s.Data, new(raft.Message))
-	switch {
-	case err != nil:
-		return "unknown", err.Error()
-	case e.Forward != nil && e.Forward.Change != nil:
-		return "forward", "a change of the configuration"
-	case e.Forward != nil:
-		return "forward", fmt.Sprintf("%s %s", e.Forward.Command.Op, e.Forward.Command.Key)
-	case e.ReadIndex != nil:
+	switch e := s.Errand.(type) {
+	case *Forward:
+		if e.Change != nil {
+			return "forward", "a change of the configuration"
+		}
+		return "forward", fmt.Sprintf("%s %s", e.Command.Op, e.Command.Key)
+	case *ReadIndexRequest:
 		return "read index", "up to which index must a read wait?"
-	case e.Reply.Err != nil:
-		return "reply", string(e.Reply.Err.Code)
-	case e.Reply.Index > 0:
-		return "reply", fmt.Sprintf("a read must wait for %d", e.Reply.Index)
-	default:
-		return "reply", fmt.Sprintf("done at %d", e.Reply.Result.Revision)
+	case *PeerReply:
+		return "reply", describeReply(e)
 	}
+	return "unknown", ""
+}
+
+func describeReply(a *PeerReply) string {
+	switch {
+	case a.Err != nil:
+		return string(a.Err.Code)
+	case a.Index > 0:
+		return fmt.Sprintf("a read must wait for %d", a.Index)
+	}
+	return fmt.Sprintf("done at %d", a.Result.Revision)
 }
 
 func describeRaft(m raft.Message) string {

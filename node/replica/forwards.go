@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"senkei/node/limits"
 	"senkei/node/marks"
 	"senkei/node/raft"
 )
@@ -24,8 +25,9 @@ func (f *forwarder) next() uint64 {
 
 // forwardsSeen are the numbers of the forwards that came to this server in its life.
 type forwardsSeen struct {
-	born  uint64                    // the term in which this life began: a forward meant for an earlier one is in doubt
-	lives map[raft.ID][]*seenOfLife // by sender, its lives by their first forward, at most livesMax
+	born   uint64                    // the term in which this life began: a forward meant for an earlier one is in doubt
+	window uint64                    // Bounds.Forwards
+	lives  map[raft.ID][]*seenOfLife // by sender, its lives by their first forward, at most livesMax
 }
 
 // livesMax is of how many lives of one server the numbers are remembered, the latest.
@@ -34,16 +36,12 @@ const livesMax = 4
 // seenOfLife are the numbers of one life of one sender.
 type seenOfLife struct {
 	first  uint64
-	latest uint64               // counted from first, as all below
-	seen   [seenMax / 64]uint64 // by number modulo seenMax, of those after latest-seenMax
+	latest uint64                          // counted from first, as all below
+	seen   [limits.ForwardsMax / 64]uint64 // a bit for each number after latest-window, at the number modulo window
 }
 
-// seenMax is how far a forward may fall behind a later one of the same sender. What falls
-// further behind counts as a repetition, and its sender times out.
-const seenMax = 4096
-
 // repeated notes a forward and reports whether it was, or may have been, here before.
-func (s *forwardsSeen) repeated(from raft.ID, f forward) bool {
+func (s *forwardsSeen) repeated(from raft.ID, f Forward) bool {
 	lives := s.lives[from]
 	var life *seenOfLife
 	for _, known := range lives {
@@ -55,25 +53,25 @@ func (s *forwardsSeen) repeated(from raft.ID, f forward) bool {
 		life = &seenOfLife{first: f.First}
 		s.lives[from] = append(lives[max(0, len(lives)-livesMax+1):], life)
 	}
-	return life.repeated(f.Nonce - f.First)
+	return life.repeated(f.Nonce-f.First, s.window)
 }
 
-func (l *seenOfLife) repeated(number uint64) bool {
+func (l *seenOfLife) repeated(number, window uint64) bool {
 	switch {
 	case number > l.latest:
-		if number-l.latest >= seenMax {
+		if number-l.latest >= window {
 			clear(l.seen[:])
 		}
-		for n := l.latest + 1; n < number && n-l.latest < seenMax; n++ {
-			l.seen[n%seenMax/64] &^= 1 << (n % 64)
+		for n := l.latest + 1; n < number && n-l.latest < window; n++ {
+			l.seen[n%window/64] &^= 1 << (n % 64)
 		}
 		l.latest = number
-	case l.latest-number >= seenMax:
+	case l.latest-number >= window:
 		return true
-	case l.seen[number%seenMax/64]&(1<<(number%64)) != 0:
+	case l.seen[number%window/64]&(1<<(number%64)) != 0:
 		return true
 	}
-	l.seen[number%seenMax/64] |= 1 << (number % 64)
+	l.seen[number%window/64] |= 1 << (number % 64)
 	return false
 }
 
@@ -81,7 +79,7 @@ func (l *seenOfLife) repeated(number uint64) bool {
 func (r *Replica) pass(req *request, leader raft.ID) {
 	req.stage, req.nonce = forwarded, r.forwards.next()
 	r.open.byNonce[req.nonce] = req
-	f := forward{Nonce: req.nonce, First: r.forwards.first, Term: r.raft.Term(), Change: req.change}
+	f := Forward{Nonce: req.nonce, First: r.forwards.first, Term: r.raft.Term(), Change: req.change}
 	if req.change == nil {
 		f.Command = &req.command
 	}
@@ -89,7 +87,7 @@ func (r *Replica) pass(req *request, leader raft.ID) {
 }
 
 // acceptForward takes a request that a peer passed on.
-func (r *Replica) acceptForward(from raft.ID, f forward) {
+func (r *Replica) acceptForward(from raft.ID, f Forward) {
 	if r.seen.repeated(from, f) {
 		r.marks.Hit(marks.ForwardRepeated)
 		return

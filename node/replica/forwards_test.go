@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"senkei/node/kv"
+	"senkei/node/limits"
 	"senkei/node/raft"
 )
 
@@ -38,7 +39,7 @@ func TestAForwardThatWasRefusedIsNotTakenLater(t *testing.T) {
 			third = id
 		}
 	}
-	f := forward{Nonce: 2, First: 1, Term: 2, Command: &kv.Command{Op: kv.Put, Key: "k", Value: "late"}}
+	f := Forward{Nonce: 2, First: 1, Term: 2, Command: &kv.Command{Op: kv.Put, Key: "k", Value: "late"}}
 	c.step(third, Received{From: follower, Data: encode(envelope{Forward: &f})})
 	c.run(20 * time.Millisecond) // it does not lead, says so, and the sender asks another
 	c.request(leader, Request{Transfer: &Transfer{To: third}})
@@ -57,14 +58,15 @@ func TestSeenForwardsAgainstASet(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var window seenOfLife
 		seen, latest := map[uint64]bool{}, uint64(0)
-		steps := rapid.SliceOfN(rapid.Uint64Range(0, 3*seenMax), 1, 200).Draw(t, "numbers")
+		size := rapid.SampledFrom([]uint64{1, 5, 64, limits.ForwardsMax}).Draw(t, "size")
+		steps := rapid.SliceOfN(rapid.Uint64Range(0, 3*size), 1, 200).Draw(t, "numbers")
 		for _, step := range steps {
 			number := latest + 5 - min(latest+5, step) + 1
 			if step%7 == 0 {
 				number = latest + step + 1
 			}
-			want := seen[number] || number+seenMax <= latest
-			require.Equal(t, want, window.repeated(number), "number %d after %d", number, latest)
+			want := seen[number] || number+size <= latest
+			require.Equal(t, want, window.repeated(number, size), "number %d after %d", number, latest)
 			seen[number], latest = true, max(latest, number)
 		}
 	})

@@ -29,3 +29,34 @@ func (r *Replica) Inside() Inside {
 		Items: r.store.Read(all).Items,
 	}
 }
+
+// View is what the simulator judges a step by. It costs little to fill.
+type View struct {
+	Status
+	Vote         raft.ID
+	Wait         time.Duration // as in Inside
+	Stable       uint64
+	Entries      []raft.Entry // later steps do not change them
+	Round        uint64       // the latest round of reads
+	Transferring raft.ID      // whom a leader hands over to, or None
+	Sending      uint64       // the index of the snapshot that a leader sends, or 0
+	Copies       int          // of the state, for snapshots that are sent or received
+	Tracked      int          // the rows of all tables that track requests
+}
+
+// Look fills the view.
+func (r *Replica) Look(v *View) {
+	v.Status = r.Status()
+	v.Vote, v.Wait, v.Stable, v.Entries = r.raft.Vote(), r.raft.Wait(), r.raft.Stable(), r.raft.Entries()
+	v.Round, v.Transferring = r.raft.Round(), r.raft.Transferring()
+	v.Sending, _ = r.raft.Streaming()
+	v.Copies = 0
+	if r.outgoing != nil {
+		v.Copies++
+	}
+	if r.incoming != nil {
+		v.Copies++
+	}
+	v.Tracked = len(r.open.order) + len(r.open.byIndex) + len(r.open.byNonce) + len(r.watches) +
+		len(r.follow.requested) + len(r.follow.order) + len(r.follow.behind)
+}

@@ -114,6 +114,7 @@ type Send struct {
 	// Message is what Data holds, for those who watch, and nil where it is none of raft's. It
 	// must not be changed.
 	Message *raft.Message
+	Errand  Errand // the same, where Message is nil
 }
 
 // Persist asks for Hard and Entries to be made durable together, and for Persisted

@@ -49,7 +49,7 @@ var stories = map[marks.Mark]func(c *cluster, leader, follower raft.ID){
 	marks.LeaderLost: func(c *cluster, leader, _ raft.ID) { c.cutOffWith(leader, put("k", "v")) },
 	marks.ReadLost:   func(c *cluster, leader, _ raft.ID) { c.cutOffWith(leader, get("k")) },
 	marks.ReplyUnwanted: func(c *cluster, leader, follower raft.ID) {
-		c.step(follower, Received{From: leader, Data: encode(envelope{Reply: &peerReply{Nonce: 7}})})
+		c.step(follower, Received{From: leader, Data: encode(envelope{Reply: &PeerReply{Nonce: 7}})})
 	},
 	marks.ForwardRefused:   func(c *cluster, leader, follower raft.ID) { c.astray(leader, follower, put("k", "v")) },
 	marks.ReadIndexRefused: func(c *cluster, leader, follower raft.ID) { c.astray(leader, follower, get("k")) },
@@ -66,7 +66,7 @@ var stories = map[marks.Mark]func(c *cluster, leader, follower raft.ID){
 		c.run(10 * time.Millisecond)
 	},
 	marks.ForwardOutlived: func(c *cluster, leader, follower raft.ID) {
-		f := forward{Nonce: 2, First: 1, Term: 1, Command: &kv.Command{Op: kv.Put, Key: "k"}}
+		f := Forward{Nonce: 2, First: 1, Term: 1, Command: &kv.Command{Op: kv.Put, Key: "k"}}
 		c.step(leader, Received{From: follower, Data: encode(envelope{Forward: &f})})
 	},
 	marks.PauseForgiven: func(c *cluster, _, follower raft.ID) {

@@ -13,12 +13,12 @@ import (
 // requested and behind, and passes through them in this order.
 type followerReads struct {
 	waiting   [2][]*request         // no index requested yet; the second: by lease
-	requested map[uint64][]*request // by the nonce of the readIndexRequest
+	requested map[uint64][]*request // by the nonce of the ReadIndexRequest
 	order     []sentRequest         // of the requested, oldest first
 	behind    []*request            // the index is known, the state has not reached it
 }
 
-// sentRequest is a readIndexRequest and when nobody waits for its reply any more.
+// sentRequest is a ReadIndexRequest and when nobody waits for its reply any more.
 type sentRequest struct {
 	nonce    uint64
 	deadline time.Duration
@@ -47,12 +47,12 @@ func (r *Replica) sendReadIndexRequests() {
 		r.follow.waiting[i] = nil
 		r.follow.requested[nonce] = reads
 		r.follow.order = append(r.follow.order, sentRequest{nonce, r.now + r.cfg.RequestTimeout})
-		r.send(r.raft.Leader(), envelope{ReadIndex: &readIndexRequest{Nonce: nonce, Lease: i == 1}})
+		r.send(r.raft.Leader(), envelope{ReadIndex: &ReadIndexRequest{Nonce: nonce, Lease: i == 1}})
 	}
 }
 
 // acceptReadIndexRequest treats a follower's request as a read whose reply is its index.
-func (r *Replica) acceptReadIndexRequest(from raft.ID, a readIndexRequest) {
+func (r *Replica) acceptReadIndexRequest(from raft.ID, a ReadIndexRequest) {
 	read := &Read{}
 	if a.Lease {
 		read.Consistency = Lease
@@ -60,8 +60,8 @@ func (r *Replica) acceptReadIndexRequest(from raft.ID, a readIndexRequest) {
 	r.admit(&request{origin: from, nonce: a.Nonce, read: read})
 }
 
-// acceptReadIndex takes the leader's reply to a readIndexRequest, and reports whether it was one.
-func (r *Replica) acceptReadIndex(a peerReply) bool {
+// acceptReadIndex takes the leader's reply to a ReadIndexRequest, and reports whether it was one.
+func (r *Replica) acceptReadIndex(a PeerReply) bool {
 	reads, requested := r.follow.requested[a.Nonce]
 	if !requested {
 		return false
@@ -119,7 +119,7 @@ func (r *Replica) finishRead(read raft.ReadReady) {
 		r.start(req)
 	case req.origin != raft.None:
 		r.open.remove(req)
-		r.send(req.origin, envelope{Reply: &peerReply{Nonce: req.nonce, Index: read.Index}})
+		r.send(req.origin, envelope{Reply: &PeerReply{Nonce: req.nonce, Index: read.Index}})
 	default:
 		r.finish(req, Reply{Result: r.store.Read(req.read.Query)})
 	}

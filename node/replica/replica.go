@@ -88,7 +88,7 @@ func New(cfg Config, disk Disk, now time.Duration) (*Replica, error) {
 		rand:  rand.New(rand.NewPCG(cfg.Seed, 1)),
 		store: kv.Restore(disk.State, cfg.Bounds.Sessions),
 		open:  newRequests(), follow: newFollowerReads(), knows: map[raft.ID]kv.Generation{},
-		seen: forwardsSeen{born: disk.Hard.Term, lives: map[raft.ID][]*seenOfLife{}},
+		seen: forwardsSeen{born: disk.Hard.Term, window: uint64(cfg.Bounds.Forwards), lives: map[raft.ID][]*seenOfLife{}},
 	}
 	r.store.Bound(cfg.Bounds)
 	r.forwards.first = r.rand.Uint64()
@@ -309,7 +309,7 @@ func (r *Replica) sendRaft(messages []raft.Message) {
 }
 
 func (r *Replica) send(to raft.ID, e envelope) {
-	r.effects = append(r.effects, Send{To: to, Data: encode(e), Message: e.Raft})
+	r.effects = append(r.effects, Send{To: to, Data: encode(e), Message: e.Raft, Errand: e.errand()})
 }
 
 func (r *Replica) note(message string, attrs ...any) {

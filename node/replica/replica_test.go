@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/node/kv"
+	"senkei/node/limits"
 	"senkei/node/raft"
 )
 
@@ -335,7 +336,7 @@ func TestARestartedReplicaContinuesFromItsDisk(t *testing.T) {
 func TestAnAnswerMeantForAnEarlierLifeIsIgnored(t *testing.T) {
 	c := newCluster(t, 3)
 	follower := c.follower()
-	c.step(follower, Received{From: c.leader(), Data: encode(envelope{Reply: &peerReply{Nonce: 7}})})
+	c.step(follower, Received{From: c.leader(), Data: encode(envelope{Reply: &PeerReply{Nonce: 7}})})
 	require.Empty(t, c.replies)
 }
 
@@ -374,6 +375,20 @@ func TestARestartedReplicaVotesForNobodyAtFirstWhateverItsClockShows(t *testing.
 	require.Equal(t, was.Term, c.replicas[follower].Status().Term)
 }
 
+func TestAClusterThatIsFullTakesNoMoreServers(t *testing.T) {
+	c := newCluster(t, 1)
+	leader := c.leader()
+	add := func(n int) uint64 {
+		id := c.request(leader, Request{Change: &raft.Change{Kind: raft.AddServer, Server: raft.Server{ID: raft.ID(fmt.Sprint("new", n))}}})
+		c.run(20 * time.Millisecond)
+		return id
+	}
+	for n := range limits.ServersMax - 1 {
+		c.ok(add(n))
+	}
+	require.Equal(t, Error{Code: TooManyServers, Definite: true}, c.failed(add(limits.ServersMax)))
+}
+
 func TestAnInvalidCommandIsRefusedBeforeItReachesTheLog(t *testing.T) {
 	c := newCluster(t, 1)
 	leader := c.leader()
@@ -400,11 +415,11 @@ func FuzzDecode(f *testing.F) {
 	f.Add(encode(envelope{Raft: &raft.Message{Type: raft.Append, From: "n1", To: "n2", Term: 3, Entries: []raft.Entry{{Index: 1, Term: 1}}}}))
 	f.Add(encode(envelope{Raft: &raft.Message{Type: raft.AppendReply, From: "n1", To: "n2", Term: 300, Index: 2, LogTerm: 2, Match: 9, Round: 4, Refused: true}}))
 	f.Add(encode(envelope{Raft: &raft.Message{Type: raft.Append, From: "n1", To: "n2", Term: 3, Index: 1, Entries: []raft.Entry{{Index: 2, Term: 1, Data: []byte("x")}}}}))
-	f.Add(encode(envelope{Forward: &forward{Nonce: 1, Term: 2, Command: &kv.Command{Op: kv.Put, Key: "k"}}}))
-	f.Add(encode(envelope{Forward: &forward{Nonce: 1, Term: 2, Change: &raft.Change{Kind: raft.AddServer, Server: raft.Server{ID: "n4"}}}}))
-	f.Add(encode(envelope{ReadIndex: &readIndexRequest{Nonce: 1, Lease: true}}))
+	f.Add(encode(envelope{Forward: &Forward{Nonce: 1, Term: 2, Command: &kv.Command{Op: kv.Put, Key: "k"}}}))
+	f.Add(encode(envelope{Forward: &Forward{Nonce: 1, Term: 2, Change: &raft.Change{Kind: raft.AddServer, Server: raft.Server{ID: "n4"}}}}))
+	f.Add(encode(envelope{ReadIndex: &ReadIndexRequest{Nonce: 1, Lease: true}}))
 	f.Add(encode(envelope{Raft: &raft.Message{Type: raft.SnapshotReply, From: "n1", To: "n2", Term: 3, Meta: &raft.SnapshotMeta{Index: 4, Term: 2}, Chunk: 7}}))
-	f.Add(encode(envelope{Reply: &peerReply{Nonce: 1, Err: &Error{Code: Timeout}}}))
+	f.Add(encode(envelope{Reply: &PeerReply{Nonce: 1, Err: &Error{Code: Timeout}}}))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		e, err := decode(data, new(raft.Message))
 		if err != nil {

@@ -139,7 +139,7 @@ func (r *Replica) admit(req *request) {
 
 func (req *request) validate() error {
 	switch {
-	case req.read != nil && req.origin != raft.None: // a readIndexRequest has no query
+	case req.read != nil && req.origin != raft.None: // a ReadIndexRequest has no query
 		return nil
 	case req.read != nil:
 		return req.read.Query.Validate()
@@ -326,8 +326,8 @@ func refusal(code kv.Code) *Error {
 	}
 }
 
-// acceptPeerReply takes the leader's reply to a forwarded request or a readIndexRequest.
-func (r *Replica) acceptPeerReply(a peerReply) {
+// acceptPeerReply takes the leader's reply to a forwarded request or a ReadIndexRequest.
+func (r *Replica) acceptPeerReply(a PeerReply) {
 	if r.acceptReadIndex(a) {
 		return
 	}
@@ -380,7 +380,7 @@ func (r *Replica) reply(req *request, reply Reply) {
 		r.effects = append(r.effects, reply)
 		return
 	}
-	a := &peerReply{Nonce: req.nonce, Result: reply.Result, Err: reply.Err}
+	a := &PeerReply{Nonce: req.nonce, Result: reply.Result, Err: reply.Err}
 	if reply.Configuration.Servers != nil {
 		a.Configuration = &reply.Configuration
 	}

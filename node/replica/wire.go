@@ -12,13 +12,33 @@ import (
 // envelope is what replicas send each other; exactly one field is set.
 type envelope struct {
 	Raft      *raft.Message     `cbor:"1,keyasint,omitempty"`
-	Forward   *forward          `cbor:"2,keyasint,omitempty"`
-	Reply     *peerReply        `cbor:"3,keyasint,omitempty"`
-	ReadIndex *readIndexRequest `cbor:"4,keyasint,omitempty"`
+	Forward   *Forward          `cbor:"2,keyasint,omitempty"`
+	Reply     *PeerReply        `cbor:"3,keyasint,omitempty"`
+	ReadIndex *ReadIndexRequest `cbor:"4,keyasint,omitempty"`
 }
 
-// forward passes a client's request on to the leader.
-type forward struct {
+// Errand is a message about a client's request: a *Forward, a *ReadIndexRequest or a *PeerReply.
+type Errand interface{ errand() }
+
+func (*Forward) errand()          {}
+func (*ReadIndexRequest) errand() {}
+func (*PeerReply) errand()        {}
+
+// errand returns nil for a message of Raft.
+func (e envelope) errand() Errand {
+	switch {
+	case e.Forward != nil:
+		return e.Forward
+	case e.ReadIndex != nil:
+		return e.ReadIndex
+	case e.Reply != nil:
+		return e.Reply
+	}
+	return nil
+}
+
+// Forward passes a client's request on to the leader.
+type Forward struct {
 	// Nonce is a number that the sender gives only once, in no life twice: it counts on from
 	// First, which is drawn at random in each life.
 	Nonce   uint64       `cbor:"1,keyasint"`
@@ -28,16 +48,16 @@ type forward struct {
 	Term    uint64       `cbor:"5,keyasint"` // in which the sender believes that the receiver leads
 }
 
-// readIndexRequest is sent by a follower that wants to answer reads from its own state: the
+// ReadIndexRequest is sent by a follower that wants to answer reads from its own state: the
 // reply says which index that state must have applied (thesis §6.4, "to support reads on
 // followers"). One request stands for all reads that waited when it was sent.
-type readIndexRequest struct {
+type ReadIndexRequest struct {
 	Nonce uint64 `cbor:"1,keyasint"`
 	Lease bool   `cbor:"2,keyasint,omitempty"`
 }
 
-// peerReply is the leader's reply to a forward or to a readIndexRequest, with its Nonce.
-type peerReply struct {
+// PeerReply is the leader's reply to a forward or to a ReadIndexRequest, with its Nonce.
+type PeerReply struct {
 	Nonce         uint64              `cbor:"1,keyasint"`
 	Result        kv.Result           `cbor:"2,keyasint"`
 	Err           *Error              `cbor:"3,keyasint,omitempty"`

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"senkei/node/limits"
 	"senkei/node/replica"
 	"senkei/node/storage"
 )
@@ -63,7 +64,7 @@ func (d *disk) run() {
 		case <-d.closed:
 			closing = true
 		}
-		if err := storage.WriteAll(d.writer, d.take(), d.announce); err != nil {
+		if err := storage.WriteAll(d.writer, d.take(), limits.GroupBytesMax, d.announce); err != nil {
 			d.failed <- err
 			return
 		}

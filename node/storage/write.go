@@ -7,18 +7,15 @@ import (
 	"senkei/node/replica"
 )
 
-// GroupBytesMax bounds the entries that one synced write makes durable, unless the first ones alone are longer. A server
-// acknowledges nothing meanwhile.
-const GroupBytesMax = 2 << 20
-
 // WriteAll carries out the effects, which are Persist, Apply, Stage and Compact, as many of
 // them together as their meaning allows: that is group commit. Stage, Compact and what
 // installs a snapshot take effect between what comes before and after them. Whenever a group
-// is durable, durable is told the token of its latest Persist. The first error ends the work.
-func WriteAll(w Writer, effects []replica.Effect, durable func(token uint64)) error {
+// is durable, durable is told the token of its latest Persist. groupBytes bounds the entries of a
+// group, as limits.GroupBytesMax says. The first error ends the work.
+func WriteAll(w Writer, effects []replica.Effect, groupBytes int, durable func(token uint64)) error {
 	var g group
 	for _, e := range effects {
-		if endsGroup(e) || g.full(e) {
+		if endsGroup(e) || g.full(e, groupBytes) {
 			if err := g.write(w, durable); err != nil {
 				return err
 			}
@@ -65,9 +62,9 @@ type group struct {
 }
 
 // full reports whether the effect has no room in the group, so that others hear soon of what is in it.
-func (g *group) full(e replica.Effect) bool {
+func (g *group) full(e replica.Effect, bytesMax int) bool {
 	p, persists := e.(replica.Persist)
-	return persists && g.bytes > 0 && g.bytes+size(p) > GroupBytesMax
+	return persists && g.bytes > 0 && g.bytes+size(p) > bytesMax
 }
 
 func size(p replica.Persist) int {

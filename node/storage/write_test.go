@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"senkei/node/kv"
+	"senkei/node/limits"
 	"senkei/node/raft"
 	"senkei/node/replica"
 	"senkei/node/storage"
@@ -62,7 +63,7 @@ func TestWritesAreDoneTogetherAsFarAsTheirMeaningAllows(t *testing.T) {
 	stage, compact := replica.Stage{Number: 3}, replica.Compact{Meta: raft.SnapshotMeta{Index: 8}}
 	installs := replica.Persist{Token: 5, Install: &raft.Install{}}
 	long := func(token uint64) replica.Effect {
-		return replica.Persist{Token: token, Entries: []raft.Entry{{Data: make([]byte, storage.GroupBytesMax/2)}}}
+		return replica.Persist{Token: token, Entries: []raft.Entry{{Data: make([]byte, limits.GroupBytesMax/2)}}}
 	}
 	for says, c := range map[string]struct {
 		effects []replica.Effect
@@ -84,7 +85,7 @@ func TestWritesAreDoneTogetherAsFarAsTheirMeaningAllows(t *testing.T) {
 	} {
 		t.Run(says, func(t *testing.T) {
 			r := &recorder{fails: c.fails}
-			err := storage.WriteAll(r, c.effects, r.durable)
+			err := storage.WriteAll(r, c.effects, limits.GroupBytesMax, r.durable)
 			require.Equal(t, c.want, r.calls)
 			if c.fails != "" {
 				require.ErrorIs(t, err, errRefused)
@@ -96,7 +97,9 @@ func TestWritesAreDoneTogetherAsFarAsTheirMeaningAllows(t *testing.T) {
 }
 
 func TestAnEffectThatIsNoWriteIsAMistakeOfTheDriver(t *testing.T) {
-	require.Panics(t, func() { _ = storage.WriteAll(&recorder{}, []replica.Effect{replica.Note{}}, func(uint64) {}) })
+	require.Panics(t, func() {
+		_ = storage.WriteAll(&recorder{}, []replica.Effect{replica.Note{}}, limits.GroupBytesMax, func(uint64) {})
+	})
 }
 
 // TestWritesTogetherLeaveWhatTheyLeaveOneByOne compares both on writes drawn at random.
@@ -106,7 +109,7 @@ func TestWritesTogetherLeaveWhatTheyLeaveOneByOne(t *testing.T) {
 		var effects []replica.Effect
 		do := func(e replica.Effect) {
 			effects = append(effects, e)
-			require.NoError(t, storage.WriteAll(single, []replica.Effect{e}, func(uint64) {}))
+			require.NoError(t, storage.WriteAll(single, []replica.Effect{e}, limits.GroupBytesMax, func(uint64) {}))
 		}
 		t.Repeat(map[string]func(t *rapid.T){
 			"persist": func(t *rapid.T) {
@@ -129,7 +132,7 @@ func TestWritesTogetherLeaveWhatTheyLeaveOneByOne(t *testing.T) {
 				do(replica.Compact{Meta: storagetest.Meta(single.Extent().Applied, 1)})
 			},
 			"write": func(t *rapid.T) {
-				require.NoError(t, storage.WriteAll(together, effects, func(uint64) {}))
+				require.NoError(t, storage.WriteAll(together, effects, limits.GroupBytesMax, func(uint64) {}))
 				effects = nil
 				require.Equal(t, storagetest.Load(t, single), storagetest.Load(t, together))
 			},

@@ -46,10 +46,7 @@ type disk struct {
 
 func newDisk(w *World, s *server) *disk {
 	d := &disk{w: w, server: s, medium: w.program.medium(), trouble: map[cluster.DiskTrouble]int{}}
-	d.durable = func(number uint64) {
-		s.written = true
-		w.enter(s, input{kind: isDurable, number: number})
-	}
+	d.durable = func(number uint64) { w.enter(s, input{kind: isDurable, number: number}) }
 	return d
 }
 

@@ -11,19 +11,19 @@
 //	server.go    a node slot and the server in it: lives, inbox, one step of its code
 //	program.go   what servers run, as the rest of the package knows it: program, code, question, medium
 //	reference.go the program that is the reference node
+//	shelf.go     what the disks of that node hold
 //	own.go       the program that is a machine.Node
 //	ownmembers.go who belongs to a cluster of such nodes
 //	network.go   links: delay, loss, order, and what faults do to them
+//	echoes.go    old messages that come again at the worst moment
 //	disk.go      a disk beside its server: syncs, crashes, rot
 //	clock.go     clocks that drift and jump
 //	client.go    clients and their operations
 //	deaths.go    servers that die in the middle of a write
-//	peace.go     what a server owes a leader that it hears
-//	leading.go   what a leader owes the others
 //	leases.go    how long leases of keys last
-//	handover.go  what a leader owes clients and others while it hands over
-//	again.go     what servers do again for nothing
 //	visitors.go  clients beside the workload's, judged by the invariants alone
+//	operator.go  a careless administrator
+//	edges.go     the requests with which it tries the limits of the node
 //	faults.go    what faults do: kill, pause, cut, disturb
 //	members.go   changes of the members, transfers, replacements
 //	duty.go      what a server of the reference node owes while faults last
@@ -34,6 +34,7 @@
 //	meddle.go    what only a simulation can do: lose or keep one message, end one wait
 //	view.go      one moment of the world, for people who watch
 //	runtime.go   Runtime and Cluster: the world as a cluster.Cluster
-//	invariants/  the rules that the reference node keeps, judged at every step
+//	invariants/  the rules that a cluster of the reference node keeps, judged after every step
+//	steps/       the rules for each single step of such a server
 //	rules/       the rules of the Raft paper, judged by what any node tells of itself
 package sim

@@ -24,6 +24,8 @@ const (
 	drawResume                      // when a server that was paused hears another one
 	drawDeath                       // whether a server dies while it writes, and how
 	drawVisitor                     // what a visitor asks, and whom
+	drawCareless                    // what the careless operator does
+	drawEcho                        // which old messages come again
 )
 
 // draw returns 64 random bits for a key.

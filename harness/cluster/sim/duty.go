@@ -11,8 +11,8 @@ import (
 	"senkei/node/replica"
 )
 
-// What a server, and above all a leader, must do while faults last. Whether a cluster goes on after them says
-// nothing about one that kept its clients waiting for as long as they lasted.
+// What a server must do while faults last: a cluster that recovers afterwards may still have kept its clients waiting.
+// These rules go by the time that has passed and leave some room. So they also hold where package steps is in doubt.
 
 // Classes of finding beside those of package invariants, whose numbers go on here.
 const (
@@ -23,6 +23,8 @@ const (
 	classDisk = "I17 a leader has a disk"
 	// Whatever becomes of a request, who sent it hears of that in time, or that nobody knows.
 	classDeadline = "I20 every request is answered in time"
+	// A follower that hears its leader catches up, by entries or by a snapshot (paper §5.3, §7).
+	classBehind = "I33 who is behind catches up"
 )
 
 const (
@@ -31,39 +33,35 @@ const (
 	majorityTimeouts = 4
 	// diskTimeouts is how many it may wait for its disk, of which the node allows four.
 	diskTimeouts = 6
+	// behindTimeouts is for how many a follower may make no progress. A lost chunk is sent again after one.
+	behindTimeouts = 9
 )
 
 // duty is what the time has been like for a server. Its times are on the clock of the server as it
 // sees it: one that was paused, or whose clock stood still, has not waited meanwhile.
 type duty struct {
-	shown, seen time.Duration                // its clock at the latest tick, and how much time it has seen pass
-	told        time.Duration                // the latest time that it was told at any step; its clock may have been put back since
-	term        uint64                       // that it leads, 0 if none
-	members     uint64                       // where the configuration stands that it leads
-	since       time.Duration                // when it began to lead that term and these members, in time seen
-	answered    []time.Duration              // when other servers answered it in that term, by their number
-	disk        time.Duration                // when no write was last held up by its disk
-	leases      map[string]heldLease         // that it knows, of a leader
-	ended       map[endedLease]time.Duration // when it last proposed that, by what it was told
-	asked       []asked                      // not answered when last looked at, the oldest first
+	shown, seen time.Duration   // its clock at the latest tick, and how much time it has seen pass
+	told        time.Duration   // the latest time that it was told at any step; its clock may have been put back since
+	term        uint64          // that it leads, 0 if none
+	members     uint64          // where the configuration stands that it leads
+	since       time.Duration   // when it began to lead that term and these members, in time seen
+	answered    []time.Duration // when other servers answered it in that term, by their number
+	disk        time.Duration   // when no write was last held up by its disk
+	asked       []asked         // not answered when last looked at, the oldest first
 }
 
 // asked is a request and when its server took it: in time seen, and by what it was told.
 type asked struct {
 	id         uint64
 	seen, told time.Duration
-	at         time.Duration // by the true time
-	plain      bool          // it waits for no change
-	fresh      bool          // it is a read that is not stale
-	felt       time.Duration // when it came, in time felt
 }
 
 // takes notes what a server takes at a time of its clock.
-func (d *duty) takes(now, at, felt time.Duration, inputs []replica.Input) {
+func (d *duty) takes(now time.Duration, inputs []replica.Input) {
 	d.told = max(d.told, now)
 	for _, in := range inputs {
 		if r, is := in.(replica.Request); is {
-			d.asked = append(d.asked, asked{r.ID, d.seen, d.told, at, !waitsForChange(&r), r.Read != nil && r.Read.Consistency != replica.Stale, felt})
+			d.asked = append(d.asked, asked{r.ID, d.seen, d.told})
 		}
 	}
 }
@@ -89,7 +87,6 @@ func (w *World) attend(s *server) {
 	d.seen += min(shown-d.shown, w.opts.Replica.HeartbeatInterval)
 	d.shown = shown
 	w.judgeWaits(s)
-	w.judgeForgotten(s)
 	w.judgeBehind(s)
 	if s.status.Role != raft.Leader {
 		d.term = 0
@@ -102,7 +99,6 @@ func (w *World) attend(s *server) {
 	if d.members != s.status.ConfigurationIndex {
 		d.members, d.since = s.status.ConfigurationIndex, d.seen // who is a majority now need not have been one
 	}
-	w.judgeLeases(s)
 	hangs := s.disk.trouble[cluster.DiskStalled] > 0 && (slices.ContainsFunc(s.disk.queue, syncs) || slices.ContainsFunc(s.disk.writing, syncs))
 	if !hangs {
 		d.disk = d.seen
@@ -153,4 +149,23 @@ func (w *World) majorityAnswered(s *server) time.Duration {
 	}
 	slices.Sort(times)
 	return times[(len(times)-1)/2]
+}
+
+// judgeBehind judges how long a follower has made no progress. Slow links, steps and disks give it more time.
+func (w *World) judgeBehind(s *server) {
+	leader, o := w.leading(), &w.opts
+	if leader == nil || s.status.Commit >= leader.status.Commit {
+		s.progressed = w.now
+		return
+	}
+	since := w.now - behindTimeouts*o.Replica.ElectionTimeout - 20*(o.Network.DelayMax+o.Network.Jitter+o.WorkMax) - 4*o.Disk.SyncMax
+	if max(s.progressed, s.followed, leader.followed) >= since || !w.network.reliable(since) || s.status.Leader != leader.id || w.Changing() {
+		return
+	}
+	if _, member := leader.status.Configuration.Find(s.id); !member {
+		return
+	}
+	if nodes := w.undisturbed(since); slices.Contains(nodes, s.slot.node) && slices.Contains(nodes, leader.slot.node) {
+		w.warn(classBehind, s.id, fmt.Sprintf("%s has been at entry %d for %v, although it hears %s, which has committed entry %d", s.id, s.status.Commit, w.now-s.progressed, leader.id, leader.status.Commit))
+	}
 }

@@ -97,13 +97,9 @@ func (w *World) drain(s *server) {
 		d := dice(draw(w.seed, drawResume, uint64(s.number), uint64(in.from.number), s.steps))
 		w.Call(w.now+d.between(0, w.opts.Network.DelayMax), func() {
 			if s.life == life {
-				s.peace.excused, s.peace.courted = true, true
 				w.enter(s, in)
 			}
 		})
-	}
-	if len(kept) < len(s.inbox) {
-		s.peace.spokeAs, s.peace.spokeIn = "", 0 // it has not heard them yet
 	}
 	s.inbox = kept
 }

@@ -5,22 +5,14 @@ import (
 	"time"
 
 	"senkei/node/kv"
-	"senkei/node/limits"
 )
 
-// classLease: a key with a lease goes by itself, not before its time by the leader's clock is up and soon after it
-// (the contract of package kv).
+// classLease: the lease of a key lasts as long as it says by the true time, whichever leader ends it. Package steps judges
+// the rest of this rule.
 const classLease = "I26 a lease lasts and ends"
 
-const (
-	// leaseTimeouts is how many election timeouts a leader has beyond that. It may lead a while without a majority or a
-	// disk.
-	leaseTimeouts = majorityTimeouts + diskTimeouts
-	// leaseAttempts is how often it may propose the end in vain, because too much waits already.
-	leaseAttempts = 4
-	// clocksApart is by how many percent two clocks of which nobody has taken hold may differ in speed.
-	clocksApart = 11
-)
+// clocksApart is by how many percent two undisturbed clocks may differ in speed.
+const clocksApart = 11
 
 // leases are those that are in force after the entries up to applied.
 type leases struct {
@@ -67,44 +59,6 @@ func (w *World) clocksGoOn(since time.Duration) bool {
 		}
 	}
 	return true
-}
-
-// heldLease is a lease as a leader knows it, and since when in time that it has seen.
-type heldLease struct {
-	since uint64
-	seen  time.Duration
-}
-
-// roomy reports whether a leader can write and send as much as it usually can. Otherwise the end of a lease may wait for
-// long, behind what clients write, or be refused.
-func (w *World) roomy() bool {
-	b := w.opts.Replica.Bounds.Usual()
-	usual := limits.Bounds{Sessions: b.Sessions, SessionBytes: b.SessionBytes, Events: b.Events, Open: b.Open}
-	return b == usual.Usual()
-}
-
-// judgeLeases judges how long a leader lets leases last.
-func (w *World) judgeLeases(s *server) {
-	d := &s.duty
-	if len(w.leases.of) == 0 || d.term == 0 || !w.roomy() {
-		clear(d.leases)
-		return
-	}
-	if d.leases == nil {
-		d.leases = map[string]heldLease{}
-	}
-	for key, l := range w.leases.of {
-		held, known := d.leases[key]
-		if !known || held.since != l.since {
-			d.leases[key] = heldLease{l.since, d.seen}
-			continue
-		}
-		within := l.lasts + leaseTimeouts*w.opts.Replica.ElectionTimeout + leaseAttempts*w.opts.Replica.RequestTimeout
-		if lasts := d.seen - held.seen; lasts > within && s.status.Applied >= w.leases.applied {
-			w.warn(classLease, s.id, fmt.Sprintf("%s led for %v and did not end the lease of key %q from entry %d on, which lasts %v", s.id, lasts, key, l.since, l.lasts))
-			return
-		}
-	}
 }
 
 // LeasesOver reports whether every lease that visitors took has ended.

@@ -27,6 +27,8 @@ type Network struct {
 	Late     int           `json:"late,omitempty"`
 	LateBy   time.Duration `json:"late_by,omitempty"`
 	LateKind string        `json:"late_kind,omitempty"`
+	// Echo is the chance for each old message to come again when its receiver restarts, or gets another role or term.
+	Echo int `json:"echo,omitempty"`
 	// CutsSpare lets a cut link deliver what is under way on it already.
 	CutsSpare bool `json:"cuts_spare,omitempty"`
 }
@@ -54,7 +56,6 @@ type network struct {
 	rules [][]rule // by the numbers of the slots: from, to
 	// hampered is until when some message is under way that comes unusually late, or when the latest was lost.
 	hampered time.Duration
-	muted    time.Duration // the same of what servers send each other for clients
 }
 
 func newNetwork(w *World, cfg Network, slots int) *network {
@@ -105,7 +106,7 @@ func (n *network) send(from, to *server, p packet, describe func() (kind, text s
 		return
 	}
 	if f.at > n.w.now+n.cfg.DelayMax+n.cfg.Jitter {
-		n.hamper(p, f.at)
+		n.hampered = max(n.hampered, f.at)
 	}
 	n.w.queue.push(f.at, event{kind: onPacket, server: to, from: from, packet: p})
 	if f.again > 0 {
@@ -121,15 +122,8 @@ type fate struct {
 
 // lose notes a message that does not arrive, and why.
 func (n *network) lose(p packet, why string) {
-	n.hamper(p, n.w.now)
+	n.hampered = max(n.hampered, n.w.now)
 	n.w.trace.lost(p, why)
-}
-
-func (n *network) hamper(p packet, until time.Duration) {
-	n.hampered = max(n.hampered, until)
-	if p.message == nil {
-		n.muted = max(n.muted, until)
-	}
 }
 
 // repaired is of how many messages in 10,000 the loss, or a long delay, is made good within an election timeout or two.
@@ -212,9 +206,10 @@ func (n *network) arrive(e *event) {
 	default:
 		n.w.trace.arrived(n.w.now, e.packet)
 		to.duty.answers(e.from, e.packet.message)
-		to.peace.hears(e.from, e.packet.message, to.status.Term)
-		to.followers.acknowledges(e.from, e.packet.message, to.status.Term, to.peace.felt)
+		if n.cfg.Echo > 0 {
+			n.remember(e.from, to, e.packet)
+		}
 		n.w.digest(uint64(to.number), e.packet.data)
-		n.w.enter(to, input{kind: isPacket, from: e.from, data: e.packet.data})
+		n.w.enter(to, input{kind: isPacket, from: e.from, data: e.packet.data, message: e.packet.message, errand: e.packet.errand})
 	}
 }

@@ -54,11 +54,13 @@ type code interface {
 
 // input is something that a server's code reacts to.
 type input struct {
-	kind   inputKind
-	from   *server // of a packet
-	data   []byte  // of a packet
-	number uint64  // of the write that is durable
-	asked  any     // of a request, as question.put returns it
+	kind    inputKind
+	from    *server // of a packet
+	data    []byte  // of a packet, and what it holds
+	message *raft.Message
+	errand  replica.Errand
+	number  uint64 // of the write that is durable
+	asked   any    // of a request, as question.put returns it
 }
 
 type inputKind uint8

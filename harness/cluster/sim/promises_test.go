@@ -18,7 +18,7 @@ var ruleInDocs = regexp.MustCompile(`(?m)^\|.*\| (I\d+) ([^|]+) \|$`)
 
 func TestTheListOfPromisesNamesEveryRuleAndNoOther(t *testing.T) {
 	rules := map[string]string{}
-	for _, pattern := range []string{"*.go", "invariants/*.go"} {
+	for _, pattern := range []string{"*.go", "invariants/*.go", "steps/*.go"} {
 		files, err := filepath.Glob(pattern)
 		require.NoError(t, err)
 		for _, file := range files {

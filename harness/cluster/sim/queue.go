@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"senkei/node/raft"
+	"senkei/node/replica"
 )
 
 // eventKind says what happens. The frequent kinds are not closures, because a run has tens
@@ -32,10 +33,11 @@ type event struct {
 // packet is a message on its way between servers.
 type packet struct {
 	data    []byte
-	message *raft.Message // what data holds, if it is one of raft's
-	named   string        // the kind of any other, if its sender tells it
-	traced  int           // its position in the trace, if there is one
-	number  uint64        // of all that the link took, from 1
+	message *raft.Message  // what data holds, if it is one of raft's
+	errand  replica.Errand // the same, if it is another message of the reference node
+	named   string         // the kind of any other, if its sender tells it
+	traced  int            // its position in the trace, if there is one
+	number  uint64         // of all that the link took, from 1
 	sent    time.Duration
 }
 

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"senkei/harness/cluster/sim/invariants"
+	"senkei/harness/cluster/sim/steps"
 	"senkei/harness/systems/reference"
 	"senkei/history"
 	"senkei/node/raft"
 	"senkei/node/replica"
-	"senkei/node/storage"
 	"senkei/node/storage/memory"
 )
 
@@ -30,7 +30,9 @@ func newReferenceNode(w *World) *referenceNode {
 	return &referenceNode{w: w, ledger: invariants.New(founding, w.opts.Replica.SnapshotMargin, w.opts.Replica.Bounds), founding: founding}
 }
 
-func (p *referenceNode) medium() medium { return &shelf{Store: memory.New()} }
+func (p *referenceNode) medium() medium {
+	return &shelf{Store: memory.New(), groupBytes: p.w.opts.Replica.Bounds.Usual().GroupBytes}
+}
 
 func (p *referenceNode) found(s *server) error {
 	return shelfOf(s).Bootstrap(replica.Founding(p.founding))
@@ -52,9 +54,8 @@ func (p *referenceNode) start(s *server, now time.Duration) (code, error) {
 		return nil, err
 	}
 	s.status, s.duty = r.Status(), duty{shown: now, told: now}
-	s.peace, s.followers = peace{ticked: now, vote: found.Hard.Vote}, followers{}
 	p.ledger.Started(s.id, found, disk)
-	return &referenceLife{program: p, server: s, replica: r}, nil
+	return &referenceLife{program: p, server: s, replica: r, judge: steps.New(cfg, found, r, now)}, nil
 }
 
 func (p *referenceNode) broken() *Finding {
@@ -88,27 +89,47 @@ type referenceLife struct {
 	program *referenceNode
 	server  *server
 	replica *replica.Replica
+	judge   *steps.Judge
 	inputs  []replica.Input // of the latest step
+	judged  []steps.Input   // the same for the judge
 	effects []replica.Effect
 }
 
 func (l *referenceLife) step(now time.Duration, inputs []input) {
 	w, s := l.program.w, l.server
 	for i := range inputs {
-		l.inputs = append(l.inputs, worded(&inputs[i]))
+		in := &inputs[i]
+		_, invalid := in.asked.(malformed)
+		l.inputs = append(l.inputs, worded(in))
+		l.judged = append(l.judged, steps.Input{Input: l.inputs[i], Message: in.message, Errand: in.errand, Malformed: invalid})
 	}
 	if w.judges() {
-		s.peace.takes(max(now, s.duty.told), w.opts.Replica.HeartbeatInterval, l.inputs)
-		s.duty.takes(now, w.now, s.peace.felt, l.inputs)
+		s.duty.takes(now, l.inputs)
 	}
-	before := s.status
+	commit, last, leader, term := s.status.Commit, s.status.LastIndex, s.status.Leader, s.status.Term
 	l.effects = l.replica.Step(now, l.inputs...)
-	clear(l.inputs)
-	l.inputs = l.inputs[:0]
 	s.status = l.replica.Status()
+	if s.status.Leader != leader || s.status.Term != term {
+		s.followed = w.now
+	}
+	if s.status.Commit != commit || s.status.LastIndex != last {
+		s.progressed = w.now
+	}
 	l.program.ledger.Stepped(s.id, l.effects, s.status)
-	if w.judges() {
-		l.program.judgeStep(s, &before, l.effects)
+	l.judgeStep(now)
+	l.inputs, l.judged = l.inputs[:0], l.judged[:0]
+}
+
+// judgeStep looks for the first broken rule that does no harm by itself, as long as nothing worse was found.
+func (l *referenceLife) judgeStep(now time.Duration) {
+	w, ledger := l.program.w, l.program.ledger
+	if !w.judges() || w.slight != nil || ledger.Broken() != nil {
+		return
+	}
+	if v := ledger.Slight(); v != nil {
+		w.warn(v.Invariant+" "+v.Name, v.Server, v.Text)
+	} else if b := l.judge.Stepped(now, l.judged, l.effects); b != nil {
+		w.warn(b.Rule, l.server.id, b.Text)
 	}
 }
 
@@ -123,10 +144,15 @@ func worded(in *input) replica.Input {
 		return replica.Persisted{Token: in.number}
 	case isTimeOut:
 		return replica.TimeOut{}
-	default:
-		return in.asked.(replica.Input)
 	}
+	if m, is := in.asked.(malformed); is {
+		return replica.Request(m)
+	}
+	return in.asked.(replica.Input)
 }
+
+// malformed is a request that breaks a limit on purpose.
+type malformed replica.Request
 
 func (l *referenceLife) act() {
 	l.program.w.trace.notes(l.program.w.now, l.server, l.effects)
@@ -140,7 +166,7 @@ func (l *referenceLife) carryOut(e replica.Effect) {
 	switch e := e.(type) {
 	case replica.Send:
 		if to := w.byID[e.To]; to != nil {
-			w.network.send(s, to, packet{data: e.Data, message: e.Message}, func() (kind, text string) { return replica.Describe(e) })
+			w.network.send(s, to, packet{data: e.Data, message: e.Message, errand: e.Errand}, func() (kind, text string) { return replica.Describe(e) })
 		}
 	case replica.Persist, replica.Stage, replica.Compact, replica.Apply:
 		if a, is := e.(replica.Apply); is && w.judges() {
@@ -162,34 +188,14 @@ func (l *referenceLife) inside() replica.Inside { return l.replica.Inside() }
 
 func (l *referenceLife) end() { l.program.ledger.Stopped(l.server.id) }
 
-// shelf is the medium of such a server.
-type shelf struct {
-	*memory.Store
-	effects []replica.Effect // of the latest write
-}
-
-func shelfOf(s *server) *shelf { return s.disk.medium.(*shelf) }
-
-func (m *shelf) write(writes []any, durable func(uint64)) error {
-	for _, w := range writes {
-		m.effects = append(m.effects, w.(replica.Effect))
-	}
-	err := storage.WriteAll(m.Store, m.effects, durable)
-	clear(m.effects)
-	m.effects = m.effects[:0]
-	return err
-}
-
-func (m *shelf) unsynced() int      { return m.Unsynced() }
-func (m *shelf) powerLoss(kept int) { m.PowerLoss(kept) }
-
 // referenceQuestion is a step of an operation, or what an administrator asks.
 type referenceQuestion struct {
-	program *referenceNode
-	step    reference.Step
-	request replica.Request
-	floor   uint64 // what was acknowledged to anybody when the operation began
-	process history.Process
+	program   *referenceNode
+	step      reference.Step
+	request   replica.Request
+	floor     uint64 // what was acknowledged to anybody when the operation began
+	process   history.Process
+	malformed bool
 }
 
 func (p *referenceNode) ask(process history.Process, in history.Input) (question, error) {
@@ -223,7 +229,9 @@ func (q *referenceQuestion) begin() {
 
 func (q *referenceQuestion) put(s *server, id uint64) any {
 	r := q.request
-	r.ID = id
+	if r.ID = id; q.malformed {
+		return malformed(r)
+	}
 	q.program.ledger.Requested(s.id, r, q.floor)
 	return r
 }

@@ -33,6 +33,7 @@ type server struct {
 	disk   *disk
 	clock  clock
 	links  []*link // to other servers, by number
+	echoes []echo  // old messages that may come again
 	life   int     // counts starts and stops
 
 	code   code           // nil while it is down
@@ -48,10 +49,7 @@ type server struct {
 	steps     uint64
 
 	duty       duty
-	peace      peace
-	followers  followers
 	followed   time.Duration          // when it last got another leader or term
-	written    bool                   // a write has ended since the latest step
 	progressed time.Duration          // when it last got entries or a chunk, or needed none
 	lastID     uint64                 // of the requests in this life
 	waiting    map[uint64]func(reply) // takes the reply, by ID of the request
@@ -70,6 +68,7 @@ func (w *World) start(s *server) error {
 	w.trace.moment(w.now, s, "restart", "starts")
 	d := dice(draw(w.seed, drawTick, uint64(s.number), uint64(s.life), 0))
 	w.queue.push(w.now+d.between(0, w.opts.Tick), event{kind: onTick, server: s, life: s.life})
+	w.network.echo(s)
 	return nil
 }
 
@@ -148,7 +147,7 @@ func (w *World) step(s *server) {
 	inputs := s.inbox
 	s.inbox, s.spare = s.spare[:0], inputs
 	w.current = s
-	code, role, commit := s.code, s.status.Role, s.status.Commit
+	code, role, term, commit := s.code, s.status.Role, s.status.Term, s.status.Commit
 	code.step(s.clock.at(w.now), inputs)
 	clear(inputs)
 	w.current = nil
@@ -158,6 +157,9 @@ func (w *World) step(s *server) {
 		if w.opts.Elected != nil {
 			w.opts.Elected(s.slot.node, s.status.Term)
 		}
+	}
+	if s.status.Role != role || s.status.Term != term {
+		w.network.echo(s)
 	}
 	s.steps++
 	if w.opts.WorkMax > 0 {

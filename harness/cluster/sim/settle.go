@@ -73,7 +73,7 @@ func (w *World) Settle(core []history.NodeID) error {
 	w.service.over = true
 	w.network.clear(len(w.slots))
 	w.network.cfg.Loss, w.network.cfg.Duplicate, w.network.cfg.Reorder, w.network.cfg.Late = 0, 0, 0, 0
-	w.opts.Clients.Loss = 0
+	w.network.cfg.Echo, w.opts.Clients.Loss = 0, 0
 	var between []cluster.Link
 	for i, n := range outside {
 		for _, m := range w.opts.Nodes {

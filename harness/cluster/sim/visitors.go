@@ -18,6 +18,8 @@ type Visitors struct {
 	Every time.Duration `json:"every"` // the mean time from one request to the next
 	// Sessions lets them number their commands, and begin new sessions all the time.
 	Sessions bool `json:"sessions,omitempty"`
+	// Operator is the mean time between the visits of a careless operator; 0 means that none comes.
+	Operator time.Duration `json:"operator,omitempty"`
 }
 
 // visitor is one of them.
@@ -52,6 +54,9 @@ func (w *World) visit(v Visitors) {
 		one := &visitor{w: w, program: program, number: i, slot: i % len(w.slots)}
 		d := one.dice()
 		w.Call(d.between(0, v.Every), one.ask)
+	}
+	if v.Operator > 0 {
+		w.Call(v.Operator, (&operator{w: w}).work)
 	}
 }
 

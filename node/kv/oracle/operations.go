@@ -9,7 +9,6 @@ import (
 	"strconv"
 
 	"senkei/node/kv"
-	"senkei/node/limits"
 )
 
 // state is what a store holds after one entry, and what a command has changed since. The changes
@@ -77,7 +76,7 @@ func (s state) change(o kv.TxnOp) kv.Result {
 		return s.remove(o.Key)
 	case kv.Append:
 		value := found(held).Value + o.Value
-		if len(value) > limits.ValueBytesMax {
+		if len(value) > s.store.bounds.ValueBytes {
 			return kv.Result{Code: kv.TooLarge}
 		}
 		return s.put(o.Key, kv.Item{Value: value})
@@ -137,7 +136,7 @@ func (s state) transact(t *kv.Txn) kv.Result {
 		for _, item := range one.Items {
 			sizeBytes += len(item.Key) + len(item.Item.Value)
 		}
-		if sizeBytes > limits.ResultBytesMax || items > limits.RangeItemsMax {
+		if sizeBytes > s.store.bounds.ResultBytes || items > s.store.bounds.RangeItems {
 			one.Code = kv.ResultTooLarge
 		}
 		if one.Code != kv.Done {
@@ -202,7 +201,7 @@ func (s state) read(q kv.Query) kv.Result {
 		}
 		n := len(result.Items)
 		sizeBytes += len(key) + len(item.Value)
-		if n == cmp.Or(q.Limit, limits.RangeItemsMax) || n > 0 && sizeBytes > limits.RangeBytesMax {
+		if n > 0 && (n == q.Limit || n == s.store.bounds.RangeItems || sizeBytes > s.store.bounds.RangeBytes) {
 			result.More = true
 			break
 		}

@@ -4,6 +4,7 @@ import (
 	"maps"
 
 	"senkei/node/kv"
+	"senkei/node/limits"
 )
 
 // Store is what a store must hold after each entry of the log. It forgets nothing but sessions.
@@ -11,9 +12,8 @@ type Store struct {
 	applied  uint64
 	keys     map[string][]version
 	sessions map[string]session // by client
-	limit    int                // of sessions
-	bytesMax int                // of all of them
-	bytes    int                // Invariant: what all of them take
+	bounds   limits.Bounds      // none is 0
+	bytes    int                // Invariant: what all sessions take
 	hash     uint64             // Invariant: the sum of the hashes of all sessions and latest items
 }
 
@@ -31,9 +31,9 @@ type session struct {
 	bytes int
 }
 
-// New returns an empty store that keeps at most so many sessions, and bytes of them.
-func New(sessions, bytes int) *Store {
-	return &Store{keys: map[string][]version{}, sessions: map[string]session{}, limit: sessions, bytesMax: bytes}
+// New returns an empty store with these limits.
+func New(b limits.Bounds) *Store {
+	return &Store{keys: map[string][]version{}, sessions: map[string]session{}, bounds: b.Usual()}
 }
 
 // Applied is the index of the latest entry.
@@ -93,7 +93,7 @@ func (s *Store) remember(client string, latest kv.Session) {
 	next := session{latest, hashSession(client, &latest), len(client) + resultBytes(&latest.Result)}
 	s.hash, s.bytes = s.hash+next.hash, s.bytes+next.bytes
 	s.sessions[client] = next
-	for len(s.sessions) > s.limit || s.bytes > s.bytesMax {
+	for len(s.sessions) > s.bounds.Sessions || s.bytes > s.bounds.SessionBytes {
 		oldest := client
 		for other := range maps.Keys(s.sessions) {
 			if s.sessions[other].Index < s.sessions[oldest].Index {

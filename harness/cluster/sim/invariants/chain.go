@@ -34,7 +34,7 @@ type committed struct {
 }
 
 func newChain(founding *raft.Entry, b limits.Bounds) chain {
-	store := oracle.New(b.Sessions, b.SessionBytes)
+	store := oracle.New(b)
 	store.Apply(nil)
 	return chain{
 		entries: []committed{{}, {entry: entry{founding.Term, hash(founding)}}},
@@ -90,7 +90,7 @@ func (l *Ledger) extend(sv *server, index uint64, e entry) {
 			l.chain.expired = index
 		}
 		c.write = l.writes.committed(index, command, e.hash, result, effective)
-		l.judgeAsked(sv, index, command, e.hash)
+		l.judgeAsked(sv, command, e.hash)
 		if effective && command.Client != "" {
 			l.judgeRefused(sv, command)
 		}

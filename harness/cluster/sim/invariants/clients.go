@@ -138,6 +138,10 @@ func (l *Ledger) answered(sv *server, r *replica.Reply) {
 	}
 	delete(sv.open, r.ID)
 	switch req := &q.request; {
+	case r.Err != nil && r.Result.Code >= kv.TooLarge && req.Watch == nil: // the store could not carry the command out
+		l.judgeWrite(sv, &req.Command, &r.Result)
+	case r.Err != nil && r.Err.Definite && req.Command.Client == "" && req.Command.Op != 0:
+		l.judgeAsked(sv, &req.Command, hashOf(&req.Command))
 	case r.Err != nil && r.Err.Definite && req.Command.Client != "":
 		a := l.writes.attempt(&req.Command)
 		if a.refused++; r.Err.Code == replica.SessionExpired || r.Err.Code == replica.StaleSequence {
@@ -184,9 +188,11 @@ func (l *Ledger) judgeWatch(sv *server, w *kv.Watch, result *kv.Result) {
 // for (the contract of package replica).
 var promptWatches = rule{"I35", "watches hear at once"}
 
-// judgeWatches judges the watches that are open after a step in which something was applied.
+// judgeWatches judges the watches that are open after a step in which one came, or something was applied.
 func (l *Ledger) judgeWatches(sv *server) {
+	sv.watched, sv.newWatch = false, false
 	for id, q := range sv.open {
+		sv.watched = sv.watched || q.request.Watch != nil
 		if q.request.Watch == nil || q.request.Watch.After >= sv.applied {
 			continue
 		}
@@ -251,7 +257,7 @@ func (l *Ledger) judgeResult(sv *server, c *kv.Command, w *write, result *kv.Res
 }
 
 func (l *Ledger) judgeNameless(sv *server, c *kv.Command, result *kv.Result) {
-	key := hash(&raft.Entry{Kind: raft.Command, Data: kv.Encode(*c)})
+	key := hashOf(c)
 	fitting := l.writes.nameless[key]
 	for i := range fitting {
 		if w := &fitting[i]; sameCommand(&w.command, c) && sameResult(&w.effects[0].result, result) {
@@ -262,6 +268,9 @@ func (l *Ledger) judgeNameless(sv *server, c *kv.Command, result *kv.Result) {
 	}
 	l.fail(trueReplies, sv, "%s answered a %s of key %q with %s, which no committed entry explains", sv.id, c.Op, c.Key, fields(*result))
 }
+
+// hashOf is the hash of an entry that holds the command.
+func hashOf(c *kv.Command) uint64 { return hash(&raft.Entry{Kind: raft.Command, Data: kv.Encode(*c)}) }
 
 // sameCommand reports whether two valid commands are the same.
 func sameCommand(a, b *kv.Command) bool {
@@ -303,16 +312,17 @@ func fields(v any) string {
 	return "{" + strings.Join(set, ", ") + "}"
 }
 
-// I32, asked for as often as done: no command is committed more often than clients brought it to a server,
-// whatever the network repeats (paper §8). Only the leader's own end of a lease was asked for by nobody.
+// I32, asked for as often as done: no command is committed more often than clients brought it to a server, whatever the
+// network repeats (paper §8). A request without a session that was refused for certain does not count. Only the leader's own
+// end of a lease was asked for by nobody.
 var askedFor = rule{"I32", "asked for as often as done"}
 
-// judgeAsked judges an entry that becomes committed.
-func (l *Ledger) judgeAsked(sv *server, index uint64, c *kv.Command, hash uint64) {
+// judgeAsked uses up one request for a command, which was committed or refused for certain.
+func (l *Ledger) judgeAsked(sv *server, c *kv.Command, hash uint64) {
 	if c.Op == kv.Expire {
 		return
 	}
 	if l.asked[hash]--; l.asked[hash] < 0 {
-		l.warn(askedFor, sv, "%s committed a %s of key %q at entry %d once more than clients had asked for it", sv.id, c.Op, c.Key, index)
+		l.warn(askedFor, sv, "%s committed or refused a %s of key %q once more than clients had asked for it", sv.id, c.Op, c.Key)
 	}
 }

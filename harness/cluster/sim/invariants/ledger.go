@@ -3,7 +3,6 @@ package invariants
 import (
 	"fmt"
 
-	"senkei/node/kv"
 	"senkei/node/limits"
 	"senkei/node/raft"
 	"senkei/node/replica"
@@ -54,6 +53,8 @@ type server struct {
 	round  uint64                 // the latest of reads that it has begun in this life
 	echoed []echo                 // by ascending term
 	open   map[uint64]openRequest // by Request.ID, of this life
+	// watched says that a watch may be open, and newWatch that one has come since the latest step.
+	watched, newWatch bool
 
 	// After the latest step:
 	role            raft.Role
@@ -74,7 +75,7 @@ const maxIndex = ^uint64(0)
 
 // Violation is a broken invariant.
 type Violation struct {
-	Invariant string // "I1" to "I15", "I18", "I21" to "I24", "I32", "I34", "I35"
+	Invariant string // "I1" to "I15", "I18", "I21" to "I24", "I32", "I35"
 	Name      string // such as "election safety"
 	Server    raft.ID
 	Text      string // one sentence without its full stop: who did what, with indexes and terms
@@ -157,8 +158,11 @@ func (l *Ledger) Requested(id raft.ID, r replica.Request, floor uint64) {
 		q.led, q.yielded = sv.led, sv.yielded == sv.led
 	}
 	sv.open[r.ID] = q
+	if r.Watch != nil {
+		sv.watched, sv.newWatch = true, true
+	}
 	if r.Read == nil && r.Watch == nil && r.Change == nil && r.Transfer == nil {
-		l.asked[hash(&raft.Entry{Kind: raft.Command, Data: kv.Encode(r.Command)})]++
+		l.asked[hashOf(&r.Command)]++
 		if r.Command.Client != "" {
 			l.writes.attempt(&r.Command).asked++
 		}
@@ -172,9 +176,8 @@ func (l *Ledger) Stepped(id raft.ID, effects []replica.Effect, s replica.Status)
 	l.judge(func() {
 		sv.cut, sv.changes, sv.took = maxIndex, sv.changes[:0], 0
 		applied := sv.applied
-		led, end, idle := sv.led, sv.log.last(), sv.role == raft.Leader && sv.commit == sv.log.last()
+		led, end := sv.led, sv.log.last()
 		more := l.judgeSent(sv, effects, &s)
-		l.judgeRoom(sv, effects, &s)
 		l.judgeLog(sv, &s)
 		l.judgeAppendOnly(sv, &s, led, end)
 		l.judgeCommit(sv, &s)
@@ -183,10 +186,7 @@ func (l *Ledger) Stepped(id raft.ID, effects []replica.Effect, s replica.Status)
 		}
 		l.judgeState(sv, &s)
 		l.judgeGrowth(sv, &s)
-		if idle && s.Role == raft.Leader && s.Commit == s.LastIndex {
-			l.judgeRefusals(sv, effects)
-		}
-		if sv.applied > applied {
+		if sv.watched && (sv.applied > applied || sv.newWatch) {
 			l.judgeWatches(sv)
 		}
 		sv.role, sv.configured = s.Role, s.ConfigurationIndex

@@ -61,15 +61,3 @@ func (l *Ledger) judgeConfiguration(sv *server, s *replica.Status) {
 
 // sameServers reports whether two configurations are equal.
 func sameServers(a, b raft.Configuration) bool { return slices.Equal(a.Servers, b.Servers) }
-
-// MayCampaign reports whether a server votes by the latest configuration in its log or, until that is committed, by the one
-// before it: a server that is about to be removed may be the only one that holds the change (thesis §4.2.2).
-func (l *Ledger) MayCampaign(id raft.ID) bool {
-	sv := l.find(id)
-	for i := len(sv.log.configs) - 1; i >= 0; i-- {
-		if p := &sv.log.configs[i]; p.configuration.Voter(id) || p.index <= sv.commit {
-			return p.configuration.Voter(id)
-		}
-	}
-	return false
-}

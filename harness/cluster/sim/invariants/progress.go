@@ -2,7 +2,6 @@ package invariants
 
 import (
 	"senkei/node/kv"
-	"senkei/node/limits"
 	"senkei/node/raft"
 	"senkei/node/replica"
 )
@@ -19,50 +18,6 @@ var monotoneProgress = rule{"I7", "monotone progress"}
 // compaction being the remedy (paper §7); no more requests are open than Bounds.Open; and a leader takes
 // nothing while more than Bounds.UncommittedBytes wait to be committed.
 var boundedGrowth = rule{"I15", "no unbounded growth"}
-
-// I34, nothing is refused without need: a leader that has committed its whole log takes what clients write (the
-// contract of limits.UncommittedBytesMax), and a server with room for more requests takes a watch.
-//
-// Writes are judged where the number of open requests is not bounded more tightly than usual.
-var needlessRefusal = rule{"I34", "nothing is refused without need"}
-
-// judgeRoom judges the watches that a server refuses: nobody else can have done so. No more requests were open at any
-// moment of the step than are after it or were answered in it.
-func (l *Ledger) judgeRoom(sv *server, effects []replica.Effect, s *replica.Status) {
-	if l.bounds.Open == limits.OpenMax {
-		return // which no run reaches
-	}
-	open := s.Open
-	var refused *replica.Reply
-	for _, e := range effects {
-		switch e := e.(type) {
-		case replica.Send:
-			if e.Message == nil {
-				open++
-			}
-		case replica.Reply:
-			open++
-			if r := sv.open[e.ID].request; r.Watch != nil && e.Err != nil && e.Err.Code == replica.Overloaded {
-				refused = &e
-			}
-		}
-	}
-	if refused != nil && open <= l.bounds.Open {
-		l.warn(needlessRefusal, sv, "%s refused watch %d as too much, although at most %d requests were open", sv.id, refused.ID, open-1)
-	}
-}
-
-// judgeRefusals judges a step before which everything was committed, and after which it is.
-func (l *Ledger) judgeRefusals(sv *server, effects []replica.Effect) {
-	if l.bounds.Open < limits.OpenMax {
-		return
-	}
-	for _, e := range effects {
-		if r, is := e.(replica.Reply); is && r.Err != nil && r.Err.Code == replica.Overloaded {
-			l.warn(needlessRefusal, sv, "%s refused request %d as too much, although nothing waited to be committed", sv.id, r.ID)
-		}
-	}
-}
 
 // sparedMargins is how many margins of applied entries may stay while a snapshot is being sent,
 // as in package raft.

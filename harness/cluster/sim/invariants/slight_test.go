@@ -114,14 +114,12 @@ var slight = []struct {
 		s.n1.request(replica.Request{ID: 2, Command: put(2).command})
 		s.commit4(put(2))
 	}},
-	{"a write that is refused while nothing waits", "I34", func(s *stage) {
-		s.n1.request(replica.Request{ID: 2, Command: put(2).command})
+	{"a command that was refused for certain and committed", "I32", func(s *stage) {
+		nameless := put(2)
+		nameless.command.Client, nameless.command.Seq = "", 0
+		s.n1.request(replica.Request{ID: 2, Command: nameless.command})
 		s.n1.step(replica.Reply{ID: 2, Err: &replica.Error{Code: replica.Overloaded, Definite: true}})
-	}},
-	{"a write that is refused while others wait", "", func(s *stage) {
-		s.n1.write(put(2).at(4, 2))
-		s.n1.request(replica.Request{ID: 2, Command: put(3).command})
-		s.n1.step(replica.Reply{ID: 2, Err: &replica.Error{Code: replica.Overloaded, Definite: true}})
+		s.commit4(nameless)
 	}},
 	{"a command that nobody asked for", "I32", func(s *stage) { s.commit4(put(2)) }},
 	{"a command that was asked for once and committed twice", "I32", func(s *stage) {

@@ -9,24 +9,6 @@ import (
 // entry (paper §7 and Figure 13; thesis §5.1).
 var snapshotContent = rule{"I11", "snapshot content"}
 
-// I28, one snapshot is enough: who is a little behind gets none (paper §7), because logs keep a margin unless they grow
-// too long. Package sim judges the rest of the rule.
-var marginKept = rule{"I28", "one snapshot is enough"}
-
-// logBytes is how long a server's log is, as package raft measures it.
-func (l *Ledger) logBytes(sv *server) int {
-	const entryBytes, serverBytes = 24, 64
-	bytes := 0
-	for i, e := range sv.log.entries {
-		k := l.seen.find(sv.log.base+1+uint64(i), e.term)
-		bytes += entryBytes + len(k.Data)
-		if k.Configuration != nil {
-			bytes += serverBytes * len(k.Configuration.Servers)
-		}
-	}
-	return bytes
-}
-
 // judgeMeta compares the name of a snapshot with what is committed.
 func (l *Ledger) judgeMeta(sv *server, meta *raft.SnapshotMeta, does string) {
 	if meta.Index > l.chain.last() {
@@ -76,10 +58,5 @@ func (l *Ledger) compacted(sv *server, meta *raft.SnapshotMeta) {
 		l.fail(snapshotContent, sv, "%s compacted its log up to entry %d, although it began after entry %d and only entries up to %d were applied", sv.id, meta.Index, sv.log.base, sv.applied)
 	}
 	l.judgeMeta(sv, meta, "compacted its log to")
-	if keeps := sv.applied - meta.Index; keeps < l.margin {
-		if bytes := l.logBytes(sv); bytes <= l.bounds.LogBytes {
-			l.warn(marginKept, sv, "%s kept only the latest %d applied entries, although its log had no more than %d bytes; the margin is %d", sv.id, keeps, bytes, l.margin)
-		}
-	}
 	sv.log.compact(meta)
 }

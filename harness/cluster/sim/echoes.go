@@ -1,0 +1,54 @@
+package sim
+
+import "senkei/node/replica"
+
+// An old message does most harm right after its receiver has restarted, or has got another role or term. Random delays
+// seldom hit that moment. So the network keeps the latest message of each kind and sender, and repeats some of them then.
+
+// echo is a message that has reached a server.
+type echo struct {
+	from   *server
+	packet packet
+}
+
+// remember keeps a message in place of the one before of its kind and sender.
+func (n *network) remember(from, to *server, p packet) {
+	for i := range to.echoes {
+		if old := &to.echoes[i]; old.from == from && old.packet.sort() == p.sort() {
+			old.packet = p
+			return
+		}
+	}
+	to.echoes = append(to.echoes, echo{from, p})
+}
+
+// sort tells apart the kinds of the reference node's messages, and refusals from other answers.
+func (p *packet) sort() int {
+	switch p.errand.(type) {
+	case *replica.Forward:
+		return -1
+	case *replica.ReadIndexRequest:
+		return -2
+	case *replica.PeerReply:
+		return -3
+	}
+	if p.message == nil {
+		return 0
+	}
+	if p.message.Refused {
+		return 2*int(p.message.Type) + 1
+	}
+	return 2 * int(p.message.Type)
+}
+
+// echo repeats some of a server's old messages, most of them within a heartbeat interval.
+func (n *network) echo(to *server) {
+	w := n.w
+	d := dice(draw(w.seed, drawEcho, uint64(to.number), uint64(to.life), to.steps))
+	for _, old := range to.echoes {
+		if d.chance(n.cfg.Echo) {
+			within := w.opts.Replica.HeartbeatInterval << d.below(6) / 16
+			w.queue.push(w.now+d.between(0, within), event{kind: onPacket, server: to, from: old.from, packet: old.packet})
+		}
+	}
+}

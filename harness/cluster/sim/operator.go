@@ -1,0 +1,89 @@
+package sim
+
+import (
+	"fmt"
+
+	"senkei/node/kv"
+	"senkei/node/raft"
+	"senkei/node/replica"
+)
+
+// operator is a careless administrator. It asks any server at any time for transfers and for changes that leave the members
+// as they are, sends requests at and beyond the limits, and runs servers of an older version for a while. Faults never do
+// any of that, because they wait for a leader that is ready.
+type operator struct {
+	w   *World
+	nth uint64
+}
+
+// stranger is the name of a server that never was a member.
+const stranger raft.ID = "stranger"
+
+// work does a few things at one server, so that they meet there.
+func (o *operator) work() {
+	w := o.w
+	if w.service.over {
+		return
+	}
+	o.nth++
+	d := dice(draw(w.seed, drawCareless, 0, 0, o.nth))
+	w.Call(w.now+d.between(0, 2*w.opts.Visitors.Operator), o.work)
+	s := w.leading()
+	if s == nil || d.chance(3000) {
+		s = w.slots[d.below(len(w.slots))].server
+	}
+	for n := 1 + d.below(3); n > 0 && s.code != nil; n-- {
+		switch d.below(6) {
+		case 0:
+			o.transfer(s, &d)
+		case 1, 2:
+			o.change(s, &d)
+		case 3:
+			o.downgrade(s, &d)
+		default:
+			o.tryLimit(s, &d)
+		}
+	}
+}
+
+func (o *operator) transfer(s *server, d *dice) {
+	anyone := o.w.servers[d.below(len(o.w.servers))].id
+	to := []raft.ID{raft.None, raft.None, anyone, anyone, s.id, stranger}[d.below(6)]
+	o.w.ask(s, o.w.asks(replica.Request{Transfer: &replica.Transfer{To: to}, Forward: d.chance(5000)}), func(reply) {})
+}
+
+// change removes a stranger or the only server, or gives a member another address. The last is never forwarded: it might
+// arrive after a fault has removed that member.
+func (o *operator) change(s *server, d *dice) {
+	r := replica.Request{Change: &raft.Change{Kind: raft.RemoveServer, Server: raft.Server{ID: stranger}}, Forward: true}
+	switch members := s.status.Configuration.Servers; {
+	case d.chance(5000):
+	case len(o.w.slots) == 1:
+		r.Change.Server.ID = s.id
+	case s.status.Role == raft.Leader && !o.w.Changing():
+		member := raft.Server{ID: members[d.below(len(members))].ID, Addr: fmt.Sprintf("moved:%d", o.nth)}
+		r = replica.Request{Change: &raft.Change{Kind: raft.AddServer, Server: member}}
+	}
+	o.w.ask(s, o.w.asks(r), func(reply) {})
+}
+
+// downgrade tells a server that another one cannot read leases, and some election timeouts later that it can.
+func (o *operator) downgrade(s *server, d *dice) {
+	w, life := o.w, s.life
+	other := w.servers[d.below(len(w.servers))].id
+	tell := func(g kv.Generation) {
+		if s.life == life {
+			w.enter(s, input{kind: isRequest, asked: replica.Knows{Server: other, Commands: g}})
+		}
+	}
+	tell(kv.BeforeLeases)
+	w.Call(w.now+d.between(0, 3*w.opts.Replica.ElectionTimeout), func() { tell(kv.Newest) })
+}
+
+// tryLimit sends a request that is just within a limit of the node, or one that is just beyond it.
+func (o *operator) tryLimit(s *server, d *dice) {
+	over := d.below(2)
+	r := edges[d.below(len(edges))](over)
+	r.Forward = true
+	o.w.ask(s, &referenceQuestion{program: o.w.program.(*referenceNode), request: r, malformed: over == 1}, func(reply) {})
+}

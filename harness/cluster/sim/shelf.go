@@ -1,0 +1,54 @@
+package sim
+
+import (
+	"fmt"
+
+	"senkei/node/replica"
+	"senkei/node/storage"
+	"senkei/node/storage/memory"
+)
+
+// shelf is the medium of a server of the reference node. It also checks how storage.WriteAll groups the writes.
+type shelf struct {
+	*memory.Store
+	groupBytes int
+	effects    []replica.Effect // of the latest write
+}
+
+func shelfOf(s *server) *shelf { return s.disk.medium.(*shelf) }
+
+func (m *shelf) write(writes []any, durable func(uint64)) error {
+	var base uint64
+	m.effects = m.effects[:0]
+	for _, w := range writes {
+		m.effects = append(m.effects, w.(replica.Effect))
+		if c, is := w.(replica.Compact); is {
+			base = c.Meta.Index
+		}
+	}
+	if err := storage.WriteAll(m, m.effects, m.groupBytes, durable); err != nil {
+		return err
+	}
+	if kept := m.Extent().Base; kept < base {
+		return fmt.Errorf("the disk keeps the log after entry %d, although it was compacted up to entry %d", kept, base)
+	}
+	return nil
+}
+
+// Persist refuses a group that is too long. Only the first write with any data may exceed the bound.
+func (m *shelf) Persist(group []replica.Persist) error {
+	bytes := 0
+	for _, p := range group {
+		before := bytes
+		for i := range p.Entries {
+			bytes += len(p.Entries[i].Data)
+		}
+		if before > 0 && bytes > m.groupBytes {
+			return fmt.Errorf("one synced write holds %d bytes of entries; the limit is %d", bytes, m.groupBytes)
+		}
+	}
+	return m.Store.Persist(group)
+}
+
+func (m *shelf) unsynced() int      { return m.Unsynced() }
+func (m *shelf) powerLoss(kept int) { m.PowerLoss(kept) }

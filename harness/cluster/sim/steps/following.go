@@ -1,0 +1,109 @@
+package steps
+
+import (
+	"senkei/node/raft"
+	"senkei/node/replica"
+)
+
+const (
+	// A follower takes entries, commits and answers as Figure 2 says. A refusal carries a hint that skips a whole term
+	// (paper §5.3). While its disk is slow, the follower tells the leader that it still follows.
+	following = "I43 followers take entries and say so"
+	// A follower takes the chunks of a snapshot in order, and always says which one is due. So a transfer goes on where it
+	// stood after a lost message or a restart (Figure 13).
+	resumes = "I38 a snapshot goes on where it stood"
+)
+
+// fromLeader judges an Append or a chunk.
+func (j *Judge) fromLeader(o *outcome, m *raft.Message) {
+	if m.Term < o.term { // the answer deposes the sender
+		j.owe(following, raft.Message{Type: raft.AppendReply, To: m.From, Term: o.term, Refused: true, Match: m.Index})
+		return
+	}
+	o.follow(m.Term)
+	o.leader, o.waitsAnew = m.From, true
+	if m.Type == raft.Append {
+		j.takesEntries(m)
+	} else {
+		j.takesChunk(m)
+	}
+}
+
+func (j *Judge) takesEntries(m *raft.Message) {
+	b := j.before
+	reply := raft.Message{Type: raft.AppendReply, To: m.From, Term: m.Term, Round: m.Round}
+	last, commit := b.LastIndex, b.Commit
+	if m.Index >= b.base.Index && !b.holds(m.Index, m.LogTerm) {
+		reply.Refused, reply.Match = true, m.Index
+		reply.Index, reply.LogTerm = b.hint(m.Index, m.LogTerm)
+	} else {
+		j.answersEarly(reply)
+		end := m.Index + uint64(len(m.Entries))
+		if len(m.Entries) > 0 && end > b.base.Index && !b.holds(end, m.Entries[len(m.Entries)-1].Term) {
+			last = end
+		}
+		reply.Match = max(end, b.base.Index)
+		commit = max(commit, min(m.Commit, reply.Match))
+	}
+	j.owe(following, reply)
+	j.judgeLog(following, last, commit)
+}
+
+// judgeLog compares the end of the log and the commit index with what they must be.
+func (j *Judge) judgeLog(rule string, last, commit uint64) {
+	if a := j.after; a.LastIndex != last || a.Commit != commit {
+		j.fail(rule, "has %d entries, %d of them committed, after %s; it had to have %d and %d", a.LastIndex, a.Commit, j.cause(), last, commit)
+	}
+}
+
+// answersEarly owes an answer without a word about the log, if a write has taken a heartbeat interval and the disk does not
+// hang yet.
+func (j *Judge) answersEarly(reply raft.Message) {
+	waited := j.diskWaited()
+	lags, hangs := j.cfg.HeartbeatInterval, diskTimeouts*j.cfg.ElectionTimeout
+	if j.disk.durable.Term == reply.Term && waited.most >= lags && waited.least <= hangs {
+		j.owed = append(j.owed, owed{Message: reply, rule: following, optional: waited.least < lags || waited.most > hangs})
+	}
+}
+
+func (j *Judge) takesChunk(m *raft.Message) {
+	b, meta := j.before, m.Meta
+	done := raft.Message{Type: raft.AppendReply, To: m.From, Term: m.Term, Round: m.Round, Match: max(b.Commit, meta.Index)}
+	due := uint64(0)
+	if s := j.disk.staged; s.Meta.Index == meta.Index && s.Meta.Term == meta.Term {
+		due = s.Next
+	}
+	takes := meta.Index > b.Commit && m.Chunk == due
+	last, commit := b.LastIndex, b.Commit
+	switch {
+	case meta.Index <= b.Commit:
+		j.owe(resumes, done)
+	case takes && m.Last:
+		j.owe(resumes, done)
+		if commit = meta.Index; !b.holds(meta.Index, meta.Term) { // otherwise the entries after it stay (Figure 13, rule 6)
+			last = meta.Index
+		}
+	default:
+		next := raft.Message{Type: raft.SnapshotReply, To: m.From, Term: m.Term, Meta: meta, Chunk: due}
+		if takes {
+			next.Chunk++
+		}
+		j.owe(resumes, next)
+	}
+	if stages := has[replica.Stage](j.effects); stages && !takes {
+		j.fail(resumes, "took chunk %d of the snapshot of entry %d, although chunk %d was due", m.Chunk, meta.Index, due)
+	} else if takes && !stages {
+		j.fail(resumes, "did not take chunk %d of the snapshot of entry %d, which was due", m.Chunk, meta.Index)
+	}
+	j.judgeLog(resumes, last, commit)
+}
+
+// has reports whether there is an effect of this type.
+func has[T replica.Effect](effects []replica.Effect) bool {
+	for _, e := range effects {
+		if _, is := e.(T); is {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,70 @@
+package steps
+
+import (
+	"slices"
+
+	"senkei/node/raft"
+	"senkei/node/replica"
+)
+
+// A server sends no message and writes nothing that no rule asks for.
+const thrift = "I44 nothing is sent or written without need"
+
+// owed is a message that a server must send as a follower or a candidate.
+type owed struct {
+	raft.Message
+	rule     string
+	token    uint64 // it is due once this write is durable
+	optional bool   // the judge is in doubt whether it is owed
+}
+
+// owe notes a message. All but a pre-vote wait for the writes that are under way, because they may repeat what those hold.
+func (j *Judge) owe(rule string, m raft.Message) {
+	o := owed{Message: m, rule: rule}
+	if m.Type != raft.PreVote {
+		o.token = j.disk.begun
+	}
+	j.owed = append(j.owed, o)
+}
+
+// judgeOwed compares what was sent with what is due. After a write, or in a busy step, the server may also send answers
+// that were never noted as owed.
+func (j *Judge) judgeOwed() {
+	_, persisted := j.inputs[0].Input.(replica.Persisted)
+	due := func(o *owed) bool { return o.token <= j.disk.ended }
+	var stray *raft.Message
+	for _, m := range j.sent {
+		if m.Type == raft.Append || m.Type == raft.Snapshot || m.Type == raft.TimeoutNow {
+			continue // a leader's
+		}
+		i := 0
+		for i < len(j.owed) && !(due(&j.owed[i]) && same(&j.owed[i].Message, m)) {
+			i++
+		}
+		if i < len(j.owed) {
+			j.owed = slices.Delete(j.owed, i, i+1)
+		} else {
+			stray = m
+		}
+	}
+	for i := len(j.owed) - 1; i >= 0; i-- {
+		switch o := &j.owed[i]; {
+		case o.optional:
+			j.owed = slices.Delete(j.owed, i, i+1)
+		case !due(o):
+		case stray != nil && stray.To == o.To:
+			j.fail(o.rule, "sent %s %s instead of %s", o.To, describe(stray), describe(&o.Message))
+		default:
+			j.fail(o.rule, "did not send %s %s", o.To, describe(&o.Message))
+		}
+	}
+	if stray != nil && !j.busy && !persisted {
+		j.fail(thrift, "sent %s %s after %s", stray.To, describe(stray), j.cause())
+	}
+}
+
+func same(a, b *raft.Message) bool {
+	return a.Type == b.Type && a.Match == b.Match && a.Round == b.Round && a.Term == b.Term && a.To == b.To &&
+		a.Index == b.Index && a.LogTerm == b.LogTerm && a.Refused == b.Refused && a.Transfer == b.Transfer && a.Chunk == b.Chunk &&
+		(a.Meta == nil || b.Meta != nil && a.Meta.Index == b.Meta.Index)
+}

@@ -1,0 +1,242 @@
+package steps
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"senkei/node/kv"
+	"senkei/node/raft"
+	"senkei/node/replica"
+)
+
+type kind uint8
+
+const (
+	isWrite kind = iota
+	isChange
+	isRead
+	isWatch
+	isTransfer
+)
+
+// request is one that a server has not answered yet.
+type request struct {
+	id   uint64  // of a client's, or the nonce of a peer's
+	from raft.ID // None for a client's
+	kind kind
+
+	consistency replica.Consistency
+	change      *raft.Change
+	to          raft.ID // of a transfer
+	after       uint64  // of a watch
+	passOn      bool    // a follower may pass it on
+	newer       bool    // servers from before leases cannot read it
+	malformed   bool
+	outlived    bool // it was forwarded to an earlier life of the server
+
+	deadline     time.Duration
+	stage        stage
+	index, round uint64
+	nonce        uint64 // under which it was passed on last
+	again        bool   // it is a read that has begun again, so that the reply of an earlier leader may still count
+	waited       bool   // it has had a reason to wait for a leader
+	twin         bool   // another open request has its name, so that answers cannot be told apart
+}
+
+func (q *request) String() string {
+	name := [...]string{"write", "change of the members", "read", "watch", "transfer"}[q.kind]
+	if q.from != raft.None {
+		return fmt.Sprintf("a %s from %s", name, q.from)
+	}
+	return fmt.Sprintf("a %s (request %d)", name, q.id)
+}
+
+// answer is the reply to a client or a peer.
+type answer struct {
+	replica.Reply
+	from  raft.ID
+	index uint64 // the read index, for a peer
+	taken bool
+}
+
+// requests are a server's open requests, and what it must remember of closed ones.
+type requests struct {
+	open    []request
+	born    uint64 // the term in which this life began
+	senders map[sender]*forwards
+	older   map[raft.ID]bool // the servers that cannot read leases
+	recent  []time.Duration  // the deadlines that have not passed, of all requests and of those for a read index
+
+	// Of the step that is judged:
+	answers []answer
+	passed  []replica.Send // errands that no request has claimed yet
+	replies []*replica.PeerReply
+	claimed uint64 // requests have claimed the entries up to here
+	sure    bool   // the server was in the state of its after view whenever it started a request
+}
+
+// sender is one life of a server that forwards.
+type sender struct {
+	id    raft.ID
+	first uint64
+}
+
+type forwards struct {
+	latest uint64
+	seen   map[uint64]bool
+}
+
+func newRequests(found *replica.Disk) requests {
+	return requests{born: found.Hard.Term, senders: map[sender]*forwards{}, older: map[raft.ID]bool{}}
+}
+
+// judgeRequests follows every open request through the step.
+func (j *Judge) judgeRequests() {
+	r := &j.requests
+	j.gather()
+	still := r.open[:0]
+	for i := range r.open {
+		q := &r.open[i]
+		a := r.answerTo(q)
+		j.advance(q, a)
+		if a == nil {
+			still = append(still, *q)
+		}
+	}
+	r.open = still
+	for len(r.recent) > 0 && j.ticked && r.recent[0] <= j.clock {
+		r.recent = r.recent[1:]
+	}
+	// A request has a row in three tables at most, and none for long after its deadline.
+	switch a := j.after; {
+	case a.Open != len(r.open):
+		j.fail(forgotten, "has %d open requests, but owes %d answers", a.Open, len(r.open))
+	case a.Tracked > 3*len(r.recent):
+		j.fail(growth, "keeps %d rows about requests, although only %d are recent", a.Tracked, len(r.recent))
+	}
+}
+
+// gather collects the requests that came in the step, and what the server answered and passed on.
+func (j *Judge) gather() {
+	r, b, a := &j.requests, j.before, j.after
+	r.answers, r.passed, r.replies, r.claimed = r.answers[:0], r.passed[:0], r.replies[:0], b.LastIndex
+	reconfigured := a.ConfigurationIndex != b.ConfigurationIndex
+	r.sure = !(j.changed && reconfigured)
+	if j.busy {
+		r.sure = a.standing() == b.standing() && a.Transferring == b.Transferring && !reconfigured && !j.mayHaveLostLeader()
+	}
+	if j.changed && slices.ContainsFunc(r.open, func(q request) bool { return q.stage == unknown && q.kind <= isChange }) {
+		r.sure = false // it may have taken an entry or an errand that seems to be another request's
+	}
+	for i := range j.inputs {
+		j.admit(&j.inputs[i])
+	}
+	asked := 0
+	for _, e := range j.effects {
+		switch e := e.(type) {
+		case replica.Reply:
+			r.answers = append(r.answers, answer{Reply: e})
+		case replica.Send:
+			switch m := e.Errand.(type) {
+			case *replica.PeerReply:
+				one := answer{Reply: replica.Reply{ID: m.Nonce, Result: m.Result, Err: m.Err}, from: e.To, index: m.Index}
+				if m.Configuration != nil {
+					one.Configuration = *m.Configuration
+				}
+				r.answers = append(r.answers, one)
+			case *replica.ReadIndexRequest:
+				asked++
+				r.passed, r.recent = append(r.passed, e), append(r.recent, j.clock+j.cfg.RequestTimeout)
+			case *replica.Forward:
+				r.passed = append(r.passed, e)
+			}
+		}
+	}
+	if asked > 2 { // one for reads by lease, one for the others
+		j.fail(shares, "asked its leader for a read index %d times in one step", asked)
+	}
+}
+
+// mayHaveLostLeader reports whether a busy follower may have lost its leader and heard it again within the step.
+func (j *Judge) mayHaveLostLeader() bool {
+	timesOut := func(in Input) bool { return in.Input == replica.TimeOut{} }
+	return j.busy && j.ticked && j.before.Role != raft.Leader && (j.before.Wait <= j.passed || slices.ContainsFunc(j.inputs, timesOut))
+}
+
+// admit notes an input that concerns requests.
+func (j *Judge) admit(in *Input) {
+	r := &j.requests
+	var q request
+	switch x := in.Input.(type) {
+	case replica.Knows:
+		r.older[x.Server], r.sure = x.Commands < kv.WithLeases, r.sure && !j.busy
+		return
+	case replica.Request:
+		q = request{id: x.ID, change: x.Change, passOn: x.Forward && x.Transfer == nil, newer: newer(&x.Command), malformed: in.Malformed}
+		switch {
+		case x.Read != nil:
+			q.kind, q.consistency = isRead, x.Read.Consistency
+		case x.Watch != nil:
+			q.kind, q.after = isWatch, x.Watch.After
+		case x.Transfer != nil:
+			q.kind, q.to = isTransfer, x.Transfer.To
+			r.sure = r.sure && !(j.busy && j.ticked) // one transfer may end and the next begin
+		}
+	case replica.Received:
+		switch m := in.Errand.(type) {
+		case *replica.Forward:
+			if j.repeated(x.From, m) {
+				return
+			}
+			q = request{id: m.Nonce, from: x.From, change: m.Change, newer: m.Command != nil && newer(m.Command), outlived: m.Term <= r.born}
+		case *replica.ReadIndexRequest:
+			if q = (request{id: m.Nonce, from: x.From, kind: isRead}); m.Lease {
+				q.consistency = replica.Lease
+			}
+			for i := range r.open {
+				if other := &r.open[i]; other.id == q.id && other.from == q.from {
+					other.twin, q.twin = true, true
+				}
+			}
+		case *replica.PeerReply:
+			r.replies = append(r.replies, m)
+			return
+		default:
+			return
+		}
+	default:
+		return
+	}
+	if q.change != nil {
+		q.kind = isChange
+	}
+	q.deadline = j.clock + j.cfg.RequestTimeout
+	r.open, r.recent = append(r.open, q), append(r.recent, q.deadline)
+}
+
+func newer(c *kv.Command) bool { return c.Lease != 0 || c.Op == kv.Renew }
+
+// repeated reports whether the server must ignore a forward: it has seen it before, or one that is far ahead of it.
+func (j *Judge) repeated(from raft.ID, m *replica.Forward) bool {
+	f := j.requests.senders[sender{from, m.First}]
+	if f == nil {
+		f = &forwards{seen: map[uint64]bool{}}
+		j.requests.senders[sender{from, m.First}] = f
+	}
+	number := m.Nonce - m.First
+	repeated := f.seen[number] || number+uint64(j.cfg.Bounds.Forwards) <= f.latest
+	f.latest, f.seen[number] = max(f.latest, number), true
+	return repeated
+}
+
+// answerTo returns the answer that a request got in the step, or nil.
+func (r *requests) answerTo(q *request) *answer {
+	for i := range r.answers {
+		if a := &r.answers[i]; !a.taken && a.ID == q.id && a.from == q.from {
+			a.taken = true
+			return a
+		}
+	}
+	return nil
+}

@@ -1,0 +1,97 @@
+package steps
+
+import (
+	"time"
+
+	"senkei/node/raft"
+)
+
+const (
+	// A leader answers a read only after a majority has answered a round that began after the read came (thesis §6.4).
+	confirmedReads = "I24 confirmed reads"
+	// A leader begins a round as soon as it may, and answers a read as soon as its round is confirmed and its index applied.
+	readsGoOn = "I37 reads go on"
+	// Reads that come during a round share the next one. Only a heartbeat lets a round begin before the last one is
+	// confirmed, because messages may be lost.
+	shares = "I39 reads share a round"
+	// A leader holds its lease from the beginning of a confirmed round for the length of the lease, unless it has asked
+	// another server to take over (thesis §6.4.1).
+	leaseHeld = "I50 a leader knows its lease"
+)
+
+// rounds are a leader's rounds of reads. After a change of the members it is in doubt which majority was counted.
+type rounds struct {
+	first     uint64          // the latest round before this term
+	begun     []time.Duration // when each later round began, on the server's clock
+	confirmed span[uint64]
+	leaseEnd  span[time.Duration]
+	forfeited bool // the leader has sent TimeoutNow
+	due       bool // a heartbeat interval has ended since the latest round began
+	wanted    bool // a read may have come since then
+
+	// Of the step that is judged:
+	echoed   bool // a peer has answered an Append
+	mayBegin bool // nothing kept a round from beginning
+}
+
+// judgeRounds judges when rounds begin, and whether the leader holds its lease.
+func (j *Judge) judgeRounds() {
+	b, a, l := j.before, j.after, j.lead
+	if l.echoed {
+		j.confirm(b.Round)
+	}
+	renews := j.cfg.Lease > 0 && l.beat
+	l.mayBegin = a.knowsCommit() && (l.due || l.confirmed.least >= b.Round)
+	l.wanted = l.wanted || j.changed
+	switch {
+	case a.Round == b.Round && renews && l.mayBegin:
+		j.fail(leaseHeld, "sent heartbeats that do not renew its lease")
+	case a.Round == b.Round:
+	case !l.wanted && !renews:
+		j.fail(thrift, "began a round of reads although no read waited")
+	case !l.due && l.confirmed.most < b.Round:
+		j.fail(shares, "began round %d of reads before round %d was confirmed", a.Round, b.Round)
+	case a.Round < b.Round || a.Round > b.Round+1 && !j.changed:
+		j.fail(shares, "went from round %d of reads to round %d in one step", b.Round, a.Round)
+	default:
+		for range a.Round - b.Round {
+			l.begun = append(l.begun, j.clock)
+		}
+		l.due, l.wanted = false, j.changed
+		j.confirm(a.Round)
+	}
+	switch {
+	case a.Lease && l.forfeited:
+		j.fail(leaseHeld, "relies on its lease after it has asked another server to take over")
+	case a.Lease && j.clock >= l.leaseEnd.most:
+		j.fail(leaseHeld, "relies on its lease, although no majority has confirmed a round that began in the last %v", j.cfg.Lease)
+	case !a.Lease && j.cfg.Lease > 0 && !l.forfeited && j.clock < l.leaseEnd.least:
+		j.fail(leaseHeld, "does not use its lease, which lasts for %v more", l.leaseEnd.least-j.clock)
+	}
+}
+
+// confirm counts which round a majority has answered. The leader itself has answered its own.
+func (j *Judge) confirm(own uint64) {
+	l := j.lead
+	answered := func(id raft.ID) uint64 {
+		if id == j.cfg.ID {
+			return own
+		}
+		return max(l.first, l.peer(id).round)
+	}
+	now := agreed(&j.after.Configuration, answered)
+	was := now
+	if j.before.ConfigurationIndex != j.after.ConfigurationIndex {
+		was = agreed(&j.before.Configuration, answered)
+	}
+	l.confirmed = span[uint64]{min(was, now), max(was, now)}
+	if j.cfg.Lease == 0 {
+		return
+	}
+	if round := l.confirmed.least; round > l.first {
+		l.leaseEnd.least = max(l.leaseEnd.least, l.begun[round-l.first-1]+j.cfg.Lease)
+	}
+	if round := l.confirmed.most; round > l.first {
+		l.leaseEnd.most = max(l.leaseEnd.most, l.begun[round-l.first-1]+j.cfg.Lease)
+	}
+}

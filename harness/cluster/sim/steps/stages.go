@@ -1,0 +1,275 @@
+package steps
+
+import (
+	"slices"
+
+	"senkei/node/kv"
+	"senkei/node/raft"
+	"senkei/node/replica"
+)
+
+const (
+	// A request is answered at the first tick after its time is up.
+	inTime = "I20 every request is answered in time"
+	// A request goes on as soon as it can: into the log, to the leader, or back to its client. After a change of leader, a
+	// write that was under way ends in doubt, and every other request begins again.
+	forgotten = "I31 no request is forgotten"
+	// A change of the members adds, updates or removes the server that it names, and is answered with the new members.
+	changes = "I51 members change as asked"
+)
+
+// stage is what a request waits for.
+type stage uint8
+
+const (
+	arrived    stage = iota // in this step
+	unknown                 // the judge is in doubt
+	parked                  // for a leader, or for the end of a transfer
+	proposed                // for its entry to be applied
+	forwarded               // for the leader's reply
+	asking                  // for the leader's read index
+	behind                  // for the state to reach that index
+	queued                  // for a round of reads to begin
+	confirming              // for a majority to answer its round, and for its index
+	handing                 // for another server to lead
+	watching
+)
+
+// expired reports whether the step has a tick at which the request's time was up.
+func (j *Judge) expired(q *request) bool { return j.ticked && j.clock >= q.deadline }
+
+// advance judges what became of a request in the step. Its answer a is nil if it is still open.
+func (j *Judge) advance(q *request, a *answer) {
+	r := &j.requests
+	if q.twin {
+		return
+	}
+	refusesToLead := func(m *replica.PeerReply) bool { return m.Err != nil && m.Err.Code == replica.NotLeader }
+	q.waited = q.waited || j.after.Leader == raft.None || j.after.Transferring != raft.None || slices.ContainsFunc(r.replies, refusesToLead)
+	if q.stage == arrived && j.judgeAdmission(q, a) {
+		return
+	}
+	q.again = q.again || q.kind == isRead && q.nonce != 0 && q.stage != asking
+	if q.kind != isWatch && q.stage != behind && (!r.sure || q.again && len(r.replies) > 0) {
+		q.stage = unknown
+	}
+	switch {
+	case a != nil && a.Err != nil:
+		j.judgeRefusal(q, a)
+	case a == nil && j.expired(q):
+		j.fail(inTime, "did not answer %s when its time was up", q)
+	case q.kind == isWatch:
+		if a != nil {
+			j.judgeWatch(q, &a.Result)
+		}
+		q.stage = watching
+	default:
+		j.move(q)
+		j.judgeEnd(q, a)
+	}
+}
+
+// move takes a request that was not refused to its next stage.
+func (j *Judge) move(q *request) {
+	b, a := j.before, j.after
+	if m := j.replyTo(q); m != nil && (q.stage == forwarded || q.stage == asking) {
+		switch {
+		case m.Err != nil && m.Err.Code == replica.NotLeader:
+			q.stage = parked
+		case m.Err != nil:
+			j.fail(forgotten, "did not pass the leader's error %q on to %s", m.Err.Code, q)
+		case q.stage == asking:
+			q.stage, q.index = behind, m.Index
+		default:
+			q.stage, q.index = behind, 0 // so the answer is due now
+		}
+	}
+	deposed := a.Role != raft.Leader || a.Term != b.Term
+	switch q.stage {
+	case arrived:
+		j.start(q)
+	case parked, asking:
+		if j.changed {
+			j.start(q)
+		}
+	case queued, confirming:
+		if deposed {
+			j.start(q)
+		}
+	case proposed, forwarded:
+		if j.changed && (q.stage == forwarded || deposed && q.index > a.Applied) {
+			j.fail(forgotten, "left %s open, although the leader that had it is gone", q)
+		}
+	}
+	if q.stage == queued {
+		j.joinRound(q)
+	}
+}
+
+// replyTo returns the first reply of the step to what was passed on for a request, or nil.
+func (j *Judge) replyTo(q *request) *replica.PeerReply {
+	for _, m := range j.requests.replies {
+		if m.Nonce == q.nonce {
+			return m
+		}
+	}
+	return nil
+}
+
+// start judges how a request is put on its way.
+func (j *Judge) start(q *request) {
+	a := j.after
+	if code := j.mustRefuse(q); code != "" {
+		j.fail(reasons, "did not refuse %s as %q", q, code)
+		return
+	}
+	switch {
+	case a.Leader == raft.None || a.Transferring != raft.None && q.kind <= isChange:
+		q.stage = parked
+	case a.Role != raft.Leader:
+		j.pass(q)
+	case q.kind == isTransfer:
+		if q.to != raft.None && q.to != a.Transferring || a.Transferring == raft.None {
+			j.fail(handOver, "was asked to hand over to %q, but hands over to %q", q.to, a.Transferring)
+		} else if q.to == raft.None && j.lead != nil {
+			j.judgeSuccessor(a.Transferring)
+		}
+		q.stage, q.to = handing, a.Transferring
+	case q.kind != isRead:
+		j.propose(q)
+	case q.consistency != replica.Lease || j.cfg.Lease == 0:
+		q.stage = queued
+	case j.busy || j.changed: // the lease may have begun or ended within the step
+		q.stage = unknown
+	case a.Lease:
+		q.stage, q.round, q.index = confirming, 0, a.Commit
+	default:
+		q.stage = queued
+	}
+}
+
+// pass finds the message that takes a request to the leader. Reads share theirs.
+func (j *Judge) pass(q *request) {
+	r, a := &j.requests, j.after
+	q.again = q.nonce != 0 && q.kind == isRead
+	for i, send := range r.passed {
+		if send.To != a.Leader {
+			continue
+		}
+		if m, is := send.Errand.(*replica.ReadIndexRequest); is && q.kind == isRead && m.Lease == (q.consistency == replica.Lease) {
+			q.stage, q.nonce = asking, m.Nonce
+			return
+		}
+		if m, is := send.Errand.(*replica.Forward); is && q.kind != isRead && m.Term == a.Term {
+			q.stage, q.nonce, r.passed = forwarded, m.Nonce, slices.Delete(r.passed, i, i+1)
+			return
+		}
+	}
+	j.fail(forgotten, "did not pass %s on to %s, the leader of term %d", q, a.Leader, a.Term)
+}
+
+// propose finds the entry of a write or a change. Package invariants judges what the entry of a write holds.
+func (j *Judge) propose(q *request) {
+	r, a := &j.requests, j.after
+	for _, e := range a.between(r.claimed, a.LastIndex) {
+		if e.Kind == raft.NoOp || (e.Kind == raft.Reconfigure) != (q.kind == isChange) {
+			continue
+		}
+		if j.ticked {
+			if _, ends := expiry(&e); ends {
+				continue
+			}
+		}
+		q.stage, q.index, r.claimed = proposed, e.Index, e.Index
+		if q.kind == isChange {
+			if want := changed(j.before.Configuration, q.change); !slices.Equal(e.Configuration.Servers, want) {
+				j.fail(changes, "changed the members to %+v instead of %+v", e.Configuration.Servers, want)
+			}
+		} else if waiting := j.uncommitted(a.Commit, e.Index-1); waiting > j.cfg.Bounds.UncommittedBytes {
+			j.fail(growth, "took %s while %d bytes were not committed; the limit is %d", q, waiting, j.cfg.Bounds.UncommittedBytes)
+		}
+		return
+	}
+	j.fail(forgotten, "leads, but did not add %s to its log", q)
+}
+
+// changed returns the servers after a change. A new server learns first, and a member keeps its vote.
+func changed(c raft.Configuration, change *raft.Change) []raft.Server {
+	named := change.Server
+	servers := slices.DeleteFunc(slices.Clone(c.Servers), func(s raft.Server) bool { return s.ID == named.ID })
+	if change.Kind == raft.RemoveServer {
+		return servers
+	}
+	named.Learner = !votes(&c, named.ID)
+	i := 0
+	for i < len(servers) && servers[i].ID < named.ID {
+		i++
+	}
+	return slices.Insert(servers, i, named)
+}
+
+// joinRound gives a read that waits on a leader the round that has begun.
+func (j *Judge) joinRound(q *request) {
+	b, a := j.before, j.after
+	switch {
+	case j.lead == nil || j.changed && a.Round > b.Round:
+		q.stage = unknown
+	case a.Round > b.Round:
+		q.stage, q.round, q.index = confirming, a.Round, a.Commit
+	case j.lead.mayBegin:
+		j.fail(readsGoOn, "did not ask the others whether it still leads, although %s waits", q)
+	}
+}
+
+// judgeEnd judges whether a request must have got its good answer now, and whether it may have. a is nil if it has not.
+func (j *Judge) judgeEnd(q *request, a *answer) {
+	v := j.after
+	var must, may bool
+	rule := forgotten
+	switch q.stage {
+	case unknown:
+		may = true
+	case proposed, behind:
+		must = q.index <= v.Applied
+	case handing:
+		must, rule = v.Leader == q.to, handOver
+		if a == nil && j.changed && v.Leader != raft.None && !must {
+			j.fail(handOver, "left %s to %s open, although %s leads", q, q.to, v.Leader)
+		}
+	case queued:
+		rule = confirmedReads
+	case confirming:
+		if rule = readsGoOn; a != nil {
+			rule = confirmedReads
+		}
+		may = j.lead == nil || q.index <= v.Applied && q.round <= j.lead.confirmed.most
+		must = j.lead != nil && q.index <= v.Applied && q.round <= j.lead.confirmed.least
+	}
+	switch {
+	case a == nil && must:
+		j.fail(rule, "did not answer %s, although nothing was left to wait for", q)
+	case a == nil:
+	case !must && !may:
+		j.fail(rule, "answered %s too early", q)
+	default:
+		j.judgeAnswer(q, a)
+	}
+}
+
+// judgeAnswer judges the parts of a good answer that package invariants cannot see.
+func (j *Judge) judgeAnswer(q *request, a *answer) {
+	v := j.after
+	switch {
+	case q.kind == isWrite && a.Result.Code != kv.Done:
+		j.fail(reasons, "answered %s without an error, although its result is %q", q, a.Result.Code)
+	case q.kind == isTransfer && a.Leader != v.Leader:
+		j.fail(handOver, "answered %s that %q leads, but %q does", q, a.Leader, v.Leader)
+	case q.kind == isRead && q.from != raft.None && q.stage == confirming && a.index != q.index:
+		j.fail(confirmedReads, "gave %s the read index %d instead of %d", q.from, a.index, q.index)
+	case q.kind == isChange:
+		s, adds := member(&a.Configuration, q.change.Server.ID), q.change.Kind == raft.AddServer
+		if len(a.Configuration.Servers) == 0 || adds != (s != nil) || adds && s.Addr != q.change.Server.Addr {
+			j.fail(changes, "answered %s about %s with the members %+v", q, q.change.Server.ID, a.Configuration.Servers)
+		}
+	}
+}

@@ -1,0 +1,141 @@
+package steps
+
+import (
+	"fmt"
+	"slices"
+	"sort"
+
+	"senkei/node/raft"
+	"senkei/node/replica"
+)
+
+// view is what a server held at one moment.
+type view struct {
+	replica.View
+	base raft.SnapshotMeta // where its log begins, by what it told its disk
+}
+
+// standing is a server's part in its term.
+type standing struct {
+	role         raft.Role
+	term         uint64
+	vote, leader raft.ID
+}
+
+func (s standing) String() string {
+	return fmt.Sprintf("a %s in term %d (vote %q, leader %q)", s.role, s.term, s.vote, s.leader)
+}
+
+func (v *view) standing() standing { return standing{v.Role, v.Term, v.Vote, v.Leader} }
+
+// between returns the entries after one index and up to another, as far as the log holds them.
+func (v *view) between(after, upTo uint64) []raft.Entry {
+	after, upTo = max(after, v.base.Index), min(upTo, v.LastIndex)
+	if upTo <= after {
+		return nil
+	}
+	return v.Entries[after-v.base.Index : upTo-v.base.Index]
+}
+
+// term returns the term of an entry, or 0 if the log does not hold it.
+func (v *view) term(index uint64) uint64 {
+	switch {
+	case index == v.base.Index:
+		return v.base.Term
+	case index < v.base.Index || index > v.LastIndex:
+		return 0
+	}
+	return v.Entries[index-v.base.Index-1].Term
+}
+
+func (v *view) holds(index, term uint64) bool {
+	return v.base.Index <= index && index <= v.LastIndex && v.term(index) == term
+}
+
+// behind reports whether a log that ends with this entry is less up-to-date than the server's (paper §5.4.1).
+func (v *view) behind(index, term uint64) bool {
+	own := v.term(v.LastIndex)
+	return term < own || term == own && index < v.LastIndex
+}
+
+// hint is the last entry that may agree with a log which has this term at this index (paper §5.3). An entry before the
+// base has no known term.
+func (v *view) hint(index, term uint64) (uint64, uint64) {
+	if index < v.base.Index || v.base.Term > term {
+		return min(index, v.base.Index-1), 0
+	}
+	held := v.between(0, index)
+	index = v.base.Index + uint64(sort.Search(len(held), func(i int) bool { return held[i].Term > term }))
+	return index, v.term(index)
+}
+
+// knowsCommit reports whether an entry of the current term is committed.
+func (v *view) knowsCommit() bool { return v.term(v.Commit) == v.Term }
+
+// mayChange reports whether a leader may begin a change of the members (thesis §4.1).
+func (v *view) mayChange() bool { return v.knowsCommit() && v.ConfigurationIndex <= v.Commit }
+
+// mayCampaign reports whether the server votes in the latest configuration, or in the latest that is committed: a server
+// that is being removed may be the only one that holds the change (thesis §4.2.2).
+func (v *view) mayCampaign() bool {
+	committed := &v.base.Configuration
+	for _, e := range v.between(0, v.Commit) {
+		if e.Configuration != nil {
+			committed = e.Configuration
+		}
+	}
+	return votes(&v.Configuration, v.ID) || votes(committed, v.ID)
+}
+
+// member returns a server of a configuration, or nil. The judge calls none of the node's functions, which may be wrong.
+func member(c *raft.Configuration, id raft.ID) *raft.Server {
+	for i := range c.Servers {
+		if c.Servers[i].ID == id {
+			return &c.Servers[i]
+		}
+	}
+	return nil
+}
+
+func votes(c *raft.Configuration, id raft.ID) bool {
+	s := member(c, id)
+	return s != nil && !s.Learner
+}
+
+// majority reports whether more than half of the voters pass a test.
+func majority(c *raft.Configuration, passes func(raft.ID) bool) bool {
+	return agreed(c, func(id raft.ID) uint64 {
+		if passes(id) {
+			return 1
+		}
+		return 0
+	}) == 1
+}
+
+// agreed is the highest value that a majority of the voters has reached.
+func agreed(c *raft.Configuration, value func(raft.ID) uint64) uint64 {
+	values := make([]uint64, 0, 8)
+	for i := range c.Servers {
+		if s := &c.Servers[i]; !s.Learner {
+			values = append(values, value(s.ID))
+		}
+	}
+	if len(values) == 0 {
+		return 0
+	}
+	slices.Sort(values)
+	return values[(len(values)-1)/2]
+}
+
+// size is what entries count for in the bounds of package limits.
+func size(entries []raft.Entry) int {
+	const entryBytes, serverBytes = 24, 64
+	bytes := 0
+	for i := range entries {
+		bytes += entryBytes + len(entries[i].Data)
+		if c := entries[i].Configuration; c != nil {
+			bytes += serverBytes * len(c.Servers)
+		}
+	}
+	return bytes
+}
