@@ -80,7 +80,7 @@ func sharpen(d *draft) {
 	}
 	rng, s := rand.New(rand.NewPCG(d.Seed, 6)), &d.Settings
 	s.Network.Echo = pick(rng, 0, 2000, 7000)
-	s.Visitors.Operator = s.ElectionTimeout * pick(rng, time.Duration(0), 1, 4)
+	s.Visitors.Operator = s.ElectionTimeout * pick(rng, time.Duration(0), 2, 8)
 	s.WorkMax = pick(rng, s.WorkMax, s.WorkMax, s.WorkMax, s.ElectionTimeout/8)
 	s.Disk.SyncMax = max(s.Disk.SyncMax, pick(rng, 0, 0, 0, s.ElectionTimeout/4))
 	if rng.IntN(2) == 0 {

@@ -149,7 +149,6 @@ func (w *World) step(s *server) {
 	w.current = s
 	code, role, term, commit := s.code, s.status.Role, s.status.Term, s.status.Commit
 	code.step(s.clock.at(w.now), inputs)
-	clear(inputs)
 	w.current = nil
 	w.trace.stepped(w.now, s, role, commit)
 	if s.status.Role == raft.Leader && s.status.Term > w.term {

@@ -84,15 +84,16 @@ func New(cfg replica.Config, found replica.Disk, node Node, now time.Duration) *
 // use after a breach.
 func (j *Judge) Stepped(now time.Duration, inputs []Input, effects []replica.Effect) *Breach {
 	j.begin(now, inputs, effects)
-	for _, judge := range [...]func(*Judge){
-		(*Judge).judgeWrites, (*Judge).judgeElections, (*Judge).judgeOwed, (*Judge).judgeLeader,
-		(*Judge).judgeKeyLeases, (*Judge).followKeys, (*Judge).judgeRequests, (*Judge).followDisk,
-	} {
-		if j.breach == nil { // each part relies on the parts before it
-			judge(j)
-		}
+	for i := 0; i < len(parts) && j.breach == nil; i++ {
+		parts[i](j)
 	}
 	return j.breach
+}
+
+// parts are what is judged of a step. Each relies on the parts before it.
+var parts = [...]func(*Judge){
+	(*Judge).judgeWrites, (*Judge).judgeElections, (*Judge).judgeOwed, (*Judge).judgeLeader,
+	(*Judge).judgeKeyLeases, (*Judge).followKeys, (*Judge).judgeRequests, (*Judge).followDisk,
 }
 
 // begin looks at the server, and lets the clocks go on.

@@ -40,7 +40,7 @@ type leadership struct {
 	// Of the step that is judged:
 	beat      bool   // a heartbeat interval was over
 	counted   bool   // an acknowledgement came, or a write ended
-	odd       bool   // a reply came that was old or refused
+	odd       bool   // a reply was old or refused, or an election timeout is over: the leader's report is worth its cost
 	delivered uint64 // snapshots that followers have acknowledged
 }
 
@@ -135,7 +135,7 @@ func (j *Judge) leaderTakes(in *Input) {
 func (j *Judge) leaderTicks() {
 	b, l := j.before, j.lead
 	if j.felt >= l.checkAt {
-		if l.checkAt = j.felt + j.cfg.ElectionTimeout; !j.hearsMajority() {
+		if l.checkAt, l.odd = j.felt+j.cfg.ElectionTimeout, true; !j.hearsMajority() {
 			j.fail(hasMajority, "went on leading term %d, although it had heard no majority for an election timeout", b.Term)
 		}
 	}

@@ -206,7 +206,7 @@ func (j *Judge) judgeSends() {
 	if sent := a.SnapshotsSent - j.before.SnapshotsSent; sent != l.delivered {
 		j.fail(resumes, "reports %d more snapshots as sent, but %d have arrived", sent, l.delivered)
 	}
-	if l.odd || l.beat {
+	if l.odd {
 		j.judgeReport()
 	}
 }

@@ -42,6 +42,7 @@ type request struct {
 	again        bool   // it is a read that has begun again, so that the reply of an earlier leader may still count
 	waited       bool   // it has had a reason to wait for a leader
 	twin         bool   // another open request has its name, so that answers cannot be told apart
+	answered     bool
 }
 
 func (q *request) String() string {
@@ -95,16 +96,15 @@ func newRequests(found *replica.Disk) requests {
 func (j *Judge) judgeRequests() {
 	r := &j.requests
 	j.gather()
-	still := r.open[:0]
 	for i := range r.open {
 		q := &r.open[i]
 		a := r.answerTo(q)
 		j.advance(q, a)
-		if a == nil {
-			still = append(still, *q)
-		}
+		q.answered = a != nil
 	}
-	r.open = still
+	if len(r.answers) > 0 {
+		r.open = slices.DeleteFunc(r.open, func(q request) bool { return q.answered })
+	}
 	for len(r.recent) > 0 && j.ticked && r.recent[0] <= j.clock {
 		r.recent = r.recent[1:]
 	}
