@@ -463,3 +463,34 @@ func TestAPanicOfANodeIsAFinding(t *testing.T) {
 	_, err := f.Status(t.Context(), "n1")
 	f.Error(err, "it is down")
 }
+
+func TestACarelessOperatorHandsOverAndLeavesTheMembersAsTheyAre(t *testing.T) {
+	f := start(t, func(o *Options) { o.Visitors.Operator = 200 * time.Millisecond })
+	f.pass(20 * time.Second)
+	f.must(f.Settle(f.Nodes()))
+	f.pass(3 * time.Second)
+	leader := f.leading().status
+	f.Greater(leader.Term, uint64(5))
+	f.Greater(leader.ConfigurationIndex, uint64(1))
+	f.Equal(3, leader.Configuration.Voters())
+	f.Len(leader.Configuration.Servers, 3)
+	f.Nil(f.Slight())
+}
+
+func TestOldMessagesComeAgainAfterARestart(t *testing.T) {
+	repeated := func(chance int) (n int) {
+		f := start(t, func(o *Options) { o.Network.Echo = chance })
+		f.must(f.Kill(t.Context(), "n1"))
+		f.pass(3 * time.Second)
+		f.must(f.Restart(t.Context(), "n1"))
+		f.pass(time.Second)
+		for _, m := range f.trace.Messages {
+			if m.To == "n1" && m.Arrived-m.At > 3*time.Second {
+				n++
+			}
+		}
+		return n
+	}
+	require.Zero(t, repeated(0))
+	require.NotZero(t, repeated(10_000))
+}

@@ -58,7 +58,7 @@ type step struct {
 	inputs  []Input
 	effects []replica.Effect
 	sent    []*raft.Message
-	busy    bool          // it had several inputs
+	busy    bool          // it had several inputs, or none
 	ticked  bool          // one of them was a tick
 	passed  time.Duration // on the clock felt
 	// changed says that the leader or the term changed, or that a transfer ended. The server then looks at its open requests
@@ -103,7 +103,7 @@ func (j *Judge) begin(now time.Duration, inputs []Input, effects []replica.Effec
 	j.node.Look(&a.View)
 	a.base = b.base
 	j.step = step{
-		inputs: inputs, effects: effects, sent: j.sent[:0], busy: len(inputs) > 1,
+		inputs: inputs, effects: effects, sent: j.sent[:0], busy: len(inputs) != 1,
 		changed: a.Leader != b.Leader || a.Term != b.Term || b.Transferring != raft.None && a.Transferring != b.Transferring,
 	}
 	j.clock = max(j.clock, now)

@@ -194,6 +194,6 @@ func (j *Judge) judgeWatch(q *request, found *kv.Result) {
 	case !full && found.Revision < j.before.Applied:
 		j.fail(watches, "ended %s at revision %d, although it had applied entry %d and the page had room", q, found.Revision, j.before.Applied)
 	case q.stage == arrived && q.after < j.keys.wasForgotten:
-		j.fail(growth, "still remembers the changes after revision %d, although they do not fit its bounds", q.after)
+		j.fail(watches, "answered %s from revision %d on, although it can know only the changes after revision %d", q, q.after, j.keys.wasForgotten)
 	}
 }

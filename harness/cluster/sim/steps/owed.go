@@ -30,7 +30,6 @@ func (j *Judge) owe(rule string, m raft.Message) {
 // judgeOwed compares what was sent with what is due. After a write, or in a busy step, the server may also send answers
 // that were never noted as owed.
 func (j *Judge) judgeOwed() {
-	_, persisted := j.inputs[0].Input.(replica.Persisted)
 	due := func(o *owed) bool { return o.token <= j.disk.ended }
 	var stray *raft.Message
 	for _, m := range j.sent {
@@ -58,7 +57,10 @@ func (j *Judge) judgeOwed() {
 			j.fail(o.rule, "did not send %s %s", o.To, describe(&o.Message))
 		}
 	}
-	if stray != nil && !j.busy && !persisted {
+	if stray == nil || j.busy {
+		return
+	}
+	if _, persisted := j.inputs[0].Input.(replica.Persisted); !persisted {
 		j.fail(thrift, "sent %s %s after %s", stray.To, describe(stray), j.cause())
 	}
 }

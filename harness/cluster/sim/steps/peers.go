@@ -2,6 +2,7 @@ package steps
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -321,7 +322,12 @@ func (j *Judge) judgeReport() {
 			InflightEntries: p.entries, InflightBytes: p.bytes, Heard: j.felt - p.heardAt,
 		}
 		if reported[i] != want {
-			j.fail(catchesUp, "believes %+v of a follower, but its replies say %+v", reported[i], want)
+			j.fail(catchesUp, "knows %s as (%s), but by its replies it is (%s)", p.id, describePeer(reported[i]), describePeer(want))
 		}
 	}
+}
+
+func describePeer(p raft.PeerStatus) string {
+	return fmt.Sprintf("%s, match %d, next %d, %d entries of %d bytes on their way, heard %v ago, learner %t",
+		p.State, p.Match, p.Next, p.InflightEntries, p.InflightBytes, p.Heard, p.Learner)
 }
