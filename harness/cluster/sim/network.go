@@ -39,6 +39,9 @@ type link struct {
 	sent  uint64        // messages so far
 	last  time.Duration // when the latest that keeps its order arrives
 	free  time.Duration // when it has carried all that was sent, while its bandwidth is limited
+	// second is the latest whole second in which it took a message, and sentBefore how many it had taken until then.
+	second     time.Duration
+	sentBefore uint64
 }
 
 // rule is what faults do to one direction between two slots.
@@ -88,10 +91,19 @@ func (n *network) link(from, to *server) *link {
 
 func (n *network) rule(from, to *server) *rule { return &n.rules[from.slot.number][to.slot.number] }
 
+// floodMessages is how many messages a server may send to another in one second. Servers that answer each message with two
+// would else fill the simulator's memory.
+const floodMessages = 50_000
+
 // send puts a message on its way, once, several times or not at all. describe words it for people.
 func (n *network) send(from, to *server, p packet, describe func() (kind, text string)) {
 	l := n.link(from, to)
-	l.sent++
+	if second := n.w.now / time.Second; second != l.second {
+		l.second, l.sentBefore = second, l.sent
+	}
+	if l.sent++; l.sent-l.sentBefore > floodMessages {
+		from.flooded = to
+	}
 	d := dice(draw(n.w.seed, drawPacket, uint64(from.number), uint64(to.number), l.sent))
 	p.number, p.sent = l.sent, n.w.now
 	p.traced = n.w.trace.sent(n.w.trace.send(n.w.now, from, to, describe))

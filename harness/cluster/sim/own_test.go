@@ -191,3 +191,13 @@ func TestNodesAreClosedWhenTheyAreGone(t *testing.T) {
 	f.must(f.Close())
 	f.Zero(open)
 }
+
+func TestNodesThatAnswerEachMessageWithTwoAreStopped(t *testing.T) {
+	f := startOwn(t, func(s machine.Start) machine.Node {
+		next := machine.Send{To: s.Members[(slices.Index(s.Members, s.ID)+1)%len(s.Members)], Data: []byte("again")}
+		return &lone{wrong: func(machine.Event) machine.Answer { return machine.Answer{Send: []machine.Send{next, next}} }}
+	})
+	f.pass(time.Second)
+	f.Equal("flood", f.Broken().Class)
+	f.Equal(f.Broken(), f.Died())
+}

@@ -36,11 +36,12 @@ type server struct {
 	echoes []echo  // old messages that may come again
 	life   int     // counts starts and stops
 
-	code   code           // nil while it is down
-	status replica.Status // after its latest step
-	paused bool
-	wiped  bool // it is gone for good, with its disk
-	share  int  // percent of a processor that it has; 0 is all of it
+	code    code           // nil while it is down
+	status  replica.Status // after its latest step
+	paused  bool
+	flooded *server // to which it has sent too many messages, if any
+	wiped   bool    // it is gone for good, with its disk
+	share   int     // percent of a processor that it has; 0 is all of it
 
 	inbox     []input
 	spare     []input // the inbox before
@@ -167,6 +168,10 @@ func (w *World) step(s *server) {
 	}
 	life := s.life
 	code.act()
+	if to := s.flooded; to != nil {
+		s.flooded = nil
+		w.die(s, "flood", fmt.Sprintf("%s sent %s more than %d messages in one second", s.id, to.id, floodMessages), "floods the network")
+	}
 	if s.life == life {
 		s.disk.proceed()
 	}

@@ -83,7 +83,7 @@ type World struct {
 	current *server   // the one whose code runs just now, if any
 	broken  *Finding
 	slight  *Finding // what does no harm by itself
-	died    *Finding // the first panic of a server, whatever was broken before
+	died    *Finding // the first panic or flood of a server, whatever was broken before
 	hash    uint64
 	events  int
 }
@@ -103,6 +103,8 @@ func (f Finding) Rule() string {
 	switch f.Class {
 	case "panic":
 		return "no node panics"
+	case "flood":
+		return "no node floods the network"
 	case "liveness":
 		return "a healed majority recovers"
 	}
@@ -180,7 +182,7 @@ func (w *World) Hash() uint64 { return w.hash }
 // one can see what clients get to see of it.
 func (w *World) Broken() *Finding { return w.broken }
 
-// Died returns the first panic of a server, or nil: what can be seen from outside.
+// Died returns the first panic or flood of a server, or nil: what can be seen from outside.
 func (w *World) Died() *Finding { return w.died }
 
 func (w *World) fail(class string, server raft.ID, text string) {
@@ -190,6 +192,16 @@ func (w *World) fail(class string, server raft.ID, text string) {
 			w.trace = nil
 		}
 	}
+}
+
+// die ends a server for a reason that can be seen from outside. short is the reason for the trace.
+func (w *World) die(s *server, class, text, short string) {
+	w.fail(class, s.id, text)
+	if w.died == nil {
+		w.died = &Finding{Class: class, Server: s.id, Node: s.slot.node, At: w.now, Text: text}
+	}
+	w.trace.moment(w.now, s, "crash", short)
+	w.crash(s, false)
 }
 
 // Slight returns the first broken one of the rules that do no harm by themselves, or nil. Whatever else is
@@ -241,12 +253,7 @@ func (w *World) advance(until time.Duration) {
 			if failure, is := r.(machine.Failure); is {
 				text = fmt.Sprintf("%s: %s", s.id, failure)
 			}
-			w.fail("panic", s.id, text)
-			if w.died == nil {
-				w.died = &Finding{Class: "panic", Server: s.id, Node: s.slot.node, At: w.now, Text: text}
-			}
-			w.trace.moment(w.now, s, "crash", fmt.Sprintf("panics: %v", r))
-			w.crash(s, false)
+			w.die(s, "panic", text, fmt.Sprintf("panics: %v", r))
 		}
 	}()
 	w.stepReady()
