@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"senkei/harness/cluster"
 	"senkei/harness/cluster/sim"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -52,7 +53,7 @@ func tight(rng *rand.Rand, d *draft) {
 		}
 		b.UncommittedBytes = pick(rng, 0, 300, 1000)
 	}
-	d.combined, d.rest = append(slices.Clip(allCombinations), leaderRemoved, receiverFallsSilent), pick(rng, time.Duration(1), 8)
+	d.combined, d.rest = append(slices.Clip(allCombinations), leaderRemoved, receiverFallsSilent, receiverWritesSlowly), pick(rng, time.Duration(1), 8)
 	sharpen(d)
 }
 
@@ -84,9 +85,18 @@ func sharpen(d *draft) {
 	s.WorkMax = pick(rng, s.WorkMax, s.WorkMax, s.WorkMax, s.ElectionTimeout/8)
 	s.Disk.SyncMax = max(s.Disk.SyncMax, pick(rng, 0, 0, 0, s.ElectionTimeout/4))
 	if rng.IntN(2) == 0 {
-		return
+		lowerMore(rng, d)
 	}
-	b := &s.Bounds
+	if s.WorkMax >= s.Tick && rng.IntN(2) == 0 { // a busy follower may then lose its leader and hear it again in one step
+		for at := s.ElectionTimeout; at < d.Safety; at += s.ElectionTimeout / 2 {
+			d.Interventions = append(d.Interventions, Intervention{At: at, Do: TimeOut, Node: pick(rng, d.Nodes...)})
+		}
+	}
+}
+
+// lowerMore lowers some of the limits that the profile has left alone.
+func lowerMore(rng *rand.Rand, d *draft) {
+	b := &d.Settings.Bounds
 	b.EventBytes = pick(rng, 0, 400)
 	b.Forwards = pick(rng, 0, 2, 8)
 	b.GroupBytes = pick(rng, 0, 30)
@@ -109,6 +119,17 @@ func receiverFallsSilent(c *combiner, at time.Duration) []nemesis.Step {
 		{At: at, For: away, Fault: nemesis.Kill{Targets: one}},
 		{At: at, For: c.between(600, 700), Fault: nemesis.Partition{Shape: nemesis.Isolate, Targets: one, Messages: []string{"Snapshot"}}},
 		{At: at + away + c.between(100, 200), For: c.between(1500, 2400), Fault: nemesis.Pause{Targets: one}},
+	}
+}
+
+// receiverWritesSlowly lets a server fall behind, and return with a disk so slow that the next snapshot comes before the first
+// is written.
+func receiverWritesSlowly(c *combiner, at time.Duration) []nemesis.Step {
+	one, away := c.one(), c.between(200, 300)
+	trouble := pick(c.rng, cluster.DiskSlow, cluster.DiskStalled)
+	return []nemesis.Step{
+		{At: at, For: away, Fault: nemesis.Partition{Shape: nemesis.Isolate, Targets: one}},
+		{At: at + away + c.between(0, 40), For: c.between(300, 800), Fault: nemesis.Disk{Targets: one, Trouble: trouble}},
 	}
 }
 
