@@ -43,8 +43,8 @@ type New func(Start) Node
 
 // Node is the code of one node.
 type Node interface {
-	// Step takes an event. now is the time on the node's own clock, which need not run as fast
-	// as that of others, and may jump where a fault makes it. Its zero means nothing.
+	// Step takes an event. now is the time on the node's own clock. That clock may run faster or
+	// slower than other nodes' clocks, and a fault may make it jump. Its zero means nothing.
 	Step(now time.Duration, e Event) Answer
 }
 
