@@ -92,6 +92,9 @@ func (f *simFlags) given(what string) (simulation.Failure, workloads.Workload, e
 		p, err := simulation.MakePlan(seed, profile, w)
 		return simulation.Failure{Plan: p, Bug: f.Bug, Node: f.own.command, Replay: again(what, f.Simulation) + f.own.args()}, w, err
 	}
+	if info, err := os.Stat(what); err == nil && info.IsDir() {
+		what = filepath.Join(what, "failure.json")
+	}
 	failure, err := readArgument(what, "a failure.json or a seed", simulation.ReadFailure)
 	if err != nil {
 		return failure, w, err

@@ -129,7 +129,7 @@ func TestAKnownBugIsFoundReplayedAndShrunk(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, kept, 1, "the text for a bug report has the plan from there")
 	require.Equal(t, failureOf(t, found[0]).Hash, failureOf(t, kept[0]).Hash, "the same happens again")
-	code, stdout, stderr = senkei("replay", kept[0], "--store", t.TempDir())
+	code, stdout, stderr = senkei("replay", filepath.Dir(kept[0]), "--store", t.TempDir())
 	require.Equal(t, 1, code, stdout+stderr)
 
 	code, stdout, stderr = senkei("shrink", found[0], "--store", store)
