@@ -30,9 +30,8 @@ func (r *Replica) Inside() Inside {
 	}
 }
 
-// View is what the simulator judges a step by. It costs little to fill.
+// View is what the simulator judges a step by, in addition to the Status. It costs little to fill.
 type View struct {
-	Status
 	Vote         raft.ID
 	Wait         time.Duration // as in Inside
 	Stable       uint64
@@ -46,7 +45,6 @@ type View struct {
 
 // Look fills the view.
 func (r *Replica) Look(v *View) {
-	v.Status = r.Status()
 	v.Vote, v.Wait, v.Stable, v.Entries = r.raft.Vote(), r.raft.Wait(), r.raft.Stable(), r.raft.Entries()
 	v.Round, v.Transferring = r.raft.Round(), r.raft.Transferring()
 	v.Sending, _ = r.raft.Streaming()

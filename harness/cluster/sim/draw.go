@@ -29,12 +29,10 @@ const (
 )
 
 // draw returns 64 random bits for a key.
-func draw(seed uint64, p purpose, a, b, n uint64) uint64 {
-	h := mix(seed, uint64(p))
-	h = mix(h, a)
-	h = mix(h, b)
-	return mix(h, n)
-}
+func draw(seed uint64, p purpose, a, b, n uint64) uint64 { return mix(series(seed, p, a, b), n) }
+
+// series is the part of a draw that does not depend on its count. What draws often keeps it.
+func series(seed uint64, p purpose, a, b uint64) uint64 { return mix(mix(mix(seed, uint64(p)), a), b) }
 
 // mix is the finalizer of SplitMix64 (Steele, Lea and Flood, "Fast splittable pseudorandom
 // number generators", 2014) over both numbers, of which it matters which is which.

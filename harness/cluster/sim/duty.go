@@ -60,7 +60,8 @@ type asked struct {
 func (d *duty) takes(now time.Duration, inputs []replica.Input) {
 	d.told = max(d.told, now)
 	for _, in := range inputs {
-		if r, is := in.(replica.Request); is {
+		switch r := in.(type) {
+		case replica.Request:
 			d.asked = append(d.asked, asked{r.ID, d.seen, d.told})
 		}
 	}

@@ -35,6 +35,7 @@ type Network struct {
 
 // link is one direction between two servers.
 type link struct {
+	draws uint64        // the series of its messages
 	delay time.Duration // its own
 	sent  uint64        // messages so far
 	last  time.Duration // when the latest that keeps its order arrives
@@ -83,7 +84,7 @@ func (n *network) link(from, to *server) *link {
 	l := from.links[to.number]
 	if l == nil {
 		d := dice(draw(n.w.seed, drawLink, uint64(from.number), uint64(to.number), 0))
-		l = &link{delay: d.between(n.cfg.DelayMin, n.cfg.DelayMax)}
+		l = &link{delay: d.between(n.cfg.DelayMin, n.cfg.DelayMax), draws: series(n.w.seed, drawPacket, uint64(from.number), uint64(to.number))}
 		from.links[to.number] = l
 	}
 	return l
@@ -104,7 +105,7 @@ func (n *network) send(from, to *server, p packet, describe func() (kind, text s
 	if l.sent++; l.sent-l.sentBefore > floodMessages {
 		from.flooded = to
 	}
-	d := dice(draw(n.w.seed, drawPacket, uint64(from.number), uint64(to.number), l.sent))
+	d := dice(mix(l.draws, l.sent))
 	p.number, p.sent = l.sent, n.w.now
 	p.traced = n.w.trace.sent(n.w.trace.send(n.w.now, from, to, describe))
 	r := n.rule(from, to)

@@ -55,7 +55,7 @@ func (p *referenceNode) start(s *server, now time.Duration) (code, error) {
 	}
 	s.status, s.duty = r.Status(), duty{shown: now, told: now}
 	p.ledger.Started(s.id, found, disk)
-	return &referenceLife{program: p, server: s, replica: r, judge: steps.New(cfg, found, r, now)}, nil
+	return &referenceLife{program: p, server: s, replica: r, judge: steps.New(cfg, found, r, &s.status, now)}, nil
 }
 
 func (p *referenceNode) broken() *Finding {
@@ -128,7 +128,7 @@ func (l *referenceLife) judgeStep(now time.Duration) {
 	}
 	if v := ledger.Slight(); v != nil {
 		w.warn(v.Invariant+" "+v.Name, v.Server, v.Text)
-	} else if b := l.judge.Stepped(now, l.judged, l.effects); b != nil {
+	} else if b := l.judge.Stepped(now, l.judged, l.effects, &l.server.status); b != nil {
 		w.warn(b.Rule, l.server.id, b.Text)
 	}
 }

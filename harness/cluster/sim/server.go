@@ -48,6 +48,7 @@ type server struct {
 	woken     bool    // a wake event is on its way
 	busyUntil time.Duration
 	steps     uint64
+	work      uint64 // the series of draws for how long they take
 
 	duty       duty
 	followed   time.Duration          // when it last got another leader or term
@@ -163,7 +164,7 @@ func (w *World) step(s *server) {
 	}
 	s.steps++
 	if w.opts.WorkMax > 0 {
-		d := dice(draw(w.seed, drawWork, uint64(s.number), 0, s.steps))
+		d := dice(mix(s.work, s.steps))
 		s.busyUntil = w.now + d.between(0, w.opts.WorkMax)*100/time.Duration(cmp.Or(s.share, 100))
 	}
 	life := s.life

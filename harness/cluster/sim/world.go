@@ -150,7 +150,7 @@ func New(o Options) *World {
 // occupy puts a new server in a slot.
 func (w *World) occupy(st *slot, id raft.ID) *server {
 	s := &server{number: len(w.servers), id: id, slot: st, clock: clock{rate: w.usualRate(st), since: w.now}}
-	s.disk = newDisk(w, s)
+	s.disk, s.work = newDisk(w, s), series(w.seed, drawWork, uint64(s.number), 0)
 	st.server = s
 	w.servers = append(w.servers, s)
 	w.byID[id] = s

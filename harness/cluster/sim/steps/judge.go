@@ -67,12 +67,12 @@ type step struct {
 }
 
 // New begins to judge a server that has just started at now, from what it found on its disk.
-func New(cfg replica.Config, found replica.Disk, node Node, now time.Duration) *Judge {
+func New(cfg replica.Config, found replica.Disk, node Node, status *replica.Status, now time.Duration) *Judge {
 	cfg.Bounds = cfg.Bounds.Usual()
 	cfg.SnapshotMargin = cmp.Or(cfg.SnapshotMargin, replica.DefaultSnapshotMargin)
 	cfg.ChunkBytes = cmp.Or(cfg.ChunkBytes, limits.ChunkBytesMax)
 	j := &Judge{
-		cfg: cfg, node: node, before: &view{}, after: &view{base: found.Base}, clock: now, tickedAt: now,
+		cfg: cfg, node: node, before: &view{}, after: &view{Status: *status, base: found.Base}, clock: now, tickedAt: now,
 		voter: newVoter(&cfg, now), disk: newDisk(&found), requests: newRequests(&found), keys: newKeys(&found),
 	}
 	node.Look(&j.after.View)
@@ -80,9 +80,11 @@ func New(cfg replica.Config, found replica.Disk, node Node, now time.Duration) *
 	return j
 }
 
-// Stepped judges the step that the server has just taken at now. It returns the first breach, or nil. The judge is of no
+// Stepped judges the step that the server has just taken at now, and that left it with this status. It returns the first breach, or nil. The judge is of no
 // use after a breach.
-func (j *Judge) Stepped(now time.Duration, inputs []Input, effects []replica.Effect) *Breach {
+func (j *Judge) Stepped(now time.Duration, inputs []Input, effects []replica.Effect, status *replica.Status) *Breach {
+	j.before, j.after = j.after, j.before
+	j.after.Status = *status
 	j.begin(now, inputs, effects)
 	for i := 0; i < len(parts) && j.breach == nil; i++ {
 		parts[i](j)
@@ -98,7 +100,6 @@ var parts = [...]func(*Judge){
 
 // begin looks at the server, and lets the clocks go on.
 func (j *Judge) begin(now time.Duration, inputs []Input, effects []replica.Effect) {
-	j.before, j.after = j.after, j.before
 	b, a := j.before, j.after
 	j.node.Look(&a.View)
 	a.base = b.base

@@ -17,7 +17,7 @@ import (
 type lie struct {
 	config  func(*replica.Config)               // of the servers, but not of their judges
 	effect  func(replica.Effect) replica.Effect // nil hides it
-	view    func(*replica.View)
+	view    func(*view)
 	dropped func(Input) bool // the server does not get it
 }
 
@@ -25,14 +25,18 @@ type lie struct {
 type liar struct {
 	*replica.Replica
 	judge *Judge
-	view  func(*replica.View)
+	view  func(*view)
 }
 
-func (l *liar) Look(v *replica.View) {
-	if l.Replica.Look(v); l.view != nil {
+func (l *liar) seen() *view {
+	v := &view{Status: l.Status()}
+	if l.Replica.Look(&v.View); l.view != nil {
 		l.view(v)
 	}
+	return v
 }
+
+func (l *liar) Look(v *replica.View) { *v = l.seen().View }
 
 // story runs three servers with quick disks and links, one input at a time, up to the first breach.
 type story struct {
@@ -67,7 +71,7 @@ func newStory(t *testing.T, l lie) *story {
 		r, err := replica.New(own, found, 0)
 		require.NoError(t, err)
 		server := &liar{Replica: r, view: l.view}
-		server.judge, s.servers[id] = New(cfg, found, server, 0), server
+		server.judge, s.servers[id] = New(cfg, found, server, &server.seen().Status, 0), server
 	}
 	return s
 }
@@ -95,7 +99,7 @@ func (s *story) step(to raft.ID, in Input) {
 		}
 	}
 	if s.breach == nil {
-		s.breach = s.servers[to].judge.Stepped(s.now, []Input{in}, seen)
+		s.breach = s.servers[to].judge.Stepped(s.now, []Input{in}, seen, &s.servers[to].seen().Status)
 	}
 }
 
@@ -205,19 +209,19 @@ func TestEachLieBreaksItsRule(t *testing.T) {
 		"too long a request timeout":    {inTime, lie{config: func(c *replica.Config) { c.RequestTimeout *= 2 }}},
 		"too short a wait for a change": {watches, lie{config: func(c *replica.Config) { c.RequestTimeout /= 2 }}},
 		"too little room for requests":  {needless, lie{config: func(c *replica.Config) { c.Bounds.Open = 5 }}},
-		"entries taken for durable":     {durability, lie{view: func(v *replica.View) { v.Stable = v.LastIndex }}},
+		"entries taken for durable":     {durability, lie{view: func(v *view) { v.Stable = v.LastIndex }}},
 		"a write of nothing": {thrift, lie{effect: func(e replica.Effect) replica.Effect {
 			if _, is := e.(replica.Note); is {
 				return replica.Persist{}
 			}
 			return e
 		}}},
-		"a commit that is not made": {commits, lie{view: func(v *replica.View) {
+		"a commit that is not made": {commits, lie{view: func(v *view) {
 			if v.Role == raft.Leader {
 				v.Commit, v.Applied = 1, 1
 			}
 		}}},
-		"a leader that steps down at will": {stays, lie{view: func(v *replica.View) {
+		"a leader that steps down at will": {stays, lie{view: func(v *view) {
 			if v.Role == raft.Leader && v.Round > 3 {
 				v.Role, v.Leader, v.Wait = raft.Follower, raft.None, 400*time.Millisecond
 			}
@@ -245,6 +249,6 @@ func TestAStepWithoutInputsIsJudged(t *testing.T) {
 	s := newStory(t, lie{})
 	s.run(time.Second)
 	for _, server := range s.servers {
-		require.Nil(t, server.judge.Stepped(s.now, nil, server.Step(s.now)))
+		require.Nil(t, server.judge.Stepped(s.now, nil, server.Step(s.now), &server.seen().Status))
 	}
 }

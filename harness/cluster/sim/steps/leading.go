@@ -70,7 +70,7 @@ func (j *Judge) judgeLeader() {
 	if a.ConfigurationIndex != b.ConfigurationIndex {
 		j.followMembers(a.ConfigurationIndex, probing)
 		j.judgePromotion()
-	} else if l.counted {
+	} else if l.counted && a.Commit < a.LastIndex {
 		j.judgeCommit()
 	}
 	j.judgeTransfer()

@@ -111,7 +111,7 @@ func (j *Judge) replied(m *raft.Message, felt time.Duration) {
 		return
 	}
 	l.odd = l.odd || m.Refused || m.Match < p.match
-	p.round, l.echoed = max(p.round, m.Round), true
+	p.round, l.stale, l.echoed = max(p.round, m.Round), l.stale || m.Round > p.round, true
 	if m.Refused {
 		j.refused(p, m)
 		return

@@ -95,6 +95,9 @@ func newRequests(found *replica.Disk) requests {
 // judgeRequests follows every open request through the step.
 func (j *Judge) judgeRequests() {
 	r := &j.requests
+	if len(r.open) == 0 && j.after.Open == 0 && !j.busy && j.inputs[0].Message != nil {
+		return // one of Raft's messages, while no request is open
+	}
 	j.gather()
 	for i := range r.open {
 		q := &r.open[i]

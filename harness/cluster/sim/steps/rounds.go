@@ -28,6 +28,7 @@ type rounds struct {
 	forfeited bool // the leader has sent TimeoutNow
 	due       bool // a heartbeat interval has ended since the latest round began
 	wanted    bool // a read may have come since then
+	stale     bool // the answers or the members have changed since confirmed was counted
 
 	// Of the step that is judged:
 	echoed   bool // a peer has answered an Append
@@ -37,7 +38,8 @@ type rounds struct {
 // judgeRounds judges when rounds begin, and whether the leader holds its lease.
 func (j *Judge) judgeRounds() {
 	b, a, l := j.before, j.after, j.lead
-	if l.echoed {
+	l.stale = l.stale || a.ConfigurationIndex != b.ConfigurationIndex
+	if l.echoed && l.stale {
 		j.confirm(b.Round)
 	}
 	renews := j.cfg.Lease > 0 && l.beat
@@ -85,6 +87,7 @@ func (j *Judge) confirm(own uint64) {
 		was = agreed(&j.before.Configuration, answered)
 	}
 	l.confirmed = span[uint64]{min(was, now), max(was, now)}
+	l.stale = was != now
 	if j.cfg.Lease == 0 {
 		return
 	}

@@ -35,6 +35,12 @@ const (
 	watching
 )
 
+// waitsFor words the stages in which a request must not get a good answer yet.
+var waitsFor = map[stage]string{
+	parked: "a leader", forwarded: "the leader's reply", asking: "the leader's read index",
+	queued: "a round of reads", confirming: "a majority's answers", handing: "the other server to lead",
+}
+
 // expired reports whether the step has a tick at which the request's time was up.
 func (j *Judge) expired(q *request) bool { return j.ticked && j.clock >= q.deadline }
 
@@ -226,6 +232,9 @@ func (j *Judge) judgeEnd(q *request, a *answer) {
 	v := j.after
 	var must, may bool
 	rule := forgotten
+	if q.kind == isRead && a != nil {
+		rule = confirmedReads
+	}
 	switch q.stage {
 	case unknown:
 		may = true
@@ -236,11 +245,9 @@ func (j *Judge) judgeEnd(q *request, a *answer) {
 		if a == nil && j.changed && v.Leader != raft.None && !must {
 			j.fail(handOver, "left %s to %s open, although %s leads", q, q.to, v.Leader)
 		}
-	case queued:
-		rule = confirmedReads
 	case confirming:
-		if rule = readsGoOn; a != nil {
-			rule = confirmedReads
+		if a == nil {
+			rule = readsGoOn
 		}
 		may = j.lead == nil || q.index <= v.Applied && q.round <= j.lead.confirmed.most
 		must = j.lead != nil && q.index <= v.Applied && q.round <= j.lead.confirmed.least
@@ -249,8 +256,10 @@ func (j *Judge) judgeEnd(q *request, a *answer) {
 	case a == nil && must:
 		j.fail(rule, "did not answer %s, although nothing was left to wait for", q)
 	case a == nil:
+	case !must && !may && q.index > v.Applied:
+		j.fail(rule, "answered %s from its state at entry %d, but had to wait for entry %d", q, v.Applied, q.index)
 	case !must && !may:
-		j.fail(rule, "answered %s too early", q)
+		j.fail(rule, "answered %s, which still had to wait for %s", q, waitsFor[q.stage])
 	default:
 		j.judgeAnswer(q, a)
 	}

@@ -11,6 +11,7 @@ import (
 
 // view is what a server held at one moment.
 type view struct {
+	replica.Status
 	replica.View
 	base raft.SnapshotMeta // where its log begins, by what it told its disk
 }
