@@ -12,8 +12,8 @@ import (
 // Some bugs show only where two or three faults meet at the leader, or at it and one follower,
 // within a part of an election timeout. Planned one after the other, faults never do.
 
-// combination is several faults from a time on. Whoever binds them keeps to the budget, as with any
-// schedule.
+// combination returns several faults that start at a given time. As with any schedule, the fault
+// budget is enforced when they are bound to nodes.
 type combination func(c *combiner, at time.Duration) []nemesis.Step
 
 // combiner is what combinations draw from.
@@ -96,7 +96,7 @@ var allCombinations = []combination{
 			{At: at + c.between(0, 150), For: c.between(5, 100), Fault: nemesis.Power{Targets: pick(c.rng, leader, c.one())}},
 		}
 	},
-	// The power of all fails: what no majority has synced is lost, whoever was told of it.
+	// All nodes lose power. Anything that a majority hasn't synced is lost, even if it was acknowledged.
 	func(c *combiner, at time.Duration) []nemesis.Step {
 		return []nemesis.Step{{At: at, For: c.between(5, 100), Fault: nemesis.Power{Targets: nemesis.Targets{Spec: nemesis.All}}}}
 	},

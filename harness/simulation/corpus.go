@@ -53,8 +53,8 @@ func readPlan(path string) (Plan, error) {
 	return f.Plan, err
 }
 
-// turn is how many seeds in a row are drawn from the corpus, and how many anew after them: as many as the
-// default mix of profiles needs to come round.
+// turn is how many seeds in a row use the corpus, and how many get fresh plans after them. It equals one
+// cycle of the default mix of profiles.
 const turn = 8
 
 // Among returns a source that gives every other eight seeds a plan like one of the corpus, and the others what
@@ -77,8 +77,8 @@ const (
 	learntMax = 10  // plans that a campaign adds
 	soughtMax = 50  // situations for which it looks for one
 	corpusMax = 100 // plans to which it grows
-	// learntOperationsMax is how many operations a plan has at most. What is like a longer one costs as much time as a
-	// plan that is drawn anew.
+	// learntOperationsMax is the most operations that a plan may have. A mutant of a longer plan takes as long to run
+	// as a fresh plan.
 	learntOperationsMax = 160
 )
 
@@ -91,12 +91,12 @@ type Learnt struct {
 	followers int // of mutantsTried mutants, those that come to the situation as well
 }
 
-// mutantsTried is how many mutants of a plan are tried before that is kept: those of one that came somewhere by a hair
-// lead nowhere.
+// mutantsTried is how many mutants of a plan are tried before the plan is kept. If a plan only barely reached a
+// situation, its mutants miss it.
 const mutantsTried = 10
 
-// Learn returns plans for the rare situations of a campaign that no plan of the corpus comes to, the rarest
-// marks first. The plans of the campaign's seeds are drawn once more.
+// Learn returns plans for a campaign's rare situations that no plan in the corpus reaches, rarest marks
+// first. It draws the plans of the campaign's seeds again.
 func (c Corpus) Learn(s *Survey, draw Source) (all []Learnt, err error) {
 	known := Reached{}
 	for _, p := range c {
@@ -127,8 +127,8 @@ func (c Corpus) Learn(s *Survey, draw Source) (all []Learnt, err error) {
 	return all, nil
 }
 
-// mostFollowed returns, of the plans that came to a situation soonest, the one that most mutants follow there; one without
-// followers where none will do.
+// mostFollowed looks at the plans that reached a situation soonest, and returns the one with the most mutants that reach
+// it too. If no plan qualifies, the result has no followers.
 func mostFollowed(sight Sight, draw Source) (best Learnt, err error) {
 	for _, visit := range sight.Soonest {
 		p, w, err := draw(visit.Seed)

@@ -1,6 +1,6 @@
 // Package simulation runs plans on the simulated cluster: it draws a plan from a seed,
-// carries it out, judges what happened, and shrinks a plan that fails. A plan is data; what
-// comes of it is a function of the plan and the node's code alone. It starts no process and
+// carries it out, judges what happened, and shrinks a plan that fails. A plan is data, and its
+// outcome depends only on the plan and the node's code. The package starts no process and
 // writes no file. Start at MakePlan and Run.
 //
 //	plan.go        Plan, and how it is written and read
@@ -16,8 +16,8 @@
 //	failure.go     Failure, the content of failure.json
 //	shrink.go      Shrink: a smaller plan that fails in the same way
 //	story.go       a plan in sentences, and its shape, by which findings are grouped
-//	reached.go     the rare situations that a run came to
-//	survey.go      how many runs of a campaign came to each
+//	reached.go     the rare situations that a run reached
+//	survey.go      how many runs of a campaign reached each
 //	corpus.go      Corpus: plans that lead to rare situations, and what it learns from a campaign
 //	mutate.go      Mutate: a plan that is like another one
 //	runtime.go     simulated clusters for live runs

@@ -47,7 +47,7 @@ func (m *mutant) moved(at time.Duration) time.Duration {
 
 func (m *mutant) add(steps ...nemesis.Step) { m.Faults = append(m.Faults, steps...) }
 
-// any is one of the faults, or nil where there is none.
+// any picks one of the faults, or returns nil if there are none.
 func (m *mutant) any() *nemesis.Step {
 	if len(m.Faults) == 0 {
 		return nil
@@ -55,7 +55,7 @@ func (m *mutant) any() *nemesis.Step {
 	return &m.Faults[m.rng.IntN(len(m.Faults))]
 }
 
-// mutations are what may change; what stands here twice does so twice as often.
+// mutations are the possible changes. One that is listed twice is twice as likely.
 var mutations = []func(m *mutant){joinFaults, joinFaults, restart, cutPower, campaignNow, moveFault, stretchFault, dropFault, repeatFault, moveOperations}
 
 // joinFaults lets faults meet those that are there.

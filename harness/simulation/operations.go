@@ -12,8 +12,8 @@ import (
 )
 
 // drawOperations lets a workload's own generator decide what clients do, as if a perfect
-// store answered at once: a plan must know the operations before anything happens. It
-// returns those of the time until end, about count, and those of the final reads.
+// store answered at once: a plan must know the operations before anything happens. It returns
+// about count operations that run until end, and the final reads.
 func drawOperations(rng *rand.Rand, w workloads.Workload, o workloads.Options, nodes []history.NodeID, end time.Duration, count int) ([]Operation, []history.Input) {
 	store := perfect{kv.New(1), w.Object}
 	phases := w.Phases(o)

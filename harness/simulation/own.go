@@ -13,7 +13,7 @@ import (
 	"senkei/workloads"
 )
 
-// What a plan is like that runs on somebody's own nodes: Options.Node.
+// Plans for a user's nodes (Options.Node).
 
 const (
 	ownTick       = 20 * time.Millisecond
@@ -23,9 +23,9 @@ const (
 	ownPauseMax   = 160 * time.Millisecond // programs need real time to refuse
 )
 
-// ForOwn returns the profile with plans for somebody's own nodes, so many of them; 0 leaves that to the profile. Such nodes
-// choose their timeouts themselves, so that messages take no longer than they expect, unless a fault delays them. Faults and
-// settings that only the reference node knows are left out, and clients look for a node that takes what others refuse.
+// ForOwn adapts the profile to a user's nodes. If nodes is 0, the profile chooses how many. Such nodes set their own
+// timeouts, so messages arrive as fast as they expect unless a fault delays them. Faults and settings that only the
+// reference node supports are omitted. If one node refuses a request, clients try another.
 func (p Profile) ForOwn(nodes int) Profile {
 	p.own = &nodes
 	return p
@@ -47,7 +47,7 @@ func (d *draft) forOwn(nodes int) {
 	})
 }
 
-// ownFaults are those of the faults that such nodes can have.
+// ownFaults returns the faults that apply to a user's nodes.
 func ownFaults(all Faults, changes bool) Faults {
 	offers := sim.OwnOffers(changes)
 	return slices.DeleteFunc(all, func(step nemesis.Step) bool {
@@ -76,7 +76,7 @@ func (d Difference) String() string {
 	return text
 }
 
-// Repeats runs a plan twice on somebody's own nodes and returns the first difference between their answers, or nil.
+// Repeats runs a plan twice on a user's nodes and returns the first difference between their answers, or nil.
 func Repeats(p Plan, w workloads.Workload, o Options) *Difference {
 	t := &transcript{}
 	node := o.Node

@@ -15,12 +15,12 @@ import (
 	"senkei/node/replica"
 )
 
-// planVersion is raised by whoever changes what a plan means.
+// planVersion must be raised whenever the meaning of a plan changes.
 const planVersion = 1
 
-// Plan is everything that a simulated run depends on, beside the code. Times are
-// nanoseconds since the run began, as time.Duration has them, and absolute, so that leaving
-// one thing out leaves the others where they are.
+// Plan is everything that a simulated run depends on, apart from the code. Times are
+// nanoseconds since the run began, as in time.Duration. They are absolute, so removing one item
+// doesn't move the others.
 type Plan struct {
 	Version  int    `json:"version"`
 	Seed     uint64 `json:"seed"` // of everything that happens by chance while the plan is carried out

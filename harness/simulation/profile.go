@@ -19,7 +19,7 @@ type Profile struct {
 	Name    string
 	Summary string // one line for `senkei sim --help`
 	Judged  string // what a stage proves, in a sentence
-	own     *int   // how many nodes of somebody's own there are; see ForOwn
+	own     *int   // the number of user nodes; see ForOwn
 	kinds   []string
 	draw    func(rng *rand.Rand, p *draft)
 }
@@ -27,14 +27,14 @@ type Profile struct {
 // draft is a plan in the making.
 type draft struct {
 	Plan
-	own      bool     // the nodes are somebody's own
+	own      bool     // the plan is for a user's nodes
 	kinds    []string // of faults
 	count    int      // operations, about
 	keys     int
 	perKey   int
 	interval time.Duration // mean time between faults; 0 leaves it to nemesis
 	hold     time.Duration
-	// combined are faults that meet at one node, to be drawn in place of one after the other; nil is none.
+	// combined are faults that coincide at one node. If set, they are drawn instead of consecutive faults.
 	combined []combination
 	// rest is how many times longer than usual the time is between two of them.
 	rest time.Duration
@@ -312,9 +312,9 @@ func drawKinds(rng *rand.Rand, nodes int, leases bool) []string {
 
 func pick[T any](rng *rand.Rand, from ...T) T { return from[rng.IntN(len(from))] }
 
-// Sandbox is the plan of a calm cluster of five nodes in which nothing is asked and nothing
-// breaks, for an hour: for somebody who acts in it. It is slower than real ones, so that one can
-// watch its messages. Own says that the nodes are somebody's own.
+// Sandbox is a plan for interactive use: five nodes run for an hour with no requests and no
+// faults. The cluster is slower than a real one, so that its messages can be watched. If own is
+// set, the plan is for a user's nodes.
 func Sandbox(seed uint64, own bool) Plan {
 	d := draft{Plan: Plan{
 		Version: planVersion, Seed: seed, Profile: "sandbox", Workload: workloads.Register().Name,

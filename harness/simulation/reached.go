@@ -35,7 +35,7 @@ func (s Situation) String() string {
 	return first.String() + "+" + second.String()
 }
 
-// Reached says when a run first came to each situation before the end of its first phase.
+// Reached says when a run first reached each situation before the end of its first phase.
 type Reached map[Situation]time.Duration
 
 // lookout is a task that looks at the marks of a run every quarter of an election timeout. It

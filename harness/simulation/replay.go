@@ -22,8 +22,8 @@ type replay struct {
 	tokens  map[int]history.Value // by client: of the lock that it was told last
 }
 
-// Again returns a generator for the loop of live runs that issues the operations, by At, of so many
-// clients, each when its time has come and its client has done with those before.
+// Again returns a generator that replays ops, sorted by At, in the loop of live runs. It issues
+// each operation once it is due and its client has finished the earlier ones.
 func Again(ops []Operation, clients int) workloads.Generator { return newReplay(ops, clients) }
 
 // AskAll returns a generator for the loop of live runs whose clients, one after the other, ask for
@@ -96,8 +96,8 @@ func finalReads(reads []history.Input, clients int) *replay {
 	return r
 }
 
-// Slot is that of the client which a process of the plan's run belongs to; those of the final
-// reads come after all others.
+// Slot returns the slot of the client that a process of the plan's run belongs to. The final
+// readers' slots come after all others.
 func (p Plan) Slot(of history.Process) int {
 	if of >= history.Readers {
 		return p.Clients + int(of-history.Readers)%len(p.Nodes)

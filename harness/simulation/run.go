@@ -17,13 +17,13 @@ import (
 	"senkei/workloads"
 )
 
-// Options say what to keep of a run beside its outcome.
+// Options say what to keep of a run in addition to its outcome.
 type Options struct {
 	// Node makes the nodes; nil is the reference node. Plans for others come from Profile.ForOwn.
 	Node   machine.New
 	Limits checker.Limits
-	// CheckTime is the longest time to judge one history; 0 is any. What takes longer is unknown,
-	// the only thing about a run that hangs on the machine.
+	// CheckTime limits the time to judge one history; 0 means no limit. A check that takes longer
+	// ends as unknown. Nothing else about a run depends on the machine.
 	CheckTime time.Duration
 	Blind     bool // leave the invariants out, and judge as one must judge real nodes
 	// StopAtFirst ends a run with the first finding of the invariants: cheaper, where nobody asks
@@ -31,13 +31,13 @@ type Options struct {
 	StopAtFirst bool
 	Marks       *marks.Counts // adds up the marks that the nodes reached; may be nil
 	Trace       *sim.Trace    // takes every message; may be nil
-	Reached     Reached       // takes the situations that the run came to first; may be nil
+	Reached     Reached       // records when the run first reached each situation; may be nil
 	// ShrinkRuns is after how many runs Shrink is content with what it has; 0 is never. Unlike
 	// a time it leads to the same plan everywhere.
 	ShrinkRuns int
 }
 
-// Outcome is what came of a plan.
+// Outcome is the result of running a plan.
 type Outcome struct {
 	// Class is empty where all is well. Else it tells one kind of failure from another:
 	// "linearizability", "I3 leader completeness", "liveness", "panic", "unknown", ….
@@ -98,7 +98,7 @@ func (o Outcome) Text() string {
 	}
 }
 
-// Classes of failure beside those that sim.Finding names.
+// Classes of failure that sim.Finding doesn't cover.
 const (
 	ClassLinearizability = "linearizability"
 	ClassLiveness        = "liveness"

@@ -9,7 +9,7 @@ import (
 )
 
 // Runtime returns simulated clusters for the run loop of live runs, with the settings of the
-// profile standard. The seed is that of everything that happens by chance in them.
+// profile standard. The seed determines everything random in them.
 func Runtime(seed uint64, opTimeout time.Duration) cluster.Runtime {
 	s := usual()
 	s.Client.OpTimeout = opTimeout

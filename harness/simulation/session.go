@@ -86,7 +86,7 @@ func (s *Session) History() history.History {
 // Settling reports whether the faults are over and a majority is being healed for good.
 func (s *Session) Settling() bool { return s.Now() >= s.plan.Safety }
 
-// Outcome is what came of the run, nil before it is over.
+// Outcome returns the run's result, or nil until the run is over.
 func (s *Session) Outcome() *Outcome { return s.outcome }
 
 // InForce describes the faults in force.

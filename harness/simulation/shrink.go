@@ -11,7 +11,7 @@ import (
 	"senkei/workloads"
 )
 
-// Shrunk is what shrinking came to.
+// Shrunk is the result of shrinking.
 type Shrunk struct {
 	Plan    Plan
 	Outcome Outcome

@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// Survey says how many runs of a campaign came to each situation, and which did soonest. The order in which it
-// is told of them does not matter. The zero value knows of none.
+// Survey says how many runs of a campaign reached each situation, and which did so soonest. Runs can be added
+// in any order. The zero value is an empty survey.
 type Survey struct {
 	runs int
 	of   map[Situation]Sight
 }
 
-// Sight is a situation that runs came to.
+// Sight is a situation that runs have reached.
 type Sight struct {
 	Situation Situation
 	Runs      int     // that came there, in all
@@ -24,7 +24,7 @@ type Sight struct {
 // visitsMax is how many plans there are to choose from for each situation.
 const visitsMax = 4
 
-// Visit is when a run came to a situation first.
+// Visit says when a run first reached a situation.
 type Visit struct {
 	Seed uint64
 	At   time.Duration
@@ -53,7 +53,7 @@ const (
 	rarePair = 10
 )
 
-// Rare returns the situations that few runs came to: the marks alone first, and the rarest first among both.
+// Rare returns the situations that few runs reached: single marks, then pairs, each with the rarest first.
 func (s *Survey) Rare() []Sight {
 	all := slices.Collect(maps.Values(s.of))
 	all = slices.DeleteFunc(all, func(x Sight) bool {

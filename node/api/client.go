@@ -132,9 +132,9 @@ func (c *Client) CompareAndSet(ctx context.Context, key string, expect *string, 
 	return c.write(ctx, command, http.MethodPost, "/cas", string(body))
 }
 
-// Acquire stores value if the key does not exist, and lets the key go after a lease of at least a
-// millisecond, unless Renew comes before. Reply.Swapped says whether it did; Reply.Revision is then
-// greater than that of any holder before, so that it can serve as a fencing token.
+// Acquire stores value if the key does not exist. The key expires after lease, at least a
+// millisecond, unless it is renewed. Reply.Swapped says whether the value was stored. If so,
+// Reply.Revision is greater than any earlier holder's, so it can serve as a fencing token.
 func (c *Client) Acquire(ctx context.Context, key, value string, lease time.Duration) (Reply, error) {
 	command := kv.Command{Op: kv.CompareAndSet, Key: key, Value: value, ExpectAbsent: true}
 	if err := command.Validate(); err != nil {
@@ -147,7 +147,7 @@ func (c *Client) Acquire(ctx context.Context, key, value string, lease time.Dura
 	})
 }
 
-// Renew lets the lease of a key begin anew. Reply.Found is false if the key does not have this
+// Renew restarts a key's lease. Reply.Found is false if the key does not have this
 // revision any more: the lease is over.
 func (c *Client) Renew(ctx context.Context, key string, revision uint64) (Reply, error) {
 	body := marshal(map[string]uint64{"revision": revision})

@@ -14,8 +14,8 @@ import (
 	"senkei/node/limits"
 )
 
-// answerBytesMax bounds an answer: the texts of the largest result, of which JSON escapes
-// every byte, and what stands between them.
+// answerBytesMax bounds an answer: the texts of the largest result with every byte escaped,
+// plus the JSON around them.
 const answerBytesMax = 6*(limits.ResultBytesMax+limits.KeyBytesMax) + 100*(limits.RangeItemsMax+limits.TxnOpsMax)
 
 // conn is one connection to a server that carries one request at a time. http.Transport

@@ -44,7 +44,7 @@ type Error struct {
 	// Operation is, where an operation of a transaction could not be done, its place in the
 	// branch that was chosen, counting from 0.
 	Operation *int `json:"operation,omitempty"`
-	// Consistency is that of a read which found nothing: see Reply.
+	// Consistency is set for a read that found nothing; see Reply.
 	Consistency string `json:"consistency,omitempty"`
 
 	cause error

@@ -36,7 +36,7 @@ type Store interface {
 //	POST   /kv/{key}/cas        {"expect": "old" or null, "value": "new"}
 //	POST   /kv/{key}/append     the body goes to the end of the value
 //	POST   /kv/{key}/increment  {"by": 5}; without a body by 1
-//	POST   /kv/{key}/renew      {"revision": 7} lets the lease of that revision begin anew
+//	POST   /kv/{key}/renew      {"revision": 7} restarts the lease of that revision
 //	GET    /kv                  the keys of a range; ?prefix=, or ?from= and &to=; &limit=
 //	GET    /watch               changes as they happen; ?key=, ?prefix=, or ?from= and &to=; &after=
 //	POST   /txn                 {"compares": […], "then": […], "else": […]}
@@ -58,7 +58,7 @@ type Handler struct {
 	backlog *backlog
 }
 
-// HandlerOptions say what a Handler offers beside its store.
+// HandlerOptions say what a Handler offers in addition to its store.
 type HandlerOptions struct {
 	Metrics http.Handler // served under /metrics
 	// Token is what everybody but /healthz demands as "Authorization: Bearer TOKEN"; empty

@@ -14,8 +14,8 @@ import (
 	"senkei/node/limits"
 )
 
-// backlog is what all watches of a node hold for clients that have not taken it yet. Where it is full, whoever has new
-// changes waits, empty-handed, and the clients that have kept a line for longer than patience are given up for it.
+// backlog bounds the changes that a node's watches hold for their clients. When it is full, a watch with new changes
+// waits without holding them. Clients that take longer than patience to read a line are dropped to make room.
 type backlog struct {
 	room    *semaphore.Weighted // in bytes of keys and values
 	waiting atomic.Int64        // watches that need room

@@ -71,7 +71,7 @@ func parseAddition(r *http.Request) (replica.Request, *Error) {
 	return replica.Request{Change: change, Forward: given.forward}, nil
 }
 
-// collides refuses a server with the address of another member: whoever dials it would never reach it.
+// collides refuses a server with another member's address, because its peers could never reach it.
 func (h *Handler) collides(change raft.Change) *Error {
 	if change.Kind != raft.AddServer {
 		return nil
@@ -105,7 +105,7 @@ func parseRemoval(r *http.Request, path string) (replica.Request, *Error) {
 	return replica.Request{Change: change, Forward: given.forward}, nil
 }
 
-// parseTransfer reads who shall lead.
+// parseTransfer reads which server should become the leader.
 func parseTransfer(r *http.Request) (replica.Request, *Error) {
 	if r.Method != http.MethodPost {
 		return replica.Request{}, refuse(UnknownMethod, "the leadership is handed over with POST; GET /status tells who leads")

@@ -26,7 +26,7 @@ var (
 type parameter struct {
 	consistency replica.Consistency
 	forward     bool
-	lease       uint32 // in milliseconds; 0 is none
+	lease       uint32 // in milliseconds; 0 means no lease
 	span        span
 	key         *string
 	after       *uint64 // nil is from now on

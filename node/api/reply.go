@@ -20,7 +20,7 @@ type Reply struct {
 	// Delete before.
 	Found   bool `json:"found"`
 	Swapped bool `json:"swapped"` // of CompareAndSet
-	// Revision is that of the key, 0 where it does not exist.
+	// Revision is the key's revision, or 0 if the key does not exist.
 	Revision uint64 `json:"revision"`
 	// Consistency is the one that was asked for, "lease" or "stale"; empty for a
 	// linearizable answer.
@@ -52,7 +52,7 @@ func (r RangeReply) Next(q Query) Query {
 type TxnReply struct {
 	Succeeded bool       `json:"succeeded"` // every compare held
 	Revision  uint64     `json:"revision"`  // of every key that it wrote
-	Results   []OpResult `json:"results"`   // of the operations of Then if it succeeded, else of those of Else
+	Results   []OpResult `json:"results"`   // one per operation of Then if it succeeded, otherwise of Else
 }
 
 // OpResult is what one operation of a transaction found or did: see Reply and RangeReply.

@@ -22,8 +22,8 @@ const (
 	headerSeq    = "Senkei-Seq"
 )
 
-// bodyBytesMax bounds a body: the keys and values of the largest transaction, of which JSON
-// escapes every byte, and what stands between them.
+// bodyBytesMax bounds a body: the keys and values of the largest transaction with every byte
+// escaped, plus the JSON around them.
 const bodyBytesMax = 6*limits.TxnBytesMax + 3*limits.TxnOpsMax*100
 
 // parse turns an HTTP request into the replica's.

@@ -28,7 +28,7 @@ type Changes struct {
 	// Revision is that up to which everything has been told: a watch after it goes on where this
 	// one ends, on any node.
 	Revision uint64  `json:"revision"`
-	Events   []Event `json:"events"` // by revision; those of one revision are never divided
+	Events   []Event `json:"events"` // by revision; a revision's events are never split
 }
 
 // Event is one change of one key.
@@ -39,8 +39,8 @@ type Event struct {
 	Deleted  bool   `json:"deleted,omitempty"`
 }
 
-// lineBytesMax bounds a line: the keys and values of all changes that a server remembers, of which JSON escapes every
-// byte, and what stands between them.
+// lineBytesMax bounds a line: the keys and values of all changes that a server remembers, with every byte escaped,
+// plus the JSON around them.
 const lineBytesMax = 6*limits.EventBytesMax + 100*limits.EventsMax
 
 // lineTimeout is how long a client may take to take a line.
@@ -144,11 +144,11 @@ func (p parameter) watched() (kv.Query, *Error) {
 	return q, nil
 }
 
-// Watch yields what happens to the keys of a query after a revision, such as that of a read,
-// until ctx ends or an error, which comes last. It has a connection of its own, to the client's
-// node, and is not repeated: whoever goes on after the revision of the latest Changes, at any
-// node, misses nothing. The code Compacted says that the node has forgotten changes after the
-// revision; then Range reads the keys, and RangeReply.Revision is where to go on.
+// Watch yields the changes to a query's keys after a revision, such as one that a read
+// returned. It stops when ctx ends, or after yielding an error. It opens its own connection to
+// the client's node, and doesn't retry. To miss nothing, resume at any node after the revision
+// of the latest Changes. The code Compacted means that the node has forgotten changes after the
+// revision. In that case, read the keys with Range and resume at RangeReply.Revision.
 func (c *Client) Watch(ctx context.Context, q Query, after uint64) iter.Seq2[Changes, error] {
 	return func(yield func(Changes, error) bool) {
 		if failure := c.watch(ctx, q, after, func(changes Changes) bool { return yield(changes, nil) }); failure != nil {

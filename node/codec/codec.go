@@ -1,7 +1,7 @@
 // Package codec is the node's one dialect of CBOR (RFC 8949), for the log, the disk and
-// the wire: the same bytes for the same value, and on the way in nothing that the way out
-// would not write. It knows no message and checks no sizes beyond those of CBOR itself:
-// callers bound the bytes before they decode. Start at Marshal and Unmarshal.
+// the wire. The same value always encodes to the same bytes, and the decoder accepts only what
+// the encoder would write. The package knows no message types and checks only CBOR's own sizes,
+// so callers must bound the bytes before they decode. Start at Marshal and Unmarshal.
 package codec
 
 import (

@@ -48,9 +48,9 @@ func (f *flags) security() (err error) {
 	return err
 }
 
-// secureClients makes the client port speak HTTPS, and this node where it asks the client
-// ports of others: it shows the same certificate, and trusts the CA of clients, else that of
-// nodes, else those of the system.
+// secureClients turns on HTTPS for the client port, and for this node's requests to other
+// nodes' client ports. Those requests use the same certificate. They trust the clients' CA if
+// one is set, otherwise the nodes' CA, otherwise the system's CAs.
 func (f *flags) secureClients() error {
 	certificate, err := tls.LoadX509KeyPair(f.clientCert, f.clientKey)
 	if err != nil {

@@ -4,9 +4,9 @@ import "senkei/node/raft"
 
 // kind is one of the things that can happen to a server.
 //
-// Losing a message is none of them. A message that is never delivered is lost, and nothing that
-// is checked looks at the messages under way: whatever happens after a loss happens without it
-// too, one action earlier.
+// Losing a message is not an action. A message that is never delivered counts as lost, and no
+// check looks at messages in flight. So anything that can happen after a loss can also happen
+// without it, one action earlier.
 type kind uint8
 
 const (

@@ -1,5 +1,5 @@
 // Package explore follows every future of a small Raft cluster, up to a number of actions:
-// whatever order messages arrive in, whichever of them are lost, whoever times out or crashes.
+// every order of messages, every loss, and every timeout or crash of a server.
 // It drives the very core that nodes run, package raft, and checks on every state the
 // safety properties of the paper (Figure 3). It reads no clock and prints nothing. Start at Run.
 //

@@ -16,7 +16,7 @@ type Options struct {
 	States  int // how many different states to find at most; 0 is no limit
 	// MemoryBytes is about how much memory to take at most; 0 is no limit.
 	MemoryBytes int
-	// PreVotes explores the pre-vote phase too. Else whoever times out campaigns at once.
+	// PreVotes explores the pre-vote phase too. Without it, a server that times out campaigns at once.
 	PreVotes bool
 	// Completed, if set, is called each time a depth is completed.
 	Completed func(Progress)

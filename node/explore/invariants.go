@@ -77,7 +77,7 @@ func logMatching(v view) string {
 	return ""
 }
 
-// leaderCompleteness: who leads a term has every entry that was committed in it or before it.
+// leaderCompleteness: a leader has every entry that was committed in its term or earlier.
 func leaderCompleteness(v view) string {
 	for _, s := range v.servers {
 		if s.raft.Role() != raft.Leader {

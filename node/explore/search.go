@@ -24,7 +24,7 @@ type explorer struct {
 	outcomes map[acted]outcome
 	unions   map[[2]uint32]uint32 // of two outboxes
 
-	states      shelf // as they were found, but for those of the last depth
+	states      shelf // in the order found, without the last depth
 	visited     fingerprintSet
 	key         func(*world) uint64 // a world is new if its key is; tests turn symmetry off
 	view        view                // what is being checked
@@ -131,7 +131,7 @@ func (x *explorer) limit(ctx context.Context, at int) error {
 // bytes estimates what memory is in use: twice what is needed, because garbage is collected
 // once there is as much of it.
 func (x *explorer) bytes() int {
-	const serverBytes, otherBytes, mapBytes = 2000, 200, 100 // beside the description, about
+	const serverBytes, otherBytes, mapBytes = 2000, 200, 100 // rough sizes, excluding the description
 	live := len(x.states.blocks)*blockStates*int(unsafe.Sizeof(found{})) + 8*len(x.visited.slots) +
 		x.servers.bytes + len(x.servers.items)*serverBytes +
 		x.messages.bytes + x.outboxes.bytes + x.pasts.bytes +
@@ -141,7 +141,7 @@ func (x *explorer) bytes() int {
 }
 
 // expand takes every action in a state and checks the states that are new, until one of them
-// breaks an invariant. Those of the last depth need not be kept.
+// breaks an invariant. States at the last depth need not be kept.
 func (x *explorer) expand(at int, keep bool) (broken *Violation) {
 	from := &x.states.at(at).world
 	x.successors(from, func(m move, to world, panicked string) {

@@ -35,9 +35,8 @@ type write struct {
 	afterPersist []uint32 // messages that must not leave before
 }
 
-// Whoever lets time pass lets it pass by whole election timeouts: which wait a server has drawn
-// at random never matters, and so is no part of its state. Beside that a heartbeat takes no
-// time.
+// Time passes in whole election timeouts. So the random wait that a server has drawn never
+// matters, and is not part of its state. A heartbeat interval is negligible in comparison.
 const (
 	electionTimeout   = time.Hour
 	heartbeatInterval = time.Nanosecond

@@ -17,7 +17,7 @@ type world struct {
 	past           uint32
 }
 
-// renaming gives each server the name of another: position i gets that of renaming[i].
+// renaming permutes the servers' names: server i gets the name of server renaming[i].
 type renaming []int
 
 var allNames = []raft.ID{"n1", "n2", "n3", "n4", "n5"}

@@ -32,8 +32,7 @@ type SessionRecord struct {
 	Session Session `cbor:"2,keyasint"`
 }
 
-// recordBytes is about what an item or a result takes beside its texts, in memory and
-// encoded.
+// recordBytes is the rough size of an item or a result without its texts, both in memory and encoded.
 const recordBytes = 64
 
 func (r ItemRecord) size() int { return len(r.Key) + len(r.Item.Value) + recordBytes }
@@ -62,7 +61,7 @@ func (r *SessionRecord) validate() error {
 	return r.Session.Result.validate()
 }
 
-// checksumBytes is what stands before the CBOR of a chunk: its xxHash64, big-endian.
+// checksumBytes is the size of the checksum before a chunk's CBOR: its xxHash64, big-endian.
 const checksumBytes = 8
 
 func (c Chunk) encode() []byte { return checked(codec.Marshal(c)) }

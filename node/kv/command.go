@@ -27,8 +27,8 @@ const (
 	Increment
 	// Transact carries out Txn.
 	Transact
-	// Renew lets the lease of the key begin anew if the key has the given Revision still, which it
-	// keeps. Found says whether it had.
+	// Renew restarts the key's lease if the key still has the given Revision. The revision stays
+	// the same. Found says whether it matched.
 	Renew
 	// Expire removes the key if its lease has not been renewed since the index Revision. Only the
 	// leader proposes it.
@@ -72,15 +72,15 @@ type Command struct {
 	Seq          uint64 `cbor:"7,keyasint,omitempty"` // from 1, rising with each new command of Client
 	Delta        int64  `cbor:"8,keyasint,omitempty"` // of Increment
 	Txn          *Txn   `cbor:"9,keyasint,omitempty"` // of Transact
-	// Lease lets what Put or CompareAndSet stores go after so many milliseconds, see Item. Any
-	// later write of the key ends the lease.
+	// Lease is the lifetime in milliseconds of the value that Put or CompareAndSet stores, see
+	// Item. Any later write of the key ends the lease.
 	Lease    uint32 `cbor:"10,keyasint,omitempty"`
 	Revision uint64 `cbor:"11,keyasint,omitempty"` // of Renew and Expire
 }
 
-// Generation says which commands a server can read: each holds all before it. Whoever adds an Op, or a field of Command,
-// adds a Generation and lets Command.Needs return it. Then a cluster that is upgraded server by server refuses such
-// commands until all can read them: one that cannot would have to stop.
+// Generation says which commands a server can read. Each generation includes the earlier ones. If you add an Op or a
+// field of Command, add a Generation and return it from Command.Needs. During a rolling upgrade, the cluster then
+// refuses such commands until every server can read them. A server that can't read one would have to stop.
 type Generation uint64
 
 const (
@@ -88,7 +88,7 @@ const (
 	BeforeLeases Generation = iota + 1
 	// WithLeases is of the first release, which says the name of its disk only: Lease, Renew, Expire.
 	WithLeases
-	// Newest is that of this code.
+	// Newest is the generation that this code reads.
 	Newest = WithLeases
 )
 
@@ -100,9 +100,8 @@ func (c Command) Needs() Generation {
 	return BeforeLeases
 }
 
-// Validate says what is wrong with a command that a store cannot apply. Whoever
-// proposes a command checks it first. Texts must be UTF-8, because that is what both
-// the log's encoding and JSON replies can carry unchanged.
+// Validate says why a store cannot apply a command. Call it before proposing the command. Texts
+// must be UTF-8, because both the log's encoding and JSON replies carry that unchanged.
 func (c Command) Validate() error {
 	if err := validText("client", c.Client, limits.KeyBytesMax); err != nil {
 		return err

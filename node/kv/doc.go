@@ -1,7 +1,7 @@
 // Package kv is the replicated state machine: keys with revisions, and the client
 // sessions that make retries harmless. What it does is a function of the commands
-// applied so far: it reads no clock, draws no random numbers and does no I/O. Storing
-// its changes is the business of whoever applies commands. Start at Store.
+// applied so far: it reads no clock, draws no random numbers and does no I/O. The caller that
+// applies commands must store the changes. Start at Store.
 //
 //	store.go     Store: commands in, results and changes out
 //	command.go   Op and Command, and their encoding in the log

@@ -27,9 +27,9 @@ func Prefix(p string) Query {
 	return Query{Key: p, Range: true, End: prefixEnd(p)}
 }
 
-// prefixEnd returns the first UTF-8 text after all that begin with p, or "" if there is
-// none. In UTF-8 the order of bytes is that of code points, so it ends with the code point
-// after p's last one; the highest of all has none after it, and is left out.
+// prefixEnd returns the first UTF-8 text after all that begin with p, or "" if there is none.
+// UTF-8 bytes sort like code points, so it increments p's last code point. The highest code
+// point has no successor, so it is dropped first.
 func prefixEnd(p string) string {
 	const beforeSurrogates, afterSurrogates = '\ud7ff', '\ue000'
 	for p != "" {

@@ -68,10 +68,10 @@ type Result struct {
 	// for Delete before.
 	Found   bool `cbor:"3,keyasint,omitempty"`
 	Swapped bool `cbor:"4,keyasint,omitempty"` // of CompareAndSet
-	// Revision is that of the key: the log index of the command that last changed it;
-	// 0 where it does not exist. For Transact it is the log index of the command, and so the
-	// revision of every key that it wrote; for a range, that of the latest command that it saw;
-	// for a Watch, that up to which it is told all.
+	// Revision is the log index of the command that last changed the key, or 0 if the key does not
+	// exist. For Transact it is the command's log index, and so the revision of every key that it
+	// wrote. For a range it is the index of the latest command that the range saw. For a Watch,
+	// all changes up to this revision have been reported.
 	Revision uint64 `cbor:"5,keyasint,omitempty"`
 
 	// Items is what a range read found. More says that further keys follow in the range: the
@@ -79,9 +79,9 @@ type Result struct {
 	Items []ItemRecord `cbor:"6,keyasint,omitempty"`
 	More  bool         `cbor:"7,keyasint,omitempty"`
 
-	// Succeeded says, for Transact, that every compare held. Results are those of the
-	// operations that were chosen by it, in their order. If one of them could not be done,
-	// Code says why, FailedOp is its place, counting from 0, and there are no results.
+	// Succeeded says, for Transact, that every compare held. Results has one result per operation
+	// of the chosen branch, in order. If an operation failed, Code says why, FailedOp is its index
+	// from 0, and there are no results.
 	Succeeded bool     `cbor:"8,keyasint,omitempty"`
 	Results   []Result `cbor:"9,keyasint,omitempty"`
 	FailedOp  int      `cbor:"10,keyasint,omitempty"`

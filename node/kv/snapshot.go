@@ -23,8 +23,8 @@ type position struct {
 	pastItems, pastSessions bool
 }
 
-// Snapshot returns the state as it is now, to be read in chunks of at most so many bytes,
-// which every server must set alike, because it decides where chunks end. It takes constant
+// Snapshot returns the current state, to be read in chunks of at most chunkBytesMax bytes. All
+// servers must use the same limit, because it decides where chunks end. Snapshot takes constant
 // time; afterwards the store copies what it changes, once.
 func (s *Store) Snapshot(chunkBytesMax int) *Snapshot {
 	return &Snapshot{
@@ -38,7 +38,7 @@ func (s *Store) Snapshot(chunkBytesMax int) *Snapshot {
 func (s *Snapshot) Applied() uint64 { return s.applied }
 
 // Chunk returns the chunk with this number, counting from 0, as DecodeChunk reads it, and
-// whether it is the last; ok is false where there is none. The same state has the same
+// whether it is the last; ok is false if it doesn't exist. The same state has the same
 // chunks on every server. Asking for a chunk costs as much as the chunk, if the one before
 // it or a later one was asked for already.
 func (s *Snapshot) Chunk(number uint64) (data []byte, last, ok bool) {

@@ -16,7 +16,7 @@ type Store struct {
 	items    *btree.Map[string, Item] // copied on write, for snapshots
 	itemsSum uint64                   // Invariant: the sum of hashItem over items
 	sessions *sessionTable
-	recent   recent          // for who watches
+	recent   recent          // for watches
 	leased   map[string]Item // Invariant: the items that have a lease
 	bounds   limits.Bounds   // none is 0
 }

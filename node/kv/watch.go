@@ -26,8 +26,8 @@ type Watch struct {
 	After uint64
 }
 
-// recent remembers the latest changes for those who watch. It is no part of the replicated
-// state, and begins anew with a restart and with a snapshot.
+// recent remembers the latest changes for watches. It is not part of the replicated state, and
+// a restart or a snapshot clears it.
 type recent struct {
 	events []Event // by revision and key
 	bytes  int     // Invariant: the sum of Event.size over events

@@ -62,7 +62,7 @@ const (
 const (
 	// ServersMax bounds a configuration, learners included.
 	ServersMax = 31
-	// IDBytesMax bounds the name of a server and that of a cluster, AddressBytesMax an address.
+	// IDBytesMax bounds the name of a server or a cluster. AddressBytesMax bounds an address.
 	IDBytesMax      = 64
 	AddressBytesMax = 300
 	// FrameBytesMax bounds a message between servers.
@@ -77,9 +77,9 @@ const (
 	ReceivedBytesMax  = 64 << 20
 	// HelloBytesMax bounds the first message on a connection between servers.
 	HelloBytesMax = 4 << 10
-	// ConnectionsMax bounds the connections that other servers have opened;
-	// ConnectionsPerServerMax, those of one server: one, and others that it replaced and that
-	// have not ended yet.
+	// ConnectionsMax bounds the connections that other servers have opened.
+	// ConnectionsPerServerMax bounds them per server: its current connection, plus replaced ones
+	// that have not closed yet.
 	ConnectionsMax          = 64
 	ConnectionsPerServerMax = 4
 	// GuestsMax bounds the servers that have opened connections and are in no configuration

@@ -10,7 +10,7 @@ const (
 
 	// PreVoteRefusedTerm: the candidate's term is over, and the refusal carries the new one.
 	PreVoteRefusedTerm Mark = iota
-	// PreVoteRefusedLeaderHeard: a leader is heard, so who returns from a partition must not depose it.
+	// PreVoteRefusedLeaderHeard: a leader is heard, so a server back from a partition must not depose it.
 	PreVoteRefusedLeaderHeard
 	// PreVoteRefusedLog: the candidate could not win, and must not raise the term in vain.
 	PreVoteRefusedLog
@@ -81,7 +81,7 @@ const (
 
 	// SnapshotShared: a follower gets the snapshot that another gets; neither may disturb the other.
 	SnapshotShared
-	// SnapshotAbandoned: who needed a snapshot was not heard for long, so the leader lets it go.
+	// SnapshotAbandoned: the receiver of a snapshot has been silent for long, so the leader drops the snapshot.
 	SnapshotAbandoned
 	// SnapshotResumed: a receiver has chunks of another life or leader, which must fit the rest.
 	SnapshotResumed
@@ -152,7 +152,7 @@ const (
 	LeaseForfeited
 	// FollowerReadBehind: a follower knows the read index, and its state has not reached it.
 	FollowerReadBehind
-	// ReadIndexRefused: a read index request met somebody that leads no more; its reads wait for who does.
+	// ReadIndexRefused: a read index request reached a former leader; its reads wait for the new one.
 	ReadIndexRefused
 
 	// Clients' requests.
@@ -171,7 +171,7 @@ const (
 	DeadlineParked
 	// DeadlineUnderWay: a request's time ran out under way, so its outcome is unknown.
 	DeadlineUnderWay
-	// ReplyUnwanted: a reply came to nobody, and must not meet another request.
+	// ReplyUnwanted: no request waits for this reply, and it must not be matched to another one.
 	ReplyUnwanted
 	// CommandRepeated: a command was committed twice, and took effect once.
 	CommandRepeated

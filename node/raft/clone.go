@@ -10,9 +10,9 @@ import (
 	"slices"
 )
 
-// Clone returns a second server in the same state, for whoever follows more than one of its
-// futures. The two share only what nobody changes in place. The clone draws its random waits
-// from the beginning of the seed's sequence again. It must follow Ready.
+// Clone returns a second server in the same state, so that a caller can explore several
+// futures. The two share only data that is never changed in place. The clone's random waits
+// restart from the beginning of the seed's sequence. Call it only right after Ready.
 func (r *Raft) Clone() *Raft {
 	c, log := *r, *r.log
 	c.rand = rand.New(rand.NewPCG(r.cfg.Seed, 0))

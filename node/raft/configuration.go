@@ -1,7 +1,6 @@
 package raft
 
-// A set of servers (§6, thesis §4), of which some vote. It is a value: whoever changes one makes
-// another.
+// A set of servers (§6, thesis §4), some of which vote. It is immutable: a change returns a new set.
 
 import (
 	"cmp"

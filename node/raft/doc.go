@@ -4,7 +4,7 @@
 // draws randomness only from its seed. The caller feeds it messages and time, then
 // collects what must be persisted and sent from Ready. Start at Raft.
 //
-// The names are those of Figure 2. Where the text says §, it means the paper, unless
+// The names come from Figure 2. Where the text says §, it means the paper, unless
 // it says thesis. One rule, one file:
 //
 //	raft.go            Config, Raft, the calls in and Ready, the only way out
@@ -32,7 +32,7 @@
 // calls it takes Ready once and carries it out. Writes may take as long as they like and
 // overlap, as long as they reach the disk in order; Persisted says that one is done, and the
 // AfterPersist messages of its Ready may leave only then. Messages may be lost, delayed,
-// repeated and reordered by whoever carries them, but not changed.
+// repeated and reordered in transit, but not changed.
 //
 // A restart calls New with what the disk holds. It must find everything that Persisted was
 // called for; what was written beyond that may be there or not.

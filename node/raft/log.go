@@ -37,8 +37,8 @@ type raftLog struct {
 
 	// Invariant: base <= applied <= commit <= lastIndex, applied <= stable <= handed <= lastIndex.
 
-	// commit is commitIndex: known to be committed. It never falls in a life, and begins with
-	// what is applied: a restart learns the rest anew.
+	// commit is commitIndex: known to be committed. It never falls while the server runs. After a
+	// restart it begins at the applied index, and the server learns the rest again.
 	commit uint64
 	// applied is lastApplied: given to the state machine. Only what is committed and durable
 	// here is, so that the state on the disk never gets ahead of the log on it.
@@ -47,7 +47,7 @@ type raftLog struct {
 	// commitment. Truncation takes it back.
 	stable uint64
 	// handed is how far the log was given to the caller to be made durable. Truncation takes
-	// it back, too; what replaces the tail is handed anew.
+	// it back, too; the entries that replace the tail are handed over again.
 	handed uint64
 
 	sizeBytes        int // of all entries, as Entry.sizeBytes measures them
@@ -169,10 +169,10 @@ func (l *raftLog) compact(index uint64) SnapshotMeta {
 	return meta
 }
 
-// install begins the log anew after a snapshot, which reaches beyond what is committed here.
-// The entries after it stay if the log has the entry that it ends with (Figure 13, rules 6
-// and 7). install reports whether the caller must keep them, too: what it was never handed it
-// cannot keep, and gets anew.
+// install restarts the log at a snapshot that reaches beyond the local commit index. The
+// entries after it stay if the log has the snapshot's last entry (Figure 13, rules 6 and 7).
+// install reports whether the caller must keep them too. The caller can't keep entries that it
+// was never handed, so it gets those later.
 func (l *raftLog) install(meta SnapshotMeta) (keep bool) {
 	assert(meta.Index > l.commit, "installed a snapshot of %d although %d is committed", meta.Index, l.commit)
 	matches := l.matches(meta.Index, meta.Term)

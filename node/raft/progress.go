@@ -3,7 +3,7 @@ package raft
 // What a leader knows of one other server (Figure 2, "Volatile state on leaders"), and how
 // much it may send to it. In the paper nextIndex goes back by one for each refusal and a
 // leader sends without bound; here a refusal carries a hint that skips a whole term (§5.3),
-// and a window bounds what is on its way. The three states are those of etcd's
+// and a window bounds what is on its way. The three states come from etcd's
 // tracker.Progress; the third, where etcd stops sending entries until a snapshot is reported
 // done, sends the snapshot itself, chunk by chunk (snapshot.go).
 //
@@ -99,12 +99,12 @@ func (p *progress) accepted(match, base uint64) {
 	p.state = replicate
 }
 
-// refused moves next back to just after hint, the last place where the logs may agree, never
-// to match or before, and reports whether anything changed. index is that of the refused
-// Append. A refusal is older than what is known since, and is ignored, if what it refuses was
-// accepted meanwhile (index <= match), if a probe of another place is under way, or if a
-// snapshot is. It leads from replicate to probe, where nothing counts as in flight: all that
-// was sent after the refused entry is refused as well.
+// refused moves next back to just after hint, the last place where the logs may agree, but
+// never to match or before. It reports whether anything changed. index identifies the refused
+// Append. A refusal is stale, and ignored, if its entry has since been accepted (index <=
+// match), or if a snapshot or a probe of another place is under way. A refusal switches
+// replicate to probe. Nothing counts as in flight then, because everything sent after the
+// refused entry will be refused too.
 func (p *progress) refused(index, hint uint64) bool {
 	if p.state == streaming || index <= p.match || p.state == probe && index != p.next-1 {
 		return false
@@ -116,9 +116,9 @@ func (p *progress) refused(index, hint uint64) bool {
 	return was.state != probe || p.next != was.next
 }
 
-// maySend returns how many bytes of entries may be sent now, at most Bounds.AppendBytes; 0
-// is none at all. The last Append that fits may overshoot the window by what one entry is too
-// large: a slice of the log holds at least one entry.
+// maySend returns how many bytes of entries may be sent now, from 0 (none) to
+// Bounds.AppendBytes. The last Append that fits may overshoot the window by part of one entry,
+// because a slice of the log holds at least one entry.
 func (p *progress) maySend(b *limits.Bounds) int {
 	if p.state != replicate || p.inflight.entries >= b.InflightEntries {
 		return 0

@@ -32,8 +32,8 @@ func (c Configuration) agreed(value func(ID) uint64) uint64 {
 	return values[len(values)-quorum(len(values))]
 }
 
-// tally is the state of one election or pre-election: who answered, and how. It is begun
-// anew with each term and each round of pre-votes, so that no vote counts twice.
+// tally is the state of one election or pre-election: who answered, and how. It is reset for
+// each term and each round of pre-votes, so that no vote counts twice.
 type tally map[ID]bool
 
 // record notes the first answer of a server. A repeated message changes nothing, and neither

@@ -17,7 +17,7 @@ import (
 type Config struct {
 	ID ID // of this server; not None
 	// ElectionTimeout is the shortest wait for a leader, the same on all servers, at least
-	// twice HeartbeatInterval. Each wait is drawn anew from [ElectionTimeout,
+	// twice HeartbeatInterval. Each wait is drawn at random from [ElectionTimeout,
 	// 2·ElectionTimeout), so that two candidates seldom collide (§5.2).
 	ElectionTimeout time.Duration
 	// HeartbeatInterval is the longest silence of a leader; positive, and well below
@@ -81,14 +81,14 @@ type Raft struct {
 	// electionAt is when to campaign, on the raft clock. Hearing the leader, granting a vote
 	// and each campaign move it on to a new random wait. A leader does not use it.
 	electionAt time.Duration
-	// heardUntil is until when, on the raft clock, the leader counts as heard recently, so
-	// that no rival is helped: an election timeout after its last message. It means nothing
-	// where leader is None.
+	// heardUntil is one election timeout after the leader's last message, on the raft clock. Until
+	// then the leader counts as recently heard, and this server helps no rival. It is meaningless
+	// if leader is None.
 	heardUntil time.Duration
 	// leaseBoundUntil is the same on the real clock. The lease of a leader, known here or
 	// forgotten, may rest on this server until then. It is used only with Config.Lease.
 	leaseBoundUntil time.Duration
-	// votes are those of the campaign under way; stale unless a candidate or pre-candidate.
+	// votes belong to the current campaign. They are stale unless this is a candidate or pre-candidate.
 	votes tally
 	// staged is the snapshot that is being received, nil where none is. It survives changes of
 	// the term and the leader: the name of a snapshot says what is in it.
@@ -150,7 +150,7 @@ type Ready struct {
 	// Messages may leave at once: Appends (a leader sends entries while it writes them itself,
 	// thesis §10.2.1), PreVotes, snapshots, TimeoutNow.
 	Messages []Message
-	// Chunks are to be put aside beside the state, in this order.
+	// Chunks must be staged in this order, separately from the state.
 	Chunks  []Chunk
 	Install *Install   // nil where no snapshot is complete
 	Hard    *HardState // nil where it did not change
@@ -247,9 +247,9 @@ func (r *Raft) TimeOut() {
 	}
 }
 
-// Step handles a message of another server, a member or not: who is a member may be known
-// there and not here yet (thesis §4.1). Messages for another server, and such as no server
-// would send, are ignored.
+// Step handles a message from another server, even a non-member: the sender may know of a
+// change of members that this server hasn't seen yet (thesis §4.1). It ignores messages meant
+// for another server, and messages that no server would send.
 func (r *Raft) Step(m Message) {
 	if m.To != r.cfg.ID || m.From == r.cfg.ID || m.From == None {
 		return
@@ -348,9 +348,9 @@ func (r *Raft) Ready() Ready {
 	return ready
 }
 
-// Persisted says that the hard state and the entries of an earlier Ready are durable, and all
-// that came before; index and term are those of its last entry (0, 0 if it had none), and hard
-// is nil where it had none.
+// Persisted says that the hard state and the entries of an earlier Ready are durable, along
+// with everything before them. index and term identify its last entry (0, 0 if it had none).
+// hard is nil if it had no hard state.
 func (r *Raft) Persisted(index, term uint64, hard *HardState) {
 	r.log.stableTo(index, term)
 	if hard != nil {

@@ -138,8 +138,8 @@ func (r *Raft) heard() int {
 func (r *Raft) hears(p *progress) bool { return r.now < p.heardAt+r.cfg.ElectionTimeout }
 
 // diskStallTimeouts is how many election timeouts a leader waits for its own disk. Writes run
-// beside everything else, so that heartbeats alone would keep a leader in power that cannot
-// answer a single client. Four leave room for a disk that is only slow.
+// in the background, so heartbeats alone would keep a leader in power that cannot answer a
+// single client. Four leave room for a disk that is only slow.
 const diskStallTimeouts = 4
 
 // diskStalls reports whether a write has been under way for longer than that.

@@ -37,7 +37,7 @@ func (p *progress) stream() {
 }
 
 // proceedStreaming begins a snapshot that is due, and sends the chunk under way again if it
-// seems to be lost. It leaves alone who was not heard lately.
+// seems to be lost. It skips a server that has not been heard recently.
 func (r *Raft) proceedStreaming(to ID) {
 	p, held := r.lead.peers[to], r.lead.snapshot
 	switch {

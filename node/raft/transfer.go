@@ -21,10 +21,9 @@ type transfer struct {
 	sent bool
 }
 
-// Transfer begins to hand the leadership to another voter, or to the one whose log reaches
-// furthest if to is None, and returns which. It is given up if the other does not lead
-// within an election timeout. The error is ErrNotLeader, ErrTransferring or
-// ErrNoTransferee; then nothing was done.
+// Transfer begins to hand the leadership to another voter, and returns its ID. If to is None, it picks the voter with
+// the longest log. The transfer is abandoned if that voter does not lead within an election timeout. On ErrNotLeader,
+// ErrTransferring or ErrNoTransferee, nothing was done.
 func (r *Raft) Transfer(to ID) (ID, error) {
 	switch {
 	case r.role != Leader:

@@ -70,7 +70,7 @@ const (
 )
 
 // HardState is what a server must not forget (Figure 2, "Persistent state on all
-// servers"). The log is persistent too and kept beside it.
+// servers"). The log is persistent too, but kept separately.
 type HardState struct {
 	Term uint64 `cbor:"1,keyasint"` // currentTerm: the latest term the server has seen
 	Vote ID     `cbor:"2,keyasint"` // votedFor: whom it voted for in Term, or None

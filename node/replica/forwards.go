@@ -6,10 +6,10 @@ import (
 	"senkei/node/raft"
 )
 
-// A forwarded request is carried out at most once, although a message may come twice and
-// at any time: its sender answers its client by what becomes of the first. So whoever takes
-// forwards remembers which it has seen, for as long as it lives, and is in doubt about those
-// that an earlier life of its own may have seen.
+// A forwarded request is carried out at most once, although its message may arrive twice and at
+// any time. The sender answers its client with the outcome of the first copy. So the receiver
+// remembers the forwards that it has seen since it started. If it may have seen one before a
+// restart, it treats the outcome as unknown.
 
 // forwarder numbers the requests that this server passes on. The first number is drawn at
 // random in each life, so that none meets the reply to another life's.
@@ -23,7 +23,7 @@ func (f *forwarder) next() uint64 {
 	return f.last
 }
 
-// forwardsSeen are the numbers of the forwards that came to this server in its life.
+// forwardsSeen are the numbers of the forwards that this server has received since it started.
 type forwardsSeen struct {
 	born   uint64                    // the term in which this life began: a forward meant for an earlier one is in doubt
 	window uint64                    // Bounds.Forwards

@@ -93,7 +93,7 @@ type Knows struct {
 	Commands kv.Generation
 }
 
-// TimeOut ends the wait for a leader, as raft.TimeOut says: for who wants to see an election.
+// TimeOut ends the wait for a leader, like raft.TimeOut. Use it to force an election.
 type TimeOut struct{}
 
 func (Tick) input()      {}
@@ -111,7 +111,7 @@ type Effect interface{ effect() }
 type Send struct {
 	To   raft.ID
 	Data []byte
-	// Message is what Data holds, for those who watch, and nil where it is none of raft's. It
+	// Message is the content of Data, for observers. It is nil if Data is not a raft message. It
 	// must not be changed.
 	Message *raft.Message
 	Errand  Errand // the same, where Message is nil
@@ -130,9 +130,9 @@ type Persist struct {
 	Entries []raft.Entry
 }
 
-// Stage writes one chunk of a snapshot beside the state, which stays in use. It need not
-// be durable; what is lost in a crash is sent again, but what is found after a crash must
-// have no gap. Chunk number 0 discards whatever was staged before.
+// Stage writes one chunk of a snapshot to a staging area, while the state stays in use. The
+// write need not be durable, because chunks lost in a crash are sent again. But the chunks that
+// survive must have no gap. Chunk number 0 discards whatever was staged before.
 type Stage struct {
 	Meta   raft.SnapshotMeta
 	Number uint64

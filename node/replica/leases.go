@@ -14,10 +14,10 @@ type leaseEnd struct {
 	at    time.Duration
 }
 
-// endLeases proposes, on a leader, the end of the leases whose time is up by its own clock. It
-// counts from when it first saw them, so that a lease lasts as long as it says, or longer: under a
-// new leader all begin anew. What others hold of the time does not matter, for a lease ends with
-// the entry of the log, and only if it was not renewed before that.
+// endLeases proposes, on a leader, to end the leases that have expired by its own clock. The
+// leader counts from when it first saw each lease, so a lease lasts at least as long as it says. A
+// new leader restarts them all. Other servers' clocks don't matter: a lease ends with the log
+// entry, and only if it was not renewed before that.
 func (r *Replica) endLeases() {
 	if r.raft.Role() != raft.Leader || !r.store.HasLeases() {
 		r.leases = nil

@@ -72,7 +72,7 @@ func (r *Replica) acceptReadIndex(a PeerReply) bool {
 		case !r.open.holds(req):
 		case a.Err != nil && a.Err.Code == NotLeader:
 			r.marks.Hit(marks.ReadIndexRefused)
-			r.open.detach(req) // it waits for who leads
+			r.open.detach(req) // it waits for the next leader
 		case a.Err != nil:
 			r.finish(req, Reply{Err: a.Err})
 		default:

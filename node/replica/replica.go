@@ -29,10 +29,10 @@ type Replica struct {
 	open     requests                  // clients' and peers', of this life
 	forwards forwarder                 // numbers what this server passes on
 	seen     forwardsSeen              // what others passed on to it
-	follow   followerReads             // those of the open requests that wait for a read index
+	follow   followerReads             // the open requests that wait for a read index
 	leases   map[string]leaseEnd       // by key; nil unless this server leads
 	knows    map[raft.ID]kv.Generation // what other servers can read, of those that said so
-	watches  []*request                // those of the open requests that wait for a change, and some that are closed
+	watches  []*request                // the open requests that wait for a change, and some closed ones
 	persists []pendingPersist          // not known to be durable yet, oldest first, by ascending token
 	token    uint64                    // of the latest Persist effect, counted in this life
 
@@ -63,9 +63,9 @@ type pendingPersist struct {
 	messages    []raft.Message  // that may leave once it is durable
 }
 
-// Founding returns the disk of a member of a new cluster, which begins as if it had a
-// snapshot of an empty state: so whoever joins it later gets the configuration with the
-// state. Every member must begin with the same.
+// Founding returns the disk for a member of a new cluster. The cluster begins as if from a
+// snapshot of an empty state, so a server that joins later gets the configuration with the
+// state. Every member must begin with the same disk.
 func Founding(c raft.Configuration) Disk {
 	return Disk{
 		Hard:  raft.HardState{Term: 1},
@@ -177,8 +177,8 @@ func (r *Replica) Full() bool { return r.raft.Full() }
 // Servers returns every server that effects may send to, members or not.
 func (r *Replica) Servers() raft.Configuration { return r.raft.Servers() }
 
-// receive takes a message. What cannot be decoded, or bears another sender's name, is ignored:
-// who sends is known from the connection.
+// receive handles a message. It ignores one that cannot be decoded, or that names a different
+// sender than the connection does.
 func (r *Replica) receive(in Received) {
 	room := raft.Message{From: in.From, To: r.cfg.ID}
 	e, err := decode(in.Data, &room)
@@ -267,7 +267,7 @@ func (r *Replica) persist(ready *raft.Ready) {
 	}
 }
 
-// apply gives a committed entry to the state machine and its result to whoever waits.
+// apply gives a committed entry to the state machine, and its result to the waiting request.
 func (r *Replica) apply(e raft.Entry) {
 	var command *kv.Command
 	if e.Kind == raft.Command {

@@ -41,7 +41,7 @@ type request struct {
 	forward  bool // a client's that may be forwarded
 
 	id     uint64  // a client's: Request.ID
-	origin raft.ID // a peer's: who forwarded it; None for a client's
+	origin raft.ID // the peer that forwarded it; None if a client sent it
 	nonce  uint64  // a peer's, or of a forwarded one
 
 	index, term uint64  // of a proposed one; the index of one that is behind
@@ -176,8 +176,8 @@ func (r *Replica) start(req *request) {
 	}
 }
 
-// removed reports whether this server was a member and is none any more: then it will not
-// hear who leads, and its clients must look elsewhere.
+// removed reports whether this server is no longer a member. It then won't learn of new
+// leaders, so its clients must go elsewhere.
 func (r *Replica) removed() bool {
 	c, _ := r.raft.Configuration()
 	_, member := c.Find(r.cfg.ID)
@@ -288,7 +288,7 @@ func (r *Replica) reconsider(req *request) {
 	}
 }
 
-// finishProposal answers whoever proposed the entry that was applied.
+// finishProposal answers the request that proposed the applied entry.
 func (r *Replica) finishProposal(e raft.Entry, result kv.Result) {
 	req, ok := r.open.byIndex[e.Index]
 	switch {
@@ -337,7 +337,7 @@ func (r *Replica) acceptPeerReply(a PeerReply) {
 		return
 	}
 	if a.Err != nil && a.Err.Code == NotLeader {
-		// It does not lead (any more) and did nothing: wait for who does.
+		// The peer is not the leader and did nothing, so wait for the real one.
 		r.marks.Hit(marks.ForwardRefused)
 		r.open.detach(req)
 		return

@@ -25,7 +25,7 @@ func (r *Replica) fill(m *raft.Message) bool {
 	return ok
 }
 
-// stage puts chunks aside, in memory and on disk, beside the state that stays in use.
+// stage stores chunks in memory and on disk, separately from the state, which stays in use.
 func (r *Replica) stage(chunks []raft.Chunk) {
 	for _, c := range chunks {
 		chunk, err := kv.DecodeChunk(c.Data)

@@ -6,8 +6,8 @@ import (
 	"senkei/node/kv"
 )
 
-// Watches are answered by any server from its own state, one after the other: whoever watches
-// asks again from where the answer ends.
+// Any server answers a watch from its own state, one page at a time. The client asks again from
+// where the answer ends.
 
 // watch takes a watch, and answers it at once if there is something to tell.
 func (r *Replica) watch(req *request) {

@@ -10,9 +10,9 @@ import (
 	"senkei/node/storage"
 )
 
-// disk carries out writes in the order in which they were queued, beside the loop: while
-// one is under way messages come and go and new writes gather, which then become durable
-// together. That is group commit.
+// disk carries out writes in the background, in the order in which they were queued. During a
+// write the loop keeps handling messages, and new writes gather. These then become durable
+// together (group commit).
 type disk struct {
 	storage storage.Store
 	writer  storage.Writer // storage, measured

@@ -17,12 +17,12 @@ import (
 	"senkei/node/transport"
 )
 
-// A server that comes back without what it had promised, be it a vote or an entry that it had
-// acknowledged, can make the cluster forget what was committed. It cannot notice that itself, so the
-// others tell it. Each disk has a name, which is drawn when the server first starts and which everybody
-// who hears it keeps; and who leads tells each server how far that has acknowledged the log.
+// A server that comes back without a vote or an entry that it had acknowledged can make the cluster
+// forget what was committed. It cannot notice that itself, so the others tell it. Each disk gets a
+// random name when its server first starts, and the other servers remember that name. The leader also
+// tells each server how much of the log that server has acknowledged.
 
-// Disks are the names of a server's own disk and of those of the others, in a file beside its storage.
+// Disks holds the names of this server's disk and its peers' disks, in a file next to its storage.
 type Disks struct {
 	mu     sync.Mutex
 	path   string

@@ -5,7 +5,7 @@
 //
 //	server.go    Config and Server: start, run, close
 //	loop.go      the loop: what has come, one Step, its effects in order
-//	disk.go      writes beside the loop, in groups
+//	disk.go      background writes, in groups
 //	requests.go  clients and peers hand in, the loop takes out
 //	metrics.go   Prometheus metrics
 //	trace.go     a line of JSON for each turn of events

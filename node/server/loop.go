@@ -82,8 +82,8 @@ func diskFailed(err error) error {
 	return fmt.Errorf("disk failed: %w; stopping so as not to serve from a state that may be lost", err)
 }
 
-// drain adds what else has arrived, without waiting: first what the leadership hangs on, then what clients ask. Of either
-// it takes no more than delays the next round a little, in which heartbeats may be due.
+// drain adds the other inputs that have arrived, without waiting: first those the leadership depends on, then client
+// requests. It limits both, so that the next round, in which heartbeats may be due, is only slightly delayed.
 func (s *Server) drain(r *round, ticks <-chan time.Time) {
 	for more := true; more && len(r.inputs) < inputsMax && r.bytes < limits.RoundBytesMax; {
 		select {

@@ -63,7 +63,7 @@ type Server struct {
 	status   atomic.Pointer[replica.Status]
 	heard    chan replica.Knows    // what other servers say when they dial
 	forgot   chan error            // takes why this server must neither serve nor vote
-	lost     atomic.Pointer[error] // the same, for whoever dials
+	lost     atomic.Pointer[error] // the same reason, for peers that dial
 	ended    chan struct{}         // closed once nothing is answered any more
 
 	// Only the loop touches these.

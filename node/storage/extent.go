@@ -16,7 +16,7 @@ import (
 // All indices are indices of the log; the first entry has 1.
 type Extent struct {
 	Base    uint64 // the entry before the first one of the log, 0 where nothing was compacted
-	Last    uint64 // the last entry of the log, Base where there is none
+	Last    uint64 // the last entry of the log, or Base if the log is empty
 	Applied uint64 // the state reaches up to here. Invariant: Base <= Applied <= Last
 	// Generation counts the snapshots that were installed. In Pebble it is the number that
 	// the keys of the state carry.

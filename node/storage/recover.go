@@ -12,8 +12,8 @@ func EmptyState() kv.State {
 	return kv.State{Items: map[string]kv.Item{}, Sessions: map[string]kv.Session{}}
 }
 
-// Recover returns what a restart finds on a disk that holds this much of a snapshot beside
-// the state, and says in an error where the disk contradicts itself: a gap in the log, a term
+// Recover returns what a restart finds on a disk with this much of a snapshot staged. It
+// returns an error if the disk contradicts itself: a gap in the log, a term
 // that falls, a state that the log does not reach or does not connect to. A snapshot that is
 // complete, but was not installed before a crash, counts for nothing: no chunk of it would
 // ever be asked for or sent again.

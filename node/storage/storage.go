@@ -17,8 +17,8 @@ type Store interface {
 	// Bootstrap makes durable with what a server of a new cluster begins: a hard state, a base
 	// and the index that the state reaches. It is an error unless the store is blank.
 	Bootstrap(d replica.Disk) error
-	// Failed delivers, once, the first failure of the disk, also one that happened beside the
-	// calls. The process should end then. It is nil where nothing can fail.
+	// Failed delivers the disk's first failure, once, even if it happened in the background. The
+	// process should then exit. The channel is nil if nothing can fail.
 	Failed() <-chan error
 	// Close gives the store back, after the last of the other calls. It returns the first
 	// failure of the disk, if there was one.
@@ -36,7 +36,7 @@ type Writer interface {
 	// together. Like Stage and Compact it does not wait for the disk. The entries applied must
 	// have been persisted before, so that the state never gets ahead of the log.
 	Apply(changes []kv.Change) error
-	// Stage writes one chunk of a snapshot beside the state. Chunk number 0 discards what was
+	// Stage writes one chunk of a snapshot to the staging area. Chunk number 0 discards what was
 	// staged before; any other must be the next one of the same snapshot.
 	Stage(s replica.Stage) error
 	// Compact removes the log up to and including base.Index, which must be applied.

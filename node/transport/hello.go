@@ -37,9 +37,9 @@ type hello struct {
 // Memory is what a server knows of the disks at both ends, and of commands.
 type Memory struct {
 	Own   string `cbor:"1,keyasint,omitempty"` // the name of its own disk
-	Yours string `cbor:"2,keyasint,omitempty"` // that of the receiver's, as it was first heard; may be empty
-	// Acknowledged is up to where the receiver has the log of the sender, who leads in Term; 0 where
-	// it does not lead.
+	Yours string `cbor:"2,keyasint,omitempty"` // the name of the receiver's disk, as first heard; may be empty
+	// Acknowledged is how much of the sender's log the receiver has, if the sender leads in Term. It
+	// is 0 if the sender does not lead.
 	Term         uint64 `cbor:"3,keyasint,omitempty"`
 	Acknowledged uint64 `cbor:"4,keyasint,omitempty"`
 	// Commands is the newest generation of commands that it can read; 0 where it does not say.
@@ -122,8 +122,8 @@ var helloDecoding = func() cbor.DecMode {
 	return mode
 }()
 
-// refusals tells new reasons to refuse a connection from repeated ones: who is refused
-// dials again and again.
+// refusals separates new reasons to refuse a connection from repeated ones, because a refused
+// peer keeps dialling.
 type refusals struct {
 	mu   sync.Mutex
 	last string

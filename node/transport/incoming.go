@@ -123,8 +123,8 @@ func (t *Transport) greet(ctx context.Context, conn net.Conn) (net.Conn, io.Read
 	return conn, r, h, nil
 }
 
-// receive delivers the frames of a connection in place of those of the one before. It
-// returns nil when the connection has ended, or why it is refused.
+// receive delivers the frames of a connection, which replaces the peer's previous one. It
+// returns nil when the connection ends, or the reason for refusing it.
 func (t *Transport) receive(h hello, conn net.Conn, r io.Reader) error {
 	in := &inbound{conn: conn, done: make(chan struct{})}
 	p, before, err := t.join(in, h)

@@ -9,7 +9,7 @@ import (
 
 // queue holds the frames that wait for one peer.
 type queue struct {
-	ready chan struct{} // holds a token while there may be frames that nobody was told of
+	ready chan struct{} // holds a token while there may be frames that the reader doesn't know about
 
 	mu     sync.Mutex
 	first  lane

@@ -37,7 +37,7 @@ func LoadSecurity(certFile, keyFile, caFile string) (*Security, error) {
 	return &Security{Certificate: certificate, CAs: cas}, nil
 }
 
-// check says why other servers would not take the certificate as that of server id.
+// check says why other servers would reject the certificate for server id.
 func (s *Security) check(id raft.ID) error {
 	if len(s.Certificate.Certificate) == 0 || s.CAs == nil {
 		return errors.New("TLS between servers needs a certificate and a CA")
@@ -82,7 +82,7 @@ func (s *Security) accepting() *tls.Config {
 		Certificates: []tls.Certificate{s.Certificate},
 		ClientAuth:   tls.RequireAndVerifyClientCert,
 		ClientCAs:    s.CAs,
-		// Whoever accepts never writes; nor does it resume what a CA may have ended since.
+		// The accepting side never writes, and must not resume a session that a CA may have invalidated since.
 		SessionTicketsDisabled: true,
 	}
 }

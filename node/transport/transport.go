@@ -34,8 +34,8 @@ type Config struct {
 	// sender; Close waits for it.
 	Deliver func(from raft.ID, frame []byte)
 	Logger  *slog.Logger // nil logs nothing
-	// Remember, if set, returns what another server is told of the disks at both ends, and Remind
-	// takes what it tells, before any of its frames; an error refuses the connection.
+	// Remember, if set, returns what to tell another server about the disks at both ends. Remind
+	// receives the same from that server, before any of its frames. An error refuses the connection.
 	Remember func(to raft.ID) Memory
 	Remind   func(from raft.ID, m Memory) error
 }

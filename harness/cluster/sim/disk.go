@@ -23,9 +23,8 @@ type Disk struct {
 // slowness is how many times longer everything takes on a slow disk.
 const slowness = 30
 
-// disk carries out a server's writes beside its loop, as the server's own does: what comes
-// up while a sync is under way waits, and then goes with the next. It outlives the lives
-// of the server.
+// disk runs a server's writes in the background, like the real server's disk. Writes that
+// arrive during a sync wait for the next one. The disk survives restarts of the server.
 type disk struct {
 	w       *World
 	server  *server

@@ -1,6 +1,6 @@
 // Package sim runs the code of nodes on virtual time: a single-threaded loop over events, a
-// network, disks and clocks that can be disturbed, and clients. The nodes are Senkei's own, or
-// anybody's of the form that package machine describes. The same
+// network, disks and clocks that can be disturbed, and clients. It runs the reference node, or
+// any node that implements the interface of package machine. The same
 // options and the same calls give the same run, byte for byte. It reads no clock, starts
 // no goroutine, and draws nothing that does not follow from its seed. Start at World;
 // Cluster makes one a cluster.Cluster for the run loop.
@@ -16,12 +16,12 @@
 //	ownmembers.go who belongs to a cluster of such nodes
 //	network.go   links: delay, loss, order, and what faults do to them
 //	echoes.go    old messages that come again at the worst moment
-//	disk.go      a disk beside its server: syncs, crashes, rot
+//	disk.go      a server's disk: syncs, crashes, rot
 //	clock.go     clocks that drift and jump
 //	client.go    clients and their operations
 //	deaths.go    servers that die in the middle of a write
 //	leases.go    how long leases of keys last
-//	visitors.go  clients beside the workload's, judged by the invariants alone
+//	visitors.go  extra clients, judged only by the invariants
 //	operator.go  a careless administrator
 //	edges.go     the requests with which it tries the limits of the node
 //	faults.go    what faults do: kill, pause, cut, disturb
@@ -36,5 +36,5 @@
 //	runtime.go   Runtime and Cluster: the world as a cluster.Cluster
 //	invariants/  the rules that a cluster of the reference node keeps, judged after every step
 //	steps/       the rules for each single step of such a server
-//	rules/       the rules of the Raft paper, judged by what any node tells of itself
+//	rules/       the rules of the Raft paper, checked against what any node reports
 package sim

@@ -7,7 +7,7 @@ import "time"
 // of a plan, or a message more on one link, leaves what happens elsewhere as it was. All
 // draws are integers, since floating point differs between machines.
 
-// purpose keeps the draws of one kind apart from those of another.
+// purpose keeps different kinds of draws independent.
 type purpose uint64
 
 const (
@@ -54,7 +54,7 @@ func (d *dice) between(least, most time.Duration) time.Duration {
 	return least + time.Duration(d.next()%uint64(most-least+1))
 }
 
-// chance is true in so many of 10,000 cases.
+// chance returns true with a probability of of10000 in 10,000.
 func (d *dice) chance(of10000 int) bool { return d.below(10_000) < of10000 }
 
 func (d *dice) next() uint64 {

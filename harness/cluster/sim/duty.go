@@ -14,22 +14,22 @@ import (
 // What a server must do while faults last: a cluster that recovers afterwards may still have kept its clients waiting.
 // These rules go by the time that has passed and leave some room. So they also hold where package steps is in doubt.
 
-// Classes of finding beside those of package invariants, whose numbers go on here.
+// More classes of finding. Their numbers continue the list in package invariants.
 const (
 	// A leader that no majority answers steps down within some election timeouts, so that its
 	// clients look elsewhere (thesis §6.2).
 	classMajority = "I16 a leader has a majority"
 	// So does one whose disk hangs, which could not acknowledge anything.
 	classDisk = "I17 a leader has a disk"
-	// Whatever becomes of a request, who sent it hears of that in time, or that nobody knows.
+	// The sender of a request gets an answer in time, even if it only says that the outcome is unknown.
 	classDeadline = "I20 every request is answered in time"
 	// A follower that hears its leader catches up, by entries or by a snapshot (paper §5.3, §7).
 	classBehind = "I33 who is behind catches up"
 )
 
 const (
-	// majorityTimeouts is how many election timeouts a leader may go without a majority. It looks
-	// once in each for who answered in the one before, so three are certain.
+	// majorityTimeouts is how many election timeouts a leader may go without a majority. Once per
+	// timeout it checks which servers answered in the previous one, so it always notices within three.
 	majorityTimeouts = 4
 	// diskTimeouts is how many it may wait for its disk, of which the node allows four.
 	diskTimeouts = 6

@@ -159,7 +159,7 @@ func (w *World) Jump(_ context.Context, by time.Duration, nodes ...history.NodeI
 	})
 }
 
-// Rate lets clocks run at so many percent of their usual speed.
+// Rate runs the nodes' clocks at the given percentage of their usual speed.
 func (w *World) Rate(_ context.Context, percent int, nodes ...history.NodeID) error {
 	return w.each(nodes, func(s *server) error {
 		w.trace.moment(w.now, s, "fault", fmt.Sprintf("its clock runs at %d %%", percent))

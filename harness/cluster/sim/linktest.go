@@ -44,7 +44,7 @@ func (r *rule) test(t cluster.LinkTest) cluster.LinkResult {
 	return result
 }
 
-// Inspect says whether the server of a node runs. Its life is that of the server.
+// Inspect reports whether a node's server is running, and which life it is in.
 func (w *World) Inspect(_ context.Context, n history.NodeID) (cluster.Condition, error) {
 	st := w.slot(n)
 	if st == nil {

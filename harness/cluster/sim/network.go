@@ -147,7 +147,7 @@ func (n *network) reliable(since time.Duration) bool {
 	return n.hampered < since || n.cfg.Loss+n.cfg.Reorder+n.cfg.Late <= repaired
 }
 
-// headerBytes go with each message beside its data.
+// headerBytes is the overhead of each message.
 const headerBytes = 40
 
 // longestQueue is how long a message waits at most for a link with little bandwidth.
@@ -191,7 +191,7 @@ func (n *network) fate(l *link, r *rule, p packet, d *dice) fate {
 	return f
 }
 
-// kind is what the message is, such as "Append"; empty where it is none of Raft's, or its sender does not tell.
+// kind is the message's type, such as "Append". It is empty for non-Raft messages, or if the sender gave none.
 func (p packet) kind() string {
 	if p.message != nil {
 		return p.message.Type.String()

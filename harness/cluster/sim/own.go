@@ -16,7 +16,7 @@ import (
 	"senkei/node/replica"
 )
 
-// ownNode is the program that runs somebody's own node, of which no more is known than it tells.
+// ownNode is the program that runs a user's node. The simulator knows only what that node reports.
 type ownNode struct {
 	w       *World
 	node    machine.New
@@ -118,7 +118,7 @@ func (l *ownLife) step(now time.Duration, inputs []input) {
 	}
 }
 
-// judge judges what the node tells of itself after an event.
+// judge checks the status that the node reports after an event.
 func (l *ownLife) judge(now time.Duration, e machine.Event, a machine.Answer) {
 	p, id := l.program, string(l.server.id)
 	if a.Status != nil {
@@ -216,7 +216,7 @@ func (w *World) ownReply(r machine.Reply) reply {
 	}
 }
 
-// inside is what the node has told of its vote and its log.
+// inside returns the vote and the log that the node has reported.
 func (l *ownLife) inside() replica.Inside {
 	in := replica.Inside{Vote: l.vote}
 	for i, e := range l.program.judge.Log(string(l.server.id)) {

@@ -10,7 +10,7 @@ import (
 	"senkei/node/raft"
 )
 
-// ownMembers is who belongs to a cluster of somebody's own nodes, as far as an administrator knows.
+// ownMembers is the membership of a cluster of user nodes, as far as an administrator knows it.
 type ownMembers struct {
 	founding raft.Configuration
 	now      map[raft.ID]membership
@@ -21,7 +21,7 @@ type membership uint8
 const (
 	belongs membership = iota
 	left
-	doubted // nobody was told what came of the latest change
+	doubted // the outcome of the latest change is unknown
 )
 
 func newOwnMembers(nodes []history.NodeID) ownMembers {
@@ -57,7 +57,7 @@ func (p *ownNode) configurations() []raft.Configuration {
 func (p *ownNode) leave(s *server) error { return p.change(s, machine.Leave, left, leaveWithin) }
 func (p *ownNode) join(s *server) error  { return p.change(s, machine.Join, belongs, joinWithin) }
 
-// change asks whoever leads for a change, again and again, until it is carried out.
+// change keeps asking the current leader for a change until it succeeds.
 func (p *ownNode) change(s *server, f history.Func, to membership, within time.Duration) error {
 	w, end, failure := p.w, p.w.now+within, errNoLeader
 	p.members.now[s.id] = doubted
@@ -87,7 +87,7 @@ func ownChange(f history.Func, id raft.ID) question {
 // last lets the leader join, which changes nothing and must be committed all the same.
 func (p *ownNode) last(leader *server) question { return ownChange(machine.Join, leader.id) }
 
-// wrong says what a leader tells of the members that cannot be.
+// wrong describes what is impossible about the members that a leader reports, or returns "".
 func (m *ownMembers) wrong(leader *server) string {
 	if !leader.code.(*ownLife).members {
 		return fmt.Sprintf("%s leads, but its status does not tell the members", leader.id)

@@ -9,9 +9,8 @@ import (
 	"senkei/node/replica"
 )
 
-// program is what the servers of a world run, and what is known of it alone: how to start it, how clients speak
-// to it, and which rules it must keep. There are two: reference, which is Senkei's own node, and own, which is
-// anybody's.
+// program is the code that a world's servers run. It knows how to start a server, how clients talk to it, and
+// which rules it must keep. There are two: reference runs Senkei's node, and own runs a user's node.
 type program interface {
 	// medium returns an empty one for the disk of a new server.
 	medium() medium
@@ -36,7 +35,7 @@ type program interface {
 	last(leader *server) question
 	// disagreement says in what way the servers of these nodes, which a leader may lead, do not agree yet.
 	disagreement(core []history.NodeID) string
-	// rest tells of a server that is down what its disk would give a restart.
+	// rest returns what a stopped server would find on its disk if it restarted.
 	rest(s *server) (replica.Status, replica.Inside)
 }
 
@@ -81,8 +80,8 @@ type question interface {
 	put(s *server, id uint64) any
 	// harmless reports whether it may be asked again although it may have been carried out.
 	harmless() bool
-	// after returns what a good answer leads to: the next question or, where there is none, how the operation ends. It
-	// changes nothing.
+	// after returns the next question after a successful answer, or the operation's result if there is no next
+	// question. It changes nothing.
 	after(r reply) (next question, out history.Output, err error)
 	// failure is how the operation ends where the request failed. Definite says that it has had no effect.
 	failure(err error, definite bool) error

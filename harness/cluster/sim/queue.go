@@ -45,7 +45,7 @@ type packet struct {
 // that no two events can come in either order.
 type queue struct {
 	heap   []position // a heap in which four children follow parent i, from 4i+1 on
-	events []event    // beside the heap, so that moving in it stays cheap
+	events []event    // kept outside the heap, so that heap moves stay cheap
 	unused []int32    // indices into events that are free
 	pushed uint64
 }
@@ -74,7 +74,7 @@ func (q *queue) push(at time.Duration, e event) {
 	q.rise(len(q.heap)-1, position{at: at, nth: q.pushed, event: i})
 }
 
-// next returns when the first event is due, and false where there is none.
+// next returns when the first event is due, or false if the queue is empty.
 func (q *queue) next() (time.Duration, bool) {
 	if len(q.heap) == 0 {
 		return 0, false

@@ -14,7 +14,7 @@ import (
 // Runtime makes simulated clusters for the run loop, which cannot tell them from others: a
 // minute takes a moment.
 type Runtime struct {
-	// Options are those of every cluster, but for its nodes.
+	// Options apply to every cluster, except for the list of nodes.
 	Options Options
 }
 

@@ -185,7 +185,7 @@ func (w *World) ask(s *server, q question, then func(reply)) {
 	w.enter(s, input{kind: isRequest, asked: q.put(s, s.lastID)})
 }
 
-// reply gives a server's answer to whoever asked.
+// reply delivers a server's answer to the sender of the request.
 func (w *World) reply(s *server, id uint64, r reply) {
 	then, open := s.waiting[id]
 	if !open {

@@ -8,18 +8,18 @@ import (
 	"senkei/history"
 )
 
-// What a cluster must do while faults last: a majority whose servers are well and hear each other serves,
+// What a cluster must do while faults last: a healthy, connected majority keeps serving,
 // whatever happens to the others.
 
-// classService goes on after the classes of duty.go.
+// classService continues the list of classes in duty.go.
 const classService = "I19 a healthy majority serves"
 
 // serviceTimeouts is how many election timeouts a healthy majority may go without committing anything. Votes can
-// be split several times in a row, and messages get lost. In none of a hundred thousand runs it took 20.
+// be split several times in a row, and messages get lost. None of 100,000 runs took 20.
 const serviceTimeouts = 30
 
-// serviceWithin is how long that is. Elections come to an end where a message takes an order of magnitude less than an
-// election timeout (§5.6); where it takes longer, that counts instead.
+// serviceWithin is that limit as a duration. Elections need messages to be ten times faster than an election
+// timeout (§5.6). On a slower network, ten message delays count as one timeout.
 func (w *World) serviceWithin() time.Duration {
 	return serviceTimeouts * max(w.opts.Replica.ElectionTimeout, 10*(w.network.cfg.DelayMax+w.network.cfg.Jitter))
 }
@@ -28,11 +28,11 @@ func (w *World) serviceWithin() time.Duration {
 type service struct {
 	commit uint64 // the highest of any server
 	last   time.Duration
-	over   bool // faults are: from now on whoever healed the cluster judges it
+	over   bool // the faults are over; the code that healed the cluster judges it from now on
 }
 
-// serve judges the cluster when a clock ticks. It serves when it commits something, or its leader has nothing
-// left to commit; who gets a snapshot is on the way there.
+// serve judges the cluster at each clock tick. The cluster is serving if it commits something, or if its
+// leader has nothing left to commit.
 func (w *World) serve() {
 	if w.service.over {
 		return

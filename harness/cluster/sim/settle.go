@@ -105,9 +105,8 @@ func (w *World) Settle(core []history.NodeID) error {
 	return w.Restart(ctx, core...)
 }
 
-// Write has whoever leads commit something that no client asked for, and tells then whether that was done: a
-// cluster may answer reads and take no writes. Of nodes that are not the reference node it is asked only where
-// members change.
+// Write asks the leader to commit a write that no client sent, and passes the outcome to then. This catches a
+// cluster that answers reads but takes no writes. A user's node is asked only if its members change.
 func (w *World) Write(within time.Duration, then func(error)) {
 	if w.opts.Node != nil && !w.opts.Changes {
 		then(nil)
@@ -170,8 +169,7 @@ func (p *referenceNode) disagreement(core []history.NodeID) string {
 	return ""
 }
 
-// Members returns those of the nodes whose servers belong to the configuration of the leader,
-// if there is one.
+// Members returns the nodes whose servers are in the leader's configuration, if there is a leader.
 func (w *World) Members(nodes []history.NodeID) []history.NodeID {
 	leader := w.leading()
 	if leader == nil {

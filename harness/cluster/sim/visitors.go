@@ -9,10 +9,9 @@ import (
 	"senkei/node/replica"
 )
 
-// Visitors are clients beside those of the workload, for what no workload asks and no model of a
-// history knows: transactions that fail half-way, empty texts, leases that run out while they are held,
-// watches and retries that go from one server to the next. Only the invariants judge what they are
-// answered. They use keys of their own, and are gone when the cluster is healed.
+// Visitors are extra clients. They send what no workload sends and no model covers: transactions that fail half-way,
+// empty texts, leases that expire while held, and watches and retries that move between servers. Only the invariants
+// judge their answers. Visitors use their own keys, and stop when the cluster is healed.
 type Visitors struct {
 	Count int           `json:"count"`
 	Every time.Duration `json:"every"` // the mean time from one request to the next
@@ -29,7 +28,7 @@ type visitor struct {
 	number  int
 	nth     uint64 // of its requests
 	slot    int    // whom it asks
-	told    uint64 // the revision up to which it was told of changes
+	told    uint64 // it has seen the changes up to this revision
 	key     string // that it wrote last, and
 	wrote   uint64 // under which revision
 	command kv.Command

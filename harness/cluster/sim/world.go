@@ -26,7 +26,7 @@ type Options struct {
 	Node machine.New
 	// Elect says that such nodes agree only if they follow one leader, as the reference node's always must.
 	Elect bool
-	// Changes says that administrators change the members of such nodes, who must tell them.
+	// Changes says that administrators add and remove such nodes. The nodes must then report the members.
 	Changes bool
 	// Replica is what each server of the reference node is configured with, but for its ID, seed and marks.
 	Replica replica.Config
@@ -37,7 +37,7 @@ type Options struct {
 	Network Network
 	Disk    Disk
 	Clients Clients
-	// Visitors come beside them.
+	// Visitors are extra clients.
 	Visitors Visitors
 	// Object is what clients take every key for; empty is a register.
 	Object history.Object

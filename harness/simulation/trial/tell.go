@@ -29,7 +29,7 @@ func (t *Trial) Shrink(ctx context.Context, f *Failed) simulation.Shrunk {
 	return shrunk
 }
 
-// Tell says what a seed came to, and the smallest run that was found to come to the same.
+// Tell describes a seed's failure, and the smallest run found that fails in the same way.
 func Tell(f *Failed, s simulation.Shrunk) string {
 	var b strings.Builder
 	switch {

@@ -1,5 +1,5 @@
-// Package trial runs a node of somebody's own with one seed after the other, up to the first that fails, and tells of
-// that one. `senkei sim --node` and package simtest are its users. Start at Trial.
+// Package trial runs a user's node with one seed after another, and reports the first that fails. `senkei sim --node`
+// and package simtest use it. Start at Trial.
 //
 //	trial.go  runs the seeds
 //	tell.go   shrinks what failed, and words it

@@ -173,7 +173,7 @@ func holds(c kv.Compare, held *kv.Item) bool {
 	}
 }
 
-// found is the answer of who was asked for a key.
+// found returns the result of looking up a key.
 func found(held *kv.Item) kv.Result {
 	if held == nil {
 		return kv.Result{Code: kv.Done}

@@ -20,8 +20,8 @@ type Store struct {
 // version is what a key holds from an entry of the log on, up to its next version.
 type version struct {
 	index uint64
-	item  *kv.Item // nil where there is none
-	hash  uint64   // of the item, 0 where there is none
+	item  *kv.Item // nil if there is none
+	hash  uint64   // of the item, or 0 without one
 }
 
 // session is the latest command of a client that took effect.

@@ -12,12 +12,12 @@ import (
 	"senkei/node/raft"
 )
 
-// format is the version of the layout below with which a directory begins. Whoever changes the layout adds a version,
-// and marks a directory with it as soon as it holds something that older nodes would misread.
+// format is the version of the layout below that a new directory gets. If you change the layout, add a version, and
+// mark a directory with it as soon as it holds something that older nodes would misread.
 const (
 	format = 1
-	// formatLeases is that of a directory with an item that has a lease: nodes from before there were leases take it for
-	// a part of the value.
+	// formatLeases marks a directory that holds an item with a lease. Nodes that predate leases would read the lease as
+	// part of the value.
 	formatLeases = 2
 )
 

@@ -125,7 +125,7 @@ func (p *Store) Apply(changes []kv.Change) error {
 	})
 }
 
-// Stage writes one chunk of a snapshot beside the state. It does not wait for the disk: a
+// Stage writes one chunk of a snapshot to the staging area. It does not wait for the disk: a
 // crash may take back the latest chunks. Chunk number 0 discards what was staged before; any
 // other must be the next one of the same snapshot.
 func (p *Store) Stage(s replica.Stage) error {
@@ -204,7 +204,7 @@ func (p *Store) measure() error {
 }
 
 // scan visits the records within the bounds in the order of their keys. It returns the
-// first error of the visits, else that of the iterator.
+// first error from visit, or else the iterator's error.
 func (p *Store) scan(bounds *pebble.IterOptions, visit func(key, value []byte) error) error {
 	iter, err := p.db.NewIter(bounds)
 	if err != nil {

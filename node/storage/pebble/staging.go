@@ -9,7 +9,7 @@ import (
 	"senkei/node/storage"
 )
 
-// A snapshot is received beside the state, which stays in use meanwhile. Both lie in the
+// A snapshot is staged while the state stays in use. Both are in the
 // same key space: every key of an item or a session begins with a generation, and one record
 // says which generation is the state. The next one is where chunks are staged. To install
 // the snapshot is to count that record up by one, which no crash can do by halves.

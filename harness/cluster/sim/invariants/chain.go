@@ -98,7 +98,7 @@ func (l *Ledger) extend(sv *server, index uint64, e entry) {
 	l.chain.entries = append(l.chain.entries, c)
 }
 
-// judgeState compares a server's state with that of the chain.
+// judgeState compares a server's state with the chain's.
 func (l *Ledger) judgeState(sv *server, s *replica.Status) {
 	l.judgeApplied(sv, s)
 	if state := l.chain.entries[s.Applied].state; s.StateHash != state {

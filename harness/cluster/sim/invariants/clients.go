@@ -19,9 +19,9 @@ var freshReads = rule{"I12", "fresh reads"}
 // holds it is committed, it took effect, and the answer is its result; likewise a change of the
 // configuration (paper §8; thesis §6.3).
 //
-// Results are those of the ledger's oracle.Store, see equalStates. The result of a command
-// with a session is that of the entry which took effect, however often it was repeated. A
-// command without one has no name, so an answer uses up one entry that fits.
+// The ledger's oracle.Store supplies the expected results, see equalStates. A command with a
+// session returns the result of the entry that took effect, however often it was repeated. A
+// command without a session can't be identified, so each answer uses up one matching entry.
 //
 // A command with a session that is refused for certain, as often as it was asked for, never takes effect.
 //

@@ -48,7 +48,7 @@ func (l *Ledger) judgeMajority(sv *server, index, term uint64) {
 	l.fail(majorityCommit, sv, "%s committed entry %d of term %d when only %d of %d voters had it on disk", sv.id, index, term, held, voters)
 }
 
-// holders counts the voters, and those of them whose disks hold an entry.
+// holders counts the voters that have an entry on disk, and all voters.
 func (l *Ledger) holders(c raft.Configuration, index, term uint64) (held, voters int) {
 	for _, s := range c.Servers {
 		if s.Learner {

@@ -20,9 +20,9 @@ var electionSafety = rule{"I1", "election safety"}
 // a leader of a higher term appeared.
 var leaderCompleteness = rule{"I3", "leader completeness"}
 
-// I18, election by majority: who leads a term has the votes of a majority of the voters that it goes
-// by, each given in that term, and its own durable (paper §5.2 and Figure 2; thesis §4.2.1 on
-// learners). A vote that counts elsewhere too seldom leads to a second leader at once.
+// I18, election by majority: a leader has votes from a majority of the voters in its configuration.
+// All were given in its term, and its own vote is durable (paper §5.2 and Figure 2; thesis §4.2.1 on
+// learners). Without this rule a miscounted vote is easy to miss: it seldom causes a second leader.
 var majorityElection = rule{"I18", "election by majority"}
 
 // ballot is a vote that was given.
@@ -102,8 +102,8 @@ func (l *Ledger) judgeCompleteness(sv *server, o leadership, index, term uint64)
 	}
 }
 
-// judgeEarlierElections reports a leader of a later term than that of an entry which is
-// committed only now, and which it did not hold.
+// judgeEarlierElections checks a newly committed entry against leaders of later terms that were
+// already elected. It reports any that lacked the entry.
 func (l *Ledger) judgeEarlierElections(sv *server, index, term uint64) {
 	for i := len(l.leaders) - 1; i >= 0 && l.leaders[i].term > term; i-- {
 		l.judgeCompleteness(sv, l.leaders[i], index, term)

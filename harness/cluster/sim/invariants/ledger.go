@@ -115,8 +115,8 @@ func (l *Ledger) Broken() *Violation { return l.broken }
 // the others are still judged.
 func (l *Ledger) Slight() *Violation { return l.slight }
 
-// Floor is the highest log index that any client has seen acknowledged: that of an answered
-// write, or up to which the state reached that answered a read.
+// Floor is the highest log index that any client has seen acknowledged. For a write that is its
+// index, and for a read the index of the state that answered it.
 func (l *Ledger) Floor() uint64 { return l.floor }
 
 // Expired is the latest entry that ended a lease, 0 if none did.

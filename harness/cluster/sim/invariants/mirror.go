@@ -78,8 +78,8 @@ func (m *mirror) compact(meta *raft.SnapshotMeta) {
 	}
 }
 
-// install begins the log anew after a snapshot and keeps the entries after it if keep says
-// so. It returns how many are gone that stood after it.
+// install restarts the log at a snapshot, and keeps the later entries if keep is set. It
+// returns how many later entries it dropped.
 func (m *mirror) install(meta raft.SnapshotMeta, keep bool) (gone int) {
 	var tail []entry
 	var configs []point

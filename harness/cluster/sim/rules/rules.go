@@ -1,6 +1,6 @@
-// Package rules judges nodes by what they tell of themselves: each rule of Raft by its name, at the step
-// that breaks it (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014,
-// extended version, Figures 2 and 3). What a node does not tell is not judged. Start at Judge.
+// Package rules checks what nodes report against Raft's rules, and names a rule at the step that breaks
+// it (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014, extended
+// version, Figures 2 and 3). What a node doesn't report isn't judged. Start at Judge.
 //
 //	rules.go    Judge, and the rules about terms, votes and leaders
 //	logs.go     the rules about logs and what is committed
@@ -76,7 +76,7 @@ func New() *Judge { return &Judge{nodes: map[string]*node{}, seen: map[place][]k
 // Broken returns the first rule that was broken, or nil. After it nothing is judged.
 func (j *Judge) Broken() *Broken { return j.broken }
 
-// Log is what a node has told of its log in this life.
+// Log returns the log that a node has reported since it last started.
 func (j *Judge) Log(id string) []machine.Entry { return j.node(id).log }
 
 func (j *Judge) node(id string) *node {
@@ -100,8 +100,8 @@ func (j *Judge) fail(r Rule, n *node, format string, args ...any) {
 	}
 }
 
-// Sent judges what a message tells of its sender. finds returns what a restart of the sender would
-// tell, nil if nothing.
+// Sent checks the term and vote that a message reveals. finds returns the status that the sender
+// would report after a restart, or nil if it would report none.
 func (j *Judge) Sent(id string, m machine.Send, finds func() *machine.Status) {
 	n := j.node(id)
 	if j.broken != nil || m.Term == 0 {
