@@ -144,7 +144,7 @@ func (p Plan) Validate() error {
 	case s.Network.DelayMax < s.Network.DelayMin || s.Disk.SyncMax < s.Disk.SyncMin || s.Client.DelayMax < s.Client.DelayMin:
 		return fmt.Errorf("a largest duration is below its smallest")
 	case s.Tick < time.Microsecond || s.RequestTimeout <= 0 || s.Client.OpTimeout <= 0:
-		return fmt.Errorf("the tick and the timeouts must be positive")
+		return fmt.Errorf("the tick must be at least a microsecond, and the timeouts positive")
 	case s.ChunkBytes < 0 || s.ChunkBytes > limits.ChunkBytesMax:
 		return fmt.Errorf("chunks of %d bytes, not 0 to %d", s.ChunkBytes, limits.ChunkBytesMax)
 	case !s.Bounds.Valid():
@@ -173,7 +173,10 @@ func (p Plan) Validate() error {
 		}
 	}
 	for i, x := range p.Interventions {
-		if err := x.Check(); err != nil || outside(x.At) {
+		if outside(x.At) {
+			return fmt.Errorf("intervention %d is at %v, not from 0 to %v", i, x.At, timeMax)
+		}
+		if err := x.Check(); err != nil {
 			return fmt.Errorf("intervention %d at %v: %w", i, x.At, err)
 		}
 	}

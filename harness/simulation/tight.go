@@ -57,7 +57,7 @@ func tight(rng *rand.Rand, d *draft) {
 	sharpen(d)
 }
 
-// invite lets visitors come to some clusters, of which some have low limits: the workload asks for little of what there is.
+// invite adds visitors to half of the plans and may lower their limits, because workloads use little of the API.
 func invite(rng *rand.Rand, s *Settings) {
 	if rng.IntN(2) == 0 {
 		return
@@ -73,8 +73,8 @@ func invite(rng *rand.Rand, s *Settings) {
 	b.LogBytes = pick(rng, 0, 3000)
 }
 
-// sharpen adds what makes rare things meet, each to some of the plans: old messages that come again, a careless operator,
-// long steps, slow disks and more low limits. It draws by itself, and so leaves the rest of the seed's plan as it is.
+// sharpen makes rare coincidences likelier. Some plans get echoes, a careless operator, long steps, slow disks or lower
+// limits. It has its own generator, so the rest of the plan is unchanged.
 func sharpen(d *draft) {
 	if d.own {
 		return // such nodes choose their own timeouts and limits

@@ -239,10 +239,10 @@ func (r *Raft) Tick(now time.Duration) {
 	r.resetElectionTimer()
 }
 
-// TimeOut ends the wait for a leader: the server campaigns with the next Tick. A leader does not
-// wait.
+// TimeOut ends the wait for a leader: the server campaigns with the next Tick. It does nothing on a leader, or while a
+// leader's lease may rest on this server.
 func (r *Raft) TimeOut() {
-	if r.role != Leader {
+	if r.role != Leader && !r.leaseBound() {
 		r.electionAt = r.now
 	}
 }

@@ -151,7 +151,7 @@ func (q *readQueue) fail(ready *Ready) {
 // paused for long has lost its lease.
 type lease struct {
 	begun []roundStart // of the rounds not yet confirmed, by ascending round
-	// until is when the lease runs out, on the leader's real clock; 0 until a round is
+	// until is when the lease runs out, on the leader's real clock; the election until a round is
 	// confirmed. It never falls.
 	until time.Duration
 	// forfeited means that this leader has sent TimeoutNow. The other servers vote for that candidate although they

@@ -85,6 +85,7 @@ func (r *Raft) becomeLeader() {
 		peers:         map[ID]*progress{},
 		heartbeatAt:   r.now + r.cfg.HeartbeatInterval,
 		quorumCheckAt: r.now + r.cfg.ElectionTimeout,
+		lease:         lease{until: r.clock},
 	}
 	r.followConfiguration()
 	for _, p := range r.lead.peers {

@@ -30,8 +30,9 @@ type forwardsSeen struct {
 	lives  map[raft.ID][]*seenOfLife // by sender, its lives by their first forward, at most livesMax
 }
 
-// livesMax is of how many lives of one server the numbers are remembered, the latest.
-const livesMax = 4
+// livesMax is how many of a sender's latest lives are remembered, in 528 bytes each. A forward could take effect twice
+// only if it were under way while its sender restarts that often.
+const livesMax = 1024
 
 // seenOfLife are the numbers of one life of one sender.
 type seenOfLife struct {
@@ -44,9 +45,9 @@ type seenOfLife struct {
 func (s *forwardsSeen) repeated(from raft.ID, f Forward) bool {
 	lives := s.lives[from]
 	var life *seenOfLife
-	for _, known := range lives {
-		if known.first == f.First {
-			life = known
+	for i := len(lives) - 1; i >= 0 && life == nil; i-- {
+		if lives[i].first == f.First {
+			life = lives[i]
 		}
 	}
 	if life == nil {

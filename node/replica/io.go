@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -294,4 +295,15 @@ type Config struct {
 	RequestTimeout time.Duration
 	Seed           uint64        // of the random election timeouts
 	Marks          *marks.Counts // nil counts nothing
+}
+
+// snapshotMarginMax is more entries than any log holds. Multiples of a larger margin would overflow.
+const snapshotMarginMax = 1 << 48
+
+// Usual returns the configuration with the defaults in place of zeros.
+func (c Config) Usual() Config {
+	c.SnapshotMargin = min(cmp.Or(c.SnapshotMargin, DefaultSnapshotMargin), snapshotMarginMax)
+	c.ChunkBytes = cmp.Or(c.ChunkBytes, limits.ChunkBytesMax)
+	c.Bounds = c.Bounds.Usual()
+	return c
 }

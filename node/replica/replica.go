@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"time"
@@ -81,7 +80,7 @@ func New(cfg Config, disk Disk, now time.Duration) (*Replica, error) {
 	if cfg.RequestTimeout <= 0 {
 		return nil, fmt.Errorf("the request timeout %v must be positive", cfg.RequestTimeout)
 	}
-	cfg.Bounds = cfg.Bounds.Usual()
+	cfg = cfg.Usual()
 	start := raft.Disk{Hard: disk.Hard, Base: disk.Base, Entries: disk.Entries, Applied: disk.State.Applied}
 	r := &Replica{
 		cfg: cfg, now: now, raftClock: now, tickedAt: now, term: disk.Hard.Term, marks: cfg.Marks,
@@ -100,7 +99,7 @@ func New(cfg Config, disk Disk, now time.Duration) (*Replica, error) {
 	var err error
 	r.raft, err = raft.New(raft.Config{
 		ID: cfg.ID, Seed: cfg.Seed, ElectionTimeout: cfg.ElectionTimeout, HeartbeatInterval: cfg.HeartbeatInterval,
-		Lease: cfg.Lease, SnapshotMargin: cmp.Or(cfg.SnapshotMargin, DefaultSnapshotMargin),
+		Lease: cfg.Lease, SnapshotMargin: cfg.SnapshotMargin,
 		Bounds: cfg.Bounds, Marks: cfg.Marks,
 	}, start, now)
 	return r, err

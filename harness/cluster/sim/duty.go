@@ -42,6 +42,7 @@ const (
 type duty struct {
 	shown, seen time.Duration   // its clock at the latest tick, and how much time it has seen pass
 	told        time.Duration   // the latest time that it was told at any step; its clock may have been put back since
+	ticked      time.Duration   // the same at the latest step with a tick, in which seen grew by a heartbeat interval at most
 	term        uint64          // that it leads, 0 if none
 	members     uint64          // where the configuration stands that it leads
 	since       time.Duration   // when it began to lead that term and these members, in time seen
@@ -57,10 +58,12 @@ type asked struct {
 }
 
 // takes notes what a server takes at a time of its clock.
-func (d *duty) takes(now time.Duration, inputs []replica.Input) {
+func (d *duty) takes(now, interval time.Duration, inputs []replica.Input) {
 	d.told = max(d.told, now)
 	for _, in := range inputs {
 		switch r := in.(type) {
+		case replica.Tick:
+			d.seen, d.ticked = d.seen+min(d.told-d.ticked, interval), d.told
 		case replica.Request:
 			d.asked = append(d.asked, asked{r.ID, d.seen, d.told})
 		}
@@ -85,7 +88,6 @@ func (w *World) attend(s *server) {
 	if shown == d.shown {
 		s.slot.touched = w.now // its clock was put back, and until it has caught up no time passes for it
 	}
-	d.seen += min(shown-d.shown, w.opts.Replica.HeartbeatInterval)
 	d.shown = shown
 	w.judgeWaits(s)
 	w.judgeBehind(s)

@@ -10,7 +10,7 @@ import (
 	"senkei/node/replica"
 )
 
-// edges make a valid request of 0, and of 1 a request that differs a little and is not valid.
+// edges return requests at a limit: valid if over is 0, and just invalid if it is 1.
 var edges = []func(over int) replica.Request{
 	func(over int) replica.Request {
 		return write(kv.Command{Op: kv.Delete, Key: text(limits.KeyBytesMax + over)})

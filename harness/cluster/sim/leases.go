@@ -11,9 +11,6 @@ import (
 // the rest of this rule.
 const classLease = "I26 a lease lasts and ends"
 
-// clocksApart is by how many percent two undisturbed clocks may differ in speed.
-const clocksApart = 11
-
 // leases are those that are in force after the entries up to applied.
 type leases struct {
 	applied uint64
@@ -36,7 +33,7 @@ func (p *referenceNode) followLeases(s *server, c *kv.Change) {
 	for key, item := range c.Items {
 		held, known := l.of[key]
 		if known && item == nil && p.ledger.Expired() == c.Applied {
-			if passed := w.now - held.at; passed < held.lasts*(100-clocksApart)/100 && w.clocksGoOn(held.at) {
+			if passed := w.now - held.at; passed < w.shortest(held.lasts) && w.clocksGoOn(held.at) {
 				w.warn(classLease, s.id, fmt.Sprintf("the lease of key %q from entry %d on ended after %v instead of %v", key, held.since, passed, held.lasts))
 			}
 		}
@@ -49,6 +46,15 @@ func (p *referenceNode) followLeases(s *server, c *kv.Change) {
 		}
 		l.of[key] = lease{since: item.Since(), lasts: time.Duration(item.Lease) * time.Millisecond, at: w.now}
 	}
+}
+
+// shortest is a little less than the true time in which the fastest clock advances by d.
+func (w *World) shortest(d time.Duration) time.Duration {
+	fastest := clock{rate: trueRate}
+	for _, rate := range w.opts.Rates {
+		fastest.rate = max(fastest.rate, rate)
+	}
+	return fastest.lasts(d) * 99 / 100
 }
 
 // clocksGoOn reports whether all clocks have had their usual speed since a time, and nobody has put one ahead or back.

@@ -57,13 +57,17 @@ type rule struct {
 type network struct {
 	w     *World
 	cfg   Network
+	flood uint64   // floodMessages, and what ticks and visitors may cause in a second
 	rules [][]rule // by the numbers of the slots: from, to
 	// hampered is until when some message is under way that comes unusually late, or when the latest was lost.
 	hampered time.Duration
 }
 
 func newNetwork(w *World, cfg Network, slots int) *network {
-	n := &network{w: w, cfg: cfg}
+	n := &network{w: w, cfg: cfg, flood: floodMessages + uint64(4*time.Second/w.opts.Tick)}
+	if v := w.opts.Visitors; v.Count > 0 {
+		n.flood += 4 * uint64(v.Count) * uint64(time.Second/v.Every)
+	}
 	n.clear(slots)
 	return n
 }
@@ -92,8 +96,8 @@ func (n *network) link(from, to *server) *link {
 
 func (n *network) rule(from, to *server) *rule { return &n.rules[from.slot.number][to.slot.number] }
 
-// floodMessages is how many messages a server may send to another in one second. Servers that answer each message with two
-// would else fill the simulator's memory.
+// floodMessages is how many messages a server may send to another in one second, beyond a few for each tick and each
+// visit. Servers that answer each message with two would else fill the simulator's memory.
 const floodMessages = 50_000
 
 // send puts a message on its way, once, several times or not at all. describe words it for people.
@@ -102,7 +106,7 @@ func (n *network) send(from, to *server, p packet, describe func() (kind, text s
 	if second := n.w.now / time.Second; second != l.second {
 		l.second, l.sentBefore = second, l.sent
 	}
-	if l.sent++; l.sent-l.sentBefore > floodMessages {
+	if l.sent++; l.sent-l.sentBefore > n.flood {
 		from.flooded = to
 	}
 	d := dice(mix(l.draws, l.sent))

@@ -27,7 +27,7 @@ func newReferenceNode(w *World) *referenceNode {
 		founders = append(founders, raft.Server{ID: raft.ID(node)})
 	}
 	founding := raft.NewConfiguration(founders...)
-	return &referenceNode{w: w, ledger: invariants.New(founding, w.opts.Replica.SnapshotMargin, w.opts.Replica.Bounds), founding: founding}
+	return &referenceNode{w: w, ledger: invariants.New(founding, w.opts.Replica.Usual().SnapshotMargin, w.opts.Replica.Bounds), founding: founding}
 }
 
 func (p *referenceNode) medium() medium {
@@ -53,7 +53,7 @@ func (p *referenceNode) start(s *server, now time.Duration) (code, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.status, s.duty = r.Status(), duty{shown: now, told: now}
+	s.status, s.duty = r.Status(), duty{shown: now, told: now, ticked: now}
 	p.ledger.Started(s.id, found, disk)
 	return &referenceLife{program: p, server: s, replica: r, judge: steps.New(cfg, found, r, &s.status, now)}, nil
 }
@@ -104,7 +104,7 @@ func (l *referenceLife) step(now time.Duration, inputs []input) {
 		l.judged = append(l.judged, steps.Input{Input: l.inputs[i], Message: in.message, Errand: in.errand, Malformed: invalid})
 	}
 	if w.judges() {
-		s.duty.takes(now, l.inputs)
+		s.duty.takes(now, w.opts.Replica.HeartbeatInterval, l.inputs)
 	}
 	commit, last, leader, term := s.status.Commit, s.status.LastIndex, s.status.Leader, s.status.Term
 	l.effects = l.replica.Step(now, l.inputs...)
@@ -224,6 +224,14 @@ func (q *referenceQuestion) begin() {
 		of := q.program.w.sessions[q.process]
 		of.seq++
 		q.request.Command.Client, q.request.Command.Seq = fmt.Sprintf("p%d", q.process), of.seq
+	}
+	switch r := &q.request; { // a plan may hold any key and value
+	case r.Read != nil:
+		q.malformed = r.Read.Query.Validate() != nil
+	case r.Watch != nil:
+		q.malformed = r.Watch.Query.Validate() != nil
+	default:
+		q.malformed = r.Command.Validate() != nil
 	}
 }
 

@@ -171,7 +171,7 @@ func (w *World) step(s *server) {
 	code.act()
 	if to := s.flooded; to != nil {
 		s.flooded = nil
-		w.die(s, "flood", fmt.Sprintf("%s sent %s more than %d messages in one second", s.id, to.id, floodMessages), "floods the network")
+		w.die(s, "flood", fmt.Sprintf("%s sent %s more than %d messages in one second", s.id, to.id, w.network.flood), "floods the network")
 	}
 	if s.life == life {
 		s.disk.proceed()

@@ -112,8 +112,8 @@ func (w *write) effect(c *kv.Change) bool {
 	if len(c.Items) > 0 {
 		return true
 	}
-	session := c.Sessions[w.command.Client]
-	return session != nil && session.Seq == w.command.Seq
+	session, changed := c.Sessions[w.command.Client]
+	return changed && (session == nil || session.Seq == w.command.Seq) // a session without room goes at once
 }
 
 // takesEffect judges the change that a server writes for a committed entry.

@@ -34,7 +34,7 @@ type disk struct {
 	writes        []write // that are under way
 	hard, durable raft.HardState
 	staged        raft.Staged         // zero if no snapshot is being received
-	idleAt        span[time.Duration] // when, on the clock felt, the server last did not wait for a write of entries
+	idleAt        span[time.Duration] // when, on Raft's clock, the server last did not wait for a write of entries
 	rewritten     bool                // this step has cut the log, or begun it anew
 	installed     uint64              // snapshots in this life
 }
@@ -72,7 +72,7 @@ func (j *Judge) judgeWrites() {
 	case a.Term != d.hard.Term || a.Vote != d.hard.Vote:
 		j.fail(durability, "is %s, but last wrote term %d and the vote %q", a.standing(), d.hard.Term, d.hard.Vote)
 	case a.Stable != stable && !(j.busy && d.rewritten):
-		j.fail(durability, "takes its log for durable up to entry %d, but its disk has confirmed it up to entry %d", a.Stable, stable)
+		j.fail(durability, "believes its log is durable up to entry %d, but its disk confirmed entry %d", a.Stable, stable)
 	case a.Applied != min(a.Commit, a.Stable):
 		j.fail(durability, "has applied entry %d, although %d is committed and %d is durable", a.Applied, a.Commit, a.Stable)
 	case a.SnapshotsInstalled != d.installed:
@@ -128,8 +128,8 @@ func (j *Judge) begins(p *replica.Persist, stable uint64) uint64 {
 	return stable
 }
 
-// judgeCompaction judges where the log begins. A server compacts once it holds two margins of applied entries, down to one.
-// A log with too many bytes keeps a quarter of them at most, and spares nothing for a snapshot.
+// judgeCompaction judges where the log begins. A server compacts once it holds two margins of applied entries, and
+// keeps one. If the log has too many bytes, it keeps at most a quarter of those entries, even during a snapshot.
 func (j *Judge) judgeCompaction() {
 	b, a := j.before, j.after
 	keep, held := j.cfg.SnapshotMargin, a.Applied-b.base.Index

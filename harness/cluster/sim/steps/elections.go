@@ -22,7 +22,7 @@ const (
 
 // voter is what a server must remember for elections, beyond its view.
 type voter struct {
-	heardUntil time.Duration       // until when, on the clock felt, its leader counts as heard
+	heardUntil time.Duration       // until when, on Raft's clock, its leader counts as heard
 	boundUntil span[time.Duration] // until when, on its own clock, a lease may rest on it
 	answers    map[raft.ID]bool    // to its latest campaign; nil if they are in doubt
 	waits      [2]time.Duration    // the latest two that it drew
@@ -37,7 +37,7 @@ type outcome struct {
 	standing
 	waitsAnew bool
 	inDoubt   bool
-	rule      string // that another standing breaks
+	rule      string // that is broken if the server ends in another standing
 }
 
 // follow makes the server a follower in a term.
@@ -72,7 +72,11 @@ func (j *Judge) judgeElections() {
 	case replica.Persisted:
 		j.count(&o)
 	case replica.TimeOut:
-		wait = 0
+		if bound := j.voter.boundUntil; j.cfg.Lease == 0 || j.clock >= bound.most {
+			wait = 0
+		} else {
+			o.inDoubt = j.clock >= bound.least
+		}
 	}
 	switch {
 	case o.inDoubt:
@@ -84,7 +88,7 @@ func (j *Judge) judgeElections() {
 	case o.waitsAnew:
 		j.judgeNewWait()
 	case a.Wait != wait:
-		j.fail(campaigns, "waits %v more for a leader after %s, which must leave it at %v", a.Wait, j.cause(), wait)
+		j.fail(campaigns, "has %v left to wait for a leader after %s, instead of %v", a.Wait, j.cause(), wait)
 	}
 }
 

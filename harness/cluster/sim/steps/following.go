@@ -56,8 +56,8 @@ func (j *Judge) judgeLog(rule string, last, commit uint64) {
 	}
 }
 
-// answersEarly owes an answer without a word about the log, if a write has taken a heartbeat interval and the disk does not
-// hang yet.
+// answersEarly expects a reply that acknowledges no entries, once a write has taken a heartbeat interval but does not
+// count as hung yet.
 func (j *Judge) answersEarly(reply raft.Message) {
 	waited := j.diskWaited()
 	lags, hangs := j.cfg.HeartbeatInterval, diskTimeouts*j.cfg.ElectionTimeout

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"senkei/node/limits"
 	"senkei/node/raft"
 	"senkei/node/replica"
 )
@@ -35,13 +34,13 @@ type Breach struct {
 
 // Judge follows one life of a server.
 type Judge struct {
-	cfg           replica.Config // without defaults left open
+	cfg           replica.Config // with all defaults filled in
 	node          Node
 	before, after *view
 	step
 
-	// clock is the latest time that the server was told. felt is the clock of Raft's timers: it goes on with each tick, by
-	// no more than a heartbeat interval.
+	// clock is the latest time that the server was told. felt is Raft's clock, which timers use. Each tick advances it by
+	// at most one heartbeat interval.
 	clock, felt, tickedAt time.Duration
 
 	voter    voter
@@ -60,7 +59,7 @@ type step struct {
 	sent    []*raft.Message
 	busy    bool          // it had several inputs, or none
 	ticked  bool          // one of them was a tick
-	passed  time.Duration // on the clock felt
+	passed  time.Duration // on Raft's clock
 	// changed says that the leader or the term changed, or that a transfer ended. The server then looks at its open requests
 	// again, and may send and write a second time in the same step.
 	changed bool
@@ -68,9 +67,7 @@ type step struct {
 
 // New begins to judge a server that has just started at now, from what it found on its disk.
 func New(cfg replica.Config, found replica.Disk, node Node, status *replica.Status, now time.Duration) *Judge {
-	cfg.Bounds = cfg.Bounds.Usual()
-	cfg.SnapshotMargin = cmp.Or(cfg.SnapshotMargin, replica.DefaultSnapshotMargin)
-	cfg.ChunkBytes = cmp.Or(cfg.ChunkBytes, limits.ChunkBytesMax)
+	cfg = cfg.Usual()
 	j := &Judge{
 		cfg: cfg, node: node, before: &view{}, after: &view{Status: *status, base: found.Base}, clock: now, tickedAt: now,
 		voter: newVoter(&cfg, now), disk: newDisk(&found), requests: newRequests(&found), keys: newKeys(&found),

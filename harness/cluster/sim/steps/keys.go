@@ -121,14 +121,14 @@ func (j *Judge) judgeKeyLeases() {
 	if !j.ticked {
 		return
 	}
-	if a.Role != raft.Leader && (b.Role != raft.Leader || !j.busy) {
+	if a.Role != raft.Leader && (b.Role == raft.Follower || b.Role == raft.PreCandidate || !j.busy) {
 		for i := range k.leases {
 			k.leases[i].seen, k.leases[i].proposed = false, false
 		}
 		k.inDoubt = false
 		return
 	}
-	if k.inDoubt = k.inDoubt || a.standing() != b.standing(); k.inDoubt || len(k.leases) == 0 {
+	if k.inDoubt = k.inDoubt || b.Role != raft.Leader || a.standing() != b.standing(); k.inDoubt || len(k.leases) == 0 {
 		return
 	}
 	var ends []kv.Command
@@ -155,7 +155,7 @@ func (j *Judge) judgeKeyLease(l *keyLease, ends bool) {
 	case ends && l.proposed:
 		j.fail(endsOnce, "proposed the end of the lease of key %q again, %v too early", l.key, l.endAt-j.clock)
 	case ends:
-		j.fail(leaseEnds, "ended the lease of key %q from entry %d on %v too early", l.key, l.since, l.endAt-j.clock)
+		j.fail(leaseEnds, "ended the lease of key %q (entry %d) %v too early", l.key, l.since, l.endAt-j.clock)
 	}
 }
 

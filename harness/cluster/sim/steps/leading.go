@@ -31,7 +31,7 @@ const (
 // leadership is what a leader must remember in its term.
 type leadership struct {
 	peers           []*peer       // by ascending ID
-	beatAt, checkAt time.Duration // when, on the clock felt, the next heartbeat and the next check of the majority are due
+	beatAt, checkAt time.Duration // when, on Raft's clock, the next heartbeat and the next check of the majority are due
 	giveUpAt        time.Duration // the same for the end of a transfer
 	handedOver      bool          // TimeoutNow of this transfer was sent
 	snapshot        uint64        // the index of the snapshot that is being sent, or 0
@@ -40,7 +40,7 @@ type leadership struct {
 	// Of the step that is judged:
 	beat      bool   // a heartbeat interval was over
 	counted   bool   // an acknowledgement came, or a write ended
-	odd       bool   // a reply was old or refused, or an election timeout is over: the leader's report is worth its cost
+	odd       bool   // a reply was old or a refusal, or an election timeout is over; only then does the costly judgeReport run
 	delivered uint64 // snapshots that followers have acknowledged
 }
 
@@ -78,11 +78,11 @@ func (j *Judge) judgeLeader() {
 	j.judgeSends()
 }
 
-// elected begins a leadership. The leader's first entry follows what it takes the others to have.
+// elected begins to follow a new leader, which assumes that its peers have every entry before its first.
 func (j *Judge) elected() {
 	j.lead = &leadership{
 		beatAt: j.felt + j.cfg.HeartbeatInterval, checkAt: j.felt + j.cfg.ElectionTimeout,
-		rounds: rounds{first: j.before.Round, confirmed: exactly(j.before.Round)},
+		rounds: rounds{first: j.before.Round, confirmed: exactly(j.before.Round), leaseEnd: exactly(j.clock)},
 	}
 	j.followMembers(j.before.LastIndex, replicating)
 }

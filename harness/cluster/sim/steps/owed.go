@@ -18,7 +18,8 @@ type owed struct {
 	optional bool   // the judge is in doubt whether it is owed
 }
 
-// owe notes a message. All but a pre-vote wait for the writes that are under way, because they may repeat what those hold.
+// owe notes a message that the server must send. Except for a pre-vote, it waits for the writes that are under way, because
+// it may reveal what they hold.
 func (j *Judge) owe(rule string, m raft.Message) {
 	o := owed{Message: m, rule: rule}
 	if m.Type != raft.PreVote {

@@ -77,7 +77,7 @@ func (l *leadership) peer(id raft.ID) *peer {
 	return nil
 }
 
-// followMembers adds the new members, of which the leader assumes that they have its log up to an index.
+// followMembers adds new members as peers. The leader assumes that they have its log up to index.
 func (j *Judge) followMembers(index uint64, state string) {
 	l, c := j.lead, &j.after.Configuration
 	for _, s := range c.Servers {
@@ -95,7 +95,7 @@ func (j *Judge) followMembers(index uint64, state string) {
 	}
 }
 
-// replied takes a reply that the leader handled at a time felt.
+// replied takes a reply that the leader handled at a time of Raft's clock.
 func (j *Judge) replied(m *raft.Message, felt time.Duration) {
 	l, b := j.lead, j.before
 	p := l.peer(m.From)
@@ -322,7 +322,7 @@ func (j *Judge) judgeReport() {
 			InflightEntries: p.entries, InflightBytes: p.bytes, Heard: j.felt - p.heardAt,
 		}
 		if reported[i] != want {
-			j.fail(catchesUp, "knows %s as (%s), but by its replies it is (%s)", p.id, describePeer(reported[i]), describePeer(want))
+			j.fail(catchesUp, "reports %s as (%s), but its replies imply (%s)", p.id, describePeer(reported[i]), describePeer(want))
 		}
 	}
 }

@@ -113,7 +113,7 @@ func (j *Judge) judgeRefusal(q *request, a *answer) {
 	case err.Code == replica.Overloaded:
 		crowded := q.stage <= unknown && len(j.requests.open) > j.cfg.Bounds.Open
 		if !crowded && q.stage != unknown && (q.kind != isWrite || !j.mayBeFull()) {
-			j.fail(needless, "refused %s as too much, although it had room for it", q)
+			j.fail(needless, "refused %s as overloaded, although it had room", q)
 		}
 	case err.Code == replica.NoLeader && !q.waited:
 		j.fail(forgotten, "let %s wait for a leader until its time was up, although it knew one all the time", q)
@@ -130,7 +130,7 @@ func (j *Judge) judgeDefinite(q *request, err *replica.Error) {
 	}
 }
 
-// relays reports whether the error is the leader's. A follower keeps a request that the leader refuses as no leader.
+// relays reports whether the error came from the leader. NotLeader is never relayed: the follower keeps the request.
 func (j *Judge) relays(q *request, err *replica.Error) bool {
 	return slices.ContainsFunc(j.requests.replies, func(m *replica.PeerReply) bool {
 		return m.Err != nil && *m.Err == *err && err.Code != replica.NotLeader && (m.Nonce == q.nonce || q.stage == unknown || q.again)

@@ -74,7 +74,7 @@ type requests struct {
 	passed  []replica.Send // errands that no request has claimed yet
 	replies []*replica.PeerReply
 	claimed uint64 // requests have claimed the entries up to here
-	sure    bool   // the server was in the state of its after view whenever it started a request
+	sure    bool   // every request of the step was started in the state that Judge.after shows
 }
 
 // sender is one life of a server that forwards.
