@@ -77,7 +77,7 @@ func (j *Judge) judgeWrites() {
 		j.fail(durability, "has applied entry %d, although %d is committed and %d is durable", a.Applied, a.Commit, a.Stable)
 	case a.SnapshotsInstalled != d.installed:
 		j.fail(durability, "reports %d installed snapshots instead of %d", a.SnapshotsInstalled, d.installed)
-	case !j.changed && d.installed == b.SnapshotsInstalled:
+	case !j.changed && !j.mayHaveLostLeader() && d.installed == b.SnapshotsInstalled: // else it may compact twice
 		j.judgeCompaction()
 	}
 }

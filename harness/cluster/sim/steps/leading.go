@@ -91,7 +91,8 @@ func (j *Judge) elected() {
 func (j *Judge) leadsInDoubt(stayed bool) bool {
 	b, a, l := j.before, j.after, j.lead
 	reconfigured := a.ConfigurationIndex != b.ConfigurationIndex
-	if j.changed && (reconfigured || a.base.Index != b.base.Index || slices.ContainsFunc(l.peers, (*peer).streams)) {
+	passing := func(p *peer) bool { return p.streams() || p.leaving > 0 }
+	if j.changed && (reconfigured || a.base.Index != b.base.Index || slices.ContainsFunc(l.peers, passing)) {
 		return true
 	}
 	if !j.busy {
