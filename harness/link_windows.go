@@ -12,8 +12,8 @@ import (
 // linkType is the type of what link makes.
 const linkType = fs.ModeIrregular
 
-// link makes path lead to a folder, which is named from where path lies, in place of where it led before. It
-// makes a junction: a symbolic link takes rights that few users have.
+// link points path at a folder, which is relative to path's own folder, and replaces an earlier link. It makes a
+// junction, because a symbolic link needs rights that few users have.
 func link(path, folder string) error {
 	folder, err := filepath.Abs(filepath.Join(filepath.Dir(path), folder))
 	if err != nil {

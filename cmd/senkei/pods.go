@@ -1,5 +1,7 @@
 package main
 
+// The commands that run a campaign on Kubernetes: manifest writes the Job, attach follows it, and each pod runs shard.
+
 import (
 	"fmt"
 	"os"

@@ -1,5 +1,7 @@
 package report
 
+// How the page words names, operations and durations, and keeps text from a store short and harmless.
+
 import (
 	"fmt"
 	"strings"

@@ -1,5 +1,7 @@
 package table
 
+// How the clients of a table become the processes of a history.
+
 import (
 	"slices"
 	"strconv"
@@ -25,8 +27,8 @@ func (n *names) number(name string) int {
 	return i
 }
 
-// lanes give the operations of clients processes. A process does one thing at a time, and nothing
-// more once the outcome of something is unknown; a client may go on, or do several things at once.
+// lanes assign a process to each operation of a client. A process has one operation open at a time,
+// and none after an unknown outcome. A client may go on after one, or have several open.
 type lanes struct {
 	clients  []lane
 	free     history.Process // the first one that is no client's number

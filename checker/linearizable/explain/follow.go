@@ -13,9 +13,9 @@ import (
 // followSteps bounds the search for an order to show.
 const followSteps = 1 << 17
 
-// Follow fills in a legal order of e.Ops that cannot go on, of those that a depth-first
-// search comes upon one that gets furthest in time; its state; and what it refuses. What
-// need not have happened stands in it only where it helped.
+// Follow fills in the order that a report shows: a legal order of e.Ops that cannot go on, the state that it reaches, and
+// the operations that this state refuses. It takes the order that gets furthest in time among those that a depth-first
+// search finds. An operation with an unknown outcome is in the order only if it helped.
 func Follow(ctx context.Context, o engine.Object, e *checker.Core, bytes int64) {
 	f := newFollower(o, e.Ops, search.Furthest(ctx, o, e.Ops, followSteps, bytes))
 	for f.goOn() {
