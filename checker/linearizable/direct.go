@@ -207,8 +207,11 @@ func proven(ops []history.Op, decision model.Decision, culprit history.Op) []his
 
 // lastOf returns the position of the last end of a proof, or always.
 func lastOf(d model.Decision, ops []history.Op) int {
-	last := minimize.Always
-	for _, at := range d.Proof {
+	last, suspects := minimize.Always, d.Suspects
+	if suspects == nil {
+		suspects = d.Proof
+	}
+	for _, at := range suspects {
 		if ops[at].Outcome == history.OK {
 			last = max(last, ops[at].Complete)
 		}

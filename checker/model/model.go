@@ -201,6 +201,9 @@ type Decision struct {
 	Parts []string
 	// Why says in words what is wrong; empty where Legal.
 	Why string
+	// Suspects are those of Proof that contradict each other, if the rest of it only bears witness. The history has
+	// probably gone bad when the last of them ended. It is only a hint, and may be nil.
+	Suspects []int
 }
 
 // Promiser is a Model that can say in plain words what a linearizable history of it shows.

@@ -24,11 +24,10 @@ func (Store) Decide(ops []history.Op) (d model.Decision, applies bool) {
 		d.Parts = []string{history.ElementOf(m.Key, m.Value)}
 		return d, true
 	}
-	lists := s.transactions(history.Append)
-	e := isolation.Examine(lists)
+	e := isolation.Examine(s.lists)
 	v := e.Judge(context.Background(), isolation.StrictSerializable)[0]
 	if v.Status == checker.Invalid {
-		return s.proof(lists, e.Explain(context.Background(), v)), true
+		return s.proof(s.lists, e.Explain(context.Background(), v)), true
 	}
 	if s.only(history.Append) {
 		return model.Decision{Legal: true}, v.Status == checker.Valid
@@ -43,11 +42,11 @@ func (Store) Decide(ops []history.Op) (d model.Decision, applies bool) {
 // Order returns the order that shows that Decide was right. A transaction of unknown outcome stands in it if something
 // that it stored was read.
 func (Store) Order(ops []history.Op) (order []int) {
-	s, f := newStoreKeys(ops), history.Append
-	if !s.only(f) {
-		f = history.Write
+	s := newStoreKeys(ops)
+	some := s.lists
+	if !s.only(history.Append) {
+		some = s.transactions(history.Write)
 	}
-	some := s.transactions(f)
 	for _, i := range isolation.Judge(context.Background(), some, isolation.StrictSerializable)[0].Order() {
 		order = append(order, positionOf(some, i))
 	}
@@ -60,8 +59,10 @@ func positionOf(h *txn.History, i int32) int { return int(h.Txns[i].Line) - 1 }
 // storeKeys says of the keys of a store how values come into them: by Write or Append. Of others
 // than these, nothing is known: both happens there, or lists are written.
 type storeKeys struct {
-	ops  []history.Op
-	kind map[string]history.Func
+	ops    []history.Op
+	micros [][]history.Micro // of each operation, decoded once
+	lists  *txn.History      // what was done to the keys of the kind Append
+	kind   map[string]history.Func
 	// unwritten are the keys that are empty, or hold a list.
 	unwritten map[string]bool
 }
@@ -69,11 +70,15 @@ type storeKeys struct {
 func newStoreKeys(ops []history.Op) storeKeys {
 	type uses struct{ written, appended, scalar, list bool }
 	keys := map[string]uses{}
+	micros, all := make([][]history.Micro, len(ops)), make([]history.Micro, 0, 4*len(ops))
 	for i := range ops {
 		if ops[i].Outcome == history.Failed {
 			continue
 		}
-		for m := range ops[i].Done().Micros() {
+		from := len(all)
+		all = slices.AppendSeq(all, ops[i].Done().Micros())
+		micros[i] = all[from:]
+		for _, m := range micros[i] {
 			u := keys[m.Key]
 			u.written, u.appended = u.written || m.F == history.Write, u.appended || m.F == history.Append
 			if m.F == history.Write || m.F == history.Read && told(ops[i]) {
@@ -82,7 +87,7 @@ func newStoreKeys(ops []history.Op) storeKeys {
 			keys[m.Key] = u
 		}
 	}
-	s := storeKeys{ops, make(map[string]history.Func, len(keys)), map[string]bool{}}
+	s := storeKeys{ops: ops, micros: micros, kind: make(map[string]history.Func, len(keys)), unwritten: map[string]bool{}}
 	for key, u := range keys {
 		s.unwritten[key] = !u.written
 		switch {
@@ -94,11 +99,15 @@ func newStoreKeys(ops []history.Op) storeKeys {
 			s.kind[key] = history.Txn
 		}
 	}
-	lists := s.transactions(history.Append)
-	for _, v := range lists.Versions {
+	s.lists = s.transactions(history.Append)
+	unclear := false
+	for _, v := range s.lists.Versions {
 		if v.Writer == txn.Several { // reads do not tell whose element they show
-			s.kind[lists.Keys[v.Key]] = history.Txn
+			s.kind[s.lists.Keys[v.Key]], unclear = history.Txn, true
 		}
+	}
+	if unclear {
+		s.lists = s.transactions(history.Append)
 	}
 	return s
 }
@@ -109,7 +118,7 @@ func (s storeKeys) readsNoList() (position int, read history.Micro) {
 		if !told(s.ops[i]) {
 			continue
 		}
-		for m := range s.ops[i].Out.Value.Micros() {
+		for _, m := range s.micros[i] {
 			if m.F == history.Read && s.unwritten[m.Key] && m.Value != history.Absent && !m.Value.IsList() {
 				return i, m
 			}
@@ -154,7 +163,7 @@ func (s storeKeys) transactions(f history.Func) *txn.History {
 			clients[e.op], idle = idle[len(idle)-1], idle[:len(idle)-1]
 		}
 		one.Client = clients[e.op]
-		for m := range op.Done().Micros() {
+		for _, m := range s.micros[e.op] {
 			if s.kind[m.Key] == f {
 				one.Ops = append(one.Ops, m)
 			}
@@ -219,6 +228,9 @@ func (s storeKeys) proof(h *txn.History, f isolation.Refutation) model.Decision 
 		}
 	}
 	d := model.Decision{}
+	for _, i := range f.Core {
+		d.Suspects = append(d.Suspects, positionOf(h, i))
+	}
 	for _, i := range txns {
 		d.Proof = append(d.Proof, positionOf(h, i))
 	}
