@@ -150,6 +150,7 @@ func (s storeKeys) transactions(f history.Func) *txn.History {
 		}
 	}
 	slices.SortFunc(events, func(a, b event) int { return a.at - b.at })
+	mixed := !s.only(f)
 	var b txn.Builder
 	var idle []string // clients: there are as many as transactions that overlap
 	clients := map[int]string{}
@@ -163,10 +164,8 @@ func (s storeKeys) transactions(f history.Func) *txn.History {
 			clients[e.op], idle = idle[len(idle)-1], idle[:len(idle)-1]
 		}
 		one.Client = clients[e.op]
-		for _, m := range s.micros[e.op] {
-			if s.kind[m.Key] == f {
-				one.Ops = append(one.Ops, m)
-			}
+		if one.Ops = s.micros[e.op]; mixed {
+			one.Ops = slices.DeleteFunc(slices.Clone(one.Ops), func(m history.Micro) bool { return s.kind[m.Key] != f })
 		}
 		if !one.Begins {
 			idle = append(idle, one.Client)
