@@ -201,7 +201,7 @@ type Decision struct {
 	Parts []string
 	// Why says in words what is wrong; empty where Legal.
 	Why string
-	// Suspects are those of Proof that contradict each other, if the rest of it only bears witness. The history has
+	// Suspects are the operations in Proof that contradict each other; the others only support them. The history has
 	// probably gone bad when the last of them ended. It is only a hint, and may be nil.
 	Suspects []int
 }

@@ -179,7 +179,7 @@ func leaderCutOff() Report {
 }
 
 // crowded is a run of five nodes and eight clients with roughly this number of messages. Nodes crash and pause.
-// The messages' clock is coarse, so many of them coincide.
+// The messages' clock is coarse, so their times often coincide.
 func crowded(messages int) Report {
 	rng := rand.New(rand.NewPCG(1, 2))
 	s := newTracer(8, 5)

@@ -239,7 +239,7 @@ func TestWatchesAreBoundedAndThoseThatAreRefusedTakeNoPlace(t *testing.T) {
 	})
 }
 
-// change is an event whose key and value have so many bytes together.
+// change is an event whose key and value together have the given length.
 func change(bytes int) kv.Event {
 	return kv.Event{Key: "k", Value: strings.Repeat("v", bytes-1), Revision: 8}
 }

@@ -10,7 +10,7 @@ import (
 // WriteAll carries out the effects, which are Persist, Apply, Stage and Compact, as many of
 // them together as their meaning allows: that is group commit. Stage, Compact and what
 // installs a snapshot take effect between what comes before and after them. Whenever a group
-// is durable, durable is told the token of its latest Persist. groupBytes bounds the entries of a
+// is durable, WriteAll calls durable with its latest token. groupBytes bounds the entries of a
 // group, as limits.GroupBytesMax says. The first error ends the work.
 func WriteAll(w Writer, effects []replica.Effect, groupBytes int, durable func(token uint64)) error {
 	var g group

@@ -60,10 +60,7 @@ var edges = []func(over int) replica.Request{
 	},
 }
 
-// longText is as long as any text of an edge.
-var longText = strings.Repeat("~", limits.ValueBytesMax+1)
-
-func text(bytes int) string { return longText[:bytes] }
+func text(bytes int) string { return strings.Repeat("~", bytes) }
 
 func write(c kv.Command) replica.Request { return replica.Request{Command: c} }
 

@@ -27,7 +27,7 @@ func newReferenceNode(w *World) *referenceNode {
 		founders = append(founders, raft.Server{ID: raft.ID(node)})
 	}
 	founding := raft.NewConfiguration(founders...)
-	return &referenceNode{w: w, ledger: invariants.New(founding, w.opts.Replica.Usual().SnapshotMargin, w.opts.Replica.Bounds), founding: founding}
+	return &referenceNode{w: w, ledger: invariants.New(founding, w.opts.Replica.SnapshotMargin, w.opts.Replica.Bounds), founding: founding}
 }
 
 func (p *referenceNode) medium() medium {

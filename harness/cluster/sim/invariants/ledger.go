@@ -98,9 +98,7 @@ type rule struct{ id, name string }
 // replica.Founding(founding), or with blank disks. margin is their Config.SnapshotMargin, bounds
 // their Config.Bounds.
 func New(founding raft.Configuration, margin uint64, bounds limits.Bounds) *Ledger {
-	if margin == 0 {
-		margin = replica.DefaultSnapshotMargin
-	}
+	margin = replica.Config{SnapshotMargin: margin}.Usual().SnapshotMargin
 	l := &Ledger{margin: margin, bounds: bounds.Usual(), writes: newWrites(), asked: map[uint64]int{}}
 	first := raft.Entry{Index: 1, Term: 1, Kind: raft.Reconfigure, Configuration: &founding}
 	l.seen.add(&first, 0, hash(&first))

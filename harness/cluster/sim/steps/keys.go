@@ -27,7 +27,7 @@ const recordBytes = 64
 // keys is what the judge knows of a server's store.
 type keys struct {
 	leases   []keyLease // by ascending key
-	arriving []keyLease // those of the snapshot that is being received
+	arriving []keyLease // the leases in the snapshot that is being received
 	inDoubt  bool       // when the leader first saw them
 
 	recent        []batch // the changes that the store remembers for watches, by revision
