@@ -45,7 +45,8 @@ type Node interface {
 	Step(now time.Duration, e Event) Answer
 }
 
-// Start is the initial state passed to New.
+// Start holds everything that a node knows when it boots, such as its own ID and the contents of its disk. It
+// is the argument of [New].
 type Start struct {
 	ID      string
 	Members []string // IDs of all nodes, including this one, in the same order everywhere; initially all are members
@@ -117,13 +118,13 @@ type Send struct {
 	// Kind and Text label the message in the diagram of a run. For example, Kind may be "Vote", and Text
 	// "asks for a vote in term 3". Kind also lets a partition drop just the "Vote" messages, say.
 	Kind, Text string
-	// Term and Vote are the sender's promise. For example, Term 3 and Vote "n2" mean "I have reached term 3,
-	// and in that term I voted for n2". Leave both empty if the message promises nothing, as with a pre-vote
-	// request.
+	// Term and Vote let the simulator check Raft's rule that a node must save its term and its vote before it
+	// tells other nodes about them. For example, Term 3 and Vote "n2" mean that this message says "I have
+	// reached term 3, and in that term I voted for n2". Leave both empty if the message says nothing of the
+	// kind, as with a pre-vote request. The simulator also checks that the term and the vote never regress.
 	//
-	// The simulator checks that the term and the vote never regress, and that they are on disk before the
-	// message is sent. For the second check, a temporary node boots from the sender's disk and gets one Tick.
-	// That node's Status shows which term and vote were saved.
+	// To find out what the sender has saved, the simulator creates an extra node from the sender's disk, and
+	// gives it one Tick. It then reads the term and the vote from that node's Status.
 	Term uint64
 	Vote string
 }

@@ -66,8 +66,9 @@ func (t Targets) checkForDiskLoss() error {
 	return t.Check()
 }
 
-// bindForRemoval picks the nodes to remove from the cluster. It fails if they are more than half of the
-// voters, or if any node is currently without its disk.
+// bindForRemoval picks the nodes to remove from the cluster. It refuses to remove more than half of the voters.
+// It also refuses to remove any node while another fault has wiped or corrupted some node's disk, because the
+// nodes that lost their data could be a majority of the smaller cluster.
 func (t Targets) bindForRemoval(v View) (Targets, error) {
 	for _, d := range v.Held {
 		if len(d.Lost) > 0 {

@@ -94,9 +94,9 @@ func (Clock) Needs() []cluster.Capability {
 
 // Inject skews the clocks.
 //
-// For a one-time jump, Inject also checks that each clock moved by the right amount. That takes a reading
-// from before the jump, since earlier jumps may have shifted the clock too. [Clock.Probe] has no such
-// reading.
+// For a one-time jump, Inject also checks that each clock moved by the right amount, by reading the clock
+// before and after the jump. [Clock.Probe] cannot make this check. It sees a clock only afterwards, and so
+// cannot tell this jump apart from earlier ones.
 func (f Clock) Inject(ctx context.Context, c cluster.Cluster) error {
 	switch {
 	case f.Strobe != 0:

@@ -70,8 +70,9 @@ func (t Table) With(defined ...Definition) Table {
 
 // kind returns the Kind for the fault that d defines.
 //
-// Unlike the built-in kinds, it cannot use [Describe]. That function would create faults that lack a copy of
-// d.
+// The built-in kinds are created with [Describe], but that would not work here. All user-defined faults share
+// the Go type Defined, so each value must carry its Definition to know its own name and effect. Describe would
+// leave that field empty.
 func (d Definition) kind() Kind {
 	usual := Targets{Spec: cmp.Or(d.Targets, One)}
 	lasts := "for: 2s, "
@@ -147,8 +148,9 @@ func (f Defined) Heal(ctx context.Context, c cluster.Cluster) error {
 	})
 }
 
-// Probe runs the confirm command for each target. If the fault has no confirm command, Probe observes nothing and
-// returns no error.
+// Probe checks whether the fault is in force on each target, by running the command that the user supplied for
+// that purpose. It returns a description of the results. The command is optional: if there is none, Probe
+// returns "" and no error.
 func (f Defined) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
 	if !f.definition.Confirmed {
 		return "", nil
@@ -164,8 +166,9 @@ func (f Defined) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (str
 	})
 }
 
-// Damage reports the target nodes. They count as completely silent (Damage.Whole) if the fault silences or
-// crashes them. The exception is a fault without a heal command, which is already over when Inject returns.
+// Damage lists the target nodes. It also sets Damage.Whole, which means that the targets answer nothing, if the
+// user declared that the fault silences or crashes them. A fault without a heal command never sets
+// Damage.Whole, because such a fault is already over when Inject returns.
 func (f Defined) Damage() Damage {
 	d := f.definition
 	silent := d.Effect == Silences || d.Effect == Crashes

@@ -26,15 +26,10 @@ type Disk struct {
 }
 
 // diskModes lists the valid values of Disk.Trouble.
-//
-// The order matters. Generated plans use only the modes up to DiskRotten. DiskRotten destroys data, so
-// drawDisk stops one mode earlier if the cluster is too small to survive that.
 var diskModes = []cluster.DiskTrouble{
 	cluster.DiskSlow, cluster.DiskStalled, cluster.DiskFailing, cluster.DiskFull, cluster.DiskRotten,
 	cluster.DiskUnsyncable, cluster.DiskEmpty, cluster.DiskOld,
 }
-
-const plannedDiskModes = 5
 
 var diskKind = Describe[Disk](Kind{
 	Summary: "disks in trouble: slow, stalled, failing, full, rotten, or swapped for old or empty ones",
@@ -59,12 +54,13 @@ var diskKind = Describe[Disk](Kind{
 	Draw:       drawDisk,
 })
 
-// drawDisk returns a random disk fault. Successive calls take turns among the modes slow, stalled, failing,
-// full and rotten. A cluster that is too small to survive the loss of a disk never gets a rotten one.
+// drawDisk returns a random disk fault. Successive calls take turns making the disk slow, stalled, failing,
+// full or corrupted.
 func drawDisk(d *Draws) Fault {
-	possible := diskModes[:plannedDiskModes]
-	if maxMinority(d.Nodes) == 0 {
-		possible = diskModes[:plannedDiskModes-1]
+	possible := []cluster.DiskTrouble{cluster.DiskSlow, cluster.DiskStalled, cluster.DiskFailing, cluster.DiskFull}
+	// Corruption destroys a node's data, so use it only if the cluster is large enough to survive that.
+	if maxMinority(d.Nodes) != 0 {
+		possible = append(possible, cluster.DiskRotten)
 	}
 	f := Disk{Trouble: possible[d.Turn("trouble", len(possible))]}
 	if f.losesData() {
@@ -192,9 +188,9 @@ func (f Disk) isDetectedBy(is cluster.DiskTest) bool {
 	}
 }
 
-// Damage implements [Fault]. A node with a slow disk keeps working, so only its disk counts as damaged. Any
-// other disk fault may make the node block, stop or fail to restart. So the whole node counts as damaged,
-// which keeps other faults away from it.
+// Damage tells other faults what they must stay away from. A node with a slow disk keeps working, so only
+// further disk faults must avoid that node. Any other disk fault may make the node block, stop or fail to
+// restart, so all other faults must avoid the node.
 func (f Disk) Damage() Damage {
 	names := f.Targets.Names
 	switch {

@@ -80,8 +80,9 @@ func (e Expectation) Within() time.Duration {
 	return d
 }
 
-// Expectations holds the expectations of one step, in file order. A file writes them as a mapping,
-// such as {commits: none, recovers-within: 5s}.
+// Expectations lists the conditions that the cluster must meet during one step of a schedule, such as
+// committing nothing or recovering within 5 s. A schedule file writes them as a mapping: {commits: none,
+// recovers-within: 5s}. The list keeps the order of that mapping.
 type Expectations []Expectation
 
 // MarshalYAML writes the expectations as a YAML mapping, such as {commits: none}.

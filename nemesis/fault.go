@@ -27,7 +27,7 @@ type Fault interface {
 	// Bind fails if the fault is not possible now: for example, if the leader is unknown, if a target is
 	// already down, or if the fault would lose more data than any store can survive.
 	Bind(v View) (Fault, error)
-	// String describes a bound fault, such as "kill n2".
+	// String describes the fault. Once Bind has chosen the target nodes, the text names them, as in "kill n2".
 	String() string
 	// Inject applies the bound fault. It returns nil only if the whole fault is in force. If Inject fails
 	// halfway, calling Heal undoes the part that was applied.
@@ -69,7 +69,7 @@ type Damage struct {
 	Momentary bool
 }
 
-// isEmpty reports whether d lists no resource.
+// isEmpty reports whether d lists no nodes, clocks, disks or links at all.
 func (d Damage) isEmpty() bool {
 	return len(d.Nodes)+len(d.Clocks)+len(d.Disks)+len(d.Unasked)+len(d.Links)+len(d.Shaped) == 0
 }
@@ -86,9 +86,9 @@ type View struct {
 	Hit func(step int) []history.NodeID
 }
 
-// excluding returns a copy of v that rules out extra nodes as targets. The callback picks these nodes from
-// the Damage of each active fault. For example, Clock.Bind picks Damage.Clocks, so that no clock is skewed
-// twice.
+// excluding returns a copy of v in which some more nodes may not be chosen as targets. It passes the callback a
+// record of what each active fault affects, and the callback returns the nodes to avoid. For example, a clock
+// fault avoids the nodes whose clocks are already skewed, although other kinds of fault may hit them.
 func (v View) excluding(damaged func(Damage) []history.NodeID) View {
 	held := make([]Damage, 0, 2*len(v.Held))
 	for _, d := range v.Held {

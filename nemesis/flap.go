@@ -55,8 +55,9 @@ func (f Flap) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string
 	}, want, want.choose("some of the packets", "all packets"))
 }
 
-// Damage lists the flapping links in both Damage.Links and Damage.Shaped, so that no other fault cuts them or
-// degrades their traffic. They count as cut because they are down for half of the time.
+// Damage keeps other network faults off the flapping links. Listing the links in Damage.Links stops other
+// faults from cutting them, since they are already down half of the time. Listing them in Damage.Shaped stops
+// other faults from making them slow or lossy.
 func (f Flap) Damage() Damage { return Damage{Shaped: f.boundLinks, Links: f.boundLinks} }
 
 func (f Flap) Check() error {

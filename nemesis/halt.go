@@ -60,8 +60,8 @@ type (
 func (killed) facts() haltFacts {
 	return haltFacts{
 		kind: "kill", summary: "SIGKILL to the targets, later a restart with their data", targets: "leader",
-		injectVerb: "kill", inject: hitWith(cluster.Killer.Kill),
-		healVerb: "restart", heal: hitWith(cluster.Killer.Restart),
+		injectVerb: "kill", inject: applyToTargets(cluster.Killer.Kill),
+		healVerb: "restart", heal: applyToTargets(cluster.Killer.Restart),
 		needs: []cluster.Capability{cluster.CanKill, cluster.CanInspect}, motion: cluster.Stopped,
 	}
 }
@@ -69,7 +69,7 @@ func (killed) facts() haltFacts {
 func (terminated) facts() haltFacts {
 	is := killed{}.facts()
 	is.kind, is.summary = "terminate", "SIGTERM to the targets, which may end in an orderly way, later a restart"
-	is.injectVerb, is.inject = "terminate", hitWith(cluster.Terminator.Terminate)
+	is.injectVerb, is.inject = "terminate", applyToTargets(cluster.Terminator.Terminate)
 	is.needs = append([]cluster.Capability{cluster.CanTerminate}, is.needs...)
 	return is
 }
@@ -79,7 +79,7 @@ func (unpowered) facts() haltFacts {
 	is.kind = "power"
 	is.summary = "power of the targets cut, which loses what is not synced, later a restart"
 	is.targets = "all"
-	is.injectVerb, is.inject = "cut the power of", hitWith(cluster.PowerCutter.CutPower)
+	is.injectVerb, is.inject = "cut the power of", applyToTargets(cluster.PowerCutter.CutPower)
 	is.needs = []cluster.Capability{cluster.CanCutPower, cluster.CanKill, cluster.CanInspect, cluster.CanTestDisks}
 	return is
 }
@@ -87,15 +87,16 @@ func (unpowered) facts() haltFacts {
 func (frozen) facts() haltFacts {
 	return haltFacts{
 		kind: "pause", summary: "SIGSTOP to the targets, later SIGCONT", targets: "[n1, n2]",
-		injectVerb: "pause", inject: hitWith(cluster.Pauser.Pause),
-		healVerb: "resume", heal: hitWith(cluster.Pauser.Resume),
+		injectVerb: "pause", inject: applyToTargets(cluster.Pauser.Pause),
+		healVerb: "resume", heal: applyToTargets(cluster.Pauser.Resume),
 		needs: []cluster.Capability{cluster.CanPause, cluster.CanInspect}, motion: cluster.Frozen,
 	}
 }
 
-// hitWith adapts a capability's method, such as cluster.Killer.Kill, to the type of haltFacts.inject and
-// haltFacts.heal.
-func hitWith[C any](
+// applyToTargets turns a method such as cluster.Killer.Kill into a function that takes any cluster and a
+// fault's targets. That function looks up the interface C in the cluster, and calls the method on the target
+// nodes. Methods of different interfaces thus get the same type, and fit in the fields of haltFacts.
+func applyToTargets[C any](
 	act func(C, context.Context, ...history.NodeID) error,
 ) func(context.Context, cluster.Cluster, string, Targets) error {
 	return func(ctx context.Context, c cluster.Cluster, what string, t Targets) error {

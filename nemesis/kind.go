@@ -26,10 +26,10 @@ func Kinds() Table {
 		diskKind,
 		trafficKind,
 		delayKind,
-		shareKind[lost](),
-		shareKind[doubled](),
-		shareKind[overtaken](),
-		shareKind[corrupted](),
+		shareKind[packetDropped](),
+		shareKind[packetDuplicated](),
+		shareKind[packetReordered](),
+		shareKind[packetCorrupted](),
 		bandwidthKind,
 		haltKind[terminated](),
 		restartKind,
@@ -82,8 +82,9 @@ func TargetsParameter(of ...Spec) Parameter {
 	}
 }
 
-// Describe completes the description k by linking it to F, the struct that implements the fault. Schedule
-// steps of this kind are then decoded into an F.
+// Describe sets up a new kind of fault. The caller provides the metadata in k, such as the summary and the
+// example, and names the struct that implements the fault as F. The result is a copy of k that takes its name
+// from F, and decodes the steps of a schedule file into values of type F.
 //
 // F's yaml tags name the fields in schedule files, and its json tags name them in histories. Stored runs
 // contain both, so a built-in fault must keep its field names; see docs/compatibility.md.

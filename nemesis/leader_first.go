@@ -10,14 +10,14 @@ import (
 const aimDrawsMax = 64
 
 // aimAtLeader returns a random fault of the given kind that targets the leader, for Profile.LeaderFirst. The
-// fault is not yet bound.
+// fault's target is still a word such as "leader" rather than a node's name, because the leader is known only
+// at run time.
 //
-// It draws faults until one targets the leader, and returns false if it has found none after aimDrawsMax
-// draws.
+// It draws faults until one targets the leader, and returns false if it has found none after aimDrawsMax draws.
 func (p *planner) aimAtLeader(kind Kind) (Fault, bool) {
-	// Most faults generated here are thrown away, so leave p.draws alone. It hands out each variant of a
-	// fault, such as each partition shape, once per round (see Draws.Turn). A variant that was thrown away
-	// would miss its turn, and might never appear in the plan.
+	// Use a separate Draws here, because most of these faults are thrown away. The planner's own p.draws deals
+	// out the variants of a fault, such as the partition shapes, like cards from a deck, so that each one gets
+	// used. If we drew from that deck and discarded the result, that variant might never appear in the plan.
 	draws := Draws{Rand: p.draws.Rand, Nodes: p.draws.Nodes, cycles: map[string][]int{}}
 	for range aimDrawsMax {
 		fault := kind.Draw(&draws)

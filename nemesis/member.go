@@ -38,7 +38,7 @@ func (Member) Needs() []cluster.Capability {
 	return []cluster.Capability{cluster.CanChangeMembers, cluster.CanTellStatus}
 }
 
-// Inject removes the targets. It fails if the cluster has no quorum.
+// Inject removes the target nodes from the cluster's membership. It fails if the cluster has no quorum.
 func (f Member) Inject(ctx context.Context, c cluster.Cluster) error {
 	return Hit(ctx, c, f.String(), cluster.Members.Remove, f.Targets)
 }
@@ -53,8 +53,8 @@ func (f Member) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (stri
 	return probeVoters(ctx, c, f.Targets.Names, !bool(want))
 }
 
-// Damage lists the targets, so that no other fault picks them. The cluster does not depend on a removed node, so a
-// fault on that node would test nothing.
+// Damage lists the nodes that this fault removes from the cluster's membership, so that no other fault picks
+// them. The cluster does not depend on a removed node, so a fault on that node would test nothing.
 func (f Member) Damage() Damage {
 	return Damage{Nodes: f.Targets.Names, Removed: f.Targets.Names}
 }

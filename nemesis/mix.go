@@ -24,7 +24,8 @@ type Mix struct {
 	scenes []scene
 }
 
-// Mixes returns the built-in mixes.
+// Mixes returns the built-in mixes of faults, such as "partitions" and "crashes". Each one is a recipe for
+// generating random fault schedules.
 func Mixes() []Mix {
 	return []Mix{
 		{Name: "calm", Summary: "one short fault in ten seconds",

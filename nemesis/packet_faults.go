@@ -10,29 +10,31 @@ import (
 // These faults affect a percentage of the packets on some links.
 type (
 	// Loss drops packets silently.
-	Loss = Share[lost]
+	Loss = Share[packetDropped]
 	// Duplicate delivers packets twice.
-	Duplicate = Share[doubled]
+	Duplicate = Share[packetDuplicated]
 	// Reorder holds packets back, so that later ones overtake them.
-	Reorder = Share[overtaken]
+	Reorder = Share[packetReordered]
 	// Corrupt flips one bit of a packet. TCP detects this with its checksum, and the packet is sent again.
-	Corrupt = Share[corrupted]
+	Corrupt = Share[packetCorrupted]
 )
 
-// Share is the generic type behind Loss, Duplicate, Reorder and Corrupt. It affects a percentage of the
-// packets on some links. The type parameter H selects what happens to those packets.
-type Share[H harm] struct {
+// Share is a network fault that affects a share of the packets on some links, such as 10% of them. The type
+// parameter says what happens to those packets. Use it through its aliases: [Loss], [Duplicate], [Reorder] and
+// [Corrupt].
+type Share[E packetEffect] struct {
 	Route   `yaml:",inline"`
 	Percent int `yaml:"percent" json:"percent"` // share of the packets that is affected, 1 to 100
 }
 
-// The `harm` interface is implemented by one empty type for each thing that can happen to a packet, such as
-// `lost` or `doubled`. These types serve only as the type argument of Share.
-type harm interface{ facts() harmFacts }
+// packetEffect is something that can happen to a packet, such as being dropped or duplicated. The four packet
+// faults differ only in this effect, so they share one generic type, Share, which takes the effect as its type
+// argument. Each effect is an empty struct whose facts method returns the details.
+type packetEffect interface{ facts() packetEffectFacts }
 
-// harmFacts describes one kind of packet fault. It holds the names and functions that are specific to Loss,
-// Duplicate, Reorder or Corrupt.
-type harmFacts struct {
+// packetEffectFacts describes one kind of packet fault. It holds the names and functions that are specific to
+// Loss, Duplicate, Reorder or Corrupt.
+type packetEffectFacts struct {
 	kind, summary string
 	packets       string // completes the phrase "packets that …"
 	can           cluster.Capability
@@ -41,30 +43,30 @@ type harmFacts struct {
 }
 
 type (
-	lost      struct{}
-	doubled   struct{}
-	overtaken struct{}
-	corrupted struct{}
+	packetDropped    struct{}
+	packetDuplicated struct{}
+	packetReordered  struct{}
+	packetCorrupted  struct{}
 )
 
-func (lost) facts() harmFacts {
-	return harmFacts{
+func (packetDropped) facts() packetEffectFacts {
+	return packetEffectFacts{
 		"loss", "packets on some links lost", "never arrive", cluster.CanLose,
 		func(percent int) cluster.Traffic { return cluster.Traffic{Loss: percent} },
 		func(r cluster.LinkResult) int { return r.Sent - r.Heard - r.Corrupted },
 	}
 }
 
-func (doubled) facts() harmFacts {
-	return harmFacts{
+func (packetDuplicated) facts() packetEffectFacts {
+	return packetEffectFacts{
 		"duplicate", "packets on some links doubled", "arrive twice", cluster.CanDuplicate,
 		func(percent int) cluster.Traffic { return cluster.Traffic{Duplicate: percent} },
 		func(r cluster.LinkResult) int { return r.Twice },
 	}
 }
 
-func (overtaken) facts() harmFacts {
-	return harmFacts{
+func (packetReordered) facts() packetEffectFacts {
+	return packetEffectFacts{
 		"reorder", "packets out of order, on some links",
 		"are held back until later ones have passed them", cluster.CanReorder,
 		func(percent int) cluster.Traffic { return cluster.Traffic{Reorder: percent} },
@@ -72,50 +74,50 @@ func (overtaken) facts() harmFacts {
 	}
 }
 
-func (corrupted) facts() harmFacts {
-	return harmFacts{
+func (packetCorrupted) facts() packetEffectFacts {
+	return packetEffectFacts{
 		"corrupt", "packets with a bit flipped, on some links", "arrive with a wrong bit", cluster.CanCorrupt,
 		func(percent int) cluster.Traffic { return cluster.Traffic{Corrupt: percent} },
 		func(r cluster.LinkResult) int { return r.Corrupted },
 	}
 }
 
-func shareKind[H harm]() Kind {
-	var h H
-	is := h.facts()
-	return describeRouted[Share[H]](Kind{
+func shareKind[E packetEffect]() Kind {
+	var effect E
+	is := effect.facts()
+	return describeRouted[Share[E]](Kind{
 		Summary:    is.summary,
 		Example:    fmt.Sprintf("{at: 3s, for: 2s, fault: %s, targets: leader, percent: 10}", is.kind),
 		Parameters: []Parameter{{"percent", "the share of the packets that " + is.packets, "1 to 100"}},
 		Draw: func(d *Draws) Fault {
-			return Share[H]{Route{Targets: d.Targets()}, 1 + d.Rand.IntN(30)}
+			return Share[E]{Route{Targets: d.Targets()}, 1 + d.Rand.IntN(30)}
 		},
 	})
 }
 
-func (Share[H]) facts() harmFacts {
-	var h H
-	return h.facts()
+func (Share[E]) facts() packetEffectFacts {
+	var effect E
+	return effect.facts()
 }
 
 // Kind returns the fault's name, such as "loss".
-func (f Share[H]) Kind() string { return f.facts().kind }
+func (f Share[E]) Kind() string { return f.facts().kind }
 
 // String returns for instance "loss: n1, n4 10%".
-func (f Share[H]) String() string { return fmt.Sprintf("%s: %s %d%%", f.Kind(), f.Route, f.Percent) }
+func (f Share[E]) String() string { return fmt.Sprintf("%s: %s %d%%", f.Kind(), f.Route, f.Percent) }
 
-func (f Share[H]) Bind(v View) (Fault, error) {
+func (f Share[E]) Bind(v View) (Fault, error) {
 	return bindLinks(&f, &f.Route, f.facts().traffic(f.Percent), v)
 }
 
 // Needs implements [Fault]. The cluster must be able to test links, and to apply this fault's effect, such as
 // dropping packets.
-func (f Share[H]) Needs() []cluster.Capability {
+func (f Share[E]) Needs() []cluster.Capability {
 	return []cluster.Capability{f.facts().can, cluster.CanTestLinks}
 }
 
 // Probe sends test packets and counts the affected ones.
-func (f Share[H]) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Share[E]) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
 	// The fault hits packets at random, so it could spare all the test packets. Send enough of them that the
 	// chance of this is about one in a million.
 	t := cluster.LinkTest{Packets: min(4000, 1400/f.Percent+10), Wait: probeWait}
@@ -124,7 +126,7 @@ func (f Share[H]) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (st
 	}, want, fmt.Sprintf("packets that %s: %t", f.facts().packets, want))
 }
 
-func (f Share[H]) Check() error {
+func (f Share[E]) Check() error {
 	if f.Percent < 1 || f.Percent > 100 {
 		return fmt.Errorf("percent: %d is not a percentage from 1 to 100", f.Percent)
 	}

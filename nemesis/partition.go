@@ -175,7 +175,8 @@ func (f Partition) bind(v View) (Partition, error) {
 	return f, err
 }
 
-// cutLinks returns the links that a bound partition cuts, sorted.
+// cutLinks returns the links that the partition cuts, sorted. Bind must already have chosen the nodes on each
+// side.
 func (f Partition) cutLinks() []cluster.Link {
 	var links []Link
 	switch f.Shape {

@@ -135,11 +135,11 @@ type planner struct {
 	idleAt         time.Duration // when the last of the steps ends
 }
 
-// meanSpacing returns the mean time between two faults or scenes. That is normally `wanted`, but very long
-// runs get more, to keep the plan's length well below stepsMax. The last argument is the number of steps in
-// one fault or scene.
-func (p Profile) meanSpacing(wanted time.Duration, steps int) time.Duration {
-	return max(wanted, time.Duration(steps)*p.Duration/(stepsMax*3/4))
+// meanSpacing returns the mean time to leave between two bursts of faults, where each burst adds stepsPerBurst
+// steps to the schedule. The result is normally `wanted`. In a very long run, that spacing would produce too
+// many steps, so the result is a longer time that keeps the schedule well below stepsMax.
+func (p Profile) meanSpacing(wanted time.Duration, stepsPerBurst int) time.Duration {
+	return max(wanted, time.Duration(stepsPerBurst)*p.Duration/(stepsMax*3/4))
 }
 
 func newPlanner(rng *rand.Rand, p Profile) *planner {
@@ -155,9 +155,10 @@ func newPlanner(rng *rand.Rand, p Profile) *planner {
 	}
 	pl.view.Rand = rng
 	pl.leaderFirst = p.LeaderFirst && pl.knowsLeader
-	// In a short run, shrink the faults and the gaps between them, so that every kind gets a turn. One gap
-	// plus one fault should average at most 2/3 of a kind's share of the run, because random durations can be
-	// 1.5 times their mean.
+	// Every kind of fault should occur at least once, even in a short run. So divide the run's time equally
+	// among the kinds, and shorten the faults and the gaps until one gap plus one fault fits into one such
+	// slot. A random duration can be 1.5 times its mean, so the two means may add up to only 2/3 of a slot. For
+	// example, 4 kinds in 12 s get 3 s each, which allows a mean of 2 s for gap and fault together.
 	most := (p.Duration - pl.idleAt) / time.Duration(len(p.Kinds)) * 2 / 3
 	if wanted := pl.interval + pl.hold; wanted > most {
 		shrink := float64(most) / float64(wanted)
@@ -241,8 +242,9 @@ func (p *planner) tryOverlap(step Step) (Step, bool) {
 // bindUnlessLeader picks the nodes or links for f to hit. It avoids those in `held`, which other faults are
 // using.
 //
-// The leader is not known until run time. So a fault on the leader is returned unchanged, provided that the
-// cluster can report its leader then.
+// A fault that targets the leader is a special case, because no leader exists yet while we are planning. If the
+// cluster can report its leader, the fault is returned unchanged, and gets its target during the run. Otherwise
+// a random node takes the place of the leader.
 func (p *planner) bindUnlessLeader(f Fault, held []Damage) (Fault, error) {
 	view := p.view
 	view.Held = held
@@ -251,8 +253,8 @@ func (p *planner) bindUnlessLeader(f Fault, held []Damage) (Fault, error) {
 		if p.knowsLeader {
 			return f, nil
 		}
-		// This cluster cannot report its leader even at run time, so let a random node stand in for the
-		// leader.
+		// The fault targets the leader, but this cluster has no way to tell us which node leads. Pretend that a
+		// random node is the leader.
 		nodes := view.leaderNodes()
 		view.Leader = nodes[p.draws.Rand.IntN(len(nodes))]
 		return f.Bind(view)

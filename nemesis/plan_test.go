@@ -228,7 +228,7 @@ func TestPlanCoversAllVariants(t *testing.T) {
 			case Traffic:
 				require.Zero(t, f.Corrupt+f.Kbps, "kinds of their own draw these")
 				for _, part := range f.effects()[:5] {
-					forms[part.name] = forms[part.name] || part.time > 0 || part.percent > 0
+					forms[part.name] = forms[part.name] || part.time > 0 || part.amount > 0
 				}
 				forms["everywhere"] = forms["everywhere"] || len(f.Targets.Names) == 5
 				forms["leader"] = forms["leader"] || f.Targets.Spec == Leader
@@ -239,6 +239,7 @@ func TestPlanCoversAllVariants(t *testing.T) {
 	for form, seen := range forms {
 		require.True(t, seen, form)
 	}
+	const plannedDiskModes = 5 // slow, stalled, failing, full and rotten
 	require.Len(t, forms, 4+plannedDiskModes-1+5+2, "slow are clocks and disks")
 }
 

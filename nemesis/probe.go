@@ -78,11 +78,9 @@ func inspect(ctx context.Context, c cluster.Cluster, n history.NodeID) (cluster.
 	return is, err
 }
 
-// probeLinks runs the test t on each link, and fails if the callback `matches` rejects a result. The error
-// quotes `text` as the expected result.
-//
-// When checking that a fault is in force, it also fails if two nodes have another connection that the fault
-// misses.
+// probeLinks checks that a network fault is in force or healed, as `want` says, by sending the test packets t
+// over each link. It fails if the callback `matches` rejects the result for any link. The error then quotes
+// `text` as the expected result.
 func probeLinks(
 	ctx context.Context, c cluster.Cluster, links []cluster.Link, t cluster.LinkTest,
 	matches func(cluster.LinkResult) bool, want Wanted, text string,
@@ -99,6 +97,8 @@ func probeLinks(
 	if err != nil {
 		return "", err
 	}
+	// The test packets may show the fault in force while the two nodes talk over a direct connection that
+	// avoids the faulty link. The fault then has no effect on the nodes, so that counts as a failure too.
 	bypassed := func(r cluster.LinkResult) bool { return want == InForce && r.Around != "" }
 	if slices.ContainsFunc(results, bypassed) {
 		text += "; --runtime docker leaves no way around"

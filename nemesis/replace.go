@@ -58,7 +58,9 @@ func (f Replace) Probe(ctx context.Context, c cluster.Cluster, _ Wanted) (string
 	return probeVoters(ctx, c, f.Targets.Names, true)
 }
 
-// Damage lists the targets. They count as having lost their disks until the new servers are voters.
+// Damage reports which nodes the fault affects. The targets are swapped for blank servers, so they are also
+// listed as having lost their data. That holds until Inject returns, by which time the blank servers have
+// become voters.
 func (f Replace) Damage() Damage {
 	return Damage{Nodes: f.Targets.Names, Lost: f.Targets.Names, Momentary: true}
 }

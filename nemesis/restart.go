@@ -18,7 +18,7 @@ type Restart struct {
 	Version cluster.Version `yaml:"version,omitempty" json:"version,omitempty"`
 }
 
-// Order says how several nodes are restarted.
+// Order says whether a [Restart] with several targets restarts them one after another or all at once.
 type Order string
 
 const (

@@ -68,10 +68,11 @@ func (v View) candidates(s Spec, role string) ([]history.NodeID, error) {
 	return nil, &roleError{fmt.Sprintf("unknown role %q; the roles are %s", role, joinNames(names))}
 }
 
-// voters returns the nodes that count toward a "minority" or a "majority". It picks the first role whose
-// Quorum field is set. If there is none, it returns the nodes that serve clients.
+// voters returns the nodes that count toward a "minority" or a "majority".
 func (v View) voters() []history.NodeID {
 	roles := v.Roles.For(v.Nodes)
+	// A cluster may have several groups of nodes with different jobs. Use the first group of which the store
+	// needs a majority. If the store needs no majority of any group, use the nodes that serve clients.
 	if quorums := roles.Quorums(); len(quorums) > 0 {
 		return quorums[0]
 	}

@@ -12,22 +12,22 @@ import (
 	"senkei/history"
 )
 
-// Route selects the links that a fault affects. It either names nodes, whose links are then affected, or
-// lists the links one by one.
+// Route selects the links that a fault affects. It either names nodes, whose links are then affected, or lists
+// the links one by one.
 //
-// Faults such as Delay and Loss embed a Route, which gives them their Inject, Heal and Damage methods. To add
-// another, follow Delay's use of describeRouted and bindLinks.
+// Faults such as Delay and Loss embed a Route, which gives them their Inject, Heal and Damage methods. To write
+// a new fault of this sort, see how Delay uses describeRouted and bindLinks.
 type Route struct {
 	Targets Targets `yaml:"targets,omitempty" json:"targets,omitzero"`
 	// Direction restricts the route to the targets' outgoing links, or to their incoming links. If it is
 	// empty, the route includes both.
 	Direction Direction `yaml:"direction,omitempty" json:"direction,omitempty"`
-	// Part narrows the route. `Half` keeps the links to a random half of the peers. `Rest` keeps the links
-	// that no other fault has made slow or lossy.
+	// Part restricts the fault to some of the targets' links. [Half] selects the links to a random half of the
+	// other nodes. [Rest] selects the links that no other fault has made slow or lossy.
 	//
-	// Together they can delay a node's messages without a gap. Delaying all links by 3 s at once would leave
-	// the node hearing nothing for 3 s. Instead, delay `Half` first, while the other links still deliver.
-	// Delay `Rest` 3 s later, when the first half is delivering again.
+	// Use the two in turn to delay all messages to a node without ever cutting the node off. If all its links
+	// got a delay of 3 s at once, the node would receive nothing for the first 3 s. So first delay Half, while
+	// the other links still deliver. Then delay Rest 3 s later, when the first half is delivering again.
 	Part Part `yaml:"part,omitempty" json:"part,omitempty"`
 	// Links lists the links explicitly, instead of Targets.
 	Links []Link `yaml:"links,omitempty" json:"links,omitempty"`
@@ -132,7 +132,8 @@ func (r Route) bind(v View) (Route, error) {
 	return bound, v.checkLinksFree(bound.boundLinks, "shaped", shapedLinks)
 }
 
-// selectLinks returns the subset of r's links that p selects. r must be bound.
+// selectLinks returns the subset of r's links that p selects. The caller must already have resolved r's targets
+// to node names, and filled in r.boundLinks.
 func (p Part) selectLinks(r Route, v View) []cluster.Link {
 	far := otherNodes(v.Nodes, r.Targets.Names)
 	if p == Half {
@@ -147,12 +148,13 @@ func (p Part) selectLinks(r Route, v View) []cluster.Link {
 
 func shapedLinks(d Damage) []cluster.Link { return d.Shaped }
 
-// bindLinks implements Fault.Bind for a fault that embeds a Route. It picks the route's links, and records
-// what Inject should do to their packets, such as delaying them. r must point to the Route inside *f.
-func bindLinks[F Fault](f *F, r *Route, does cluster.Traffic, v View) (Fault, error) {
+// bindLinks implements Fault.Bind for a fault that embeds a Route. It chooses the links that the fault will
+// affect. It also stores `shaping`, such as a delay or a loss rate, for Inject to apply to those links later. r
+// must point to the Route inside *f.
+func bindLinks[F Fault](f *F, r *Route, shaping cluster.Traffic, v View) (Fault, error) {
 	bound, err := r.bind(v)
 	*r = bound
-	r.shaping, r.description = does, (*f).String()
+	r.shaping, r.description = shaping, (*f).String()
 	return Bound(*f, err)
 }
 

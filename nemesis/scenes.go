@@ -15,14 +15,13 @@ type scene struct {
 	name, summary string
 	kinds         []string // kinds of fault that the scene requires
 
-	// This function generates the scene's steps, at most sceneStepsMax of them.
+	// This function generates the faults of the sequence, as at most sceneStepsMax steps of a schedule. Each
+	// step has an After field, which lists the events that trigger it. In the first step, that list must begin
+	// with startDelay. Each later step must be triggered by an earlier one.
 	//
-	// The first step must begin its After list with the given Event. Each later step must wait for an earlier
-	// one.
-	//
-	// The int is the first step's number in the whole schedule, counted from 1. Later steps use it to refer
-	// to that step, as in OfStep(next, Begins).
-	steps func(d *Draws, after Event, next int) Schedule
+	// Steps refer to each other by their position in the whole schedule, counted from 1. firstStep is the
+	// position that the first step will have, so OfStep(firstStep, Begins) means "when the first step begins".
+	steps func(d *Draws, startDelay Event, firstStep int) Schedule
 }
 
 // Scenes returns one [Mix] for each built-in scene. A scene is a short sequence of faults that are triggered
@@ -42,11 +41,13 @@ func Scenes() []Mix {
 // scenes.
 const sceneTime = 3500 * time.Millisecond
 
-// sceneStepsMax is the largest number of steps in a scene.
+// sceneStepsMax is the largest number of schedule steps that one scripted sequence of faults (a scene) may
+// have.
 const sceneStepsMax = 3
 
-// planScenes generates a schedule that lasts p.Duration. It goes through m.scenes again and again, in a new
-// random order each time. A scene is left out unless p.Kinds has all of its faults.
+// planScenes fills a schedule of length p.Duration with the scripted fault sequences in m.scenes. It goes
+// through the sequences again and again, in a new random order each time. It skips any sequence that needs a
+// kind of fault that is missing from p.Kinds.
 func (m Mix) planScenes(rng *rand.Rand, p Profile) (Schedule, error) {
 	possible := slices.DeleteFunc(slices.Clone(m.scenes), func(s scene) bool {
 		return slices.ContainsFunc(s.kinds, func(kind string) bool { return !slices.Contains(p.Kinds.Names(), kind) })
@@ -64,13 +65,14 @@ func (m Mix) planScenes(rng *rand.Rand, p Profile) (Schedule, error) {
 		next := possible[d.Turn("scene", len(possible))]
 		// Start the scene after a random delay, so that it does not always find the cluster in the same
 		// state.
-		pause := d.drawDelay(0, 500)
-		for _, step := range next.steps(d, pause, len(s)+1) {
+		startDelay := d.drawDelay(0, 500)
+		for _, step := range next.steps(d, startDelay, len(s)+1) {
 			step.At, step.Scene = at, next.name
-			// Only the scene's first step waits for `pause`. Make that step wait for the scene's start time
-			// too, by adding an entry such as "12s" to its After list. Step.At alone would be lost, because a
-			// saved schedule omits At for a step that has an After list.
-			if step.After[0] == pause {
+			// The first step of the sequence must not begin before the time `at`. Setting step.At is not
+			// enough, because this step is triggered by the events in its After list, and At is not saved for
+			// such a step. So put the time at the front of that list too, as an entry such as "12s". The first
+			// step is the one whose list begins with startDelay.
+			if step.After[0] == startDelay {
 				step.After = slices.Insert(step.After, 0, Event(at.String()))
 			}
 			s = append(s, step)
@@ -102,19 +104,20 @@ var scenes = []scene{
 		name:    "unsent",
 		summary: "the leader dies with entries that it has appended and not committed",
 		kinds:   []string{"kill"},
-		steps: func(d *Draws, after Event, _ int) Schedule {
-			return Schedule{{After: Events{after, Uncommitted}, For: d.drawLongHold(), Fault: Kill{leader}}}
+		steps: func(d *Draws, startDelay Event, _ int) Schedule {
+			return Schedule{{After: Events{startDelay, Uncommitted}, For: d.drawLongHold(), Fault: Kill{leader}}}
 		},
 	},
 	{
 		name:    "unheard",
 		summary: "the others get the entries, but the leader does not hear that; then it dies",
 		kinds:   []string{"partition", "kill"},
-		steps: func(d *Draws, after Event, next int) Schedule {
+		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			return Schedule{
-				{After: Events{after}, For: d.drawLongHold(),
+				{After: Events{startDelay}, For: d.drawLongHold(),
 					Fault: Partition{Shape: OneWay, Direction: In, Targets: leader}},
-				{After: Events{OfStep(next, Holds), d.drawDelay(0, 200)}, For: d.drawLongHold(), Fault: Kill{leader}},
+				{After: Events{OfStep(firstStep, Holds), d.drawDelay(0, 200)}, For: d.drawLongHold(),
+					Fault: Kill{leader}},
 			}
 		},
 	},
@@ -122,10 +125,10 @@ var scenes = []scene{
 		name:    "newcomer",
 		summary: "a new leader is cut off as soon as it has acknowledged its first change",
 		kinds:   []string{"kill", "partition"},
-		steps: func(d *Draws, after Event, next int) Schedule {
+		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			return Schedule{
-				{After: Events{after}, For: d.drawLongHold(), Fault: Kill{leader}},
-				{After: Events{OfStep(next, Holds), NewLeader, Write}, For: d.drawLongHold(),
+				{After: Events{startDelay}, For: d.drawLongHold(), Fault: Kill{leader}},
+				{After: Events{OfStep(firstStep, Holds), NewLeader, Write}, For: d.drawLongHold(),
 					Fault: Partition{Shape: Isolate, Targets: leader}},
 			}
 		},
@@ -134,9 +137,9 @@ var scenes = []scene{
 		name:    "blackout",
 		summary: "a majority dies within a second of an acknowledgement",
 		kinds:   []string{"kill"},
-		steps: func(d *Draws, after Event, _ int) Schedule {
+		steps: func(d *Draws, startDelay Event, _ int) Schedule {
 			return Schedule{
-				{After: Events{after, Write, d.drawDelay(0, 900)}, For: d.drawLongHold(),
+				{After: Events{startDelay, Write, d.drawDelay(0, 900)}, For: d.drawLongHold(),
 					Fault: Kill{Targets{Spec: MajorityOrMore}}},
 			}
 		},
@@ -145,9 +148,9 @@ var scenes = []scene{
 		name:    "outage",
 		summary: "a majority loses its power within a second of an acknowledgement",
 		kinds:   []string{"power"},
-		steps: func(d *Draws, after Event, _ int) Schedule {
+		steps: func(d *Draws, startDelay Event, _ int) Schedule {
 			return Schedule{
-				{After: Events{after, Write, d.drawDelay(0, 900)}, For: d.drawLongHold(),
+				{After: Events{startDelay, Write, d.drawDelay(0, 900)}, For: d.drawLongHold(),
 					Fault: Power{Targets{Spec: MajorityOrMore}}},
 			}
 		},
@@ -156,10 +159,10 @@ var scenes = []scene{
 		name:    "rebuilding",
 		summary: "links are cut while members change",
 		kinds:   []string{"member", "partition"},
-		steps: func(d *Draws, after Event, next int) Schedule {
+		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			return Schedule{
-				{After: Events{after}, For: d.drawLongHold(), Fault: Member{Targets{Spec: One}}},
-				{After: Events{OfStep(next, Begins), d.drawDelay(0, 50)}, For: d.drawLongHold(),
+				{After: Events{startDelay}, For: d.drawLongHold(), Fault: Member{Targets{Spec: One}}},
+				{After: Events{OfStep(firstStep, Begins), d.drawDelay(0, 50)}, For: d.drawLongHold(),
 					Fault: Partition{Shape: Halves}},
 			}
 		},
@@ -168,12 +171,12 @@ var scenes = []scene{
 		name:    "sleeper",
 		summary: "the leader is paused, cut off meanwhile, and wakes up believing that it still leads",
 		kinds:   []string{"pause", "partition"},
-		steps: func(d *Draws, after Event, next int) Schedule {
+		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			asleep := d.drawLongHold()
 			return Schedule{
-				{After: Events{after}, For: asleep, Fault: Pause{leader}},
-				{After: Events{OfStep(next, Holds), d.drawDelay(50, 300)}, For: asleep + d.drawLongHold(),
-					Fault: Partition{Shape: Isolate, Targets: Targets{Spec: SameAs(next)}}},
+				{After: Events{startDelay}, For: asleep, Fault: Pause{leader}},
+				{After: Events{OfStep(firstStep, Holds), d.drawDelay(50, 300)}, For: asleep + d.drawLongHold(),
+					Fault: Partition{Shape: Isolate, Targets: Targets{Spec: SameAs(firstStep)}}},
 			}
 		},
 	},
@@ -190,19 +193,20 @@ var scenes = []scene{
 		summary: "messages to the leader are late, " +
 			"so it still gets old answers when the others already follow a new leader",
 		kinds: []string{"delay", "partition"},
-		steps: func(d *Draws, after Event, next int) Schedule {
+		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			late := time.Duration(d.Milliseconds(3000, 4000))
 			hears := Route{Targets: leader, Direction: In}
 			half, rest := hears, hears
 			half.Part, rest.Part = Half, Rest
 			return Schedule{
-				{After: Events{after}, For: 3*late + 500*time.Millisecond,
+				{After: Events{startDelay}, For: 3*late + 500*time.Millisecond,
 					Fault: Delay{Route: half, Delay: Duration(late)}},
-				{After: Events{OfStep(next, Begins), Event((late + 400*time.Millisecond).String())}, For: 2 * late,
+				{After: Events{OfStep(firstStep, Begins), Event((late + 400*time.Millisecond).String())}, For: 2 * late,
 					Fault: Delay{Route: rest, Delay: Duration(late)}},
-				// Cut the leader's outgoing links once the first delayed answers have reached it (step 2
-				// above). More answers are still in flight at that point, and will arrive after the cut.
-				{After: Events{OfStep(next+1, Begins), Event((2*late - 500*time.Millisecond).String())}, For: late,
+				// Cut the leader's outgoing links, so that the followers elect a new leader. Wait until the
+				// delayed links have started to deliver the followers' replies to the old leader. More replies
+				// are still in flight at that point, and will reach the old leader after the cut.
+				{After: Events{OfStep(firstStep+1, Begins), Event((2*late - 500*time.Millisecond).String())}, For: late,
 					Fault: Partition{Shape: OneWay, Direction: Out, Targets: leader}},
 			}
 		},
@@ -211,11 +215,11 @@ var scenes = []scene{
 		name:    "latecomer",
 		summary: "the leader dies as a follower returns that has missed much",
 		kinds:   []string{"partition", "kill"},
-		steps: func(d *Draws, after Event, next int) Schedule {
+		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			return Schedule{
-				{After: Events{after, Write}, For: d.drawLongHold(),
+				{After: Events{startDelay, Write}, For: d.drawLongHold(),
 					Fault: Partition{Shape: Isolate, Targets: follower}},
-				{After: Events{OfStep(next, Ends)}, For: d.drawLongHold(), Fault: Kill{leader}},
+				{After: Events{OfStep(firstStep, Ends)}, For: d.drawLongHold(), Fault: Kill{leader}},
 			}
 		},
 	},
@@ -223,11 +227,11 @@ var scenes = []scene{
 		name:    "heir",
 		summary: "the leadership moves while a follower returns that has missed much",
 		kinds:   []string{"partition", "transfer"},
-		steps: func(d *Draws, after Event, next int) Schedule {
+		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			return Schedule{
-				{After: Events{after, Write}, For: d.drawLongHold(),
+				{After: Events{startDelay, Write}, For: d.drawLongHold(),
 					Fault: Partition{Shape: Isolate, Targets: follower}},
-				{After: Events{OfStep(next, Ends)}, Fault: Transfer{}},
+				{After: Events{OfStep(firstStep, Ends)}, Fault: Transfer{}},
 			}
 		},
 	},
@@ -235,10 +239,12 @@ var scenes = []scene{
 		name:    "leftovers",
 		summary: "an old leader returns with entries that no other node has, and the new leader dies",
 		kinds:   []string{"partition", "kill"},
-		steps: func(d *Draws, after Event, next int) Schedule {
+		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			return Schedule{
-				{After: Events{after, Write}, For: d.drawLongHold(), Fault: Partition{Shape: Isolate, Targets: leader}},
-				{After: Events{OfStep(next, Over), d.drawDelay(0, 100)}, For: d.drawLongHold(), Fault: Kill{leader}},
+				{After: Events{startDelay, Write}, For: d.drawLongHold(),
+					Fault: Partition{Shape: Isolate, Targets: leader}},
+				{After: Events{OfStep(firstStep, Over), d.drawDelay(0, 100)}, For: d.drawLongHold(),
+					Fault: Kill{leader}},
 			}
 		},
 	},
@@ -246,15 +252,15 @@ var scenes = []scene{
 		name:    "rivals",
 		summary: "the leader dies while messages are so late that several campaign",
 		kinds:   []string{"delay", "kill"},
-		steps: func(d *Draws, after Event, next int) Schedule {
+		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			dead := d.drawLongHold()
 			return Schedule{
-				{After: Events{after}, For: dead + 2*time.Second,
+				{After: Events{startDelay}, For: dead + 2*time.Second,
 					Fault: Delay{
 						Route: Route{Targets: Targets{Spec: All}}, Delay: d.Milliseconds(30, 90),
 						Jitter: d.Milliseconds(10, 30),
 					}},
-				{After: Events{OfStep(next, Holds), d.drawDelay(0, 500)}, For: dead, Fault: Kill{leader}},
+				{After: Events{OfStep(firstStep, Holds), d.drawDelay(0, 500)}, For: dead, Fault: Kill{leader}},
 			}
 		},
 	},
@@ -262,10 +268,11 @@ var scenes = []scene{
 		name:    "blink",
 		summary: "a node restarts within a moment of the leader's death",
 		kinds:   []string{"kill"},
-		steps: func(d *Draws, after Event, next int) Schedule {
+		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			return Schedule{
-				{After: Events{after}, For: d.drawShortHold(), Fault: Kill{Targets{Spec: One}}},
-				{After: Events{OfStep(next, Begins), d.drawDelay(0, 100)}, For: d.drawLongHold(), Fault: Kill{leader}},
+				{After: Events{startDelay}, For: d.drawShortHold(), Fault: Kill{Targets{Spec: One}}},
+				{After: Events{OfStep(firstStep, Begins), d.drawDelay(0, 100)}, For: d.drawLongHold(),
+					Fault: Kill{leader}},
 			}
 		},
 	},

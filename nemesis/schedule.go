@@ -85,8 +85,10 @@ func (s Step) NeedsLeader(roles cluster.Roles) bool {
 	return errors.Is(err, ErrNoLeader) || slices.ContainsFunc(s.After, Event.OfNodes)
 }
 
-// Before checks that the step, including its last repetition, starts before the run ends at time `end`. It
-// also rejects a fault that is too short to have an effect.
+// Before validates the step's timing for a run that ends at the time `end`. It returns an error if the step
+// would be useless, for either of two reasons:
+//   - the fault is too short to have an effect, or
+//   - the step, or its last repetition, would not start before the run ends.
 func (s Step) Before(end time.Duration) error {
 	if s.Fault != nil && s.For < minFaultDuration && !s.Fault.Damage().Momentary {
 		return fmt.Errorf("for: %s has no effect in %v: give it %v or more", s.Fault, s.For, minFaultDuration)

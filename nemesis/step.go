@@ -36,16 +36,17 @@ type Step struct {
 	Times int
 	Every time.Duration
 
-	// Scene is the name of the scene that generated the step, if any; see [Scenes]. If the run is too short
-	// for every scene, the harness chooses which ones to play.
+	// Scene is set if the step belongs to one of the scripted fault sequences that [Scenes] lists, and holds
+	// the name of that sequence. The harness uses it to treat the sequence's steps as a unit, for example to
+	// skip them all when the run is short of time.
 	//
-	// In all steps of a scene, At holds the start time of the scene rather than of the step. That tells two
-	// repetitions of a scene apart.
+	// A schedule may repeat a sequence. To tell the repetitions apart, all the steps of one repetition have the
+	// same At, which is the time when that repetition starts.
 	Scene string
 
-	// The node that was the leader when the injection started. This field is set only in a recorded schedule,
-	// which is a run's record of the steps that it applied. Another run of that schedule may have a different
-	// leader.
+	// Led is the node that was the leader when the injection started. It is set only in a run's record of the
+	// steps that it applied. A replay of that record may elect a different leader, and uses this field to
+	// redirect a fault from the original leader to the new one.
 	Led history.NodeID
 	// The time at which the injection started. It is set only in a run's record of the steps that it applied.
 	// For example, a kill that starts at 3s and takes effect at 3.2s is recorded with Begun=3s and At=3.2s.

@@ -24,12 +24,13 @@ var ErrNoLeader = errors.New("no leader is known")
 // it in Spec.needsLeader.
 type Spec string
 
-// These Specs skip nodes that another fault has stopped, frozen or removed (see Damage.Nodes for the full
-// list). If n1 of five nodes is down, "all" means the other four, but "majority" still means three nodes. If
-// n1 is the leader, "leader" fails.
+// These constants describe which nodes a fault should hit. They never select a node that another fault has
+// stopped, frozen or removed (see Damage.Nodes for the full list). If n1 of five nodes is down, "all" means the
+// other four, but "majority" still means three nodes. If n1 is the leader, "leader" fails.
 //
-// If the nodes have roles, followers come from the nodes that could become leader. Minorities and majorities
-// come from the nodes that vote. Use Spec.Of to choose from a different role.
+// In some clusters, different nodes have different roles. Followers are then chosen among the nodes that could
+// become leader, and minorities and majorities among the nodes that vote. Use Spec.Of to choose among the nodes
+// of another role.
 const (
 	One      Spec = "one"
 	Minority Spec = "minority" // at least one node, fewer than half
@@ -61,15 +62,16 @@ func (s Spec) exceedsHalf() bool {
 	return s == Majority || s == MajorityOrMore || s == All
 }
 
-// sameAs starts a Spec that refers to an earlier step. The Spec "step-2" selects the nodes that step 2 hit.
-const sameAs = "step-"
+// stepSpecPrefix is the prefix of a Spec that reuses the targets of an earlier step. For example, "step-2"
+// selects the nodes that step 2 hit.
+const stepSpecPrefix = "step-"
 
 // SameAs returns the Spec for the nodes that the given step targeted. Steps are numbered from 1 in time order.
-func SameAs(step int) Spec { return Spec(fmt.Sprint(sameAs, step)) }
+func SameAs(step int) Spec { return Spec(fmt.Sprint(stepSpecPrefix, step)) }
 
 // step reports whether s was made by SameAs, and returns the number of the step that s refers to.
 func (s Spec) step() (int, bool) {
-	text, ok := strings.CutPrefix(string(s), sameAs)
+	text, ok := strings.CutPrefix(string(s), stepSpecPrefix)
 	step, err := strconv.Atoi(text)
 	return step, ok && err == nil && step > 0
 }

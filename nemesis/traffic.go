@@ -72,10 +72,10 @@ func (f Traffic) String() string {
 		switch {
 		case part.time > 0:
 			texts = append(texts, fmt.Sprintf("%s %s", part.name, part.time))
-		case part.name == "kbps" && part.percent > 0:
-			texts = append(texts, fmt.Sprintf("%d kbit/s", part.percent))
-		case part.percent > 0:
-			texts = append(texts, fmt.Sprintf("%s %d%%", part.name, part.percent))
+		case part.name == "kbps" && part.amount > 0:
+			texts = append(texts, fmt.Sprintf("%d kbit/s", part.amount))
+		case part.amount > 0:
+			texts = append(texts, fmt.Sprintf("%s %d%%", part.name, part.amount))
 		}
 	}
 	return fmt.Sprintf("traffic: %s with %s", f.Route, strings.Join(texts, ", "))
@@ -138,20 +138,18 @@ func (f Traffic) singleEffects() []Probed {
 	return all
 }
 
-// trafficEffect is one field of a Traffic fault, such as "delay" or "loss". Durations go in `time`. All
-// integers go in `percent`, even the bandwidth in kbit/s.
+// trafficEffect is the name and the value of one field of a Traffic fault, such as "delay" or "loss".
 type trafficEffect struct {
-	name    string
-	time    Duration
-	percent int
+	name   string
+	time   Duration // the value of "delay" or "jitter"
+	amount int      // the value of any other field: kbit/s for "kbps", and otherwise a percentage
 }
 
 func (f Traffic) effects() []trafficEffect {
 	return []trafficEffect{
 		{name: "delay", time: f.Delay}, {name: "jitter", time: f.Jitter},
-		{name: "loss", percent: f.Loss}, {name: "duplicate", percent: f.Duplicate}, {name: "reorder",
-			percent: f.Reorder},
-		{name: "corrupt", percent: f.Corrupt}, {name: "kbps", percent: f.Kbps},
+		{name: "loss", amount: f.Loss}, {name: "duplicate", amount: f.Duplicate}, {name: "reorder", amount: f.Reorder},
+		{name: "corrupt", amount: f.Corrupt}, {name: "kbps", amount: f.Kbps},
 	}
 }
 
@@ -160,9 +158,9 @@ func (f Traffic) Check() error {
 		if part.time < 0 || part.time > Duration(delayMax) {
 			return fmt.Errorf("%s: %s is not between 0s and %s", part.name, part.time, delayMax)
 		}
-		outOfRange := part.percent < 0 || part.percent > 100
+		outOfRange := part.amount < 0 || part.amount > 100
 		if part.name != "kbps" && outOfRange {
-			return fmt.Errorf("%s: %d is not a percentage from 0 to 100", part.name, part.percent)
+			return fmt.Errorf("%s: %d is not a percentage from 0 to 100", part.name, part.amount)
 		}
 	}
 	if f.shape() == (cluster.Traffic{}) {

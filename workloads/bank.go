@@ -35,7 +35,7 @@ func Bank() Workload {
 					return history.Input{F: history.Transfer, Value: m.Value()}
 				})
 			})
-			return k.phases(o, history.Input{F: history.Read})
+			return k.withFinalPhase(o, history.Input{F: history.Read})
 		},
 	}
 }

@@ -25,7 +25,7 @@ func Counter() Workload {
 					return history.Input{F: history.Add, Value: history.Int(1 + rng.Int64N(addendMax))}
 				})
 			})
-			return k.phases(o, history.Input{F: history.Read})
+			return k.withFinalPhase(o, history.Input{F: history.Read})
 		},
 	}
 }

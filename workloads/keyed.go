@@ -11,9 +11,9 @@ import (
 
 // keyGenerator generates the operations on one key.
 type keyGenerator interface {
-	// next returns client c's next request. `looks` is the probability that the request is a read. A workload
+	// next returns client c's next request. readShare is the probability that the request is a read. A workload
 	// without reads ignores it.
-	next(rng *rand.Rand, c Client, looks readFraction) history.Input
+	next(rng *rand.Rand, c Client, readShare readFraction) history.Input
 	// done is called when an operation on the key completes.
 	done(op history.Op)
 }
@@ -43,16 +43,17 @@ type clientGroup struct {
 	generator keyGenerator
 }
 
-// newKeyed divides the clients into groups, and decides how often each client reads. (By default, the
-// Register workload ignores these read rates and uses assignRoles.)
+// newKeyed divides the clients into groups that each share a key. It also gives each client a probability of
+// reading rather than writing, which is passed to keyGenerator.next as a suggestion.
 func newKeyed(o Options, fresh func() keyGenerator) *keyedPhase {
 	k := &keyedPhase{opsPerKey: o.OpsPerKey, newGenerator: fresh, current: map[string]*clientGroup{}}
 	for _, size := range o.groupSizes() {
 		group := &clientGroup{}
 		for range size {
 			readShare := cmp.Or(readFraction(o.Reads), halfReads)
-			// Unless the user set Options.Reads, make some clients read-only. This needs at least two clients
-			// per node in the group. With fewer, a node's only client might never write.
+			// Unless the user set Options.Reads, make some clients read-only. Do this only if the group is
+			// large enough for every node to get at least two of its clients. In a smaller group, a node's only
+			// client might be read-only, and that node would get no writes for the group's key.
 			if o.Reads == 0 && size >= 2*o.Nodes && o.isReader(len(k.groups)) {
 				readShare = allReads
 			}
@@ -138,9 +139,9 @@ func (k *keyedPhase) keys() []string {
 	return keys
 }
 
-// This method builds a whole workload around k. First k runs as the main phase. Then a copy of the request
-// `final`, usually a read, is sent to each key that k used.
-func (k *keyedPhase) phases(o Options, final history.Input) Phases {
+// withFinalPhase returns the two phases of a complete workload. The receiver becomes the main phase. The final
+// phase sends the request `final`, usually a read, once for each key that the main phase used.
+func (k *keyedPhase) withFinalPhase(o Options, final history.Input) Phases {
 	return Phases{
 		Main:    Timed(k, o),
 		Final:   func() Generator { return finalRequests(k.keys(), final) },
@@ -149,7 +150,7 @@ func (k *keyedPhase) phases(o Options, final history.Input) Phases {
 }
 
 // statelessGenerator is a keyGenerator whose requests do not depend on the client or on earlier results.
-type statelessGenerator func(rng *rand.Rand, looks readFraction) history.Input
+type statelessGenerator func(rng *rand.Rand, readShare readFraction) history.Input
 
 func (f statelessGenerator) next(rng *rand.Rand, _ Client, readShare readFraction) history.Input {
 	return f(rng, readShare)

@@ -44,7 +44,7 @@ func numberOf(key string) (n int) {
 func TestKeysRetireAndGetFinalRequests(t *testing.T) {
 	o := Options{Clients: 10, Nodes: 5, Keys: 2, OpsPerKey: 20}
 	k := newElements(o, history.Write, history.Read, history.Int)
-	phases := k.phases(o, history.Input{F: history.Drain})
+	phases := k.withFinalPhase(o, history.Input{F: history.Drain})
 	s := simulate(o, 1).spend(500 * time.Millisecond)
 	s.ending = imperfect
 	s.run(phases.Main)

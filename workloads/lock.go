@@ -57,11 +57,9 @@ type lock struct {
 	expires bool
 }
 
-// After stuckAfter failed acquires in a row, the workload assumes that the lock is stuck, and has the next
-// client release it. A lock gets stuck when a client acquires it but misses the reply, and so never releases
-// it.
-//
-// No release is forced if the holder is known, or if locks expire by themselves.
+// stuckAfter is the number of failed acquires in a row after which the workload suspects that a lock is stuck.
+// A lock gets stuck when a client acquires it but misses the reply, and so never releases it. To free the lock,
+// the workload then makes one client send a release, even though that client is not the holder.
 const stuckAfter = 8
 
 func (l *lock) next(r *rand.Rand, c Client, _ readFraction) history.Input {
@@ -74,6 +72,8 @@ func (l *lock) next(r *rand.Rand, c Client, _ readFraction) history.Input {
 		}
 		return history.Input{F: history.Release, Value: token}
 	case !l.expires && len(l.held) == 0 && l.refused >= stuckAfter:
+		// No client has been told that it holds the lock, so none will release it, and it will not expire
+		// either. Force a release.
 		l.refused = 0
 		return history.Input{F: history.Release}
 	default:

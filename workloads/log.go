@@ -20,7 +20,7 @@ func Log() Workload {
 		Phases: func(o Options) Phases {
 			last := int64(0)
 			k := newKeyed(o, func() keyGenerator { return &log{options: o, last: &last} })
-			return k.phases(o, history.Input{F: history.Poll, Value: "0"})
+			return k.withFinalPhase(o, history.Input{F: history.Poll, Value: "0"})
 		},
 	}
 }
@@ -32,8 +32,8 @@ type log struct {
 	maxOffset int64  // highest offset that an append returned
 }
 
-// recentOffsets sets how close to the end of the log most polls start. If the highest known offset is 100,
-// then 75% of polls start between 97 and 100. The rest start anywhere in the log.
+// recentOffsets is the number of offsets at the end of the log that count as recent. Three polls in four start
+// at one of these offsets, and the others start anywhere in the log.
 const recentOffsets = 4
 
 func (l *log) next(rng *rand.Rand, _ Client, readShare readFraction) history.Input {

@@ -29,8 +29,9 @@ type Options struct {
 	// TxnLength is the maximum number of operations in a transaction, up to txnLengthMax. 0 selects
 	// the workload's default.
 	TxnLength int
-	// `Without` lists the kinds of operation that the store does not support, such as history.CAS. A workload
-	// leaves out the ones that are in its Workload.Spares, but still issues the others.
+	// Without lists the kinds of operation that the store does not support, such as history.CAS. A workload
+	// avoids such an operation only if it has a substitute for it; Workload.Spares lists the operations that
+	// have one. Any other operation is essential to the workload, and is issued even if it is listed here.
 	Without []history.Func
 }
 

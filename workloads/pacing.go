@@ -10,8 +10,8 @@ import (
 // node that is down.
 const failureBackoff = 50 * time.Millisecond
 
-// Timed wraps g, and limits it to o.Rate requests per second. Use it for a workload's main phase. Timed does
-// all the pacing, so g itself must never make a free client wait.
+// Timed wraps g, and limits it to o.Rate requests per second. Use it for a workload's main phase. Timed alone
+// decides when requests are sent, so g must return a request whenever it is offered an idle client.
 //
 // If o.Rate is 0, clients run at full speed, except for a short pause after each unsuccessful operation.
 func Timed(g Generator, o Options) Generator {
@@ -74,8 +74,9 @@ func withBackoff(g Generator, pause time.Duration) Generator {
 	return &backoff{Generator: g, pause: pause, slots: map[history.Process]int{}, until: map[int]time.Duration{}}
 }
 
-// Next asks the wrapped generator for a request, offering only the clients that are not backing off. If no
-// request is due, the caller should retry as soon as one is due or any client's backoff ends.
+// Next asks the wrapped generator for a request, offering it only the clients that are not backing off. If the
+// generator has no request yet, the result's At field tells the caller when to ask again. Next moves that time
+// earlier if a client's backoff ends before then.
 func (r *backoff) Next(v View) Next {
 	var wake time.Duration // earliest end of a backoff
 	r.ready = r.ready[:0]

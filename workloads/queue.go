@@ -21,7 +21,7 @@ func Queue() Workload {
 			if o.lacks(last) {
 				last = history.Dequeue
 			}
-			return newElements(o, history.Enqueue, history.Dequeue, o.value).phases(o, history.Input{F: last})
+			return newElements(o, history.Enqueue, history.Dequeue, o.value).withFinalPhase(o, history.Input{F: last})
 		},
 	}
 }

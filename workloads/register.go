@@ -29,7 +29,7 @@ func Register() Workload {
 		Spares:    []history.Func{history.CAS},
 		Property:  specs.Register.Property,
 		Phases: func(o Options) Phases {
-			return newRegister(o).phases(o, history.Input{F: history.Read})
+			return newRegister(o).withFinalPhase(o, history.Input{F: history.Read})
 		},
 		Timeline: func(ctx context.Context, h history.History, lim checker.Limits, w io.Writer) error {
 			return porcupine.Visualize(ctx, models.Register{}, lim, h, w)

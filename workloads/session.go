@@ -24,7 +24,7 @@ func Session() Workload {
 			k := newKeyed(o, func() keyGenerator {
 				return &sessionRegister{options: o, last: &last, wrote: map[history.Process]bool{}}
 			})
-			phases := k.phases(o, history.Input{F: history.Read})
+			phases := k.withFinalPhase(o, history.Input{F: history.Read})
 			phases.Main = &randomNode{Generator: phases.Main}
 			return phases
 		},

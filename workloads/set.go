@@ -37,7 +37,7 @@ func collectionWorkload(
 		Name: name, Summary: summary, Object: on, Functions: []history.Func{put, history.Read}, Property: p,
 		Phases: func(o Options) Phases {
 			element := func(n int64) history.Value { return element(o, n) }
-			return newElements(o, put, history.Read, element).phases(o, history.Input{F: history.Read})
+			return newElements(o, put, history.Read, element).withFinalPhase(o, history.Input{F: history.Read})
 		},
 	}
 }

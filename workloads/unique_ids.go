@@ -21,7 +21,7 @@ func UniqueIDs() Workload {
 			k := newKeyed(o, func() keyGenerator {
 				return statelessGenerator(func(*rand.Rand, readFraction) history.Input { return generate })
 			})
-			return k.phases(o, generate)
+			return k.withFinalPhase(o, generate)
 		},
 	}
 }

@@ -32,7 +32,7 @@ func Watch() Workload {
 			k := newKeyed(o, func() keyGenerator {
 				return &watchedRegister{options: o, last: &last, resumeAfter: map[history.Process]uint64{}}
 			})
-			return k.phases(o, history.Input{F: history.Read})
+			return k.withFinalPhase(o, history.Input{F: history.Read})
 		},
 	}
 }

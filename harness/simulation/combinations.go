@@ -17,10 +17,11 @@ import (
 //
 // A combination need not respect the limit on how many nodes may be disabled at once. As with any schedule,
 // the fault injector enforces that limit when it chooses each fault's target nodes.
-type combination func(c *combiner, at time.Duration) []nemesis.Step
+type combination func(c *faultCombiner, at time.Duration) []nemesis.Step
 
-// combiner holds the random source and cluster parameters for generating combinations.
-type combiner struct {
+// faultCombiner holds the inputs for generating a group of overlapping faults: the source of randomness, the
+// election timeout that scales the faults' timing, and the nodes that the faults may hit.
+type faultCombiner struct {
 	rng     *rand.Rand
 	timeout time.Duration // election timeout
 	nodes   []history.NodeID
@@ -29,17 +30,17 @@ type combiner struct {
 var leader = nemesis.Targets{Spec: nemesis.Leader}
 
 // between returns a random duration from `low` to `high` percent of an election timeout, inclusive.
-func (c *combiner) between(low, high int) time.Duration {
+func (c *faultCombiner) between(low, high int) time.Duration {
 	return (c.timeout * time.Duration(low+c.rng.IntN(high-low+1)) / 100).Truncate(time.Millisecond)
 }
 
-func (c *combiner) randomNode() nemesis.Targets {
+func (c *faultCombiner) randomNode() nemesis.Targets {
 	return nemesis.Targets{Names: []history.NodeID{pick(c.rng, c.nodes...)}}
 }
 
 // partition returns a step that cuts off the target nodes at the given time, for two to six election
 // timeouts. Some cuts, chosen at random, block only one direction or only some kinds of message.
-func (c *combiner) partition(at time.Duration, t nemesis.Targets) nemesis.Step {
+func (c *faultCombiner) partition(at time.Duration, t nemesis.Targets) nemesis.Step {
 	f := nemesis.Partition{Shape: nemesis.Isolate, Targets: t}
 	if c.rng.IntN(3) == 0 {
 		f.Shape, f.Direction = nemesis.OneWay, pick(c.rng, nemesis.In, nemesis.Out)
@@ -58,18 +59,18 @@ func (c *combiner) partition(at time.Duration, t nemesis.Targets) nemesis.Step {
 var allCombinations = []combination{
 	// The leader is cut off and then paused. When it resumes, its inbox may still hold messages from before
 	// it was cut off.
-	func(c *combiner, at time.Duration) []nemesis.Step {
+	func(c *faultCombiner, at time.Duration) []nemesis.Step {
 		return []nemesis.Step{
 			c.partition(at, leader),
 			{At: at + c.between(0, 20), For: c.between(100, 350), Fault: nemesis.Pause{Targets: leader}},
 		}
 	},
 	// The leader is cut off during a leadership transfer.
-	func(c *combiner, at time.Duration) []nemesis.Step {
+	func(c *faultCombiner, at time.Duration) []nemesis.Step {
 		return []nemesis.Step{{At: at, Fault: nemesis.Transfer{}}, c.partition(at+c.between(0, 30), leader)}
 	},
 	// A node restarts quickly during a partition.
-	func(c *combiner, at time.Duration) []nemesis.Step {
+	func(c *faultCombiner, at time.Duration) []nemesis.Step {
 		split := nemesis.Partition{Shape: nemesis.Halves}
 		if len(c.nodes) > 2 {
 			split.Shape = pick(c.rng, nemesis.Halves, nemesis.Ring, nemesis.Bridge, nemesis.Bridge)
@@ -80,28 +81,28 @@ var allCombinations = []combination{
 		}
 	},
 	// A node is cut off, and the leader is killed soon afterwards.
-	func(c *combiner, at time.Duration) []nemesis.Step {
+	func(c *faultCombiner, at time.Duration) []nemesis.Step {
 		return []nemesis.Step{
 			c.partition(at, c.randomNode()),
 			{At: at + c.between(0, 250), For: c.between(50, 300), Fault: nemesis.Kill{Targets: leader}},
 		}
 	},
 	// The leader's disk stalls.
-	func(c *combiner, at time.Duration) []nemesis.Step {
+	func(c *faultCombiner, at time.Duration) []nemesis.Step {
 		return []nemesis.Step{
 			{At: at, For: c.between(500, 900), Fault: nemesis.Disk{Targets: leader, Trouble: cluster.DiskStalled}},
 		}
 	},
 	// The leader's disk is slow, and the leader is cut off. Another node can then take over while the old
 	// leader's disk writes are still pending.
-	func(c *combiner, at time.Duration) []nemesis.Step {
+	func(c *faultCombiner, at time.Duration) []nemesis.Step {
 		return []nemesis.Step{
 			{At: at, For: c.between(300, 600), Fault: nemesis.Disk{Targets: leader, Trouble: cluster.DiskSlow}},
 			c.partition(at+c.between(0, 50), leader),
 		}
 	},
 	// A node is cut off. Then the leader or a random node loses power, which discards its unsynced writes.
-	func(c *combiner, at time.Duration) []nemesis.Step {
+	func(c *faultCombiner, at time.Duration) []nemesis.Step {
 		return []nemesis.Step{
 			c.partition(at, c.randomNode()),
 			{
@@ -111,14 +112,14 @@ var allCombinations = []combination{
 		}
 	},
 	// All nodes lose power. Anything that a majority hasn't synced is lost, even if it was acknowledged.
-	func(c *combiner, at time.Duration) []nemesis.Step {
+	func(c *faultCombiner, at time.Duration) []nemesis.Step {
 		return []nemesis.Step{
 			{At: at, For: c.between(5, 100), Fault: nemesis.Power{Targets: nemesis.Targets{Spec: nemesis.All}}},
 		}
 	},
 	// The leader is cut off, and is reconnected just as its successor is being elected. All nodes restart
 	// moments later, before the new leader has had time to replicate more entries.
-	func(c *combiner, at time.Duration) []nemesis.Step {
+	func(c *faultCombiner, at time.Duration) []nemesis.Step {
 		away := c.partition(at, leader)
 		away.For = c.between(130, 300)
 		return []nemesis.Step{
@@ -129,15 +130,16 @@ var allCombinations = []combination{
 			},
 		}
 	},
-	// The members change while the leader is cut off.
-	func(c *combiner, at time.Duration) []nemesis.Step {
+	// A node is removed from the cluster's membership, and the leader is cut off moments later. The partition
+	// may then interrupt the membership change before the change has been committed.
+	func(c *faultCombiner, at time.Duration) []nemesis.Step {
 		return []nemesis.Step{
 			{At: at, For: c.between(100, 400), Fault: nemesis.Member{Targets: c.randomNode()}},
 			c.partition(at+c.between(0, 20), leader),
 		}
 	},
 	// Messages to the leader are delayed, and then messages from the leader are dropped.
-	func(c *combiner, at time.Duration) []nemesis.Step {
+	func(c *faultCombiner, at time.Duration) []nemesis.Step {
 		hears := nemesis.Route{Targets: leader, Direction: nemesis.In}
 		return []nemesis.Step{
 			{
@@ -150,10 +152,12 @@ var allCombinations = []combination{
 			},
 		}
 	},
-	// The network splits, and cuts some node C off from the leader. The leader then pauses briefly while its
-	// followers restart. A follower that has just heard from a leader refuses to vote, but the restart wipes
-	// that memory. So the followers may now elect C.
-	func(c *combiner, at time.Duration) []nemesis.Step {
+	// This combination tries to get a new leader elected while the old leader still believes that it leads.
+	//
+	// First a partition cuts some node C off from the leader, so C starts to campaign. The other followers
+	// refuse to vote for C, because they have heard from the leader recently. Restarting them makes them forget
+	// that. The leader is paused during the restart, so that no new heartbeat reminds them before C asks again.
+	func(c *faultCombiner, at time.Duration) []nemesis.Step {
 		split := nemesis.Partition{Shape: nemesis.Halves}
 		if len(c.nodes) > 2 {
 			split.Shape = nemesis.Bridge
@@ -169,7 +173,7 @@ var allCombinations = []combination{
 		}
 	},
 	// The leader is isolated with one follower. After the partition heals, leadership is transferred.
-	func(c *combiner, at time.Duration) []nemesis.Step {
+	func(c *faultCombiner, at time.Duration) []nemesis.Step {
 		pair := nemesis.Partition{Shape: nemesis.Isolate, Targets: nemesis.Targets{Spec: nemesis.LeaderAndFollower}}
 		apart := c.between(130, 250)
 		return []nemesis.Step{
@@ -177,15 +181,16 @@ var allCombinations = []combination{
 		}
 	},
 	// The leader is paused, and resumes unaware that time has passed.
-	func(c *combiner, at time.Duration) []nemesis.Step {
+	func(c *faultCombiner, at time.Duration) []nemesis.Step {
 		return []nemesis.Step{{At: at, For: c.between(100, 400), Fault: nemesis.Pause{Targets: leader}}}
 	},
 }
 
-// drawCombinations generates one combination after another until the end of the safety phase. The last combination may
-// last beyond the end of that phase.
-func drawCombinations(rng *rand.Rand, d *draft) Faults {
-	c := &combiner{rng: rng, timeout: d.Settings.ElectionTimeout, nodes: d.Nodes}
+// drawOverlappingFaults generates all the faults of a plan, as a series of groups. The faults within a group
+// overlap in time, and each group is followed by a pause. Every group begins within the time that the plan
+// allots to faults (Plan.Safety), but the last group may end later.
+func drawOverlappingFaults(rng *rand.Rand, d *draft) Faults {
+	c := &faultCombiner{rng: rng, timeout: d.Settings.ElectionTimeout, nodes: d.Nodes}
 	var all nemesis.Schedule
 	for at := 3 * c.timeout; at < d.Safety; {
 		steps := pick(rng, d.combined...)(c, at)

@@ -12,13 +12,14 @@ import (
 	"senkei/workloads"
 )
 
-// This file maintains the corpus, as in coverage-guided fuzzing. The corpus is a set of stored plans that
-// reach rare situations. A situation is a branch of the node's code, or a pair of branches that run close
-// together in time (see Situation).
+// This file implements coverage-guided fuzzing of simulation plans.
 //
-// A fresh random plan seldom reaches a rare situation. But once a plan has reached one, random variants of
-// that plan often reach it too. These variants are called mutants (see Mutate). A seed sweep therefore spends
-// half of its seeds on mutants of the corpus.
+// Some branches of the node's code run so rarely that a fresh random plan seldom reaches them. But once one
+// plan has reached such a branch, copies of that plan with small random changes (see Mutate) often reach it
+// too. So we save that plan in a collection, the corpus. Later runs over a range of seeds then spend half of
+// their seeds on changed copies of the saved plans.
+//
+// The same goes for two branches that rarely run close together in time. The Situation type covers both cases.
 
 // Source returns the plan and workload for a seed. It must be deterministic.
 type Source func(seed uint64) (Plan, workloads.Workload, error)
@@ -62,30 +63,32 @@ func readPlan(path string) (Plan, error) {
 	return f.Plan, err
 }
 
-// [Corpus.Among] switches between fresh plans and mutants every 8 seeds. Eight seeds in a row are enough to
-// use every default profile.
+// corpusBlockSeeds is how many consecutive seeds get fresh plans before [Corpus.Among] switches to mutated
+// plans, and vice versa. It is 8 because catalogue.Mixed picks the profile of a fresh plan by seed%8. If Among
+// switched after every seed, fresh plans would have only even seeds, and some profiles would never be used.
 const corpusBlockSeeds = 8
 
-// Among returns a Source that alternates between fresh plans, which come from the Source `anew`, and mutated
-// copies of the corpus's plans. Seeds 0 to 7 get fresh plans, seeds 8 to 15 get mutants, and so on. If the
-// corpus is empty, all seeds get fresh plans.
-func (c Corpus) Among(anew Source) Source {
+// Among mixes the corpus into a source of fresh plans. The returned Source alternates in blocks of eight seeds:
+// seeds 0 to 7 get their plans from freshPlans, seeds 8 to 15 get randomly changed copies of the corpus's
+// plans, and so on. If the corpus is empty, every seed gets its plan from freshPlans.
+func (c Corpus) Among(freshPlans Source) Source {
 	return func(seed uint64) (Plan, workloads.Workload, error) {
 		if len(c) == 0 || seed/corpusBlockSeeds%2 == 0 {
-			return anew(seed)
+			return freshPlans(seed)
 		}
-		// Count the mutants before this one: 0 for seed 8, 7 for seed 15, 8 for seed 24. Unlike the seed,
-		// this count skips no numbers, so every plan in the corpus gets its turn.
-		drawn := seed/(2*corpusBlockSeeds)*corpusBlockSeeds + seed%corpusBlockSeeds
-		p := Mutate(c[drawn%uint64(len(c))], seed)
+		// Only seeds 8 to 15, 24 to 31 and so on get here. Indexing the corpus by seed could therefore skip
+		// some plans forever. So renumber these seeds without gaps: 8 to 15 become 0 to 7, and 24 to 31 become
+		// 8 to 15.
+		turn := seed/(2*corpusBlockSeeds)*corpusBlockSeeds + seed%corpusBlockSeeds
+		p := Mutate(c[turn%uint64(len(c))], seed)
 		w, err := workloads.Named(p.Workload)
 		return p, w, err
 	}
 }
 
-// These limits make a corpus grow slowly, which keeps it diverse. A mutant of a corpus plan can itself be
-// added to the corpus. Without the limits, the corpus would soon fill up with variants of its first few
-// plans, and have no room left for plans from other profiles.
+// These limits make the corpus grow slowly, which keeps its plans diverse. Many runs use a changed copy of a
+// plan from the corpus, and such a copy may be added to the corpus in turn. Without the limits, near-duplicates
+// of the first few plans would soon fill the corpus, and leave no room for plans of a different kind.
 const (
 	learntMax             = 10  // plans added per seed sweep
 	situationsExaminedMax = 50  // situations examined per seed sweep
@@ -98,23 +101,24 @@ const (
 // Learnt is a plan that [Corpus.Learn] proposes to add to the corpus, together with the plan's outcome. The
 // plan reaches a rare [Situation] that no plan in the corpus reaches yet.
 type Learnt struct {
-	Name       string // name of the situation, which the plan reaches near its end
-	Plan       Plan
-	Outcome    Outcome
-	reached    Reached
-	mutantHits int // how many of mutantsTried mutants also reach the situation
+	Name        string // name of the situation, which the plan reaches near its end
+	Plan        Plan
+	Outcome     Outcome
+	reached     Reached
+	variantHits int // how many randomly changed copies of Plan also reach the situation
 }
 
-// mutantsTried is the number of mutants that are run to decide whether a plan is worth keeping. If none of
-// them reaches the plan's rare situation, the plan got there by a fluke, and is of no use in the corpus.
-const mutantsTried = 10
+// planVariantsTried is how many randomly changed copies of a plan are run to decide whether the plan is worth
+// keeping. If none of the copies reaches the rare code that the original reached, then the original got there
+// by a fluke, and is of no use for fuzzing.
+const planVariantsTried = 10
 
-// Learn returns new plans for the corpus. Each plan triggers rare behaviour (a [Situation]) that the corpus
-// does not cover yet. The statistics in s say what is rare, and the plans follow the order of [Survey.Rare].
+// Learn proposes new plans for the corpus. It looks among the runs that s describes for plans that reach rarely
+// executed code (see [Survey.Rare]), and skips any code that the corpus already reaches.
 //
-// s stores only the seed of each run, so Learn calls `draw` to turn a seed back into a plan. Pass the same
-// function that generated the original plans.
-func (c Corpus) Learn(s *Survey, draw Source) (all []Learnt, err error) {
+// A Survey remembers only the seed of each run, so Learn needs planForSeed to rebuild the run's plan. Pass the
+// same Source that generated the plans for those runs.
+func (c Corpus) Learn(s *Survey, planForSeed Source) (all []Learnt, err error) {
 	known := Reached{}
 	for _, p := range c {
 		w, err := workloads.Named(p.Workload)
@@ -124,19 +128,19 @@ func (c Corpus) Learn(s *Survey, draw Source) (all []Learnt, err error) {
 		Run(p, w, Options{Reached: known})
 	}
 	sought := 0
-	for _, sight := range s.Rare() {
+	for _, stats := range s.Rare() {
 		if len(all) >= learntMax || len(c)+len(all) >= corpusMax || sought >= situationsExaminedMax {
 			break
 		}
-		if _, there := known[sight.Situation]; there {
+		if _, there := known[stats.Situation]; there {
 			continue
 		}
 		sought++
-		l, err := mostRobustPlan(sight, draw)
+		l, err := mostRobustPlan(stats, planForSeed)
 		if err != nil {
 			return nil, err
 		}
-		if l.mutantHits > 0 {
+		if l.variantHits > 0 {
 			maps.Copy(known, l.reached)
 			all = append(all, l)
 		}
@@ -144,33 +148,32 @@ func (c Corpus) Learn(s *Survey, draw Source) (all []Learnt, err error) {
 	return all, nil
 }
 
-// mostRobustPlan picks a plan for the corpus that reaches sight.Situation even after small random changes.
-//
-// It tries each seed in sight.Soonest. It cuts the seed's plan off just after the situation occurs, and runs
-// some mutants of the shortened plan. The plan whose mutants reach the situation most often wins. If no plan
-// qualifies, best.mutantHits is 0.
-func mostRobustPlan(sight Sight, draw Source) (best Learnt, err error) {
-	for _, visit := range sight.Soonest {
-		p, w, err := draw(visit.Seed)
+// mostRobustPlan looks for a plan that reliably reaches one piece of rare code, stats.Situation. The candidates
+// are the plans of the runs that got there earliest. The winner is the candidate that most often still gets
+// there after small random changes. If no candidate ever does, best.variantHits is 0.
+func mostRobustPlan(stats Sight, planForSeed Source) (best Learnt, err error) {
+	for _, visit := range stats.Soonest {
+		p, w, err := planForSeed(visit.Seed)
 		if err != nil {
 			return Learnt{}, err
 		}
-		l := Learnt{Name: sight.Situation.String(), Plan: p.truncateAfter(visit.At), reached: Reached{}}
+		// Cut the plan off just after it reaches the rare code, so that its variants run quickly.
+		l := Learnt{Name: stats.Situation.String(), Plan: p.truncateAfter(visit.At), reached: Reached{}}
 		if len(l.Plan.Operations) > learntOperationsMax {
 			continue
 		}
 		l.Outcome = Run(l.Plan, w, Options{Reached: l.reached})
-		if _, there := l.reached[sight.Situation]; !there || l.Outcome.Class != "" {
+		if _, there := l.reached[stats.Situation]; !there || l.Outcome.Class != "" {
 			continue
 		}
-		for seed := range uint64(mutantsTried) {
+		for seed := range uint64(planVariantsTried) {
 			reached := Reached{}
 			Run(Mutate(l.Plan, seed), w, Options{Reached: reached})
-			if _, there := reached[sight.Situation]; there {
-				l.mutantHits++
+			if _, there := reached[stats.Situation]; there {
+				l.variantHits++
 			}
 		}
-		if l.mutantHits > best.mutantHits {
+		if l.variantHits > best.variantHits {
 			best = l
 		}
 	}
@@ -188,7 +191,8 @@ func (p Plan) truncateAfter(at time.Duration) Plan {
 	before, _ := slices.BinarySearchFunc(p.Operations, at, func(op Operation, at time.Duration) int {
 		return cmp.Compare(op.At, at)
 	})
-	// Keep a few operations after `at`, and squeeze them into the time that is left.
+	// Keep a few of the operations that start after `at`. Move them earlier where necessary, so that they all
+	// start between `at` and the plan's new end.
 	p.Operations = slices.Clone(p.Operations[:min(len(p.Operations), before+trailingOperationsMax)])
 	p.Faults, p.Interventions = slices.Clone(p.Faults), slices.Clone(p.Interventions)
 	for i, after := 0, p.Operations[before:]; i < len(after); i++ {

@@ -64,7 +64,7 @@ func (r *planGenerator) Next(v workloads.View) workloads.Next {
 }
 
 // withActualToken fills in the lock token of a release operation. It returns other inputs unchanged. A plan
-// is made before the run, so its tokens are made up (see idealStore). The release must instead carry the
+// is made before the run, so its tokens are made up (see inMemoryStore). The release must instead carry the
 // token that the client really acquired.
 //
 // If the client has no token, the release is sent without one. It then frees the lock no matter who holds it,

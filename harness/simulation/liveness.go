@@ -9,10 +9,10 @@ import (
 	"senkei/internal/textfmt"
 )
 
-// This file implements the liveness phase, which follows the phase with faults. It heals a majority of the
-// nodes, called the core, and requires the core to recover without the other nodes.
+// This file implements the liveness phase, which follows the phase with faults. It ends the faults of a
+// majority of the nodes, and requires that majority to recover without the other nodes.
 //
-// To avoid false alarms, a failure to recover may be reported only if Raft guarantees that the core can
+// To avoid false alarms, a failure to recover may be reported only if Raft guarantees that the majority can
 // recover.
 
 // runLivenessPhase picks a majority of the nodes, ends their faults, and cuts off the rest. It then waits for
@@ -24,64 +24,64 @@ func (r *runner) runLivenessPhase() (stuck string) {
 	// Wait for pending administrative requests, such as membership changes. Each of them is answered or times
 	// out within twice the request timeout.
 	r.poll(r.plan.Safety+2*r.plan.Settings.RequestTimeout, func() bool { return !r.world.Changing() })
-	core, certain := r.world.Majority(r.plan.Order)
-	if err := r.world.Settle(core); err != nil {
+	majority, certain := r.world.Majority(r.plan.Order)
+	if err := r.world.Settle(majority); err != nil {
 		return err.Error()
 	}
 	if certain {
-		return r.awaitRecovery(core)
+		return r.awaitRecovery(majority)
 	}
-	return r.awaitUncertainRecovery(core)
+	return r.awaitUncertainRecovery(majority)
 }
 
-// awaitUncertainRecovery replaces awaitRecovery for runs that lost disks during a membership change. Raft
-// does not promise recovery then: a node may still use an old member list, and need votes from members that
-// are gone.
+// awaitUncertainRecovery is the liveness check for a run that lost disks during a membership change. Raft does
+// not promise recovery in that case, because a node may still use an old member list, and need votes from
+// members that are gone.
 //
-// Usually the other nodes have a newer list, and recover anyway. So we wait for the healed nodes (`core`) to
-// agree on a leader and its log. If they agree, and are a majority of the leader's member list, we call
-// awaitRecovery. Otherwise we skip the liveness check, and count the run in Counts.Unsettled.
-func (r *runner) awaitUncertainRecovery(core []history.NodeID) (stuck string) {
+// Usually the nodes recover anyway. So if they manage to agree on a leader, they get the usual check,
+// awaitRecovery. If they do not, the run is counted in Counts.Unsettled and does not fail.
+func (r *runner) awaitUncertainRecovery(majority []history.NodeID) (stuck string) {
 	// Do not move this to the end of the run. Saved failure.json files hold the hash as of this point, and
 	// their replays must match it. Hashing early loses nothing: the simulation is deterministic, so the
 	// events so far decide the rest.
 	r.hash = r.world.Hash()
-	r.poll(r.world.Now()+r.plan.Liveness, func() bool { return r.hasConverged(core) })
-	if r.hasConverged(core) && r.world.LeadsMajority(core) {
-		return r.awaitRecovery(core)
+	r.poll(r.world.Now()+r.plan.Liveness, func() bool { return r.hasConverged(majority) })
+	// The nodes can serve requests only if they are also a majority of the member list that their leader uses.
+	if r.hasConverged(majority) && r.world.LeadsMajority(majority) {
+		return r.awaitRecovery(majority)
 	}
 	r.counts.Unsettled++
 	return ""
 }
 
-func (r *runner) hasConverged(core []history.NodeID) bool {
-	return r.loop.Open() == 0 && r.world.Disagreement(core) == ""
+func (r *runner) hasConverged(majority []history.NodeID) bool {
+	return r.loop.Open() == 0 && r.world.Disagreement(majority) == ""
 }
 
-// awaitRecovery checks that the healed nodes (`core`) recover. They must converge, answer the final reads and
-// accept a write, all within a total time of Plan.Liveness. It returns a description of the failure, or "" if
-// they recover.
-func (r *runner) awaitRecovery(core []history.NodeID) (stuck string) {
+// awaitRecovery checks that the given nodes, whose faults have ended, become a working cluster again. They must
+// agree on a leader and its log, answer the final reads and accept a write. Plan.Liveness is the time limit for
+// all of this together. The result describes the failure, or is "" if the nodes recover.
+func (r *runner) awaitRecovery(majority []history.NodeID) (stuck string) {
 	end := r.world.Now() + r.plan.Liveness
-	r.poll(end, func() bool { return r.hasConverged(core) })
-	if !r.hasConverged(core) {
-		return r.describeStall(core, "agree")
+	r.poll(end, func() bool { return r.hasConverged(majority) })
+	if !r.hasConverged(majority) {
+		return r.describeStall(majority, "agree")
 	}
-	members := r.world.Members(core)
+	members := r.world.Members(majority)
 	r.loop.Enlist(len(members), history.Readers, members)
 	r.loop.Issue(finalReads(r.plan.Final, len(members)))
 	r.poll(end, r.loop.Exhausted)
 	if !r.loop.Exhausted() {
-		return r.describeStall(core, "answer the final reads")
+		return r.describeStall(majority, "answer the final reads")
 	}
 	written := false
 	r.world.Write(r.plan.Liveness, func(err error) { written = err == nil })
-	r.poll(end, func() bool { return written && r.hasConverged(core) && r.world.LeasesOver() })
+	r.poll(end, func() bool { return written && r.hasConverged(majority) && r.world.LeasesOver() })
 	switch {
 	case !written:
-		return r.describeStall(core, "accept a write")
-	case !r.hasConverged(core):
-		return r.describeStall(core, "agree after the final reads")
+		return r.describeStall(majority, "accept a write")
+	case !r.hasConverged(majority):
+		return r.describeStall(majority, "agree after the final reads")
 	}
 	return ""
 }
@@ -96,13 +96,13 @@ func (r *runner) poll(end time.Duration, done func() bool) {
 	}
 }
 
-func (r *runner) describeStall(core []history.NodeID, what string) string {
-	why := r.world.Disagreement(core)
+func (r *runner) describeStall(majority []history.NodeID, what string) string {
+	why := r.world.Disagreement(majority)
 	if why == "" {
 		why = r.describeUnservedClients()
 	}
 	return fmt.Sprintf("%s did not %s within %v after all their faults had ended: %s",
-		textfmt.Enumerate(core), what, r.plan.Liveness, why)
+		textfmt.Enumerate(majority), what, r.plan.Liveness, why)
 }
 
 // describeUnservedClients explains a liveness failure in which the nodes agree with each other but do not

@@ -19,7 +19,7 @@ import (
 // their Seed field set to `seed`.
 func Mutate(p Plan, seed uint64) Plan {
 	rng := rand.New(rand.NewPCG(seed, 5))
-	m := &mutant{Plan: p, combiner: combiner{rng: rng, timeout: p.Settings.ElectionTimeout, nodes: p.Nodes}}
+	m := &mutant{Plan: p, faultCombiner: faultCombiner{rng: rng, timeout: p.Settings.ElectionTimeout, nodes: p.Nodes}}
 	m.Operations = slices.Clone(p.Operations)
 	m.Faults = slices.Clone(p.Faults)
 	m.Interventions = slices.Clone(p.Interventions)
@@ -45,7 +45,7 @@ func Mutate(p Plan, seed uint64) Plan {
 // mutant is a plan that is being changed.
 type mutant struct {
 	Plan
-	combiner
+	faultCombiner
 }
 
 // timeNearEnd draws a time within the last four election timeouts of the plan.
@@ -75,7 +75,7 @@ var mutations = []func(m *mutant){
 
 // addCombination adds a combination of faults near the end of the plan.
 func addCombination(m *mutant) {
-	m.add(pick(m.rng, allCombinations...)(&m.combiner, m.timeNearEnd())...)
+	m.add(pick(m.rng, allCombinations...)(&m.faultCombiner, m.timeNearEnd())...)
 }
 
 func addRestart(m *mutant) {

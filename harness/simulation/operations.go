@@ -15,12 +15,12 @@ import (
 // of which start before end.
 //
 // A plan fixes its operations before the run, but a workload's generator needs the results of earlier
-// operations to choose the next one. So drawOperations runs the generator against an idealStore, and records
+// operations to choose the next one. So drawOperations runs the generator against an inMemoryStore, and records
 // what the generator issues.
 func drawOperations(
 	rng *rand.Rand, w workloads.Workload, o workloads.Options, nodes []history.NodeID, end time.Duration, count int,
 ) ([]Operation, []history.Input) {
-	store := idealStore{kv.New(1), w.Object}
+	store := inMemoryStore{kv.New(1), w.Object}
 	phases := w.Phases(o)
 	main := phases.Main
 	clients := make([]workloads.Client, o.Clients)
@@ -64,18 +64,18 @@ func drawOperations(
 	}
 }
 
-// idealStore is an in-memory store that answers every operation at once. It is the key-value state machine of
+// inMemoryStore is a store that answers every operation at once. It is the key-value state machine of
 // Senkei's own Raft node, without replication, latency or faults.
-type idealStore struct {
+type inMemoryStore struct {
 	*kv.Store
 	object history.Object
 }
 
-// answer executes an operation on the ideal store, and returns the completed operation.
+// answer executes an operation directly on the in-memory store, and returns the completed operation.
 //
-// The store has no clock, so its leases never expire by themselves. Instead, whenever a client tries to
-// acquire a lease on a key, this method first expires the key's current lease.
-func (p idealStore) answer(c workloads.Client, in history.Input, now time.Duration) history.Op {
+// The store has no clock, so its leases never expire by themselves. Instead, whenever a client tries to acquire
+// a lease on a key, this method first expires the key's current lease.
+func (p inMemoryStore) answer(c workloads.Client, in history.Input, now time.Duration) history.Op {
 	op := history.Op{Process: c.Process, Node: c.Node, In: in, Outcome: history.Failed, Start: now, End: now}
 	step, err := reference.Begin(p.object, in)
 	if err != nil {
@@ -107,7 +107,7 @@ func expire(s *kv.Store, key string) {
 	}
 }
 
-func (p idealStore) execute(s reference.Step) kv.Result {
+func (p inMemoryStore) execute(s reference.Step) kv.Result {
 	if s.Query != nil {
 		return p.Read(*s.Query)
 	}

@@ -35,8 +35,9 @@ type Plan struct {
 
 	Operations []Operation `json:"operations"` // sorted by At
 	Faults     Faults      `json:"faults"`
-	// Interventions are actions on single messages or election timers, sorted by At. They come from a user in
-	// an interactive session, or from a profile that forces rare events.
+	// Interventions are actions that drop, hold or release a single message, or that fire a node's election
+	// timer. They are sorted by At. A user adds them in an interactive session. Some generated plans have them
+	// too, to force extra elections.
 	Interventions []Intervention `json:"interventions,omitempty"`
 	// A run has two phases, and these are their lengths. In the safety phase, operations start and faults are
 	// injected. In the liveness phase, a majority of the nodes is healed for good, and must converge and

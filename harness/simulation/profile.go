@@ -46,11 +46,11 @@ type draft struct {
 	// the plan's faults come from these functions, and the `kinds` field is ignored.
 	combined []combination
 	// pauseFactor scales the pause between one group of overlapping faults and the next (see
-	// drawCombinations). A value of 0 is treated as 1.
+	// drawOverlappingFaults). A value of 0 is treated as 1.
 	pauseFactor time.Duration
-	// `bursts` makes the clients send in bursts, at the listed times only. If it is nil, operations are
-	// spread over the whole phase with faults (Plan.Safety).
-	bursts []time.Duration
+	// If burstTimes is set, all clients send their requests at these times, and at no others. If it is nil, the
+	// requests are spread over the whole time during which faults are injected.
+	burstTimes []time.Duration
 }
 
 // Profiles returns the general profiles. The first is the default. The profiles for the Raft course are in
@@ -140,11 +140,11 @@ func MakePlan(seed uint64, profile Profile, w workloads.Workload) (Plan, error) 
 	if d.operationCount > 0 {
 		d.Operations, d.Final = drawOperations(rng, w, options, d.Nodes, d.Safety, d.operationCount)
 	}
-	if d.bursts != nil {
-		d.Operations = moveIntoBursts(d.Operations, d.bursts)
+	if d.burstTimes != nil {
+		d.Operations = moveIntoBursts(d.Operations, d.burstTimes)
 	}
 	if d.combined != nil {
-		d.Faults = drawCombinations(rng, &d)
+		d.Faults = drawOverlappingFaults(rng, &d)
 	} else if len(d.kinds) > 0 {
 		kinds, err := nemesis.Kinds().Choose(d.kinds...)
 		if err != nil {
@@ -164,16 +164,16 @@ func MakePlan(seed uint64, profile Profile, w workloads.Workload) (Plan, error) 
 	return d.Plan, nil
 }
 
-// livenessTime is how long a healed majority may take to recover. A fault may have set a node's clock back,
-// so this includes time for that clock to catch up.
-const livenessTime = time.Minute
+// recoveryTimeLimit is how long a majority of the nodes may take to recover after their faults have ended. A
+// fault may have set a node's clock back, so the limit includes time for that clock to catch up.
+const recoveryTimeLimit = time.Minute
 
 // standardDraft returns the draft from which every profile starts.
 func standardDraft(seed uint64, profile Profile, w workloads.Workload) draft {
 	d := draft{
 		Plan: Plan{
 			Version: planVersion, Seed: seed, Profile: profile.Name, Workload: w.Name,
-			Clients: 8, Safety: 30 * time.Second, Liveness: livenessTime,
+			Clients: 8, Safety: 30 * time.Second, Liveness: recoveryTimeLimit,
 			Settings: defaultSettings(),
 		},
 		userNodes: profile.userNodes != nil, kinds: profile.kinds, operationCount: 500, keys: 3, perKey: 100,
@@ -359,8 +359,9 @@ func drawNetwork(rng *rand.Rand, s *Settings) {
 	s.Client.Loss = pick(rng, 0, 0, 200, 1000)
 }
 
-// swarmKinds limits the "swarm" profile to the first 16 entries of nemesis.Kinds. Otherwise each new fault
-// kind would change the plan of every seed. The "storm" profile tests the newer kinds.
+// swarmKinds limits the "swarm" profile to the first 16 kinds of fault in nemesis.Kinds, so that old seeds stay
+// reproducible. The profile flips a coin for each kind. Without the limit, adding a kind would add a coin flip,
+// and a given seed would then generate a different run. The "storm" profile tests the newer kinds.
 const swarmKinds = 16
 
 // drawKinds returns a random subset of the supported fault kinds. It omits clock faults if leases
@@ -391,7 +392,7 @@ func pick[T any](rng *rand.Rand, from ...T) T { return from[rng.IntN(len(from))]
 func Sandbox(seed uint64, own bool) Plan {
 	d := draft{Plan: Plan{
 		Version: planVersion, Seed: seed, Profile: "sandbox", Workload: workloads.Register().Name,
-		Settings: defaultSettings(), Safety: timeMax, Liveness: livenessTime,
+		Settings: defaultSettings(), Safety: timeMax, Liveness: recoveryTimeLimit,
 	}}
 	d.setNodeCount(5)
 	s := &d.Settings

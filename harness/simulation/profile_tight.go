@@ -12,11 +12,12 @@ import (
 	"senkei/workloads"
 )
 
-// This file holds the "tight" profile, and some helpers that the "swarm" profile also uses. They lower the
-// node's resource limits, so that short runs reach those limits. They also add visitors, which are extra
-// clients that fuzz the node's API (see sim.Visitors).
+// This file holds the "tight" profile, which lowers the node's resource limits so that even a short run reaches
+// them. The profile also adds visitors, which are extra clients that fuzz the node's API (see sim.Visitors).
+// The "swarm" profile uses some of the helpers here for the same purposes.
 //
-// As in profile.go, changing the order of the random draws changes the plan of every seed.
+// Take care when editing this file. If the order of the random draws changes, every seed generates a different
+// plan than before.
 
 // drawTightProfile sets up the "tight" profile. It sets the node's resource limits so low that a few log
 // entries reach them. It also adds extra clients that fuzz the node's API (see sim.Visitors).
@@ -142,7 +143,7 @@ func lowerOtherLimits(rng *rand.Rand, d *draft) {
 //  1. Kill the server, so that it falls behind.
 //  2. Restart it. It now needs a snapshot, but the network drops all snapshot messages.
 //  3. Pause it until the leader gives up and releases the snapshot.
-func receiverFallsSilent(c *combiner, at time.Duration) []nemesis.Step {
+func receiverFallsSilent(c *faultCombiner, at time.Duration) []nemesis.Step {
 	one, away := c.randomNode(), c.between(200, 300)
 	return []nemesis.Step{
 		{At: at, For: away, Fault: nemesis.Kill{Targets: one}},
@@ -156,7 +157,7 @@ func receiverFallsSilent(c *combiner, at time.Duration) []nemesis.Step {
 
 // receiverWritesSlowly lets a server fall behind, and reconnects it with a slow disk. A second snapshot can then arrive
 // before the server has written the first.
-func receiverWritesSlowly(c *combiner, at time.Duration) []nemesis.Step {
+func receiverWritesSlowly(c *faultCombiner, at time.Duration) []nemesis.Step {
 	one, away := c.randomNode(), c.between(200, 300)
 	trouble := pick(c.rng, cluster.DiskSlow, cluster.DiskStalled)
 	return []nemesis.Step{
@@ -170,7 +171,7 @@ func receiverWritesSlowly(c *combiner, at time.Duration) []nemesis.Step {
 
 // leaderRemoved requests the leader's removal from the cluster. At about the same time, it cuts off the
 // leader and one follower from the other nodes.
-func leaderRemoved(c *combiner, at time.Duration) []nemesis.Step {
+func leaderRemoved(c *faultCombiner, at time.Duration) []nemesis.Step {
 	pair := nemesis.Partition{Shape: nemesis.Isolate, Targets: nemesis.Targets{Spec: nemesis.LeaderAndFollower}}
 	return []nemesis.Step{
 		{At: at, For: c.between(100, 300), Fault: nemesis.Member{Targets: leader}},

@@ -23,8 +23,8 @@ import (
 type Options struct {
 	// Node is the constructor of the nodes under test. If it is nil, Senkei's reference node is used.
 	//
-	// Any other node needs a plan that was adapted to it. Generate that plan from the result of
-	// [Profile.ForOwn].
+	// An ordinary plan uses faults and settings that only the reference node supports. So if you set Node, call
+	// [Profile.ForOwn] to get a profile that leaves those out, and generate the plan from that profile.
 	Node   machine.New
 	Limits checker.Limits
 	// CheckTime limits the real time spent on checking one history; 0 means no limit. If the check times out,
@@ -55,9 +55,9 @@ type Outcome struct {
 	// Class is the kind of failure, such as "linearizability", "I3 leader completeness",
 	// "liveness", "panic" or "unknown". It is empty if the run passed.
 	Class string `json:"class,omitempty"`
-	// `Blind` holds the value that Class would have in a black-box test, or "" if that test would pass. A
-	// black-box test sees client results, node crashes and whether the cluster recovers. It cannot see the
-	// nodes' internal invariants.
+	// Blind is the kind of failure that can be seen without looking inside the nodes: a crash, an invalid
+	// history or a failure to recover. It is empty if there was none of these. For example, if a node broke an
+	// internal invariant but the clients noticed nothing, then Class names the invariant and Blind is empty.
 	Blind string `json:"blind,omitempty"`
 	// Finding describes what went wrong, such as a broken invariant, a panic or a failure to recover. It is
 	// nil if the run passed. It is also nil if the only problem is an invalid history, which Verdict
@@ -194,9 +194,9 @@ func newRunner(p Plan, w workloads.Workload, o Options) *runner {
 	return r
 }
 
-// firstUnplannedFault is the lowest ID of an unplanned fault in the history. Planned faults have lower IDs. A
-// fault is unplanned if it is not in Plan.Faults. Examples are interventions, and the faults that the
-// simulator causes by itself.
+// firstUnplannedFault is the lowest ID that the history gives to a fault that is not listed in Plan.Faults. The
+// listed faults have lower IDs. An unplanned fault is, for example, a single message that the user drops by
+// hand, or a fault that the simulator causes by itself.
 const firstUnplannedFault = 1_000_001
 
 // recordFault adds an unplanned fault to the history, and returns a function that records its end.
@@ -360,18 +360,20 @@ func (r *runner) buildOutcome(stuck string) Outcome {
 	case stuck != "":
 		o.Blind = ClassLiveness
 	}
-	// Report only the most severe problem. The cases go from most to least severe, and an empty case means
-	// that o already records the problem. Near the bottom come warnings (`Slight`), and then deviations from
-	// the reference node's design (`Difference`).
+	// A run may have several problems. Report only the most severe one, so check for them in order of severity.
 	o.Class = o.Blind
 	switch {
 	case o.Finding != nil:
+		// The simulator found a serious problem, such as a broken invariant, and o.Finding already describes it.
 	case o.Blind == ClassLiveness:
 		o.Finding = &sim.Finding{Class: ClassLiveness, At: r.world.Now(), Text: stuck}
 	case o.Blind != "":
+		// A node crashed or the history is invalid, and o.Class already says so.
 	case r.world.Slight() != nil:
+		// A rule was broken in a minor way, which does no harm by itself.
 		o.Finding = r.world.Slight()
 	case r.world.Difference() != nil:
+		// A node merely behaved differently from Senkei's reference node.
 		o.Finding = r.world.Difference()
 	case o.Verdict.Status == checker.Unknown && len(o.History.Ops) > 0:
 		o.Finding = &sim.Finding{Class: ClassUnknown, At: r.world.Now(), Text: o.Verdict.Reason}

@@ -7,8 +7,9 @@ import (
 	"senkei/nemesis"
 )
 
-// This file holds scripted fault scenarios for the stages of the course in which a user implements Raft (see
-// Stages). A new scenario takes effect once a stage passes it to applyScenario.
+// Senkei comes with a course that guides a user through implementing Raft in stages. This file holds the
+// scripted fault scenarios that test the user's node at each stage. To use a new scenario, pass it to
+// applyScenario in one of the profiles that Stages returns.
 
 // A scenario scripts a plan's faults to expose one typical mistake in Raft implementations, which random
 // faults would seldom expose.
@@ -79,7 +80,7 @@ func figure8(_ *rand.Rand, d *draft) {
 	d.Clients = 6
 	d.operationCount = 900
 	d.Settings.Client.OpTimeout = 100 * ms
-	d.bursts = []time.Duration{2010 * ms, 4510 * ms}
+	d.burstTimes = []time.Duration{2010 * ms, 4510 * ms}
 	d.addFault(2000*ms, 2499*ms, isolate(leader))
 	d.addFault(4500*ms, 2999*ms, isolate(leader))
 	d.addFault(4500*ms, 700*ms, nemesis.Pause{Targets: sameAs(1)})
@@ -94,7 +95,8 @@ func oldAppends(_ *rand.Rand, d *draft) {
 	n.ReorderBy = 400 * ms
 }
 
-// crashAll cuts the power of all nodes at once, after writes.
+// crashAll cuts the power of all nodes at once, 3 s and 6 s into the run. A node that acknowledges a client's
+// write before saving it to disk will then lose that write.
 func crashAll(_ *rand.Rand, d *draft) {
 	d.addFault(3000*ms, 200*ms, nemesis.Power{Targets: everyNode})
 	d.addFault(6000*ms, 200*ms, nemesis.Power{Targets: everyNode})
@@ -108,9 +110,11 @@ func unwrittenEntries(rng *rand.Rand, d *draft) {
 	d.Settings.Disk.SyncMin, d.Settings.Disk.SyncMax = 40*ms, 40*ms
 	d.Settings.Client.OpTimeout = 300 * ms
 	for at := 3 * time.Second; at < 16*time.Second; at += 3 * time.Second {
-		// Send a burst of requests shortly before the power cut. Use a gap of 30 ms for leaders that
-		// replicate new entries at once. Use 65 ms for leaders that first spend 40 ms syncing them to disk.
-		d.bursts = append(d.bursts, at-pick(rng, 30*ms, 65*ms, 65*ms))
+		// Send a burst of requests just before the power cut, so that the followers are still syncing the new
+		// entries when they lose power. The right lead time depends on the leader. It is 30 ms if the leader
+		// replicates new entries at once, and 65 ms if the leader first spends 40 ms syncing them. We don't
+		// know which kind of leader the user has written, so pick at random.
+		d.burstTimes = append(d.burstTimes, at-pick(rng, 30*ms, 65*ms, 65*ms))
 		d.addFault(at-300*ms, 400*ms, nemesis.Kill{Targets: nemesis.Targets{Spec: nemesis.Follower}})
 		d.addFault(at, 2000*ms, isolate(leader))
 		d.addFault(at, 100*ms, nemesis.Power{Targets: followers})

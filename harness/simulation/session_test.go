@@ -36,7 +36,7 @@ func TestSessionMatchesRunAtAnyPace(t *testing.T) {
 // TestSessionAdditionsAreInItsPlan acts while time passes: writes, kills, cuts a link, heals.
 func TestSessionAdditionsAreInItsPlan(t *testing.T) {
 	p := Sandbox(5, false)
-	p.Safety, p.Liveness = 8*time.Second, livenessTime
+	p.Safety, p.Liveness = 8*time.Second, recoveryTimeLimit
 	s := Begin(p, workloads.Register(), Options{})
 	defer s.Close()
 	ms := time.Millisecond

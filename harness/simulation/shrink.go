@@ -197,7 +197,8 @@ func (s *shrinker) bisectEnd() {
 	}
 }
 
-// endAt ends the safety phase at the given time, and removes everything that starts then or later.
+// endAt shortens the plan, so that the part of the run with operations and faults ends at the given time. It
+// removes everything that would start then or later.
 func (p *Plan) endAt(at time.Duration) {
 	p.Safety = at
 	p.Operations = slices.DeleteFunc(p.Operations, func(op Operation) bool { return op.At >= at })
@@ -226,8 +227,9 @@ func (s *shrinker) removeNoise() {
 		func(t *Settings) { t.Network.Reorder = 0 },
 		func(t *Settings) { t.Network.Late, t.Network.LateBy, t.Network.LateKind = 0, 0, "" },
 		func(t *Settings) { t.Network.CutsSpare = false },
-		// The steps above tried to turn off duplication and reordering. Where that did not work, try a high
-		// rate instead: a regular event is easier to follow in a trace than a rare one. A rate of 0 stays 0.
+		// If duplication or reordering is still on at this point, the failure seems to need it. In that case,
+		// try making it frequent, because a regular event is easier to follow in a trace than a rare one. A
+		// rate that is already 0 stays 0.
 		func(t *Settings) { t.Network.Duplicate = min(1, t.Network.Duplicate) * 10_000 },
 		func(t *Settings) { t.Network.Reorder = min(1, t.Network.Reorder) * 5000 },
 		func(t *Settings) { t.Network.Jitter = 0 },

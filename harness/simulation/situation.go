@@ -18,34 +18,36 @@ type Situation uint16
 
 func newSituation(a, b int) Situation { return Situation(min(a, b)*marksCount + max(a, b)) }
 
-// marks returns the situation's two coverage marks in ascending order. If the situation consists of a single
-// mark, both results are that mark.
-func (s Situation) marks() (first, second marks.Mark) {
+// branches returns the IDs of the two code branches that s stands for, in ascending order. If s stands for a
+// single branch, both results are the ID of that branch.
+func (s Situation) branches() (first, second marks.Mark) {
 	return marks.Mark(int(s) / marksCount), marks.Mark(int(s) % marksCount)
 }
 
-// isSingleMark reports whether s consists of one coverage mark rather than a pair.
-func (s Situation) isSingleMark() bool {
-	first, second := s.marks()
+// isSingleBranch reports whether s means "this one branch of the node's code ran", as opposed to "these two
+// branches ran close together in time".
+func (s Situation) isSingleBranch() bool {
+	first, second := s.branches()
 	return first == second
 }
 
 // String returns the name of the situation's coverage mark. For a pair of marks, it joins both names with a
 // plus sign, as in "log-truncated+vote-refused-log".
 func (s Situation) String() string {
-	first, second := s.marks()
-	if s.isSingleMark() {
+	first, second := s.branches()
+	if s.isSingleBranch() {
 		return first.String()
 	}
 	return first.String() + "+" + second.String()
 }
 
-// Reached maps each situation that a run reached to the time when it first occurred. Only the run's safety
-// phase (Plan.Safety) counts.
+// Reached is the code coverage of one run. For each branch of the node's code that ran, and each pair of
+// branches that ran close together, it holds the time when that first happened. Only the part of the run in
+// which faults are injected counts, not the recovery afterwards.
 type Reached map[Situation]time.Duration
 
-// coverageSampler records which situations a run reaches, and when (see Reached). It does so by reading the
-// node's coverage counters four times per election timeout. Sampling does not affect the run.
+// coverageSampler records which branches of the node's code execute during a run, and when each one first does.
+// It reads the node's coverage counters four times per election timeout. Sampling does not affect the run.
 type coverageSampler struct {
 	every, next, end time.Duration
 	counts           *marks.Counts // the run's live counters
@@ -61,11 +63,8 @@ func newCoverageSampler(p Plan, counts *marks.Counts, reached Reached) *coverage
 	}
 }
 
-// `Due` records which branches of the node's code ran since the last sample, and returns the time of the next
-// sample. A call before that time records nothing.
-//
-// It also records pairs of branches that ran close together. Say the last sample recorded C, and A and B have
-// run since. The new sample records A, B, and the pairs (A, B), (A, C) and (B, C).
+// Due implements loop.Task. If it is time for a sample, Due records which branches of the node's code have run
+// since the previous sample. It returns the time at which the run loop should call it again.
 func (w *coverageSampler) Due(now time.Duration) (time.Duration, error) {
 	switch {
 	case now >= w.end:
@@ -79,6 +78,8 @@ func (w *coverageSampler) Due(now time.Duration) (time.Duration, error) {
 			hit = append(hit, m)
 		}
 	}
+	// Record each branch, and each pair of branches that ran close together. Say the previous sample found C,
+	// and A and B have run since. Then we record A, B, and the pairs (A, B), (A, C) and (B, C).
 	for i, a := range hit {
 		for _, b := range hit[i:] {
 			w.record(newSituation(a, b), now)

@@ -11,8 +11,9 @@ import (
 	"senkei/internal/textfmt"
 )
 
-// Story describes a plan in chronological order, with one sentence per operation, fault or intervention. An
-// opening sentence describes the cluster, and a closing one the end of the safety phase.
+// Story describes a plan in plain English, in chronological order. The first sentence describes the cluster.
+// Then there is one sentence for each planned event, such as a client's operation, a fault or a dropped
+// message. The last sentence says when a majority of the nodes is left to recover.
 func Story(p Plan) []string {
 	type entry struct {
 		at   time.Duration

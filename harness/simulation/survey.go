@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// Survey collects coverage statistics over many runs, one for each seed. For each Situation (a coverage mark,
-// or a pair of marks), it records how many runs reached the situation, and which runs reached it soonest.
-// Corpus.Learn uses a survey to pick plans that reach rare situations.
+// Survey collects code coverage over many runs, so that [Corpus.Learn] can find the runs that reached rare
+// code. For each branch of the node's code, it counts the runs that executed the branch, and remembers the few
+// that did so earliest. It does the same for pairs of branches that ran close together (see [Situation]).
 //
 // Runs can be added in any order. The zero value is an empty survey.
 type Survey struct {
@@ -22,19 +22,20 @@ type Survey struct {
 type Sight struct {
 	Situation Situation
 	Runs      int     // number of runs that reached it
-	Soonest   []Visit // the earliest visits, at most visitsMax
+	Soonest   []Visit // the earliest visits, at most earliestRunsMax
 }
 
-// visitsMax is how many runs a survey remembers for each situation, in Sight.Soonest.
-const visitsMax = 4
+// earliestRunsMax limits the length of Sight.Soonest. Of all the runs that reached a given piece of the node's
+// code, only this many are remembered: the ones that got there earliest.
+const earliestRunsMax = 4
 
-// Visit says when a run first reached a situation.
+// Visit identifies a run by its seed, and says when that run first reached a given piece of the node's code.
 type Visit struct {
 	Seed uint64
 	At   time.Duration
 }
 
-// Take adds one run to the survey. r holds the situations that the run reached.
+// Take adds the code coverage r of one run to the statistics. The seed identifies the run.
 func (s *Survey) Take(seed uint64, r Reached) {
 	if s.sights == nil {
 		s.sights = map[Situation]Sight{}
@@ -48,7 +49,7 @@ func (s *Survey) Take(seed uint64, r Reached) {
 		slices.SortFunc(known.Soonest, func(a, b Visit) int {
 			return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Seed, b.Seed))
 		})
-		known.Soonest = known.Soonest[:min(visitsMax, len(known.Soonest))]
+		known.Soonest = known.Soonest[:min(earliestRunsMax, len(known.Soonest))]
 		s.sights[situation] = known
 	}
 }
@@ -66,14 +67,14 @@ func (s *Survey) Rare() []Sight {
 	all := slices.Collect(maps.Values(s.sights))
 	all = slices.DeleteFunc(all, func(x Sight) bool {
 		limit := rarePairPerMille
-		if x.Situation.isSingleMark() {
+		if x.Situation.isSingleBranch() {
 			limit = rareMarkPerMille
 		}
 		return x.Runs*1000 > s.runs*limit
 	})
 	slices.SortFunc(all, func(a, b Sight) int {
-		if a.Situation.isSingleMark() != b.Situation.isSingleMark() {
-			if a.Situation.isSingleMark() {
+		if a.Situation.isSingleBranch() != b.Situation.isSingleBranch() {
+			if a.Situation.isSingleBranch() {
 				return -1
 			}
 			return 1

@@ -54,10 +54,11 @@ func (d *draft) adaptToUserNodes(nodes int) {
 	})
 }
 
-// faultsForUserNodes filters a schedule in place, removing the faults that a user's node does not support.
-// `changes` says whether the plan allows membership changes.
-func faultsForUserNodes(all Faults, changes bool) Faults {
-	offers := sim.OwnOffers(changes)
+// faultsForUserNodes removes the faults that cannot be injected into a Raft node that a user has written, such
+// as disk corruption. Membership changes are removed too, unless allowMemberChanges is true. The slice is
+// modified in place.
+func faultsForUserNodes(all Faults, allowMemberChanges bool) Faults {
+	offers := sim.OwnOffers(allowMemberChanges)
 	return slices.DeleteFunc(all, func(step nemesis.Step) bool {
 		if step.Fault == nil {
 			return false

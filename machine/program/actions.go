@@ -19,10 +19,13 @@ import (
 // line of JSON, which holds a list of actions. The field names are documented in docs/simulate.md. They must
 // not change, because users' programs depend on them.
 //
-// The error messages are for the author of the program. Each one is the second half of a sentence. The
-// node.ask method supplies the first half: "<program> answered <answer>, ".
+// The errors here are worded as the second half of a sentence, because node.ask puts the program's name and its
+// output in front of them. The author of the program sees a message such as:
+//
+//	./node answered [{"send":1}], whose item 1 sends without a recipient: name one in "to"
 
-// action is one item of a program's answer: a write, a send, a reply, a timer or a status.
+// action is one thing that a user's node program asks for in response to an event. It can write to disk, send a
+// message, reply to a client, set the timer or report its status.
 type action struct {
 	Write map[string]json.RawMessage `json:"write"`
 
@@ -41,8 +44,9 @@ type action struct {
 
 	Status *status `json:"status"`
 
-	// These two fields hold the term and the vote that the program last reported before this action. They are
-	// not part of the JSON. The node.perform method fills them in, and only for a send or a reply.
+	// The simulator checks that a node has saved its term and its vote before it sends a message that depends
+	// on them. For that check, node.perform stamps each outgoing message with the term and the vote from the
+	// program's latest status. These two fields are not part of the JSON.
 	term uint64
 	vote string
 }

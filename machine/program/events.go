@@ -67,8 +67,9 @@ func encodeLine(event any) []byte {
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
 	if err := e.Encode(event); err != nil {
-		// Encoding fails only if the event holds a message or disk contents that are not JSON. Those bytes
-		// come from a node written in Go, since external programs produce only JSON.
+		// Encoding fails only if the event holds a message or disk contents that are not JSON. An external
+		// program produces only JSON, so such bytes must have come from a node written in Go. There is no way
+		// to pass them to the program, so this node fails.
 		panic(machine.Failure("the program's disk or message is not JSON: " + err.Error()))
 	}
 	return b.Bytes()

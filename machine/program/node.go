@@ -90,7 +90,7 @@ func (n *node) Step(now time.Duration, e machine.Event) machine.Answer {
 	switch e := e.(type) {
 	case machine.Written:
 		n.durable = e.ID
-		n.flush(&a)
+		n.releaseDeferred(&a)
 		return a
 	case machine.Tick:
 		if !n.advanceTimer(now) {
@@ -162,12 +162,12 @@ func (n *node) perform(now time.Duration, actions []action, a *machine.Answer) {
 			n.deferred = append(n.deferred, deferredAction{do, n.writes})
 		}
 	}
-	n.flush(a)
+	n.releaseDeferred(a)
 }
 
-// flush moves sends and replies from n.deferred to the answer, if the writes that they wait for have become
-// durable.
-func (n *node) flush(a *machine.Answer) {
+// releaseDeferred lets go of the outgoing messages and client replies that were held back for disk writes, if
+// those writes are now durable. It moves them from n.deferred to a.Send and a.Reply.
+func (n *node) releaseDeferred(a *machine.Answer) {
 	for len(n.deferred) > 0 && n.deferred[0].after <= n.durable {
 		if do := n.deferred[0]; do.Send != nil {
 			a.Send = append(a.Send, do.send())

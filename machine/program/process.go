@@ -44,8 +44,9 @@ var errLineTooLong = fmt.Errorf("answered with a line of more than %d MB", lineM
 var errAwaitsNextEvent = errors.New("waits for the next event, but has not answered this one. " +
 	"Each event needs one line of output, flushed")
 
-// deadlockInterval is how often to check for a deadlock while waiting for an answer. A program is deadlocked
-// if it is waiting for its next event without having answered; see awaitsNextEvent.
+// deadlockInterval is how often we check for a deadlock while we wait for the user's program to answer an
+// event. A deadlock arises if the program goes back to reading its input without having written an answer. We
+// then wait for its answer, while it waits for our next event.
 const deadlockInterval = 250 * time.Millisecond
 
 // answerReader reads a process's output, and detects a deadlock. If the process starts to wait for the next

@@ -149,8 +149,9 @@ func (h *Host) Hung() bool {
 	return len(h.hangs) > 0
 }
 
-// Interrupt kills all processes, and keeps the Host from starting new ones. A node that is waiting for an answer fails
-// at once. Every other node fails at its next event.
+// Interrupt kills all of the Host's processes, and keeps it from starting new ones. Each node is backed by one
+// of these processes, so every node fails as a result. A node fails at once if it is waiting for its process to
+// answer an event, and otherwise at its next event.
 func (h *Host) Interrupt() { h.cancel() }
 
 // Close ends all processes and their descendants.

@@ -22,12 +22,13 @@ type status struct {
 	Log     []entry                  `json:"log"`
 }
 
-// indexMax limits the field "first" in a program's status, because some JSON parsers round integers above
-// 2^53. It also keeps first+len(log) from overflowing. Only "first" is checked against this limit.
-const indexMax = 1 << 53
+// firstIndexMax is the largest log index that a program may report in status.First, the index of the first
+// entry that it lists. The limit exists because some JSON parsers round integers above 2^53. It also ensures
+// that adding the number of entries to the index cannot overflow.
+const firstIndexMax = 1 << 53
 
 func (s *status) validate() error {
-	if s.First > indexMax {
+	if s.First > firstIndexMax {
 		return fmt.Errorf(`has "first": %d, which is beyond the limit of 2^53`, s.First)
 	}
 	return nil
@@ -50,8 +51,9 @@ func (e *entry) UnmarshalJSON(text []byte) error {
 
 // merge applies the partial status s to `known`, the node's current status, and puts the result in a.Status.
 //
-// Log entries accumulate over calls with the same answer. If one call gives entries 3 to 5 and the next gives
-// a new entry 5, a.Status ends up with 3, 4 and the new 5.
+// A program may report its status several times in response to one event, so a.Status may already hold log
+// entries from an earlier report. The entries in s are combined with those. For example, if a.Status has
+// entries 3 to 5, and s has a new entry 5, then a.Status ends up with 3, 4 and the new 5.
 func (s *status) merge(known *machine.Status, a *machine.Answer) {
 	known.Leader, known.Vote = s.Leader.Or(known.Leader), s.Vote.Or(known.Vote)
 	known.Term, known.Commit = s.Term.Or(known.Term), s.Commit.Or(known.Commit)

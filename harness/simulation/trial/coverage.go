@@ -13,9 +13,9 @@ import (
 // This file tells a user which of Raft's rules went unchecked. A rule can be checked only if the user's node reports
 // the status fields that the rule needs, so a trial records which fields the node ever reported.
 
-// features is a bit set that records what a trial has seen in its runs so far. Most bits mean that the node
-// reported a certain field, such as its term. The others mean that a plan had client operations or membership
-// changes.
+// features is a bit set that is used to tell which of Raft's rules could be checked on a user's node. Most bits
+// mean that the node has reported a status field that some rule needs, such as its term. The other bits mean
+// that some run had client operations or membership changes, which make further rules relevant.
 type features = uint32
 
 const (
@@ -71,8 +71,9 @@ func (t *Trial) Unchecked() []string {
 	return lines
 }
 
-// coverage records which status fields the nodes have reported in a trial's runs, and what the plans have
-// exercised (see the `features` type). It is safe for concurrent use.
+// coverage collects the facts that [Trial.Unchecked] needs to list the rules of Raft that went unchecked. For
+// example, if the user's node never reported its log in any run, the rules about logs were not checked. A
+// coverage is safe for concurrent use.
 type coverage struct{ seen atomic.Uint32 }
 
 func (c *coverage) record(f features, holds bool) {
@@ -81,9 +82,9 @@ func (c *coverage) record(f features, holds bool) {
 	}
 }
 
-// observe wraps a node constructor, so that c records which status fields the new nodes report. It also
-// records whether p has operations and membership changes.
+// observe wraps a node constructor, so that c records which status fields the new nodes report.
 func (c *coverage) observe(p simulation.Plan, node machine.New) machine.New {
+	// Some rules matter only if there are client operations or membership changes, so note whether p has any.
 	c.record(sawOperations, len(p.Operations) > 0)
 	c.record(sawChanges, p.Changes)
 	if node == nil {
