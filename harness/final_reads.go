@@ -38,15 +38,13 @@ func (r *run) awaitReplicas(ctx context.Context, deadline time.Duration) error {
 	return r.drive(ctx, phaseRecovering, deadline, func() bool { return false })
 }
 
-// runFinalReads runs the reads with which the workload ends a test. It cuts the first round of reads short if
-// finalReadsTimeout passes without a success.
-//
-// The store has until the time `recovers` to come back. Until then, runFinalReads repeats the round as long
-// as every read fails. Without these retries, a store that rejects requests quickly could fail the test too
-// early.
-func (r *run) runFinalReads(ctx context.Context, recovers time.Duration) error {
+// runFinalReads runs the reads with which the workload ends a test. If they all fail, it repeats them until
+// recoveryDeadline, the time by which the store must have recovered from the faults.
+func (r *run) runFinalReads(ctx context.Context, recoveryDeadline time.Duration) error {
 	before := r.loop.Counts().OK
 	reads := r.issue(r.phases.Final())
+	// Read everything once. That may take a long time, so give up only if finalReadsTimeout passes without a
+	// single success.
 	for last := -1; !r.loop.Exhausted(); {
 		if r.loop.Counts().OK == last {
 			r.noteProblem("the final reads did not end: none succeeded for %v", finalReadsTimeout)
@@ -57,10 +55,12 @@ func (r *run) runFinalReads(ctx context.Context, recovers time.Duration) error {
 			return err
 		}
 	}
-	for r.loop.Counts().OK == before && r.cluster.Now() < recovers && !reads.isHopeless() {
+	// If every read failed, try again while the store still has time to recover. Otherwise a store that
+	// rejects requests quickly would fail the test before its time was up.
+	for r.loop.Counts().OK == before && r.cluster.Now() < recoveryDeadline && !reads.isHopeless() {
 		asked := r.loop.Counts().Total()
 		reads = r.issue(r.phases.Final())
-		if err := r.drive(ctx, "final reads", recovers, r.loop.Exhausted); err != nil {
+		if err := r.drive(ctx, "final reads", recoveryDeadline, r.loop.Exhausted); err != nil {
 			return err
 		}
 		if r.loop.Counts().Total() == asked { // the workload has no final reads

@@ -30,7 +30,8 @@ func (g *Gauge) Show() Progress {
 	}
 }
 
-// The ReadOf method records the size, in bytes, of the history file that is about to be read.
+// ReadOf announces the start of a read of a history file that has the given size in bytes. The gauge reports
+// that size as Progress.Size.
 func (g *Gauge) ReadOf(size int64) { g.gauge.Size.Store(size) }
 
 // Advance records that the given number of further bytes of the history have been read.

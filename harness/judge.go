@@ -159,16 +159,15 @@ func resultOf(r *pipeline.Result) Result {
 	return result
 }
 
-// summarize builds a Result for the history h, given the overall verdict v.
-//
-// The second verdict covers only the data, as judged by the workload's property or the promised consistency
-// model. Result.BrokenKeys comes from that verdict.
-func summarize(v, object checker.Verdict, h *judge.History) Result {
+// summarize builds the Result for the history h. `overall` is the combined verdict of all checks.
+// `consistencyVerdict` is the verdict of the consistency check alone, and supplies the list of keys that have
+// violations.
+func summarize(overall, consistencyVerdict checker.Verdict, h *judge.History) Result {
 	r := Result{
-		Verdict: v.Status.String(), ExitCode: v.Status.ExitCode(), Reason: v.Reason,
+		Verdict: overall.Status.String(), ExitCode: overall.Status.ExitCode(), Reason: overall.Reason,
 		Counts: loop.Counts(h.Evidence.Counts), Duration: Duration(h.Duration), Faults: map[string]int{},
-		Leaders: violation.LeaderChanges(h.Leaders), Checks: v,
-		BrokenKeys: checker.BrokenKeys(object),
+		Leaders: violation.LeaderChanges(h.Leaders), Checks: overall,
+		BrokenKeys: checker.BrokenKeys(consistencyVerdict),
 	}
 	for _, s := range h.Faults {
 		r.Faults[s.Kind]++

@@ -37,8 +37,12 @@ func leadershipPeriods(observations []expect.Observation) []report.Leadership {
 			if n.led {
 				p.Latest = o.Told
 			}
-			// Term 0 means "unknown". If a store has no terms, the poller makes one up for the current leader
-			// (see syntheticTerms). A deposed leader that still claims to lead is left with term 0.
+			// The node's period of leadership continues if it still claims to lead in the same term. If the
+			// term is unknown (0), the period continues only if the node also claimed to lead in the previous
+			// poll.
+			//
+			// The term is unknown, for example, for a deposed leader of a store that has no terms of its own
+			// (see syntheticTerms).
 			sameTerm := o.Term != 0 && o.Term == p.Term
 			stillLeads := o.Term == 0 && n.led
 			continues = o.Leads && (sameTerm || stillLeads)

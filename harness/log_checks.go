@@ -51,8 +51,8 @@ func collectAssertions(
 	return collector.Guard(c), func() error { return collector.Stop(c.Nodes()) }, nil
 }
 
-// assertionsHeld checks the results that the nodes reported for the assertions in the store's own code. It
-// applies only if Test.Logs.Assertions is set.
+// assertionsHeld checks that no assertion in the store's own source code failed during the run. It applies
+// only if the nodes report their assertions to Senkei (Test.Logs.Assertions).
 func assertionsHeld(r Recorded) (checker.Property, error) {
 	if !r.Test.Logs.Assertions {
 		return nil, nil

@@ -14,8 +14,9 @@ import (
 type Output struct {
 	Flag string // such as "--certificate"
 	Path string // empty if the file was not asked for
-	// Mark identifies an earlier output, which is safe to overwrite: a file qualifies if Mark appears near
-	// its beginning. Without a Mark, only an empty file may be overwritten.
+	// Mark is a piece of text that the command always writes near the beginning of this file. An existing
+	// file that has the text there must be an earlier output, and so is safe to overwrite. If Mark is empty,
+	// only an empty file may be overwritten.
 	Mark string
 	// Inputs lists the files that the command reads. The output never replaces one of them, even if Path
 	// reaches the file under another name, such as a link.

@@ -29,15 +29,16 @@ type RunProperty func(r Recorded) (checker.Property, error)
 // RunProperties returns the standard properties to pass to Judge. Judge checks them in addition to durability
 // and the workload's property.
 //
-// A caller that implements its own kinds of fault, beyond those of package nemesis, must pass them as
-// arguments, so that the run's schedule can be parsed.
+// Several of these properties read the run's saved fault schedule, and so must be able to parse every kind of
+// fault in it. A caller that implements kinds of its own, beyond those of package nemesis, must pass them as
+// `own`.
 func RunProperties(own ...nemesis.Kind) []RunProperty {
 	kinds := append(nemesis.Kinds(), own...)
 	return []RunProperty{
 		harnessHealth, coverage, skippedFunctions, failuresHadNoEffect, invariants, noCrashes(kinds),
 		expectations(kinds),
-		availability(kinds), servedAfterHealing, repliesParsed, partitionsHeld(kinds), haltsHeld(kinds), knownOutcomes,
-		confirmedFaults, noForbiddenLines(kinds), assertionsHeld,
+		availability(kinds), servedAfterHealing, repliesParsed, partitionsHeld(kinds), haltsHeld(kinds),
+		unknownOutcomesWarning, confirmedFaults, noForbiddenLines(kinds), assertionsHeld,
 	}
 }
 
@@ -196,10 +197,12 @@ func servedAfterHealing(r Recorded) (checker.Property, error) {
 // repliesParsed checks that Senkei could parse the store's replies.
 //
 // It applies only to a store with a YAML description, because the description's parsing rules may have
-// mistakes. The replies of Senkei's own node are always parsable. The two cases are told apart by
-// Test.Promise, which only a description sets.
+// mistakes. The replies of Senkei's own node are always parsable.
 func repliesParsed(r Recorded) (checker.Property, error) {
-	if r.Test.Promise == "" {
+	// Only a YAML description states the store's guarantees as text, so we recognize such a store by that
+	// text.
+	hasDescription := r.Test.Promise != ""
+	if !hasDescription {
 		return nil, nil
 	}
 	return asProperty(expect.Understood{})
@@ -298,8 +301,9 @@ func haltsHeld(kinds nemesis.Table) RunProperty {
 	}
 }
 
-// knownOutcomes warns if many operations had an unknown outcome even before the first fault began.
-func knownOutcomes(r Recorded) (checker.Property, error) {
+// unknownOutcomesWarning returns a check that warns if many operations had an unknown outcome even before the
+// first fault began.
+func unknownOutcomesWarning(r Recorded) (checker.Property, error) {
 	if r.Test.Runtime == Simulated {
 		return nil, nil
 	}

@@ -46,14 +46,13 @@ func (d Dir) WriteTrace(t *report.Trace) error { return WriteJSON(d.files().Trac
 const diagramSpan = 2 * time.Second
 
 // Messages builds a report's message diagram from a network trace. The diagram shows the two seconds before
-// the time `to`.
-//
-// A client gets a new process number after each operation of unknown outcome. The diagram maps these numbers
-// back to clients, using only the client and node counts in t.
+// the time `to`. Of the test's parameters t, only the numbers of clients and nodes are used.
 func Messages(all history.Trace, to time.Duration, t Test) *report.Trace {
 	d := &report.Trace{Trace: all, From: max(0, to-diagramSpan), To: to, Clients: map[history.Process]int{}}
 	for _, m := range all.Messages {
 		if m.From == "" || m.To == "" {
+			// A client gets a new process number after each operation of unknown outcome. With 5 clients, for
+			// example, client 2 uses the numbers 2, 7, 12 and so on. Map each number back to its client.
 			d.Clients[m.Process] = int(history.First(m.Process, t.Clients, len(t.Nodes)))
 		}
 	}

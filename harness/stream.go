@@ -14,22 +14,22 @@ import (
 // IsLong reports whether the history file at path is too long to be held in memory.
 func IsLong(path string) bool { return formats.Weight(path) > pipeline.StreamAbove }
 
-// ErrNotLong tells the caller of JudgeLong to treat the history as a short one, and load the whole file. It
-// means that streaming failed, for example because the events are out of order.
+// ErrNotLong means that JudgeLong, which streams a history, cannot handle this one, for example because its
+// events are out of order. The caller should load the whole file and use JudgeHistory instead.
 var ErrNotLong = errors.New("the history has to be judged as a whole")
 
-// JudgeLong streams the history file at path and checks it against the property p. An invalid history may
-// then be loaded in full, to see which weaker consistency models it satisfies.
+// JudgeLong checks a long history file against the property p. It streams the file instead of holding it in
+// memory, although it may then load an invalid history to see which weaker consistency models it satisfies.
 //
-// JudgeLong calls `admit` on each operation that it reads. It returns ErrNotLong if `admit` fails or the file
-// cannot be streamed. In that case, load the file and use JudgeHistory.
+// If the file cannot be streamed, or if the callback `admit` rejects one of its operations, JudgeLong returns
+// ErrNotLong. The caller should then load the whole file and use JudgeHistory.
 //
-// The last argument is an optional callback that runs after the check, for example to write a report. It
-// receives the result, a history with only a sample of the operations, and an iterator over all operations by
-// key. The history does keep every fault, leader and note.
+// The optional callback `afterCheck` can be used to write a report. Its argument `sample` has only some of
+// the operations, but every fault, leader change and note. Its argument `all` iterates over all operations,
+// by key.
 func JudgeLong(ctx context.Context, path string, o formats.Options, p checker.Keyed, admit func(*history.Op) error,
 	lim checker.Limits,
-	with func(r Result, h history.History, all iter.Seq2[string, []history.Op]) error,
+	afterCheck func(r Result, sample history.History, all iter.Seq2[string, []history.Op]) error,
 ) (r Result, notes []string, err error) {
 	read := pipeline.ReadOptions{Options: o, MustStream: true, Admit: func(op *history.Op) error {
 		if admit(op) != nil {
@@ -45,9 +45,9 @@ func JudgeLong(ctx context.Context, path string, o formats.Options, p checker.Ke
 		return Result{}, nil, err
 	}
 	r = resultOf(result)
-	if with != nil {
+	if afterCheck != nil {
 		page := result.Page()
-		err = with(r, page.History, page.All)
+		err = afterCheck(r, page.History, page.All)
 	}
 	return r, result.Notes, errors.Join(err, result.Ops.Err(), result.Close())
 }

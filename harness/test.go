@@ -29,9 +29,12 @@ type Test struct {
 	// against that model. If the field is empty or "none", the run is checked against the workload's own
 	// property, such as linearizability.
 	Promised string `json:"promised,omitempty"`
-	// Crash says what the store may lose in a crash. KeepsAcknowledged allows it to lose unacknowledged
-	// writes, even after a client has read them. KeepsNothing allows it to lose everything if all nodes are
-	// down at once. Any other value, including "", allows no loss.
+	// Crash says how much data the store is allowed to lose in a crash:
+	//
+	//   - KeepsAcknowledged: a write that was never acknowledged may be lost, even after a client has read
+	//     it.
+	//   - KeepsNothing: everything may be lost if all nodes are down at once.
+	//   - Any other value, including "": a write must survive once it has been acknowledged or read.
 	Crash string `json:"crash,omitempty"`
 	// StaleReads lets a read return any earlier value, while writes stay linearizable. It has no effect if
 	// the Promised field names a model weaker than linearizability.

@@ -18,20 +18,25 @@ const (
 	Gone  Status = "gone"       // in an earlier result, but not in this one
 )
 
-// Remembered is a group of findings together with its Status relative to earlier results.
+// Remembered is a group of similar failures, together with its history. For example, it says whether the
+// failures are new, or were already known from an earlier execution of the same tests.
 type Remembered struct {
 	Group
 	Status Status
-	// Seen is the number of campaign results that contain this Group, including the newest result.
+	// Seen is how many of the compared results contain this group of failures. It counts over the current
+	// result and all the earlier ones.
 	Seen int
 }
 
-// Compare says which groups of findings are new. It compares the current summary, `now`, with the summaries
-// of earlier results, which must be sorted oldest first (see ByTime). It returns the groups in order of
-// Status: New, Back, Known and then Gone.
+// Compare tells new failures from old ones. It compares `now`, the summary of a campaign's latest execution,
+// with the summaries of earlier executions, which must be sorted oldest first (see ByTime).
 //
-// If the current summary lacks some shards, a group may be reported as Gone merely because the shards that
-// would find it did not run. The caller must warn the user of that.
+// It returns the groups of failures in this order: those never seen before (New), those that have reappeared
+// (Back), those that the previous execution also found (Known), and those that were not found this time
+// (Gone).
+//
+// If the latest execution is incomplete, a group may be reported as Gone merely because the tests that would
+// find it did not run. The caller must warn the user of that.
 func Compare(now Summary, earlier ...Summary) []Remembered {
 	seen, last := map[string]Remembered{}, map[string]bool{}
 	for _, s := range earlier {

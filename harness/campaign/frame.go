@@ -19,7 +19,8 @@ import (
 
 const (
 	framePrefix = "senkei-result"
-	// FrameBytesMax is the maximum length of a frame. Readers ignore the rest of a longer line.
+	// FrameBytesMax is the maximum length of a log line that carries an encoded result (a "frame").
+	// ReadFrames truncates longer lines to this length.
 	FrameBytesMax = 2 * ShardBytesMax
 	// logBytesMax is how much of a log is read at most, in case a pod never stops printing.
 	logBytesMax = 16 << 20
@@ -41,7 +42,7 @@ func WriteFrame(w io.Writer, r Result) error {
 	return err
 }
 
-// ErrNoFrame means that a log contains no result.
+// ErrNoFrame is returned by ReadFrames if the log has no line that WriteFrame wrote.
 var ErrNoFrame = errors.New("the log holds no complete result")
 
 // ReadFrames returns the results that WriteFrame wrote to a log, and skips all other lines. A retried shard

@@ -32,9 +32,9 @@ func Merge(results ...Result) (Result, error) {
 		}
 		for _, d := range r.Done {
 			other, twice := byNumber[d.Number]
-			d.Told = d.versions()
+			d.Told = d.outcomeHashes()
 			if twice {
-				d = join(d, other)
+				d = mergeOutcomes(d, other)
 			}
 			byNumber[d.Number] = d
 		}
@@ -45,32 +45,36 @@ func Merge(results ...Result) (Result, error) {
 	return merged, nil
 }
 
-// versions returns one hash for each distinct outcome of the shard: the current outcome (d.Facts) and any
-// earlier ones (d.Told). The list is sorted, and its length is capped at versionsMax.
-func (d Done) versions() []string {
+// outcomeHashes returns a hash of each distinct outcome that has been reported for this shard. A shard can
+// have several outcomes if it ran more than once, for example after a retry. The list is sorted, and has at
+// most versionsMax entries.
+func (d Done) outcomeHashes() []string {
 	all := slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(d.Told), d.Facts.digest()))))
 	return all[:min(len(all), versionsMax)]
 }
 
-// join merges two outcomes of the same shard by keeping the worse one (see isWorse). The result remembers the
-// hashes of all outcomes seen so far (Done.Told).
+// mergeOutcomes combines two reports for a shard that ran more than once. It keeps the worse outcome, so that
+// no failure is hidden. It also keeps the hashes of both outcomes, so that the summary can point out that
+// they disagree.
 //
-// join must be commutative, associative and idempotent, because [Merge] promises that the order, grouping and
-// repetition of its arguments do not matter.
-func join(a, b Done) Done {
-	versions := slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Told, b.Told))))
+// mergeOutcomes must be commutative, associative and idempotent, because [Merge] promises that the order,
+// grouping and repetition of its arguments do not matter.
+func mergeOutcomes(a, b Done) Done {
+	hashes := slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Told, b.Told))))
 	worst := a
 	if isWorse(b, a) {
 		worst = b
 	}
-	worst.Told = versions[:min(len(versions), versionsMax)]
+	worst.Told = hashes[:min(len(hashes), versionsMax)]
 	return worst
 }
 
-// isWorse reports whether outcome `a` of a shard is worse than outcome `b`. The outcome with more failed runs
-// is worse. The other comparisons break ties, so that join picks the same outcome in either order.
+// isWorse reports whether outcome `a` of a shard is worse than outcome `b`, which normally means that more of
+// its runs failed.
 func isWorse(a, b Done) bool {
 	a.Told, b.Told = nil, nil
+	// Break ties by comparing everything else too, so that the choice between two outcomes never depends on
+	// which of them came first.
 	return cmp.Or(
 		cmp.Compare(a.Failed, b.Failed), cmp.Compare(a.Unknown, b.Unknown), cmp.Compare(a.Runs, b.Runs),
 		bytes.Compare(encode(a.Facts), encode(b.Facts)), bytes.Compare(encode(a.Cost), encode(b.Cost)),

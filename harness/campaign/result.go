@@ -33,11 +33,11 @@ func NewResult(c Campaign, version string) Result {
 type Done struct {
 	Facts
 	Cost
-	// One hash for each distinct outcome (Facts value) reported for this shard. The list is sorted, and its
-	// length is capped at versionsMax.
+	// Told is used to detect a shard that ran more than once and gave different outcomes. It holds one hash
+	// for each distinct outcome. The list is sorted, and only the first few hashes are kept.
 	//
-	// A simulated shard should give the same outcome every time. Two hashes mean that the simulation is
-	// nondeterministic, or that someone submitted a wrong result.
+	// A simulated shard should give the same outcome every time. So a second hash means that the simulation
+	// is nondeterministic, or that someone submitted a wrong result.
 	Told []string `json:"told,omitempty"`
 }
 
@@ -103,7 +103,9 @@ type Finding struct {
 	Plan json.RawMessage `json:"plan,omitempty"`
 }
 
-// NotShrunk is the Finding.Shape of a failure whose plan was not shrunk.
+// NotShrunk is a placeholder for Finding.Shape, which normally summarizes the operations and faults that
+// trigger a failure. It is used if the failing run was not shrunk to a small case, so that the trigger is
+// unknown.
 const NotShrunk = "not shrunk"
 
 // Key names the group that the finding belongs to.

@@ -21,20 +21,19 @@ type Shard struct {
 	Plans      []string
 }
 
-// Shards splits the campaign into shards. The campaign must be valid.
+// Shards splits the campaign into pieces that can run independently. The campaign must be valid.
 //
-// If the campaign has a canary (a simulation with an injected bug), it is the first shard. The user thus gets
-// an early warning if the campaign cannot find even that bug.
-//
-// Stored results identify a shard by its number, so the order of the shards must not change. Keep this method
-// in step with `Campaign.shardCount`.
+// Stored results identify a shard by its number, so the order of the shards must not change.
 func (c Campaign) Shards() []Shard {
+	// If you change how many shards this method returns, change Campaign.shardCount to match.
 	var all []Shard
 	add := func(s Shard) {
 		s.Number = len(all) + 1
 		all = append(all, s)
 	}
 	if c.Canary != nil {
+		// The canary is a self-test: a simulation with an injected bug. Run it first, so that the user learns
+		// early if the campaign cannot find even that bug.
 		add(Shard{Part: "canary: " + c.Canary.Place(), Canary: true, Simulation: c.Canary})
 	}
 	for _, s := range c.Simulations {
@@ -162,8 +161,9 @@ func ParseShare(text string) (Share, bool) {
 	return s, wellFormed && inRange
 }
 
-// String returns the share in the format of ParseShare.
+// String formats s as a fraction, such as "3/8", which ParseShare can parse.
 func (s Share) String() string { return fmt.Sprintf("%d/%d", s.Which, s.Of) }
 
-// Has reports whether a shard is in the share.
+// Has reports whether the shard with the given number is one of those that s selects. For example, 3/8
+// selects the shards 3, 11, 19 and so on.
 func (s Share) Has(number int) bool { return (number-1)%s.Of == s.Which-1 }

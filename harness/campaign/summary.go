@@ -31,8 +31,8 @@ type Summary struct {
 	Canary     Canary
 }
 
-// Broken describes a shard that completed only after a retry. It holds the shard's number, and the reason why
-// each earlier attempt failed.
+// Broken records the failed attempts to run a shard, before a retry finally completed it. Number identifies
+// the shard, and Why holds the reason for each failed attempt.
 type Broken struct {
 	Number int
 	Why    []string
@@ -42,26 +42,29 @@ type Broken struct {
 type Group struct {
 	Finding       // the shards' findings, combined by mergeFindings
 	Shards  []int // ascending
-	// Rest counts more failed runs, on top of Finding.Runs, that probably belong here. They have the same
-	// Finder and Place as this group, but their Shape is unknown.
+	// Rest counts further failed runs that probably show the same bug, and are not included in Finding.Runs.
+	// They failed the same check in the same part of the campaign. But they were not shrunk, so we cannot
+	// tell whether the same operations and faults triggered them.
 	Rest int
 	Bug  string
 	Kept string // directory of a saved example run, if any
 }
 
-// Part holds the totals for one section of a campaign, such as one simulation. It sums the shards that have
-// the same value of Facts.Part.
+// Part holds the totals for one kind of test in a campaign, such as all seeds of one simulation. The work may
+// have been split into several pieces (shards), whose counts are added up here.
 type Part struct {
 	Name, Bug    string
 	Shards, Runs int
 	Failed       int
 	Digest       uint64
 	CPU          time.Duration
-	// KillRuns is the number of runs that it took to get the first failure, counting through the shards in
-	// order. KillCPU estimates the processor time of those runs, assuming that a shard's runs all take
-	// equally long. Both are zero if no run failed.
+	// KillRuns measures how quickly a bug was found (or "killed", as in mutation testing). It is the number
+	// of runs up to and including the first failed run, or 0 if no run failed. The runs are counted as if
+	// they had been executed one after another, in the campaign's order.
 	KillRuns int
-	KillCPU  time.Duration
+	// KillCPU estimates the processor time that it took to reach the first failure, or is 0 if no run failed.
+	// It assumes that all runs of one shard take equally long.
+	KillCPU time.Duration
 }
 
 // Canary is the outcome of a campaign's self-test. The self-test is a simulation with a deliberately injected
@@ -114,8 +117,7 @@ func (r Result) Summary() Summary {
 	return s
 }
 
-// add adds one shard to the summary. The canary's runs are left out of the counts, because the canary is expected to
-// fail.
+// add adds the outcome of one shard to the summary.
 func (s *Summary) add(d Done) {
 	s.CPU += d.CPU
 	if s.Began.IsZero() || d.Began.Before(s.Began) {
@@ -128,6 +130,8 @@ func (s *Summary) add(d Done) {
 		s.Broken = append(s.Broken, Broken{d.Number, d.Broken})
 	}
 	if d.Canary {
+		// This shard is the self-test, which runs with an injected bug and is expected to fail. So its runs
+		// are left out of the totals.
 		s.Canary = Missed
 		if d.Failed > 0 {
 			s.Canary = Found

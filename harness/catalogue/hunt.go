@@ -14,13 +14,14 @@ import (
 	"senkei/workloads"
 )
 
-// Order holds the parameters of [Hunt]: the bug to look for, the seeds to try, and when to stop.
+// Order is a request for [Hunt] to search for a bug. It says which bug to inject, which seeds to try, and
+// when to stop.
 type Order struct {
 	Bug         string        `json:"bug"`
 	First, Last uint64        // inclusive seed range; a Last of 0 runs no seeds
 	Enough      int           `json:"enough"` // stop after this many failed runs; Result.Blind may need more
 	Corpus      string        `json:"corpus"` // directory of plans to mutate for half of the seeds; optional
-	Shrink      time.Duration `json:"shrink"` // time limit for shrinking a failed run into a new directed plan
+	Shrink      time.Duration `json:"shrink"` // time limit for shrinking a failed run into a new saved plan
 	// CPU returns the processor time used so far. If it is nil, all times are 0.
 	CPU func() time.Duration `json:"-"`
 }
@@ -28,31 +29,36 @@ type Order struct {
 // Result is the outcome of hunting one bug.
 type Result struct {
 	Bug string `json:"bug"`
-	// `Directed` is the class of failure that the bug's saved test plan produced, or "" if the plan passed.
-	// The plan is retried with other seeds until it fails as expected, so this is the outcome of the last
-	// attempt. `Tries` counts the attempts.
-	Directed string              `json:"directed"`
-	Tries    int                 `json:"tries"`
-	Plan     *simulation.Failure `json:"plan,omitempty"`    // the directed plan, or nil
-	New      bool                `json:"new,omitempty"`     // whether this hunt derived Plan
-	Picture  string              `json:"picture,omitempty"` // SVG of the plan's trace, for bugs that have a story
+	// Each bug comes with a saved test plan that is designed to trigger it, as in directed testing. The
+	// Directed field says how the last run of that plan failed, such as "linearizability". It is "" if the
+	// run passed.
+	Directed string `json:"directed"`
+	// Tries is how many times the saved test plan was run. The plan is retried with other seeds until it
+	// fails in the expected way.
+	Tries   int                 `json:"tries"`
+	Plan    *simulation.Failure `json:"plan,omitempty"`    // the plan that triggers the bug, or nil
+	New     bool                `json:"new,omitempty"`     // whether this hunt derived Plan
+	Picture string              `json:"picture,omitempty"` // SVG of the plan's trace, for bugs that have a story
 
 	Runs   int            `json:"runs"`
 	Digest uint64         `json:"digest"` // checksum of all runs; see seeds.Digest
 	Found  map[string]int `json:"found"`  // number of failed runs, by class of failure
-	// `Blind` counts the failures that show from outside the node, by class. These are violations that
-	// clients see, crashes, and a majority that stays silent after all faults are healed.
-	//
-	// BlindRuns is the number of runs behind these counts. It can exceed `Runs`, because searchBlind may try
-	// extra seeds.
-	Blind     map[string]int `json:"blind"`
-	BlindRuns int            `json:"blind_runs"`
-	First     uint64         `json:"first"` // the seed of the first failed run
-	CPU       time.Duration  `json:"cpu"`   // processor time until the first failed run
-	// These two counts help to explain why a bug was missed. `Called` is the number of runs that reached the
-	// buggy code. The first few of them are repeated with the bug turned off, and `Changed` is the number of
-	// repeats that went differently.
-	Called  int `json:"called"`
+	// Blind counts, by kind, the failures that a black-box test would find. Such a test is blind to the
+	// nodes' internal state, so it notices only these:
+	//   - a node crashes;
+	//   - the clients' history violates consistency;
+	//   - a majority of the nodes does not answer after its faults are healed.
+	Blind map[string]int `json:"blind"`
+	// BlindRuns is the number of runs that were searched for failures that a black-box test would find. It
+	// can exceed Runs, because extra seeds are tried if the main search finds no such failure.
+	BlindRuns int           `json:"blind_runs"`
+	First     uint64        `json:"first"` // the seed of the first failed run
+	CPU       time.Duration `json:"cpu"`   // processor time until the first failed run
+	// Called is the number of runs that executed the buggy code.
+	Called int `json:"called"`
+	// If the search missed the bug, Changed tells whether the bug had any effect at all. The first few runs
+	// that execute the buggy code are repeated with the bug turned off. Changed is the number of those runs
+	// that then behaved differently.
 	Changed int `json:"changed"`
 
 	Took time.Duration `json:"took"` // processor time of the whole hunt
@@ -80,10 +86,11 @@ type hunter struct {
 // checker gives up on reaching this limit. Ordinary histories need far less.
 const checkerMemoryBytes = 32 << 20
 
-// Hunt injects one bug into the simulated node and searches for it. It runs the bug's directed plan (see
-// Directed), and then the random plans of the seeds o.First to o.Last.
+// Hunt injects one bug into the simulated node, and tests whether the simulator finds it. It first runs the
+// saved test plan that is designed to trigger the bug. It then runs one randomly generated test for each seed
+// from o.First to o.Last.
 //
-// The active bug is global to the process, so hunts must not run concurrently.
+// The active bug is global to the process, so calls of Hunt must not run concurrently.
 func Hunt(o Order) (Result, error) {
 	h := &hunter{
 		Order: o, plans: Mixed, options: simulation.Options{Limits: checker.Limits{MemoryBytes: checkerMemoryBytes}},
@@ -109,12 +116,12 @@ func Hunt(o Order) (Result, error) {
 		h.CPU = func() time.Duration { return 0 }
 	}
 	began := h.CPU()
-	if err := h.runDirectedPlan(); err != nil {
+	if err := h.runSavedPlan(); err != nil {
 		return h.result, err
 	}
 	failing, err := h.search()
 	if err == nil {
-		err = h.searchBlind()
+		err = h.searchBlackBox()
 	}
 	needsPlan := h.Shrink > 0 && h.result.Directed != h.bug.FoundBy
 	if err == nil && needsPlan && failing != nil {
@@ -137,14 +144,14 @@ func Directed(bug bugs.Bug) (*simulation.Failure, error) {
 	return &failure, nil
 }
 
-// directedTries is the maximum number of seeds with which a directed plan is run. Normally the plan's own
-// seed triggers the bug. But a change to the node's code can shift the simulation's random choices, and then
+// savedPlanTriesMax is how many seeds to try with the saved test plan that should trigger a bug. Normally the
+// plan's own seed works. But a change to the node's code can shift the simulation's random choices, and then
 // another seed may be needed.
-const directedTries = 50
+const savedPlanTriesMax = 50
 
-// runDirectedPlan runs the directed plan with successive seeds, until it produces the class of failure that
-// is expected for the bug (Bug.FoundBy). It gives up after directedTries seeds.
-func (h *hunter) runDirectedPlan() error {
+// runSavedPlan runs the saved test plan that should trigger the bug. It tries successive seeds, at most
+// savedPlanTriesMax, until the run fails in the way that is expected for this bug (Bug.FoundBy).
+func (h *hunter) runSavedPlan() error {
 	given, err := Directed(h.bug)
 	if err != nil || given == nil {
 		return err
@@ -157,7 +164,7 @@ func (h *hunter) runDirectedPlan() error {
 	r := &h.result
 	r.Plan = given
 	return seeds.Runner{
-		Last: directedTries - 1, Options: h.options,
+		Last: savedPlanTriesMax - 1, Options: h.options,
 		Source: func(offset uint64) (simulation.Plan, workloads.Workload, error) {
 			plan := given.Plan
 			plan.Seed += offset
@@ -222,9 +229,10 @@ func (h *hunter) search() (shortest *seeds.Run, err error) {
 	return shortest, err
 }
 
-// searchBlind looks for a failure that shows from outside the node, unless Result.Blind already has one. It
-// turns the invariant checks off, and continues from the seed where hunter.search stopped.
-func (h *hunter) searchBlind() error {
+// searchBlackBox finds out whether a black-box test, which cannot see the nodes' internal state, would also
+// find the bug. Unless the main search has already shown that, it tries the remaining seeds with the checks
+// of internal invariants turned off.
+func (h *hunter) searchBlackBox() error {
 	r := &h.result
 	r.BlindRuns = r.Runs
 	chosen.Put(h.number)
@@ -249,16 +257,17 @@ func (h *hunter) searchBlind() error {
 	}.Run(context.Background())
 }
 
-// comparedMax limits how many runs a hunt repeats with the injected bug turned off, to see whether the bug
-// changed them.
+// comparedMax limits how many passing runs are repeated with the injected bug turned off. Such a repeat shows
+// whether the bug had any effect on the run.
 const comparedMax = 10
 
-// compareWithoutBug checks whether the bug had any effect on a run that passed. It turns the bug off and
-// repeats the run. If the new run's hash differs from the given one, it increments Result.Changed.
-//
-// Only the first comparedMax runs that reach the buggy code are checked, and none after the bug is found.
+// compareWithoutBug checks whether the injected bug had any effect on a run that passed. It repeats the run
+// with the bug turned off, and increments Result.Changed if the two runs differ. `hash` is the fingerprint of
+// the original run's events.
 func (h *hunter) compareWithoutBug(p simulation.Plan, w workloads.Workload, hash uint64) {
 	r := &h.result
+	// The comparison serves only to explain a missed bug, so it is not needed once some run has failed. It is
+	// also pointless if this run never executed the buggy code.
 	if len(r.Found) > 0 || !chosen.Reached() || r.Called > comparedMax {
 		return
 	}

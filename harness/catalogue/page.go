@@ -51,7 +51,7 @@ func (r Result) describeSeeds() string {
 	case r.Runs == 0:
 		return "no seeds tried"
 	case len(r.Found) > 0:
-		return fmt.Sprintf("found in %d of %d runs by %s", Total(r.Found), r.Runs, formatFinders(r.Found))
+		return fmt.Sprintf("found in %d of %d runs by %s", Total(r.Found), r.Runs, formatFailureClasses(r.Found))
 	case r.Called == 0:
 		return fmt.Sprintf("not found in %d runs, which do not reach it", r.Runs)
 	case r.Changed == 0:
@@ -63,8 +63,8 @@ func (r Result) describeSeeds() string {
 	}
 }
 
-// formatFinders joins the names of the failure classes in `found` with commas, the most frequent class first.
-func formatFinders(found map[string]int) string {
+// formatFailureClasses joins the failure classes in `found` with commas, the most frequent class first.
+func formatFailureClasses(found map[string]int) string {
 	names := slices.SortedFunc(maps.Keys(found), func(a, b string) int {
 		return cmp.Or(cmp.Compare(found[b], found[a]), cmp.Compare(a, b))
 	})

@@ -9,7 +9,7 @@ import (
 	"text/template"
 )
 
-// MaxNodes is the largest cluster that Write describes.
+// MaxNodes is the maximum number of nodes in a generated docker-compose.yml.
 const MaxNodes = 9
 
 // Mark appears in the first line of every file that Write produces, so that such a file can be recognized

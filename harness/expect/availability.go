@@ -102,20 +102,21 @@ type serviceStats struct {
 	counts                []checker.Service // by period
 	begun, ended          timeHistogram     // starts of writes, and their acknowledgements
 	opened, closed        timeHistogram     // starts and ends of all operations
-	edges                 []faultEdge
+	faultEvents           []faultEvent
 	lastAsked, lastServed time.Duration // start times of the last write and of the last acknowledged write
 	unbackedWrite         history.Op    // a write acknowledged in a period without a majority
 }
 
-// faultEdge is the moment at which a fault is injected or healed. Recovery times are measured from these
-// moments.
-//
-// Say that the edge is certain at 10 s (see the field certainAt), and the next edge at 20 s. Of the writes
-// that start between those times, the first is acknowledged at 13 s. Took is then 3 s. It is -1 if none is
-// acknowledged. serviceStats.recoveries later computes the value to report.
-type faultEdge struct {
+// faultEvent is the injection or the healing of a fault. We measure how long the store takes to recover from
+// each such event.
+type faultEvent struct {
+	// While the operations are being scanned, Recovery.Took holds a provisional value. It is the time from
+	// effectiveAt to the first acknowledgement of a write that began between this event and the next. It is
+	// -1 if no such write was acknowledged.
 	checker.Recovery
-	certainAt time.Duration // when the fault was confirmed or healing began; earlier requests may have missed it
+	// effectiveAt is when a probe confirmed the injected fault, or when the healing began. A write that began
+	// earlier may not have been affected by the event.
+	effectiveAt time.Duration
 }
 
 // collectStats builds the statistics in one pass over the operations. a.Periods must not be empty.
@@ -131,13 +132,13 @@ func (a Availability) collectStats(keys iter.Seq2[string, []history.Op]) *servic
 	}
 	for _, step := range a.Applied {
 		r := checker.Recovery{Kind: step.Fault.Kind(), Text: step.Fault.String(), At: step.Start(), Took: -1}
-		s.edges = append(s.edges, faultEdge{r, step.At})
+		s.faultEvents = append(s.faultEvents, faultEvent{r, step.At})
 		if step.For > 0 {
 			r.Healed, r.At = true, step.At+step.For
-			s.edges = append(s.edges, faultEdge{r, r.At})
+			s.faultEvents = append(s.faultEvents, faultEvent{r, r.At})
 		}
 	}
-	slices.SortStableFunc(s.edges, func(a, b faultEdge) int { return cmp.Compare(a.certainAt, b.certainAt) })
+	slices.SortStableFunc(s.faultEvents, func(a, b faultEvent) int { return cmp.Compare(a.effectiveAt, b.effectiveAt) })
 	for _, ops := range keys {
 		for i := range ops {
 			op := &ops[i]
@@ -191,18 +192,21 @@ func (s *serviceStats) add(op *history.Op) {
 			s.unbackedWrite = *op
 		}
 	}
-	// This write shows that the store has recovered from the last injection or healing before the write
-	// began. Find that event in s.edges, and lower its recovery time if this write was acknowledged sooner.
-	// serviceStats.recoveries handles earlier events.
-	m, _ := slices.BinarySearchFunc(s.edges, op.Start, func(m faultEdge, at time.Duration) int {
-		if m.certainAt <= at {
+	s.noteRecovery(op)
+}
+
+// noteRecovery takes an acknowledged write as proof that the store has recovered from a fault event, that is,
+// an injection or a healing. It updates the recovery time of the last event that preceded the write.
+func (s *serviceStats) noteRecovery(op *history.Op) {
+	m, _ := slices.BinarySearchFunc(s.faultEvents, op.Start, func(m faultEvent, at time.Duration) int {
+		if m.effectiveAt <= at {
 			return -1
 		}
 		return 1
 	})
 	if m > 0 {
-		r := &s.edges[m-1]
-		if took := op.End - r.certainAt; r.Took < 0 || took < r.Took {
+		r := &s.faultEvents[m-1]
+		if took := op.End - r.effectiveAt; r.Took < 0 || took < r.Took {
 			r.Took = took
 		}
 	}
@@ -234,23 +238,23 @@ func (s *serviceStats) writeAttempted(from, to time.Duration) bool {
 // recoveriesMax bounds the number of recoveries reported.
 const recoveriesMax = 2000
 
-// recoveries measures how long writes stalled after each fault was injected or healed.
+// recoveries measures how long writes stalled after each fault event, that is, each injection or healing.
 //
-// The store has recovered once it acknowledges a write that began after the fault was confirmed, or after
-// healing began. Recovery.Took is the longest time without any acknowledgement between the injection or
-// healing and the recovery.
-//
-// A recovery is reported only if the cluster was Healthy all the way from the confirmation, or the start of
-// healing.
+// The store has recovered from an event once it acknowledges a write that began after the event took effect.
+// Recovery.Took is the longest gap between acknowledgements until then.
 func (s *serviceStats) recoveries() (all []checker.Recovery) {
-	served := time.Duration(-1) // earliest acknowledgement of a write begun after the edge m, or -1
-	for _, m := range slices.Backward(s.edges) {
-		earlier := served < 0 || m.certainAt+m.Took < served
+	served := time.Duration(-1) // earliest acknowledgement of a write begun after the event m, or -1
+	for _, m := range slices.Backward(s.faultEvents) {
+		// We walk backwards in time, because a write that began after a later event also shows that the store
+		// has recovered from this one.
+		earlier := served < 0 || m.effectiveAt+m.Took < served
 		if m.Took >= 0 && earlier {
-			served = m.certainAt + m.Took
+			served = m.effectiveAt + m.Took
 		}
+		// Report the recovery only if a healthy majority existed throughout. Otherwise the delay may not be
+		// the store's fault.
 		if served >= 0 && slices.ContainsFunc(s.periods, func(p Period) bool {
-			return p.Health == Healthy && p.From <= m.certainAt && served <= p.To
+			return p.Health == Healthy && p.From <= m.effectiveAt && served <= p.To
 		}) {
 			silence, _ := s.ended.gap(m.At, served)
 			m.Took = min(silence, served-m.At) // silence is rounded to bucketWidth
@@ -265,8 +269,8 @@ func (s *serviceStats) recoveries() (all []checker.Recovery) {
 // returns one sentence per kind of fault.
 func (s *serviceStats) neverRecovered() (sentences []string) {
 	reported := map[string]bool{}
-	for _, m := range s.edges {
-		allFailed := s.lastAsked >= m.certainAt && s.lastServed < m.certainAt
+	for _, m := range s.faultEvents {
+		allFailed := s.lastAsked >= m.effectiveAt && s.lastServed < m.effectiveAt
 		if m.Healed || reported[m.Kind] || !allFailed {
 			continue
 		}

@@ -8,11 +8,8 @@ import (
 	"senkei/history"
 )
 
-// A step of a fault schedule can expect "some" commits or "none". This file checks that expectation. It uses
-// two terms:
-//   - A window is the interval to check, usually the time while the step's fault is in force. See
-//     Expectation.windows.
-//   - An answer is one node's reply to a status poll.
+// This file checks the conditions `commits: some` and `commits: none`, which a user can attach to a step of a
+// fault schedule. They say whether the store should be able to commit writes during that step.
 
 const (
 	// gracePeriod is the time that nodes and clients have to react to a fault. During this period, requests in flight

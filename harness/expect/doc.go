@@ -2,8 +2,14 @@
 // works from the history, the applied faults and the nodes' status reports (see [Observation]), and reads no
 // clock.
 //
-// The [Property] type checks the expectations that are written in a fault schedule: for example, that logs
-// agree, that a new leader is elected, or that nothing commits without a majority. The types [Availability],
-// [Served], [Crossed] and [Understood] are general checks, which need no expectations in the schedule. Wrap
-// any of these types in a [checker.Scanned] to check a history.
+// It has these checks:
+//
+//   - [Property]: the conditions that the user wrote in the fault schedule hold, such as "a new leader is
+//     elected".
+//   - [Availability]: writes succeed while a majority is connected, and only then.
+//   - [Served]: the store serves clients again after all faults are healed.
+//   - [Crossed]: no data crossed a network partition.
+//   - [Understood]: Senkei could parse the store's replies.
+//
+// To use one of them as a [checker.Property], wrap it in a [checker.Scanned].
 package expect

@@ -33,7 +33,7 @@ type Expectation struct {
 	For   time.Duration `json:"for"` // duration of the step, in nanoseconds
 }
 
-// Of returns the expectations of a schedule.
+// Of collects the conditions that the steps of a fault schedule require of the run, such as "leader: new".
 func Of(s nemesis.Schedule) []Expectation {
 	var all []Expectation
 	for i, step := range s {
@@ -59,9 +59,12 @@ type Property struct {
 // Name returns "expectations", the name under which the verdict is reported.
 func (Property) Name() string { return Name }
 
-// Scan checks each expectation in every interval in which it applies, and returns a verdict with one part for
-// each of these checks. Every part has a one-sentence Reason, even if the expectation was met. A part is
-// Unknown if the run was not observed for long enough to decide it.
+// Scan checks the conditions that the fault schedule requires of the run, such as "leader: new". The verdict
+// has one part for each condition. If a step's fault was injected several times, its conditions get a part
+// for each time.
+//
+// Every part has a one-sentence Reason, even if the condition was met. A part is Unknown if the run was not
+// observed for long enough to decide it.
 func (p Property) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
 	terms := termsFor(p.Roles.For(nil))
 	var parts []checker.Verdict
@@ -199,9 +202,9 @@ func latestLeader(answers []Observation) (newest Observation, found bool) {
 	return newest, found
 }
 
-// wrote reports whether op is an acknowledged write. Expectations count only writes as service, because a
-// store without a quorum may still answer reads.
-func wrote(op history.Op) bool { return op.Changed() && !op.In.ReadOnly() }
+// isAcknowledgedWrite reports whether op is a write that the store acknowledged. Only such operations show
+// that the store is available, because a store without a quorum may still answer reads.
+func isAcknowledgedWrite(op history.Op) bool { return op.Changed() && !op.In.ReadOnly() }
 
 // firstWrite returns the earliest acknowledged write that both began and ended in the given interval.
 func (r runData) firstWrite(from, to time.Duration) (history.Op, bool) {
@@ -209,7 +212,7 @@ func (r runData) firstWrite(from, to time.Duration) (history.Op, bool) {
 	found := false
 	for _, ops := range r.keys {
 		for _, op := range ops {
-			if op.Start < from || op.End > to || !wrote(op) {
+			if op.Start < from || op.End > to || !isAcknowledgedWrite(op) {
 				continue
 			}
 			if !found || op.End < first.End {

@@ -23,7 +23,8 @@ type timeHistogram struct {
 	counts []int32 // the number of events in each bucket, or `unobserved`
 }
 
-// unobserved replaces the count of an empty bucket if Senkei itself was stalled at the time.
+// unobserved is a sentinel value in timeHistogram.counts. It marks an interval that has no events, but in
+// which Senkei itself was stalled. The store is not blamed for such an interval.
 const unobserved = -1
 
 func newTimeHistogram(from, to time.Duration) timeHistogram {

@@ -23,9 +23,12 @@ func (a Availability) hits(s *serviceStats) []checker.Hit {
 	var all []checker.Hit
 	opened, over := s.opened.cumulative(), s.closed.cumulative()
 	for _, step := range a.Applied {
-		// On a busy machine, the last fault may take effect after the clients have stopped. A fault that no
-		// operation overlaps could make the verdict Unknown. Skip it, unless it is the first of its kind:
-		// then that kind really is untested.
+		// On a busy machine, a fault may take effect only after the clients have stopped. No operation
+		// overlaps such a late fault, so reporting it could make the verdict Unknown ("this fault tested
+		// nothing").
+		//
+		// That verdict is deserved only if the run had no earlier fault of the same kind. If there was one,
+		// leave the late fault out of the result.
 		isLate := a.ClientsEnd > 0 && step.At >= a.ClientsEnd
 		if isLate && slices.ContainsFunc(all, func(h checker.Hit) bool { return h.Kind == step.Fault.Kind() }) {
 			continue
@@ -120,11 +123,7 @@ func role(d nemesis.Damage, roles cluster.Roles, leader history.NodeID) string {
 	}
 }
 
-// cutOff returns the nodes that d isolates from their peers. Each node has two links per peer, one in each
-// direction. A node is isolated if more than half of its links are cut or degraded.
-//
-// A one-way partition of one node cuts exactly half. So half is enough, provided that d cuts no more than
-// that number of links in the whole cluster.
+// cutOff returns the nodes that the network damage d isolates from their peers.
 func cutOff(d nemesis.Damage, nodes []history.NodeID) []history.NodeID {
 	var off []history.NodeID
 	for _, n := range nodes {
@@ -134,6 +133,10 @@ func cutOff(d nemesis.Damage, nodes []history.NodeID) []history.NodeID {
 				links++
 			}
 		}
+		// A node has two links per peer, one in each direction. It counts as isolated in two cases:
+		//   - More than half of its links are cut or degraded.
+		//   - Exactly half are, and the whole cluster has no more cut links than this one node has peers.
+		//     That is how a one-way partition of a single node looks.
 		peers := len(nodes) - 1
 		isolatedOneWay := links == peers && len(d.Links) <= peers
 		if links > peers || isolatedOneWay {

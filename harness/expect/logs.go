@@ -63,9 +63,9 @@ func findContradiction(answers []Observation) string {
 	return ""
 }
 
-// minCommitGrowth measures how much each node's commit index grew over the given answers, and returns the
-// smallest growth. If a node never answered, or its commit index did not grow, it returns 0 and a description
-// of the problem.
+// minCommitGrowth measures how much each node's commit index grew over a series of replies to status polls,
+// and returns the smallest growth. If a node never replied, or its commit index did not grow, it returns 0
+// and a description of the problem.
 func minCommitGrowth(nodes []history.NodeID, answers []Observation) (least uint64, text string) {
 	least = ^uint64(0)
 	for _, n := range nodes {

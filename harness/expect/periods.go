@@ -109,7 +109,7 @@ func healthAt(inForce nemesis.Schedule, at time.Duration, roles cluster.Roles) H
 			mark(cut, d.Links)
 		}
 	}
-	hear := func(broken map[cluster.Link]bool) func(a, b history.NodeID) bool {
+	connectedDespite := func(broken map[cluster.Link]bool) func(a, b history.NodeID) bool {
 		return func(a, b history.NodeID) bool {
 			return !broken[cluster.Link{From: a, To: b}] && !broken[cluster.Link{From: b, To: a}]
 		}
@@ -122,13 +122,13 @@ func healthAt(inForce nemesis.Schedule, at time.Duration, roles cluster.Roles) H
 		q := quota{without(r.Nodes, touched), 1}
 		if r.Quorum {
 			q.size = len(without(r.Nodes, removed))/2 + 1
-			if !reachesMajority(without(r.Nodes, down), q.size, hear(cut)) {
+			if !reachesMajority(without(r.Nodes, down), q.size, connectedDespite(cut)) {
 				return Lost
 			}
 		}
 		needed = append(needed, q)
 	}
-	if hasClique(needed, hear(bad)) {
+	if hasClique(needed, connectedDespite(bad)) {
 		return Healthy
 	}
 	return Unclear
@@ -139,15 +139,15 @@ func without(nodes []history.NodeID, out map[history.NodeID]bool) []history.Node
 }
 
 // reachesMajority reports whether some node is directly connected to a majority of the nodes, counting
-// itself. The callback `hear` reports whether the link between two nodes works in both directions.
-func reachesMajority(nodes []history.NodeID, majority int, hear func(a, b history.NodeID) bool) bool {
+// itself. The callback `connected` reports whether the link between two nodes works in both directions.
+func reachesMajority(nodes []history.NodeID, majority int, connected func(a, b history.NodeID) bool) bool {
 	return slices.ContainsFunc(nodes, func(n history.NodeID) bool {
-		return len(heardBy(n, nodes, hear)) >= majority // n hears itself
+		return len(neighbours(n, nodes, connected)) >= majority // this includes n itself
 	})
 }
 
-func heardBy(n history.NodeID, nodes []history.NodeID, hear func(a, b history.NodeID) bool) []history.NodeID {
-	return slices.DeleteFunc(slices.Clone(nodes), func(o history.NodeID) bool { return !hear(n, o) })
+func neighbours(n history.NodeID, nodes []history.NodeID, connected func(a, b history.NodeID) bool) []history.NodeID {
+	return slices.DeleteFunc(slices.Clone(nodes), func(o history.NodeID) bool { return !connected(n, o) })
 }
 
 func mark[T comparable](set map[T]bool, all []T) {
@@ -162,26 +162,25 @@ type quota struct {
 	size  int
 }
 
-// hasClique reports whether it is possible to pick the required number of nodes from each quota's group, such
-// that all the picked nodes are connected to each other. The callback `hear` reports whether two nodes are
-// connected.
-func hasClique(quotas []quota, hear func(a, b history.NodeID) bool) bool {
+// hasClique reports whether there is a set of nodes that are all connected to each other, and that meets all
+// the given quotas. A quota is a requirement such as "any 2 of n1, n2 and n3".
+func hasClique(quotas []quota, connected func(a, b history.NodeID) bool) bool {
 	if len(quotas) == 0 {
 		return true
 	}
 	first := quotas[0]
 	if first.size <= 0 {
-		return hasClique(quotas[1:], hear)
+		return hasClique(quotas[1:], connected)
 	}
 	for i, n := range first.nodes {
 		if len(first.nodes)-i < first.size {
 			return false
 		}
-		left := []quota{{heardBy(n, first.nodes[i+1:], hear), first.size - 1}}
+		left := []quota{{neighbours(n, first.nodes[i+1:], connected), first.size - 1}}
 		for _, q := range quotas[1:] {
-			left = append(left, quota{heardBy(n, q.nodes, hear), q.size})
+			left = append(left, quota{neighbours(n, q.nodes, connected), q.size})
 		}
-		if hasClique(left, hear) {
+		if hasClique(left, connected) {
 			return true
 		}
 	}

@@ -8,21 +8,24 @@ import (
 	"senkei/history"
 )
 
-// A step of a fault schedule can expect writes to resume in time, or to stay available. This file checks both
-// expectations. A window is the interval to check, usually the time while the step's fault is in force (see
-// Expectation.windows).
+// This file checks two conditions that a user can attach to a step of a fault schedule. `recovers-within`
+// sets a deadline for writes to resume after the fault. `available` says whether writes should keep
+// succeeding during the fault.
 
-// checkRecovery checks that the store acknowledges a write within e.Within() of the cluster becoming Healthy.
-// It starts one timer as soon as the cluster is Healthy inside the window. It starts another as soon as the
-// cluster is Healthy after the fault.
+// checkRecovery checks a condition such as `recovers-within: 5s`. Once a healthy majority of the nodes
+// exists, the store must acknowledge a write within that time. `window` is the period in which the step's
+// fault was in force, or the step's own period if it has no fault.
 //
-// A missed deadline is a violation only if the cluster was certainly Healthy and the clients were still
+// A missed deadline is a violation only if the majority was certainly healthy and the clients were still
 // running. Otherwise the verdict is Unknown.
 func (e Expectation) checkRecovery(seen runData, window history.Span) checker.Verdict {
+	// The store may have to recover twice. First, it must recover from the injection, for example by electing
+	// a new leader. We can demand that only if a healthy majority exists while the fault is in force.
 	moments := []time.Duration{seen.firstHealthy(window.Start)}
 	if moments[0] >= window.End {
 		moments = nil
 	}
+	// Second, it must recover from the healing, which can disturb the cluster again.
 	if e.Fault {
 		if window.To == history.Never {
 			return unknown("the fault was never healed")
@@ -84,8 +87,10 @@ func (r runData) clientsStoppedBefore(at time.Duration) bool {
 	return !r.anyOp(func(op history.Op) bool { return op.Start >= at && !op.In.ReadOnly() })
 }
 
-// checkAvailable checks that writes succeed throughout the window, with no gap longer than gracePeriod. If the expected
-// value is "false", it checks instead that no write succeeds after the grace period.
+// checkAvailable checks the condition `available: true` or `available: false` over the given period.
+//
+// If the condition is `true`, writes must keep succeeding, at most gracePeriod apart. If it is `false`, no
+// write may succeed once the nodes have had time to notice the fault.
 func (e Expectation) checkAvailable(seen runData, window history.Span) checker.Verdict {
 	if e.Is == "false" {
 		from := window.Start + gracePeriod
@@ -123,7 +128,7 @@ func (r runData) longestGap(from, to time.Duration) (longest, since time.Duratio
 	acknowledged := newTimeHistogram(from, to)
 	for _, ops := range r.keys {
 		for _, op := range ops {
-			if wrote(op) {
+			if isAcknowledgedWrite(op) {
 				acknowledged.add(op.End)
 			}
 		}

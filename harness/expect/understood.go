@@ -10,11 +10,12 @@ import (
 	"senkei/internal/textfmt"
 )
 
-// Understood is a property that warns about replies from the store that Senkei could not parse. The user can
-// then add parsing rules to the store's description file.
+// Understood checks whether Senkei understood all of the store's replies. If some could not be parsed, the
+// verdict carries a warning in its Reason, so that the user can add parsing rules to the store's description
+// file.
 //
-// The verdict is always Valid, and the warning is in its Reason. An unparsed reply is not a violation: it
-// merely leaves the operation's outcome unknown.
+// The verdict is always Valid. An unparsed reply is not a violation: it merely leaves the operation's outcome
+// unknown.
 type Understood struct{}
 
 func (Understood) Name() string { return "understood answers" }

@@ -99,14 +99,14 @@ func TestRefusedProcessIsReusedLast(t *testing.T) {
 	c := newClients(1, 0, []history.NodeID{"n1"})
 	c.overlap = 10
 	for range 3 {
-		c.take(0) // processes 0, 1 and 2
+		c.startOperation(0) // processes 0, 1 and 2
 	}
-	c.release(0, history.OK)
-	c.release(1, history.Failed)
-	c.release(2, history.OK)
+	c.finishOperation(0, history.OK)
+	c.finishOperation(1, history.Failed)
+	c.finishOperation(2, history.OK)
 	var next []history.Process
 	for range 4 {
-		c.take(0)
+		c.startOperation(0)
 		next = append(next, c.free[0].Process)
 	}
 	require.Equal(t, []history.Process{2, 0, 1, 4}, next, "process 3 was free already")

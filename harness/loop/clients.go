@@ -28,8 +28,8 @@ type clients struct {
 	overlap int                 // the limit on open operations; 0 means one per slot
 }
 
-// newClients creates n slots. Slot i connects to nodes[i mod len(nodes)]. Its process numbers are first+i,
-// first+i+n, first+i+2n, and so on.
+// newClients creates n clients. Client i connects to nodes[i mod len(nodes)]. In the history, it uses the
+// process numbers first+i, first+i+n, first+i+2n, and so on.
 func newClients(n int, first history.Process, nodes []history.NodeID) clients {
 	c := clients{first: first, idle: make([][]history.Process, n)}
 	for slot := range n {
@@ -55,17 +55,17 @@ func (c *clients) find(slot int) (int, bool) {
 	})
 }
 
-// take records that the client at index `slot` has started an operation. Normally the client is then busy
-// until the operation ends. With Loop.Overlap it can start another at once, but under a different process
-// number, because a process runs one operation at a time.
-func (c *clients) take(slot int) {
+// startOperation records that the client at index `slot` has started an operation.
+func (c *clients) startOperation(slot int) {
 	c.open++
 	i, free := c.find(slot)
 	switch {
 	case !free:
-	case c.overlap == 0:
+	case c.overlap == 0: // the client is busy until the operation ends
 		c.free = slices.Delete(c.free, i, i+1)
 	default:
+		// The client does not wait for replies, so it stays free. But it needs another process number for its
+		// next operation, because a history allows only one open operation per process.
 		c.free[i] = c.next(slot)
 	}
 }
@@ -83,11 +83,11 @@ func (c *clients) next(slot int) workloads.Client {
 	return c.bySlot[slot]
 }
 
-// release records that the operation of process p has ended. Each client has a pool of idle processes, and p
-// returns to its pool unless the outcome is unknown.
+// finishOperation records that an operation has ended. p is the process number under which the operation
+// appears in the history. The client may use that number again, unless the outcome is unknown.
 //
-// `slot` is the index of p's client, and `has` reports whether that client now has an idle process.
-func (c *clients) release(p history.Process, outcome history.Outcome) (slot int, has bool) {
+// It returns the index of the client, and whether that client now has a process number that it can reuse.
+func (c *clients) finishOperation(p history.Process, outcome history.Outcome) (slot int, canReuse bool) {
 	c.open--
 	slot = int(p-c.first) % len(c.bySlot)
 	switch outcome {

@@ -80,12 +80,12 @@ func (l *Loop) Enlist(n int, first history.Process, nodes []history.NodeID) {
 	l.clients = newClients(n, first, nodes)
 }
 
-// Overlap lets a client start an operation while its earlier operations are still open. The argument limits
-// the number of open operations over all clients. Overlap(0) restores the default, in which each client waits
-// for its reply. Overlap must not be called while an operation is open.
+// Overlap lets each client start an operation without waiting for the replies to its earlier ones. `most`
+// limits the number of open operations over all clients. Overlap(0) restores the default, in which each
+// client waits for its reply. Overlap must not be called while an operation is open.
 //
-// Overlap does nothing if StartClients has set a ClientStarter. Each overlapping operation needs its own
-// process, and starting a new client for every such process would be too slow.
+// Overlap does nothing if clients are slow to start (see StartClients). Each concurrent operation would need
+// another instance of the client, and starting all those would take too long.
 func (l *Loop) Overlap(most int) {
 	if l.starter != nil {
 		return
@@ -96,12 +96,12 @@ func (l *Loop) Overlap(most int) {
 	l.clients.overlap = most
 }
 
-// StartClients tells the loop that the cluster's clients are slow to start. Pass nil if they start instantly.
+// StartClients sets how the loop starts a replacement for a client. A client must be replaced whenever one of
+// its operations has an unknown outcome. The loop then calls by.StartClient, and waits for it to return
+// before giving that client another operation.
 //
-// After an unknown outcome, a client continues as a new process. The loop then calls by.StartClient, and
-// waits for it before giving that client another operation. The initial clients must already be running.
-//
-// Once `by` is set, calls of Overlap have no effect.
+// Pass nil if clients start instantly. Otherwise the initial clients must already be running, and each client
+// is limited to one operation at a time, even if Loop.Overlap is called later.
 func (l *Loop) StartClients(by cluster.ClientStarter) { l.starter = by }
 
 // Issue makes the loop take its further operations from g. If g is nil, the loop issues no more operations.
@@ -173,7 +173,7 @@ func (l *Loop) issue(now, until time.Duration) (time.Duration, error) {
 			if err := l.recorder.Invoke(client.Process, client.Node, next.Input, now); err != nil {
 				return 0, err
 			}
-			l.clients.take(client.Slot)
+			l.clients.startOperation(client.Slot)
 			l.cluster.Invoke(client.Process, client.Node, next.Input)
 		}
 	}
@@ -227,7 +227,7 @@ func (l *Loop) complete(c cluster.Completion) error {
 			w.observe(op)
 		}
 	}
-	if slot, has := l.clients.release(c.Process, outcome); has || l.starter == nil {
+	if slot, canReuse := l.clients.finishOperation(c.Process, outcome); canReuse || l.starter == nil {
 		l.clients.markFree(slot)
 	} else {
 		l.startClient(slot)

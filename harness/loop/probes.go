@@ -93,10 +93,8 @@ func (inj *Injector) probeIfDue(s *step, now time.Duration) time.Duration {
 	return never
 }
 
-// finishProbe handles the result of a periodic probe that began at the given time.
-//
-// If the fault has vanished by itself, the exact time is unknown. The last confirmation then serves as the
-// end time in inj.applied. Healing still runs on schedule, in case part of the fault remains.
+// finishProbe handles the result of a periodic probe, which checks that an injected fault is still in force.
+// `at` is when the probe began.
 func (inj *Injector) finishProbe(s *step, at time.Duration, saw string, failure error) error {
 	s.probing = false
 	if s.stage != inForce { // healing has begun, and may have affected the probe
@@ -113,6 +111,8 @@ func (inj *Injector) finishProbe(s *step, at time.Duration, saw string, failure 
 	if !errors.Is(failure, nemesis.ErrProbeMismatch) && now < s.confirmedAt+inconclusiveTimeout {
 		return nil // inconclusive: the fault may still be in force
 	}
+	// The fault has vanished by itself. We do not know exactly when, so it counts as applied only until the
+	// last probe that still saw it. We still heal it on schedule, in case part of it remains.
 	inj.vanished = append(inj.vanished,
 		fmt.Sprintf("step %d: %v. Nobody healed it: it was seen last at %v, and no more at %v",
 			s.id, failure, s.confirmedAt.Round(time.Millisecond), now.Round(time.Millisecond)))

@@ -19,16 +19,17 @@ import (
 // again.
 
 const (
-	// triggerTimeout is how long a scene may sit idle, with no fault active, while it waits for the event
-	// that triggers its next step. It is long enough for an election on a busy machine.
+	// triggerTimeout is how long a fault scenario may sit idle, with no fault active, while it waits for the
+	// event that triggers its next step. It is long enough for an election on a busy machine.
 	triggerTimeout = 5 * time.Second
-	// serviceTimeout is how long to wait between scenes for the store to serve clients again. After that, the
-	// scheduler moves on anyway: a later fault, such as a restart, may revive the store.
+	// serviceTimeout is how long to wait, after one fault scenario has ended, for the store to serve clients
+	// again. After that, the next scenario begins anyway, because one of its faults, such as a restart, may
+	// revive the store.
 	serviceTimeout = 15 * time.Second
 )
 
-// sceneScheduler decides in which order to run the scenes of a fault schedule, based on statistics of the
-// scenes run so far.
+// sceneScheduler decides in which order to run the scenes of a fault schedule. A scene is a short fault
+// scenario of a few steps. The scheduler prefers the scenes that have shown the most new behaviour so far.
 type sceneScheduler struct {
 	times   []time.Duration // times[i] is the earliest start of the i-th remaining play, of any scene
 	pending []*scene        // the remaining scenes, in plan order
@@ -58,10 +59,10 @@ type sceneStats struct {
 	seen     map[effect]bool // the effects of the current play
 }
 
-// An effect is something that was seen to happen during a scene. It says what happened, which faults were in
-// force, and whether it happened on a node that they hit.
+// An effect is a behaviour of the store that was seen during a fault scenario, such as "a read succeeded on
+// the partitioned node while the partition was in force".
 //
-// The more distinct effects a scene produces, the more the scheduler favours it.
+// The more distinct effects a scenario produces, the more the scheduler favours it.
 type effect struct {
 	activeSteps uint   // one bit per step whose fault was in force
 	event       string // a cluster event, or the type of a successful operation, such as a read
@@ -84,8 +85,8 @@ func (a *sceneScheduler) add(s *step) {
 	last.steps = append(last.steps, s)
 }
 
-// expectedNovelty estimates how many new kinds of behaviour (see `effect`) the scene will show on its next
-// run. It multiplies two factors:
+// expectedNovelty estimates how many new kinds of behaviour (see `effect`) a fault scenario will show the
+// next time that it runs. It multiplies two factors:
 //
 //   - The fraction of past runs that injected all their faults.
 //   - The Good-Turing estimate: the number of behaviours seen in exactly one run, divided by the number of
@@ -112,11 +113,12 @@ func (a *sceneScheduler) countOutcome(o history.Outcome) {
 	}
 }
 
-// choose removes the next scene (a group of faults) from a.pending, and returns it.
+// choose removes the next scene (a short fault scenario) from a.pending, and returns it.
 //
-// Scenes that have never run come first. After that, it picks the lowest ratio of time used to
+// Scenes that have never run come first. After that, the scenes share the time in proportion to their
 // expectedNovelty. So a scene that is twice as likely to show something new gets twice the time.
 func (a *sceneScheduler) choose() *scene {
+	// Pick the scene that is furthest behind on its share of the time.
 	best, least := 0, 0.0
 	for i, s := range a.pending {
 		had := 0.0
@@ -132,7 +134,8 @@ func (a *sceneScheduler) choose() *scene {
 	return chosen
 }
 
-// beginScene starts the next scene if it is due, and returns when to call it again.
+// beginScene starts the next scene (a short fault scenario) if one is due. It returns the time at which it
+// should be called again.
 func (inj *Injector) beginScene(now time.Duration) time.Duration {
 	a := &inj.scenes
 	if inj.stopped || len(a.pending) == 0 {
@@ -144,7 +147,7 @@ func (inj *Injector) beginScene(now time.Duration) time.Duration {
 	if a.current != nil && !inj.finishScene(now) {
 		return now + bindRetryInterval
 	}
-	inj.recordPlay(now)
+	inj.updateSceneStats(now)
 	a.current = a.choose()
 	a.began, a.busy = now, now
 	a.served = 0
@@ -160,19 +163,17 @@ func (inj *Injector) beginScene(now time.Duration) time.Duration {
 	return now
 }
 
-// finishScene tries to wrap up the current scene, and reports whether the next scene may begin. Two
-// conditions must hold:
-//
-//   - The current scene's steps are over. If a step is still waiting for its trigger event after triggerTimeout,
-//     finishScene drops it.
-//   - The store serves clients again, meaning that most operations since the scene began have succeeded. This
-//     condition is waived once serviceTimeout has passed since the scene's last fault.
+// finishScene tries to wrap up the current scene (a short fault scenario), and reports whether the next one
+// may begin. That is the case once the scene's faults are over and the store serves clients again. Neither a
+// step that is never triggered nor a store that never recovers can hold up the next scene for ever.
 func (inj *Injector) finishScene(now time.Duration) bool {
 	a := &inj.scenes
 	if inj.anyStep(func(s *step) bool { return s.Scene != "" && s.stage != abandoned && len(s.awaited) == 0 }) {
 		a.busy = now
 		return false
 	}
+	// Any remaining steps are waiting for the events that trigger them. Give them triggerTimeout, and then
+	// drop them.
 	waits := inj.anyStep(func(s *step) bool { return s.Scene != "" && s.stage == waiting })
 	if waits && now < a.busy+triggerTimeout {
 		return false
@@ -183,12 +184,13 @@ func (inj *Injector) finishScene(now time.Duration) bool {
 		}
 	}
 	inj.dropFinished()
+	// The store counts as serving if most operations since the scene began have succeeded.
 	return a.served > 0 || now >= a.busy+serviceTimeout
 }
 
-// recordPlay updates the statistics of the scene that has just finished. It does nothing before the first
-// scene.
-func (inj *Injector) recordPlay(now time.Duration) {
+// updateSceneStats updates the statistics of the scene (a short fault scenario) that has just finished. It
+// does nothing if no scene has run yet.
+func (inj *Injector) updateSceneStats(now time.Duration) {
 	a := &inj.scenes
 	if a.current == nil {
 		return
@@ -204,28 +206,30 @@ func (inj *Injector) recordPlay(now time.Duration) {
 	}
 }
 
-// recordEffect credits the current scene with an event, noting which of its faults are in force. `what` names
-// the event. `by` is the node where it happened, or "" if there is no single node.
-func (inj *Injector) recordEffect(what string, by history.NodeID) {
+// recordEffect notes a behaviour of the store that was seen during the current fault scenario, so that the
+// scheduler can favour scenarios that show varied behaviour. `event` says what happened, such as "read".
+// `node` is where it happened, or "" if there is no single node.
+func (inj *Injector) recordEffect(event string, node history.NodeID) {
 	a := &inj.scenes
 	if a.current == nil {
 		return
 	}
-	e := effect{event: what}
+	e := effect{event: event}
 	for i, s := range a.current.steps {
 		if s.stage == inForce {
 			e.activeSteps |= 1 << i
-			e.hit = e.hit || slices.Contains(inj.hits[s.id], by)
+			e.hit = e.hit || slices.Contains(inj.hits[s.id], node)
 		}
 	}
 	a.played[a.current.name].seen[e] = true
 }
 
-// Tried filters `kinds` down to the fault kinds that the run attempted. A schedule of scenes may run out of
-// time before it gets to them all.
-//
-// If the run played no scenes, or attempted no fault at all, Tried filters nothing out.
+// Tried filters `kinds` down to the kinds of fault that the run attempted to inject. A schedule may hold more
+// fault scenarios (scenes) than there is time for, and a run is not required to test the kinds that it never
+// reached.
 func (inj *Injector) Tried(kinds []string) []string {
+	// A schedule without scenes is meant to run in full, so all its kinds are required. The same goes for a
+	// run that attempted no fault at all: with an empty list, it could pass without having tested anything.
 	if len(inj.scenes.played) == 0 || len(inj.scenes.tried) == 0 {
 		return kinds
 	}

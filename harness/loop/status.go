@@ -63,8 +63,11 @@ func (inj *Injector) Unhealed() []string {
 	return texts
 }
 
-// HealedBut reports whether every fault is healed, ignoring faults whose healing failed with one of the given
-// errors. `left` maps each node of those ignored faults to the time of the first attempt to heal it.
+// HealedBut reports whether all faults are healed, except for those whose healing failed with one of the
+// given errors.
+//
+// `left` holds the nodes that these excepted faults hit. For each node, it gives the time at which the
+// injector first tried to heal the node's fault.
 func (inj *Injector) HealedBut(reasons ...error) (left map[history.NodeID]time.Duration, ok bool) {
 	left = map[history.NodeID]time.Duration{}
 	for _, s := range inj.steps {

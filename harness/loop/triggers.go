@@ -17,22 +17,22 @@ import (
 //
 // A step may repeat. An injection that timed out is retried once.
 
-// schedule prepares the step for its next repetition, and puts it in the `waiting` stage.
-//
-// A timed step becomes due at s.At + s.repetition*s.Every. A step that is triggered by events waits for them
-// from `now` on.
+// schedule makes a step of the fault schedule wait for its next turn. Depending on the step, that turn comes
+// either at a fixed time, or after certain events, such as the election of a new leader. Events before `now`
+// do not count.
 func (s *step) schedule(now time.Duration) {
-	s.stage, s.awaited, s.since = waiting, s.After, now
+	s.stage, s.awaited, s.waitStart = waiting, s.After, now
 	if len(s.After) == 0 {
-		s.since = s.At + time.Duration(s.repetition)*s.Every
+		s.waitStart = s.At + time.Duration(s.repetition)*s.Every
 	}
 	s.consumeDelays()
 }
 
-// consumeDelays removes any pauses from the front of s.awaited, the list of things that the step waits for.
-// It adds their lengths to s.since, the time at which the rest of the wait begins.
+// consumeDelays works out when the step is due, as far as that is known yet.
 //
-// If the list is then empty, the step is due at s.since. Otherwise it has no due time yet.
+// A step waits for a sequence of events and delays, such as "a new leader, then 100 ms". Delays need no
+// notification, so consumeDelays removes them from the front of the sequence, and moves s.waitStart forward
+// by their length. If an event comes next, the step has no due time until that event happens.
 func (s *step) consumeDelays() {
 	for ; len(s.awaited) > 0; s.awaited = s.awaited[1:] {
 		pause, timed := s.awaited[0].Pause()
@@ -40,9 +40,9 @@ func (s *step) consumeDelays() {
 			s.at = never
 			return
 		}
-		s.since += pause
+		s.waitStart += pause
 	}
-	s.at = s.since
+	s.at = s.waitStart
 }
 
 // Happened notifies the steps that wait for e. Steps that become due start at the next call of Due.
@@ -52,8 +52,8 @@ func (inj *Injector) Happened(e nemesis.Event, now time.Duration) {
 	}
 	for _, s := range inj.steps {
 		waitsForEvent := s.stage == waiting && len(s.awaited) > 0
-		if waitsForEvent && s.awaited[0] == e && now >= s.since {
-			s.awaited, s.since = s.awaited[1:], now
+		if waitsForEvent && s.awaited[0] == e && now >= s.waitStart {
+			s.awaited, s.waitStart = s.awaited[1:], now
 			s.consumeDelays()
 		}
 	}
@@ -91,7 +91,7 @@ func (s *step) recordFailure(why error) {
 // whatever the failed attempt did to the cluster.
 func (s *step) scheduleRetry(now time.Duration) {
 	s.reset(waiting)
-	s.since, s.at = now, now
+	s.waitStart, s.at = now, now
 }
 
 // reasonNotBegun returns the reason why the step had not begun by the end of the run.
@@ -102,8 +102,9 @@ func (s *step) reasonNotBegun() error {
 	return cmp.Or(s.bindErr, s.injectErr, errEnded)
 }
 
-// observe implements opObserver. It adds a completed operation to the scene statistics. If the operation
-// changed the store, it also notifies the steps that wait for a write.
+// observe implements opObserver. A completed operation matters to the injector in two ways. It shows how the
+// store behaves under the current faults, which guides the choice of later fault scenarios. And if it is a
+// write, it may trigger a fault that is scheduled to follow a write.
 func (inj *Injector) observe(op history.Op) {
 	inj.scenes.countOutcome(op.Outcome)
 	if op.Outcome == history.OK {

@@ -2,9 +2,9 @@ package matrix
 
 import "context"
 
-// refuse calls the deprecated callback Options.Lacks, if set, to ask whether the cell can run. If it cannot,
-// refuse returns a NotOffered outcome and true.
-func (o Options) refuse(ctx context.Context, c Cell, args []string) (outcome Outcome, refused bool) {
+// checkUnsupported asks the deprecated callback Options.Lacks, if set, whether the combination of parameters
+// c needs a feature that is missing. If so, it returns true and an outcome with the status NotOffered.
+func (o Options) checkUnsupported(ctx context.Context, c Cell, args []string) (outcome Outcome, unsupported bool) {
 	if o.Lacks == nil {
 		return Outcome{}, false
 	}

@@ -12,7 +12,7 @@ import (
 	"senkei/harness"
 )
 
-// Status classifies the outcome of a cell.
+// Status classifies the outcome of testing one cell of a matrix, that is, one combination of parameters.
 type Status string
 
 const (

@@ -17,8 +17,8 @@ import (
 type Options struct {
 	// Dir is the matrix's directory. Outcomes are saved in Dir/cells, and runs in Dir/runs.
 	Dir string
-	// Execute runs one cell with the given arguments of `senkei run`, and saves the run inside the directory
-	// `store`. It must fill in the outcome's status, reason and counts.
+	// Execute tests one combination of the matrix's parameters, given as the arguments of `senkei run`. It
+	// saves the run inside the directory `store`. It must fill in the outcome's status, reason and counts.
 	Execute func(ctx context.Context, args []string, store string) Outcome
 	// Inputs returns a fingerprint of the files and binaries that a run with these arguments tests. An earlier outcome
 	// is reused only if it has the same fingerprint. Inputs may be nil.
@@ -27,9 +27,10 @@ type Options struct {
 	Only []Cell
 	// Parallel is the number of cells that run at the same time. 0 means 1.
 	Parallel int
-	// A callback that reports progress as each cell finishes. `number` counts from 1, and `of` is the total
-	// number of cells. `done` is true if the outcome comes from an earlier run. Calls are never concurrent.
-	Tell func(number, of int, o Outcome, done bool)
+	// Tell reports progress. It is called once for each combination of parameters, with its outcome. The
+	// combination is number `number` out of `total`, counting from 1. `reused` is true if the outcome was
+	// saved by an earlier run. Calls are never concurrent.
+	Tell func(number, total int, o Outcome, reused bool)
 	// An optional callback that returns the reason why a cell cannot run, or nil. A cell that cannot run gets
 	// the status NotOffered.
 	//
@@ -54,14 +55,14 @@ func Run(ctx context.Context, m Matrix, o Options) ([]Outcome, error) {
 	running.SetLimit(max(1, o.Parallel))
 	for i, c := range cells {
 		running.Go(func() error {
-			outcome, done, err := o.outcome(ctx, c, m.Args(c))
+			outcome, reused, err := o.loadOrRun(ctx, c, m.Args(c))
 			if err != nil {
 				return err
 			}
 			mu.Lock()
 			defer mu.Unlock()
 			all[i] = outcome
-			o.Tell(i+1, len(cells), outcome, done)
+			o.Tell(i+1, len(cells), outcome, reused)
 			return nil
 		})
 	}
@@ -69,8 +70,9 @@ func Run(ctx context.Context, m Matrix, o Options) ([]Outcome, error) {
 	return slices.DeleteFunc(all, func(o Outcome) bool { return o.Status == "" }), err
 }
 
-// outcome reuses a cell's saved outcome if possible, and otherwise runs the cell and saves the result.
-func (o Options) outcome(ctx context.Context, c Cell, args []string) (outcome Outcome, done bool, err error) {
+// loadOrRun returns the outcome of c, which is one combination of the matrix's parameters. It reuses a saved
+// outcome if it can, and reports that in `reused`. Otherwise it runs the test and saves the outcome.
+func (o Options) loadOrRun(ctx context.Context, c Cell, args []string) (outcome Outcome, reused bool, err error) {
 	if err := ctx.Err(); err != nil {
 		return Outcome{}, false, err
 	}
@@ -78,10 +80,10 @@ func (o Options) outcome(ctx context.Context, c Cell, args []string) (outcome Ou
 	if o.Inputs != nil {
 		inputs = o.Inputs(ctx, args)
 	}
-	outcome, done, err = load(o.Dir, c, args)
-	reusable := done && outcome.Inputs == inputs
+	outcome, reused, err = load(o.Dir, c, args)
+	reusable := reused && outcome.Inputs == inputs
 	if err != nil || reusable {
-		return outcome, done, err
+		return outcome, reused, err
 	}
 	outcome = o.execute(ctx, c, args)
 	outcome.Inputs = inputs
@@ -92,7 +94,7 @@ func (o Options) outcome(ctx context.Context, c Cell, args []string) (outcome Ou
 }
 
 func (o Options) execute(ctx context.Context, c Cell, args []string) Outcome {
-	if outcome, refused := o.refuse(ctx, c, args); refused {
+	if outcome, unsupported := o.checkUnsupported(ctx, c, args); unsupported {
 		return outcome
 	}
 	began, store := time.Now(), filepath.Join(o.Dir, "runs", c.id())

@@ -108,8 +108,8 @@ type Broken struct {
 	Text  string `json:"text"`
 }
 
-// A Frame shows only the most recent log entries, operations and server events (see Moment). These are the
-// limits on their numbers.
+// These constants limit how many log entries, client operations and server events (such as crashes) the page
+// shows. It shows the most recent ones.
 const (
 	logShown     = 12
 	opsShown     = 60

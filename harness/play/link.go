@@ -70,8 +70,11 @@ func (p *Player) Link() (string, error) {
 	return Pack(Saved{At: p.session.Now(), Bug: p.node.Bug, Plan: p.plan})
 }
 
-// Open loads the session that a link encodes, replacing the current one. A node can be built with a
-// deliberate bug, and the link records which. Open fails if this Player's node differs in that respect.
+// Open replaces the current session with a shared one. `link` is the encoded session, as it appears in the
+// URL that was shared.
+//
+// The Raft node can be built with a deliberate bug. Open fails unless this Player's node has the same bug as
+// the node of the shared session, or neither has one.
 func (p *Player) Open(link string) error {
 	s, err := Unpack(link)
 	if err != nil {
@@ -102,8 +105,7 @@ func (p *Player) Failure(version string) simulation.Failure {
 	return f
 }
 
-// truncatedPlan returns the plan cut off at the current time. The shortened plan ends by reading each key
-// that it used in a read, write or compare-and-set.
+// truncatedPlan returns the session's plan, cut off at the current time.
 func (p *Player) truncatedPlan() simulation.Plan {
 	plan, end := p.plan, min(p.plan.Safety, p.session.Now().Truncate(actionResolution)+actionResolution)
 	if end == plan.Safety {
@@ -122,6 +124,7 @@ func (p *Player) truncatedPlan() simulation.Plan {
 	plan.Faults, plan.Final = faults, nil
 	plan.Interventions = slices.DeleteFunc(slices.Clone(plan.Interventions),
 		func(i simulation.Intervention) bool { return i.At >= end })
+	// End the shortened plan with one final read of each register that the remaining operations use.
 	for _, op := range plan.Operations {
 		read := history.Input{F: history.Read, Key: op.Key}
 		onRegister := op.F == history.Write || op.F == history.Read || op.F == history.CAS

@@ -131,14 +131,14 @@ func (a *availability) plot(all []checker.Recovery) {
 	a.Height = a.Bottom + 20
 }
 
-// hitRoles lists the roles that a fault can hit, in the order of the table's columns. The role "" means that
-// no leader was known.
-var hitRoles = []string{"leader", "followers", "majority", "all", ""}
+// hitTargets lists the standard columns of the report's table that counts faults by which nodes they hit. The
+// entry "" is for faults that began while no leader was known.
+var hitTargets = []string{"leader", "followers", "majority", "all", ""}
 
 func (a *availability) count(hits []checker.Hit) {
-	roles := slices.Clone(hitRoles)
-	for _, h := range hits { // add a column for each role that is not in hitRoles
-		if !slices.Contains(roles, h.Role) && len(roles) < len(hitRoles)+maxKinds {
+	roles := slices.Clone(hitTargets)
+	for _, h := range hits { // add a column for each role that is not in hitTargets
+		if !slices.Contains(roles, h.Role) && len(roles) < len(hitTargets)+maxKinds {
 			roles = append(roles, h.Role)
 		}
 	}

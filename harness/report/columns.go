@@ -32,7 +32,8 @@ type operations struct {
 // size returns the number of bytes that the operations add to the page.
 func (o operations) size() int { return len(o.Columns) + len(o.Strings) }
 
-// tables holds the strings and processes that the columns index.
+// tables holds the lookup tables for the encoded operations. An encoded operation does not contain strings
+// such as its key. It contains indexes into these tables instead.
 type tables struct {
 	Funcs     []string `json:"funcs"`
 	Keys      []string `json:"keys"`

@@ -63,7 +63,7 @@ func (s *viewBuilder) drawTransactions() {
 		bars[op.ID] = s.Bars[len(s.Bars)-1]
 		s.Table[len(s.Table)-1].Op = role.Name + ": " + role.Did
 		if n < len(s.core.Cycle) {
-			y += viewLaneH * float64(s.lanes(n))
+			y += viewLaneH * float64(s.labelLinesBelow(n))
 		}
 	}
 	for n, c := range s.core.Cycle {
@@ -73,16 +73,15 @@ func (s *viewBuilder) drawTransactions() {
 	s.Height = s.End + 34
 }
 
-// lanes returns how many lines of text (lanes) to leave below row n of a cycle. Each row needs one, for the
-// label of its outgoing arrow. The last row's arrow points back up, so its label goes above that row instead.
-// The last row thus gets 0, and the row before it gets 2.
-func (s *viewBuilder) lanes(n int) int {
+// labelLinesBelow returns how many lines of text to leave free below row n in the drawing of a cycle. The
+// lines hold the labels of the arrows between the rows.
+func (s *viewBuilder) labelLinesBelow(n int) int {
 	switch len(s.core.Cycle) - n {
-	case 1:
+	case 1: // the last row: its arrow points back up, so the label goes above the row
 		return 0
-	case 2:
+	case 2: // the row before the last: its own arrow's label, and the last row's
 		return 2
-	default:
+	default: // the label of the arrow to the next row
 		return 1
 	}
 }

@@ -38,8 +38,9 @@ type diagramData struct {
 	To    int64     `json:"to"`
 	Rows  []rowData `json:"rows"`
 	Count int       `json:"count"`
-	// Columns holds the columns that traceColumns returns, concatenated in order. They are encoded and
-	// compressed like the Columns field of the operations type.
+	// Columns holds the trace events, stored one field at a time: all times, then all senders, and so on (see
+	// traceColumns). The numbers are encoded as unsigned LEB128, compressed with zlib, and then encoded in
+	// base64.
 	Columns string `json:"columns"`
 	// Strings holds the lookup tables for the columns (see traceTables), as compressed JSON.
 	Strings string `json:"strings"`

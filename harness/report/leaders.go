@@ -20,7 +20,7 @@ type Leadership struct {
 	Earliest, From, To, Latest time.Duration
 }
 
-// label returns the text of the leadership's band, such as "n1 · term 3".
+// label returns the text that identifies this leader in the report's drawings, such as "n1 · term 3".
 func (l Leadership) label() string {
 	node := clip(string(l.Node), nameRunes)
 	if l.Term == 0 {

@@ -112,8 +112,9 @@ func (r Report) faultsAndLogs() string {
 	return out.String()
 }
 
-// exactReplay returns a paragraph on how to replay the recorded operations and faults at their original
-// times. Only a reader who has the run's directory can do that. Other readers need Report.reproduction.
+// exactReplay returns the paragraph of the Markdown summary that explains how to replay the recorded
+// operations and faults at their original times. This works only for someone who has the run's directory.
+// Report.reproduction gives instructions for everyone else.
 func (r Report) exactReplay() string {
 	if r.Again == "" {
 		return ""

@@ -23,13 +23,14 @@ var pageTemplate = sync.OnceValue(func() *template.Template {
 	return template.Must(template.ParseFS(assets, "assets/*.html"))
 })
 
-// These assets are inlined into the report. Senkei's other pages use [Head] and [Style] too.
-//
-// [Head] defines a template that writes the meta tags, including [Mark]. Each page calls it first, under the
-// name "head". The template's data must have a Policy field or method that gives the content security policy.
 var (
-	Head   = asset("head.html")
-	Style  = asset("report.css")
+	// Head is the source of the template "head", which writes the start of an HTML page, including its meta
+	// tags. All of Senkei's pages begin with this template. Its data must have a Policy field or method that
+	// gives the page's content security policy.
+	Head = asset("head.html")
+	// Style is the report's style sheet. Senkei's other pages use it too.
+	Style = asset("report.css")
+	// script is the JavaScript that is inlined into the report.
 	script = "(() => {\n\"use strict\";\n" + asset(
 		"data.js", "view.js", "paint.js", "timeline.js", "charts.js", "details.js", "motion.js", "input.js", "share.js",
 		"trace.js", "scale.js", "lamport.js", "arrows.js", "walk.js", "main.js",

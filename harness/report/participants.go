@@ -50,20 +50,20 @@ func newParticipants(m *highlights, c clock, t *Trace) participants {
 	return all
 }
 
-// The method `of` says whether a message is part of the violation. A client's request or reply gets the same
-// involvement as the operation that it belongs to.
-//
-// A client often starts an operation at the very moment that its previous operation ends. At that moment, a
-// sent message belongs to the new operation, and a received message belongs to the old one.
-func (c participants) of(from party, sent int64, to party, heard int64) involvement {
+// messageInvolvement returns the part that a message plays in the violation. A client's request or reply
+// plays the same part as its operation: none, one of the operations in the proof, or the operation that
+// exposed the violation.
+func (c participants) messageInvolvement(from party, sent int64, to party, received int64) involvement {
 	most := notInvolved
+	// A client often starts an operation at the very moment that its previous operation ends. At that moment,
+	// a sent message belongs to the new operation, and a received message belongs to the old one.
 	for _, r := range c[from] {
 		if sent >= r.from && sent < max(r.to, r.from+1) {
 			most = max(most, r.involved)
 		}
 	}
 	for _, r := range c[to] {
-		if heard > min(r.from, r.to-1) && heard <= r.to {
+		if received > min(r.from, r.to-1) && received <= r.to {
 			most = max(most, r.involved)
 		}
 	}

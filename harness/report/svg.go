@@ -30,13 +30,13 @@ const brokenColour = "#c4122f"
 // client and node has a column. Sends and arrivals are evenly spaced, so that events close in time stay
 // legible. Pre-votes and heartbeats are omitted.
 func Drawing(nodes []history.NodeID, t *Trace) string {
-	// The columns are called rows here, because the types come from the HTML diagram, which runs sideways.
-	d := drawing{rows: drawnRows(t, nodes, nil)}
-	rowOf := map[party]int{}
-	for i, row := range d.rows {
-		rowOf[row] = i
+	// Each client and node gets a column, in the same order as the rows of the HTML report's diagram.
+	d := drawing{columns: drawnRows(t, nodes, nil)}
+	columnOf := map[party]int{}
+	for i, p := range d.columns {
+		columnOf[p] = i
 	}
-	for _, e := range traceEventsOf(t, rowOf, nil) {
+	for _, e := range traceEventsOf(t, columnOf, nil) {
 		if isSignificant(e) {
 			d.ends = append(d.ends, endpoint{e, e.at, false})
 			if e.arrives() {
@@ -45,17 +45,17 @@ func Drawing(nodes []history.NodeID, t *Trace) string {
 		}
 	}
 	slices.SortStableFunc(d.ends, func(a, b endpoint) int { return cmp.Compare(a.time, b.time) })
-	width, height := timeWidth+columnWidth*len(d.rows), headHeight+lineHeight*(len(d.ends)+2)
+	width, height := timeWidth+columnWidth*len(d.columns), headHeight+lineHeight*(len(d.ends)+2)
 	d.printf(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" width="%d" font-family="sans-serif" font-size="11">`,
 		width, height, width)
 	d.printf(`<rect width="%d" height="%d" fill="#fff"/>`, width, height)
-	for i, row := range d.rows {
+	for i, p := range d.columns {
 		d.printf(`<text x="%d" y="18" font-size="13" font-weight="bold" text-anchor="middle">%s</text>`, x(i),
-			html.EscapeString(row.name()))
+			html.EscapeString(p.name()))
 		d.printf(`<path d="M%d %dV%d" stroke="#c9c6be"/>`, x(i), headHeight-10, height-lineHeight)
 	}
 	if len(d.ends) > 0 {
-		for _, s := range spansOf(t, rowOf, d.ends[0].time, d.ends[len(d.ends)-1].time) {
+		for _, s := range spansOf(t, columnOf, d.ends[0].time, d.ends[len(d.ends)-1].time) {
 			d.span(s)
 		}
 	}
@@ -67,7 +67,7 @@ func Drawing(nodes []history.NodeID, t *Trace) string {
 // drawing is an SVG under construction.
 type drawing struct {
 	out, texts strings.Builder
-	rows       []party
+	columns    []party
 	ends       []endpoint // sorted by time, one per line
 }
 
@@ -94,9 +94,10 @@ func isSignificant(e traceEvent) bool {
 
 func (d *drawing) printf(format string, args ...any) { fmt.Fprintf(&d.out, format+"\n", args...) }
 
-// x and y convert a grid position to pixels. x returns the centre of a column, which this file calls a row
-// (see Drawing). y returns the centre of a line.
-func x(row int) int  { return timeWidth + 20 + columnWidth*row }
+// x returns the horizontal centre of the given column, in pixels.
+func x(column int) int { return timeWidth + 20 + columnWidth*column }
+
+// y returns the vertical centre of the given line, in pixels.
 func y(line int) int { return headHeight + lineHeight*line + lineHeight/2 }
 
 // span draws a bar along a node's column, for a period in which the node was the leader, down or paused.
@@ -150,7 +151,7 @@ func (d *drawing) moment(e endpoint, from, at int) {
 	d.printf(`<circle cx="%d" cy="%d" r="4" fill="%s"/>`, from, at, colour)
 	if e.Kind == "violation" {
 		d.text(from+8, at+3, "start", colour, "✗")
-		d.text(timeWidth, y(len(d.ends))+14, "start", colour, "✗ "+d.rows[e.row].name()+": "+clip(e.Text, 200))
+		d.text(timeWidth, y(len(d.ends))+14, "start", colour, "✗ "+d.columns[e.row].name()+": "+clip(e.Text, 200))
 		return
 	}
 	d.text(from+8, at+3, "start", colour, clip(e.Text, 50))

@@ -108,9 +108,9 @@ func TestMessageInheritsInvolvement(t *testing.T) {
 	} {
 		t.Run(m.name, func(t *testing.T) {
 			if m.sent {
-				require.Equal(t, m.want, c.of(client, m.at, node, m.at+1))
+				require.Equal(t, m.want, c.messageInvolvement(client, m.at, node, m.at+1))
 			} else {
-				require.Equal(t, m.want, c.of(node, m.at-1, client, m.at))
+				require.Equal(t, m.want, c.messageInvolvement(node, m.at-1, client, m.at))
 			}
 		})
 	}

@@ -90,7 +90,7 @@ func traceEventsOf(t *Trace, rowOf map[party]int, involved participants) []trace
 				e.arrived = max(micros(event.Arrived), e.at)
 				end = e.arrived
 			}
-			e.family, e.involved = familyOf(event.Kind), involved.of(from, e.at, to, end)
+			e.family, e.involved = familyOf(event.Kind), involved.messageInvolvement(from, e.at, to, end)
 			betweenNodes := from.node != "" && to.node != ""
 			e.repeat = betweenNodes && spoke && last == s
 		case event.Kind == "violation":

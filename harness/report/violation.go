@@ -86,10 +86,9 @@ const (
 	charWidth    = 7.4 // width of one character of the 12 px monospaced font
 )
 
-// shownCore picks at most `limit` operations to draw from e, the evidence for a violation. It returns them in
-// invocation order. If not all fit, it picks e.Culprit and e.Refused first, and then the most recent
-// operations.
-func shownCore(e *checker.Core, limit int) []history.Op {
+// opsToShow chooses which operations of a violation's evidence appear in the drawing. It returns at most
+// `limit` of them, in invocation order.
+func opsToShow(e *checker.Core, limit int) []history.Op {
 	ops := map[int]history.Op{}
 	for _, op := range e.Ops {
 		ops[op.ID] = op
@@ -102,6 +101,8 @@ func shownCore(e *checker.Core, limit int) []history.Op {
 		must[r.Op.ID] = true
 	}
 	byInvoke := func(a, b history.Op) int { return cmp.Compare(a.Invoke, b.Invoke) }
+	// If not all operations fit, prefer the one that exposed the violation, and those that the checker could
+	// not place in a legal order. After those, prefer the most recent.
 	shown := slices.SortedStableFunc(maps.Values(ops), func(a, b history.Op) int {
 		return cmp.Or(trueFirst(must[a.ID], must[b.ID]), byInvoke(b, a))
 	})
@@ -144,8 +145,8 @@ func newViolationView(e *checker.Core, r Report, c clock) *violationView {
 		return nil
 	}
 	view := layOutCore(e, r, c, maxViewOps)
-	// A prefix holds every operation since the start of the history, and the early ones rarely matter. Drop
-	// early operations until the drawing is legible.
+	// If the evidence was not minimized, it holds every operation from the start of the history up to the
+	// violation. The early ones rarely matter, so drop them until the drawing is legible.
 	for limit := maxViewOps - 1; r.CoreIsPrefix && view.Crowded && limit >= minViewOps; limit-- {
 		view = layOutCore(e, r, c, limit)
 	}
@@ -155,7 +156,7 @@ func newViolationView(e *checker.Core, r Report, c clock) *violationView {
 // layOutCore lays out at most limit operations of a core, which must not be empty.
 func layOutCore(e *checker.Core, r Report, c clock, limit int) *violationView {
 	s := viewBuilder{
-		violationView: &violationView{Timed: c.timed, Transactions: len(e.Cast) > 0}, ops: shownCore(e, limit),
+		violationView: &violationView{Timed: c.timed, Transactions: len(e.Cast) > 0}, ops: opsToShow(e, limit),
 		core: e, report: r, clock: c,
 	}
 	if drawn := len(s.ops); drawn < len(e.Ops) {

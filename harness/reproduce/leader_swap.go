@@ -40,7 +40,8 @@ func (r Recorded) Again(w workloads.Workload) (workloads.Workload, nemesis.Sched
 // replay. The zero value changes nothing.
 type leaderSwap struct{ original, current history.NodeID }
 
-// apply returns the node that takes the place of n.
+// apply translates node n of the original run into the node that plays its role in the replay. The leaders of
+// the two runs trade places, and every other node stays itself.
 func (r leaderSwap) apply(n history.NodeID) history.NodeID {
 	switch n {
 	case r.original:
@@ -52,27 +53,29 @@ func (r leaderSwap) apply(n history.NodeID) history.NodeID {
 	}
 }
 
-// swappedFault is a recorded fault that adapts its targets to the replay's leader (see leaderSwap). Its `led`
-// field names the node that was the leader when the fault began in the original run.
+// swappedFault is a recorded fault that is being replayed on a cluster whose leader may be a different node.
+// For example, if the original fault killed the leader n1, and n3 leads the replay, then this fault kills n3.
 type swappedFault struct {
 	nemesis.Fault
-	led  history.NodeID
-	swap *leaderSwap
+	originalLeader history.NodeID // the leader when the fault began in the recorded run
+	swap           *leaderSwap
 }
 
-// Bind resolves the fault's targets, with the original leader and the current leader swapped. It stores the
-// swap in f.swap, so that later operations use it too.
+// Bind chooses the nodes that the fault hits in the replay. They are the recorded targets, except that the
+// leader of the recorded run and the replay's current leader trade places. Bind saves this pair of nodes in
+// f.swap, so that later client operations are redirected in the same way.
 //
 // If no leader is known, Bind fails with nemesis.ErrNoLeader, and the fault injector tries again.
 func (f swappedFault) Bind(v nemesis.View) (nemesis.Fault, error) {
 	if v.Leader == "" {
 		return nemesis.Bound(f, nemesis.ErrNoLeader)
 	}
-	*f.swap = leaderSwap{f.led, v.Leader}
+	*f.swap = leaderSwap{f.originalLeader, v.Leader}
 	return nemesis.Renamed(f.Fault, f.swap.apply).Bind(v)
 }
 
-// swappedGenerator applies the current swap to the node of each operation.
+// swappedGenerator redirects replayed operations if the replay has a different leader than the recorded run.
+// An operation that went to the recorded leader goes to the replay's leader instead, and vice versa.
 type swappedGenerator struct {
 	workloads.Generator
 	swap *leaderSwap

@@ -41,12 +41,13 @@ type Moment struct {
 }
 
 const (
-	// pollInterval is the interval between snapshots of a run in progress.
+	// pollInterval is the interval between two progress updates for a running test.
 	pollInterval = 500 * time.Millisecond
-	// rateWindow is the number of snapshots over which the rate is averaged.
+	// rateWindow is the number of recent progress updates over which Moment.Rate, the number of successful
+	// operations per second, is averaged.
 	rateWindow = 6
-	// lineBytesMax is the maximum length of a line in the history file. If a line is longer, that line and
-	// all later ones go uncounted.
+	// lineBytesMax is the maximum length of a line in the history file. Reading stops at a longer line, so
+	// the displayed totals of operations and faults leave out the rest of the file.
 	lineBytesMax = 32 << 20
 )
 
@@ -100,7 +101,8 @@ func (s *Store) violatedKeys(run string) []string {
 	return keys
 }
 
-// countTimeout bounds the time spent counting the history of a run without a verdict.
+// If a run has no verdict yet, its page shows totals of operations and faults that are counted from the
+// history file. countTimeout limits how long we read that file, which can be huge.
 const countTimeout = 5 * time.Second
 
 // countHistory counts the events in the history of a run that has no verdict. The second result is false if

@@ -130,8 +130,8 @@ func podSpec(text string, numbers campaign.Numbers, o Options, labels map[string
 			Name:            container,
 			Image:           cmp.Or(o.Image, "senkei/senkei"),
 			ImagePullPolicy: corev1.PullIfNotPresent,
-			// Ask for one worker per CPU. The default comes from the Go runtime, and would give a one-CPU pod
-			// two workers.
+			// Pass --jobs, so that Senkei starts one worker process for each CPU in the pod's limit. The
+			// flag's default is runtime.NumCPU, which ignores that limit.
 			Args: []string{
 				"campaign", "shard", numbers.String(), "--out", campaign.PodFolder, "--jobs",
 				strconv.FormatInt(o.CPU.Value(), 10),

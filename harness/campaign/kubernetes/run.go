@@ -39,17 +39,17 @@ const (
 	jobShardsMax = 16_000
 )
 
-// Run executes the shards listed in `missing` as a Kubernetes Job, and passes their results to w. It deletes
-// the Job afterwards. The argument `like` comes from campaign.NewResult, and gives the campaign and Senkei
-// version that every result must have.
+// Run executes the shards listed in `missing` as a Kubernetes Job, passes their results to w, and then
+// deletes the Job. Every result must have the same campaign and Senkei version as `want`, which the caller
+// gets from campaign.NewResult.
 //
-// Shards that yield no result are retried in a new Job. Run gives up if a new Job yields nothing, or if
-// someone deletes the Job. It then returns nil, although shards may still be missing.
+// A nil error does not mean that every shard has a result. Run retries the shards that have none, but gives
+// up if it makes no progress or if someone deletes the Job.
 //
-// If ctx ends or the API server stays unreachable, the Job keeps running. The next call of Run resumes that
-// Job.
+// If ctx ends or the API server stays unreachable, the Job keeps running, and the next call of Run resumes
+// it.
 func (c *Cluster) Run(
-	ctx context.Context, of campaign.Campaign, missing campaign.Numbers, o Options, like campaign.Result, w Listener,
+	ctx context.Context, of campaign.Campaign, missing campaign.Numbers, o Options, want campaign.Result, w Listener,
 ) error {
 	if len(missing) == 0 { // an earlier call may have stopped before it removed the Job
 		return c.deleteJob(ctx, campaign.JobName(of), w)
@@ -60,7 +60,7 @@ func (c *Cluster) Run(
 			return err
 		}
 		all := &collector{
-			Cluster: c, Listener: w, want: like, delivered: map[int]bool{}, failures: map[int][]string{},
+			Cluster: c, Listener: w, want: want, delivered: map[int]bool{}, failures: map[int][]string{},
 			tries: map[types.UID]int{},
 		}
 		if err := all.collect(ctx, job); err != nil {
@@ -75,6 +75,7 @@ func (c *Cluster) Run(
 		}
 		before := len(missing)
 		missing = slices.DeleteFunc(slices.Clone(missing), func(n int) bool { return all.delivered[n] })
+		// If a Job that we created delivered no result at all, another one is unlikely to do better.
 		if own && len(missing) == before {
 			return nil
 		}

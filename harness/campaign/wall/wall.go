@@ -151,7 +151,8 @@ func (c section) Class() string {
 	}
 }
 
-// canaryResult is the state of the canary in one result.
+// canaryResult says whether one execution of a campaign passed its self-test. The self-test, or canary, is a
+// simulation with an injected bug that the campaign must find.
 type canaryResult struct {
 	At     time.Time
 	Canary campaign.Canary
@@ -194,12 +195,13 @@ func (f finding) Pill() (p struct{ Text, Class string }) {
 // campaign.
 type detection struct {
 	Bug, Place string
-	// The number of runs needed to find the bug. `Last` is the number in the latest result, or 0 if that
-	// result missed the bug. `First` and `Most` are the best and the worst case among the results that found
-	// it.
-	Last, First, Most int
-	CPU               time.Duration // processor time to find the bug in the latest result
-	Missed, Times     int           // number of results that missed the bug, and that looked for it
+	// LatestRuns is the number of runs that the latest execution needed to find the bug, or 0 if it missed
+	// the bug.
+	LatestRuns int
+	// FewestRuns and MostRuns are the best and the worst case, among the executions that found the bug.
+	FewestRuns, MostRuns int
+	CPU                  time.Duration // processor time to find the bug in the latest result
+	Missed, Times        int           // number of results that missed the bug, and that looked for it
 }
 
 // Write writes the page.
@@ -287,8 +289,8 @@ func sumByWeek(all []campaign.Summary) []week {
 	return sorted[:min(len(sorted), weeksMax)]
 }
 
-// detections reports how quickly the injected bugs were found. Each simulation that injects a bug gets one
-// entry, and so does the campaign's self-test. The entries are sorted by Place.
+// detections reports how quickly a campaign found the bugs that were injected on purpose. It returns one
+// entry for each simulation that injects a bug, sorted by the simulation's name.
 func detections(all []campaign.Summary) (sorted []detection) {
 	byPart := map[string]*detection{}
 	for _, s := range all {
@@ -302,14 +304,14 @@ func detections(all []campaign.Summary) (sorted []detection) {
 				byPart[p.Name] = k
 			}
 			k.Times++
-			k.Last, k.CPU = p.KillRuns, p.KillCPU
+			k.LatestRuns, k.CPU = p.KillRuns, p.KillCPU
 			if p.KillRuns == 0 {
 				k.Missed++
 				continue
 			}
-			k.Most = max(k.Most, p.KillRuns)
-			if k.First == 0 || p.KillRuns < k.First {
-				k.First = p.KillRuns
+			k.MostRuns = max(k.MostRuns, p.KillRuns)
+			if k.FewestRuns == 0 || p.KillRuns < k.FewestRuns {
+				k.FewestRuns = p.KillRuns
 			}
 		}
 	}

@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// pollInterval is the interval between two reads of a node's assertion file. The Antithesis SDK empties
-	// the file whenever the node starts. So if a node restarts by itself, up to this much time's worth of
-	// assertions is lost.
+	// pollInterval is how often we read the file in which a node reports its assertions. The Antithesis SDK
+	// empties that file whenever the node starts. So if a node restarts by itself, we lose the assertions
+	// that it reported since our last read.
 	pollInterval = 500 * time.Millisecond
 	readTimeout  = 10 * time.Second
 	maxFileBytes = 64 << 20
@@ -33,8 +33,8 @@ type Collector struct {
 	polling sync.WaitGroup
 }
 
-// nodeFile tracks the assertion file of one node. `path` locates the file on the node, and `copy` locates its
-// copy in the run directory.
+// nodeFile tracks the file to which one node writes the results of its assertions, using the Antithesis SDK.
+// `path` locates the file on the node, and `copy` locates our copy in the run directory.
 type nodeFile struct {
 	node       history.NodeID
 	path, copy string

@@ -26,12 +26,11 @@ const (
 	// are two separate budgets of this size: one for Checker.keys, and one for the snapshots that wait to be
 	// checked.
 	heldOpsMax = 1 << 16
-	// heldTransactionsMax replaces heldOpsMax for a transactional workload, whose transactions are all
-	// checked as one history.
+	// heldTransactionsMax limits how many transactions a Checker holds in memory. It is higher than the limit
+	// for other operations (heldOpsMax), because transactions are all checked as one history rather than key
+	// by key.
 	heldTransactionsMax = 1 << 18
-	// checkEvery is the minimum number of operations between two checks of a key. The gap also grows by a
-	// quarter of the key's history, so checks come at 16, 36, 61, ... operations. All the checks together
-	// then cost only a small multiple of the last one.
+	// checkEvery is the minimum number of operations between two checks of a key.
 	checkEvery = 16
 	// checkTimeout and checkMemoryBytes bound one check.
 	checkTimeout     = time.Second
@@ -239,6 +238,9 @@ func (c *Checker) offer(key string, k *activeKey) {
 	select {
 	case c.queue <- snapshot{key: key, ops: k.ops[:n:n], open: slices.Collect(maps.Values(c.openTxns))}:
 		c.queued.Add(int64(n))
+		// Each check starts from the beginning of the key's history. So let the history grow by more than a
+		// quarter before the next check. All the checks together then cost only a small multiple of the last
+		// one.
 		k.checkAt = n + checkEvery + n/4
 	default:
 	}

@@ -33,7 +33,8 @@ func (p Promise) Convergence(strict checker.Property, settle time.Duration) chec
 // CheckConvergence checks that the store kept its promise of eventual consistency. The property p must come
 // from [Promise.Convergence].
 //
-// Do not call CheckConvergence for a run in which all nodes were down at once (see [Outage]).
+// Do not call it if c.Outages is not empty. The store was then allowed to lose its data while all its nodes
+// were down, but this check would report the loss as a violation.
 func (c Checker) CheckConvergence(ctx context.Context, p checker.Property, lim checker.Limits) checker.Verdict {
 	v := c.Check(ctx, p, lim)
 	if v.Status == checker.Invalid && c.mayBeRollback(checker.CoreOf(v.Evidence)) {

@@ -72,20 +72,16 @@ func (a perPeriod) CheckKey(ctx context.Context, key string, h history.History, 
 	return v
 }
 
-// opsOfPeriod returns the operations to check for one period between outages. The period follows `after`
-// outages, so 0 selects the time before the first.
-//
-//   - An operation that lies inside the period is kept.
-//   - An operation that starts after the period is dropped.
-//   - Any other operation crosses an outage or precedes the period. If it may have written, it is kept with
-//     an unknown outcome, since its write may or may not be visible. Otherwise it is dropped.
-func opsOfPeriod(ops []history.Op, outages []Outage, after int) []history.Op {
+// opsOfPeriod returns the operations to check for one period between outages, which are the times when all
+// nodes were down. Period 0 lasts until the first outage, period 1 lies between the first and the second, and
+// so on.
+func opsOfPeriod(ops []history.Op, outages []Outage, period int) []history.Op {
 	began, ends := time.Duration(-1), time.Duration(math.MaxInt64)
-	if after > 0 {
-		began = outages[after-1].To
+	if period > 0 {
+		began = outages[period-1].To
 	}
-	if after < len(outages) {
-		ends = outages[after].From
+	if period < len(outages) {
+		ends = outages[period].From
 	}
 	var left []history.Op
 	for _, op := range ops {
@@ -93,6 +89,8 @@ func opsOfPeriod(ops []history.Op, outages []Outage, after int) []history.Op {
 			continue
 		}
 		endsInside := op.Complete == history.Never || op.End < ends
+		// This operation began before the period, or ran into the next outage. If it may have written, keep
+		// it with an unknown outcome, because its write may or may not be visible. Otherwise drop it.
 		if op.Start <= began || !endsInside {
 			if op.Looked() || op.Outcome == history.Failed {
 				continue
@@ -104,8 +102,9 @@ func opsOfPeriod(ops []history.Op, outages []Outage, after int) []history.Op {
 	return left
 }
 
-// lookupSinceOutage returns a Lookup that covers only the period after the last outage. Writes from before
-// that outage are included with an unknown outcome; see opsOfPeriod.
+// lookupSinceOutage returns a Lookup that gives each key's operations as they must be checked after the last
+// outage of all nodes. Operations since the outage are unchanged. Earlier reads are dropped. Earlier writes
+// get an unknown outcome, because the outage may or may not have erased them.
 func (c Checker) lookupSinceOutage() judge.Lookup {
 	operations := c.Lookup()
 	return func(key string) ([]history.Op, error) {

@@ -68,36 +68,37 @@ type Checker struct {
 	Defined []nemesis.Definition // the user's own kinds of fault
 }
 
-// CheckProperty checks the history against the workload's property p. It excuses any data loss that the
-// store's promise permits in a crash.
+// CheckProperty checks the history against the workload's property p, such as linearizability. Data that was
+// lost in a crash is not a violation if the store's guarantees permit that loss.
 //
-// The two results differ only on stale reads. `verdict` counts them as violations, while `allowed` excuses
-// them if the promise does. If the run had an [Outage], both results are the lenient one.
+// It returns two verdicts, because some stores also permit stale reads. For such a store, `strict` counts a
+// stale read as a violation, and `lenient` does not. For any other store, the two are equal. They are also
+// equal if all nodes were down at once (c.Outages), because only the lenient check is then done.
 //
 // For a store that promises a weaker consistency model than p, see [Checker.ApplyModel].
 func (c Checker) CheckProperty(
 	ctx context.Context, p checker.Property, lim checker.Limits,
-) (verdict, allowed checker.Verdict) {
+) (strict, lenient checker.Verdict) {
 	if len(c.Outages) > 0 {
-		verdict = c.checkWithOutages(ctx, p, lim)
-		return verdict, verdict
+		strict = c.checkWithOutages(ctx, p, lim)
+		return strict, strict
 	}
-	verdict, operations := c.Check(ctx, p, lim), c.Lookup()
+	strict, operations := c.Check(ctx, p, lim), c.Lookup()
 	if c.Crash == KeepsAcknowledged {
-		verdict, operations = c.tolerateRollbacks(ctx, p, verdict, lim), c.lookupWithoutRolledBack()
+		strict, operations = c.tolerateRollbacks(ctx, p, strict, lim), c.lookupWithoutRolledBack()
 	}
-	verdict = c.ExplainDirtyReads(p, verdict, operations)
+	strict = c.ExplainDirtyReads(p, strict, operations)
 	keyed, ok := p.(checker.Keyed)
-	if !ok || !c.MayReadStale() || verdict.Status != checker.Invalid {
-		return verdict, verdict
+	if !ok || !c.MayReadStale() || strict.Status != checker.Invalid {
+		return strict, strict
 	}
 	every := func(string) bool { return true }
-	allowed = c.ExplainDirtyReads(p, c.recheck(ctx, consistency.StaleReads(keyed), verdict, lim, operations, every),
+	lenient = c.ExplainDirtyReads(p, c.recheck(ctx, consistency.StaleReads(keyed), strict, lim, operations, every),
 		operations)
-	if allowed.Status == checker.Valid {
-		allowed.Summary = "the store kept its promise: some reads were stale, and its changes are linearizable"
+	if lenient.Status == checker.Valid {
+		lenient.Summary = "the store kept its promise: some reads were stale, and its changes are linearizable"
 	}
-	return verdict, allowed
+	return strict, lenient
 }
 
 // ApplyModel adjusts a verdict for a store that promises a weaker consistency model than linearizability.
@@ -141,12 +142,8 @@ func (c Checker) ApplyModel(verdict checker.Verdict, weaker *consistency.Judgeme
 	return v
 }
 
-// TolerateLag revises a verdict from [Checker.CheckDurability] for a store whose replicas may lag. Say that a
-// client wrote 1, another then wrote 2, and the final read found 1. The write of 2 seems lost, but there are
-// two excuses:
-//
-//   - Another node may still have 2. The key's verdict becomes Unknown.
-//   - A weak model (see [Promise.IsWeak]) lets the store order 2 before 1. The key's verdict becomes Valid.
+// TolerateLag softens a verdict from [Checker.CheckDurability] for a store whose replicas may lag. In such a
+// store, a write that the final read did not find is not necessarily lost.
 func (c Checker) TolerateLag(lost checker.Verdict) checker.Verdict {
 	if lost.Status != checker.Invalid || !c.MayLag() {
 		return lost
@@ -156,8 +153,8 @@ func (c Checker) TolerateLag(lost checker.Verdict) checker.Verdict {
 	for i, part := range parts {
 		core := checker.CoreOf(part.Evidence)
 		if part.Status != checker.Invalid || core == nil || core.Culprit.IsGone() {
-			// Keep this key's verdict. In particular, lag cannot excuse IsGone: a node said that the data no
-			// longer exists, and a lagging replica would not say that.
+			// Keep this key's verdict. In particular, keep it if a node replied that the data no longer
+			// exists, because a replica that merely lags would not say that.
 			continue
 		}
 		ops, err := operations(part.Key)
@@ -165,8 +162,11 @@ func (c Checker) TolerateLag(lost checker.Verdict) checker.Verdict {
 			continue
 		}
 		if c.IsWeak() && durability.MayBeNewest(ops, core.Culprit) {
+			// Say that one client wrote 1, another then wrote 2, and the final read found 1. A store that is
+			// not linearizable may order the write of 2 first. Then nothing was lost, and the key is Valid.
 			parts[i] = checker.Verdict{Property: part.Property, Key: part.Key, Status: checker.Valid}
 		} else if part.Summary == durability.Missing {
+			// A node that was not read may still have the missing write, so the key is Unknown.
 			parts[i] = checker.Verdict{
 				Property: part.Property, Key: part.Key, Summary: checker.NothingProved,
 				Reason: strings.Join(core.Sentences[:2], " "),

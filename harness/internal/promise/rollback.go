@@ -53,7 +53,8 @@ func (c Checker) tolerateRollbacks(
 	})
 }
 
-// lookupWithoutRolledBack returns a Lookup that filters each key's operations with withoutRolledBackReads.
+// lookupWithoutRolledBack returns a Lookup that hides the reads of any unacknowledged write that a crash may
+// have rolled back.
 func (c Checker) lookupWithoutRolledBack() judge.Lookup {
 	operations := c.Lookup()
 	crashes := crashesAmong(c.Faults, c.Defined)

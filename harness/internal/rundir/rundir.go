@@ -51,46 +51,48 @@ func (d Dir) join(name string) string { return filepath.Join(string(d), name) }
 // Test returns the path of the file that holds the run's parameters and says how the run ended.
 func (d Dir) Test() string { return d.join("test.json") }
 
-// Result holds the latest verdict.
+// Result returns the path of the file that holds the latest verdict.
 func (d Dir) Result() string { return d.join("result.json") }
 
-// Schedule holds the faults as they were applied.
+// Schedule returns the path of the file that lists the faults as they were actually applied.
 func (d Dir) Schedule() string { return d.join("schedule.yaml") }
 
-// Observations holds the nodes' answers to status polls.
+// Observations returns the path of the file that holds the nodes' replies to status polls.
 func (d Dir) Observations() string { return d.join("observations.jsonl") }
 
-// Evidence holds the results of fault probes.
+// Evidence returns the path of the file that logs the probes which confirmed that each fault was really
+// injected or healed.
 func (d Dir) Evidence() string { return d.join("evidence.jsonl") }
 
-// Noticed is the log of the violations that were found early, while the run was in progress. The final
-// verdict does not use this file.
+// Noticed returns the path of the log of violations that were found early, while the run was in progress. The
+// final verdict does not use this file.
 func (d Dir) Noticed() string { return d.join("noticed.jsonl") }
 
-// Trace holds the messages of a simulated run.
+// Trace returns the path of the file that holds the network messages of a simulated run.
 func (d Dir) Trace() string { return d.join("trace.json") }
 
 // Plan returns the path of the file that holds a failed simulation's plan, from which the simulation can be
 // replayed.
 func (d Dir) Plan() string { return d.join("failure.json") }
 
-// Replays is the file that counts how often the run was replayed, and how many of the replays reproduced its
-// violation.
+// Replays returns the path of the file that counts how often the run was replayed, and how many of the
+// replays reproduced its violation.
 func (d Dir) Replays() string { return d.join("replays.json") }
 
-// Report is the HTML report.
+// Report returns the path of the HTML report.
 func (d Dir) Report() string { return d.join("report.html") }
 
 // Timeline returns the path of the page that shows one key's operations in Porcupine's visualizer.
 func (d Dir) Timeline() string { return d.join("timeline.html") }
 
-// NodeLogs is the directory of the nodes' logs.
+// NodeLogs returns the path of the directory that holds the nodes' logs.
 func (d Dir) NodeLogs() string { return d.join("nodes") }
 
-// NodeLog is the log of one node.
+// NodeLog returns the path of one node's log.
 func (d Dir) NodeLog(n history.NodeID) string { return filepath.Join(d.NodeLogs(), string(n)+".log") }
 
-// NodeAssertions holds the assertions that one node reported with the Antithesis SDK.
+// NodeAssertions returns the path of the file that holds the assertions which node n reported with the
+// Antithesis SDK.
 func (d Dir) NodeAssertions(n history.NodeID) string {
 	return filepath.Join(d.NodeLogs(), string(n)+".assertions.jsonl")
 }

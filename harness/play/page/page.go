@@ -48,7 +48,8 @@ type page struct {
 	Node    string        // the command of a user's node, which the page's server runs
 	Program template.HTML // compressed, in base64
 	Bugs    template.JS   // the catalogue of bugs
-	// Histories are the example histories.
+	// Histories holds, as JSON, the sample histories of client operations that the page offers for the user
+	// to edit.
 	Histories template.JS
 
 	style, script string
@@ -114,10 +115,9 @@ func pack(code []byte) (string, error) {
 	return base64.StdEncoding.EncodeToString(out.Bytes()), nil
 }
 
-// The function Asking builds the player's page for a user's own node, which `command` starts.
-//
-// This page has no WebAssembly simulator. It sends the player's actions to its HTTP server, which runs the
-// nodes.
+// Asking builds a version of the player's page that asks its HTTP server to carry out each action, instead of
+// running the simulator in the browser with WebAssembly. This version is for a user's own node, which the
+// server starts with `command`.
 func Asking(command string) ([]byte, error) { return assemble(program{node: command}, nil, nil) }
 
 // Policy returns the page's Content-Security-Policy. It allows only the page's own style, script and
