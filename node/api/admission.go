@@ -24,10 +24,11 @@ const (
 	queueTimeout = 20 * time.Second
 	// overloadPause is the delay before retrying a write that the leader refused as overloaded.
 	overloadPause = 50 * time.Millisecond
-	// If the leader is overloaded, a write of largeWriteBytes or more is retried.
+	// largeWriteBytes is the size from which Handler.submit retries a write that the leader refused as
+	// overloaded.
 	//
-	// A leader that refuses even a small write has probably lost its quorum. So a small write fails at once,
-	// to tell the client without delay.
+	// Smaller writes are not retried. If the leader has no room even for a small write, the likely cause is
+	// that it has lost its quorum and cannot commit anything. The client should learn that without delay.
 	largeWriteBytes = 16 << 10
 )
 
@@ -58,9 +59,11 @@ func (q *quota) take(ctx context.Context, bytes int64, deadline time.Time) bool 
 
 // submit passes a request to the store, and returns the reply.
 //
-// A write may have to wait for memory (see h.writes). A large write is also retried while the leader is
-// overloaded (see largeWriteBytes). Both stop at the deadline. The deadline does not cut short an attempt
-// that the store has already received.
+// A write first waits until there is room for it in the memory quota h.writes. If the leader then refuses it as
+// overloaded, submit retries it, provided that it has at least largeWriteBytes.
+//
+// The deadline limits only the wait for memory and the retrying. Once the store has received an attempt, submit
+// waits for the reply even past the deadline.
 func (h *Handler) submit(ctx context.Context, req replica.Request, deadline time.Time) replica.Reply {
 	size := int64(min(req.Command.Bytes(), limits.WritesBytesMax))
 	if size == 0 {

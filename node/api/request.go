@@ -223,7 +223,7 @@ func parseIncrement(r *http.Request, c *kv.Command) *Error {
 	return nil
 }
 
-// parseRenewal reads the body of a renewal.
+// parseRenewal parses the body of a request to renew a key's lease, such as {"revision": 7}, into c.
 func parseRenewal(r *http.Request, c *kv.Command) *Error {
 	var given struct {
 		Revision uint64 `json:"revision"`

@@ -29,8 +29,8 @@ func (s *session) advance(err *Error) {
 	case err.Code == replica.SessionExpired:
 		*s = newSession()
 	case err.Definite:
-		// Nothing to do for a definite failure. The command had no effect, so the next command reuses its
-		// number.
+		// The command certainly had no effect, so its sequence number is still unused. Leave s.seq as it is for
+		// the next command.
 	case s.known:
 		// The command is in doubt and may still be applied, so the next command needs a new number.
 		s.seq++

@@ -39,8 +39,9 @@ type Peer struct {
 	InflightEntries int     `json:"inflight_entries"`
 	InflightBytes   int     `json:"inflight_bytes"`
 	HeardMS         int64   `json:"heard_ms"` // milliseconds since the peer's last reply
-	// Refusal explains why the peer refuses connections from the leader, if the peer gave a reason. A reason
-	// always means that either the peer or the leader has lost disk data.
+	// Refusal is the error message that the peer sent when it refused a connection from the leader, if any. A
+	// peer sends such a message only when its check for lost disk data fails, for example because its own disk
+	// or the leader's was wiped.
 	Refusal string `json:"refusal,omitempty"`
 }
 

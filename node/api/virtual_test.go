@@ -245,7 +245,7 @@ func change(bytes int) kv.Event {
 }
 
 func TestUncontendedSlowWatchLastsOneMinute(t *testing.T) {
-	for bytes, reserved := range map[int]int64{pieceBytes: 0, 10 * pieceBytes: 10 * pieceBytes} {
+	for bytes, reserved := range map[int]int64{watchWriteBytes: 0, 10 * watchWriteBytes: 10 * watchWriteBytes} {
 		play(t, func(t *testing.T, p *virtualNode) {
 			p.get("/watch")
 			p.nextRequest().sendEvents(8, change(bytes))
@@ -261,7 +261,7 @@ func TestUncontendedSlowWatchLastsOneMinute(t *testing.T) {
 
 // The backlog fits only one line, whose client does not read.
 func TestWatchRequeriesAfterWaitingForQuota(t *testing.T) {
-	const unit, room = 10 * pieceBytes, 30 * pieceBytes
+	const unit, room = 10 * watchWriteBytes, 30 * watchWriteBytes
 	for says, c := range map[string]struct {
 		then func(pendingRequest)
 		held int64
@@ -300,7 +300,7 @@ func TestWatchRequeriesAfterWaitingForQuota(t *testing.T) {
 
 func TestWaitingWatchHoldsNoQuota(t *testing.T) {
 	play(t, func(t *testing.T, p *virtualNode) {
-		const unit = 10 * pieceBytes
+		const unit = 10 * watchWriteBytes
 		p.backlog.quota.TryAcquire(limits.BacklogBytesMax)
 		conn := p.get("/watch")
 		p.nextRequest().sendEvents(8, change(unit))

@@ -27,8 +27,8 @@ import (
 type backlog struct {
 	quota   *semaphore.Weighted // in bytes of keys and values
 	waiting atomic.Int64        // watches that are waiting for quota
-	// gracePeriod is how long a client has to read one line. A slower client is evicted if other watches need
-	// the memory that its line holds.
+	// gracePeriod is how long a watch's client may take to read one batch of events (one line of the streamed
+	// response). After that, we end the watch if other watches are waiting for memory.
 	gracePeriod time.Duration
 }
 
@@ -43,13 +43,12 @@ func (b *backlog) wait(ctx context.Context, bytes int64) error {
 	return b.quota.Acquire(ctx, bytes)
 }
 
-// pieceBytes is roughly how many bytes of a watch response are encoded and written at a time.
-//
-// A batch of events whose keys and values fit in one piece does not count against the watches' memory limit.
-const pieceBytes = 4 << 10
+// watchWriteBytes is roughly how many bytes of a watch's response we encode and send in one Write call. Sending
+// a large batch of events in small writes avoids holding all of its JSON in memory.
+const watchWriteBytes = 4 << 10
 
-// lineWriter writes one line of the response to a watch, that is, one Changes value in JSON. It encodes the
-// line piece by piece, as the client reads it.
+// lineWriter writes one line of the response to a watch, that is, one Changes value in JSON. It encodes a few
+// kilobytes at a time, as the client reads them.
 type lineWriter struct {
 	backlog *backlog
 
@@ -74,9 +73,11 @@ func (b *backlog) newLineWriter(events []kv.Event, reserved int64) *lineWriter {
 	return l
 }
 
-// evictIfContended is called by a timer when the client has spent a whole grace period reading this line. If
-// other watches are waiting for quota, it evicts the client: it drops the unwritten events and frees their
-// quota. Otherwise it restarts the timer.
+// evictIfContended keeps a slow client from tying up memory that other watches need. A timer calls it when the
+// client has not finished reading a batch of events within backlog.gracePeriod.
+//
+// If another watch is waiting for memory, it drops the unsent events, which ends this client's watch. Otherwise
+// it gives the client another grace period.
 func (l *lineWriter) evictIfContended() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -90,7 +91,8 @@ func (l *lineWriter) evictIfContended() {
 	}
 }
 
-// release drops the unwritten events and returns their quota.
+// release drops the events that are not written yet, and frees the memory reserved for them, so that other
+// watches can use it.
 func (l *lineWriter) release() {
 	l.events = nil
 	l.backlog.quota.Release(l.reserved)
@@ -100,10 +102,10 @@ func (l *lineWriter) release() {
 // write writes the whole line, with the given revision in its "revision" field. The result `slow` is true if
 // the client read too slowly and was evicted (see the `backlog` type). The line is then incomplete.
 func (l *lineWriter) write(to io.Writer, revision uint64) (slow bool, err error) {
-	piece := append(appendRevision([]byte{'{'}, revision), `,"events":[`...)
-	for more := true; more && err == nil; piece = piece[:0] {
-		piece, more = l.appendPiece(piece)
-		_, err = to.Write(piece)
+	buffer := append(appendRevision([]byte{'{'}, revision), `,"events":[`...)
+	for more := true; more && err == nil; buffer = buffer[:0] {
+		buffer, more = l.fillBuffer(buffer)
+		_, err = to.Write(buffer)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -114,11 +116,12 @@ func (l *lineWriter) write(to io.Writer, revision uint64) (slow bool, err error)
 	return l.slow, err
 }
 
-// appendPiece appends the next piece of the line, and reports whether another follows.
-func (l *lineWriter) appendPiece(b []byte) (piece []byte, more bool) {
+// fillBuffer encodes more of the unwritten events as JSON and appends them to b, until b holds about
+// watchWriteBytes. It reports whether the caller must call it again to get the rest.
+func (l *lineWriter) fillBuffer(b []byte) (filled []byte, more bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for !l.slow && len(b) < pieceBytes {
+	for !l.slow && len(b) < watchWriteBytes {
 		if len(l.events) == 0 {
 			l.done = true
 			return append(b, "]}\n"...), false
@@ -129,7 +132,7 @@ func (l *lineWriter) appendPiece(b []byte) (piece []byte, more bool) {
 }
 
 // appendEvent appends e to b as JSON. A long e.Value takes several calls: each call encodes up to 4 KiB
-// (pieceBytes) and leaves the rest in e.Value. The last call removes e from l.events.
+// (watchWriteBytes) and leaves the rest in e.Value. The last call removes e from l.events.
 func (l *lineWriter) appendEvent(b []byte, e *kv.Event) []byte {
 	if !l.inEvent {
 		l.inEvent = true
@@ -139,7 +142,7 @@ func (l *lineWriter) appendEvent(b []byte, e *kv.Event) []byte {
 		}
 	}
 	if e.Value != "" {
-		n := min(len(e.Value), pieceBytes)
+		n := min(len(e.Value), watchWriteBytes)
 		for n < len(e.Value) && !utf8.RuneStart(e.Value[n]) {
 			n--
 		}
@@ -164,14 +167,14 @@ func (l *lineWriter) appendEvent(b []byte, e *kv.Event) []byte {
 	return b
 }
 
-// quotaFor returns how many bytes of quota a watch must reserve to hold these events in memory. It returns 0
-// for a small batch; see pieceBytes.
+// quotaFor returns how many bytes of quota a watch must reserve to hold these events in memory. It returns 0 if
+// their keys and values total at most watchWriteBytes, so a watch never waits for quota to send a small batch.
 func quotaFor(events []kv.Event) int64 {
 	bytes := 0
 	for _, e := range events {
 		bytes += len(e.Key) + len(e.Value)
 	}
-	if bytes <= pieceBytes {
+	if bytes <= watchWriteBytes {
 		return 0
 	}
 	return min(int64(bytes), limits.BacklogBytesMax)

@@ -21,8 +21,8 @@ func TestALineIsTheJSONOfItsChanges(t *testing.T) {
 	for _, events := range [][]kv.Event{
 		{},
 		{{Key: "a", Value: "1", Revision: 7}, {Key: "b", Revision: 7, Deleted: true}, {Key: "c", Revision: 8}},
-		{{Key: "\"é\n", Value: strings.Repeat("é\x01<\\", pieceBytes), Revision: 9}, {Key: "z", Value: strings.Repeat("x", 3*pieceBytes+1), Revision: 9}},
-		{{Key: "of one piece", Value: strings.Repeat("€", pieceBytes/3), Revision: 9}},
+		{{Key: "\"é\n", Value: strings.Repeat("é\x01<\\", watchWriteBytes), Revision: 9}, {Key: "z", Value: strings.Repeat("x", 3*watchWriteBytes+1), Revision: 9}},
+		{{Key: "of one piece", Value: strings.Repeat("€", watchWriteBytes/3), Revision: 9}},
 	} {
 		want := Changes{Revision: 9, Events: []Event{}}
 		for _, e := range events {
@@ -40,12 +40,12 @@ func TestALineIsTheJSONOfItsChanges(t *testing.T) {
 }
 
 func TestLineBuffersOnePieceAndAbortsOnlyMidway(t *testing.T) {
-	for bytes, slow := range map[int]bool{pieceBytes / 2: false, 100 * pieceBytes: true} {
+	for bytes, slow := range map[int]bool{watchWriteBytes / 2: false, 100 * watchWriteBytes: true} {
 		b := newBacklog(1, time.Hour)
 		require.NoError(t, b.wait(t.Context(), 1))
 		l := b.newLineWriter([]kv.Event{change(bytes)}, 1)
-		piece, more := l.appendPiece(nil)
-		require.Less(t, len(piece), 2*pieceBytes)
+		piece, more := l.fillBuffer(nil)
+		require.Less(t, len(piece), 2*watchWriteBytes)
 		require.Equal(t, slow, more)
 		b.waiting.Add(1)
 		l.evictIfContended()

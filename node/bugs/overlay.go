@@ -105,7 +105,8 @@ func locateHunks(hunks []*gitdiff.TextFragment, source string) error {
 		if hunk.OldLines == 0 {
 			return fmt.Errorf("hunk %d (%s) has no line to recognise its place by", i+1, hunk.Header())
 		}
-		// Count every occurrence of the old lines, including occurrences that overlap.
+		// Count the places where the source contains the text that the hunk expects (its context lines and the
+		// lines that it deletes). strings.Count would miss places that overlap.
 		at, places := 0, 0
 		for from := range len(source) {
 			if strings.HasPrefix(source[from:], old) {

@@ -27,11 +27,10 @@ type joiner struct {
 	log    *slog.Logger
 }
 
-// member is a server of the running cluster that the joiner can ask to add this node. The addr field is used
-// in log messages.
+// member is a server that already belongs to the cluster. A new node sends it requests to join.
 type member struct {
 	adder
-	addr string
+	addr string // for log messages
 }
 
 const (

@@ -4,8 +4,13 @@ import "senkei/node/raft"
 
 // kind is the type of an action. An action is one step of the explored cluster, and happens at a single server.
 //
-// There is no action for losing a message, because the explorer can simply never deliver the message. No invariant
-// looks at messages in flight, so an explicit loss would only make traces longer.
+// There is no action for losing a message, because the explorer can simply never deliver the message. No
+// invariant looks at messages in flight, so an explicit loss would only make traces longer.
+//
+// There is no general "wait" action either, because the passing of time affects safety in only two ways:
+//   - A server campaigns. The timeOut action models this.
+//   - A server gives up on its leader, and so answers a Vote or PreVote of a higher term differently. The flag
+//     input.leaderTimedOut models this.
 type kind uint8
 
 const (
@@ -20,12 +25,9 @@ const (
 // input is an action to apply to one server, such as a timeout or the delivery of a particular message.
 type input struct {
 	kind kind
-	// leaderTimedOut lets one election timeout pass just before a message is delivered. A follower then gives
-	// up on its leader and may grant votes, and a leader steps down. Only `deliver` actions use this flag.
-	//
-	// The explorer needs no general "wait" action, because time affects safety in only two ways. It makes
-	// servers campaign, which the timeOut action models. And it changes their answers to a Vote or PreVote of
-	// a higher term, which this flag models.
+	// leaderTimedOut advances the receiver's clock by one election timeout just before a message is delivered.
+	// This lets the search explore a vote request that arrives after the receiver has given up on its leader.
+	// (If the receiver is the leader, it steps down.) Only `deliver` actions use this flag.
 	leaderTimedOut bool
 	// syncDisk makes this action's writes durable at once. Without it, they stay pending until a later
 	// `finish` action. The explorer sets it only if no older writes are pending.
@@ -39,9 +41,10 @@ type move struct {
 	input
 }
 
-// successors calls `visit` once for each move that is possible in w, and passes the world that the move leads
-// to. If the move fails an assertion in package raft, the `panicked` argument holds the assertion's message.
-func (x *explorer) successors(w *world, visit func(m move, to world, panicked string)) {
+// successors calls `visit` once for each move that is possible in w, and passes the cluster state that the move
+// leads to. If the move fails an assertion in package raft, the `panicked` argument holds the assertion's
+// message.
+func (x *explorer) successors(w *clusterState, visit func(m move, to clusterState, panicked string)) {
 	for i := range x.names {
 		s := x.servers.items[w.server[i]]
 		try := func(in input) {
@@ -60,10 +63,10 @@ func (x *explorer) successors(w *world, visit func(m move, to world, panicked st
 }
 
 // tryLocalActions tries the actions that involve no incoming message.
-func (x *explorer) tryLocalActions(w *world, s *server, try func(input)) {
+func (x *explorer) tryLocalActions(w *clusterState, s *server, try func(input)) {
 	if s.raft.Role() == raft.Leader {
 		try(input{kind: heartbeat})
-		if n := x.ghosts.items[w.ghost].proposed; int(n) < x.options.Entries {
+		if n := x.histories.items[w.history].proposed; int(n) < x.options.Entries {
 			try(input{kind: propose, argument: uint32(n) + 1})
 		}
 	}
@@ -78,7 +81,7 @@ func (x *explorer) tryLocalActions(w *world, s *server, try func(input)) {
 
 // tryDeliveries tries to deliver each message that was ever sent to s. This includes messages that s has
 // already received.
-func (x *explorer) tryDeliveries(w *world, s *server, try func(input)) {
+func (x *explorer) tryDeliveries(w *clusterState, s *server, try func(input)) {
 	for i := range x.names {
 		for _, n := range x.outboxes.items[w.outbox[i]] {
 			m := &x.messages.items[n]

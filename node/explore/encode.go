@@ -8,14 +8,14 @@ import (
 	"senkei/node/raft"
 )
 
-// This file encodes server states, messages and ghost states (see ghost.go) as bytes, so that the explorer
-// can intern and hash them (see table.go).
+// This file encodes server states, messages and the record of past leaders and commits (safetyHistory) as
+// bytes, so that the explorer can intern and hash them (see table.go).
 //
 // Every encoder takes a renaming, which is a permutation of the servers' names, such as swapping n1 and n2.
 // The encoder writes the new names. Two states are equivalent if and only if one of them, after some
 // renaming, has the same encoding as the other.
 //
-// The hash of a whole cluster is the sum of the hashes of its server states, messages and ghost state. Values
+// The hash of a whole cluster is the sum of the hashes of its server states, messages and safetyHistory. Values
 // of different kinds must therefore never have the same encoding, so each encoding starts with a letter that
 // identifies its kind.
 
@@ -47,7 +47,7 @@ func (x *explorer) appendServer(b []byte, s *server, r renaming) []byte {
 	return b
 }
 
-func appendGhost(b []byte, p ghostState, r renaming) []byte {
+func appendHistory(b []byte, p safetyHistory, r renaming) []byte {
 	b = append(b, 'P', p.proposed)
 	for _, leaders := range p.leaders {
 		renamed := uint8(0)

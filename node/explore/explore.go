@@ -19,7 +19,8 @@ type Options struct {
 	// PreVotes includes the pre-vote phase in the search. If PreVotes is false, a server that times out campaigns at
 	// once.
 	PreVotes bool
-	// Completed, if set, is called each time a depth is completed.
+	// Completed, if set, reports the progress of the search. It is called once all executions of one action
+	// have been checked, again after all executions of two actions, and so on.
 	Completed func(Progress)
 }
 
@@ -65,8 +66,10 @@ type Result struct {
 	// Stopped says why the search ended early: ErrStates, ErrMemory or the context's error. It is nil if the
 	// search reached the requested depth or found a violation.
 	Stopped error
-	// After an early stop, the search had expanded `Followed` of the `Waiting` new states at Progress.Depth.
-	Followed, Waiting int
+	// The next two fields say how far the search got beyond Progress.Depth. They are set only if it stopped
+	// early.
+	Followed int // how many of the states first reached at that depth have had their successors checked
+	Waiting  int // how many states were first reached at that depth in total
 }
 
 // These errors appear in Result.Stopped when a limit ends an exploration early.

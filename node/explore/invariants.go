@@ -8,14 +8,15 @@ import (
 	"senkei/node/raft"
 )
 
-// view is a world with its IDs resolved to the actual states, for the invariants to inspect.
+// view is a state of the whole cluster, in the form that the invariants inspect. It points directly to each
+// server's state, whereas the compact clusterState type holds only indices into tables.
 type view struct {
 	servers []*server
-	ghost   *ghostState
+	history *safetyHistory
 }
 
-// invariants lists the properties that must hold in every world (Figure 3 of the Raft paper). Each check function
-// returns a description of the violation, or "" if the property holds.
+// invariants lists the properties that must hold in every state of the cluster (Figure 3 of the Raft paper).
+// Each check function returns a description of the violation, or "" if the property holds.
 var invariants = []struct {
 	name  string
 	check func(view) string
@@ -28,8 +29,8 @@ var invariants = []struct {
 
 // check tests w against each invariant in turn. It returns the name of the first violated invariant and a
 // description of the violation. If all invariants hold, both results are empty.
-func (x *explorer) check(w *world) (name, text string) {
-	x.view.ghost = &x.ghosts.items[w.ghost]
+func (x *explorer) check(w *clusterState) (name, text string) {
+	x.view.history = &x.histories.items[w.history]
 	for i := range x.names {
 		x.view.servers[i] = x.servers.items[w.server[i]]
 	}
@@ -43,7 +44,7 @@ func (x *explorer) check(w *world) (name, text string) {
 
 // electionSafety checks that at most one server ever leads any given term.
 func electionSafety(v view) string {
-	for term, leaders := range v.ghost.leaders {
+	for term, leaders := range v.history.leaders {
 		if leaders&(leaders-1) != 0 {
 			first, second := bits.TrailingZeros8(leaders), bits.TrailingZeros8(leaders&(leaders-1))
 			return fmt.Sprintf("%s and %s both led term %d", allNames[first], allNames[second], term)
@@ -84,7 +85,7 @@ func leaderCompleteness(v view) string {
 		if s.raft.Role() != raft.Leader {
 			continue
 		}
-		for i, c := range v.ghost.committed {
+		for i, c := range v.history.committed {
 			if c.commitTerm <= s.raft.Term() && (i >= len(s.log) || !sameEntry(s.log[i], c.Entry)) {
 				return fmt.Sprintf("%s leads term %d without the entry %d/%d, which was committed in term %d",
 					s.id, s.raft.Term(), c.Index, c.Term, c.commitTerm)
@@ -98,13 +99,13 @@ func leaderCompleteness(v view) string {
 func stateMachineSafety(v view) string {
 	for _, s := range v.servers {
 		for i, e := range s.log[:s.raft.Commit()] {
-			if c := v.ghost.committed[i]; !sameEntry(e, c.Entry) {
+			if c := v.history.committed[i]; !sameEntry(e, c.Entry) {
 				return fmt.Sprintf("%s takes the entry %d/%d for committed, but %d/%d was", s.id, e.Index, e.Term,
 					c.Index, c.Term)
 			}
 		}
 		for i, e := range s.applied {
-			if i >= len(v.ghost.committed) || !sameEntry(e, v.ghost.committed[i].Entry) {
+			if i >= len(v.history.committed) || !sameEntry(e, v.history.committed[i].Entry) {
 				return fmt.Sprintf("%s has applied the entry %d/%d, which was not what was committed", s.id, e.Index,
 					e.Term)
 			}

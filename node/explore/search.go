@@ -15,10 +15,10 @@ type explorer struct {
 	configuration raft.Configuration
 	renamings     []renaming // all permutations; the first is the identity
 
-	servers  table[*server]
-	messages table[raft.Message]
-	outboxes table[[]uint32] // each is a list of message IDs, ascending
-	ghosts   table[ghostState]
+	servers   table[*server]
+	messages  table[raft.Message]
+	outboxes  table[[]uint32] // each is a list of message IDs, ascending
+	histories table[safetyHistory]
 
 	// outcomes caches the result of an input, which depends only on the input and the server's state.
 	outcomes map[outcomeKey]outcome
@@ -26,8 +26,8 @@ type explorer struct {
 
 	states      stateList // in the order found; states at the last depth are not stored
 	visited     fingerprintSet
-	key         func(*world) uint64 // a world's key in x.visited; x.canonical, unless a test replaces it
-	view        view                // the world being checked
+	key         func(*clusterState) uint64 // a state's key in x.visited; x.canonical, except in tests
+	view        view                       // the state being checked
 	transitions int
 }
 
@@ -39,9 +39,10 @@ type faultHooks struct {
 	deliver func(*server, raft.Message) raft.Message // edits a message before its delivery
 }
 
-// stateNode is a node of the search tree: a world, with the parent state and the move that first led to it.
+// stateNode is a cluster state that the search has found, together with how the search first got there: the
+// previous state, and the move made from it. Following the parents gives the trace of a violation.
 type stateNode struct {
-	world
+	clusterState
 	parent uint32 // index in explorer.states
 	move   move
 }
@@ -71,7 +72,7 @@ func newExplorer(o Options, d faultHooks) *explorer {
 	x := &explorer{
 		options: o, hooks: d, names: allNames[:o.Nodes], renamings: all,
 		servers: newTable[*server](len(all)), messages: newTable[raft.Message](len(all)),
-		outboxes: newTable[[]uint32](len(all)), ghosts: newTable[ghostState](len(all)),
+		outboxes: newTable[[]uint32](len(all)), histories: newTable[safetyHistory](len(all)),
 		outcomes: map[outcomeKey]outcome{}, unions: map[[2]uint32]uint32{},
 		view: view{servers: make([]*server, o.Nodes)},
 	}
@@ -86,8 +87,8 @@ func newExplorer(o Options, d faultHooks) *explorer {
 
 // run expands the states in order of discovery, so each state is first reached by a shortest path.
 func (x *explorer) run(ctx context.Context) (r Result) {
-	x.states.add(stateNode{world: x.initialWorld()})
-	x.visited.add(x.key(&x.states.at(0).world))
+	x.states.add(stateNode{clusterState: x.initialState()})
+	x.visited.add(x.key(&x.states.at(0).clusterState))
 	for begin := 0; r.Depth < x.options.Depth && !r.Exhausted; {
 		end := x.states.count
 		for at := begin; at < end && r.Violation == nil; at++ {
@@ -136,8 +137,8 @@ func (x *explorer) bytes() int {
 	const serverBytes, otherBytes, mapBytes = 2000, 200, 100 // rough sizes, excluding the description
 	live := len(x.states.blocks)*blockStates*int(unsafe.Sizeof(stateNode{})) + 8*len(x.visited.slots) +
 		x.servers.bytes + len(x.servers.items)*serverBytes +
-		x.messages.bytes + x.outboxes.bytes + x.ghosts.bytes +
-		(len(x.messages.items)+len(x.outboxes.items)+len(x.ghosts.items))*otherBytes +
+		x.messages.bytes + x.outboxes.bytes + x.histories.bytes +
+		(len(x.messages.items)+len(x.outboxes.items)+len(x.histories.items))*otherBytes +
 		(len(x.outcomes)+len(x.unions))*mapBytes
 	return 2 * live
 }
@@ -146,8 +147,8 @@ func (x *explorer) bytes() int {
 // first violation of an invariant. If `keep` is true, it stores the new states for later expansion. The
 // caller passes false at the last depth, whose states are never expanded.
 func (x *explorer) expand(at int, keep bool) (broken *Violation) {
-	from := &x.states.at(at).world
-	x.successors(from, func(m move, to world, panicked string) {
+	from := &x.states.at(at).clusterState
+	x.successors(from, func(m move, to clusterState, panicked string) {
 		switch {
 		case broken != nil:
 			return

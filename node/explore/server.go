@@ -41,8 +41,10 @@ type write struct {
 
 // These are the Raft timing settings of every explored server.
 //
-// Raft's election timer fires at random, here after 1 to 2 hours. The explorer waits only for whole hours, so
-// the random part makes no difference, and is left out of a server's encoded state.
+// The values are extreme in order to make the random part of Raft's election timer irrelevant. The timer fires
+// between 1 and 2 hours after it was reset, and the explorer jumps ahead only by whole hours. It never looks at
+// a moment in between, so a timer of 70 minutes and one of 110 minutes behave alike. A server's encoded state
+// can therefore leave out the random part.
 //
 // Heartbeats move the clock too, but by just 1 ns each, so they never add up to an election timeout.
 const (
@@ -121,27 +123,26 @@ func (x *explorer) act(s *server, in input) (e effect) {
 	return e
 }
 
-// wait advances the server's clock by d, without letting the disk count as stalled.
-//
-// The search does not need stalls. A stall only makes a leader step down, and losing the quorum has the same
-// effect.
+// wait advances the server's clock by d, and fires the timers that are then due.
 func (s *server) wait(d time.Duration) {
 	s.now += d
-	// Restart the Raft core's stall timer. This makes nothing durable.
+	// If a disk write stays pending for several election timeouts, package raft concludes that the disk hangs,
+	// and a leader steps down. We need not explore that case, because a leader that loses its quorum steps down
+	// in the same way. Every call of Persisted counts as a sign of life from the disk, so call it with
+	// arguments that make nothing durable.
 	s.raft.Persisted(0, 0, nil)
 	s.raft.Tick(s.now)
 }
 
 // timeOut advances the clock until s campaigns. If s is the leader, it first loses its quorum and steps down.
-//
-// Unless Options.PreVotes is set, s wins its pre-vote at once, which saves two message deliveries. The search
-// still sees every possible election, because a pre-vote can only prevent one (thesis §9.6). It misses just
-// one case: a server that learns a newer term from a refused pre-vote.
 func (x *explorer) timeOut(s *server) {
 	if s.raft.Role() == raft.Leader {
 		s.wait(electionTimeout)
 	}
 	s.wait(2 * electionTimeout)
+	// Unless Options.PreVotes is set, let s win its pre-vote at once, which saves two message deliveries. This
+	// hides no election, because a pre-vote can only stop an election from starting (thesis §9.6). The shortcut
+	// does hide one other event: a server learning of a newer term from a refused pre-vote.
 	for _, id := range x.names {
 		if !x.options.PreVotes && id != s.id && s.raft.Role() == raft.PreCandidate {
 			s.raft.Step(raft.Message{Type: raft.PreVoteReply, From: id, To: s.id, Term: s.raft.Term() + 1})
@@ -172,13 +173,13 @@ func (x *explorer) handleReady(e *effect) {
 	s.applied = append(slices.Clip(s.applied), rd.Committed...)
 }
 
-// holdBack delays messages until the newest pending write finishes. It skips a message that is already
-// waiting for some write. A second copy would add nothing, because the explorer can deliver any sent message
-// repeatedly.
+// holdBack queues messages to be sent when the newest pending disk write finishes.
 func (s *server) holdBack(messages []uint32) {
 	s.writes = slices.Clone(s.writes)
 	last := &s.writes[len(s.writes)-1]
 	for _, m := range messages {
+		// If an identical message is queued already, do not queue it again. Sending it once is enough, because
+		// the explorer can deliver any sent message repeatedly.
 		if !slices.ContainsFunc(s.writes, func(w write) bool { return slices.Contains(w.afterPersist, m) }) {
 			last.afterPersist = append(slices.Clip(last.afterPersist), m)
 		}

@@ -10,7 +10,7 @@ import (
 
 // voter returns a server that has granted a vote which its disk has not finished writing.
 func voter(t *testing.T, x *explorer) effect {
-	w := x.initialWorld()
+	w := x.initialState()
 	vote := raft.Message{Type: raft.Vote, From: "n1", To: "n2", Term: 1}
 	e := x.act(x.servers.items[w.server[1]], input{kind: deliver, argument: x.internMessages([]raft.Message{vote})[0]})
 	require.Len(t, e.next.writes, 1)
@@ -31,7 +31,7 @@ func TestVoteIsSentOnceDurable(t *testing.T) {
 
 func TestSyncDiskEqualsSeparateFinish(t *testing.T) {
 	x := newExplorer(Options{Nodes: 3}, faultHooks{})
-	w := x.initialWorld()
+	w := x.initialState()
 	slow := voter(t, x)
 	finished := x.act(slow.next, input{kind: finish})
 	prompt := x.act(x.servers.items[w.server[1]], input{kind: deliver, syncDisk: true})
@@ -41,7 +41,7 @@ func TestSyncDiskEqualsSeparateFinish(t *testing.T) {
 
 func TestACrashLosesWhatTheDiskHasNotFinished(t *testing.T) {
 	x := newExplorer(Options{Nodes: 3}, faultHooks{})
-	fresh := x.servers.items[x.initialWorld().server[1]]
+	fresh := x.servers.items[x.initialState().server[1]]
 	e := voter(t, x)
 	crashed := x.act(e.next, input{kind: crash})
 	require.Equal(t, x.internServer(fresh), x.internServer(crashed.next))
@@ -54,7 +54,7 @@ func TestACrashLosesWhatTheDiskHasNotFinished(t *testing.T) {
 func TestActionDoesNotMutateServer(t *testing.T) {
 	x := newExplorer(Options{Depth: 1, Nodes: 3, Terms: 3, Entries: 3, PreVotes: true}, faultHooks{})
 	for seed := range uint64(20) {
-		walk(x, seed, 100, func(from world, m move, _ world) {
+		walk(x, seed, 100, func(from clusterState, m move, _ clusterState) {
 			s := x.servers.items[from.server[m.server]]
 			require.Equal(t, from.server[m.server], x.internServer(s))
 		})

@@ -22,7 +22,7 @@ func TestSymmetryLosesNoState(t *testing.T) {
 		orbits := map[uint64]int{} // by canonical fingerprint: how many states it stands for
 		x := newExplorer(o, faultHooks{})
 		sums := make([]uint64, len(x.renamings))
-		x.key = func(w *world) uint64 {
+		x.key = func(w *clusterState) uint64 {
 			x.fingerprints(w, sums)
 			plain := sums[0]
 			slices.Sort(sums)
@@ -43,24 +43,24 @@ func TestSymmetryLosesNoState(t *testing.T) {
 
 // walk follows random actions that change something, seldom crashes and time-outs, and calls
 // each with every one.
-func walk(x *explorer, seed uint64, actions int, each func(from world, m move, to world)) {
+func walk(x *explorer, seed uint64, actions int, each func(from clusterState, m move, to clusterState)) {
 	random := rand.New(rand.NewPCG(seed, 1))
-	w := x.initialWorld()
+	w := x.initialState()
 	for range actions {
 		var moves []move
-		var worlds []world
+		var states []clusterState
 		quiet := random.IntN(20) > 0
-		x.successors(&w, func(m move, to world, _ string) {
+		x.successors(&w, func(m move, to clusterState, _ string) {
 			if to != w && !(quiet && len(moves) > 0 && (m.kind == crash || m.kind == timeOut)) {
-				moves, worlds = append(moves, m), append(worlds, to)
+				moves, states = append(moves, m), append(states, to)
 			}
 		})
 		if len(moves) == 0 {
 			return
 		}
 		i := random.IntN(len(moves))
-		each(w, moves[i], worlds[i])
-		w = worlds[i]
+		each(w, moves[i], states[i])
+		w = states[i]
 	}
 }
 
@@ -68,7 +68,7 @@ func TestLeaderTimeoutDoesNotStartCampaign(t *testing.T) {
 	x := newExplorer(Options{Depth: 1, Nodes: 3, Terms: 6, Entries: 2, PreVotes: true}, faultHooks{})
 	late := 0
 	for seed := range uint64(40) {
-		walk(x, seed, 100, func(from world, m move, to world) {
+		walk(x, seed, 100, func(from clusterState, m move, to clusterState) {
 			if m.leaderTimedOut {
 				late++
 				before, after := x.servers.items[from.server[m.server]], x.servers.items[to.server[m.server]]
@@ -85,10 +85,10 @@ func TestInvariantsHoldOnLongRandomWalks(t *testing.T) {
 	x := newExplorer(Options{Depth: 1, Nodes: 3, Terms: 6, Entries: 9}, faultHooks{})
 	commits := 0
 	for seed := range uint64(20) {
-		walk(x, seed, 200, func(_ world, m move, to world) {
+		walk(x, seed, 200, func(_ clusterState, m move, to clusterState) {
 			name, text := x.check(&to)
 			require.Empty(t, text, "%s, seed %d", name, seed)
-			commits = max(commits, len(x.ghosts.items[to.ghost].committed))
+			commits = max(commits, len(x.histories.items[to.history].committed))
 		})
 	}
 	require.Greater(t, commits, 4)

@@ -11,8 +11,9 @@ import (
 type table[T any] struct {
 	numbers map[string]uint32 // each item's ID, by description
 	items   []T
-	// hashes has one row per item and one column per renaming, which is a permutation of the servers' names. Each cell
-	// is the hash of the item's description under that renaming.
+	// hashes lets the search recognize states that differ only in the servers' names. For each element of
+	// `items`, it holds a row with one hash per permutation of the names: the hash that the element would have
+	// if the servers were renamed in that way.
 	hashes []uint64
 	row    int // length of one row of `hashes`
 	buffer []byte
@@ -29,8 +30,10 @@ func (t *table[T]) hash(number uint32) []uint64 {
 
 // intern returns the item's ID, and adds the item to the table if it is new.
 //
-// The `describe` callback must append the item's encoding to a buffer, with the servers' names permuted by
-// the given renaming. The first renaming must be the identity.
+// For a new item, intern also computes one hash per permutation of the servers' names. The search uses these
+// hashes to recognize states that differ only in names. `renamings` lists the permutations, starting with the
+// identity. The `describe` callback must append the item's encoding to a buffer, with the given permutation
+// applied.
 func (t *table[T]) intern(item T, renamings []renaming, describe func([]byte, renaming) []byte) uint32 {
 	t.buffer = describe(t.buffer[:0], renamings[0])
 	if n, known := t.numbers[string(t.buffer)]; known {
@@ -44,8 +47,11 @@ func (t *table[T]) intern(item T, renamings []renaming, describe func([]byte, re
 	return n
 }
 
-// add appends an item to the table and returns its ID. The caller must first put the item's encoding in
-// t.buffer. Afterwards it must fill in the item's hashes, which start at zero.
+// add appends an item to the table and returns its ID. t.buffer must hold the item's encoding, which becomes
+// the key for looking the item up.
+//
+// add also reserves zeroed space for the item's hashes, one per permutation of the servers' names. The caller
+// must fill them in through t.hash.
 func (t *table[T]) add(item T) uint32 {
 	n := uint32(len(t.items))
 	t.numbers[string(t.buffer)] = n

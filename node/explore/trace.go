@@ -19,7 +19,7 @@ func (x *explorer) violation(at int, last move, invariant, text string) *Violati
 		f := x.states.at(at)
 		moves, at = append(moves, f.move), int(f.parent)
 	}
-	v, w := &Violation{Invariant: invariant, Text: text}, x.states.at(0).world
+	v, w := &Violation{Invariant: invariant, Text: text}, x.states.at(0).clusterState
 	for _, m := range slices.Backward(moves) {
 		e := x.act(x.servers.items[w.server[m.server]], m.input)
 		v.Trace = append(v.Trace, x.describeMove(m)+describeNotes(e.notes))
@@ -58,7 +58,8 @@ func (x *explorer) describeMove(m move) string {
 	return text
 }
 
-// describeNotes formats the notes that the core emitted during a move.
+// describeNotes formats the log messages that a Raft server emitted during one action, as a suffix for that
+// action's line in a trace. It returns "" if there are none.
 func describeNotes(notes []raft.Note) string {
 	var parts []string
 	for _, n := range notes {

@@ -26,7 +26,7 @@ type ItemRecord struct {
 	Item Item   `cbor:"2,keyasint"`
 }
 
-// SessionRecord is a client with its session.
+// SessionRecord pairs the name of a client with the session that the store keeps for that client.
 type SessionRecord struct {
 	Client  string  `cbor:"1,keyasint"`
 	Session Session `cbor:"2,keyasint"`

@@ -92,15 +92,13 @@ type Command struct {
 type Generation uint64
 
 const (
-	// BeforeLeases is the oldest command format. Pre-release builds use it. We recognize them by their
-	// handshake, which names neither a format nor a disk.
+	// BeforeLeases is the oldest command format, which has no leases on keys. Pre-release builds use it.
 	BeforeLeases Generation = iota + 1
 	// WithLeases adds the field Command.Lease and the operations Renew and Expire.
 	//
-	// Senkei's first release uses this format. We recognize that release by its handshake, which names a disk
-	// but no format.
+	// Senkei's first release uses this format.
 	WithLeases
-	// Newest is the latest generation that this version of the code can read.
+	// Newest is the latest command format that this version of the code can read.
 	Newest = WithLeases
 )
 

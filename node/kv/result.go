@@ -69,9 +69,11 @@ type Result struct {
 	// Value depends on the operation. After a read, or a CompareAndSet whose comparison failed, it is the
 	// key's value. After Increment it is the sum.
 	Value string `cbor:"2,keyasint,omitempty"`
-	// Found depends on the operation. After a read, or a CompareAndSet whose comparison failed, it reports
-	// whether the key exists. After Delete, it reports whether the key existed. After Renew or Expire, it
-	// reports whether the lease was renewed or the key was removed.
+	// The meaning of Found depends on the operation:
+	//   - A read, or a CompareAndSet whose comparison failed: the key exists.
+	//   - Delete: the key existed.
+	//   - Renew: the lease was renewed.
+	//   - Expire: the key was removed.
 	Found   bool `cbor:"3,keyasint,omitempty"`
 	Swapped bool `cbor:"4,keyasint,omitempty"` // whether CompareAndSet stored the value
 	// Revision is a log index. Which one depends on the request:

@@ -21,8 +21,9 @@ type Finding struct {
 	// `Unknown` is set if the finding does not prove that the solution is wrong, for example because a script
 	// timed out.
 	Unknown bool
-	// `Differs` is set if the student's code and the real code behaved differently in a script. That may be
-	// harmless, so `Unknown` is set too. Run the simulator to find out.
+	// `Differs` is set if the student's code behaved differently from Senkei's own in one of the lab's test
+	// scripts. A correct solution may do that too, so Unknown is also set. To find out whether the solution is
+	// correct, the student should run it in the simulator.
 	Differs bool
 	Text    string // what happened, in several lines
 	See     string // the script or test package, relative to the source root; may be empty
@@ -99,10 +100,11 @@ func (w Work) runScript(ctx context.Context, program, name string) (string, *Fin
 	}
 	rule := ruleOf(string(text))
 	output, failed := w.run(ctx, program, dir, "-test.run=^TestInteractions$", "-rewrite", "-print-steps")
-	differences := compare(string(text), traceOf(output))
-	broken := slices.IndexFunc(differences, func(d difference) bool { return d.breaksRule(name) })
-	// A failed script does not always mean wrong code: a correct solution may just send different messages.
-	// So when the traces differ, we count the failure only for a broken rule, a timeout, or a fatal error
+	differences := compare(string(text), extractTraces(output))
+	broken := slices.IndexFunc(differences, func(d difference) bool { return d.isKnownMistake(name) })
+	// Decide whether to blame the student if the test script failed. The script was written for Senkei's own
+	// code, so it can fail just because a correct solution sends different messages. If the student's output
+	// differs from the expected output, we therefore count only a known mistake, a timeout, or a fatal error
 	// such as a panic.
 	failureCounts := len(differences) == 0 || broken >= 0 || errors.Is(failed,
 		errTimeout) || fatalFailure.MatchString(output)
@@ -128,7 +130,7 @@ func (w Work) runScript(ctx context.Context, program, name string) (string, *Fin
 func (d difference) explain(rule string) string {
 	text := d.context(rule) +
 		fmt.Sprintf("must give  %s\nand gives  %s", cmp.Or(d.wanted, "(nothing)"), cmp.Or(d.found, "(nothing)"))
-	if says := d.meaning(); says != "" {
+	if says := d.usualCause(); says != "" {
 		return strings.ToUpper(says[:1]) + says[1:] + ".\n" + text
 	}
 	return text
@@ -141,8 +143,11 @@ func (d difference) describe(rule string) string {
 		fmt.Sprintf("real code  %s\nyour code  %s", cmp.Or(d.wanted, "(nothing)"), cmp.Or(d.found, "(nothing)"))
 }
 
-// This method formats the script step where the traces differ: its comment, then its commands. The rule is
-// printed elsewhere, so a comment that equals `rule` is left out.
+// The `context` method shows the student where in the test script the outputs differ. It returns the comment
+// and the commands of that step.
+//
+// `rule` is the sentence that says what the whole script checks. It is printed separately, so the step's
+// comment is left out if it is the same sentence.
 func (d difference) context(rule string) string {
 	var text strings.Builder
 	if d.comment != "" && d.comment != rule {

@@ -22,14 +22,14 @@ func root(t *testing.T) string {
 	return dir
 }
 
-func TestEveryAssertionBelongsToAScriptOfALab(t *testing.T) {
+func TestEveryKnownMistakeBelongsToAScriptOfALab(t *testing.T) {
 	all, err := All()
 	require.NoError(t, err)
 	scripts := []string{""}
 	for _, lab := range all {
 		scripts = append(scripts, lab.Scripts...)
 	}
-	for _, a := range assertions {
+	for _, a := range knownMistakes {
 		require.Contains(t, scripts, a.script)
 		require.NotPanics(t, func() { re(a.wanted + "|" + a.found) })
 	}

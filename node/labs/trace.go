@@ -45,9 +45,12 @@ func parseScript(script string) []step {
 // with the -print-steps flag.
 var printedStep = regexp.MustCompile(`(?ms)^<step>\n(.*?)</step>$`)
 
-// traceOf extracts each step's trace from a test's output, and returns the traces in script format. We use
-// the output because a failing test does not save its traces to the script file.
-func traceOf(output string) string {
+// extractTraces recovers what the servers did at each step of a Raft test script, from the output of the test
+// binary. It returns these traces in the syntax of a script file, so that parseScript can read them.
+//
+// A passing test also saves the traces to the script file, but a failing test does not, so we cannot read them
+// from there.
+func extractTraces(output string) string {
 	var script strings.Builder
 	for _, found := range printedStep.FindAllStringSubmatch(output, -1) {
 		script.WriteString("----\n" + found[1] + "\n")
@@ -68,8 +71,8 @@ func ruleOf(script string) string {
 // comparison, because a solution need not log the same messages.
 var noteLine = regexp.MustCompile(`^ *\S+ [^:>]+ \(term \d+(, .*)?\)$`)
 
-// difference describes the first line of a script step at which the student's trace differs from the real
-// code's trace.
+// difference records that the student's code and Senkei's own code printed different traces for one step of a
+// test script. It holds the first pair of trace lines that do not match.
 type difference struct {
 	step
 	wanted, found string // the real code's line and the student's line; empty if that trace has ended
@@ -140,12 +143,12 @@ func lineAt(lines []string, i int) string {
 	return ""
 }
 
-// meanings lists common differences between the real code's trace and the student's trace, each with its
-// usual cause. In each entry, the pattern `wanted` is for the real code's line, and `found` is for the
-// student's line. The first entry that matches both lines applies.
-var meanings = []struct {
-	wanted, found *regexp.Regexp
-	says          string
+// usualCauses helps to tell a student why their code printed a different trace line than Senkei's own code. The
+// first entry whose patterns match both lines gives the explanation.
+var usualCauses = []struct {
+	wanted *regexp.Regexp // matches the line from Senkei's own code
+	found  *regexp.Regexp // matches the student's line
+	says   string         // the explanation
 }{
 	{re(`VoteReply .* refused`), re(`VoteReply .* granted`), "a vote was granted that must be refused"},
 	{re(`VoteReply .* refused`), re(`(persists|writes) .*vote`),
@@ -168,10 +171,10 @@ var meanings = []struct {
 
 func re(pattern string) *regexp.Regexp { return regexp.MustCompile(pattern) }
 
-// meaning returns the usual cause of the difference, from the `meanings` table. It returns "" if no entry
-// matches.
-func (d difference) meaning() string {
-	for _, m := range meanings {
+// usualCause returns the likely reason for the difference, from the usualCauses table. It returns "" if no
+// entry matches.
+func (d difference) usualCause() string {
+	for _, m := range usualCauses {
 		if m.wanted.MatchString(d.wanted) && m.found.MatchString(d.found) {
 			return m.says
 		}

@@ -44,8 +44,9 @@ const (
 	// WritesBytesMax bounds the total size of the keys and values in a node's pending writes (submitted but
 	// not yet answered). A single larger write is allowed, but only while no other write is pending.
 	//
-	// The bound is far below UncommittedBytesMax because it applies per node. Five nodes can have 5 MiB
-	// pending, and even a slow cluster must commit that within the request timeout.
+	// The bound is small because every node has its own allowance, and all their writes end up at one leader.
+	// Five nodes can have 5 MiB pending together, which is all that the leader accepts (UncommittedBytesMax).
+	// Even a slow cluster must commit that much within the request timeout.
 	WritesBytesMax = 1 << 20
 	// QueuedRequestsMax bounds the number of requests in each of two queues: the requests that wait because of
 	// BodiesBytesMax, and those that wait because of WritesBytesMax.
@@ -126,7 +127,8 @@ const (
 	// ChunkBytesMax bounds the total size of the records in one snapshot chunk. A single larger record gets a chunk of
 	// its own. Every server must use the same value, because it decides where chunks end.
 	ChunkBytesMax = 256 << 10
-	// EncodedChunkBytesMax bounds the size of an encoded snapshot chunk. It leaves room for ChunkBytesMax of records,
-	// for the longest single record, and for the overhead of the encoding.
+	// EncodedChunkBytesMax bounds the size of an encoded snapshot chunk. It is the sum of three allowances: one
+	// for the largest single record (ResultBytesMax), one for the records of an ordinary chunk (ChunkBytesMax),
+	// and 512 KiB for the overhead of the encoding.
 	EncodedChunkBytesMax = ResultBytesMax + ChunkBytesMax + 512<<10
 )

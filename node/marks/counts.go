@@ -2,18 +2,19 @@ package marks
 
 import "slices"
 
-// Counts records how often each mark was hit. It is not safe for concurrent use.
+// Counts records how often a node has run into each of the rare situations that tests should cover (see
+// [Mark]). It is not safe for concurrent use.
 type Counts [count]uint64
 
-// Hit counts a mark. It does nothing if c is nil.
+// Hit records, for test coverage, that the rare situation m has just occurred. It does nothing if c is nil.
 func (c *Counts) Hit(m Mark) {
 	if c != nil {
 		c[m]++
 	}
 }
 
-// HitIf counts a mark if cond is true. It saves the caller an if statement that would exist only for the
-// mark.
+// HitIf records, for test coverage, that the rare situation m has occurred, but only if cond is true. It saves
+// the caller an if statement that would exist only to measure coverage.
 func (c *Counts) HitIf(cond bool, m Mark) {
 	if cond {
 		c.Hit(m)

@@ -4,8 +4,10 @@ package marks
 // change between builds, but its name is stable.
 type Mark uint8
 
-// The marks are grouped by part of the protocol. To add a mark, describe its situation here in a one-line comment, add
-// its name to names.go, and hit the mark at exactly one place in the node's sources. Tests check all three.
+// Each constant below names a rare situation that tests should reach. They are grouped by part of the protocol.
+//
+// To add one, declare it here with a one-line comment, add its name to names.go, and pass it to Counts.Hit or
+// Counts.HitIf at exactly one place in the node's sources. Tests check all three.
 const (
 	// Elections.
 
@@ -50,7 +52,7 @@ const (
 	AppendRepeated
 	// AppendOverlapsBase: an Append starts with entries that this server has already compacted. It must skip them.
 	AppendOverlapsBase
-	// CommitLimited: a follower holds entries that may differ from the leader's. It must not commit them.
+	// CommitLimited: a follower commits less than the leader has, as its later entries may differ from the leader's.
 	CommitLimited
 	// OldTermNotCounted: a majority holds an entry of an older term. That alone must not commit the entry (Figure 8).
 	OldTermNotCounted
@@ -58,20 +60,20 @@ const (
 	RefusalStale
 	// ReplyOfOldTerm: a leader received a reply from an earlier term. The reply must be ignored.
 	ReplyOfOldTerm
-	// ForgottenMatch: a follower acknowledged entries in an old term. It may have lost them since.
+	// ForgottenMatch: a leader must ignore an acknowledgement from an old term, as the entries may be gone by now.
 	ForgottenMatch
 
 	// Disk writes, and the checks that make a leader step down.
 
-	// WritesOverlapped: two disk writes are pending. A message that waits for the second must not go early.
+	// WritesOverlapped: two disk writes are pending. A reply that depends on the second must wait until both finish.
 	WritesOverlapped
-	// AfterPersistWaited: a message waits for an earlier disk write, in case it acknowledges that data.
+	// AfterPersistWaited: a reply needs no new disk write, but must wait for an earlier write that is still pending.
 	AfterPersistWaited
 	// CommittedBeforeOwnDisk: the leader committed an entry that is durable on followers, but not yet on its own disk.
 	CommittedBeforeOwnDisk
 	// ApplyWaitedForDisk: committed entries are not on the local disk yet. They must not be applied until they are.
 	ApplyWaitedForDisk
-	// WriteOutlived: a write ends after its entries were replaced. The new entries are not durable yet.
+	// WriteOutlived: log entries were replaced while being written to disk. Their replacements are not durable yet.
 	WriteOutlived
 	// DiskStalled: a leader steps down because its disk hangs, which keeps it from answering clients.
 	DiskStalled
@@ -164,7 +166,7 @@ const (
 	ForwardRefused
 	// ForwardRepeated: a forwarded request arrived twice. The second copy must be dropped.
 	ForwardRepeated
-	// ForwardOutlived: this server might have run a forwarded request before it restarted.
+	// ForwardOutlived: a forwarded request may have run before this server restarted, so it must not be run now.
 	ForwardOutlived
 	// LeaderLost: the leader changed while a write was in progress. The write may or may not take effect.
 	LeaderLost

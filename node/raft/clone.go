@@ -52,8 +52,10 @@ func clonePointer[T any](p *T) *T {
 // that the caller can compare states that differ only in names.
 //
 // The encoding leaves out two things:
-//   - Timers, except for the result of HeardLeaderRecently. So the caller must advance time in a way that
-//     does not depend on how long a server has already waited for its leader, followers or disk.
+//   - Timers, except for the result of HeardLeaderRecently. A follower that has waited 1 ms for its leader has
+//     the same encoding as one that has waited 100 ms. So the caller must advance time only in ways that affect
+//     both alike, such as a jump so long that both time out. The same goes for a leader's wait for its
+//     followers or its disk.
 //   - Flow control windows, which matter only with thousands of entries.
 //
 // Call AppendState only right after Ready. It supports only elections and replication: the server must never

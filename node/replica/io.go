@@ -18,7 +18,8 @@ import (
 // A restart is not an Input. To restart a replica, call New with the disk contents that survived.
 type Input interface{ input() }
 
-// Tick runs the timers up to the time passed to Step. Drivers tick several times per heartbeat interval.
+// A Tick input makes the replica fire the timers that are due at the current time, which is the `now` argument
+// of Step. The caller of Step should supply a Tick several times per heartbeat interval.
 type Tick struct{}
 
 // Received is a message from a peer. Data holds the bytes of the peer's Send effect.
@@ -94,8 +95,8 @@ type Transfer struct {
 // writes.
 type Persisted struct{ Token uint64 }
 
-// A Knows input tells the replica the newest command format that another server can decode. The default is
-// kv.WithLeases, the format of Senkei's first release.
+// Knows is an input that announces the newest command format that another server can decode. Until the replica
+// gets this input for a server, it assumes kv.WithLeases, the format of Senkei's first release.
 type Knows struct {
 	Server   raft.ID
 	Commands kv.Generation

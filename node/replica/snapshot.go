@@ -52,6 +52,7 @@ func (r *Replica) install(in *raft.Install) {
 	}
 	store, err := r.incoming.Store(in.Meta.Index, r.cfg.Bounds.Sessions)
 	if err != nil {
+		// The received snapshot does not form a valid store. There is no way to recover, so stop the process.
 		// The core has already dropped the old state's log, and the new state is corrupt.
 		panic(fmt.Sprintf("replica: the snapshot of %d: %v", in.Meta.Index, err))
 	}

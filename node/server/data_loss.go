@@ -84,8 +84,9 @@ func (d *Disks) write() error {
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
-// recordPeer stores the name of a peer's disk on first contact. On later contacts, it returns an error if the name has
-// changed.
+// recordPeer detects that a peer's disk was wiped or replaced. `name` is the random identifier that the peer
+// generated when it created its data directory. recordPeer saves the identifier on first contact, and returns
+// an error if the peer later presents a different one.
 func (d *Disks) recordPeer(id raft.ID, name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -106,13 +107,14 @@ func (d *Disks) recordPeer(id raft.ID, name string) error {
 	}
 }
 
-// memoryFor returns the transport.Memory to send in the handshake with a peer. The Memory holds:
-//   - the newest command format that this server can read;
-//   - the name of this server's disk, and the name recorded for the peer's disk;
-//   - on a leader, its term and the last index that the peer has acknowledged.
+// handshakeFor returns the information that this server sends in its handshake when it connects to a peer.
 //
-// The peer uses the last two items to check for lost data (see checkMemory).
-func (s *Server) memoryFor(peer raft.ID) transport.Memory {
+// Most of it lets the peer detect lost disk data (see checkHandshake): the random identifier of our data
+// directory, and the identifier that we have on record for the peer's. A leader adds its term and the last log
+// index that the peer has acknowledged.
+//
+// The handshake also announces the newest command format that this server can read.
+func (s *Server) handshakeFor(peer raft.ID) transport.Memory {
 	m := transport.Memory{Commands: uint64(kv.Newest)}
 	if s.cfg.Disks == nil {
 		return m
@@ -129,17 +131,17 @@ func (s *Server) memoryFor(peer raft.ID) transport.Memory {
 	return m
 }
 
-// statusLagMax is how long checkMemory waits for s.status to be updated before it concludes that entries were
-// lost. The event loop sends an acknowledgement first, and updates s.status afterwards. For a moment, a peer
-// can therefore know of entries that s.status does not show.
+// statusLagMax is how long checkHandshake waits for s.status to be updated before it concludes that entries
+// were lost. The event loop sends an acknowledgement first, and updates s.status afterwards. For a moment, a
+// peer can therefore know of entries that s.status does not show.
 const statusLagMax = 200 * time.Millisecond
 
-// checkMemory uses a peer's handshake to detect lost disk data. If either server has lost data, it returns an
-// error, and the transport refuses the connection. If we are the one that lost data, we also shut down.
-//
-// In every case, it tells the replica which command format the peer can read.
-func (s *Server) checkMemory(from raft.ID, m transport.Memory) error {
-	s.reportGeneration(replica.Knows{Server: from, Commands: peerGeneration(m)})
+// checkHandshake handles the handshake of a peer that has connected to us. If the handshake shows that either
+// server has lost disk data, it returns an error, and the transport refuses the connection. If we are the one
+// that lost data, we also shut down.
+func (s *Server) checkHandshake(from raft.ID, m transport.Memory) error {
+	// The handshake also says which command format the peer can read. Pass that on even if we refuse the peer.
+	s.reportCommandFormat(replica.Knows{Server: from, Commands: peerCommandFormat(m)})
 	if s.cfg.Disks == nil || m.Own == "" {
 		return nil
 	}
@@ -178,26 +180,25 @@ func (s *Server) checkMemory(from raft.ID, m transport.Memory) error {
 	return err
 }
 
-// peerGeneration returns the newest command format that a peer can read.
-//
-// Old peers do not state their format, so we infer it from the handshake. A peer that names its disk (m.Own)
-// runs Senkei's first release, which has key leases. A peer that does not is a pre-release build, without
-// them.
-func peerGeneration(m transport.Memory) kv.Generation {
+// peerCommandFormat returns the newest command format that a peer can read, according to its handshake.
+func peerCommandFormat(m transport.Memory) kv.Generation {
 	switch {
 	case m.Commands != 0:
 		return kv.Generation(m.Commands)
 	case m.Own != "":
+		// The peer is too old to state its format, but it does send an identifier for its disk. Only Senkei's
+		// first release does that, and its commands support leases on keys.
 		return kv.WithLeases
 	default:
+		// Pre-release builds send neither a format nor a disk identifier.
 		return kv.BeforeLeases
 	}
 }
 
-// reportGeneration tells the loop which command format a peer can read.
-func (s *Server) reportGeneration(what replica.Knows) {
+// reportCommandFormat tells the event loop which command format a peer can read.
+func (s *Server) reportCommandFormat(peerFormat replica.Knows) {
 	select {
-	case s.generations <- what:
+	case s.generations <- peerFormat:
 	case <-s.ended:
 	}
 }

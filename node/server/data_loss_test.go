@@ -166,18 +166,18 @@ func TestHandshakeDetectsDataLoss(t *testing.T) {
 					time.AfterFunc(statusLagMax-1, func() { c.meanwhile(s) })
 				}
 				c.told.Own = "two"
-				err := s.checkMemory("n2", c.told)
+				err := s.checkHandshake("n2", c.told)
 				require.Equal(t, c.waits, time.Since(began))
 				if c.forgot == "" {
 					require.NoError(t, err)
 					require.Empty(t, s.dataLoss)
-					require.Equal(t, "two", s.memoryFor("n2").Yours)
-					require.ErrorContains(t, s.checkMemory("n2", transport.Memory{Own: "new"}), "comes back with another disk")
+					require.Equal(t, "two", s.handshakeFor("n2").Yours)
+					require.ErrorContains(t, s.checkHandshake("n2", transport.Memory{Own: "new"}), "comes back with another disk")
 					require.Empty(t, s.dataLoss, "that is the other's trouble")
 					return
 				}
 				require.ErrorContains(t, err, c.forgot)
-				require.Equal(t, err, s.checkMemory("n3", transport.Memory{Own: "three"}), "it speaks with nobody any more")
+				require.Equal(t, err, s.checkHandshake("n3", transport.Memory{Own: "three"}), "it speaks with nobody any more")
 				require.Len(t, s.dataLoss, 1)
 				require.Equal(t, err, <-s.dataLoss)
 			})
@@ -189,7 +189,7 @@ func TestConcurrentDataLossReportsStopServerOnce(t *testing.T) {
 	runVirtual(t, 1, func(t *testing.T, v *virtualCluster) {
 		s, refused := withDisks(v), make(chan error, 2)
 		for _, from := range []raft.ID{"n2", "n3"} {
-			go func() { refused <- s.checkMemory(from, transport.Memory{Own: "theirs", Term: 6, Acknowledged: 1}) }()
+			go func() { refused <- s.checkHandshake(from, transport.Memory{Own: "theirs", Term: 6, Acknowledged: 1}) }()
 		}
 		require.Error(t, <-refused)
 		require.Error(t, <-refused)
@@ -205,7 +205,7 @@ func TestShutdownUnblocksHandshakes(t *testing.T) {
 			time.AfterFunc(time.Millisecond, func() { s.dataLossErr.Store(lost); close(s.ended) })
 			began := time.Now()
 			for range 2 { // the second finds no room for what it can read
-				err := s.checkMemory("n2", transport.Memory{Own: "two", Term: 6, Acknowledged: 1})
+				err := s.checkHandshake("n2", transport.Memory{Own: "two", Term: 6, Acknowledged: 1})
 				require.Equal(t, lost != nil, err != nil)
 			}
 			require.Equal(t, time.Millisecond, time.Since(began))
@@ -216,13 +216,13 @@ func TestShutdownUnblocksHandshakes(t *testing.T) {
 func TestHandshakeCarriesPerPeerMemory(t *testing.T) {
 	runVirtual(t, 1, func(t *testing.T, v *virtualCluster) {
 		const commands = uint64(kv.Newest)
-		require.Equal(t, transport.Memory{Commands: commands}, v.idle("n1").memoryFor("n2"))
+		require.Equal(t, transport.Memory{Commands: commands}, v.idle("n1").handshakeFor("n2"))
 		s := withDisks(v)
-		require.NoError(t, s.checkMemory("n2", transport.Memory{Own: "two"}))
-		require.NoError(t, s.checkMemory("n2", transport.Memory{}), "an older version does not name its disk")
+		require.NoError(t, s.checkHandshake("n2", transport.Memory{Own: "two"}))
+		require.NoError(t, s.checkHandshake("n2", transport.Memory{}), "an older version does not name its disk")
 		s.status.Store(&replica.Status{Term: 5, Commit: 9, Peers: []raft.PeerStatus{{ID: "n2", Match: 7, Next: 9}, {ID: "n3", Match: 8, Next: 10}}})
-		require.Equal(t, transport.Memory{Own: "mine", Yours: "two", Term: 5, Acknowledged: 7, Commands: commands}, s.memoryFor("n2"))
-		require.Equal(t, transport.Memory{Own: "mine", Commands: commands}, s.memoryFor("n4"))
+		require.Equal(t, transport.Memory{Own: "mine", Yours: "two", Term: 5, Acknowledged: 7, Commands: commands}, s.handshakeFor("n2"))
+		require.Equal(t, transport.Memory{Own: "mine", Commands: commands}, s.handshakeFor("n4"))
 	})
 }
 

@@ -158,13 +158,13 @@ func TestAFullQueueRefusesRequestsAndDropsFrames(t *testing.T) {
 	in.deliver("n2", []byte("too much"))
 	require.Equal(t, int64(1), in.dropped.Load())
 	var r round
-	in.takeClients(&r, <-in.clients.queue, time.Minute)
+	in.addClientMessage(&r, <-in.clients.queue, time.Minute)
 	in.deliver("n2", []byte("a"))
 	in.deliver("n2", []byte("b"))
 	in.deliver("n2", []byte("too many"))
 	require.Equal(t, int64(2), in.dropped.Load())
 	require.Equal(t, int64(2), in.clients.bytes.Load())
-	in.takeClients(&r, <-in.clients.queue, 0)
+	in.addClientMessage(&r, <-in.clients.queue, 0)
 	require.Equal(t, int64(3), in.dropped.Load(), "nobody waits for it any more")
 	require.Len(t, r.inputs, 1)
 }

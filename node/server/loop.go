@@ -44,9 +44,9 @@ func (s *Server) loop(ctx context.Context) error {
 		case request := <-s.requests:
 			s.takeRequest(&r, request)
 		case m := <-s.inbox.raft.queue:
-			s.inbox.takeRaft(&r, m)
+			s.inbox.addRaftMessage(&r, m)
 		case m := <-s.inbox.clients.queue:
-			s.inbox.takeClients(&r, m, s.cfg.Replica.RequestTimeout)
+			s.inbox.addClientMessage(&r, m, s.cfg.Replica.RequestTimeout)
 		case knows := <-s.generations:
 			r.add(knows, 0)
 		case <-ticker.C:
@@ -70,10 +70,11 @@ func (r *round) add(in replica.Input, bytes int) {
 	r.bytes += bytes
 }
 
-// addClientInput adds a client's request to this iteration of the event loop. The request's size counts
-// towards limits.RoundBytesMax, except on an overloaded leader. That leader refuses all writes, which is
-// cheap whatever their size.
+// addClientInput adds a client's request of the given size to this iteration of the event loop.
 func (r *round) addClientInput(in replica.Input, bytes int) {
+	// An iteration takes only limits.RoundBytesMax of requests, because large writes are slow to process. But
+	// an overloaded leader just refuses each write, and that is quick even for a large one. So do not count the
+	// size.
 	if r.full {
 		bytes = 0
 	}
@@ -98,7 +99,7 @@ func (s *Server) drain(r *round, ticks <-chan time.Time) {
 	for more := true; more && len(r.inputs) < inputsMax && r.bytes < limits.RoundBytesMax; {
 		select {
 		case m := <-s.inbox.raft.queue:
-			s.inbox.takeRaft(r, m)
+			s.inbox.addRaftMessage(r, m)
 		case token := <-s.disk.durable:
 			r.add(replica.Persisted{Token: token}, 0)
 		case <-ticks:
@@ -113,7 +114,7 @@ func (s *Server) drain(r *round, ticks <-chan time.Time) {
 		case request := <-s.requests:
 			s.takeRequest(r, request)
 		case m := <-s.inbox.clients.queue:
-			s.inbox.takeClients(r, m, s.cfg.Replica.RequestTimeout)
+			s.inbox.addClientMessage(r, m, s.cfg.Replica.RequestTimeout)
 		default:
 			return
 		}

@@ -99,18 +99,20 @@ func (in *inbox) deliver(from raft.ID, frame []byte) {
 	in.dropped.Add(1)
 }
 
-// takeRaft adds m to the inputs of the current loop iteration, and subtracts its size from the Raft queue's
-// byte count. Call it right after taking m off that queue.
-func (in *inbox) takeRaft(r *round, m receivedFrame) {
+// addRaftMessage adds m to the inputs of the current loop iteration, and subtracts its size from the Raft
+// queue's byte count. Call it right after taking m off that queue.
+func (in *inbox) addRaftMessage(r *round, m receivedFrame) {
 	in.raft.bytes.Add(-int64(len(m.Data)))
 	r.add(m.Received, len(m.Data))
 }
 
-// takeClients is like takeRaft, but for the queue of messages about client requests.
+// addClientMessage adds a peer's message about a client request, such as a forwarded write, to the inputs of
+// the current loop iteration. Call it right after taking m off the in.clients queue, whose byte count it
+// updates.
 //
 // It drops m if m has waited longer than `timeout`. This keeps a server that has fallen behind from spending
 // all its time on expired requests.
-func (in *inbox) takeClients(r *round, m receivedFrame, timeout time.Duration) {
+func (in *inbox) addClientMessage(r *round, m receivedFrame, timeout time.Duration) {
 	in.clients.bytes.Add(-int64(len(m.Data)))
 	if time.Since(m.at) > timeout {
 		in.dropped.Add(1)

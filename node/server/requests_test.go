@@ -78,8 +78,8 @@ func TestInboxQueuesHaveSeparateLimits(t *testing.T) {
 			}
 			var r round
 			time.Sleep(time.Second)
-			in.takeClients(&r, <-in.clients.queue, time.Second)
-			in.takeClients(&r, <-in.clients.queue, time.Second-1)
+			in.addClientMessage(&r, <-in.clients.queue, time.Second)
+			in.addClientMessage(&r, <-in.clients.queue, time.Second-1)
 			require.Equal(t, 1, len(r.inputs))
 			require.Equal(t, int64((fit-2)*bytes), in.clients.bytes.Load(), "nor does what came too late")
 		}

@@ -108,7 +108,7 @@ func (s *Server) start() error {
 	s.peers, err = transport.New(s.cfg.Peers, transport.Config{
 		ID: s.cfg.Replica.ID, Cluster: s.cfg.Cluster, Security: s.cfg.PeerSecurity,
 		PeerAddr: s.cfg.PeerAdvertise, ClientAddr: s.cfg.Advertise, Dial: s.cfg.Dial,
-		Deliver: s.inbox.deliver, Logger: s.log, Remember: s.memoryFor, Remind: s.checkMemory,
+		Deliver: s.inbox.deliver, Logger: s.log, Remember: s.handshakeFor, Remind: s.checkHandshake,
 	})
 	if err != nil {
 		return err

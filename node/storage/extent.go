@@ -36,10 +36,10 @@ type Staging struct {
 	Complete bool `cbor:"3,keyasint,omitempty"`
 }
 
-// Bootstrap checks that a store can be set up for a new cluster, and returns the store's Extent after that
-// setup. It writes nothing.
+// Bootstrap validates the first write to a store, which sets the store up for a new cluster. It returns the log
+// positions that the store will have after that write. The caller does the writing.
 //
-// `before` is what the store holds now: it must hold nothing. d is what the store will hold: a configuration,
+// `before` is the store's current contents, which must be blank. d is the contents to write: a configuration,
 // but no log entries, items or sessions.
 func (e Extent) Bootstrap(before, d replica.Disk) (Extent, error) {
 	switch {
@@ -56,8 +56,8 @@ func (e Extent) Bootstrap(before, d replica.Disk) (Extent, error) {
 	return Extent{Base: d.Base.Index, Last: d.Base.Index, Applied: d.State.Applied}, d.Base.Configuration.Validate()
 }
 
-// Persist returns the extent after the batch. It returns an error if the batch would truncate the log below
-// the applied index.
+// Persist checks that the batch can be written, and returns e with the log positions updated accordingly. It
+// returns an error if, for example, the batch would truncate the log below the applied index.
 func (e Extent) Persist(batch []replica.Persist) (Extent, error) {
 	after := e
 	for _, p := range batch {
@@ -83,8 +83,9 @@ func (e Extent) persistOne(p replica.Persist) (Extent, error) {
 	return e.Entries(p.Entries)
 }
 
-// Install returns the extent after a staged snapshot has replaced the state. It returns an error if any chunk is
-// missing, or if the snapshot is older than the state.
+// Install checks that the store can replace its state with the snapshot that it has received, and returns e
+// with the log positions updated accordingly. It returns an error if any chunk is missing, or if the snapshot
+// is older than the state.
 func (e Extent) Install(i raft.Install) (Extent, error) {
 	meta := i.Meta
 	switch {
@@ -106,8 +107,11 @@ func (e Extent) Install(i raft.Install) (Extent, error) {
 	return e, nil
 }
 
-// Entries returns the extent after writing the entries, which replace the tail of the log starting at the index of
-// entries[0]. That index must be greater than Base, and at most Last+1.
+// Entries checks that the entries can be written to the log, and returns e with Last set to the new end of the
+// log. The caller does the writing.
+//
+// The entries replace the tail of the log, starting at the index of entries[0]. That index must be greater than
+// e.Base, and at most e.Last+1.
 func (e Extent) Entries(entries []raft.Entry) (Extent, error) {
 	if len(entries) == 0 {
 		return e, nil
@@ -126,8 +130,9 @@ func (e Extent) Entries(entries []raft.Entry) (Extent, error) {
 	return e, nil
 }
 
-// Apply returns the extent after the changes. Their indices must be Applied+1, Applied+2, and so on, and must
-// not exceed Last.
+// Apply checks that the changes can be applied to the stored key-value state, and returns e with Applied
+// advanced past them. Their log indices must be e.Applied+1, e.Applied+2, and so on, and must not exceed
+// e.Last.
 func (e Extent) Apply(changes []kv.Change) (Extent, error) {
 	after := e
 	for _, change := range changes {
@@ -142,8 +147,9 @@ func (e Extent) Apply(changes []kv.Change) (Extent, error) {
 	return after, nil
 }
 
-// Stage returns the extent after staging one more chunk. The chunk must be either chunk 0 of any snapshot, or the next
-// chunk of the snapshot that is already staged.
+// Stage checks that a received snapshot chunk can be stored, and returns e with Staging updated to count that
+// chunk. The chunk must be either chunk 0 of any snapshot, or the next chunk of the snapshot that is being
+// received.
 func (e Extent) Stage(s replica.Stage) (Extent, error) {
 	switch {
 	case s.Number == 0:
@@ -161,8 +167,8 @@ func (e Extent) Stage(s replica.Stage) (Extent, error) {
 	return e, nil
 }
 
-// Compact returns the extent after dropping the log up to and including meta.Index. The entries up to that
-// index must already have been applied.
+// Compact checks that the log can be dropped up to and including meta.Index, and returns e with Base moved to
+// that index. The entries up to that index must already have been applied.
 func (e Extent) Compact(meta raft.SnapshotMeta) (Extent, error) {
 	if meta.Index < e.Base || meta.Index > e.Applied {
 		return e, fmt.Errorf("the log cannot begin after entry %d: it begins after entry %d, "+

@@ -12,8 +12,12 @@ func EmptyState() kv.State {
 	return kv.State{Items: map[string]kv.Item{}, Sessions: map[string]kv.Session{}}
 }
 
-// Recover validates a loaded disk, and attaches the staged snapshot. It fails if the log has a gap or a
-// decreasing term, or if the applied index lies outside the log. A complete snapshot that was not
+// Recover validates a loaded disk. It fails if the log has a gap or a decreasing term, or if the applied index
+// lies outside the log.
+//
+// If the server crashed while it was receiving a snapshot, Recover attaches the chunks received so far, so that
+// the transfer can resume. But a server installs a snapshot only at the moment when the last chunk arrives, so
+// resuming with all chunks present would leave it stuck. That is why a snapshot that was fully received but not
 // installed before the crash is ignored: the server would never request another chunk, and so never
 // install it.
 func Recover(disk replica.Disk, staging *Staging, staged kv.State) (replica.Disk, error) {

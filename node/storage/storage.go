@@ -27,9 +27,11 @@ type Store interface {
 // Writer receives a replica's writes. After a crash, each call has taken effect either completely or not at all. If a
 // crash loses one call, it loses all later calls too.
 type Writer interface {
-	// Persist applies the batch's effects in order, and returns once they and all earlier writes are durable. Within
-	// one effect, the snapshot is installed first. The entries then replace the tail of the log, starting at the index
-	// of the first entry.
+	// Persist writes the elements of `batch` in order, and returns once they and all earlier writes are
+	// durable.
+	//
+	// If an element has both a snapshot to install and log entries, the snapshot is installed first. The
+	// entries replace the tail of the log, starting at the index of the first entry.
 	Persist(batch []replica.Persist) error
 	// Apply writes changes to the key-value state, in order. It updates the state and the applied index
 	// atomically. Like Stage and Compact, it does not wait for the disk.

@@ -49,8 +49,9 @@ type Memory struct {
 	// is the highest log index that the receiver has acknowledged during that term.
 	Term         uint64 `cbor:"3,keyasint,omitempty"`
 	Acknowledged uint64 `cbor:"4,keyasint,omitempty"`
-	// The sender can read commands in every format up to this version number (see kv.Generation). Older
-	// servers leave it 0.
+	// Commands is the version number of the newest format of key-value commands that the sender can read. The
+	// sender can read all earlier formats too. Older servers leave the field 0. The values are those of
+	// kv.Generation.
 	Commands uint64 `cbor:"5,keyasint,omitempty"`
 }
 

@@ -25,8 +25,8 @@ type version struct {
 	hash  uint64   // the item's hash, or 0 if there is no item
 }
 
-// session holds a client's latest executed command, with a cached hash and size for the store's running
-// totals.
+// session holds a client's latest executed command. It also remembers how much the session added to Store.hash
+// and Store.bytes, so that those amounts can be subtracted when the session is removed.
 type session struct {
 	kv.Session
 	hash  uint64

@@ -1,5 +1,5 @@
-// Package markstest finds the marks in the node's sources, so that tests can compare them with the marks
-// that were hit.
+// Package markstest lists the coverage marks in the node's sources. A coverage mark flags a rare situation that
+// tests should reach, so a test can use the list to check that it has reached them all.
 package markstest
 
 import (
@@ -16,7 +16,8 @@ import (
 	"senkei/node/marks"
 )
 
-// In returns the marks that the non-test Go files in dir refer to, in file order. A mark is listed once per occurrence.
+// In returns the coverage marks that are used in the directory dir. It scans the non-test Go files for
+// references such as marks.LogTruncated, and returns one element per reference, in file order.
 func In(t testing.TB, dir string) []marks.Mark {
 	byName := map[string]marks.Mark{}
 	for _, m := range marks.All() {

@@ -60,8 +60,8 @@ func (i *image) load() (replica.Disk, error) {
 	return storage.Recover(disk, i.extent.Staging, i.staged)
 }
 
-// term returns the term of the log entry at index, or the term of the log's base if index is the base. ok is
-// false for any other index.
+// term returns the term of the log entry at index. It also knows the term of the last compacted entry, which
+// comes just before the start of the log. ok is false for any other index outside the log.
 func (i *image) term(index uint64) (term uint64, ok bool) {
 	base := &i.disk.Base
 	switch {

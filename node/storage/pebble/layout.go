@@ -20,8 +20,9 @@ import (
 // writes an item with a lease.
 const (
 	format = 1
-	// formatLeases marks a directory that holds an item with a lease. Nodes that predate leases would read the lease as
-	// part of the value.
+	// formatLeases is the version that a directory gets once it holds an item with a lease. Nodes that predate
+	// leases refuse to open a directory of this version. That is the purpose: they would misread the lease as
+	// part of the item's value.
 	formatLeases = 2
 )
 
@@ -144,9 +145,9 @@ func appendItem(b []byte, item kv.Item) []byte {
 // putItem adds an item to a batch. If the item has a lease, the batch also sets the database's format version
 // to formatLeases.
 //
-// The last argument is only scratch space. putItem returns it for reuse.
-func putItem(b *pebble.Batch, generation uint64, key string, item kv.Item, value []byte) ([]byte, error) {
-	value = appendItem(value[:0], item)
+// putItem encodes the item into `scratch`, and returns that buffer so that the next call can reuse it.
+func putItem(b *pebble.Batch, generation uint64, key string, item kv.Item, scratch []byte) ([]byte, error) {
+	value := appendItem(scratch[:0], item)
 	err := b.Set(nameKey(itemPrefix, generation, key), value, nil)
 	if err == nil && item.Lease > 0 {
 		err = b.Set([]byte{formatPrefix}, binary.AppendUvarint(nil, formatLeases), nil)

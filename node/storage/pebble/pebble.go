@@ -145,12 +145,15 @@ func (p *Store) Stage(s replica.Stage) error {
 func (p *Store) Compact(meta raft.SnapshotMeta) error {
 	next := func() (storage.Extent, error) { return p.extent.Compact(meta) }
 	return p.advance("compact", next, pebble.NoSync, func(b *pebble.Batch, _ storage.Extent) error {
-		return putBase(b, p.extent.Base, meta, meta.Index)
+		return putLogStart(b, p.extent.Base, meta, meta.Index)
 	})
 }
 
-// advance carries out one write. It calls `next` to validate the write and compute the new extent, and `fill`
-// to build the batch. It then commits the batch and updates p.extent. Errors are prefixed with `verb`.
+// advance carries out one write to the database, and keeps p.extent, the in-memory summary of the database's
+// contents, up to date.
+//
+// It calls `next` to validate the write and compute the new summary, and `fill` to build the batch. It then
+// commits the batch. Errors are prefixed with `verb`.
 func (p *Store) advance(
 	verb string,
 	next func() (storage.Extent, error),
@@ -188,7 +191,8 @@ func (p *Store) Close() error {
 	return nil
 }
 
-// loadExtent reads the extent from the database.
+// loadExtent initializes p.extent from the database: where the log starts and ends, how much of it is applied,
+// and how much of a snapshot has been received. It does not scan the items or the whole log.
 func (p *Store) loadExtent() error {
 	d := newDecoder()
 	if err := p.scan(&pebble.IterOptions{UpperBound: []byte{itemPrefix}}, d.add); err != nil {

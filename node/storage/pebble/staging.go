@@ -55,12 +55,12 @@ func putInstall(b *pebble.Batch, before storage.Extent, i raft.Install) error {
 	if i.KeepLog {
 		last = i.Meta.Index
 	}
-	return putBase(b, before.Base, i.Meta, last)
+	return putLogStart(b, before.Base, i.Meta, last)
 }
 
-// putBase adds writes to a batch that move the start of the log. They delete entries base+1 through `last`,
-// and store `meta` as the snapshot that the log now follows.
-func putBase(b *pebble.Batch, base uint64, meta raft.SnapshotMeta, last uint64) error {
+// putLogStart moves the start of the log to just after the snapshot `meta`. It adds two writes to the batch:
+// one stores `meta`, and the other deletes the entries from base+1 through `last`.
+func putLogStart(b *pebble.Batch, base uint64, meta raft.SnapshotMeta, last uint64) error {
 	if err := b.Set([]byte{basePrefix}, codec.Marshal(meta), nil); err != nil {
 		return err
 	}

@@ -7,26 +7,28 @@ import (
 	"senkei/node/raft"
 )
 
-// This file defines the world, which is one state of the whole cluster. A world has three kinds of part:
+// This file defines clusterState, which is one state of the whole cluster. It has three kinds of part:
 //   - The state of each server.
 //   - The outbox of each server, which holds every message that it has sent.
-//   - The ghost state: history that only the invariants need, such as who led each term (see ghost.go).
+//   - A record of past events that only the invariants need, such as who led each term (see history.go).
 //
-// To save memory, each distinct part and message is stored once, in a table, and a world holds only IDs.
-// Worlds share these values, so never modify them.
+// To save memory, each distinct part and message is stored once, in a table, and a clusterState holds only IDs.
+// Many cluster states share these values, so never modify them.
 
-// world is a state of the whole cluster. Its fields are IDs in the explorer's tables: a state and an outbox for each
-// server, and one ghost state.
+// clusterState is a state of the whole cluster. To save memory, its fields hold only IDs of values in the
+// explorer's tables.
 //
 // The network is the set of all messages ever sent, grouped by sender into outboxes. Any of these messages can be
 // delivered at any time, and repeatedly. This models loss, delay, reordering and duplication (§5.1 and §5.5 of the Raft
 // paper), so there is no need to count how often a message was sent.
-type world struct {
-	server, outbox [NodesMax]uint32
-	ghost          uint32
+type clusterState struct {
+	server  [NodesMax]uint32 // each server's state
+	outbox  [NodesMax]uint32 // the messages that each server has sent
+	history uint32           // the record of past leaders and commits that the invariants check
 }
 
-// renaming permutes the servers' names. For example, {1, 2, 0} renames n1 to n2, n2 to n3, and n3 to n1.
+// renaming is a permutation of the servers' names: r[i] = j means that the server allNames[i] is renamed to
+// allNames[j]. For example, {1, 0, 2} swaps the first two names, n1 and n2, and leaves n3 alone.
 type renaming []int
 
 var allNames = []raft.ID{"n1", "n2", "n3", "n4", "n5"}
@@ -52,15 +54,15 @@ func renamings(n int) []renaming {
 	return all
 }
 
-// initialWorld returns the state of a new cluster.
-func (x *explorer) initialWorld() (w world) {
+// initialState returns the state of a new cluster.
+func (x *explorer) initialState() (w clusterState) {
 	for i, id := range x.names {
 		s := &server{id: id}
 		x.restart(s)
 		w.server[i] = x.internServer(s)
 		w.outbox[i] = x.internOutbox(nil)
 	}
-	w.ghost = x.internGhost(ghostState{})
+	w.history = x.internHistory(safetyHistory{})
 	return w
 }
 
@@ -83,9 +85,9 @@ type outcome struct {
 	panicked string // see effect.panicked
 }
 
-// step applies a move to a world, and returns the new world. If the move fails an assertion in the Raft core,
-// step also returns the assertion's message.
-func (x *explorer) step(w *world, m move) (to world, panicked string) {
+// step applies a move to a cluster state, and returns the new state. If the move fails an assertion in the Raft
+// core, step also returns the assertion's message.
+func (x *explorer) step(w *clusterState, m move) (to clusterState, panicked string) {
 	i := m.server
 	key := outcomeKey{w.server[i], m.input}
 	o, known := x.outcomes[key]
@@ -97,7 +99,7 @@ func (x *explorer) step(w *world, m move) (to world, panicked string) {
 	if o.panicked == "" {
 		to.server[i] = o.server
 		to.outbox[i] = x.union(w.outbox[i], o.outbox)
-		to.ghost = x.observe(w.ghost, m, x.servers.items[o.server])
+		to.history = x.observe(w.history, m, x.servers.items[o.server])
 	}
 	return to, o.panicked
 }
@@ -153,22 +155,27 @@ func (x *explorer) union(a, b uint32) uint32 {
 	return u
 }
 
-// canonical returns a fingerprint of w that ignores the servers' names. It hashes w under every permutation
-// of the names, and takes the smallest hash. Renamed worlds behave alike, so the search visits only one of
-// them. (The Raft core sorts names, but only to iterate in a deterministic order.)
+// canonical returns a fingerprint of w that ignores the servers' names. Cluster states that differ only in
+// names behave alike, so the search needs to visit only one of them. (The Raft core sorts names, but only to
+// iterate in a deterministic order.)
 //
-// If two fingerprints collide, the search skips a world. This is rare. Three servers have 6 permutations, and
-// the smallest of 6 hashes collides 6²/11 ≈ 3.3 times as often as a plain 64-bit hash. Among n worlds, the
-// risk is thus n²/2 × 3.3/2^64: about 1 in 10,000 for 30 million worlds.
-func (x *explorer) canonical(w *world) uint64 {
+// If two unrelated states get the same fingerprint, the search wrongly skips one. This is rare: with three
+// servers and 30 million states, it happens in about 1 search in 10,000.
+func (x *explorer) canonical(w *clusterState) uint64 {
+	// Hash w under every permutation of the names, and take the smallest hash.
+	//
+	// Taking the smallest makes collisions a little more likely, because it favours low values. The minimum of
+	// k hashes collides k²/(2k-1) times as often as a single hash. Three servers have k = 6 permutations, which
+	// gives a factor of 3.3. There are about n²/2 pairs among n states, so the risk of any collision is n²/2 ×
+	// 3.3/2^64.
 	var sums [120]uint64 // NodesMax factorial
 	x.fingerprints(w, sums[:len(x.renamings)])
 	return slices.Min(sums[:len(x.renamings)])
 }
 
 // `fingerprints` hashes w once for each renaming of the servers. The hash for x.renamings[i] goes in sums[i].
-func (x *explorer) fingerprints(w *world, sums []uint64) {
-	copy(sums, x.ghosts.hash(w.ghost))
+func (x *explorer) fingerprints(w *clusterState, sums []uint64) {
+	copy(sums, x.histories.hash(w.history))
 	for i := range x.names {
 		server, outbox := x.servers.hash(w.server[i]), x.outboxes.hash(w.outbox[i])
 		for r := range sums {

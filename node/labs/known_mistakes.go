@@ -5,24 +5,24 @@ import (
 	"slices"
 )
 
-// An assertion recognizes a known mistake in the student's code, such as granting a vote that the real code
-// refuses.
+// A knownMistake describes how to recognize one particular mistake in a student's Raft code.
 //
-// We run a script on both versions of the code, and take the first line where the two traces differ (see
-// trace.go). An assertion has a pattern for each version's line, written for the situation in that script. If
-// both patterns match, the student has certainly broken a rule.
+// We run the same test script on the student's code and on Senkei's own, and look at the first line where their
+// outputs differ. Suppose that Senkei's line says that a vote was refused, and the student's line says that it
+// was granted. Then the student is certainly wrong. A knownMistake holds a regular expression for each of the
+// two lines. Most apply to only one script, because the same difference could be harmless in another.
 //
-// Any other difference may be a valid design choice, so we leave it to the simulator. The simulator alone is
-// not enough, because some mistakes are too quiet for it. For example, resetting the election timer at the
-// wrong time only delays an election.
-type assertion struct {
+// A difference that matches no knownMistake may be a valid design choice, so we leave it to the simulator. We
+// cannot leave everything to the simulator, because some mistakes cause no failure there. For example,
+// resetting the election timer at the wrong time only delays an election.
+type knownMistake struct {
 	script        string // empty for all scripts
 	wanted, found string // patterns for the real code's line and the student's line
 }
 
 const noLine = `^$`
 
-var assertions = []assertion{
+var knownMistakes = []knownMistake{
 	{"", `VoteReply .* refused`, `VoteReply .* granted|(persists|writes) .*vote`},
 	{"", `VoteReply .* granted`, `VoteReply .* refused`},
 	{"", `(persists|writes) .*vote`, ` VoteReply .* granted| Vote term`},
@@ -61,10 +61,10 @@ var assertions = []assertion{
 	{"membership_remove_leader", `^n1 leader`, `TimeoutNow|^n1 follower`},
 }
 
-// breaksRule reports whether the student's line and the real code's line match one of the script's
-// assertions. If they do, the student's code is certainly wrong.
-func (d difference) breaksRule(script string) bool {
-	return slices.ContainsFunc(assertions, func(a assertion) bool {
+// isKnownMistake reports whether this difference between the student's output and the expected output proves
+// the student's code wrong. It looks the difference up among the known mistakes for the named test script.
+func (d difference) isKnownMistake(script string) bool {
+	return slices.ContainsFunc(knownMistakes, func(a knownMistake) bool {
 		applies := a.script == "" || a.script == script
 		return applies && re(a.wanted).MatchString(d.wanted) && re(a.found).MatchString(d.found)
 	})
@@ -72,7 +72,8 @@ func (d difference) breaksRule(script string) bool {
 
 // fatalFailure matches test output that proves the student's code wrong, such as a panic.
 //
-// Other failures prove nothing, because a script expects the real code's behaviour. For example, it may try
-// to deliver a message that a correct solution never sent.
+// Other failures prove nothing, because the test scripts were written for Senkei's own implementation, and a
+// correct solution may send different messages. For example, a script fails if it tries to deliver a message
+// that the student's code never sent.
 var fatalFailure = regexp.MustCompile(
 	`panic: |test panicked: |a chunk out of order|a snapshot with a gap|messages never cease`)

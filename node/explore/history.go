@@ -6,9 +6,9 @@ import (
 	"senkei/node/raft"
 )
 
-// ghostState records the history that the invariants need but that servers forget: each term's leaders, and the
-// committed entries. As with ghost variables in a proof, the servers never see this state.
-type ghostState struct {
+// safetyHistory records past events that the safety invariants need but that servers forget: each term's
+// leaders, and the committed entries. As with ghost variables in a proof, the servers never see this record.
+type safetyHistory struct {
 	leaders   [TermsMax + 2]uint8 // by term: a bit for each server that has led it
 	committed []committedEntry    // the entry first committed at each index, on any server
 	proposed  uint8               // how many entries clients have proposed
@@ -20,13 +20,13 @@ type committedEntry struct {
 	commitTerm uint64 // the term of the leader that first committed the entry
 }
 
-// observe records the history that the invariants need: who led each term, which entries were committed, and
-// how many proposals were made. This history is called the ghost state.
+// observe updates the record of who led each term, which entries were committed, and how many proposals were
+// made. The invariants check the servers against this record.
 //
-// `number` is the ghost state's ID before move m, and the result is its ID afterwards. s is the server that
-// just moved.
+// `number` is the record's ID in x.histories before move m, and the result is its ID afterwards. s is the
+// server that just moved.
 func (x *explorer) observe(number uint32, m move, s *server) uint32 {
-	old := &x.ghosts.items[number]
+	old := &x.histories.items[number]
 	leads := s.raft.Role() == raft.Leader && old.leaders[s.raft.Term()]>>m.server&1 == 0
 	commits := int(s.raft.Commit()) > len(old.committed)
 	if !leads && !commits && m.kind != propose {
@@ -45,10 +45,11 @@ func (x *explorer) observe(number uint32, m move, s *server) uint32 {
 			p.committed = append(p.committed, committedEntry{e, s.raft.Term()})
 		}
 	}
-	return x.internGhost(p)
+	return x.internHistory(p)
 }
 
-// internGhost returns the ID of a ghost state in x.ghosts, and adds the state if it is new.
-func (x *explorer) internGhost(p ghostState) uint32 {
-	return x.ghosts.intern(p, x.renamings, func(b []byte, r renaming) []byte { return appendGhost(b, p, r) })
+// internHistory returns the ID of p in the table x.histories, which stores each distinct record of past leaders
+// and commits once. It adds p to the table if p is new.
+func (x *explorer) internHistory(p safetyHistory) uint32 {
+	return x.histories.intern(p, x.renamings, func(b []byte, r renaming) []byte { return appendHistory(b, p, r) })
 }
