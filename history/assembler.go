@@ -39,8 +39,11 @@ type Assembler struct {
 	activeFaults  map[int]int  // index in h.Faults
 	pendingFaults map[int]Span // injection has begun, but is not confirmed yet
 
+	// previewed holds the latest event of each process that was passed to Preview, so that Preview can pair a
+	// completion with its invocation.
+	previewed map[string]Event
+
 	// The conventions that the file follows, as detected by Preview.
-	previewed       map[string]Event // latest previewed event, by process
 	times           timeConverter
 	versions        versionDetector
 	results         resultLocations
@@ -275,11 +278,8 @@ func (a *Assembler) checkTime(at int64) {
 	}
 }
 
-// translateFunc replaces e.F, the function name as written in the file, with the name of the matching Func.
-// For example, it changes "put" to "write" if Options.Functions has that mapping. If the event belongs to a
-// transaction, and e.F is "read", "write" or missing, it sets e.F to Txn.
-//
-// It also clears e.Revision unless the event's type is "ok" or "fail".
+// translateFunc replaces e.F, the function name as written in the file, with the name of the matching Func. For
+// example, it changes "put" to "write" if Options.Functions has that mapping.
 func (a *Assembler) translateFunc(e *Event) {
 	f, mapped := a.options.Functions[e.F]
 	switch {
@@ -290,6 +290,8 @@ func (a *Assembler) translateFunc(e *Event) {
 	case e.F == "unlock":
 		e.F = string(Release)
 	}
+	// Some files label a whole transaction "read" or "write", or give it no function at all. We recognize the
+	// first event of such a transaction by its value, and the completion by the client's open operation.
 	switch Func(e.F) {
 	case "", Read, Write:
 		isFirstEvent := e.Type == typeInvoke || a.h.Untimed
@@ -300,6 +302,7 @@ func (a *Assembler) translateFunc(e *Event) {
 			e.F = string(Txn)
 		}
 	}
+	// A revision comes from the store's response, and only "ok" and "fail" events record a response.
 	if e.Type != typeOK && e.Type != typeFail {
 		e.Revision = 0
 	}

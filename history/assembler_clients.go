@@ -32,8 +32,8 @@ const (
 	clientRetired             // its last outcome is unknown, so the process cannot be reused
 )
 
-// clientTable holds the state of every client. Nearly all clients have a small number, and their states are kept in a
-// slice indexed by that number.
+// clientTable holds the state of every client, by the client's numeric ID. IDs are nearly always small, so most
+// states are kept in a slice indexed by ID. The others are kept in a map.
 type clientTable struct {
 	dense  []clientState
 	sparse map[Process]clientState
@@ -186,8 +186,10 @@ func First(p Process, clients, readers int) Process {
 	}
 }
 
-// ClientName returns a display name for a client, such as "client 2" or "final reader 0". The argument is the
-// client's first process, as returned by [First].
+// ClientName returns a display name for a client, such as "client 2" or "final reader 0".
+//
+// A client gets a new process number after each operation of unknown outcome, so it is named after the number
+// that it started with. Use [First] to find that number.
 func ClientName(first Process) string {
 	if first >= Readers {
 		return fmt.Sprint(finalReaderPrefix, int(first-Readers))

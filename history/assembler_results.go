@@ -21,7 +21,8 @@ func DeniesEffect[T ~string | []byte](f string, field, text T) bool {
 	if !fields.IsSuccessFlag(field) {
 		return false
 	}
-	// For a read or the like, "ok": false or a count of 0 may only mean that nothing was found.
+	// A read that finds nothing has still succeeded, yet many programs log it with "ok": false or with a count
+	// of 0. So for a read, a dequeue and the like, we do not take those two as signs of failure.
 	if guess := guessFunc(f); guess.Tells() && guess != Txn {
 		return isFalse && string(field) != "ok"
 	}
@@ -36,8 +37,8 @@ type resultLocations struct {
 	firstSeparateLine map[Func]int // line of the first result found in a field other than "value"
 }
 
-// observe learns from e, if it is an ok event, which field holds the results of its function. `invocation` is
-// the event that began the same operation.
+// observe records whether the event e has its result in the field "value" or in a separate field. It skips all
+// events except "ok" events. `invocation` is the event that began e's operation.
 func (s *resultLocations) observe(e, invocation *Event, functions map[string]Func) {
 	if e.Type != typeOK || e.isFromHarness() {
 		return

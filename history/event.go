@@ -29,11 +29,9 @@ type Event struct {
 	Type    string   // "invoke", "ok", "fail" or "info"
 	F       string   // a Func, the kind of a fault, or "leader"
 	Key     string   // see KeyOf; empty for none
-	// Value holds the argument or the result:
-	//   - In an ok event, it holds the result, such as the value that a read returned.
-	//   - In other events, or if the function has no result, it holds the argument. For a compare-and-set,
-	//     that is [expected, new].
-	//   - For Append, Poll and Watch, it always holds the argument. They use the Result field for results.
+	// Value normally holds the operation's argument, which is [expected, new] for a compare-and-set. In the ok
+	// event of an operation that returns something, such as a read, it holds the result instead. The exceptions
+	// are Append, Poll and Watch, whose results go in the Result field.
 	Value    Value
 	Observed Value  // the value that a refused cas found
 	Result   Value  // a result that is separate from Value, such as an append's offset
@@ -44,8 +42,9 @@ type Event struct {
 	Text     string // human-readable description of the fault
 	Error    string
 	Txn      string // id of the transaction, if the operation is one of its statements
-	// The Assembler skips a nemesis event that has no fault ID or phase, and warns about an unknown fault. A
-	// file parser sets `Understood` to turn off that warning for a fault that it recognizes, such as "kill".
+	// Understood is set by a file parser on a nemesis event whose kind it recognizes, such as "kill". It
+	// matters only if the event has neither a Fault nor a Phase. The Assembler skips every such event, and
+	// warns the user about it unless Understood is set.
 	Understood bool
 
 	stamp *stamp // the parsed time, if Time cannot represent it

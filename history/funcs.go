@@ -36,8 +36,8 @@ const (
 // Looks reports whether f is a read-only function: Read, Poll or Watch.
 func (f Func) Looks() bool { return f == Read || f == Poll || f == Watch }
 
-// Tells reports whether a successful operation of f must report a result, even if that result is null. It is
-// true for a read, for example. It is false for an append, which may omit its offset.
+// Tells reports whether f requires a result, that is, whether every successful operation of f must report one,
+// even if it is null. A read requires a result. A write has none, and the result of an append is optional.
 func (f Func) Tells() bool { return signatures[f].resultRequired }
 
 // valueForm is the expected type of an argument or a result.

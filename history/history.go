@@ -39,14 +39,14 @@ type Origin struct {
 	End int
 }
 
-// EndOf returns the position in the history of the event that ends h.Ops[i], or Never if that is unknown.
-// Normally this is Op.Complete.
-//
-// A transaction of unknown outcome ends with an "info" event, and EndOf looks that position up in h.Origins.
-// Certificates (the evidence files for verdicts) number transactions in the order in which they end. Writing
-// the "info" event anywhere else could change those numbers.
+// EndOf returns the position in the history of the event that ends h.Ops[i], or Never if that is unknown. This
+// is Op.Complete, except for a transaction of unknown outcome. For such a transaction, EndOf returns the
+// position of its "info" event, if h.Origins records one.
 func (h History) EndOf(i int) int {
 	op := &h.Ops[i]
+	// A saved certificate (the evidence for a verdict) refers to transactions by number, and transactions are
+	// numbered in the order in which they end. So code that converts or rewrites a history must keep each
+	// "info" event in its original place, or the certificate would refer to the wrong transactions.
 	if op.Complete == Never && op.In.F == Txn && len(h.Origins) == len(h.Ops) {
 		return h.Origins[i].End
 	}
@@ -112,13 +112,14 @@ func (h History) During(from, to int) []Span {
 	return spans
 }
 
-// extendBackTo combines a fault's two events. s comes from the "inject" event, and `begun` from the earlier
-// "begin" event. The result starts at "begin", and keeps "inject" in Seen and SeenAt.
+// extendBackTo moves the start of the fault s back to the moment when its injection began.
 //
-// If there was no "begin" event, pass the zero Span to get s back unchanged.
+// Injecting a fault takes time, so a history may have a "begin" event when the injection starts, and an
+// "inject" event when the fault is confirmed. s must start at the "inject" event, and `begun` at the "begin"
+// event. If there was no "begin" event, pass the zero Span to get s back unchanged.
 func (s Span) extendBackTo(begun Span) Span {
-	// A real `begun` is still open, so its To is Never. The zero Span has To == 0.
-	if begun.To == Never {
+	hasBeginEvent := begun.To == Never // in the zero Span, To is 0
+	if hasBeginEvent {
 		s.Seen, s.SeenAt = s.From, s.Start
 		s.From, s.Start = begun.From, begun.Start
 	}

@@ -96,7 +96,8 @@ func (a *Assembler) Ignore(part Ignored) {
 	known.Decisive = known.Decisive || part.Decisive
 }
 
-// IgnoreCut records that the file ends in the middle of a record. line is the line on which that record begins.
+// IgnoreCut adds an entry to History.Ignored for a file that is cut off in the middle of an event or a row.
+// `line` is the line on which the incomplete event or row begins.
 func (a *Assembler) IgnoreCut(line int) {
 	a.Ignore(Ignored{What: "the cut-off end of the file", Line: line, Decisive: true})
 }
@@ -140,10 +141,10 @@ func (a *Assembler) interpret(e *Event, field Field) bool {
 }
 
 // interpretEffect handles a field that says whether the operation took effect, such as "success" or
-// "rows_affected". It reports whether it could make sense of the field.
+// "rows_affected". If the field says that an ok event had no effect, interpretEffect sets e.Result to false.
 //
-// For example, in the ok event of a write, "success": true changes nothing, and "success": false is copied to
-// e.Result. But if e.Result already holds something else, interpretEffect rejects the field.
+// It returns false if the field is unclear or conflicts with the rest of the event. The caller must then report
+// the field as ignored.
 func (a *Assembler) interpretEffect(e *Event, field Field) bool {
 	denies := field.Text == "false" || field.Text == "0"
 	isNonzeroCount := !denies && IsWhole(field.Text)
@@ -190,8 +191,9 @@ func (a *Assembler) ignoreField(line int, e *Event, field Field) {
 	}
 	known.count++
 	known.varies = known.varies || field.Text != known.first
-	// A field that is always null cannot change the verdict. The exception is a null in a "fail" event, which
-	// may mean that a compare-and-set found the register empty.
+	// A null normally says nothing, so it cannot change the verdict. A "fail" event is different: the field
+	// might hold the value that a failed compare-and-set found, and null would then show that the register was
+	// empty.
 	known.mayBeEvidence = known.mayBeEvidence || !field.isNull() || e.Type == typeFail
 }
 
@@ -203,8 +205,9 @@ func (l *ignoredLog) entries() []Ignored {
 		all = append(all, *part)
 	}
 	for name, f := range l.fields {
-		// A field with the same value in every client event, such as "version": 1, is harmless. That does
-		// not hold if its name suggests a result, a success flag or an error.
+		// A field with the same value in every client event, such as "version": 1, is probably just a label, so
+		// ignoring it cannot change the verdict. We make no such assumption if the field's name suggests a
+		// result, a success flag or an error.
 		isEvidence := fields.IsResult(name) || fields.IsSuccessFlag(name) || fields.IsErrorDetail(name)
 		isConstant := !f.varies && f.count == l.clientEvents && !isEvidence
 		all = append(all, Ignored{
@@ -232,8 +235,8 @@ func (a *Assembler) ignoreKnown(name string, e *Event) {
 	})
 }
 
-// reportUnusedValues checks that the fields "observed", "result" and "value" of the client event e have
-// become part of op. It reports each unused field as ignored.
+// reportUnusedValues adds an entry to History.Ignored for any data in the client event e that was not stored in
+// e's operation, op. It looks at the fields "observed", "result" and "value".
 //
 // The "value" of a "fail" or "info" event is never reported, because it only repeats the request or describes
 // the error.
@@ -242,7 +245,7 @@ func (a *Assembler) reportUnusedValues(e *Event, op *Op) {
 	if orAbsent(e.Observed) != Absent && !isRefusal {
 		a.ignoreKnown("observed", e)
 	}
-	if e.Result != "" && !a.usesResult(e, op, isRefusal) {
+	if e.Result != "" && !a.isResultRedundant(e, op, isRefusal) {
 		a.ignoreKnown("result", e)
 	}
 	value := orAbsent(e.Value)
@@ -257,10 +260,10 @@ func (a *Assembler) reportUnusedValues(e *Event, op *Op) {
 	}
 }
 
-// usesResult reports whether e.Result can be dropped without losing information. That is true if op already
-// holds the result, or if the result is a mere status, like "ok" for a successful write. isRefusal is true if
-// e is the "fail" event of a compare-and-set.
-func (a *Assembler) usesResult(e *Event, op *Op, isRefusal bool) bool {
+// isResultRedundant reports whether e.Result can be dropped without losing information. That is true if op
+// already holds the result, or if the result is a mere status, like "ok" for a successful write. isRefusal is
+// true if e is the "fail" event of a compare-and-set.
+func (a *Assembler) isResultRedundant(e *Event, op *Op, isRefusal bool) bool {
 	result := orAbsent(e.Result)
 	switch {
 	case isRefusal:

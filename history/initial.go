@@ -17,12 +17,12 @@ func (i Initial) Of(key string) Value {
 	return i.Every
 }
 
-// Written returns h with the initial values turned into writes. An extra client writes the initial value of
-// each key before all other operations begin. A checker can then assume that all registers start empty.
-//
-// Keep this function's output stable. Saved certificates (the input of "senkei verify") in format version 2
-// refer to the returned operations, not to those in h.
+// Written turns the initial values into writes. It returns a copy of h in which an extra client writes each
+// key's initial value before all other operations begin. A checker can then assume that all registers start
+// empty.
 func (i Initial) Written(h History) History {
+	// Do not change which operations we add, or their order. A certificate in format version 2 refers to the
+	// operations that we return, so "senkei verify" must be able to rebuild exactly the same ones.
 	writer, ops := Process(0), []Op(nil)
 	for _, op := range h.Ops {
 		writer = max(writer, op.Process+1)

@@ -170,12 +170,14 @@ func (u *batchSplitter) split(a *Assembler, request, response *Event) (parts []b
 			p.completion.Type, p.completion.Error = typeInfo, "no offset was told"
 		}
 		p.invocation.Process, p.invocation.Client = request.Process, request.Client
-		// The parts of a batch are concurrent, but a process can have only one open operation. So the first
-		// part keeps the batch's process, and the others borrow spare ones.
-		//
-		// The first part borrows too if we changed its type from "ok" to "info" above. An "info" event ends
-		// its process, and the client still needs that process for its next batch.
-		p.borrowed = len(parts) > 0 || p.completion.Type != response.Type
+		// The operations that we make from one batch are concurrent, but a process can have only one open
+		// operation. So only the first of them runs on the client's own process, and the others borrow spare
+		// processes.
+		isFirst := len(parts) == 0
+		// A process cannot be used again after an "info" event. If we introduced that event above, the
+		// operation must borrow a process too, because the client needs its own process for its next batch.
+		becameInfo := p.completion.Type != response.Type
+		p.borrowed = !isFirst || becameInfo
 		if p.borrowed {
 			if len(u.spare) == 0 {
 				u.spare = append(u.spare, a.allocateProcess())
@@ -243,12 +245,13 @@ func (u *batchSplitter) rank(log string, offset int64) int64 {
 	return int64(at)
 }
 
-// pollStart infers where a poll started reading. `place` is the first entry that the poll returned. Both
-// `place` and the result are indexes into the log's sorted offsets.
+// pollStart infers the offset from which a poll started reading, given the first offset that it returned. Both
+// offsets are in the new, gapless numbering (see batchSplitter.rank).
 //
-// Say sends wrote entries 0 to 5. One poll returned 0, 1 and 2, this poll returned 5, and nobody returned 3
-// or 4. A consumer must not skip entries, so pollStart returns 3. The checker then sees a poll from 3 that
-// missed two entries. Jepsen applies the same rule.
+// Consumers must not skip entries, so we hold a poll responsible for any entries just before its first one that
+// no poll ever returned. Jepsen applies the same rule. For example, if this poll returned offset 5, and the
+// other polls returned only 0 to 2, then pollStart returns 3. The checker will then see that 3 and 4 were
+// skipped.
 func (u *batchSplitter) pollStart(log string, place int64) int64 {
 	for place > 0 && !u.polled[log][u.offsets[log][place-1]] {
 		place--

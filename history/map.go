@@ -60,16 +60,18 @@ func Map(entries ...Entry) (Value, error) {
 // Tagged returns v with an EDN tag, such as inst.
 func Tagged(tag string, v Value) Value { return wrapReserved(tagName, List(Text(tag), v)) }
 
-// Symbol returns a Value that holds the EDN source text of a symbol, a character or a ratio.
+// Symbol returns a Value for an EDN symbol, character or ratio. JSON has none of these types, so the Value
+// holds the EDN source text.
 //
-// The EDN string ":a" is stored this way too, because Text(":a") already stands for the keyword :a.
+// Symbol is also used for EDN strings that look like keywords, such as ":a". They cannot be stored as ordinary
+// strings, because that is how the keywords themselves are stored.
 func Symbol(text string) Value { return wrapReserved(symbolName, Text(text)) }
 
 // IsSet reports whether v is a set.
 func (v Value) IsSet() bool { _, ok := v.unwrap(setName); return ok }
 
-// Symbol returns the EDN source text that v holds. It is the inverse of the function [Symbol], and returns
-// false if v is not a symbol.
+// Symbol returns the text of the EDN symbol, character or ratio that v holds, such as 1/2. It returns false
+// unless v is the kind of Value that the package-level function [Symbol] creates.
 func (v Value) Symbol() (string, bool) {
 	inner, ok := v.unwrap(symbolName)
 	if !ok {

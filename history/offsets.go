@@ -37,22 +37,25 @@ type logSummary struct {
 	highest       int64           // highest offset that any answer shows
 	first         int             // index of the append with the lowest offset
 	last          int             // index of the append with the highest offset
-	// One high offset may be a bug, and renumbering would hide it. So we renumber only with more evidence,
-	// which these two fields hold.
-	//
-	// `corroborated` suggests that the store starts counting above 0. It is set if a poll confirms the
-	// highest offset. It is also set if the lowest and highest offsets are in the expected order: the append
-	// with the lowest finished before the append with the highest began.
-	//
-	// `skipsOffsets` means that the store leaves gaps. Say appends returned the offsets 0, 2 and 4, and a
-	// poll from 0 returns those three entries in a row. One poll must show at least two shifted entries, like
-	// 2 and 4 here.
-	corroborated, skipsOffsets bool
+
+	// hasTrustedOffsets is set if there is a sign that the log's high offsets come from the way the store
+	// counts, and not from one wrong answer. Either of these is such a sign:
+	//   - A poll found an entry at the highest offset, just where the entry's append said it was.
+	//   - Offsets grew over time, as they should: the append with the lowest offset finished before the append
+	//     with the highest began.
+	hasTrustedOffsets bool
+	// skipsOffsets is set if a poll shows that the store leaves gaps between offsets. Say appends returned the
+	// offsets 0, 2 and 4, and a poll from 0 returns those three entries in a row. Without gaps, the last two
+	// would be at 1 and 2. We require two such mismatches in one poll, because a single one may be a bug in the
+	// store.
+	skipsOffsets bool
 }
 
-// summarizeLogs returns a summary of each log in ops, by key. It returns nil in two cases:
-//   - No operation gives any information about offsets.
-//   - Some poll reads several logs at once (see pollsSeveral). Such a history is never renumbered.
+// summarizeLogs returns a summary of the offsets in each log, by key. Callers use the summaries to renumber the
+// offsets so that they count 0, 1, 2 and so on.
+//
+// It returns nil, which leaves all offsets as they are, if no operation reports an offset, or if some poll
+// reads several logs at once.
 func summarizeLogs(ops []Op) map[string]*logSummary {
 	first := 0
 	for first < len(ops) && !ops[first].reportsOffset() {
@@ -106,10 +109,10 @@ func (op *Op) reportsOffset() bool {
 	return op.Outcome == OK && op.In.F == Poll
 }
 
-// compareWithPolls sets l.corroborated and l.skipsOffsets. For each polled entry, it compares two offsets:
+// compareWithPolls sets l.hasTrustedOffsets and l.skipsOffsets. For each polled entry, it compares two offsets:
 // where the poll found the entry, and where the append said it was.
 func (l *logSummary) compareWithPolls(ops []Op) {
-	l.corroborated = ops[l.first].Complete < ops[l.last].Invoke
+	l.hasTrustedOffsets = ops[l.first].Complete < ops[l.last].Invoke
 	for _, i := range l.ops {
 		if ops[i].In.F != Poll {
 			continue
@@ -123,7 +126,7 @@ func (l *logSummary) compareWithPolls(ops []Op) {
 				displaced++
 			}
 			if isKnown && offset == at && v == ops[l.last].In.Value {
-				l.corroborated = true
+				l.hasTrustedOffsets = true
 			}
 			l.highest = max(l.highest, at)
 			at++
@@ -132,7 +135,8 @@ func (l *logSummary) compareWithPolls(ops []Op) {
 	}
 }
 
-// Counted returns h with its log entries renumbered consecutively from 0, as if h had been read with Options.Gaps set.
+// Counted returns a copy of h in which the offsets of each log are renumbered consecutively from 0. For
+// example, the offsets 3, 5 and 9 become 0, 1 and 2. Reading a file with Options.Gaps set has the same effect.
 func (h History) Counted() History {
 	h.Ops = slices.Clone(h.Ops)
 	for _, l := range summarizeLogs(h.Ops) {
@@ -193,9 +197,10 @@ func (a *Assembler) mayRenumber() bool {
 	if a.isKafka { // splitKafkaBatches does the renumbering
 		return false
 	}
-	// Options.Begun says that the objects did not start out empty, so a log's first new offset may rightly be
-	// above 0. In that case, renumber only if the user also set Options.Gaps.
-	return !a.options.Begun || a.options.Gaps
+	// If the user gave initial values, a log may already hold entries when the history starts. Offsets above 0
+	// are then correct as they are, so we change them only if the user asks for that.
+	hasInitialValues, userAskedToRenumber := a.options.Begun, a.options.Gaps
+	return !hasInitialValues || userAskedToRenumber
 }
 
 // renumberLogs renumbers the entries of all logs from 0, in two cases:
@@ -210,13 +215,13 @@ func (a *Assembler) renumberLogs() {
 		return
 	}
 	logs := summarizeLogs(a.h.Ops)
-	lowest, corroborated, skipsOffsets := int64(Never), false, false
+	lowest, hasTrustedOffsets, skipsOffsets := int64(Never), false, false
 	for _, l := range logs {
 		lowest = min(lowest, l.lowest)
-		// A log with n appends normally uses the offsets 0 to n-1. Only a higher offset is a reason to
-		// renumber.
+		// If a store counts 0, 1, 2 and so on, then n appends cannot reach offset n. So only a log that does
+		// reach it is evidence that this store counts differently.
 		if l.highest >= int64(l.appends) {
-			corroborated = corroborated || l.corroborated
+			hasTrustedOffsets = hasTrustedOffsets || l.hasTrustedOffsets
 			skipsOffsets = skipsOffsets || l.skipsOffsets
 		}
 	}
@@ -225,7 +230,7 @@ func (a *Assembler) renumberLogs() {
 		for _, l := range logs {
 			l.renumberByRank(a.h.Ops)
 		}
-	case corroborated && lowest > 0:
+	case hasTrustedOffsets && lowest > 0:
 		for _, l := range logs {
 			l.renumber(a.h.Ops, func(offset int64) int64 { return offset - lowest })
 		}
@@ -237,14 +242,15 @@ func (a *Assembler) renumberLogs() {
 	a.Note(renumberedNote)
 }
 
-// renumber replaces each offset in the log's polls and appends by `to(offset)`.
-func (l *logSummary) renumber(ops []Op, to func(int64) int64) {
+// renumber rewrites the offsets in this log's polls and appends, in place. newOffset maps each of the store's
+// offsets to the one that the checkers should see.
+func (l *logSummary) renumber(ops []Op, newOffset func(int64) int64) {
 	for _, i := range l.ops {
 		op := &ops[i]
 		if offset, ok := parseOffset(op.In.Value); ok && op.In.F == Poll {
-			op.In.Value = Int(to(offset))
+			op.In.Value = Int(newOffset(offset))
 		} else if offset, ok := parseOffset(op.Out.Value); ok && op.In.F == Append {
-			op.Out.Value = Int(to(offset))
+			op.Out.Value = Int(newOffset(offset))
 		}
 	}
 }
@@ -268,8 +274,9 @@ func (l *logSummary) renumberByRank(ops []Op) {
 	for _, i := range l.ops {
 		op := &ops[i]
 		lacksOffset := op.In.F == Append && op.Outcome == OK && op.Out.Value == Absent
-		// We never learned this entry's offset, so the new numbering leaves no slot for it. A successful
-		// append must have a slot, so change the outcome to Unknown.
+		// We have just numbered the entries with known offsets 0, 1, 2 and so on. If we never learned this
+		// entry's offset, no number is left free for it, and the checker would think that a successful append
+		// was lost. So we change the append's outcome to Unknown.
 		if _, isKnown := offsets[op.In.Value]; lacksOffset && !isKnown {
 			op.Outcome, op.Complete = Unknown, Never
 			op.Err = "nothing tells its offset"

@@ -94,9 +94,11 @@ const Never = math.MaxInt
 type Op struct {
 	ID      int // index in History.Ops
 	Process Process
-	// `Client` is the client's name in the history file, such as "alice". For a client with only a number, it
-	// is empty as long as Process holds that number. After an unknown outcome, client 3 continues under a new
-	// process number, and Client is then "3" to show who it was.
+	// Client says who performed the operation, in cases where Process does not. It holds the client's name from
+	// the history file, such as "alice", and is normally empty if the file only numbers its clients.
+	//
+	// A numbered client gets a new Process if it continues after an operation of unknown outcome. From then on,
+	// Client holds the original number, such as "3".
 	Client  string
 	Node    NodeID // the node that the client contacted; empty if unknown
 	In      Input

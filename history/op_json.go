@@ -30,17 +30,18 @@ type opJSON struct {
 	End      time.Duration   `json:"end"`
 }
 
-// MarshalJSON encodes the operation as one object with these fields:
-//   - "process", "node", "type", "f", "key", "value", "observed", "result", "revision", "error": as in a
-//     history file.
-//   - "id", "client": Op.ID and Op.Client.
-//   - "asked": the argument of a successful acquire. It needs its own field because "value" holds the result.
-//   - "invoke", "complete": where the two events are in the history. "complete" is null if the outcome is
-//     unknown.
-//   - "start", "end": times in nanoseconds.
+// MarshalJSON encodes the operation as one JSON object. The object has the fields that the operation's
+// completion event has in a history file, such as "process", "type", "f", "key" and "value". It adds these
+// fields:
+//   - "id" and "client" are Op.ID and Op.Client.
+//   - "invoke" and "complete" are the positions of the two events in the history. "complete" is null if the
+//     outcome is unknown.
+//   - "start" and "end" are times in nanoseconds.
+//   - "asked" is the argument of an operation that acquired a lock, whose "value" holds the lock's token
+//     instead.
 //
-// For a compare-and-set, "value" is [expected, new]. If it found another value, "type" is "fail" and
-// "observed" holds that value.
+// For a compare-and-set, "value" is [expected, new]. If it found another value, "type" is "fail" and "observed"
+// holds that value.
 func (o Op) MarshalJSON() ([]byte, error) {
 	var e Event
 	e.setCompletion(o)

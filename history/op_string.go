@@ -101,8 +101,8 @@ func (o Op) String() string {
 	return text
 }
 
-// Done returns the value to show when describing the operation. For a successful transaction, that is
-// Out.Value, which includes the results of the reads. For any other operation, it is In.Value.
+// Done returns the operation's argument, In.Value, filled in with what was actually done. The two differ only
+// for a successful transaction, where Done returns Out.Value so as to include the results of the reads.
 func (o Op) Done() Value {
 	if o.In.F == Txn && o.Outcome == OK {
 		return o.Out.Value

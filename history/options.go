@@ -18,9 +18,10 @@ type Options struct {
 	Paired bool
 	// Functions maps a file's function names to Funcs, such as "put" to Write.
 	Functions map[string]Func
-	// `Begun` means that the user gave initial values, so objects may already hold data when the history
-	// starts. A read of "" in a table is then a real value. A log keeps its original offsets, unless Gaps is
-	// set.
+	// Begun declares that objects may already hold data when the history starts, because the user gave initial
+	// values. It turns off two guesses that assume empty objects:
+	//   - In a table such as a CSV file, a read that returns "" is no longer taken to have found nothing.
+	//   - The offsets of a log are no longer renumbered to start at 0, unless Gaps is set.
 	Begun bool
 	// Gaps declares that the offsets of a log may start at any number and may skip numbers. The reader then
 	// renumbers the offsets consecutively from 0.

@@ -97,8 +97,9 @@ func (v Value) Named() (key string, rest Value, ok bool) {
 	return key, rest, ok
 }
 
-// provesEmbeddedKeys reports whether e proves that the file's values embed their keys. An example is a read
-// that is invoked with {"key": "a"}. A read needs no argument, so the map can only be there to name the key.
+// provesEmbeddedKeys reports whether e proves that the file stores each operation's key inside its value, as in
+// {"key": "a", "value": 1}. The proof is an invocation such as a read with the value {"key": "a"}. A read needs
+// no argument, so that map can only be there to name the key.
 func (e *Event) provesEmbeddedKeys(functions map[string]Func) bool {
 	if e.Type != typeInvoke || e.Key != "" || !e.Value.IsMap() {
 		return false

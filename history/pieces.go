@@ -11,8 +11,9 @@ import (
 // into pieces at event boundaries, several goroutines decode the pieces, and the caller's goroutine consumes
 // the results in file order. A format plugs in by passing a Splitter and a decode function to ReadPieces.
 
-// numWorkers is the number of decoding goroutines. More workers would not help, because cutting and consuming could not
-// keep up with them. It does no harm if the machine has fewer CPUs than workers.
+// numWorkers is the number of goroutines that decode pieces of a file. More would not help, because a single
+// goroutine splits up the input and a single goroutine collects the results, and those two could not keep up.
+// It does no harm if the machine has fewer CPUs than workers.
 const numWorkers = 4
 
 // pieceBytes is the approximate size of a piece. It is large enough that passing a piece between goroutines costs

@@ -27,7 +27,8 @@ type SpillStore struct {
 	size             int64 // size of the file in bytes
 }
 
-// packedOps holds the packed operations of one key.
+// packedOps holds the operations on one key, in a compact binary encoding (see deltaBase.pack). The newest ones
+// are in memory, and the older ones may be in the SpillStore's temporary file.
 type packedOps struct {
 	packed  []byte
 	spilled []extent // data in the file, which is older than the data in `packed`

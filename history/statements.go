@@ -79,19 +79,20 @@ func (a *Assembler) groupStatements() ([]*statementGroup, error) {
 			}
 		}
 		g := open[at]
-		// A statement whose id matches no open transaction joins its client's latest transaction in two
-		// cases:
-		//   - That transaction began without an id, because the database assigned one later.
-		//   - The statement is a COMMIT or ROLLBACK without an id.
+		// Normally a statement belongs to the open transaction with the same transaction id. But some files
+		// leave the id out of a transaction's first or last statements. So if the lookup failed, try the
+		// client's latest transaction.
 		last := latest[at.client]
 		hasOpenGroup := !a.h.Anonymous && last != nil && !last.terminated
 		if g == nil && hasOpenGroup {
 			if last.id == "" && last.explicit {
+				// The transaction began without an id, and the database has only now assigned one.
 				delete(open, owner{at.client, ""})
 				last.id = at.id
 				open[at] = last
 				g = last
 			} else if at.id == "" && control > fields.Begin && last.explicit {
+				// This is a COMMIT or ROLLBACK without an id.
 				g, at.id = last, last.id
 			}
 		}
@@ -149,8 +150,8 @@ func (a *Assembler) mergeStatements() error {
 	return nil
 }
 
-// checkSharedIDs adds a note for the user if several clients use the same transaction id. The user may expect
-// their statements to form one transaction, but each client's statements form a separate one.
+// checkSharedIDs adds a note to the history if several clients use the same transaction id. The user may expect
+// all statements with that id to form one transaction, but we make a separate transaction for each client.
 func (a *Assembler) checkSharedIDs() {
 	clients := map[string]string{}
 	for i := range a.h.Ops {
@@ -182,10 +183,10 @@ func (a *Assembler) mergeGroup(g *statementGroup) (Op, Origin, error) {
 		if err != nil {
 			return op, Origin{}, NewLineError(a.lineOf(i), "%v", err)
 		}
-		// Keep a statement if it succeeded, or if both it and its transaction have unknown outcomes.
-		//
-		// If the transaction aborted, keep even its failed statements. Someone may have read a value that
-		// they wrote, and the checker must be able to name the writer.
+		// Decide whether this statement's reads and writes become part of the merged transaction. An aborted
+		// transaction includes all its statements, even failed ones, because if someone reads an aborted write,
+		// the checker must be able to name the writer. Any other transaction includes the statements that
+		// succeeded, and if its own outcome is unknown, also those of unknown outcome.
 		bothUnknown := outcome == Unknown && statement.Outcome == Unknown
 		if statement.Outcome == OK || outcome == Failed || bothUnknown {
 			micros = append(micros, effect...)
@@ -222,11 +223,9 @@ func microsOf(op *Op) ([]Micro, error) {
 		"single values; to judge each operation alone, pass --ignore with the name of the transaction id", op.In)
 }
 
-// outcomeOf decides how a transaction ended:
-//   - If it ends in a commit or a rollback, that statement decides. But a write of unknown outcome makes
-//     even a successful commit Unknown.
-//   - If it has a BEGIN but no commit or rollback, and the file has commits elsewhere, it is Unknown.
-//   - Otherwise, as with autocommit, it takes the outcome of its statements, or Unknown if they disagree.
+// outcomeOf returns the outcome of the transaction that the statements in g form. A final commit or rollback
+// normally decides it. Without one, as with autocommit, the transaction has the outcome that all its statements
+// share, or Unknown if they disagree.
 func (a *Assembler) outcomeOf(g *statementGroup) Outcome {
 	var counts [Failed + 1]int
 	unknownWrite := false
@@ -246,8 +245,10 @@ func (a *Assembler) outcomeOf(g *statementGroup) Outcome {
 	case control > fields.Begin && last.Outcome == Unknown:
 		return Unknown
 	case control == fields.Commit && !unknownWrite:
+		// If a write had an unknown outcome, even a successful commit would not tell us what was committed.
 		return OK
 	case control != fields.Commit && g.explicit && a.statements.controls[fields.Commit]:
+		// The file logs commits, but has none for this transaction, so we cannot assume that it committed.
 		a.Ignore(Ignored{What: "the reads of transactions without a commit", Line: a.lineOf(g.ops[0]), Decisive: true,
 			Remedy: "Their outcome is unknown; end each with a commit or a rollback."})
 		return Unknown

@@ -14,8 +14,8 @@ import (
 // until the Assembler adds the event to the history. Until then, the raw time stays in Event.Time or
 // Event.stamp.
 
-// stamp holds an event's time if Event.Time cannot: a date, a duration, a number with a fraction, or text
-// that could not be parsed.
+// stamp holds an event's time when the file does not give it as a plain integer, which would fit in Event.Time.
+// The time may be a date, a duration, a number with a fraction, or text that could not be parsed.
 type stamp struct {
 	time instant.Time
 	err  error

@@ -22,10 +22,12 @@ type TraceEvent struct {
 	At       time.Duration // when the message was sent
 	Arrived  time.Duration // when the message arrived; meaningless if it was lost
 	Lost     string        // why a message did not arrive; empty if it did
-	// Kind classifies the event. For a message, it is "Append", "VoteReply", "forward", "request", "reply" or the like.
-	// For a moment, it is either a role ("leader", "candidate", "pre-candidate", "follower") or one of "crash",
-	// "power", "restart", "pause", "resume", "commit", "fault", "note" and "violation". A violation marks the point at
-	// which the nodes broke an invariant.
+	// Kind classifies the event. For a message, it is "Append", "VoteReply", "forward", "request", "reply" or
+	// the like.
+	//
+	// For an event on a single node, it is either the node's new role ("leader", "candidate", "pre-candidate",
+	// "follower") or one of "crash", "power", "restart", "pause", "resume", "commit", "fault", "note" and
+	// "violation". A violation marks the point at which the nodes broke an invariant.
 	Kind string
 	Text string // details, such as "entries 12/3 to 14/3 after 11/3, commit 10"
 }

@@ -40,8 +40,9 @@ func (a *Assembler) mayBeTruncated(v Value) bool {
 	prefix := strings.TrimSuffix(string(v), `"`)
 	for i := range a.h.Ops {
 		op := &a.h.Ops[i]
-		// With these operations, the store computes values of its own, such as sums, offsets or tokens. We
-		// cannot list those values, so any result may be truncated.
+		// Normally v can be a truncated value only if some client wrote a longer value that starts with v. But
+		// these operations make the store produce values that no client wrote, such as sums, offsets or tokens.
+		// Any of those might start with v, so we must assume that v is truncated.
 		switch op.In.F {
 		case Add, Append, Acquire, Generate:
 			return true

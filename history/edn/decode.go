@@ -83,8 +83,9 @@ func (d *decoder) read(r io.Reader, o Options) error {
 	})
 }
 
-// maxPreviewedLen keeps long collections away from Assembler.Preview. Preview learns the file's conventions,
-// and a collection with more elements than this reveals nothing about them.
+// maxPreviewedLen is the largest number of elements in a value that we pass to Assembler.Preview. Preview looks
+// for short patterns, such as [version value] pairs, so converting a longer collection for it would be wasted
+// work.
 const maxPreviewedLen = 16
 
 // A decoder converts parsed events and passes them to the Assembler. To convert an event, it must know

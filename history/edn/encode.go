@@ -13,17 +13,16 @@ import (
 	"senkei/history/edn/form"
 )
 
-// Encode writes h as one map per line, which Jepsen's tools can read. Decode reads the same history back.
+// Encode writes h as one EDN map per line, which Jepsen's tools can read. Decode reads the same history back.
 //
-// Each value is normally written as a pair with its key: {:f :write, :value [5 1]} writes 1 to key 5. In two
-// cases, Encode writes a separate :key field instead:
-//   - Some operation has no key.
-//   - Every pair would be ambiguous, so that Decode could not tell that the values are pairs.
+// Each value is normally written as a pair with its key: {:f :write, :value [5 1]} writes 1 to key 5. If Decode
+// would not recognize such pairs, or if some operation has no key, keys go in a :key field instead.
 //
-// Jepsen ignores the fields :observed, :result, :revision and :node, and the fault fields :fault, :phase and
-// :text. A client's name goes into the field :senkei/client rather than :process, because Jepsen takes any
-// non-numeric process for the nemesis.
+// Encode also writes some fields that Jepsen ignores: :observed, :result, :revision, :node, :fault, :phase,
+// :text, and :senkei/client for a client's name.
 func Encode(w io.Writer, h history.History) error {
+	// A write of [5 1] could also be a write of the list [5 1]. So we use pairs only if at least one operation
+	// shows Decode that the values are pairs, as a read of [5 nil] does.
 	lacksKey := func(op history.Op) bool { return op.In.Key == "" }
 	keyed := !slices.ContainsFunc(h.Ops, lacksKey) && slices.ContainsFunc(h.Ops, provesPair)
 	events, err := h.Events()
@@ -71,6 +70,7 @@ func encodeEvent(e history.Event, keyed bool) string {
 	}
 	l.field("time", strconv.FormatInt(e.Time, 10))
 	l.field("process", formatProcess(*e.Process))
+	// The client's name cannot go in :process, because Jepsen takes any non-numeric process for the nemesis.
 	l.text(clientField, e.Client)
 	l.field("type", ":"+e.Type)
 	l.field("f", formatName(e.F))

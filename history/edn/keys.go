@@ -109,7 +109,8 @@ func (p *rawEvent) takeKeyAliases() form.Form {
 // uses the first such field, and removes it from p.others.
 func (p *rawEvent) takeResultAlias() form.Form {
 	for i, field := range p.others {
-		// An append must give its offset in :result. Aliases such as :output do not count.
+		// Appends are excluded. We treat the result of an append as its offset in a log, and accept an offset
+		// only from the field :result itself.
 		if fields.IsResult(field.name) && p.F != string(history.Append) {
 			p.others = slices.Delete(p.others, i, i+1)
 			return field.value
@@ -195,8 +196,9 @@ func (d *decoder) extractKey(p *rawEvent) (v form.Form, err error) {
 	}
 	p.Key, err = d.internKey(&pair[0])
 	if p.Type == "ok" && d.returnsCollection[p.F] {
-		// This result may not be a [key value] pair. If an earlier read returned the plain list [1 2 3], then
-		// [1 2] may be a plain list too. Treat the 1 as a key only if the invocation had that key.
+		// This function sometimes returns a plain collection, so we cannot tell whether a result such as [1 2]
+		// is a [key value] pair or just a list of two elements. We take it for a pair only if the invocation's
+		// key was 1 too.
 		if key, open := d.assembler.Open(&p.Event); open && key != p.Key {
 			p.Key = ""
 			return v, err
@@ -205,9 +207,9 @@ func (d *decoder) extractKey(p *rawEvent) (v form.Form, err error) {
 	return pair[1], err
 }
 
-// observeCollectionResult remembers which functions return plain collections. Say a :read returns [1 2 3],
-// which cannot be a [key value] pair. If another :read returns [1 2], extractKey then knows that the 1 may
-// not be a key.
+// observeCollectionResult sets d.returnsCollection for the event's function (:f) if the event's result is
+// clearly a collection and not a [key value] pair. For example, once a :read has returned [1 2 3], extractKey
+// no longer assumes that a :read that returns [1 2] has found the value 2 at key 1.
 func (d *decoder) observeCollectionResult(p *rawEvent) {
 	if p.Type != "ok" || p.isFromHarness() {
 		return

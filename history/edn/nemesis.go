@@ -78,7 +78,8 @@ func (n *faultTracker) inject(p *rawEvent) {
 	p.Fault, p.Phase = &id, "inject"
 }
 
-// heal marks p as the end of a fault, if p's function heals a fault and a fault of that kind is in force.
+// heal handles a nemesis event p that undoes an earlier fault, as :resume undoes :pause. It gives p the ID of
+// that fault and the phase "heal". If p undoes none of the faults in force, it stays unchanged.
 func (n *faultTracker) heal(p *rawEvent) {
 	kind, known := healings[p.F]
 	id, inForce := n.inForce[kind]

@@ -87,8 +87,8 @@ var (
 	//   - an event type such as :invoke;
 	//   - tab-separated columns like those of an operation.
 	operationLike = regexp.MustCompile(`^[^{]*?(?:(?:^|\s)\d+(?:\s+:\w|\t)|(?:^|\s):(?:invoke|ok|fail|info)(?:\s|$)|\b(?:invoke|ok|fail)\s+:\w|\d\t\w+\t|:\w+\t:\w)`)
-	// eventLike matches an event that is written in another format, such as an EDN map. Jepsen prints such events in
-	// the analysis at the end of its log.
+	// eventLike matches an event that is written as an EDN map or a JSON object, rather than as a line of
+	// Jepsen's text format. Jepsen prints such events in the analysis at the end of its log.
 	eventLike = regexp.MustCompile(`[":]type"?:?\s*[":](?:invoke|ok|fail|info)\b`)
 )
 
@@ -106,8 +106,7 @@ func (t *textReader) skip(line string) {
 	}
 }
 
-// resemblesOperation reports whether a skipped line may be a damaged operation. For example, if the last
-// operation was logged as "INFO jepsen.util - 3 :invoke :read nil", then "INFO jepsen.util - 4" is suspect.
+// resemblesOperation reports whether a line that we could not parse may be a damaged operation.
 func (t *textReader) resemblesOperation(line string) bool {
 	if operationLike.MatchString(line) {
 		return true
@@ -115,6 +114,8 @@ func (t *textReader) resemblesOperation(line string) bool {
 	if !t.isLog {
 		return eventLike.MatchString(line)
 	}
+	// In a log, suspect any line that starts like the previous operation's line: with the same logger prefix,
+	// such as "INFO jepsen.util -", and then a number that could be a process.
 	rest, hasPrefix := strings.CutPrefix(maskNumbers(line), maskNumbers(t.previousPrefix))
 	return hasPrefix && t.previousPrefix != "" && strings.HasPrefix(strings.TrimSpace(rest), "0")
 }
@@ -276,15 +277,14 @@ var digitsPattern = regexp.MustCompile(`\d+`)
 // maskNumbers replaces every number in text with 0.
 func maskNumbers(text string) string { return digitsPattern.ReplaceAllString(text, "0") }
 
-// mayBeginOperation reports whether the current line, which holds no complete operation, could be an
-// operation that was cut off.
-//
-// That is true if a Jepsen worker logged the line, or if it matches the start of the previous operation's
-// line. Numbers may differ, since times and processes vary: "4 :inv" matches "3 :invoke :read nil".
+// mayBeginOperation reports whether the current line, which holds no complete operation, could be the beginning
+// of an operation that was cut off.
 func (t *textReader) mayBeginOperation() bool {
 	if t.isLog && strings.Contains(string(t.line), "jepsen worker") {
 		return true
 	}
+	// Does the line start like the previous operation's line? We mask the numbers because times and processes
+	// vary, so "4 :inv" matches "3 :invoke :read nil".
 	return strings.HasPrefix(maskNumbers(string(t.previous)), maskNumbers(string(t.line)))
 }
 
@@ -366,7 +366,7 @@ func parseLine(line string) (e textEvent, found bool, err error) {
 	if prefix != "" {
 		e.time, e.isLogged = logTime.FindString(prefix), strings.Contains(prefix, "jepsen")
 	}
-	if end := formEnd(rest); end < 0 {
+	if end := ednValueEnd(rest); end < 0 {
 		err = fmt.Errorf("the value %s is not complete; if the line was wrapped, join it with the next one",
 			textfmt.Shorten(rest, 40))
 	} else {
@@ -411,7 +411,7 @@ func trimSpreadsheetQuotes(text string) string {
 	if !strings.HasPrefix(text, `"`) {
 		return text
 	}
-	if end := formEnd(text); end < 0 || end == len(text) || text[end] != '"' {
+	if end := ednValueEnd(text); end < 0 || end == len(text) || text[end] != '"' {
 		return text
 	}
 	cell, rest, _ := strings.Cut(text, "\t")
@@ -448,8 +448,8 @@ func cutWord(text string) (word, rest string) {
 	return text[:end], strings.TrimLeft(text[end:], " \t")
 }
 
-// formEnd returns the end of the first form in text, or -1 if that form is incomplete.
-func formEnd(text string) int {
+// ednValueEnd returns the offset at which the first EDN value in text ends, or -1 if that value is incomplete.
+func ednValueEnd(text string) int {
 	depth := 0
 	for at := 0; at < len(text); at++ {
 		switch c := text[at]; c {

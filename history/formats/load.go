@@ -54,7 +54,8 @@ func (a Account) Decisive() []history.Ignored {
 func (a Account) allNotes() []string {
 	notes := slices.Clone(a.Notes)
 	for _, part := range a.Decisive() {
-		// A part with no Remedy, such as a truncated end of the file, is already in a.Notes.
+		// Ignored input that comes with no advice, such as a truncated end of the file, already has its own
+		// sentence in a.Notes. Do not mention it twice.
 		if part.Remedy != "" {
 			notes = append(notes, part.String())
 		}
@@ -330,7 +331,7 @@ func (t Table) candidates(o Options) Table {
 //   - Reading fails. This way, all error messages come from Table.load.
 func (t Table) loadCompact(path string, o Options) *File {
 	info, err := os.Stat(path)
-	if err != nil || !info.Mode().IsRegular() || o.changesInterpretation() {
+	if err != nil || !info.Mode().IsRegular() || o.needsGeneralPath() {
 		return nil
 	}
 	file, r, err := open(path, &o)
@@ -362,8 +363,8 @@ func (t Table) loadCompact(path string, o Options) *File {
 	return &File{Transactions: h, Account: account, reload: func() (*File, error) { return t.LoadOperations(path, o) }}
 }
 
-// changesInterpretation reports whether o has a setting that loadCompact does not implement.
-func (o Options) changesInterpretation() bool {
+// needsGeneralPath reports whether o has a setting that the fast path, loadCompact, does not implement.
+func (o Options) needsGeneralPath() bool {
 	isPaired := o.Keyed || o.Paired
 	changesTimes := o.Order != history.AsIs || o.Unit != 0
 	renames := len(o.Functions)+len(o.Columns)+len(o.Ignore) > 0

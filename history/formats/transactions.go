@@ -109,8 +109,8 @@ func (t Table) ReadTransactions(path string, o Options) (*txn.History, error) {
 	return f.Transactions, nil
 }
 
-// TransactionsAlone reports whether path is a regular file in one of the formats that can hold only
-// transactions (see [ForTransactions]).
+// TransactionsAlone reports whether path is a regular file in a format that is made specifically for
+// transactions, such as Plume's or dbcop's. [ForTransactions] lists these formats.
 func TransactionsAlone(path string) bool {
 	return headMatches(path, func(in *textStream) bool { return in.transactionalFormat(Options{}) != nil })
 }

@@ -7,20 +7,21 @@ import (
 )
 
 // This file breaks ties between equal timestamps, because a history must be a total order of events. Equal
-// times do not show which event came first, so there are two rules:
+// times do not show which event came first, so we choose an order by two rules:
 //
-//  1. Operations of different clients on the same key overlap: one's start goes before the other's end.
-//  2. A client's own operations normally stay sequential.
+//  1. If one client starts an operation just as another client ends one on the same key, we put the start
+//     first. The two operations then overlap, and the checker is free to try both orders.
+//  2. If a client ends one operation just as it starts its next, we put the end first. The client's own
+//     operations then stay sequential.
 //
 // For example:
 //
 //	client A:  write 1 at 10–20, read at 20–30
 //	client B:  write 2 at 15–20
 //
-// At time 20, A's write ends before A's read begins (rule 2). B's write ends after the read begins (rule 1).
+// At time 20, A's write ends, then A's read starts, and then B's write ends.
 //
-// The rules conflict if B also begins an operation on that key at time 20. Rule 2 then gives way for one of
-// the clients; see breakDeadlock.
+// Sometimes no order satisfies both rules. Rule 2 then gives way for one client; see breakDeadlock.
 
 // Edge is the start or the end of an operation.
 type Edge struct {
@@ -43,9 +44,8 @@ func (e *Edge) At() int64 {
 	return e.From
 }
 
-// An Order sorts the edges (starts and ends) of operations by time. Sometimes one client's operation ends at
-// the very instant when another client's operation on the same key begins. The Order then puts the start
-// before the end, so that the two operations overlap.
+// An Order sorts the starts and ends of operations by time, and breaks ties cautiously. If equal timestamps
+// leave it unclear which of two clients acted first on a key, the Order makes their operations overlap.
 //
 // A long history can be sorted in successive batches, with one call of Sort for each. Create an Order with
 // NewOrder.
@@ -54,8 +54,8 @@ type Order struct {
 	parallel map[int]bool  // clients with overlapping operations, such as a connection pool
 
 	// The remaining fields are scratch space for ordering the edges that share one timestamp.
-	clients          []int          // queue IDs (see queueID), in the order of their first edge
-	queues           map[int][]Edge // each client's unplaced edges
+	queueIDs         []int          // in the order of each queue's first edge; see queueID
+	queues           map[int][]Edge // by queue ID: the edges that are not placed yet
 	pendingStarts    map[int]int    // by key: number of start edges not placed yet
 	ownPendingStarts map[[2]int]int // the same count, by queue and key
 	placed           []Edge
@@ -69,14 +69,16 @@ func NewOrder() *Order {
 	}
 }
 
-// Parallel returns how many clients have been seen with two operations open at the same time.
+// Parallel returns the number of clients that Sort has found to run several operations at once, as a connection
+// pool does. Sort breaks ties differently for such clients. So if this number grows, earlier calls of Sort may
+// have chosen the wrong order.
 func (o *Order) Parallel() int { return len(o.parallel) }
 
-// Sort sorts edges by time, in place. If a client has several edges with the same time, pass them in the
-// order in which they happened.
+// Sort sorts the starts and ends of operations by time, in place. If a client has several with the same time,
+// pass them in the order in which they happened.
 //
-// If operation A ends just as B starts, Sort may put B's start first, so that the two overlap. It returns the
-// number of ties that it broke this way.
+// When an operation ends just as another client starts one on the same key, Sort puts the start first, so that
+// the two overlap. The result, `touching`, counts the ends that Sort delayed for this reason.
 func (o *Order) Sort(edges []Edge) (touching int) {
 	slices.SortStableFunc(edges, func(a, b Edge) int {
 		return cmp.Or(cmp.Compare(a.At(), b.At()), cmp.Compare(a.To, b.To))
@@ -97,15 +99,16 @@ func (o *Order) Sort(edges []Edge) (touching int) {
 			to++
 		}
 		if to > from+1 {
-			touching += o.arrange(edges[from:to])
+			touching += o.breakTie(edges[from:to])
 		}
 		from = to
 	}
 	return touching
 }
 
-// queueID returns the ID of the queue for e. To order the edges of one instant, the Order distributes them to
-// queues, and then merges the queues. Edges in the same queue keep their order.
+// queueID returns the ID of the queue for e, the start or end of an operation. We break a tie by putting the
+// starts and ends that share a timestamp into queues, and then merging the queues. The merge preserves the
+// order within each queue.
 //
 // Normally each client has one queue, which keeps its operations sequential. An operation gets a queue of its
 // own if its client is unknown, or if its client runs operations in parallel.
@@ -116,16 +119,17 @@ func (o *Order) queueID(e *Edge) int {
 	return -1 - e.Op
 }
 
-// arrange orders edges that all have the same timestamp, in place. It returns the number of end edges that it
-// had to delay until after the start of another operation.
-func (o *Order) arrange(edges []Edge) (delayed int) {
+// breakTie reorders, in place, the starts and ends of operations that all have the same timestamp. It delays
+// each end until after other clients' starts on the same key, so that those operations overlap. It returns the
+// number of ends that had to wait.
+func (o *Order) breakTie(edges []Edge) (delayed int) {
 	if !slices.ContainsFunc(edges, func(e Edge) bool { return e.Ends != edges[0].Ends }) {
 		return 0 // all begin or all end, so their order is irrelevant
 	}
 	o.buildQueues(edges)
 	for o.placed = o.placed[:0]; len(o.placed) < len(edges); {
 		before := len(o.placed)
-		for _, c := range o.clients {
+		for _, c := range o.queueIDs {
 			queue := o.queues[c]
 			for len(queue) > 0 && o.tryPlace(c, queue[0]) {
 				queue = queue[1:]
@@ -143,13 +147,15 @@ func (o *Order) arrange(edges []Edge) (delayed int) {
 	return delayed
 }
 
-// buildQueues puts each edge in a queue, normally its client's (see queueID). All the edges have the same
-// time. Edges that end an operation from an earlier time go first.
+// buildQueues distributes starts and ends that share one timestamp to o.queues. Normally there is one queue for
+// each client (see queueID).
 func (o *Order) buildQueues(edges []Edge) {
-	o.clients = o.clients[:0]
+	o.queueIDs = o.queueIDs[:0]
 	clear(o.queues)
 	clear(o.pendingStarts)
 	clear(o.ownPendingStarts)
+	// A client finishes the operation that it was already running before it starts a new one. So the first pass
+	// queues the ends of operations that started before this timestamp, and the second pass queues the rest.
 	for _, older := range []bool{true, false} {
 		for _, e := range edges {
 			if older != (e.Ends && e.From < e.To) {
@@ -157,7 +163,7 @@ func (o *Order) buildQueues(edges []Edge) {
 			}
 			c := o.queueID(&e)
 			if _, known := o.queues[c]; !known {
-				o.clients = append(o.clients, c)
+				o.queueIDs = append(o.queueIDs, c)
 			}
 			o.queues[c] = append(o.queues[c], e)
 			if !e.Ends {
@@ -168,8 +174,12 @@ func (o *Order) buildQueues(edges []Edge) {
 	}
 }
 
-// tryPlace appends e, the next edge of queue c, to o.placed if it can, and reports whether it did. A start
-// can always be placed. An end must wait while another queue still holds a start on the same key.
+// tryPlace appends e, the start or end of an operation, to the output o.placed, unless e has to wait. It
+// reports whether it appended e. c is the ID of the queue that e came from, which normally stands for e's
+// client.
+//
+// A start never waits. An end waits until all other queues' starts on the same key have been placed, because we
+// want those operations to overlap with the one that is ending.
 func (o *Order) tryPlace(c int, e Edge) bool {
 	key := e.Key
 	switch {
@@ -183,13 +193,15 @@ func (o *Order) tryPlace(c int, e Edge) bool {
 	return true
 }
 
-// breakDeadlock lets one client overlap its own operations, when no edge can be placed otherwise.
+// breakDeadlock resolves a tie in which clients are waiting for each other, by letting one client overlap its
+// own operations.
 //
-// Say clients A and B each finish one operation and begin another at time 20. A cannot finish until B has
-// begun again, and B cannot finish until A has. So breakDeadlock lets A begin its second operation before it
-// finishes its first.
+// Say clients A and B each end one operation and start another, all on the same key at time 20. To make
+// different clients overlap, we want B's start before A's end, and A's start before B's end. But each client's
+// start is queued behind its own end, so neither client can go on. breakDeadlock moves A's start ahead of A's
+// end.
 func (o *Order) breakDeadlock() {
-	for _, c := range o.clients {
+	for _, c := range o.queueIDs {
 		begins := func(e Edge) bool { return !e.Ends }
 		if queue := o.queues[c]; slices.ContainsFunc(queue, begins) {
 			slices.SortStableFunc(queue, func(a, b Edge) int {

@@ -65,15 +65,15 @@ type Scale struct {
 	hasFraction      bool // some number has a nonzero fraction
 	hasPoint         bool // some integer is written with a decimal point
 	hasLargeNumber   bool // some number is too large to be seconds since the start of a run
-	// The earliest and the latest time seen, in seconds. They cover only two kinds of time: Unix time and
-	// time of day.
+	// first and last are the earliest and the latest time seen, in seconds. Only Unix times and times of day
+	// update them, because those are the only times whose range we check.
 	first, last int64
 }
 
 const (
-	// monthSeconds limits the guess that plain numbers are Unix times: they must all lie within this many
-	// seconds of each other.
-	monthSeconds = 31 * 24 * 3600
+	// maxUnixSpanSeconds is one month. If a file's numbers would span a longer period when read as Unix times,
+	// we conclude that they are not Unix times.
+	maxUnixSpanSeconds = 31 * 24 * 3600
 	// halfDaySeconds is how far apart two times without a date may be. A larger gap, as between 23:59 and
 	// 00:01, suggests that the run crossed midnight.
 	halfDaySeconds = 12 * 3600
@@ -81,7 +81,8 @@ const (
 	minUnixSeconds = 1_000_000_000
 )
 
-// See adds a time to the evidence for unit detection.
+// See shows the Scale one of the file's times. The Scale infers the file's unit from all the times that it has
+// seen.
 func (s *Scale) See(t Time) {
 	if t == (Time{}) {
 		return // many programs write 0 for an unknown time
@@ -101,10 +102,10 @@ func (s *Scale) See(t Time) {
 	s.hasLargeNumber = s.hasLargeNumber || magnitude(t.whole) >= minUnixSeconds
 	unit := s.Unit
 	if unit == Detect {
-		unit = dateUnit(t.whole)
+		unit = unixTimeUnit(t.whole)
 	}
 	at := t.whole / int64(Second/max(unit, 1))
-	if unit == Detect || dateUnit(at) != Second {
+	if unit == Detect || unixTimeUnit(at) != Second {
 		s.hasRelativeTimes = true
 		return
 	}
@@ -112,9 +113,9 @@ func (s *Scale) See(t Time) {
 	s.first, s.last = min(s.first, at), max(s.last, at)
 }
 
-// dateUnit returns the unit in which n is a Unix time between the years 2001 and 2096. It returns Detect if there is no
-// such unit.
-func dateUnit(n int64) Unit {
+// unixTimeUnit guesses the unit of the Unix time n from its magnitude. It returns the unit that puts n between
+// the years 2001 and 2096. If no unit does, it returns the zero Unit, which is named Detect.
+func unixTimeUnit(n int64) Unit {
 	const to = 4_000_000_000
 	for unit, scale := Second, int64(1); unit > 0; unit, scale = unit/1000, scale*1000 {
 		if n >= minUnixSeconds*scale && n/scale < to {
@@ -126,13 +127,15 @@ func dateUnit(n int64) Unit {
 
 // numbersAreDates reports whether the file's plain numbers are Unix times rather than relative times.
 func (s *Scale) numbersAreDates() bool {
-	return s.hasUnixTimes && !s.hasRelativeTimes && s.last-s.first <= monthSeconds
+	return s.hasUnixTimes && !s.hasRelativeTimes && s.last-s.first <= maxUnixSpanSeconds
 }
 
-// inSeconds reports whether relative times are in seconds. They are if some number has a nonzero fraction,
-// such as 1.5. A zero fraction, as in 12.0, is weaker evidence, because a program that keeps nanoseconds in a
-// float prints 5000000000.0. It therefore counts only if all numbers are below a billion.
-func (s *Scale) inSeconds() bool { return s.hasFraction || (s.hasPoint && !s.hasLargeNumber) }
+// inSeconds reports whether the file's relative times appear to be in seconds rather than nanoseconds.
+func (s *Scale) inSeconds() bool {
+	// A number such as 1.5 suggests seconds. So does 12.0, but only if all numbers are below a billion, because
+	// a program that keeps nanoseconds in a float prints 5000000000.0.
+	return s.hasFraction || (s.hasPoint && !s.hasLargeNumber)
+}
 
 // Plain reports whether all times are relative integer nanoseconds, and so need no conversion.
 func (s *Scale) Plain() bool {
@@ -163,7 +166,7 @@ func (s *Scale) At(t Time) (int64, error) {
 			return 0, fmt.Errorf("the time %d is not a date, as the other times are; correct it", t.whole)
 		}
 	}
-	if have, want := s.axis(form), s.axis(s.kind); s.seen && have != want {
+	if have, want := s.describeKind(form), s.describeKind(s.kind); s.seen && have != want {
 		return 0, fmt.Errorf("the time is %s, but the first one of the file is %s, "+
 			"and nothing says which comes first; write all in one form", have, want)
 	}
@@ -193,7 +196,7 @@ func magnitude(n int64) uint64 {
 func (s *Scale) unitOf(t Time) Unit {
 	switch {
 	case s.numbersAreDates():
-		return dateUnit(t.whole)
+		return unixTimeUnit(t.whole)
 	case s.inSeconds():
 		return Second
 	default:
@@ -201,9 +204,9 @@ func (s *Scale) unitOf(t Time) Unit {
 	}
 }
 
-// axis describes f in words for an error message, such as "a time of day". Two times can be compared only if
-// they have the same description.
-func (s *Scale) axis(f form) string {
+// describeKind says what kind of time is written in the notation f, such as "a time of day" or "a date with a
+// zone". The phrase appears in error messages. Two times can be compared only if they are of the same kind.
+func (s *Scale) describeKind(f form) string {
 	switch {
 	case f == formZoned, f == formNumber && s.numbersAreDates():
 		return "a date with a zone"

@@ -42,7 +42,8 @@ func (c *cell) isNull() bool { return c.value == "" || c.value == "null" }
 // isEmpty reports whether the cell holds an empty string that may stand for null. Many programs write "" when
 // they have no value.
 //
-// An empty JSON string that is quoted again for CSV does not count. It is real data.
+// It returns false if the cell's text still has quotes after CSV unquoting, as when the file has """""" in
+// place of "". Whoever wrote that meant a real empty string.
 func (c *cell) isEmpty() bool { return c.value == `""` && !c.isQuoted }
 
 // isBlank reports whether the cell counts as not filled in. f is the function of the cell's row.

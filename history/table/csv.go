@@ -104,10 +104,10 @@ func (h *sample) timeCells(columns ...int) iter.Seq[string] {
 	}
 }
 
-// skipTitle skips a title above the table. Rows at the top count as a title if most of their cells are blank.
+// skipTitle skips a title above the table, and returns the title's rows. Rows at the top count as a title if
+// most of their cells are blank. Call it only if no header was recognized.
 //
-// It removes the title rows from h, advances g.begin and g.line past them, and returns them. Call it only if
-// no header was recognized.
+// It removes the title from the sample h, and advances g.begin and g.line to the first row after the title.
 func (g *grid) skipTitle(text []byte, h *sample) (title [][]string) {
 	width, above := h.width(), 0
 	isTitle := func(row []string) bool {

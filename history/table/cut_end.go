@@ -15,8 +15,8 @@ import (
 // operations that it really overlapped, which can turn a valid history into a violation. The rest of the row
 // is intact, so only the operation's interval is in doubt.
 
-// cutEnd describes the last cell of a file that may be truncated. That cell is an end time or a duration, and
-// may have lost its final digits.
+// cutEnd describes an end time or a duration that may have lost its final digits. That can happen if it is the
+// very last thing in a file with no final newline, since a crash may have interrupted the writing of the file.
 type cutEnd struct {
 	line    int          // line of the last row; 0 if its end is not in doubt
 	largest instant.Time // the largest value that the uncut cell could have held; zero if there is no bound
@@ -29,10 +29,10 @@ var fractionPattern = regexp.MustCompile(`[.,]\d*$`)
 // cutEndOf checks whether the file may have been truncated in the middle of an end time or a duration. If
 // not, it returns the zero value. Call it only for a last row that has no newline.
 func (r *rowReader) cutEndOf(row []field, line int) cutEnd {
-	// A truncated end time was longer before the cut. But a clock with 9 or more digits is unlikely to gain a
-	// digit during a test. So if the start time is that long, and the end time is no shorter, we trust the
-	// end time.
-	const timestampMin = 9
+	// An end time that has as many digits as its start time can be incomplete only if the clock gained a digit
+	// during the operation, as from 999 to 1000. That is unlikely for a clock with this many digits, so we
+	// trust such an end time.
+	const minTrustedDigits = 9
 	const fractionDigits = 9
 	last, start := len(row)-1, r.column[roleStart]
 	isEnd := last == r.column[roleEnd]
@@ -49,16 +49,18 @@ func (r *rowReader) cutEndOf(row []field, line int) cutEnd {
 		if largest, err := parseTime(append(bytes.Clone(text), nines...), r.cells.decimalComma); err == nil {
 			cut.largest = largest
 		}
-	} else if isEnd && !cut.isShort && len(began) >= timestampMin {
+	} else if isEnd && !cut.isShort && len(began) >= minTrustedDigits {
 		return cutEnd{}
 	}
 	return cut
 }
 
-// widenCutEnd handles the operation p from a last row that may be truncated. Say p ends at 12, which may be a
-// truncated 125, and another operation starts at 100. widenCutEnd stretches p so that the two overlap.
+// widenCutEnd prevents a false violation when the file may have been cut off inside the end time or the
+// duration of its last operation, p. It extends p to overlap every operation that p could have overlapped. For
+// example, p may seem to end at 12 but really have ended at 125, so it must overlap an operation that starts at
+// 100.
 //
-// This can hide a violation, so any change is reported in History.Ignored.
+// Extending p can also hide a real violation, so any change is reported in History.Ignored.
 func (s *sequencer) widenCutEnd(p *pendingOp) {
 	earliest, latest := s.widestInterval(p)
 	from, to := p.from, p.to
@@ -90,8 +92,8 @@ func (s *sequencer) widenCutEnd(p *pendingOp) {
 	}
 }
 
-// widestInterval returns the longest interval that the operation p could have had, given that its end time or
-// duration may be truncated.
+// widestInterval returns the longest interval that the operation p could have had, given that the file may have
+// been cut off before the last digits of p's end time or duration.
 func (s *sequencer) widestInterval(p *pendingOp) (from, to int64) {
 	if whole := p.operation; s.cutEnd.largest != (instant.Time{}) {
 		whole.end = s.cutEnd.largest

@@ -53,17 +53,18 @@ func (h *sample) checkTimestampUnit(t *table, rows []timedRow, times, durations 
 	if times.Dated() || unit == durations.Unit {
 		return nil
 	}
-	// The timestamps have no unit, so `unit` is a guess, and it differs from the unit of the durations. Check
-	// the guess: with the right unit, a client's consecutive operations should not overlap.
-	//   - Nanoseconds (the guess for integers) must give no overlapping pairs.
-	//   - Seconds (the guess for fractions) may make up to half of the pairs overlap. But the unit of the
-	//     durations must be clearly worse, and make every pair overlap.
+	// The table gives no unit for its timestamps, so we have guessed one: nanoseconds for integers, and seconds
+	// for fractions. We test the guess on pairs of consecutive operations of one client. With the right unit,
+	// no pair should overlap.
 	count := func(unit instant.Unit) (pairs, at int) {
 		return countOverlaps(rows, instant.Scale{Unit: unit}, durations, l.startHoldsEnd)
 	}
 	pairs, overlapping := count(unit)
 	isClear := pairs > 0 && overlapping == 0
 	if unit == instant.Second {
+		// For a guess of seconds, we tolerate overlaps in up to half of the pairs, provided that the obvious
+		// alternative is clearly wrong. The alternative is to read the timestamps in the same unit as the
+		// durations, and it is clearly wrong if every pair then overlaps.
 		_, others := count(cmp.Or(durations.Unit, instant.Millisecond))
 		isClear = pairs > 0 && others == pairs && 2*overlapping <= pairs
 	}

@@ -33,15 +33,16 @@ func (h *sample) readsRepeatKey(l *layout) bool {
 	return repeated && hasResult
 }
 
-// hasEmbeddedKeys reports whether the value column holds keys as well as values, as in {"key":"a","value":1}.
-// It assumes so if the value cell of some read holds only a key, as in {"key":"a"}. It returns false if the
-// table has a key column.
+// hasEmbeddedKeys reports whether the table has no key column, and puts keys in its value column instead, as in
+// {"key":"a","value":1}.
 func (h *sample) hasEmbeddedKeys(l *layout) bool {
 	if l.has(roleKey) || !l.has(roleValue) {
 		return false
 	}
 	for row := range h.readRows(l) {
 		v, err := history.ParseValue([]byte(row[l.column[roleValue]]))
+		// A write of {"key":"a","value":1} proves nothing, because the whole object could be the data. But in a
+		// read, a bare {"key":"a"} is almost certainly there to say which key to read.
 		if _, rest, ok := v.Named(); err == nil && ok && rest == history.Absent {
 			return true
 		}

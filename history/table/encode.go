@@ -151,7 +151,8 @@ func encodeFault(s *history.Span) *encodedRow {
 	}
 }
 
-// encodeLeader writes a change of leader as an operation of the client "monitor". Its value is the term.
+// encodeLeader returns the row for a change of leader. The row's client is "monitor", and its value column
+// holds the new leader's term number.
 func encodeLeader(c *history.LeaderChange) *encodedRow {
 	return &encodedRow{
 		roleClient: "monitor", roleFunction: "leader", roleValue: strconv.FormatUint(c.Term, 10), roleStatus: "info",

@@ -43,14 +43,11 @@ func (h *sample) inferLayout() (l *layout, note string, err error) {
 	return nil, "", h.missingRolesError(missing, flag)
 }
 
-// guessRoles assigns the missing roles in a table without a header, based on the contents of the columns. It
-// returns the equivalent --columns flag, with the placeholder NUMBER for each role that it could not assign.
+// guessRoles guesses from the cells what each column means, in a table without a header, and records the
+// guesses in l. `certain` reports whether the guesses are safe to use without asking the user.
 //
-// The guess is certain only if all of these hold:
-//   - No required role is missing, and every non-empty column has a role.
-//   - The columns are in the usual order (see mainColumns).
-//   - If there is a key column, exactly one pair of columns could be the start and end times.
-//   - If there is no key column, each row is an event, not a whole operation.
+// It also returns the equivalent --columns flag, with the placeholder NUMBER for each role that it could not
+// assign.
 func (h *sample) guessRoles(l *layout) (certain bool, flag string) {
 	var given []role
 	pick := func(r role, column int) {
@@ -93,8 +90,12 @@ func (h *sample) guessRoles(l *layout) (certain bool, flag string) {
 	if !l.hasEventRows() && l.has(roleEnd) {
 		pick(roleResult, h.findFree(l, max(f, l.column[roleValue], l.column[roleEnd])+1, h.hasData))
 	}
+
+	// We are certain only if the guess explains the whole table, and the columns come in their usual order.
 	lacking := l.missingRoles(h.hasArguments(l))
 	isComplete := len(lacking) == 0 && !isAmbiguous && l.has(roleValue)
+	// We trust two shapes of table. One has a row for each event, and no key column. The other has a key
+	// column, and exactly one pair of columns that could be the start and end times.
 	hasUsualShape := (l.hasEventRows() && !l.has(roleKey)) || (len(pairs) == 1 && l.has(roleKey))
 	usesAllColumns := h.findFree(l, 0, h.hasData) < 0
 	certain = isComplete && hasUsualShape && usesAllColumns && slices.IsSorted(l.mainColumns())
@@ -135,9 +136,9 @@ func (h *sample) isRequestColumn(l *layout, column int) bool {
 	return blank && h.hasData(column)
 }
 
-// isResultColumn reports whether a column appears to hold results. An empty column does not. Nor does one
-// with data in the row of a write, or of any operation with an argument. Nulls and status words are fine in
-// those rows.
+// isResultColumn reports whether a column appears to hold results. The column must have some content. But in
+// the rows of operations that take an argument, such as writes, it may hold only nulls and status words such as
+// "ok".
 func (h *sample) isResultColumn(l *layout, column int) bool {
 	for cell, hasArgument := range h.cellsWithArguments(l, column) {
 		if hasArgument && !isNullOrStatus(cell) {

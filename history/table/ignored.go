@@ -24,7 +24,7 @@ import (
 type usage struct {
 	rows    int
 	columns []columnUsage // indexed by column; only columns without a role are counted
-	cells   map[unusedCell]occurrences
+	cells   map[unusedCellKind]occurrences
 	// `unterminated` is the line number of the last row, if the file may have been cut off in the middle of
 	// that row's last value. Otherwise it is 0.
 	unterminated int
@@ -45,9 +45,10 @@ type columnUsage struct {
 	varies bool
 }
 
-// unusedCell identifies a group of unused cells for counting. For example, {roleResult, history.Write} stands
-// for the result cells of all writes.
-type unusedCell struct {
+// unusedCellKind is the key under which we count cells whose data did not become part of any operation. The
+// user gets one warning for each kind. For example, {roleResult, history.Write} stands for the cells in the
+// result column of all writes.
+type unusedCellKind struct {
 	role role
 	f    history.Func
 }
@@ -75,7 +76,7 @@ func (u *usage) record(l *layout, row []field, o *operation) {
 	}
 	for r := role(0); o.unused>>r != 0; r++ {
 		if o.unused>>r&1 != 0 {
-			u.addCell(unusedCell{r, o.f}, occurrences{1, o.line})
+			u.addCell(unusedCellKind{r, o.f}, occurrences{1, o.line})
 		}
 	}
 }
@@ -84,9 +85,9 @@ func isEmptyField(f field) bool {
 	return len(f.text) == 0 || (f.kind == fieldJSON && string(f.text) == `""`)
 }
 
-func (u *usage) addCell(cell unusedCell, more occurrences) {
+func (u *usage) addCell(cell unusedCellKind, more occurrences) {
 	if u.cells == nil {
-		u.cells = map[unusedCell]occurrences{}
+		u.cells = map[unusedCellKind]occurrences{}
 	}
 	sum := u.cells[cell]
 	sum.add(more)
@@ -114,8 +115,8 @@ func (u *usage) merge(later *usage) {
 	}
 }
 
-// skippedColumns returns true for each column that needs no "unused column" warning. These are the columns
-// that have a role, that the user excluded, or that are known to be irrelevant.
+// skippedColumns returns true for each column that needs no "unused column" warning. These are the columns that
+// we do use, such as the key column, and those that the user excluded or that are known to be irrelevant.
 func (h *sample) skippedColumns(l *layout) []bool {
 	skipped := make([]bool, h.width())
 	for i := range skipped {

@@ -69,7 +69,9 @@ func (f *facts) merge(other facts) {
 	}
 }
 
-// contradictions lists the pairs of facts that make a table ambiguous, with their error messages.
+// contradictions lists pairs of observations that are each harmless alone, but that make a file ambiguous if
+// both occur in it. For example, if one row writes the string "timeout", and a read's result is "timeout" too,
+// we cannot tell whether the read returned that string or timed out. Each pair comes with its error message.
 var contradictions = []struct {
 	one, other fact
 	unless     fact // a third fact that resolves the ambiguity; factCount for none
@@ -122,25 +124,13 @@ func (m *interpreter) resolveFunc(name string) history.Func {
 	return cmp.Or(functionOf(name), history.Func(name))
 }
 
-// interpret works out the argument, the result and the outcome of r, and returns them as an operation. It may
-// modify r.
+// interpret works out the argument, the result and the outcome of the row r, and returns them as an operation.
+// It may modify r.
 //
-// The first rule that applies gives the outcome:
-//
-//  1. A "fail" event has failed, and an "info" event is unknown.
-//  2. A row with no end time is unknown, unless it definitely failed.
-//  3. Use the status cell. But a compare-and-set that returns false has failed, even with status ok.
-//  4. If the table has no status column, use a status word in the result cell.
-//  5. The operation succeeded.
-//
-// A read's result comes from the result cell. If that is blank, null or a status, it comes from the value
-// cell. Different data in the two cells is an error.
-//
-// A value like "connection refused", "-" or 404 may be data or a status. interpret only flags the operation
-// with isSuspect, and sequencer.resolveOutcome decides later.
-//
-// Many switch cases here and in the helpers overlap, so reordering them changes these rules.
+// Some values, such as "connection refused", "-" or 404, could be either data or a status, and one row is not
+// enough to tell. interpret only sets operation.isSuspect for them, and sequencer.resolveOutcome decides later.
 func (m *interpreter) interpret(r *row) (o operation, err error) {
+	// Many switch cases here and in the helpers overlap, so their order matters.
 	f := m.resolveFunc(r.function)
 	isLock := f == history.Acquire || f == history.Release
 	isZeroFilled := m.isZeroFilled && !f.Asks() && r.value.value == "0"
@@ -149,9 +139,9 @@ func (m *interpreter) interpret(r *row) (o operation, err error) {
 		r.value = cell{} // a placeholder
 	}
 	m.applyRollback(r, f)
-	if r.status == outcomeNone && m.confirmedFuncs[f] {
-		// This row has no status, although other rows with the same function say "ok" or the like. So we
-		// cannot assume that this operation succeeded.
+	if r.status == outcomeNone && m.funcsMarkedOK[f] {
+		// This row has no status, although other operations of the same kind (other writes, say) are marked
+		// "ok" or the like. So we cannot assume that this operation succeeded.
 		if m.hasStatusColumn || (r.event == "" && r.result.isBlank(f)) {
 			r.status = outcomeUnknown
 		}
@@ -190,6 +180,8 @@ func (m *interpreter) interpret(r *row) (o operation, err error) {
 		}
 		return o, nil
 	}
+	// The outcome so far comes from the status cell. If the table has no status column, a status word in the
+	// result cell takes its place.
 	switch {
 	case !hasResult:
 		err = m.interpretUpdate(r, &o)
@@ -201,6 +193,8 @@ func (m *interpreter) interpret(r *row) (o operation, err error) {
 	default:
 		err = m.interpretResult(r, &o)
 	}
+	// Two things override that outcome: the event types "fail" and "info", and a missing end time, which leaves
+	// the outcome unknown unless the operation definitely failed.
 	switch {
 	case r.event != "":
 		if how := outcomeOfEventType[r.event]; how != outcomeOK {
@@ -209,7 +203,7 @@ func (m *interpreter) interpret(r *row) (o operation, err error) {
 	case !r.hasEnd && o.outcome != outcomeFailed:
 		o.outcome = outcomeUnknown
 	}
-	o.outcome = cmp.Or(o.outcome, outcomeOK)
+	o.outcome = cmp.Or(o.outcome, outcomeOK) // nothing in the row says otherwise
 	o.unused = m.unusedRoles(r, &o)
 	return o, err
 }
@@ -308,7 +302,7 @@ func (m *interpreter) interpretUpdate(r *row, o *operation) error {
 	showsNoError := r.status == outcomeNone || r.status == outcomeOK
 	switch {
 	case o.f == history.CAS && returned.value == "false" && showsNoError:
-		o.outcome = outcomeFailed
+		o.outcome = outcomeFailed // the request went through, but the swap did not happen
 	case m.hasStatusColumn:
 		if !m.reportsObserved {
 			break
@@ -329,8 +323,10 @@ func (m *interpreter) interpretUpdate(r *row, o *operation) error {
 	return nil
 }
 
-// interpretResult determines the result and the outcome of an operation that returns something, such as a
-// read.
+// interpretResult determines the result and the outcome of an operation that returns something, such as a read.
+//
+// The result comes from the result cell. If that is blank, null or a status, it comes from the value cell.
+// Different data in the two cells is an error.
 func (m *interpreter) interpretResult(r *row, o *operation) error {
 	if r.status == outcomeFailed || r.status == outcomeUnknown {
 		return nil // there is no result
@@ -346,7 +342,7 @@ func (m *interpreter) interpretResult(r *row, o *operation) error {
 		o.outcome = outcomeNotFound
 		return nil
 	case o.f.Asks() && (m.hasStatusColumn || returned.outcome == outcomeNone):
-		return m.interpretExchange(r, o)
+		return m.interpretArgumentAndResult(r, o)
 	case !m.hasStatusColumn && returned.outcome != outcomeNone:
 		m.record(readWord, r.line)
 		o.outcome = returned.outcome
@@ -389,12 +385,13 @@ func (m *interpreter) interpretResult(r *row, o *operation) error {
 	return nil
 }
 
-// interpretExchange sets the result of an operation that both takes and returns a value, such as the acquire
-// of a lock. If the result cell is blank, the result is a copy of the argument.
-func (m *interpreter) interpretExchange(r *row, o *operation) error {
+// interpretArgumentAndResult sets the result of an operation that both takes a value and returns one, such as a
+// transaction.
+func (m *interpreter) interpretArgumentAndResult(r *row, o *operation) error {
 	o.result = r.result.value
-	// A blank result normally defaults to the argument. But in acquire("alice") the argument is the lock's
-	// owner, and the result must be a lock token.
+	// A table may have only a value column, which then serves as both the argument and the result. So a blank
+	// result defaults to the argument. The exception is a string passed to a lock's acquire, as in
+	// acquire("alice"). That string names the owner and is not a lock token, so the result stays blank.
 	namesOwner := o.f == history.Acquire && strings.HasPrefix(string(o.argument), `"`)
 	if o.result == "" && !namesOwner {
 		o.result = o.argument

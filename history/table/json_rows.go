@@ -25,8 +25,8 @@ type jsonObject struct {
 	text  json.RawMessage // source text, kept only for the first object of a list
 }
 
-// rowFinder collects the candidate rows of a JSON document: the top-level objects, and the objects of
-// each array.
+// rowFinder searches a JSON document for objects that could serve as the rows of a table, with one field for
+// each column. Such objects may be at the top level of the document, or in any array within it.
 type rowFinder struct {
 	columns       map[string]string       // see Options
 	lists         map[string][]jsonObject // by path; "" is the top level
@@ -146,8 +146,8 @@ func (f *rowFinder) isRow(text json.RawMessage) bool {
 	return known >= 3 || !slices.ContainsFunc(slices.Collect(maps.Values(parts)), f.leadsToRows)
 }
 
-// leadsToRows reports whether a JSON value seems to contain table rows. It must be an array of objects, or an
-// object that is itself a container of rows.
+// leadsToRows reports whether a JSON value seems to contain a list of table rows. That is true of an array of
+// objects, such as [{"op":"read"}], and of an object that wraps such an array, such as {"ops":[{"op":"read"}]}.
 func (f *rowFinder) leadsToRows(text json.RawMessage) bool {
 	switch text[0] {
 	case '[':

@@ -26,10 +26,10 @@ type layout struct {
 	keyColumns        []int
 	extraErrorColumns []int // error columns other than the first
 	transferColumns   []int // columns with the parts of a transfer; see sample.claimTransferColumns
-	// confirmedFuncs holds the functions for which some row states a success explicitly, as with the status
-	// "ok". If one write says "ok", for example, then a write with a blank status cannot be assumed to have
-	// succeeded, and its outcome is unknown.
-	confirmedFuncs  map[history.Func]bool
+	// funcsMarkedOK holds the kinds of operation, such as write, whose success the table marks explicitly. If
+	// some write has the status "ok", we cannot assume that a write with a blank status succeeded, so its
+	// outcome is unknown.
+	funcsMarkedOK   map[history.Func]bool
 	reportsObserved bool // failed compare-and-sets report the value found; see sample.reportsObservedValues
 	readsRepeatKey  bool // a read's value cell repeats its key; see sample.readsRepeatKey
 	hasEmbeddedKeys bool // values look like {"key":"a","value":1}; see history.Value.Named
@@ -187,7 +187,7 @@ func (h *sample) detectConventions(l *layout, settled map[role]bool) {
 			l.unit[roleEnd]
 		l.column[roleEnd], l.unit[roleEnd] = -1, instant.Detect
 	}
-	l.confirmedFuncs = h.confirmedFuncs(l)
+	l.funcsMarkedOK = h.funcsMarkedOK(l)
 	l.readsRepeatKey = h.readsRepeatKey(l)
 	l.hasEmbeddedKeys = h.hasEmbeddedKeys(l)
 	l.hasURLKeys, l.hasManyHosts = h.detectURLKeys(l)
@@ -260,7 +260,7 @@ func (h *sample) resolveColumn(name string) int {
 func (h *sample) findByName(r role, l *layout) int {
 	wanted := commonNames[r]
 	if r == roleEnd { // try unambiguous names first: a column "response" may hold results instead
-		shared := func(name string) bool { return !isExclusiveName(roleEnd, name) }
+		shared := func(name string) bool { return !isUnambiguousTimeName(roleEnd, name) }
 		wanted = append(slices.DeleteFunc(slices.Clone(wanted), shared), wanted...)
 		if l.has(roleStart) {
 			wanted = append(slices.Clone(endNamesByStart[h.canonicalName(l.column[roleStart])]), wanted...)
@@ -287,7 +287,7 @@ func (h *sample) findByName(r role, l *layout) int {
 // often enough to tell. But a column called "return" or "response" may hold either end times or results, so
 // holdsEndTimes then looks at its cells.
 func (h *sample) holdsEndTimes(l *layout, column int, name string) bool {
-	if isExclusiveName(roleEnd, name) {
+	if isUnambiguousTimeName(roleEnd, name) {
 		return true
 	}
 	isPartner := l.has(roleStart) && slices.Contains(endNamesByStart[h.canonicalName(l.column[roleStart])], name)

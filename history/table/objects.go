@@ -71,7 +71,7 @@ func DecodeObjects(r io.Reader, o Options) (history.History, error) {
 var (
 	// eventLike matches the "type" field of an event in Senkei's own JSON format.
 	eventLike = regexp.MustCompile(`"type"\s*:\s*"(?:invoke|ok|fail|info)"`)
-	// nameLike matches a name in an object.
+	// nameLike matches the name of a field in a JSON object, such as "op" in {"op":"read"}.
 	nameLike = regexp.MustCompile(`"([^"\\]{1,40})"\s*:`)
 )
 

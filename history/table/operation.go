@@ -37,16 +37,17 @@ var harnessProcesses = map[string]history.Process{"nemesis": history.Nemesis, ":
 // isFromHarness reports whether the row is a fault or a leader change rather than a client operation.
 func (o *operation) isFromHarness() bool { return harnessProcesses[o.client] != 0 }
 
-// harnessEvent returns the event for a row of the nemesis or the monitor.
+// harnessEvent returns the event for a row that describes a fault or a change of leader, rather than a client's
+// operation.
 //
-// A nemesis row is a fault, which has two events. harnessEvent returns the healing if `ends` is set, and the
-// injection otherwise. The fault's ID is the row's key if that is an integer, and the row's line number
-// otherwise.
+// A change of leader is a single event. A fault has two, and harnessEvent returns the fault's healing if `ends`
+// is set, and its injection otherwise.
 func (o *operation) harnessEvent(ends bool) history.Event {
 	e := history.Event{Type: "info", F: string(o.f), Value: o.argument, Node: o.node}
 	if harnessProcesses[o.client] == history.Monitor {
 		return e
 	}
+	// The fault needs an ID. Use the row's key if that is an integer, and the row's line number otherwise.
 	number, err := strconv.Atoi(o.key)
 	if err != nil {
 		number = o.line

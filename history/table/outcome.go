@@ -150,10 +150,10 @@ func isStatus(text string) bool {
 	return err == nil && normalizeWord(text) != "info"
 }
 
-// confirmedFuncs returns the functions for which at least one row reports success explicitly, as with "ok".
-// It looks in the status column, or in the result column if the table has no statuses. For an acquire, a
-// returned lock token also counts as such a report.
-func (h *sample) confirmedFuncs(l *layout) map[history.Func]bool {
+// funcsMarkedOK returns the kinds of operation, such as write, that are explicitly marked as successful in at
+// least one row, as with "ok". It looks in the status column, or in the result column if the table has no
+// statuses.
+func (h *sample) funcsMarkedOK(l *layout) map[history.Func]bool {
 	all, at := map[history.Func]bool{}, l.column[roleStatus]
 	if at < 0 || !h.hasData(at) {
 		at = l.column[roleResult]
@@ -164,6 +164,7 @@ func (h *sample) confirmedFuncs(l *layout) map[history.Func]bool {
 		}
 		f := h.function(row[l.column[roleFunction]])
 		outcome, _ := l.parseStatusText(row[at])
+		// A client that received a lock token has clearly acquired the lock, so a token is as good as "ok".
 		isToken := f == history.Acquire && outcome == outcomeNone && !isNullText(row[at])
 		if outcome == outcomeOK || isToken {
 			all[f] = true

@@ -55,8 +55,9 @@ func (h *sample) claimNewValueColumn(l *layout) int {
 	return at
 }
 
-// hasCASWithValue reports whether some compare-and-set has a value other than null or 0. Those two are
-// placeholders. It ignores rows with no cell at the given index.
+// hasCASWithValue reports whether some compare-and-set has real data in the value column. Null and 0 do not
+// count, because programs put them in fields that they do not use. Rows that are too short to reach `column`
+// are skipped.
 func (h *sample) hasCASWithValue(l *layout, column int) bool {
 	return slices.ContainsFunc(h.rows, func(row []string) bool {
 		if max(column, l.column[roleValue], l.column[roleFunction]) >= len(row) {

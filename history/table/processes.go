@@ -30,8 +30,8 @@ func (n *stringIndex) number(name string) int {
 }
 
 // processAllocator assigns a process to each operation of a client. As in Jepsen, a process has at most one
-// open operation, and is not used again after an unknown outcome. The clients of a table need not follow
-// these rules. A client therefore gets another process if it continues after an unknown outcome, or if it has
+// open operation, and is not used again after an unknown outcome. The clients in a user's CSV file need not
+// follow these rules. So a client gets another process if it continues after an unknown outcome, or if it has
 // several operations open at once.
 type processAllocator struct {
 	clients        []clientProcesses
@@ -120,7 +120,8 @@ func (l *processAllocator) label(client int, as history.Process) string {
 // clientsShown is the maximum number of clients that a note lists.
 const clientsShown = 10
 
-// noteSplitClients reports the clients that needed more than one process.
+// noteSplitClients adds a note that tells the user which clients appear in the history as several processes.
+// That happens to a client that continued after an unknown outcome, or that ran several operations at once.
 func (l *processAllocator) noteSplitClients(a *history.Assembler) {
 	if len(l.splitClients) > 0 {
 		a.Note("These clients went on after an unknown outcome, or did several things at once, "+

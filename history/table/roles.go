@@ -123,10 +123,10 @@ func isTimeName(name string) bool {
 	return slices.ContainsFunc(timeRoles, func(r role) bool { return slices.Contains(commonNames[r], name) })
 }
 
-// isExclusiveName reports whether `name` is a common column name for the time role r, and is never used for
-// anything but a time. For example, "end" is an exclusive name for roleEnd. "response" is not, because it is
-// also a common name for a result.
-func isExclusiveName(r role, name string) bool {
+// isUnambiguousTimeName reports whether a column with this name can only hold times, and is commonly used for
+// the kind of time r, such as roleStart or roleEnd. For roleEnd, "end" qualifies. "response" does not, because
+// a column with that name may hold results instead.
+func isUnambiguousTimeName(r role, name string) bool {
 	for other, names := range commonNames {
 		if !slices.Contains(timeRoles, role(other)) && slices.Contains(names, name) {
 			return false

@@ -39,9 +39,9 @@ type extraFields struct {
 	transaction string // the transaction's id
 }
 
-// rowReader turns the raw fields of a row into an operation. It parses each field into a row struct according
-// to the role of the field's column, and then passes that row to its interpreter. A rowReader caches cells
-// and collects facts, so each goroutine needs its own.
+// rowReader turns the raw fields of one table row into an operation. It parses the fields, and leaves it to the
+// embedded interpreter to work out what they mean. A rowReader is not safe for concurrent use, so each
+// goroutine needs its own.
 type rowReader struct {
 	interpreter
 	cells cellParser

@@ -45,12 +45,11 @@ func (h *sample) describeColumns() string {
 const columnsListed = 40
 
 // isIgnored reports whether the user excluded a whole column with --ignore.
-//
-// It is false for "value", "result" and "expected". Ignoring one of those drops only the cells that no
-// operation needs. For example, "--ignore result" drops the result of a write, but a read still needs its
-// result.
 func (h *sample) isIgnored(column int) bool {
 	return slices.ContainsFunc(h.ignore, func(name string) bool {
+		// The columns "value", "result" and "expected" are never excluded as a whole, because some operations
+		// need them. "--ignore result", for example, only silences the warning about results that we have no
+		// use for, such as those of writes.
 		isCells := name == roleValue.String() || name == roleResult.String() || name == roleExpected.String()
 		return !isCells && h.resolveColumn(name) == column
 	})
@@ -89,7 +88,7 @@ func (h *sample) fitsRole(r role, column int) bool {
 			return true
 		}
 		return h.some(column, isTime) && column < len(h.names) &&
-			isExclusiveName(r, canonicalColumnName(h.names[column]))
+			isUnambiguousTimeName(r, canonicalColumnName(h.names[column]))
 	case roleFunction:
 		return h.some(column, func(cell string) bool { return !isTime(cell) }) || h.all(column, isOpcode)
 	case roleEventType:

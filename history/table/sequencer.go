@@ -23,7 +23,7 @@ type sequencer struct {
 
 	operations         int // number of client operations so far
 	pending            []pendingOp
-	located            int // the operations in pending[:located] have their sort keys
+	numPrepared        int // the operations in pending[:numPrepared] have been through prepareOp
 	clients, keys      stringIndex
 	processes          processAllocator
 	order              *instant.Order
@@ -35,15 +35,14 @@ type sequencer struct {
 	writtenSuspects    map[history.Value]bool // written values that look like errors
 	takenForError      map[history.Value]bool // results treated as errors, since they were not in writtenSuspects
 	hasComputedResults bool                   // reads may return sums or concatenations
-	abandoned          []pendingOp            // operations that need a final info event; see endsLast
+	abandoned          []pendingOp            // operations of unknown outcome; see needsFinalInfoEvent
 	cutEnd             cutEnd
 
 	process history.Process // reusable storage for Event.Process
 	index   int             // reusable storage for Event.Index
 }
 
-// pendingOp is an operation that the sequencer has buffered, together with the keys by which its events are
-// sorted.
+// pendingOp is an operation whose start and end events are waiting to be sorted and passed to the Assembler.
 type pendingOp struct {
 	operation
 	clientID, keyID int // numbers for the client and the key
@@ -59,7 +58,8 @@ type pendingOp struct {
 // slow operation is logged on completion.
 const windowRows = 1 << 17
 
-// buffer adds operations to s.pending. When streaming, it calls flush if the window is full.
+// buffer adds operations to s.pending. When streaming, it emits the older events once windowRows operations are
+// waiting. If emptyIsNull is set, those events report a result of "" as null.
 func (s *sequencer) buffer(operations []operation, emptyIsNull bool) error {
 	if s.isStreaming && s.pending == nil {
 		s.pending = make([]pendingOp, 0, windowRows+len(operations)) // the window will probably fill
@@ -94,21 +94,18 @@ func (s *sequencer) observeWrite(o *operation) {
 	}
 }
 
-// resolveOutcome decides the final outcome of o. The hard case is a result that could be data or a status
-// (see o.isSuspect). If some operation wrote that value, it is data. Otherwise:
-//   - A message such as "connection refused" makes the outcome unknown.
-//   - A number such as 503 is data if the table has adds or appends, which could have produced it.
-//   - In all other cases, such as "-", resolveOutcome rejects the file. The result may mean "found nothing"
-//     or be a wrong value, and a guess could hide a violation.
+// resolveOutcome decides the final outcome of o. It needs to know about the other rows, because a result such
+// as "connection refused" or 503 could be either data or an error. If it cannot tell which, it returns an
+// error.
 func (s *sequencer) resolveOutcome(o *operation) error {
 	o.resolveNotFound()
 	hasResult, _ := o.f.Answers()
 	switch {
 	case !o.isSuspect || !hasResult || s.writtenSuspects[o.result]:
+		return nil // the result does not look like an error, or some operation really wrote it
+	case s.hasComputedResults && isHTTPCode(o.result): // a number such as 503 may be a sum or a concatenation
 		return nil
-	case s.hasComputedResults && isHTTPCode(o.result): // it may be a sum or a concatenation
-		return nil
-	case !isMarkerOrCode(o.result):
+	case !isMarkerOrCode(o.result): // an error message, such as "connection refused"
 		s.takenForError[o.result] = true
 		o.outcome, o.result = outcomeUnknown, ""
 		return nil
@@ -119,12 +116,15 @@ func (s *sequencer) resolveOutcome(o *operation) error {
 			"Write null if the read found nothing, or info if its outcome is unknown; "+
 			"if it is a value, pass --columns status=", o.f, o.result)
 	}
+	// A result such as "-" may mean that the read found nothing, or it may be a wrong value from a faulty
+	// store. Guessing could hide a violation.
 	return history.NewLineError(o.line, "the %s returned %s, which no operation wrote; it may mean that the read "+
 		"found nothing. Write null in that case, or info if the outcome is unknown", o.f, o.result)
 }
 
-// computeSortKeys decides the final outcome of p, and computes its times and sort keys.
-func (s *sequencer) computeSortKeys(p *pendingOp) error {
+// prepareOp gets the buffered operation p ready for sorting. It decides the operation's final outcome, and then
+// computes when the operation starts and ends.
+func (s *sequencer) prepareOp(p *pendingOp) error {
 	err := s.resolveOutcome(&p.operation)
 	if err != nil {
 		return err
@@ -137,7 +137,7 @@ func (s *sequencer) computeSortKeys(p *pendingOp) error {
 	if err != nil {
 		return history.NewLineError(p.line, "%v", err)
 	}
-	staysOpen := p.outcome == outcomeUnknown && !p.isFromHarness() && !s.keepsPlace(p)
+	staysOpen := p.outcome == outcomeUnknown && !p.isFromHarness() && !s.keepsEndPosition(p)
 	if !p.hasEnd || staysOpen {
 		p.to = instant.Never
 	}
@@ -156,14 +156,16 @@ func (s *sequencer) computeSortKeys(p *pendingOp) error {
 	return nil
 }
 
-// flush emits the older buffered events, or every event if `all` is set. The cutoff, called the horizon, is
-// the earliest start time in the newer half of the buffer.
+// flush passes buffered events to the Assembler in order. If `all` is set, it emits every event. Otherwise it
+// holds back the recent ones, because rows that we have not read yet may belong before them.
 func (s *sequencer) flush(all, emptyIsNull bool) error {
+	// We emit the events before `horizon`. A partial flush sets it to the earliest start time in the newer half
+	// of the buffer, so all of that half is held back.
 	horizon := int64(instant.Never)
 	for i := range s.pending {
 		p := &s.pending[i]
-		if i >= s.located {
-			if err := s.computeSortKeys(p); err != nil {
+		if i >= s.numPrepared {
+			if err := s.prepareOp(p); err != nil {
 				return err
 			}
 		}
@@ -208,43 +210,47 @@ func (s *sequencer) flush(all, emptyIsNull bool) error {
 	s.horizon = horizon
 	s.emptyWasNull = emptyIsNull
 	s.units = s.clock.units()
-	s.retainAfter(horizon)
+	s.dropEmitted(horizon)
 	return nil
 }
 
-// keepsPlace reports whether p keeps the end position that the table gives it, even with an unknown outcome.
+// keepsEndPosition reports whether the operation p must end at the position in the file's "last" column, even
+// if its outcome is unknown.
 //
-// Normally an operation of unknown outcome stays open until the history ends. But transactions are numbered
-// in order of completion, so leaving one open would renumber the others. See history.History.EndOf.
-func (s *sequencer) keepsPlace(p *pendingOp) bool { return s.hasPositions && p.f == history.Txn }
+// Normally an operation of unknown outcome stays open until the history ends. But transactions are numbered in
+// order of completion, so leaving one open would renumber the others. See history.History.EndOf.
+func (s *sequencer) keepsEndPosition(p *pendingOp) bool { return s.hasPositions && p.f == history.Txn }
 
-// endsLast reports whether p needs an info event at the very end of the history.
+// needsFinalInfoEvent reports whether we must make up a completion for the operation p. Such a completion has
+// the type "info", which means that the outcome is unknown.
 //
-// An operation of unknown outcome normally stays open, with no completion event. But its row may have an end
-// time or extra fields, such as an error text. Only a completion event can record those, so the sequencer
-// then makes one up.
-func (s *sequencer) endsLast(p *pendingOp) bool {
+// An operation of unknown outcome normally gets no completion at all. But the file may give it an end time or
+// an error text, and only a completion can carry those. The made-up event goes at the very end of the history,
+// because the operation may take effect at any time until then.
+func (s *sequencer) needsFinalInfoEvent(p *pendingOp) bool {
 	if p.outcome != outcomeUnknown || p.isFromHarness() || p.to != instant.Never {
 		return false
 	}
 	return p.end != instant.Time{} || p.extra != nil
 }
 
-// retainAfter removes an operation from s.pending once it has no start or end left at or after the horizon.
-// If the operation still needs an info event (see sequencer.endsLast), it moves to s.abandoned.
-func (s *sequencer) retainAfter(horizon int64) {
+// dropEmitted removes the operations that have no events left to emit from s.pending. The caller has just
+// emitted all events before the time `horizon`.
+func (s *sequencer) dropEmitted(horizon int64) {
 	kept := s.pending[:0]
 	for i := range s.pending {
 		p := &s.pending[i]
 		endsLater := p.to >= horizon && p.to != instant.Never
 		if p.from >= horizon || endsLater {
 			kept = append(kept, *p)
-		} else if s.endsLast(p) {
+		} else if s.needsFinalInfoEvent(p) {
+			// The outcome is unknown. drain will add an "info" event for the operation at the end of the
+			// history.
 			s.abandoned = append(s.abandoned, *p)
 		}
 	}
 	clear(s.pending[len(kept):])
-	s.pending, s.located = kept, len(kept)
+	s.pending, s.numPrepared = kept, len(kept)
 }
 
 // emit emits the completion of p if `ends` is set, and its invocation otherwise.

@@ -32,19 +32,19 @@ func (h *sample) suggestColumnsFlag(l *layout) (flag string) {
 		pick(roleStart, exact)
 	}
 	pick(roleStatus, func(i int) bool { return h.all(i, isNullOrStatus) && !h.all(i, isNullOrBoolean) })
-	return h.formatColumnsFlag(l, given, h.openRoles(l), "NAME")
+	return h.formatColumnsFlag(l, given, h.rolesToAskFor(l), "NAME")
 }
 
-// openRoles returns the roles that the user should still assign to columns. These are the required roles that
-// have no column yet. If there are more unassigned columns than such roles, openRoles also suggests likely
-// optional roles, such as the client and the key.
-func (h *sample) openRoles(l *layout) []role {
+// rolesToAskFor returns the roles, such as start or key, for which an error message should ask the user to name
+// a column. These always include the required roles that have no column yet.
+func (h *sample) rolesToAskFor(l *layout) []role {
 	lacking, left := l.missingRoles(h.hasArguments(l)), 0
 	for i := range h.names {
 		if !l.taken[i] && h.hasData(i) {
 			left++
 		}
 	}
+	// If there are columns to spare, they probably have optional roles, so ask for the likeliest of those too.
 	for _, r := range []role{roleClient, roleKey, roleResult, roleValue} {
 		isCovered := l.has(r) || (r == roleResult && l.has(roleStatus))
 		if len(lacking) < left && !isCovered && !slices.Contains(lacking, r) {
@@ -54,7 +54,8 @@ func (h *sample) openRoles(l *layout) []role {
 	return lacking
 }
 
-// findUnique returns the unique non-empty column without a role that passes test, or -1.
+// findUnique looks among the non-empty columns that have no role yet. If exactly one of them passes `test`, it
+// returns that column's index. Otherwise it returns -1.
 func (h *sample) findUnique(l *layout, test func(int) bool) int {
 	passes := func(i int) bool { return h.hasData(i) && test(i) }
 	one := h.findFree(l, 0, passes)

@@ -188,8 +188,9 @@ func (t *table) add(operations []operation) error {
 	return nil
 }
 
-// finish checks the table for contradictions, emits the remaining events, and returns the history with its
-// notes.
+// finish returns the history after the last row has been added. It returns an error if the rows, taken
+// together, can be read in more than one way. The history's Notes tell the user about any assumptions that we
+// made.
 func (t *table) finish() (history.History, error) {
 	var err error
 	if !t.hasPositions { // the output of Encode is unambiguous
@@ -218,10 +219,12 @@ func (t *table) finish() (history.History, error) {
 	h, err := t.assembler.History()
 	if !t.layout.hasEventRows() {
 		for i := range h.Origins {
-			// Origin.End may point to an info event that we made up (see sequencer.endsLast). Keep End only
-			// if it is a position from the file, at most t.index. Otherwise use Op.Complete, which ignores
-			// made-up events.
-			if !t.hasPositions || h.Origins[i].End > t.index {
+			// Origin.End should hold the position of the event that ends the operation. For an operation of
+			// unknown outcome, we may have made that event up, and put it after all the real ones. Its position
+			// means nothing, so we replace it with Op.Complete, which is Never in that case. Only a table with
+			// the columns "first" and "last" can give such an event a real position.
+			lastRealPosition := t.index
+			if !t.hasPositions || h.Origins[i].End > lastRealPosition {
 				h.Origins[i].End = h.Ops[i].Complete
 			}
 		}

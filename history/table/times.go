@@ -94,8 +94,9 @@ func parseDigits[T ~string | ~[]byte](text T) (n int64, ok bool) {
 // 1.23457E+13.
 func hasLostDigits(text string) bool {
 	parts := exponentPattern.FindStringSubmatch(text)
-	// R prints 100000 as 1e+05. Any number with that exponent has only six digits, and programs usually keep
-	// six, so treat it as exact.
+	// 1e+05 looks rounded, but it is how the R language prints exactly 100000. Programs usually round to six
+	// significant digits, and a number with this exponent has only six digits, so we assume that none were
+	// lost.
 	if parts == nil || strings.HasSuffix(text, "e+05") {
 		return false
 	}

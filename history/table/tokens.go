@@ -21,11 +21,8 @@ var (
 	noToken            = regexp.MustCompile(`^$`)
 )
 
-// tokenPattern returns a pattern that matches the table's lock tokens. Tokens are usually numbers, but the
-// results of the acquires can show otherwise:
-//   - If they are all status codes, and include a failure such as 409, the table has no tokens.
-//   - If they are all distinct strings such as "lease-17", and none is "ok", a token is any string that
-//     contains a digit.
+// tokenPattern returns a pattern that matches the lock tokens in this table. It infers the pattern from the
+// values that the sampled acquire operations returned. By default, a token is any number.
 func (h *sample) tokenPattern(l *layout) *regexp.Regexp {
 	var results []string
 	hasSuccessWord := false
@@ -46,8 +43,10 @@ func (h *sample) tokenPattern(l *layout) *regexp.Regexp {
 	slices.Sort(results)
 	switch {
 	case slices.ContainsFunc(results, failureCodePattern.MatchString) && all(results, codeLike.MatchString):
+		// Numbers such as 200 and 409 are status codes, so the table has no tokens at all.
 		return noToken
 	case !hasSuccessWord && all(results, isText) && len(slices.Compact(slices.Clone(results))) == len(results):
+		// Every acquire returned a different string, such as "lease-17", and none returned "ok".
 		return tokenLike
 	}
 	return numberPattern

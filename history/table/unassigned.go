@@ -11,15 +11,16 @@ import (
 // if it holds keys or outcomes. If that seems possible, the table is rejected, and the error names the flag that
 // resolves the doubt.
 
-// checkUnassigned returns an error if an unassigned column may affect the verdict.
+// checkUnassigned returns an error if a column whose meaning we did not recognize may affect the verdict, for
+// example because it seems to hold keys or outcomes.
 func (h *sample) checkUnassigned(l *layout) error {
 	return cmp.Or(h.checkHiddenOutcomes(l, h.looksLikeOutcomes), h.checkMissingKey(l), h.checkDuplicateRoles(l),
 		h.checkHiddenOutcomes(l, h.isPartlyBlank), h.checkUnknownStatusWords(l))
 }
 
-// checkUnknownStatusWords guards against a status column that went undetected because its words are
-// unfamiliar. It returns an error if the table has no outcome column, and some unassigned column looks like a
-// status column: its cells vary, some of them repeat, and none is a time.
+// checkUnknownStatusWords guards against a status column that went undetected because its words are unfamiliar.
+// It applies only if we found no status, result or error column. It then returns an error if some unrecognized
+// column looks like a status column: its cells vary, some of them repeat, and none is a time.
 func (h *sample) checkUnknownStatusWords(l *layout) error {
 	hasOutcomeColumn := l.has(roleStatus) || l.has(roleResult) || l.has(roleError)
 	if hasOutcomeColumn || h.isUserAssigned(roleStatus) || h.isUserAssigned(roleError) {
@@ -54,10 +55,7 @@ func (h *sample) checkMissingKey(l *layout) error {
 	return nil
 }
 
-// mayHoldKeys reports whether an unassigned column may hold keys.
-//
-// A column called "user" or "name" may just be a label for the client or the function. It is ruled out if
-// each client, or each function, always has the same cell in it.
+// mayHoldKeys reports whether a column that we do not otherwise use may hold the operations' keys.
 func (h *sample) mayHoldKeys(l *layout, column int) bool {
 	name := h.canonicalName(column)
 	switch {
@@ -69,6 +67,9 @@ func (h *sample) mayHoldKeys(l *layout, column int) bool {
 		if isTimeName(name) || h.all(column, h.isFunction) {
 			return false
 		}
+		// A column called "user" could hold keys, or could just be another label for the client. We take it for
+		// a label if each client always has the same value there. The same goes for a column that could be
+		// another label for the function.
 		return h.varies(column, l.column[roleClient]) && h.varies(column, l.column[roleFunction])
 	}
 	return !isCommonName(name)

@@ -13,25 +13,28 @@ import (
 // urlPattern matches a path with an optional host and an optional query.
 var urlPattern = regexp.MustCompile(`^((?i:https?)://[^/?#]*)?(/[^?#]*)(?:\?([^#]*))?$`)
 
-// detectURLKeys examines the key column. isAddressed is set if all keys are URLs or paths. isSpread is set
-// if, in addition, they do not all have the same host.
-func (h *sample) detectURLKeys(l *layout) (isAddressed, isSpread bool) {
+// detectURLKeys reports whether all keys in the sample are URLs or paths, and if so, whether they differ in
+// their host.
+func (h *sample) detectURLKeys(l *layout) (hasURLKeys, hasManyHosts bool) {
 	if !l.has(roleKey) || l.hasPositions() || h.isUserAssigned(roleKey) {
 		return false, false
 	}
 	hosts := map[string]bool{}
-	isAddressed = h.hasData(l.column[roleKey]) && h.all(l.column[roleKey], func(cell string) bool {
+	hasURLKeys = h.hasData(l.column[roleKey]) && h.all(l.column[roleKey], func(cell string) bool {
 		parts := urlPattern.FindStringSubmatch(cell)
 		if parts != nil {
 			hosts[parts[1]] = true
 		}
 		return parts != nil
 	})
-	return isAddressed, isAddressed && len(hosts) > 1
+	return hasURLKeys, hasURLKeys && len(hosts) > 1
 }
 
-// keyForURL returns the key for a URL. It keeps only the query parameters that identify an object, such as id. It
-// also drops the host if the table's keys name several hosts.
+// keyForURL returns the key of the object that a request URL refers to. It keeps only the query parameters that
+// identify an object, such as id.
+//
+// If the table's URLs name several hosts, keyForURL drops the host too. We assume that those hosts are nodes of
+// one replicated store, so that http://n1/kv/a and http://n2/kv/a are the same object.
 func (l *layout) keyForURL(text string) string {
 	if !l.hasURLKeys {
 		return text

@@ -10,7 +10,7 @@ import (
 // may stand for a definite failure only if it proves that the operation had no effect. A write that is wrongly counted
 // as failed could make a correct store look faulty.
 
-// outcome is what a cell says about how its operation ended.
+// outcome is how an operation ended, according to a status such as "ok" or "timeout" in the operation's row.
 type outcome uint8
 
 const (

@@ -12,8 +12,9 @@ import (
 type Event struct {
 	Line   int    // 1-based line in the history file; 0 if unknown
 	Client string // runs one transaction at a time; if empty, each transaction is its own session
-	// Lane optionally identifies the session, in place of Client. Client is then only a name to display. Use
-	// Lane to split a client into several sessions, such as one for each independent store.
+	// Lane is an optional session ID. By default, the Builder groups transactions into sessions by Client. If
+	// Lane is set, it groups them by Lane instead, and uses Client only for display. This lets one client have
+	// several sessions, such as one for each independent store.
 	Lane    string
 	Begins  bool
 	Outcome Outcome // used only in a completion
@@ -29,9 +30,9 @@ type Event struct {
 type Builder struct {
 	// ZeroInitial declares that every key starts with the value 0.
 	ZeroInitial bool
-	// Told is the caller's progress: the fraction of all events that it has added so far, from 0 to 1, or 0
-	// if unknown. The caller may update this field between calls to Add. The Builder uses it to estimate the
-	// final size of its slices.
+	// Told is an optional progress hint, which the Builder uses to estimate the final size of its slices.
+	// Between calls to Add, the caller may set it to the fraction of all events that have been added so far,
+	// from 0 to 1. Zero means unknown.
 	Told float64
 
 	h           History
@@ -282,11 +283,11 @@ func (b *Builder) normalizeInitialReads() {
 	}
 }
 
-// resolveDeletes handles reads that find a register empty, if some transaction may have deleted that
-// register.
+// resolveDeletes handles reads that found a register empty, if some transaction may have deleted that register.
+// Such a read may have seen either the delete or the initial state, so the checker must not assume either one.
 //
-// The empty value then has two possible sources: the initial state and the delete. So each of these reads
-// gets the null that the delete wrote, with the writer [Several] to show that its source is unclear.
+// We store a delete as a write of null. So resolveDeletes makes the read refer to that null, and sets the
+// null's Writer to [Several], the marker for a value that has more than one possible source.
 func (b *Builder) resolveDeletes() {
 	deleted, hasDeletes := b.texts[nullText]
 	if !hasDeletes || b.h.Lists {

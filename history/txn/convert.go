@@ -10,13 +10,12 @@ import (
 
 // Of converts h to the compact form. All operations of h must be transactions.
 //
-// If h has Origins, Txn.Line is a line number in the file. Otherwise:
-//   - Txn.Line is an event number.
-//   - Transactions of unknown outcome come last.
+// If h records where each operation was in its file (see history.History.Origins), each Txn.Line is a line
+// number in that file. Otherwise it is an event number. Without that record, we also do not know when a
+// transaction of unknown outcome ended, so such transactions come last.
 //
-// If the transactions differ in Input.Key, as with jepsen.independent, each Input.Key names a separate store:
-//   - The key x of store 7 is renamed to [7,"x"].
-//   - A client gets one session per store, so session order does not link different stores.
+// Transactions that differ in Input.Key, as with jepsen.independent, are taken to run on separate stores. To
+// keep the stores apart, the key x of store 7 is renamed to [7,"x"], and a client gets one session per store.
 func Of(h history.History) (*History, error) {
 	independent := false
 	for i := range h.Ops {

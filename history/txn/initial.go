@@ -16,15 +16,13 @@ import (
 // nullText is the text of the value that a delete writes.
 const nullText = "null"
 
-// WithInitial returns a history like h in which the keys begin with the given values. It does not change h.
-// If initial.Every is a map, it gives each key's initial value.
+// WithInitial returns a history like h in which the keys begin with the given values instead of empty. It does
+// not change h. If initial.Every is a map, such as {"x":5}, it is taken as a map from keys to their initial
+// values.
 //
-// If a register begins at 5, a read of 5 becomes a read of the initial state (version [Nothing]). But if a
-// transaction may also have written 5, the read could have seen either. The read then keeps its version, and
-// that version's Writer becomes [Several].
-//
-// If a list begins as [1,2], a read of [1,2,3] is treated as a read of [3]. History.Orders omits 1 and 2 as
-// well.
+// Reads are adjusted so that the checker need not look for a transaction that wrote the initial data. If a
+// register begins at 5, a read of 5 becomes a read of the initial state, unless a transaction may have written
+// 5 too. If a list begins as [1,2], a read of [1,2,3] becomes a read of [3].
 func (h *History) WithInitial(initial history.Initial) (*History, error) {
 	if initial.Every == history.Absent && len(initial.Keys) == 0 {
 		return h, nil
@@ -107,8 +105,9 @@ func (h *History) keysNamed(name string) (keys []int) {
 	return keys
 }
 
-// applyInitialRegisters records each register's initial value. It then corrects Op.Version in the reads,
-// because the Builder assumed that registers begin empty. See [History.WithInitial].
+// applyInitialRegisters records each register's initial value in h.Initial, and updates the reads to match. A
+// read that returned the initial value becomes a read of the initial state ([Nothing]). A read that found the
+// register empty can no longer have seen the initial state, so it becomes a read of a deleted register.
 func (h *History) applyInitialRegisters(values []history.Value, index versionIndex) {
 	for k, v := range values {
 		if v != history.Absent {
@@ -129,14 +128,17 @@ func (h *History) applyInitialRegisters(values []history.Value, index versionInd
 			if *writer == Nobody || writerAborted {
 				h.Ops[n].Version = Nothing
 			} else {
+				// A transaction may have written this value too, so the read could have seen either source.
 				*writer = Several
 			}
 		}
 	}
 }
 
-// applyInitialLists records each list's initial elements, and strips them from History.Orders and from the
-// reads. A read that does not start with all of them gets an Incompatible flaw.
+// applyInitialLists records each list's initial elements in h.Initial. No transaction appended those elements,
+// so it hides them from the checker: it removes them from the front of every read, and from each list's known
+// order of elements (h.Orders). A read that does not start with all of them is reported in h.Flaws as
+// Incompatible.
 func (h *History) applyInitialLists(values []history.Value, index versionIndex) error {
 	for k, list := range values {
 		if list != history.Absent && !list.IsList() {
@@ -193,7 +195,9 @@ func (h *History) applyInitialLists(values []history.Value, index versionIndex) 
 	return nil
 }
 
-// versionIndex finds the versions of a finished history by key and value, and adds missing ones.
+// versionIndex maps a key and a value to their entry in History.Versions, after the Builder and its own index
+// are gone. WithInitial uses it to look up initial values. It can also add entries, because an initial value
+// may be one that no transaction read or wrote.
 type versionIndex struct {
 	h        *History
 	texts    map[string]Value

@@ -78,8 +78,9 @@ func (b *Builder) internVersion(key int32, v Value) int32 {
 	const ahead = 64 // tolerance for values that arrive out of order
 	o := &b.keyStates[key]
 	n := Value(len(o.denseVersions))
-	// Stop growing the slice once the key uses the hash table. If 100 is in the table and the slice grew past
-	// 100, the next lookup would miss it and add a duplicate.
+	// Extend denseVersions to cover v, unless some value of this key has already gone to the hash table. Say
+	// the value 100 went there, and the slice later grew to cover 100. We would then look for 100 in the slice,
+	// miss it, and add a duplicate.
 	if v >= n && v < n+ahead && !o.hasSparseVersions {
 		if v >= Value(cap(o.denseVersions)) {
 			o.denseVersions = append(make([]int32, 0, v+1+max(16, v/2)), o.denseVersions...)
@@ -107,8 +108,9 @@ type versionTable struct {
 	used  int
 }
 
-// find returns the table entry for the version with this key and value. If the entry is 0, the version is new, and the
-// caller must fill the entry in.
+// find returns a pointer to the hash table's slot for this key and value. The slot holds an index into
+// h.Versions, plus 1. If it holds 0, the pair is new, and the caller must append it to h.Versions and store its
+// index plus 1 in the slot.
 func (t *versionTable) find(h *History, key int32, v Value) *int32 {
 	if 4*t.used >= 3*len(t.slots) {
 		old := t.slots

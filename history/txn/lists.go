@@ -8,17 +8,20 @@ import (
 	"senkei/history"
 )
 
-// This file handles the reads of lists. Successive reads of a list mostly repeat the same elements, so resolving every
-// element of every read would be slow. Instead, each read is compared as text with the longest read of its key. Only
-// the elements of the longest read are resolved to versions, once, at the end.
+// This file handles the reads of lists. Successive reads of a list mostly repeat the same elements, so it would
+// be slow to parse every element of every read and look up who wrote it. Instead, we compare each read as text
+// with the longest read of its key. Only the elements of that longest read are looked up, once, at the end.
 
-// readList records that transaction `id` saw the list `found` at `key`. It returns the length of that list
-// without the transaction's own appends, for the caller to store in Op.Version.
-func (b *Builder) readList(id, key int32, found history.Value) int32 {
+// readList records that transaction `id` read the given list at `key`. It returns the length of the list, not
+// counting the transaction's own appends.
+//
+// That length is all that the caller needs to store, because every valid read is a prefix of the key's longest
+// read, which we keep.
+func (b *Builder) readList(id, key int32, list history.Value) int32 {
 	l := &b.keyStates[key]
 	elements := ""
-	if found != history.Absent {
-		elements = string(found[1 : len(found)-1])
+	if list != history.Absent {
+		elements = string(list[1 : len(list)-1])
 	}
 	if l.lastAppender == id {
 		elements = b.stripOwnAppends(id, key, elements)

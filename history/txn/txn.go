@@ -1,14 +1,13 @@
 // Package txn represents transaction histories compactly, so that millions of transactions can be checked: an
-// operation takes eight bytes, and keys and values are interned. Use [Of] to convert a [history.History], or
-// a [Builder] to add events directly. Package checker/isolation checks the result.
+// operation takes eight bytes, and keys and values are interned. Use [Of] to convert a [history.History], or a
+// [Builder] to add events directly. Package checker/isolation checks the result.
 //
-// For example, transaction T0 appends 7 to the list x. T1 then reads [7] and appends 8. A [History] stores
-// that as:
+// Each value of each key is stored once, in History.Versions, together with the transaction that wrote it. An
+// operation refers to its value by an index into that slice.
 //
-//	Versions[0]   the value 7 of x, written by T0
-//	Versions[1]   the value 8 of x, written by T1
-//	Ops           T0 writes version 0; T1 reads 1 element; T1 writes version 1
-//	Orders[x]     only version 0, because no read returned 8
+// Reads of lists are stored differently. All valid reads of a list are prefixes of the longest one, so only the
+// longest is stored, in History.Orders. If that read returned [7,8,9], then a read of [7,8] is stored as just
+// its length, 2.
 package txn
 
 import (
@@ -49,8 +48,8 @@ type History struct {
 	// Initial holds, for each key, the versions that the key begins with. A register has at most one. Initial is nil if
 	// all keys begin empty; see WithInitial.
 	Initial [][]int32
-	// Partial is set if this history is an excerpt of a larger one. A value with one write here may have
-	// another outside the excerpt, so its Writer can still be [Several].
+	// Partial is set if this history is an excerpt of a larger one. A value may then be marked as written more
+	// than once (its Version.Writer is [Several]), even though the excerpt contains only one of the writes.
 	Partial bool
 	// Notes are sentences for the user about input that was skipped or interpreted during reading.
 	Notes []string
@@ -76,9 +75,9 @@ type Txn struct {
 	// process. A transaction of unknown outcome ends its session, and the later transactions of that process belong to
 	// a new session.
 	Session int32
-	// `Began` is the number of transactions that had ended when this one started. They are
-	// History.Txns[:Began], and those with a known outcome precede this one in real time. It is 0 if
-	// History.Timed is false.
+	// Began says when this transaction began, by counting the transactions that had already ended. So every
+	// transaction in History.Txns[:Began] precedes this one in real time, unless its outcome is unknown. Began
+	// is 0 if History.Timed is false.
 	Began   int32
 	Line    uint32  // 1-based line or event number of its completion; 0 if unknown
 	Outcome Outcome // unless the transaction committed, History.Ops holds only its writes
@@ -95,11 +94,12 @@ const (
 // Op is one operation of a transaction.
 type Op struct {
 	kindAndKey uint32 // the kind in the lowest bit, the key above
-	// Version depends on the operation:
-	//   - For a write or a register read, it is the value's index in History.Versions. It is [Nothing] if the
-	//     register had no value yet.
-	//   - For a list read, it is a length n: the list starts with History.Orders[key][:n]. Any further
-	//     elements are the reader's own appends, unless the read has an Incompatible flaw.
+	// Version identifies the data that was written or read. Normally it is an index into History.Versions, or
+	// [Nothing] for a read of a register that had no value yet.
+	//
+	// For a read of a list, Version is a length instead: the read returned the first Version elements of
+	// History.Orders[key], followed by its own transaction's appends. If the read contradicts that order,
+	// Version counts the elements before the first difference, and the read is listed in History.Flaws.
 	Version int32
 }
 
@@ -125,11 +125,12 @@ type Version struct {
 const (
 	// Nobody, as a Version.Writer, means that a read returned the value but no transaction wrote it.
 	Nobody int32 = -1
-	// Several, as a Version.Writer, means that the value may have been written more than once. A read of it
-	// does not show which write it saw.
+	// Several, as a Version.Writer, means that a read of the value does not show which write it saw, because
+	// the value may have been written more than once.
 	//
-	// Aborted writes do not count. If one transaction writes 7 to a register twice, that counts as one write.
-	// If it appends 7 to a list twice, that counts as two.
+	// Only writes that other transactions may see are counted. So aborted writes do not count. If a transaction
+	// writes 7 to a register twice, only the last write is visible, and we count one. If it appends 7 to a list
+	// twice, both elements are visible, and we count two.
 	Several int32 = -2
 )
 
@@ -140,19 +141,23 @@ type Flaw struct {
 	Op   int32 // index of the read in History.Ops
 	// `Other` is the index in History.Ops of the operation that Op contradicts, or -1 if there is none.
 	Other int32
-	// The flawed read has Element where it should have `Instead`. Both fields are indexes into
-	// History.Versions, or -1 for none.
-	Element, Instead int32
+	// Element is the list element at which the read goes wrong, as an index into History.Versions, or -1 for
+	// none.
+	Element int32
+	// Instead is the element that was expected in that place, as an index into History.Versions, or -1 for
+	// none.
+	Instead int32
 }
 
 // FlawKind classifies a Flaw.
 type FlawKind uint8
 
 const (
-	// Internal marks a read that contradicts its own transaction. For example, a transaction appends 3 and
-	// then 4, but reads [7,8,4,3].
+	// Internal marks a read that contradicts its own transaction. For example, a transaction appends 3 and then
+	// 4, but reads [7,8,4,3].
 	//
-	// The read's Op.Version is then 2, the length of [7,8].
+	// As for any read of a list, Op.Version then holds the number of elements that precede the transaction's
+	// own appends. In the example that is 2, for 7 and 8.
 	Internal FlawKind = iota
 	// Duplicate marks a read that contains an element twice, although the element was appended once. If several reads
 	// have the same duplicate, only the longest read gets a Flaw.

@@ -13,10 +13,10 @@ import (
 	"senkei/history"
 )
 
-// Kind is the type of a form.
+// Kind is the type of an EDN value.
 type Kind uint8
 
-// The kinds of forms.
+// The types of EDN values. Each comment says what Form.Text or Form.Items holds for that type.
 const (
 	Nil     Kind = iota
 	Bool         // Text is true or false

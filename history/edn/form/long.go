@@ -42,7 +42,7 @@ func (f *Form) Pick(n int) []Form {
 	return items
 }
 
-// getLong implements Form.Get for a map that is too long to keep its Items (see longBytes).
+// getLong implements Form.Get for a large map, which is stored as source text instead of in f.Items.
 func (f *Form) getLong(keyword string) (Form, bool) {
 	isKey, found := true, false
 	for item := range f.reparse {
@@ -55,8 +55,8 @@ func (f *Form) getLong(keyword string) (Form, bool) {
 	return Form{}, false
 }
 
-// reparse yields the elements of a collection that is too long to keep its Items (see longBytes). It parses
-// them again from f.Text.
+// reparse yields the elements of a large collection by parsing its source text, f.Text, again. To save memory,
+// the parsed elements of such a collection are not stored in f.Items (see longBytes).
 func (f *Form) reparse(yield func(Form) bool) {
 	r := NewReaderOf(f.Text, f.Line)
 	r.inCollection = true

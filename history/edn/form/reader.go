@@ -41,8 +41,9 @@ func NewReader(text string) *Reader {
 	return &Reader{text: text, isUTF8: utf8.ValidString(text), line: 1}
 }
 
-// NewReaderOf returns a Reader for text that starts at the given line number. Unlike NewReader, it
-// treats a leading list as an ordinary form.
+// NewReaderOf returns a Reader for text that starts at the given line number. If the text begins with a list,
+// the Reader returns that list as one value, whereas a Reader from NewReader would return its elements one by
+// one.
 func NewReaderOf(text string, line int) *Reader {
 	return &Reader{text: text, isUTF8: utf8.ValidString(text), line: line, started: true}
 }
@@ -50,13 +51,14 @@ func NewReaderOf(text string, line int) *Reader {
 // Parse returns the first form of a text.
 func Parse(text string) (Form, error) { return NewReaderOf(text, 1).Next() }
 
-// Next returns the next form, or io.EOF after the last one.
+// Next returns the next top-level EDN value, or io.EOF after the last one.
 //
-// The returned form refers to buffers that the Reader reuses. Its own Items slice is valid only until the
-// next call. The Items slices of nested forms stay valid until the caller empties r.Items.
+// The result shares memory with the Reader. For example, if Next returns [1 [2 3]], the slice that holds the
+// outer list's elements is valid only until the next call. The inner list [2 3] stays valid for longer, until
+// the caller empties the buffer r.Items.
 //
-// Malformed input gives a *history.LineError, which is wrapped in a *Cut if the input is truncated. The
-// Reader must not be used after an error.
+// Malformed input gives a *history.LineError, which is wrapped in a *Cut if the input is truncated. The Reader
+// must not be used after an error.
 func (r *Reader) Next() (Form, error) {
 	for {
 		c, err := r.skipSpace(0)
@@ -239,8 +241,9 @@ func (r *Reader) parseCollection(f *Form, depth int) error {
 				f.Kind, f.Line, history.ListItemsMax)
 		}
 		r.open = append(r.open, item)
-		// A long collection normally drops its Items to save memory. A top-level map never does, because it
-		// is an event, and callers read an event's fields from Items.
+		// To save memory, we discard the parsed elements of a large collection, and keep only its source text.
+		// A top-level map is exempt. Such a map is an event of the history, and callers expect to find an
+		// event's fields in Form.Items.
 		isEvent := isTop && f.Kind == Map
 		isLong = r.pos-begin > longBytes && !isEvent
 		if isLong && f.Kind == Map {

@@ -47,8 +47,9 @@ func (s *Splitter) Begin(text []byte) {
 // Open reports whether an enclosing list has been opened but not closed.
 func (s *Splitter) Open() bool { return s.list && !s.closed }
 
-// isSignificant marks the bytes that can change the state of Split, when they occur outside strings and comments.
-var isSignificant = [256]bool{'\\': true, '"': true, ';': true, '{': true, '[': true, '(': true, ']': true, ')': true,
+// isSyntaxByte marks the bytes that Split must look at outside strings and comments, such as brackets and
+// quotes.
+var isSyntaxByte = [256]bool{'\\': true, '"': true, ';': true, '{': true, '[': true, '(': true, ']': true, ')': true,
 	'}': true, '^': true, '_': true, '<': true}
 
 // Split returns in `end` the offset just after the last complete top-level collection in `text`, or 0 if
@@ -57,7 +58,7 @@ func (s *Splitter) Split(text []byte) (end, at int, err error) {
 	for ; s.pos < len(text); s.pos++ {
 		inLiteral := s.escaped || s.inString || s.inObject
 		if !inLiteral && !s.inComment {
-			s.pos = nextSignificant(text, s.pos)
+			s.pos = nextSyntaxByte(text, s.pos)
 			if s.pos == len(text) {
 				break
 			}
@@ -114,13 +115,12 @@ func (s *Splitter) closesEnclosingList(c byte) bool {
 // followsHash reports whether the current byte comes directly after a #.
 func (s *Splitter) followsHash(text []byte) bool { return s.pos > 0 && text[s.pos-1] == '#' }
 
-// takeEnd returns the offset at which the last complete form ends, or 0 if no form is complete.
-//
-// If a form is complete, takeEnd also resets the scanning state. That is because the caller cuts the text at
-// the returned offset, and passes the remainder to Split again as the start of the next piece.
+// takeEnd returns the offset just after the last complete top-level collection that Split has found, or 0 if
+// there is none yet.
 func (s *Splitter) takeEnd() (end int) {
 	end = s.end
 	if end > 0 {
+		// The caller will remove text[:end] and call Split on the rest, so the scan must start afresh.
 		*s = Splitter{list: s.list, closed: s.closed}
 	}
 	return end
@@ -135,11 +135,13 @@ func endsObject(before, next byte) bool {
 	return before != '-' && before != '=' && strings.IndexByte(" \t\r\n,)]}", next) >= 0
 }
 
-// nextSignificant returns the index of the first significant byte in text[at:], counted from the start of text, or
-// len(text) if there is none. The loop must be fast: most bytes are insignificant, and a single goroutine splits the
-// input for all workers.
-func nextSignificant(text []byte, at int) int {
-	for at < len(text) && !isSignificant[text[at]] {
+// nextSyntaxByte skips ahead to the next bracket, quote or other byte that Split must look at. It starts at
+// text[at], and returns that byte's index in text, or len(text) if there is none.
+//
+// This loop must be fast, because it sees most of the file, and a single goroutine splits the input for all
+// workers.
+func nextSyntaxByte(text []byte, at int) int {
+	for at < len(text) && !isSyntaxByte[text[at]] {
 		at++
 	}
 	return at

@@ -39,7 +39,8 @@ func IsTransactionID[T ~string | []byte](name T) bool { return contains(transact
 // Control identifies a statement that begins or ends a transaction.
 type Control uint8
 
-// The control statements. The zero value stands for any other function.
+// The statements that begin or end a transaction. The zero Control stands for any other statement, such as a
+// read or a write.
 const (
 	Begin Control = iota + 1
 	Commit

@@ -41,7 +41,7 @@ var fieldNames = [NumFields]string{
 	"node", "fault", "phase", "text", "error",
 }
 
-// String returns the name of the field in a file.
+// String returns the field's JSON name, such as "process".
 func (f Field) String() string { return fieldNames[f] }
 
 // HoldsValue reports whether f holds a history.Value. In such a field, null is a value. In any other field, null means

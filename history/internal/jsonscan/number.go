@@ -33,12 +33,13 @@ func IsInteger[T ~string | []byte](text T) bool {
 // maxExponent is the largest absolute value that a number's exponent may have. Real data never exceeds it.
 const maxExponent = 1_000_000_000
 
-// The canonical form uses an exponent only to avoid a long run of zeros:
-//   - A whole number ends in more than maxTrailingZeros zeros. No 64-bit integer has that many.
-//   - A fraction starts with at least maxLeadingZeros zeros, as in 0.0000001.
+// The canonical form of a number has an exponent only if that avoids a long run of zeros.
 const (
+	// maxTrailingZeros is the most zeros that we write out at the end of a whole number. It is large enough that
+	// no 64-bit integer gets an exponent.
 	maxTrailingZeros = 21
-	maxLeadingZeros  = 6
+	// A fraction gets an exponent if it starts with maxLeadingZeros zeros or more, so 0.0000001 becomes 1e-7.
+	maxLeadingZeros = 6
 )
 
 // AppendNumber appends the canonical form of a JSON number. Mathematically equal numbers have the

@@ -258,7 +258,7 @@ func (u *fastParser) parseDbcopTxn(e *event) bool {
 // parseDbcopEvent reads {"Read":{"variable":7,"version":41}} or ["r",7,41].
 func (u *fastParser) parseDbcopEvent(m *history.Micro) bool {
 	if u.peek() == '[' {
-		return u.parseMicro(m)
+		return u.parseTxnOp(m)
 	}
 	u.openCollection('{', '}')
 	switch name, _ := u.parseName(); name {

@@ -175,8 +175,8 @@ type historyReader struct {
 	ignored              []history.Ignored
 }
 
-// countPiece records that the piece p of the file has been read. It updates Builder.Told, the fraction of the
-// file read so far, from which the Builder estimates how much memory to preallocate.
+// countPiece records that the piece p of the file has been read. It tells the Builder how far through the file
+// we are, so that the Builder can estimate how much memory to preallocate.
 func (r *historyReader) countPiece(p *history.Piece) {
 	r.readBytes += int64(len(p.Text))
 	if r.sizeBytes > 0 {

@@ -63,10 +63,11 @@ func (u *fastParser) parseEvent(e *event) bool {
 		return false
 	}
 	if e.isFromHarness {
-		// Match the general reader. In EDN, it treats a "monitor" event as a harness event only if the type
-		// is info. Leave other monitor events to that reader.
-		isCertain := e.typ == "info" || !u.isEDN || e.Client == "nemesis"
-		return isCertain && !e.isTxn
+		// The process is called "nemesis" or "monitor", so this looks like a fault or a change of leader. But
+		// in EDN, the general reader (edn.Decode) may take "monitor" for the name of an ordinary client, unless
+		// the event's type is info. We must agree with that reader, so we leave such events to it.
+		mayBeClient := u.isEDN && e.Client != "nemesis" && e.typ != "info"
+		return !mayBeClient && !e.isTxn
 	}
 	e.Begins = e.typ == "invoke"
 	switch e.typ {
@@ -114,10 +115,10 @@ func (u *fastParser) parseField(name string, e *event) (bit int, ok bool) {
 		isPlainName := e.Client == "" || e.Client[0] > ':' // a string of digits may mean a number
 		return 8, ok && isPlainName
 	case "value":
-		// Choose the parser by looking ahead. Trying parseMicros first and then falling back would not work,
-		// because parseMicros may rewrite the text in place (see parseList).
+		// Choose the parser by looking ahead. Trying parseTxnOps first and then falling back would not work,
+		// because parseTxnOps may rewrite the text in place (see parseList).
 		if !e.isFromHarness && startsTransaction(u.text[u.pos:]) {
-			e.Ops, e.isTxn = u.parseMicros()
+			e.Ops, e.isTxn = u.parseTxnOps()
 			return 16, e.isTxn
 		}
 		return 16, u.skipValid()

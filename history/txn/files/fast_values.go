@@ -9,13 +9,13 @@ import (
 // This file holds the fastParser's methods for the operations of a transaction. Each key and value must
 // come out in exactly the canonical form that the general readers produce.
 
-// parseMicros reads the operations of a transaction.
-func (u *fastParser) parseMicros() ([]history.Micro, bool) {
+// parseTxnOps parses a transaction's list of reads and writes, such as [[:r 1 nil] [:w 2 3]].
+func (u *fastParser) parseTxnOps() ([]history.Micro, bool) {
 	from := len(u.ops)
 	more, ok := u.openCollection('[', ']')
 	for more && ok {
 		u.ops = append(u.ops, history.Micro{})
-		ok = u.parseMicro(&u.ops[len(u.ops)-1])
+		ok = u.parseTxnOp(&u.ops[len(u.ops)-1])
 		if ok {
 			more, ok = u.nextElement(']')
 		}
@@ -23,8 +23,8 @@ func (u *fastParser) parseMicros() ([]history.Micro, bool) {
 	return u.ops[from:], ok
 }
 
-// parseMicro reads [function key value].
-func (u *fastParser) parseMicro(m *history.Micro) bool {
+// parseTxnOp reads [function key value].
+func (u *fastParser) parseTxnOp(m *history.Micro) bool {
 	if more, _ := u.openCollection('[', ']'); !more {
 		return false
 	}

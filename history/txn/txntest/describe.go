@@ -8,8 +8,9 @@ import (
 	"senkei/history/txn"
 )
 
-// Describe returns a line for each transaction of h, then one for each order and each flaw. Equivalent
-// histories have the same description, however their keys and versions are numbered.
+// Describe returns h as lines of text, so that tests can compare histories. There is a line for each
+// transaction, for the order of elements in each list (h.Orders), and for each read of an impossible list
+// (h.Flaws). Equivalent histories have the same description, however their keys and versions are numbered.
 func Describe(h *txn.History) []string {
 	version := func(v int32) string {
 		if v < 0 {
