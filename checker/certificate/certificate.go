@@ -21,15 +21,16 @@ type Certificate struct {
 	AtOnce bool
 }
 
-// Excused distinguishes an outdated certificate from a wrong one. err is the result of verifying one key. If
-// the certificate's old format could have caused err, Excused returns an error that wraps ErrVersion.
-// Otherwise it returns err unchanged.
+// Excused tells a certificate that is merely outdated from one that is wrong. err is the result of verifying
+// one key. If the certificate's old format may be to blame for err, Excused returns an error that wraps
+// ErrVersion. Otherwise it returns err unchanged.
 //
-// The old format is version 2, which treats the drain of a queue as one atomic step (see AtOnce). The current
-// rules let other operations take elements in the middle of a drain. So the two can disagree only if a drain
-// overlaps a dequeue or another drain. The argument `shared` says whether the key has such an overlap.
-func (c Certificate) Excused(err error, shared bool) error {
-	if err != nil && c.AtOnce && shared {
+// The caller sets drainOverlaps if the key is a queue on which a drain (an operation that takes all elements)
+// ran concurrently with a dequeue or with another drain.
+func (c Certificate) Excused(err error, drainOverlaps bool) error {
+	// Format version 2 treated a drain as one atomic step, whereas the current rules let other operations take
+	// elements in the middle of a drain. That difference matters only if such an operation overlaps a drain.
+	if err != nil && c.AtOnce && drainOverlaps {
 		return fmt.Errorf("%w: it took every drain for one moment", ErrVersion)
 	}
 	return err
@@ -60,12 +61,12 @@ type Key struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-// Violation proves a key invalid by naming a core: a subset of the key's operations that has no legal order.
-// The proof considers the history only up to one position, called the cut.
+// Violation is the proof that the operations on one key are not linearizable. It names a subset of those
+// operations, the core, and makes two claims that a verifier can check:
 //
-// An illegal subset is not yet a proof, because the omitted operations might make it legal. For example, the
-// subset could omit the write that a read saw. The omitted operations must therefore be removable: deleting
-// them from any legal order must leave a legal order. See verify.Removable.
+//   - The model allows no order of the operations in the core.
+//   - The operations outside the core cannot change that. For example, the core must not leave out the write
+//     that one of its reads saw. verify.Removable has the exact rules.
 type Violation struct {
 	// Cut is the position of the completion at which the key became invalid. Operations that were open at the cut are
 	// treated as having an unknown outcome. Operations invoked after the cut are ignored.
@@ -74,7 +75,7 @@ type Violation struct {
 	// Whatever the operations did to other keys or elements is ignored. If Parts is empty, nothing is
 	// ignored.
 	Parts []string `json:"parts,omitempty"`
-	// Core holds the operation IDs, in ascending order.
+	// Core holds the IDs of the operations that together have no legal order. The IDs are in ascending order.
 	Core []int `json:"core"`
 }
 
@@ -88,7 +89,8 @@ func Undecided(key, reason string) Key {
 
 // validate checks that the key has exactly the fields that its status calls for.
 func (k Key) validate() error {
-	// Only a valid key can have an order. The order is optional, because an empty one is omitted.
+	// Only a valid key can have an order. A valid key may also lack one: if no operation took effect, the order
+	// is empty, and the JSON encoding leaves the field out.
 	orderFits := k.Order == nil || k.Status == Valid
 	violationFits := (k.Violation != nil) == (k.Status == Invalid)
 	reasonFits := (k.Reason != "") == (k.Status == Unknown)

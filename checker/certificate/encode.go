@@ -31,11 +31,11 @@ type head struct {
 	Keys    int    `json:"keys"`
 }
 
-// Encode writes c in the format that Decode reads. The format is JSON Lines: a header, a line for each key,
-// and a SHA-256 checksum of the preceding bytes.
+// Encode writes c in the format that Decode reads. The format is JSON Lines: a header, a line for each key, and
+// a SHA-256 checksum of the preceding bytes.
 //
-// The checksum only detects accidental damage, including damage that verification would not notice. It is not
-// a signature. The proof lies in the orders and cores.
+// The checksum detects accidental damage to the file, even in text that is no part of a proof. It is not a
+// signature, and anyone can recompute it. To trust a certificate, check its proofs with package verify.
 func Encode(w io.Writer, c Certificate) error {
 	return encode(w, head{Version: version, Model: c.Model, History: c.History, Keys: len(c.Keys)}, c.Keys)
 }

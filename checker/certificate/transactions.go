@@ -8,9 +8,13 @@ import (
 	"senkei/history"
 )
 
-// This file defines the content of a certificate of isolation levels. Package isolation builds such certificates, and
-// package verify/levels checks them. History.Txns and History.Ops below are fields of txn.History. The JSON names, the
-// Kind strings and the encoding of Order are a stored format; see transactions_file.go.
+// This file defines the certificate for a history of transactions. Such a certificate proves, for isolation
+// levels such as serializability, that the history satisfies or violates them. Package isolation builds the
+// proofs, and package verify/levels checks them.
+//
+// The proofs refer to transactions and operations by their indices in txn.History.Txns and txn.History.Ops.
+//
+// Certificates are saved in files, so do not change the JSON names, the Kind strings or the encoding of Order.
 
 // Transactions holds verdicts on the isolation levels of one history, and their proofs.
 type Transactions struct {
@@ -30,7 +34,7 @@ type Level struct {
 	// marks its commit.
 	Order Order `json:"order,omitempty"`
 
-	// An invalid level has either Flaw or Cases.
+	// If the history violates the isolation level, exactly one of the next two fields holds the proof.
 
 	// Flaw is the index in History.Ops of a read that no order explains.
 	Flaw *int32 `json:"flaw,omitempty"`
@@ -60,9 +64,11 @@ type Case struct {
 	Cycle  []Step  `json:"cycle,omitempty"` // leads from a transaction back to itself
 }
 
-// Step is a reason why one transaction precedes another. `From` and `To` normally identify two operations, as
-// indices in History.Ops. For the kinds InSession and InTime, they identify two transactions, as indices in
-// History.Txns.
+// Step is one edge in a cycle of dependencies between transactions. It says that one transaction must precede
+// another, and Kind says why.
+//
+// `From` and `To` are normally the two operations that create the dependency, as indices in History.Ops. For
+// the kinds InSession and InTime, they are the transactions themselves, as indices in History.Txns.
 type Step struct {
 	Kind Kind  `json:"kind"`
 	From int32 `json:"from"`
@@ -80,15 +86,18 @@ const (
 	ReadWrite  Kind = "rw"      // From read a version older than To's write
 	InSession  Kind = "session" // To came later in the session of From
 	InTime     Kind = "time"    // From had committed when To began
-	// A `Known` step says that writer A precedes writer B, and cites a read as the evidence. The isolation
-	// level requires the read to see A's write, but the read returned B's value. So B's value is the newer
-	// one. `From` is A's write, and `To` is the read.
+	// A `Known` step orders two writers of a key by citing a read in a third transaction. For example, T1
+	// writes x = 1 and T2 writes x = 2. The isolation level requires T3 to see T1's write, yet T3 reads x = 2.
+	// Then 2 must be the newer value, so T1 precedes T2.
 	//
-	// If the read returned the initial state, the step is a contradiction by itself.
+	// In this example, `From` is T1's write and `To` is T3's read. The step need not name T2, because the value
+	// that was read identifies its writer. If the read returned the initial state instead, T1 would have to
+	// precede the initial state, so the step is a contradiction by itself.
 	Known Kind = "known"
 )
 
-// validate checks that the level has exactly the fields that its status calls for.
+// validate checks that the fields of l match its verdict. Only a Valid verdict may have an Order, an Invalid
+// one needs either a Flaw or Cases, and an Unknown one needs a Reason.
 func (l Level) validate() error {
 	orderFits := l.Order == nil || l.Status == Valid
 	casesFit := l.Cases == nil || l.Status == Invalid

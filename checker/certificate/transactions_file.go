@@ -11,11 +11,11 @@ import (
 	"senkei/history/txn"
 )
 
-// These constants identify a certificate of transactions. They are stored in files, and must not change.
-//
-// The header is the same as for linearizability, except that "keys" counts isolation levels. The version
-// number differs, so that older releases of Senkei report a version mismatch.
+// These constants appear in the header of a certificate file, and show that the file is about isolation levels
+// and not about linearizability. They are a stored format, and must not change.
 const (
+	// transactionsVersion differs from the version of linearizability certificates, so that a release of Senkei
+	// that knows only those reports a version mismatch.
 	transactionsVersion = 4
 	transactionsMark    = Mark + "4,"
 	transactionsModel   = "transactions"
@@ -28,20 +28,25 @@ const (
 	txnBytesMax = 128 // per transaction and level
 )
 
-// transactionsHead is the first line of a certificate of transactions.
+// transactionsHead is the first line of a certificate about isolation levels. It extends the header of a
+// linearizability certificate. In both, the field "keys" counts the entries that follow, which here are
+// isolation levels.
 type transactionsHead struct {
 	head
 	Initial     history.Value            `json:"initial,omitempty"`
 	InitialKeys map[string]history.Value `json:"initial_keys,omitempty"`
 }
 
-// OfTransactions reports whether r begins with a certificate of transactions. It consumes no input.
+// OfTransactions reports whether the certificate in r is about the isolation levels of a history of
+// transactions, and so must be read with DecodeTransactions instead of Decode. It only peeks at r, and consumes
+// no input.
 func OfTransactions(r *bufio.Reader) bool {
 	begin, _ := r.Peek(len(transactionsMark))
 	return bytes.Equal(begin, []byte(transactionsMark))
 }
 
-// EncodeTransactions is like Encode, with a line for each level.
+// EncodeTransactions writes c in the format that DecodeTransactions reads. The format is JSON Lines: a header,
+// one line for each isolation level in c, and a SHA-256 checksum of the preceding bytes.
 func EncodeTransactions(w io.Writer, c Transactions) error {
 	first := head{transactionsVersion, transactionsModel, c.History, len(c.Levels)}
 	return encode(w, transactionsHead{first, c.Initial.Every, c.Initial.Keys}, c.Levels)

@@ -17,52 +17,55 @@ import (
 // The check must test quickly whether a writer is in that past, and vectorClocks does this. Its optimizations
 // may only save memory and time: the answers must stay exact.
 
-// vectorClocks holds a vector clock for each transaction. A transaction "knows" a writer if the writer is in
-// its causal past.
+// vectorClocks answers the question "is this writer in the causal past of that transaction?". It holds a vector
+// clock for each transaction.
 //
-// A history may have very many sessions, so a clock has one entry per lane instead of one per session. A lane
-// is a sequence of writers in which each writer knows all earlier ones. An entry of 3 means that the
-// transaction knows the lane's first 3 writers.
-//
-// A new writer joins the first lane whose last writer it knows, and otherwise begins a new lane. Sessions
-// that run one after another can thus share a lane, so there are about as many lanes as concurrent clients.
-//
-// Two more rules keep the clocks short:
-//
-//   - A writer that few transactions know goes in the map `laneless` instead. In a lane it would be a dead
-//     end, because the next writer to join must know it.
-//   - Lanes still pile up: a session that begins with a write has read nothing, so it can join no lane. When
-//     there are too many lanes, all are closed to new writers. Once a transaction knows every writer in the
-//     closed lanes, its clock drops the entries for those lanes.
+// An ordinary vector clock has one entry per session, but a history may have very many sessions. So the writers
+// are instead divided into chains, in which each writer is in the causal past of the next, and a clock has one
+// entry per chain. An entry of 3 means that the chain's first 3 writers are in the transaction's causal past.
+// Sessions that run one after another can share a chain, so there are about as many chains as concurrent
+// clients.
 type vectorClocks struct {
-	lane  []int32 // by transaction: its lane, or none
-	rank  []int32 // by transaction: its position in its lane, from 1
-	first []int32 // by transaction: the first lane in its clock (it knows all writers of earlier lanes)
-	// past[i] is the vector clock of transaction i. past[i][n] counts the writers of lane first[i]+n that are
-	// in the transaction's causal past, including the transaction itself. Lanes beyond the end of the slice
-	// count as 0.
-	past     [][]int32
-	laneless map[int32][]int32 // by transaction: the known writers that are in no lane
+	chain []int32 // by transaction: the number of its chain, or none
+	rank  []int32 // by transaction: its position in its chain, from 1
+	// firstChain[i] is the first chain that has an entry in the clock of transaction i. Earlier chains need no
+	// entry, because all their writers are in the transaction's causal past.
+	firstChain []int32
+	// past[i] is the vector clock of transaction i. It has one entry for each chain of writers, starting with
+	// chain number firstChain[i]. An entry counts the chain's writers that are in the causal past of i, or are
+	// i itself. Entries beyond the end of the slice count as 0.
+	past [][]int32
+	// unchained[i] lists the writers in the causal past of transaction i that belong to no chain, and so do not
+	// appear in its clock.
+	unchained map[int32][]int32
 }
 
+// These constants keep the vector clocks short. A clock has one entry for each chain of causally ordered
+// writers, so the aim is to have few chains.
 const (
-	// A writer is put in a lane (see vectorClocks) only if it is in the causal past of at least
-	// laneSuccessorsMin transactions. countSuccessors estimates that number.
-	laneSuccessorsMin = 64
-	// initialLanesMax is the initial limit on the number of open lanes (see vectorClocks). When newClocks
-	// exceeds the limit, it closes all lanes. But if they average fewer than about writersPerLane writers, it
-	// doubles the limit instead.
-	initialLanesMax, writersPerLane = 32, 64
+	// enoughSuccessors is how many transactions must causally follow a writer for the writer to be tracked in
+	// the vector clocks. A writer with fewer successors is listed by name in each of them instead.
+	enoughSuccessors = 64
+	// initialOpenChainsMax is the initial limit on how many chains of writers may be growing at the same time.
+	// When the limit is exceeded, newClocks stops extending those chains, so that later vector clocks can drop
+	// their entries.
+	initialOpenChainsMax = 32
+	// writersPerChain is the average length that chains of writers must reach before newClocks stops extending
+	// them. If there are too many chains while they are still shorter than this, newClocks allows twice as many
+	// chains instead.
+	writersPerChain = 64
 )
 
 // countSuccessors estimates, for each transaction, how many other transactions have it in their causal past.
-// The estimate may be too high, because a successor is counted once for each path that leads to it. Counting
-// stops at laneSuccessorsMin.
+// The estimate may be too high, because a successor is counted once for each path that leads to it.
+//
+// The caller only needs to know whether a count reaches enoughSuccessors, so the counts are capped at that
+// value.
 func countSuccessors(order []int32, into *adjacency) []uint8 {
 	known := make([]uint8, len(order))
 	for _, i := range slices.Backward(order) {
 		for _, before := range into.of(i) {
-			known[before] = min(laneSuccessorsMin, known[before]+known[i]+1)
+			known[before] = min(enoughSuccessors, known[before]+known[i]+1)
 		}
 	}
 	return known
@@ -73,31 +76,31 @@ func countSuccessors(order []int32, into *adjacency) []uint8 {
 func (r *record) newClocks(ctx context.Context, order []int32, into *adjacency) *vectorClocks {
 	n := len(order)
 	c := &vectorClocks{
-		lane:     make([]int32, n),
-		rank:     make([]int32, n),
-		first:    make([]int32, n),
-		past:     make([][]int32, n),
-		laneless: map[int32][]int32{},
+		chain:      make([]int32, n),
+		rank:       make([]int32, n),
+		firstChain: make([]int32, n),
+		past:       make([][]int32, n),
+		unchained:  map[int32][]int32{},
 	}
 	successors := countSuccessors(order, into)
 	writes := func(i int32) bool {
 		return slices.ContainsFunc(r.h.OpsOf(i), func(op txn.Op) bool { return op.Kind() == txn.Write })
 	}
 	var (
-		lengths  []int32 // by lane: its length
-		slab     []int32 // unused memory for clocks
-		open     int32   // the first lane that is not closed
-		writers  int     // the number of writers in the open lanes
-		lanesMax = initialLanesMax
+		lengths       []int32 // by chain: its length
+		slab          []int32 // unused memory for clocks
+		open          int32   // the first chain that still accepts writers; earlier chains are closed
+		writers       int     // the number of writers in the open chains
+		openChainsMax = initialOpenChainsMax
 	)
 	for _, i := range order {
 		if ctx.Err() != nil {
 			return nil
 		}
-		c.lane[i] = none
+		c.chain[i] = none
 		first := int32(0)
 		for _, before := range into.of(i) {
-			first = max(first, c.first[before])
+			first = max(first, c.firstChain[before])
 		}
 		size := len(lengths) - int(first)
 		if len(slab) <= size {
@@ -105,47 +108,55 @@ func (r *record) newClocks(ctx context.Context, order []int32, into *adjacency) 
 		}
 		past := slab[: size : size+1]
 		slab = slab[size+1:]
-		var laneless []int32
+		var unchained []int32
 		for _, before := range into.of(i) {
-			if skip := int(first - c.first[before]); skip < len(c.past[before]) {
+			if skip := int(first - c.firstChain[before]); skip < len(c.past[before]) {
 				for l, n := range c.past[before][skip:] {
 					past[l] = max(past[l], n)
 				}
 			}
-			laneless = append(laneless, c.laneless[before]...)
-			if successors[before] < laneSuccessorsMin && writes(before) {
-				laneless = append(laneless, before)
+			unchained = append(unchained, c.unchained[before]...)
+			if successors[before] < enoughSuccessors && writes(before) {
+				unchained = append(unchained, before)
 			}
 		}
-		if len(laneless) > 0 {
-			slices.Sort(laneless)
-			c.laneless[i] = slices.Compact(laneless)
+		if len(unchained) > 0 {
+			slices.Sort(unchained)
+			c.unchained[i] = slices.Compact(unchained)
 		}
+		// Closed chains no longer grow. So once all their writers are in this transaction's past, the clock can
+		// drop its entries for them.
 		if closed := open - first; closed > 0 && slices.Equal(past[:closed], lengths[first:open]) {
 			first, past = open, past[closed:]
 		}
-		c.first[i], c.past[i] = first, past
-		if successors[i] < laneSuccessorsMin || !writes(i) {
+		c.firstChain[i], c.past[i] = first, past
+		// A chain can be extended only by a transaction that causally follows its last writer. A writer with
+		// few successors would probably block its chain for good, so it joins none.
+		if successors[i] < enoughSuccessors || !writes(i) {
 			continue
 		}
+		// Join the first open chain whose writers are all in this transaction's past, or else begin a new
+		// chain.
 		offset := max(0, int(open-first))
 		for offset < len(past) && past[offset] != lengths[int(first)+offset] {
 			offset++
 		}
-		lane := int(first) + offset
-		if lane == len(lengths) {
+		chain := int(first) + offset
+		if chain == len(lengths) {
 			lengths, past = append(lengths, 0), append(past, 0)
 		}
-		lengths[lane]++
-		past[offset] = lengths[lane]
-		c.lane[i] = int32(lane)
-		c.rank[i] = lengths[lane]
+		lengths[chain]++
+		past[offset] = lengths[chain]
+		c.chain[i] = int32(chain)
+		c.rank[i] = lengths[chain]
 		c.past[i] = past
 		writers++
+		// Chains pile up over time, because a session that begins with a write has an empty past, and so must
+		// begin a new chain. When there are too many, close them all, unless they are still short.
 		switch {
-		case len(lengths)-int(open) <= lanesMax:
-		case writers < writersPerLane*lanesMax:
-			lanesMax *= 2
+		case len(lengths)-int(open) <= openChainsMax:
+		case writers < writersPerChain*openChainsMax:
+			openChainsMax *= 2
 		default:
 			open, writers = int32(len(lengths)), 0
 		}
@@ -153,10 +164,13 @@ func (r *record) newClocks(ctx context.Context, order []int32, into *adjacency) 
 	return c
 }
 
-// knownInLane returns how many writers of a lane (see vectorClocks) are in the causal past of transaction i.
-// A writer counts itself. The result math.MaxInt32 means "all of them": the clock no longer stores that lane.
-func (c *vectorClocks) knownInLane(i, lane int32) int32 {
-	switch at := int(lane - c.first[i]); {
+// countInPast returns how many writers of the given causal chain are in the causal past of transaction i. If i
+// is itself in the chain, the count includes i.
+//
+// To save memory, a clock may drop its entry for a chain once the whole chain is in the transaction's past.
+// countInPast then returns math.MaxInt32, which stands for "all of them".
+func (c *vectorClocks) countInPast(i, chain int32) int32 {
+	switch at := int(chain - c.firstChain[i]); {
 	case at < 0:
 		return math.MaxInt32
 	case at < len(c.past[i]):
@@ -166,38 +180,37 @@ func (c *vectorClocks) knownInLane(i, lane int32) int32 {
 	}
 }
 
-// knows reports whether the writer `other` is in the causal past of transaction i, or is i itself.
-func (c *vectorClocks) knows(i, other int32) bool {
-	if c.lane[other] == none {
-		_, named := slices.BinarySearch(c.laneless[i], other)
+// isInPast reports whether the writer `other` is in the causal past of transaction i, or is i itself.
+func (c *vectorClocks) isInPast(i, other int32) bool {
+	if c.chain[other] == none {
+		_, named := slices.BinarySearch(c.unchained[i], other)
 		return named || i == other
 	}
-	return c.knownInLane(i, c.lane[other]) >= c.rank[other]
+	return c.countInPast(i, c.chain[other]) >= c.rank[other]
 }
 
-// causalOrderings returns the orderings between writers that causal consistency requires. The rule is this:
-// if T3 reads x from T1, and another writer of x, T2, is in the causal past of T3, then T2 must precede T1.
+// causalOrderings returns the constraints "this writer must precede that one" that causal consistency imposes.
+// The rule is this: if T3 reads x from T1, and another writer of x, T2, is in the causal past of T3, then T2
+// must precede T1.
 //
-// vectorClocks groups the writers into causally ordered sequences, called lanes. If the rule applies to
-// several writers of one lane, only the last needs an ordering. See Møldrup and Pavlogiannis, "AWDIT: an
-// optimal weak database isolation tester" (PLDI 2025).
+// The method follows Møldrup and Pavlogiannis, "AWDIT: an optimal weak database isolation tester" (PLDI 2025).
 func (r *record) causalOrderings(ctx context.Context, order []int32, into *adjacency) (orderings []ordering) {
 	c := r.newClocks(ctx, order, into)
 	if c == nil {
 		return nil
 	}
-	writes := make([]slot, 0, len(r.writer)-len(r.h.Keys))
+	writes := make([]keyVersion, 0, len(r.writer)-len(r.h.Keys))
 	for s := len(r.h.Keys); s < len(r.writer); s++ {
-		if c.lane[r.writer[s]] != none {
-			writes = append(writes, slot(s))
+		if c.chain[r.writer[s]] != none {
+			writes = append(writes, keyVersion(s))
 		}
 	}
-	slices.SortFunc(writes, func(a, b slot) int {
+	slices.SortFunc(writes, func(a, b keyVersion) int {
 		if r.key[a] != r.key[b] {
 			return cmp.Compare(r.key[a], r.key[b])
 		}
 		x, y := r.writer[a], r.writer[b]
-		return cmp.Or(cmp.Compare(c.lane[x], c.lane[y]), cmp.Compare(c.rank[x], c.rank[y]))
+		return cmp.Or(cmp.Compare(c.chain[x], c.chain[y]), cmp.Compare(c.rank[x], c.rank[y]))
 	})
 	from := make([]int, len(r.h.Keys)+1) // by key: where its writes begin
 	for n, s := range writes {
@@ -211,31 +224,33 @@ func (r *record) causalOrderings(ctx context.Context, order []int32, into *adjac
 			return nil
 		}
 		i := int32(n)
-		for s := range r.slotsRead(i) {
+		for s := range r.versionsRead(i) {
 			source := r.writer[s]
 			require := func(w int32) {
-				isImplied := w == source || (source != none && c.knows(source, w))
+				isImplied := w == source || (source != none && c.isInPast(source, w))
 				if !isImplied {
 					orderings = append(orderings, ordering{w, source, i})
 				}
 			}
-			for _, w := range c.laneless[i] {
+			for _, w := range c.unchained[i] {
 				if writesKey(r.h, w, r.key[s]) {
 					require(w)
 				}
 			}
+			// Go through the key's writers one causal chain at a time. Of a chain's writers in the reader's
+			// past, only the last needs a constraint, because the others already precede that one.
 			for all := writes[from[r.key[s]]:from[r.key[s]+1]]; len(all) > 0; {
-				l := c.lane[r.writer[all[len(all)-1]]]
-				known := c.knownInLane(i, l) // excluding i itself
-				if l == c.lane[i] {
+				l := c.chain[r.writer[all[len(all)-1]]]
+				known := c.countInPast(i, l) // excluding i itself
+				if l == c.chain[i] {
 					known--
 				}
-				begins := sort.Search(len(all), func(n int) bool { return c.lane[r.writer[all[n]]] >= l })
-				inLane := all[begins:]
+				begins := sort.Search(len(all), func(n int) bool { return c.chain[r.writer[all[n]]] >= l })
+				inChain := all[begins:]
 				all = all[:begins]
-				seen := sort.Search(len(inLane), func(n int) bool { return c.rank[r.writer[inLane[n]]] > known })
+				seen := sort.Search(len(inChain), func(n int) bool { return c.rank[r.writer[inChain[n]]] > known })
 				if seen > 0 {
-					require(r.writer[inLane[seen-1]])
+					require(r.writer[inChain[seen-1]])
 				}
 			}
 		}

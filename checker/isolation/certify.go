@@ -64,7 +64,7 @@ func (e *Examination) refute(ctx context.Context, v Verdict) (flaw *int32, cases
 	} else if why.Flaw != nil {
 		core = withSources(h, why.Flaw.Txn, why.Flaw.Other)
 	}
-	if ctx.Err() != nil && len(core) > lateCoreMax {
+	if ctx.Err() != nil && len(core) > txnsAfterDeadlineMax {
 		return nil, nil
 	}
 	small := Part(h, core)
@@ -107,7 +107,7 @@ func (e *Examination) proveByDirectCycle(ctx context.Context, v Verdict) []certi
 		case s.Kind == InSession || s.Kind == InTime:
 			step.From, step.To = s.From, s.To
 		case s.Kind == WriteWrite && !h.Lists: // the second writer read the first one's value
-			step.Kind, step.To = certificate.WriteRead, e.r.findOp(s.To, txn.Read, s.Key, s.slot)
+			step.Kind, step.To = certificate.WriteRead, e.r.findOp(s.To, txn.Read, s.Key, s.version)
 		}
 		if _, _, ok := follows(step); !ok {
 			return nil

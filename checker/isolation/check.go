@@ -104,7 +104,8 @@ func checkModel(h *txn.History, model string) error {
 	return nil
 }
 
-// estimateBytes returns roughly how much memory the record and one graph of a history take.
+// estimateBytes returns roughly how much memory it takes to check h. It counts the index that newRecord builds,
+// and the precedence graph for one isolation level.
 func estimateBytes(h *txn.History) int64 {
 	const perTxn, perOp, perVersion = 32, 16, 28
 	return int64(perTxn*len(h.Txns) + perOp*len(h.Ops) + perVersion*(len(h.Versions)+len(h.Keys)))

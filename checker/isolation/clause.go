@@ -3,12 +3,11 @@ package isolation
 import "slices"
 
 // This file holds the clause learning of orderSearch, which works as in a SAT solver. A literal says that one
-// chain of writes precedes another (see cases.go for chains). A conflict is a clause whose literals are all
-// false. In this file, "level" does not mean isolation level. It means decision level: the number of guesses
-// in force.
+// run of consecutive writes to a key precedes another. A conflict is a clause whose literals are all false. In
+// this file, "level" does not mean isolation level. It means decision level: the number of guesses in force.
 //
-// A learned clause may rule out only those combinations of write orders that would lead to a cycle. Otherwise
-// a valid history could be reported as a violation.
+// A learned clause may rule out only those combinations of write orders that would lead to a cycle. Otherwise a
+// valid history could be reported as a violation.
 
 // clause is a disjunction of literals, as in a SAT solver: every valid order of the writes makes at least one
 // of them true.
@@ -167,9 +166,8 @@ func (s *orderSearch) suspects(conflict *clause) []int32 {
 	return sortUnique(txns)
 }
 
-// appendTransactions appends to txns the transactions behind the clause c: those on c.cycle, and the writers
-// of the chains that its literals order. If c is a learned clause, it has no cycle, and txns is returned
-// unchanged.
+// appendTransactions appends to txns the transactions that are needed to show the dependency cycle that clause
+// c rules out. A learned clause stems from other clauses and has no cycle of its own, so it adds nothing.
 func (s *orderSearch) appendTransactions(txns []int32, c *clause) []int32 {
 	if c.cycle == nil {
 		return txns
@@ -177,9 +175,10 @@ func (s *orderSearch) appendTransactions(txns []int32, c *clause) []int32 {
 	cycle := s.transactions(c.cycle)
 	slices.Reverse(cycle) // shortestPath lists the nodes against the direction of the edges
 	txns = append(txns, s.r.shortcutCycle(cycle, s.graphShape.order)...)
+	// The cycle arises only if certain writes happen in a certain order, so their writers are needed too.
 	for _, l := range c.literals {
-		for _, chain := range s.variables[l.variable()].chains {
-			for at := chain.first; at != none; at = s.r.next[at] {
+		for _, run := range s.variables[l.variable()].runs {
+			for at := run.first; at != none; at = s.r.next[at] {
 				txns = append(txns, s.r.writer[at])
 			}
 		}

@@ -35,10 +35,12 @@ func (c *closure) row(node int32) (row []uint64, offset int) {
 	return c.bits[int(node)*c.width:][:min(c.width, c.words-offset)], offset
 }
 
-// reaches reports whether there is a path from the node `from` to the node `to`. It returns false if `to` is
-// too far away to tell; see isTooFar.
+// reaches reports whether the graph has a path from the node `from` to the node `to`. `to` must be the start or
+// the commit of a transaction, because the closure does not track paths to other nodes.
 //
-// The node `to` must be a transaction's start or commit, because other nodes have no column in the matrix.
+// For a large graph, the closure saves memory by tracking only pairs of nodes that are close together in
+// topological order. For any other pair, reaches returns false even if there is a path; isTooFar detects that
+// case.
 func (c *closure) reaches(from, to int32) bool {
 	word := int(c.column[to]/64 - c.column[from]/64)
 	if word < 0 || word >= c.width {
@@ -47,8 +49,8 @@ func (c *closure) reaches(from, to int32) bool {
 	return c.bits[int(from)*c.width+word]>>(c.column[to]%64)&1 == 1
 }
 
-// isTooFar reports whether the two nodes are too far apart, in topological order, for the matrix to say
-// whether a path connects them. This happens only if the rows were cut short to save memory.
+// isTooFar reports whether the closure does not know if `from` reaches `to`. That happens only for a large
+// graph, where the closure saves memory by ignoring pairs of nodes that are far apart in topological order.
 func (c *closure) isTooFar(from, to int32) bool {
 	return int(c.column[to]/64-c.column[from]/64) >= c.width
 }
@@ -63,9 +65,9 @@ func (c *closure) compute(into *adjacency, order []int32) {
 			columns++
 		}
 	}
-	// List each node's successors in topological order. The loop below builds a node's row by merging the
-	// rows of its successors, and skips any successor that the row already contains. Starting with the
-	// nearest successor saves the most work, because it usually reaches most of the others.
+	// The set of nodes that a node reaches is the union of its successors and the sets that they reach. The
+	// loop below computes this union, and skips any successor that is already in it. The nearest successor
+	// usually reaches most of the others, so listing the successors in topological order saves the most work.
 	out := newAdjacency(len(order), func(add func(node, successor int32)) {
 		for _, n := range order {
 			for _, before := range into.of(n) {

@@ -80,14 +80,14 @@ func (g *graph) stronglyConnectedComponents() []*component {
 			stack = stack[:begins]
 		}
 	}
-	g.r.addComponentSteps(found, componentOf)
+	g.r.fillComponents(found, componentOf)
 	return found
 }
 
-// addComponentSteps fills in component.steps, the dependency edges within each component, and also the
-// transactions' start times. componentOf[i] is the index in `all` of transaction i's component, or the
-// constant `none`.
-func (r *record) addComponentSteps(all []*component, componentOf []int32) {
+// fillComponents prepares strongly connected components for the cycle search. On entry, each component in `all`
+// has only its list of transactions, and fillComponents sets the remaining fields. componentOf[i] is the index
+// in `all` of the component that contains transaction i, or the constant `none`.
+func (r *record) fillComponents(all []*component, componentOf []int32) {
 	place := map[int32]int32{}
 	for _, t := range all {
 		t.steps = make([][]Step, len(t.txns))
@@ -97,7 +97,7 @@ func (r *record) addComponentSteps(all []*component, componentOf []int32) {
 		}
 		slices.SortStableFunc(t.byStart, func(a, b int32) int { return cmp.Compare(t.began[b], t.began[a]) })
 	}
-	add := func(a, b int32, kind Kind, s, next slot) {
+	add := func(a, b int32, kind Kind, s, next keyVersion) {
 		if a == b || a == none || b == none {
 			return
 		}
@@ -109,24 +109,24 @@ func (r *record) addComponentSteps(all []*component, componentOf []int32) {
 			key = r.key[s]
 		}
 		steps := &all[componentOf[a]].steps[place[a]]
-		isUnread := kind == WriteWrite && r.isShown(s) && !r.isShown(next)
-		*steps = append(*steps, Step{From: a, To: b, Kind: kind, Key: key, slot: s, next: next, unread: isUnread})
+		isUnread := kind == WriteWrite && r.isOrderedByReads(s) && !r.isOrderedByReads(next)
+		*steps = append(*steps, Step{From: a, To: b, Kind: kind, Key: key, version: s, next: next, unread: isUnread})
 	}
-	between := func(s, next slot) {
+	between := func(s, next keyVersion) {
 		add(r.writer[s], r.writer[next], WriteWrite, s, next)
 		for _, reader := range r.readersOf(s) {
 			add(reader, r.writer[next], ReadWrite, s, next)
 		}
 	}
 	for n := range r.writer {
-		s := slot(n)
+		s := keyVersion(n)
 		for _, reader := range r.readersOf(s) {
 			add(r.writer[s], reader, WriteRead, s, none)
 		}
 		if r.next[s] != none {
 			between(s, r.next[s])
 		}
-		if n >= r.knownSlots && !r.hasPredecessor[s] {
+		if n >= r.firstUnordered && !r.hasPredecessor[s] {
 			between(r.lastKnown[r.key[s]], s)
 		}
 	}

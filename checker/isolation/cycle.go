@@ -26,15 +26,15 @@ type Step struct {
 	// FromOp and ToOp are the two operations that create the dependency, as indices in History.Ops. Both are
 	// -1 if Kind is InSession or InTime.
 	FromOp, ToOp int32
-	// Witness is the transaction whose read proves a WriteWrite step between two list appends. For example, a
-	// read of [1, 2] proves that 1 was appended before 2. A read of [1] proves it too: if 2 had come first,
-	// it would be in the list.
+	// Witness is set if the step says that one append to a list came before another. It is the transaction
+	// whose read shows this order. For example, to show that 1 was appended before 2, the witness may have read
+	// [1, 2]. It may also have read just [1], which shows that 1 was there when 2 was not yet.
 	//
 	// Witness is -1 for any other step, or if no witness was recorded.
 	Witness int32
-	slot    slot // the slot that FromOp wrote or read
-	next    slot // the slot that ToOp wrote
-	unread  bool // ToOp is an append that no read shows
+	version keyVersion // the version that FromOp wrote or read
+	next    keyVersion // the version that ToOp wrote
+	unread  bool       // ToOp appended an element that no read returned
 }
 
 // Cycle is a cycle of dependencies between transactions. Each transaction on it must come after the previous
@@ -69,21 +69,21 @@ func (r *record) locateOps(s *Step) {
 	if s.Kind == ReadWrite {
 		from = txn.Read
 	}
-	s.FromOp, s.ToOp = r.findOp(s.From, from, s.Key, s.slot), r.findOp(s.To, to, s.Key, s.slot)
+	s.FromOp, s.ToOp = r.findOp(s.From, from, s.Key, s.version), r.findOp(s.To, to, s.Key, s.version)
 	if r.h.Lists && from == txn.Write {
-		s.FromOp = r.findAppend(s.From, s.slot, s.FromOp)
+		s.FromOp = r.findAppend(s.From, s.version, s.FromOp)
 	}
 	if r.h.Lists && to == txn.Write {
 		s.ToOp = r.findAppend(s.To, s.next, s.ToOp)
 	}
 }
 
-// findAppend returns the index in History.Ops of the append with which transaction i wrote the list version
-// in slot s. If the version consists of several appends, it returns the last one. If there is no such append,
-// it returns the argument `otherwise`.
-func (r *record) findAppend(i int32, s slot, otherwise int32) int32 {
+// findAppend finds the operation with which transaction i created version s of a list, and returns its index in
+// History.Ops. If the transaction created that version with several appends, the result is the last of them. If
+// it did not create the version, the result is the argument `otherwise`.
+func (r *record) findAppend(i int32, s keyVersion, otherwise int32) int32 {
 	for n, op := range slices.Backward(r.h.OpsOf(i)) {
-		if op.Kind() == txn.Write && r.slots[op.Version] == s {
+		if op.Kind() == txn.Write && r.versionOfValue[op.Version] == s {
 			return int32(r.h.Txns[i].First) + int32(n)
 		}
 	}
@@ -132,32 +132,33 @@ func (r *record) addWitnesses(c *Cycle) (witnesses []int32) {
 	return witnesses
 }
 
-// findOp searches transaction i for its last read or last write of the given key, depending on `kind`. A read
-// matches only if it returned the version in slot s. For a write, s is ignored.
+// findOp returns the index in History.Ops of an operation of transaction i, or the constant `none` if no
+// operation matches:
 //
-// The result is an index in History.Ops, or the constant `none` if no operation matches.
-func (r *record) findOp(i int32, kind txn.Kind, key int32, s slot) int32 {
+//   - If `kind` is txn.Write, it finds the transaction's last write to `key`, and ignores s.
+//   - If `kind` is txn.Read, it finds the transaction's last read of `key` that returned version s.
+func (r *record) findOp(i int32, kind txn.Kind, key int32, s keyVersion) int32 {
 	ops := r.h.OpsOf(i)
 	for n, op := range slices.Backward(ops) {
 		if op.Kind() != kind || op.Key() != key {
 			continue
 		}
-		if kind == txn.Write || r.slotOf(op) == s {
+		if kind == txn.Write || r.versionReadBy(op) == s {
 			return int32(r.h.Txns[i].First) + int32(n)
 		}
 	}
 	return none
 }
 
-// slotOf returns the slot of the version that the read op returned. It returns the constant `none` if that
-// version has no slot, as for an aborted write.
-func (r *record) slotOf(op txn.Op) slot {
+// versionReadBy returns the version of the key that op saw. op must be a read. The result is the constant
+// `none` if op returned a value that never became a version of the key, such as an aborted write to a register.
+func (r *record) versionReadBy(op txn.Op) keyVersion {
 	switch {
 	case r.h.Lists && op.Version == 0, !r.h.Lists && op.Version == txn.Nothing:
 		return op.Key()
 	case r.h.Lists:
-		return r.slots[r.h.Orders[op.Key()][op.Version-1]]
+		return r.versionOfValue[r.h.Orders[op.Key()][op.Version-1]]
 	default:
-		return r.slots[op.Version]
+		return r.versionOfValue[op.Version]
 	}
 }

@@ -21,13 +21,12 @@ type cycleClass struct {
 	name            Anomaly
 	first           Kind
 	allowsWriteRead bool // whether WriteRead steps are allowed
-	// These flags say how many ReadWrite steps the cycle has:
-	//
-	//	several  adjacent
-	//	false    false     none after the first step
-	//	true     false     two or more, never two in a row (G-nonadjacent)
-	//	true     true      two in a row (G2-item)
-	several, adjacent bool
+	// manyReadWrites is true if the cycle must have two or more ReadWrite steps. If it is false, the search
+	// adds no ReadWrite steps to the step that it starts from.
+	manyReadWrites bool
+	// adjacentReadWrites is true if the cycle must have two ReadWrite steps in a row, as for G2-item. If it is
+	// false, the cycle must not have two in a row.
+	adjacentReadWrites bool
 }
 
 // cycleClasses lists the cycle classes from most to least severe.
@@ -35,8 +34,8 @@ var cycleClasses = []cycleClass{
 	{name: G0, first: WriteWrite},
 	{name: G1c, first: WriteRead, allowsWriteRead: true},
 	{name: GSingle, first: ReadWrite, allowsWriteRead: true},
-	{name: GNonadjacent, first: ReadWrite, allowsWriteRead: true, several: true},
-	{name: G2Item, first: ReadWrite, allowsWriteRead: true, several: true, adjacent: true},
+	{name: GNonadjacent, first: ReadWrite, allowsWriteRead: true, manyReadWrites: true},
+	{name: G2Item, first: ReadWrite, allowsWriteRead: true, manyReadWrites: true, adjacentReadWrites: true},
 }
 
 // suffixes holds the suffix that is added to an anomaly's name if the cycle relies on session order
@@ -58,15 +57,16 @@ func (a Anomaly) split() (kind int, by orderConstraint) {
 // cycleSearchBudget limits the states visited in the search for one class of cycle in one component.
 const cycleSearchBudget = 5_000_000
 
-// pathState is a state of the breadth-first search for a cycle. It holds the transaction that a path has
-// reached, as an index into component.txns, and two flags about the path's ReadWrite steps.
+// pathState is a state of the breadth-first search for a cycle. Which anomaly a cycle shows depends on its
+// ReadWrite steps. So besides where a path ends, the state records whether the last step was a ReadWrite, and
+// whether the path has enough such steps yet.
 type pathState struct {
-	at int32
+	at int32 // the transaction at the end of the path, as an index into component.txns
 	// afterReadWrite is true if the path ends with a ReadWrite step.
-	//
-	// `satisfied` is true once the path has the ReadWrite steps that the search is looking for, such as two
-	// in a row for G2-item.
-	afterReadWrite, satisfied bool
+	afterReadWrite bool
+	// `satisfied` is true once the path has the ReadWrite steps that the search is looking for, such as two in
+	// a row for G2-item.
+	satisfied bool
 }
 
 func (p pathState) index() int32 {
@@ -133,7 +133,7 @@ func (t *component) shortestCycle(ctx context.Context, r *record, c cycleClass, 
 // searchFrom returns a cycle that starts with the given step, or nil. If `limit` is not 0, the cycle must be
 // shorter than that many steps.
 func (h *cycleSearch) searchFrom(first Step, limit int) []Step {
-	begin := pathState{h.indexOf[first.To], first.Kind == ReadWrite, !h.several}
+	begin := pathState{h.indexOf[first.To], first.Kind == ReadWrite, !h.manyReadWrites}
 	h.round++
 	h.firstStep = first
 	h.later = [4]int{}
@@ -149,17 +149,14 @@ func (h *cycleSearch) searchFrom(first Step, limit int) []Step {
 	return nil
 }
 
-// allows reports whether the search may use step s.
-//
-// A search that ignores session order and real time rejects InSession steps.
-//
-// Searches that use session order or real time reject `unread` steps when they look for G0 or G1c. An
-// `unread` step orders two appends because a read shows the first but no read shows the second. It is clearer
-// to cite that read in a ReadWrite step, and G0 and G1c have no ReadWrite steps.
+// allows reports whether the search may use step s in a cycle.
 func (h *cycleSearch) allows(s Step) bool {
 	if h.by == anyOrder {
 		return s.Kind != InSession
 	}
+	// If s.unread is set, s puts append A before append B only because some read returned A without B. The
+	// violation is easier to follow if the cycle includes that read, as a ReadWrite step. So leave s to the
+	// searches for anomalies that have ReadWrite steps.
 	return !s.unread || h.first == ReadWrite
 }
 
@@ -176,7 +173,7 @@ func (h *cycleSearch) expand(p pathState) bool {
 	}
 	next, _ := h.advance(p, InTime, 0)
 	for n := &h.later[next.index()]; *n < len(h.byStart) && h.began[h.byStart[*n]] > i; *n++ {
-		if h.visit(p, Step{From: i, To: h.txns[h.byStart[*n]], Kind: InTime, Key: none, slot: none}) {
+		if h.visit(p, Step{From: i, To: h.txns[h.byStart[*n]], Kind: InTime, Key: none, version: none}) {
 			return true
 		}
 	}
@@ -196,8 +193,8 @@ func (h *cycleSearch) visit(p pathState, s Step) bool {
 	h.via[at] = s
 	h.parent[at] = p
 	closed := next.satisfied
-	if h.several && next.afterReadWrite { // the cycle wraps around to its first step, also a ReadWrite
-		closed = h.adjacent
+	if h.manyReadWrites && next.afterReadWrite { // the cycle wraps around to its first step, also a ReadWrite
+		closed = h.adjacentReadWrites
 	}
 	if s.To != h.firstStep.From || closed { // a path must not pass through its origin
 		h.queue = append(h.queue, next)
@@ -233,9 +230,9 @@ func (c cycleClass) advance(p pathState, kind Kind, to int32) (pathState, bool) 
 		return next, false
 	case kind != ReadWrite:
 		return next, true
-	case !c.several:
+	case !c.manyReadWrites:
 		return next, false
-	case c.adjacent:
+	case c.adjacentReadWrites:
 		next.satisfied = p.satisfied || p.afterReadWrite
 		return next, true
 	default:

@@ -1,20 +1,21 @@
-// Package isolation checks which isolation levels allow a history of transactions on registers or append-only lists.
-// [Check] is the entry point, and [Property] adapts one level to package checker.
+// Package isolation checks which isolation levels allow a history of transactions on registers or append-only
+// lists. [Check] is the entry point, and [Property] adapts one level to package checker.
 //
 // # Method
 //
-// The checker first traces every read to the write that it saw. This yields slots. A slot is one version of a key,
-// together with its writer and its readers. Some anomalies, such as an aborted read, are visible whatever the order of
-// the transactions. Tracing finds these, and records each as a [Flaw].
+// The checker first traces every read to the write that it saw, so that it knows the writer and the readers of
+// each version of each key. Some anomalies, such as an aborted read, are visible whatever the order of the
+// transactions. Tracing finds these, and records each as a [Flaw].
 //
 // The checker then builds a graph whose edges are the orderings that the level requires. For serializability, each
 // transaction is one node. For snapshot isolation, each transaction is two nodes: its start and its commit. The level
 // holds if the writes to each key can be ordered so that the graph is acyclic.
 //
-// Reads of lists reveal most of the order of writes. For each pair of writes whose order stays open, there is a choice
-// between two sets of edges. A graph with such choices is called a polygraph. Pruning settles each choice in which one
-// alternative would close a cycle. The remaining choices are made by a search that learns from its conflicts, like a
-// SAT solver. The levels below snapshot isolation need no search, because their rules add edges directly.
+// Reads of lists reveal most of the order of writes. Where the order of two writes is unknown, the checker must
+// choose one, and either choice adds edges. (The literature calls a graph with such choices a polygraph.) If
+// one order would close a cycle, the checker takes the other; this is called pruning. The remaining choices are
+// made by a search that learns from its conflicts, like a SAT solver. The levels below snapshot isolation need
+// no search, because their rules add edges directly.
 //
 // For example, take two transactions on keys that begin empty:
 //
@@ -25,20 +26,23 @@
 // transaction these edges form a cycle (write skew), so the history is not serializable. With two nodes, both starts
 // can precede both commits, so snapshot isolation holds.
 //
-// To explain a violation, the checker finds the strongly connected components of the graph and the shortest cycle of
-// each anomaly in them. If no single cycle shows the violation, the checker starts from the suspects: the transactions
-// that caused the search to fail. It shrinks them to a core, a small set that still violates the level, and then does a
-// case analysis on the order of the core's writes. Each of these stages has its own budget, which counts work rather
-// than time.
+// To explain a violation, the checker finds the strongly connected components of the graph and the shortest
+// cycle of each anomaly in them. If no single cycle shows the violation, the checker takes the transactions
+// that caused the search to fail, and shrinks them to a small set that still violates the level. It then shows
+// that every order of the writes in that set leads to a cycle. Each of these stages has its own budget, which
+// counts work rather than time.
 //
 // # Invariants
 //
 //   - A valid verdict carries an order that satisfies the level; see [Verdict.Order].
-//   - If a level allows a history, it allows every [Part] of it. A violation can therefore be shrunk
-//     to a small core of transactions, which [Examination.Explain] does.
-//   - If several transactions wrote the same value, a read of that value adds no edges until one of them is
-//     chosen as its source. The read proves a violation only if every choice leads to one. Such a read
-//     may leave the level unknown.
+//   - If some of a history's transactions violate a level by themselves (see [Part]), the whole history
+//
+// violates
+//
+//	  the level too. [Examination.Explain] relies on this when it explains a violation with a few transactions.
+//	- If several transactions wrote the same value, a read of that value may have seen any of them. The checker
+//	  reports a violation only if the level is violated whichever writer the read saw. If the checker cannot
+//	  decide that, the verdict is unknown.
 //
 // # Sources
 //

@@ -129,7 +129,7 @@ func (e *Examination) checkLevel(ctx context.Context, l Level, p searchMode) Ver
 		return v
 	}
 	v := e.checkTracedReads(ctx, l, p)
-	isAmbiguous := v.Reason != "" && v.Reason == e.r.doubt
+	isAmbiguous := v.Reason != "" && v.Reason == e.r.ambiguity
 	if isAmbiguous && !e.r.h.Lists && !e.r.h.Partial {
 		if found := newSourceSearch(ctx, e.r.h, l).run(); found.Status != checker.Unknown {
 			v, v.fromSourceSearch = found, true
@@ -145,9 +145,10 @@ func (e *Examination) checkLevel(ctx context.Context, l Level, p searchMode) Ver
 // impliedVerdict returns the verdict on l if it follows from the verdicts that have been reached so far.
 func (e *Examination) impliedVerdict(l Level) (Verdict, bool) {
 	for _, v := range e.verdicts {
-		// Read uncommitted cannot inherit a Valid verdict from a stronger level, because it cannot reuse the
-		// order that proves the verdict. That order may include transactions of unknown outcome, and an order
-		// for read uncommitted must leave them out.
+		// Read uncommitted cannot inherit a Valid verdict, because it cannot reuse the order of transactions
+		// that proves the verdict. At a stronger level, a transaction of unknown outcome counts as committed
+		// once its write has been read, and so appears in the order. At read uncommitted that read may be
+		// dirty, so the transaction does not count as committed, and must not appear.
 		holds := v.Status == checker.Valid && v.Level.Implies(l) && l != ReadUncommitted
 		violated := v.Status == checker.Invalid && l.Implies(v.Level)
 		if holds || violated {
@@ -171,25 +172,26 @@ func (e *Examination) checkTracedReads(ctx context.Context, l Level, p searchMod
 		return Verdict{Level: l, Reason: stopReason(ctx)}
 	}
 	if len(e.r.h.Txns) >= longHistoryTxns {
-		if suspects := e.knownViolators(ctx, l); suspects != nil {
+		if suspects := e.reuseViolation(ctx, l); suspects != nil {
 			return Verdict{Level: l, Status: checker.Invalid, Broken: l, Suspects: suspects}
 		}
 	}
 	return e.r.searchLevel(ctx, l, p)
 }
 
-// A history with at least longHistoryTxns transactions has an expensive dependency graph, so the
-// knownViolators shortcut is tried first.
+// longHistoryTxns is the number of transactions from which a history's dependency graph is expensive to build.
+// For such a history, the checker first tests whether the few transactions that violated another isolation
+// level also violate the current one.
 const longHistoryTxns = 10_000
 
-// knownViolators tries to reuse a violation that was found for another level. It takes the few transactions
+// reuseViolation tries to reuse a violation that was found for another level. It takes the few transactions
 // that were blamed for that violation, and the transactions that they read from. It returns this set if the
 // set violates l too, and nil otherwise.
 //
 // One anomaly often violates several levels, and checking a few transactions is much cheaper than building
 // the graph of a long history.
-func (e *Examination) knownViolators(ctx context.Context, l Level) []int32 {
-	if e.r.doubt != "" {
+func (e *Examination) reuseViolation(ctx context.Context, l Level) []int32 {
+	if e.r.ambiguity != "" {
 		return nil
 	}
 	for _, v := range e.verdicts {
@@ -234,30 +236,30 @@ func (r *record) searchLevel(ctx context.Context, l Level, p searchMode) Verdict
 		v.Status, v.Reason = checker.Unknown, stopReason(ctx)
 	case untimed:
 		v.Status, v.Reason = checker.Unknown, "the history does not say when its transactions began"
-	case r.doubt != "":
-		v.Status, v.Reason = checker.Unknown, r.doubt
+	case r.ambiguity != "":
+		v.Status, v.Reason = checker.Unknown, r.ambiguity
 	default:
 		v.Status = checker.Valid
 	}
 	return v
 }
 
-// findOrder looks for an order of the transactions' starts and commits. It has three outcomes:
+// findOrder looks for an order of the transactions' starts and commits that explains every read. It has three
+// outcomes:
 //
-//   - It found an order: `order` is not nil.
-//   - No order exists: `possible` is false, and `suspects` holds the transactions involved.
+//   - It succeeded: `order` is not nil.
+//   - No such order exists: `possible` is false, and `suspects` holds the transactions involved.
 //   - It gave up: `order` is nil and `possible` is true.
-//
-// It makes up to two attempts. The first attempt is a search whose initial guess is the order in which the
-// transactions completed. That guess is nearly right for most histories.
-//
-// The second attempt prunes the choices before it searches: wherever one order of two writes would close a
-// cycle, it fixes the opposite order. It runs if the first attempt gave up. It also runs if the first attempt
-// found a violation, but blamed too many transactions for a short explanation.
 func (r *record) findOrder(ctx context.Context, s graphShape, p searchMode) (order, suspects []int32, possible bool) {
 	const effortPerNode, effortMin = 100, 50_000
 	const simplifyNodesMax = 50_000 // in a larger graph, shrinking the suspects is cheaper than pruning
 	g := newGraph(r, s)
+	// Make up to two attempts. The first searches straight away, starting from the sequence in which the
+	// transactions completed. That guess is nearly right for most histories.
+	//
+	// The second attempt does more preparation: it prunes, that is, it rules out each choice between two writes
+	// that would close a cycle. It runs if the first attempt gave up, or found a violation that involves too
+	// many transactions for a short explanation.
 	for _, prunes := range []bool{false, true} {
 		start, cycle := g.into.topologicalSort(ctx)
 		if cycle != nil {

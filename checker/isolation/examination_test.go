@@ -75,7 +75,7 @@ func TestSuspectsOfOneLevelRefuteAnotherOnlyIfItIsViolated(t *testing.T) {
 		e.Judge(t.Context(), Levels...)
 		for _, l := range Levels {
 			isDefined := !e.r.h.Lists || !l.isRegistersOnly()
-			if isDefined && e.knownViolators(t.Context(), l) != nil {
+			if isDefined && e.reuseViolation(t.Context(), l) != nil {
 				refuted++
 				require.False(t, o.allows(l), "seed %d, %s", seed, l)
 			}

@@ -15,22 +15,25 @@ import (
 // history of its own, which numbers its transactions and operations afresh. Whatever is found there must be
 // translated back to the indices of the whole history.
 
-// Refutation shows that a history violates a level. It is a flaw, a cycle or a case split. A split is usually
-// on the order of two transactions that wrote the same key. If a value was written more than once, the split
-// may instead be on which of those writes a read saw.
+// Refutation shows why a history violates an isolation level. It takes one of these forms:
+//
+//   - Flaw: an anomaly that no order of the transactions can explain, such as a read of an aborted write.
+//   - Cycle: a cycle of dependencies between transactions.
+//   - Either: two cases, depending on which of two transactions wrote a key first. Both lead to a violation.
+//   - If a read returned a value that was written more than once: a case for each write that it may have seen.
 //
 // If none of these forms was found, only Core is set.
 type Refutation struct {
-	// Core holds the transactions involved, in ascending order.
+	// Core holds the transactions that take part in the violation, as ascending indices in History.Txns.
 	Core   []int32
 	Flaw   *Flaw
 	Cycle  *Cycle
 	Either []Case // the two cases of a split, or nil
 
-	premises     [][2]slot    // the slot orders that its steps depend on
-	sources      []sourceCase // one case for each of the likeliest sources of a repeated value
-	otherSources int          // the number of possible sources that have no case in `sources`
-	traced       *txn.History // if set, Flaw and Cycle refer to this copy, in which reads have chosen sources
+	writeOrders  [][2]keyVersion // the pairs {older, newer} of versions whose order its steps depend on
+	sources      []sourceCase    // for an ambiguous read: one case for each of its likeliest writers
+	otherSources int             // the number of possible writers that have no case in `sources`
+	traced       *txn.History    // if set, Flaw and Cycle refer to this copy, with reads matched to writes
 }
 
 // Case is one branch of a case split. It assumes that the transaction `First` preceded the transaction
@@ -43,8 +46,8 @@ type Case struct {
 // caseDepthMax limits the recursion depth of refuteByCases, which builds the case analysis for a violation.
 const caseDepthMax = 12
 
-// Explain returns a refutation that shows why the verdict v is Invalid. The refutation is a flaw, a
-// dependency cycle or a small case analysis.
+// Explain returns a refutation that shows why the verdict v is Invalid. The refutation is a directly visible
+// anomaly such as an aborted read, a dependency cycle, or a small case analysis.
 //
 // If Explain finds none of these, it sets only Refutation.Core. The refutation then lists transactions that
 // have no valid order, but does not say why.
@@ -53,7 +56,7 @@ func (e *Examination) Explain(ctx context.Context, v Verdict) Refutation {
 	case v.Flaw != nil:
 		return e.r.explainFlaw(v.Flaw)
 	case v.sources != nil:
-		return newSourceSearch(ctx, e.r.h, v.Broken).explain(v.sources, sourcesShown)
+		return newSourceSearch(ctx, e.r.h, v.Broken).explain(v.sources, writersShownMax)
 	case v.fromSourceSearch:
 		return newSourceSearch(ctx, e.r.h, v.Broken).explain(nil, 0)
 	}
@@ -85,8 +88,8 @@ func misorderedRead(h *txn.History, f Flaw) int32 {
 // verdict's suspects.
 func (e *Examination) explainSuspects(ctx context.Context, v Verdict) Refutation {
 	if ctx.Err() != nil && len(v.Suspects) <= smallCoreSize {
-		// The time is up, perhaps because another level used it all. Explaining a handful of transactions
-		// takes almost no time, so do it anyway, with a context that is not cancelled.
+		// The time is up, perhaps because the search for another isolation level took all of it. Explaining a
+		// handful of transactions takes almost no time, so do it anyway, with a context that is not cancelled.
 		late, few := context.WithoutCancel(ctx), withSources(e.r.h, v.Suspects...)
 		if len(few) <= 2*smallCoreSize && e.r.isViolatedBy(late, v.Broken, few, boundedSearch) {
 			return e.r.explainCore(late, v.Broken, few)
@@ -113,8 +116,10 @@ func (e *Examination) findDirectCycle(ctx context.Context, l Level) *Refutation 
 		return nil
 	}
 	f := e.r.explainCycle(best)
-	// At the weak levels, forbidsCycle can raise a false alarm. So confirm the violation on a small history:
-	// the cycle's transactions, and those that they read from.
+	// forbidsCycle looks only at the kinds of the cycle's steps. At the weak isolation levels that is not
+	// enough, because their rules also depend on details such as what a transaction had read earlier. So
+	// confirm the violation by checking a small history: the cycle's transactions, and those that they read
+	// from.
 	needsCheck := l.isRegistersOnly() || l == ReadUncommitted
 	if needsCheck && !e.r.isViolatedBy(ctx, l, withSources(e.r.h, f.Core...), boundedSearch) {
 		return nil
@@ -133,12 +138,11 @@ func (r *record) explainCycle(c *Cycle) *Refutation {
 }
 
 // findCycles returns the shortest cycle of each anomaly. For each anomaly, it also returns the number of
-// strongly connected components that contain such a cycle.
-//
-// All levels share the cached result, and the weakest levels have no atomic read-modify-writes. So the search
-// uses withoutAtomicUpdates.
+// strongly connected components that contain such a cycle. The result is cached.
 func (e *Examination) findCycles(ctx context.Context) ([]Cycle, map[Anomaly]int) {
 	if e.cycleCounts == nil {
+		// The cached cycles are used for every isolation level, so they must not rely on a guarantee that only
+		// the stronger levels give, namely that a read-modify-write is atomic.
 		e.cycleCache, e.cycleCounts = e.r.withoutAtomicUpdates().findCycles(ctx)
 	}
 	return e.cycleCache, e.cycleCounts
@@ -154,14 +158,15 @@ func (e *Examination) ExplainAmong(ctx context.Context, l Level, txns []int32) (
 	return e.r.explainCore(ctx, l, txns), true
 }
 
-// lateCoreMax is the most transactions that a violation may involve and still be explained and proved after
-// the context has ended. Up to this size, the work is quick.
-const lateCoreMax = 1000
+// txnsAfterDeadlineMax limits the work that is done after the context has ended. A violation that involves at
+// most this many transactions is quick to explain and to prove, so that is still done. A larger one is not.
+const txnsAfterDeadlineMax = 1000
 
-// explainCore shrinks a set of transactions that violates l to a core, and explains why the core violates l.
+// explainCore explains why the transactions in txns violate the isolation level l. To keep the explanation
+// short, it first drops as many of them as it can without losing the violation.
 func (r *record) explainCore(ctx context.Context, l Level, txns []int32) Refutation {
 	core := r.shrinkToCore(ctx, l, txns)
-	if ctx.Err() != nil && len(core) > lateCoreMax {
+	if ctx.Err() != nil && len(core) > txnsAfterDeadlineMax {
 		return Refutation{Core: core}
 	}
 	small := newRecord(Part(r.h, core))
@@ -175,8 +180,9 @@ func (r *record) explainCore(ctx context.Context, l Level, txns []int32) Refutat
 	}
 	found := small.refuteByCases(ctx, l, caseDepthMax)
 	if found == nil && r.h.Lists {
-		// The order of some list elements may be known only from a read outside the core. [Part] preserves
-		// the order, but an explanation must also cite the read. Add the readers to the core, and try again.
+		// The order of two appends may be known only from a read by a transaction that was dropped above. The
+		// explanation has to cite that read, so bring back the transactions that read the appends, and try
+		// again.
 		core = withReaders(r.h, core)
 		small = newRecord(Part(r.h, core))
 		found = small.refuteByCases(ctx, l, caseDepthMax)
@@ -262,8 +268,9 @@ func translateVersions(h, part *txn.History, versions []int32) (same []int32) {
 // translateToWhole converts a refutation of the smaller history `part` into a refutation of the whole history
 // r.h, by rewriting its indices in place. Transaction i of `part` is transaction txns[i] of r.h.
 //
-// It also sets Step.Witness, the reader that proves the order of two appends, wherever that applies. It
-// returns these readers.
+// If a step says that one list append preceded another, the explanation cites a read that shows this. That read
+// may lie outside `part`, so translateToWhole looks for it in r.h, and stores its transaction in Step.Witness.
+// It returns all such transactions.
 func (f *Refutation) translateToWhole(r *record, part *txn.History, txns []int32) (witnesses []int32) {
 	h := r.h
 	op := func(i, n int32) int32 {

@@ -119,7 +119,8 @@ func (c *Cycle) rotatedSteps() []Step {
 	return slices.Concat(c.Steps[first:], c.Steps[:first])
 }
 
-// coreNamer gives the transactions of a core the names T1, T2 and so on.
+// coreNamer returns a function that names transactions in an explanation. The transactions in the sorted slice
+// `core` are called T1, T2 and so on, and any other is called "another transaction".
 func coreNamer(core []int32) func(i int32) string {
 	return func(i int32) string {
 		if at, found := slices.BinarySearch(core, i); found {
@@ -175,11 +176,12 @@ func (t formatter) describe(f Refutation) (name string, sentences []string) {
 	}
 }
 
-// describeSources describes a violation that involves an ambiguous read: the value that it returned was
-// written more than once. The description goes through the writes that the read may have seen, and shows that
-// each leads to a violation.
+// describeSources describes a violation that involves an ambiguous read: the value that it returned was written
+// more than once. The description goes through the writes that the read may have seen, and shows that each
+// leads to a violation.
 //
-// The returned name is that of the anomaly for the most likely write.
+// Different writes may lead to different anomalies. The result `name` is the anomaly of the first case, which
+// normally assumes that the read saw the most recent of the writes.
 func (t formatter) describeSources(f Refutation) (name string, sentences []string) {
 	read := f.sources[0].read
 	reader, value, key := t.name(t.h.TxnOf(read)), t.formatReadAt(read), t.key(t.h.Ops[read].Key())

@@ -11,9 +11,10 @@ package isolation
 // snapshot isolation levels, a transaction has a start node and a commit node. Otherwise one node serves as
 // both.
 //
-// The remaining nodes are auxiliary nodes, called moments, which save edges. Putting n nodes before m others
-// takes n*m direct edges, but only n+m edges through a moment. There is one moment for each key (see
-// addUnorderedEdges), and there may be more for real-time order (see realTimeNodes).
+// The remaining nodes are auxiliary nodes, which keep the number of edges small. Putting n nodes before m
+// others takes n*m direct edges, but only n+m edges if they all pass through one auxiliary node.
+// addUnorderedEdges uses this trick to put a key's readers before its later writers, and realTimeNodes uses it
+// for real-time order.
 type graph struct {
 	graphShape
 	r     *record
@@ -47,7 +48,7 @@ func newAdjacency(nodes int, each func(add func(node, neighbour int32))) adjacen
 	return e
 }
 
-// start returns the node at which transaction i takes its snapshot.
+// start returns the graph node that stands for the start of transaction i, when it takes its snapshot.
 func (g *graph) start(i int32) int32 {
 	if g.snapshots {
 		return 2 * i
@@ -55,7 +56,7 @@ func (g *graph) start(i int32) int32 {
 	return i
 }
 
-// commit returns the node at which the writes of transaction i become visible.
+// commit returns the graph node that stands for the commit of transaction i, when its writes become visible.
 func (g *graph) commit(i int32) int32 {
 	if g.snapshots {
 		return 2*i + 1
@@ -112,14 +113,14 @@ func newGraph(r *record, s graphShape) *graph {
 	return g
 }
 
-// addDataEdges adds the data dependencies. For each version of a key (each slot), it adds these edges:
+// addDataEdges adds the data dependencies. For each version of a key, it adds these edges:
 //
 //   - write-read: from the version's writer to its readers
 //   - write-write: from its writer to the writer of the next version
 //   - read-write: from its readers to the writer of the next version
 func (g *graph) addDataEdges(before func(a, b int32)) {
 	r := g.r
-	follow := func(s, next slot) {
+	follow := func(s, next keyVersion) {
 		over := r.writer[next]
 		if over == none {
 			return
@@ -134,7 +135,7 @@ func (g *graph) addDataEdges(before func(a, b int32)) {
 		}
 	}
 	for n, writer := range r.writer {
-		s := slot(n)
+		s := keyVersion(n)
 		if writer != none {
 			for _, reader := range r.readersOf(s) {
 				if writer != reader {
@@ -151,14 +152,15 @@ func (g *graph) addDataEdges(before func(a, b int32)) {
 	}
 }
 
-// addUnorderedEdges adds the edges for writes whose place in their key's write order is unknown. These writes
-// all come after the key's last known version (record.lastKnown), and so after its writer and its readers.
+// addUnorderedEdges adds the edges for writes whose exact place in their key's write order is unknown. We do
+// know that such a write is newer than the key's last version with a known place, r.lastKnown. So the write
+// must follow both the transaction that wrote that version and the transactions that read it.
 //
-// To save edges, each key k gets an auxiliary node, numbered moments+k. Every reader points to that node, and
-// the node points to the writes.
-func (g *graph) addUnorderedEdges(moments int32, before func(a, b int32)) {
+// To avoid an edge from every reader to every write, these edges pass through one auxiliary graph node per key.
+// The node for key k has the number firstKeyNode+k.
+func (g *graph) addUnorderedEdges(firstKeyNode int32, before func(a, b int32)) {
 	r := g.r
-	for s := r.knownSlots; s < len(r.writer); s++ {
+	for s := r.firstUnordered; s < len(r.writer); s++ {
 		if r.hasPredecessor[s] {
 			continue
 		}
@@ -166,11 +168,11 @@ func (g *graph) addUnorderedEdges(moments int32, before func(a, b int32)) {
 		if end := r.writer[r.lastKnown[k]]; end != none && end != r.writer[s] {
 			before(g.commit(end), g.start(r.writer[s]))
 		}
-		before(moments+k, g.commit(r.writer[s]))
+		before(firstKeyNode+k, g.commit(r.writer[s]))
 	}
 	for k, end := range r.lastKnown {
 		for _, reader := range r.readersOf(end) {
-			before(g.start(reader), moments+int32(k))
+			before(g.start(reader), firstKeyNode+int32(k))
 		}
 	}
 }

@@ -2,9 +2,11 @@ package isolation
 
 import "slices"
 
-// keyScratch maps keys to numbers for one transaction at a time. Each transaction finds the map empty,
-// because an entry left by another transaction is reset on access. One table thus serves millions of
-// transactions.
+// keyScratch is a reusable map for code that goes through the transactions one by one, and needs to remember an
+// int32 for each key, such as the value that the current transaction last wrote to it.
+//
+// Clearing a map for each of millions of transactions would be slow. Instead, each entry is tagged with the
+// transaction that set it, and counts as empty for any other transaction.
 type keyScratch struct {
 	txn   []int32
 	value []int32

@@ -81,8 +81,9 @@ var shapes = map[Level]graphShape{
 	StrictSerializable:       {false, byTime},
 }
 
-// isRegistersOnly reports whether l is one of Biswas and Enea's levels, whose rules are defined for registers
-// only. On lists, checkLevel replaces ReadCommitted by PL2.
+// isRegistersOnly reports whether l is ReadCommitted, ReadAtomic or Causal. The rules of these three levels are
+// defined for registers only. For a history of lists, ReadCommitted is checked as the similar level PL2, and
+// the other two have no check of their own.
 func (l Level) isRegistersOnly() bool { return l == ReadCommitted || l == ReadAtomic || l == Causal }
 
 // Words returns the level's name as a noun phrase, such as "strict serializability".

@@ -21,7 +21,7 @@ func (g *graph) likelyOrder(ctx context.Context) (commits []int32) {
 	into := newAdjacency(len(r.h.Txns), func(add func(node, before int32)) {
 		r.addSessionEdges(func(a, b int32) { add(b, a) })
 		for s, writer := range r.writer {
-			for _, reader := range r.readersOf(slot(s)) {
+			for _, reader := range r.readersOf(keyVersion(s)) {
 				if writer != none && writer != reader {
 					add(reader, writer)
 				}

@@ -20,14 +20,16 @@ func (r *record) missedAppend(l Level) *Cycle {
 	if !r.h.Lists || by == anyOrder {
 		return nil
 	}
-	if c := r.missedUnread(bySession); c != nil || by == bySession || !r.h.Timed {
+	if c := r.missedAppendInOrder(bySession); c != nil || by == bySession || !r.h.Timed {
 		return c
 	}
-	return r.missedUnread(byTime)
+	return r.missedAppendInOrder(byTime)
 }
 
-// missedUnread is like missedAppend, but checks only one order: session order or real time, as `by` says.
-func (r *record) missedUnread(by orderConstraint) *Cycle {
+// missedAppendInOrder looks for a committed append that no read ever returned, although a later transaction
+// read the same list. `by` says whether "later" means in the same session or in real time. It returns the cycle
+// that the two transactions form, or nil if there is no such pair.
+func (r *record) missedAppendInOrder(by orderConstraint) *Cycle {
 	type scope struct{ session, key int32 }
 	first := map[scope]int32{} // the earliest committed append that no read shows, as an index in Ops
 	flawed := r.flawedReads(nil)
@@ -73,8 +75,11 @@ func (r *record) missedUnread(by orderConstraint) *Cycle {
 	return nil
 }
 
-// firstLaterElement looks in a read's result for a sign that the list kept growing after the transaction
-// `writer` ended. It returns the first element from a transaction that ended later, or `none`.
+// firstLaterElement helps to tell a lost append from one that is merely slow to appear. `read` lacks an element
+// that the transaction `writer` appended. If the read does contain a newer element, the list has moved on
+// without the missing one.
+//
+// firstLaterElement returns the first element in the read whose transaction ended after `writer`, or `none`.
 func firstLaterElement(h *txn.History, read txn.Op, writer int32) int32 {
 	for _, v := range h.Orders[read.Key()][:read.Version] {
 		if h.Versions[v].Writer > writer {

@@ -6,58 +6,51 @@ import (
 	"slices"
 )
 
-// orderSearch looks for an order of each key's writes that keeps a polygraph acyclic. It uses conflict-driven
-// clause learning, as a SAT solver does. Writes that must directly follow each other form a chain, so the
-// question for any two chains of a key is which comes first.
+// orderSearch looks for an order of each key's writes that keeps the precedence graph acyclic. It uses
+// conflict-driven clause learning, as a SAT solver does. Writes that must directly follow each other are
+// treated as a unit, a run, so each choice is about which of two runs comes first.
 //
-// The candidate solution is the polygraph's topological order. The search looks for two chains of one key
-// that are interleaved in the candidate (they "overlap"), and guesses which chain comes first. The guess is
-// called a decision. A decision adds edges, and the candidate is then repaired to respect them. Only
-// overlapping pairs of chains become variables, so a history that is nearly in order costs little.
+// The search starts from a topological order of the graph, and repeats these steps:
 //
-// If the new edges close a cycle, there is a conflict. The search then learns a clause that rules out the
-// choices that caused the conflict. It jumps back to the earliest point at which that clause forces a
-// different choice. The jump does not reset the topological order, so the repairs for unrelated keys are not
-// repeated.
+//  1. Find two runs of one key that overlap in the topological order, so that neither is finished and read
+//     before the other begins. If there are none, the order is a solution. A history that is nearly in order
+//     therefore costs little.
+//  2. Guess which of the two runs comes first. Add the edges that follow from the guess, and update the
+//     topological order to respect them.
+//  3. If the new edges close a cycle, learn a clause that rules out the choices that caused the cycle. Then
+//     undo guesses, back to the earliest point at which that clause forces a different choice. The topological
+//     order is not reset, so the work on unrelated keys is not repeated.
 //
-// For example, let the candidate order be T1 to T6:
+// If a cycle remains when there is no guess left to undo, the isolation level is violated. The transactions on
+// the cycles that led there are the starting point for explaining the violation.
 //
-//	T1: write x = 1    T3: write y = 1, read x = 1    T5: read y = 1, read x = 2
-//	T2: write x = 2    T4: write y = 2, read x = 1    T6: read y = 2, read x = 2
-//
-// The search then proceeds as follows, where < means "before":
-//
-//  1. T2 overwrites x before T3 and T4 read T1's value, so the two chains of x overlap. The search
-//     decides T1 < T2. That moves the readers of x = 1 too: T3 < T2 and T4 < T2.
-//  2. The chains of y overlap as well. If T3 < T4, then T5 < T4, because T5 read y = 1. But T4 < T2, and
-//     T2 < T5 because T5 read x = 2. That is a cycle. T4 < T3 likewise gives T6 < T3 < T2 < T6.
-//  3. Both cycles depend only on the first decision. The search retracts it and learns T2 < T1.
-//  4. Now T5 < T1, because T5 read x = 2. But T3 read from T1, and T5 from T3, so T1 < T3 < T5. No
-//     decision is left to revise, so the history is not serializable.
-//
-// The transactions on the three cycles are the suspects: the starting point for explaining the violation.
+// For example, take a check of serializability in which T1 writes x = 1, T2 writes x = 2, and T3 reads x = 1.
+// In the order T1, T2, T3, the writes overlap, because T2 overwrites x before T3 has read it. Say that the
+// search guesses that T1 wrote first. Then T3 must read before T2 writes, so the search adds the edges from T1
+// to T2 and from T3 to T2, and the order becomes T1, T3, T2.
 type orderSearch struct {
 	*polygraph
 	ctx context.Context
 
 	variables []variable
-	// firstVariable and variableOf find the variable that orders two chains. Say that the chains start at
-	// slots a and b, with a < b. If this is the first variable for a, it is in firstVariable[a]. Otherwise it
-	// is in variableOf.
+	// Each SAT variable decides the order of two runs of writes. firstVariable and variableOf find the variable
+	// for a given pair of runs, identified by their first versions a and b, with a < b.
 	//
-	// The slice is much faster than the map, and most chains need only one variable.
+	// Most runs need only one variable, and a slice is much faster than a map. So the first variable that is
+	// created for a goes in firstVariable[a], and only further ones go in variableOf[{a, b}].
 	firstVariable []int32
-	variableOf    map[[2]slot]int32
+	variableOf    map[[2]keyVersion]int32
 	watches       map[literal][]*clause // the learned clauses to visit when a literal becomes false
-	// forced[v] records why the `prune` method fixed the value of variable v. Pruning runs before the search,
-	// so the variables that it fixed have the lowest numbers, 0 to len(forced)-1.
+	// forced[v] records why the `prune` method deduced the value of variable v. Variables are numbered in order
+	// of creation, and `prune` creates its variables before the search creates any. So this slice covers
+	// exactly the variables whose values `prune` deduced.
 	forced []forcedOrder
 
 	trail      []literal  // the literals that hold, in the order of their assignment
 	propagated int        // how many literals of trail have their edges in the polygraph
 	decisions  []decision // decisions[i] begins decision level i+1
 
-	queue  []int32 // keys whose chains may overlap
+	queue  []int32 // keys whose writes may overlap in the topological order
 	queued []bool  // by key
 
 	hint      []int32 // the order that a restart returns to; see topologicalSortNear
@@ -67,17 +60,18 @@ type orderSearch struct {
 	conflict *clause // once the search has failed: a clause that is false without any decision
 }
 
-// A literal says which of a variable's two chains comes first. For variable v, the literal 2v says that chains[0] comes
-// first, and the literal 2v+1 says that chains[1] does.
+// A literal is a SAT variable or its negation. Here, each variable decides which of two runs of writes to a key
+// comes first. For variable v, the literal 2v says that runs[0] comes first, and the literal 2v+1 says that
+// runs[1] does.
 type literal int32
 
 func (l literal) variable() int32 { return int32(l >> 1) }
 func (l literal) not() literal    { return l ^ 1 }
 
-// A variable is one yes-or-no choice of the search: which of two runs of writes to a key (chains) comes
+// A variable is one yes-or-no choice of the search: which of two runs of consecutive writes to a key comes
 // first.
 type variable struct {
-	chains [2]chain
+	runs   [2]writeRun
 	value  literal // the literal that holds, or none
 	level  int32   // the number of decisions in force when it was assigned
 	reason *clause // the clause that forced the value; nil if it was guessed or set by pruning
@@ -90,53 +84,55 @@ type decision struct{ trail, edges int }
 
 func newOrderSearch(ctx context.Context, p *polygraph) *orderSearch {
 	return &orderSearch{
-		polygraph: p, ctx: ctx, variableOf: map[[2]slot]int32{}, watches: map[literal][]*clause{},
-		queued: make([]bool, len(p.chains)), restartAt: math.MaxInt,
+		polygraph: p, ctx: ctx, variableOf: map[[2]keyVersion]int32{}, watches: map[literal][]*clause{},
+		queued: make([]bool, len(p.runs)), restartAt: math.MaxInt,
 	}
 }
 
-// restartConflicts is the least number of conflicts between two restarts.
-const restartConflicts = 50
+// Like a SAT solver, the search restarts from time to time, by undoing all its guesses. After a restart, it
+// must run into at least conflictsPerRestartMin dead ends (conflicts) before it restarts again.
+const conflictsPerRestartMin = 50
 
 // enableRestarts makes the run method restart the search at growing intervals. Restarts help a hard search to
 // finish. They are off by default, because in a long history with many unrelated conflicts they only repeat
 // work.
 func (s *orderSearch) enableRestarts() {
 	const nodesPerConflict = 500
-	s.restartAt = restartConflicts + s.nodes/nodesPerConflict
+	s.restartAt = conflictsPerRestartMin + s.nodes/nodesPerConflict
 }
 
-// enqueue schedules key k to be checked for overlapping chains.
+// enqueue schedules key k for a check of whether the current topological order keeps its writes apart.
 func (s *orderSearch) enqueue(k int32) {
-	if !s.queued[k] && len(s.chains[k]) > 1 {
+	if !s.queued[k] && len(s.runs[k]) > 1 {
 		s.queued[k] = true
 		s.queue = append(s.queue, k)
 	}
 }
 
 func (s *orderSearch) enqueueAll() {
-	for k := range s.chains {
+	for k := range s.runs {
 		s.enqueue(int32(k))
 	}
 }
 
-// run returns an order of the nodes that explains every read. If no such order exists, `possible` is false.
-// If the time or the budget runs out first, `order` is nil and `possible` is true.
+// run performs the search. It returns an order of the graph's nodes, which include the starts and commits of
+// the transactions, that explains every read. If no such order exists, `possible` is false. If the time or the
+// budget runs out first, `order` is nil and `possible` is true.
 func (s *orderSearch) run() (order []int32, possible bool) {
 	s.enqueueAll()
 	for len(s.queue) > 0 {
 		if s.conflicts > s.restartAt {
-			s.restartAt += s.conflicts/2 + restartConflicts
+			s.restartAt += s.conflicts/2 + conflictsPerRestartMin
 			s.restart()
 		}
 		k := s.queue[len(s.queue)-1]
 		s.queue = s.queue[:len(s.queue)-1]
 		s.queued[k] = false
-		chains := s.chains[k]
-		s.sortChains(chains)
-		for n := 1; n < len(chains); n++ {
+		runs := s.runs[k]
+		s.sortRuns(runs)
+		for n := 1; n < len(runs); n++ {
 			s.budget--
-			a, b := chains[n-1], chains[n]
+			a, b := runs[n-1], runs[n]
 			forward := s.displacement(a, b)
 			polls := n == 1 || forward > 0 // ctx.Err is too slow to call for every ordered pair
 			if s.budget < 0 || polls && s.ctx.Err() != nil {
@@ -150,24 +146,28 @@ func (s *orderSearch) run() (order []int32, possible bool) {
 			if backward < forward {
 				a, b = b, a
 			}
-			// If backward is 0, an earlier decision in this loop has already put b before a. Otherwise the
-			// chains overlap, so guess the order that needs the smaller move.
+			// `forward` and `backward` measure how far the topological order is from having one run of writes
+			// entirely before the other. If `backward` is 0, an earlier guess in this loop has already
+			// separated the two runs. Otherwise we must guess, and a and b are now arranged in the way that
+			// disturbs the order least.
 			if backward > 0 && !s.decide(s.literalOf(a, b)) {
 				return nil, false
 			}
-			// The two chains may have changed places, so sort them again. The next iteration then compares
-			// the later one with its next neighbour. As in bubble sort, a chain can thus move a long way in a
-			// single pass.
-			s.sortChains(chains[n-1 : n+1])
+			// A guess rearranges the topological order, so these two runs of writes may have changed places.
+			// Sort them again, so that the next iteration continues with whichever is now later. As in bubble
+			// sort, a run can thus move a long way in a single pass.
+			s.sortRuns(runs[n-1 : n+1])
 		}
 	}
 	return s.order, true
 }
 
-// restart retracts all decisions and sorts the nodes afresh from s.hint. It keeps the learned clauses.
+// restart undoes all guesses, and computes a fresh topological order that is close to s.hint. It keeps the
+// learned clauses.
 //
-// Retracting a decision removes its edges, but leaves the nodes where the decision moved them. Without
-// restarts, this disorder would build up and cause overlaps faster than the search resolves them.
+// Each guess rearranges the topological order, and undoing the guess does not move anything back. Without
+// restarts, the order would grow more and more scrambled, and would put writes out of place faster than the
+// search can fix them.
 func (s *orderSearch) restart() {
 	if len(s.decisions) > 0 {
 		s.backtrack(0)
@@ -181,7 +181,7 @@ func (s *orderSearch) restart() {
 }
 
 // literalOf returns the literal "a precedes b", and creates its variable if necessary.
-func (s *orderSearch) literalOf(a, b chain) literal {
+func (s *orderSearch) literalOf(a, b writeRun) literal {
 	if a.first > b.first {
 		return s.literalOf(b, a).not()
 	}
@@ -193,19 +193,19 @@ func (s *orderSearch) literalOf(a, b chain) literal {
 		v = s.newVariable(a, b)
 		s.firstVariable[a.first] = v
 	}
-	if s.variables[v].chains[1] == b {
+	if s.variables[v].runs[1] == b {
 		return literal(2 * v)
 	}
-	v, ok := s.variableOf[[2]slot{a.first, b.first}]
+	v, ok := s.variableOf[[2]keyVersion{a.first, b.first}]
 	if !ok {
 		v = s.newVariable(a, b)
-		s.variableOf[[2]slot{a.first, b.first}] = v
+		s.variableOf[[2]keyVersion{a.first, b.first}] = v
 	}
 	return literal(2 * v)
 }
 
-func (s *orderSearch) newVariable(a, b chain) int32 {
-	s.variables = append(s.variables, variable{chains: [2]chain{a, b}, value: none})
+func (s *orderSearch) newVariable(a, b writeRun) int32 {
+	s.variables = append(s.variables, variable{runs: [2]writeRun{a, b}, value: none})
 	return int32(len(s.variables) - 1)
 }
 
@@ -227,8 +227,8 @@ func (s *orderSearch) decide(l literal) bool {
 	s.assign(l, nil)
 	conflict := s.propagate()
 	if conflict != nil && s.propagated == before {
-		// The guess closes a cycle directly, before any other literal has been derived from it. The opposite
-		// order is therefore forced. This case is common, and not worth learning a clause for.
+		// The edges of l itself close a cycle, so the opposite of l must be true. This case is common, and is
+		// not worth learning a clause for.
 		s.backtrack(len(s.decisions) - 1)
 		s.assign(l.not(), conflict)
 		conflict = s.propagate()
@@ -247,8 +247,12 @@ func (s *orderSearch) decide(l literal) bool {
 	return true
 }
 
-// propagate adds the edges of the newly assigned literals. It also assigns the further literals that learned clauses
-// then force. It returns a conflict, which is a clause whose literals are all false, or nil if there is no conflict.
+// propagate works out the consequences of the literals that were assigned since its last call. Each literal
+// orders two runs of writes, so propagate adds the edges for that order to the graph. A literal may also leave
+// a learned clause with only one way to be true. propagate then assigns that remaining literal, and processes
+// it in turn.
+//
+// If it runs into a contradiction, it returns a clause whose literals are all false. Otherwise it returns nil.
 func (s *orderSearch) propagate() (conflict *clause) {
 	for s.propagated < len(s.trail) {
 		l := s.trail[s.propagated]
@@ -266,8 +270,8 @@ func (s *orderSearch) propagate() (conflict *clause) {
 // addEdges adds the edges that the literal l implies. If an edge would close a cycle, addEdges stops there and returns
 // the cycle.
 func (s *orderSearch) addEdges(l literal) *path {
-	chains := s.variables[l.variable()].chains
-	for from, to := range s.edges(chains[l&1], chains[l.not()&1]) {
+	runs := s.variables[l.variable()].runs
+	for from, to := range s.edges(runs[l&1], runs[l.not()&1]) {
 		moved, cycle := s.insert(from, to, l)
 		if cycle != nil {
 			return cycle

@@ -7,11 +7,11 @@ import (
 )
 
 // Part returns a new history that holds only some transactions of h. txns lists their indices, in ascending
-// order.
+// order. If the result violates an isolation level, h violates it too.
 //
-// If the result violates a level, h violates it too. To ensure this, Part hides the writes of the omitted
-// transactions. A register read that saw such a write constrains nothing in the result. A list read loses the
-// omitted elements, but the rest of the read still counts.
+// A transaction that is kept may have read a write of one that is left out. That must not look like a
+// violation. So if the read is of a register, Part marks the value's writer as unknown, and the checker ignores
+// the read. If the read is of a list, Part removes the elements that the omitted transactions appended.
 func Part(h *txn.History, txns []int32) *txn.History {
 	p := &partBuilder{
 		whole: h, part: &txn.History{Lists: h.Lists, Timed: h.Timed, Texts: h.Texts, Sessions: h.Sessions,
@@ -73,9 +73,9 @@ func (p *partBuilder) version(v int32) int32 {
 	return p.versions[v]
 }
 
-// copyLists copies each list into the part, and shortens the results of the reads to match. It drops the
-// elements that no transaction in the part appended. Elements with an ambiguous writer (txn.Several) always
-// stay.
+// copyLists copies each list from the whole history to the smaller history that is being built. It drops the
+// elements whose writers are not in the smaller history, both from the list and from the result of each read.
+// An element that several transactions appended (txn.Several) is always kept.
 func (p *partBuilder) copyLists() {
 	p.part.Orders = make([][]int32, len(p.wholeKeys))
 	lengths := make([][]int32, len(p.wholeKeys)) // lengths[key][n]: how many of the list's first n elements stay
@@ -119,8 +119,8 @@ func (p *partBuilder) copyFlaws() {
 	}
 }
 
-// The method `operation` translates an operation's index in the whole history to its index in the part. It
-// returns false if the operation's transaction is not in the part.
+// The method `operation` translates the index of an operation in the whole history to its index in the smaller
+// history that is being built. It returns false if the operation's transaction was left out.
 func (p *partBuilder) operation(op int32) (int32, bool) {
 	i := p.whole.TxnOf(op)
 	n, stays := p.txns[i]

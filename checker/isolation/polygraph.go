@@ -6,19 +6,19 @@ import (
 	"slices"
 )
 
-// polygraph is a precedence graph together with the choices that remain open about the order of writes. The
-// writes of a key are grouped into chains (see the type chain). Of any two chains of a key, one must precede
-// the other, and either choice adds edges. An isolation level holds if all these choices can be made without
-// creating a cycle. orderSearch makes the choices.
+// polygraph is a precedence graph together with the choices that remain open about the order of writes. Each
+// choice is about two runs of consecutive writes to the same key: one run must come before the other, and
+// either answer adds edges to the graph. An isolation level holds if all the choices can be made without
+// creating a cycle. orderSearch makes them.
 //
 // The polygraph keeps its nodes in topological order while edges are added and removed (Pearce and Kelly, "A
 // dynamic topological sort algorithm for directed acyclic graphs", 2006).
 type polygraph struct {
 	*graph
-	chains [][]chain // by key: the chains whose order is undetermined
-	order  []int32   // the nodes, in topological order
-	rank   []int32   // by node: its index in `order`
-	budget int       // how many more steps a search may take
+	runs   [][]writeRun // by key: the runs of writes whose order is undetermined
+	order  []int32      // the nodes, in topological order
+	rank   []int32      // by node: its index in `order`
+	budget int          // how many more steps a search may take
 
 	// The remaining fields are nil until the `prepare` method allocates them.
 	out               adjacency // by node: its successors in the graph
@@ -32,14 +32,16 @@ type polygraph struct {
 	reached, reaching []int32   // the nodes that the forward and the backward traversal visited
 }
 
-// A chain is a sequence of writes to one key that must directly follow each other. For example, if T2 reads
-// the x that T1 wrote and then writes x, no other write to x can come between the two. The search therefore
-// orders whole chains, and not single writes.
+// A writeRun is a sequence of one or more writes to a key that must directly follow each other. For example, if
+// T2 reads the x that T1 wrote and then writes x, no other write to x can come between the two. The search
+// therefore orders whole runs, and not single writes.
 //
-// Each write is identified by its slot. record.next leads from the chain's first slot to its last.
-type chain struct{ first, last slot }
+// Each write is identified by the version that it created. record.next leads from the first version to the
+// last.
+type writeRun struct{ first, last keyVersion }
 
-// addedEdge is an edge that follows from the order of two chains.
+// addedEdge is an edge that was added to the graph because one write to a key was put before another, either by
+// a guess or by deduction.
 type addedEdge struct {
 	from, to        int32
 	nextIn, nextOut int32 // the next older edge into the same node, and out of the same node
@@ -51,14 +53,15 @@ type path struct {
 	causes []literal // the literals whose added edges the path uses
 }
 
-// newPolygraph returns the polygraph of g, given a topological order.
+// newPolygraph prepares the graph g for the search, by collecting the writes of each key whose order is still
+// unknown. `order` must be a topological order of g.
 func newPolygraph(g *graph, order []int32) *polygraph {
 	r := g.r
-	p := &polygraph{graph: g, rank: make([]int32, g.nodes), chains: make([][]chain, len(r.h.Keys))}
+	p := &polygraph{graph: g, rank: make([]int32, g.nodes), runs: make([][]writeRun, len(r.h.Keys))}
 	p.setOrder(order)
-	for s := r.knownSlots; s < len(r.writer); s++ {
+	for s := r.firstUnordered; s < len(r.writer); s++ {
 		if !r.hasPredecessor[s] {
-			p.chains[r.key[s]] = append(p.chains[r.key[s]], chain{slot(s), r.chainEnd(slot(s))})
+			p.runs[r.key[s]] = append(p.runs[r.key[s]], writeRun{keyVersion(s), r.endOfRun(keyVersion(s))})
 		}
 	}
 	return p
@@ -90,23 +93,24 @@ func (p *polygraph) prepare() {
 	})
 }
 
-func (p *polygraph) firstStart(a chain) int32  { return p.start(p.r.writer[a.first]) }
-func (p *polygraph) firstCommit(a chain) int32 { return p.commit(p.r.writer[a.first]) }
+func (p *polygraph) firstStart(a writeRun) int32  { return p.start(p.r.writer[a.first]) }
+func (p *polygraph) firstCommit(a writeRun) int32 { return p.commit(p.r.writer[a.first]) }
 
-// sortChains sorts chains by where each chain's first writer starts in the current topological order.
-func (p *polygraph) sortChains(chains []chain) {
-	byStart := func(a, b chain) int { return int(p.rank[p.firstStart(a)] - p.rank[p.firstStart(b)]) }
-	if !slices.IsSortedFunc(chains, byStart) {
-		slices.SortFunc(chains, byStart)
+// sortRuns sorts runs of writes to match the graph's current topological order. A run's position is that of the
+// start node of its first writer.
+func (p *polygraph) sortRuns(runs []writeRun) {
+	byStart := func(a, b writeRun) int { return int(p.rank[p.firstStart(a)] - p.rank[p.firstStart(b)]) }
+	if !slices.IsSortedFunc(runs, byStart) {
+		slices.SortFunc(runs, byStart)
 	}
 }
 
-// The method `edges` yields the edges that are needed to put chain `a` before chain `b`. Let W be the
-// transaction that makes the first write of `b`. The edges say that:
+// The method `edges` yields the graph edges that put one run of writes to a key, `a`, before another, `b`. Say
+// that `a` ends with T1 writing x = 1, and `b` begins with T2 writing x = 2. The edges then say that:
 //
-//   - The transaction that makes the last write of `a` commits before W starts.
-//   - Every reader of that last write, except W itself, starts before W commits.
-func (p *polygraph) edges(a, b chain) iter.Seq2[int32, int32] {
+//   - T1 commits before T2 starts.
+//   - Every transaction that read x = 1, except T2 itself, starts before T2 commits.
+func (p *polygraph) edges(a, b writeRun) iter.Seq2[int32, int32] {
 	return func(yield func(from, to int32) bool) {
 		r := p.r
 		if !yield(p.commit(r.writer[a.last]), p.firstStart(b)) {
@@ -120,12 +124,12 @@ func (p *polygraph) edges(a, b chain) iter.Seq2[int32, int32] {
 	}
 }
 
-// displacement measures how far chain `a` is from preceding chain `b` in the current topological order. The
-// result is 0 if `a` already precedes `b`.
+// displacement measures how far the run of writes `a` is from preceding the run `b` in the current topological
+// order. The result is 0 if `a` already precedes `b`.
 //
-// Otherwise, some of the edges from p.edges(a, b) point backward in the order. The result is then the
-// greatest number of positions by which such an edge points backward.
-func (p *polygraph) displacement(a, b chain) (worst int32) {
+// Otherwise, some of the edges from p.edges(a, b) point backward in the order. The result is then the greatest
+// number of positions by which such an edge points backward.
+func (p *polygraph) displacement(a, b writeRun) (worst int32) {
 	for from, to := range p.edges(a, b) {
 		worst = max(worst, p.rank[from]-p.rank[to])
 	}
@@ -175,15 +179,16 @@ func (p *polygraph) insert(from, to int32, cause literal) (moved []int32, cycle 
 	return moved, nil
 }
 
-// shortestPath returns a shortest path from the node `from` to the node `goal`, or nil if there is none. If
-// the two nodes are the same, it looks for a cycle through that node.
+// shortestPath returns a shortest path from the node `from` to the node `goal`, or nil if there is none. If the
+// two nodes are the same, it looks for a cycle through that node. The path may use the graph's own edges, and
+// the first addedCount edges of p.added.
 //
-// The path may use the graph's own edges and the added edges p.added[:edges]. p.order must be a topological
-// order for all of these edges, except in a search for a cycle.
-//
-// If there is no path, shortestPath leaves the nodes that it visited in p.reached, for the `reorder` method
-// to use. These are the nodes that `from` can reach and that precede `goal` in p.order.
-func (p *polygraph) shortestPath(from, goal int32, edges int) *path {
+// If there is no path, p.reached is left holding the nodes that `from` can reach and that precede `goal` in
+// p.order. The `reorder` method needs those.
+func (p *polygraph) shortestPath(from, goal int32, addedCount int) *path {
+	// A path only moves forward in topological order, so nodes after the goal can be skipped. This requires
+	// p.order to be up to date for all the usable edges. A search for a cycle cannot rely on that, so it skips
+	// nothing.
 	rankMax := p.rank[goal]
 	if from == goal {
 		rankMax = math.MaxInt32
@@ -202,7 +207,7 @@ func (p *polygraph) shortestPath(from, goal int32, edges int) *path {
 			visit(at, to, none)
 		}
 		for e := p.firstOut[at]; e != none; e = p.added[e].nextOut {
-			if int(e) < edges {
+			if int(e) < addedCount {
 				visit(at, p.added[e].to, p.added[e].cause)
 			}
 		}

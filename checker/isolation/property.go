@@ -13,7 +13,8 @@ import (
 
 // This file adapts the isolation checker to checker.Property, the interface that other checks implement too.
 
-// Property returns the property that a history of register or list transactions satisfies l.
+// Property returns a checker.Property for the isolation level l. It checks histories of transactions on
+// registers or lists.
 func Property(l Level) checker.Property { return property{l} }
 
 // LevelOf returns the level that p checks. It returns false if p was not created by [Property].
@@ -43,8 +44,8 @@ func (p property) Check(ctx context.Context, h history.History, _ checker.Limits
 	return Examine(transactions).Report(ctx, p.level).Judged(func(i int32) history.Op { return h.Ops[ids[i]] })
 }
 
-// Judged converts r to a checker.Verdict. op(i) must return the history operation of transaction i. It is
-// called only to build the evidence of a violation.
+// Judged converts r to a checker.Verdict. If the verdict is a violation, Judged calls op to build the evidence:
+// op(i) must return the operation in the history that corresponds to transaction i.
 func (r Report) Judged(op func(i int32) history.Op) checker.Verdict {
 	v := checker.Verdict{Property: r.Level.Words(), Status: r.Verdict, Summary: checker.NothingProved}
 	switch r.Verdict {

@@ -30,8 +30,11 @@ type link struct {
 	step     certificate.Step
 }
 
-// prove returns a proof of the violation under the current assumptions, or nil if it finds none. The proof is
-// a single cycle if there is one. Otherwise it splits on the order of two writers, and proves both cases.
+// prove returns a proof of the violation, or nil if it finds none. The proof may take for granted the orders of
+// transactions in p.assumed.
+//
+// If those orders already lead to a cycle, that cycle is the proof. Otherwise prove picks two transactions that
+// write the same key, and calls itself for each of their two possible orders.
 func (p *prover) prove(ctx context.Context) []certificate.Case {
 	if cycle := p.shortestCycle(ctx); cycle != nil {
 		return []certificate.Case{{Cycle: cycle}}
@@ -40,8 +43,8 @@ func (p *prover) prove(ctx context.Context) []certificate.Case {
 		return nil
 	}
 	pairs := p.unorderedWriters()
-	// Prefer to split on a pair of writers for which one of the two orders immediately creates a cycle. That
-	// case is then proved, and only the opposite order may need further splits.
+	// The proof needs two cases, one for each order of some pair of writers. Prefer a pair for which one order
+	// leads straight to a cycle. That case is then finished, and only the other may need to be divided further.
 	for _, pair := range pairs {
 		for _, pair := range [][2]int32{pair, {pair[1], pair[0]}} {
 			p.assumed[pair]++
@@ -51,7 +54,7 @@ func (p *prover) prove(ctx context.Context) []certificate.Case {
 				return nil
 			}
 			if cycle != nil {
-				return p.joinCases(pair, []certificate.Case{{Cycle: cycle}}, p.assume(ctx, pair[1], pair[0]))
+				return p.newCaseSplit(pair, []certificate.Case{{Cycle: cycle}}, p.assume(ctx, pair[1], pair[0]))
 			}
 		}
 	}
@@ -63,10 +66,10 @@ func (p *prover) prove(ctx context.Context) []certificate.Case {
 	if one == nil {
 		return nil
 	}
-	return p.joinCases(pairs[0], one, p.assume(ctx, b, a))
+	return p.newCaseSplit(pairs[0], one, p.assume(ctx, b, a))
 }
 
-func (p *prover) joinCases(pair [2]int32, one, other []certificate.Case) []certificate.Case {
+func (p *prover) newCaseSplit(pair [2]int32, one, other []certificate.Case) []certificate.Case {
 	if other == nil {
 		return nil
 	}
@@ -80,8 +83,11 @@ func (p *prover) assume(ctx context.Context, a, b int32) []certificate.Case {
 	return p.prove(ctx)
 }
 
-// unorderedWriters returns the pairs of transactions that write a common key and have no assumed order. Below
-// snapshot isolation it returns nil, because the verifier accepts no case split at those levels.
+// unorderedWriters returns the pairs of transactions on which a proof could branch, with one case for "A before
+// B" and one for "B before A". These are the pairs that write a common key, and are not yet in p.assumed.
+//
+// The verifier accepts such branching only at snapshot isolation and above, so for weaker levels the result is
+// nil.
 func (p *prover) unorderedWriters() (pairs [][2]int32) {
 	if _, ok := shapes[Level(p.level)]; !ok {
 		return nil
@@ -149,9 +155,9 @@ func (p *prover) shortestCycle(ctx context.Context) (best []certificate.Step) {
 	for _, l := range links {
 		from[l.from] = append(from[l.from], l)
 	}
-	// `clash` reports whether step b must not follow step a in the proof. Snapshot isolation allows a cycle
-	// with two ReadWrite steps in a row, so at a snapshot level that cycle would prove nothing.
-	clash := func(a, b link) bool {
+	// spoilsProof reports whether having step b right after step a makes a cycle useless as a proof. Snapshot
+	// isolation allows cycles with two ReadWrite steps in a row, so such a cycle shows no violation of it.
+	spoilsProof := func(a, b link) bool {
 		return p.snapshots && a.step.Kind == certificate.ReadWrite && b.step.Kind == certificate.ReadWrite
 	}
 	type position struct {
@@ -168,7 +174,7 @@ func (p *prover) shortestCycle(ctx context.Context) (best []certificate.Step) {
 		queue, met := []position{{begin, -1}}, map[[2]int32]bool{}
 		for at := 0; at < len(queue); at++ {
 			last := queue[at].link
-			if last.to == begin.from && !clash(last, begin) {
+			if last.to == begin.from && !spoilsProof(last, begin) {
 				var steps []certificate.Step
 				for n := at; n >= 0; n = queue[n].before {
 					steps = append(steps, queue[n].step)
@@ -184,7 +190,7 @@ func (p *prover) shortestCycle(ctx context.Context) (best []certificate.Step) {
 				if next.step.Kind == certificate.ReadWrite {
 					state[1] = 1
 				}
-				if !met[state] && !clash(last, next) {
+				if !met[state] && !spoilsProof(last, next) {
 					met[state] = true
 					queue = append(queue, position{next, at})
 				}

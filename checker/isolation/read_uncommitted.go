@@ -25,7 +25,7 @@ func (r *record) checkReadUncommitted(ctx context.Context) Verdict {
 		return v
 	}
 	into := newAdjacency(len(r.h.Txns), func(add func(node, before int32)) {
-		r.committedAppends(func(s, next slot) { add(r.writer[next], r.writer[s]) })
+		r.committedAppends(func(s, next keyVersion) { add(r.writer[next], r.writer[s]) })
 	})
 	order, cycle := into.topologicalSort(ctx)
 	switch {
@@ -44,18 +44,17 @@ func (r *record) checkReadUncommitted(ctx context.Context) Verdict {
 
 func (r *record) isCommitted(i int32) bool { return i >= 0 && r.h.Txns[i].Outcome == txn.Committed }
 
-// committedAppends yields the write order of each list, as pairs of slots (earlier, later). It considers only
-// committed transactions.
+// committedAppends yields pairs of versions of a list, where version s is known to be older than version
+// `next`. It considers only committed transactions, and skips a pair if one transaction wrote both versions.
 //
-// The appends that reads returned have a known order, and each is paired with the one before it. An append
-// that no read returned must come after all of those, so it is paired with the last of them. A pair is
-// skipped if both appends belong to the same transaction.
-func (r *record) committedAppends(yield func(s, next slot)) {
+// For example, say that a read returned [1, 2], and that 3 and 4 were appended but never read. Then 1 precedes
+// 2. Both 3 and 4 follow 2, but their own order is unknown. So the pairs are (1, 2), (2, 3) and (2, 4).
+func (r *record) committedAppends(yield func(s, next keyVersion)) {
 	if !r.h.Lists {
 		return
 	}
 	last := nones(len(r.h.Keys))
-	for s := slot(len(r.h.Keys)); int(s) < len(r.writer); s++ {
+	for s := keyVersion(len(r.h.Keys)); int(s) < len(r.writer); s++ {
 		if !r.isCommitted(r.writer[s]) {
 			continue
 		}
@@ -63,7 +62,7 @@ func (r *record) committedAppends(yield func(s, next slot)) {
 		if before != none && r.writer[before] != r.writer[s] {
 			yield(before, s)
 		}
-		if r.isShown(s) {
+		if r.isOrderedByReads(s) {
 			last[r.key[s]] = s
 		}
 	}

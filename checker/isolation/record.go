@@ -8,32 +8,25 @@ import (
 	"senkei/history/txn"
 )
 
-// A slot is a version of a key as one transaction left it. For a register, that is the transaction's last
-// write. For a list, it is the transaction's appends.
+// A keyVersion identifies one version of a key: its initial state, or the state in which a transaction left it.
+// It is an index into slices such as record.writer and record.key. The initial states come first, so version k
+// is the initial state of key k.
 //
-// Slots are numbered, and the number is an index into slices such as record.writer and record.key. The lowest
-// slots are the initial states: slot k is the initial state of key k.
-//
-// For example, T0 writes x=1 and x=2, T1 reads x=2 and writes x=3, and T2 writes x=4:
-//
-//	slot 0: initial x   slot 1: x=2 by T0, read by T1   slot 2: x=3 by T1   slot 3: x=4 by T2
-//
-// At snapshot isolation and all stronger levels, no write can fall between T1's read and its write, so slot 2
-// directly follows slot 1. The position of slot 3 is open: it may come before slot 1 or after slot 2.
-type slot = int32
+// A keyVersion is not an index into txn.History.Versions, which lists the individual values that were written.
+// For example, if a transaction writes x = 1 and then x = 2, there are two values, but the transaction leaves
+// only one version behind, x = 2. Likewise, a transaction's consecutive appends to a list form one version.
+type keyVersion = int32
 
-// The constant `none` stands for a missing index, such as that of a transaction, an operation or a slot.
+// The constant `none` stands for a missing index, such as that of a transaction, an operation or a version.
 const none = -1
 
 // The constant `unread` is the position of a list element that no read returned. It is greater than every
 // real position.
 const unread = math.MaxInt32
 
-// record is an index of a history, shared by the checks of all levels. A slot is one version of a key. For
-// each slot, the record holds the writer, the readers, and what is known of its place in the write order.
-// newRecord builds it, with the help of trace_reads.go.
-//
-// An append is "shown" if a read returned it, which reveals its position in the list.
+// record is an index of a history, shared by the checks of all isolation levels. For each version of each key,
+// it holds the transaction that wrote the version, the transactions that read it, and what is known about the
+// version that came next.
 type record struct {
 	h           *txn.History
 	memoryBytes int64 // the memory that pruning may use; 0 for no limit
@@ -41,102 +34,110 @@ type record struct {
 	// unknown outcome whose writes were read. Any other transaction of unknown outcome can be ignored.
 	tookEffect []bool
 
-	knownSlots   int     // slots below this have a known position: initial states and the appends that reads show
-	writer       []int32 // by slot; none for an initial state or an untraceable writer
-	key          []int32 // by slot
-	slots        []slot  // by version: its slot, or none (as for an overwritten or aborted register write)
-	intermediate []bool  // by version: its writer wrote the key again later
-	// `shared` maps {transaction, key} to a slot, for values that were written more than once. If T1 and T2
-	// both write x=5, that is one version with two slots, and slots[version] has room for only one.
-	shared      map[[2]int32]slot
-	readerIndex // the transactions that read each slot
+	// firstUnordered divides the versions into two groups. Those below it have a known place in their key's
+	// write order: they are the initial states, and the appends that some read returned.
+	firstUnordered int
 
-	// shownNext[s] is the direct successor of slot s according to list reads, or `none`.
-	shownNext []slot
-	// next[s] is the slot that directly follows slot s in its key's write order, or `none`. It is known in
-	// two ways:
-	//
-	//   - List reads show the order; see shownNext.
-	//   - A transaction read slot s and then wrote the same key, so its write is next[s]. This holds only
-	//     at snapshot isolation and stronger levels.
-	next []slot
+	writer []int32 // by keyVersion; none for an initial state or an untraceable writer
+	key    []int32 // by keyVersion
+	// versionOfValue maps a written value, given as an index in History.Versions, to the version of the key
+	// that the write created. The entry is `none` if there is no such version, as for a register write that was
+	// aborted, or overwritten by its own transaction.
+	versionOfValue []keyVersion
+	intermediate   []bool // by index in History.Versions: the value's writer wrote the key again later
+	// repeatedWrites maps {transaction, key} to the version that the transaction wrote, for values that were
+	// written more than once. If T1 and T2 both write x = 5, each creates its own version of x, but
+	// versionOfValue has only one entry for x = 5.
+	repeatedWrites map[[2]int32]keyVersion
+	readerIndex    // the transactions that read each version
 
-	// hasPredecessor[s] is true if slot s directly follows some slot, according to `next`.
+	// nextInList[s] is the version of a list that directly follows version s, or `none` if no read shows one.
+	// For example, a read of [1, 2] shows that the append of 2 directly follows the append of 1.
+	nextInList []keyVersion
+	// next[s] is the version of the same key that directly follows version s, or `none` if that is unknown.
+	// There are two ways to know it:
 	//
-	// lastKnown[k] is the last slot of key k whose place in the write order is known. To find it, start at
-	// the key's initial state and follow `next` to the end.
+	//   - If the key is a list, a read may show the order of the appends; see nextInList.
+	//   - If a transaction read version s and then wrote the key, its write is the next version. Only snapshot
+	//     isolation and stronger levels guarantee this.
+	next []keyVersion
+
+	// hasPredecessor[s] is true if version s is known to directly follow another version, that is, if s occurs
+	// in `next`.
 	hasPredecessor []bool
-	lastKnown      []slot
+	// lastKnown[k] is the last version of key k whose place in the write order is known. To find it, start at
+	// the key's initial state and follow `next` to the end.
+	lastKnown []keyVersion
 
 	// `assumed` holds the write orders that are assumed in the current case of a proof by cases; see
-	// refuteByCases. The pair {a, b} means that slot a precedes slot b.
-	assumed [][2]slot
+	// refuteByCases. The pair {a, b} means that version a of a key is older than version b.
+	assumed [][2]keyVersion
 
 	flaws     []Flaw // the first flaw of each anomaly
 	flawCount map[Anomaly]int
 	// uncommittedFlaw is the first flaw that is forbidden even at the level read uncommitted, or nil.
 	uncommittedFlaw *Flaw
-	// position[v] is the index of version v in its list, or the constant `unread` if no read returned v.
+	// position[v] is the place of the element History.Versions[v] in its list, or the constant `unread` if no
+	// read returned that element.
 	position []int32
 	// garbageAt[k] is the index of the first element in list k that nobody appended. abortedAt[k] is the
 	// index of the first that an aborted transaction appended. If there is none, the entry is math.MaxInt32.
 	garbageAt, abortedAt []int32
-	doubt                string // why a read could not be traced to one writer; empty if all could
+	ambiguity            string // why a read could not be traced to one writer; empty if all could
 }
 
-// readerIndex holds the readers of each slot in compressed sparse row form.
+// readerIndex lists, for each version of a key, the transactions that read it. The lists are stored back to
+// back in one slice (compressed sparse row form).
 type readerIndex struct {
 	offsets []uint32
 	readers []int32
 }
 
-func (r *readerIndex) readersOf(s slot) []int32 { return r.readers[r.offsets[s]:r.offsets[s+1]] }
+func (r *readerIndex) readersOf(s keyVersion) []int32 { return r.readers[r.offsets[s]:r.offsets[s+1]] }
 
-// slotRead records that a transaction read a particular version of a key (a slot).
-type slotRead struct {
-	slot   slot
-	reader int32
+// versionRead records that a transaction read a particular version of a key.
+type versionRead struct {
+	version keyVersion
+	reader  int32
 }
 
-// newRecord builds the index of the history h. It numbers the slots (the versions of the keys) in this order:
-//
-//  1. the initial state of each key
-//  2. the appends that some read returned
-//  3. all other writes
-//
-// Only the first two groups have a known place in the write order. They must come first, because other code
-// tests for a known place with s < r.knownSlots.
+// newRecord indexes the history h: it finds the versions of each key, and traces each read to the version that
+// it saw.
 func newRecord(h *txn.History) *record {
 	r := &record{
-		h:            h,
-		tookEffect:   make([]bool, len(h.Txns)),
-		slots:        nones(len(h.Versions)),
-		intermediate: make([]bool, len(h.Versions)),
-		shared:       map[[2]int32]slot{},
+		h:              h,
+		tookEffect:     make([]bool, len(h.Txns)),
+		versionOfValue: nones(len(h.Versions)),
+		intermediate:   make([]bool, len(h.Versions)),
+		repeatedWrites: map[[2]int32]keyVersion{},
 	}
-	most := len(h.Keys) + len(h.Versions) // an upper bound on the number of slots, unless values repeat
-	r.writer, r.key, r.shownNext = make([]int32, 0, most), make([]int32, 0, most), make([]slot, 0, most)
+	most := len(h.Keys) + len(h.Versions) // an upper bound on the number of key versions, unless values repeat
+	r.writer, r.key, r.nextInList = make([]int32, 0, most), make([]int32, 0, most), make([]keyVersion, 0, most)
+	// Number the versions whose place in the write order is known before all others, so that other code can
+	// recognize them by s < r.firstUnordered. These are the initial states, and the appends that a read
+	// returned.
 	for k := range h.Keys {
-		r.addSlot(none, int32(k))
+		r.addVersion(none, int32(k))
 	}
-	r.markEffective()
-	r.addShownSlots()
-	r.knownSlots = len(r.writer)
-	r.addUnshownSlots()
-	for len(r.shownNext) < len(r.writer) {
-		r.shownNext = append(r.shownNext, none)
+	r.markTookEffect()
+	r.addOrderedVersions()
+	r.firstUnordered = len(r.writer)
+	r.addUnorderedVersions()
+	for len(r.nextInList) < len(r.writer) {
+		r.nextInList = append(r.nextInList, none)
 	}
 	r.traceReads()
 	return r
 }
 
-func (r *record) addSlot(writer, key int32) slot {
+func (r *record) addVersion(writer, key int32) keyVersion {
 	r.writer, r.key = append(r.writer, writer), append(r.key, key)
-	return slot(len(r.writer) - 1)
+	return keyVersion(len(r.writer) - 1)
 }
 
-// markEffective fills in r.tookEffect.
-func (r *record) markEffective() {
+// markTookEffect sets r.tookEffect for the transactions that the check must account for: those that committed,
+// and those of unknown outcome whose writes were read.
+func (r *record) markTookEffect() {
 	observed := func(v int32) {
 		if w := r.h.Versions[v].Writer; w >= 0 && r.h.Txns[w].Outcome == txn.Unknown {
 			r.tookEffect[w] = true
@@ -163,9 +164,9 @@ func (r *record) markEffective() {
 	}
 }
 
-// addShownSlots creates slots for the list elements that some read returned. Consecutive elements share a
-// slot if the same transaction appended them.
-func (r *record) addShownSlots() {
+// addOrderedVersions adds the versions of each list whose order is known, because some read returned their
+// elements. Consecutive elements form a single version if the same transaction appended them.
+func (r *record) addOrderedVersions() {
 	if !r.h.Lists {
 		return
 	}
@@ -173,7 +174,7 @@ func (r *record) addShownSlots() {
 	r.garbageAt = slices.Repeat([]int32{unread}, len(r.h.Orders))
 	r.abortedAt = slices.Clone(r.garbageAt)
 	for k := range r.h.Orders {
-		last := slot(k)
+		last := keyVersion(k)
 		for place, v := range r.h.Orders[k] {
 			w := r.h.Versions[v].Writer
 			r.position[v] = min(r.position[v], int32(place))
@@ -186,24 +187,24 @@ func (r *record) addShownSlots() {
 				r.abortedAt[k] = min(r.abortedAt[k], int32(place))
 			}
 			if w < 0 || int(last) < len(r.h.Keys) || r.writer[last] != w {
-				s := r.addSlot(max(w, none), int32(k))
-				for len(r.shownNext) <= int(last) {
-					r.shownNext = append(r.shownNext, none)
+				s := r.addVersion(max(w, none), int32(k))
+				for len(r.nextInList) <= int(last) {
+					r.nextInList = append(r.nextInList, none)
 				}
-				r.shownNext[last] = s
+				r.nextInList[last] = s
 				last = s
 			}
-			r.slots[v] = last
+			r.versionOfValue[v] = last
 		}
 	}
 }
 
-// addUnshownSlots creates slots for the writes whose place in the write order is not revealed by any read.
-// These are all writes to registers, and the appends that no read returned.
+// addUnorderedVersions adds the versions whose place in the write order no read reveals. That covers every
+// write to a register, and any append to a list that no read returned.
 //
-// If a transaction wrote a key several times, only its last write gets a slot. Transactions that did not take
-// effect get no slots.
-func (r *record) addUnshownSlots() {
+// If a transaction wrote a key several times, only its last write creates a version. A transaction that did not
+// take effect creates none.
+func (r *record) addUnorderedVersions() {
 	last := newKeyScratch(len(r.h.Keys)) // each transaction's final version of each key
 	for i := range r.h.Txns {
 		if !r.tookEffect[i] {
@@ -219,14 +220,14 @@ func (r *record) addUnshownSlots() {
 			switch {
 			case *left == none:
 				*left = op.Version
-				existing := r.slots[op.Version]
+				existing := r.versionOfValue[op.Version]
 				isShared := r.h.Versions[op.Version].Writer == txn.Several
-				needsOwnSlot := isShared && !r.isShown(existing)
-				if existing == none || needsOwnSlot {
-					r.slots[op.Version] = r.addSlot(int32(i), op.Key())
+				needsOwnVersion := isShared && !r.isOrderedByReads(existing)
+				if existing == none || needsOwnVersion {
+					r.versionOfValue[op.Version] = r.addVersion(int32(i), op.Key())
 				}
 				if isShared {
-					r.shared[[2]int32{int32(i), op.Key()}] = r.slots[op.Version]
+					r.repeatedWrites[[2]int32{int32(i), op.Key()}] = r.versionOfValue[op.Version]
 				}
 			case *left != op.Version:
 				r.intermediate[op.Version] = true
@@ -255,13 +256,13 @@ func (r *record) checkAppendOrder(i int32, n int) {
 	}
 }
 
-// slotOfWrite returns the slot of op, a write in transaction number i. The result may be `none` if the
-// transaction later overwrote the value.
-func (r *record) slotOfWrite(i int32, op txn.Op) slot {
+// versionWrittenBy returns the version of the key that op created. op must be a write in transaction i. The
+// result may be `none` if the transaction later overwrote the value.
+func (r *record) versionWrittenBy(i int32, op txn.Op) keyVersion {
 	if r.h.Versions[op.Version].Writer != txn.Several {
-		return r.slots[op.Version]
+		return r.versionOfValue[op.Version]
 	}
-	if s, ok := r.shared[[2]int32{i, op.Key()}]; ok {
+	if s, ok := r.repeatedWrites[[2]int32{i, op.Key()}]; ok {
 		return s
 	}
 	return none
@@ -272,10 +273,11 @@ func writesKey(h *txn.History, i, key int32) bool {
 	return slices.ContainsFunc(h.OpsOf(i), func(op txn.Op) bool { return op.Kind() == txn.Write && op.Key() == key })
 }
 
-// noteAmbiguous records in r.doubt that a read of version v has several possible writers.
+// noteAmbiguous records in r.ambiguity that a read of the value History.Versions[v] has several possible
+// writers.
 func (r *record) noteAmbiguous(v int32) {
-	if is := r.h.Versions[v]; r.doubt == "" {
-		r.doubt = fmt.Sprintf("several transactions wrote %s to %s, so it cannot be told which of them was read",
+	if is := r.h.Versions[v]; r.ambiguity == "" {
+		r.ambiguity = fmt.Sprintf("several transactions wrote %s to %s, so it cannot be told which of them was read",
 			r.h.Show(is.Value), r.h.Keys[is.Key])
 	}
 }

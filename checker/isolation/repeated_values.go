@@ -18,7 +18,9 @@ import (
 // For example, T1 writes x=1, T2 writes x=0, T3 writes x=1, T4 writes x=0, and then T5 reads x=1. Whether T5
 // read from T1 or from T3, it missed the write of T4, so strict serializability is violated.
 
-// sourceSearchBudget limits the total number of operations that the search for sources examines.
+// sourceSearchBudget limits the work of finding out which write each read saw, when the same value was written
+// more than once. Each attempt checks the whole history again, and the budget counts the operations in all
+// attempts.
 const sourceSearchBudget = 4_000_000
 
 // source is one possible origin of a read's value.
@@ -46,16 +48,12 @@ type sourceSearch struct {
 	budget  int
 }
 
-// newSourceSearch prepares a search of the history `whole`. It works on a copy, in which each write of a
-// repeated value gets a version number of its own. The search can then choose a read's source by setting the
-// read's version.
-//
-// It lists the possible sources of each ambiguous read, likeliest first:
-//
-//  1. the writers that ended before the reader ended, latest first
-//  2. the initial state, if it has the value
-//  3. the remaining writers
+// newSourceSearch prepares a search that decides the isolation level l for a history in which some values were
+// written more than once. A read of such a value may have seen any of those writes, so the search must try to
+// match each such read to a write. It does not modify `whole`.
 func newSourceSearch(ctx context.Context, whole *txn.History, l Level) *sourceSearch {
+	// Work on a copy in which each writer of a repeated value has its own entry in Versions. The search can
+	// then match a read to a write just by setting the read's Version.
 	h := *whole
 	h.Ops, h.Versions = slices.Clone(h.Ops), slices.Clone(h.Versions)
 	s := &sourceSearch{ctx: ctx, level: l, h: &h, sources: map[int32][]source{}, budget: sourceSearchBudget}
@@ -83,6 +81,11 @@ func newSourceSearch(ctx context.Context, whole *txn.History, l Level) *sourceSe
 			}
 		}
 	}
+	// List the writes that each read may have seen, likeliest first:
+	//
+	//  1. the writers that ended before the reader ended, latest first
+	//  2. the initial state, if it has the value
+	//  3. the remaining writers
 	for _, at := range s.reads {
 		version, reader := h.Ops[at].Version, h.TxnOf(at)
 		all := writers[version]
@@ -101,8 +104,8 @@ func newSourceSearch(ctx context.Context, whole *txn.History, l Level) *sourceSe
 	return s
 }
 
-// choose assigns a source to a read and returns a function that undoes the assignment. If reads
-// must be repeatable, the transaction's later reads of that value get the same source.
+// choose assumes that a read saw the write `from`, and returns a function that undoes the assumption. If reads
+// must be repeatable, the transaction's later reads of that value are assumed to have seen the same write.
 func (s *sourceSearch) choose(read int32, from source) (undo func()) {
 	i := s.h.TxnOf(read)
 	ops := s.h.OpsOf(i)[read-int32(s.h.Txns[i].First):]
@@ -118,11 +121,12 @@ func (s *sourceSearch) choose(read int32, from source) (undo func()) {
 	return func() { copy(ops, before) }
 }
 
-// check checks the history with the sources chosen so far.
+// check checks the isolation level, given the writes that reads have been matched to so far. It ignores any
+// read of a repeated value that has not been matched to a write yet.
 func (s *sourceSearch) check() Verdict {
 	s.budget -= len(s.h.Ops) + 32
 	r := newRecord(s.h)
-	r.doubt = ""
+	r.ambiguity = ""
 	return (&Examination{r: r}).checkTracedReads(s.ctx, s.level, boundedSearch)
 }
 
@@ -178,8 +182,9 @@ func (s *sourceSearch) solve(reads []int32) (Verdict, *sourceProof) {
 	return Verdict{Status: checker.Invalid}, proof
 }
 
-// The method `proves` reports whether p still proves a violation, given the sources that are currently chosen
-// for the other reads. It checks the history again for every case in p.
+// The method `proves` reports whether p still proves a violation. The search builds p while it assumes that
+// certain reads saw certain writes, and calls `proves` after it has dropped one of these assumptions. `proves`
+// checks the history again for every combination of writes that p covers.
 func (s *sourceSearch) proves(p *sourceProof) bool {
 	if p == nil {
 		return !s.isStopped() && s.check().Status == checker.Invalid
@@ -195,8 +200,9 @@ func (s *sourceSearch) proves(p *sourceProof) bool {
 	return true
 }
 
-// sourcesShown limits how many sources of a read get their own case in an explanation.
-const sourcesShown = 3
+// If a read may have seen any of several writes, an explanation goes through those writes one by one.
+// writersShownMax is how many of them it describes; the rest are only counted.
+const writersShownMax = 3
 
 // sourceCase is one case in the explanation of a violation: "if this read saw this writer's value, then the
 // following violation results". The field `read` is an index in History.Ops, and `writer` is a transaction.
@@ -205,10 +211,11 @@ type sourceCase struct {
 	then         Refutation
 }
 
-// explain converts the proof p to a refutation for display. Each case says "suppose that p.read saw this
-// write". Only the likeliest cases are included, at most `shown` of them.
+// explain turns the search's result p into a refutation that a person can follow. For each write that p.read
+// may have seen, the refutation shows the violation that would result. It covers only the first `shown` of the
+// writes in s.sources, where the most recent write before the read comes first.
 //
-// If a case splits again on a second read, only its likeliest branch is included.
+// If such a violation in turn depends on what a second read saw, only the first write for that read is covered.
 func (s *sourceSearch) explain(p *sourceProof, shown int) Refutation {
 	if p == nil {
 		h := *s.h

@@ -9,11 +9,14 @@ import (
 
 // This file shortens cycles and paths before their transactions are blamed for a violation.
 //
-// The graph links only neighbours in session order and real time. So a very stale read can close a cycle of a
-// million transactions, although three are enough to show the violation. The shrinker would run out of budget
-// on so many.
+// In the precedence graph, session order and real time link each transaction only to its immediate neighbours.
+// If a read misses a write from a million transactions ago, the cycle may therefore pass through all the
+// transactions in between, although about three are enough to show the violation. Removing the others by trial
+// and error, as shrinkToCore does, would take far too long.
 
-// shortcutCycle is like shortcutPath, for a cycle: the last transaction precedes the first.
+// shortcutCycle shortens a cycle of transactions by skipping ahead wherever session order or real time, as `by`
+// says, already puts one transaction before a later one on the cycle. `cycle` lists each transaction once, and
+// has an implied edge from its last element back to its first.
 func (r *record) shortcutCycle(cycle []int32, by orderConstraint) []int32 {
 	if by == anyOrder || len(cycle) <= smallCoreSize {
 		return cycle
@@ -25,21 +28,28 @@ func (r *record) shortcutCycle(cycle []int32, by orderConstraint) []int32 {
 // shortcutPath shortens a path of transactions, keeping both ends. For example, A, B, C, D becomes A, D if A
 // precedes D directly. `by` says which order counts: session order or real time.
 func (r *record) shortcutPath(path []int32, by orderConstraint) []int32 {
-	// Transactions are numbered in order of completion. In both session order and real time, the committed
-	// transaction number x precedes number y if group(x) == group(y) and x < rank(y).
+	// Transactions are numbered in order of completion, which lets one test serve for both orders: a committed
+	// transaction x precedes y if group(x) == group(y) and x < cutoff(y).
+	//
+	// For session order, each session is a group, and y follows all lower-numbered transactions of its session.
+	// So the cutoff is y itself.
 	group := func(i int32) int32 { return r.h.Txns[i].Session }
-	rank := func(i int32) int32 { return i }
+	cutoff := func(i int32) int32 { return i }
 	if by == byTime {
+		// For real time, all transactions are in one group, and y follows those that had ended when it began.
+		// Txn.Began counts these, so it is the cutoff.
 		group = func(int32) int32 { return 0 }
-		rank = func(i int32) int32 { return r.h.Txns[i].Began }
+		cutoff = func(i int32) int32 { return r.h.Txns[i].Began }
 	}
-	// For each group, list the positions in the path that are worth jumping to, last position first. A higher
-	// rank is easier to jump to, so list an earlier position only if it outranks all later ones. Each list is
-	// thus sorted by rank.
+	// From each transaction, we want to skip to the furthest transaction on the path that it precedes. To find
+	// that one by binary search, list the candidates of each group, going backward from the end of the path.
+	//
+	// A transaction is no candidate if one further along has at least the same cutoff, because whatever
+	// precedes the nearer one also precedes the further one. The cutoffs in each list are therefore increasing.
 	targets := map[int32][]int{}
 	for at, i := range slices.Backward(path) {
 		all := targets[group(i)]
-		if len(all) == 0 || rank(i) > rank(path[all[len(all)-1]]) {
+		if len(all) == 0 || cutoff(i) > cutoff(path[all[len(all)-1]]) {
 			targets[group(i)] = append(all, at)
 		}
 	}
@@ -52,7 +62,7 @@ func (r *record) shortcutPath(path []int32, by orderConstraint) []int32 {
 			continue // it may have ended at any time, and its successor may be the only sign that it took effect
 		}
 		all := targets[group(i)]
-		if n := sort.Search(len(all), func(n int) bool { return rank(path[all[n]]) > i }); n < len(all) {
+		if n := sort.Search(len(all), func(n int) bool { return cutoff(path[all[n]]) > i }); n < len(all) {
 			at = max(at, all[n])
 		}
 	}

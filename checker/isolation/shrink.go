@@ -7,9 +7,10 @@ import (
 	"senkei/checker"
 )
 
-// This file finds the core of a violation: a small set of transactions that violates the level by itself.
-// growSuspects turns the transactions that a check blamed into such a set, and shrinkToCore makes it smaller.
-// Each candidate is checked as a history of its own (see Part).
+// This file finds the core of a violation: a small set of transactions that violates the isolation level by
+// itself. A failed check names some suspect transactions, but these may be too few or too many. So growSuspects
+// first adds transactions until the set violates the level, and shrinkToCore then removes those that are not
+// needed. Each candidate set is checked as a history of its own (see Part).
 
 const (
 	smallCoreSize = 8       // a core of this size is easy to read
@@ -22,9 +23,9 @@ func (r *record) isViolatedBy(ctx context.Context, l Level, txns []int32, p sear
 	return Examine(Part(r.h, txns)).checkLevel(ctx, l, p).Status == checker.Invalid
 }
 
-// growSuspects adds to the transactions in txns until they violate the level l by themselves, without the
-// rest of the history. Each round adds the transactions whose writes the current set has read. If a few
-// rounds are not enough, it gives up and returns all transactions that took effect.
+// growSuspects returns a superset of txns that violates the isolation level l by itself, without the rest of
+// the history. It works in rounds, and each round adds the transactions whose writes the current set has read.
+// If a few rounds are not enough, it gives up and returns all transactions that took effect.
 func (r *record) growSuspects(ctx context.Context, l Level, txns []int32) []int32 {
 	const rounds = 6
 	txns = sortUnique(slices.Clone(txns))

@@ -6,25 +6,22 @@ import (
 	"senkei/history/txn"
 )
 
-// This file holds the last stage of newRecord: it traces each read to the write that it saw. A write is
-// identified by its slot (see record.go). A read that no order of transactions can explain, such as a read of
-// an aborted write, is recorded as a Flaw.
+// This file holds the last stage of newRecord: it traces each read to the version of the key that it saw. A
+// read that no order of transactions can explain, such as a read of an aborted write, is recorded as a Flaw.
 
-// traceReads finds the write (the slot) that each read of a committed transaction saw. It records a flaw for
-// each read that no order of transactions can explain.
-//
-// If a transaction read a key and then wrote it, traceReads records in r.next that the new version directly
-// follows the version that was read. Finally it fills in r.readerIndex, r.hasPredecessor and r.lastKnown.
+// traceReads works out which version of a key each read of a committed transaction saw, and what that reveals
+// about the order of the versions. If a read is impossible in any order of the transactions, as a read of an
+// aborted write is, traceReads adds it to r.flaws.
 func (r *record) traceReads() {
-	r.next = append([]slot(nil), r.shownNext...)
-	broken := r.flawedReads(r.addFlaw)
+	r.next = append([]keyVersion(nil), r.nextInList...)
+	flawed := r.flawedReads(r.addFlaw)
 	reads := 0
 	for _, op := range r.h.Ops {
 		if op.Kind() == txn.Read {
 			reads++
 		}
 	}
-	all := make([]slotRead, 0, reads)
+	all := make([]versionRead, 0, reads)
 	wrote, read, found := newKeyScratch(len(r.h.Keys)), newKeyScratch(len(r.h.Keys)), newKeyScratch(len(r.h.Keys))
 	for i := range r.h.Txns {
 		if r.h.Txns[i].Outcome != txn.Committed {
@@ -37,18 +34,18 @@ func (r *record) traceReads() {
 				*own = op.Version
 				continue
 			}
-			internal, wrong := broken[r.h.Txns[i].First+uint32(n)]
-			if wrong && !internal {
+			missedOwnWrite, wrong := flawed[r.h.Txns[i].First+uint32(n)]
+			if wrong && !missedOwnWrite {
 				continue
 			}
 			if *own != none && !r.h.Lists {
 				if op.Version == *own {
 					continue
 				}
-				internal = true
+				missedOwnWrite = true
 				r.addFlaw(Internal, reader, n, none)
 			}
-			s, ok := r.traceRead(reader, n, op, internal)
+			s, ok := r.traceRead(reader, n, op, missedOwnWrite)
 			first, again := read.of(reader, op.Key()), found.of(reader, op.Key())
 			if before := *again; before != none && before != op.Version+1 {
 				r.addFlaw(Unrepeatable, reader, n, none, r.firstDifference(before-1, op)...)
@@ -60,28 +57,30 @@ func (r *record) traceReads() {
 			if *first == none {
 				*first = s
 			}
-			all = append(all, slotRead{s, reader})
+			all = append(all, versionRead{s, reader})
 		}
+		// If the transaction read a key and then wrote it, the new version directly follows the one that it
+		// read.
 		for _, op := range ops {
 			if op.Kind() == txn.Write {
-				r.linkUpdate(*read.of(reader, op.Key()), r.slotOfWrite(reader, op), reader, op.Version)
+				r.linkUpdate(*read.of(reader, op.Key()), r.versionWrittenBy(reader, op), reader, op.Version)
 			}
 		}
 	}
 	r.indexReaders(all)
-	r.hasPredecessor, r.lastKnown = make([]bool, len(r.writer)), make([]slot, len(r.h.Keys))
+	r.hasPredecessor, r.lastKnown = make([]bool, len(r.writer)), make([]keyVersion, len(r.h.Keys))
 	for _, next := range r.next {
 		if next != none {
 			r.hasPredecessor[next] = true
 		}
 	}
 	for k := range r.lastKnown {
-		r.lastKnown[k] = r.chainEnd(slot(k))
+		r.lastKnown[k] = r.endOfRun(keyVersion(k))
 	}
 }
 
-// chainEnd follows the links in r.next from slot s, and returns the last slot that it reaches.
-func (r *record) chainEnd(s slot) slot {
+// endOfRun follows the links in r.next from version s, and returns the last version that it reaches.
+func (r *record) endOfRun(s keyVersion) keyVersion {
 	for r.next[s] != none {
 		s = r.next[s]
 	}
@@ -91,60 +90,68 @@ func (r *record) chainEnd(s slot) slot {
 // withoutAtomicUpdates returns a copy of r for the levels below snapshot isolation. At those levels, a
 // read-modify-write is not atomic: another write may fall between a transaction's read and its write.
 //
-// So the copy takes the order of writes only from list reads (shownNext) when it computes lastKnown. All
-// other fields are the same as in r.
+// The copy differs only in lastKnown, which holds each key's last version with a known place in the write
+// order. In r, a read-modify-write can establish that place. In the copy, only a read of a list can.
 func (r *record) withoutAtomicUpdates() *record {
 	with := *r
-	with.lastKnown = make([]slot, len(r.lastKnown))
+	with.lastKnown = make([]keyVersion, len(r.lastKnown))
 	for k := range with.lastKnown {
-		end := slot(k)
-		for r.shownNext[end] != none {
-			end = r.shownNext[end]
+		end := keyVersion(k)
+		for r.nextInList[end] != none {
+			end = r.nextInList[end]
 		}
 		with.lastKnown[k] = end
 	}
 	return &with
 }
 
-// firstDifference compares two reads of one list, and returns the first element that only the longer read
-// has. For [1] and [1, 2, 3], it returns a slice with just the version of 2. It returns nil for registers.
+// firstDifference compares two reads of one list, and returns the first element that only the longer read has.
+// For example, for [1] and [1, 2, 3] that is the element 2. The result is a slice that holds just the element's
+// index in History.Versions. For registers, the result is nil.
 //
-// The reads have `length` and op.Version elements. These two numbers must differ.
+// The first read returned `length` elements. The second read is op, and must have a different length.
 func (r *record) firstDifference(length int32, op txn.Op) []int32 {
 	if !r.h.Lists {
 		return nil
 	}
+	// For a read of a list, op.Version is the number of elements that the read returned.
 	return []int32{r.h.Orders[op.Key()][min(length, op.Version)]}
 }
 
-// linkUpdate records a read-modify-write by the transaction `writer`. `before` is the slot that it read.
-// `after` and `version` identify its write.
+// linkUpdate records that the transaction `writer` read the version `before` of a key, and then wrote the
+// version `after`. `value` is the value that it wrote, as an index in History.Versions.
 //
-// Normally this sets r.next[before] = after. If another transaction already overwrote the same slot,
-// linkUpdate records a lost update instead. It ignores a write that a read of the list has already placed.
-func (r *record) linkUpdate(before, after slot, writer, version int32) {
+// Normally this means that `after` directly follows `before`, so linkUpdate sets r.next[before]. But if another
+// transaction has also read and overwritten `before`, linkUpdate records a lost update instead.
+func (r *record) linkUpdate(before, after keyVersion, writer, value int32) {
 	switch {
-	case before == none, after == none, before == after, r.isShown(after):
-		// Nothing to link: the slots are missing or equal, or a read of the list has already placed the
-		// write.
+	case before == none, after == none, before == after:
+		// There are not two distinct versions to put in order. For example, the transaction may have written
+		// the key without reading it.
+	case r.isOrderedByReads(after):
+		// The write is an append to a list, and a read of that list already shows where it belongs.
 	case r.next[before] == none:
 		r.next[before] = after
-	case r.next[before] != after && !r.isShown(r.next[before]):
+	case r.next[before] != after && !r.isOrderedByReads(r.next[before]):
 		other := r.writer[r.next[before]]
-		r.addFlaw(LostUpdate, writer, none, other, r.h.Ops[r.findOp(other, txn.Write, r.key[before], none)].Version,
-			version)
+		otherWrite := r.findOp(other, txn.Write, r.key[before], none)
+		r.addFlaw(LostUpdate, writer, none, other, r.h.Ops[otherWrite].Version, value)
 	}
 }
 
-// isShown reports whether list reads reveal the position of slot s.
-func (r *record) isShown(s slot) bool { return r.h.Lists && s != none && int(s) < r.knownSlots }
+// isOrderedByReads reports whether s is a version of a list whose place in the write order is known, because it
+// is the initial state or because some read returned its elements.
+func (r *record) isOrderedByReads(s keyVersion) bool {
+	return r.h.Lists && s != none && int(s) < r.firstUnordered
+}
 
-// flawedReads returns the reads in History.Flaws. Each key is an index in History.Ops. The value is true for
-// an Internal flaw (the read missed its own transaction's writes), and false for any other flaw.
+// flawedReads returns a map with an entry for each faulty read in History.Flaws, under the read's index in
+// History.Ops. The entry is true if the read missed its own transaction's writes, and false if it is faulty in
+// another way.
 //
-// It also calls `report` for each flaw, unless `report` is nil.
+// flawedReads also calls `report` for each faulty read, unless `report` is nil.
 func (r *record) flawedReads(report func(a Anomaly, i int32, op int, other int32, versions ...int32)) map[uint32]bool {
-	broken := make(map[uint32]bool, len(r.h.Flaws))
+	missesOwnWrite := make(map[uint32]bool, len(r.h.Flaws))
 	for _, f := range r.h.Flaws {
 		i := r.h.TxnOf(f.Op)
 		kind := Internal
@@ -154,7 +161,7 @@ func (r *record) flawedReads(report func(a Anomaly, i int32, op int, other int32
 		case txn.Incompatible:
 			kind = Incompatible
 		}
-		broken[uint32(f.Op)] = kind == Internal
+		missesOwnWrite[uint32(f.Op)] = kind == Internal
 		other := int32(none)
 		if f.Other >= 0 {
 			other = r.h.TxnOf(f.Other)
@@ -164,18 +171,18 @@ func (r *record) flawedReads(report func(a Anomaly, i int32, op int, other int32
 			report(kind, i, int(uint32(f.Op)-r.h.Txns[i].First), other, versions...)
 		}
 	}
-	return broken
+	return missesOwnWrite
 }
 
-// traceRead returns the slot of the write that op saw. op is a read, and is operation n of the transaction
-// `reader`. traceRead returns false in two cases:
+// traceRead returns the version of the key that op saw. op is a read, and is operation n of the transaction
+// `reader`. The caller sets missedOwnWrite if the read has already been reported for missing its transaction's
+// own write.
 //
-//   - The read saw something that it must not see, such as an aborted write. traceRead records a flaw.
-//   - Several transactions wrote the value, so the write is ambiguous. traceRead sets r.doubt.
+// traceRead returns false in two cases:
 //
-// Set `internal` if the read already has the flaw Internal. For example, a transaction writes 1, writes 2 and
-// reads 1. The flag stops traceRead from also reporting that read as Future.
-func (r *record) traceRead(reader int32, n int, op txn.Op, internal bool) (slot, bool) {
+//   - The read saw something that it must not see, such as an aborted write. traceRead adds this to r.flaws.
+//   - Several transactions wrote the value, so the writer is unknown. traceRead sets r.ambiguity.
+func (r *record) traceRead(reader int32, n int, op txn.Op, missedOwnWrite bool) (keyVersion, bool) {
 	v := op.Version
 	if r.h.Lists {
 		if v == 0 {
@@ -195,7 +202,9 @@ func (r *record) traceRead(reader int32, n int, op txn.Op, internal bool) (slot,
 	case w == txn.Several:
 		r.noteAmbiguous(v)
 	case w == reader:
-		written := internal && slices.Contains(r.h.OpsOf(reader)[:n], txn.OpOf(txn.Write, op.Key(), v))
+		// A transaction that writes 1, writes 2 and then reads 1 has already been reported for missing its own
+		// write. It did write 1 earlier, so do not also report that it read from the future.
+		written := missedOwnWrite && slices.Contains(r.h.OpsOf(reader)[:n], txn.OpOf(txn.Write, op.Key(), v))
 		if !written {
 			r.addFlaw(Future, reader, n, none, v)
 		}
@@ -204,15 +213,15 @@ func (r *record) traceRead(reader int32, n int, op txn.Op, internal bool) (slot,
 	case r.intermediate[v]:
 		r.addFlaw(Intermediate, reader, n, w, v)
 	default:
-		return r.slots[v], true
+		return r.versionOfValue[v], true
 	}
 	return none, false
 }
 
-func (r *record) indexReaders(all []slotRead) {
-	e := newAdjacency(len(r.writer), func(add func(slot, reader int32)) {
+func (r *record) indexReaders(all []versionRead) {
+	e := newAdjacency(len(r.writer), func(add func(version, reader int32)) {
 		for _, s := range all {
-			add(s.slot, s.reader)
+			add(s.version, s.reader)
 		}
 	})
 	r.offsets, r.readers = e.offsets, e.neighbours

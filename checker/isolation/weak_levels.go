@@ -79,12 +79,14 @@ func (r *record) findWeakOrder(ctx context.Context, l Level) (order, cycle []int
 	return nil, append(cycle, r.orderingWitnesses(l, &into, used...)...), false
 }
 
-// orderingWitnesses returns the transactions that justify the orderings. For an ordering p, that is p.reader.
-// For causal consistency, it is the whole causal path from p.before to p.reader. `into` lists the direct
-// causal predecessors of each transaction.
+// orderingWitnesses returns the extra transactions that are needed to show why some writers must precede
+// others. Each element of `orderings` is one such constraint, and stems from a read, so the reading transaction
+// is needed. `into` lists the direct causal predecessors of each transaction.
 func (r *record) orderingWitnesses(l Level, into *adjacency, orderings ...ordering) (txns []int32) {
 	const pathsMax = 16 // each path may take a traversal of the whole history
 	for n, p := range orderings {
+		// For causal consistency, we must also show why the reader had to see the earlier writer. That takes
+		// the whole causal path between the two.
 		if l == Causal && n < pathsMax {
 			txns = append(txns, r.causalPath(into, p.before, p.reader)...)
 		} else {
@@ -124,7 +126,7 @@ func (r *record) addAppendEdges(before func(a, b int32)) {
 		if last[k] != none && writer != none && last[k] != writer {
 			before(last[k], writer)
 		}
-		if s < r.knownSlots {
+		if s < r.firstUnordered {
 			last[k] = writer
 		}
 	}
@@ -144,11 +146,11 @@ func (r *record) addSessionEdges(before func(a, b int32)) {
 	}
 }
 
-// slotsRead yields the version (slot) that each register read of transaction i saw, in program order. It
+// versionsRead yields the versions that transaction i read, in program order. The keys must be registers. It
 // skips reads of the transaction's own writes, and reads that cannot be traced to one writer. If the
 // transaction did not commit, it yields nothing.
-func (r *record) slotsRead(i int32) func(yield func(s slot) bool) {
-	return func(yield func(s slot) bool) {
+func (r *record) versionsRead(i int32) func(yield func(s keyVersion) bool) {
+	return func(yield func(s keyVersion) bool) {
 		if r.h.Txns[i].Outcome != txn.Committed {
 			return
 		}
@@ -161,7 +163,7 @@ func (r *record) slotsRead(i int32) func(yield func(s slot) bool) {
 				if w := r.h.Versions[op.Version].Writer; w < 0 || w == i {
 					continue
 				}
-				s = r.slots[op.Version]
+				s = r.versionOfValue[op.Version]
 			}
 			if !yield(s) {
 				return
@@ -170,8 +172,9 @@ func (r *record) slotsRead(i int32) func(yield func(s slot) bool) {
 	}
 }
 
-// seenWriters holds the transactions that the current reader has read from, indexed by every key that they
-// wrote.
+// seenWriters answers a question about the transaction whose reads are being checked: of the transactions that
+// it has read from, which ones wrote a given key? For example, if it read y from T1, and T1 also wrote x, then
+// T1 is listed under both x and y.
 type seenWriters struct {
 	r     *record
 	first keyScratch // by key: the index in `all` of its linked list's head
@@ -214,10 +217,18 @@ func (s *seenWriters) orderBefore(orderings []ordering, i, key, source int32) []
 	return orderings
 }
 
-// readCommittedOrderings returns the orderings that ReadCommitted requires.
+// readCommittedOrderings returns the constraints "this writer must precede that one" that ReadCommitted
+// imposes.
 //
-// A transaction's reads must not go back in time. Say that A writes x and y, and B writes x. A reader gets y
-// from A, and then x from B. B's x cannot be older than A's, so A precedes B.
+// At this level, once a transaction has seen one write of T1, its later reads must not return anything older
+// than T1's other writes. For example:
+//
+//	T1: write x = 1, write y = 1
+//	T2: write x = 2
+//	T3: read y = 1, then read x = 2
+//
+// By its first read, T3 has seen T1. So the x = 2 that it reads next must be newer than T1's x = 1, which means
+// that T1 precedes T2.
 func (r *record) readCommittedOrderings(ctx context.Context) (orderings []ordering) {
 	writers := newSeenWriters(r)
 	for n := range r.h.Txns {
@@ -226,7 +237,7 @@ func (r *record) readCommittedOrderings(ctx context.Context) (orderings []orderi
 		}
 		i, last := int32(n), int32(none)
 		writers.all = writers.all[:0]
-		for s := range r.slotsRead(i) {
+		for s := range r.versionsRead(i) {
 			source := r.writer[s]
 			orderings = writers.orderBefore(orderings, i, r.key[s], source)
 			if source != last {
@@ -250,13 +261,13 @@ func (r *record) readAtomicOrderings(ctx context.Context) (orderings []ordering)
 		}
 		i, last := int32(n), int32(none)
 		writers.all = writers.all[:0]
-		for s := range r.slotsRead(i) {
+		for s := range r.versionsRead(i) {
 			if source := r.writer[s]; source != last {
 				writers.add(i, source)
 				last = source
 			}
 		}
-		for s := range r.slotsRead(i) {
+		for s := range r.versionsRead(i) {
 			source := r.writer[s]
 			orderings = writers.orderBefore(orderings, i, r.key[s], source)
 			if past, ok := own[place{t.Session, r.key[s]}]; ok && past != source {

@@ -13,12 +13,16 @@ import (
 // Take care when adding a rule that prunes the search. If the rule skipped the only legal order, the verifier
 // would accept a false claim.
 
-// triedBytesMax limits the memory that the `refute` function uses to remember which partial orders it has
-// tried. To estimate that memory, it assumes that each state of the model takes stateBytes bytes.
-var triedBytesMax, stateBytes = 256 << 20, 200
+var (
+	// triedBytesMax limits the memory that the `refute` function uses to remember the sequences of operations
+	// that it has already tried.
+	triedBytesMax = 256 << 20
+	// stateBytes is the assumed size of one state of the model, for estimating that memory.
+	stateBytes = 200
+)
 
-// pollInterval is how many configurations the search tries between two checks of its context. A core that
-// needs fewer configurations is verified even if the context has already ended.
+// pollInterval is how many steps the brute-force search for a legal order takes between two checks of its
+// context. A search that needs fewer steps therefore finishes even if the context has already ended.
 const pollInterval = 64
 
 // config is a configuration of the search: the beginning of an order. The field `done` is a bit set of the

@@ -7,47 +7,49 @@ import (
 	"senkei/history"
 )
 
-// Removable returns a predicate that reports whether a proof may leave out an operation. `core` holds the
-// operations that the proof keeps, sorted by Invoke. `model` is the model's ID.
+// Removable returns a predicate that reports whether the proof of a violation may leave out an operation.
+// `core` holds the operations that the proof keeps, sorted by Invoke. `model` is the model's ID.
 //
-// A legal order stays legal when all removable operations are deleted. So if the rest has no legal order, the
-// whole history has none either. (An operation of unknown outcome might behave differently after the
-// deletions. That is harmless, because it need not take effect at all.)
-//
-// An operation that never changes the state is always removable. The other rules depend on the model.
-//
-// Cell (an object with a single value): a write of v is removable if the core never observes v. It is also
-// removable if it was overwritten before the core's first read of v (see lastRenewal). Revisions still
-// increase without the write. A delete is never removable, because deleting an absent value may return any
-// revision.
-//
-// Set or list: adding x is removable if no read in the core returned x. The add then came after all those
-// reads.
-//
-// Queue or stack: inserting or taking x is removable if the core never mentions x. The other elements keep
-// their order. A dequeue of unknown outcome is never removable, because it could have taken any element.
-//
-// Store: a transaction is removable if the core reads nothing that it wrote or appended. The exception is a
-// write of a whole list, because a later append may need that list.
-//
-// An append to a string creates a value that no operation mentions. So if the core appends to a string, it
-// counts as observing every value. The same goes for a core that writes a list.
+// The proof shows that `core` has no legal order. That carries over to the whole history only if the operations
+// that were left out could not have helped. So an operation is removable only if deleting it from a legal order
+// is sure to leave a legal order. In short, the operation must either change nothing, or change only values
+// that `core` cannot have observed.
 func Removable(model string, core []history.Op) func(history.Op) bool {
 	observesAll := false
-	// For each value v that the core observes, since[v] is a cutoff time. The core cannot have seen a write
-	// of v that ended at or before the cutoff.
+	// since[v] is set for each value v that an operation in `core` observes. A write of v that ended at or
+	// before the time since[v] was overwritten before any of those operations began, so none of them can have
+	// seen it.
 	since := map[history.Value]int{}
 	for _, r := range core {
 		sees, _, known := effectOf(model, r)
+		// An append to a string creates a value that no operation mentions, so we cannot tell which earlier
+		// writes it depends on. Play safe, and count it as observing every value. Do the same for a transaction
+		// that writes a whole list.
 		appendsToString := r.In.F == history.Append && model == "key-value"
 		writesList := r.In.F == history.Txn && !known
 		observesAll = observesAll || appendsToString || writesList
 		for _, v := range sees {
 			if _, later := since[v]; !later {
-				since[v] = lastRenewal(model, core, v, r.Invoke)
+				since[v] = lastOverwriteStart(model, core, v, r.Invoke)
 			}
 		}
 	}
+	// Here is why the test below is safe for each kind of model. (In all of them, deleting operations may
+	// change what an operation of unknown outcome would do. That is harmless, because such an operation can be
+	// left out of the order altogether.)
+	//
+	// Register or other single value: a write of v can go if the core never observes v, or if v was overwritten
+	// before the core first observes it. If the model numbers its revisions, the remaining writes still have
+	// increasing numbers. A delete can never go, because deleting an absent value may return any revision.
+	//
+	// Set or list: an add of x can go if no read in the core returned x. A read after the add would have
+	// returned x, so the add came after all those reads, and did not affect them.
+	//
+	// Queue or stack: inserting or taking x can go if the core never mentions x, because the other elements
+	// keep their order. A dequeue of unknown outcome can never go, because it could have taken any element.
+	//
+	// Store: a transaction can go if the core reads nothing that it wrote or appended. The exception is a write
+	// of a whole list, because a later append may need that list.
 	return func(op history.Op) bool {
 		_, changes, known := effectOf(model, op)
 		return known && !slices.ContainsFunc(changes, func(v history.Value) bool {
@@ -58,31 +60,36 @@ func Removable(model string, core []history.Op) func(history.Op) bool {
 	}
 }
 
-// lastRenewal returns a cutoff time for a read of v that begins at `position`. The read cannot see a write of
-// v that ended before the cutoff.
+// lastOverwriteStart helps to rule out old writes as the source of a read. The read began at `position` and
+// returned v. It cannot have seen a write of v that ended before the time that lastOverwriteStart returns.
 //
-// The cutoff is the start of the last write in `core` that completed before the read. A read of another value
-// counts like a write. The result is -1 if there is neither, or if the model is not a cell (see isCell).
+// That time is the start of the latest operation in `core` that completed before the read, and that proves
+// earlier writes of v to be gone. Such an operation is either a write, or a read that returned another value:
 //
 //	write v   |--|
 //	write 2         |--|
 //	read = v                   |--|
 //	                ^ result   ^ position
-func lastRenewal(model string, core []history.Op, v history.Value, position int) int {
+//
+// The result is -1 if there is no such operation. It is also -1 for a model such as a set, in which a write
+// does not replace the earlier ones.
+func lastOverwriteStart(model string, core []history.Op, v history.Value, position int) int {
 	for _, op := range slices.Backward(core) {
 		isRefused := op.In.F == history.CAS && !op.Out.Swapped
 		foundV := (op.In.F == history.Read || isRefused) && op.Out.Value == v
-		if isCell[model] && op.Complete < position && !foundV {
+		if holdsSingleValue[model] && op.Complete < position && !foundV {
 			return op.Invoke
 		}
 	}
 	return -1
 }
 
-// isCell has an entry for each model that has removal rules, keyed by the model's ID. The entry is true if the model is
-// a cell, that is, an object that holds a single value which each write replaces. A model may be added here only if the
-// arguments in the comment on Removable hold for it.
-var isCell = map[string]bool{
+// holdsSingleValue maps a model's ID to whether the model is like a register: an object with one value, which
+// each write replaces.
+//
+// Having an entry at all, true or false, also allows proofs for that model to leave out operations. So before
+// you add a model, make sure that the reasoning inside the function Removable holds for it.
+var holdsSingleValue = map[string]bool{
 	"register": true, "key-value": true, "versioned-register": true, "store": false, "counter": false,
 	"set": false, "list": false, "fifo-queue": false, "unordered-queue": false, "log": false,
 	"priority-queue": false, "stack": false,
@@ -91,10 +98,12 @@ var isCell = map[string]bool{
 // effectOf describes what op does in the model with the given ID:
 //
 //   - `sees` holds the values that op observes.
-//   - `changes` holds the values that op may write or take. It is empty if op never changes the state.
-//   - `known` is false if op may have effects that `changes` does not list. Such an op is never removable.
+//   - `changes` holds the values that op may write, add to a collection or remove from one. It is empty if op
+//     never changes the state.
+//   - `known` is false if op may have effects that `changes` does not list. A proof must not leave out such an
+//     op.
 func effectOf(model string, op history.Op) (sees, changes []history.Value, known bool) {
-	_, hasRules := isCell[model]
+	_, hasRules := holdsSingleValue[model]
 	succeeded := op.Outcome == history.OK
 	refused := succeeded && !op.Out.Swapped // meaningful for a compare-and-set only
 	input := op.In.Value

@@ -21,8 +21,9 @@ type Model[S comparable] interface {
 	Step(s S, op history.Op) (next S, ok bool)
 }
 
-// ErrTooLarge reports that a core has too many orders to try. The certificate is neither confirmed
-// nor refuted.
+// ErrTooLarge reports that the verifier gave up. A certificate proves a violation by naming operations that
+// cannot be put in any legal order, and there were too many ways to order them to try them all. The certificate
+// is neither confirmed nor refuted.
 var ErrTooLarge = errors.New("its core has too many orders to try them all")
 
 // Certificate returns nil if c proves its claims about h. The model m must support every operation of h.
@@ -129,13 +130,13 @@ func checkViolation[S comparable](
 ) error {
 	var core []history.Op
 	for _, op := range steps {
-		if restrictToCut(m.ID(), &op, v) {
+		if narrowToProof(m.ID(), &op, v) {
 			core = append(core, op)
 		}
 	}
 	first := len(core)
 	for _, op := range ops {
-		if n := len(core) - first; n < len(v.Core) && v.Core[n] == op.ID && restrictToCut(m.ID(), &op, v) {
+		if n := len(core) - first; n < len(v.Core) && v.Core[n] == op.ID && narrowToProof(m.ID(), &op, v) {
 			core = append(core, op)
 		}
 	}
@@ -145,35 +146,35 @@ func checkViolation[S comparable](
 	}
 	removable := Removable(m.ID(), core)
 	for _, op := range ops {
-		if _, stays := slices.BinarySearch(v.Core, op.ID); !stays && restrictToCut(m.ID(), &op, v) && !removable(op) {
+		if _, stays := slices.BinarySearch(v.Core, op.ID); !stays && narrowToProof(m.ID(), &op, v) && !removable(op) {
 			return fmt.Errorf("operation %d, %s, is missing in its core", op.ID, op)
 		}
 	}
 	return refute(ctx, m, model.Apart(core))
 }
 
-// restrictToCut rewrites op in place, so that it shows only what was known at position v.Cut in the history.
-// For example, an operation that succeeded only after the cut gets an unknown outcome.
-//
-// If the model is in divisibleModels, restrictToCut also strips op of all keys or elements other than those
-// in v.Parts.
-//
-// It returns false if op can be ignored, because it had not begun by the cut, touches nothing in v.Parts, or
-// failed. A failed operation has no effect, so it is ignored even if it failed after the cut.
-func restrictToCut(model string, op *history.Op, v certificate.Violation) (may bool) {
-	*op, may = op.KnownAt(v.Cut)
-	if may && divisibleModels[model] {
-		*op, may = op.Within(v.Parts)
+// narrowToProof rewrites op in place, so that it holds only the information that the proof v considers. It
+// returns false if nothing of op is left, in which case the proof ignores op.
+func narrowToProof(model string, op *history.Op, v certificate.Violation) (relevant bool) {
+	// The proof considers the history only up to position v.Cut. An operation that began later is ignored, and
+	// one that succeeded later gets an unknown outcome. A failed operation has no effect, so it is ignored even
+	// if it failed after v.Cut.
+	*op, relevant = op.KnownAt(v.Cut)
+	// The proof may also be limited to the keys or elements in v.Parts. If so, strip all others from op.
+	if relevant && divisibleModels[model] {
+		*op, relevant = op.Within(v.Parts)
 	}
-	return may
+	return relevant
 }
 
-// divisibleModels holds the IDs of the models whose objects can be divided into parts, such as the keys of a
-// store or the elements of a set.
+// divisibleModels holds the IDs of the models whose objects consist of independent parts, such as the keys of a
+// store or the elements of a set. For these models, the proof of a violation may ignore some of the parts.
 //
-// A proof may ignore some parts: erase key x from every operation, and a legal order stays legal. Erasing x
-// might let an operation of unknown outcome succeed. That is harmless, because the operation need not take
-// effect.
+// That is safe because a legal order stays legal if we erase one part, say key x, from every operation. So if
+// there is no legal order without x, there was none with x either.
+//
+// An operation of unknown outcome needs care: it may have had no effect because of x, and would have one once x
+// is erased. But such an operation is optional, so it can simply be left out of the order.
 var divisibleModels = map[string]bool{
 	"store": true, "set": true, "list": true, "fifo-queue": true, "unordered-queue": true, "priority-queue": true,
 	"stack": true,

@@ -95,15 +95,9 @@ func (v *verifier) hasCommitted(i int32) bool {
 	return outcome == txn.Committed
 }
 
-// checkCycle checks that each step holds, and that the steps lead from a transaction back to itself.
-//
-// At levels such as snapshot isolation, a cycle with two ReadWrite steps in a row is not a valid proof. Say
-// that A missed B's write, and B missed C's write. That suggests the order A, B, C. Yet C may have run before
-// A:
-//
-//	A             |--|
-//	B   |----------------|
-//	C      |--|
+// checkCycle checks that each step holds, and that the steps lead from a transaction back to itself. At the
+// snapshot isolation levels, it rejects a cycle with two ReadWrite steps in a row, because those levels allow
+// such cycles.
 func (v *verifier) checkCycle(steps []certificate.Step) error {
 	before := steps[len(steps)-1]
 	_, last, _ := v.checkStep(before)
@@ -114,6 +108,9 @@ func (v *verifier) checkCycle(steps []certificate.Step) error {
 				n+1, s.Kind, s.From, s.To)
 		}
 		precedesBeginning := to == Beginning && len(steps) == 1 // impossible, so one step is proof enough
+		// A ReadWrite step from A to B says that A missed a write of B. With snapshots, that only means that A
+		// started before B committed. A second such step, from B to C, means that B started before C committed.
+		// B may have run for a long time, so the two steps together say nothing about the order of A and C.
 		adjacentReadWrites := v.eventsPerTxn == 2 && s.Kind == certificate.ReadWrite && before.Kind == s.Kind
 		connects := from == last && !adjacentReadWrites
 		if !precedesBeginning && !connects {
@@ -127,15 +124,18 @@ func (v *verifier) checkCycle(steps []certificate.Step) error {
 // Beginning is the index of an imaginary transaction that precedes all others and wrote the initial values.
 const Beginning = -1
 
-// Steps returns a function that validates one edge (step) of a dependency cycle in h, at the given isolation
-// level. The isolation package uses it to build certificates.
+// Steps gives access to the verifier's rules for a single edge (step) of a dependency cycle, so that package
+// isolation can build certificates that the verifier will accept.
 //
-// The function reports whether the history implies the edge, and returns its two transactions in order. The
-// map argument adds assumptions: a positive entry for {A, B} means that A precedes B.
-func Steps(h *txn.History, level string, first map[[2]int32]int) func(certificate.Step) (from, to int32, ok bool) {
+// It returns a function that reports whether a step follows from the history h at the given isolation level. If
+// the step does follow, the function also returns the transactions that the step leads from and to.
+//
+// `assumed` holds orders that a step may take for granted. If assumed[{A, B}] is positive, transaction A
+// precedes transaction B.
+func Steps(h *txn.History, level string, assumed map[[2]int32]int) func(certificate.Step) (from, to int32, ok bool) {
 	v := newVerifier(context.Background(), h, levelOf(h, level))
 	v.indexReads()
-	v.assumed = first
+	v.assumed = assumed
 	return v.checkStep
 }
 
@@ -192,7 +192,7 @@ func (v *verifier) checkDependency(s certificate.Step) (from, to int32, ok bool)
 	case s.Kind == certificate.ReadWrite && v.visibility == seesSnapshot && v.Lists:
 		ok = int(f.Version) <= v.listIndex(t)
 	case s.Kind == certificate.ReadWrite && v.visibility == seesSnapshot:
-		ok = f.Version == txn.Nothing || v.isAssumed(v.Versions[f.Version].Writer, to) || v.replaces(to, f)
+		ok = f.Version == txn.Nothing || v.isAssumed(v.Versions[f.Version].Writer, to) || v.overwrote(to, f)
 	case s.Kind == certificate.Known && v.visibility < seesSnapshot && !v.Lists:
 		reader := to
 		to = Beginning
@@ -204,7 +204,7 @@ func (v *verifier) checkDependency(s certificate.Step) (from, to int32, ok bool)
 			return from, to, false
 		}
 		n := int(uint32(s.To) - v.Txns[reader].First)
-		ok = v.observesAny(reader, n, 0, func(other int32) bool { return other == from })
+		ok = v.mustSeeMatch(reader, n, 0, func(other int32) bool { return other == from })
 	}
 	return from, to, ok
 }
@@ -212,12 +212,12 @@ func (v *verifier) checkDependency(s certificate.Step) (from, to int32, ok bool)
 // isAssumed reports whether the current case assumes that transaction a precedes transaction b.
 func (v *verifier) isAssumed(a, b int32) bool { return v.assumed[[2]int32{a, b}] > 0 }
 
-// The `replaces` method reports whether T = v.Txns[i] certainly overwrote the version that `read` returned.
-// The caller must have checked that T writes the same key.
+// overwrote reports whether transaction i certainly overwrote the value that `read` returned. The caller must
+// have checked that transaction i writes the same key.
 //
-// Say that only one other transaction wrote x = 1. If T both read x = 1 and wrote x, then T's write came
-// after that version.
-func (v *verifier) replaces(i int32, read txn.Op) bool {
+// For example, say that `read` returned x = 1, and that exactly one transaction, other than i, wrote that
+// value. If transaction i also read x = 1, then its own write of x must have come after the write of 1.
+func (v *verifier) overwrote(i int32, read txn.Op) bool {
 	writer := v.Versions[read.Version].Writer
 	return writer >= 0 && writer != i && slices.Contains(v.OpsOf(i), read)
 }
@@ -237,8 +237,9 @@ func (v *verifier) isCertain(i int32, op txn.Op) bool {
 	return v.Versions[op.Version].Writer == i || v.listIndex(op) == len(v.Orders[op.Key()])
 }
 
-// listIndex returns the index of the element that w appended, as the reads show it. An element that no read
-// shows goes at the end: if the longest read is [a, b], its index is 2.
+// listIndex returns the index in the list of the element that w appended. If no read returned that element, it
+// must come after all the elements that were read. For example, if the longest read is [a, b] and w appended c,
+// the result is 2.
 func (v *verifier) listIndex(w txn.Op) int {
 	if at := v.position[w.Version]; at > 0 {
 		return at - 1

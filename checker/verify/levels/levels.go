@@ -56,12 +56,15 @@ type verifier struct {
 	ctx         context.Context
 	startedAt   []int32          // by transaction: the position of its start in the order, from 1, or 0
 	sessionPrev []int32          // by transaction: the last unaborted one before it in its session, or -1
-	visited     []int32          // by transaction: the last call of observesAny that visited it
-	calls       int32            // counts the calls of observesAny
+	visited     []int32          // by transaction: the last call of mustSeeMatch that visited it
+	calls       int32            // counts the calls of mustSeeMatch
 	assumed     map[[2]int32]int // the orders of transaction pairs that the current case assumes
 
-	// indexReads fills in these fields. They are needed only to check the proof of a violation.
-	position []int  // by version (here a list element): its place in the list from 1, or 0 if never read
+	// The remaining fields are needed only to check the proof of a violation. indexReads fills them in.
+
+	// position[e] is the place of the element Versions[e] in its list, counting from 1. It is 0 if no read
+	// returned the element.
+	position []int
 	observed []bool // by transaction: a read shows one of its writes
 }
 
@@ -80,7 +83,8 @@ func CertificateContext(ctx context.Context, h *txn.History, c certificate.Trans
 
 var errOtherHistory = errors.New("it is of another history")
 
-// Digest is the first half of [CertificateContext]. It verifies that c was made for the history h.
+// Digest verifies that the certificate c was made for the history h, by comparing the hash that c records with
+// the hash of h. It does not check the proofs in c; [Claims] does that.
 func Digest(h *txn.History, c certificate.Transactions) error {
 	h, err := h.WithInitial(c.Initial)
 	if err != nil || c.History != certificate.DigestTransactions(h) {
@@ -110,8 +114,9 @@ func Claims(ctx context.Context, h *txn.History, c certificate.Transactions) err
 
 // levelOf returns the guarantees of the named level.
 //
-// For registers, "read-committed" also requires a transaction to see the writers that it has already read
-// from. For lists, it means only Adya's "pl-2": reads return committed data.
+// The meaning of "read-committed" depends on the history. For lists, it is Adya's "pl-2": reads return
+// committed data. For registers, it also forbids reads to go back in time. For example, if T1 wrote both x and
+// y, a transaction that has read T1's y must not then read an x that is older than T1's.
 func levelOf(h *txn.History, name string) level {
 	if h.Lists && name == "read-committed" {
 		name = "pl-2"

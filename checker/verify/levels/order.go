@@ -24,12 +24,13 @@ type replay struct {
 	current   []int32 // by key: a register's version, or a list's length
 	writtenAt []int32 // by key: when it was last written
 	own       []write // by key: the latest write by any started transaction, committed or not
-	// replacedAt holds the time at which each version was overwritten. It is maintained only at levels weaker
-	// than snapshot isolation. An entry goes through these values:
+	// replacedAt is used to detect stale reads at the levels weaker than snapshot isolation. For each version,
+	// it holds one of these:
 	//
-	//   - 0 until the version is committed. A transaction's intermediate writes stay at 0.
-	//   - The constant `newest`, once the version is committed. List elements stay at this value.
-	//   - The time of the commit that overwrote the version.
+	//   - 0, if the version has not been committed. That includes a write that its own transaction overwrote.
+	//   - notReplaced, if the version is committed and has not been overwritten. An append never overwrites
+	//     anything, so a committed version of a list keeps this value.
+	//   - Otherwise, the time of the commit that overwrote the version.
 	replacedAt  []int32
 	lastStarted []int32 // by session: the last transaction that started
 	maxBegan    int32   // the greatest Txn.Began among the started transactions
@@ -37,8 +38,9 @@ type replay struct {
 
 type write struct{ txn, version int32 }
 
-// newest marks a version in replay.replacedAt that is committed and has not been overwritten.
-const newest = math.MaxInt32
+// notReplaced is a sentinel value for replay.replacedAt. It means that the version is committed, and that
+// nothing has overwritten it yet.
+const notReplaced = math.MaxInt32
 
 // checkOrder replays the order that a certificate gives as proof that the level holds. At levels such as
 // snapshot isolation (v.eventsPerTxn is 2), each transaction appears in the order twice, for its start and
@@ -77,7 +79,7 @@ func (v *verifier) checkOrder(packed certificate.Order) error {
 	}
 	for k := range keys {
 		s.own[k].txn = -1
-		s.replacedAt[len(v.Versions)+k] = newest
+		s.replacedAt[len(v.Versions)+k] = notReplaced
 		if !v.Lists {
 			s.current[k] = int32(len(v.Versions) + k)
 		}
@@ -160,7 +162,7 @@ func (s *replay) explains(i int32, n int, op txn.Op) bool {
 	}
 	// The read is fine if its version is still current. A stale read is fine too, unless the level requires
 	// this transaction to see a newer write to the key.
-	return since == newest || !s.observesAny(i, n, since, func(w int32) bool { return s.writes(w, k) })
+	return since == notReplaced || !s.mustSeeMatch(i, n, since, func(w int32) bool { return s.writes(w, k) })
 }
 
 // commit applies the writes of transaction i. It returns false in any of these cases:
@@ -194,11 +196,11 @@ func (s *replay) commit(i, now int32) bool {
 		s.current[k] = op.Version
 		if s.Lists {
 			s.current[k] = was + 1
-		} else if s.visibility < seesSnapshot && s.replacedAt[was] == newest {
+		} else if s.visibility < seesSnapshot && s.replacedAt[was] == notReplaced {
 			s.replacedAt[was] = now
 		}
 		if s.visibility < seesSnapshot && s.own[k] == (write{i, op.Version}) {
-			s.replacedAt[op.Version] = newest
+			s.replacedAt[op.Version] = notReplaced
 		}
 	}
 	return true

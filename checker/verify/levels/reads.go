@@ -30,13 +30,14 @@ func (v *verifier) isForbiddenRead(at int32) bool {
 		return true // a list read that contradicts itself or another read
 	}
 	i, op := v.TxnOf(at), v.Ops[at]
-	for _, before := range slices.Backward(v.OpsOf(i)[:uint32(at)-v.Txns[i].First]) {
-		switch write := before.Kind() == txn.Write; {
-		case before.Key() != op.Key(), write && v.Lists:
-			// Nothing to check: `before` is on another key, or is an append to a list.
-		case before.Version != op.Version && write:
+	for _, earlierOp := range slices.Backward(v.OpsOf(i)[:uint32(at)-v.Txns[i].First]) {
+		switch write := earlierOp.Kind() == txn.Write; {
+		case earlierOp.Key() != op.Key(), write && v.Lists:
+			// This earlier operation of the transaction cannot contradict the read here, because it is on
+			// another key or is an append to a list.
+		case earlierOp.Version != op.Version && write:
 			return true // the read misses its transaction's own write
-		case before.Version != op.Version && v.visibility > seesEarlierSources:
+		case earlierOp.Version != op.Version && v.visibility > seesEarlierSources:
 			return true // the read is not repeatable
 		case write:
 			return false
@@ -122,17 +123,18 @@ func (v *verifier) isForbiddenListRead(reader int32, r txn.Op) bool {
 	return false
 }
 
-// observesAny reports whether the level requires T = v.Txns[i] to see any transaction for which `match`
-// returns true. At some levels, that depends on what T has read so far, so n gives the index of T's current
-// operation.
+// mustSeeMatch goes through the transactions whose writes the isolation level requires transaction i to see,
+// and reports whether `match` returns true for at least one of them. At some levels that set grows as
+// transaction i reads, so n says which of its operations is being checked.
 //
-// The search skips transactions that started before `since` (see v.startedAt). That keeps it short if the
-// certificate's order is close to the order of completion.
-func (v *verifier) observesAny(i int32, n int, since int32, match func(int32) bool) bool {
+// Transactions that start before position `since` in the certificate's order are ignored.
+func (v *verifier) mustSeeMatch(i int32, n int, since int32, match func(int32) bool) bool {
 	var todo []int32
 	v.calls++
 	v.visited[i] = v.calls
 	visit := func(other int32) {
+		// Stopping at `since` keeps the search short, provided that the certificate's order is close to the
+		// order in which the transactions completed.
 		if other >= 0 && v.visited[other] != v.calls && v.startedAt[other] >= since {
 			v.visited[other] = v.calls
 			todo = append(todo, other)
