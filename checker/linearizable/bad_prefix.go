@@ -34,8 +34,9 @@ func (p portfolio) shortestBadPrefix(
 	return minimize.Prefix(ops, culprit), culprit
 }
 
-// refuteMax is the size, in completions, of the largest window that refuteByWindows tries.
-const refuteMax = 1 << 8
+// windowCompletionsMax limits how far back refuteByWindows looks for a violation. It searches only the end of
+// a history, going back by at most this many completed operations.
+const windowCompletionsMax = 1 << 8
 
 // refuteByWindows looks for a violation near the end of ops, without searching the whole history. It searches
 // only a window, which is the stretch that covers the last few completions, and then tries ever longer
@@ -51,8 +52,8 @@ func (p portfolio) refuteByWindows(ctx context.Context, ops []history.Op, ends [
 	last := len(ends) - 1
 	whole, culprit := ops, ops[ends[last]]
 	ops = p.searchableOps(ops)
-	for _, open := range p.cell.windows(ops) {
-		for back := relax.First; back <= min(refuteMax, last); back *= relax.Growth {
+	for _, open := range p.cell.windowOpeners(ops) {
+		for back := relax.First; back <= min(windowCompletionsMax, last); back *= relax.Growth {
 			w := open(&culprit, whole[ends[last-back]].Complete, culprit.Complete)
 			if w == nil {
 				break

@@ -38,9 +38,9 @@ func Certify(p checker.Keyed, h history.History, v checker.Verdict) certificate.
 	return c
 }
 
-// certifyKey converts the verdict on one key to its entry in a certificate. A valid key needs a legal order as
-// evidence, unless none of its operations succeeded. An invalid key needs a core. Without evidence, the key is recorded
-// as unknown.
+// certifyKey converts the verdict on one key to its entry in a certificate. The entry must carry evidence: a
+// legal order if the key is valid, or a small non-linearizable subset of its operations if it is invalid.
+// Without evidence, the key is recorded as unknown.
 func certifyKey(property certifiable, key string, ops []history.Op, v checker.Verdict) certificate.Key {
 	happened := slices.ContainsFunc(ops, func(op history.Op) bool { return op.Outcome == history.OK })
 	order, isOrder := v.Evidence.(*checker.Order)
@@ -55,6 +55,7 @@ func certifyKey(property certifiable, key string, ops []history.Op, v checker.Ve
 			Violation: verifiableViolation(property.Model(), steps, ops, *core),
 		}
 	case v.Status == checker.Valid && !happened:
+		// No operation succeeded, so there is nothing to put in order.
 		return certificate.Key{Key: key, Status: certificate.Valid}
 	case v.Status == checker.Valid:
 		return certificate.Undecided(key, "it is valid, but the checker kept no order that shows it")
@@ -64,15 +65,10 @@ func certifyKey(property certifiable, key string, ops []history.Op, v checker.Ve
 }
 
 // verifiableViolation converts a core (a small non-linearizable subset of ops) to the violation that a
-// certificate records. `steps` holds the synthetic operations that set up the key's initial state (see
-// initial.go).
+// certificate records. The verifier is stricter than some models about which operations may be left out, so
+// the result may list more operations than the core does.
 //
-// The verifier is stricter than some models about what a core may omit (see verify.Removable), so some
-// operations are put back. That is safe: a model omits an operation only if any violation without it is also
-// a violation with it.
-//
-// If a restored operation adds a value to a collection, the operations that returned this value are restored
-// too. The violation may depend on where the value appears in their results.
+// `steps` holds the synthetic operations that set up the key's initial state.
 func verifiableViolation(model string, steps, ops []history.Op, core checker.Core) *certificate.Violation {
 	failed := func(op history.Op) bool { return op.Outcome == history.Failed }
 	known := minimize.Within(slices.DeleteFunc(minimize.Prefix(ops, core.Culprit), failed), core.Parts)
@@ -83,6 +79,9 @@ func verifiableViolation(model string, steps, ops []history.Op, core checker.Cor
 	}
 	for {
 		some := slices.DeleteFunc(slices.Clone(known), func(op history.Op) bool { return !chosen[op.ID] })
+		// Put back each operation that the verifier does not allow to be left out. This cannot hide the
+		// violation. A model only drops operations whose removal keeps a legal history legal, so if the
+		// larger set were legal, the core would be legal too.
 		removable := verify.Removable(model, slices.Concat(steps, some))
 		added := map[history.Value]bool{}
 		for _, op := range known {
@@ -98,6 +97,8 @@ func verifiableViolation(model string, steps, ops []history.Op, core checker.Cor
 			return v
 		}
 		for _, op := range known {
+			// Suppose that we put back an append of 3 to a list. The violation may depend on where 3 appears
+			// in the list, so also put back the operations that returned 3.
 			shows := func(v history.Value) bool { return added[v] }
 			chosen[op.ID] = chosen[op.ID] || slices.ContainsFunc(slices.Collect(op.Out.Value.Elements()), shows)
 		}

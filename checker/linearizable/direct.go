@@ -13,16 +13,18 @@ import (
 	"senkei/history"
 )
 
-// This file runs the direct methods, which decide a key without the general search:
+// This file decides the history of a key directly, with an algorithm that is specialized for one kind of
+// object. That is much faster than the general search for a legal order. decideDirectly picks one of these:
 //
-//   - package zones, for registers with unique values
-//   - the model's own decision procedure (model.Decider)
-//   - package sums, for counters (direct_sums.go)
-//   - separate checks of the parts of a composite object (parts.go)
+//   - decideByZones, for registers in which every write has a different value
+//   - decideByModel, for models that bring their own algorithm (model.Decider)
+//   - decideBySums, for counters and banks
+//   - decideByParts, for objects with several parts, such as a store with many keys
 //
-// decideDirectly picks the method. A method that does not apply must answer Undecided, so that the search
-// takes over. After a violation, the locate functions find the shortest non-linearizable ("bad") prefix and
-// the culprit, which is the operation whose completion ends that prefix.
+// An algorithm that does not apply must answer Undecided, so that the general search takes over.
+//
+// After a violation, a function such as locateByZones finds the shortest prefix of the history that is not
+// linearizable. The operation whose completion ends that prefix is reported as the culprit.
 
 // directResult is an answer that was reached without a search. The answer is Undecided if no direct method applies. The
 // function fields compute the verdict's evidence on demand.
@@ -75,8 +77,9 @@ func memoryUnits(ops []history.Op) (n int64) {
 	return n
 }
 
-// findDirectly is like decideDirectly, but also computes the evidence for the answer. That is the location of
-// the violation or, if Limits.Orders is set, a legal order.
+// findDirectly checks ops with a specialized algorithm, if one applies, and returns the answer together with
+// its evidence. For an illegal history, the evidence says where the violation is. For a legal history, the
+// evidence is a legal order, which is computed only if Limits.Orders is set.
 func (p portfolio) findDirectly(ctx context.Context, ops []history.Op) (f finding, applies bool) {
 	d := p.decideDirectly(ctx, ops)
 	switch {
@@ -112,9 +115,9 @@ func (p portfolio) decideByZones(ctx context.Context, ops []history.Op) directRe
 	if !p.zonesFit(len(ops)) {
 		return directResult{}
 	}
-	z, inferred := p.cell.zones(ops), false
+	z, inferred := p.cell.newZones(ops), false
 	if z.Foreign {
-		z, inferred = p.cell.inferred(ops)
+		z, inferred = p.cell.newInferredZones(ops)
 		if !inferred {
 			return directResult{}
 		}
@@ -156,17 +159,16 @@ func (p portfolio) locateByZones(
 	return f
 }
 
-// shortestByZones returns the position at which the shortest non-linearizable prefix of ops ends. `violation`
-// is the violation that z found in the whole history. If a budget runs out, a shorter prefix may exist.
+// shortestByZones returns the position at which the shortest non-linearizable prefix of ops ends. If a budget
+// runs out, a shorter prefix may exist.
 //
-// It guesses that the prefix ends with the violation's last operation. If the history has only one violation,
-// the guess is confirmed by testing that prefix and the next shorter one.
-//
-// z works only if no value is stored twice, and a prefix can break that rule. For example, cutting off the
-// reply to a refused compare-and-set makes it a possible store. The general search decides those prefixes.
+// z is the fast checker for registers with unique values, and `violation` is what z found in the whole
+// history.
 func (p portfolio) shortestByZones(
 	ctx context.Context, z *zones.Zones, violation zones.Violation, ops []history.Op,
 ) int {
+	// Guess that the prefix ends with the last operation involved in the violation. If the history has only
+	// one violation, two tests confirm the guess: that prefix, and the next shorter one.
 	suggested := z.LastEnd(z.Core(violation, math.MaxInt), math.MaxInt)
 	check := func(position int) (engine.Answer, int) {
 		if ctx.Err() != nil {
@@ -175,6 +177,10 @@ func (p portfolio) shortestByZones(
 		violation, ok, applies := z.Decide(position)
 		switch {
 		case !applies:
+			// z requires that no value is written twice, and a prefix can break that rule although the whole
+			// history does not. Say that a compare-and-set to 5 is refused, and another operation writes 5.
+			// In a prefix that ends before the refusal, both may have written 5. Fall back on the general
+			// search.
 			return p.search(ctx, minimize.Prefix(ops, history.Op{Complete: position}), 0).Answer, minimize.Always
 		case ok:
 			return engine.Legal, minimize.Always
@@ -225,18 +231,20 @@ func callDecider(ctx context.Context, d decider, ops []history.Op) (model.Decisi
 	return d.Decide(ops)
 }
 
-// prefixSteps is the search budget, in steps per operation, for a prefix that the model's decider cannot decide. The
-// budget can be small, because the whole history is already known to be illegal and only the explanation is at stake.
-const prefixSteps = 1 << 4
+// prefixSearchSteps is a search budget, in steps per operation. To locate a violation, locateByDecider tests
+// prefixes of an illegal history with the model's own algorithm. If that algorithm cannot handle a prefix,
+// the general search takes over with this budget. The budget can be small, because running out only makes the
+// explanation less precise.
+const prefixSearchSteps = 1 << 4
 
-// locateByDecider finds the shortest non-linearizable prefix of ops, and the operation whose completion ends
-// it. It tests prefixes with the model's own decision procedure d. `decision` is d's answer for all of ops.
-//
-// Few tests are needed, because d names the operations that prove each violation. The next prefix to test
-// ends with the last of those operations.
+// locateByDecider finds the shortest non-linearizable prefix of ops, and blames the operation that completes
+// last in it. It tests prefixes with d, the model's own checking algorithm. `decision` is d's answer for all
+// of ops.
 func (p portfolio) locateByDecider(ctx context.Context, d decider, ops []history.Op, decision model.Decision) finding {
 	ends := minimize.Ends(ops)
 	cut := ops // a prefix of ops, with the same indices
+	// Whenever d finds a violation, it names the operations involved. The violation is probably complete as
+	// soon as the last of them completes, so test that prefix next. This keeps the number of tests small.
 	suggested := func() int { return indexOfEnd(ops, ends, lastSuspectEnd(decision, cut)) }
 	var buffer []history.Op // shared by all tries, since prefixes are long
 	bad := minimize.FirstBad(minimize.Always, len(ends)-1, suggested(), func(at int) (engine.Answer, int) {
@@ -248,7 +256,7 @@ func (p portfolio) locateByDecider(ctx context.Context, d decider, ops []history
 		before, applies := callDecider(ctx, d, cut)
 		a := engine.Illegal
 		if !applies {
-			before, a = model.Decision{}, p.search(ctx, cut, minimize.CoreSteps+prefixSteps*len(cut)).Answer
+			before, a = model.Decision{}, p.search(ctx, cut, minimize.CoreSteps+prefixSearchSteps*len(cut)).Answer
 		} else if before.Legal {
 			a = engine.Legal
 		}
@@ -268,8 +276,11 @@ func (p portfolio) locateByDecider(ctx context.Context, d decider, ops []history
 	}
 }
 
-// proofOps returns the operations that decision.Proof lists, or all of ops if Proof is nil. It shows them as
-// they stood when `culprit` completed; see minimize.Prefix. It does not add the culprit if Proof omits it.
+// proofOps returns the operations that prove a violation: those listed in decision.Proof, or all of ops if
+// Proof is nil. The result includes `culprit` only if that list does.
+//
+// The history is cut off at the completion of `culprit`. Operations that began later are dropped, and
+// operations that were still running get an unknown outcome.
 func proofOps(ops []history.Op, decision model.Decision, culprit history.Op) []history.Op {
 	if decision.Proof != nil {
 		ops = model.Chosen(ops, decision.Proof)
@@ -281,9 +292,9 @@ func proofOps(ops []history.Op, decision model.Decision, culprit history.Op) []h
 	return bad
 }
 
-// lastSuspectEnd returns the position at which the last of the operations in d.Suspects completed. It counts
-// only operations with the outcome OK, and returns the sentinel minimize.Always if there are none. If
-// d.Suspects is nil, it uses d.Proof instead.
+// lastSuspectEnd guesses where the violation that d describes first shows in the history. Of the operations
+// that d blames, it takes those that succeeded, and returns the position of the last completion. It returns
+// -1 if none succeeded.
 func lastSuspectEnd(d model.Decision, ops []history.Op) int {
 	last, suspects := minimize.Always, d.Suspects
 	if suspects == nil {
@@ -297,8 +308,9 @@ func lastSuspectEnd(d model.Decision, ops []history.Op) int {
 	return last
 }
 
-// indexOfEnd returns the index in `ends` of the operation that completes at the given position, or
-// minimize.Always if there is none. `ends` must be minimize.Ends(ops).
+// indexOfEnd returns the index in `ends` of the operation that completes at the given position, or -1 if
+// there is none. `ends` lists the successful operations in order of completion, as minimize.Ends(ops) returns
+// them.
 func indexOfEnd(ops []history.Op, ends []int, position int) int {
 	at, found := slices.BinarySearchFunc(ends, position, func(i, position int) int {
 		return ops[i].Complete - position

@@ -12,29 +12,33 @@ import (
 	"senkei/history"
 )
 
-// This file holds the specialized check for counters and banks; direct.go lists the others. The model's Sums
-// hint reduces the object to a single number, its sum, so that each operation either adds to the sum or reads
-// it. Package sums then searches for an order of the operations that explains every sum that was read.
+// This file holds the specialized check for counters and banks. The model of such an object can represent
+// each state by a single number, called its sum (see model.Sums). Every operation then either adds to that
+// number or reads it. It remains to find an order in which each read returns the total of the additions
+// before it, and linearizable/sums does that.
 //
 // Different states can have the same sum, so the model may still reject that order. The order is therefore
 // replayed on the model before it is accepted.
 
-// These constants set the step budgets of the searches in decideBySums. The last resort, Sums.Decide, gets
-// sumSteps per operation plus sumStepsFixed.
+// decideBySums tries five searches in turn, until one of them answers. These constants are their budgets, in
+// the same order. Except for sumStepsFixed, they are in steps per operation of the history.
 const (
-	sumSteps      = 1 << 12
-	sumStepsFixed = 1 << 22
-	// decideBySums first tries four quick searches, in this order. Each constant is in steps per operation.
-	//
-	//  1. Sums.DecideRising (quickRisingSteps). It gives up early, because the next search is faster when all
-	//     amounts differ.
-	//  2. Sums.Arrange (arrangeSteps).
-	//  3. Sums.DecideRising again, for longer (risingSteps, plus a flat sumStepsFixed).
-	//  4. The general search (searchSteps). It beats Sums.Decide when many sets of additions have the same sum.
+	// quickRisingSteps is for a first attempt with Sums.DecideRising, the method for counters that never
+	// decrease. It gives up early, because the next search is faster when all amounts differ.
 	quickRisingSteps = 1 << 11
-	arrangeSteps     = 1 << 8
-	risingSteps      = 1 << 15
-	searchSteps      = 1 << 9
+	// arrangeSteps is for Sums.Arrange, a quick search that can find a legal order but cannot prove a
+	// violation.
+	arrangeSteps = 1 << 8
+	// risingSteps is for a second, longer attempt with Sums.DecideRising.
+	risingSteps = 1 << 15
+	// searchSteps is for the general search, which works for any model. It beats Sums.Decide when many sets
+	// of additions have the same total.
+	searchSteps = 1 << 9
+	// sumSteps is for the last search, the exhaustive Sums.Decide.
+	sumSteps = 1 << 12
+	// sumStepsFixed is a flat number of extra steps for the two longest searches: the second
+	// Sums.DecideRising, and Sums.Decide.
+	sumStepsFixed = 1 << 22
 )
 
 // decideBySums decides the history of an object whose only updates are additions, such as a counter.
@@ -98,10 +102,8 @@ func (p portfolio) decideBySums(ctx context.Context, ops []history.Op) directRes
 	}
 }
 
-// findingFromSums converts a proof from package `sums` to the checker's own description of a violation.
-//
-// A proof may start at a read in the middle of the history, and omit the earlier additions. Unless terms.Step
-// is nil, one synthetic operation stands in for them: add(3) and add(4) become add(7).
+// findingFromSums converts the proof of a violation on a counter or bank to a finding, the checker's common
+// description of a violation.
 func findingFromSums(ops []history.Op, terms model.Sums, proof *sums.Proof) finding {
 	f := finding{culprit: ops[proof.Culprit], steps: []history.Op{}}
 	f.bad = minimize.Prefix(model.Chosen(ops, proof.Ops), f.culprit)
@@ -109,6 +111,10 @@ func findingFromSums(ops []history.Op, terms model.Sums, proof *sums.Proof) find
 		f.steps = nil
 		return f
 	}
+	// The proof starts at a read in the middle of the history, and omits the additions that completed before
+	// that read. If the initial state is unknown, the model accepts any starting sum, so they can stay
+	// omitted. Otherwise terms.Step merges them into one synthetic operation: add(3) and add(4) become
+	// add(7).
 	if terms.Step == nil {
 		return f
 	}

@@ -85,31 +85,36 @@ func (l linearizable) explain(ctx context.Context, key string, h history.History
 	return evidence
 }
 
-// candidatesMax limits the length of the prefix that essentialCandidates passes to explain.Essential.
-const candidatesMax = 5000
+// essentialPrefixMax is the length of the longest history that is searched in full for the operations that
+// contradict each other. Beyond that, only the minimized violation is searched, to keep explanations cheap.
+const essentialPrefixMax = 5000
 
 // essentialCandidates returns the operations among which explain.Essential should look for a contradiction.
-// Normally that is the prefix of ops up to the completion of e.Culprit. If the prefix has more than
-// candidatesMax operations, it falls back to the argument `core`.
+// Normally that is the whole history up to the completion of e.Culprit. If that is too long, the result is
+// `core`, the few operations that were left after minimizing the violation.
 func (l linearizable) essentialCandidates(ops, core []history.Op, e checker.Core) []history.Op {
 	length := slices.IndexFunc(ops, func(op history.Op) bool { return op.Invoke > e.Culprit.Complete })
 	if length < 0 {
 		length = len(ops)
 	}
-	if length > candidatesMax {
+	if length > essentialPrefixMax {
 		return core
 	}
 	known := minimize.Prefix(ops, e.Culprit)
-	// Trim only transactions. Other operations say something about parts that they do not touch: a
-	// dequeue of 1 also shows that it did not take 2.
+	// If the violation involves only some keys of a store, remove the accesses to other keys. This is safe
+	// only for transactions. On a queue, where e.Parts names elements, an operation on another element still
+	// matters: a dequeue that returned 1 also shows that it did not take 2.
 	if len(e.Parts) > 0 && e.Culprit.In.F == history.Txn {
 		known = minimize.Within(known, e.Parts)
 	}
 	return known
 }
 
-// restrictToParts trims operations for display, but never drops one. With parts = [x], a transaction on the
-// keys x and y keeps only its accesses to x. An operation that does not touch x is shown unchanged.
+// restrictToParts shortens operations for display, by hiding their accesses to anything but the given keys or
+// elements. With parts = [x], a transaction on the keys x and y shows only its accesses to x.
+//
+// An operation that does not touch x at all is shown unchanged, because the explanation needs every one of
+// ops.
 func restrictToParts(ops []history.Op, parts []string) []history.Op {
 	shown := slices.Clone(ops)
 	for i := range shown {

@@ -20,7 +20,7 @@ func RefutedByWindows[S comparable](m model.Cell[S], ops []history.Op, pruned bo
 	}
 	line := search.NewTimeline(ops, p.Kind)
 	for at := range line.Events {
-		for _, open := range p.cell.windows(ops) {
+		for _, open := range p.cell.windowOpeners(ops) {
 			w := relax.NewWindows(line, &engine.Progress{Events: at}, open)
 			w.First = 1
 			for range 2 {

@@ -14,8 +14,9 @@ import (
 // operations, called setup steps, that lead to the initial state (see model.Beginner). The steps have
 // negative IDs, and are removed again from the operations and orders that a verdict lists.
 
-// Beginning is like [Of], but the objects start with the given initial values. m must be a model.Beginner
-// that accepts these values. Otherwise the affected keys get an Unknown verdict.
+// Beginning returns the same linearizability property as [Of], for objects that start with the given initial
+// values. A key with an initial value gets an Unknown verdict if m does not implement model.Beginner, or if m
+// rejects the value.
 func Beginning[S comparable](m model.Model[S], initial history.Initial) checker.Keyed {
 	l := newProperty(m)
 	l.initial = initial
@@ -54,15 +55,14 @@ func orderWithoutSteps(ids []int) []int {
 	return slices.DeleteFunc(ids, func(id int) bool { return id < 0 })
 }
 
-// restoreRecorded changes the operations in c back to how the history recorded them. It undoes two changes
-// that CheckKey made:
-//
-//   - The function model.Read added internal markers, for example to flag a queue drain as non-atomic.
-//   - prependSetup shifted all event positions, to make room for the synthetic operations that set up
-//     the initial state. `steps` is the number of those operations.
+// restoreRecorded makes the operations in c match the recorded history again, so that they can be shown to
+// the user. CheckKey works on a modified copy of the history. `steps` is the number of synthetic operations
+// that it prepended to set up the initial state.
 func restoreRecorded(c *checker.Core, steps int) {
 	c.Each(func(op *history.Op) {
+		// Remove the annotations that model.Read added for the checker's own use.
 		*op = model.Plain(*op)
+		// Each synthetic operation pushed the real ones back by two events.
 		shiftOp(op, -2*steps)
 	})
 	shiftFaults(c.Faults, -2*steps)
@@ -91,9 +91,10 @@ func describeInitial(key string, v history.Value) []string {
 	}
 }
 
-// keepingSteps wraps a model's Removable hint so that it never marks a setup step as removable. It returns
-// nil if the hint is nil.
-func keepingSteps(removable func([]history.Op) []bool) func([]history.Op) []bool {
+// protectSetupSteps keeps the minimizer from dropping the synthetic operations that set up the initial state.
+// `removable` marks the operations that may be dropped. The returned function marks the same ones, except for
+// those synthetic operations. It is nil if `removable` is nil.
+func protectSetupSteps(removable func([]history.Op) []bool) func([]history.Op) []bool {
 	if removable == nil {
 		return nil
 	}
@@ -106,11 +107,12 @@ func keepingSteps(removable func([]history.Op) []bool) func([]history.Op) []bool
 	}
 }
 
-// withSteps returns the setup steps of ops, followed by `core`. A setup step is a synthetic operation that
-// establishes the initial state. The steps are trimmed to the given parts of the object.
+// withSteps prepends to `core`, a minimized violation, the synthetic operations in ops that set up the
+// initial state. It includes them whether or not the violation needs them, because the explanation refers to
+// the whole initial state.
 //
-// Even steps that the violation does not need are included, because the explanation refers to the whole
-// initial state.
+// If the violation concerns only some keys or elements of the object, `parts` names them, and the synthetic
+// operations are trimmed to match.
 func withSteps(ops, core []history.Op, parts []string) []history.Op {
 	n := slices.IndexFunc(ops, func(op history.Op) bool { return !model.IsStep(op) })
 	if n <= 0 {

@@ -70,22 +70,23 @@ type boundedModel interface {
 
 // cell is a model.Cell with its state type erased.
 type cell interface {
-	// zones returns the zones of ops.
-	zones(ops []history.Op) *zones.Zones
-	// inferred returns the zones of ops under the more precise model that Cell.Infer derives. ok is false if there is
-	// no such model.
-	inferred(ops []history.Op) (z *zones.Zones, ok bool)
-	// The method `windows` returns two ways to search a short stretch (a window) of ops; see package relax.
-	// The first tracks only whether the cell holds one particular value. The second tracks the cell's whole
-	// state.
-	windows(ops []history.Op) []relax.Open
+	// newZones prepares the fast check of ops that works if every write has a different value.
+	newZones(ops []history.Op) *zones.Zones
+	// newInferredZones is like newZones, for operations that do not say which value they replaced, such as
+	// appends. It first deduces those values from the results in ops (see model.Cell.Infer). ok is false if
+	// the model can deduce nothing.
+	newInferredZones(ops []history.Op) (z *zones.Zones, ok bool)
+	// windowOpeners returns two functions, each of which sets up a search of a short stretch (a window) of
+	// ops. The first kind of search tracks only whether the object holds one particular value. The second
+	// tracks the object's exact value.
+	windowOpeners(ops []history.Op) []relax.Open
 }
 
 type typedCell[S comparable] struct{ model model.Cell[S] }
 
-func (c typedCell[S]) zones(ops []history.Op) *zones.Zones { return zones.New(c.model, ops) }
+func (c typedCell[S]) newZones(ops []history.Op) *zones.Zones { return zones.New(c.model, ops) }
 
-func (c typedCell[S]) inferred(ops []history.Op) (*zones.Zones, bool) {
+func (c typedCell[S]) newInferredZones(ops []history.Op) (*zones.Zones, bool) {
 	refined, ok := c.model.Infer(ops)
 	if !ok {
 		return nil, false
@@ -93,6 +94,6 @@ func (c typedCell[S]) inferred(ops []history.Op) (*zones.Zones, bool) {
 	return zones.New(refined, ops), true
 }
 
-func (c typedCell[S]) windows(ops []history.Op) []relax.Open {
+func (c typedCell[S]) windowOpeners(ops []history.Op) []relax.Open {
 	return []relax.Open{relax.ValueWindows(c.model, ops), relax.CellWindows(c.model, ops)}
 }

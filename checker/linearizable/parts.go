@@ -23,8 +23,9 @@ func partChecker(p model.Part, lim checker.Limits) linearizable {
 	return l
 }
 
-// parts splits ops by part. It returns nil if the model is not composite or memory is short.
-func (p portfolio) parts(ops []history.Op) []model.Part {
+// splitByPart splits the history of a composite object into one history per part, such as one per key of a
+// store. It returns nil if the model is not composite or memory is short.
+func (p portfolio) splitByPart(ops []history.Op) []model.Part {
 	d, ok := p.model.(composite)
 	if !ok || search.TimelineBytes(len(ops)) > p.limits.MemoryBytes {
 		return nil
@@ -38,13 +39,15 @@ func isIllegalPart(p model.Part, ctx context.Context, lim checker.Limits) bool {
 	return partChecker(p, lim).decide(ctx, p.Ops, len(p.Ops)+partSteps).Answer == engine.Illegal
 }
 
-// partSteps limits the search of one part. A part with n operations gets n+partSteps model steps, which is
-// enough to find a violation that involves only a few operations.
+// partSteps limits the search for a violation in a single part of an object, such as one key of a store. A
+// part with n operations gets n+partSteps calls of the model's Step method, which is enough to find a
+// violation that involves only a few operations.
 const partSteps = 1 << 14
 
-// decideByParts answers Illegal if some part of ops is not linearizable, and Undecided otherwise.
+// decideByParts checks each part of a composite object, such as each key of a store, on its own. It answers
+// Illegal if it finds a part whose history is not linearizable, and Undecided otherwise.
 func (p portfolio) decideByParts(ctx context.Context, ops []history.Op) directResult {
-	parts := p.parts(ops)
+	parts := p.splitByPart(ops)
 	first := slices.IndexFunc(parts, func(part model.Part) bool { return isIllegalPart(part, ctx, p.limits) })
 	if first < 0 {
 		return directResult{}
@@ -55,14 +58,12 @@ func (p portfolio) decideByParts(ctx context.Context, ops []history.Op) directRe
 	}
 }
 
-// locateByParts finds the shortest non-linearizable prefix of ops. It also finds the culprit, which is the
-// operation whose completion ends that prefix. parts[0] must be non-linearizable.
-//
-// It first finds the earliest violation in any single part. The whole object is illegal from that point on.
-// But it may have become illegal earlier, while each part was still legal, so shorter prefixes are tested
-// too.
+// locateByParts finds the shortest non-linearizable prefix of ops, and blames the operation that completes
+// last in it. `parts` holds the separate histories of the object's parts, such as the keys of a store. The
+// history in parts[0] must be non-linearizable.
 func (p portfolio) locateByParts(ctx context.Context, ops []history.Op, parts []model.Part) (f finding) {
 	ends := minimize.Ends(ops)
+	// Find the earliest violation in any single part. The whole history is illegal from there on.
 	first := ops[ends[len(ends)-1]].Complete
 	for i, part := range parts {
 		if i > 0 && !isIllegalPart(part, ctx, p.limits) {
@@ -72,6 +73,7 @@ func (p portfolio) locateByParts(ctx context.Context, ops []history.Op, parts []
 			first = min(first, f.culprit.Complete)
 		}
 	}
+	// A violation that spans several parts may have happened earlier, so test shorter prefixes too.
 	bad := minimize.EndAt(ops, ends, first)
 	f.bad, f.culprit = p.shortestBadPrefix(ctx, ops, ends[:bad+1], minimize.Always, bad-1)
 	return p.attributeToPart(ctx, ops, f)
@@ -80,7 +82,7 @@ func (p portfolio) locateByParts(ctx context.Context, ops []history.Op, parts []
 // attributeToPart looks for a single part of the object, such as one key, that shows the violation by itself.
 // It returns f, with f.part set if there is such a part.
 func (p portfolio) attributeToPart(ctx context.Context, ops []history.Op, f finding) finding {
-	for _, part := range p.parts(ops) {
+	for _, part := range p.splitByPart(ops) {
 		at := slices.IndexFunc(part.Ops, func(op history.Op) bool { return op.ID == f.culprit.ID })
 		if at < 0 {
 			continue
@@ -102,15 +104,15 @@ func (p portfolio) attributeToPart(ctx context.Context, ops []history.Op, f find
 	return f
 }
 
-// culpritPart is one part of an object, such as a key, whose operations are not linearizable by themselves.
-// The embedded `finding` locates the violation among those operations.
+// culpritPart is a part of a composite object, for example one key of a store, whose history is not
+// linearizable even on its own. The embedded `finding` locates the violation in that history.
 type culpritPart struct {
 	model.Part
 	finding
 }
 
-// explain describes the violation in this part of the object. The result also serves as the evidence for the
-// whole object.
+// explain describes a violation that is confined to b, such as one key of a store. The result also serves as
+// the evidence for the whole object.
 func (b culpritPart) explain(
 	ctx context.Context, key string, h history.History, culprit history.Op, lim checker.Limits,
 ) *checker.Core {

@@ -37,34 +37,33 @@ const (
 	// With full-length first turns, 15 of the 293 benchmark histories would be slower, by a factor of up to
 	// 3.8 in steps.
 	firstTurnSteps = turnSteps / 8
-	// The depth-first search starts alone, with a budget of one step per operation plus soloExtraSteps. That
-	// is enough to finish if it hardly backtracks.
+	// soloExtraSteps sets the head start of the depth-first search. Before the other engines join, it gets
+	// one step per operation plus this many, which is enough to finish if it hardly backtracks.
 	//
-	// Measured on 293 benchmark histories: with soloExtraSteps = 0, ten of them take up to 2.7 times as many
-	// steps overall. With soloExtraSteps = 20,000, some save a quarter of their steps, but others take 3.8
-	// times as many.
+	// The value is a compromise. Lowering it to 0 makes ten benchmark histories up to 2.7 times as costly.
+	// Raising it to 20,000 saves a quarter on some histories, but makes others 3.8 times as costly.
 	soloExtraSteps = 500
-	// windowRounds is how many rounds the frontier search waits after the window searches (package relax)
-	// have started.
+	// frontierDelayRounds delays the start of the breadth-first search (search.Frontier). The cheap searches
+	// of short stretches of the history (relax.NewWindows) first get this many turns without it.
 	//
-	// Without this delay, two of the 293 benchmark histories take twice as many steps. Ten rounds do no
+	// Without this delay, two of the 293 benchmark histories take twice as many steps. A delay of ten does no
 	// better or worse than three.
-	windowRounds = 3
+	frontierDelayRounds = 3
 )
 
 // These weights set each engine's share of time and memory. The depth-first search gets the largest share,
 // because it is nearly always the first to answer.
 //
-// The weights were tuned on a benchmark of 293 histories. With equal shares, 54 of them take up to 2.9 times
-// as many steps. Favoring the depth-first search by 14 to 1 hurts too: three histories then slow down by a
-// similar factor.
+// The weights were tuned on a benchmark of 293 histories, and moving them either way hurts. With equal
+// shares, 54 histories take up to 2.9 times as many steps. With an even larger share for the depth-first
+// search (14 to 1), three histories slow down by a similar factor.
 const (
 	weightDepth    = 6
 	weightWindows  = 1
 	weightFrontier = 2
 )
 
-// outcome is the result of a portfolio run.
+// outcome is the result of letting the search engines compete on one history.
 type outcome struct {
 	engine.Answer
 	// engineName names the search that answered. If no search answered, it names the search that got furthest.
@@ -116,10 +115,10 @@ func (p portfolio) search(ctx context.Context, ops []history.Op, stepsMax int) o
 		r.runSolo(ctx, len(ops)+soloExtraSteps)
 	}
 	if p.uses(checker.Windows) && r.winner == nil && p.Knows(ops) {
-		for _, open := range p.cell.windows(ops) {
+		for _, open := range p.cell.windowOpeners(ops) {
 			r.addCompetitor(relax.NewWindows(r.Timeline, lead, open), weightWindows)
 		}
-		for i := 0; lead != nil && i < windowRounds && !r.isOver(); i++ {
+		for i := 0; lead != nil && i < frontierDelayRounds && !r.isOver(); i++ {
 			r.runRound(ctx, firstTurnSteps)
 		}
 	}
@@ -169,8 +168,9 @@ func (r *competition) addCompetitor(s engine.Engine, weight int64) {
 	r.competitors = append(r.competitors, &competitor{Engine: s, weight: weight})
 }
 
-// runSolo runs the first engine alone, before any others are added, for at most the given number of steps. It
-// stops early if a turn gets no further through the history.
+// runSolo gives the first engine a head start of at most the given number of steps, before any others are
+// added. It ends the head start early if the engine is stuck, meaning that a whole call to Turn brought it no
+// further into the history.
 func (r *competition) runSolo(ctx context.Context, steps int) {
 	for before := -1; !r.isOver() && r.lead.Events > before && steps > 0; steps -= turnSteps {
 		before = r.lead.Events
@@ -188,7 +188,8 @@ func (r *competition) allEndedWith(ways ...engine.Answer) bool {
 	return !slices.ContainsFunc(r.competitors, func(c *competitor) bool { return !slices.Contains(ways, c.answer) })
 }
 
-// runRound gives each remaining competitor a turn, dividing the memory among them by weight.
+// runRound calls Turn once on each engine that is still searching. Each engine runs for `steps` times its
+// weight, and gets a share of the memory in proportion to that weight.
 func (r *competition) runRound(ctx context.Context, steps int) {
 	var weights int64
 	var running []*competitor
@@ -275,24 +276,25 @@ func (r *competition) order(ctx context.Context) []int {
 	return r.Ids(r.depthFirst.Order())
 }
 
-// searchableOps prepares ops for a search. It drops the operations that cannot affect the verdict. If a
-// client drained a queue by dequeuing repeatedly, searchableOps also replaces the drain with those dequeues;
-// see model.Apart.
+// searchableOps prepares ops for a search. It drops the operations that cannot affect the verdict.
 func (p portfolio) searchableOps(ops []history.Op) []history.Op {
 	ops = model.Relevant(ops)
 	if p.prune != nil {
 		ops = p.prune(ops)
 	}
+	// A history records the draining of a queue as one operation, even if the client dequeued one element at
+	// a time. Such a drain is not atomic, so split it into its dequeues.
 	return model.Apart(ops)
 }
 
-// minimizer returns a Minimizer that tests candidates with this portfolio.
+// minimizer returns a Minimizer for shrinking an illegal history. The Minimizer calls p.decide to test
+// whether each smaller version is still illegal.
 func (p portfolio) minimizer(ctx context.Context) minimize.Minimizer {
 	decide := func(ops []history.Op, stepsMax int) (engine.Answer, int) {
 		out := p.decide(ctx, ops, stepsMax)
 		return out.Answer, out.steps
 	}
-	m := minimize.Minimizer{Removable: keepingSteps(p.removable), Closure: p.closure, Decide: decide}
+	m := minimize.Minimizer{Removable: protectSetupSteps(p.removable), Closure: p.closure, Decide: decide}
 	if c, ok := p.model.(composite); ok {
 		m.Parts = c.Parts
 	}

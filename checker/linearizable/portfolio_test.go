@@ -66,7 +66,7 @@ func compete(ctx context.Context, ops []history.Op, spread func([]func())) compe
 	line := search.NewTimeline(ops, p.Kind)
 	r := &competition{portfolio: p, Timeline: line, memory: 1 << 30, depthFirst: search.NewDepth(p, line)}
 	r.addCompetitor(r.depthFirst, 1)
-	for _, open := range p.cell.windows(ops) {
+	for _, open := range p.cell.windowOpeners(ops) {
 		r.addCompetitor(relax.NewWindows(line, &r.lead, open), 1)
 	}
 	r.addCompetitor(search.NewFrontier(p, line), 1)

@@ -42,24 +42,24 @@ type Progress struct {
 	Over   bool
 }
 
-// The constant Between is the interval at which a search checks its time and memory budgets. It is an
-// approximate number of configurations (search states) processed.
+// Between is roughly how many search states an engine processes between two checks of its time and memory
+// budgets.
 const Between = 64
 
-// CountMax limits how many operations, configurations, choices and states a search may hold, because each of
-// these is indexed with 32 bits. The limit is well below the largest index, since a search keeps growing
-// between two budget checks.
-//
-// The constant `Beyond` is a number of bytes too large for any memory budget. A search that exceeds CountMax
-// claims to use this much memory, so that the budget check stops it. A few of these values can be summed
-// without overflow.
+// These constants keep a search from overflowing its 32-bit indices.
 const (
+	// CountMax is the most entries that any table of a search may hold. It is well below the largest 32-bit
+	// index, because a table keeps growing until the next budget check.
 	CountMax = 1 << 30
-	Beyond   = int64(1) << 60
+	// Beyond is a number of bytes that is beyond any memory budget. A table with more than CountMax entries
+	// reports this as its size, so the next budget check stops the search. A few of these values can be
+	// summed without overflow.
+	Beyond = int64(1) << 60
 )
 
-// Spent checks the budget of a search. `held` is the memory that the search uses, and `bytes` is its limit.
-// Spent returns OutOfMemory if the limit is exceeded, and Ended(ctx) otherwise.
+// Spent checks whether a search has used up its budget, and returns Undecided if the search may continue. It
+// returns OutOfMemory if the memory in use, `held`, exceeds the limit `bytes`. If ctx is done, it returns the
+// reason, as [Ended] does.
 func Spent(ctx context.Context, held, bytes int64) Answer {
 	if held > bytes {
 		return OutOfMemory

@@ -10,8 +10,9 @@ import (
 type Object interface {
 	// Kind classifies an operation. See model.KindOf.
 	Kind(op *history.Op) model.Kind
-	// Knows reports whether the model is a model.Cell that can say, for every operation in ops, which value the
-	// operation finds or stores. See model.Knows.
+	// Knows reports whether ops can be treated as plain reads, writes and compare-and-sets of a single value.
+	// For that, the model must be a model.Cell, and must know the values that each operation reads and
+	// writes.
 	Knows(ops []history.Op) bool
 	// Prepared returns the object with its model specialized for ops. See model.Prepared.
 	Prepared(ops []history.Op) Object

@@ -18,8 +18,11 @@ type States interface {
 	Why(state int32, op history.Op) string
 	// Text formats a state for display.
 	Text(state int32) string
-	// Lookahead returns the model's [model.Lookahead] hint for ops, adapted so that `ends` takes a state
-	// number. If the model has no such hint, `ends` is nil.
+	// Lookahead returns facts that let a search detect dead ends early. They concern resources that cannot be
+	// restored once destroyed, such as a register value that is written only once (see [model.Lookahead]).
+	//
+	// needs[i] lists the resources that ops[i] requires. ends(state, i) lists the resources that ops[i] would
+	// destroy in the given state of this table. `ends` is nil if the model provides no such facts.
 	Lookahead(ops []history.Op) (needs [][]int32, ends func(state int32, op int) []int32)
 	// Bytes estimates how much memory the states take.
 	Bytes() int64

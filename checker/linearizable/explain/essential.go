@@ -10,13 +10,15 @@ import (
 	"senkei/history"
 )
 
-// essentialSteps is the budget of [Essential], in model steps, for narrowing a violation down to the
-// operations that contradict each other. Most violations need a few hundred steps.
-//
-// Each search also has to scan the history, and is charged one extra step for every opsPerStep operations.
+// [Essential] narrows a violation down by searching many variants of the history for a legal order. These
+// constants limit that work.
 const (
+	// essentialSteps is the budget that a series of such searches shares, in calls of the model's Step
+	// method. Most violations need a few hundred.
 	essentialSteps = 1 << 12
-	opsPerStep     = 16
+	// opsPerStep accounts for the cost of setting up a search: scanning this many operations counts as one
+	// step.
+	opsPerStep = 16
 )
 
 // Essential returns a set of operations whose results contradict each other, whatever the outcomes of all
@@ -24,20 +26,18 @@ const (
 // small, and is minimal unless the step budget ran out. If there is a choice, Essential prefers later
 // operations.
 //
-// ops must have no legal order, and `core` must be the illegal subset of ops that package minimize produced.
-// A core usually holds more than the essential operations. It also holds the operations that lead up to the
-// contradiction, such as a release before the two acquires.
-//
-// Essential first picks the set from the core, which is cheap. But an operation outside the core might
-// resolve the contradiction, so Essential then tests the set against all of ops. If that test finds a legal
-// order, Essential picks a new set from all of ops. If the test runs out of budget, the first set is
-// returned.
+// ops is a non-linearizable history, and `core` is what minimize.Minimizer.Core left of it. The core still
+// holds operations that merely lead up to the contradiction, such as a release before the two acquires.
 func Essential(ctx context.Context, o engine.Object, ops, core []history.Op, bytes int64) []history.Op {
+	// Start with the core, which is small and therefore cheap to search.
 	t := newReducer(ctx, o, core, bytes)
 	essential := t.reduce()
 	if len(core) == len(ops) {
 		return essential
 	}
+	// An operation outside the core might resolve the contradiction. So search the whole history, ignoring
+	// all results but those just picked. If that finds a legal order, the pick was wrong, and we start over
+	// with the whole history. If the search runs out of budget, the pick stands.
 	whole := newReducer(ctx, o, ops, bytes)
 	if whole.searchWithOnly(essential) != engine.Legal {
 		return essential
@@ -45,25 +45,25 @@ func Essential(ctx context.Context, o engine.Object, ops, core []history.Op, byt
 	return newReducer(ctx, o, ops, bytes).reduce()
 }
 
-// reducer shrinks a contradiction to its essential operations. It does so by freeing operations: a freed
-// operation need not take effect and may return anything (see search.Free). If the history stays illegal, the
-// contradiction did not depend on the freed operations.
+// reducer finds the operations whose results make a history illegal. It does so by ignoring more and more
+// operations. An ignored operation may return anything, and need not take effect (see search.Free). If the
+// history stays illegal, the violation did not depend on the ignored operations.
 type reducer struct {
 	ctx     context.Context
 	object  engine.Object
 	ops     []history.Op
-	freed   []bool // indexed like ops
+	ignored []bool // indexed like ops
 	binding []int  // indices of the operations whose results still count
 	steps   int    // remaining budget
 	bytes   int64
 }
 
 func newReducer(ctx context.Context, o engine.Object, ops []history.Op, bytes int64) *reducer {
-	t := &reducer{ctx: ctx, object: o, ops: ops, freed: make([]bool, len(ops)), steps: essentialSteps, bytes: bytes}
+	t := &reducer{ctx: ctx, object: o, ops: ops, ignored: make([]bool, len(ops)), steps: essentialSteps, bytes: bytes}
 	for i, op := range ops {
 		switch {
 		case op.Outcome == history.Failed:
-			t.freed[i] = true
+			t.ignored[i] = true
 		case op.Outcome == history.OK && !model.IsStep(op):
 			t.binding = append(t.binding, i)
 		}
@@ -71,40 +71,43 @@ func newReducer(ctx context.Context, o engine.Object, ops []history.Op, bytes in
 	return t
 }
 
-// reduce returns the operations whose results are needed for the contradiction. It calls tryFree on groups of
-// consecutive operations, and halves the group size after each pass.
+// reduce ignores as many results as it can while the history stays illegal, and returns the operations whose
+// results are still needed.
 func (t *reducer) reduce() []history.Op {
-	for run := (len(t.binding) + 1) / 2; run > 0; run /= 2 {
-		var stay []int
-		for some := range slices.Chunk(t.binding, run) {
-			if !t.tryFree(some) {
-				stay = append(stay, some...)
+	// Try large groups of consecutive operations first, and halve the size after each pass.
+	for groupSize := (len(t.binding) + 1) / 2; groupSize > 0; groupSize /= 2 {
+		var needed []int
+		for some := range slices.Chunk(t.binding, groupSize) {
+			if !t.tryIgnore(some) {
+				needed = append(needed, some...)
 			}
 		}
-		t.binding = stay
+		t.binding = needed
 	}
 	return model.Chosen(t.ops, t.binding)
 }
 
-// tryFree tests whether the history stays illegal when the results of the operations at the given indices are
-// ignored. If so, it marks those operations as freed and returns true. Otherwise it leaves them unmarked.
-func (t *reducer) tryFree(some []int) bool {
+// tryIgnore tests whether the history stays illegal when the results of the operations at the given indices
+// are ignored. If so, it marks those operations as ignored and returns true. Otherwise it leaves them
+// unmarked.
+func (t *reducer) tryIgnore(some []int) bool {
 	for _, i := range some {
-		t.freed[i] = true
+		t.ignored[i] = true
 	}
 	if t.search() == engine.Illegal {
 		return true
 	}
 	for _, i := range some {
-		t.freed[i] = false
+		t.ignored[i] = false
 	}
 	return false
 }
 
-// searchWithOnly frees every operation that is not listed in `kept`, and searches for a legal order.
+// searchWithOnly searches for a legal order in which only the operations in `kept` have to return their
+// recorded results. The history's other operations may return anything, and need not take effect.
 func (t *reducer) searchWithOnly(kept []history.Op) engine.Answer {
 	for _, i := range t.binding {
-		t.freed[i] = !slices.ContainsFunc(kept, func(op history.Op) bool { return op.ID == t.ops[i].ID })
+		t.ignored[i] = !slices.ContainsFunc(kept, func(op history.Op) bool { return op.ID == t.ops[i].ID })
 	}
 	return t.search()
 }
@@ -113,7 +116,7 @@ func (t *reducer) search() engine.Answer {
 	if t.steps <= 0 {
 		return engine.Undecided
 	}
-	a, steps := search.Free(t.ctx, t.object, t.ops, t.freed, t.steps, t.bytes)
+	a, steps := search.Free(t.ctx, t.object, t.ops, t.ignored, t.steps, t.bytes)
 	t.steps -= steps + len(t.ops)/opsPerStep + 1
 	return a
 }

@@ -80,7 +80,8 @@ func (f *orderBuilder) candidates() []history.Op {
 	return some
 }
 
-// advance applies the first candidate that the model allows. It returns false if the model allows no candidate.
+// advance extends the order by one completed operation, which both real time and the model must allow next.
+// It returns false if there is no such operation.
 func (f *orderBuilder) advance() bool {
 	for _, op := range f.candidates() {
 		if _, ok := f.states.Step(f.state, &op); ok {

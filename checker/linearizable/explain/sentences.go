@@ -12,12 +12,9 @@ import (
 // resultsMax limits the number of results that one sentence names. A longer sentence would usually be truncated.
 const resultsMax = 6
 
-// Plainly returns a generic description of a violation, for use when the model has no explanation of its own.
-// `essential` holds the operations that contradict each other; see [Essential].
-//
-// If a model.Decider gave a reason for the violation, pass it as `why`. That reason becomes the first
-// sentence. Such a reason does not name the clients involved, so a second sentence then lists the essential
-// operations.
+// Plainly describes a violation in generic sentences, for use when the model has no explanation of its own.
+// `essential` holds the operations that contradict each other. `why` is the reason that a model.Decider gave
+// for the violation, or "" if there is none.
 func Plainly(e checker.Core, essential []history.Op, why string) []string {
 	on := ""
 	if e.Key != "" {
@@ -34,6 +31,7 @@ func Plainly(e checker.Core, essential []history.Op, why string) []string {
 		proof = fmt.Sprintf("%d operations, the last of which is %s", len(essential), claims[len(essential)-1])
 		contradiction = proof
 	}
+	// The model's reason does not name the clients involved, so follow it with a list of the operations.
 	if why != "" {
 		return []string{textfmt.Sentence(why), textfmt.Sentence("This is the proof: " + proof)}
 	}

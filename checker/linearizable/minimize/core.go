@@ -37,23 +37,27 @@ func (m Minimizer) Core(bad []history.Op, culprit int) []history.Op {
 		return bad
 	}
 	r := &reduction{Minimizer: m, culprit: culprit, steps: reductionBudget(bad)}
-	for run := len(bad); run > 0 && !r.exhausted; {
-		smaller := r.dropRuns(bad, run)
-		// Dropping a read can make a write removable, if that read was the write's only observer. So when the
-		// last pass, which tries one operation at a time, has dropped something, start over with large
-		// groups.
-		if len(smaller) < len(bad) && run == 1 {
-			run = len(smaller)
+	for groupSize := len(bad); groupSize > 0 && !r.exhausted; {
+		smaller := r.dropGroups(bad, groupSize)
+		// The group size halves after each pass, and a pass with size 1 would normally be the final one. But
+		// dropping a read can make a write removable, if no other read returned its value. So if a pass with
+		// size 1 has dropped anything, start over with the largest size.
+		if len(smaller) < len(bad) && groupSize == 1 {
+			groupSize = len(smaller)
 		} else {
-			run /= 2
+			groupSize /= 2
 		}
 		bad = smaller
 	}
 	return bad
 }
 
-// smallCore looks for a core that consists of the culprit, one operation that contradicts the culprit, and the
-// operations that those two depend on. It tries the latest operations first, and returns nil if it finds no such core.
+// smallCore is a shortcut for the common case in which just two operations contradict each other. One of them
+// is the operation that revealed the violation, whose ID is `culprit`. smallCore looks for the other, latest
+// first.
+//
+// It returns the pair and the operations that they depend on, such as the write whose value a read returned.
+// It returns nil if it finds no such pair.
 func (m Minimizer) smallCore(bad []history.Op, culprit int) []history.Op {
 	const most, tries = 12, 20_000
 	if m.Closure == nil {
@@ -64,13 +68,12 @@ func (m Minimizer) smallCore(bad []history.Op, culprit int) []history.Op {
 		return nil
 	}
 	closure := m.Closure(bad)
-	// The function `closed` completes `part`, a subset of `bad`, with the operations that its members depend
-	// on. It returns the sorted indices of the result, and whether the result is linearizable.
-	//
-	// If the result is too large, it answers Legal without checking, so that the caller moves on.
-	closed := func(part []int) ([]int, engine.Answer) {
+	// check takes some indices into `bad`, and adds the operations that those depend on. It returns the
+	// enlarged set, sorted, and whether that set is linearizable.
+	check := func(part []int) ([]int, engine.Answer) {
 		part = closure(part, most)
 		if part == nil {
+			// The set has grown too large to be useful. Answer Legal, so that the caller tries another.
 			return nil, engine.Legal
 		}
 		slices.Sort(part)
@@ -78,10 +81,10 @@ func (m Minimizer) smallCore(bad []history.Op, culprit int) []history.Op {
 		return part, a
 	}
 	for i := len(bad) - 1; i >= max(0, len(bad)-tries); i-- {
-		switch part, a := closed(slices.Compact([]int{last, i})); a {
+		switch part, a := check(slices.Compact([]int{last, i})); a {
 		case engine.Legal:
 		case engine.Illegal:
-			return model.Chosen(bad, shrinkClosure(part, last, closed))
+			return model.Chosen(bad, shrinkClosure(part, last, check))
 		default:
 			return nil
 		}
@@ -92,13 +95,15 @@ func (m Minimizer) smallCore(bad []history.Op, culprit int) []history.Op {
 // shrinkClosure removes unneeded operations from `part`, an illegal subset of a history. The operation with
 // index `keep` always stays.
 //
-// After each removal, it calls `closed` to add any missing dependencies. It accepts the result only if that
-// is smaller and still illegal. The result can grow: in write(1), write(2), write(1), read = 1, removing
-// write(2) lets the read depend on the first write(1) as well.
-func shrinkClosure(part []int, keep int, closed func(part []int) ([]int, engine.Answer)) []int {
+// `check` adds to a subset the operations that it depends on, such as the write whose value a read returned,
+// and tests the enlarged subset for linearizability.
+func shrinkClosure(part []int, keep int, check func(part []int) ([]int, engine.Answer)) []int {
 	for n := 0; n < len(part); {
 		rest := slices.Delete(slices.Clone(part), n, n+1)
-		if smaller, a := closed(rest); part[n] != keep && a == engine.Illegal && len(smaller) < len(part) {
+		// Compare the sizes, because removing one operation can pull in others. In write(1), write(2),
+		// write(1), read = 1, the read can only have seen the second write(1). Once write(2) is removed, the
+		// read could have seen either write(1), so `check` includes both.
+		if smaller, a := check(rest); part[n] != keep && a == engine.Illegal && len(smaller) < len(part) {
 			part, n = smaller, 0
 		} else {
 			n++
@@ -107,16 +112,19 @@ func shrinkClosure(part []int, keep int, closed func(part []int) ([]int, engine.
 	return part
 }
 
-// These constants set the budget of [Minimizer.Core] and of [Minimizer.FewerParts], in model steps. Each gets
-// CoreSteps, plus the cost of about coreTries easy searches. A search is easy if it hardly backtracks.
+// [Minimizer.Core] and [Minimizer.FewerParts] search many smaller versions of a history. These constants
+// limit that work, which is counted in calls of the model's Step method.
 const (
+	// CoreSteps is the fixed part of the budget, which even the shortest history gets.
 	CoreSteps = 1 << 16
+	// coreTries sets the part that grows with the history. The budget allows for about this many searches of
+	// the whole history, provided that they hardly backtrack.
 	coreTries = 20
 )
 
 func reductionBudget(bad []history.Op) int { return coreTries*4*len(bad) + CoreSteps }
 
-// reduction is the state of one call to Core.
+// reduction tracks the remaining budget while [Minimizer.Core] drops operations from an illegal history.
 type reduction struct {
 	Minimizer
 	culprit   int // the ID of the operation that must not be dropped
@@ -124,9 +132,10 @@ type reduction struct {
 	exhausted bool
 }
 
-// dropRuns makes one pass over `bad`, and tries to drop removable operations, `run` at a time. A batch is
-// dropped if the history stays illegal. dropRuns returns the remaining operations.
-func (r *reduction) dropRuns(bad []history.Op, run int) []history.Op {
+// dropGroups makes one pass over the illegal history `bad`, and tries to drop its removable operations in
+// groups of groupSize. A group is dropped if the history stays illegal without it. dropGroups returns the
+// remaining operations.
+func (r *reduction) dropGroups(bad []history.Op, groupSize int) []history.Op {
 	removable := r.Removable(bad)
 	drop := map[int]bool{}
 	var pending []int
@@ -134,8 +143,8 @@ func (r *reduction) dropRuns(bad []history.Op, run int) []history.Op {
 		if removable[i] && op.ID != r.culprit {
 			pending = append(pending, op.ID)
 		}
-		isLastRun := i == len(bad)-1 && len(pending) > 0
-		if len(pending) < run && !isLastRun {
+		isLastGroup := i == len(bad)-1 && len(pending) > 0
+		if len(pending) < groupSize && !isLastGroup {
 			continue
 		}
 		for _, id := range pending {
@@ -184,9 +193,9 @@ func (m Minimizer) FewerParts(bad []history.Op) (parts []string, left []history.
 	parts = slices.Compact(parts)
 	all, steps := len(parts), reductionBudget(bad)
 	left = bad
-	for run := (all + 1) / 2; run > 0; run /= 2 {
+	for groupSize := (all + 1) / 2; groupSize > 0; groupSize /= 2 {
 		for from := 0; from < len(parts) && steps > 0; {
-			rest := slices.Concat(parts[:from], parts[min(from+run, len(parts)):])
+			rest := slices.Concat(parts[:from], parts[min(from+groupSize, len(parts)):])
 			some := Within(bad, rest)
 			a, taken := engine.Undecided, 0
 			if len(rest) > 0 {
@@ -196,7 +205,7 @@ func (m Minimizer) FewerParts(bad []history.Op) (parts []string, left []history.
 			if a == engine.Illegal {
 				parts, left = rest, some
 			} else {
-				from += run
+				from += groupSize
 			}
 		}
 	}

@@ -14,9 +14,9 @@ import (
 // porcupineSearch is an engine that runs Porcupine. Porcupine implements the search of Wing and Gong (1993),
 // with the cache of Lowe ("Testing for linearizability", 2017).
 //
-// Porcupine cannot pause at the end of a turn. The engine therefore makes a series of attempts, each from the
-// beginning and with twice the budget of the previous one. It saves up the steps of its turns until it can
-// afford the next attempt.
+// An engine is meant to run for a limited number of steps in each call to Turn, and then pause. Porcupine
+// cannot pause. So this engine makes a series of attempts, each from the beginning and with twice the budget
+// of the previous one. A call to Turn only saves up its steps until there are enough for the next attempt.
 type porcupineSearch struct {
 	object       engine.Object
 	ops          []history.Op
@@ -45,7 +45,8 @@ func (p *porcupineSearch) Turn(ctx context.Context, steps int, bytes int64) engi
 	return b.answer(result)
 }
 
-// exploreSteps is the budget, in model steps, of each Porcupine search that [Visualize] runs.
+// exploreSteps limits each Porcupine search that [Visualize] runs to this many calls of the model's Step
+// method.
 const exploreSteps = 1 << 21
 
 // explore runs Porcupine on ops for at most exploreSteps steps. It returns the answer and the partial

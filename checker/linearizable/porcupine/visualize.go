@@ -25,11 +25,10 @@ const (
 )
 
 // Visualize writes Porcupine's own picture of one key's history, as a self-contained HTML page. h holds the
-// key's operations and all faults of the run, and the picture shows both.
+// key's operations and all faults of the run, and the picture shows both. For a long history, only the
+// beginning is drawn, and the page says so.
 //
-// The picture omits the operations that the search ignores: failed operations, reads of unknown outcome, and
-// operations that the model prunes. An operation of unknown outcome is drawn as ending where its effect was
-// seen. For a long history, only the beginning is drawn, and the page says so.
+// Operations that cannot affect the verdict, such as failed ones, are left out.
 //
 // Drawing the picture requires a search, which obeys ctx and lim. If that search is cut short, the page shows
 // the partial linearizations found so far.
@@ -39,6 +38,8 @@ func Visualize[S comparable](
 	lim.MemoryBytes = cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes)
 	o := engine.ObjectOf(m)
 	all := model.Relevant(h.Ops)
+	// Pruning can also change how an operation is drawn. If a write timed out but a read returned its value,
+	// the write is drawn as ending where that read saw it.
 	if prune := model.HintsOf(m).Prune; prune != nil {
 		all = prune(all)
 	}

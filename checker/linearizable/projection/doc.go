@@ -1,4 +1,4 @@
-// Package projection, an implementation detail of Senkei, reduces the history of a cell to one bit:
-// whether the cell holds a given value. [Of] projects the operations, and [Model] is their sequential
-// specification.
+// Package projection, an implementation detail of Senkei, simplifies the history of a register, or of any
+// other object that holds a single value (a model.Cell). It reduces the state to one bit: whether the object
+// holds one chosen value. [Of] converts the operations, and [Model] is their sequential specification.
 package projection

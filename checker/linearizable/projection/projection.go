@@ -5,14 +5,13 @@ import (
 	"senkei/history"
 )
 
-// Model is the specification of a cell that has been projected onto one chosen value. A cell is an object
-// whose whole state is one value, such as a register. Model's state is a single bit: whether the cell holds
-// the chosen value. In projected operations, [It] stands for the chosen value and [Other] for all other
-// values. For example, projected onto 1, write(1) stores It, and both write(2) and write(3) store Other.
+// Model specifies a simplified register, whose state is a single bit: whether the real register holds one
+// chosen value. Its operations, which [Of] produces, use only two values. The constant [It] stands for the
+// chosen value, and [Other] stands for all others. If 1 is chosen, write(1) becomes write(It), and both
+// write(2) and write(3) become write(Other).
 //
-// If the projection of a history is not linearizable, neither is the history. The converse does not hold.
-// With only two states, a search backtracks much less on the projection than on a history whose values keep
-// repeating.
+// If the simplified history is not linearizable, neither is the real one. The converse does not hold. With
+// only two states, a search backtracks much less than on a real history whose values keep repeating.
 type Model struct{}
 
 var (
@@ -33,11 +32,8 @@ func (Model) ID() string   { return "projection" }
 func (Model) Name() string { return "projection" }
 func (Model) Init() bool   { return false }
 
-// Step applies a projected operation. The state, `holds`, is true if the cell holds the chosen value.
-//
-// All other values look alike. If the chosen value is 1, a swap that expects 2 succeeds here even if the cell
-// really holds 3. This cannot cause a false violation. If the swap was acknowledged, it really did succeed.
-// If its outcome is unknown, the search can leave it out.
+// Step applies an operation that [Of] has simplified. The state, `holds`, is true if the register holds the
+// one value that is being tracked.
 func (Model) Step(holds bool, op history.Op) (next, ok bool) {
 	acknowledged := op.Outcome == history.OK
 	fits := holds == (op.In.Expect == It)
@@ -47,6 +43,10 @@ func (Model) Step(holds bool, op history.Op) (next, ok bool) {
 	case Stores:
 		return op.In.Value == It, true
 	case Swaps:
+		// Say that 1 is tracked. Then 2 and 3 look alike, so a swap that expects 2 fits even if the register
+		// really holds 3. A legal order of the real history still stays legal here. In that order, an
+		// acknowledged swap did find the value that it expected. And if a swap of unknown outcome did not
+		// find its value, it had no effect, so the search can leave it out.
 		if !fits {
 			return holds, !acknowledged
 		}
@@ -73,10 +73,11 @@ func (Model) Hints() model.Hints[bool] {
 	}}
 }
 
-// Of converts ops for use with [Model], which tracks only whether the cell holds `value`. In the result,
-// `value` becomes the constant [It], and all other values become [Other]. model.Knows(m, ops) must be true.
+// Of simplifies the operations on a register for use with [Model], which tracks only whether the register
+// holds `value`. It replaces `value` with the constant [It], and all other values with [Other]. If the
+// register starts out holding `value`, the result begins with a synthetic write of that value.
 //
-// If the cell starts out holding `value`, the result begins with a synthetic store of that value.
+// Each operation must amount to a read, a write or a compare-and-set, which model.Knows(m, ops) checks.
 func Of[S comparable](m model.Cell[S], ops []history.Op, value S) []history.Op {
 	name := func(v S) history.Value {
 		if v == value {

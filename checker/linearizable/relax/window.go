@@ -8,20 +8,22 @@ import (
 	"senkei/history"
 )
 
-// A window is the part of a cell's history between two positions, both inclusive. If a window has no legal
-// order, then the whole history has none.
+// A window is the part of a register's history between two positions, both inclusive. If a window has no
+// legal order, then the whole history has none.
 //
-// Proof: suppose that the history has a legal order. Give each operation a linearization point. When the
-// window starts, the cell is in some reachable state, and each open or crashed operation may or may not have
-// taken effect.
+// To see why, suppose that the history has a legal order, so that each operation takes effect at one instant.
+// Keep only the operations whose instants lie in the window. The search of the window accepts that sequence,
+// because it allows for everything that can have happened outside:
 //
-// The search of the window allows for all of that. It starts from every reachable state, and treats the open
-// operations as optional. So it can replay just the operations whose points lie in the window, which gives
-// the window a legal order. The search also need not apply an operation that completes after the window, and
-// can ignore one that begins after the window.
+//   - The register holds some value when the window starts. The search starts from every possible value.
+//   - An operation that began before the window may already have taken effect. The search treats it as
+//     optional.
+//   - An operation that completes after the window may take effect later. The search need not apply it
+//     either.
 
-// ValueWindow is like [CellWindow], but tracks only whether the register or other cell holds the given value;
-// see package projection. ops must be sorted by Invoke, and model.Knows(m, ops) must be true.
+// ValueWindow returns a search for a legal order of one stretch of a register's history. It takes the same
+// arguments as [CellWindow], but the search is faster and less precise, because it tracks only whether the
+// register holds the given value.
 func ValueWindow[S comparable](m model.Cell[S], ops []history.Op, value S, from, to int) *search.Frontier {
 	list := projection.Of(m, overlapping(ops, from, to), value)
 	for i := range list {
@@ -32,8 +34,12 @@ func ValueWindow[S comparable](m model.Cell[S], ops []history.Op, value S, from,
 	return newWindow(projection.Model{}, list, []bool{false, true}, from, to)
 }
 
-// CellWindow returns a search of the window [from, to] of ops. ops must be sorted by Invoke, and
-// model.Knows(m, ops) must be true.
+// CellWindow returns a search for a legal order of one stretch (a window) of a register's history. `from` and
+// `to` are the indices of the window's first and last events. If the search answers Illegal, the whole
+// history is illegal.
+//
+// ops must be sorted by Invoke. Each operation must amount to a read, a write or a compare-and-set, which
+// model.Knows(m, ops) checks.
 func CellWindow[S comparable](m model.Cell[S], ops []history.Op, from, to int) *search.Frontier {
 	var list []history.Op
 	for _, op := range overlapping(ops, from, to) {
@@ -41,9 +47,10 @@ func CellWindow[S comparable](m model.Cell[S], ops []history.Op, from, to int) *
 			switch m.Access(&op).Kind {
 			case model.Stores:
 			case model.Swaps:
-				// This swap is optional, because it may have taken effect before the window. Mark its outcome
-				// as unknown, so that the search does not confuse it with an identical swap that must take
-				// effect inside the window.
+				// This compare-and-set began before the searched stretch of the history, and may already have
+				// taken effect, so the search need not apply it. Mark its outcome as unknown. Otherwise the
+				// search would treat it as interchangeable with an identical one that begins later and does
+				// have to be applied.
 				op.Outcome, op.Out = history.Unknown, history.Output{}
 			default:
 				continue // it may have taken effect before the window
@@ -63,10 +70,11 @@ func newWindow[S comparable](m model.Model[S], list []history.Op, first []S, fro
 	return search.NewWindow(engine.ObjectOf(m), states, list, numbers, from, to)
 }
 
-// startStates returns the values that the cell may hold at `position`, where a window starts: the initial
+// startStates returns the values that the register may hold at `position`, where a window starts: the initial
 // value, and any value that an earlier operation may have stored.
 //
-// Values that no operation in `window` expects all behave alike, so only one of those is returned.
+// The operations in `window` can tell values apart only if they read or expect them. All remaining values are
+// equivalent, so the result includes just one of those.
 func startStates[S comparable](m model.Cell[S], ops, window []history.Op, position int) []S {
 	found := map[S]bool{} // the values that the window expects; true once added to `states`
 	for i := range window {

@@ -9,10 +9,10 @@ import (
 	"senkei/history"
 )
 
-// windows is an engine that helps another search, called the leading search. When the leading search has been stuck at
-// one event for a whole turn, this engine looks for a violation in windows around that event. It starts with small
-// windows, which cost almost nothing, and grows them until they reach the start of the history or exceed maxReach. If
-// there is no leading search, the engine visits every event in turn.
+// windows is an engine that looks for a violation in short stretches (windows) of the history. It normally
+// helps a search of the whole history, called the leading search. When that search stops making progress, a
+// violation is probably nearby, so this engine searches ever larger windows around the event where it is
+// stuck. Without a leading search, the engine tries the windows around every event.
 type windows struct {
 	*search.Timeline
 	lead    *engine.Progress // the progress of the leading search, or nil
@@ -27,21 +27,24 @@ type windows struct {
 // nil if its kind of search does not apply to op.
 type Open func(op *history.Op, from, to int) WindowSearch
 
-// WindowSearch is an engine that also reports how many model steps it has taken, and how many operations it is
-// searching.
+// WindowSearch is a search of one short stretch of a history. Taken returns the steps that it has taken, and
+// Operations returns the number of operations in the stretch. The caller needs both to charge the search to
+// its own time and memory budgets.
 type WindowSearch interface {
 	engine.Engine
 	Taken() int
 	Operations() int
 }
 
-// These constants set the sizes of the windows to try. Windows extend 4, 16, 64, ... events to either side of
-// the suspect operation, up to maxReach. A larger window is no cheaper to search than the whole history.
-//
-// [NewWindows] counts events, but other callers may count only completions.
+// These constants set the sizes of the windows to try. A window is the stretch of history around a suspect
+// operation, and [NewWindows] extends it by 4, 16, 64, ... events to either side.
 const (
-	First    = 4
-	Growth   = 4
+	// First is the size of the smallest window, which costs almost nothing to search.
+	First = 4
+	// Growth is the factor by which each window is larger than the previous one.
+	Growth = 4
+	// maxReach is the size of the largest window. Beyond this size, a window is no cheaper to search than the
+	// whole history.
 	maxReach = 1 << 12
 )
 
@@ -58,17 +61,15 @@ func NewWindows(t *search.Timeline, lead *engine.Progress, open Open) *windows {
 func (w *windows) Name() string { return "search of windows" }
 func (w *windows) Reached() int { return engine.Unreached }
 
-// Turn implements engine.Engine. If the leading search has advanced since the last turn, it needs no help,
-// and Turn only records the event that it has reached. If the leading search is still at the same event, Turn
-// searches ever larger windows around that event.
-//
-// Turn never answers Legal, because a legal window says nothing about the rest of the history.
+// Turn implements engine.Engine. It searches ever larger stretches (windows) of the history around one event.
+// It never answers Legal, because a legal window says nothing about the rest of the history.
 func (w *windows) Turn(ctx context.Context, steps int, bytes int64) engine.Answer {
 	if w.lead != nil {
 		if w.lead.Over {
 			return engine.Silent
 		}
 		if w.at != w.lead.Events {
+			// The search that we assist has advanced since the last call, so it needs no help yet.
 			w.at, w.reach, w.Current = w.lead.Events, 0, nil
 			return engine.Ended(ctx)
 		}
@@ -96,9 +97,10 @@ func (w *windows) Turn(ctx context.Context, steps int, bytes int64) engine.Answe
 	return engine.Ended(ctx)
 }
 
-// openWindow sets w.Current to a search of the event w.at and the `reach` events on either side. If that
-// window is too large to be worth a search, w.Current becomes nil. A window is too large if it exceeds
-// maxReach or goes back to the start of the history.
+// openWindow sets w.Current to a new search of the events from index w.at-reach to index w.at+reach.
+//
+// It sets w.Current to nil instead if that would be no cheaper than searching the whole history. That is the
+// case if `reach` exceeds maxReach, or if the range goes all the way back to the first event.
 func (w *windows) openWindow(reach int) {
 	w.reach, w.Current = reach, nil
 	if reach <= min(w.at-1, maxReach) && w.at < len(w.Events) {
@@ -108,9 +110,11 @@ func (w *windows) openWindow(reach int) {
 	}
 }
 
-// ValueWindows returns an Open function whose windows track a single value. To check a read of 5, for
-// example, the window tracks only whether the cell holds 5. An operation that observes no value, such as a
-// write, gets no window.
+// ValueWindows returns a function that sets up a search for a violation in a short stretch of a register's
+// history, around one suspect operation. The search tracks only the value that the suspect observed. If the
+// suspect is a read of 5, for example, it tracks only whether the register holds 5.
+//
+// The function returns nil for a suspect that observes no value, such as a write.
 func ValueWindows[S comparable](m model.Cell[S], ops []history.Op) Open {
 	return func(op *history.Op, from, to int) WindowSearch {
 		access := m.Access(op)
@@ -121,7 +125,8 @@ func ValueWindows[S comparable](m model.Cell[S], ops []history.Op) Open {
 	}
 }
 
-// CellWindows returns an Open function whose windows track the cell's whole state, without a projection.
+// CellWindows returns a function that sets up a search for a violation in a short stretch of a register's
+// history. Unlike with [ValueWindows], the search tracks the register's exact value.
 func CellWindows[S comparable](m model.Cell[S], ops []history.Op) Open {
 	return func(_ *history.Op, from, to int) WindowSearch { return CellWindow(m, ops, from, to) }
 }

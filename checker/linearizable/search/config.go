@@ -1,29 +1,21 @@
 package search
 
-// A configuration is a search state at one event of a timeline. It consists of the model's state and the
-// status of each open operation. An operation is open from its invocation to its completion. During that time
-// it is identified by its slot, a small reusable index (see Timeline).
+// A configuration is the state of a search at one point in the history. It consists of the model's state and
+// the status of each open operation, that is, each operation that has been invoked but has not completed.
 //
-// A configuration is packed into 64-bit words, which hold the following, in order:
+// It is packed into 64-bit words, which hold the following, in order:
 //
 //   - The ID of the model's state, in the low half of the first word. The search may use the high half.
-//   - The "must" mask: the slots whose operations still have to take effect before they complete.
-//   - The "may" mask: the slots whose operations the search can still choose to apply.
-//   - Counters for the crashed operations, which have no slots. Each counter says how many operations of
-//     one interchangeable class have taken effect.
+//   - The "must" mask: the open operations that still have to take effect before they complete.
+//   - The "may" mask: the open operations that the search can still choose to apply.
+//   - For operations that never complete, counters of how many have taken effect (see crashedClass).
 //
-// An update starts with both bits set, and loses both when it is applied. It becomes optional ("may" without
-// "must") once it could have taken effect without leaving a trace. There are two cases (see the `effect`
-// type):
-//
-//   - The search applies a write, which would have overwritten any open write or append.
-//   - The update would change nothing in the current state, like adding 1 to a set that already has 1.
-//
-// A read-only operation (an observer) has only "must". It is never a choice: it takes effect as soon as the
-// state allows, because waiting has no advantage.
+// An open operation's bit number in the masks is called its slot. See walker.begin and walker.apply for when
+// the bits are set and cleared.
 type configuration []uint64
 
-// layout describes how the words of a configuration are divided.
+// layout says where the bit masks and counters lie in the []uint64 that encodes a search state (see the type
+// `configuration`).
 type layout struct {
 	masks    int      // the number of words in each of the must and may masks
 	counters int      // the number of words that count crashed operations
@@ -56,12 +48,13 @@ func has(mask []uint64, slot int32) bool { return mask[slot>>6]>>(slot&63)&1 == 
 func set(mask []uint64, slot int32)      { mask[slot>>6] |= 1 << (slot & 63) }
 func unset(mask []uint64, slot int32)    { mask[slot>>6] &^= 1 << (slot & 63) }
 
-// dominates reports whether configuration `a` is at least as good as `b`, so that the search can drop `b`.
-// Both must have the same first word, which holds the model's state. In addition, `a` must have:
+// dominates reports whether search state `a` can do everything that search state `b` can, so that `b` need
+// not be explored. That is the case if all of these hold:
 //
-//   - no extra obligations ("must" bits)
-//   - all the choices of `b` ("may" bits)
-//   - at least as many unused crashed operations in each class
+//   - Both have the same first word, which holds the model's state.
+//   - Every operation that `a` still has to apply, `b` has to apply too.
+//   - Every operation that `b` can still apply, `a` can apply too. This includes the operations that never
+//     complete.
 func (l layout) dominates(a, b configuration) bool {
 	if a[0] != b[0] {
 		return false

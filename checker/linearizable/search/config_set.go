@@ -23,8 +23,9 @@ type configSet struct {
 
 const (
 	blockConfigs = 64
-	// chainMax limits how many existing configurations a new configuration is compared with.
-	chainMax = 48
+	// dominanceTestsMax limits the cost of adding a search state to a configSet. To find out whether the new
+	// state is redundant, the set compares it with at most this many existing entries.
+	dominanceTestsMax = 48
 )
 
 func newConfigSet(l layout) *configSet { return &configSet{layout: l} }
@@ -51,8 +52,8 @@ func (s *configSet) add(c configuration) (n int, isNew bool) {
 	if found {
 		return 0, false
 	}
-	head := s.head(c[0])
-	for i, looked := s.latest[head]-1, 0; i >= 0 && looked < chainMax; i, looked = s.chain[i], looked+1 {
+	head := s.findLatest(c[0])
+	for i, looked := s.latest[head]-1, 0; i >= 0 && looked < dominanceTestsMax; i, looked = s.chain[i], looked+1 {
 		if s.isDominated(int(i)) {
 			continue
 		}
@@ -91,10 +92,10 @@ func (s *configSet) find(c configuration) (at int, found bool) {
 	return at, false
 }
 
-// head looks up the key `first` in the hash table s.latest, and returns the index of its entry. The key is
-// the first word of a configuration. If the key is absent, head returns the index of the free entry where it
-// belongs.
-func (s *configSet) head(first uint64) int {
+// findLatest returns the index of the entry for `first` in the hash table s.latest, or the index of the free
+// entry where it belongs. That table groups the set's members by their first uint64, which holds the model's
+// state.
+func (s *configSet) findLatest(first uint64) int {
 	mask := len(s.latest) - 1
 	at := int(mix(first)) & mask
 	for s.latest[at] != 0 && s.at(int(s.latest[at] - 1))[0] != first {
@@ -110,7 +111,7 @@ func (s *configSet) grow() {
 		c := s.at(n)
 		at, _ := s.find(c)
 		s.exact[at] = int32(n) + 1
-		s.latest[s.head(c[0])] = int32(n) + 1
+		s.latest[s.findLatest(c[0])] = int32(n) + 1
 	}
 }
 

@@ -145,7 +145,7 @@ func TestConfigSetDropsOnlyDominated(t *testing.T) {
 		for range 3 { // and again after it was cleared
 			var given []configuration
 			base := line.randomConfig(r, 2)
-			for range 1 + r.IntN(chainMax-1) {
+			for range 1 + r.IntN(dominanceTestsMax-1) {
 				c := line.packed(line.nearbyConfig(r, base))
 				given = append(given, c)
 				n, isNew := s.add(c)

@@ -11,8 +11,8 @@ import (
 // effect, it applies that operation, possibly after some other open ones (Lowe, "Testing for
 // linearizability", Concurrency and Computation 29, 2017, section 3.2, after Wing and Gong, 1993).
 //
-// The search caches the configurations that it has visited. A configuration says nothing about completed
-// operations. It therefore takes only a few words, instead of one bit per operation of the history.
+// The search remembers the states that it has visited. Each of them is small, however long the history is,
+// because it needs bits only for the operations that are still running.
 type Depth struct {
 	*walker
 	seen        *configSet // visited configurations; each has its event in the high half of word 0
@@ -39,10 +39,12 @@ type frame struct {
 	offeredWanted bool  // whether stage 1 already offered the completing operation
 }
 
-// pathStep records that the search applied an operation just before the event Events[at]. The field op is
-// encoded like option.op.
+// pathStep records that the search applied one operation, and at which point in the history.
 type pathStep struct {
+	// op is an index into Timeline.Ops. For an operation that never completes, it is instead ^n, which means
+	// the next unused member of Timeline.crashed[n].
 	op int32
+	// at is the index in Timeline.Events of the event just before which the operation was applied.
 	at int
 }
 
@@ -63,8 +65,9 @@ func (d *Depth) bytes() int64 {
 	return d.walker.bytes() + d.seen.bytes() + int64(cap(d.stack))*16 + int64(cap(d.choices))*8
 }
 
-// Turn implements engine.Engine. It tries the next option of the top frame, and pops a frame that has no options left.
-// The answer is Legal when a configuration reaches the end of the timeline, and Illegal when the stack is empty.
+// Turn implements engine.Engine. It continues the backtracking search for about the given number of steps.
+// The answer is Legal as soon as the search gets to the end of the history, and Illegal once it has tried
+// every alternative.
 func (d *Depth) Turn(ctx context.Context, steps int, bytes int64) engine.Answer {
 	if !d.started {
 		d.started = true
@@ -91,7 +94,7 @@ func (d *Depth) Turn(ctx context.Context, steps int, bytes int64) engine.Answer 
 		}
 		d.steps++ // charge a step even if the option does not call the model
 		if o.op == skipped {
-			d.skip(d.scratch, d.slot[d.Events[d.at].Op])
+			d.passCompletion(d.scratch, d.slot[d.Events[d.at].Op])
 		} else {
 			d.apply(d.scratch, o)
 		}
@@ -102,22 +105,22 @@ func (d *Depth) Turn(ctx context.Context, steps int, bytes int64) engine.Answer 
 	return engine.Illegal
 }
 
-// nextOption returns the next untried option of the frame on top of the stack, and copies the frame's
-// configuration to d.scratch. It returns false if no option is left.
-//
-// A frame always stands at the completion of some operation X. Its options are generated lazily, in three
-// stages, because the cheap early ones often suffice:
-//
-//   - Stage 0: move on without applying X, if X no longer has to take effect.
-//   - Stage 1: apply X.
-//   - Stage 2: apply another operation; see walker.candidates.
-//
-// If the model is a model.Cell, such as a register, stage 1 is skipped. Stage 2 then includes X.
+// nextOption returns the next untried way to continue from the search state on top of the stack, and copies
+// that state to d.scratch. It returns false if all ways have been tried.
 func (d *Depth) nextOption() (option, bool) {
 	f := &d.stack[len(d.stack)-1]
 	c := d.seen.at(int(f.config))
 	d.rewind(int(c[0] >> 32))
 	copy(d.scratch, c)
+	// The search only ever stops at the completion of an operation, here `wanted`. Generate the ways to
+	// continue in three stages, because the cheap early ones often suffice:
+	//
+	//   - Stage 0: move on without applying `wanted`, if it is optional.
+	//   - Stage 1: apply `wanted`.
+	//   - Stage 2: apply another operation first.
+	//
+	// For a register, stage 1 is skipped, because a compare-and-set may be more urgent (see
+	// walker.prioritize). Stage 2 then includes `wanted`.
 	for wanted := d.Events[d.at].Op; int(f.next) == len(d.choices); f.stage++ {
 		switch slot := d.slot[wanted]; f.stage {
 		case 0:
@@ -146,9 +149,9 @@ func (d *Depth) nextOption() (option, bool) {
 	return d.choices[f.next-1], true
 }
 
-// pushNext advances the configuration in d.scratch to the next event at which the search has a choice. It pushes the
-// configuration on the stack, unless a visited configuration dominates it. pushNext returns false if it reaches the end
-// of the timeline.
+// pushNext moves the search state in d.scratch forward through the history, until there is a choice to make.
+// It then pushes the state on the stack, unless the search has already visited a state that is at least as
+// good. pushNext returns false if it reaches the end of the history.
 func (d *Depth) pushNext() bool {
 	d.scratch[0] = d.scratch[0] << 32 >> 32
 	if !d.advance(d.scratch) {

@@ -16,13 +16,14 @@
 // then B. When A completes, nothing is left to do, so the order is A, B. Had B returned 2, no configuration
 // would pass its completion.
 //
-// Each configuration stands for a legal order of the history so far. These reductions preserve the answer:
+// Each configuration stands for a legal order of the history so far. These shortcuts save work without
+// changing the answer:
 //
-//   - A read-only operation (an observer) takes effect as soon as a state allows it.
-//   - Of several interchangeable operations, the one that completes first is used first.
-//   - Crashed operations, which never complete, are only counted per class.
-//   - A configuration is dropped if another one dominates it.
-//   - The model's lookahead prunes steps that make a pending operation impossible.
+//   - A read takes effect as soon as the state matches its result.
+//   - Of several identical operations, the one that completes first is used first.
+//   - Of identical operations that never complete, the search only counts how many have taken effect.
+//   - A configuration is dropped if another one can do everything that it can.
+//   - A step is not taken if the model can tell that it makes another operation impossible.
 //
 // The backtracking search is due to Wing and Gong ("Testing and verifying concurrent objects", 1993).
 // Just-in-time linearization and the cache of configurations are due to Lowe ("Testing for linearizability",

@@ -18,7 +18,7 @@ type Frontier struct {
 	live         *configSet // the configurations before the current event
 	next         *configSet // the configurations after the current event
 	intermediate *configSet // the configurations in which the completing operation can still take effect
-	settled      int        // entries of `live` processed for the current event
+	classified   int        // entries of `live` processed for the current event
 	extended     int        // entries of `intermediate` extended so far
 	inEvent      bool
 	scratch      configuration
@@ -42,14 +42,11 @@ func (f *Frontier) bytes() int64 {
 	return f.walker.bytes() + f.live.bytes() + f.next.bytes() + f.intermediate.bytes()
 }
 
-// Turn implements engine.Engine. When an operation completes, some configurations may not have applied it
-// yet. The search then branches, in three stages:
+// Turn implements engine.Engine. It carries all possible search states through the history together, one
+// event at a time. The answer is Illegal if no state survives some completion, and Legal at the end of the
+// history.
 //
-//  1. Separate the configurations that can still apply the operation from those that can move on (`settle`).
-//  2. Apply open operations to the first group, in search of more configurations that can move on (`extend`).
-//  3. Continue with those that can move on, f.next. If there are none, the history is illegal.
-//
-// A turn may end in the middle of a stage, so the progress is kept in fields of f.
+// Turn may return in the middle of an event, so its progress is kept in the fields of f.
 func (f *Frontier) Turn(ctx context.Context, steps int, bytes int64) engine.Answer {
 	until := f.steps + steps
 	for n := 1; ; n++ {
@@ -63,12 +60,15 @@ func (f *Frontier) Turn(ctx context.Context, steps int, bytes int64) engine.Answ
 			}
 		}
 		switch {
-		case f.inEvent && f.settled < f.live.n:
-			f.settle(f.live.at(f.settled), f.slot[f.Events[f.at].Op])
-			f.settled++
+		case f.inEvent && f.classified < f.live.n:
+			// An operation is completing. First, sort the search states by whether they have applied it.
+			f.classify(f.live.at(f.classified), f.slot[f.Events[f.at].Op])
+			f.classified++
 		case f.inEvent && f.extended < f.intermediate.n:
+			// Second, apply open operations in the states that have not, in every order that leads to it.
 			f.extend()
 		case f.inEvent:
+			// Finally, continue with the states in which the operation is allowed to complete.
 			if f.next.n == 0 {
 				return engine.Illegal
 			}
@@ -86,16 +86,16 @@ func (f *Frontier) Turn(ctx context.Context, steps int, bytes int64) engine.Answ
 	}
 }
 
-// handleEvent advances all configurations past the next event, e. There is one exception: e may complete an
-// operation that at least one configuration has yet to apply. The search must then branch, so handleEvent
-// only calls beginCompletion.
+// handleEvent starts to process e, the next event of the history. Usually it can move all search states past
+// e at once. But if e completes an operation that some state has yet to apply, the search has to branch.
+// handleEvent then only prepares for that, and leaves the work to Frontier.Turn.
 func (f *Frontier) handleEvent(e event) {
 	f.steps += f.live.n
 	if !e.Ends {
 		f.pass()
-		// Update the configurations in place. An invocation rarely makes two of them equal, so do not look
-		// for duplicates. The update leaves the hash tables of f.live out of date, which is harmless because
-		// no lookup follows.
+		// Record the new operation in each search state, in place. That could make two states equal, but so
+		// rarely that it is not worth looking for duplicates. It also makes the hash tables of f.live stale,
+		// which is harmless because the set is cleared before they are used again.
 		for i := range f.live.n {
 			f.begin(f.live.at(i), e.Op)
 		}
@@ -116,27 +116,30 @@ func (f *Frontier) handleEvent(e event) {
 func (f *Frontier) beginCompletion() {
 	f.next.clear()
 	f.intermediate.clear()
-	f.inEvent, f.settled, f.extended = true, 0, 0
+	f.inEvent, f.classified, f.extended = true, 0, 0
 }
 
-// settle sends c to the right set. The operation in the given slot is about to complete:
+// classify decides what happens to the search state c when an operation is about to complete. `slot`
+// identifies that operation.
 //
-//   - If c must still apply the operation, c goes to f.intermediate, to be extended.
-//   - If c is done with the operation, c goes to f.next, ready for the next event.
-//   - If the operation is optional in c, c goes to both.
-func (f *Frontier) settle(c configuration, slot int32) {
+//   - If the operation has taken effect in c, then c goes to f.next, ready for the next event.
+//   - If the operation has yet to take effect, c goes to f.intermediate, where more operations are applied to
+//     it.
+//   - If the operation can still take effect but does not have to, c goes to both.
+func (f *Frontier) classify(c configuration, slot int32) {
 	must, may := has(f.must(c), slot), has(f.may(c), slot)
 	if must || may {
 		f.intermediate.add(c)
 	}
 	if !must {
 		copy(f.passed, c)
-		f.skip(f.passed, slot)
+		f.passCompletion(f.passed, slot)
 		f.next.add(f.passed)
 	}
 }
 
-// extend takes the next unprocessed configuration from f.intermediate, and tries each candidate operation on it.
+// extend takes the next unprocessed search state from f.intermediate. For each operation that could take
+// effect next in that state, it creates the resulting state and passes it to classify.
 func (f *Frontier) extend() {
 	n := f.extended
 	f.extended++
@@ -149,11 +152,12 @@ func (f *Frontier) extend() {
 		copy(f.scratch, f.intermediate.at(n))
 		f.apply(f.scratch, o)
 		f.steps++
-		f.settle(f.scratch, slot)
+		f.classify(f.scratch, slot)
 	}
 }
 
-// dropDominated removes the dominated configurations from f.live.
+// dropDominated removes the redundant search states from f.live. A state is redundant if another one can do
+// everything that it can.
 func (f *Frontier) dropDominated() {
 	if !slices.ContainsFunc(f.live.dominated, func(word uint64) bool { return word != 0 }) {
 		return

@@ -8,15 +8,20 @@ import (
 	"senkei/history"
 )
 
-// lookahead detects steps that destroy a resource that another operation still needs. An example of a resource is a
-// value that is written only once: overwriting it is a dead end if a later read returns it. See model.Lookahead.
+// lookahead lets a search avoid dead ends. Suppose that 5 is written to a register only once, and that some
+// read returns 5. Overwriting the 5 before that read has taken effect is a dead end, because the 5 can never
+// come back.
+//
+// In general, the model names resources, like the 5, that some operations need and others destroy for good.
+// See model.Lookahead.
 type lookahead struct {
 	needs [][]int32                         // see model.Lookahead
 	ends  func(state int32, op int) []int32 // see model.Lookahead
 	last  map[int32]int                     // by resource: the last invocation that needs it
 }
 
-// lookaheadBytes is the approximate memory of a lookahead per operation.
+// lookaheadBytes estimates the memory that the tables for detecting dead ends take, per operation of the
+// history.
 const lookaheadBytes = 200
 
 // newLookahead returns the lookahead for ops, or nil if the model provides none.
@@ -34,8 +39,8 @@ func newLookahead(s engine.States, ops []history.Op) *lookahead {
 	return l
 }
 
-// isDeadEnd reports whether applying op in c destroys a resource that a pending or future operation
-// needs.
+// isDeadEnd reports whether applying op in the search state c would make another operation impossible. For
+// example, op may overwrite a value that is written only once, and that a later read returns.
 func (w *walker) isDeadEnd(c configuration, op int32) bool {
 	if w.lookahead == nil {
 		return false
@@ -49,8 +54,9 @@ func (w *walker) isDeadEnd(c configuration, op int32) bool {
 	return false
 }
 
-// isNeeded reports whether the resource is needed by an open operation that must still take effect in c. The
-// operation `except` does not count.
+// isNeeded reports whether a running operation still needs `resource`, which is something that cannot be
+// restored, such as a value that is written only once. It considers the operations that the search state c
+// still has to apply, other than `except`.
 func (w *walker) isNeeded(c configuration, resource, except int32) bool {
 	for i, word := range w.must(c) {
 		for ; word != 0; word &= word - 1 {

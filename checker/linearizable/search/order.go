@@ -19,7 +19,7 @@ func linearize(o engine.Object, t *Timeline, path []pathStep, until int) []int32
 	a.config = a.initialConfig()
 	for a.at < until {
 		for ; len(path) > 0 && path[0].at == a.at; path = path[1:] {
-			a.take(path[0].op)
+			a.replayStep(path[0].op)
 		}
 		e := a.Events[a.at]
 		a.pass()
@@ -37,13 +37,14 @@ func linearize(o engine.Object, t *Timeline, path []pathStep, until int) []int32
 			a.unobserved = append(a.unobserved, e.Op)
 			fallthrough
 		default:
-			a.skip(a.config, a.slot[e.Op])
+			a.passCompletion(a.config, a.slot[e.Op])
 		}
 	}
-	return a.withUnobserved()
+	return a.finish()
 }
 
-// orderBuilder replays a search path along the timeline, and collects the order in the field `list`.
+// orderBuilder reconstructs a linearization from the choices that a depth-first search made. It replays those
+// choices from the start of the history, and collects the operations in the field `list`.
 type orderBuilder struct {
 	*walker
 	config configuration
@@ -61,13 +62,9 @@ func (a *orderBuilder) place(op int32) {
 	a.placed[op] = true
 }
 
-// take replays one step of the search's path, and appends its operation to the order. o is the operation's
-// index, or ^n for the next operation of the crashed class n.
-//
-// Open reads that are legal in the new state are appended too. The step may also make an open update
-// optional, for example by overwriting it. a.insertAt records where that update fits into the order, in case
-// the search never applies it.
-func (a *orderBuilder) take(o int32) {
+// replayStep applies one operation that the search chose, and appends it to the linearization. o identifies
+// the operation, as pathStep.op does.
+func (a *orderBuilder) replayStep(o int32) {
 	op := o
 	if o < 0 {
 		l := &a.crashed[^o]
@@ -80,6 +77,9 @@ func (a *orderBuilder) take(o int32) {
 	if a.effects[op] != overwrites {
 		here++ // an unseen operation goes after op, where it leaves the state unchanged
 	}
+	// Look at the other operations that this step has taken care of. A read that matches the new state goes
+	// right after op. An update that op could have overwritten, or that would now change nothing, may never
+	// be applied by the search. In case it is not, remember where it fits into the order.
 	must := a.must(a.config)
 	for i, word := range a.must(before) {
 		for word &^= must[i]; word != 0; word &= word - 1 {
@@ -94,9 +94,9 @@ func (a *orderBuilder) take(o int32) {
 	}
 }
 
-// withUnobserved returns the complete order. It inserts each unobserved operation into `a.list`, at the index
-// given by `a.insertAt`.
-func (a *orderBuilder) withUnobserved() []int32 {
+// finish returns the complete linearization. It adds the updates that the search never applied because nobody
+// saw their effect, such as a write that was overwritten at once. a.insertAt says where each of them goes.
+func (a *orderBuilder) finish() []int32 {
 	before := make([][]int32, len(a.list)+1)
 	for _, op := range a.unobserved {
 		before[a.insertAt[op]] = append(before[a.insertAt[op]], op)

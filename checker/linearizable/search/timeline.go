@@ -48,7 +48,8 @@ type crashedClass struct {
 	width   uint // of the counter, in bits; the top bit is a guard and stays 0
 }
 
-// count returns how many of the class's operations have taken effect, given a configuration's counters.
+// count returns how many of the operations in c.members have taken effect in one search state. `counters` is
+// the part of that state that holds such counts, packed into bit fields.
 func (c *crashedClass) count(counters []uint64) int32 {
 	return int32(counters[c.word] >> c.shift & (1<<c.width - 1))
 }
@@ -117,8 +118,9 @@ func (t *Timeline) Order() {
 	}
 }
 
-// assignSlots assigns a slot to each operation that completes. It adds each operation that never completes to its
-// crashed class.
+// assignSlots decides how a search state keeps track of each operation. An operation that completes gets a
+// slot, a bit number that is reused after its completion. An operation that never completes would hold its
+// slot forever, so it instead joins a group of identical operations in t.crashed, which share a counter.
 func (t *Timeline) assignSlots() {
 	var free []int32
 	for _, e := range t.Events {

@@ -9,19 +9,18 @@ import (
 	"senkei/checker/linearizable/engine"
 )
 
-// This file holds the transitions that Depth and Frontier share. It uses terms from config.go and
-// timeline.go:
+// This file holds the moves from one search state (a configuration) to the next. The depth-first and the
+// breadth-first search share them. A search state has two bits for each running operation, at a bit number
+// called the operation's slot:
 //
-//   - A slot is the index of an open operation.
-//   - A slot's "must" bit says that its operation still has to take effect.
-//   - A slot's "may" bit says that its operation still can take effect.
-//   - A class is a set of interchangeable operations.
+//   - The "must" bit says that the operation still has to take effect.
+//   - The "may" bit says that the search can still choose to apply the operation.
 //
-// An optimization here must not lose answers. If it drops an option that leads to a legal order, another
-// option that leads to one must remain.
+// An optimization here may skip moves, but must never change the answer. If a legal order can be reached from
+// a search state, at least one of the remaining moves must still lead to a legal order.
 
-// walker is a cursor on a timeline that can move in both directions. It tracks the open operations
-// and computes the transitions of a configuration at the current event.
+// walker is a cursor that moves through the events of a history, in both directions. It tracks which
+// operations are running at the cursor, and works out which of them a search can apply next.
 type walker struct {
 	object engine.Object
 	states engine.States
@@ -53,8 +52,9 @@ type option struct {
 	next int32 // the resulting state
 }
 
-// skipped is a special value of option.op. It means to move past a completion without applying the completing
-// operation.
+// skipped is a special value of option.op, for the choice to apply no operation at all. The search has that
+// choice when the completing operation is optional, such as a write that may have been overwritten before
+// anybody read it.
 const skipped = math.MinInt32
 
 func newWalker(o engine.Object, t *Timeline) *walker {
@@ -84,8 +84,9 @@ func (w *walker) pass() {
 	}
 }
 
-// back moves back over the last event.
-func (w *walker) back() {
+// stepBack undoes walker.pass. It moves the cursor back by one event, and restores the set of running
+// operations.
+func (w *walker) stepBack() {
 	w.at--
 	e := w.Events[w.at]
 	if e.Ends {
@@ -125,14 +126,16 @@ func (w *walker) leave(op int32) {
 	unset(w.extending, slot)
 }
 
-// begin sets the "must" and "may" bits in c for a newly invoked operation. The cursor must have just moved
-// past the invocation of op.
+// begin records in the search state c that op has been invoked. The walker must have just passed that
+// invocation.
 func (w *walker) begin(c configuration, op int32) {
 	slot := w.slot[op]
 	if slot == none {
 		return
 	}
 	if w.effects[op] != observes {
+		// The search may apply an update from now on. Normally it also must. But an update that would change
+		// nothing could take effect right now without a trace, so it is optional.
 		required := w.optional == nil || !w.optional[op]
 		if required && !w.isNoOp(c.state(), op) {
 			set(w.must(c), slot)
@@ -140,6 +143,8 @@ func (w *walker) begin(c configuration, op int32) {
 		set(w.may(c), slot)
 		return
 	}
+	// A read is never a choice. Waiting has no advantage, so it takes effect as soon as the state matches its
+	// result.
 	if _, ok := w.step(c.state(), op); !ok {
 		set(w.must(c), slot)
 	}
@@ -155,9 +160,9 @@ func (w *walker) isNoOp(state, op int32) bool {
 	return ok && next == state
 }
 
-// skip updates c for the completion of the operation in the given slot, by clearing its "may" bit. The "must"
-// bit has to be clear already.
-func (w *walker) skip(c configuration, slot int32) { unset(w.may(c), slot) }
+// passCompletion records in the search state c that an operation has completed, so that it can no longer be
+// applied. `slot` identifies the operation, which must either have taken effect or be optional.
+func (w *walker) passCompletion(c configuration, slot int32) { unset(w.may(c), slot) }
 
 // step applies op to the state with the given ID, and returns the ID of the resulting state. It caches the results.
 func (w *walker) step(state, op int32) (next int32, ok bool) {
@@ -182,15 +187,13 @@ func (w *walker) try(c configuration, op int32) (next int32, ok bool) {
 	return next, ok && !w.isDeadEnd(c, op)
 }
 
-// The method `candidates` returns the operations that may take effect next in c. `wanted` is the operation
-// that completes at the current event. The result is valid only until the next call.
-//
-// The most promising candidates come first; see walker.prioritize. The rest are sorted by completion, with
-// crashed operations last.
-//
-// If several operations are interchangeable, only the one that completes first is a candidate. No legal order
-// is lost, because the others can still have the same effect later. See isAlsoRequired for the one exception.
+// candidates returns the operations that could take effect next in the search state c, the most promising
+// first. `wanted` is the operation that completes at the current event. The result is valid only until the
+// next call.
 func (w *walker) candidates(c configuration, wanted int32) []option {
+	// Of several identical operations, such as two writes of 1, offer only the one that completes first. This
+	// loses no legal order: if an order uses the other write first, the two can trade places, because the
+	// other write stays open for longer. See mustAlsoTry for the one exception.
 	w.options = w.options[:0]
 	for i, word := range w.may(c) {
 		for ; word != 0; word &= word - 1 {
@@ -203,7 +206,7 @@ func (w *walker) candidates(c configuration, wanted int32) []option {
 	for i, word := range w.may(c) {
 		for ; word != 0; word &= word - 1 {
 			op := w.occupant[i*64+bits.TrailingZeros64(word)]
-			if best := w.firstToEnd[w.class[op]]; best != op && !w.isAlsoRequired(c, op, best) {
+			if best := w.firstToEnd[w.class[op]]; best != op && !w.mustAlsoTry(c, op, best) {
 				continue
 			}
 			if next, ok := w.try(c, op); ok {
@@ -211,6 +214,7 @@ func (w *walker) candidates(c configuration, wanted int32) []option {
 			}
 		}
 	}
+	// By default, try the operations in order of completion, and those that never complete last.
 	slices.SortFunc(w.options, func(a, b option) int { return cmp.Compare(w.Ops[a.op].Complete, w.Ops[b.op].Complete) })
 	w.addCrashedOptions(c)
 	for i, word := range w.may(c) {
@@ -222,14 +226,19 @@ func (w *walker) candidates(c configuration, wanted int32) []option {
 	return w.options
 }
 
-// isAlsoRequired reports whether the search must try op as well as `best`, an identical operation that
-// completes earlier. Normally `best` is enough.
+// mustAlsoTry reports whether the search must try op as well as `best`, an identical operation that completes
+// earlier. Normally `best` is enough. The exception is an update that builds on the current state, such as an
+// append. Consider these steps:
 //
-// The exception is an update such as an append, when op is mandatory and `best` is optional. Choosing `best`
-// leads to two appends, because op must still follow. To append just once, the search has to choose op.
+//  1. `best`, an append of "a", is invoked.
+//  2. A write of "x" takes effect. It may have overwritten `best`, so `best` no longer has to be applied.
+//  3. op, another append of "a", is invoked. It does have to be applied.
+//
+// To end up with "xa", the search has to choose op. If it chose `best`, op would still have to follow, giving
+// "xaa".
 //
 // Writes need no exception, because writing a value twice is the same as writing it once.
-func (w *walker) isAlsoRequired(c configuration, op, best int32) bool {
+func (w *walker) mustAlsoTry(c configuration, op, best int32) bool {
 	return w.effects[op] == extends && has(w.must(c), w.slot[op]) && !has(w.must(c), w.slot[best])
 }
 
@@ -255,11 +264,8 @@ func (w *walker) addCrashedOptions(c configuration) {
 	}
 }
 
-// prioritize moves the most promising options to the front of w.options, in this order:
-//
-//  1. On a model.Cell, the compare-and-sets that still have to take effect. They need the cell's current
-//     value, which any other option may overwrite.
-//  2. `wanted`, the operation that is completing, and the options that make it legal.
+// prioritize sorts w.options, the operations that the search could apply next, so that the most promising
+// come first. `wanted` is the operation that completes at the current event.
 func (w *walker) prioritize(c configuration, wanted int32) {
 	front := 0
 	move := func(fits func(o option) bool) {
@@ -271,10 +277,13 @@ func (w *walker) prioritize(c configuration, wanted int32) {
 			}
 		}
 	}
+	// On a register, start with the compare-and-sets that have yet to succeed. They can succeed with the
+	// current value, and any other operation may overwrite that value.
 	if w.isCell {
 		move(func(o option) bool { return o.op >= 0 && w.effects[o.op] == updates && has(w.must(c), w.slot[o.op]) })
 	}
 	move(func(o option) bool {
+		// Next come `wanted` itself, and the operations after which the model would accept it.
 		if o.op == wanted {
 			return true
 		}
@@ -283,9 +292,8 @@ func (w *walker) prioritize(c configuration, wanted int32) {
 	})
 }
 
-// apply applies the option o to c, in place. Afterwards, some open operations no longer have to be applied:
-// for example, a read of the new state, or a write that o could have overwritten. apply clears their bits in
-// w.must(c).
+// apply lets the operation o.op take effect in the search state c, which it modifies in place. It also marks
+// the other running operations that the search no longer has to apply as a result.
 func (w *walker) apply(c configuration, o option) {
 	effect := updates
 	if o.op < 0 {
@@ -298,6 +306,8 @@ func (w *walker) apply(c configuration, o option) {
 		unset(w.must(c), w.slot[o.op])
 	}
 	must := w.must(c)
+	// Any running write or append could have taken effect just before this write, and left no trace. So those
+	// operations become optional.
 	if effect == overwrites {
 		for i := range must {
 			must[i] &^= w.blind[i]
@@ -308,12 +318,15 @@ func (w *walker) apply(c configuration, o option) {
 	}
 	c.setState(o.next)
 	for i := range must {
+		// An update that would not change the new state could take effect now without a trace, so it becomes
+		// optional. An example is adding 1 to a set that already has 1.
 		for word := must[i] & w.extending[i]; word != 0; word &= word - 1 {
 			slot := int32(i*64 + bits.TrailingZeros64(word))
 			if w.isNoOp(o.next, w.occupant[slot]) {
 				unset(must, slot)
 			}
 		}
+		// A read that matches the new state takes effect at once.
 		for word := must[i] & w.observing[i]; word != 0; word &= word - 1 {
 			slot := int32(i*64 + bits.TrailingZeros64(word))
 			if _, ok := w.step(o.next, w.occupant[slot]); ok {
@@ -339,7 +352,8 @@ func (w *walker) advance(c configuration) bool {
 	return false
 }
 
-// isPending reports whether the operation in slot must or may still take effect in c.
+// isPending reports whether a running operation is still waiting to be applied in the search state c, even if
+// it is optional. `slot` is the operation's bit number in c's masks.
 func (w *walker) isPending(c configuration, slot int32) bool {
 	return has(w.must(c), slot) || has(w.may(c), slot)
 }
@@ -347,7 +361,7 @@ func (w *walker) isPending(c configuration, slot int32) bool {
 // rewind moves the cursor back to just before Events[at].
 func (w *walker) rewind(at int) {
 	for w.at > at {
-		w.back()
+		w.stepBack()
 	}
 }
 

@@ -34,7 +34,7 @@ func TestWalkerBackUndoesPass(t *testing.T) {
 			if w.at < len(w.Events) && (w.at == 0 || r.IntN(5) < 3) {
 				w.pass()
 			} else {
-				w.back()
+				w.stepBack()
 			}
 			if w.at == len(stood) {
 				stood = append(stood, w.snapshot())

@@ -7,10 +7,13 @@ import (
 	"senkei/history"
 )
 
-// NewWindow returns a search that covers only the positions [from, to]; package relax explains its use.
+// NewWindow returns a search of one stretch (a window) of a history, which is a cheap way to look for a
+// violation there. `from` and `to` are the indices of the window's first and last events in the history.
+// `list` holds the operations that overlap the window. Those that began before the window need not take
+// effect.
 //
-// Pass the operations that overlap the window as `list`, and the start states as `first` (IDs in the table
-// s). An operation that is already open when the window starts need not take effect.
+// The model's state at the start of the window is not known, so the search tries each state in `first`. These
+// are state numbers from the table s.
 func NewWindow(o engine.Object, s engine.States, list []history.Op, first []int32, from, to int) *Frontier {
 	t := NewTimeline(list, o.Kind)
 	t.Events = t.Events[:t.eventsBefore(to+1)]

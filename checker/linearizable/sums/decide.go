@@ -15,13 +15,13 @@ import (
 // order.
 
 // fastBounds limits the first search pass. Most legal orders are found within these bounds.
-var fastBounds = bounds{maxSubsets: 16, maxCrashes: engine.CountMax}
+var fastBounds = bounds{maxSubsets: 16, maxUnacked: engine.CountMax}
 
 // The variable `unbounded` holds limits so high that a search tries every subset of the additions.
-var unbounded = bounds{maxSubsets: engine.CountMax, initialCrashes: engine.CountMax, maxCrashes: engine.CountMax}
+var unbounded = bounds{maxSubsets: engine.CountMax, initialUnacked: engine.CountMax, maxUnacked: engine.CountMax}
 
-// Arrange looks for a legal order within fastBounds, for about the given number of steps. It returns the
-// order as indices into the operations given to New. A nil result means only that it found none.
+// Arrange makes a quick, incomplete search for a legal order, of about the given number of steps. It returns
+// the order as indices into the operations given to New. A nil result means only that it found none.
 func (s *Sums) Arrange(steps int) (order []int) {
 	s.steps = steps
 	starts, _ := s.initialSums()
@@ -42,14 +42,16 @@ func (s *Sums) Decide(steps int) (a engine.Answer, order []int, p *Proof) {
 		}
 		s.steps = steps / stages
 		exhausted := complete && !truncated
-		if p := s.refuteFirstRead(until); p != nil || exhausted {
+		if p := s.findImpossibleRead(until); p != nil || exhausted {
 			return engine.Illegal, nil, p
 		}
 	}
 	return engine.Undecided, nil, nil
 }
 
-// initialSums returns the candidate initial sums. `complete` is false if there may be other candidates.
+// initialSums returns the values that the sum may have had before the first operation. There can be several
+// if the model does not know the initial state, as for a bank without initial balances. `complete` is false
+// if the list may be missing some values.
 func (s *Sums) initialSums() (starts []uint64, complete bool) {
 	if s.startKnown || len(s.reads) == 0 {
 		return []uint64{s.start}, true
@@ -64,7 +66,7 @@ func (s *Sums) initialSums() (starts []uint64, complete bool) {
 //   - `truncated` reports whether a bound cut any search short.
 func (s *Sums) searchFromEach(starts []uint64, limits bounds) (order []int, until int, truncated bool) {
 	for _, start := range starts {
-		found := s.search([]*node{{sum: start, time: -1}}, limits)
+		found := s.search([]*searchState{{sum: start, time: -1}}, limits)
 		if found.last != nil {
 			return s.order(found.last), 0, false
 		}
@@ -73,15 +75,15 @@ func (s *Sums) searchFromEach(starts []uint64, limits bounds) (order []int, unti
 	return nil, until, truncated
 }
 
-// suspectsMax limits how many reads refuteFirstRead examines in its search for one with an impossible result.
+// suspectsMax limits how many reads findImpossibleRead examines in its search for one with an impossible result.
 const suspectsMax = 40
 
-// refuteFirstRead looks for a proof that some read returned an impossible result. It returns nil if it finds
-// none.
+// findImpossibleRead looks for a proof that some read returned an impossible result. It returns nil if it
+// finds none.
 //
-// The history must be legal before the position `from`, so only the reads that complete at or after that
-// position are suspects. They are tried in order of completion. Usually the first one is at fault.
-func (s *Sums) refuteFirstRead(from int) *Proof {
+// The caller must already know that the history is legal before the position `from`. findImpossibleRead
+// examines the reads that complete from there on, earliest first. Usually the very first one is at fault.
+func (s *Sums) findImpossibleRead(from int) *Proof {
 	var reads []int32
 	for i := range s.reads {
 		if s.reads[i].end >= from {
@@ -98,9 +100,9 @@ func (s *Sums) refuteFirstRead(from int) *Proof {
 }
 
 // order returns a legal order, as indices into the operations given to New. It lists the operations along the
-// search path to the given node, followed by the adds that no read observed.
-func (s *Sums) order(last *node) []int {
-	var path []*node
+// search path to the given search state, followed by the adds that no read observed.
+func (s *Sums) order(last *searchState) []int {
+	var path []*searchState
 	for n := last; n != nil; n = n.parent {
 		path = append(path, n)
 	}

@@ -19,8 +19,8 @@ type Proof struct {
 // Nowhere marks a missing index.
 const Nowhere = -1
 
-// lookBackMax limits the starting points that Sums.refute tries for a short proof. Such a proof starts at
-// most this many reads before the read that it blames.
+// lookBackMax limits the search for a short counterexample. To show that a read's result is impossible,
+// Sums.refute starts from the result of an earlier read, and goes back by at most this many reads.
 const lookBackMax = 64
 
 // refute tries to prove that the suspect read, s.reads[last], returned an impossible result. The history must
@@ -33,7 +33,7 @@ const lookBackMax = 64
 //   - An add that completed before the earlier read began is part of that read's result, so the proof
 //     omits it.
 //   - An add that overlaps the earlier read may or may not be part of its result. Both cases are tried.
-//   - A crashed add is optional, as always.
+//   - An unacknowledged addition is optional, as always.
 //
 // refute tries starting points further and further back, and finally the beginning of the history.
 func (s *Sums) refute(last int32) *Proof {
@@ -47,8 +47,8 @@ func (s *Sums) refute(last int32) *Proof {
 	slices.SortFunc(before, func(a, b int32) int { return cmp.Compare(s.reads[b].end, s.reads[a].end) })
 	for back := 1; back <= min(lookBackMax, len(before)); back *= 2 {
 		first := s.reads[before[back-1]]
-		w := s.window(first, until)
-		openings, complete := w.startNodes(first)
+		w := s.excerpt(first, until)
+		openings, complete := w.startStates(first)
 		if !complete {
 			break
 		}
@@ -65,7 +65,7 @@ func (s *Sums) refute(last int32) *Proof {
 		slices.Sort(p.Ops)
 		return p
 	}
-	whole := s.window(read{begin: -1, end: -1}, until)
+	whole := s.excerpt(read{begin: -1, end: -1}, until)
 	whole.start, whole.startKnown = s.start, s.startKnown
 	starts, complete := whole.initialSums()
 	order, _, _ := whole.searchFromEach(starts, fastBounds)
@@ -80,67 +80,68 @@ func (s *Sums) refute(last int32) *Proof {
 	return nil
 }
 
-// The method `proof` returns a Proof that lists every operation of w. The receiver w is an excerpt (see
-// Sums.window), and the argument s is the full history. `last` is the index in s.reads of the read to blame.
+// proof packages w, a stretch of the history that has no legal order, as a Proof. The read with the
+// impossible result is s.reads[last], where s is the full history.
 func (w *Sums) proof(last int32, s *Sums) *Proof {
 	p := &Proof{Culprit: int(s.reads[last].op), First: Nowhere}
 	for _, r := range w.reads {
 		p.Ops = append(p.Ops, int(r.op))
 	}
-	for _, a := range slices.Concat(w.adds, w.crashed) {
+	for _, a := range slices.Concat(w.adds, w.unacked) {
 		p.Ops = append(p.Ops, int(a.op))
 	}
 	slices.Sort(p.Ops)
 	return p
 }
 
-// The method `window` returns an excerpt of the history, from the read `first` to the position `until`. It
-// includes the reads that lie wholly between first.end and `until`, and the adds that are open at any time
-// between first.begin and `until`.
-func (s *Sums) window(first read, until int) *Sums {
+// excerpt returns the stretch of the history that follows the read `first`, up to the position `until`, so
+// that it can be searched on its own.
+func (s *Sums) excerpt(first read, until int) *Sums {
 	w := &Sums{ctx: s.ctx, bytes: s.bytes, monotonic: s.monotonic, steps: s.steps}
 	for _, r := range s.reads {
 		if r.begin > first.end && r.end <= until {
 			w.reads = append(w.reads, r)
 		}
 	}
+	// An addition that completed before `first` began is already part of that read's result, so leave it out.
 	for _, a := range s.adds {
 		if a.begin < until && a.end > first.begin {
 			w.adds = append(w.adds, a)
 		}
 	}
-	for _, a := range s.crashed {
+	for _, a := range s.unacked {
 		if a.begin < until {
-			w.crashed = append(w.crashed, a)
+			w.unacked = append(w.unacked, a)
 		}
 	}
 	w.index()
 	return w
 }
 
-// startNodes returns the starting nodes for a search of s, which is an excerpt of a history (see
-// Sums.window). `first` is the read at which the excerpt starts.
+// startStates returns the states from which to search s, a stretch of history that starts just after the read
+// `first`.
 //
-// That read may have seen any subset of the adds that overlap it, so there is one node for each subset.
-// `complete` is false if there are too many subsets to list.
-func (s *Sums) startNodes(first read) (all []*node, complete bool) {
+// The sum at that point is the read's result. But we do not know which of the concurrent additions the result
+// includes, so there is one state for each subset of them. `complete` is false if there are too many subsets
+// to list.
+func (s *Sums) startStates(first read) (all []*searchState, complete bool) {
 	var open addSet
 	for i := range s.adds {
 		if s.adds[i].begin < first.end {
-			open.open = append(open.open, int32(i))
+			open.acked = append(open.acked, int32(i))
 		}
 	}
-	for _, time := range s.times(first.begin, open) {
-		c := s.choice(time, open)
+	for _, time := range s.readPositions(first.begin, open) {
+		c := s.problemAt(time, open)
 		if s.ctx.Err() != nil || !c.prepare(s, 0) || c.combinations() > partialsMax {
 			return nil, false
 		}
 		for _, p := range c.halves[0] {
 			for _, q := range c.halves[1] {
 				subset := c.subset(p, q)
-				subset.open = append(subset.open, c.ended...)
-				slices.Sort(subset.open)
-				n := s.successor(&node{time: first.begin}, subset)
+				subset.acked = append(subset.acked, c.ended...)
+				slices.Sort(subset.acked)
+				n := s.successor(&searchState{time: first.begin}, subset)
 				n.sum, n.parent, n.applied = first.sum, nil, nil
 				all = append(all, n)
 			}

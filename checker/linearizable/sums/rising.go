@@ -6,11 +6,12 @@ import (
 
 	"senkei/checker/linearizable/engine"
 	"senkei/checker/linearizable/minimize"
+	"senkei/history"
 )
 
-// This file decides the history of a counter that only rises. It relies on the terms that sweep.go explains: a plateau
-// is the set of reads that returned the same sum, and a sweep is one pass that assigns the adds to the gaps between
-// plateaus. Each sweep is an approximation and may end without an answer, so several sweeps are tried in turn.
+// This file decides the history of a counter that only rises. It runs sweeps (see sweep.go), which go through
+// the reads from the lowest result to the highest, and choose the additions that lead from each result to the
+// next. A sweep takes shortcuts and may end without an answer, so several kinds are tried in turn.
 
 // DecideRising checks the history of a counter that starts at a known value and only rises. For any other
 // history it returns Undecided. It takes about the given number of steps, and a Legal answer comes with an
@@ -33,8 +34,8 @@ var sweepWidths = []int{1, relaxed, 4, 16, 64}
 
 // decideReads decides the history that consists of all adds and only the given reads.
 func (s *Sums) decideReads(reads []read, steps int) sweepResult {
-	plateaus := plateausOf(reads)
-	if lastEnd, ok := s.checkBounds(plateaus); !ok {
+	readGroups := groupReads(reads)
+	if lastEnd, ok := s.checkBounds(readGroups); !ok {
 		return sweepResult{Answer: engine.Illegal, lastEnd: lastEnd}
 	}
 	s.steps = steps
@@ -44,7 +45,7 @@ func (s *Sums) decideReads(reads []read, steps int) sweepResult {
 			reserve = s.steps / 3
 		}
 		s.steps -= reserve
-		r := s.sweep(plateaus, width)
+		r := s.sweep(readGroups, width)
 		s.steps += reserve
 		if r.Answer == engine.Legal || r.Answer == engine.Illegal {
 			return r
@@ -53,34 +54,68 @@ func (s *Sums) decideReads(reads []read, steps int) sweepResult {
 	return sweepResult{}
 }
 
-// checkBounds runs two quick tests on each plateau (the reads that returned one sum):
+// A readGroup holds all reads that returned the same sum, for a counter that only rises.
+type readGroup struct {
+	sum   uint64
+	reads []read // sorted by invocation
+	// lastBegin is the position at which the last read of this sum or a lower one begins. The counter cannot
+	// have passed this sum before then, so the sum must include every addition that had completed.
+	lastBegin int
+	// firstEnd is the position at which the first read of this sum or a higher one completes. The counter
+	// must have reached this sum by then, so the sum cannot include an addition that begins later.
+	firstEnd int
+}
+
+// groupReads groups reads by their result. It returns the groups in ascending order of result.
+func groupReads(reads []read) (all []readGroup) {
+	reads = slices.Clone(reads)
+	slices.SortStableFunc(reads, func(a, b read) int { return cmp.Compare(int64(a.sum), int64(b.sum)) })
+	after := -1
+	for len(reads) > 0 {
+		p := readGroup{sum: reads[0].sum, firstEnd: history.Never}
+		n := 0
+		for ; n < len(reads) && reads[n].sum == p.sum; n++ {
+			after, p.firstEnd = max(after, reads[n].begin), min(p.firstEnd, reads[n].end)
+		}
+		p.lastBegin, p.reads, reads = after, reads[:n], reads[n:]
+		all = append(all, p)
+	}
+	for i := len(all) - 2; i >= 0; i-- {
+		all[i].firstEnd = min(all[i].firstEnd, all[i+1].firstEnd)
+	}
+	return all
+}
+
+// checkBounds looks for obviously impossible reads of a counter that only rises. readGroups holds the reads
+// grouped by result, lowest first. Each result must pass two tests:
 //
-//   - The sum never goes down. For example, no read of 3 begins after a read of 5 has completed.
-//   - The sum is within reach. Say that the counter starts at 0, add(2) must precede the reads, and add(3)
-//     may. Then the sum is between 2 and 5.
+//   - It does not show the counter going down. No read of 3 may begin after a read of 5 has completed.
+//   - It is neither too low nor too high. Say that the counter starts at 0, add(2) completes before a read
+//     begins, and add(3) overlaps the read. Then the read must return at least 2 and at most 5.
 //
-// If a plateau fails, ok is false, and lastEnd is the last completion among the reads up to that plateau.
-func (s *Sums) checkBounds(plateaus []plateau) (lastEnd int, ok bool) {
+// If a result fails, ok is false. lastEnd is then the position by which all reads of that result or a lower
+// one had completed.
+func (s *Sums) checkBounds(readGroups []readGroup) (lastEnd int, ok bool) {
 	byEnd := slices.SortedFunc(slices.Values(s.adds), func(a, b add) int { return cmp.Compare(a.end, b.end) })
-	byBegin := [][]add{s.adds, s.crashed}
+	byBegin := [][]add{s.adds, s.unacked}
 	least, most, after := s.start, s.start, -1
-	for _, p := range plateaus {
+	for _, p := range readGroups {
 		for _, r := range p.reads {
 			lastEnd = max(lastEnd, r.end)
 		}
-		for ; len(byEnd) > 0 && byEnd[0].end < p.after; byEnd = byEnd[1:] {
+		for ; len(byEnd) > 0 && byEnd[0].end < p.lastBegin; byEnd = byEnd[1:] {
 			least += byEnd[0].amount
 		}
 		for i, adds := range byBegin {
-			for ; len(adds) > 0 && adds[0].begin < p.before; adds = adds[1:] {
+			for ; len(adds) > 0 && adds[0].begin < p.firstEnd; adds = adds[1:] {
 				most += adds[0].amount
 			}
 			byBegin[i] = adds
 		}
-		if p.before < after || int64(p.sum) < int64(least) || int64(p.sum) > int64(most) {
+		if p.firstEnd < after || int64(p.sum) < int64(least) || int64(p.sum) > int64(most) {
 			return lastEnd, false
 		}
-		after = p.after
+		after = p.lastBegin
 	}
 	return 0, true
 }
@@ -113,5 +148,5 @@ func (s *Sums) RefuteRising(steps int) *Proof {
 	if p := s.refute(culprit); p != nil {
 		return p
 	}
-	return s.window(read{begin: -1, end: -1}, s.reads[culprit].end).proof(culprit, s)
+	return s.excerpt(read{begin: -1, end: -1}, s.reads[culprit].end).proof(culprit, s)
 }

@@ -23,9 +23,9 @@ const (
 // fewest subsets, and the other reads then eliminate most of them.
 func (s *Sums) inferInitialSums() (starts []uint64, complete bool) {
 	first := s.reads[:min(firstReads, len(s.reads))]
-	seen := make([]*choice, len(first))
+	seen := make([]*subsetSumProblem, len(first))
 	for i, r := range first {
-		seen[i] = s.choiceDuring(r)
+		seen[i] = s.problemDuring(r)
 	}
 	order := make([]int, len(first))
 	for i := range order {
@@ -51,10 +51,10 @@ func (s *Sums) inferInitialSums() (starts []uint64, complete bool) {
 	return slices.Compact(starts), c.complete
 }
 
-// choiceDuring sets up a subset-sum problem: which additions did r see? Those that completed before r began
-// are required, and choice.requiredSum is their total. Those that overlap r are optional.
-func (s *Sums) choiceDuring(r read) *choice {
-	c := &choice{}
+// problemDuring sets up a subset-sum problem: which additions did r see? Those that completed before r began
+// are required, and subsetSumProblem.requiredSum is their total. Those that overlap r are optional.
+func (s *Sums) problemDuring(r read) *subsetSumProblem {
+	c := &subsetSumProblem{}
 	for i := range s.adds {
 		switch a := s.adds[i]; {
 		case a.begin > r.end:
@@ -62,13 +62,13 @@ func (s *Sums) choiceDuring(r read) *choice {
 			c.requiredSum += a.amount
 		case a.amount != 0:
 			g := c.group(a.amount)
-			g.open = append(g.open, int32(i))
+			g.acked = append(g.acked, int32(i))
 		}
 	}
-	for i, a := range s.crashed {
+	for i, a := range s.unacked {
 		if a.begin < r.end && a.amount != 0 {
 			g := c.group(a.amount)
-			g.crashed = append(g.crashed, int32(i))
+			g.unacked = append(g.unacked, int32(i))
 		}
 	}
 	c.complete = c.prepare(s, engine.CountMax)
@@ -77,10 +77,10 @@ func (s *Sums) choiceDuring(r read) *choice {
 
 // The method `combinations` returns the number of subsets that c can form by pairing an entry of c.halves[0]
 // with an entry of c.halves[1].
-func (c *choice) combinations() int { return len(c.halves[0]) * len(c.halves[1]) }
+func (c *subsetSumProblem) combinations() int { return len(c.halves[0]) * len(c.halves[1]) }
 
 // reaches reports whether the required adds, plus some subset of the optional adds, total exactly `sum`.
-func (c *choice) reaches(sum uint64) bool {
+func (c *subsetSumProblem) reaches(sum uint64) bool {
 	for _, q := range c.halves[1] {
 		if _, found := slices.BinarySearchFunc(c.halves[0], sum-c.requiredSum-q.sum, comparePartial); found {
 			return true

@@ -5,80 +5,80 @@ import (
 	"slices"
 )
 
-// This file solves the subset-sum problem behind each read: which of the pending adds make up a given
-// difference? It meets in the middle: it splits the adds into two halves, lists all sums of each half, and
-// looks for a pair of sums that makes up the difference.
+// This file works out which additions a read has seen. If the sum was 3 and a read returns 10, some of the
+// pending additions must total 7. That is a subset-sum problem, and we solve it by meeting in the middle:
+// split the additions into two halves, list the totals that each half can produce, and look for one total
+// from each list such that the two add up to 7.
 //
 // If a size limit cuts a list short, the caller must be told, because an incomplete list cannot prove a
-// violation. A "crashed" add is an addition of unknown outcome.
+// violation.
 
-// choice is one subset-sum problem. It holds the adds that may have taken effect by a given time, and the
-// sums that subsets of these adds can reach.
-type choice struct {
+// subsetSumProblem finds the sets of additions that could have produced a read's result. It holds the
+// additions that may have taken effect by the time of the read, and the totals that their subsets can
+// produce.
+type subsetSumProblem struct {
 	ended       []int32 // adds that have completed, and so must be included
 	requiredSum uint64  // the sum of the adds in `ended`
 	groups      []group
-	crashes     int          // the most crashed adds that may take effect
-	halves      [2][]partial // the sums of each half of the groups; halves[0] is sorted
+	maxUnacked  int             // the most unacknowledged additions that may take effect
+	halves      [2][]partialSum // the sums of each half of the groups; halves[0] is sorted
 	picks       []pick
 	complete    bool
-	allowed     uint32 // bit set of the usable crashed adds, for eachSubsetFromTable
+	allowed     uint32 // bit set of the usable unacknowledged additions, for eachSubsetFromTable
 }
 
 // A group holds additions of the same amount. The search uses the one that completes first, which saves the
-// others for later reads. Crashed additions never complete, so they are used last.
+// others for later reads. Unacknowledged additions never complete, so they are used last.
 type group struct {
-	amount        uint64
-	open, crashed []int32
+	amount         uint64
+	acked, unacked []int32
 }
 
-// A `partial` is a subset of the adds, with its sum. It is the element type of choice.halves. The adds in the
-// subset form a linked list in choice.picks, which starts at the index in the field `last`.
-type partial struct {
-	sum     uint64
-	last    int32 // index of the last pick, or none for the empty sum
-	crashes int32
+// A partialSum is one subset of the additions, together with its total. To save memory, the members are
+// stored as a linked list that similar subsets share (see the type `pick`).
+type partialSum struct {
+	sum        uint64
+	last       int32 // index of the last pick, or none for the empty sum
+	numUnacked int32
 }
 
-func comparePartial(p partial, sum uint64) int { return cmp.Compare(p.sum, sum) }
+func comparePartial(p partialSum, sum uint64) int { return cmp.Compare(p.sum, sum) }
 
-// A pick is one entry in the linked list that describes a subset of the adds (see the type `partial`). It
-// says that the subset has n adds from choice.groups[group]. The field `before` is the index of the previous
-// entry in choice.picks, or `none`.
+// A pick is one link in a list that describes a subset of the additions, such as "two additions of 5, and one
+// of 3". Each pick covers one amount: it takes n additions from subsetSumProblem.groups[group]. The list runs
+// backward, and `before` is the index of the previous pick, or `none`.
 type pick struct{ before, group, n int32 }
 
 const none = int32(-1)
 
-// choice returns the subset-sum problem for a read that takes effect at the position `time`. Only the adds in
-// the argument `adds` are considered.
-//
-// The read must include each add that has completed by that position. It may include each add that has begun
-// but not completed.
-func (s *Sums) choice(time int, adds addSet) *choice {
-	c := &choice{}
-	for _, a := range adds.open {
+// problemAt sorts the given additions by whether a read would see them, supposing that the read takes effect
+// at the event with index `time`. The read must see the additions that have completed by then, and may see
+// those that are still running. It cannot see those that begin later.
+func (s *Sums) problemAt(time int, adds addSet) *subsetSumProblem {
+	c := &subsetSumProblem{}
+	for _, a := range adds.acked {
 		switch x := s.adds[a]; {
 		case x.end < time:
 			c.ended = append(c.ended, a)
 			c.requiredSum += x.amount
 		case x.begin <= time && x.amount != 0:
 			g := c.group(x.amount)
-			g.open = append(g.open, a)
+			g.acked = append(g.acked, a)
 		}
 	}
-	for _, a := range adds.crashed {
-		if s.crashed[a].begin <= time {
-			g := c.group(s.crashed[a].amount)
-			g.crashed = append(g.crashed, a)
+	for _, a := range adds.unacked {
+		if s.unacked[a].begin <= time {
+			g := c.group(s.unacked[a].amount)
+			g.unacked = append(g.unacked, a)
 		}
 	}
 	for _, g := range c.groups {
-		slices.SortFunc(g.open, func(a, b int32) int { return cmp.Compare(s.adds[a].end, s.adds[b].end) })
+		slices.SortFunc(g.acked, func(a, b int32) int { return cmp.Compare(s.adds[a].end, s.adds[b].end) })
 	}
 	return c
 }
 
-func (c *choice) group(amount uint64) *group {
+func (c *subsetSumProblem) group(amount uint64) *group {
 	for i := range c.groups {
 		if c.groups[i].amount == amount {
 			return &c.groups[i]
@@ -88,49 +88,50 @@ func (c *choice) group(amount uint64) *group {
 	return &c.groups[len(c.groups)-1]
 }
 
-// trim removes the adds that are not needed to reach the given sum. For example, a sum of 7 needs at most two
-// adds of 3. All amounts must be positive.
-func (c *choice) trim(sum int64) {
+// trim discards additions that cannot fit into the given sum. For example, at most two additions of 3 fit
+// into 7, so any further ones are discarded. All amounts must be positive.
+func (c *subsetSumProblem) trim(sum int64) {
 	for i := range c.groups {
 		g := &c.groups[i]
 		most := uint64(max(sum, 0)) / g.amount
-		g.open = g.open[:min(uint64(len(g.open)), most)]
-		g.crashed = g.crashed[:min(uint64(len(g.crashed)), most-uint64(len(g.open)))]
+		g.acked = g.acked[:min(uint64(len(g.acked)), most)]
+		g.unacked = g.unacked[:min(uint64(len(g.unacked)), most-uint64(len(g.acked)))]
 	}
 }
 
-// partialsMax bounds the number of partial sums in each half.
+// partialsMax limits the size of a subset-sum problem. The solver splits the additions into two halves and
+// lists the subsets of each half. It gives up if either list grows longer than this.
 const partialsMax = 1 << 14
 
-// prepare splits the adds into two halves, and lists the sums that each half can reach (Horowitz and Sahni,
-// "Computing partitions with applications to the knapsack problem", Journal of the ACM 21, 1974). It reports
-// whether the lists cover all subsets.
-//
-// The argument `crashes` limits how many crashed adds a subset may have. If the lists get too long, prepare
-// halves that limit and tries again.
-func (c *choice) prepare(s *Sums, crashes int) (complete bool) {
-	crashed := 0
+// prepare splits the additions into two halves, and lists the totals that each half can produce (Horowitz and
+// Sahni, "Computing partitions with applications to the knapsack problem", Journal of the ACM 21, 1974). It
+// lists only subsets with at most maxUnacked unacknowledged additions, and reports whether the lists
+// nevertheless cover all subsets.
+func (c *subsetSumProblem) prepare(s *Sums, maxUnacked int) (complete bool) {
+	unacked := 0
 	for _, g := range c.groups {
-		crashed += len(g.crashed)
+		unacked += len(g.unacked)
 	}
-	c.crashes = min(crashes, crashed)
-	for !c.enumerate() && c.crashes > 0 {
-		c.crashes /= 2
+	c.maxUnacked = min(maxUnacked, unacked)
+	// If the lists get too long, allow fewer unacknowledged additions and try again.
+	for !c.enumerate() && c.maxUnacked > 0 {
+		c.maxUnacked /= 2
 	}
 	s.steps -= len(c.halves[0]) + len(c.halves[1])
-	slices.SortFunc(c.halves[0], func(a, b partial) int { return cmp.Compare(a.sum, b.sum) })
-	return c.crashes == crashed && max(len(c.halves[0]), len(c.halves[1])) <= partialsMax
+	slices.SortFunc(c.halves[0], func(a, b partialSum) int { return cmp.Compare(a.sum, b.sum) })
+	return c.maxUnacked == unacked && max(len(c.halves[0]), len(c.halves[1])) <= partialsMax
 }
 
-// enumerate lists the partial sums of both halves. It returns false if either half has more than partialsMax sums.
-func (c *choice) enumerate() bool {
-	c.picks, c.halves = c.picks[:0], [2][]partial{{{last: none}}, {{last: none}}}
+// enumerate divides the additions between the two lists in c.halves, and fills each list with the totals that
+// its additions can produce. It returns false if either list grows longer than partialsMax.
+func (c *subsetSumProblem) enumerate() bool {
+	c.picks, c.halves = c.picks[:0], [2][]partialSum{{{last: none}}, {{last: none}}}
 	for i := range c.groups {
 		half := 0
 		if len(c.halves[1]) < len(c.halves[0]) {
 			half = 1
 		}
-		c.extend(half, int32(i))
+		c.extendHalf(half, int32(i))
 		if len(c.halves[half]) > partialsMax {
 			return false
 		}
@@ -138,42 +139,44 @@ func (c *choice) enumerate() bool {
 	return true
 }
 
-// extend grows one half with the amounts in c.groups[at]. For example, if the group is two additions of 5,
-// each partial sum p also gives p+5 and p+10.
-func (c *choice) extend(half int, at int32) {
+// extendHalf adds to the list c.halves[half] all totals that become possible with the additions in
+// c.groups[at]. For example, if the list holds 0 and 1, and the group is two additions of 5, the list gains
+// 5, 10, 6 and 11.
+func (c *subsetSumProblem) extendHalf(half int, at int32) {
 	g := &c.groups[at]
 	for _, p := range c.halves[half] {
-		for n := 1; n <= len(g.open)+len(g.crashed); n++ {
-			crashes := p.crashes + int32(max(0, n-len(g.open)))
-			if int(crashes) > c.crashes {
+		for n := 1; n <= len(g.acked)+len(g.unacked); n++ {
+			numUnacked := p.numUnacked + int32(max(0, n-len(g.acked)))
+			if int(numUnacked) > c.maxUnacked {
 				break
 			}
-			c.halves[half] = append(c.halves[half], partial{p.sum + uint64(n)*g.amount, int32(len(c.picks)), crashes})
+			extended := partialSum{p.sum + uint64(n)*g.amount, int32(len(c.picks)), numUnacked}
+			c.halves[half] = append(c.halves[half], extended)
 			c.picks = append(c.picks, pick{p.last, at, int32(n)})
 		}
 	}
 }
 
 // eachSubset yields each set of adds whose total is `sum`, until yield returns false.
-func (c *choice) eachSubset(s *Sums, sum uint64, yield func(subset addSet) bool) {
+func (c *subsetSumProblem) eachSubset(s *Sums, sum uint64, yield func(subset addSet) bool) {
 	s.steps -= len(c.halves[1])
 	for _, q := range c.halves[1] {
 		i, _ := slices.BinarySearchFunc(c.halves[0], sum-q.sum, comparePartial)
 		for ; i < len(c.halves[0]) && c.halves[0][i].sum == sum-q.sum; i++ {
-			if p := c.halves[0][i]; int(p.crashes+q.crashes) <= c.crashes && !yield(c.subset(p, q)) {
+			if p := c.halves[0][i]; int(p.numUnacked+q.numUnacked) <= c.maxUnacked && !yield(c.subset(p, q)) {
 				return
 			}
 		}
 	}
 }
 
-// subset returns the adds that make up the given partial sums.
-func (c *choice) subset(partials ...partial) (subset addSet) {
+// subset returns the individual additions that were summed to produce the given totals.
+func (c *subsetSumProblem) subset(partials ...partialSum) (subset addSet) {
 	for _, p := range partials {
 		for last := p.last; last != none; last = c.picks[last].before {
 			g, n := c.groups[c.picks[last].group], int(c.picks[last].n)
-			subset.open = append(subset.open, g.open[:min(n, len(g.open))]...)
-			subset.crashed = append(subset.crashed, g.crashed[:max(0, n-len(g.open))]...)
+			subset.acked = append(subset.acked, g.acked[:min(n, len(g.acked))]...)
+			subset.unacked = append(subset.unacked, g.unacked[:max(0, n-len(g.acked))]...)
 		}
 	}
 	return subset

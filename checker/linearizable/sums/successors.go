@@ -6,22 +6,16 @@ import (
 	"senkei/checker/linearizable/engine"
 )
 
-// The method `successors` yields the search nodes that can follow n. Each of them applies just enough adds
-// for one more read to take effect. The result is false if a search limit may have hidden some nodes.
-//
-// A read sees every add that has completed, plus a subset of the open adds. The method starts with the urgent
-// read, the pending read that completes first, and finds the subsets that explain its result.
-//
-// Another read may go first, but the urgent read will then see that read's adds too. So if the urgent read
-// needs the amounts {2, 5}, the other read is offered only adds of 2 or 5; see withSameAmounts.
-//
-// If the sum only rises, the pending read with the lowest result must come next, so no other read is tried.
-func (s *Sums) successors(n *node, limits bounds, yield func(*node)) (complete bool) {
+// successors yields the search states that can follow n. Each of them applies just enough additions for one
+// more read to take effect. The result is false if a search limit may have hidden some states.
+func (s *Sums) successors(n *searchState, limits bounds, yield func(*searchState)) (complete bool) {
 	limit := s.readDeadline(n)
 	waiting := slices.Clone(n.skippedReads)
 	for r := n.nextRead; int(r) < len(s.reads) && s.reads[r].begin < limit; r++ {
 		waiting = append(waiting, r)
 	}
+	// Start with the most urgent read, the one that completes first. If the sum only rises, the read with the
+	// lowest result has to come next instead, and no other read need be tried.
 	first := slices.IndexFunc(waiting, func(r int32) bool { return s.reads[r].end == limit })
 	if s.monotonic {
 		first = s.lowestRead(waiting)
@@ -32,11 +26,14 @@ func (s *Sums) successors(n *node, limits bounds, yield func(*node)) (complete b
 		waiting = nil
 	}
 	open := s.availableAdds(n, limit)
-	for crashes := limits.initialCrashes; ; crashes = max(1, 2*crashes) {
+	for maxUnacked := limits.initialUnacked; ; maxUnacked = max(1, 2*maxUnacked) {
 		found := false
 		complete = true
-		all := s.subsetsTo(n, urgent, open, crashes, limits.maxSubsets, func(subset addSet) {
+		all := s.subsetsTo(n, urgent, open, maxUnacked, limits.maxSubsets, func(subset addSet) {
 			found = true
+			// Another read could take effect before the urgent one. But whatever that read sees, the urgent
+			// read sees too. So if the urgent read needs additions of 2 and 5, the other read can only have
+			// seen additions of 2 or 5.
 			part := s.withSameAmounts(open, subset, limit)
 			for _, r := range waiting {
 				complete = s.subsetsTo(n, r, part, engine.CountMax, limits.maxSubsets,
@@ -45,7 +42,7 @@ func (s *Sums) successors(n *node, limits bounds, yield func(*node)) (complete b
 			yield(s.successor(n, subset))
 		})
 		complete = complete && all
-		if found || complete || crashes >= limits.maxCrashes {
+		if found || complete || maxUnacked >= limits.maxUnacked {
 			return complete
 		}
 	}
@@ -63,94 +60,98 @@ func (s *Sums) lowestRead(waiting []int32) int {
 	return lowest
 }
 
-// addSet is a set of additions. The field `open` holds indices into Sums.adds, and `crashed` holds indices
-// into Sums.crashed.
-type addSet struct{ open, crashed []int32 }
+// An addSet is a set of additions. `acked` lists the acknowledged ones, as indices into Sums.adds. `unacked`
+// lists those of unknown outcome, as indices into Sums.unacked.
+type addSet struct{ acked, unacked []int32 }
 
-// availableAdds returns the adds that have not taken effect at n, and that begin before the position `limit`.
-func (s *Sums) availableAdds(n *node, limit int) addSet {
-	all := addSet{open: slices.Clone(n.open)}
+// availableAdds returns the additions that the search state n has not used yet, and that begin before the
+// position `limit`.
+func (s *Sums) availableAdds(n *searchState, limit int) addSet {
+	all := addSet{acked: slices.Clone(n.open)}
 	for a := n.nextAdd; int(a) < len(s.adds) && s.adds[a].begin < limit; a++ {
-		all.open = append(all.open, a)
+		all.acked = append(all.acked, a)
 	}
-	for i := range s.crashed {
-		if s.crashed[i].begin > limit {
+	for i := range s.unacked {
+		if s.unacked[i].begin > limit {
 			break
 		}
-		if _, used := slices.BinarySearch(n.usedCrashed, int32(i)); !used && s.crashed[i].amount != 0 {
-			all.crashed = append(all.crashed, int32(i))
+		if _, used := slices.BinarySearch(n.usedUnacked, int32(i)); !used && s.unacked[i].amount != 0 {
+			all.unacked = append(all.unacked, int32(i))
 		}
 	}
-	s.steps -= len(all.open) + len(all.crashed)
+	s.steps -= len(all.acked) + len(all.unacked)
 	return all
 }
 
-// withSameAmounts filters `all` down to the adds whose amounts occur in `subset`.
+// withSameAmounts narrows down the additions that a read may have seen, given that a later read saw only
+// `subset`. It returns the additions in `all` whose amounts occur in `subset`.
 //
-// It also keeps every add that completes by `limit`, whatever its amount. A read can take effect as late as
-// `limit`, and must see the adds that have completed by then.
+// The earlier read takes effect by the position `limit`. Additions that complete by then are kept whatever
+// their amounts, because the read may be forced to see them.
 func (s *Sums) withSameAmounts(all, subset addSet, limit int) addSet {
 	amounts := map[uint64]bool{}
-	for _, a := range subset.open {
+	for _, a := range subset.acked {
 		amounts[s.adds[a].amount] = true
 	}
-	for _, a := range subset.crashed {
-		amounts[s.crashed[a].amount] = true
+	for _, a := range subset.unacked {
+		amounts[s.unacked[a].amount] = true
 	}
 	return addSet{
-		open: slices.DeleteFunc(slices.Clone(all.open), func(a int32) bool {
+		acked: slices.DeleteFunc(slices.Clone(all.acked), func(a int32) bool {
 			return !amounts[s.adds[a].amount] && s.adds[a].end > limit
 		}),
-		crashed: slices.DeleteFunc(slices.Clone(all.crashed), func(a int32) bool {
-			return !amounts[s.crashed[a].amount]
+		unacked: slices.DeleteFunc(slices.Clone(all.unacked), func(a int32) bool {
+			return !amounts[s.unacked[a].amount]
 		}),
 	}
 }
 
-// subsetsTo yields each subset of `adds` that explains the read s.reads[r]. If n.sum is 3 and the read
-// returned 10, it yields the subsets that total 7.
+// subsetsTo yields each subset of `adds` that leads from the sum in the search state n to the result of
+// s.reads[r]. If n.sum is 3 and the read returned 10, it yields the subsets that total 7.
 //
-// Two arguments set limits: `most` on the number of subsets, and `crashes` on the crashed adds in each
-// subset. The result is false if a limit may have hidden a subset.
-func (s *Sums) subsetsTo(n *node, r int32, adds addSet, crashes, most int, yield func(subset addSet)) (complete bool) {
+// It yields at most maxSubsets subsets, each with at most maxUnacked unacknowledged additions. The
+// result is false if a limit may have hidden a subset.
+func (s *Sums) subsetsTo(
+	n *searchState, r int32, adds addSet, maxUnacked, maxSubsets int, yield func(subset addSet),
+) (complete bool) {
 	complete = true
 	begin := max(n.time, s.reads[r].begin)
-	for _, time := range s.times(begin, adds) {
+	for _, time := range s.readPositions(begin, adds) {
 		if s.ctx.Err() != nil {
 			return false
 		}
-		each := (*choice).eachSubset
-		c := s.choice(time, adds)
+		each := (*subsetSumProblem).eachSubset
+		c := s.problemAt(time, adds)
 		if s.monotonic {
 			c.trim(int64(s.reads[r].sum - n.sum - c.requiredSum))
 		}
-		if fits := c.prepare(s, crashes); !fits && crashes == engine.CountMax && s.buildCrashedTable() {
-			each = (*choice).eachSubsetFromTable
-			c.leaveOutCrashed()
+		if fits := c.prepare(s, maxUnacked); !fits && maxUnacked == engine.CountMax && s.buildUnackedTable() {
+			each = (*subsetSumProblem).eachSubsetFromTable
+			c.leaveOutUnacked()
 			complete = c.prepare(s, 0) && complete
 		} else if !fits {
 			complete = false
 		}
 		each(c, s, s.reads[r].sum-n.sum-c.requiredSum, func(subset addSet) bool {
 			last := begin
-			for _, a := range subset.open {
+			for _, a := range subset.acked {
 				last = max(last, s.adds[a].begin)
 			}
-			for _, a := range subset.crashed {
-				last = max(last, s.crashed[a].begin)
+			for _, a := range subset.unacked {
+				last = max(last, s.unacked[a].begin)
 			}
 			if last < time {
 				return true // already yielded for an earlier time
 			}
 			const subsetCost = 16 // steps charged for expanding a subset
-			most, s.steps = most-1, s.steps-subsetCost
-			if most < 0 || s.steps < 0 {
+			maxSubsets, s.steps = maxSubsets-1, s.steps-subsetCost
+			if maxSubsets < 0 || s.steps < 0 {
 				complete = false
 				return false
 			}
-			subset.open = append(subset.open, c.ended...)
-			slices.Sort(subset.open)
-			slices.Sort(subset.crashed)
+			subset.acked = append(subset.acked, c.ended...)
+			slices.Sort(subset.acked)
+			slices.Sort(subset.unacked)
 			yield(subset)
 			return true
 		})
@@ -158,29 +159,29 @@ func (s *Sums) subsetsTo(n *node, r int32, adds addSet, crashes, most int, yield
 	return complete
 }
 
-// The method `times` returns the positions at which to try a read, in ascending order. The first is `begin`,
-// the earliest possible. Waiting helps only if the read can then see another add, so the rest are the later
-// positions at which one of the adds begins.
-func (s *Sums) times(begin int, adds addSet) []int {
+// readPositions returns the positions in the history at which it is worth letting a read take effect, in
+// ascending order. The first is `begin`, the earliest possible. A later position is useful only if the read
+// can see another addition there, so the rest are the positions at which one of `adds` begins.
+func (s *Sums) readPositions(begin int, adds addSet) []int {
 	times := []int{begin}
-	for _, a := range adds.open {
+	for _, a := range adds.acked {
 		if s.adds[a].begin > begin {
 			times = append(times, s.adds[a].begin)
 		}
 	}
-	for _, a := range adds.crashed {
-		if s.crashed[a].begin > begin {
-			times = append(times, s.crashed[a].begin)
+	for _, a := range adds.unacked {
+		if s.unacked[a].begin > begin {
+			times = append(times, s.unacked[a].begin)
 		}
 	}
 	slices.Sort(times)
 	return times
 }
 
-// successor returns the node that results from applying the given adds to n.
-func (s *Sums) successor(n *node, subset addSet) *node {
-	adds, crashed := subset.open, subset.crashed
-	next := &node{
+// successor returns the search state that results from applying the given additions to n.
+func (s *Sums) successor(n *searchState, subset addSet) *searchState {
+	adds, unacked := subset.acked, subset.unacked
+	next := &searchState{
 		sum:          n.sum,
 		nextAdd:      n.nextAdd,
 		nextRead:     n.nextRead,
@@ -196,8 +197,8 @@ func (s *Sums) successor(n *node, subset addSet) *node {
 		open = append(open, a)
 	}
 	next.open = slices.DeleteFunc(open, func(a int32) bool { _, taken := slices.BinarySearch(adds, a); return taken })
-	next.usedCrashed = slices.Concat(n.usedCrashed, crashed)
-	slices.Sort(next.usedCrashed)
+	next.usedUnacked = slices.Concat(n.usedUnacked, unacked)
+	slices.Sort(next.usedUnacked)
 	take := func(a add) {
 		next.sum += a.amount
 		next.time = max(next.time, a.begin)
@@ -206,8 +207,8 @@ func (s *Sums) successor(n *node, subset addSet) *node {
 	for _, a := range adds {
 		take(s.adds[a])
 	}
-	for _, a := range crashed {
-		take(s.crashed[a])
+	for _, a := range unacked {
+		take(s.unacked[a])
 	}
 	slices.Sort(next.applied) // this sorts the operations by invocation
 	return next

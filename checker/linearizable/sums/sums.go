@@ -15,7 +15,7 @@ import (
 // This file holds the main search, which steps from one read to the next. Throughout this package:
 //
 //   - An "add" is an operation that adds an amount to the sum.
-//   - A "crashed" add has an unknown outcome, so it may or may not take effect.
+//   - An unacknowledged ("unacked") add has an unknown outcome, so it may or may not take effect.
 //   - The fields `begin` and `end` are the positions of an operation's invocation and completion.
 //
 // Only a complete search proves a violation. If a limit makes a search skip any possibility, the search must
@@ -24,7 +24,7 @@ import (
 // Sums searches for a legal order of a history whose only operations are additions and reads.
 type Sums struct {
 	adds    []add // of known outcome, sorted by begin
-	crashed []add // of unknown outcome, sorted by begin
+	unacked []add // of unknown outcome, sorted by begin
 	reads   []read
 	// firstReadEnd[i] is the position of the earliest completion among reads[i:]. Likewise, firstAddEnd[i] is the
 	// position of the earliest completion among adds[i:].
@@ -35,7 +35,7 @@ type Sums struct {
 	steps                     int  // remaining budget
 	ctx                       context.Context
 	bytes                     int64 // memory limit
-	crashedTable              []crashedSum
+	unackedTable              []unackedSum
 }
 
 // An add is an operation that adds an amount to the sum.
@@ -68,7 +68,7 @@ func New(ctx context.Context, ops []history.Op, sums model.Sums, bytes int64) *S
 		case op.Outcome == history.OK:
 			s.adds = append(s.adds, add{int32(i), op.Invoke, op.Complete, t.Sum})
 		default:
-			s.crashed = append(s.crashed, add{int32(i), op.Invoke, history.Never, t.Sum})
+			s.unacked = append(s.unacked, add{int32(i), op.Invoke, history.Never, t.Sum})
 		}
 	}
 	s.index()
@@ -90,48 +90,51 @@ func suffixMinima(n int, end func(i int) int) []int {
 	return first
 }
 
-// A node is a state of the search. The search moves from one read to the next, and a node records which adds
-// and reads have taken effect so far.
-type node struct {
+// A searchState records which additions and reads have taken effect so far, on one path of the search.
+type searchState struct {
 	sum uint64
-	// Every add with an index below nextAdd has taken effect, unless it is listed in `open`. Every read with
-	// an index below nextRead has taken effect, unless it is listed in skippedReads.
-	nextAdd, nextRead  int32
-	open, skippedReads []int32 // ascending
-	usedCrashed        []int32 // crashed adds that have taken effect, ascending
-	addDeadline        int     // the earliest completion among the adds that have not taken effect
-	time               int     // the latest invocation among the applied operations
-	parent             *node
-	applied            []int32 // indices of the operations applied since parent, in order
+	// nextAdd and nextRead say how far this path of the search has got in Sums.adds and Sums.reads. No
+	// operation at or after these indices has taken effect yet.
+	nextAdd, nextRead int32
+	// `open` lists the additions before nextAdd that have not taken effect either, in ascending order.
+	open []int32
+	// skippedReads lists the reads before nextRead that have not taken effect either, in ascending order.
+	skippedReads []int32
+	usedUnacked  []int32 // unacknowledged additions that have taken effect, ascending
+	addDeadline  int     // the earliest completion among the adds that have not taken effect
+	time         int     // the latest invocation among the applied operations
+	parent       *searchState
+	applied      []int32 // indices of the operations applied since parent, in order
 }
 
 // addsApplied returns how many adds have taken effect.
-func (n *node) addsApplied() int { return int(n.nextAdd) - len(n.open) + len(n.usedCrashed) }
+func (n *searchState) addsApplied() int { return int(n.nextAdd) - len(n.open) + len(n.usedUnacked) }
 
 // outcome is the result of a search.
 type outcome struct {
-	last      *node // the node in which all reads have taken effect, or nil
-	truncated bool  // whether a bound or budget cut the search short
-	until     int   // the history is legal before this position: a read's completion, or history.Never
+	last      *searchState // the search state in which all reads have taken effect, or nil
+	truncated bool         // whether a bound or budget cut the search short
+	until     int          // the history is legal before this position: a read's completion, or history.Never
 }
 
-// The type `bounds` limits how many successors a search generates for each node.
+// The type `bounds` limits how many successors a search generates for each search state.
 type bounds struct {
-	maxSubsets     int // the most subsets tried from a node to a read
-	initialCrashes int // the initial limit on crashed adds per step; raised only if no subset is found
-	maxCrashes     int // the ceiling for that limit: once it is reached, the limit is not raised again
+	maxSubsets     int // the most subsets tried from a search state to a read
+	initialUnacked int // the initial limit on unacknowledged additions per step; raised only if no subset is found
+	maxUnacked     int // the ceiling for that limit: once it is reached, the limit is not raised again
 }
 
-// nodeBytes is the approximate memory of a node, including its entry in the visited set.
-const nodeBytes = 1 << 10
+// stateBytes is the approximate memory of a searchState, including its entry in the visited set.
+const stateBytes = 1 << 10
 
-// search runs a best-first search that always expands the node with the most reads applied.
-func (s *Sums) search(from []*node, limits bounds) (found outcome) {
-	queue, seen := &nodeHeap{}, map[string][][]int{}
-	put := func(n *node) {
+// search looks for a legal order, starting from the given search states. It is a best-first search, which
+// always continues from the state that has accounted for the most reads.
+func (s *Sums) search(from []*searchState, limits bounds) (found outcome) {
+	queue, seen := &stateHeap{}, map[string][][]int{}
+	put := func(n *searchState) {
 		s.applyReads(n)
 		n.addDeadline = s.addDeadline(n)
-		key, ends := s.key(n)
+		key, ends := s.visitedKey(n)
 		if !slices.ContainsFunc(seen[key], func(other []int) bool { return noneEarlier(other, ends) }) {
 			seen[key] = append(seen[key], ends)
 			heap.Push(queue, n)
@@ -141,14 +144,14 @@ func (s *Sums) search(from []*node, limits bounds) (found outcome) {
 		put(n)
 	}
 	for popped := 1; queue.Len() > 0; popped++ {
-		n := heap.Pop(queue).(*node)
+		n := heap.Pop(queue).(*searchState)
 		found.until = max(found.until, s.readDeadline(n))
 		if n.readsApplied() == len(s.reads) {
 			found.last = n
 			return found
 		}
 		overBudget := func() bool {
-			return engine.Spent(s.ctx, int64(len(seen))*nodeBytes, s.bytes) != engine.Undecided
+			return engine.Spent(s.ctx, int64(len(seen))*stateBytes, s.bytes) != engine.Undecided
 		}
 		pollsBudget := popped%engine.Between == 0
 		if s.steps <= 0 || s.ctx.Err() != nil || (pollsBudget && overBudget()) {
@@ -163,24 +166,25 @@ func (s *Sums) search(from []*node, limits bounds) (found outcome) {
 }
 
 // readsApplied returns how many reads have taken effect.
-func (n *node) readsApplied() int { return int(n.nextRead) - len(n.skippedReads) }
+func (n *searchState) readsApplied() int { return int(n.nextRead) - len(n.skippedReads) }
 
-// The method `key` identifies n in the set of visited nodes. The key records the amounts of the open adds,
-// but not when they complete. `ends` holds those completion positions, sorted by amount.
+// visitedKey returns what the search needs to recognize that it has already been in a state like n.
 //
-// An add that completes later leaves the search more freedom. So n is redundant if a visited node has the
-// same key, and each of its `ends` is at least as late as n's.
-func (s *Sums) key(n *node) (key string, ends []int) {
+// States with the same key differ only in when their unused additions complete. `ends` lists those
+// completions, in the same order for all such states. A later completion leaves the search more freedom. So
+// if two states both have an unused add(5), which completes at position 10 in one and at 20 in the other, the
+// first state is redundant.
+func (s *Sums) visitedKey(n *searchState) (key string, ends []int) {
 	open := slices.Clone(n.open)
 	slices.SortFunc(open, func(a, b int32) int {
 		return cmp.Or(cmp.Compare(s.adds[a].amount, s.adds[b].amount), cmp.Compare(s.adds[a].end, s.adds[b].end))
 	})
-	text := make([]byte, 0, 8*(4+len(open)+len(n.skippedReads)+len(n.usedCrashed)))
+	text := make([]byte, 0, 8*(4+len(open)+len(n.skippedReads)+len(n.usedUnacked)))
 	put := func(x uint64) { text = binary.LittleEndian.AppendUint64(text, x) }
 	put(n.sum)
 	put(uint64(n.nextAdd)<<32 | uint64(n.nextRead))
-	put(uint64(len(n.skippedReads))<<32 | uint64(len(n.usedCrashed)))
-	for _, r := range slices.Concat(n.skippedReads, n.usedCrashed) {
+	put(uint64(len(n.skippedReads))<<32 | uint64(len(n.usedUnacked)))
+	for _, r := range slices.Concat(n.skippedReads, n.usedUnacked) {
 		put(uint64(r))
 	}
 	ends = make([]int, len(open))
@@ -201,29 +205,30 @@ func noneEarlier(some, others []int) bool {
 	return true
 }
 
-// nodeHeap is the search's priority queue. It implements heap.Interface.
-type nodeHeap []*node
+// stateHeap is the search's priority queue. It implements heap.Interface.
+type stateHeap []*searchState
 
-func (h nodeHeap) Len() int { return len(h) }
-func (h nodeHeap) Less(i, j int) bool {
+func (h stateHeap) Len() int { return len(h) }
+func (h stateHeap) Less(i, j int) bool {
 	a, b := h[i], h[j]
 	return cmp.Or(
 		cmp.Compare(b.readsApplied(), a.readsApplied()),
 		cmp.Compare(a.addsApplied(), b.addsApplied()),
-		cmp.Compare(len(a.usedCrashed), len(b.usedCrashed)),
+		cmp.Compare(len(a.usedUnacked), len(b.usedUnacked)),
 		cmp.Compare(b.addDeadline, a.addDeadline),
 	) < 0
 }
-func (h nodeHeap) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
-func (h *nodeHeap) Push(x any)   { *h = append(*h, x.(*node)) }
-func (h *nodeHeap) Pop() any {
+func (h stateHeap) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
+func (h *stateHeap) Push(x any)   { *h = append(*h, x.(*searchState)) }
+func (h *stateHeap) Pop() any {
 	last := (*h)[len(*h)-1]
 	*h = (*h)[:len(*h)-1]
 	return last
 }
 
-// applyReads applies every read that can take effect at n. Doing so eagerly loses no legal order.
-func (s *Sums) applyReads(n *node) {
+// applyReads lets every read take effect that returned n.sum and that real time allows next. There is no
+// reason to postpone such a read: it does not change the sum, so it cannot make another operation illegal.
+func (s *Sums) applyReads(n *searchState) {
 	for again := true; again; {
 		again = false
 		n.skippedReads = slices.DeleteFunc(n.skippedReads, func(r int32) bool {
@@ -248,9 +253,9 @@ func (s *Sums) applyReads(n *node) {
 	}
 }
 
-// readDeadline returns the earliest completion among the reads that have not taken effect at n. An operation
-// that begins after this deadline has to wait for that read.
-func (s *Sums) readDeadline(n *node) int {
+// readDeadline considers the reads that have not taken effect in the search state n, and returns the position
+// at which the first one completes. No operation that begins after this position can take effect yet.
+func (s *Sums) readDeadline(n *searchState) int {
 	first := s.firstReadEnd[n.nextRead]
 	for _, r := range n.skippedReads {
 		first = min(first, s.reads[r].end)
@@ -258,9 +263,9 @@ func (s *Sums) readDeadline(n *node) int {
 	return first
 }
 
-// addDeadline returns the position at which the first of n's unapplied adds completes. A read that begins
-// after this deadline has to wait for that add.
-func (s *Sums) addDeadline(n *node) int {
+// addDeadline considers the acknowledged additions that the search state n has not used, and returns the
+// position at which the first one completes. No read that begins after this position can take effect yet.
+func (s *Sums) addDeadline(n *searchState) int {
 	first := s.firstAddEnd[n.nextAdd]
 	for _, a := range n.open {
 		first = min(first, s.adds[a].end)

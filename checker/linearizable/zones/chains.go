@@ -6,35 +6,31 @@ import (
 	"slices"
 )
 
-// This file builds chains and looks for conflicts between them. The comment on Zones proves that these checks
-// suffice, and defines the terms:
-//
-//   - A cluster is a value with the operations that store and observe it.
-//   - A chain is a sequence of clusters in which each value was swapped for the next.
-//   - A chain's zone lies between its earliest completion (end) and its latest invocation (start).
-//     The zone is forward if end < start, and backward otherwise.
+// This file builds chains and looks for conflicts between them. A chain is a sequence of values in which a
+// swap (a compare-and-set) replaced each value with the next. The comment on Zones proves that these checks
+// suffice.
 
-// A chain is a run of values linked by swaps: swap(1, 2) and swap(2, 3) give the chain 1, 2, 3.
-//
-// `end` is the earliest completion among its operations, and `start` is the latest invocation. So `end` is
-// often less than `start`. The interval between the two is the chain's zone; see [Zones].
+// A chain is a sequence of register values that are linked by compare-and-sets: cas(1, 2) and cas(2, 3) give
+// the chain 1, 2, 3. In any legal order, the operations that write and read these values come in one unbroken
+// run.
 type chain struct {
-	head       int32 // id of the first value
-	end, start int
+	head     int32 // id of the first value
+	minEnd   int   // the earliest completion among the chain's operations
+	maxStart int   // the latest invocation among them; often later than minEnd
 }
 
 // linkChains links the values into chains: a swap from 1 to 2 links 1 to 2. It returns true on success. It
 // fails with a violation if a value was observed but never stored, or if two swaps replaced the same value.
 func (z *Zones) linkChains(position int) (Violation, bool) {
-	for v := range int32(len(z.clusters)) {
-		c := &z.clusters[v]
-		if c.found && c.store == none && v != initialValue {
+	for v := range int32(len(z.groups)) {
+		c := &z.groups[v]
+		if c.observed && c.store == none && v != initialValue {
 			return Violation{Kind: unstored, a: v}, false
 		}
-		if v == initialValue || !z.wasStored(v, position) || z.ops[c.store].found < 0 {
+		if v == initialValue || !z.wasStored(v, position) || z.ops[c.store].observed < 0 {
 			continue
 		}
-		before := &z.clusters[z.ops[c.store].found]
+		before := &z.groups[z.ops[c.store].observed]
 		if before.next != none {
 			return Violation{Kind: swappedTwice, a: before.next, b: v}, false
 		}
@@ -43,88 +39,96 @@ func (z *Zones) linkChains(position int) (Violation, bool) {
 	return Violation{}, true
 }
 
-// The method `Order` checks each chain of swaps on its own, and records it in z.chains for [Zones.Decide]. It
-// returns a violation and false if a chain's order contradicts real time, or if swaps form a cycle, such as 1
-// to 2 and 2 to 1.
+// Order checks the order that compare-and-sets impose on the values: cas(1, 2) and cas(2, 3) force the
+// sequence 1, 2, 3. It records each such sequence in z.chains, as one stage of [Zones.Decide].
+//
+// It returns true on success. It fails with a violation if a sequence contradicts real time, or runs in a
+// circle, as with cas(1, 2) and cas(2, 1).
 func (z *Zones) Order(position int) (Violation, bool) {
 	if z.chains == nil {
-		z.chains = make([]chain, 0, len(z.clusters))
+		z.chains = make([]chain, 0, len(z.groups))
 	}
 	z.chains = z.chains[:0]
-	for head := range int32(len(z.clusters)) {
+	for head := range int32(len(z.groups)) {
 		if !z.isHead(head, position) {
 			continue
 		}
-		whole := chain{head: head, end: math.MaxInt, start: beforeAll}
-		for v := head; v != none; v = z.clusters[v].next {
-			c := &z.clusters[v]
+		whole := chain{head: head, minEnd: math.MaxInt, maxStart: beforeAll}
+		for v := head; v != none; v = z.groups[v].next {
+			c := &z.groups[v]
 			c.reachable = true
 			start, end := beforeAll, beforeAll
 			if v != initialValue {
 				start, end = z.ops[c.store].invoke, z.ops[c.store].endAt(position)
 			}
-			if end < whole.start || c.end < max(whole.start, start) {
+			if end < whole.maxStart || c.minEnd < max(whole.maxStart, start) {
 				return Violation{Kind: disorder, a: head}, false
 			}
-			whole.start = max(whole.start, start, c.start)
-			whole.end = min(whole.end, end, c.end)
+			whole.maxStart = max(whole.maxStart, start, c.maxStart)
+			whole.minEnd = min(whole.minEnd, end, c.minEnd)
 		}
 		z.chains = append(z.chains, whole)
 	}
-	for v := range int32(len(z.clusters)) {
-		if v != initialValue && z.wasStored(v, position) && !z.clusters[v].reachable {
+	for v := range int32(len(z.groups)) {
+		if v != initialValue && z.wasStored(v, position) && !z.groups[v].reachable {
 			return Violation{Kind: swapCycle, a: v}, false
 		}
 	}
 	return Violation{}, true
 }
 
-// isHead reports whether v is the first value of a chain. A chain starts with the initial value, or with a
-// plain write that is known to have taken effect. A swap only continues a chain.
+// isHead reports whether the value v starts a chain, a sequence of values linked by compare-and-sets. That is
+// the case if v is the initial value, or was stored by a plain write that is known to have taken effect.
 func (z *Zones) isHead(v int32, position int) bool {
 	if v == initialValue {
 		return true
 	}
-	return z.wasStored(v, position) && z.ops[z.clusters[v].store].found < 0
+	return z.wasStored(v, position) && z.ops[z.groups[v].store].observed < 0
 }
 
-// firstFrom returns the index of the first chain whose end is at or after the given position. The chains must
-// be sorted by end. The answer is usually close to `guess`, so firstFrom looks there first.
+// firstFrom returns the index of the first chain whose minEnd is at or after the given position. The chains
+// must be sorted by minEnd. The answer is usually close to `guess`, so firstFrom looks there first.
 func firstFrom(chains []chain, position, guess int) int {
 	const near = 8
 	for at := max(guess-near, 0); at < min(guess+near, len(chains)); at++ {
-		if chains[at].end >= position && (at == 0 || chains[at-1].end < position) {
+		if chains[at].minEnd >= position && (at == 0 || chains[at-1].minEnd < position) {
 			return at
 		}
 	}
 	at, _ := slices.BinarySearchFunc(chains, position, func(c chain, start int) int {
-		return cmp.Compare(c.end, start)
+		return cmp.Compare(c.minEnd, start)
 	})
 	return at
 }
 
-// findConflict looks for two chains A and B such that A must precede B and B must precede A.
+// findConflict checks that the entries of z.chains can be put in some order. Each entry is a run of
+// operations that must stay together. findConflict fails with a violation if real time requires each of two
+// runs to come before the other.
 func (z *Zones) findConflict() (Violation, bool) {
+	// If one operation of a chain completes before another begins, the chain occupies the register for the
+	// whole time in between. That interval is called a forward zone, and no two of them may overlap. Every
+	// other chain has a backward zone: the interval during which all of its operations are running.
 	forward := 0
 	for i, c := range z.chains {
-		if c.end < c.start {
+		if c.minEnd < c.maxStart {
 			z.chains[i], z.chains[forward] = z.chains[forward], c
 			forward++
 		}
 	}
 	forwardZones, backwardZones := z.chains[:forward], z.chains[forward:]
-	slices.SortFunc(forwardZones, func(a, b chain) int { return cmp.Compare(a.end, b.end) })
+	slices.SortFunc(forwardZones, func(a, b chain) int { return cmp.Compare(a.minEnd, b.minEnd) })
 	for i := 1; i < len(forwardZones); i++ {
-		if forwardZones[i].end < forwardZones[i-1].start {
+		if forwardZones[i].minEnd < forwardZones[i-1].maxStart {
 			return Violation{Kind: conflict, a: forwardZones[i-1].head, b: forwardZones[i].head}, false
 		}
 	}
 	after := 0
 	for _, p := range backwardZones {
-		// The backward zone p must not lie inside a forward zone. Forward zones do not overlap, so there is
-		// only one candidate: the last to begin before p.
-		after = firstFrom(forwardZones, p.start, after)
-		if after > 0 && p.end < forwardZones[after-1].start {
+		// The chain p has to take effect at some moment between p.maxStart and p.minEnd. That is impossible
+		// if another chain occupies the register for that whole interval. The occupied intervals do not
+		// overlap, so only the last one to begin before p.maxStart needs checking.
+		after = firstFrom(forwardZones, p.maxStart, after)
+		if after > 0 && p.minEnd < forwardZones[after-1].maxStart {
 			return Violation{Kind: conflict, a: forwardZones[after-1].head, b: p.head}, false
 		}
 	}

@@ -6,39 +6,42 @@ import (
 	"slices"
 )
 
-// This file extracts a small proof from a violation that Zones.Decide has found. The comment on Zones defines
-// cluster, chain and zone. An access is an operation, reduced to the value that it finds (observes) and the
-// value that it stores.
+// This file turns a violation that Zones.Decide has found into a proof: a few operations that are not
+// linearizable even on their own.
 //
-// A proof must not be illegal merely because operations were left out. So if it includes a read, it also
-// includes the write of that value.
+// Leaving operations out must not create a new violation. For example, a read of 5 would look wrong without
+// the write of 5. So a proof that includes a read also includes the write of its value.
 
 // Violation describes why the operations on a cell are not linearizable.
 type Violation struct {
 	Kind violationKind
-	// The fields a and b say where the violation is. Their meaning depends on Kind:
-	//
-	//   - Contradiction: a is the index of the operation in Zones.ops.
-	//   - unstored, swapCycle: a is the ID of the value.
-	//   - swappedTwice: a and b are the IDs of the values that the two swaps stored.
-	//   - disorder: a is the ID of the chain's first value.
-	//   - conflict: a and b are the IDs of the first values of the two chains.
+	// The fields a and b say where the violation is. Their meaning depends on Kind, and is given with each
+	// violationKind constant.
 	a, b int32
 }
 
 type violationKind uint8
 
 const (
-	Contradiction violationKind = iota // an operation that no state allows
-	unstored                           // a value was found that nothing had stored
-	swappedTwice                       // two swaps found the same value
-	swapCycle                          // the swaps of a chain form a cycle
-	disorder                           // the order within a chain contradicts real time
-	conflict                           // two chains must precede each other
+	// Contradiction means that no state allows the result of the operation Zones.ops[a].
+	Contradiction violationKind = iota
+	// unstored means that the value with ID a was observed, but never written.
+	unstored
+	// swappedTwice means that two compare-and-sets replaced the same value. a and b are the IDs of their new
+	// values.
+	swappedTwice
+	// swapCycle means that compare-and-sets lead in a circle from the value with ID a back to itself.
+	swapCycle
+	// disorder means that real time contradicts the order of a chain, which is a sequence of values linked by
+	// compare-and-sets. a is the ID of the chain's first value.
+	disorder
+	// conflict means that each of two chains must come before the other. a and b are the IDs of their first
+	// values.
+	conflict
 )
 
-// LastKnown returns the position of the last completion at or before `position`, or -1 if there is none.
-// Operations of unknown outcome do not count.
+// LastKnown considers the operations that had completed with a known outcome by the given position in the
+// history. It returns the position at which the last of them completed, or -1 if there are none.
 func (z *Zones) LastKnown(position int) int {
 	last := beforeAll
 	for i := range z.ops {
@@ -49,8 +52,9 @@ func (z *Zones) LastKnown(position int) int {
 	return last
 }
 
-// LastEnd is like [Zones.LastKnown], but considers only the operations listed in `some`. The list holds the
-// internal indices that [Zones.Core] returns.
+// LastEnd returns the position at which the last of the operations in `some` completed, where `some` is a
+// result of [Zones.Core]. It counts only operations that had completed with a known outcome by `position`,
+// and returns -1 if there are none.
 func (z *Zones) LastEnd(some []int32, position int) int {
 	last := beforeAll
 	for _, i := range some {
@@ -61,23 +65,22 @@ func (z *Zones) LastEnd(some []int32, position int) int {
 	return last
 }
 
-// Core returns a few operations that prove a violation. The violation must come from the latest call to
-// [Zones.Decide], and `position` must be the same as in that call.
+// Core returns a few operations that prove a violation, including the writes of the values that they read. It
+// must be called right after the [Zones.Decide] that found the violation, with the same `position` for the
+// end of the checked prefix.
 //
-// For each value that these operations observe, the result also includes the operation that stored the value,
-// if any.
-//
-// The result holds internal indices in ascending order. Use [Zones.Positions] to convert them.
+// The operations are identified by z's own numbering, in ascending order. [Zones.Positions] converts these
+// numbers to indices into the history.
 func (z *Zones) Core(violation Violation, position int) []int32 {
 	p := &proof{Zones: z, position: position, in: map[int32]bool{}}
 	switch violation.Kind {
 	case Contradiction:
 		p.add(violation.a)
 	case unstored:
-		p.add(p.finder(violation.a))
+		p.add(p.firstObserver(violation.a))
 	case swappedTwice:
-		p.add(z.clusters[violation.a].store)
-		p.add(z.clusters[violation.b].store)
+		p.add(z.groups[violation.a].store)
+		p.add(z.groups[violation.b].store)
 	case swapCycle:
 		p.addCycle(violation.a)
 	case disorder:
@@ -102,10 +105,10 @@ func (z *Zones) Positions(accesses []int32) []int {
 // A proof collects the operations that show a violation, as indices into Zones.ops.
 type proof struct {
 	*Zones
-	position int
-	in       map[int32]bool
-	list     []int32
-	finders  []int32 // by value id; nil until needed
+	position  int
+	in        map[int32]bool
+	list      []int32
+	observers []int32 // by value id; nil until needed
 }
 
 func (p *proof) add(access int32) {
@@ -115,26 +118,26 @@ func (p *proof) add(access int32) {
 	}
 }
 
-// addDependencies adds accesses to the proof until two rules hold:
+// addDependencies adds operations to the proof until two rules hold:
 //
-//   - If an access finds a value, the proof includes the store of that value.
-//   - If a store has an unknown outcome, the proof includes an access that found its value, to show
-//     that the store took effect.
+//   - If the proof reads a value, it also includes the write of that value.
+//   - If the proof includes a write of unknown outcome, it also includes an operation that read the value, to
+//     show that the write took effect.
 func (p *proof) addDependencies() {
-	found := map[int32]bool{}
+	observed := map[int32]bool{}
 	for next := 0; ; {
 		for ; next < len(p.list); next++ {
-			if v := p.ops[p.list[next]].found; v >= 0 {
-				found[v] = true
+			if v := p.ops[p.list[next]].observed; v >= 0 {
+				observed[v] = true
 				if v != initialValue {
-					p.add(p.clusters[v].store)
+					p.add(p.groups[v].store)
 				}
 			}
 		}
 		for _, i := range p.list {
 			a := &p.ops[i]
-			if known := a.knownAt(p.position); a.stored >= 0 && !known && !found[a.stored] {
-				p.add(p.finder(a.stored))
+			if known := a.knownAt(p.position); a.stored >= 0 && !known && !observed[a.stored] {
+				p.add(p.firstObserver(a.stored))
 			}
 		}
 		if next == len(p.list) {
@@ -143,26 +146,27 @@ func (p *proof) addDependencies() {
 	}
 }
 
-// finder returns the index of an operation that certainly observed the value v. If there are several, it
-// picks the first to complete. Its last resort is an unfinished swap that is known to have taken effect.
-func (p *proof) finder(v int32) int32 {
-	if p.finders == nil {
-		p.finders = slices.Repeat([]int32{none}, len(p.clusters))
+// firstObserver returns the index of an operation that certainly saw the value v in the register: either a
+// read of v, or a compare-and-set that replaced v. If there are several, it picks the first to complete. It
+// picks an operation that has not completed only if there is no other.
+func (p *proof) firstObserver(v int32) int32 {
+	if p.observers == nil {
+		p.observers = slices.Repeat([]int32{none}, len(p.groups))
 		for i := range p.ops {
 			a := &p.ops[i]
 			if a.invoke > p.position {
 				break
 			}
-			if a.found < 0 || !p.tookEffect(a) {
+			if a.observed < 0 || !p.tookEffect(a) {
 				continue
 			}
-			best := &p.finders[a.found]
+			best := &p.observers[a.observed]
 			if *best == none || a.endAt(p.position) < p.ops[*best].endAt(p.position) {
 				*best = int32(i)
 			}
 		}
 	}
-	return p.finders[v]
+	return p.observers[v]
 }
 
 // tookEffect reports whether an operation has certainly taken effect by p.position. That is the case if it
@@ -174,22 +178,25 @@ func (p *proof) tookEffect(a *access) bool {
 	return a.stored >= 0 && p.wasStored(a.stored, p.position)
 }
 
-// addCycle adds to the proof the swaps that lead from the value v back to v.
+// addCycle adds to the proof the compare-and-sets that lead from the value v back to v, such as cas(1, 2) and
+// cas(2, 1).
 func (p *proof) addCycle(v int32) {
 	for u := v; ; {
-		p.add(p.clusters[u].store)
-		u = p.clusters[u].next
+		p.add(p.groups[u].store)
+		u = p.groups[u].next
 		if u == v {
 			return
 		}
 	}
 }
 
-// addDisorder finds the first place where a chain contradicts real time: X comes before Y in the chain, but Y
-// completed before X began. It adds X and Y to the proof. `head` is the chain's first value.
+// addDisorder adds to the proof two operations that happened in the wrong order. For example, cas(1, 2)
+// forces every read of 1 to come before every read of 2, yet a read of 2 completed before a read of 1 began.
+//
+// It follows the compare-and-sets from the value `head`, and picks the first such pair.
 func (p *proof) addDisorder(head int32) {
 	latest := beforeAll
-	for v := head; ; v = p.clusters[v].next {
+	for v := head; ; v = p.groups[v].next {
 		start, end := p.storeOf(v)
 		if end < latest {
 			p.addByEnd(end)
@@ -197,13 +204,13 @@ func (p *proof) addDisorder(head int32) {
 			return
 		}
 		latest = max(latest, start)
-		c := &p.clusters[v]
-		if c.end < latest {
-			p.addByEnd(c.end)
+		c := &p.groups[v]
+		if c.minEnd < latest {
+			p.addByEnd(c.minEnd)
 			p.addByStart(latest)
 			return
 		}
-		latest = max(latest, c.start)
+		latest = max(latest, c.maxStart)
 	}
 }
 
@@ -212,36 +219,37 @@ func (p *proof) storeOf(v int32) (start, end int) {
 	if v == initialValue {
 		return beforeAll, beforeAll
 	}
-	store := &p.ops[p.clusters[v].store]
+	store := &p.ops[p.groups[v].store]
 	return store.invoke, store.endAt(p.position)
 }
 
-// addConflict adds to the proof the operations that show that two chains must each precede the other. The
-// arguments are the IDs of the first values of the two chains.
+// addConflict proves that two chains (sequences of values linked by compare-and-sets) cannot be put in either
+// order. From each chain, it adds an operation that completes early and one that begins late. a and b are the
+// IDs of the chains' first values.
 func (p *proof) addConflict(a, b int32) {
-	zoneA := p.zone(a, chain{end: math.MaxInt, start: beforeAll})
-	zoneB := p.zone(b, zoneA)
-	zoneA = p.zone(a, zoneB)
+	zoneA := p.conflictingPrefix(a, chain{minEnd: math.MaxInt, maxStart: beforeAll})
+	zoneB := p.conflictingPrefix(b, zoneA)
+	zoneA = p.conflictingPrefix(a, zoneB)
 	for _, zone := range []chain{zoneA, zoneB} {
-		p.addByEnd(zone.end)
-		p.addByStart(zone.start)
+		p.addByEnd(zone.minEnd)
+		p.addByStart(zone.maxStart)
 	}
 }
 
-// The method `zone` shortens a chain, to keep the proof small. It follows the chain from its first value,
-// `head`, and stops as soon as the part so far conflicts with `other`. It returns that part, or the whole
-// chain if there is no conflict.
+// conflictingPrefix keeps a proof small by using only as much of a chain as it needs. A chain is a sequence
+// of values linked by compare-and-sets, and this one starts at the value `head`.
 //
-// Two chains conflict if each must precede the other; see [Zones].
-func (p *proof) zone(head int32, other chain) chain {
-	zone := chain{head: head, end: math.MaxInt, start: beforeAll}
-	for v := head; v != none; v = p.clusters[v].next {
-		if zone.end < other.start && other.end < zone.start {
+// The result is the shortest prefix of the chain that real time forces both before and after `other`. If
+// there is no such prefix, the result is the whole chain.
+func (p *proof) conflictingPrefix(head int32, other chain) chain {
+	zone := chain{head: head, minEnd: math.MaxInt, maxStart: beforeAll}
+	for v := head; v != none; v = p.groups[v].next {
+		if zone.minEnd < other.maxStart && other.minEnd < zone.maxStart {
 			break
 		}
-		c := &p.clusters[v]
+		c := &p.groups[v]
 		start, end := p.storeOf(v)
-		zone.end, zone.start = min(zone.end, end, c.end), max(zone.start, start, c.start)
+		zone.minEnd, zone.maxStart = min(zone.minEnd, end, c.minEnd), max(zone.maxStart, start, c.maxStart)
 	}
 	return zone
 }

@@ -34,7 +34,7 @@ func TestValueIDsAreUnique(t *testing.T) {
 func TestFirstFromFindsThePlaceFromAnyGuess(t *testing.T) {
 	var chains []chain
 	for end := 0; end < 100; end += 3 {
-		chains = append(chains, chain{end: end})
+		chains = append(chains, chain{minEnd: end})
 	}
 	for position := -1; position < 105; position++ {
 		want := min(max((position+2)/3, 0), len(chains))

@@ -7,74 +7,73 @@ import (
 	"senkei/history"
 )
 
-// Zones decides in O(n log n) whether the operations on a cell are linearizable, provided that no relevant
-// value was stored twice (Gibbons and Korach, "Testing shared memories", SIAM Journal on Computing 26, 1997,
+// Zones decides in O(n log n) whether the operations on a register are linearizable, provided that no value
+// was written twice (Gibbons and Korach, "Testing shared memories", SIAM Journal on Computing 26, 1997,
 // section 4, for reads and writes). The general problem is NP-complete.
 //
-// # Clusters and chains
+// # Chains
 //
-// A cluster is one value with the operation that stores it and the operations that find (observe) it. The
-// value is stored only once, so a cluster is contiguous in every legal order, with the store first.
-//
-// A swap from 1 to 2 puts the cluster of 2 right after the cluster of 1. Clusters linked in this way form a
-// chain, which is contiguous too. The cell's initial value has no store, and heads a chain of its own.
+// A value is written only once, so in every legal order its write is directly followed by all of its reads. A
+// compare-and-set (a swap) from 1 to 2 puts the operations on 2 right after those on 1. Values that are
+// linked in this way form a chain, whose operations come in one unbroken run. The register's initial value
+// has no write, and starts a chain of its own.
 //
 // The history is therefore not linearizable in any of these cases:
 //
-//   - An operation finds a value that nothing stored.
-//   - Two swaps find the same value.
-//   - Swaps link clusters into a ring.
+//   - An operation observes a value that was never written.
+//   - Two swaps replace the same value.
+//   - Swaps link values into a ring.
 //   - A chain puts operation X before operation Y, but Y ended before X began.
 //
 // # Zones
 //
-// Otherwise, only the order of whole chains remains to be chosen. Chain A must precede chain B if any
-// operation of A completes before any operation of B is invoked. Let end(A) be the earliest completion in A,
-// and start(B) the latest invocation in B. Then A must precede B exactly if end(A) < start(B). A legal order
-// exists if this relation has no cycle.
+// Otherwise, only the order of whole chains remains to be chosen. Chain A must precede chain B if the
+// earliest completion in A comes before the latest invocation in B. A legal order exists if this relation has
+// no cycle.
 //
-// It is enough to look for cycles of two chains. In a longer cycle, take the chain A with the smallest end. A
-// ends no later than any of the others, so A must precede every chain that one of them must precede. That
-// includes the chain just before A, which gives a cycle of two.
+// It is enough to look for cycles of two chains. Suppose that A must precede B, B must precede C, and C must
+// precede A. Let A be the one with the earliest completion. Some operation of B completes before some
+// operation of C begins, and an operation of A completes even earlier. So A must precede C too, and A and C
+// form a cycle of two. The same argument works for longer cycles.
 //
-// Gibbons and Korach call the interval between end and start the zone of a chain. A zone is forward if end <
-// start, and backward otherwise. In their terms, two chains must precede each other if two forward zones
-// overlap, or if a backward zone lies inside a forward zone.
+// Gibbons and Korach call the interval between a chain's earliest completion and its latest invocation the
+// chain's zone. The zone is forward if the completion comes first, and backward otherwise. In their terms,
+// two chains form a cycle if two forward zones overlap, or if a backward zone lies inside a forward zone.
 //
 // # Unknown outcomes
 //
-// A store of unknown outcome is ignored unless its value was found. If the value was found, the store took
-// effect, and is treated as having no completion. The same holds for swaps. A value also counts as found if
-// it was the expected value of a swap that took effect. The reasoning is the same as for the Prune hint of
-// models.Register.
+// A write or swap of unknown outcome is ignored unless its value was observed. If the value was observed, the
+// operation took effect, and is treated as having no completion. A value is observed by a read that returns
+// it, or by a swap that replaces it. The reasoning is the same as for the Prune hint of models.Register.
 //
 // # Prefixes
 //
 // Decide can also check the prefix of the history up to any position. Operations that begin after the
 // position are ignored. Operations that complete after the position have an unknown outcome.
 type Zones struct {
-	// Foreign is set if any operation has the kind model.Transforms, which means that its effect on the cell
-	// is unknown. [Zones.Decide] cannot check such a history.
+	// Foreign is set if the history has an operation that this algorithm cannot handle, because it is not a
+	// read, a write or a compare-and-set of known values. An append is an example. [Zones.Decide] cannot
+	// check such a history.
 	Foreign bool
 	ops     []access // sorted by invocation
-	// The function `resolve` asks the model which value an operation observes and which it stores, and fills
-	// in a.found and a.stored. If the argument `open` is true, it ignores the operation's result, as if the
-	// operation were still in progress.
-	resolve  func(a *access, open bool)
-	clusters []cluster // by value id, from the last call to Decide
-	chains   []chain   // from the last call to Decide; forward zones first, sorted by end
+	// resolve fills in a.observed and a.stored, by asking the model which values the operation reads and
+	// writes. If `open` is true, it ignores the operation's result, as if the operation were still in
+	// progress.
+	resolve func(a *access, open bool)
+	groups  []valueGroup // by value id, from the last call to Decide
+	chains  []chain      // from the last call to Decide; forward zones first, sorted by minEnd
 }
 
-// An access is an operation reduced to the IDs of two values: the value that it observes (finds), and the
-// value that it stores. If it does not observe or does not store, that ID is `none`.
+// An access is an operation reduced to the IDs of two values: the value that it observes, and the value that
+// it stores. If it does not observe or does not store, that ID is `none`.
 type access struct {
-	op            int32 // index in the history
-	found, stored int32
-	contradictory bool // whether the result is illegal in every state
-	unknown       bool // whether the outcome is unknown
-	open          bool // whether `found` and `stored` assume that the outcome is unknown
-	invoke        int
-	complete      int // history.Never where the outcome is unknown
+	op               int32 // index in the history
+	observed, stored int32
+	contradictory    bool // whether the result is illegal in every state
+	unknown          bool // whether the outcome is unknown
+	open             bool // whether `observed` and `stored` assume that the outcome is unknown
+	invoke           int
+	complete         int // history.Never where the outcome is unknown
 }
 
 // knownAt reports whether the operation had completed with a known outcome by the given position.
@@ -87,25 +86,25 @@ func (a *access) endAt(position int) int {
 	return history.Never
 }
 
-// A cluster describes the operation that stores one value and the operations that read that value.
-type cluster struct {
+// A valueGroup describes the operations on one value of the register: the write of that value, and its reads.
+type valueGroup struct {
 	store     int32 // index of the access that stores it, or none
 	next      int32 // id of the value that a swap replaced it with, or none
-	end       int   // earliest completion and latest invocation among its reads
-	start     int
-	stores    uint8 // number of possible stores, capped at 2 (the constant `several`)
-	acked     uint8 // number of acknowledged stores, capped at 2
-	found     bool
+	minEnd    int   // earliest completion among its reads
+	maxStart  int   // latest invocation among its reads
+	stores    uint8 // how many operations may have stored it, capped at storeCountMax
+	acked     uint8 // how many of those were acknowledged, capped likewise
+	observed  bool
 	reachable bool // whether it belongs to a chain, and not to a cycle of swaps
 }
 
-func (c *cluster) reset() {
-	*c = cluster{store: none, next: none, end: math.MaxInt, start: beforeAll}
+func (c *valueGroup) reset() {
+	*c = valueGroup{store: none, next: none, minEnd: math.MaxInt, maxStart: beforeAll}
 }
 
-// The constant `several` is the cap on the counters cluster.stores and cluster.acked. It stands for "more
-// than one".
-const several = 2
+// storeCountMax is where a valueGroup stops counting the writes of its value. It only matters whether there
+// is more than one, and stopping keeps the 8-bit counters from overflowing.
+const storeCountMax = 2
 
 const (
 	none         = int32(-1)
@@ -117,14 +116,14 @@ const (
 // [Zones.Decide] to run the check.
 func New[S comparable](m model.Cell[S], ops []history.Op) *Zones {
 	// Allocate room for one distinct value per operation. That uses less memory than letting the slices grow.
-	z := &Zones{ops: make([]access, 0, len(ops)), clusters: make([]cluster, 1, len(ops)+1)}
+	z := &Zones{ops: make([]access, 0, len(ops)), groups: make([]valueGroup, 1, len(ops)+1)}
 	numbers := newValueIDs[S](len(ops))
 	numbers.id(m.Init())
 	id := func(value S) int32 {
 		n, isNew := numbers.id(value)
 		if isNew {
-			z.clusters = append(z.clusters, cluster{})
-			z.clusters[n].reset()
+			z.groups = append(z.groups, valueGroup{})
+			z.groups[n].reset()
 		}
 		return n
 	}
@@ -134,15 +133,15 @@ func New[S comparable](m model.Cell[S], ops []history.Op) *Zones {
 			op = &history.Op{ID: op.ID, Process: op.Process, In: op.In, Invoke: op.Invoke, Complete: history.Never}
 		}
 		access := m.Access(op)
-		a.found, a.stored, a.contradictory, a.open = none, none, access.Kind == model.Contradicts, open
+		a.observed, a.stored, a.contradictory, a.open = none, none, access.Kind == model.Contradicts, open
 		z.Foreign = z.Foreign || access.Kind == model.Transforms
 		if access.Kind == model.Finds || access.Kind == model.Swaps {
-			a.found = id(access.Found)
+			a.observed = id(access.Found)
 		}
 		if access.Kind == model.Stores || access.Kind == model.Swaps {
 			a.stored = id(access.Stored)
 		}
-		if a.stored == a.found { // a swap from v to v is just a read of v
+		if a.stored == a.observed { // a swap from v to v is just a read of v
 			a.stored = none
 		}
 	}
@@ -181,16 +180,16 @@ func (z *Zones) Decide(position int) (violation Violation, legal, applies bool) 
 	if z.Foreign {
 		return Violation{}, false, false
 	}
-	for i := range z.clusters {
-		z.clusters[i].reset()
+	for i := range z.groups {
+		z.groups[i].reset()
 	}
-	z.clusters[initialValue].stores, z.clusters[initialValue].acked = 1, 1
-	if at := z.buildClusters(position); at != none {
+	z.groups[initialValue].stores, z.groups[initialValue].acked = 1, 1
+	if at := z.buildGroups(position); at != none {
 		return Violation{Kind: Contradiction, a: at}, false, true
 	}
-	z.propagateFound(position)
-	for v := range z.clusters {
-		if c := &z.clusters[v]; c.stores > 1 && (c.found || c.acked > 1) {
+	z.propagateObserved(position)
+	for v := range z.groups {
+		if c := &z.groups[v]; c.stores > 1 && (c.observed || c.acked > 1) {
 			return Violation{}, false, false
 		}
 	}
@@ -204,12 +203,12 @@ func (z *Zones) Decide(position int) (violation Violation, legal, applies bool) 
 	return violation, legal, true
 }
 
-// buildClusters groups the operations by the values that they observe and store, in z.clusters. It ignores
-// operations that begin after the given position.
+// buildGroups fills in z.groups, which says for each value which operations wrote and read it. It considers
+// the history only up to the event with index `position`.
 //
-// If an operation has a result that is illegal in every state, buildClusters stops and returns its index in
+// If an operation has a result that is illegal in every state, buildGroups stops and returns its index in
 // z.ops. Otherwise it returns the constant `none`.
-func (z *Zones) buildClusters(position int) int32 {
+func (z *Zones) buildGroups(position int) int32 {
 	for i := range z.ops {
 		a := &z.ops[i]
 		if a.invoke > position {
@@ -222,18 +221,18 @@ func (z *Zones) buildClusters(position int) int32 {
 		if a.contradictory {
 			return int32(i)
 		}
-		if a.found >= 0 && known {
-			c := &z.clusters[a.found]
-			c.found = true
+		if a.observed >= 0 && known {
+			c := &z.groups[a.observed]
+			c.observed = true
 			if a.stored < 0 {
-				c.end, c.start = min(c.end, a.complete), max(c.start, a.invoke)
+				c.minEnd, c.maxStart = min(c.minEnd, a.complete), max(c.maxStart, a.invoke)
 			}
 		}
 		if a.stored >= 0 {
-			c := &z.clusters[a.stored]
-			c.stores = min(c.stores+1, several)
+			c := &z.groups[a.stored]
+			c.stores = min(c.stores+1, storeCountMax)
 			if known {
-				c.acked = min(c.acked+1, several)
+				c.acked = min(c.acked+1, storeCountMax)
 			}
 			if known || c.store == none {
 				c.store = int32(i)
@@ -243,25 +242,26 @@ func (z *Zones) buildClusters(position int) int32 {
 	return none
 }
 
-// propagateFound marks more values as observed, by working back through swaps of unknown outcome. Say that a
-// swap from 1 to 2 times out, and a read returns 2. The swap must have taken effect, so it observed 1. If
-// another swap stored 1, the reasoning repeats.
-func (z *Zones) propagateFound(position int) {
-	for v := range z.clusters {
-		c := &z.clusters[v]
-		for c.found && c.store != none {
+// propagateObserved deduces further values that the register must have held. Say that cas(1, 2) times out,
+// and a read then returns 2. The compare-and-set must have succeeded, so the register held 1, and 1 is marked
+// as observed. If 1 in turn came from cas(0, 1), then 0 is marked too, and so on.
+func (z *Zones) propagateObserved(position int) {
+	for v := range z.groups {
+		c := &z.groups[v]
+		for c.observed && c.store != none {
 			swap := &z.ops[c.store]
-			if swap.found < 0 || z.clusters[swap.found].found {
+			if swap.observed < 0 || z.groups[swap.observed].observed {
 				break // not a swap, or already marked
 			}
-			c = &z.clusters[swap.found]
-			c.found = true
+			c = &z.groups[swap.observed]
+			c.observed = true
 		}
 	}
 }
 
-// wasStored reports whether the value v was certainly stored, judging by the prefix up to position.
+// wasStored reports whether the value v was certainly written, judging only by the events of the history up
+// to index `position`. That is the case if its write was acknowledged, or if another operation observed v.
 func (z *Zones) wasStored(v int32, position int) bool {
-	c := &z.clusters[v]
-	return c.store != none && (c.found || z.ops[c.store].knownAt(position))
+	c := &z.groups[v]
+	return c.store != none && (c.observed || z.ops[c.store].knownAt(position))
 }
