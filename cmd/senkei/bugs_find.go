@@ -58,7 +58,7 @@ is not found by the check that the catalogue names.`,
 			if err != nil {
 				return err
 			}
-			if err := checkRange("--jobs", f.jobs, 1, 256); err != nil {
+			if err := usage.CheckRange("--jobs", f.jobs, 1, 256); err != nil {
 				return err
 			}
 			if f.corpus != "" {

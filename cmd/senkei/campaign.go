@@ -10,6 +10,7 @@ import (
 
 	"senkei/harness/campaign"
 	"senkei/harness/simulation"
+	"senkei/internal/fingerprint"
 	"senkei/internal/shards"
 	"senkei/internal/usage"
 )
@@ -58,7 +59,7 @@ With --on kubernetes the pods of a Job run the shards, in the cluster and the na
 uses. If you interrupt the command, the Job continues, and the same command finds it again.`,
 		Args: usageArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := checkRange("--jobs", f.jobs, 1, 256); err != nil {
+			if err := usage.CheckRange("--jobs", f.jobs, 1, 256); err != nil {
 				return err
 			}
 			if f.on != "" && f.on != onKubernetes {
@@ -88,7 +89,7 @@ uses. If you interrupt the command, the Job continues, and the same command find
 // result.json and prints a summary.
 //
 // A shard that already has a result is skipped. A local campaign makes one exception: it reruns a shard whose
-// inputs, such as the binaries, have changed since then (see shardFingerprint).
+// inputs, such as the binaries, have changed since then (see fingerprint.OfShard).
 func (f *campaignFlags) run(cmd *cobra.Command, c campaign.Campaign) error {
 	share, ok := campaign.ParseShare(f.share)
 	if !ok {
@@ -146,13 +147,13 @@ func (f *campaignFlags) runLocally(
 	runner := &shards.Runner{
 		Campaign: c, Dir: dir, Jobs: f.jobs, Version: version,
 		PlanOptions:  simulation.Options{Limits: limits.checker(), CheckTime: limits.time},
-		FindWorkload: findWorkload,
-		Fingerprint:  shardFingerprint,
+		FindWorkload: usage.FindWorkload,
+		Fingerprint:  fingerprint.OfShard,
 		OnSweep:      progress.followSweep,
 		OnResult:     progress.addResult,
 	}
 	if c.Runs != nil {
-		runner.MatrixOptions, err = matrixOptions(c.Runs.Matrix)
+		runner.MatrixOptions, err = shards.MatrixOptions(c.Runs.Matrix)
 		if err != nil {
 			return nil, err
 		}

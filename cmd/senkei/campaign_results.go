@@ -267,3 +267,13 @@ func campaignPrepareCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&linux, "linux", false, "build it for Linux, to put it into an image")
 	return cmd
 }
+
+// joinFirstNames lists the names of the first 20 elements, with an ellipsis if there are more.
+func joinFirstNames[T any](all []T, name func(T) string) string {
+	const most = 20
+	text := textfmt.JoinNames(all[:min(len(all), most)], name)
+	if len(all) > most {
+		text += ", …"
+	}
+	return text
+}

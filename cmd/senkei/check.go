@@ -23,6 +23,7 @@ import (
 	"senkei/internal/maelstrom"
 	"senkei/internal/output"
 	"senkei/internal/pipeline"
+	"senkei/internal/textfmt"
 	"senkei/internal/usage"
 	"senkei/internal/violation"
 	"senkei/workloads"
@@ -61,7 +62,10 @@ const (
 )
 
 func (l *checkLimits) validate() error {
-	return cmp.Or(checkRange("--check-time", l.time, 1, checkTimeMax), checkRange("--memory", l.memory, 1, memoryMax))
+	return cmp.Or(
+		usage.CheckRange("--check-time", l.time, 1, checkTimeMax),
+		usage.CheckRange("--memory", l.memory, 1, memoryMax),
+	)
 }
 
 func (l *checkLimits) checker() checker.Limits { return checker.Limits{MemoryBytes: l.memory << 20} }
@@ -158,7 +162,7 @@ func (j *checkFlags) flags(cmd *cobra.Command) {
 		"for the eventual models: how long replicas may lag after the last update or fault")
 	cmd.Flags().StringVar(&j.algorithm, "algorithm", "",
 		"judge the file by one algorithm only, as a cross-check: "+
-			joinNames(checker.Algorithms(), func(a checker.Algorithm) string {
+			textfmt.JoinNames(checker.Algorithms(), func(a checker.Algorithm) string {
 				return string(a)
 			})+" (default: the quickest)")
 }
@@ -210,7 +214,7 @@ func (j checkFlags) judgeRun(
 		}
 		return w, r, err
 	}
-	if w, err = findWorkload(cmp.Or(j.workload, t.Workload)); err == nil {
+	if w, err = usage.FindWorkload(cmp.Or(j.workload, t.Workload)); err == nil {
 		r, err = harness.Judge(ctx, dir, w, harness.RunProperties(), lim)
 	}
 	return w, r, err
@@ -271,7 +275,7 @@ func (j checkFlags) request(cmd *cobra.Command) (req pipeline.Request, err error
 	req.Limits.Algorithm = checker.Algorithm(j.algorithm)
 	if j.algorithm != "" && !slices.Contains(checker.Algorithms(), req.Limits.Algorithm) {
 		return req, usage.Errorf("--algorithm %q: choose one of %s",
-			j.algorithm, joinNames(checker.Algorithms(), func(a checker.Algorithm) string { return string(a) }))
+			j.algorithm, textfmt.JoinNames(checker.Algorithms(), func(a checker.Algorithm) string { return string(a) }))
 	}
 	req.Read.Options, err = j.historyFlags.options()
 	if err != nil {
@@ -284,7 +288,7 @@ func (j checkFlags) request(cmd *cobra.Command) (req pipeline.Request, err error
 	if j.model != "" {
 		return req, usage.Errorf("--workload and --model both choose how to judge a history file; pass only one")
 	}
-	w, err := findWorkload(j.workload)
+	w, err := usage.FindWorkload(j.workload)
 	if err != nil {
 		return req, err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"senkei/harness/matrix"
 	"senkei/harness/simulation"
+	"senkei/internal/systems"
 	"senkei/nemesis"
 )
 
@@ -70,8 +71,8 @@ func TestABadFlagIsAnErrorInTheJUnitFile(t *testing.T) {
 
 func TestCompletionOffersOnlySystemsThatExist(t *testing.T) {
 	var want string
-	for _, s := range allSystems() {
-		want += s.name + "\n"
+	for _, s := range systems.All() {
+		want += s.Name + "\n"
 	}
 	for command, flag := range map[string]string{"run": "--system", "matrix": "--systems"} {
 		_, stdout, _ := senkei("__complete", command, flag, "")

@@ -22,7 +22,7 @@ Dockerfile; then docker compose up -d --build starts them, docker compose logs n
 follows one and docker compose down removes them.`,
 		Args: usageArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := checkRange("--nodes", nodes, 1, compose.MaxNodes); err != nil {
+			if err := usage.CheckRange("--nodes", nodes, 1, compose.MaxNodes); err != nil {
 				return err
 			}
 			if file.Path == "-" {

@@ -15,6 +15,7 @@ import (
 	"senkei/history/formats"
 	"senkei/history/txn"
 	"senkei/history/txn/files"
+	"senkei/internal/textfmt"
 	"senkei/internal/usage"
 )
 
@@ -71,10 +72,11 @@ func convertCommand() *cobra.Command {
 	cmd.Flags().StringVarP(&out.Path, "output", "o", "", "write to `FILE` (default: standard output)")
 	writable := slices.DeleteFunc(formats.All(), func(f formats.Format) bool { return !f.Writable() })
 	cmd.Flags().StringVar(&to, "to", "jsonl", "format to write: "+
-		joinNames(writable, func(f formats.Format) string { return f.Name })+
-		"; of transactions on registers also "+joinNames(formats.ForTransactions(), func(f formats.Transactional) string {
-		return f.Name
-	}))
+		textfmt.JoinNames(writable, func(f formats.Format) string { return f.Name })+
+		"; of transactions on registers also "+
+		textfmt.JoinNames(formats.ForTransactions(), func(f formats.Transactional) string {
+			return f.Name
+		}))
 	return cmd
 }
 

@@ -65,7 +65,7 @@ func TestDocsCountsAreCurrent(t *testing.T) {
 	require.NoError(t, err)
 	there := map[string]int{
 		"numbered rules": len(invariants(t)), "bugs": len(known), "models": len(specs.All()),
-		"workloads":      len(allWorkloads()),
+		"workloads":      len(workloads.All()),
 		"kinds of fault": len(nemesis.Kinds()), "profiles": len(simulation.Profiles()),
 	}
 	seen := map[string]bool{}
@@ -89,18 +89,10 @@ func TestDocsCountsAreCurrent(t *testing.T) {
 	require.NotEmpty(t, seen, "the pages count nothing any more")
 }
 
-// names returns the name of each entry of a table.
-func names[T any](all []T, name func(T) string) (some []string) {
-	for _, one := range all {
-		some = append(some, name(one))
-	}
-	return some
-}
-
 func TestDocsNameEveryTableEntry(t *testing.T) {
 	pages := readDocs(t)
 	for path, all := range map[string][]string{
-		"docs/workloads.md": names(allWorkloads(), func(w workloads.Workload) string { return w.Name }),
+		"docs/workloads.md": names(workloads.All(), func(w workloads.Workload) string { return w.Name }),
 		"docs/histories.md": names(specs.All(), func(m specs.Spec) string { return m.ID }),
 		"docs/faults.md":    names(nemesis.Kinds(), func(k nemesis.Kind) string { return k.Name() }),
 	} {

@@ -32,9 +32,9 @@ and 2 if a limit was reached first.`,
 		Args: usageArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := cmp.Or(
-				checkRange("--time", limit, 0, checkTimeMax),
-				checkRange("--memory", memory, 1, memoryMax),
-				checkRange("--states", o.States, 0, math.MaxInt),
+				usage.CheckRange("--time", limit, 0, checkTimeMax),
+				usage.CheckRange("--memory", memory, 1, memoryMax),
+				usage.CheckRange("--states", o.States, 0, math.MaxInt),
 			); err != nil {
 				return err
 			}

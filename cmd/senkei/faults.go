@@ -10,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"senkei/internal/runtimes"
+	"senkei/internal/systems"
 	"senkei/internal/usage"
 	"senkei/nemesis"
 )
@@ -18,25 +20,25 @@ import (
 // that package nemesis defines, and inject nothing. The subcommand try is in faults_try.go.
 
 func faultsCommand() *cobra.Command {
-	name := nodeSystem
+	name := systems.Reference
 	const short = "List the faults, and which runtimes can inject them here"
 	cmd := listCommand("faults", short, func(ctx context.Context, w io.Writer) error {
-		s, err := findSystem(name)
+		s, err := systems.Find(name)
 		if err != nil {
 			return err
 		}
 		return listFaults(ctx, w, s)
 	})
-	cmd.PersistentFlags().StringVar(&name, "system", name, "the store under test: "+systemNames())
+	cmd.PersistentFlags().StringVar(&name, "system", name, "the store under test: "+systems.Choices())
 	cmd.AddCommand(tryFaultsCommand(), &cobra.Command{
 		Use: "show KIND...", Short: "Show the fields of a fault, steps for a schedule, and which runtimes have it",
 		Args: usageArgs(cobra.MinimumNArgs(1)), ValidArgs: nemesis.Kinds().Names(),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			s, err := findSystem(name)
+			s, err := systems.Find(name)
 			if err != nil {
 				return err
 			}
-			kinds, err := s.faultKinds().Choose(args...)
+			kinds, err := systems.FaultKinds(s).Choose(args...)
 			if err != nil {
 				return usage.Wrap(err)
 			}
@@ -69,18 +71,18 @@ type runtimeSupport struct {
 
 // probeRuntimes returns a runtimeSupport for each runtime on which the system s can run. It tests only once
 // whether each runtime is available on this machine, and reuses the answer for every kind of fault.
-func probeRuntimes(ctx context.Context, s systemEntry) (all []runtimeSupport) {
-	for _, r := range s.runtimes() {
-		missing, offers := r.available(ctx), r.offers(s)
+func probeRuntimes(ctx context.Context, s systems.System) (all []runtimeSupport) {
+	for _, r := range runtimes.For(s) {
+		missing, offers := r.Available(ctx), r.Offers(s)
 		all = append(all, runtimeSupport{
-			r.name, func(k nemesis.Kind) error { return cmp.Or(missing, offers.Lacks(k.Needs()...)) },
+			r.Name, func(k nemesis.Kind) error { return cmp.Or(missing, offers.Lacks(k.Needs()...)) },
 		})
 	}
 	return all
 }
 
 // listFaults prints one row per fault kind, with the first clause of its summary.
-func listFaults(ctx context.Context, out io.Writer, s systemEntry) error {
+func listFaults(ctx context.Context, out io.Writer, s systems.System) error {
 	w := tabwriter.NewWriter(out, 0, 0, 1, ' ', 0) // narrow padding, to fit 60 columns
 	fmt.Fprint(w, "fault")
 	where := probeRuntimes(ctx, s)
@@ -88,7 +90,7 @@ func listFaults(ctx context.Context, out io.Writer, s systemEntry) error {
 		fmt.Fprintf(w, "\t%s", p.name)
 	}
 	fmt.Fprintln(w, "\twhat happens")
-	for _, kind := range s.faultKinds() {
+	for _, kind := range systems.FaultKinds(s) {
 		fmt.Fprint(w, kind.Name())
 		for _, p := range where {
 			can := "yes"
@@ -106,7 +108,7 @@ func listFaults(ctx context.Context, out io.Writer, s systemEntry) error {
 }
 
 // showFault prints a fault kind's runtime support, parameters and example steps.
-func showFault(ctx context.Context, out io.Writer, s systemEntry, kind nemesis.Kind) error {
+func showFault(ctx context.Context, out io.Writer, s systems.System, kind nemesis.Kind) error {
 	fmt.Fprintf(out, "%s: %s\n\n", kind.Name(), kind.Summary)
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	for _, p := range probeRuntimes(ctx, s) {

@@ -1,13 +1,10 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
-	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -15,22 +12,21 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"senkei/harness/cluster"
-	"senkei/harness/cluster/live"
 	"senkei/harness/proving"
-	"senkei/history"
-	"senkei/internal/binaries"
+	"senkei/internal/probes"
+	"senkei/internal/runsetup"
+	"senkei/internal/runtimes"
+	"senkei/internal/systems"
 	"senkei/internal/usage"
-	"senkei/nemesis"
 )
 
 // This file implements `senkei faults try`, which checks that fault injection works. On each runtime, it
 // starts a small cluster, injects and heals each kind of fault once, and prints the effect that it saw.
-// Package proving does the injecting and measuring.
+// Package probes does the injecting and measuring.
 
 // tryFlags are the flags of `senkei faults try`.
 type tryFlags struct {
-	runFlags
+	runsetup.Options
 	runtimes, kinds []string
 	json            bool
 }
@@ -41,25 +37,14 @@ func tryFaultsCommand() *cobra.Command {
 		Use:   "try",
 		Short: "Inject and heal every fault once in a small cluster, and show its measured effect",
 		Args:  usageArgs(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := f.prepare(cmd); err != nil {
-				return err
-			}
-			if err := f.checkNodeCount(); err != nil {
-				return err
-			}
-			if f.system.isRunning() && !cmd.Flags().Changed("runtime") {
-				f.runtimes = []string{auto}
-			}
-			return f.run(cmd)
-		},
+		RunE:  func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
 	}
 	flags := cmd.Flags()
-	f.addSystemFlags(flags)
+	addSystemFlags(flags, &f.Options)
 	flags.StringSliceVar(&f.runtimes, "runtime", []string{"docker", "local", "sim"},
-		"where the nodes run, one runtime after the other: "+runtimeNames())
+		"where the nodes run, one runtime after the other: "+runtimes.Choices())
 	flags.StringSliceVar(&f.kinds, "fault", nil, "`KINDS` of faults, as senkei faults lists them (default: all)")
-	flags.IntVar(&f.nodes, "nodes", 3, "how many nodes, 1 to 9")
+	flags.IntVar(&f.NodeCount, "nodes", 3, "how many nodes, 1 to 9")
 	flags.BoolVar(&f.json, "json", false, "print one JSON object per line")
 	return cmd
 }
@@ -67,80 +52,42 @@ func tryFaultsCommand() *cobra.Command {
 // run tries each fault on each runtime, and prints a row for each attempt. It returns an error if any attempt
 // fails.
 func (f *tryFlags) run(cmd *cobra.Command) error {
-	kinds := f.system.faultKinds()
+	ctx := cmd.Context()
+	sys, err := f.ResolveSystem(ctx)
+	if err != nil {
+		return err
+	}
+	if err := f.ApplyDefaults(sys, runsetup.Explicit{NodeCount: cmd.Flags().Changed("nodes")}); err != nil {
+		return err
+	}
+	if err := f.CheckNodeCount(sys); err != nil {
+		return err
+	}
+	if sys.IsRunning() && !cmd.Flags().Changed("runtime") {
+		f.runtimes = []string{runtimes.Auto}
+	}
+	kinds := systems.FaultKinds(sys)
 	if len(f.kinds) > 0 {
-		var err error
 		kinds, err = kinds.Choose(f.kinds...)
 		if err != nil {
 			return usage.Errorf("--fault: %w", err)
 		}
 	}
-	table := newFaultTable(cmd.OutOrStdout(), f.system.name, f.json)
+	table := newFaultTable(cmd.OutOrStdout(), sys.Name, f.json)
 	for _, name := range f.runtimes {
-		if cmd.Context().Err() != nil {
+		if ctx.Err() != nil {
 			break
 		}
-		where, _, err := f.system.chooseRuntime(cmd.Context(), name)
+		rt, _, err := runtimes.Choose(ctx, sys, name)
 		if err != nil {
 			return err
 		}
-		if err := f.tryOnRuntime(cmd.Context(), where, kinds, table); err != nil {
+		addRow := func(r proving.Row) { table.add(rt.Name, r) }
+		if err := probes.Faults(ctx, sys, rt, f.NodeCount, kinds, addRow); err != nil {
 			return err
 		}
 	}
-	return table.end(cmd.Context())
-}
-
-// tryOnRuntime starts a cluster on the given runtime, injects and heals each of the given kinds of fault, and
-// adds the results to `table`. If the runtime is not available, it lists every kind as unsupported.
-func (f *tryFlags) tryOnRuntime(
-	ctx context.Context, where runtimeEntry, kinds nemesis.Table, table *faultTable,
-) (err error) {
-	addRow := func(r proving.Row) {
-		if ctx.Err() == nil { // an interrupted probe proves nothing
-			table.add(where.name, r)
-		}
-	}
-	offers := where.offers(f.system)
-	if missing := cmp.Or(where.available(ctx), offers.Lacks()); missing != nil {
-		proving.Unsupported(kinds, missing, addRow)
-		return nil
-	}
-	bins, err := binaries.Find(ctx, "", where.name, f.system.isReference())
-	if err != nil {
-		return err
-	}
-	defer bins.Remove()
-	dir, err := os.MkdirTemp("", "senkei-faults-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	disks := slices.ContainsFunc(kinds, func(k nemesis.Kind) bool {
-		return live.WantDisks(k.Needs()) && offers.Lacks(k.Needs()...) == nil
-	})
-	c, err := f.start(ctx, where, bins, dir, disks)
-	if err != nil {
-		addRow(proving.Row{Kind: "-", Fault: "start the cluster", Failed: err})
-		return nil
-	}
-	proving.Faults(ctx, c, offers, kinds, addRow)
-	if err := c.Close(); err != nil {
-		table.add(where.name, proving.Row{Kind: "-", Fault: "remove the cluster", Failed: err})
-	}
-	return nil
-}
-
-func (f *tryFlags) start(
-	ctx context.Context, where runtimeEntry, b binaries.Set, dir string, disks bool,
-) (cluster.Cluster, error) {
-	sys := f.system.new(&f.runFlags, b, where.name)
-	run := fmt.Sprintf("faults-%s-%04x", time.Now().UTC().Format("20060102-150405"), rand.Uint32N(1<<16))
-	runtime := where.build(runtimeOptions{
-		run: run, dir: dir, agent: b.Agent, seed: rand.Uint64(), opTimeout: 2 * time.Second, disks: disks,
-		progress: func(string) {},
-	})
-	return runtime.Start(ctx, sys, history.OnRegister, f.system.nodes(f.nodes))
+	return table.end(ctx)
 }
 
 // faultTable prints each row as it arrives, and keeps totals for the summary.

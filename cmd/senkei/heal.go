@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -10,17 +9,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"senkei/harness/cluster/docker"
-	"senkei/harness/cluster/local"
 	"senkei/harness/cluster/owner"
-	"senkei/internal/commands"
+	"senkei/internal/cleanup"
 	"senkei/internal/textfmt"
 )
 
-// This file implements `senkei heal`, which removes the containers, processes and mounts that earlier runs
-// left behind. healCrashed does the same automatically before each new run. Both ask an owner.Judge whether a
-// run has ended, so that they never touch a run that is still in progress.
-
+// healCommand returns `senkei heal`, which removes the containers, processes and mounts that earlier runs left behind.
+// Package cleanup does the work.
 func healCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "heal [RUN...]",
@@ -36,12 +31,7 @@ healed first, with the commands that their run recorded.`,
 				Scope: func(run string) bool { return len(runs) == 0 || slices.Contains(runs, run) },
 				Over:  len(runs) > 0,
 			}
-			// First heal the custom faults: those that a system's YAML description injects and heals with its
-			// own commands. The healing commands may need the nodes, so they must run before the nodes are
-			// removed.
-			healed, unhealed := commands.Heal(cmd.Context(), judge, func(line string) { printLine(out, "%s", line) })
-			removed, err := heal(cmd.Context(), out, judge)
-			removed, err = removed+healed, errors.Join(unhealed, err)
+			removed, err := cleanup.Heal(cmd.Context(), out, judge)
 			fmt.Fprintf(out, "%s removed\n", textfmt.Count(removed, "thing"))
 			printSparedRuns(out, judge.Spared())
 			if err == nil && len(runs) > 0 && removed+len(judge.Spared()) == 0 {
@@ -65,45 +55,4 @@ func printSparedRuns(out io.Writer, spared []owner.Spared) {
 	if len(doubtful) > 0 {
 		printLine(out, "To remove them anyway, if you no longer need them: senkei heal %s", strings.Join(doubtful, " "))
 	}
-}
-
-// heal removes the containers, processes, mounts and files that runs have left behind, and returns how many
-// it removed. `judge` decides which runs to clean up. Containers are removed before mounts, because the
-// containers use the mounts.
-func heal(ctx context.Context, out io.Writer, judge *owner.Judge) (removed int, err error) {
-	log := func(line string) { fmt.Fprintln(out, line) }
-	if unavailable := docker.Available(ctx); unavailable != nil {
-		fmt.Fprintf(out, "Skipped containers: %v\n", unavailable)
-	} else {
-		removed, err = docker.Heal(ctx, judge, log)
-	}
-	n, failure := local.Heal(ctx, judge, log)
-	return removed + n, errors.Join(err, failure)
-}
-
-// healCrashed removes what earlier runs left behind when their senkei process died. It spares the clusters
-// that were kept on purpose.
-//
-// It does not heal the custom faults of a system's description. If an earlier run may have left such a fault
-// in force, it prints a hint to run `senkei heal`.
-func healCrashed(ctx context.Context, out io.Writer) error {
-	if faults := commands.Abandoned(); len(faults) > 0 {
-		printLine(out, "An earlier run may have left faults in force (%s). To heal them, run `senkei heal`.",
-			strings.Join(faults, ", "))
-	}
-	dirs, err := owner.Dirs()
-	crashed := map[string]bool{}
-	for _, dir := range dirs {
-		if !dir.Kept() && owner.Gone(dir.Owner) == nil {
-			crashed[dir.Run] = true
-		}
-	}
-	if err != nil || len(crashed) == 0 {
-		return err
-	}
-	fmt.Fprintln(out, "An earlier run was killed. Removing what it left behind:")
-	if _, err := heal(ctx, out, &owner.Judge{Scope: func(run string) bool { return crashed[run] }}); err != nil {
-		return fmt.Errorf("remove what an earlier run left behind: %w", err)
-	}
-	return nil
 }

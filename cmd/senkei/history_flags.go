@@ -12,6 +12,7 @@ import (
 	"senkei/history/formats"
 	"senkei/history/instant"
 	"senkei/internal/pipeline"
+	"senkei/internal/textfmt"
 	"senkei/internal/usage"
 )
 
@@ -32,7 +33,7 @@ type historyFlags struct {
 func (s *historyFlags) flags(cmd *cobra.Command) {
 	s.warn = cmd.ErrOrStderr
 	cmd.Flags().StringVar(&s.format, "format", "",
-		"format of the file: "+joinNames(formats.All(), func(f formats.Format) string { return f.Name })+
+		"format of the file: "+textfmt.JoinNames(formats.All(), func(f formats.Format) string { return f.Name })+
 			", plume, dbcop (default: detected)")
 	cmd.Flags().BoolVar(&s.keyed, "keyed", false,
 		"the values of an EDN file are pairs of a key and a value, "+
@@ -77,7 +78,7 @@ func locate(name string) (file string, isRun bool, err error) {
 // options validates the flags, and converts them into formats.Options.
 func (s historyFlags) options() (o formats.Options, err error) {
 	const ratioMax = 1_000_000
-	if err := checkRange("--unpack-ratio", s.unpackRatio, 1, ratioMax); err != nil {
+	if err := usage.CheckRange("--unpack-ratio", s.unpackRatio, 1, ratioMax); err != nil {
 		return o, err
 	}
 	o.Format = s.format
@@ -111,7 +112,7 @@ func (s historyFlags) options() (o formats.Options, err error) {
 	for name, meant := range s.functions {
 		if !slices.Contains(history.Funcs(), history.Func(meant)) {
 			return o, usage.Errorf("--map %s=%s: choose one of %s",
-				name, meant, joinNames(history.Funcs(), func(f history.Func) string { return string(f) }))
+				name, meant, textfmt.JoinNames(history.Funcs(), func(f history.Func) string { return string(f) }))
 		}
 		o.Functions[name] = history.Func(meant)
 	}

@@ -18,6 +18,7 @@ import (
 	"senkei/harness/simulation"
 	"senkei/internal/junit"
 	"senkei/internal/sweep"
+	"senkei/internal/systems"
 	"senkei/internal/textfmt"
 	"senkei/internal/usage"
 )
@@ -164,14 +165,14 @@ func (r *junitReport) complete(command string, outcome error, took time.Duration
 	return cases
 }
 
-// junitCase returns the test case for r, the result of `senkei run`.
-func (f *runFlags) junitCase(r harness.Result) junit.Case {
-	faults := cmp.Or(f.schedule, f.Profile, strings.Join(f.Nemesis, ","), "none")
+// junitCase returns the test case for r, the result of `senkei run` on the named system.
+func (f *runFlags) junitCase(system string, r harness.Result) junit.Case {
+	faults := cmp.Or(f.ScheduleFile, f.Profile, strings.Join(f.Nemesis, ","), "none")
 	name := fmt.Sprintf("%s on %s, faults: %s", f.Workload, f.Runtime, faults)
 	if f.Bug != "" {
 		name += ", bug: " + f.Bug
 	}
-	c := junit.FromVerdict(f.system.name, name, r.Checks, 0)
+	c := junit.FromVerdict(system, name, r.Checks, 0)
 	c.Details = append(c.Details, fmt.Sprintf("%s: %s ok, %s failed, %s unknown",
 		textfmt.Count(r.Counts.Total(), "operation"),
 		textfmt.Number(r.Counts.OK), textfmt.Number(r.Counts.Failed), textfmt.Number(r.Counts.Unknown)))
@@ -189,7 +190,8 @@ func (f *runFlags) junitCase(r harness.Result) junit.Case {
 func (f *simFlags) junitCase(class, text string) junit.Case {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	c := junit.Case{
-		Class: cmp.Or(f.userNode.command, nodeSystem), Name: fmt.Sprintf("%s, profile %s", f.Workload, f.Profile),
+		Class:   cmp.Or(f.userNode.command, systems.Reference),
+		Name:    fmt.Sprintf("%s, profile %s", f.Workload, f.Profile),
 		Message: lines[0], Details: lines,
 	}
 	switch class {

@@ -28,7 +28,7 @@ const hasKubernetes = true
 
 func (f *podFlags) options() (kubernetes.Options, error) {
 	o := kubernetes.Options{Image: f.image, Pods: f.pods, Claim: f.claim}
-	if err := checkRange("--pods", f.pods, 1, 10_000); err != nil {
+	if err := usage.CheckRange("--pods", f.pods, 1, 10_000); err != nil {
 		return o, err
 	}
 	for _, q := range []struct {

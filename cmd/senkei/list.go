@@ -5,11 +5,16 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"senkei/history"
+	"senkei/internal/runtimes"
+	"senkei/internal/systems"
+	"senkei/internal/textfmt"
+	"senkei/workloads"
 )
 
 // This file holds listCommand, and the simple commands that are built on it: workloads, systems and version.
@@ -32,8 +37,8 @@ func listCommand(name, short string, write func(ctx context.Context, w io.Writer
 func workloadsCommand() *cobra.Command {
 	const short = "List the workloads: what clients do, and how it is judged"
 	return listCommand("workloads", short, func(_ context.Context, w io.Writer) error {
-		for _, workload := range allWorkloads() {
-			functions := joinNames(workload.Functions, func(f history.Func) string { return string(f) })
+		for _, workload := range workloads.All() {
+			functions := textfmt.JoinNames(workload.Functions, func(f history.Func) string { return string(f) })
 			fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", workload.Name, functions, workload.Property.Name(), workload.Summary)
 		}
 		fmt.Fprintln(w, "\nThese flags of senkei run shape each workload:")
@@ -50,14 +55,14 @@ func workloadsCommand() *cobra.Command {
 func systemsCommand() *cobra.Command {
 	const short = "List the stores that can be tested, with their promises, runtimes and operations"
 	return listCommand("systems", short, func(_ context.Context, w io.Writer) error {
-		for _, s := range allSystems() {
-			able := slices.DeleteFunc(s.runtimes(), func(r runtimeEntry) bool {
+		for _, s := range systems.All() {
+			able := slices.DeleteFunc(runtimes.For(s), func(r runtimes.Runtime) bool {
 				// Always list an already running cluster as usable. It may lack endpoints now, but the user
 				// can give them later with --set.
-				return !s.isRunning() && r.offers(s).Lacks() != nil
+				return !s.IsRunning() && r.Offers(s).Lacks() != nil
 			})
-			fmt.Fprintf(w, "%s\t%s\t%s\n\t\t%s\n",
-				s.name, joinNames(able, func(r runtimeEntry) string { return r.name }), s.summary, describeObjects(s))
+			where := textfmt.JoinNames(able, func(r runtimes.Runtime) string { return r.Name })
+			fmt.Fprintf(w, "%s\t%s\t%s\n\t\t%s\n", s.Name, where, s.Summary, describeObjects(s))
 		}
 		return nil
 	})
@@ -68,4 +73,20 @@ func versionCommand() *cobra.Command {
 		_, err := fmt.Fprintf(w, "senkei %s\n", versionText())
 		return err
 	})
+}
+
+// describeObjects lists the kinds of operation that a system supports on each type of object, such as a
+// register or a set.
+func describeObjects(s systems.System) string {
+	var all []string
+	for _, o := range history.Objects() {
+		var words []string
+		for _, f := range s.Unconfigured("").Functions(o) {
+			words = append(words, string(f))
+		}
+		if len(words) > 0 {
+			all = append(all, string(o)+": "+strings.Join(words, " "))
+		}
+	}
+	return strings.Join(all, "; ")
 }

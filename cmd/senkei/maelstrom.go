@@ -19,8 +19,10 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
 	"senkei/history"
+	"senkei/internal/cleanup"
 	"senkei/internal/maelstrom"
 	"senkei/internal/maelstrom/protocol"
+	"senkei/internal/runsetup"
 	"senkei/internal/textfmt"
 	"senkei/internal/usage"
 	"senkei/nemesis"
@@ -101,7 +103,7 @@ func (f *maelstromFlags) run(cmd *cobra.Command, t harness.Test, settings maelst
 	if err != nil {
 		return err
 	}
-	if err := healCrashed(ctx, out); err != nil {
+	if err := cleanup.RemoveCrashed(ctx, out); err != nil {
 		return err
 	}
 	dir, err := harness.NewDir(f.store, t.Name, t.Started)
@@ -143,7 +145,7 @@ func (f *maelstromFlags) run(cmd *cobra.Command, t harness.Test, settings maelst
 // those kinds from t.Nemesis. As in Maelstrom, this is not an error.
 func (f *maelstromFlags) planFaults(out io.Writer, t *harness.Test) (nemesis.Schedule, error) {
 	if f.schedule != "" {
-		return readScheduleFile(f.schedule, t, nemesis.Kinds(), maelstrom.Offers())
+		return runsetup.ReadScheduleFile(f.schedule, t, nemesis.Kinds(), maelstrom.Offers())
 	}
 	t.Nemesis = slices.DeleteFunc(slices.Clone(t.Nemesis), func(name string) bool {
 		kind, err := nemesis.Kinds().Named(name)

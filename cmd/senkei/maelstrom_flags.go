@@ -21,6 +21,7 @@ import (
 	"senkei/internal/maelstrom"
 	"senkei/internal/maelstrom/network"
 	"senkei/internal/maelstrom/workload"
+	"senkei/internal/systems"
 	"senkei/internal/textfmt"
 	"senkei/internal/usage"
 	"senkei/nemesis"
@@ -65,7 +66,7 @@ func (f *maelstromFlags) add(cmd *cobra.Command) {
 	flags.StringVar(&f.concurrency, "concurrency", "1n", "how many clients: a `NUMBER`, or 2n for twice the nodes")
 	flags.IntVar(&f.latency, "latency", 0, "the mean delay of a message between servers, in `MILLISECONDS`")
 	flags.StringVar(&f.distribution, "latency-dist", string(network.Constant),
-		"how the delay varies: "+joinNames(network.Distributions, distributionName))
+		"how the delay varies: "+textfmt.JoinNames(network.Distributions, distributionName))
 	flags.StringSliceVar(&f.nemesis, "nemesis", nil, "`KINDS` of faults: "+strings.Join(maelstromFaults(), ", "))
 	flags.Float64Var(&f.nemesisInterval, "nemesis-interval", 10,
 		"mean `SECONDS` of each fault and of the gap between faults; less if the run is short")
@@ -156,7 +157,7 @@ func (f *maelstromFlags) validate() error {
 	}
 	if !slices.Contains(network.Distributions, network.Distribution(f.distribution)) {
 		return usage.Errorf("--latency-dist %q: choose one of %s",
-			f.distribution, joinNames(network.Distributions, distributionName))
+			f.distribution, textfmt.JoinNames(network.Distributions, distributionName))
 	}
 	if f.options.Rate != 0 {
 		if err := checkNumber("--rate", f.options.Rate, 0.001, 1e6); err != nil {
@@ -164,20 +165,20 @@ func (f *maelstromFlags) validate() error {
 		}
 	}
 	return cmp.Or(
-		checkRange("--node-count", cmp.Or(f.nodeCount, 1), 1, maelstromNodesMax),
+		usage.CheckRange("--node-count", cmp.Or(f.nodeCount, 1), 1, maelstromNodesMax),
 		checkNumber("--time-limit", f.timeLimit, 0.01, secondsPerDay),
 		checkNumber("--settle", f.settle, 0.01, 50), // the harness gives up on final reads after a minute
 		checkNumber("--nemesis-interval", f.nemesisInterval, 0.1, secondsPerDay),
-		checkRange("--latency", f.latency, 0, 600_000),
-		checkRange("--key-count", f.options.KeyCount, 1, 1_000_000),
-		checkRange("--max-txn-length", f.options.TxnLength, 1, 1000),
-		checkRange("--max-writes-per-key", f.options.WritesPerKey, 1, 1_000_000),
-		checkRange("--test-count", f.testCount, 1, 1_000_000),
+		usage.CheckRange("--latency", f.latency, 0, 600_000),
+		usage.CheckRange("--key-count", f.options.KeyCount, 1, 1_000_000),
+		usage.CheckRange("--max-txn-length", f.options.TxnLength, 1, 1000),
+		usage.CheckRange("--max-writes-per-key", f.options.WritesPerKey, 1, 1_000_000),
+		usage.CheckRange("--test-count", f.testCount, 1, 1_000_000),
 		f.limits.validate(),
 	)
 }
 
-// checkNumber is like checkRange, for a floating-point flag. It rejects NaN too.
+// checkNumber is like usage.CheckRange, for a floating-point flag. It rejects NaN too.
 func checkNumber(flag string, value, low, high float64) error {
 	if value >= low && value <= high {
 		return nil
@@ -189,7 +190,7 @@ func checkNumber(flag string, value, low, high float64) error {
 // is Jepsen's five nodes, n1 to n5.
 func (f *maelstromFlags) nodeNames() (names []history.NodeID) {
 	if f.nodeCount == 0 {
-		return nodeNames(5)
+		return systems.NodeNames(5)
 	}
 	for i := range f.nodeCount {
 		names = append(names, history.NodeID(fmt.Sprintf("n%d", i)))
@@ -239,7 +240,7 @@ func parseConcurrency(text string, nodes int) (int, error) {
 	if isPerNode {
 		clients *= nodes
 	}
-	return clients, checkRange("--concurrency", clients, 1, maelstromClientsMax)
+	return clients, usage.CheckRange("--concurrency", clients, 1, maelstromClientsMax)
 }
 
 // strongestLevel parses the isolation levels named in --consistency-models, and returns the strongest. It

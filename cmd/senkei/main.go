@@ -1,10 +1,10 @@
 // Command senkei tests whether a replicated key-value store stays linearizable under crashes, pauses and
 // network partitions. Run `senkei --help` for the list of commands.
 //
-// This package holds only the command line: flag parsing, the tables of systems and runtimes, and terminal
-// output. The work is done in package harness and in the packages under internal. For example, package sweep
-// runs ranges of simulations, package shards runs batches of tests, package hunts looks for known bugs, and
-// package binaries builds executables. To add a command, list it in commandGroups.
+// This package only parses flags and prints. The work is done in package harness and in the packages under internal.
+// For example, packages systems and runtimes hold the tables of stores and runtimes, package runsetup prepares a run,
+// package sweep runs ranges of simulations, and package shards runs batches of tests. To add a command, list it in
+// commandGroups.
 //
 // Two terms are used throughout. The "reference node" is Senkei's own Raft node. A "description" is a YAML
 // file that tells Senkei how to start any other store and how to talk to it.

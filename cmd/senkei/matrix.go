@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -14,11 +13,11 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/matrix"
-	"senkei/internal/binaries"
+	"senkei/internal/runtimes"
 	"senkei/internal/shards"
+	"senkei/internal/systems"
 	"senkei/internal/textfmt"
 	"senkei/internal/usage"
-	"senkei/nemesis"
 	"senkei/node/bugs"
 )
 
@@ -49,13 +48,13 @@ The exit code is that of the worst run: 255 if one failed, else 1, 2 or 0.`,
 	flags := cmd.Flags()
 	flags.StringVar(&f.matrix.Name, "name", "",
 		"`NAME` of the matrix's folder in --store (default: from FILE, or matrix)")
-	flags.StringSliceVar(&f.matrix.Systems, "systems", nil, "the stores under test: "+systemNames())
+	flags.StringSliceVar(&f.matrix.Systems, "systems", nil, "the stores under test: "+systems.Choices())
 	flags.StringSliceVar(&f.matrix.Bugs, "bugs", nil,
 		"bugs to build into Senkei's own node, one per run: those that senkei bugs lists, or all")
 	flags.StringSliceVar(&f.matrix.Workloads, "workloads", nil, "what clients do: those that senkei workloads lists")
 	flags.StringArrayVar(&f.matrix.Faults, "faults", nil,
 		"`KINDS` of faults of a run, joined by commas, or a profile of senkei run, or none; may be given several times")
-	flags.StringSliceVar(&f.matrix.Runtimes, "runtimes", nil, "where nodes run: "+runtimeNames())
+	flags.StringSliceVar(&f.matrix.Runtimes, "runtimes", nil, "where nodes run: "+runtimes.Choices())
 	flags.StringVar(&f.matrix.Seeds, "seeds", "", "which seeds, such as 7 or 1-3 (default 1)")
 	flags.StringVar(&f.matrix.Time, "time", "", "how long each run lasts, such as 60s")
 	flags.StringArrayVar(&f.matrix.Arguments, "argument", nil,
@@ -74,10 +73,10 @@ func (f *matrixFlags) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := checkRange("--parallel", f.parallel, 1, 100); err != nil {
+	if err := usage.CheckRange("--parallel", f.parallel, 1, 100); err != nil {
 		return err
 	}
-	options, err := matrixOptions(m)
+	options, err := shards.MatrixOptions(m)
 	if err != nil {
 		return err
 	}
@@ -108,50 +107,6 @@ func (f *matrixFlags) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	return exitWith(exitCodes[matrix.Worst(all)])
-}
-
-// matrixOptions returns the options for running m. It returns an error if m names an unknown system,
-// workload, runtime, bug or fault.
-//
-// It checks each name on its own. An unsupported combination, such as a fault that the runtime cannot inject,
-// is reported only when the matrix reaches that combination.
-func matrixOptions(m matrix.Matrix) (matrix.Options, error) {
-	var errs []error
-	kinds := nemesis.Kinds()
-	for _, name := range m.Systems {
-		system, err := findSystem(name)
-		errs = append(errs, err)
-		if system.description != nil {
-			kinds = kinds.With(system.description.FaultDefinitions()...)
-		}
-	}
-	for _, name := range m.Workloads {
-		_, err := findWorkload(name)
-		errs = append(errs, err)
-	}
-	for _, name := range m.Runtimes {
-		if name != auto {
-			_, err := findNamed("runtime", name, allRuntimes(), func(r runtimeEntry) string { return r.name })
-			errs = append(errs, err)
-		}
-	}
-	for _, name := range m.Bugs {
-		errs = append(errs, binaries.CheckBug(name))
-	}
-	for _, names := range m.Faults {
-		if _, err := nemesis.FindMix(names); err == nil || names == "none" {
-			continue
-		}
-		if _, err := kinds.Choose(strings.Split(names, ",")...); err != nil {
-			errs = append(errs, usage.Errorf("faults %q: %w", names, err))
-		}
-	}
-	return matrix.Options{
-		Inputs: runFingerprint,
-		Execute: func(ctx context.Context, args []string, store string) matrix.Outcome {
-			return shards.Execute(ctx, append([]string{"run", "--json", "--discard", "--store=" + store}, args...))
-		},
-	}, cmp.Or(errs...)
 }
 
 // read loads the matrix file, if any, and overrides its fields with the flags.

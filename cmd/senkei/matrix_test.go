@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/golden"
-	"senkei/harness/matrix"
 )
 
 func TestMatrixSkipsUnsupportedCellsAndResumes(t *testing.T) {
@@ -93,22 +92,4 @@ HTTPServer(("127.0.0.1", int(sys.argv[1])), Handler).serve_forever()
 	code, output = runWith("raise SystemExit(3)")
 	require.NotContains(t, output, "run before")
 	require.Equal(t, exitFailed, code, output)
-}
-
-func TestMatrixAcceptsFaultsThatADescriptionDefines(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "live.yaml")
-	require.NoError(t, os.WriteFile(path, []byte(`system: live
-promise: {consistency: linearizable}
-endpoints: {a: "http://127.0.0.1:1"}
-objects:
-  register:
-    read: {http: "GET /{{.Key}}", answers: [{status: 200, is: ok, value: .}]}
-    write: {http: "PUT /{{.Key}}", body: "{{.Value}}", answers: [{status: 200, is: ok}]}
-faults: {bounce: {inject: ["true"]}}
-`), 0o600))
-	faults := []string{"bounce", "kill,bounce"}
-	_, err := matrixOptions(matrix.Matrix{Systems: []string{path, nodeSystem}, Faults: faults})
-	require.NoError(t, err)
-	_, err = matrixOptions(matrix.Matrix{Systems: []string{nodeSystem}, Faults: faults})
-	require.ErrorContains(t, err, "bounce")
 }

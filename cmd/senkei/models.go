@@ -11,12 +11,13 @@ import (
 	"senkei/checker/specs"
 	"senkei/internal/converge"
 	"senkei/internal/pipeline"
+	"senkei/internal/textfmt"
 	"senkei/internal/usage"
 	"senkei/workloads"
 )
 
 func modelNames(all []specs.Spec) string {
-	return joinNames(all, func(m specs.Spec) string { return m.ID })
+	return textfmt.JoinNames(all, func(m specs.Spec) string { return m.ID })
 }
 
 // modelOf returns the model against which a workload's history is checked.
@@ -38,7 +39,7 @@ func modelsCommand() *cobra.Command {
 		for _, m := range specs.All() {
 			also := ""
 			if len(m.Aliases) > 0 {
-				also = "also " + joinNames(m.Aliases, func(name string) string { return name })
+				also = "also " + textfmt.JoinNames(m.Aliases, func(name string) string { return name })
 			}
 			fmt.Fprintf(w, "%s\t%s\t%s\n", m.ID, m.Summary, also)
 		}

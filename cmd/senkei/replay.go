@@ -111,7 +111,7 @@ func (f *simFlags) loadFailure(what string) (simulation.Failure, workloads.Workl
 	if f.rules == 0 { // without --rules, check the rules that the file names
 		f.Blind, f.rules = f.Blind || failure.Blind, failure.Rules
 	}
-	w, err = findWorkload(failure.Plan.Workload)
+	w, err = usage.FindWorkload(failure.Plan.Workload)
 	return failure, w, err
 }
 

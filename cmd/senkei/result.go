@@ -200,7 +200,7 @@ func describeEvents(r harness.Result) string {
 }
 
 func formatFaultCounts(counts map[string]int) string {
-	return joinNames(slices.Sorted(maps.Keys(counts)), func(kind string) string {
+	return textfmt.JoinNames(slices.Sorted(maps.Keys(counts)), func(kind string) string {
 		return fmt.Sprintf("%d %s", counts[kind], kind)
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster/docker"
+	"senkei/internal/runsetup"
 	"senkei/internal/testlevel"
 )
 
@@ -84,8 +85,9 @@ func TestSystemNewStartsFromTheComposeFileAndOverwritesNothing(t *testing.T) {
 
 	code, _, stderr = senkei("system", "new", "mine.yaml")
 	require.Equal(t, 0, code, stderr)
-	f := runFlags{}
-	f.System = "mine.yaml"
-	require.NoError(t, f.resolveSystem(t.Context()))
-	require.Equal(t, []string{"Nodes: db_1:8000, db_2:8000", "Also started: init"}, f.system.layout.Describe())
+	var o runsetup.Options
+	o.System = "mine.yaml"
+	sys, err := o.ResolveSystem(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, []string{"Nodes: db_1:8000, db_2:8000", "Also started: init"}, sys.Layout.Describe())
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
+	"senkei/internal/systems"
 	"senkei/internal/testlevel"
 )
 
@@ -182,7 +183,7 @@ faults: {bounce: {inject: [cp, failure, a.jsonl], heal: [cp, empty, a.jsonl]}}
 }
 
 func TestRunningExampleIsValid(t *testing.T) {
-	sys, err := findSystem("../../examples/systems/running/etcd.yaml")
+	sys, err := systems.Find("../../examples/systems/running/etcd.yaml")
 	require.NoError(t, err)
-	require.True(t, sys.isRunning())
+	require.True(t, sys.IsRunning())
 }

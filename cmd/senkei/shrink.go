@@ -33,7 +33,7 @@ drops faults and clients as long as the violation comes back in most of several 
 the result with a script that reproduces the violation on any machine.`,
 		Args: usageArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := checkRange("--time", within, 1, checkTimeMax); err != nil {
+			if err := usage.CheckRange("--time", within, 1, checkTimeMax); err != nil {
 				return err
 			}
 			if info, err := os.Stat(args[0]); err == nil && info.IsDir() {
@@ -42,7 +42,7 @@ the result with a script that reproduces the violation on any machine.`,
 				}
 				return shrinkLive(cmd, args[0], f.store, within, f.limits)
 			}
-			if err := checkRange("--runs", f.shrinkRuns, 0, shrinkRunsMax); err != nil {
+			if err := usage.CheckRange("--runs", f.shrinkRuns, 0, shrinkRunsMax); err != nil {
 				return err
 			}
 			given, w, err := f.loadFailure(args[0])

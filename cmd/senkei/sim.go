@@ -72,7 +72,7 @@ unknown.`,
 			if _, _, err := f.resolve(); err != nil {
 				return err
 			}
-			if err := checkRange("--jobs", f.jobs, 1, 256); err != nil {
+			if err := usage.CheckRange("--jobs", f.jobs, 1, 256); err != nil {
 				return err
 			}
 			if _, err := f.config().ReadCorpus(); err != nil {
@@ -143,7 +143,7 @@ func (f *simFlags) resolve() (simulation.Profile, workloads.Workload, error) {
 	if err != nil {
 		return profile, workloads.Workload{}, err
 	}
-	w, err := findWorkload(f.Workload)
+	w, err := usage.FindWorkload(f.Workload)
 	return profile, w, err
 }
 

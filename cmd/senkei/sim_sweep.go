@@ -199,7 +199,7 @@ func printCoverage(out io.Writer, missing []marks.Mark) {
 	all := len(marks.All())
 	text := fmt.Sprintf("%d of %d coverage marks reached", all-len(missing), all)
 	if len(missing) > 0 {
-		text += ". Not reached: " + joinNames(missing, marks.Mark.String)
+		text += ". Not reached: " + textfmt.JoinNames(missing, marks.Mark.String)
 	}
 	printLine(out, "%s", text)
 }

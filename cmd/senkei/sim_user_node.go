@@ -44,7 +44,7 @@ func (o *userNodeFlags) flags(cmd *cobra.Command) {
 // adaptProfile adapts the simulation profile p to the user's node program. It also creates o.host, which runs
 // that program. If --node was not given, it returns p unchanged.
 func (o *userNodeFlags) adaptProfile(p simulation.Profile) (simulation.Profile, error) {
-	if err := checkRange("--nodes", o.nodes, 0, 15); err != nil {
+	if err := usage.CheckRange("--nodes", o.nodes, 0, 15); err != nil {
 		return p, err
 	}
 	if o.command == "" {

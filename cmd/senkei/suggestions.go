@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -11,6 +10,8 @@ import (
 	"senkei/checker/specs"
 	"senkei/harness/spelling"
 	"senkei/history/formats"
+	"senkei/internal/runtimes"
+	"senkei/internal/systems"
 	"senkei/internal/usage"
 	"senkei/nemesis"
 	"senkei/node/bugs"
@@ -52,29 +53,37 @@ func rejectUnknownCommand(cmd *cobra.Command, args []string) error {
 
 // flagValueLists maps the name of a flag to a function that lists the flag's valid values. An entry applies to every
 // command that has a flag of that name.
-func flagValueLists() map[string]func() string {
-	workload := func() string { return joinNames(allWorkloads(), func(w workloads.Workload) string { return w.Name }) }
-	format := func() string { return joinNames(formats.All(), func(f formats.Format) string { return f.Name }) }
-	fault := func() string { return strings.Join(append(nemesis.Kinds().Names(), "none"), ", ") }
-	bug := func() string {
+func flagValueLists() map[string]func() []string {
+	workload := func() []string { return names(workloads.All(), func(w workloads.Workload) string { return w.Name }) }
+	format := func() []string { return names(formats.All(), func(f formats.Format) string { return f.Name }) }
+	fault := func() []string { return append(nemesis.Kinds().Names(), "none") }
+	bug := func() []string {
 		all, _ := bugs.All() // on error there are no completions
-		return joinNames(all, func(b bugs.Bug) string { return b.Name })
+		return names(all, func(b bugs.Bug) string { return b.Name })
 	}
-	return map[string]func() string{
+	return map[string]func() []string{
 		"workload": workload, "workloads": workload, "format": format, "to": format, "nemesis": fault, "faults": fault,
-		"bug": bug, "bugs": bug, "system": builtInSystemNames, "systems": builtInSystemNames,
-		"runtime": runtimeNames, "runtimes": runtimeNames,
-		"model": func() string { return joinNames(specs.All(), func(s specs.Spec) string { return s.ID }) },
-		"algorithm": func() string {
-			return joinNames(checker.Algorithms(), func(a checker.Algorithm) string { return string(a) })
+		"bug": bug, "bugs": bug, "system": systems.Names, "systems": systems.Names,
+		"runtime": runtimes.Names, "runtimes": runtimes.Names,
+		"model": func() []string { return names(specs.All(), func(s specs.Spec) string { return s.ID }) },
+		"algorithm": func() []string {
+			return names(checker.Algorithms(), func(a checker.Algorithm) string { return string(a) })
 		},
-		"order": func() string { return "time, index" },
-		"on":    func() string { return onKubernetes },
+		"order": func() []string { return []string{"time", "index"} },
+		"on":    func() []string { return []string{onKubernetes} },
 	}
 }
 
+// names returns the name of each element.
+func names[T any](all []T, name func(T) string) (some []string) {
+	for _, one := range all {
+		some = append(some, name(one))
+	}
+	return some
+}
+
 // completeValues registers shell completion for the flag values of cmd and its subcommands.
-func completeValues(cmd *cobra.Command, known map[string]func() string) {
+func completeValues(cmd *cobra.Command, known map[string]func() []string) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		values := known[f.Name]
 		if values == nil {
@@ -85,7 +94,7 @@ func completeValues(cmd *cobra.Command, known map[string]func() string) {
 			directive = cobra.ShellCompDirectiveDefault
 		}
 		complete := func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-			return strings.Split(values(), ", "), directive
+			return values(), directive
 		}
 		_ = cmd.RegisterFlagCompletionFunc(f.Name, complete) // fails only for an undefined flag
 	})

@@ -1,18 +1,15 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
-	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"senkei/harness/systems/declared"
-	"senkei/history"
-	"senkei/internal/binaries"
-	"senkei/internal/services"
+	"senkei/internal/probes"
+	"senkei/internal/runsetup"
+	"senkei/internal/runtimes"
 	"senkei/internal/textfmt"
 	"senkei/internal/usage"
 )
@@ -48,75 +45,41 @@ func systemCommand() *cobra.Command {
 }
 
 func systemCheckCommand() *cobra.Command {
-	var f runFlags
+	var o runsetup.Options
 	cmd := &cobra.Command{
 		Use: "check FILE", Short: "Start a described store, and show how each of its answers is understood",
 		Args: usageArgs(cobra.ExactArgs(1)),
-		RunE: func(cmd *cobra.Command, args []string) error { return f.checkSystem(cmd, args[0]) },
+		RunE: func(cmd *cobra.Command, args []string) error { return checkSystem(cmd, o, args[0]) },
 	}
-	cmd.Flags().StringVar(&f.Runtime, "runtime", "auto", "where the node runs: "+runtimeNames())
-	cmd.Flags().StringArrayVar(&f.Set, "set", nil, setUsage)
-	cmd.Flags().StringArrayVar(&f.Binaries, "binary", nil,
+	cmd.Flags().StringVar(&o.Runtime, "runtime", runtimes.Auto, "where the node runs: "+runtimes.Choices())
+	cmd.Flags().StringArrayVar(&o.Set, "set", nil, setUsage)
+	cmd.Flags().StringArrayVar(&o.Binaries, "binary", nil,
 		"start a process from a local executable, as `NAME=PATH`; may be given several times")
-	f.addComposeFlags(cmd.Flags())
+	addComposeFlags(cmd.Flags(), &o)
 	return cmd
 }
 
 // checkSystem implements `senkei system check`. It starts a small cluster from the named description, sends
 // it requests, and checks that the description interprets the store's replies correctly. The exit code is
 // exitInvalid if the description has mistakes.
-func (f *runFlags) checkSystem(cmd *cobra.Command, name string) (err error) {
+func checkSystem(cmd *cobra.Command, o runsetup.Options, name string) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	f.System = name
-	if err := f.resolveSystem(ctx); err != nil {
+	o.System = name
+	sys, err := o.ResolveSystem(ctx)
+	if err != nil {
 		return err
 	}
-	sys := f.system
-	if sys.description == nil {
+	if sys.IsReference() {
 		return usage.Errorf("%s has no description that could be checked", name)
 	}
-	where, why, err := sys.chooseRuntime(ctx, f.Runtime)
+	rt, why, err := runtimes.Choose(ctx, sys, o.Runtime)
 	if err != nil {
 		return err
 	}
-	if err := where.offers(sys).Lacks(); err != nil {
-		return usage.Errorf("--runtime %s: %w", where.name, err)
-	}
-	if err := where.checkAvailable(ctx); err != nil {
-		return err
-	}
-	b, err := binaries.Find(ctx, "", where.name, false)
-	if err != nil {
-		return err
-	}
-	defer b.Remove()
-	dir, err := os.MkdirTemp("", "senkei-check-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	fmt.Fprintf(out, "%s on %s (%s)\n", sys.name, where.name, why)
-	options := declared.Options{Binaries: f.programs, Processes: where.name == "local"}
-	trial := declared.NewTrial(sys.description, options, out)
-	system := trial.System()
-	if sys.layout != nil {
-		sys.printServices(out)
-		system = services.System{System: system, Layout: sys.layout}
-	}
-	runtime := where.new(runtimeOptions{
-		run: "check-" + time.Now().UTC().Format("20060102-150405.000"), dir: dir, agent: b.Agent,
-		opTimeout: time.Second,
-		progress:  func(line string) { fmt.Fprintf(out, "  %s\n", line) },
+	wrong, err := probes.Description(ctx, sys, rt, out, func() {
+		fmt.Fprintf(out, "%s on %s (%s)\n", sys.Name, rt.Name, why)
+		printServices(out, sys)
 	})
-	c, err := runtime.Start(ctx, system, history.OnRegister, sys.nodes(cmp.Or(sys.description.Nodes, 3)))
-	if err != nil {
-		return fmt.Errorf("start %s: %w", sys.name, err)
-	}
-	wrong, err := trial.Run(ctx, c)
-	// Ignore an error from Close if the description has mistakes, because one of them may have caused it.
-	if ended := c.Close(); err == nil && len(wrong) == 0 {
-		err = ended
-	}
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package main
+package fingerprint
 
 import (
 	"cmp"
@@ -17,33 +17,33 @@ import (
 	"senkei/harness/systems/declared"
 	"senkei/internal/binaries"
 	"senkei/internal/composefile"
-	"senkei/internal/fingerprint"
 	"senkei/internal/services"
+	"senkei/internal/systems"
 )
 
-// This file computes fingerprints: hashes of the binaries, images and files that a run depends on. `senkei
-// matrix` and `senkei campaign` reuse a saved result only while its fingerprint is unchanged. Any new input
-// of a run must be added here, or a stale verdict may be reused after that input changes.
+// This file lists the inputs of a run: the binaries, images and files that it depends on. `senkei matrix` and `senkei
+// campaign` reuse a saved result only while the fingerprint of these inputs is unchanged. Any new input of a run must
+// be added here, or a stale verdict may be reused after that input changes.
 
-// selfFingerprint returns the fingerprint of this executable, and of the node and agent executables next to it.
-var selfFingerprint = sync.OnceValue(func() string {
-	var inputs fingerprint.Set
+// ofSelf returns the fingerprint of this executable, and of the node and agent executables next to it.
+var ofSelf = sync.OnceValue(func() string {
+	var inputs Set
 	self, _ := os.Executable() // if this fails, no run can start either
 	for name, path := range map[string]string{
 		"senkei": self, "node": binaries.Sibling(binaries.Host.FileName("senkei-node")),
 		"agent": binaries.Sibling(binaries.Host.FileName("senkei-agent")),
 	} {
-		var one fingerprint.Set
+		var one Set
 		one.File(path)
 		inputs.Value(name, one.Sum())
 	}
 	return inputs.Sum()
 })
 
-// runFingerprint returns the fingerprint of everything that `senkei run` with these arguments tests.
-func runFingerprint(ctx context.Context, args []string) string {
-	var inputs fingerprint.Set
-	inputs.Value("senkei", selfFingerprint())
+// OfRun returns the fingerprint of everything that `senkei run` with these arguments tests.
+func OfRun(ctx context.Context, args []string) string {
+	var inputs Set
+	inputs.Value("senkei", ofSelf())
 	words := strings.Split(strings.Join(args, "="), "=")
 	for i, word := range words {
 		flag := words[max(0, i-1)]
@@ -64,26 +64,26 @@ func runFingerprint(ctx context.Context, args []string) string {
 // addSystem fingerprints the system that --system names. It adds the system's description to `inputs`, along
 // with the files and binaries that the description refers to. If `images` is true, it also adds the IDs of
 // the system's Docker images.
-func addSystem(ctx context.Context, inputs *fingerprint.Set, name string, images bool) {
-	system, err := findSystem(name)
-	if err != nil || system.isReference() {
+func addSystem(ctx context.Context, inputs *Set, name string, images bool) {
+	system, err := systems.Find(name)
+	if err != nil || system.IsReference() {
 		inputs.File(name)
 		return
 	}
-	if isDescriptionFile(name) {
+	if systems.IsDescriptionFile(name) {
 		inputs.Script(name)
-		if text, _ := os.ReadFile(name); system.description.Program != nil ||
+		if text, _ := os.ReadFile(name); system.Description.Program != nil ||
 			strings.Contains(string(text), ".Folder") {
-			inputs.Tree(filepath.Dir(name), fingerprint.IsSource)
+			inputs.Tree(filepath.Dir(name), IsSource)
 		}
 	} else if text, err := declared.Source(name); err == nil {
 		inputs.Text(string(text), os.DevNull) // a built-in description has no files beside it
 	}
-	if file := system.description.ComposeFile(); file != "" {
+	if file := system.Description.ComposeFile(); file != "" {
 		addCompose(ctx, inputs, file)
 	}
 	for _, runtime := range []string{"local", "docker"} {
-		for _, p := range processesOf(system.unconfigured(runtime)) {
+		for _, p := range systems.Processes(system.Unconfigured(runtime)) {
 			inputs.Script(p.Binary)
 			for _, arg := range p.Args {
 				inputs.Script(arg)
@@ -104,7 +104,7 @@ func addSystem(ctx context.Context, inputs *fingerprint.Set, name string, images
 func everything(string) bool { return true }
 
 // addCompose adds the settings, images, sources and mounted files of a compose file's services.
-func addCompose(ctx context.Context, inputs *fingerprint.Set, path string) {
+func addCompose(ctx context.Context, inputs *Set, path string) {
 	project, err := composefile.Load(ctx, composefile.Options{Paths: []string{path}})
 	if err != nil {
 		// We cannot tell which files and images the run depends on. Use a random fingerprint, so that no
@@ -132,18 +132,18 @@ func addCompose(ctx context.Context, inputs *fingerprint.Set, path string) {
 
 // addSources adds Senkei's own source tree and the bug patches, because a node with an injected bug is built
 // from them.
-func addSources(ctx context.Context, inputs *fingerprint.Set) {
+func addSources(ctx context.Context, inputs *Set) {
 	if root, err := binaries.SourceRoot(ctx); err == nil {
 		inputs.Tree(root, func(path string) bool {
-			return fingerprint.IsSource(path) || filepath.Ext(path) == ".patch"
+			return IsSource(path) || filepath.Ext(path) == ".patch"
 		})
 	}
 }
 
-// shardFingerprint returns the fingerprint of everything that a shard tests.
-func shardFingerprint(ctx context.Context, c campaign.Campaign, s campaign.Shard) string {
-	var inputs fingerprint.Set
-	inputs.Value("senkei", selfFingerprint())
+// OfShard returns the fingerprint of everything that a shard tests.
+func OfShard(ctx context.Context, c campaign.Campaign, s campaign.Shard) string {
+	var inputs Set
+	inputs.Value("senkei", ofSelf())
 	seen := map[matrix.Cell]bool{}
 	for _, cell := range s.Runs {
 		cell.Seed = 0 // all seeds have the same inputs
@@ -152,7 +152,7 @@ func shardFingerprint(ctx context.Context, c campaign.Campaign, s campaign.Shard
 		}
 		seen[cell] = true
 		args := c.Runs.Args(cell)
-		inputs.Value(strings.Join(args, " "), runFingerprint(ctx, args))
+		inputs.Value(strings.Join(args, " "), OfRun(ctx, args))
 	}
 	for _, path := range s.Files {
 		inputs.File(path)

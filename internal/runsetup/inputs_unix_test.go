@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package runsetup
 
 import (
 	"fmt"
@@ -15,6 +15,6 @@ func TestScheduleFromAPipeIsNotSavedAsEmpty(t *testing.T) {
 	require.NoError(t, err)
 	defer r.Close()
 	require.NoError(t, w.Close())
-	f := runFlags{schedule: fmt.Sprint("/dev/fd/", r.Fd())}
-	require.Empty(t, f.inputFiles())
+	o := Options{ScheduleFile: fmt.Sprint("/dev/fd/", r.Fd())}
+	require.Empty(t, o.inputFiles())
 }

@@ -1,4 +1,4 @@
-package main
+package fingerprint
 
 import (
 	"os"
@@ -20,12 +20,12 @@ objects: {register: {read: {http: GET /, answers: [{status: 200, is: ok, value: 
 		require.NoError(t, os.WriteFile(name, []byte(text), 0o644))
 	}
 	args := []string{"--system=store.yaml", "--runtime=local", "--schedule=faults.yaml"}
-	before := runFingerprint(t.Context(), args)
+	before := OfRun(t.Context(), args)
 	require.NoError(t, os.WriteFile("output.log", []byte("VALID"), 0o644))
-	require.Equal(t, before, runFingerprint(t.Context(), args))
+	require.Equal(t, before, OfRun(t.Context(), args))
 	for name, text := range files {
 		require.NoError(t, os.WriteFile(name, []byte(text+"\n"), 0o644))
-		after := runFingerprint(t.Context(), args)
+		after := OfRun(t.Context(), args)
 		require.NotEqual(t, before, after, name)
 		before = after
 	}

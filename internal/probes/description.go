@@ -1,0 +1,65 @@
+package probes
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"senkei/harness/systems/declared"
+	"senkei/history"
+	"senkei/internal/binaries"
+	"senkei/internal/runtimes"
+	"senkei/internal/services"
+	"senkei/internal/systems"
+)
+
+// Description starts a small cluster of sys, which must have a description, and sends it requests. It returns the
+// mistakes that the description makes in interpreting the store's replies.
+//
+// It calls `starting` once the executables are ready, just before the cluster starts. From then on, it writes its
+// progress and the store's replies to out.
+func Description(
+	ctx context.Context, sys systems.System, rt runtimes.Runtime, out io.Writer, starting func(),
+) (mistakes []string, err error) {
+	if err := rt.CheckSupports(sys); err != nil {
+		return nil, err
+	}
+	if err := rt.CheckAvailable(ctx); err != nil {
+		return nil, err
+	}
+	bins, err := binaries.Find(ctx, "", rt.Name, false)
+	if err != nil {
+		return nil, err
+	}
+	defer bins.Remove()
+	dir, err := os.MkdirTemp("", "senkei-check-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	starting()
+	options := declared.Options{Binaries: sys.Executables.Programs, Processes: rt.Name == "local"}
+	trial := declared.NewTrial(sys.Description, options, out)
+	system := trial.System()
+	if sys.Layout != nil {
+		system = services.System{System: system, Layout: sys.Layout}
+	}
+	runtime := rt.NewPlain(runtimes.Options{
+		Run: "check-" + time.Now().UTC().Format("20060102-150405.000"), Dir: dir, Agent: bins.Agent,
+		OpTimeout: time.Second,
+		Progress:  func(line string) { fmt.Fprintf(out, "  %s\n", line) },
+	})
+	c, err := runtime.Start(ctx, system, history.OnRegister, sys.Nodes(cmp.Or(sys.Description.Nodes, 3)))
+	if err != nil {
+		return nil, fmt.Errorf("start %s: %w", sys.Name, err)
+	}
+	mistakes, err = trial.Run(ctx, c)
+	// Ignore an error from Close if the description has mistakes, because one of them may have caused it.
+	if closeErr := c.Close(); err == nil && len(mistakes) == 0 {
+		err = closeErr
+	}
+	return mistakes, err
+}
