@@ -20,8 +20,8 @@ import (
 //   - A trial is one check of a row by one checker, in a child process. See trial.go.
 //   - A round is one trial of a row by each checker. A row is measured in several rounds.
 
-// repeatTimeMax keeps slow checks from being repeated. Once a checker has taken longer than this on a row, it
-// skips the row's remaining rounds.
+// repeatTimeMax keeps slow checks from being repeated. Each checker is normally timed several times on each
+// history. Once a check has taken longer than this, that checker is not timed on that history again.
 const repeatTimeMax = 3 * time.Second
 
 // Upper limits of the checker command's flags.
@@ -90,7 +90,7 @@ func (c checkerBench) selectRows() ([]row, error) {
 	return chosen, nil
 }
 
-// checkerSummary summarizes one checker's rounds on one row.
+// checkerSummary summarizes the repeated measurements of one checker on one history.
 type checkerSummary struct {
 	Checker        string    `json:"checker"`
 	Verdict        verdict   `json:"verdict"`
@@ -100,15 +100,15 @@ type checkerSummary struct {
 	SecondsByRound []float64 `json:"seconds_by_round"`
 }
 
-// rowResult holds both checkers' results on one row.
+// rowResult is one row of the benchmark's table: how Senkei and Porcupine performed on the same history.
 type rowResult struct {
 	Row       row            `json:"row"`
 	Senkei    checkerSummary `json:"senkei"`
 	Porcupine checkerSummary `json:"porcupine"`
 }
 
-// run measures each row and logs its progress. Within a row the checkers take turns, so that other
-// load on the machine affects both.
+// run times Senkei and Porcupine on each of the chosen histories, and logs its progress. The two checkers take
+// turns, so that other load on the machine affects both.
 func (c checkerBench) run(ctx context.Context, chosen []row, progress io.Writer) (*checkerReport, error) {
 	result := newCheckerReport(c)
 	for i, w := range chosen {

@@ -8,7 +8,7 @@ import (
 	"senkei/history"
 )
 
-// counter is an in-memory counter from which histories are generated. It implements the `subject` interface.
+// counter is an in-memory counter from which histories are generated. It implements simulatedObject.
 // Half of its requests read the sum, and the others add a number from 1 to 5.
 type counter struct{ sum int64 }
 

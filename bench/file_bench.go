@@ -70,7 +70,8 @@ func fileBenchCommand(opts *options, name, short string, rows []fileRow) *cobra.
 	return cmd
 }
 
-// fileResult holds the time and memory that one fileRow took, together with the row's targets.
+// fileResult holds the time and memory that one command used on one history file, together with the limits that
+// the command is meant to stay within.
 type fileResult struct {
 	What      string      `json:"what"`
 	History   historySpec `json:"history"`

@@ -81,7 +81,8 @@ func (r *fileReport) print(w io.Writer) {
 	_ = table.Flush() // there is nowhere to report an output error
 }
 
-// markdown returns the tables for the documentation. They lack the last column, the target.
+// markdown formats the results as Markdown tables for the documentation. It omits the "target" column, which
+// comes last in the terminal output and says whether a performance goal was met.
 func (r *fileReport) markdown() string {
 	var b strings.Builder
 	writeRow := func(cells []string) {

@@ -6,9 +6,9 @@ import (
 	"senkei/history"
 )
 
-// A subject is the object that a generated history operates on, such as a register or a queue. It generates random
-// requests, and executes them one at a time.
-type subject interface {
+// A simulatedObject is a correct, in-memory implementation of a data type, such as a register or a queue. The
+// benchmark generates valid histories by running random requests against it, one at a time.
+type simulatedObject interface {
 	// request returns the nth request of a history, without executing it. `lost` is true if the client will
 	// get no response to this request.
 	request(r *rand.Rand, n int, lost bool) history.Input
@@ -27,12 +27,12 @@ const (
 	answered          // the request took effect, and the response is in flight
 )
 
-// generator generates a linearizable history by simulating concurrent clients of a subject. The history
-// depends only on the row and the random source.
+// generator generates a linearizable history by simulating concurrent clients of an in-memory object, such as a
+// register. The same parameters and random seed always give the same history.
 //
 // Each operation goes through three steps: it is invoked, it takes effect, and it completes. The generator
-// repeatedly picks a random client and performs that client's next step. A client invokes its next operation
-// as soon as the previous one completes, so every client normally has an operation open.
+// repeatedly picks a random client and performs that client's next step. A client invokes its next operation as
+// soon as the previous one completes, so every client normally has an operation open.
 //
 // Some operations are lost: they get no response, so their outcome is unknown. A lost operation takes effect
 // later or never, and its client continues under a new process ID.
@@ -40,7 +40,7 @@ type generator struct {
 	row
 	kind
 	r         *rand.Rand
-	subject   subject
+	object    simulatedObject
 	ops       []history.Op
 	clients   []simulatedClient
 	lost      []int // unanswered operations that may still take effect
@@ -57,7 +57,8 @@ type simulatedClient struct {
 
 func newGenerator(w row, k kind, r *rand.Rand) *generator {
 	e := &generator{
-		row: w, kind: k, r: r, subject: k.newSubject(w), ops: make([]history.Op, 0, w.Operations), processes: w.Clients,
+		row: w, kind: k, r: r, object: k.newObject(w),
+		ops: make([]history.Op, 0, w.Operations), processes: w.Clients,
 	}
 	for i := range w.Clients {
 		e.clients = append(e.clients, simulatedClient{process: history.Process(i)})
@@ -89,7 +90,7 @@ func (e *generator) step(c *simulatedClient) {
 		}
 	case invoked:
 		op := &e.ops[c.op]
-		op.Out = e.subject.apply(e.r, op.In)
+		op.Out = e.object.apply(e.r, op.In)
 		c.phase = answered
 	case invokedLost:
 		e.lost = append(e.lost, c.op)
@@ -118,34 +119,38 @@ func (e *generator) next(c *simulatedClient) {
 func (e *generator) invoke(c *simulatedClient) {
 	n := len(e.ops)
 	c.phase, c.op = invoked, n
-	if !e.isScripted(n) && e.r.IntN(100) < e.Unknown {
+	if !e.isFixed(n) && e.r.IntN(100) < e.Unknown {
 		c.phase = invokedLost
 	}
 	e.ops = append(e.ops, history.Op{
-		ID: n, Process: c.process, In: e.subject.request(e.r, n, c.phase == invokedLost), Invoke: e.nextPosition(),
+		ID: n, Process: c.process, In: e.object.request(e.r, n, c.phase == invokedLost), Invoke: e.nextPosition(),
 		Complete: history.Never,
 	})
 	e.open++
 }
 
-// isScripted reports whether request n is fixed in advance instead of random. For some object types, a
-// violation can be planted only in a known pair of requests; see kind.hasScript.
-func (e *generator) isScripted(n int) bool {
+// isFixed reports whether operation n is fixed in advance instead of random.
+//
+// To make a history invalid, the benchmark corrupts one result. If the same values are written again and again,
+// a corrupted read might still be legal. So such a history gets two fixed operations, a write of 1 and then a
+// read. Changing that read to return 0 is certain to be a violation.
+func (e *generator) isFixed(n int) bool {
 	first := violationIndex(e.Operations)
-	return e.hasScript && (n == first || n == first+1)
+	return e.needsFixedPair && (n == first || n == first+1)
 }
 
 // mustRunAlone reports whether operation n may begin only when no other operation is open.
 //
-// No operation may overlap the two scripted requests (see isScripted). Each of the two therefore waits for
-// all open operations to end, and so does the request that follows them.
-func (e *generator) mustRunAlone(n int) bool { return e.isScripted(n) || e.isScripted(n-1) }
+// Some histories contain a fixed write and read, which are later corrupted to make the history invalid (see
+// isFixed). Nothing may overlap that pair. So the write, the read and the operation after them each wait for
+// all open operations to end.
+func (e *generator) mustRunAlone(n int) bool { return e.isFixed(n) || e.isFixed(n-1) }
 
 // resolveLost decides the fate of e.lost[at], an operation that got no response, and removes it from e.lost.
 // With equal probability, the operation takes effect at this point or never takes effect.
 func (e *generator) resolveLost(at int) {
 	if e.r.IntN(2) == 0 {
-		e.subject.apply(e.r, e.ops[e.lost[at]].In)
+		e.object.apply(e.r, e.ops[e.lost[at]].In)
 	}
 	last := len(e.lost) - 1
 	e.lost[at] = e.lost[last]

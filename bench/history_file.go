@@ -21,14 +21,14 @@ import (
 	"senkei/internal/textfmt"
 )
 
-// historySpec describes a generated history file that resembles a long test run. The history is valid unless
-// Skewed or Blind is set.
+// historySpec describes a generated history file that resembles a long test run: its size, its format and its
+// contents.
 //
-// By default the history consists of reads and writes of registers. A few keys are in use at a time. Each key
-// has its own clients, and gives way to a new key after a fixed number of operations.
+// By default the history is valid, and consists of reads and writes of registers. A few keys are in use at a
+// time, each with its own clients. After a fixed number of operations on a key, its clients move on to a new
+// key.
 //
-// If Transactions is set, package txntest generates the history instead, and Operations is the number of
-// transactions.
+// If Transactions is set, the history consists of transactions instead, and Operations is their number.
 type historySpec struct {
 	Operations int  `json:"operations"`
 	EDN        bool `json:"edn"`
@@ -37,15 +37,15 @@ type historySpec struct {
 	// Transactions selects a history of transactions, on either "lists" or "registers". If it is empty, the
 	// history consists of plain reads and writes.
 	Transactions string `json:"transactions,omitempty"`
-	// Skewed plants a write skew in the middle of the transactions.
+	// Skewed makes the history invalid, by adding a write skew in the middle of the transactions.
 	Skewed bool `json:"skewed,omitempty"`
 	// If `Blind` is set, the transactions are not random. They are mostly blind writes to one register, and
 	// end with a stale read; see blindWriteEvents.
 	Blind bool `json:"blind,omitempty"`
 }
 
-// baseline returns the history that r's check time is compared with, and a label for that history, such as
-// "JSON Lines".
+// baseline returns a reference history for performance goals of the form "checking r takes at most N times as
+// long as checking the reference". It also returns a label for the reference, such as "JSON Lines".
 func (r historySpec) baseline() (historySpec, string) {
 	if r.Blind {
 		r.Operations /= 10
@@ -275,14 +275,16 @@ func (l *activeKey) begin(number int, processes *int) error {
 	return nil
 }
 
-// assignProcesses renumbers the processes in ops, so that no two active keys share a process ID. Each key's
-// history is generated separately, and arrives with the IDs 0 to `last`.
+// assignProcesses renumbers the processes in ops, which is the history of one key. Each key's history is
+// generated separately with the process IDs 0 to `last`, so keys that are interleaved in the file would
+// otherwise share IDs.
 //
-// IDs are reused from l.processes first. New ones come from the counter *processes. A process marked in
-// `retired` had an operation of unknown outcome, so its ID is never reused.
+// `retired` marks the processes that ended with an operation of unknown outcome. *processes is the next ID that
+// no key has used yet.
 func (l *activeKey) assignProcesses(
 	ops []history.Op, retired map[history.Process]bool, last history.Process, processes *int,
 ) {
+	// Take over the IDs that the previous key left free, and allocate new ones when those run out.
 	numbers := make([]int, last+1)
 	for p := range numbers {
 		if p < len(l.processes) {
@@ -292,6 +294,7 @@ func (l *activeKey) assignProcesses(
 			*processes++
 		}
 	}
+	// Leave the IDs to the next key, except those of processes whose last operation never completed.
 	l.processes = l.processes[:0]
 	for p, number := range numbers {
 		if !retired[history.Process(p)] {

@@ -31,11 +31,11 @@ type knownAnswer struct {
 	want        checker.Status
 }
 
-// knownGroup summarizes the results of `isolation --known` for either the short histories or the long ones. A
-// "check" here is one run of the checker, on one history at one isolation level.
+// knownGroup summarizes how the isolation checker performed on a group of histories whose correct verdicts are
+// known. There are two groups: the short histories and the long ones.
 type knownGroup struct {
 	Name        string  `json:"name"`
-	Checks      int     `json:"checks"`
+	Checks      int     `json:"checks"` // runs of the checker, one per history and isolation level
 	Undecided   int     `json:"undecided"`
 	Unexplained int     `json:"unexplained"` // explanations with no anomaly name and too many transactions
 	CPUs        float64 `json:"cpu_seconds"`

@@ -12,8 +12,9 @@ import (
 //
 // Most of the functions take (ops, at). They try to corrupt ops[at], and report whether they did.
 
-// plantIn returns a function for kind.plant. That function calls `corrupt` on each successful operation of
-// type f in ops[from:], and stops at the first call that returns true.
+// plantIn returns a function that makes a valid history invalid, by corrupting the result of one operation of
+// type f. Not every operation is suitable, so the function calls `corrupt` on each successful one in ops[from:]
+// until a call returns true. It returns false if no call does.
 func plantIn(f history.Func, corrupt func(ops []history.Op, at int) bool) func(ops []history.Op, from int) bool {
 	return func(ops []history.Op, from int) bool {
 		for at := from; at < len(ops); at++ {
@@ -60,8 +61,11 @@ func makeReadStale(ops []history.Op, at int) bool {
 	return stale >= 0
 }
 
-// plantReadOfZero plants a stale read in a history that repeatingSubject generated. That history contains a
-// write of 1 at ops[from], followed by a read. plantReadOfZero changes the read's result from 1 to 0.
+// plantReadOfZero makes a register's history invalid by changing the result of one read. ops[from] must be a
+// write of 1, and the next operation a read, with nothing overlapping either (see repeatingValueRegister). The
+// read is changed to return 0, a value that the write has certainly overwritten.
+//
+// It returns false if the history ends before the read.
 func plantReadOfZero(ops []history.Op, from int) bool {
 	if from+1 >= len(ops) {
 		return false

@@ -7,7 +7,7 @@ import (
 )
 
 // This file holds the Porcupine models of lists and of a versioned register. They follow the conventions at the top of
-// porcupine.go, and must accept every history that the subjects in subjects_lists.go produce.
+// porcupine.go, and must accept every history that the objects in simulated_lists.go produce.
 
 // digest represents a list by its length and a hash of its elements, which keeps states small.
 // Different lists collide with a probability of about 2^-64.
@@ -48,8 +48,8 @@ func listModel() porcupine.Model {
 	}
 }
 
-// listPart is one append or one read within a transaction on lists.
-type listPart struct {
+// listMicroOp is one append or one read within a transaction on lists.
+type listMicroOp struct {
 	key     int
 	appends bool
 	value   int64
@@ -61,13 +61,13 @@ func listsCall(op history.Op) (in, out any, ok bool) {
 	if known {
 		done = op.Out.Value
 	}
-	var parts []listPart
+	var parts []listMicroOp
 	for m := range done.Micros() {
 		switch {
 		case m.F == history.Append:
-			parts = append(parts, listPart{key: listOf(m.Key), appends: true, value: parseNumber(m.Value)})
+			parts = append(parts, listMicroOp{key: listOf(m.Key), appends: true, value: parseNumber(m.Value)})
 		case known:
-			parts = append(parts, listPart{key: listOf(m.Key), found: digestOf(m.Value)})
+			parts = append(parts, listMicroOp{key: listOf(m.Key), found: digestOf(m.Value)})
 		}
 	}
 	return parts, nil, len(parts) > 0
@@ -75,13 +75,14 @@ func listsCall(op history.Op) (in, out any, ok bool) {
 
 type listsState [listsPerStore]digest
 
-// listsModel returns a model whose state is the digest of each list.
+// listsModel returns the Porcupine model of a store that holds many lists, which transactions read and append
+// to. To keep its states small, the model stores only the length and hash of each list.
 func listsModel() porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return listsState{} },
 		Step: func(state, input, _ any) (bool, any) {
 			held := state.(listsState)
-			for _, p := range input.([]listPart) {
+			for _, p := range input.([]listMicroOp) {
 				if p.appends {
 					held[p.key] = held[p.key].with(p.value)
 				} else if held[p.key] != p.found {

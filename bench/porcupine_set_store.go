@@ -56,8 +56,9 @@ func setModel() porcupine.Model {
 	}
 }
 
-// storePart is one read or write of a transaction. Reads of unknown outcome are omitted.
-type storePart struct {
+// storeMicroOp is one read or write within a transaction. If the transaction's outcome is unknown, its reads
+// have no results, so only its writes are represented.
+type storeMicroOp struct {
 	key    int
 	writes bool
 	value  int64
@@ -68,10 +69,10 @@ func storeCall(op history.Op) (in, out any, ok bool) {
 	if op.Outcome == history.OK {
 		done = op.Out.Value
 	}
-	var parts []storePart
+	var parts []storeMicroOp
 	for m := range done.Micros() {
 		if m.F == history.Write || op.Outcome == history.OK {
-			parts = append(parts, storePart{storeKey(m.Key), m.F == history.Write, parseNumber(m.Value)})
+			parts = append(parts, storeMicroOp{storeKey(m.Key), m.F == history.Write, parseNumber(m.Value)})
 		}
 	}
 	return parts, nil, len(parts) > 0
@@ -85,7 +86,7 @@ func storeModel() porcupine.Model {
 		Init: func() any { return storeState{nothing, nothing, nothing, nothing, nothing} },
 		Step: func(state, input, _ any) (bool, any) {
 			held := state.(storeState)
-			for _, p := range input.([]storePart) {
+			for _, p := range input.([]storeMicroOp) {
 				if p.writes {
 					held[p.key] = p.value
 				} else if held[p.key] != p.value {

@@ -80,8 +80,8 @@ func targetsOf(all []rowResult) []target {
 	return append(builtIn, userModelTargets(all)...)
 }
 
-// timeTarget evaluates a time limit: Senkei must decide every row with the given kind and number of
-// operations within secondsMax.
+// timeTarget evaluates a performance goal of the form "Senkei reaches a verdict within secondsMax". The goal
+// applies to every measured history that has the given kind of object and number of operations.
 func timeTarget(all []rowResult, text, kind string, operations int, secondsMax float64) target {
 	return evaluateTarget(all, fmt.Sprintf("%s: at most %v s", text, secondsMax),
 		func(m rowResult) bool { return m.Row.Kind == kind && m.Row.Operations == operations },
@@ -132,18 +132,21 @@ func (m rowResult) evaluateSpeedup(least float64) targetState {
 	}
 }
 
-// evaluateTarget evaluates one target over several rows. The function `about` selects the rows that the
-// target applies to, and the function `meets` evaluates one such row. The target gets the worst state of any
-// selected row, and its Detail summarizes the rows in that state.
+// evaluateTarget decides whether the benchmark's results meet one performance goal, which `text` describes.
+// `appliesTo` selects the results that the goal covers, and `evaluate` judges one of them.
+//
+// The goal is missed if any of those results misses it. Otherwise it is inconclusive if any result is. The
+// returned Detail lists the results that are responsible.
 func evaluateTarget(
-	all []rowResult, text string, about func(rowResult) bool, meets func(rowResult) (targetState, string),
+	all []rowResult, text string,
+	appliesTo func(rowResult) bool, evaluate func(rowResult) (targetState, string),
 ) target {
 	const few = 4
 	details := map[targetState][]string{}
 	n := 0
 	for _, m := range all {
-		if about(m) {
-			s, what := meets(m)
+		if appliesTo(m) {
+			s, what := evaluate(m)
 			details[s] = append(details[s], fmt.Sprintf("%s: %s", m.Row, what))
 			n++
 		}

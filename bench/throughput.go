@@ -115,7 +115,8 @@ func (p throughputBench) measure(
 	return results, nil
 }
 
-// series accumulates one system's rounds under one load.
+// series collects repeated throughput measurements of one store, all made with the same operation and number of
+// clients. Each slice has one element per measurement.
 type series struct {
 	rates, p50s, p99s []float64
 	errors            int

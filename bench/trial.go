@@ -68,17 +68,20 @@ type readiness struct {
 type outcome struct {
 	Verdict verdict   `json:"verdict"`
 	Beyond  limitKind `json:"beyond,omitempty"` // the limit that was hit, if there is no verdict
-	// Seconds is the duration of the check, without preparing the history. A fast check is repeated, and
-	// Seconds is the median. If there is no verdict, Seconds is the time until the check stopped.
+	// Seconds is how long the checker ran. It excludes the time taken to generate and convert the history. A
+	// fast check is repeated, and Seconds is the median. If there is no verdict, Seconds is the time until the
+	// check stopped.
 	Seconds float64 `json:"seconds"`
-	// PeakB is the peak memory of the first check, not counting the history.
+	// PeakB is the checker's peak memory in bytes, not counting the history itself. If the check is repeated
+	// for a better timing, only its first run is measured.
 	PeakB int64 `json:"peak_bytes"`
 }
 
 // check runs a checker on a history that is already in the checker's own representation.
 type check func() (verdict, limitKind)
 
-// runTrial runs trialCommand. Its argument is a trial as JSON.
+// runTrial is the entry point of the child process that measures one checker on one history. Its single
+// argument is a JSON-encoded `trial`, which names the checker, the history and the limits.
 func runTrial(args []string) error {
 	if len(args) != 1 {
 		return errors.New("give one trial, as JSON")

@@ -48,10 +48,10 @@ func Equal(t testing.TB, name, text string) {
 // Sentences collects the messages of several test cases, to compare them as one golden file.
 type Sentences struct{ text strings.Builder }
 
-// Add records the message that one test case produced. The first argument is the name of the case, and the
-// second is the message, such as an error.
-func (s *Sentences) Add(of string, said any) {
-	fmt.Fprintf(&s.text, "%s\n    %v\n", of, said)
+// Add appends a test case's name and the message that it produced, such as an error, to the text that
+// [Sentences.Equal] compares with the golden file.
+func (s *Sentences) Add(testCase string, message any) {
+	fmt.Fprintf(&s.text, "%s\n    %v\n", testCase, message)
 }
 
 // Equal compares the collected messages with testdata/NAME.golden.

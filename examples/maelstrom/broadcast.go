@@ -10,7 +10,7 @@ func serveBroadcast(n *node, mistake bool) {
 	handle(n, "broadcast", func(request struct{ Message int }) (body, error) {
 		messages.add([]int{request.Message})
 		if mistake {
-			// Mistake: no retries. A message that a partition drops is gone.
+			// Deliberate mistake: no retries. A message that a partition drops is gone.
 			for _, peer := range n.peers {
 				n.send(peer, body{"type": "batch", "items": []int{request.Message}})
 			}

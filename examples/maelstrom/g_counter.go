@@ -13,7 +13,8 @@ func serveGCounter(n *node, mistake bool) {
 				return nil, err
 			}
 			if mistake {
-				// Mistake: if the read was stale, this write erases the adds that the read did not see.
+				// Deliberate mistake: if the read was stale, this write erases the adds that the read did not
+				// see.
 				return nil, store.write("counter", count+request.Delta)
 			}
 			// Retry only if the compare-and-set was refused. After a timeout it may have succeeded, and a

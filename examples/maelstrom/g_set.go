@@ -13,8 +13,8 @@ func serveGSet(n *node, mistake bool) {
 	n.gossip(func() body { return body{"type": "merge", "elements": elements.list()} })
 	handle(n, "merge", func(request struct{ Elements []int }) (body, error) {
 		if mistake {
-			// Mistake: the peer's set replaces this node's set, so the elements that the peer has not seen yet are
-			// lost.
+			// Deliberate mistake: the peer's set replaces this node's set, so the elements that the peer has
+			// not seen yet are lost.
 			elements.clear()
 		}
 		elements.add(request.Elements)

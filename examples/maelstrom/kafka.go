@@ -17,7 +17,8 @@ func serveKafka(n *node, mistake bool) {
 	handle(n, "commit_offsets", l.commit)
 	handle(n, "list_committed_offsets", l.listCommitted)
 	if mistake {
-		// Mistake: each node hands out offsets by itself, which works only as long as there is one node.
+		// Deliberate mistake: skip the forwarding, so that each node hands out offsets by itself. That works
+		// only as long as there is one node.
 		return
 	}
 	for typ, local := range n.handlers {

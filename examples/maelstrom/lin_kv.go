@@ -7,7 +7,8 @@ func serveLinKV(n *node, mistake bool) {
 	var cache sync.Map // the last value that this node read, by key
 	handle(n, "read", func(request struct{ Key int }) (body, error) {
 		if v, ok := cache.Load(request.Key); ok && mistake {
-			// Mistake: the cached value may be stale, because a write through another node does not clear this cache.
+			// Deliberate mistake: the cached value may be stale, because a write through another node does not
+			// clear this cache.
 			return body{"value": v}, nil
 		}
 		var reply struct{ Value int }

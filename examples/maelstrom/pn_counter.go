@@ -19,8 +19,8 @@ func servePNCounter(n *node, mistake bool) {
 		own := tallies[n.id]
 		switch {
 		case mistake:
-			// Mistake: a negative delta makes Added shrink. A peer still has the larger old value, and
-			// merging takes the maximum, so the subtraction is undone.
+			// Deliberate mistake: a negative delta makes Added shrink. A peer still has the larger old value,
+			// and merging takes the maximum, so the subtraction is undone.
 			own.Added += request.Delta
 		case request.Delta > 0:
 			own.Added += request.Delta

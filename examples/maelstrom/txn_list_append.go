@@ -25,7 +25,7 @@ func serveTxnListAppend(n *node, mistake bool) {
 			}
 		}
 		if mistake {
-			// Mistake: this overwrites the transactions that have committed since the read.
+			// Deliberate mistake: this overwrites the transactions that have committed since the read.
 			return body{"txn": request.Txn}, store.write("root", after)
 		}
 		err = store.compareAndSet("root", before, after)

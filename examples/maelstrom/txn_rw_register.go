@@ -33,8 +33,8 @@ func serveTxnRWRegister(n *node, mistake bool) {
 			old := registers[w.Key]
 			order := cmp.Or(cmp.Compare(w.Time, old.Time), cmp.Compare(w.Node, old.Node))
 			if mistake && order == 0 {
-				// Mistake: this drops a write as a duplicate if it has the same Lamport time and node as the
-				// stored write. But two writes to a key in one transaction also share their time and node.
+				// Deliberate mistake: drop a write as a duplicate if it has the same Lamport time and node as
+				// the stored write. But two writes to a key in one transaction also share their time and node.
 				// The second one is dropped, and the first value stays visible.
 				continue
 			}

@@ -14,7 +14,7 @@ func serveUniqueIDs(n *node, mistake bool) {
 	started := time.Now().UnixNano()
 	handle(n, "generate", func(struct{}) (body, error) {
 		if mistake {
-			// Mistake: two requests can arrive within the same millisecond.
+			// Deliberate mistake: two requests can arrive within the same millisecond.
 			return body{"id": time.Now().UnixMilli()}, nil
 		}
 		return body{"id": fmt.Sprintf("%s-%d-%d", n.id, started, count.Add(1))}, nil

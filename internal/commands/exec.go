@@ -51,8 +51,10 @@ func (r runner) secretSources() []string {
 	return r.secrets.SecretSources()
 }
 
-// environmentSecrets is a Redactor that masks the current values of the named environment variables. It is
-// used to heal a fault from its record, when the run's cluster.System is not available to do the masking.
+// environmentSecrets is a Redactor that masks the current values of the named environment variables.
+//
+// It is needed when Senkei undoes a fault that an earlier run left behind. The commands that undo the fault may
+// print a password, and the earlier run's cluster.System, which would normally mask it, no longer exists.
 type environmentSecrets []string
 
 func (names environmentSecrets) SecretSources() []string { return names }

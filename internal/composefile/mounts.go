@@ -119,7 +119,7 @@ func (c *converter) findCopies() {
 	}
 	slices.Sort(folders) // parents first
 	for _, folder := range folders {
-		if c.copyWith(folder) != "" {
+		if c.copiedFolderContaining(folder) != "" {
 			continue
 		}
 		c.out.Copies = append(c.out.Copies, folder)
@@ -130,8 +130,8 @@ func (c *converter) findCopies() {
 	}
 }
 
-// copyWith returns the folder in c.out.Copies that contains path, or "" if there is none.
-func (c *converter) copyWith(path string) string {
+// copiedFolderContaining returns the folder in c.out.Copies that contains path, or "" if there is none.
+func (c *converter) copiedFolderContaining(path string) string {
 	for _, folder := range c.out.Copies {
 		if isWithin(path, folder) {
 			return folder
@@ -208,7 +208,7 @@ func (c *converter) addHostPath(field string, s *services.Service, m services.Mo
 		return
 	}
 	real := resolve(m.Source)
-	if folder := c.copyWith(real); folder != "" {
+	if folder := c.copiedFolderContaining(real); folder != "" {
 		m.Kind, m.Source = services.Copy, folder
 		if real != folder {
 			relative, _ := filepath.Rel(folder, real) // cannot fail, because real lies within folder

@@ -31,8 +31,8 @@ type Options struct {
 	// ResultsFile is the path of a file that stores the results as JSON Lines, or "" for no file. A bug that already
 	// has a result in the file is skipped.
 	ResultsFile string
-	// OnResult is called when a hunt ends, never concurrently. Its first argument is the number of bugs that have a
-	// result so far.
+	// OnResult is called each time that the simulator finishes looking for one bug, whether or not it found the
+	// bug. `finished` is the number of bugs that have a result so far. The calls are never concurrent.
 	OnResult func(finished int, bug bugs.Bug, r catalogue.Result)
 }
 

@@ -120,7 +120,7 @@ func (j judgement) explain(ctx context.Context, r *harness.Result, lim checker.L
 	if core == nil {
 		return nil
 	}
-	if note := j.describeStrictness(ctx, core, r.BrokenKeys, lim); note != "" {
+	if note := j.warnIfMaelstromMayMiss(ctx, core, r.BrokenKeys, lim); note != "" {
 		core.Sentences = append(core.Sentences, note)
 	}
 	loss, isLoss := converge.LostElement(r.Checks)
@@ -135,15 +135,13 @@ func (j judgement) explain(ctx context.Context, r *harness.Result, lim checker.L
 	return j.saveTraceOf(s)
 }
 
-// describeStrictness returns a warning if Maelstrom's own checker might miss a violation that Senkei found.
-// Otherwise it returns "". The argument `core` is the proof of the violation, and `keys` lists every key that
-// has a violation.
-//
-// Only the workloads lin-kv and txn-rw-register are handled here. For sets, counters and logs, the checkers
-// in package converge add such a warning themselves.
-func (j judgement) describeStrictness(
-	ctx context.Context, core *checker.Core, keys []string, lim checker.Limits,
+// warnIfMaelstromMayMiss returns a warning if Maelstrom's own checker might miss a violation that Senkei found,
+// so that the user understands why the two tools may disagree. Otherwise it returns "". `core` is the proof of
+// the violation, and `brokenKeys` lists the keys that have a violation.
+func (j judgement) warnIfMaelstromMayMiss(
+	ctx context.Context, core *checker.Core, brokenKeys []string, lim checker.Limits,
 ) string {
+	// Sets, counters and logs need no case here, because their checkers in package converge add the warning.
 	switch j.workload.Name {
 	case workload.TxnRWRegister:
 		isBadRead := len(core.Cycle) == 0 && len(core.Cast) == 2 // a reader and a writer, as in G1a and G1b
@@ -153,7 +151,7 @@ func (j judgement) describeStrictness(
 	case workload.LinKV:
 		unchecked := func(op history.Op) bool {
 			foundNothing := op.Outcome == history.OK && op.Looked() && op.Out.Value == history.Absent
-			return foundNothing || !slices.Contains(keys, op.In.Key)
+			return foundNothing || !slices.Contains(brokenKeys, op.In.Key)
 		}
 		rest := history.History{Ops: slices.DeleteFunc(slices.Clone(j.history.Ops), unchecked)}
 		for i := range rest.Ops {

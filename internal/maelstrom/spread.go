@@ -25,11 +25,9 @@ type spread struct {
 	isComplete bool
 }
 
-// followValue finds the messages in the journal that carried a lost value.
-//
-// Nodes define their own message formats, so followValue just searches each body for the value, say 42. An
-// unrelated message may contain 42 by chance. To skip most of those, followValue follows a chain: the client
-// sends 42 to n1, n1 sends it to n2, and so on. It ignores senders that the chain has not reached.
+// followValue traces how far a lost value spread through the cluster, by finding the messages in the journal
+// that carried it. Nodes define their own message formats, so followValue can only search each message body for
+// the value.
 func (j judgement) followValue(loss converge.Loss) (spread, error) {
 	digits := []byte(loss.Element)
 	entries, err := j.readJournal(func(sent time.Duration, line []byte) bool {
@@ -41,6 +39,8 @@ func (j judgement) followValue(loss converge.Loss) (spread, error) {
 	s := spread{loss: loss, isComplete: j.record.JournalIsComplete}
 	since := map[string]time.Duration{} // when each node or service first got the value
 	for _, e := range entries {
+		// An unrelated message may contain the same number by chance. To skip most of those, accept only the
+		// client's original request, and messages whose sender had already received the value.
 		got, hasIt := since[e.From]
 		isRequest := isClient(e.From) && len(s.carriers) == 0 && e.To == string(loss.Add.Node)
 		isRelay := hasIt && got <= e.Sent && !isClient(e.To)

@@ -18,8 +18,9 @@ import (
 type File struct {
 	Flag string // such as "--certificate"
 	Path string // empty if the file was not asked for
-	// Mark is a string that appears near the beginning of every file of this kind. If Mark is empty, only empty files
-	// are replaced.
+	// Mark is a string that appears near the beginning of every file of this kind. It is how Senkei recognizes
+	// its own earlier output, which is safe to overwrite. If Mark is empty, nothing is recognized, so an
+	// existing file is overwritten only if it is empty.
 	Mark string
 	// Inputs lists the files that the command reads. They are never overwritten, even if Path reaches one of
 	// them under another name.

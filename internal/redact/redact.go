@@ -13,8 +13,9 @@ import (
 	"strings"
 )
 
-// minFragment is the minimum length for masking a truncated or base64-encoded secret. Shorter strings would
-// match unrelated text. A complete secret, plain or escaped, is masked at any length.
+// minFragment is the shortest piece of a secret that is masked, in bytes. It applies to the start of a
+// truncated secret, as in "hunt...", and to a secret's base64 form. Shorter pieces would match unrelated text.
+// A complete secret, plain or escaped, is masked however short it is.
 const minFragment = 4
 
 // Redactor replaces secrets with their names. A nil Redactor changes nothing.

@@ -43,7 +43,8 @@ type data struct {
 
 var unsafeInName = regexp.MustCompile(`[^\pL\pN_-]+`)
 
-// Write writes the description.
+// Write writes a starter YAML file that tells Senkei how to run and test a store. If the input includes a
+// compose project, Write guesses the store's nodes and client port from it.
 func Write(w io.Writer, in Input) error {
 	d := data{Input: in}
 	d.Name = cmp.Or(strings.Trim(unsafeInName.ReplaceAllString(in.Name, "-"), "-"), "store")

@@ -48,7 +48,8 @@ type Run struct {
 	Workload workloads.Workload
 	Options  simulation.Options
 	Outcome  simulation.Outcome
-	// Err is the error of Source. If it is set, nothing was run and Outcome is empty.
+	// Err is the error that Runner.Source returned if it could not make a plan for this seed. In that case
+	// nothing was run, and Outcome is empty.
 	Err error
 }
 

@@ -95,8 +95,9 @@ func groupBy(services []*Service, key func(*Service) string) []Group {
 	return groups
 }
 
-// joinFirstNodes adds a lone service with a name like "primary" to the front of its peers' group. For
-// example, "primary" joins "replica1" and "replica2" if it runs the same image.
+// joinFirstNodes corrects the grouping of services by name for a store whose first node is named differently
+// from the rest. For example, the services "primary", "replica1" and "replica2" start out as two groups. If
+// they run the same image, joinFirstNodes adds "primary" to the front of the replicas' group.
 func joinFirstNodes(groups []Group) []Group {
 	for _, lone := range groups {
 		if len(lone.Services) != 1 || !firstNodeName.MatchString(lone.Name) {

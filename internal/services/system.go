@@ -140,18 +140,14 @@ func nodeIDs(services []*Service) []history.NodeID {
 	return ids
 }
 
-// numberPorts assigns numbers to the ports of the service s. `described` lists the ports that the system
-// declares, with the client port first. Some may have no number yet.
+// numberPorts returns the ports of the service s, with their numbers. `described` lists the ports that the
+// system declares, with the client port first. `chosen` is the value of --compose-port, or 0.
 //
-// The client port's number is the first that is set of:
-//
-//  1. `chosen`, the value of --compose-port
-//  2. the declared number
-//  3. s.Ports[0]
-//
-// Other ports without a number are dropped.
+// The client port is always returned, and it is an error if no number can be found for it. Any other port is
+// dropped if it was declared without a number.
 func numberPorts(s *Service, described []cluster.Port, chosen int) ([]cluster.Port, error) {
 	client := described[0]
+	// --compose-port overrides the declared number. If neither is set, use the service's first port.
 	client.Number = cmp.Or(chosen, client.Number)
 	if client.Number == 0 && len(s.Ports) == 0 {
 		return nil, fmt.Errorf("the service %s publishes no port; name the client port with --compose-port", s.Name)

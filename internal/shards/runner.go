@@ -119,12 +119,12 @@ func (r *Runner) runShard(ctx context.Context, s campaign.Shard) (campaign.Resul
 	return result, nil
 }
 
-// senkeiWith returns the path of a senkei binary that contains the named bug. If the name is empty, it
-// returns the path of the running binary.
+// binaryForBug returns the path of a senkei binary in which the named bug can be switched on. If the name is
+// empty, it returns the path of the running binary.
 //
-// Senkei's own Raft node has deliberate bugs that can be switched on, but only in a special build. That build
-// contains all of the bugs, so one binary serves all shards.
-func (r *Runner) senkeiWith(ctx context.Context, bug string) (path string, err error) {
+// The deliberate bugs of Senkei's own Raft node exist only in a special build. That build contains all of them,
+// so r obtains it once and reuses it for every bug.
+func (r *Runner) binaryForBug(ctx context.Context, bug string) (path string, err error) {
 	if bug == "" {
 		return os.Executable()
 	}

@@ -33,7 +33,7 @@ const (
 // runSweep simulates the seeds in s.Range(), and adds the results to d. It also tries to reduce the first few
 // failures of each class to smaller plans; see shrinksMax.
 func (r *Runner) runSweep(ctx context.Context, s campaign.Simulation, d *campaign.Done) error {
-	path, err := r.senkeiWith(ctx, s.Bug)
+	path, err := r.binaryForBug(ctx, s.Bug)
 	if err != nil {
 		return err
 	}

@@ -29,8 +29,9 @@ type SeedResult struct {
 	Counts simulation.Counts `json:"counts"`
 	// DiskFull is set if the run could not be saved because the disk was full.
 	DiskFull bool `json:"disk_full,omitempty"`
-	// Reached is the run's coverage of the node. The parent process uses it to decide whether to add the plan
-	// to the corpus. It is set only if the run passed and Config.Learns is true.
+	// Reached lists the notable situations that the simulated nodes got into during this run. The parent
+	// process uses it to decide whether the run's plan is worth keeping as a starting point for new plans. It
+	// is set only if the run passed and Config.Learns is true.
 	Reached simulation.Reached `json:"reached,omitempty"`
 	// Ended is set only in a worker's last line. That line holds the worker's totals, and belongs to no seed.
 	Ended *WorkerTotals `json:"ended,omitempty"`

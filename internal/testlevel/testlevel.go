@@ -21,8 +21,9 @@ const (
 
 // Slow skips the test under -short. The `reason` argument says why the test is slow.
 //
-// [Cluster] and [Store] tests still run under the race detector, because they exercise most of Senkei's
-// goroutines. `make test-race` passes -short only to get fewer random cases.
+// There is one exception: under the race detector, a test whose reason is [Cluster] or [Store] runs in spite of
+// -short. Those tests exercise most of Senkei's goroutines, and `make test-race` passes -short only to get
+// fewer random cases.
 func Slow(t testing.TB, reason Reason) {
 	t.Helper()
 	if !testing.Short() {

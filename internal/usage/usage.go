@@ -24,11 +24,12 @@ func Wrap(err error) error { return Error{err} }
 // Errorf formats a usage error.
 func Errorf(format string, args ...any) error { return Error{fmt.Errorf(format, args...)} }
 
-// ReadFile opens a file that was named on the command line, and parses it with the function `read`. Every
-// error that it returns is a usage error.
+// ReadFile opens a file that was named on the command line, and parses it with the function `read`. Every error
+// that it returns is a usage error.
 //
-// `wanted` tells the user which file to give. With "a saved plan", the error for an unreadable file ends in
-// "; name a saved plan".
+// `wanted` describes the expected file, such as "a saved plan". It becomes a hint if the file cannot be read:
+//
+//	open x.json: no such file or directory; name a saved plan
 func ReadFile[T any](path, wanted string, read func(io.Reader) (T, error)) (T, error) {
 	value, err := harness.ReadFile(path, read)
 	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {

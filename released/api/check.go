@@ -82,8 +82,9 @@ func check(root, dir string) ([]string, error) {
 	return problems, nil
 }
 
-// incompatibleChanges compares two flattened modules. It returns one message for each change that would break
-// a user of the released API, in sorted order.
+// incompatibleChanges compares the module's current API with a released one. It returns one message for each
+// change that would break a user of the release, in sorted order. Each argument holds all of the module's
+// exported declarations, merged into one package by `flatten`.
 func incompatibleChanges(released, current *types.Package) []string {
 	messages := renamedFields(released, current)
 	for _, change := range apidiff.Changes(released, current).Changes {

@@ -24,9 +24,9 @@ const flatPath = "api"
 const (
 	publicMark  = "Ω"
 	privateMark = "ω"
-	// packagePrefix starts the name of a dummy constant, such as "Ωpackage senkei/history". `flatten` adds
-	// one for each importable package, to record that the package exists. These names are never compiled, so
-	// they need not be valid identifiers.
+	// packagePrefix is used to record which packages a module has. Merging them all into one package would lose
+	// that list, so `flatten` declares a dummy constant for each importable package, and names it packagePrefix
+	// plus the import path. These names are never compiled, so they need not be valid identifiers.
 	packagePrefix = publicMark + "package "
 )
 
@@ -83,7 +83,7 @@ func flatten(module []*types.Package) *types.Package {
 	return f.flat
 }
 
-// importPaths returns the importable packages of a flattened module.
+// importPaths returns the import paths of the packages that `flatten` merged into the single package `flat`.
 func importPaths(flat *types.Package) []string {
 	var paths []string
 	for _, name := range flat.Scope().Names() {
@@ -110,13 +110,13 @@ type flattener struct {
 	interfaces      []*types.Interface // flatten calls Complete on these after all types are copied
 }
 
-// noteInstanceAlias remembers aliases of this form, and ignores all other objects:
+// noteInstanceAlias helps to avoid a false alarm in the API comparison. Suppose that a release had `type Kill
+// struct{...}`, and that Kill has since become an alias for an instance of a generic type:
 //
 //	type Kill = Halt[killed]
 //
-// The flattener later treats Kill as an ordinary named type. This avoids a false alarm when an earlier
-// release had `type Kill struct{...}`. Users' code still compiles, but apidiff would call the switch to a
-// generic type incompatible.
+// Users' code still compiles, but apidiff would call the change incompatible. So if `object` is such an alias,
+// noteInstanceAlias records it, and the flattener later copies it as an ordinary named type.
 func (f *flattener) noteInstanceAlias(object types.Object) {
 	name, ok := object.(*types.TypeName)
 	if !ok {
@@ -281,9 +281,9 @@ func (f *flattener) structType(t *types.Struct) *types.Struct {
 		switch {
 		case field.Exported() || field.Embedded():
 			fieldType = f.copyType(field.Type())
-		// Users notice an unexported field only if it stops them from comparing the struct with ==. So we
-		// replace its type with a stand-in: int if it is comparable, []int if not. This keeps the saved API
-		// files small.
+		// The API snapshot does not need the real type of an unexported field. Code that imports the package
+		// can notice only whether the field stops it from comparing the struct with ==. So keep the snapshot
+		// small by using a stand-in: int if the type is comparable, and []int if not.
 		case types.Comparable(field.Type()):
 			fieldType = types.Typ[types.Int]
 		default:

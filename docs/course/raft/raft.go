@@ -16,7 +16,7 @@ type Message struct {
 	Term int    `json:"term"`
 }
 
-// Entry is a log entry. Add fields for the client's operation.
+// Entry is an entry in the Raft log. As part of the exercise, give it fields that hold the client's operation.
 type Entry struct {
 	Term int `json:"term"`
 }

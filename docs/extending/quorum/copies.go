@@ -29,8 +29,8 @@ type copies struct {
 	byKey map[string]stored
 }
 
-// open loads the copies from a file. It discards a last line that a crash left incomplete, because that line
-// was never acknowledged.
+// open loads this node's copies of the registers from a file, which has one line per update. If a crash left
+// the last line incomplete, open discards it. That is safe because the update was never acknowledged.
 func open(path string) (*copies, error) {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {

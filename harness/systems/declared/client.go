@@ -10,10 +10,13 @@ import (
 	"senkei/history"
 )
 
-// This file performs operations by sending the requests of a description, and classifies the responses with the
-// description's rules. An error that wraps cluster.ErrNoEffect is recorded as a definite failure, while an ordinary
-// error is recorded as an unknown outcome. Add ErrNoEffect only if the operation certainly had no effect, because a
-// wrong definite failure makes the checker blame a correct store.
+// This file implements the client for a store that a user has described in YAML. For each operation, such as a
+// write, the YAML gives the requests to send, and rules that say what each response means.
+//
+// The error that the client returns decides how the operation is recorded. An error that wraps
+// cluster.ErrNoEffect is a definite failure, and any other error is an unknown outcome. Add ErrNoEffect only if
+// the operation certainly had no effect, because a wrong definite failure makes the checker blame a correct
+// store.
 
 // Exchange records one request, its response and the response's classification.
 type Exchange struct {
@@ -29,8 +32,8 @@ type Exchange struct {
 // noAnswerPrefix is the prefix of Exchange.Answer when the server did not respond.
 const noAnswerPrefix = "no answer: "
 
-// reasonNoRule explains an unknown outcome in Exchange.Why: the response matched none of the description's
-// rules.
+// reasonNoRule is the reason given for an unknown outcome when the store did respond, but the user's YAML has
+// no rule for classifying that response. It is one of the values of Exchange.Why.
 const reasonNoRule = "no rule names the answer"
 
 // client performs operations for one process of the history, by sending the description's requests. It is
@@ -109,11 +112,12 @@ func (c *client) runOperation(
 	return c.txnControlFailure(op.questions()[len(op.questions())-1], "commit", at, in, a, endErr)
 }
 
-// txnControlFailure returns the result of an operation whose BEGIN or COMMIT did not succeed. `word` is
+// txnControlFailure returns the result of an operation whose SQL BEGIN or COMMIT did not succeed. `word` is
 // "begin" or "commit", and `a` and `err` are the results of sending that statement.
 //
-// A description has no rules for BEGIN and COMMIT, so they borrow the rules of q. If BEGIN failed, q is the
-// operation's first request. If COMMIT failed, q is the last.
+// The user's YAML says how to classify the responses to an operation's own statements, but not to BEGIN and
+// COMMIT. So the caller passes the nearest of those statements as q: the first for BEGIN, and the last for
+// COMMIT. The response is classified as if it had answered q.
 func (c *client) txnControlFailure(
 	q *Question, word string, at cluster.Node, in history.Input, a response, err error,
 ) (history.Output, error) {

@@ -158,7 +158,8 @@ func (d *Description) nodesAreProvided() bool { return d.Endpoints.line > 0 || d
 
 // IsRunning reports whether d describes a cluster that is already running, so that Senkei starts no nodes.
 func (d *Description) IsRunning() bool {
-	// An empty endpoints section counts too, unless a processes or compose section says how to start nodes.
+	// An endpoints section that lists no nodes still means a running cluster, unless a processes or compose
+	// section says how Senkei can start the nodes itself.
 	return len(d.Endpoints.nodes) > 0 || d.Endpoints.line > 0 && len(d.Processes) == 0 && d.Compose == nil
 }
 
@@ -178,8 +179,8 @@ func (d *Description) RunningNodes() []cluster.Node {
 // RunningNodes returns the nodes that the description's endpoints section lists.
 func (s *System) RunningNodes() []cluster.Node { return s.d.RunningNodes() }
 
-// runningNames returns the names of the nodes that the endpoints section lists.
-func (d *Description) runningNames() []history.NodeID {
+// endpointNames returns the names of the nodes that the endpoints section lists.
+func (d *Description) endpointNames() []history.NodeID {
 	var names []history.NodeID
 	for _, e := range d.Endpoints.nodes {
 		names = append(names, history.NodeID(e.name.text))
@@ -187,16 +188,15 @@ func (d *Description) runningNames() []history.NodeID {
 	return names
 }
 
-// completeNodes fills in the fields that follow from the endpoints section. If that section lists nodes,
-// completeNodes sets d.Nodes, and clears d.Processes because Senkei will start nothing.
-//
-// If the ports section is missing, completeNodes uses the first endpoint's port names, or else defaultPort.
-// But if Senkei starts the processes itself, a missing ports section is an error.
+// completeNodes fills in the node count and the port names where the YAML file may leave them out. It returns
+// an error if there are too many endpoints, or if the ports are missing and have no default.
 func (d *Description) completeNodes() error {
 	if len(d.Endpoints.nodes) > maxEndpoints {
 		return d.Endpoints.errorf("endpoints: %d nodes are more than %d", len(d.Endpoints.nodes), maxEndpoints)
 	}
 	if len(d.Endpoints.nodes) > 0 {
+		// The nodes are already running, so Senkei has no processes to start. Unless the ports section says
+		// otherwise, the nodes have the ports that the first endpoint names.
 		d.Nodes, d.Processes = len(d.Endpoints.nodes), nil
 		if len(d.Ports) == 0 {
 			for _, a := range d.Endpoints.nodes[0].addresses {
@@ -208,6 +208,7 @@ func (d *Description) completeNodes() error {
 	case len(d.Ports) == 0 && (d.nodesAreProvided() || len(d.Processes) == 0):
 		d.Ports = Ordered[int]{{Name: Word{text: defaultPort}}}
 	case len(d.Ports) == 0:
+		// Senkei starts the processes itself, so it has to be told which ports they need.
 		return d.System.errorf("ports is missing: name the ports of a node, such as ports: {client: 0}")
 	}
 	return nil

@@ -53,12 +53,15 @@ func errorSignInText(message string) string {
 	return ""
 }
 
-// rejectApparentError guards against a rule that mistakes an error message for a valid answer. r is the rule
-// that matched the response. If the response looks like an error message, rejectApparentError returns an
-// error, and the operation's outcome becomes unknown.
+// rejectApparentError keeps a failed operation from being recorded as a success. A user's rule such as {status:
+// 200, is: ok} also matches a response with status 200 and the body "error: disk full".
+//
+// r is the rule that matched the response. If the response looks like an error message that r did not expect,
+// rejectApparentError returns an error, which makes the operation's outcome unknown.
 func (r *Rule) rejectApparentError(a response) error {
-	// Accept the response if an error message is expected: the rule says "refused", or the HTTP status is 300
-	// or above. Also accept it if the rule has already checked the content.
+	// There is no need to look for an error message if the user expects one, as with a refused compare-and-set
+	// or an HTTP status of 300 or above. Nor is there if the user's own conditions have already examined the
+	// body.
 	if r.Is.text == "refused" || r.inspectsContent() || a.status >= 300 {
 		return nil
 	}

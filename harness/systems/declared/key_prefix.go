@@ -22,8 +22,8 @@ func newKeyPrefix() string {
 	return "senkei_" + hex.EncodeToString(random[:]) + "_"
 }
 
-// KeyPrefix returns the prefix that is added to every key. It returns "" if Senkei starts the store itself, since the
-// store is then empty.
+// KeyPrefix returns the prefix that is added to every key, to keep the run away from data that the store
+// already holds. It returns "" if Senkei starts the store itself, because a new store holds no such data.
 func (s *System) KeyPrefix() string { return s.keyPrefix }
 
 // withKeyPrefix returns a client that adds prefix to every key, including those within transactions.

@@ -16,17 +16,18 @@ import (
 type Options struct {
 	// Binaries maps process names to executables that override the description's image or binary.
 	Binaries map[string]string
-	// If `Processes` is set and the description names both a local binary and a container image, the binary
-	// is used.
+	// Processes asks for the nodes to run as local processes instead of in containers. It matters only if the
+	// store's YAML offers both a local binary and a container image.
 	Processes bool
 	// Trace, if not nil, is called with every request and its classified response.
 	Trace func(Exchange)
 	// Isolation is the isolation level that transactions request. See Description.Isolation.
 	Isolation string
-	// The path of the file that collects the stderr of client programs. The file is created on the first
-	// write. If the path is empty, no file is written.
+	// Said is the path of a log file for whatever the client programs "say" on stderr. The file is created on
+	// the first write. If the path is empty, no file is written.
 	Said string
-	// An optional callback for progress messages during start-up, such as why a node is still not ready.
+	// Waits, if not nil, is told what Senkei is waiting for during a slow start-up. It receives progress
+	// messages for the user, such as why a node is still not ready.
 	Waits func(text string)
 }
 

@@ -15,8 +15,9 @@ import (
 // instead of directly to the store. Each node gets its own instance of the program for this purpose, separate
 // from the instances that perform operations.
 
-// probeIdleTimeout is how long a program may go without a question before it is killed. A System has no Close
-// method, so nothing else would stop the program. If Senkei exits first, the program sees EOF on its stdin.
+// probeIdleTimeout is how long Senkei keeps a client program running after its last status request, such as "is
+// the node ready?". The program is then killed, because a System has no Close method and nothing else would
+// stop it. If Senkei exits first, the program sees EOF on its stdin.
 const probeIdleTimeout = 5 * time.Second
 
 // probeRequest is a question to a client program about a node, sent as one line of JSON. Users' programs depend on the
@@ -28,7 +29,8 @@ type probeRequest struct {
 	F     string         `json:"f"` // such as leader
 }
 
-// programProbe holds the instance of the client program that answers the questions about one node.
+// programProbe holds a running copy of the user's client program that Senkei uses only to ask about the status
+// of one node, such as whether the node is ready or who its leader is.
 type programProbe struct {
 	turn chan struct{}   // semaphore that guards the other fields
 	p    *programProcess // nil if no program is running
@@ -78,8 +80,8 @@ func (s *System) askProgram(ctx context.Context, at cluster.Node, f string) (res
 
 // start launches the program if necessary, and waits until the program begins to read its input.
 //
-// When ctx ends, start stops waiting but leaves the program running for the next question. Killing it would
-// mean that a program with a slow start-up never gets to answer.
+// If ctx ends first, start returns but leaves the program running, so that the next call can go on waiting for
+// it. If every timeout killed the program, one that starts slowly would never get to answer.
 func (b *programProbe) start(ctx context.Context, launch func() (*programProcess, error)) error {
 	if b.p == nil {
 		p, err := launch()

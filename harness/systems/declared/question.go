@@ -11,7 +11,8 @@ import (
 // rules that classify the response. Filling in the templates yields a request that is ready to send. In this
 // file, the `scope` parameter is the data that the templates refer to, such as the operation's key.
 
-// questions returns an operation's questions, in order.
+// questions returns the templates of the requests that the operation sends, in order. There is only one, unless
+// the operation has several steps.
 func (o *Operation) questions() []*Question {
 	if len(o.Steps) == 0 {
 		return []*Question{&o.Question}

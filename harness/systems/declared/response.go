@@ -190,12 +190,13 @@ func balancesToMap(v history.Value) (history.Value, error) {
 	return history.Map(entries...)
 }
 
-// matches reports whether the response satisfies all of the rule's conditions. A server error can match in
-// only two ways: through the pattern r.Error, or through a gRPC status in r.Status.
+// matches reports whether the response satisfies all of the rule's conditions.
 func (r *Rule) matches(a response, scope any) bool {
 	if !r.Status.matchesResponse(a) {
 		return false
 	}
+	// An error response, such as a Redis or SQL error, matches only a rule that asks for one: either with a
+	// pattern in r.Error, or by naming a gRPC status. HTTP responses never count as errors here.
 	wantsError, isError := r.Error.Regexp != nil, a.serverError != ""
 	namesCode := a.code != "" && len(r.Status) > 0
 	if wantsError && !isError || isError && !wantsError && !namesCode {

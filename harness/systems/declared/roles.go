@@ -194,7 +194,7 @@ func (s *System) Roles() cluster.Roles { return s.d.clusterRoles() }
 func (d *Description) clusterRoles() cluster.Roles {
 	hasQuorum := !d.Quorum.isSet() || d.Quorum.isTrue()
 	if d.IsRunning() || !hasQuorum {
-		return cluster.Roles{{Nodes: d.runningNames(), Clients: true, Leader: d.Leader != nil, Quorum: hasQuorum}}
+		return cluster.Roles{{Nodes: d.endpointNames(), Clients: true, Leader: d.Leader != nil, Quorum: hasQuorum}}
 	}
 	var roles cluster.Roles
 	for _, role := range d.Roles {
@@ -218,8 +218,9 @@ func clusterPorts(ports Ordered[int]) []cluster.Port {
 	return all
 }
 
-// forRole returns a copy of the description as it applies to the nodes of one role. The copy has the role's ports,
-// processes, readiness checks and form steps at the top level.
+// forRole returns a copy of the description as it applies to the nodes of one role. The role's own settings
+// replace the top-level ones: its ports, its processes, its readiness checks, and the requests that join its
+// nodes into a cluster.
 func (d *Description) forRole(role Entry[Role]) *Description {
 	view, r := *d, role.Value
 	view.role, view.members = role.Name.text, nodesOf(role)

@@ -17,7 +17,8 @@ import (
 // This file handles secrets. A secret is a variable of a description whose value comes from the environment, such as a
 // password. A secret must never appear in Senkei's output or in the files that a run stores.
 
-// secretPrefix starts the value of a variable that comes from the environment, as in env:PGPASSWORD.
+// secretPrefix marks a value that is to be read from the environment. For example, "env:PGPASSWORD" stands for
+// the value of $PGPASSWORD.
 const secretPrefix = "env:"
 
 // secretReference matches a reference to an environment variable, such as env:PGPASSWORD. A final question mark makes

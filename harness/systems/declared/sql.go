@@ -194,8 +194,8 @@ func (l *sqlConn) executor() sqlExecutor {
 	return l.conn
 }
 
-// query runs a statement that returns rows. The result has the keys "rows" and "count". The rules of users'
-// descriptions refer to these keys, so they must not be renamed.
+// query runs a statement that returns rows. The result has the keys "rows" and "count". Do not rename these
+// keys: users refer to them in their YAML files, in paths such as "rows.0.0".
 func (l *sqlConn) query(ctx context.Context, statement string, args []any) (map[string]any, error) {
 	rows, err := l.executor().QueryContext(ctx, statement, args...)
 	if err != nil {

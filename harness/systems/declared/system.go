@@ -140,7 +140,8 @@ func (s *System) Times() cluster.Times {
 // Functions returns the functions that the system supports on o.
 func (s *System) Functions(o history.Object) []history.Func { return s.d.Functions(o) }
 
-// Functions returns the functions that the description's operations or program support on o.
+// Functions returns the kinds of operation, such as read and write, that the store supports on objects of type
+// o. It includes those that the YAML defines as requests, and those that it leaves to a client program.
 func (d *Description) Functions(o history.Object) []history.Func {
 	var all []history.Func
 	if d.Program != nil {

@@ -32,9 +32,8 @@ var templateFuncs = template.FuncMap{
 	"query":  url.QueryEscape,
 	"join":   func(separator string, all []string) string { return strings.Join(all, separator) },
 
-	// The remaining functions let a client compute a new value from a value that it has read. A description
-	// needs them to build an increment or an append from a read and a write, if the store lacks those
-	// operations.
+	// The remaining functions compute a new value from one that the client has read. If a store has no
+	// increment or append operation, users can build one from a read, one of these functions and a write.
 	"unbase64": func(s string) (string, error) {
 		text, err := base64.StdEncoding.DecodeString(s)
 		return string(text), err

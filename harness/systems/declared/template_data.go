@@ -70,20 +70,23 @@ func (s standing) Number() int { return slices.Index(s.e.Nodes, s.e.ID) + 1 }
 // Listen returns the host:port that this node listens on for the named port.
 func (s standing) Listen(port string) (string, error) { return s.address(s.e.Listen, port) }
 
-// Bind returns the host part of Listen.
+// Bind returns the host that this node should bind to for the named port. If the node's "client" port is to
+// listen on 0.0.0.0:2379, then {{.Bind "client"}} gives "0.0.0.0".
 func (s standing) Bind(port string) (string, error) {
 	host, _, err := s.split(s.e.Listen, port)
 	return host, err
 }
 
-// Port returns the port number part of Listen.
+// Port returns the number of the named port. If the node's "client" port is to listen on 0.0.0.0:2379, then
+// {{.Port "client"}} gives "2379".
 func (s standing) Port(port string) (string, error) {
 	_, number, err := s.split(s.e.Listen, port)
 	return number, err
 }
 
-// Direct returns the host:port on which a node itself listens, for the named port. The node defaults to this
-// one. Use {{.Direct}} for a store that always advertises the address it listens on.
+// Direct returns the host:port on which a node really listens for the named port. Without a `node` argument, it
+// returns the address of the node that is being launched. Use {{.Direct}} for a store that always advertises
+// the address it listens on.
 //
 // With local processes, {{.Direct}} bypasses the proxy that injects network faults, while {{.Addr}} goes
 // through it. In containers, the two are the same.

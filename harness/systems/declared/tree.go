@@ -153,8 +153,9 @@ func unknownField(name string, allowed []string) string {
 	return text + "; choose from " + strings.Join(allowed, ", ")
 }
 
-// placesOf returns the places where a description can have the named field, as phrases such as "under form". It returns
-// only the least deeply nested places.
+// placesOf returns the places in the YAML file where a field of the given name is allowed, to help a user who
+// has put the field elsewhere. Each place is a phrase that completes "it belongs ...", such as "at the top
+// level" or "under clients". Only the least deeply nested places are returned.
 func placesOf(name string) []string {
 	type section struct {
 		place string

@@ -15,10 +15,12 @@ import (
 	"senkei/internal/textfmt"
 )
 
-// This file runs a trial, which finds mistakes in a description before the description is used to test a
-// store. A trial first runs fixed sequences of operations on a healthy node, and compares each result with a
-// model (see trial_scripts.go). It then pauses, kills and restarts a node, and checks how the description
-// classifies the responses.
+// This file implements a trial: a short test of the YAML file in which a user describes a store. A mistake in
+// that file could later be blamed on the store, so the trial looks for such mistakes first.
+//
+// A trial runs fixed sequences of operations on a healthy node, and compares each result with a model (see
+// trial_scripts.go). It then pauses, kills and restarts a node, and checks that the operations are given the
+// right outcomes.
 
 const (
 	// healthyTimeout is the operation timeout on a healthy node. silentTimeout is the operation timeout on an
@@ -55,8 +57,9 @@ type Trial struct {
 	stopped    bool // the client program failed to start
 }
 
-// triedObject is an object, such as a register, on which the trial has run a script. Its oracle holds the
-// state that the object should be in.
+// triedObject is an object in the store, such as a register, on which a fixed sequence of test operations (the
+// script) has been run. It includes a model of the object (the oracle), which knows the state that those
+// operations should have left.
 type triedObject struct {
 	script
 	oracle
@@ -80,8 +83,9 @@ func NewTrial(d *Description, o Options, w io.Writer) *Trial {
 	}
 }
 
-// System creates the system that the trial tests. The caller must start a cluster that runs it, and pass that
-// cluster to [Trial.Run]. The system reports each request and response to the trial.
+// System returns the store that the YAML description defines, set up so that t sees every request and response.
+//
+// Call System first, then start a cluster of nodes from its result, and then pass that cluster to [Trial.Run].
 func (t *Trial) System() cluster.System {
 	o := t.o
 	o.Trace = func(e Exchange) {
@@ -93,10 +97,11 @@ func (t *Trial) System() cluster.System {
 	return t.sys
 }
 
-// Run performs the trial on the cluster c, and returns the problems that it found in the description. It
-// picks one node of each role, and tests that node while it is healthy, paused, killed and restarted.
+// Run tries the user's YAML description of a store against the live cluster c, and returns the mistakes that it
+// found in the YAML. It picks one node of each role, and tests that node while it is healthy, paused, killed
+// and restarted.
 //
-// The cluster must be running the system that [Trial.System] returned.
+// The cluster must have been started from the result of [Trial.System].
 func (t *Trial) Run(ctx context.Context, c cluster.Cluster) ([]string, error) {
 	roles := cluster.RolesOf(c)
 	t.problems = append(t.problems, t.d.unsoundFailRules()...)
@@ -324,10 +329,10 @@ func (t *Trial) checkOperation(
 	case op.Outcome == history.Failed && in.F.Tells():
 		blame(" on a healthy node counts as fail: add a rule for the answer (%v)", err)
 	case op.Outcome == history.Failed && expectsAbsent && o.changes(in):
-		// This compare-and-set expected an empty register, and the register was empty, so it should have
-		// succeeded. But some stores have no way to express "only if absent", so log a note instead of
-		// reporting a problem. If the operation took effect despite the failure, the script's next read will
-		// show it.
+		// The compare-and-set failed, although it expected an empty register and the register was empty. That
+		// need not be the user's mistake, because some stores have no way to express "write only if absent". So
+		// log a note instead of reporting a problem. If the operation did take effect after all, the next read
+		// will show it.
 		t.logf("    NOTE: the store cannot compare with absent, or the request is wrong: a run counts such a " +
 			"compare-and-set as fail")
 	case op.Outcome == history.Failed && o.changes(in):
@@ -344,7 +349,7 @@ func (t *Trial) checkOperation(
 func (t *Trial) checkDurability(ctx context.Context) {
 	for i := range t.tried {
 		o := &t.tried[i]
-		look := o.finalRead()
+		look := o.readBackStep()
 		if look.F == "" || !slices.Contains(t.sys.Functions(o.object), look.F) {
 			continue
 		}

@@ -7,7 +7,7 @@ import (
 	"senkei/history"
 )
 
-// This file warns of operations that take longer than a run would wait for them.
+// This file warns the user if an operation is so slow that it would time out in a real test run.
 
 // defaultOpTimeout is the default --op-timeout, used if neither the user nor the description sets one.
 const defaultOpTimeout = 2 * time.Second
@@ -48,15 +48,14 @@ func (t *Trial) warnIfSlow() {
 		slowest.object, slowest.f, t.minLatency[slowest].Round(time.Millisecond), given, enough, enough)
 }
 
-// requiredOpTimeout returns the smallest --op-timeout that lets every client finish an operation of length
-// `took`.
-//
-// Clients do not all wait for the full timeout. Some wait for only 3/4 of it, and on reads only 3/16. So a
-// write of 3 s needs a timeout of 4 s, and a read of 3 s needs 16 s. These fractions must match
-// operationTimeout in package `live`, which gives the reasons for them.
+// requiredOpTimeout returns the smallest --op-timeout at which no client gives up on an operation that lasts
+// for `took`. The result is longer than `took`, because some clients give up before the full timeout.
 func requiredOpTimeout(f history.Func, took time.Duration) time.Duration {
+	// The least patient client waits for only 3/4 of the timeout. This fraction and the one below must match
+	// operationTimeout in package `live`, which gives the reasons for them.
 	needs := took * 4 / 3
 	if f.Looks() {
+		// Some clients give up on reads four times sooner still.
 		needs *= 4
 	}
 	return needs

@@ -190,9 +190,10 @@ var scripts = []script{
 	}},
 }
 
-// finalRead returns the step with which the trial reads the object back after a restart. That is the script's
-// first read, or else its first poll or dequeue. It returns the zero step if the script has none of these.
-func (s script) finalRead() scriptStep {
+// readBackStep returns an operation that reads the object, for checking that its data has survived a restart.
+// It reuses one of the steps of s: a read if there is one, or else a poll or a dequeue. It returns the zero
+// step if s has none of these.
+func (s script) readBackStep() scriptStep {
 	for _, f := range []history.Func{history.Read, history.Poll, history.Dequeue} {
 		for _, step := range s.steps {
 			if step.F == f {

@@ -43,13 +43,14 @@ func (t *Trial) invokeAll(ctx context.Context, verify func(history.Object, histo
 func (t *Trial) checkPaused(o history.Object, f history.Func, err error) {
 	switch cluster.OutcomeOf(err) {
 	case history.Failed:
-		// A paused node may still execute a write once it resumes, so "fail" is wrong, with two exceptions.
+		// The operation was classified as a definite failure. That is usually wrong, because a paused node may
+		// still execute the request once it resumes.
 		//
-		// Exception 1: a transaction that is sent one statement at a time. The client never got as far as the
-		// commit.
+		// It is right, though, for a transaction that is sent one statement at a time, because the client never
+		// got as far as the commit.
 		isStepwiseTxn := o == history.OnStore && t.d.Program == nil
-		// Exception 2: the client never sent the request. The paused node may have stalled the handshake of a
-		// new connection.
+		// A definite failure is also right if the client never sent the request. That can happen when the
+		// paused node stalls the handshake of a new connection.
 		wasNotSent := len(t.exchanges) == 0 || strings.HasPrefix(t.finalExchange().Answer, noAnswerPrefix)
 		if !wasNotSent && !isStepwiseTxn {
 			t.reportProblem("%s %s: a time-out counts as fail, but it may still happen: it has to be info", o, f)
@@ -59,7 +60,8 @@ func (t *Trial) checkPaused(o history.Object, f history.Func, err error) {
 	}
 }
 
-// checkKilled checks the result of an operation on a killed node.
+// checkKilled reports a problem if an operation that was sent to a killed node succeeded. A dead node cannot
+// answer, so the request probably went to another node.
 func (t *Trial) checkKilled(o history.Object, f history.Func, err error) {
 	if cluster.OutcomeOf(err) == history.OK {
 		t.reportProblem("%s %s: a stopped node answered ok: is that the node that was asked?", o, f)
@@ -121,9 +123,11 @@ func (r *Rule) ambiguousFailure(http bool) string {
 	return ""
 }
 
-// ambiguousCode returns an inconclusive gRPC status that r mentions, or "" if there is none. After
-// UNAVAILABLE, for example, the call may or may not have taken effect. A rule that also requires a specific
-// error message gets "".
+// ambiguousCode returns a gRPC status that the rule r matches by name, and that leaves open whether the call
+// took effect, such as UNAVAILABLE. It returns "" if there is none.
+//
+// It also returns "" if r requires a specific error message as well as the status, because that message may
+// prove that the call had no effect.
 func (r *Rule) ambiguousCode() string {
 	for _, code := range []string{"CANCELLED", "UNKNOWN", "DEADLINE_EXCEEDED", "INTERNAL", "UNAVAILABLE"} {
 		if r.matches(response{code: code, serverError: code + ": ?", text: "?"}, nil) && r.namesCode(code) {

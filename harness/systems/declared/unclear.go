@@ -27,24 +27,25 @@ func unclearf(a response, format string, args ...any) error {
 	return &unclearError{fmt.Sprintf(format, args...), summarize(a), a.serverError != "" || a.status >= 500}
 }
 
-// classifyError returns an operation's error with any secrets masked. Call it after every operation, even
-// with a nil error, because it also records which operations have succeeded.
+// classifyError prepares an operation's error for the harness, by deciding whether the error is evidence that
+// the store is down. A response that the client cannot understand is no such evidence, because the user's YAML
+// may be at fault, so that error is wrapped in cluster.ErrMayServe.
 //
-// A response that the client cannot understand does not prove that the store is down: the description may be
-// at fault. classifyError marks that error by adding cluster.ErrMayServe to it.
+// Call classifyError after every operation, even if err is nil, because earlier successes affect the decision.
 func (s *System) classifyError(o history.Object, f history.Func, err error) error {
 	operation := string(o) + " " + string(f)
 	if err == nil {
 		s.succeeded.Store(operation, true)
 		return nil
 	}
+	// The error may quote a request or response that contains a password.
 	err = s.d.redactError(err)
 	why, ok := errors.AsType[*unclearError](err)
 	if !ok && !isProtocolError(err) {
 		return err
 	}
-	// The server reports an error (status 500, say) for a kind of request that has worked before. So the
-	// description is fine, and the store is to blame.
+	// If the server reports an error (status 500, say) for a kind of operation that has worked before, then the
+	// user's YAML has the request right, and the store is to blame.
 	if _, worked := s.succeeded.Load(operation); ok && why.isServerError && worked {
 		return err
 	}

@@ -17,8 +17,8 @@ import (
 // Another mistake is a rule that counts a timeout as a failure. That is detected later, by trying the
 // description against a live system; see trial_timeouts.go.
 
-// canBeAbsent reports whether a rule for f may give the verdict "absent", which means that the operation ran
-// but found nothing.
+// canBeAbsent reports whether an operation of type f can run and find nothing, as a read of a missing key does.
+// Only for such operations may the user classify a response as "absent".
 func canBeAbsent(f history.Func) bool { return f.Tells() || f == history.CAS || f == history.Delete }
 
 func hasVerdict(rules []Rule, words ...string) bool {
@@ -28,8 +28,8 @@ func hasVerdict(rules []Rule, words ...string) bool {
 // checkVerdicts checks that each rule of the request q gives a verdict (Rule.Is) that makes sense for the
 // function f. For example, "absent" makes sense for a read, but not for a write.
 //
-// An operation may consist of several requests. `more` is true if another request follows q.
-func (d *Description) checkVerdicts(f Word, q *Question, more bool) error {
+// An operation may consist of several requests. `hasNextStep` is true if another request follows q.
+func (d *Description) checkVerdicts(f Word, q *Question, hasNextStep bool) error {
 	for _, r := range q.Answers {
 		if r.Is.text == "absent" && !canBeAbsent(history.Func(f.text)) {
 			return r.Is.errorf("a %s returns no value that could be absent: write ok if it happened, or fail if it "+
@@ -37,18 +37,20 @@ func (d *Description) checkVerdicts(f Word, q *Question, more bool) error {
 		}
 	}
 	for _, r := range d.rulesFor(q) {
-		if err := r.checkVerdict(f, more); err != nil {
+		if err := r.checkVerdict(f, hasNextStep); err != nil {
 			return err
 		}
 	}
-	if more && !hasVerdict(q.Answers, "next") {
+	if hasNextStep && !hasVerdict(q.Answers, "next") {
 		return q.position().errorf("no answer leads to the next step: one of the rules has to say next")
 	}
 	return nil
 }
 
-// checkVerdict checks that the rule's verdict makes sense for the function f.
-func (r *Rule) checkVerdict(f Word, more bool) error {
+// checkVerdict returns an error if r classifies a response in a way that is impossible for an operation of type
+// f. For example, only a compare-and-set can be "refused". `hasNextStep` is true if the operation has another
+// request after the one that r applies to.
+func (r *Rule) checkVerdict(f Word, hasNextStep bool) error {
 	if r.Each.text != "" && r.As.text != "" {
 		return r.As.errorf("each already builds the value: omit as")
 	}
@@ -65,7 +67,7 @@ func (r *Rule) checkVerdict(f Word, more bool) error {
 			return r.Is.errorf("%s returns a result: add value with its path, or write absent", f)
 		}
 	case "next":
-		if !more {
+		if !hasNextStep {
 			return r.Is.errorf("no step comes after this one: write ok")
 		}
 	}

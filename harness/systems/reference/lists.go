@@ -57,7 +57,8 @@ func drain(in history.Input) Step {
 	})
 }
 
-// appendEntry appends to a log, and returns the entry's offset: the number of entries before it.
+// appendEntry returns the step that appends an entry to a log. The operation's output is the new entry's
+// offset, which is the number of entries before it.
 func appendEntry(in history.Input) Step {
 	txn := &kv.Txn{Then: []kv.TxnOp{
 		{Query: &kv.Query{Key: in.Key}},

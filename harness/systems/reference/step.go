@@ -17,8 +17,9 @@ type Step struct {
 	Query   *kv.Query  // the request, if not nil
 	Watch   *kv.Watch  // the request, if not nil
 	Command kv.Command // the request, if Query and Watch are nil
-	// `Looks` marks a read that comes before the operation's write, as in a read-modify-write. If this read
-	// fails or times out, the operation has definitely had no effect.
+	// Looks marks a step that only looks at the store and changes nothing, like the read in a
+	// read-modify-write. If such a step fails or times out, the operation has definitely had no effect, because
+	// it has not written anything yet.
 	Looks bool
 	after continuation
 }

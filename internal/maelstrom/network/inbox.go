@@ -22,10 +22,12 @@ type inbox struct {
 	detached chan struct{}
 }
 
-// Attach starts delivering a node's messages to w, which is the node's standard input.
+// Attach connects a newly started node to the network. From now on, messages addressed to the node are written
+// to w, which is its standard input.
 //
-// c is the client that will send "init". Messages from other senders are held back until the node sends its
-// first message, normally the reply to "init". [Network.Admit] releases them sooner.
+// A node must receive "init" before anything else, so at first only messages from c, the client that sends
+// "init", are delivered. The rest are held back until the node sends its first message, or until
+// [Network.Admit] is called.
 func (n *Network) Attach(id history.NodeID, w io.Writer, c *Client) {
 	box := &inbox{admitted: c.name, ready: make(chan struct{}, 1), detached: make(chan struct{})}
 	n.mu.Lock()

@@ -115,7 +115,8 @@ func (r request) apply(c cell) (reply protocol.Fields, next cell, wrote bool) {
 	}
 }
 
-// table maps keys to cells, and tracks their size. The zero value is empty.
+// table holds the contents of a key-value service, and estimates how many bytes of memory they take. The zero
+// value is an empty table.
 type table struct {
 	cells map[history.Value]cell
 	bytes int

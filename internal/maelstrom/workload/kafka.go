@@ -237,7 +237,7 @@ func (f *finalPolls) Next(v workloads.View) workloads.Next {
 			next.Status = workloads.Pending
 			continue
 		}
-		wanted := f.unread(r)
+		wanted := f.nextPollOffsets(r)
 		switch {
 		case len(wanted) == 0:
 		case v.Now < r.notBefore:
@@ -253,9 +253,9 @@ func (f *finalPolls) Next(v workloads.View) workloads.Next {
 	return next
 }
 
-// unread picks the logs for a node's next poll, and returns the offset from which to read each log. The
-// result is empty if the node needs no more polls.
-func (f *finalPolls) unread(r *nodeReader) offsets {
+// nextPollOffsets picks the logs for a node's next poll, and returns the offset from which to read each log.
+// The result is empty if the node needs no more polls.
+func (f *finalPolls) nextPollOffsets(r *nodeReader) offsets {
 	wanted := offsets{}
 	for _, key := range f.keys {
 		if len(wanted) == keysPerFinalPoll || r.failures == finalAttemptsMax {

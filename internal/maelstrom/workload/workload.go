@@ -32,9 +32,9 @@ type Options struct {
 
 // convergence returns the options for the eventual-consistency checkers in package converge.
 //
-// The checkers excuse stale reads for half of o.Settle after an update. If the run waits 10 s before its
-// final reads, that is 5 s. The other 5 s are a margin: even if the last update finishes 4 s late, a stale
-// final read is still caught.
+// A run waits for o.Settle before its final reads, but the checkers allow an update only half of that time to
+// reach every node. The other half is a margin: even if the last update finishes somewhat late, its time has
+// run out before the final reads, so a stale final read is still caught.
 func (o Options) convergence() converge.Options {
 	return converge.Options{Settle: max(o.Settle/2, 1), Nodes: o.Nodes, Maelstrom: true}
 }

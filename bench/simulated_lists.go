@@ -7,16 +7,16 @@ import (
 	"senkei/history"
 )
 
-// This file defines more subjects: correct, sequential objects from which the generator makes valid histories. See the
-// subject interface in generator.go for the contract of the request and apply methods.
+// This file simulates lists and a versioned register in memory, so that the benchmark can generate valid
+// histories of them. The types implement the simulatedObject interface in generator.go.
 
-// versionedSubject is a register with few distinct values. Each write increments its revision.
-type versionedSubject struct {
+// registerWithRevision is a register with few distinct values. Each write increments its revision.
+type registerWithRevision struct {
 	register
 	revision uint64
 }
 
-func (v *versionedSubject) request(r *rand.Rand, _ int, _ bool) history.Input {
+func (v *registerWithRevision) request(r *rand.Rand, _ int, _ bool) history.Input {
 	const values = 5
 	if r.IntN(2) == 0 {
 		return history.Input{F: history.Read}
@@ -24,7 +24,7 @@ func (v *versionedSubject) request(r *rand.Rand, _ int, _ bool) history.Input {
 	return history.Input{F: history.Write, Value: history.Int(r.Int64N(values))}
 }
 
-func (v *versionedSubject) apply(r *rand.Rand, in history.Input) history.Output {
+func (v *registerWithRevision) apply(r *rand.Rand, in history.Input) history.Output {
 	if in.F == history.Write {
 		v.revision++
 	}
@@ -33,10 +33,10 @@ func (v *versionedSubject) apply(r *rand.Rand, in history.Input) history.Output 
 	return out
 }
 
-// lists is a subject that appends unique elements to lists. By default it has a single list. If inStore is
-// set, it has many lists, and accesses them in transactions. Only one operation in 50 is a read, because each
-// read returns a whole list.
-type lists struct {
+// simulatedLists holds in-memory lists of unique elements, for generating histories. By default there is a
+// single list. If inStore is set, there are many lists, which are accessed in transactions. Only one operation
+// in 50 is a read, because each read returns a whole list.
+type simulatedLists struct {
 	inStore bool
 	texts   [listsPerStore][]byte // each list as JSON, without the closing bracket
 }
@@ -47,7 +47,7 @@ const (
 	readEvery         = 50 // one operation in this many is a read
 )
 
-func (l *lists) request(r *rand.Rand, n int, _ bool) history.Input {
+func (l *simulatedLists) request(r *rand.Rand, n int, _ bool) history.Input {
 	if !l.inStore {
 		if n%readEvery == readEvery-1 {
 			return history.Input{F: history.Read}
@@ -65,7 +65,7 @@ func (l *lists) request(r *rand.Rand, n int, _ bool) history.Input {
 	return history.Input{F: history.Txn, Value: history.Transaction(micros...)}
 }
 
-func (l *lists) apply(_ *rand.Rand, in history.Input) history.Output {
+func (l *simulatedLists) apply(_ *rand.Rand, in history.Input) history.Output {
 	switch in.F {
 	case history.Append:
 		l.add(0, in.Value)
@@ -85,7 +85,7 @@ func (l *lists) apply(_ *rand.Rand, in history.Input) history.Output {
 	return history.Output{Value: history.Transaction(done...)}
 }
 
-func (l *lists) add(key int, v history.Value) {
+func (l *simulatedLists) add(key int, v history.Value) {
 	separator := byte(',')
 	if len(l.texts[key]) == 0 {
 		separator = '['
@@ -93,7 +93,7 @@ func (l *lists) add(key int, v history.Value) {
 	l.texts[key] = append(append(l.texts[key], separator), v...)
 }
 
-func (l *lists) read(key int) history.Value {
+func (l *simulatedLists) read(key int) history.Value {
 	if len(l.texts[key]) == 0 {
 		return history.List()
 	}

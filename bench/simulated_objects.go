@@ -6,13 +6,14 @@ import (
 	"senkei/history"
 )
 
-// This file defines subjects (see generator.go). A subject is a correct, sequential, in-memory object from which the
-// generator makes a valid history. Its request method invents the nth request and must not change the object. Its apply
+// This file defines simulated objects: correct, sequential, in-memory data types from which the generator makes
+// valid histories. An object's request method invents the nth request and must not change the object. Its apply
 // method executes a request atomically and returns the result. The generator may apply a request late or never.
 //
-// Both methods must take all randomness from their argument, so that both checkers get the same history from a seed.
+// Both methods must take all randomness from their argument, so that both checkers get the same history from a
+// seed.
 
-// register is a subject with equally many reads and writes. Every written value is unique.
+// register simulates a register that gets equally many reads and writes. Every written value is unique.
 type register struct{ value history.Value }
 
 func (g *register) request(r *rand.Rand, n int, _ bool) history.Input {
@@ -34,30 +35,29 @@ func (g *register) apply(_ *rand.Rand, in history.Input) history.Output {
 	}
 }
 
-// repeatingSubject is a register that supports compare-and-set. It uses only a few distinct values, so the
-// same value is written many times.
+// repeatingValueRegister simulates a register that gets random reads, writes and compare-and-sets. It uses only
+// a few distinct values, so the same value is written many times.
 //
-// Two requests are not random. The request at index `script` writes 1, and the next request is a read.
-// plantReadOfZero creates a violation by making that read return 0.
-//
-// For this to be a certain violation, a request that gets no response must never store 0. Otherwise that
-// request could take effect late, between the write and the read, and make the result legal.
-type repeatingSubject struct {
+// Two of the requests are not random: a write of 1, and then a read. To make the history invalid,
+// plantReadOfZero later changes the result of that read to 0.
+type repeatingValueRegister struct {
 	register
-	script int
+	fixedWriteIndex int // the index of the write of 1
 }
 
-func (p *repeatingSubject) request(r *rand.Rand, n int, lost bool) history.Input {
+func (p *repeatingValueRegister) request(r *rand.Rand, n int, lost bool) history.Input {
 	const values = 5
 	value := history.Int(r.Int64N(values))
 	if lost {
+		// A request that gets no response must never store 0. It could take effect late, between the fixed
+		// write of 1 and the read after it, and then the corrupted read of 0 would be legal.
 		value = history.Int(1 + r.Int64N(values-1))
 	}
-	if n == p.script {
+	if n == p.fixedWriteIndex {
 		return history.Input{F: history.Write, Value: "1"}
 	}
 	switch kind := r.IntN(4); {
-	case n == p.script+1 || kind < 2:
+	case n == p.fixedWriteIndex+1 || kind < 2:
 		return history.Input{F: history.Read}
 	case kind == 2:
 		return history.Input{F: history.Write, Value: value}
@@ -66,21 +66,21 @@ func (p *repeatingSubject) request(r *rand.Rand, n int, lost bool) history.Input
 	}
 }
 
-// queue is a subject with equally many enqueues and dequeues, and unique elements. If it is
-// unordered, a dequeue returns a random element.
-type queue struct {
+// simulatedQueue is an in-memory queue for generating histories. It gets equally many enqueues and dequeues,
+// and every element is unique. If the queue is unordered, a dequeue returns a random element.
+type simulatedQueue struct {
 	unordered bool
 	elements  []history.Value
 }
 
-func (q *queue) request(r *rand.Rand, n int, _ bool) history.Input {
+func (q *simulatedQueue) request(r *rand.Rand, n int, _ bool) history.Input {
 	if r.IntN(2) == 0 {
 		return history.Input{F: history.Dequeue}
 	}
 	return history.Input{F: history.Enqueue, Value: history.Int(int64(n))}
 }
 
-func (q *queue) apply(r *rand.Rand, in history.Input) history.Output {
+func (q *simulatedQueue) apply(r *rand.Rand, in history.Input) history.Output {
 	if in.F == history.Enqueue {
 		q.elements = append(q.elements, in.Value)
 		return history.Output{}
@@ -97,18 +97,18 @@ func (q *queue) apply(r *rand.Rand, in history.Input) history.Output {
 	return history.Output{Value: first}
 }
 
-// set is a subject with unique elements. Only one request in 50 is a read, because each read returns
-// the whole set.
-type set struct{ elements []history.Value }
+// simulatedSet is an in-memory set for generating histories. Every added element is unique. Only one request in
+// 50 is a read, because each read returns the whole set.
+type simulatedSet struct{ elements []history.Value }
 
-func (s *set) request(_ *rand.Rand, n int, _ bool) history.Input {
+func (s *simulatedSet) request(_ *rand.Rand, n int, _ bool) history.Input {
 	if n%50 == 49 {
 		return history.Input{F: history.Read}
 	}
 	return history.Input{F: history.Add, Value: history.Int(int64(n))}
 }
 
-func (s *set) apply(_ *rand.Rand, in history.Input) history.Output {
+func (s *simulatedSet) apply(_ *rand.Rand, in history.Input) history.Output {
 	if in.F == history.Read {
 		return history.Output{Value: history.List(s.elements...)}
 	}
@@ -116,14 +116,14 @@ func (s *set) apply(_ *rand.Rand, in history.Input) history.Output {
 	return history.Output{}
 }
 
-// storeKeys lists the keys of a `store`.
+// storeKeys lists the keys of a simulatedStore.
 var storeKeys = [...]string{"a", "b", "c", "d", "e"}
 
-// store is a subject whose transactions read or write one to three distinct keys. Every written value
-// is unique.
-type store struct{ values [len(storeKeys)]history.Value }
+// simulatedStore is an in-memory key-value store for generating histories. Each transaction reads or writes one
+// to three distinct keys. Every written value is unique.
+type simulatedStore struct{ values [len(storeKeys)]history.Value }
 
-func (s *store) request(r *rand.Rand, n int, _ bool) history.Input {
+func (s *simulatedStore) request(r *rand.Rand, n int, _ bool) history.Input {
 	const most = 3
 	var micros []history.Micro
 	for i, key := range r.Perm(len(storeKeys))[:1+r.IntN(most)] {
@@ -136,7 +136,7 @@ func (s *store) request(r *rand.Rand, n int, _ bool) history.Input {
 	return history.Input{F: history.Txn, Value: history.Transaction(micros...)}
 }
 
-func (s *store) apply(_ *rand.Rand, in history.Input) history.Output {
+func (s *simulatedStore) apply(_ *rand.Rand, in history.Input) history.Output {
 	var done []history.Micro
 	for m := range in.Value.Micros() {
 		held := &s.values[storeKey(m.Key)]
