@@ -36,8 +36,9 @@ func Begin(m interface{ ID() string }, v history.Value, ops []history.Op) ([]his
 	return Steps(steps...), err
 }
 
-// Steps returns a copy of steps that is ready to be placed before a history. The copies have negative IDs and the
-// outcome OK. They run one after another, and all complete before position 0.
+// Steps prepares setup steps, the synthetic operations that give an object its initial state, to be placed in
+// front of a history. It returns copies with negative IDs and the outcome OK. The copies run one after
+// another, and all complete before position 0.
 func Steps(steps ...history.Op) []history.Op {
 	steps = slices.Clone(steps)
 	for i := range steps {
@@ -48,5 +49,6 @@ func Steps(steps ...history.Op) []history.Op {
 	return steps
 }
 
-// IsStep reports whether op is a synthetic step to an initial state, not a recorded operation.
+// IsStep reports whether op is a setup step: a synthetic operation that gives the object its initial state,
+// such as a write of the initial value. No client performed such an operation.
 func IsStep(op history.Op) bool { return op.ID < 0 }

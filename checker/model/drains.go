@@ -8,22 +8,24 @@ import (
 	"senkei/history"
 )
 
-// This file lets checkers and the verifier treat a drain, which takes all elements from a queue, as a
-// sequence of dequeues. A drain that is treated in this way is called gradual.
+// A drain is an operation that takes all elements from a queue. Some clients implement it by dequeuing until
+// the queue is empty, so other operations can take effect in the middle of the drain. Names in this file call
+// such a non-atomic drain "gradual".
 //
-// The function [Gradual] marks drains as gradual, [Apart] splits them into dequeues, and [Whole] maps the
-// dequeues back to their drains. The marks are stored in Input.Expect. They are for internal use only, and
-// [Plain] removes them.
+// This file lets checkers and the verifier mark drains as non-atomic, and check each one as a sequence of
+// dequeues. The marks are stored in Input.Expect, and are for internal use only.
 
 // Reader is a Model that preprocesses a history before it is checked. That lets the meaning of an operation
 // depend on the rest of the history.
 type Reader interface {
-	// The Read method returns the preprocessed history. For example, a queue may mark its drains as
-	// non-atomic (see [Gradual]). ops must hold all operations on one object, sorted by Invoke.
+	// Read preprocesses ops and returns the history to check. For example, if two clients emptied a queue at
+	// the same time, the queue's model may mark those operations as non-atomic. ops must hold all operations
+	// on one object, sorted by Invoke.
 	Read(ops []history.Op) []history.Op
 }
 
-// Read returns m.Read(ops) if m is a Reader, and ops otherwise.
+// Read lets the model m preprocess a history, and returns the history to check. If m needs no preprocessing
+// (it does not implement [Reader]), the result is ops itself.
 func Read(m any, ops []history.Op) []history.Op {
 	if r, ok := m.(Reader); ok {
 		return r.Read(ops)
@@ -31,20 +33,20 @@ func Read(m any, ops []history.Op) []history.Op {
 	return ops
 }
 
-// gradualMarker in a drain's Input.Expect marks the drain as gradual. A gradual drain does not empty the
-// queue atomically. Instead, the client dequeues repeatedly until the queue is empty, as Jepsen's clients do
-// (jepsen.checker, expand-queue-drain-ops). The result lists the elements in the order in which they were
-// dequeued.
+// gradualMarker is stored in Input.Expect to mark a drain as non-atomic. The client of such a drain dequeues
+// repeatedly until it finds the queue empty, as Jepsen's clients do (jepsen.checker, expand-queue-drain-ops).
+// The drain's result lists the elements in the order in which they were dequeued.
 //
 // For example, these two clients drain the FIFO queue [1,2,3] at the same time. Neither drain can be atomic:
 //
-//	drain = [1,3]   |-1---3-----nothing-|
-//	drain = [2]       |-2-----nothing-|
+//	drain = [1,3]   |-takes 1---------takes 3---finds it empty-|
+//	drain = [2]       |-------takes 2---------finds it empty-|
 const gradualMarker history.Value = "[]"
 
 func isGradual(op *history.Op) bool { return op.In.F == history.Drain && op.In.Expect == gradualMarker }
 
-// HasGradual reports whether there is a gradual drain among ops.
+// HasGradual reports whether any drain in ops is marked as non-atomic, which means that the drain counts as a
+// sequence of dequeues. [Gradual] sets that mark.
 func HasGradual(ops []history.Op) bool {
 	for i := range ops { // range by index, because copying each Op would dominate the cost
 		if isGradual(&ops[i]) {
@@ -77,8 +79,9 @@ func Plain(op history.Op) history.Op {
 // SharesDrains reports whether any drain overlaps another drain or a dequeue. An operation of unknown outcome
 // counts as overlapping everything after its invocation.
 //
-// If there is no overlap, it does not matter whether drains are gradual or atomic. A gradual drain then acts
-// like an atomic drain at the moment when its client found the queue empty.
+// Only if there is such an overlap does it matter whether a drain takes the elements all at once or one by
+// one. Without an overlap, taking them one by one is the same as taking them all at the moment when the
+// client found the queue empty.
 func SharesDrains(ops []history.Op) bool {
 	drained, taken := 0, 0 // latest completion so far: of drains, and of drains and dequeues
 	for i := range ops {
@@ -104,12 +107,13 @@ func SharesDrains(ops []history.Op) bool {
 	return false
 }
 
-// Dequeues maps the ID of a gradual drain to the dequeues that make up the drain. All these dequeues have the same ID
-// as the drain.
+// Dequeues holds the single dequeues that make up each non-atomic drain of a queue. The map's key is the ID
+// of the drain, which is also the ID of each of its dequeues.
 type Dequeues map[int][]history.Op
 
-// Next removes and returns the next dequeue of op, which is a drain. It also reports whether that dequeue was
-// the drain's last. If d holds no dequeues for op, Next returns op itself and true.
+// Next steps through the dequeues that make up the drain op. Each call removes the next dequeue from d and
+// returns it, and reports whether it was the last one. If d holds no dequeues for op, Next returns op itself
+// and true.
 func (d Dequeues) Next(op history.Op) (next history.Op, last bool) {
 	all := d[op.ID]
 	if len(all) == 0 {
@@ -119,11 +123,11 @@ func (d Dequeues) Next(op history.Op) (next history.Op, last bool) {
 	return all[0], len(all) == 1
 }
 
-// The function `Unfolded` converts `order`, a linearization given as operation IDs, to the current
-// certificate format. Set `old` if the certificate has version 2. Otherwise `order` is returned unchanged.
+// Unfolded upgrades the linearization in a version 2 certificate to the current format. Version 2 lists the
+// ID of a queue's drain once. The current format repeats that ID for each dequeue that makes up the drain.
 //
-// Version 2 treats the drain of a queue as atomic, and lists the drain's ID once. The current format repeats
-// that ID for each dequeue that makes up the drain.
+// `order` is the linearization, as operation IDs, and `old` says whether it comes from a version 2
+// certificate. If `old` is false, Unfolded returns `order` unchanged.
 func Unfolded(order []int, ops []history.Op, old bool) []int {
 	if !old {
 		return order
@@ -144,12 +148,9 @@ func Unfolded(order []int, ops []history.Op, old bool) []int {
 // DequeuesOf splits each non-atomic drain in ops (see [Gradual]) into single dequeues. ops must be sorted by
 // Invoke.
 //
-// A drain that returned [1, 2] becomes three numbered dequeues (see [TurnOf]): of 1, of 2, and one that finds
-// the queue empty. If 2 was enqueued during the drain, the dequeue of 2 begins no earlier than that enqueue.
-//
-// A drain of unknown outcome may have taken any element that nobody returned. It becomes one dequeue of
-// unknown outcome per missing element. That covers all missing elements, so later drains of unknown outcome
-// get no dequeues.
+// For example, a drain that returned [1, 2] becomes three dequeues. The first returns 1, the second returns
+// 2, and the third finds the queue empty. [TurnOf] gives each dequeue's place in that sequence. A drain of
+// unknown outcome becomes dequeues of unknown outcome.
 func DequeuesOf(ops []history.Op) Dequeues {
 	if !HasGradual(ops) {
 		return nil
@@ -178,12 +179,15 @@ func DequeuesOf(ops []history.Op) Dequeues {
 		found := op.Out.Value
 		op.In.F, op.In.Expect = history.Dequeue, history.Absent
 		if op.Outcome == history.Unknown {
+			// This drain may have taken any element that nobody returned, so it becomes one dequeue for each
+			// such element. That covers all of them, so later drains of unknown outcome get no dequeues.
 			dequeues[op.ID] = slices.Repeat([]history.Op{op}, max(left, 0))
 			left = 0
 			continue
 		}
 		all := make([]history.Op, 0, listLength(found)+1)
 		take := func(v history.Value) {
+			// If v was enqueued during the drain, the dequeue of v begins no earlier than that enqueue.
 			if since := enqueuedAt[v]; op.Invoke < since && since < op.Complete {
 				op.Invoke = since
 			}
@@ -233,9 +237,9 @@ func Apart(ops []history.Op) []history.Op {
 	return apart
 }
 
-// Whole is the inverse of [Apart]. Given a subset of the result of Apart(ops), it returns the operations of
-// ops that the subset came from. If the subset has any dequeue of a gradual drain, the result has that whole
-// drain.
+// Whole translates operations back to the original history ops, after [Apart] has split its non-atomic drains
+// into dequeues. `apart` holds some of the operations that Apart returned. Whole returns the same operations,
+// except that dequeues which came from a drain are replaced by that one drain.
 func Whole(apart, ops []history.Op) []history.Op {
 	if !HasGradual(ops) {
 		return apart
@@ -245,8 +249,9 @@ func Whole(apart, ops []history.Op) []history.Op {
 	})
 }
 
-// ApartFrom is like [Apart], but also says where each operation came from: apart[i] is ops[from[i]], or one
-// of its dequeues. If ops has no gradual drain, `from` is nil.
+// ApartFrom returns ops with each non-atomic drain replaced by the dequeues that make it up, as [Apart] does.
+// It also says where each operation came from: from[i] is the index in ops of the operation that became
+// apart[i]. If ops has no drain to replace, `from` is nil.
 func ApartFrom(ops []history.Op) (apart []history.Op, from []int) {
 	dequeues := DequeuesOf(ops)
 	if dequeues == nil {

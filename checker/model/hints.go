@@ -6,7 +6,8 @@ import (
 	"senkei/history"
 )
 
-// HintsOf returns the hints of m, or the zero Hints if m is not a Hinter.
+// HintsOf returns the optional functions that m offers to speed up a search. If m offers none (it does not
+// implement [Hinter]), all fields of the result are nil.
 func HintsOf[S comparable](m Model[S]) Hints[S] {
 	if h, ok := m.(Hinter[S]); ok {
 		return h.Hints()
@@ -33,8 +34,9 @@ func KindOf[S comparable](m Model[S]) func(op *history.Op) Kind {
 	return func(*history.Op) Kind { return Transforms }
 }
 
-// Knows reports whether c can say which values each operation in ops observes and stores. That is the case
-// unless c.Access returns the kind Transforms for one of them. Knows returns false if c is nil.
+// Knows reports whether c can say which values each operation in ops observes and stores. It returns false if
+// c.Access classifies any of the operations as [Transforms], an arbitrary change. It also returns false if c
+// is nil.
 func Knows[S comparable](c Cell[S], ops []history.Op) bool {
 	for i := range ops {
 		if c == nil || c.Access(&ops[i]).Kind == Transforms {
@@ -48,8 +50,8 @@ func Knows[S comparable](c Cell[S], ops []history.Op) bool {
 // which had no effect, and reads of unknown outcome, which constrain nothing.
 func Relevant(ops []history.Op) []history.Op {
 	return slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool {
-		isLostRead := op.Outcome == history.Unknown && op.In.F == history.Read
-		return op.Outcome == history.Failed || isLostRead
+		isIndeterminateRead := op.Outcome == history.Unknown && op.In.F == history.Read
+		return op.Outcome == history.Failed || isIndeterminateRead
 	})
 }
 

@@ -52,8 +52,9 @@ type Hints[S comparable] struct {
 	// another operation in ops can never become legal. States of the new model must not be mixed with states
 	// of the original model.
 	Prepare func(ops []history.Op) Model[S]
-	// Lookahead says which operations in ops need a resource, such as a value that is written only once, and
-	// which steps destroy it. A search uses this to detect dead ends early; see [Lookahead].
+	// Lookahead helps a search to detect dead ends early. For example, if 5 is written only once, every read
+	// of 5 must take effect before the 5 is overwritten. The result lists such dependencies among ops; see
+	// the type [Lookahead].
 	Lookahead func(ops []history.Op) Lookahead[S]
 	// Sums describes ops as additions to, and reads of, a single number; see the type [Sums]. That is
 	// possible for an object such as a counter, whose updates are all commutative additions. ok is false if
@@ -75,19 +76,22 @@ type Hints[S comparable] struct {
 	Closure func(ops []history.Op) func(part []int, most int) []int
 }
 
-// Sums encodes the history of an object whose updates are all additions, such as a counter. Each state is represented
-// by a number, its sum, in arithmetic modulo 2^64. Equal states have equal sums, and different states almost always
-// have different sums. Terms has one entry for each operation.
+// Sums encodes the history of an object whose updates are all additions, so that the history can be checked
+// with arithmetic modulo 2^64. Each state is represented by one number, its sum. For a counter, the sum is
+// simply its value. For a bank, the sum is a hash of all balances, so two different states may, very rarely,
+// have the same sum.
 type Sums struct {
 	Start uint64
 	Known bool // whether Start is the initial sum; otherwise that is unknown until the first read
 	Plain bool // whether sums never wrap, so that they can be ordered as int64
+	// Terms holds the encoding of each operation, in the order of the history.
 	Terms []Term
-	// `Step` merges additions into one synthetic operation (see [Beginner]). For example, add(3) and add(4)
-	// become add(7). Proofs use it to sum up what happened long before a violation.
+	// Step combines several additions into one synthetic operation. For example, add(3) and add(4) become
+	// add(7). This keeps the proof of a violation short, because one operation can stand for everything that
+	// happened long before the violation.
 	//
-	// `Step` is nil if the initial state is unknown. The model then accepts any starting sum, so a proof can
-	// simply omit the early additions.
+	// This function is nil if the initial state is unknown. The model then accepts any starting sum, so a
+	// proof can simply omit the early additions.
 	Step func(ops []history.Op) history.Op
 }
 
@@ -97,14 +101,17 @@ type Term struct {
 	Sum   uint64 // the amount added, or the total read
 }
 
-// Lookahead describes resources that come into existence at most once, such as a value that only one operation writes.
-// An operation that needs a resource must take effect before the resource is destroyed. A search can therefore skip
-// steps that destroy a resource too early. Resources are numbered from 0.
+// Lookahead tells a search which choices lead to a dead end. Say that 5 is written to a register only once.
+// After the 5 has been overwritten, no read can return it. So the search should not overwrite the 5 while a
+// read of 5 has yet to take effect.
+//
+// Anything that exists at most once, like this 5, is called a resource. Resources are numbered from 0.
 type Lookahead[S comparable] struct {
-	// Needs[i] lists the resources that must exist when ops[i] takes effect.
+	// Needs[i] lists the resources that must exist when ops[i] takes effect. For example, a read that
+	// returned 5 needs the value 5.
 	Needs [][]int32
 	// Ends(s, op) returns the resources that ops[op] would permanently destroy if it took effect in state s.
-	// It lists only resources that exist in s.
+	// For example, a write destroys the value that it overwrites. Ends lists only resources that exist in s.
 	Ends func(s S, op int) []int32
 }
 
@@ -116,9 +123,9 @@ type Cell[S comparable] interface {
 	Model[S]
 	// Access describes how op accesses the cell if it takes effect. It must agree with Step.
 	Access(op *history.Op) Access[S]
-	// Infer returns a more precise model, which uses the results in ops to work out more accesses. For
-	// example, if a read returned "ab", then append("b") was really a swap from "a" to "ab". ok is false if
-	// Infer has nothing better to offer.
+	// Infer returns a more precise model, which uses the results in ops to work out which values an operation
+	// observed and stored. For example, if a read returned "ab", then append("b") was really a swap from "a"
+	// to "ab". ok is false if Infer has nothing better to offer.
 	//
 	// The new model must give the same verdict on ops as the receiver does. On any other history, even a
 	// subset of ops, it may be wrong.
@@ -132,12 +139,13 @@ type Access[S comparable] struct {
 	Stored S // for Stores and Swaps: the value that it holds afterwards
 }
 
-// Kind classifies an access. The zero value, Transforms, is safe for any operation.
+// Kind says how an operation uses the object's state: whether it reads the state, overwrites it, or both. The
+// zero value, Transforms, promises nothing, so it is a correct answer for any operation.
 type Kind uint8
 
 const (
-	// An operation of kind Transforms may change the state in any way. If a cell's history has such an operation, only
-	// a search can decide the history.
+	// An operation of kind Transforms may change the state in any way. If the history of a single-valued
+	// object (a [Cell]) has such an operation, only a search can decide that history.
 	Transforms Kind = iota
 	// An operation of kind Nothing neither observes nor changes the state. An example is a read whose result was lost.
 	Nothing
@@ -155,8 +163,9 @@ const (
 	// An operation of kind Extends is a blind update, such as an append. It observes nothing, but the new
 	// state depends on the old state. Cell.Access never returns this kind.
 	//
-	// A model must accept this kind of operation in every state. The exception is a model that Hints.Prepare
-	// returns: it has seen the whole history, so it may refuse an update that cannot lead to a legal order.
+	// An ordinary model must accept such an update in every state. A model from Hints.Prepare knows the whole
+	// history, so it may refuse an update that leads to a dead end. For example, it may refuse to append "b"
+	// at offset 3 if some read showed "a" there.
 	Extends
 )
 
@@ -184,8 +193,8 @@ type Part struct {
 	Name string
 	Cell Cell[history.Value]
 	// Ops holds the operations that touch this part, sorted by Invoke. An operation that also touches other
-	// parts is reduced to its effect on this one. Two models must accept the reduced operation: the part's
-	// own model (the field Cell), and the model of the whole object.
+	// parts is reduced to its effect on this one. The reduced operation must be a request that is supported
+	// both by this part's model and by the model of the whole object.
 	Ops []history.Op
 }
 
@@ -237,7 +246,8 @@ type Decision struct {
 // Promiser is a Model that can state in plain words the guarantee that a valid verdict gives.
 type Promiser[S comparable] interface {
 	Model[S]
-	// Promise returns a fact about every linearizable history, such as "no lock was held twice".
+	// Promise tells the user what a valid verdict guarantees, such as "no lock was held twice". The statement
+	// must be true of every linearizable history.
 	Promise() string
 }
 

@@ -17,11 +17,11 @@ import (
 // therefore the same in every read.
 //
 // Unless Begin sets the initial balances, the first read to take effect defines them. That read may return
-// anything, since some initial balances explain any result. Every later read must be consistent with the
-// first.
+// anything, because the accounts could have started with any balances. Every later read must be consistent
+// with the first.
 //
-// The state is a dict (see dict.go). A transfer costs two updates of the dict, and a read costs one lookup
-// per account.
+// The state is an immutable map of balances. A transfer costs two updates of the map, and a read costs one
+// lookup per account.
 type Bank struct {
 	// knownAfter is a position in the history after which the balances are certainly known, because an
 	// operation has read or set them. It is 0 if there is no such position. Bank.prepare computes it.
@@ -79,8 +79,9 @@ func (m Bank) Hints() model.Hints[BankState] {
 	}
 }
 
-// The method `kind` implements the Kind hint. While the balances are unknown, a read changes the model's
-// state by defining them. So a read counts as read-only (model.Finds) only if it began after m.knownAfter.
+// kind tells the search which operations leave the model's state unchanged (see model.Hints.Kind). Not every
+// read does, because the model learns the balances from the first read. So a read counts as read-only only if
+// it began after m.knownAfter, when the balances were already known.
 func (m Bank) kind(op *history.Op) model.Kind {
 	if op.In.F == history.Read && m.knownAfter > 0 && op.Invoke > m.knownAfter {
 		return model.Finds
@@ -88,8 +89,9 @@ func (m Bank) kind(op *history.Op) model.Kind {
 	return model.Transforms
 }
 
-// prepare implements the Prepare hint. It sets knownAfter to the earliest completion of an operation that
-// reads or sets all balances.
+// prepare returns a Bank that knows from what time on the balances are known, so that the search can treat
+// later reads as read-only. That time is the earliest completion of an operation that reads or sets all
+// balances. prepare implements model.Hints.Prepare.
 func (Bank) prepare(ops []history.Op) model.Model[BankState] {
 	first := history.Never
 	for i := range ops {
@@ -111,13 +113,12 @@ func fixesBalances(op *history.Op) bool {
 	return isAcked(*op) && fixesAll
 }
 
-// Begin accepts a map of balances, such as {"0": 60, "1": 40}, or one balance for all accounts.
-//
-// If v is Absent, the first read defines the balances. In that case, Begin returns a setup step that lists
-// any accounts that appear only in transfers. The model needs that list, because money can move through those
-// accounts unobserved.
+// Begin returns the operations that set up the initial balances. v is either a map of balances, such as {"0":
+// 60, "1": 40}, or one balance for all accounts. If v is Absent, the first read defines the balances.
 func (Bank) Begin(v history.Value, ops []history.Op) ([]history.Op, error) {
 	if v == history.Absent {
+		// An account that no read shows has an unknown balance, because the first read does not define it
+		// either. Tell the model which accounts these are, so that it does not expect reads to show them.
 		if hidden := accountsOf(ops, false); len(hidden) > 0 {
 			return []history.Op{setupStep(history.Write, history.List(hidden...))}, nil
 		}
@@ -187,10 +188,10 @@ func canonicalAccount(v history.Value) history.Value {
 // Init returns the state in which all balances are unknown.
 func (Bank) Init() BankState { return BankState{dict{}.put(unreadKey, history.Absent)} }
 
-// Step applies a transfer, a read or a write.
+// Step applies a client's transfer or read.
 //
-// Clients never write to a bank. A write is a synthetic operation from [Bank.Begin] that sets up the initial
-// state. Its value is either a map of all balances, or a list of the accounts that appear in no read.
+// It also applies the synthetic write that [Bank.Begin] uses to set up the initial state. That write holds
+// either a map of all balances, or a list of the accounts whose balances are unknown and must not be tracked.
 func (Bank) Step(s BankState, op history.Op) (next BankState, ok bool) {
 	switch op.In.F {
 	case history.Transfer:
@@ -218,7 +219,8 @@ func (Bank) Step(s BankState, op history.Op) (next BankState, ok bool) {
 	}
 }
 
-// add credits amount to an account. It ignores the accounts listed under hiddenKey.
+// add credits amount to an account. It does nothing if the account's balance is not tracked, because no read
+// ever shows that account (see hiddenKey).
 func (s BankState) add(account history.Value, amount int64) BankState {
 	account = canonicalAccount(account)
 	hidden, _ := s.dict.get(hiddenKey)
@@ -378,12 +380,11 @@ func (Bank) Explain(ops, essential []history.Op, _ history.Op) []string {
 }
 
 // bankTotal returns the total amount of money in the bank. It takes the total from the initial balances if
-// they were given, and otherwise from the result of the given read.
+// they were given, and otherwise from the result of the given read. `known` is false if the total is
+// unreliable, because there are accounts whose balances no read returned.
 //
-// `by` names the read for use in a message, as in "process 1's read found". It is empty if the initial
-// balances were used.
-//
-// `known` is false if the total is unreliable, because money may have moved to accounts that no read shows.
+// If the total comes from the read, `by` holds the words that introduce it in a message. In "process 1's read
+// found 100", `by` is everything before the number. Otherwise `by` is empty.
 func bankTotal(ops []history.Op, read history.Op) (sum int64, by string, known bool) {
 	for _, op := range ops {
 		if model.IsStep(op) {

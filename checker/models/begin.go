@@ -13,12 +13,13 @@ import (
 // This file holds the Begin methods of all models except Bank. Each method validates the value of the --initial flag,
 // and returns the setup steps (synthetic operations) that put the object into that initial state.
 
-// setupStep returns a setup step with function f and argument v.
+// setupStep returns a synthetic operation that helps to set up an object's initial state. The operation calls
+// the function f with the argument v.
 func setupStep(f history.Func, v history.Value) history.Op {
 	return history.Op{In: history.Input{F: f, Value: v}}
 }
 
-// setupStepWithResult returns a setup step with function f and result v.
+// setupStepWithResult is like setupStep, but v is the operation's result instead of its argument.
 func setupStepWithResult(f history.Func, v history.Value) history.Op {
 	return history.Op{In: history.Input{F: f}, Out: history.Output{Value: v}}
 }
@@ -65,24 +66,24 @@ func optionalStep(f history.Func, v history.Value) ([]history.Op, error) {
 	return []history.Op{setupStep(f, v)}, nil
 }
 
-// Begin accepts any value, such as 17.
+// Begin returns the operations that give the register the initial value v. Any value is allowed, such as 17.
 func (Register) Begin(v history.Value, _ []history.Op) ([]history.Op, error) { return initialWrite(v) }
 
-// Begin accepts any value, such as "a".
+// Begin returns the operations that give the key the initial value v. Any value is allowed, such as "a".
 func (KV) Begin(v history.Value, _ []history.Op) ([]history.Op, error) { return initialWrite(v) }
 
-// Begin accepts any value. The revision of that value is unknown.
+// Begin returns the operations that give the register the initial value v, at an unknown revision.
 func (VersionedRegister) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	return initialWrite(v)
 }
 
-// Begin accepts any value. The revision of that value is unknown.
+// Begin returns the operations that give the register the initial value v, at an unknown revision.
 func (WatchedRegister) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	return initialWrite(v)
 }
 
-// Begin accepts a map of initial values by key, such as {"x": 1, "y": [2, 3]}. If v is not a map, every key
-// starts with the value v.
+// Begin returns the operations that give the keys their initial values. v is a map of values by key, such as
+// {"x": 1, "y": [2, 3]}. If v is not a map, every key starts with the value v.
 func (m Store) Begin(v history.Value, ops []history.Op) ([]history.Op, error) {
 	var first []history.Micro
 	begins := func(key string, v history.Value) {
@@ -115,7 +116,7 @@ func (m Store) Begin(v history.Value, ops []history.Op) ([]history.Op, error) {
 	return []history.Op{{In: history.Input{F: history.Txn, Value: all}, Out: history.Output{Value: all}}}, nil
 }
 
-// Begin accepts "held" or "free".
+// Begin returns the operations that put the mutex into the initial state v, which is "held" or "free".
 func (Mutex) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	switch v {
 	case history.Absent, `"free"`:
@@ -127,13 +128,15 @@ func (Mutex) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	}
 }
 
-// Begin accepts the name of the initial owner.
+// Begin returns the operations that make the mutex start out held by the owner named v. If v is Absent, the
+// mutex starts free.
 func (OwnedMutex) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	return optionalStep(history.Acquire, v)
 }
 
-// Begin accepts two forms. A number, such as 33, describes a free lock whose last token was that number. The map
-// {"held": 33} describes a lock that is held with that token.
+// Begin returns the operations that put the lock into the initial state v. A number, such as 33, describes a
+// free lock whose last token was that number. The map {"held": 33} describes a lock that is held with that
+// token.
 func (FencedLock) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	if v == history.Absent {
 		return nil, nil
@@ -153,12 +156,13 @@ func (FencedLock) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	return steps, nil
 }
 
-// Begin accepts the same values as FencedLock.Begin.
+// Begin returns the operations that put the lease into the initial state v, which has the same forms as for
+// FencedLock.Begin.
 func (Lease) Begin(v history.Value, ops []history.Op) ([]history.Op, error) {
 	return FencedLock{}.Begin(v, ops)
 }
 
-// Begin accepts the number of permits.
+// Begin returns the operations that make the semaphore start with v permits.
 func (m Semaphore) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	if v != history.Absent && m.Admit(history.Input{F: history.Write, Value: v}) != nil {
 		return nil, fmt.Errorf("a semaphore begins with 1 to %d permits, such as 3", int64(permitsMax))
@@ -166,12 +170,12 @@ func (m Semaphore) Begin(v history.Value, _ []history.Op) ([]history.Op, error) 
 	return initialWrite(v)
 }
 
-// Begin accepts a list of elements.
+// Begin returns the operations that make the set start with the elements of the list v.
 func (Set) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	return stepPerElement(v, "a set begins with the list of its elements, such as '[1,2]'", setupStep, history.Add)
 }
 
-// Begin accepts an integer within ±10¹⁵.
+// Begin returns the operations that give the counter the initial value v, an integer within ±10¹⁵.
 func (Counter) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	if _, ok := parseInt(v, initialMax); !ok && v != history.Absent {
 		return nil, fmt.Errorf("a counter begins with a whole number from -%d to %d, such as 100",
@@ -183,19 +187,19 @@ func (Counter) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 // initialMax bounds initial counter values and balances, to prevent overflow.
 const initialMax = 1_000_000_000_000_000
 
-// Begin accepts a list of elements, oldest first.
+// Begin returns the operations that make the queue start with the elements of the list v, oldest first.
 func (FIFOQueue) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	return stepPerElement(v, "a queue begins with the list of its elements, the oldest first, such as '[1,2]'",
 		setupStep, history.Enqueue)
 }
 
-// Begin accepts a list of elements.
+// Begin returns the operations that make the queue start with the elements of the list v.
 func (UnorderedQueue) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	return stepPerElement(v, "a queue begins with the list of its elements, such as '[1,2]'", setupStep,
 		history.Enqueue)
 }
 
-// Begin accepts a list of integers.
+// Begin returns the operations that make the queue start with the integers in the list v.
 func (m PriorityQueue) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	const refusal = "a priority queue begins with a list of whole numbers, such as '[1,2]'"
 	steps, err := stepPerElement(v, refusal, setupStep, history.Enqueue)
@@ -205,23 +209,23 @@ func (m PriorityQueue) Begin(v history.Value, _ []history.Op) ([]history.Op, err
 	return steps, err
 }
 
-// Begin accepts a list of elements, from bottom to top.
+// Begin returns the operations that make the stack start with the elements of the list v, from bottom to top.
 func (Stack) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	return stepPerElement(v, "a stack begins with the list of its elements, the top one last, such as '[1,2]'",
 		setupStep, history.Push)
 }
 
-// Begin accepts a list of entries.
+// Begin returns the operations that make the log start with the entries in the list v.
 func (Log) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	return stepPerElement(v, "a log begins with the list of its entries, such as '[1,2]'", setupStep, history.Append)
 }
 
-// Begin accepts the initial list.
+// Begin returns the operations that give the list the initial contents v.
 func (List) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	return stepPerElement(v, "a list begins with a list, such as '[1,2]'", setupStep, history.Append)
 }
 
-// Begin accepts a list of the IDs already issued.
+// Begin returns the operations that mark the IDs in the list v as issued before the history began.
 func (IDs) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	return stepPerElement(v, "a source of names begins with the list of those that it gave before, such as '[1,2]'",
 		setupStepWithResult, history.Generate)

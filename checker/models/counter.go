@@ -30,7 +30,7 @@ func (Counter) Admit(in history.Input) error {
 	return admitOnly(in, history.Add, history.Read)
 }
 
-// AdmitAll returns an error if the counter could overflow an int64, whichever of the adds in ops took effect.
+// AdmitAll returns an error if some subset of the adds in ops would overflow an int64.
 func (Counter) AdmitAll(ops []history.Op) error {
 	var most, least int64
 	for i := range ops {
@@ -70,12 +70,13 @@ func (Counter) Step(s int64, op history.Op) (next int64, ok bool) {
 	}
 }
 
-// Why reports the counter's actual value.
+// Why returns the reason that Step refused op. It reports the counter's actual value.
 func (Counter) Why(s int64, op history.Op) string {
 	return fmt.Sprintf("it returned %s but the counter stood at %d", op.Out.Value, s)
 }
 
-// sumsOfCounter returns the amount of each add and the result of each read.
+// sumsOfCounter implements model.Hints.Sums. It encodes each operation as one number: the amount of an add,
+// or the result of a read. It returns false if one of those is not an integer.
 func sumsOfCounter(ops []history.Op) (model.Sums, bool) {
 	s := model.Sums{Known: true, Plain: true, Step: combineAdds, Terms: make([]model.Term, len(ops))}
 	for i := range ops {

@@ -102,8 +102,8 @@ func explainStep(ops, essential []history.Op, before, read history.Op) []string 
 // changeBounds returns the least and the most that the counter can have changed between two reads. To bound
 // the counter's value instead, pass a dummy first read that precedes the whole history.
 //
-// An add of 3 that may fall between the reads contributes 0 to 3. It contributes exactly 3 only if it ran
-// entirely between them and is listed in `essential`. Those adds are returned in `must`.
+// `essential` holds the operations that the explanation may cite. changeBounds counts on an add having taken
+// effect only if that add is among them, and ran entirely between the reads. It returns those adds in `must`.
 func changeBounds(ops, essential []history.Op, before, read history.Op) (least, most int64, must []history.Op) {
 	certain := map[int]bool{}
 	for _, op := range essential {
@@ -120,6 +120,7 @@ func changeBounds(ops, essential []history.Op, before, read history.Op) (least, 
 		case certain[op.ID] || op.ID < 0: // a negative ID marks the initial value
 			least, most = least+n, most+n
 		default:
+			// This add may or may not count, so an add of 3 raises only the upper bound.
 			least, most = least+min(n, 0), most+max(n, 0)
 		}
 	}

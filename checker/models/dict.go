@@ -48,8 +48,8 @@ const (
 	perHash   = 64 / digitBits // digits per hash
 )
 
-// digit returns the index of the slot that a key occupies in a branch at the given depth. Each depth uses the
-// next few bits of the key's hash.
+// digit says which child to follow when looking for a key in the hash trie. It returns the index of that
+// child in a branch at the given depth. Each depth uses the next few bits of the key's hash.
 //
 // At great depths the hash runs out of bits. The key is then hashed again with one more character appended,
 // so that even keys with equal hashes end up in different slots.

@@ -22,7 +22,7 @@
 //   - The position of an operation is its index in ops, which is sorted by Invoke. Times are
 //     values of Invoke and Complete, which number the events of the history.
 //   - Setup steps are synthetic operations that establish the initial state; see model.IsStep.
-//   - A gradual drain is a drain that counts as a sequence of dequeues, not as one atomic step.
+//   - A non-atomic drain of a queue counts as a sequence of dequeues. Identifiers call it "gradual".
 //   - The essential operations of a violation are a few operations whose results contradict each
 //     other, whatever the other operations did. The Explain methods put them into words.
 package models

@@ -16,23 +16,21 @@ import (
 // A guess that works proves the history legal. A guess that fails proves nothing. A violation is therefore
 // reported only if it shows in the operations on a single value, where the matching does not matter.
 
-// decideDuplicates decides the history of a collection with duplicate elements, in two stages:
-//
-//  1. It checks the operations on each value separately. This needs no guess, because equal elements are
-//     interchangeable. A violation on one value is a violation of the history.
-//  2. It guesses which duplicate each removal took, and renames the elements to be distinct. It passes the
-//     result to `decide`, which requires distinct elements. If the renamed history is legal, so is the
-//     original.
-//
-// If no guess succeeds, the history is undecided, and the second result is false.
-//
-// Stage 2 is skipped if there are gradual drains, because the dequeues of such a drain must keep their order.
+// decideDuplicates decides the history of a queue or stack into which some value was inserted more than once.
+// The function `decide` can handle only distinct elements, so decideDuplicates uses `guesses` to work out
+// which copy each removal took. If it finds neither a violation nor a guess that works, the history is
+// undecided, and the second result is false.
 func decideDuplicates(
 	ops []history.Op, guesses []guess, decide func([]history.Op) (model.Decision, bool),
 ) (model.Decision, bool) {
+	// First check the operations on each value separately. Copies of one value are interchangeable, so it
+	// does not matter here which copy a removal took. A violation on one value is a violation of the history.
 	if violation, ok := refuteSingleValue(ops); violation != nil || !ok {
 		return decisionOrZero(violation), ok
 	}
+	// Then guess which copy each removal took, and give the copies distinct names. If the renamed history is
+	// legal, so is the original. Do not try this if a drain has been split into single dequeues, because
+	// those dequeues must keep their order.
 	applies := !slices.ContainsFunc(ops, isGradualDequeue) && renameByFirstLegalGuess(ops, guesses, decide) != nil
 	return model.Decision{Legal: true}, applies
 }
@@ -40,8 +38,9 @@ func decideDuplicates(
 // A guess is a function that matches each removal with an insertion. It returns nil if it finds no matching.
 type guess func(ops []history.Op) []pair
 
-// renameByFirstLegalGuess tries the guesses in order, and renames the elements of ops according to each. It returns the
-// first renamed history that is legal, or nil if there is none.
+// renameByFirstLegalGuess turns a history with duplicate elements into a legal history with distinct
+// elements. Each of `guesses` proposes which insertion each removal belongs to, and the elements are renamed
+// to match. The result is the first renamed history that `decide` finds legal, or nil if there is none.
 func renameByFirstLegalGuess(
 	ops []history.Op, guesses []guess, decide func([]history.Op) (model.Decision, bool),
 ) []history.Op {
@@ -59,8 +58,9 @@ func renameByFirstLegalGuess(
 // renameDistinct returns a copy of ops in which every inserted element is renamed to its own integer. Each
 // entry of `pairs` matches an insertion with a removal, and the removal takes the insertion's new name.
 //
-// The renaming keeps smaller elements smaller. Copies of one value are numbered in the order of `pairs`, and
-// copies without a removal come last.
+// The renaming keeps smaller elements smaller. For example, the elements 7, 7 and 9 might become 1, 2 and 11.
+// Of the two 7s, the one that comes first in `pairs` gets the lower number. A 7 that is never removed gets
+// the higher one.
 func renameDistinct(ops []history.Op, pairs []pair) []history.Op {
 	named, matched, last := slices.Clone(ops), make([]bool, len(ops)), map[history.Value]int64{}
 	all, _ := groupByValue(ops)
@@ -121,8 +121,9 @@ func groupByValue(ops []history.Op) (all []valueGroup, others []int) {
 	return all, others
 }
 
-// queueGuesses lists two ways to pair dequeues with enqueues in a queue that is not FIFO. If 7 was enqueued
-// twice, matchLIFO guesses that the newer 7 left first, and matchFIFO guesses the older. Only matchFIFO
+// queueGuesses lists two ways to guess which copy of a value a dequeue took. Unordered queues and priority
+// queues need such a guess, because they may return equal elements in any order. If 7 was enqueued twice, one
+// guess is that the newer 7 left first, and the other is that the older 7 did. Only the second guess
 // considers that an indeterminate dequeue may have removed a 7.
 var queueGuesses = []guess{matchLIFO, matchFIFO}
 
@@ -147,8 +148,9 @@ func matchLIFO(ops []history.Op) []pair {
 	return pairs
 }
 
-// matchFIFO matches the duplicates of each value in FIFO order. It returns nil if the operations on
-// some value are not linearizable, or the search runs out of budget.
+// matchFIFO matches each removal with an insertion of the same value, assuming that the copies of a value
+// leave oldest first. It returns nil if the operations on some value are not linearizable, or if the search
+// runs out of budget.
 func matchFIFO(ops []history.Op) []pair {
 	pairs := []pair{}
 	all, others := groupByValue(ops)
@@ -189,8 +191,13 @@ const (
 	duplicateStepsFixed = 1 << 20
 )
 
-// refuteSingleValue looks for a violation that involves a single value. Either the value was removed more often than it
-// had been inserted, or it was present throughout a removal that found nothing. ok is false if the budget runs out.
+// refuteSingleValue looks for a violation that involves just one value in a queue or stack. There are two
+// kinds:
+//
+//   - The value was removed more often than it had been inserted.
+//   - A removal found nothing, although the value was present the whole time.
+//
+// ok is false if the check would take too long, and was abandoned.
 func refuteSingleValue(ops []history.Op) (violation *model.Decision, ok bool) {
 	all, others := groupByValue(ops)
 	if len(all)*len(others) > duplicateStepsFixed+duplicateStepsPerOp*len(ops) {
@@ -209,18 +216,20 @@ func refuteSingleValue(ops []history.Op) (violation *model.Decision, ok bool) {
 	return nil, true
 }
 
-// refute returns a proof that the operations in t, together with those in `others`, are not linearizable. It
-// returns nil if they are linearizable. ok is false if the search ran out of budget; see checkAlone.
+// refute checks the operations on one value, and returns a proof if they are not linearizable, or nil if they
+// are. ok is false if the search ran out of budget.
 //
-// To keep the proof small, refute leaves out the removals that found nothing, unless the violation depends on
-// them.
+// `others` lists the removals that concern every value: those that found the collection empty, and those of
+// unknown outcome. They are checked along with the value's own operations.
 func (t valueGroup) refute(ops []history.Op, others []int) (proof []int, ok bool) {
 	all, _, legal, ok := t.checkAlone(ops, others)
 	if legal || !ok {
 		return nil, ok
 	}
-	lost := slices.DeleteFunc(slices.Clone(others), func(i int) bool { return isAcked(ops[i]) })
-	if fewer, _, legal, ok := t.checkAlone(ops, lost); ok && !legal {
+	// To keep the proof small, leave out the removals that found the collection empty, unless the violation
+	// depends on them.
+	indeterminate := slices.DeleteFunc(slices.Clone(others), func(i int) bool { return isAcked(ops[i]) })
+	if fewer, _, legal, ok := t.checkAlone(ops, indeterminate); ok && !legal {
 		return fewer, true
 	}
 	return all, true

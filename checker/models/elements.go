@@ -8,7 +8,8 @@ import (
 // elementwise gives the collection models their Parts and Divide methods. It treats each element separately,
 // so that the report of a violation can leave out irrelevant elements.
 //
-// That is sound: erase one element from every operation of a legal history, and the history is still legal.
+// That is sound, because a legal history stays legal when an element is erased. To erase 3, for example, drop
+// the operations that add or remove 3, and delete 3 from all other results.
 type elementwise struct{}
 
 // Parts returns the elements that op adds or returns.
@@ -26,5 +27,6 @@ func (elementwise) Parts(op history.Op) []string {
 	return names
 }
 
-// Divide returns nil, because a collection cannot be split into independent registers (see model.Cell).
+// Divide returns nil, because the elements of a collection cannot be checked independently of each other, as
+// the keys of a store can.
 func (elementwise) Divide([]history.Op) []model.Part { return nil }

@@ -15,13 +15,14 @@ import (
 // whose claim must follow from the operations that the sentence names. If the violation fits no known
 // pattern, the method returns nil, and the caller uses a generic message.
 
-// Explain names an element that is missing, was never added, or was returned too often.
+// Explain puts a violation into words. It points out an element that is missing, was never added, or was
+// returned too often.
 func (Set) Explain(ops, essential []history.Op, _ history.Op) []string {
 	return explainElements(ops, essential, "added")
 }
 
-// Explain names an element that is missing, was never appended, or was returned too often. It can also name
-// elements that a read shows in the wrong order.
+// Explain puts a violation into words. It recognizes a read that lacks an element, shows elements in the
+// wrong order, or returns an element more often than it was appended.
 func (List) Explain(ops, essential []history.Op, _ history.Op) []string {
 	if sentences := explainElements(ops, essential, "appended"); sentences != nil {
 		return sentences
@@ -36,38 +37,41 @@ func (List) Explain(ops, essential []history.Op, _ history.Op) []string {
 	return explainDivergentReads(essential)
 }
 
-// Explain names an element that is missing, was never enqueued, or was returned too often.
+// Explain puts a violation into words. It points out an element that is missing, was never enqueued, or was
+// returned too often.
 func (UnorderedQueue) Explain(ops, essential []history.Op, _ history.Op) []string {
 	return explainElements(ops, essential, "enqueued")
 }
 
-// Explain names an element that is missing, was never enqueued, or was returned too often. It can also name
-// an older element that a dequeue skipped.
+// Explain puts a violation into words. It points out an element that is missing, was never enqueued, or was
+// returned too often. It can also point out an older element that a dequeue skipped.
 func (FIFOQueue) Explain(ops, essential []history.Op, _ history.Op) []string {
 	if sentences := explainElements(ops, essential, "enqueued"); sentences != nil {
 		return sentences
 	}
-	return explainSkippedElement(essential, "which is older", func(passed, taken history.Op) bool {
+	return explainSkippedElement(essential, "which is older", func(enqueue, dequeue history.Op) bool {
 		return !slices.ContainsFunc(ops, func(op history.Op) bool {
-			return addsElement(op.In.F) && op.In.Value == taken.Out.Value && !precedes(passed, op)
+			return addsElement(op.In.F) && op.In.Value == dequeue.Out.Value && !precedes(enqueue, op)
 		})
 	})
 }
 
-// Explain names an element that is missing, was never enqueued, or was returned too often. It can also name a
-// smaller element that a dequeue skipped.
+// Explain puts a violation into words. It recognizes a dequeue that returned an element although a smaller
+// one was in the queue. It also recognizes a result that lacks an element, and an element that was returned
+// more often than it was enqueued.
 func (PriorityQueue) Explain(ops, essential []history.Op, _ history.Op) []string {
 	if sentences := explainElements(ops, essential, "enqueued"); sentences != nil {
 		return sentences
 	}
-	return explainSkippedElement(essential, "which is smaller", func(passed, taken history.Op) bool {
-		a, _ := parseInt(passed.In.Value, math.MaxInt64)
-		b, isNumber := parseInt(taken.Out.Value, math.MaxInt64)
+	return explainSkippedElement(essential, "which is smaller", func(enqueue, dequeue history.Op) bool {
+		a, _ := parseInt(enqueue.In.Value, math.MaxInt64)
+		b, isNumber := parseInt(dequeue.Out.Value, math.MaxInt64)
 		return isNumber && a < b
 	})
 }
 
-// Explain names an element that is missing, was never pushed, or was returned too often.
+// Explain puts a violation into words. It points out an element that is missing, was never pushed, or was
+// returned too often.
 func (Stack) Explain(ops, essential []history.Op, _ history.Op) []string {
 	return explainElements(ops, essential, "pushed")
 }
@@ -75,22 +79,25 @@ func (Stack) Explain(ops, essential []history.Op, _ history.Op) []string {
 // explainSkippedElement explains a dequeue that skipped an element. `essential` must hold the enqueue of the
 // skipped element, and then the dequeue.
 //
-// The callback is the queue's ordering rule. It receives those two operations, and reports whether the
-// skipped element should have left first. `why` puts the rule into words, such as "which is older".
-func explainSkippedElement(essential []history.Op, why string, had func(passed, taken history.Op) bool) []string {
+// goesFirst is the queue's ordering rule. It reports whether the enqueued element should have left before the
+// element that the dequeue returned. `why` puts the rule into words, such as "which is older".
+func explainSkippedElement(
+	essential []history.Op, why string, goesFirst func(enqueue, dequeue history.Op) bool,
+) []string {
 	if len(essential) != 2 {
 		return nil
 	}
-	passed, taken := essential[0], essential[1]
-	tookElement := isRemoval(taken) && taken.Out.Value != history.Absent
-	addedBefore := addsElement(passed.In.F) && precedes(passed, taken)
-	if !tookElement || !addedBefore || !had(passed, taken) {
+	enqueue, dequeue := essential[0], essential[1]
+	tookElement := isRemoval(dequeue) && dequeue.Out.Value != history.Absent
+	addedBefore := addsElement(enqueue.In.F) && precedes(enqueue, dequeue)
+	if !tookElement || !addedBefore || !goesFirst(enqueue, dequeue) {
 		return nil
 	}
 	return asSentences(fmt.Sprintf("%s's %s%s returned %s, but %s, %s, was in the queue: "+
 		"%s had enqueued it%s %s the %s began, and nobody can have taken it",
-		clientName(taken), taken.In.F.Noun(), taken.On(), taken.Out.Value, passed.In.Value, why, clientName(passed),
-		passed.On(), textfmt.RelativeTime(taken.Start-passed.End, "before"), taken.In.F.Noun()))
+		clientName(dequeue), dequeue.In.F.Noun(), dequeue.On(), dequeue.Out.Value, enqueue.In.Value, why,
+		clientName(enqueue), enqueue.On(), textfmt.RelativeTime(dequeue.Start-enqueue.End, "before"),
+		dequeue.In.F.Noun()))
 }
 
 // addsElement reports whether operations of type f put an element into a collection.
@@ -179,8 +186,8 @@ func explainMissingInitial(ops []history.Op, read history.Op) []string {
 // explainDuplicate explains an element that was returned more often than it was added, or was never added at
 // all. `put` is the verb for adding an element, such as "enqueued".
 //
-// If two removals return the same element, it was returned twice. Two reads do not count in that way, because
-// a read leaves the element in place.
+// Two removals that return the same element need it to have been added twice. Two reads do not, because a
+// read leaves the element in place.
 func explainDuplicate(ops, essential []history.Op, put string) []string {
 	last := essential[len(essential)-1]
 	for _, v := range returnedElements(last) {

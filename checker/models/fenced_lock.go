@@ -78,21 +78,21 @@ func (FencedLock) acquire(s FencedLockState, op history.Op) (next FencedLockStat
 	}
 }
 
-// The `release` method reports whether a release with token v is legal in state s, and returns the new value
-// for s.Token.
-//
-// The lock must be held, and v must match s.Token. If s.Exact is false, s.Token is only a lower bound, so a
-// higher v matches too. Absent means that the client named no token, and always matches.
+// release reports whether a release with token v is legal in state s: the lock must be held, and v must be
+// the holder's token. It also returns the token to remember as the last one issued. If v is Absent, the
+// client named no token, and any holder matches.
 func (s FencedLockState) release(v history.Value) (token int64, fits bool) {
 	if v == history.Absent {
 		return s.Token, s.Held
 	}
 	token, isToken := parseInt(v, math.MaxInt64)
+	// If the acquire never returned its token, s.Token is only a lower bound. The holder may then have any
+	// higher token too.
 	possible := token == s.Token || (!s.Exact && token > s.Token)
 	return token, s.Held && isToken && possible
 }
 
-// Why reports the lock's actual state.
+// Why returns the reason that Step refused op. It reports the lock's actual state.
 func (FencedLock) Why(s FencedLockState, op history.Op) string {
 	switch {
 	case op.In.F == history.Release && !s.Held:

@@ -7,10 +7,11 @@ import (
 	"senkei/history"
 )
 
-// FIFOQueue is a first-in, first-out queue that starts empty. A dequeue that returns Absent found
-// it empty. A drain removes all elements atomically, unless Shared.Drains is set.
+// FIFOQueue is a first-in, first-out queue that starts empty. A dequeue that returns Absent found it empty. A
+// drain removes all elements at once. Set Shared.Drains to allow for clients that drain the queue one element
+// at a time.
 //
-// An operation costs one dict put or remove.
+// The state is an immutable map, and an enqueue or dequeue costs one update of that map.
 type FIFOQueue struct {
 	elementwise
 	Shared
@@ -26,7 +27,7 @@ var (
 type FIFOQueueState struct {
 	elements   dict
 	head, tail int64 // sequence numbers of the oldest element and of the next one to be enqueued
-	turns      drainTurns
+	drains     drainProgress
 }
 
 // String returns the elements, the oldest one first, such as "[1, 2]".
@@ -58,7 +59,7 @@ func (FIFOQueue) Admit(in history.Input) error {
 func (FIFOQueue) Hints() model.Hints[FIFOQueueState] {
 	return model.Hints[FIFOQueueState]{
 		Kind:       removalKind,
-		StateBytes: func(s FIFOQueueState) int { return s.elements.bytes() + s.turns.bytes() },
+		StateBytes: func(s FIFOQueueState) int { return s.elements.bytes() + s.drains.bytes() },
 		Removable:  markIf(isEmptyRemoval),
 	}
 }
@@ -73,13 +74,13 @@ func (FIFOQueue) Step(s FIFOQueueState, op history.Op) (next FIFOQueueState, ok 
 		s.tail++
 		return s, true
 	case history.Dequeue:
-		turns, inTurn := s.turns.after(op.In)
-		s.turns = turns
+		drains, inOrder := s.drains.after(op.In)
+		s.drains = drains
 		// An empty queue yields Absent here, which is also what a dequeue returns when it finds nothing.
 		matches := !isAcked(op) || op.Out.Value == s.elements.at(s.head)
-		return s.pop(), inTurn && matches
+		return s.pop(), inOrder && matches
 	case history.Drain:
-		return FIFOQueueState{head: s.tail, tail: s.tail, turns: s.turns}, !isAcked(op) || s.equals(op.Out.Value)
+		return FIFOQueueState{head: s.tail, tail: s.tail, drains: s.drains}, !isAcked(op) || s.equals(op.Out.Value)
 	default:
 		panic(unsupportedFunc("FIFO queue", op.In))
 	}
@@ -98,11 +99,11 @@ func (s FIFOQueueState) equals(list history.Value) bool {
 	return n == s.tail && isListOrAbsent(list)
 }
 
-// Why reports the queue's actual contents.
+// Why returns the reason that Step refused op. It reports the queue's actual contents.
 func (FIFOQueue) Why(s FIFOQueueState, op history.Op) string {
 	switch {
-	case !s.turns.allow(op.In):
-		return outOfTurnReason
+	case !s.drains.allow(op.In):
+		return outOfOrderReason
 	case op.In.F == history.Drain:
 		return fmt.Sprintf("it returned %s but the queue held %s", op.Out.Value, s)
 	case s.head == s.tail:
@@ -115,18 +116,18 @@ func (FIFOQueue) Why(s FIFOQueueState, op history.Op) string {
 // isEmptyRemoval reports whether op is a dequeue or pop that returned Absent. A legal history stays legal
 // without op.
 //
-// This holds even for UnorderedQueue, where op also clears out the elements that indeterminate dequeues must
-// have taken. Those elements can just as well leave later.
+// This holds even for UnorderedQueue, where op can change the model's state. If the state holds 1, op shows
+// that an indeterminate dequeue took the 1. Without op, the state keeps both the 1 and that dequeue, so a
+// later operation can still draw the same conclusion.
 func isEmptyRemoval(op *history.Op) bool {
 	return isRemoval(*op) && isAcked(*op) && op.Out.Value == history.Absent
 }
 
-// removalKind implements the Kind hint. It classifies a dequeue or pop that returned Absent as a read
-// (model.Finds).
+// removalKind tells the search which operations on a queue or stack are read-only (see model.Hints.Kind).
+// These are the dequeues and pops that found nothing to remove.
 func removalKind(op *history.Op) model.Kind {
-	// An empty dequeue normally counts as a read. The exception is a step of a gradual (non-atomic) drain,
-	// marked by In.Expect. That step changes the state, because the state tracks the drain's progress (see
-	// drainTurns).
+	// The last dequeue of a non-atomic drain also finds nothing, but is not read-only, because the state
+	// records each drain's progress. Such a dequeue has its drain's ID in In.Expect.
 	if isEmptyRemoval(op) && op.In.Expect == history.Absent {
 		return model.Finds
 	}

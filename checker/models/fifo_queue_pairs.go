@@ -16,29 +16,19 @@ import (
 // pairing is a backtracking search for the order in which elements passed through a FIFO queue. It is needed
 // when a value was enqueued twice, because a dequeue of that value could match either enqueue.
 //
-// Each step places one element's enqueue and dequeue together, so a wrong choice shows at once, not when the
-// element reaches the head of the queue. Elements that are never dequeued go at the end. The search follows
-// these rules:
-//
-//   - An enqueue waits for all enqueues and dequeues that ended before it began.
-//   - A dequeue waits for all dequeues that ended before it began. A drain's dequeues go in order.
-//   - A dequeue that found nothing is placed as soon as the queue can be empty, which rules out no other
-//     choice. Let T be the earliest end of an unplaced enqueue. This dequeue must begin before T, and so
-//     must all placed dequeues.
-//   - An indeterminate dequeue is a last resort. It is paired with the enqueue that ends first, because
-//     the other enqueues can wait longer.
-//
-// Among enqueues of the same value, the search tries only the one that ends first. That loses nothing; see
-// pairing.isSafeChoice.
+// The search builds the order from the front. Each step picks the next element, and adds ("places") its
+// enqueue and its dequeue together. A wrong choice therefore shows at once, not when the element reaches the
+// head of the queue. Elements that are never dequeued go at the end. The method `candidates` has the rules
+// for what may come next.
 type pairing struct {
-	ops          []history.Op
-	placed       []bool      // by position: whether the operation is placed
-	enqueues     []int       // positions of acknowledged enqueues, by Invoke
-	dequeues     []int       // positions of acknowledged dequeues, by Invoke
-	empties      []int       // positions of the dequeues that found nothing, by Invoke
-	lostEnqueues []int       // enqueues of unknown outcome
-	lostDequeues []int       // dequeues of unknown outcome
-	before       map[int]int // by position: the previous dequeue of the same drain
+	ops                   []history.Op
+	placed                []bool      // by position: whether the operation is placed
+	enqueues              []int       // positions of acknowledged enqueues, by Invoke
+	dequeues              []int       // positions of acknowledged dequeues, by Invoke
+	empties               []int       // positions of the dequeues that found nothing, by Invoke
+	indeterminateEnqueues []int       // enqueues of unknown outcome
+	indeterminateDequeues []int       // dequeues of unknown outcome
+	before                map[int]int // by position: the previous dequeue of the same drain
 
 	cursors
 	trail        []trailEntry
@@ -57,8 +47,8 @@ type pair struct{ put, take int }
 
 // cursors records the progress of a pairing search through its lists of enqueues and dequeues.
 type cursors struct {
-	put, take, empty, lostUsed int // index of the first unplaced entry in each list
-	lastTaken                  int // latest invocation among the placed dequeues
+	put, take, empty, indeterminateUsed int // index of the first unplaced entry in each list
+	lastTaken                           int // latest invocation among the placed dequeues
 }
 
 type trailEntry struct {
@@ -86,9 +76,9 @@ func newPairing(ops []history.Op) *pairing {
 		case isInsertion(op) && isAcked(op):
 			p.enqueues = append(p.enqueues, i)
 		case isInsertion(op):
-			p.lostEnqueues = append(p.lostEnqueues, i)
+			p.indeterminateEnqueues = append(p.indeterminateEnqueues, i)
 		case !isAcked(op):
-			p.lostDequeues = append(p.lostDequeues, i)
+			p.indeterminateDequeues = append(p.indeterminateDequeues, i)
 		default:
 			p.dequeues = append(p.dequeues, i)
 			if op.Out.Value == history.Absent {
@@ -134,8 +124,9 @@ func (p *pairing) search() (legal, applies bool) {
 	return false, false
 }
 
-// The `waiting` method returns the values of the enqueues and dequeues that are next in line, without
-// duplicates. When the search gets stuck, these are the values that it could not pair up.
+// waiting returns the distinct values of the enqueues and dequeues that real time allows to come next in the
+// order. When the search gets stuck, these are the values for which it could not match an enqueue with a
+// dequeue.
 func (p *pairing) waiting() []history.Value {
 	var all []history.Value
 	_, entered := p.firstToEnd(p.enqueues, p.put)
@@ -183,7 +174,7 @@ func (p *pairing) place(next pair) {
 	p.take = p.firstUnplaced(p.dequeues, p.take)
 	p.empty = p.firstUnplaced(p.empties, p.empty)
 	if !isAcked(p.ops[next.take]) {
-		p.lostUsed++
+		p.indeterminateUsed++
 	}
 }
 
@@ -203,10 +194,11 @@ func (p *pairing) undo() {
 	}
 }
 
-// unplacedBefore yields the unplaced operations in list[from:] that began before the given time.
-func (p *pairing) unplacedBefore(list []int, from, position int) func(yield func(int) bool) {
+// unplacedBefore yields the operations in list[from:] that began before the given time, and that the search
+// has not yet added to its order.
+func (p *pairing) unplacedBefore(list []int, from, time int) func(yield func(int) bool) {
 	return func(yield func(int) bool) {
-		for ; from < len(list) && p.ops[list[from]].Invoke < position; from++ {
+		for ; from < len(list) && p.ops[list[from]].Invoke < time; from++ {
 			p.examined++
 			if !p.placed[list[from]] && !yield(list[from]) {
 				return
@@ -215,8 +207,8 @@ func (p *pairing) unplacedBefore(list []int, from, position int) func(yield func
 	}
 }
 
-// firstToEnd returns the unplaced operation in list[from:] that ends first, and its end. It returns
-// noIndex and history.Never if there is none.
+// firstToEnd looks at the operations in list[from:] that the search has not yet added to its order. It
+// returns the one that ends first, and its end. It returns noIndex and history.Never if there is none.
 func (p *pairing) firstToEnd(list []int, from int) (first, end int) {
 	first, end = noIndex, history.Never
 	for ; from < len(list) && p.ops[list[from]].Invoke < end; from++ {
@@ -228,14 +220,15 @@ func (p *pairing) firstToEnd(list []int, from int) (first, end int) {
 	return first, end
 }
 
-// stateKey returns a map key that identifies which operations have been placed so far.
+// stateKey returns a map key that identifies which operations the search has added to its order so far.
 //
-// In p.enqueues and p.dequeues, placed operations come first, then a mixed stretch, then unplaced ones. To
-// stay short, the key records only the mixed stretch and where it starts.
+// The search works through p.enqueues and p.dequeues roughly from left to right. If 1 stands for an added
+// operation, each list looks like 1111 0101 0000. To stay short, the key records only the mixed part in the
+// middle, and where that part starts.
 func (p *pairing) stateKey() string {
-	key := binary.AppendUvarint(nil, uint64(p.lostUsed))
-	p.examined += len(p.lostEnqueues)
-	for _, i := range p.lostEnqueues {
+	key := binary.AppendUvarint(nil, uint64(p.indeterminateUsed))
+	p.examined += len(p.indeterminateEnqueues)
+	for _, i := range p.indeterminateEnqueues {
 		if p.placed[i] {
 			key = binary.AppendUvarint(key, uint64(i))
 		}
@@ -264,21 +257,30 @@ func (p *pairing) stateKey() string {
 	return string(key)
 }
 
-// candidates returns the pairs that may be placed next, in reverse order of preference. The last entry is the
-// pair that ends first, and should be tried first.
+// candidates returns the choices for the search's next step. Each choice is an enqueue and a dequeue of the
+// same element, or a lone dequeue that found the queue empty. The most urgent choice comes last, and should
+// be tried first.
 //
-// If some pair is a safe choice (see isSafeChoice), candidates returns only that pair.
+// If one choice is certain to be as good as any other (see isSafeChoice), candidates returns only that
+// choice.
 func (p *pairing) candidates() []pair {
 	urgent, entered := p.firstToEnd(p.enqueues, p.put)
 	_, taken := p.firstToEnd(p.dequeues, p.take)
 	var next []pair
+	// An enqueue must wait for all enqueues and dequeues that ended before it began. Among the enqueues of
+	// one value, it is enough to try the one that ends first; isSafeChoice explains why.
 	puts := p.firstOfEach(min(entered, taken))
+	// A dequeue must wait for all dequeues that ended before it began, and for the earlier dequeues of its
+	// own drain.
 	for i := range p.unplacedBefore(p.dequeues, p.take, taken) {
 		v := p.ops[i].Out.Value
 		if before, follows := p.before[i]; follows && !p.placed[before] {
 			continue
 		}
 		if v == history.Absent {
+			// This dequeue found nothing. The queue can be empty now if this dequeue, and all dequeues that
+			// are already placed, began before any remaining enqueue ended. Placing it now rules out no other
+			// choice, so there is no need to try alternatives.
 			if max(p.lastTaken, p.ops[i].Invoke) < entered {
 				return []pair{{noIndex, i}}
 			}
@@ -294,22 +296,25 @@ func (p *pairing) candidates() []pair {
 		next = append(next, pair{puts[at], i})
 	}
 	slices.SortFunc(next, func(a, b pair) int { return cmp.Compare(p.urgency(b), p.urgency(a)) })
-	lostHasBegun := p.lostUsed < len(p.lostDequeues) && p.ops[p.lostDequeues[p.lostUsed]].Invoke < taken
-	if urgent != noIndex && p.ops[urgent].Invoke < taken && lostHasBegun {
-		next = slices.Insert(next, 0, pair{urgent, p.lostDequeues[p.lostUsed]})
+	// An indeterminate dequeue is the last resort. It takes the element whose enqueue ends first, because the
+	// other enqueues can wait longer.
+	indeterminateHasBegun := p.indeterminateUsed < len(p.indeterminateDequeues) &&
+		p.ops[p.indeterminateDequeues[p.indeterminateUsed]].Invoke < taken
+	if urgent != noIndex && p.ops[urgent].Invoke < taken && indeterminateHasBegun {
+		next = slices.Insert(next, 0, pair{urgent, p.indeterminateDequeues[p.indeterminateUsed]})
 	}
 	return next
 }
 
-// firstOfEach returns one enqueue for each value. Among the unplaced enqueues of that value that began before
-// the given time, it picks the one that ends first.
-func (p *pairing) firstOfEach(position int) []int {
+// firstOfEach returns one enqueue for each value: the one that ends first. It considers only enqueues that
+// began before the given time, and that the search has not yet added to its order.
+func (p *pairing) firstOfEach(time int) []int {
 	first := p.first[:0]
 	for _, list := range []struct {
 		all  []int
 		from int
-	}{{p.enqueues, p.put}, {p.lostEnqueues, 0}} {
-		for i := range p.unplacedBefore(list.all, list.from, position) {
+	}{{p.enqueues, p.put}, {p.indeterminateEnqueues, 0}} {
+		for i := range p.unplacedBefore(list.all, list.from, time) {
 			at := slices.IndexFunc(first, func(put int) bool { return p.ops[put].In.Value == p.ops[i].In.Value })
 			if at < 0 {
 				first = append(first, i)
@@ -328,28 +333,27 @@ func (p *pairing) urgency(next pair) int {
 	return min(p.ops[next.put].Complete, p.ops[next.take].Complete)
 }
 
-// isSafeChoice reports whether the search can place `next` without trying the alternatives. `next` is an
-// enqueue E and a dequeue D of some value v. It is safe if all of these hold:
+// isSafeChoice reports whether the search can commit to `next` as its next step, without trying the
+// alternatives. That is so if any legal order of the remaining operations can be rearranged to start with the
+// enqueue and the dequeue in `next`.
 //
-//   - E is acknowledged, and ends first among the remaining enqueues of v.
-//   - D ends first among the remaining dequeues of v.
-//   - No concurrent drain returned v.
-//   - No remaining dequeue that found nothing has to precede E or D.
-//
-// Suppose that some legal order pairs D with an earlier enqueue F. E ends no later than F, so we can swap the
-// two. Likewise, we can swap D with an earlier dequeue of v. Now E and D are a pair, and can move to the
-// front.
+// The idea is that two operations on the same value can trade places. Say that a legal order starts with some
+// other enqueue of that value. If the enqueue in `next` ends first, the other enqueue can wait at least as
+// long, so the two can be swapped. The same goes for two dequeues of the value.
 func (p *pairing) isSafeChoice(next pair) bool {
 	put, take := p.ops[next.put], p.ops[next.take]
 	_, entered := p.firstToEnd(p.enqueues, p.put)
 	if !isAcked(put) {
 		return false
 	}
+	// The pair cannot move to the front if a dequeue that found nothing may have to come before it.
 	emptyMayIntervene := p.empty < len(p.empties) &&
 		p.ops[p.empties[p.empty]].Invoke < max(put.Complete, take.Complete)
 	if take.Invoke > entered && emptyMayIntervene {
 		return false
 	}
+	// The dequeue must end first among the remaining dequeues of this value. It also cannot trade places with
+	// a dequeue of a concurrent drain, because a drain's dequeues must keep their order.
 	for i := range p.unplacedBefore(p.dequeues, p.take, take.Complete) {
 		other := &p.ops[i]
 		if i == next.take || other.Out.Value != take.Out.Value {
@@ -360,6 +364,7 @@ func (p *pairing) isSafeChoice(next pair) bool {
 			return false
 		}
 	}
+	// The enqueue must end first among the remaining enqueues of this value.
 	for i := range p.unplacedBefore(p.enqueues, p.put, put.Complete) {
 		if p.ops[i].In.Value == put.In.Value && p.ops[i].Complete < put.Complete {
 			return false

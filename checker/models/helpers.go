@@ -48,8 +48,8 @@ func isRefusedCAS(op *history.Op) bool {
 // maySwap reports whether op is a compare-and-set that swapped or was not acknowledged.
 func maySwap(op *history.Op) bool { return op.In.F == history.CAS && !isRefusedCAS(op) }
 
-// isLostRead reports whether op is a read that was not acknowledged.
-func isLostRead(op *history.Op) bool { return op.In.F == history.Read && op.Outcome != history.OK }
+// isUnackedRead reports whether op is a read that was not acknowledged.
+func isUnackedRead(op *history.Op) bool { return op.In.F == history.Read && op.Outcome != history.OK }
 
 // isListOrAbsent reports whether v is a list, or Absent, which stands for an empty collection.
 func isListOrAbsent(v history.Value) bool { return v.IsList() || v == history.Absent }

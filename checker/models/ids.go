@@ -47,7 +47,7 @@ func (IDs) Step(s IDsState, op history.Op) (next IDsState, ok bool) {
 	}
 }
 
-// Why reports a missing or duplicate ID.
+// Why returns the reason that Step refused op. It reports a missing or duplicate ID.
 func (IDs) Why(_ IDsState, op history.Op) string {
 	if op.Out.Value == history.Absent {
 		return "it was given no name"
@@ -60,7 +60,7 @@ func (IDs) prune(ops []history.Op) []history.Op {
 	return slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool { return !isAcked(op) })
 }
 
-// Explain names the clients that received a duplicate ID, or no ID.
+// Explain puts a violation into words. It points out the clients that received a duplicate ID, or no ID.
 func (IDs) Explain(_, essential []history.Op, culprit history.Op) []string {
 	switch {
 	case len(essential) == 2 && essential[0].Out.Value == essential[1].Out.Value:

@@ -71,7 +71,7 @@ func (KV) Access(op *history.Op) model.Access[history.Value] {
 	}
 }
 
-// Why contrasts op's result with the key's actual value.
+// Why returns the reason that Step refused op. It contrasts op's result with the key's actual value.
 func (KV) Why(s history.Value, op history.Op) string {
 	if op.In.F == history.Append {
 		return fmt.Sprintf("it appended %s but the key held %s, which is not text", op.In.Value, s)
@@ -79,8 +79,9 @@ func (KV) Why(s history.Value, op history.Op) string {
 	return Register{}.Why(s, op)
 }
 
-// removable implements the Removable hint. It uses Register.removable if toRegisterOps can translate ops.
-// Otherwise it marks only the read-only operations.
+// removable marks the operations that can be dropped from a history without creating a violation (see
+// model.Hints.Removable). Read-only operations always can. If ops can be translated into register operations,
+// so can updates that nobody observed.
 func (KV) removable(ops []history.Op) []bool {
 	if list, ok := toRegisterOps(ops); ok {
 		return Register{}.removable(list)

@@ -12,21 +12,15 @@ import (
 // Decide looks for a simple violation in a history with appends: a read that contradicts one earlier
 // operation. If it finds none, it leaves the history undecided. It never declares a history legal.
 //
-// For example, the read here wrongly lacks "c":
+// For example, the read here wrongly lacks "c". The only write that can have produced "a" had ended before
+// the append began, so nothing can have removed the "c" again:
 //
 //	write "a"     |--|
 //	append "c"           |--|
 //	read = "a"                  |--|
 //
-// In this file, "stores" are the operations that replace the whole value: writes, compare-and-sets and
-// deletes.
-//
-// Say that a read returns "ab". The value was last replaced by "ab" or by a prefix such as "a". Once all
-// those stores have ended, only appends can happen until the read. So the read must contain every string that
-// was appended or observed in between.
-//
-// For each read, Decide scans the stores and at most lookBackMax earlier operations. The proof of a violation
-// may omit read-only operations.
+// For each read, Decide scans the operations that replace the whole value (writes, compare-and-sets and
+// deletes), and at most lookBackMax others. The proof of a violation may omit read-only operations.
 func (KV) Decide(ops []history.Op) (model.Decision, bool) {
 	if countFunc(ops, history.Append) == 0 {
 		return model.Decision{}, false
@@ -42,7 +36,7 @@ func (KV) Decide(ops []history.Op) (model.Decision, bool) {
 				}
 			}
 			d := violationf(proof, "what was stored and appended cannot have led to what was found")
-			if !p.mightHaveStored(ops[read]) {
+			if !p.refusalCouldExplain(ops[read]) {
 				d.Essential = []int{other, read}
 			}
 			return d, true
@@ -89,6 +83,8 @@ func (p completionIndex) findContradiction(read int) int {
 	if !sees {
 		return noIndex
 	}
+	// From the time `since` until the read, the value can only have grown by appends. So the read's result
+	// must contain every string that was appended or observed during that period.
 	since := p.lastPossibleStore(r, found)
 	before, _ := slices.BinarySearchFunc(p.ended, r.Invoke, func(i, at int) int {
 		return cmp.Compare(p.ops[i].Complete, at)
@@ -103,20 +99,24 @@ func (p completionIndex) findContradiction(read int) int {
 	return noIndex
 }
 
-// mightHaveStored reports whether a refused compare-and-set could explain the read. Say that the read
-// returned "ab", and a compare-and-set to "a" was refused. Then the wrong result may be the refusal, not the
+// refusalCouldExplain reports whether the read's result could be right after all, because a compare-and-set
+// that was reported as refused did take effect.
+//
+// Say that the read returned "ab", and a compare-and-set to "a" was refused. If that compare-and-set really
+// stored "a", an append of "b" could then have produced "ab". So the wrong result may be the refusal, not the
 // read.
-func (p completionIndex) mightHaveStored(read history.Op) bool {
+func (p completionIndex) refusalCouldExplain(read history.Op) bool {
 	found, _ := observedValue(read)
 	return slices.ContainsFunc(p.ops, func(op history.Op) bool {
 		return isRefusedCAS(&op) && op.Invoke < read.Complete && canGrowFrom(found, op.In.Value)
 	})
 }
 
-// lastPossibleStore returns the latest time at which the value can have been replaced before the read. If the
-// read found "ab", that is the latest end of an update that set "ab" or a prefix such as "a".
+// lastPossibleStore returns a time after which the value that the read found can only have grown by appends.
 //
-// It returns -1 (noIndex) if there is no such update.
+// Say that the read found "ab". The last update to replace the whole value stored either "ab" itself, or a
+// prefix such as "a" that appends then completed. The result is the latest end of any such update, or -1
+// (noIndex) if there is none.
 func (p completionIndex) lastPossibleStore(read history.Op, found history.Value) int {
 	for _, i := range p.stores {
 		v, _ := storedValue(p.ops[i])

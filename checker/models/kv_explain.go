@@ -100,9 +100,9 @@ func pieceOffsets(ops []history.Op, text string) map[history.Value]int {
 // splitBytesMax limits the length of a text that pieceOffsets and unexplainedSuffix analyze.
 const splitBytesMax = 10_000
 
-// unexplainedSuffix returns the tail of the text that no written or appended strings account for. If only "a"
-// and "b" were appended, the result for "abx" is "x". Updates count only if they began before the given
-// operation ended.
+// unexplainedSuffix finds the part of a result that came from nowhere. The operation `by` returned `text`.
+// unexplainedSuffix builds as much of that text as it can from the strings that were written or appended
+// before `by` ended, and returns the rest. If only "a" and "b" were appended, the result for "abx" is "x".
 //
 // It returns "" if the text is longer than splitBytesMax.
 func unexplainedSuffix(ops []history.Op, by history.Op, text string) string {

@@ -31,12 +31,11 @@ type appendEffect struct{ before, after history.Value }
 // Infer works out which value each append extended, so that the key can be checked as a register.
 //
 // For example, one client writes "a", another appends "b", and a read returns "ab". The append then counts as
-// a compare-and-set from "a" to "ab". An append that nobody saw counts as a write of a value that nobody
-// reads.
+// a compare-and-set from "a" to "ab". If no result shows an append, it counts as a plain write of a unique
+// value.
 //
-// Infer works backwards from each observed or expected value, here from "ab" to "a". It fails if two
-// operations could have produced one of those values. It also fails unless all stored values are non-empty
-// strings.
+// Infer fails if it cannot tell which operation produced a value. It also fails unless all stored values are
+// non-empty strings.
 func (KV) Infer(ops []history.Op) (model.Cell[history.Value], bool) { return inferAppends(ops) }
 
 func inferAppends(ops []history.Op) (m inferredKV, ok bool) {
@@ -51,11 +50,14 @@ func inferAppends(ops []history.Op) (m inferredKV, ok bool) {
 	o := newOrigins(ops)
 	m = inferredKV{effects: map[int]appendEffect{}, conflicting: map[int]bool{}}
 	for _, op := range ops {
+		// Work backwards from each observed value, for example from "ab" to "a".
 		if v, ok := observedValue(op); ok && !m.trace(ops, o, v) {
 			return m, false
 		}
 	}
 	for _, op := range ops {
+		// An indeterminate compare-and-set may have observed the value that it expected, so that value needs
+		// an unambiguous origin too. Do not trace the value, because the key may never have held it.
 		if op.In.F == history.CAS && op.Outcome == history.Unknown && !m.hasKnownOrigin(ops, o, op.In.Expect) {
 			return m, false
 		}
@@ -63,13 +65,15 @@ func inferAppends(ops []history.Op) (m inferredKV, ok bool) {
 	return m, true
 }
 
-// The `trace` method works out which appends built v, starting from the last one. For each append, it records
-// the key's value before and after in m.effects. The caller must know that the key really held v.
+// trace works out the chain of appends that built the value v. It goes backwards, for example from "abc" to
+// "ab" to "a", and records each append's old and new value in m.effects. The caller must know that the key
+// really held v.
 //
-// It returns false if v can have been built in two ways, or if the recorded values exceed inferredBytesMax.
+// It returns false if more than one operation could have produced some value in the chain, or if the recorded
+// values exceed inferredBytesMax.
 func (m *inferredKV) trace(ops []history.Op, o origins, v history.Value) bool {
 	for v != history.Absent {
-		n, position, before := o.of(v)
+		n, position, before := o.find(v)
 		if position == noIndex {
 			return n <= 1
 		}
@@ -90,16 +94,14 @@ func (m *inferredKV) trace(ops []history.Op, o origins, v history.Value) bool {
 	return true
 }
 
-// hasKnownOrigin reports whether the source of v is beyond doubt. That is so if v can come from:
+// hasKnownOrigin reports whether it is clear which operation, if any, could have produced the value v. That
+// is so in three cases:
 //
-//   - no operation at all, or
-//   - just one write or compare-and-set, or
-//   - just one append, which is already in m.effects.
-//
-// It records nothing, because the key may never have held v. An indeterminate compare-and-set merely expected
-// it.
+//   - No operation can produce v.
+//   - The only operation that can is a write or a compare-and-set.
+//   - The only operation that can is an append whose effect has already been inferred.
 func (m inferredKV) hasKnownOrigin(ops []history.Op, o origins, v history.Value) bool {
-	n, position, _ := o.of(v)
+	n, position, _ := o.find(v)
 	if position == noIndex {
 		return n <= 1 || v == history.Absent
 	}

@@ -44,11 +44,12 @@ func newOrigins(ops []history.Op) origins {
 	return o
 }
 
-// The `of` method returns n, the number of operations that could produce v.
+// find returns n, the number of operations that could have left the key holding v. These are the operations
+// that store v, and the appends of a text that v ends with.
 //
-// If n is 1 and that operation is an append, it also returns the append's position and the value before the
-// append. Otherwise the position is noIndex.
-func (o origins) of(v history.Value) (n, position int, before history.Value) {
+// If the only such operation is an append, find also returns the append's position and the value that it
+// extended. For v = "ab" and an append of "b", that value is "a". Otherwise the position is noIndex.
+func (o origins) find(v history.Value) (n, position int, before history.Value) {
 	n, position = o.stored[v], noIndex
 	text, isText := v.Text()
 	if !isText {
@@ -73,17 +74,17 @@ func (o origins) of(v history.Value) (n, position int, before history.Value) {
 }
 
 // lookahead implements model.Hints.Lookahead. It stops the search from overwriting a value too soon. If "a"
-// was written only once, for example, every read of "a" must be placed before the next write.
+// was written only once, for example, every read of "a" must take effect before the next write.
 //
-// The hint ignores values with several possible origins, because those can come back. model.Lookahead calls
-// the other values "resources".
+// It ignores a value that several operations can produce, because overwriting that value does no harm if
+// another operation can write it again.
 func (m KV) lookahead(ops []history.Op) model.Lookahead[history.Value] {
 	o := newOrigins(ops)
 	resources := idTable[history.Value]{}
 	needs := make([][]int32, len(ops))
 	for i, op := range ops {
 		v, ok := observedValue(op)
-		if n, _, _ := o.of(v); !ok || n > 1 {
+		if n, _, _ := o.find(v); !ok || n > 1 {
 			continue
 		}
 		needs[i] = []int32{resources.of(v)}

@@ -14,10 +14,11 @@ import (
 //
 // It merges states that no operation can tell apart. Say that "a", "b" and "c" are appended concurrently, and
 // a read returns "abc". Only "a", "ab" and "abc" can lead to that result. Strings such as "b" and "ca" are
-// dead ends whatever is appended next, so they share one state, unobservedNode. KV would explore each of
-// them.
+// dead ends whatever is appended next. Plain KV would explore each dead end separately, but prefixKV
+// represents them all by one state, unobservedNode.
 //
-// The other states are the nodes of a trie: one for each prefix of a string that was observed or expected.
+// The other states are the nodes of a trie. There is one node for each prefix of a string that an operation
+// returned, or that a compare-and-set compared the key with.
 type prefixKV struct {
 	base  KV
 	found []string           // the texts that were found or expected, sorted, each once
@@ -31,10 +32,12 @@ type prefixKV struct {
 // the prefix in bytes.
 type trieNode struct{ from, to, size int }
 
-// Two node IDs are reserved. absentNode stands for the absent key. unobservedNode stands for any string that is not a
-// prefix of an observed string.
+// The states of a prefixKV are the nodes of a trie. Two of the node IDs are reserved for special states.
 const (
+	// absentNode is the state in which the key is absent.
 	absentNode int32 = iota
+	// unobservedNode stands for all strings that no appends can turn into a string that some operation
+	// observed.
 	unobservedNode
 )
 
@@ -46,8 +49,9 @@ type trieOp struct {
 
 var _ model.Hinter[history.Value] = (*prefixKV)(nil)
 
-// prepare implements the Prepare hint. It returns a prefixKV if ops has an append and stores only strings.
-// Otherwise it returns m.
+// prepare implements model.Hints.Prepare. It speeds up the search of a history with appends, by returning a
+// model with fewer states (a prefixKV). It returns m unchanged if ops has no append, or if some operation
+// stores a value that is not a string.
 func (m KV) prepare(ops []history.Op) model.Model[history.Value] {
 	t := &prefixKV{
 		known: map[trieNode]int32{},
@@ -79,7 +83,8 @@ func (m KV) prepare(ops []history.Op) model.Model[history.Value] {
 	return t
 }
 
-// observedOrExpected returns the values that op observes or expects.
+// observedOrExpected returns the values that op compares with the key's value: the result of a read, or the
+// result and the expected old value of a compare-and-set.
 func observedOrExpected(op *history.Op) []history.Value {
 	switch op.In.F {
 	case history.Read:

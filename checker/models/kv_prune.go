@@ -7,13 +7,14 @@ import (
 	"senkei/history"
 )
 
-// prune implements the Prune hint. If ops has no deletes or appends, it defers to Register.prune.
+// prune simplifies the indeterminate operations before a search (see model.Hints.Prune). If ops has no
+// deletes or appends, it defers to Register.prune.
 //
 // Otherwise it drops each indeterminate write, compare-and-set or append whose text nobody observed. Say that
 // an append of "c" timed out, and no result contains a "c". No result depends on that append, so it can go.
 //
-// Unlike Register.prune, it sets no deadlines. A "c" in a result might come from other appends, so it does
-// not prove that this append had taken effect.
+// If a result does contain a "c", prune leaves the append alone. It cannot conclude that the append had taken
+// effect by then, as Register.prune does for writes, because the "c" might come from other appends.
 func (KV) prune(ops []history.Op) []history.Op {
 	if fitsRegister(ops) {
 		return Register{}.prune(ops)
@@ -22,8 +23,9 @@ func (KV) prune(ops []history.Op) []history.Op {
 		seen, textOnly := observedValues(ops)
 		kept := slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool {
 			_, isText := op.In.Value.Text()
-			// If the key can hold a number, keep all writes of strings. Appending to a number is illegal, so
-			// a later append may need the write to replace the number first.
+			// Appending to a number is illegal. So if the key can hold a number, a later append may be legal
+			// only because this operation replaced the number with a string. Do not drop the operation in
+			// that case, even if nobody saw its string.
 			mayEnableAppend := isText && !textOnly
 			candidate := op.In.F == history.Append || (op.In.F != history.Delete && !mayEnableAppend)
 			return op.Outcome == history.Unknown && candidate && isUnobserved(op.In, seen)
@@ -53,12 +55,12 @@ func observedValues(ops []history.Op) (seen []history.Value, textOnly bool) {
 	return seen, textOnly
 }
 
-// isUnobserved reports whether none of the given values shows a trace of the update `in`. A value shows a
-// trace in these cases:
+// isUnobserved reports whether the update `in` cannot have contributed to any of the given values. That
+// depends on the update:
 //
-//   - The update is an append, and the value contains the appended text.
-//   - The update stores a string, and the value starts with that string.
-//   - The update stores anything else, and the value equals it.
+//   - For an append, no value may contain the appended text.
+//   - For an update that stores a string, no value may start with that string.
+//   - For an update that stores anything else, no value may equal what it stores.
 func isUnobserved(in history.Input, values []history.Value) bool {
 	part, isText := in.Value.Text()
 	return !slices.ContainsFunc(values, func(v history.Value) bool {

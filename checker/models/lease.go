@@ -27,7 +27,8 @@ func (Lease) Admit(in history.Input) error { return FencedLock{}.Admit(in) }
 // Init returns a free lease that has issued no token. The first token is at least 1.
 func (Lease) Init() FencedLockState { return FencedLockState{} }
 
-// Step applies op. An acquire treats the current lease, if any, as expired.
+// Step applies op. An acquire may succeed even while the lease is held, because the lease could have expired
+// at any time.
 func (Lease) Step(s FencedLockState, op history.Op) (next FencedLockState, ok bool) {
 	if op.In.F == history.Acquire {
 		s.Held = false
@@ -59,11 +60,8 @@ var _ model.Decider[FencedLockState] = Lease{}
 //	acquire = 7   |---|
 //	acquire = 5         |---|
 //
-// Say that tokens 5 and 7 were released, but no acquire returned them. Two indeterminate acquires must have
-// received them. Decide gives 5 to the one that began first, and 7 to the next.
-//
-// If the proof of a violation includes a release, it must keep any acquire that may have received that token.
-// It may omit any other operation.
+// A violation comes with a subset of ops as proof. For each release in that subset, the subset also has the
+// acquires that may have received the released token. Any other operation may be omitted.
 func (Lease) Decide(ops []history.Op) (model.Decision, bool) {
 	l, violation, applies := newTokenIndex(ops)
 	if !applies || violation != nil {
@@ -94,10 +92,11 @@ func (Lease) Order(ops []history.Op) []int {
 // tokenIndex maps each token to the operations that acquired and released it.
 type tokenIndex struct {
 	acquired, released map[int64]int // positions, by token
-	assigned           map[int]int64 // by position: the token assigned to an indeterminate acquire
+	inferred           map[int]int64 // by position: the token assigned to an indeterminate acquire
 }
 
-// newTokenIndex indexes ops. If an acknowledged operation lacks a token, `applies` is false. Otherwise,
+// newTokenIndex records which operation acquired and which released each of a lease's fencing tokens. The
+// last result is false if that is impossible, because an acknowledged operation lacks its token. Otherwise,
 // newTokenIndex returns a violation in any of these cases:
 //
 //   - A token is invalid.
@@ -105,11 +104,11 @@ type tokenIndex struct {
 //   - A token was released although no acquire can have received it.
 func newTokenIndex(ops []history.Op) (l tokenIndex, violation *model.Decision, applies bool) {
 	l = tokenIndex{map[int64]int{}, map[int64]int{}, map[int]int64{}}
-	var lostAcquires []int // acquires of unknown outcome
+	var indeterminateAcquires []int // acquires of unknown outcome
 	for i, op := range ops {
 		if op.Outcome != history.OK {
 			if op.Outcome == history.Unknown && op.In.F == history.Acquire {
-				lostAcquires = append(lostAcquires, i)
+				indeterminateAcquires = append(indeterminateAcquires, i)
 			}
 			continue
 		}
@@ -142,20 +141,22 @@ func newTokenIndex(ops []history.Op) (l tokenIndex, violation *model.Decision, a
 		}
 	}
 	slices.Sort(missing)
+	// Say that tokens 5 and 7 were released, but no acquire returned them. Two indeterminate acquires must
+	// have received them. Give 5 to the one that began first, and 7 to the next.
 	for n, token := range missing {
-		if n == len(lostAcquires) {
+		if n == len(indeterminateAcquires) {
 			return l, new(violationf(nil, "token %d was released, but it cannot have been given to anybody",
 				token)), true
 		}
-		l.assigned[lostAcquires[n]] = token
+		l.inferred[indeterminateAcquires[n]] = token
 	}
 	return l, nil, true
 }
 
 // tokenOf returns the token that ops[i] acquired or released. The operation must be acknowledged, or be an
-// indeterminate acquire with an entry in l.assigned.
+// indeterminate acquire whose token newTokenIndex has inferred from a release.
 func (l tokenIndex) tokenOf(ops []history.Op, i int) int64 {
-	if token, handed := l.assigned[i]; handed {
+	if token, handed := l.inferred[i]; handed {
 		return token
 	}
 	text := ops[i].Out.Value
@@ -166,9 +167,10 @@ func (l tokenIndex) tokenOf(ops []history.Op, i int) int64 {
 	return token
 }
 
-// The `proof` method extends a list of positions into a proof, by adding the acquire that issued each
-// operation's token. If no acknowledged acquire issued one of the tokens, the result is nil, which means "use
-// the whole history".
+// proof returns the operations that are needed to demonstrate a violation. `positions` holds the indexes in
+// ops of the operations that contradict each other, and proof adds the acquire that issued each one's token.
+// If no acknowledged acquire issued one of the tokens, the result is nil, which means "use the whole
+// history".
 func (l tokenIndex) proof(ops []history.Op, positions ...int) []int {
 	proof := slices.Clone(positions)
 	for _, i := range positions {
@@ -181,13 +183,15 @@ func (l tokenIndex) proof(ops []history.Op, positions ...int) []int {
 	return proof
 }
 
-// rankByToken ranks the operations by token, with each acquire ahead of the release of its token. The result
-// is sorted by Invoke. It holds only the operations that must have taken effect: the acknowledged ones, and
-// the acquires in l.assigned.
+// rankByToken gives each operation a rank, its place in the order that the tokens require: acquire 5, release
+// 5, acquire 7, and so on. The returned slice itself stays in the order of ops.
+//
+// It includes only the operations that must have taken effect. These are the acknowledged operations, and the
+// indeterminate acquires whose tokens were inferred from a release.
 func (l tokenIndex) rankByToken(ops []history.Op) []rankedOp {
 	var ranked []rankedOp
 	for i, op := range ops {
-		if _, handed := l.assigned[i]; handed || op.Outcome == history.OK {
+		if _, handed := l.inferred[i]; handed || op.Outcome == history.OK {
 			ranked = append(ranked, rankedOp{op: i, invoke: op.Invoke, complete: deadlineOf(op)})
 		}
 	}

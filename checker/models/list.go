@@ -56,7 +56,7 @@ func appendToList(list, v history.Value) history.Value {
 	return list[:len(list)-1] + "," + v + "]"
 }
 
-// Why reports the list's actual contents.
+// Why returns the reason that Step refused op. It reports the list's actual contents.
 func (List) Why(s history.Value, op history.Op) string {
 	return fmt.Sprintf("it returned %s but the list was %s", op.Out.Value, s)
 }

@@ -13,21 +13,16 @@ import (
 //
 // In a legal history, the result of each read is a prefix of the longest result. The longest read therefore
 // gives the order of the appends whose elements it contains. (Kingsbury and Alvaro, "Elle", VLDB 2020, call
-// such histories recoverable.) An acknowledged append that is missing from the longest read must follow all
-// reads. An indeterminate append that is missing from it need not have happened.
+// such histories recoverable.) Decide checks that order against real time.
 //
-// These rules give each operation a rank, its place in the order. The append of the nth element has rank 2n,
-// and a read of n elements has rank 2n+1. It remains to check the ranks against real time; see findInversion.
-//
-// In the following example, the read gives rank 2 to append(2) and rank 4 to append(1). That is a violation,
-// because append(1) had ended when append(2) began:
+// Here the read puts append(2) first. That is a violation, because append(1) had ended when append(2) began:
 //
 //	append 1       |--|
 //	append 2             |--|
 //	read = [2,1]               |--|
 //
-// The proof of a violation may omit any read. It may omit an append if no read in the proof returned the
-// appended element.
+// A violation comes with a subset of ops as proof. That subset may omit any read, and any append whose
+// element the remaining reads did not return.
 func (List) Decide(ops []history.Op) (model.Decision, bool) {
 	l, applies := newListReads(ops)
 	if !applies {
@@ -36,7 +31,7 @@ func (List) Decide(ops []history.Op) (model.Decision, bool) {
 	if violation := l.inferOrder(); violation != nil {
 		return *violation, true
 	}
-	return l.membership().decide(l.ranks()), true
+	return l.growOnly().decide(l.ranks()), true
 }
 
 // Order returns a linearization in which the appends have the order that the reads show; see List.Decide. An
@@ -116,10 +111,10 @@ func (l *listReads) checkElement(v history.Value, read int) *model.Decision {
 	by, appended := l.appends[v]
 	switch {
 	case !appended:
-		return new(l.membership().refuteElements([]history.Value{v}, []int{read},
+		return new(l.growOnly().violationForElements([]history.Value{v}, []int{read},
 			"a read returned %s, which nobody appended", v))
 	case l.indexOf[by] != noIndex:
-		return new(l.membership().refuteElements([]history.Value{v}, []int{read}, "a read returned %s twice", v))
+		return new(l.growOnly().violationForElements([]history.Value{v}, []int{read}, "a read returned %s twice", v))
 	}
 	return nil
 }
@@ -135,7 +130,7 @@ func (l *listReads) refuteDivergence(v history.Value, read int) *model.Decision 
 			if !appended || repeated {
 				return l.checkElement(here, read)
 			}
-			return new(l.membership().refuteElements([]history.Value{here, there}, []int{read, l.witness},
+			return new(l.growOnly().violationForElements([]history.Value{here, there}, []int{read, l.witness},
 				"two reads begin alike, but then one returned %s and the other one %s", here, there))
 		}
 		at++
@@ -143,14 +138,18 @@ func (l *listReads) refuteDivergence(v history.Value, read int) *model.Decision 
 	panic("models: two reads are said to differ that do not")
 }
 
-// ranks returns the operations with their ranks.
+// ranks gives each operation a rank, a number for its place in the order that the reads require. The append
+// of the nth element has rank 2n, and a read of n elements has rank 2n+1.
+//
+// An acknowledged append that no read shows must follow all reads. An indeterminate append that no read shows
+// need not have happened, and is left out.
 func (l *listReads) ranks() []rankedOp {
 	ranked := make([]rankedOp, 0, len(l.ops))
 	for i := range l.ops {
 		op := &l.ops[i]
 		r := rankedOp{op: i, invoke: op.Invoke, complete: deadlineOf(*op)}
 		switch {
-		case op.Outcome == history.Failed || isLostRead(op):
+		case op.Outcome == history.Failed || isUnackedRead(op):
 			continue
 		case op.In.F == history.Read:
 			r.minRank = 2*l.sizeOf(op.Out.Value) + 1
@@ -168,8 +167,8 @@ func (l *listReads) ranks() []rankedOp {
 	return ranked
 }
 
-func (l *listReads) membership() membership {
-	return membership{ops: l.ops, verb: "appended", adder: func(v history.Value) int {
+func (l *listReads) growOnly() growOnlyHistory {
+	return growOnlyHistory{ops: l.ops, verb: "appended", adder: func(v history.Value) int {
 		if by, appended := l.appends[v]; appended {
 			return by
 		}

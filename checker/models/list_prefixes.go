@@ -18,7 +18,8 @@ type listPrefixes struct {
 	ends     []int
 }
 
-// grow records v as the next element of l.longest.
+// grow adds v to the decoded form of the longest list. It also records where v ends in the encoded list, so
+// that sizeOf can count the elements of a prefix without decoding it.
 func (l *listPrefixes) grow(v history.Value) {
 	end := len("[") + len(v)
 	if n := len(l.ends); n > 0 {

@@ -12,15 +12,16 @@ import (
 // function returns nil if those operations fit none of its patterns, and the checker then uses a generic
 // message.
 
-// Explain names the clients that held the mutex at the same time, or a client that released the mutex while it was
-// free.
+// Explain puts a violation into words. It points out the clients that held the mutex at the same time, or a
+// client that released the mutex while it was free.
 func (Mutex) Explain(_, essential []history.Op, _ history.Op) []string {
-	return explainDoubleHold(essential)
+	return explainLockImbalance(essential)
 }
 
-// explainDoubleHold describes a lock that was acquired while it was held, or released while it was free. The
-// essential operations must be all acquires or all releases. For a mix of the two, it returns nil.
-func explainDoubleHold(essential []history.Op) []string {
+// explainLockImbalance describes a lock that was acquired while it was held, or released while it was free.
+// `essential` holds the operations that contradict each other. The result is nil unless they are all acquires
+// or all releases.
+func explainLockImbalance(essential []history.Op) []string {
 	last := essential[len(essential)-1]
 	lock := objectName("lock", last)
 	switch {
@@ -67,16 +68,16 @@ func describeAcquire(a, b history.Op) string {
 	return clientName(b) + " acquired it"
 }
 
-// Explain names the clients that held the mutex at the same time, or a client that released the mutex while another
-// owner held it.
+// Explain puts a violation into words. It points out the clients that held the mutex at the same time, or a
+// client that released the mutex while another owner held it.
 func (OwnedMutex) Explain(_, essential []history.Op, _ history.Op) []string {
 	last := essential[len(essential)-1]
 	lock := objectName("lock", last)
 	switch {
 	case len(essential) == 2 && allHaveFunc(essential, history.Acquire):
-		return explainDoubleHold(essential)
+		return explainLockImbalance(essential)
 	case len(essential) == 2 && allHaveFunc(essential, history.Release) && essential[0].In.Value == last.In.Value:
-		return explainDoubleHold(essential)
+		return explainLockImbalance(essential)
 	case len(essential) == 1 && last.In.F == history.Release:
 		return asSentences(fmt.Sprintf("%s released %s as %s, which did not hold it",
 			clientName(last), lock, last.In.Value))
@@ -117,15 +118,15 @@ func (FencedLock) Explain(_, essential []history.Op, _ history.Op) []string {
 	if sentences := explainTokens("lock", essential); sentences != nil {
 		return sentences
 	}
-	return explainDoubleHold(essential)
+	return explainLockImbalance(essential)
 }
 
-// Explain names tokens that did not increase, or a release of a free lease. Overlapping holders are
-// not a violation, because the first lease may have expired.
+// Explain puts a violation into words. It recognizes fencing tokens that did not increase, and a release of a
+// free lease. Overlapping holders are not a violation, because the first lease may have expired.
 func (Lease) Explain(_, essential []history.Op, _ history.Op) []string {
 	sentences := explainTokens("lease", essential)
 	if sentences == nil && allHaveFunc(essential, history.Release) {
-		return explainDoubleHold(essential)
+		return explainLockImbalance(essential)
 	}
 	return sentences
 }

@@ -10,11 +10,12 @@ import (
 	"senkei/internal/textfmt"
 )
 
-// Log is an append-only list of entries. An append may return the offset of its entry. Offsets count from 0 without
-// gaps. A poll returns any number of consecutive entries, starting at a given offset. If the log has an entry at that
-// offset, the poll must return at least that entry.
+// Log is an append-only list of entries. An append may return the offset of its entry. Offsets count from 0
+// without gaps. A poll returns any number of consecutive entries, starting at a given offset. If the log has
+// an entry at that offset, the poll must return at least that entry.
 //
-// An append costs one dict put. A poll costs one lookup per entry.
+// The state is an immutable map from offsets to entries. Checking an append costs one update of that map, and
+// checking a poll costs one lookup per entry.
 type Log struct{}
 
 var (
@@ -88,7 +89,7 @@ func (s LogState) matchesPoll(op history.Op) bool {
 	return offset > first || first >= s.length()
 }
 
-// Why reports where the log differs from op's result.
+// Why returns the reason that Step refused op. It reports where the log differs from op's result.
 func (Log) Why(s LogState, op history.Op) string {
 	if op.In.F == history.Append {
 		return fmt.Sprintf("it was given offset %s but the log had %s",

@@ -14,24 +14,16 @@ import (
 //
 // Appends and polls reveal offsets, and offsets fix the order. Appends go in offset order. A poll goes after
 // the last entry that it returned. An empty poll goes before the entry that it asked for. Decide checks this
-// order against real time; see findInversion.
+// order against real time.
 //
 // Here the empty poll must go before the append, but it began after the append had ended:
 //
 //	append "a" = 0   |--|
 //	poll(0) = []           |--|
 //
-// If results show offsets 0 and 2 but not 1, then offset 1 is a hole. Decide fills the holes with
-// indeterminate appends, earliest first. That is the best choice, because an indeterminate append can take
-// effect arbitrarily late.
+// Decide may leave the history undecided if no result reveals the offset of some acknowledged append.
 //
-// An acknowledged append with an unknown offset is a "tail append", and goes at the end of the log. In two
-// cases that is only a guess, so Decide cannot declare the history legal:
-//
-//   - There is a hole, which a tail append might have filled.
-//   - Tail appends take, say, offsets 5 and 6, and poll(6) is empty. Either append might follow the poll.
-//
-// The proof of a violation may omit:
+// A violation comes with a subset of ops as proof. That subset may omit:
 //
 //   - Any poll.
 //   - Appends at higher offsets. If the proof goes up to offset 4, it can omit the append at offset 5.
@@ -49,7 +41,7 @@ func (Log) Decide(ops []history.Op) (model.Decision, bool) {
 			return *violation, true
 		}
 	}
-	ranked, clear := l.ranks(l.fillHoles())
+	ranked, complete := l.ranks(l.fillHoles())
 	if _, late, found := findInversion(ranked); found {
 		early := cheapestInversion(ranked, late, func(r rankedOp) int {
 			if ops[r.op].In.F == history.Append && !l.isRevealed(r.op) {
@@ -59,7 +51,9 @@ func (Log) Decide(ops []history.Op) (model.Decision, bool) {
 		})
 		return l.refute(early.op, late.op), true
 	}
-	return model.Decision{Legal: true}, clear && !l.ambiguous
+	// Acknowledged appends with unknown offsets were assumed to go at the end of the log, in any order. The
+	// history counts as legal only if that assumption cannot have hidden a violation.
+	return model.Decision{Legal: true}, complete && !l.ambiguous
 }
 
 // Order returns a linearization in which the appends are sorted by offset; see Log.Decide. An indeterminate
@@ -168,36 +162,39 @@ func (l *logOffsets) place(i int, offset int64, v history.Value) *model.Decision
 	}
 }
 
-// fillHoles assigns indeterminate appends to the holes, the gaps between the known offsets. It gives up and
-// sets l.ambiguous if an acknowledged append could have filled a hole instead.
+// fillHoles decides which appends wrote the offsets that no result shows. If results show offsets 0 and 2,
+// for example, some append must have filled the hole at offset 1.
 //
-// Either way, it returns the number of acknowledged appends whose offsets are unknown.
+// Its result is the number of acknowledged appends whose offsets are unknown. If there are any, one of them
+// might belong in a hole, so fillHoles leaves the holes open and sets l.ambiguous.
 func (l *logOffsets) fillHoles() (tail int) {
-	lost, last := l.unplaced()
+	indeterminate, acked := l.appendsWithoutOffset()
 	holes := l.holes()
-	l.ambiguous = len(last) > 0 && len(holes) > 0
+	l.ambiguous = len(acked) > 0 && len(holes) > 0
 	if l.ambiguous {
-		return len(last)
+		return len(acked)
 	}
-	for k, offset := range holes { // len(lost) >= len(holes), because l.length <= len(l.appends)
-		l.filled[lost[k]], l.offsetOf[lost[k]] = true, offset
+	// Fill the holes with indeterminate appends, earliest first. That is the best choice, because an
+	// indeterminate append can take effect arbitrarily late.
+	for k, offset := range holes { // there are enough appends, because l.length <= len(l.appends)
+		l.filled[indeterminate[k]], l.offsetOf[indeterminate[k]] = true, offset
 	}
-	return len(last)
+	return len(acked)
 }
 
-// The `unplaced` method returns the positions of the appends whose offsets are unknown. The first result
-// holds the indeterminate appends, and the second holds the acknowledged ones. Both are sorted by Invoke.
-func (l *logOffsets) unplaced() (lost, tail []int) {
+// appendsWithoutOffset returns the positions of the appends whose offsets are unknown, split by their
+// outcome. Both results are sorted by Invoke.
+func (l *logOffsets) appendsWithoutOffset() (indeterminate, acked []int) {
 	for i, op := range l.ops {
 		switch {
 		case op.In.F != history.Append || op.Outcome == history.Failed || l.offsetOf[i] != noIndex:
 		case isAcked(op):
-			tail = append(tail, i)
+			acked = append(acked, i)
 		default:
-			lost = append(lost, i)
+			indeterminate = append(indeterminate, i)
 		}
 	}
-	return lost, tail
+	return indeterminate, acked
 }
 
 // The `holes` method returns the gaps between the known offsets. If results show only offsets 0 and 3, it
@@ -212,14 +209,14 @@ func (l *logOffsets) holes() []int {
 	return holes
 }
 
-// The `ranks` method returns the operations with their ranks. The append at offset n gets rank 2n+1, and
-// polls get the even ranks in between. Acknowledged appends with unknown offsets go last, in any order. The
-// argument says how many of those there are.
+// ranks gives each operation a rank, a number for its place in the order that the offsets require. The append
+// at offset n gets rank 2n+1, and polls get the even ranks in between. `tail` is the number of acknowledged
+// appends whose offsets are unknown. Those appends go last, in any order.
 //
-// The boolean result is false if the ranks miss a constraint, and so cannot prove the history legal. For
-// example, an empty poll may have to precede one of the last appends, without our knowing which.
-func (l *logOffsets) ranks(tail int) (ranked []rankedOp, clear bool) {
-	clear, ranked = true, make([]rankedOp, 0, len(l.ops))
+// `complete` is false if some requirement could not be expressed as a rank. The ranks can then still reveal a
+// violation, but cannot prove the history legal.
+func (l *logOffsets) ranks(tail int) (ranked []rankedOp, complete bool) {
+	complete, ranked = true, make([]rankedOp, 0, len(l.ops))
 	for i, op := range l.ops {
 		r := rankedOp{op: i, invoke: op.Invoke, complete: deadlineOf(op), maxRank: anyRank}
 		switch {
@@ -244,12 +241,14 @@ func (l *logOffsets) ranks(tail int) (ranked []rankedOp, clear bool) {
 			case offset <= int64(l.length):
 				r.maxRank = int(2 * offset)
 			default: // the poll fits anywhere if the log never grew past its offset
-				clear = clear && offset >= int64(l.length+tail)
+				// Say that two appends with unknown offsets take offsets 5 and 6, and poll(6) was empty. The
+				// poll must precede the append that got offset 6, but nobody knows which one that is.
+				complete = complete && offset >= int64(l.length+tail)
 			}
 		}
 		ranked = append(ranked, r)
 	}
-	return ranked, clear
+	return ranked, complete
 }
 
 // refute returns the violation for two operations whose ranks contradict real time: ops[early] ended before
@@ -292,8 +291,8 @@ func (l *logOffsets) refute(early, late int) model.Decision {
 	}
 }
 
-// isRevealed reports whether some result shows the offset of the append at position i. An offset that
-// fillHoles assigned does not count.
+// isRevealed reports whether the offset of the append l.ops[i] is known from some operation's result. It
+// returns false if the offset is unknown, or was only guessed by fillHoles.
 func (l *logOffsets) isRevealed(i int) bool { return l.offsetOf[i] != noIndex && !l.filled[i] }
 
 // highestOffset returns the highest offset that op's result reveals, if any.
@@ -313,8 +312,8 @@ func highestOffset(op history.Op) (offset int64, reveals bool) {
 }
 
 // completeProof turns the positions of some contradictory operations into a proof. An append at offset 3
-// makes sense only with the three appends before it. So completeProof adds the appends that may have come
-// earlier (see Log.Decide). Adding them cannot resolve the contradiction.
+// makes sense only with the three appends before it, so completeProof adds the appends that may have come
+// earlier. This is safe: the operations still contradict each other with those appends present.
 func (l *logOffsets) completeProof(positions []int) []int {
 	top, last := int64(noIndex), noIndex
 	for _, i := range positions {

@@ -10,12 +10,13 @@ import (
 	"senkei/internal/textfmt"
 )
 
-// This file puts violations of a log into words. The argument `essential` holds a few operations whose
-// results contradict each other, whatever the other operations did. Each explain function returns nil if the
-// operations do not fit its pattern, and the checker then uses a generic message.
+// This file explains in words why the history of a log is not linearizable. Its functions take `essential`, a
+// few operations whose results contradict each other, whatever the other operations did. Each function
+// returns nil if the operations do not fit its pattern, and the checker then uses a generic message.
 
-// Explain names offsets that contradict each other, or a poll that returned nothing although the log had
-// entries. It can also name an entry that was never appended, or was returned too often.
+// Explain puts a violation into words. It recognizes an impossible offset, such as one that was given to two
+// appends, and a poll that returned nothing although the log had entries. It also recognizes an entry that
+// was returned more often than it was appended.
 func (Log) Explain(ops, essential []history.Op, _ history.Op) []string {
 	if sentences := explainOffsets(ops, essential); sentences != nil {
 		return sentences
@@ -24,8 +25,9 @@ func (Log) Explain(ops, essential []history.Op, _ history.Op) []string {
 	if last.In.F == history.Append {
 		return explainTakenOffset(essential)
 	}
-	// A poll may return just part of the log, so only an empty poll can prove that an entry is missing. If
-	// the violation is not an empty poll after other operations, look for a duplicate entry instead.
+	// A poll may return just part of the log, so only an empty poll can prove that an entry is missing. The
+	// code further down handles an empty poll that contradicts other operations. In every other case, look
+	// for an entry that was returned too often.
 	if len(essential) == 1 || last.In.F != history.Poll || len(returnedElements(last)) > 0 {
 		return explainDuplicate(ops, essential, "appended")
 	}
@@ -86,7 +88,8 @@ func explainTakenOffset(essential []history.Op) []string {
 		last.Request(), offset, listRequests(others)))
 }
 
-// explainInvalidOffset explains an append whose offset is invalid, or higher than the number of appends allows.
+// explainInvalidOffset explains an append that returned a malformed or negative offset. It also explains an
+// offset that is too high, such as offset 5 when only two other appends can have come first.
 func explainInvalidOffset(ops []history.Op, op history.Op) []string {
 	offset, isOffset := parseInt(op.Out.Value, math.MaxInt64)
 	others := 0
@@ -108,7 +111,8 @@ func explainInvalidOffset(ops []history.Op, op history.Op) []string {
 	}
 }
 
-// entriesOf returns the entries that an operation shows, by their offset.
+// entriesOf returns the log entries that op's result reveals, keyed by offset. For an append, that is the
+// appended entry. For a poll, it is all entries that the poll returned.
 func entriesOf(op history.Op) map[int64]history.Value {
 	at := map[int64]history.Value{}
 	if offset, ok := parseInt(op.Out.Value, math.MaxInt64); ok && op.In.F == history.Append {

@@ -7,9 +7,8 @@ import (
 	"senkei/history"
 )
 
-// lengthLog is a variant of Log that speeds up the search of one history. Its state is only the log's length.
-// It needs no more, because it looks up each offset's entry in the history's results before the search
-// starts.
+// lengthLog is a variant of Log that speeds up the search of one history. The history's results already say
+// which entry belongs at each offset, so the state only has to track the log's length.
 //
 // Say that a poll showed "a" at offset 3. Step then refuses to append "b" at offset 3. Log.Step would accept
 // the append, and fail later at the poll. The verdict is the same, but the search backtracks sooner.
@@ -25,7 +24,8 @@ type lengthBounds struct{ least, most int }
 
 var _ model.Hinter[LogState] = (*lengthLog)(nil)
 
-// prepare implements the Prepare hint. It returns a lengthLog for ops, or m if ops has invalid or
+// prepare implements model.Hints.Prepare. It speeds up the search by returning a model that knows in advance
+// which entry belongs at each offset (a lengthLog). It returns m unchanged if ops has invalid or
 // contradictory offsets.
 func (m Log) prepare(ops []history.Op) model.Model[LogState] {
 	p := &lengthLog{
@@ -91,7 +91,8 @@ func (p *lengthLog) Hints() model.Hints[LogState] {
 	}}
 }
 
-// Step applies op. Only the length of s is meaningful.
+// Step applies op. It uses the state s only to count the entries, because p already knows which entry belongs
+// at each offset.
 func (p *lengthLog) Step(s LogState, op history.Op) (next LogState, ok bool) {
 	length := s.dict.size
 	if op.In.F == history.Poll {

@@ -43,7 +43,7 @@ func (Mutex) Step(s MutexState, op history.Op) (next MutexState, ok bool) {
 	}
 }
 
-// Why reports the mutex's actual state.
+// Why returns the reason that Step refused op. It reports the mutex's actual state.
 func (Mutex) Why(s MutexState, op history.Op) string {
 	if op.In.F == history.Acquire {
 		return "it acquired the mutex although that was held"

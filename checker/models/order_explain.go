@@ -77,8 +77,8 @@ func explainAppendOrder(ops []history.Op, read history.Op, places map[history.Va
 	return nil
 }
 
-// explainMissingElements describes a read, drain or empty removal whose result lacks elements that were added
-// before it began.
+// explainMissingElements describes an operation that missed elements which were added before it began. The
+// operation is a read, a drain, or a dequeue or pop that found nothing.
 func explainMissingElements(essential []history.Op) []string {
 	last, others := essential[len(essential)-1], essential[:len(essential)-1]
 	found := returnedElements(last)

@@ -55,7 +55,7 @@ func (OwnedMutex) Step(s OwnedMutexState, op history.Op) (next OwnedMutexState, 
 	return s, !isAcked(op)
 }
 
-// Why reports the mutex's actual state.
+// Why returns the reason that Step refused op. It reports the mutex's actual state.
 func (OwnedMutex) Why(s OwnedMutexState, op history.Op) string {
 	if op.In.F == history.Acquire {
 		return op.In.Value.String() + " acquired the mutex although that was " + s.String()

@@ -9,11 +9,11 @@ import (
 	"senkei/history"
 )
 
-// PriorityQueue is a min-priority queue of integers that allows duplicates and starts empty. A
-// dequeue that returns Absent found it empty. A drain repeatedly removes the smallest element until
-// none is left.
+// PriorityQueue is a min-priority queue of integers that allows duplicates and starts empty. A dequeue that
+// returns Absent found it empty. A drain repeatedly removes the smallest element until none is left.
 //
-// An operation costs one dict put or remove. A dequeue also scans all elements.
+// The state is an immutable map, and an enqueue or dequeue costs one update of that map. A dequeue also scans
+// all elements.
 type PriorityQueue struct{ elementwise }
 
 var (
@@ -24,8 +24,8 @@ var (
 
 // PriorityQueueState holds the count of each element.
 type PriorityQueueState struct {
-	dict  dict
-	turns drainTurns
+	dict   dict
+	drains drainProgress
 }
 
 // String returns the elements in unspecified order, such as "{1, 2, 2}".
@@ -69,7 +69,7 @@ func (PriorityQueue) Read(ops []history.Op) []history.Op { return model.Gradual(
 func (m PriorityQueue) Hints() model.Hints[PriorityQueueState] {
 	return model.Hints[PriorityQueueState]{
 		Kind:       removalKind,
-		StateBytes: func(s PriorityQueueState) int { return s.dict.bytes() + s.turns.bytes() },
+		StateBytes: func(s PriorityQueueState) int { return s.dict.bytes() + s.drains.bytes() },
 		Removable:  markIf(isEmptyRemoval),
 	}
 }
@@ -83,11 +83,11 @@ func (PriorityQueue) Step(s PriorityQueueState, op history.Op) (next PriorityQue
 		s.dict = s.dict.plus(op.In.Value, 1)
 		return s, true
 	case history.Dequeue:
-		turns, inTurn := s.turns.after(op.In)
-		s.turns = turns
+		drains, inOrder := s.drains.after(op.In)
+		s.drains = drains
 		least := s.least()
 		matches := !isAcked(op) || op.Out.Value == least
-		ok = inTurn && matches
+		ok = inOrder && matches
 		if ok && least != history.Absent {
 			s.dict = s.dict.plus(least, -1)
 		}
@@ -99,16 +99,16 @@ func (PriorityQueue) Step(s PriorityQueueState, op history.Op) (next PriorityQue
 			}
 			s.dict = s.dict.plus(v, -1)
 		}
-		return PriorityQueueState{turns: s.turns}, !isAcked(op) || s.dict.size == 0
+		return PriorityQueueState{drains: s.drains}, !isAcked(op) || s.dict.size == 0
 	default:
 		panic(unsupportedFunc("priority queue", op.In))
 	}
 }
 
-// Why reports the actual smallest element.
+// Why returns the reason that Step refused op. It reports the actual smallest element.
 func (PriorityQueue) Why(s PriorityQueueState, op history.Op) string {
-	if !s.turns.allow(op.In) {
-		return outOfTurnReason
+	if !s.drains.allow(op.In) {
+		return outOfOrderReason
 	}
 	if least := s.least(); least != history.Absent {
 		return fmt.Sprintf("it returned %s but the smallest element was %s", op.Out.Value, least)

@@ -11,15 +11,15 @@ import (
 
 // This file decides histories of a priority queue without a search. It builds on queue_decide.go.
 //
-// Time is measured in moments: moment 3 is when ops[3] began. Identifiers use "lost" for an indeterminate
-// dequeue, which may have taken an element that no operation returned.
+// It is enough to consider the times at which operations begin, so the code identifies such a time by the
+// operation's index, and calls it a moment. For example, moment 3 is when ops[3] began.
 
 // Decide checks the history of a priority queue in O(n log n) time.
 //
 // An element can leave only while no smaller element is in the queue. So Decide goes from the smallest
-// element to the largest, and lets each leave as early as possible; see exitSchedule. This is optimal,
-// because leaving early can only help the larger elements. (Lee and Mathur, "Efficient decrease-and-conquer
-// linearizability monitoring", OOPSLA 2025, remove elements in the opposite order.)
+// element to the largest, and lets each leave as early as possible. This is optimal, because leaving early
+// can only help the larger elements. (Lee and Mathur, "Efficient decrease-and-conquer linearizability
+// monitoring", OOPSLA 2025, remove elements in the opposite order.)
 //
 // Here 2 can never leave, because 1 is in the queue throughout the dequeue of 2:
 //
@@ -27,11 +27,9 @@ import (
 //	dequeue = 2               |--|
 //	dequeue = 1                     |--|
 //
-// Decide gives no verdict if the answer depends on which elements the indeterminate dequeues took, or if its
-// schedule reorders the dequeues of a drain. An indeterminate enqueue counts only if its element was
-// returned. For elements that were enqueued twice, see decideDuplicates.
-//
-// UnorderedQueue.Decide lists the operations that the proof of a violation may omit.
+// Decide may leave the history undecided, for example if the answer depends on which elements the
+// indeterminate dequeues took. A violation comes with a subset of ops as proof. UnorderedQueue.Decide lists
+// what that subset may omit.
 func (PriorityQueue) Decide(ops []history.Op) (model.Decision, bool) {
 	return decideGradual(ops, decidePriority)
 }
@@ -59,10 +57,13 @@ func decidePriority(ops []history.Op) (model.Decision, bool) {
 	}
 	l := newExitSchedule(ops, q.assignByDeadline(ops, elements))
 	d := l.decide(q)
+	// The schedule ignores the order of the dequeues within a drain. If it breaks that order, it proves
+	// nothing, and the history is left undecided.
 	return d, d.Legal && l.keepsDrainOrder()
 }
 
-// keepsDrainOrder reports whether the elements of each drain leave in the order in which the drain returned them.
+// keepsDrainOrder reports whether the schedule agrees with the results of the drains. If a drain returned [1,
+// 2], the schedule must remove 1 from the queue before 2.
 func (l exitSchedule) keepsDrainOrder() bool {
 	for before, next := range drainSuccessors(l.ops, l.elements, func(e queueElement) int { return e.dequeue }) {
 		if next != noIndex &&
@@ -73,7 +74,8 @@ func (l exitSchedule) keepsDrainOrder() bool {
 	return true
 }
 
-// ascending returns the elements in ascending numeric order.
+// ascending returns a copy of q.elements, sorted by numeric value, smallest first. It looks the values up in
+// ops, the history from which q was built.
 func (q queueHistory) ascending(ops []history.Op) []queueElement {
 	type numbered struct {
 		n int64
@@ -92,8 +94,8 @@ func (q queueHistory) ascending(ops []history.Op) []queueElement {
 	return elements
 }
 
-// assignByDeadline guesses which unreturned elements the indeterminate dequeues took. `elements` must be
-// sorted by value, smallest first.
+// assignByDeadline guesses which elements the indeterminate dequeues took from a priority queue. It chooses
+// among the elements that no dequeue returned. `elements` must be sorted by value, smallest first.
 //
 // The queue returns its smallest element first. So if 3 was enqueued and a later dequeue returned 5 or
 // nothing, 3 was gone by the end of that dequeue. That time is a deadline for 3. The indeterminate dequeues
@@ -103,37 +105,38 @@ func (q queueHistory) assignByDeadline(ops []history.Op, elements []queueElement
 	for _, i := range q.empties {
 		ends.add(i, ops[i].Complete)
 	}
-	var needs []deadline
+	var deadlines []deadline
 	for i, e := range slices.Backward(elements) {
 		if e.dequeue != noIndex {
 			ends.add(max(e.enqueue, e.dequeue), ops[e.dequeue].Complete)
-		} else if by := ends.from(firstMomentAfter(ops, e.entered)); by != history.Never {
-			needs = append(needs, deadline{i, by})
+		} else if by := ends.from(firstInvokedAfter(ops, e.entered)); by != history.Never {
+			deadlines = append(deadlines, deadline{i, by})
 		}
 	}
-	return q.assignLost(ops, needs, elements)
+	return q.assignMostUrgent(ops, deadlines, elements)
 }
 
 // A deadline says that an element, given by its index, must have left the queue by a certain time.
 type deadline struct{ element, by int }
 
-// assignLost returns a copy of `elements` in which indeterminate ("lost") dequeues have taken some elements.
+// assignMostUrgent uses the indeterminate dequeues to account for elements that must have left the queue,
+// although no dequeue returned them. `deadlines` lists those elements.
 //
-// `needs` says which elements must leave, and by when. The most urgent one goes to the dequeue that began
-// first, and so on, until the dequeues run out.
-func (q queueHistory) assignLost(ops []history.Op, needs []deadline, elements []queueElement) []queueElement {
+// The dequeue that began first takes the element with the earliest deadline, and so on, until the dequeues
+// run out. The result is a copy of `elements` that records these choices.
+func (q queueHistory) assignMostUrgent(ops []history.Op, deadlines []deadline, elements []queueElement) []queueElement {
 	elements = slices.Clone(elements)
-	slices.SortFunc(needs, func(a, b deadline) int { return cmp.Compare(a.by, b.by) })
-	for k, n := range needs[:min(len(needs), len(q.lost))] {
+	slices.SortFunc(deadlines, func(a, b deadline) int { return cmp.Compare(a.by, b.by) })
+	for k, n := range deadlines[:min(len(deadlines), len(q.indeterminateDequeues))] {
 		e := &elements[n.element]
-		e.lost = q.lost[k]
-		e.taken = ops[e.lost].Invoke
+		e.assumedTaker = q.indeterminateDequeues[k]
+		e.taken = ops[e.assumedTaker].Invoke
 	}
 	return elements
 }
 
-// suffixMinTree answers the question "of the operations that start at time t or later, when does the first
-// one end?" Its keys are start times, and its values are end times.
+// suffixMinTree answers the question "what is the earliest end among the operations that start at time t or
+// later?" Its keys are start times, and its values are end times.
 //
 // It is a binary indexed tree (Fenwick, "A new data structure for cumulative frequency tables", Software:
 // Practice and Experience 24, 1994).
@@ -160,14 +163,15 @@ func (e suffixMinTree) from(moment int) int {
 	return found
 }
 
-// assignRelaxed assigns every element that no operation returned to the first indeterminate dequeue, as if that one
-// dequeue could take them all. This only makes the history easier to satisfy, so a violation that remains is real.
+// assignRelaxed pretends that the first indeterminate dequeue can take any number of elements. It gives that
+// dequeue all the elements that no other operation returned. This only makes the history easier to satisfy,
+// so a violation that remains is real.
 func (q queueHistory) assignRelaxed(ops []history.Op, elements []queueElement) []queueElement {
 	elements = slices.Clone(elements)
 	for i := range elements {
-		if elements[i].dequeue == noIndex && len(q.lost) > 0 {
-			elements[i].lost = q.lost[0]
-			elements[i].taken = ops[q.lost[0]].Invoke
+		if elements[i].dequeue == noIndex && len(q.indeterminateDequeues) > 0 {
+			elements[i].assumedTaker = q.indeterminateDequeues[0]
+			elements[i].taken = ops[q.indeterminateDequeues[0]].Invoke
 		}
 	}
 	return elements
@@ -192,13 +196,14 @@ func newExitSchedule(ops []history.Op, elements []queueElement) exitSchedule {
 			l.stuck = i
 			break
 		}
-		l.free.removeRange(firstMomentAfter(ops, e.entered), l.leaves[i])
+		l.free.removeRange(firstInvokedAfter(ops, e.entered), l.leaves[i])
 	}
 	return l
 }
 
-// earliestExit returns the first moment at which e could leave if no smaller element were in the way. That is
-// when both its enqueue and its dequeue have begun. If nothing removes e, the result is len(l.ops).
+// earliestExit returns how early e could leave the queue if no smaller element were in the way. Both its
+// enqueue and its dequeue must have begun, so the result is the index in l.ops of whichever began later. If
+// nothing removes e, the result is len(l.ops), which stands for the end of the history.
 func (l exitSchedule) earliestExit(e queueElement) int {
 	if taker := e.taker(); taker != noIndex {
 		return max(e.enqueue, taker)
@@ -206,9 +211,9 @@ func (l exitSchedule) earliestExit(e queueElement) int {
 	return len(l.ops)
 }
 
-// The `decide` method checks the schedule against real time. It reports a violation if a dequeue ended before
-// its element could leave. It also reports one if a dequeue returned nothing, but ended before the queue
-// could be empty.
+// decide checks that every dequeue can have returned its result before it ended. It reports a violation if a
+// dequeue returned an element, although the queue held a smaller one the whole time. It also reports one if a
+// dequeue returned nothing, although the queue was never empty.
 func (l exitSchedule) decide(q queueHistory) model.Decision {
 	if l.stuck != noIndex {
 		e := l.elements[l.stuck]
@@ -228,16 +233,18 @@ func (l exitSchedule) decide(q queueHistory) model.Decision {
 // proof.
 const proofMax = 100
 
-// The `proof` method returns a proof that smaller elements blocked ops[dequeue] from the given moment to its
-// end. The smaller elements are l.elements[:place].
+// proof returns the operations that show why ops[dequeue] cannot have returned its result: the queue always
+// held an element that had to leave first. Such elements are among the `smaller` smallest ones. The proof
+// covers the period from the start of ops[from] to the end of the dequeue.
 //
-// Blockers can be blocked too. If 3 waits for 2, and 2 waits for 1, the proof includes both 2 and 1.
+// Those elements may have had to wait too. If 3 waits for 2, and 2 waits for 1, the proof includes both 2 and
+// 1.
 //
 // If the proof needs more than proofMax elements, the result is nil, which means "use the whole history".
-func (l exitSchedule) proof(place, from, dequeue int) []int {
-	type need struct{ place, from, until int } // an interval to cover; `until` is noIndex for the dequeue's end
+func (l exitSchedule) proof(smaller, from, dequeue int) []int {
+	type need struct{ smaller, from, until int } // an interval to cover; `until` is noIndex for the dequeue's end
 	proof, have := []int{dequeue}, map[int]bool{}
-	needs := []need{{place, from, noIndex}}
+	needs := []need{{smaller, from, noIndex}}
 	for ; len(needs) > 0; needs = needs[1:] {
 		n := needs[0]
 		needsCover := func(at int) bool {
@@ -247,7 +254,7 @@ func (l exitSchedule) proof(place, from, dequeue int) []int {
 			return at < n.until
 		}
 		for at := n.from; needsCover(at); {
-			best := l.longestBlocker(n.place, at)
+			best := l.lastToLeave(n.smaller, at)
 			if e := l.elements[best]; !have[best] {
 				have[best] = true
 				if len(have) > proofMax {
@@ -264,12 +271,12 @@ func (l exitSchedule) proof(place, from, dequeue int) []int {
 	return proofAround(l.ops, proof...)
 }
 
-// longestBlocker returns the index of the element that stays longest, among those that are certainly in the
-// queue at the given moment. It considers only the smallest elements, l.elements[:place]. The caller must
-// know that one of them is in the queue.
-func (l exitSchedule) longestBlocker(place, moment int) int {
+// lastToLeave looks at the elements that are certainly in the queue when ops[moment] begins, and returns the
+// index of the one that leaves last. It considers only l.elements[:smaller], the elements with the lowest
+// values. The caller must know that one of them is in the queue.
+func (l exitSchedule) lastToLeave(smaller, moment int) int {
 	best := noIndex
-	for i, e := range l.elements[:place] {
+	for i, e := range l.elements[:smaller] {
 		present := e.entered < l.ops[moment].Invoke && l.leaves[i] > moment
 		if !present {
 			continue

@@ -12,11 +12,8 @@ import (
 // element is certainly present from the end of its enqueue to the start of its dequeue. The queue can be
 // empty only outside all those intervals.
 //
-// The queue and stack files use these terms:
-//
-//   - An empty dequeue is a dequeue that found the queue empty.
-//   - An unreturned element is an element that no operation returned.
-//   - "Lost" means indeterminate. A lost dequeue may have taken an unreturned element.
+// An element is called unreturned if it was enqueued, but no dequeue or drain returned it. Such an element is
+// either still in the queue, or was taken by a dequeue or drain whose outcome is unknown.
 
 // isInsertion reports whether op is an enqueue or a push.
 func isInsertion(op history.Op) bool { return op.In.F == history.Enqueue || op.In.F == history.Push }
@@ -33,14 +30,14 @@ var pastParticiple = map[history.Func]string{
 // queueElement is one element of a queue or stack, in a history in which no value is inserted twice.
 type queueElement struct {
 	enqueue, dequeue int // positions in the history; noIndex if there was none
-	lost             int // position of the indeterminate dequeue assigned to it, or noIndex
+	assumedTaker     int // position of the indeterminate dequeue assigned to it, or noIndex
 	// The element is certainly in the queue between these two times:
 	//
 	//   - `entered` is the end of its enqueue.
 	//   - `taken` is the start of its dequeue, or history.Never if it has none. For an element that an
 	//     atomic drain removed, `taken` is when the drain takes effect.
 	entered, taken int
-	turn           int // its turn in an atomic drain (see rankScale), or 0 if it was not drained
+	substep        int // its place among the drained elements (see fineTimeScale), or 0 if it was not drained
 }
 
 // queueHistory is the history of a queue, arranged by element. It also serves for stacks, with push
@@ -48,18 +45,19 @@ type queueElement struct {
 type queueHistory struct {
 	elements []queueElement // the elements known to have been enqueued, by the start of their enqueues
 	empties  []int          // positions of dequeues that found nothing
-	// `lost` holds the positions of the indeterminate dequeues. Each of them may have taken one unreturned
-	// element.
-	lost   []int
-	drains []drain // the acknowledged drains
-	// lostDrain is the position of the first indeterminate drain, or noIndex.
-	//
-	// If `relaxed` is false, that drain is assumed to take nothing. If it is true, the drain may take any
-	// unreturned elements, even at different times.
-	lostDrain int
-	relaxed   bool
-	fifo      bool // whether the queue is FIFO
-	rankScale
+	// indeterminateDequeues holds the positions of the dequeues whose outcome is unknown. Each of them may
+	// have taken one of the elements that no other operation returned.
+	indeterminateDequeues []int
+	drains                []drain // the acknowledged drains
+	// indeterminateDrain is the position of the first drain whose outcome is unknown, or noIndex. Such a
+	// drain may or may not have emptied the queue.
+	indeterminateDrain int
+	// If drainTakesAny is false, the indeterminate drain is assumed to have taken nothing. If it is true, the
+	// drain may take any element that no other operation returned, and need not take them all at once. That
+	// is more than a real drain can do, so a violation that remains is real.
+	drainTakesAny bool
+	fifo          bool // whether the queue is FIFO
+	fineTimeScale
 }
 
 // newQueueHistory arranges ops by element. It requires distinct elements: if one was enqueued twice, the
@@ -72,7 +70,7 @@ type queueHistory struct {
 // linearization stays legal when that enqueue is deleted, along with any indeterminate dequeue that took the
 // element.
 func newQueueHistory(ops []history.Op) (q queueHistory, violation *model.Decision, applies bool) {
-	q.lostDrain = noIndex
+	q.indeterminateDrain = noIndex
 	// `out` maps each returned element to the first operation that returned it.
 	out := make(map[history.Value]firstRemoval, countFunc(ops, history.Dequeue)+countFunc(ops, history.Pop))
 	for i, op := range ops {
@@ -86,10 +84,10 @@ func newQueueHistory(ops []history.Op) (q queueHistory, violation *model.Decisio
 			}
 		case !isRemoval(op) && op.In.F != history.Drain:
 			return q, nil, false
-		case op.In.F == history.Drain && q.lostDrain == noIndex:
-			q.lostDrain = i
+		case op.In.F == history.Drain && q.indeterminateDrain == noIndex:
+			q.indeterminateDrain = i
 		case isRemoval(op) && !isAcked(op):
-			q.lost = append(q.lost, i)
+			q.indeterminateDequeues = append(q.indeterminateDequeues, i)
 		case isRemoval(op) && op.Out.Value == history.Absent:
 			q.empties = append(q.empties, i)
 		}
@@ -147,23 +145,25 @@ type firstRemoval struct {
 
 // indexElements fills in q.elements. It returns false if an element was enqueued twice.
 //
-// The map `out` holds the first removal of each returned element. indexElements updates the map: it sets an
-// entry's hasEnqueue field when it finds the element's enqueue.
-func (q *queueHistory) indexElements(ops []history.Op, out map[history.Value]firstRemoval) (applies bool) {
+// `removals` maps each element that left the queue to the first dequeue or drain that returned it.
+// indexElements sets an entry's hasEnqueue field when it finds the element's enqueue.
+func (q *queueHistory) indexElements(ops []history.Op, removals map[history.Value]firstRemoval) (applies bool) {
 	left := map[history.Value]bool{} // the unreturned elements
 	q.elements = make([]queueElement, 0, countFunc(ops, history.Enqueue)+countFunc(ops, history.Push))
 	for i, op := range ops {
 		if op.Outcome == history.Failed || !isInsertion(op) {
 			continue
 		}
-		e := queueElement{enqueue: i, dequeue: noIndex, lost: noIndex, entered: deadlineOf(op), taken: history.Never}
-		d, returned := out[op.In.Value]
+		e := queueElement{
+			enqueue: i, dequeue: noIndex, assumedTaker: noIndex, entered: deadlineOf(op), taken: history.Never,
+		}
+		d, returned := removals[op.In.Value]
 		switch {
 		case returned && d.hasEnqueue, left[op.In.Value] && isAcked(op):
 			return false
 		case returned:
 			e.dequeue, e.taken = d.by, ops[d.by].Invoke
-			out[op.In.Value] = firstRemoval{by: d.by, hasEnqueue: true}
+			removals[op.In.Value] = firstRemoval{by: d.by, hasEnqueue: true}
 		case isAcked(op):
 			left[op.In.Value] = true
 		default:
@@ -174,8 +174,9 @@ func (q *queueHistory) indexElements(ops []history.Op, out map[history.Value]fir
 	return true
 }
 
-// proofAround builds a proof from the operations at the given positions. It adds all other operations on the
-// same elements, and the indeterminate dequeues that might have taken those elements; see proofForElements.
+// proofAround returns a subset of the history that demonstrates a violation, given the positions of the
+// operations at fault. So that the subset makes sense on its own, it also has all other operations on the
+// same elements, and the indeterminate dequeues that might have taken those elements.
 func proofAround(ops []history.Op, positions ...int) []int {
 	var elements []history.Value
 	var empties []int
@@ -220,27 +221,28 @@ func proofForElements(ops []history.Op, elements []history.Value, empties []int)
 	}
 	for _, back := range returned {
 		if !back {
-			return append(proof, lostBefore(ops, last)...)
+			return append(proof, indeterminateRemovalsBefore(ops, last)...)
 		}
 	}
 	return proof
 }
 
-// violationForElements returns a violation, with a proof built by proofForElements.
+// violationForElements returns a violation whose proof consists of the operations on the given elements.
 //
-// `empties` lists the positions of extra operations for the proof. These are dequeues or drains that returned
-// none of the given elements.
+// If the violation is that a dequeue or drain missed those elements, that operation does not touch any of
+// them, but belongs in the proof too. Pass its position in `missedBy`.
 func violationForElements(
-	ops []history.Op, elements []history.Value, empties []int, why string, args ...any,
+	ops []history.Op, elements []history.Value, missedBy []int, why string, args ...any,
 ) model.Decision {
-	return restrictToElements(ops, elements, violationf(proofForElements(ops, elements, empties), why, args...))
+	return restrictToElements(ops, elements, violationf(proofForElements(ops, elements, missedBy), why, args...))
 }
 
-// restrictToElements returns d with d.Parts set to `elements`, if d's proof contains a drain. Otherwise it
-// returns d unchanged.
+// restrictToElements hides irrelevant elements from the results of the drains in d's proof. Say that the
+// proof is about 1, and a drain returned [1, 2]. The enqueue of 2 is not in the proof, so 2 would seem to
+// come from nowhere.
 //
-// Say that the proof is about 1, and the drain returned [1, 2]. The enqueue of 2 is not in the proof, so 2
-// would seem to come from nowhere. Setting d.Parts hides 2.
+// It returns d with d.Parts set to `elements`, which tells the checker to ignore all other elements. If the
+// proof has no drain, it returns d unchanged.
 func restrictToElements(ops []history.Op, elements []history.Value, d model.Decision) model.Decision {
 	if slices.ContainsFunc(d.Proof, func(i int) bool { return ops[i].In.F == history.Drain }) {
 		for _, v := range elements {
@@ -250,16 +252,16 @@ func restrictToElements(ops []history.Op, elements []history.Value, d model.Deci
 	return d
 }
 
-// lostBefore returns the "lost" (indeterminate) dequeues and drains that began before a given time. The
-// argument `position` is that time, not an index into ops.
-func lostBefore(ops []history.Op, position int) []int {
-	var lost []int
+// indeterminateRemovalsBefore returns the positions of the dequeues and drains of unknown outcome that began
+// before the given time.
+func indeterminateRemovalsBefore(ops []history.Op, time int) []int {
+	var removals []int
 	for i, op := range ops {
-		if op.Invoke < position && !isInsertion(op) && op.Outcome == history.Unknown {
-			lost = append(lost, i)
+		if op.Invoke < time && !isInsertion(op) && op.Outcome == history.Unknown {
+			removals = append(removals, i)
 		}
 	}
-	return lost
+	return removals
 }
 
 // assignUnreturned returns a copy of q.elements in which indeterminate dequeues have taken the unreturned
@@ -277,29 +279,31 @@ func (q queueHistory) assignUnreturned(ops []history.Op) []queueElement {
 		}
 	}
 	slices.SortFunc(left, func(a, b *queueElement) int { return cmp.Compare(a.entered, b.entered) })
+	dequeues := q.indeterminateDequeues
 	for k, e := range left {
 		switch {
-		// With q.relaxed, the indeterminate drain can take elements too. Use it if no dequeue is left, or if
-		// the drain began before the next dequeue.
-		case q.relaxed && (k >= len(q.lost) || q.lostDrain < q.lost[k]):
-			e.lost = q.lostDrain
-		case k < len(q.lost):
-			e.lost = q.lost[k]
+		// If the indeterminate drain is allowed to take elements, let it take e when no indeterminate dequeue
+		// is left, or when the drain began before the next such dequeue.
+		case q.drainTakesAny && (k >= len(dequeues) || q.indeterminateDrain < dequeues[k]):
+			e.assumedTaker = q.indeterminateDrain
+		case k < len(dequeues):
+			e.assumedTaker = dequeues[k]
 		default:
 			return elements
 		}
-		e.taken = ops[e.lost].Invoke
+		e.taken = ops[e.assumedTaker].Invoke
 	}
 	return elements
 }
 
-// mayHaveLostBy reports whether an indeterminate operation might have removed an element by the given time.
-// An indeterminate dequeue counts if it began before that time. An indeterminate drain always counts.
-func (q queueHistory) mayHaveLostBy(ops []history.Op, position int) bool {
-	if q.lostDrain != noIndex {
+// mayHaveRemovedBy reports whether an operation of unknown outcome might have removed an element by the given
+// time. A dequeue counts if it began before that time. To be on the safe side, a drain counts no matter when
+// it began.
+func (q queueHistory) mayHaveRemovedBy(ops []history.Op, time int) bool {
+	if q.indeterminateDrain != noIndex {
 		return true
 	}
-	return len(q.lost) > 0 && ops[q.lost[0]].Invoke < position
+	return len(q.indeterminateDequeues) > 0 && ops[q.indeterminateDequeues[0]].Invoke < time
 }
 
 // decideEmpties reports a violation if a dequeue returned nothing, although the queue was never empty while
@@ -345,11 +349,10 @@ func mergeSpans(held []queueElement) []span {
 	return spans
 }
 
-// firstEmpty returns how soon the queue may be empty, looking forward from the time `from`. The spans are the
-// disjoint intervals, in time order, during which the queue is certainly non-empty.
+// firstEmpty returns the earliest time, at or after `from`, at which the queue may be empty. The spans are
+// the disjoint intervals, in time order, during which the queue is certainly non-empty.
 //
-// If the starting time lies inside a span, the result is the end of that span. Otherwise it is the starting
-// time itself.
+// If `from` lies inside a span, the result is the end of that span. Otherwise it is `from` itself.
 func firstEmpty(spans []span, from int) int {
 	after, _ := slices.BinarySearchFunc(spans, from, func(s span, at int) int { return cmp.Compare(s.from, at) })
 	if after > 0 {
@@ -358,14 +361,15 @@ func firstEmpty(spans []span, from int) int {
 	return from
 }
 
-// coveringElements returns the fewest elements that keep the queue non-empty throughout ops[empty], a dequeue
-// that wrongly found nothing. It picks them from `held`, the result of certainlyPresent.
+// coveringElements explains why ops[dequeue] should not have found the queue empty. It returns the fewest
+// elements that, between them, keep the queue occupied for as long as that dequeue runs. It picks them from
+// `held`, the result of certainlyPresent.
 //
 // It returns nil if an indeterminate dequeue may have taken one of them, because those elements alone would
 // then not prove the violation.
-func (q queueHistory) coveringElements(ops []history.Op, held []queueElement, empty int) []history.Value {
+func (q queueHistory) coveringElements(ops []history.Op, held []queueElement, dequeue int) []history.Value {
 	var cover []history.Value
-	for next, until := 0, ops[empty].Invoke; until < ops[empty].Complete; {
+	for next, until := 0, ops[dequeue].Invoke; until < ops[dequeue].Complete; {
 		best := queueElement{taken: -1}
 		for ; next < len(held) && held[next].entered <= until; next++ {
 			if held[next].taken > best.taken {
@@ -374,7 +378,7 @@ func (q queueHistory) coveringElements(ops []history.Op, held []queueElement, em
 		}
 		until = best.taken
 		cover = append(cover, ops[best.enqueue].In.Value)
-		if best.dequeue == noIndex && q.mayHaveLostBy(ops, ops[empty].Complete) {
+		if best.dequeue == noIndex && q.mayHaveRemovedBy(ops, ops[dequeue].Complete) {
 			return nil
 		}
 	}

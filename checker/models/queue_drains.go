@@ -10,38 +10,38 @@ import (
 )
 
 // This file extends the queue deciders to atomic drains, which remove all elements at a single point in time.
-// See queue_decide.go for the terms.
 //
-// An acknowledged drain is scheduled as early as possible. For an indeterminate ("lost") drain, the code
-// guesses which elements it took. A guess that works proves the history legal. A guess that fails proves
-// nothing, and must never be reported as a violation.
+// An acknowledged drain is scheduled as early as possible. For a drain of unknown outcome, the code guesses
+// which elements it took. A guess that works proves the history legal. A guess that fails proves nothing, and
+// must never be reported as a violation.
 
 // A drain is an acknowledged operation that removed all elements atomically.
 //
-// scheduleDrains chooses when each drain takes effect. The chosen time is always just after an invocation,
-// either the drain's own or a later operation's.
+// scheduleDrains lets each drain take effect as early as possible. A drain only ever waits for some operation
+// to begin, such as the enqueue of an element that it returned. So the chosen time is always just after an
+// invocation.
 type drain struct {
-	op    int // position in the history
-	least int // lower bound on `after`: the latest invocation of the drain and of its elements' enqueues
-	first int // the earliest completion of its elements' enqueues, or history.Never
-	after int // the invocation just after which it takes effect
-	rank  int // when it takes effect, in the units of rankScale
+	op       int // position in the history
+	least    int // lower bound on `after`: the latest invocation of the drain and of its elements' enqueues
+	first    int // the earliest completion of its elements' enqueues, or history.Never
+	after    int // the invocation just after which it takes effect
+	fineTime int // when it takes effect, as a fine time (see fineTimeScale)
 }
 
-// rankScale subdivides time, so that the elements of an atomic drain can leave one by one between two events.
+// fineTimeScale subdivides the history's time. An operation that drains a queue removes all elements between
+// two events, but a FIFO check still needs to know in which order those elements left.
 //
-// Think of a time such as 7.2, where 7 is an event and 2 is a "turn" after it. If a drain returns [a, b] just
-// after event 7, then a leaves at 7.1, b leaves at 7.2, and the drain itself is at 7.3. Event 7 is at 7.0. A
-// rank is such a time, encoded as one integer.
-type rankScale struct{ lastTurn int } // the highest turn, later than the turns of all drains
+// Think of a fine time as a number such as 7.2, which means the second substep after time 7. If a drain
+// returns [a, b] just after time 7, then a leaves at 7.1, b leaves at 7.2, and the drain finishes at 7.3.
+type fineTimeScale struct{ lastSubstep int } // the highest substep, later than those of all drains
 
-// The `of` method converts a time and a turn to a rank. For example, of(7, 2) encodes the time 7.2 (see
-// rankScale), and of(7, 0) encodes event 7 itself.
-func (r rankScale) of(position, turn int) int {
-	if position == history.Never {
+// fineTime encodes a time in the history, and a substep after that time, as one integer. The results sort by
+// time first and by substep second. Substep 0 is the given time itself.
+func (r fineTimeScale) fineTime(time, substep int) int {
+	if time == history.Never {
 		return history.Never
 	}
-	return position*(r.lastTurn+1) + turn
+	return time*(r.lastSubstep+1) + substep
 }
 
 // drainsMax limits the number of drains that Decide handles, because the cost is quadratic.
@@ -58,7 +58,7 @@ const drainsMax = 1 << 12
 //	B: drain = [1]            |------|
 func (q *queueHistory) scheduleDrains(ops []history.Op) (elements []queueElement, violation *model.Decision) {
 	elements = q.assignUnreturned(ops)
-	q.lastTurn = 1
+	q.lastSubstep = 1
 	if len(q.drains) == 0 {
 		return elements, nil
 	}
@@ -77,15 +77,15 @@ func (q *queueHistory) scheduleDrains(ops []history.Op) (elements []queueElement
 	if violation := q.placeDrains(ops, held); violation != nil {
 		return elements, violation
 	}
-	q.rankDrains(ops, elements)
+	q.assignSubsteps(ops, elements)
 	return elements, nil
 }
 
 // placeDrains sets the time of each drain (drain.after), and sorts q.drains by that time. It returns a
 // violation if some drain has no possible time.
 //
-// `held` lists the elements that block every drain while they are in the queue, because no acknowledged drain
-// returned them. It must come from certainlyPresent.
+// `held` lists the elements that no acknowledged drain returned, and must come from certainlyPresent. A drain
+// returns everything in the queue, so no drain can take effect while one of these elements is there.
 func (q *queueHistory) placeDrains(ops []history.Op, held []queueElement) *model.Decision {
 	spans, placed := mergeSpans(held), make([]drain, 0, len(q.drains))
 	put := func(d *drain, from int) *model.Decision {
@@ -122,8 +122,11 @@ func (q *queueHistory) placeDrains(ops []history.Op, held []queueElement) *model
 	return nil
 }
 
-// nextReadyDrain picks, from the given drains, one that need not wait for any of the others. It returns that
-// drain's index, or noIndex if there is none. See scheduleDrains for when a drain must wait.
+// nextReadyDrain returns the index of a drain that can take effect before all the other given drains, or
+// noIndex if there is none.
+//
+// Drain A cannot go first if, at A's time, the queue already holds an element that drain B returned. A would
+// have returned that element too, so B has to remove it first.
 func nextReadyDrain(left []drain) int {
 	first, second := math.MaxInt, math.MaxInt // the two smallest values of drain.first
 	for _, d := range left {
@@ -142,29 +145,29 @@ func nextReadyDrain(left []drain) int {
 	})
 }
 
-// rankDrains gives a turn (see rankScale) to each drain and each drained element. If the first drain returned
-// [A, B], then A gets turn 1, B gets turn 2, and the drain gets turn 3. It updates `elements` and q.drains in
-// place.
-func (q *queueHistory) rankDrains(ops []history.Op, elements []queueElement) {
+// assignSubsteps numbers the elements in the order in which the drains removed them, so that elements which
+// leave at the same time still have an order. If the first drain returned [a, b], then a gets substep 1, b
+// gets substep 2, and the drain itself gets substep 3. It updates `elements` and q.drains in place.
+func (q *queueHistory) assignSubsteps(ops []history.Op, elements []queueElement) {
 	enqueued := make(map[history.Value]int, len(elements))
 	for i, e := range elements {
 		enqueued[ops[e.enqueue].In.Value] = i
 	}
-	turns := make([]int, len(q.drains))
-	turn := 0
+	substeps := make([]int, len(q.drains))
+	substep := 0
 	for i, d := range q.drains {
 		for v := range ops[d.op].Out.Value.Elements() {
-			turn++
+			substep++
 			e := &elements[enqueued[v]]
-			e.taken, e.turn = d.after, turn
+			e.taken, e.substep = d.after, substep
 		}
-		turn++
-		turns[i] = turn
-		turn++ // leave a rank free just after the drain
+		substep++
+		substeps[i] = substep
+		substep++ // leave a substep free just after the drain
 	}
-	q.lastTurn = turn + 1
+	q.lastSubstep = substep + 1
 	for i := range q.drains {
-		q.drains[i].rank = q.of(q.drains[i].after, turns[i])
+		q.drains[i].fineTime = q.fineTime(q.drains[i].after, substeps[i])
 	}
 }
 
@@ -181,13 +184,13 @@ func (q *queueHistory) refuteDrain(ops []history.Op, held []queueElement, d drai
 		ops[d.op].Out.Value)
 }
 
-// The `decide` method runs three checks, and reports the first violation that it finds:
+// decide returns the first of these violations that it finds, and otherwise declares the history legal:
 //
-//   - Every drain has a time at which it can take effect.
-//   - If q.fifo is set, the elements leave in the order in which they entered.
-//   - Every dequeue that returned nothing can have found the queue empty.
+//   - A drain has no time at which it can take effect.
+//   - The queue is FIFO, and an element overtook an older one.
+//   - A dequeue returned nothing, although the queue was never empty while it ran.
 //
-// It assumes that indeterminate drains had no effect, unless q.relaxed is set.
+// It assumes that indeterminate drains had no effect, unless q.drainTakesAny is set.
 func (q *queueHistory) decide(ops []history.Op) model.Decision {
 	elements, violation := q.scheduleDrains(ops)
 	if violation != nil {
@@ -209,7 +212,7 @@ func (q *queueHistory) decide(ops []history.Op) model.Decision {
 //
 //  1. Assume that the drains took nothing. If that gives a legal order, the history is legal.
 //  2. Let the drains take any elements at any times. A violation that is found even then is real.
-//  3. Guess what each drain took; see guessLostDrains. If the guess works, the history is legal.
+//  3. Guess what each drain took; see guessIndeterminateDrains. If the guess works, the history is legal.
 //     Otherwise it is left undecided.
 func decideQueue(ops []history.Op, inOrder bool) (model.Decision, bool) {
 	q, violation, applies := newQueueHistory(ops)
@@ -219,19 +222,20 @@ func decideQueue(ops []history.Op, inOrder bool) (model.Decision, bool) {
 		return decisionOrZero(violation), applies
 	}
 	d := q.decide(ops)
-	if !d.Legal && q.lostDrain != noIndex {
+	if !d.Legal && q.indeterminateDrain != noIndex {
 		generous := q
-		generous.relaxed = true
+		generous.drainTakesAny = true
 		d = generous.decide(ops)
 		if d.Legal {
-			return d, q.guessLostDrains(ops) != nil
+			return d, q.guessIndeterminateDrains(ops) != nil
 		}
 	}
 	if d.Proof == nil || len(q.drains) == 0 {
 		return d, true
 	}
-	// The proof is a subset of the history, and may lack the elements that delayed a drain. Check that the
-	// subset still shows a violation. If not, fall back to the whole history.
+	// A drain cannot take effect until the elements that it did not return have left the queue. If the proof
+	// omits those elements, the drain can take effect sooner, and the violation may disappear. So check the
+	// proof on its own, and fall back to the whole history if it is legal.
 	some := proofOps(ops, d)
 	if q, violation, _ := newQueueHistory(some); violation == nil {
 		q.fifo = inOrder
@@ -242,8 +246,9 @@ func decideQueue(ops []history.Op, inOrder bool) (model.Decision, bool) {
 	return d, true
 }
 
-// proofOps returns the operations in d's proof. If d.Parts lists elements, all other elements are erased from
-// those operations.
+// proofOps returns the operations in d's proof. If d.Parts restricts the proof to certain queue elements, the
+// operations are trimmed to match. With only element 1, for example, a drain that returned [1, 2] becomes a
+// drain that returned [1].
 func proofOps(ops []history.Op, d model.Decision) []history.Op {
 	some := make([]history.Op, 0, len(d.Proof))
 	for _, i := range d.Proof {
@@ -254,30 +259,32 @@ func proofOps(ops []history.Op, d model.Decision) []history.Op {
 	return some
 }
 
-// legalQueueHistory returns the operations and the queueHistory from which to build the linearization of a
-// legal history. ok is false if decideQueue cannot decide the history.
+// legalQueueHistory prepares a legal history for building its linearization. It returns the operations to
+// order, and the same operations arranged by element. ok is false if decideQueue cannot decide the history.
 //
-// Normally ops is returned unchanged. But the history may be legal only because indeterminate drains took
-// elements. The first result is then a copy of ops in which the results of those drains are filled in.
+// Normally the returned operations are just ops. But the history may be legal only if a drain of unknown
+// outcome took some elements. The returned operations are then a copy of ops, in which that drain appears to
+// have returned those elements.
 func legalQueueHistory(ops []history.Op, inOrder bool) (_ []history.Op, q queueHistory, ok bool) {
 	q, _, ok = newQueueHistory(ops)
 	q.fifo = inOrder
-	if ok && q.lostDrain != noIndex && !q.decide(ops).Legal {
-		ops = q.guessLostDrains(ops)
+	if ok && q.indeterminateDrain != noIndex && !q.decide(ops).Legal {
+		ops = q.guessIndeterminateDrains(ops)
 		ok = ops != nil
 	}
 	return ops, q, ok
 }
 
-// guessLostDrains guesses results for the indeterminate drains, one at a time, until the history is legal.
-// It updates q and returns the amended copy of ops, or nil if a violation remains.
-func (q *queueHistory) guessLostDrains(ops []history.Op) []history.Op {
+// guessIndeterminateDrains tries to make the history legal by guessing which elements were removed by the
+// drains of unknown outcome. It fills in one drain's result at a time, and stops as soon as the history is
+// legal. It updates q and returns the amended copy of ops, or nil if a violation remains.
+func (q *queueHistory) guessIndeterminateDrains(ops []history.Op) []history.Op {
 	ops = slices.Clone(ops)
 	for legal := false; !legal; legal = q.decide(ops).Legal {
-		if q.lostDrain == noIndex {
+		if q.indeterminateDrain == noIndex {
 			return nil
 		}
-		d := &ops[q.lostDrain]
+		d := &ops[q.indeterminateDrain]
 		d.Outcome, d.Out.Value, d.Complete = history.OK, q.guessDrainResult(ops), history.Never-1
 		inOrder := q.fifo
 		recalled, violation, distinct := newQueueHistory(ops)
@@ -292,12 +299,13 @@ func (q *queueHistory) guessLostDrains(ops []history.Op) []history.Op {
 
 // guessDrainResult guesses which elements the first indeterminate drain took, and returns them as a list.
 //
-// The guess is that the drain ran as late as possible, and took the unreturned elements that were in the
-// queue then. Other results limit how late that is. If the drain has to remove x, and x was gone by time 10,
-// then the drain ran by time 10.
+// The guess is that the drain ran as late as possible, and took those elements in the queue that no other
+// operation returned. Say that x is such an element, and a dequeue that ended at time 10 found the queue
+// empty. The drain is assumed to be what removed x, so it ran by time 10.
 func (q *queueHistory) guessDrainResult(ops []history.Op) history.Value {
-	// Find each element's deadline for leaving the queue. Element A is gone by the end of any later drain or
-	// empty dequeue. In a FIFO queue, A is also gone once a newer element B has been dequeued.
+	// Find each element's deadline for leaving the queue. If a drain, or a dequeue that found nothing, began
+	// after x was enqueued, then x is gone by the end of that operation. In a FIFO queue, x is also gone once
+	// a newer element has been dequeued.
 	ends := newSuffixMinTree(len(ops))
 	for _, i := range q.empties {
 		ends.add(i, ops[i].Complete)
@@ -318,11 +326,11 @@ func (q *queueHistory) guessDrainResult(ops []history.Op) history.Value {
 	}
 	until := history.Never
 	left = slices.DeleteFunc(left, func(e queueElement) bool {
-		by := ends.from(firstMomentAfter(ops, e.entered))
-		if by > ops[q.lostDrain].Invoke {
+		by := ends.from(firstInvokedAfter(ops, e.entered))
+		if by > ops[q.indeterminateDrain].Invoke {
 			until = min(until, by)
 		}
-		return by < ops[q.lostDrain].Invoke
+		return by < ops[q.indeterminateDrain].Invoke
 	})
 	for _, s := range mergeSpans(certainlyPresent(returned)) {
 		if s.from < until && until < s.to {

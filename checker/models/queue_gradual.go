@@ -12,7 +12,9 @@ import (
 // dequeues, the last of which finds the queue empty. The functions here expand each such drain into its dequeues, run a
 // decider, and translate the proof or order back to the original operations.
 
-// decideGradual expands gradual drains into dequeues, runs the given decider, and maps the proof back to ops.
+// decideGradual lets `decide`, a function that checks queue histories, handle non-atomic drains. It replaces
+// each such drain with the dequeues that make it up, and calls `decide` on the result. If that finds a
+// violation, it translates the proof back to positions in ops.
 func decideGradual(ops []history.Op, decide func([]history.Op) (model.Decision, bool)) (model.Decision, bool) {
 	apart, from := expandDrains(ops)
 	d, applies := decide(apart)
@@ -37,8 +39,10 @@ func decideGradual(ops []history.Op, decide func([]history.Op) (model.Decision, 
 	slices.Sort(d.Proof)
 	slices.Sort(elements)
 	d.Proof, d.Parts = slices.Compact(d.Proof), slices.Compact(elements) // the drain returned other elements too
-	// Check the proof on its own, because it may lack the elements that kept a gradual drain running. If the
-	// proof no longer shows a violation, use the whole history as the proof.
+	// If a drain returned an element that was enqueued while the drain ran, the drain's remaining dequeues
+	// cannot begin before that enqueue. A proof that omits the element lets those dequeues begin sooner, and
+	// the violation may disappear. So check the proof on its own, and fall back to the whole history if
+	// needed.
 	some, _ := expandDrains(proofOps(ops, d))
 	if alone, still := decide(some); !still || alone.Legal {
 		return model.Decision{Why: d.Why}, applies
@@ -46,8 +50,9 @@ func decideGradual(ops []history.Op, decide func([]history.Op) (model.Decision, 
 	return d, applies
 }
 
-// orderGradual expands gradual drains into dequeues, orders them with the given function, and maps the result
-// back to positions in ops. A gradual drain appears in the result once for each of its dequeues.
+// orderGradual lets `order`, a function that linearizes queue histories, handle non-atomic drains. It
+// replaces each such drain with the dequeues that make it up, calls `order`, and translates the result back
+// to positions in ops. The drain appears in the result once for each of its dequeues.
 func orderGradual(ops []history.Op, order func([]history.Op) []int) []int {
 	apart, from := expandDrains(ops)
 	list := order(apart)
@@ -59,11 +64,12 @@ func orderGradual(ops []history.Op, order func([]history.Op) []int) []int {
 	return list
 }
 
-// decideDequeues expands every drain into a sequence of dequeues, and runs the given decider on the result.
-// Unlike decideGradual, it expands atomic drains too.
+// decideDequeues lets `decide` check a queue history even though it knows only enqueues and dequeues. It
+// replaces every drain, an operation that empties the queue, with a sequence of dequeues.
 //
-// Expanding an atomic drain is correct only if no other removal can come between its dequeues. So if an
-// atomic drain overlaps a dequeue or another drain, the history is left undecided.
+// Unlike decideGradual, it does so even if drains must remove all elements at once. That is correct only if
+// no other removal can come between the dequeues. So if such a drain overlaps a dequeue or another drain, the
+// history is left undecided.
 func decideDequeues(ops []history.Op, decide func([]history.Op) (model.Decision, bool)) (model.Decision, bool) {
 	if !model.HasGradual(ops) && model.SharesDrains(ops) {
 		return model.Decision{}, false
@@ -71,11 +77,11 @@ func decideDequeues(ops []history.Op, decide func([]history.Op) (model.Decision,
 	return decideGradual(model.Gradual(ops), decide)
 }
 
-// orderDequeues returns a linearization of a history that decideDequeues found legal. It expands the drains
-// into dequeues, and orders the result with the given function.
+// orderDequeues returns a linearization of a history that decideDequeues found legal. It replaces each
+// operation that drains the queue with a sequence of dequeues, and calls `order` on the result.
 //
-// An atomic drain appears only once in the linearization. It takes the place of the last of its dequeues, the
-// one that finds the queue empty.
+// If drains must remove all elements at once, each drain appears only once in the linearization. It takes the
+// place of the last of its dequeues, the one that finds the queue empty.
 func orderDequeues(ops []history.Op, order func([]history.Op) []int) []int {
 	list := orderGradual(model.Gradual(ops), order)
 	if model.HasGradual(ops) {
@@ -103,7 +109,9 @@ func expandDrains(ops []history.Op) (apart []history.Op, from []int) {
 	if from == nil {
 		return apart, from
 	}
-	// The dequeues of one drain can have equal times, so renumber all events. Invocations win ties.
+	// Dequeues that were split off from the same drain share that drain's start and end times, but the
+	// deciders need every event to have its own time. So renumber all events. Among events with equal times,
+	// invocations go before completions.
 	events := make([]*int, 0, 2*len(apart))
 	for i := range apart {
 		events = append(events, &apart[i].Invoke)
@@ -120,9 +128,11 @@ func expandDrains(ops []history.Op) (apart []history.Op, from []int) {
 	return apart, from
 }
 
-// drainSuccessors links the elements that the same gradual drain returned. If a drain returned group[j] right
-// after group[i], entry i of the result is j. All other entries are noIndex. The callback `dequeue` returns
-// the position of an element's dequeue, or noIndex.
+// drainSuccessors records the order in which non-atomic drains returned the elements of `group`. For each
+// element, the result holds the index in `group` of the element that the same drain returned next, or noIndex
+// if there is none.
+//
+// The callback `dequeue` returns the position of an element's dequeue, or noIndex.
 func drainSuccessors[E any](ops []history.Op, group []E, dequeue func(E) int) []int32 {
 	next := slices.Repeat([]int32{noIndex}, len(group))
 	var drained []int32

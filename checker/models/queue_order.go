@@ -16,7 +16,7 @@ import (
 
 // moment is the linearization point of an operation on a queue or stack.
 type moment struct {
-	at   int        // primary sort key, on a scale that the caller chooses, such as ranks
+	at   int        // primary sort key, on a scale that the caller chooses, such as fine times
 	kind momentKind // second sort key
 	turn int        // third sort key
 	op   int        // position in the history
@@ -45,18 +45,18 @@ func sortMoments(moments []moment) []int {
 }
 
 // emptyMoments returns the linearization points of the drains, and of the dequeues that found nothing, in
-// time order. Each of those dequeues gets its earliest instant at which no element has to be in the queue.
+// time order. Each of those dequeues takes effect as soon as the queue can be empty.
 //
 // `elements` must already have been through assignUnreturned.
 func (q queueHistory) emptyMoments(ops []history.Op, elements []queueElement) []moment {
 	spans := mergeSpans(certainlyPresent(elements))
 	moments := make([]moment, 0, len(q.drains)+len(q.empties)+2*len(elements))
 	for k, d := range q.drains {
-		moments = append(moments, moment{at: d.rank, kind: drainMoment, turn: k, op: d.op})
+		moments = append(moments, moment{at: d.fineTime, kind: drainMoment, turn: k, op: d.op})
 	}
 	for k, i := range q.empties {
 		moments = append(moments, moment{
-			at:   q.of(firstEmpty(spans, ops[i].Invoke), q.lastTurn),
+			at:   q.fineTime(firstEmpty(spans, ops[i].Invoke), q.lastSubstep),
 			kind: emptyMoment,
 			turn: k,
 			op:   i,
@@ -68,12 +68,12 @@ func (q queueHistory) emptyMoments(ops []history.Op, elements []queueElement) []
 	return moments
 }
 
-// taker returns the position of the dequeue or drain that removes e, or noIndex if e never leaves. Usually
-// this is the operation that returned e. If none did, it is the indeterminate operation that is assumed to
-// have taken e.
+// taker returns the position of the dequeue or drain that removes e from the queue, or noIndex if e stays
+// there. Usually this is the operation that returned e. If none did, the decider may have chosen an operation
+// of unknown outcome to remove e, and taker returns that operation.
 func (e queueElement) taker() int {
 	if e.dequeue == noIndex {
-		return e.lost
+		return e.assumedTaker
 	}
 	return e.dequeue
 }
@@ -95,8 +95,8 @@ func newSuccessorSet(n int) successorSet {
 	return s
 }
 
-// The `next` method returns the smallest member that is at least i. Callers must never delete the set's
-// largest member, because it stops the search.
+// next returns the smallest member that is at least i. The set's largest member serves as a sentinel that
+// ends the loop, so callers must never delete it.
 func (s successorSet) next(i int) int {
 	for int(s[i]) != i {
 		s[i] = s[s[i]]
@@ -105,7 +105,8 @@ func (s successorSet) next(i int) int {
 	return i
 }
 
-// remove deletes i.
+// remove deletes i from the set. A member's entry points to itself, so pointing the entry at i+1 makes `next`
+// skip over i.
 func (s successorSet) remove(i int) { s[i] = int32(i + 1) }
 
 // removeRange deletes the range [from, until).
@@ -120,8 +121,8 @@ func endedBy(ops []history.Op, op, moment int) bool {
 	return moment == len(ops) || ops[op].Complete < ops[moment].Invoke
 }
 
-// firstMomentAfter returns the index of the first operation that was invoked after the given time, or
+// firstInvokedAfter returns the index of the first operation that was invoked after the given time, or
 // len(ops) if there is none.
-func firstMomentAfter(ops []history.Op, position int) int {
-	return sort.Search(len(ops), func(i int) bool { return ops[i].Invoke > position })
+func firstInvokedAfter(ops []history.Op, time int) int {
+	return sort.Search(len(ops), func(i int) bool { return ops[i].Invoke > time })
 }

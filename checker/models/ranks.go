@@ -21,7 +21,8 @@ type rankedOp struct {
 	minRank, maxRank int // inclusive bounds on the rank
 }
 
-// anyRank is the maxRank of an operation whose rank has no upper limit.
+// anyRank is an upper bound that allows every rank. An operation with this maxRank may come arbitrarily late
+// in the linearization.
 const anyRank = history.Never
 
 // findInversion looks for two operations whose ranks contradict real time: `early` ended before `late` began,
@@ -64,9 +65,11 @@ func cheapestInversion(ranked []rankedOp, late rankedOp, cost func(rankedOp) int
 	return early
 }
 
-// inRankOrder returns the positions of the operations, in an order that respects both the ranks and real
-// time. That order must exist; findInversion checks this. `ranked` must be sorted by invocation. inRankOrder
-// takes O(n log n) time.
+// inRankOrder returns a linearization, as positions in the history. It puts operations with lower ranks
+// first, and keeps each operation after all those that ended before it began. The caller must have checked
+// with findInversion that such an order exists.
+//
+// `ranked` must be sorted by invocation. inRankOrder takes O(n log n) time.
 func inRankOrder(ranked []rankedOp) []int {
 	type place struct{ rank, index int }
 	ends := sortedCompletions(ranked)
@@ -76,8 +79,9 @@ func inRankOrder(ranked []rankedOp) []int {
 		for ; ended < len(ends) && ends[ended].complete < op.invoke; ended++ {
 			rank = max(rank, ranked[ends[ended].index].minRank)
 		}
-		// op must rank at least as high as every operation that ended before op began. This never exceeds
-		// op.maxRank, or findInversion would have reported a violation.
+		// op must come after every operation that ended before op began, so raise op's rank to the highest of
+		// theirs. The raised rank stays within op.maxRank, because findInversion would otherwise have
+		// reported a violation.
 		places[i] = place{max(rank, op.minRank), i}
 	}
 	slices.SortFunc(places, func(a, b place) int {

@@ -68,7 +68,7 @@ func (Register) Access(op *history.Op) model.Access[history.Value] {
 	}
 }
 
-// Why contrasts op's result with the register's actual value.
+// Why returns the reason that Step refused op. It contrasts op's result with the register's actual value.
 func (Register) Why(s history.Value, op history.Op) string {
 	switch {
 	case op.In.F == history.Read:

@@ -7,13 +7,10 @@ import (
 	"senkei/history"
 )
 
-// closure implements the Closure hint. The returned function takes a subset of ops, and adds every write that
-// a read in the subset might have seen. (A compare-and-set can count as both a read and a write.) No read
-// loses its source, so if the result is not linearizable, neither is ops.
-//
-// Say that one client writes 1, 2 and 1, and then reads 1. A subset with just the read needs both writes of
-// 1. A subset that also has the write of 2 needs only the second, because the first was clearly overwritten
-// (see lastOverwrite).
+// closure implements model.Hints.Closure. The returned function takes `part`, a subset of ops, and adds every
+// write that a read in the subset might have seen. (A compare-and-set can count as both a read and a write.)
+// No read loses its source, so if the result is not linearizable, neither is ops. The function returns nil if
+// the result would have more than `most` operations.
 func (Register) closure(ops []history.Op) func(part []int, most int) []int {
 	storers := map[history.Value][]int{}
 	for i, op := range ops {
@@ -39,14 +36,17 @@ func (Register) closure(ops []history.Op) func(part []int, most int) []int {
 			if !observes {
 				continue
 			}
+			// Skip the writes of v that the subset shows to be overwritten. Say that one client writes 1, 2
+			// and 1, and then reads 1. If the write of 2 is in the subset, the read cannot have seen the
+			// first write of 1.
 			since := lastOverwrite(ops, whole, v, r.Invoke)
 			for k, i := range storers[v] {
 				if ops[i].Complete < since {
 					if k > 0 {
 						break // the remaining stores ended earlier still
 					}
-					// r cannot have seen any write of v, because all were overwritten. Put one in the proof
-					// even so, to show where v came from.
+					// Every write of v was overwritten before this read began, so the read is stale. Add one
+					// of those writes anyway, so that v does not seem to come from nowhere.
 					i = origin[v]
 				}
 				if !slices.Contains(whole, i) {
@@ -61,23 +61,24 @@ func (Register) closure(ops []history.Op) func(part []int, most int) []int {
 	}
 }
 
-// lastOverwrite returns a cutoff time for a read of v that begins at `position`. The read cannot see a write
-// of v that ended before the cutoff.
-//
-// The cutoff is the start of the last write in `part` that completed before the read. A read of another value
-// counts like a write. If there is neither, the result is -1.
+// lastOverwrite returns a cutoff time for a read of v that begins at readStart. A write of v that ended
+// before the cutoff was overwritten, so the read cannot have seen it:
 //
 //	write v   |--|
 //	write 2         |--|
 //	read = v                   |--|
-//	                ^ result   ^ position
-func lastOverwrite(ops []history.Op, part []int, v history.Value, position int) int {
+//	                ^ cutoff   ^ readStart
+//
+// The evidence for an overwrite is a write, or a read of another value, that completed before readStart.
+// lastOverwrite looks for such operations at the positions in `subset`. It returns the latest start among
+// them, or -1 if there are none.
+func lastOverwrite(ops []history.Op, subset []int, v history.Value, readStart int) int {
 	last := -1
-	for _, i := range part {
+	for _, i := range subset {
 		op := ops[i]
 		_, changed := storedValue(op)
 		replacesV := changed || op.Out.Value != v
-		if isAcked(op) && op.Complete < position && replacesV {
+		if isAcked(op) && op.Complete < readStart && replacesV {
 			last = max(last, op.Invoke)
 		}
 	}

@@ -68,10 +68,10 @@ func (t explanation) explainWrongRefusal() []string {
 
 // explainNeverStored describes an operation that observed a value which nobody had written. It also describes
 // a read that found the register absent despite an initial value.
-//
-// It looks at all essential operations, not just t.culprit. If a read returns 5 and the only compare-and-set
-// to 5 is later refused, the culprit is the compare-and-set, but the read is the operation to describe.
 func (t explanation) explainNeverStored() []string {
+	// The operation to describe need not be the one that completed the violation. Say that a read returns 5
+	// while a compare-and-set to 5 is running. Only the later refusal of that compare-and-set makes the read
+	// illegal.
 	for _, op := range append([]history.Op{t.culprit}, t.essential...) {
 		v, ok := observedValue(op)
 		if !ok {
@@ -88,26 +88,27 @@ func (t explanation) explainNeverStored() []string {
 	return nil
 }
 
-// lacksOrigin reports whether v came from nowhere: the operation `finder` observed v, but nobody can have
+// lacksOrigin reports whether v came from nowhere: `observer` observed v, but nobody can have
 // written it.
-func (t explanation) lacksOrigin(finder history.Op, v history.Value) bool {
+func (t explanation) lacksOrigin(observer history.Op, v history.Value) bool {
 	storers := t.storers(v)
 	if len(storers) == 0 {
 		return true
 	}
-	// A compare-and-set from v to v is not a real origin of v. But discount it only if `finder` is the
-	// violation's sole essential operation.
+	// A compare-and-set from v to v needs v to be there already, so it cannot explain where v came from.
+	// Point that out only if the observer is illegal all by itself. Otherwise leave the violation to the
+	// other patterns.
 	introduces := func(op *history.Op) bool { return op.In.F != history.CAS || op.In.Expect != op.In.Value }
-	isWholeProof := len(t.essential) == 1 && finder.ID == t.essential[0].ID
+	isWholeProof := len(t.essential) == 1 && observer.ID == t.essential[0].ID
 	return isWholeProof && !slices.ContainsFunc(storers, introduces)
 }
 
-// whyNotStored returns a clause that explains why the operation `finder` should not have seen v. For example,
+// whyNotStored returns a clause that explains why `observer` should not have seen v. For example,
 // the only write of v may have failed, or begun too late.
 //
 // If a compare-and-set to v was refused, the clause names it, because the refusal is part of the violation.
-func (t explanation) whyNotStored(finder history.Op, v history.Value) string {
-	if refused := t.describeRefusals(finder, v); len(refused) > 0 {
+func (t explanation) whyNotStored(observer history.Op, v history.Value) string {
+	if refused := t.describeRefusals(observer, v); len(refused) > 0 {
 		return ", which nobody had stored: " + textfmt.Enumerate(refused)
 	}
 	circular := ""
@@ -115,17 +116,17 @@ func (t explanation) whyNotStored(finder history.Op, v history.Value) string {
 		if op.In.F == history.Read || op.In.Value != v {
 			continue
 		}
-		if op.In.F == history.CAS && op.In.Expect == v && op.ID != finder.ID {
+		if op.In.F == history.CAS && op.In.Expect == v && op.ID != observer.ID {
 			circular = fmt.Sprintf(", which nobody had stored: %s needed it to be there already", op.Request())
 			continue
 		}
 		_, stored := storedValue(op)
 		switch {
-		case op.ID == finder.ID:
+		case op.ID == observer.ID:
 			return fmt.Sprintf(", a value that only this %s was to store", op.In.F.Noun())
 		case stored: // op stored v, but began after the culprit had ended
 			return fmt.Sprintf(" before anyone had asked to store it: %s began %s the %s had ended",
-				op.Request(), textfmt.RelativeTime(op.Start-finder.End, "after"), finder.In.F.Noun())
+				op.Request(), textfmt.RelativeTime(op.Start-observer.End, "after"), observer.In.F.Noun())
 		case op.Outcome == history.Failed:
 			return fmt.Sprintf(", which nobody had stored: %s failed, and was reported to have had no effect",
 				op.Request())
@@ -137,20 +138,19 @@ func (t explanation) whyNotStored(finder history.Op, v history.Value) string {
 	if circular != "" {
 		return circular
 	}
-	return ", which no operation ever stored" + t.describeLastStore(finder) + t.initialHint()
+	return ", which no operation ever stored" + t.describeLastWrite(observer) + t.initialHint()
 }
 
-// describeRefusals returns a clause for each refused compare-and-set that tried to store v. If there are more
-// than three, the rest are summed up in one clause, such as "2 more were refused".
-//
-// `finder` is the operation that observed v. Attempts that began after it had ended are left out.
-func (t explanation) describeRefusals(finder history.Op, v history.Value) []string {
+// describeRefusals helps to explain why `observer` should not have seen v. It returns a phrase for each
+// compare-and-set that would have stored v, but was refused. After three, the rest are summed up, as in "2
+// more were refused". Attempts that began after the observer had ended are left out.
+func (t explanation) describeRefusals(observer history.Op, v history.Value) []string {
 	const most = 3
 	var all []string
 	for i := range t.ops {
 		op := &t.ops[i]
 		triedToIntroduce := isRefusedCAS(op) && op.In.Value == v && op.In.Expect != v
-		if triedToIntroduce && op.ID != finder.ID && !precedes(finder, *op) {
+		if triedToIntroduce && op.ID != observer.ID && !precedes(observer, *op) {
 			all = append(all, fmt.Sprintf("%s was refused because it found %s", op.Request(), op.Out.Value))
 		}
 	}
@@ -180,12 +180,13 @@ func (t explanation) initialValue() history.Value {
 	return v
 }
 
-// describeLastStore returns a clause that names the latest attempt to write, ignoring attempts that began
-// after `finder` ended. This helps the user to spot a near miss, such as a value that is off by one digit.
-func (t explanation) describeLastStore(finder history.Op) string {
+// describeLastWrite returns a clause that names the last attempt to write before `observer` ended. The
+// observer saw a value that nobody wrote, and this helps the user to spot a near miss, such as a value that
+// is off by one digit.
+func (t explanation) describeLastWrite(observer history.Op) string {
 	for _, op := range slices.Backward(t.ops) {
 		requestsStore := op.In.Value != history.Absent && !model.IsStep(op)
-		if requestsStore && op.Invoke < finder.Complete && op.ID != finder.ID {
+		if requestsStore && op.Invoke < observer.Complete && op.ID != observer.ID {
 			return "; the last request to store was " + op.Request()
 		}
 	}
@@ -226,8 +227,8 @@ func (t explanation) explainOldRevision() []string {
 		for _, early := range t.essential {
 			newer, known := valueAfter(early)
 			older, knownToo := valueAfter(late)
-			// Deleting an absent key may return any revision, so a delete's revision is weak evidence. Skip
-			// the delete if there are more than two essential operations to choose from.
+			// Deleting an absent key may return any revision, so a delete's revision is weak evidence. Cite
+			// it only if the violation has just two operations, which leaves no other pair to cite.
 			if early.In.F == history.Delete && len(t.essential) > 2 {
 				continue
 			}
@@ -253,8 +254,8 @@ func (t explanation) explainOldRevision() []string {
 	return nil
 }
 
-// replacedInRealTime reports whether timing alone, without revisions, proves that the value of `witness`
-// replaced the value `old`. For example:
+// replacedInRealTime reports whether the timing of the operations is enough to prove that the value `old` was
+// overwritten. `witness` is an operation that wrote or read the supposedly newer value. Here 2 replaced 1:
 //
 //	write 1   |--|          the only write of the old value
 //	write 2         |--|    every write of 2 begins after that
@@ -326,26 +327,28 @@ func (t explanation) wasStoredAfter(witness, other history.Op) bool {
 	return v != history.Absent
 }
 
-// isCertainlyNewer reports whether an explanation may say that the value of `witness` replaced the old value.
-// It assumes that a read returned the old value after `witness` had ended. One of these must hold:
+// isCertainlyNewer reports whether an explanation may say that the value `old` had been overwritten.
+// `witness` wrote or read some other value, and a read that began afterwards returned `old`. One of these
+// must hold:
 //
 //   - `witness` is a write, so it replaced whatever was there.
-//   - The old value is Absent, the state before any write.
-//   - The value of `witness` came after every write of the old value; see wasStoredAfter.
-func (t explanation) isCertainlyNewer(witness history.Op, than history.Value) bool {
-	if _, stored := storedValue(witness); stored || than == history.Absent {
+//   - `old` is Absent, the state before any write.
+//   - The value that `witness` read was written after every write of `old`; see wasStoredAfter.
+func (t explanation) isCertainlyNewer(witness history.Op, old history.Value) bool {
+	if _, stored := storedValue(witness); stored || old == history.Absent {
 		return true
 	}
 	for _, op := range t.ops {
-		if v, ok := storedValue(op); ok && v == than && !t.wasStoredAfter(witness, op) {
+		if v, ok := storedValue(op); ok && v == old && !t.wasStoredAfter(witness, op) {
 			return false
 		}
 	}
 	return true
 }
 
-// explainDisagreement describes a value that changed without a write. For example, one read returns 1 and the
-// next returns 2, but both writes had ended earlier. One read is stale, and the history does not show which.
+// explainDisagreement describes two reads that differ although nothing was written in between. For example,
+// writes of 1 and 2 both end, then one read returns 1, and the next read returns 2. One of the reads is
+// stale, and the history does not show which.
 func (t explanation) explainDisagreement(early, late history.Op, found history.Value) []string {
 	first, _ := valueAfter(early)
 	return asSentences(
@@ -371,11 +374,9 @@ func (t explanation) describeWitness(op history.Op, v history.Value, at string) 
 	}
 }
 
-// describeOverwrite returns the sentences that explain a stale read. The arguments fit together like this:
-//
-//	before[0]   read = 1   |--|               optional: shows that 1 is older than 2
-//	witness     write 2          |--|         may also be a read of 2
-//	late        read = 1               |--|   `found` is 1
+// describeOverwrite returns the sentences that explain a stale read. The operation `late` observed the value
+// `found`, although `witness` had already written or read a newer value. `before` may hold one more
+// operation, which shows that `found` was there before that newer value.
 func (t explanation) describeOverwrite(
 	late history.Op, found history.Value, witness history.Op, before []history.Op,
 ) []string {

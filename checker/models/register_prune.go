@@ -6,18 +6,19 @@ import (
 	"senkei/history"
 )
 
-// prune implements the Prune hint. It simplifies indeterminate writes and compare-and-sets, without changing
-// the verdict. Say that a write of 5 timed out.
+// prune simplifies indeterminate writes and compare-and-sets, without changing the verdict (see
+// model.Hints.Prune). Say that a write of 5 timed out.
 //
-// If it is the only write of 5 and some result shows 5, prune gives it a deadline; see endAtFirstObserver.
+// If it is the only write of 5 and a read returned 5, the write took effect before that read ended. prune
+// makes that time the write's completion.
 //
-// If no result shows 5 and no compare-and-set can have replaced 5, prune drops the write. That hides no
-// violation, because the write need not have taken effect. Nor does it create one, because no result depends
-// on the 5. Without the write, an indeterminate compare-and-set might match the older value, but that
-// operation need not take effect either.
+// If no operation returned 5 or may have found it in a compare-and-set, prune drops the write.
 func (Register) prune(ops []history.Op) []history.Op {
 	for {
 		observed := observers(ops)
+		// Dropping an unobserved write hides no violation, because the write need not have taken effect. Nor
+		// does it create one, because no result depends on its value. Without the write, an indeterminate
+		// compare-and-set might match the older value, but that operation need not take effect either.
 		kept := slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool {
 			v, ok := storedValue(op)
 			_, needed := observed[v]
@@ -75,10 +76,12 @@ func endAtFirstObserver(ops []history.Op, observed map[history.Value]int) []hist
 	return ops
 }
 
-// removable implements the Removable hint. It marks reads, refused compare-and-sets, and writes of values
-// that nobody observed, even acknowledged writes.
+// removable marks the operations that can be dropped from a history without creating a violation (see
+// model.Hints.Removable). These are the reads, the refused compare-and-sets, and all writes of values that
+// nobody observed. No other operation's result depends on them.
 //
-// Removing these may hide a violation, which the hint allows. It never creates one; see Register.prune.
+// Dropping them may hide a violation, which is allowed here. So unlike Register.prune, removable includes
+// acknowledged operations.
 func (Register) removable(ops []history.Op) []bool {
 	observed := observers(ops)
 	return markIf(func(op *history.Op) bool {

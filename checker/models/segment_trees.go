@@ -76,8 +76,8 @@ func newPushTree(ops int) *pushTree {
 	return &pushTree{leaves, slices.Repeat([]int32{noIndex}, 2*leaves), make([]int32, ops)}
 }
 
-// The `set` method records that ops[push] pushed the given element, and was still running until the moment
-// `ended` (exclusive). Moment 5 is when ops[5] began.
+// set records that ops[push] pushed the given element. `ended` says when the push ended, as the index of the
+// first operation that began afterwards.
 //
 // To erase the record, pass noIndex for `ended`.
 func (p *pushTree) set(push, element, ended int) {
@@ -89,10 +89,10 @@ func (p *pushTree) set(push, element, ended int) {
 	}
 }
 
-// The `across` method yields the elements that were being pushed just before the given moment. For example,
-// across(5) covers the pushes that had not yet ended when ops[4] began, among ops[0] to ops[4].
-func (p *pushTree) across(moment int) iter.Seq[int] {
-	return func(yield func(int) bool) { p.below(1, 0, p.leaves, moment, yield) }
+// runningBefore yields the elements whose pushes were in progress at the last invocation before ops[next]
+// began.
+func (p *pushTree) runningBefore(next int) iter.Seq[int] {
+	return func(yield func(int) bool) { p.below(1, 0, p.leaves, next, yield) }
 }
 
 func (p *pushTree) below(node, from, until, moment int, yield func(int) bool) bool {

@@ -68,7 +68,8 @@ func (Semaphore) Step(s SemaphoreState, op history.Op) (next SemaphoreState, ok 
 	return next, true
 }
 
-// Why reports that all permits were taken, or all were free.
+// Why returns the reason that Step refused op. An acquire is refused because all permits were taken, and a
+// release because all were free.
 func (Semaphore) Why(s SemaphoreState, op history.Op) string {
 	if op.In.F == history.Acquire {
 		return fmt.Sprintf("it acquired a permit although all %d were taken", s.Permits)

@@ -8,11 +8,11 @@ import (
 	"senkei/history"
 )
 
-// Set is a grow-only set that starts empty. A read returns each element once, in any order, and may
-// return Absent for the empty set.
+// Set is a grow-only set that starts empty. A read returns each element once, in any order, and may return
+// Absent for the empty set.
 //
-// An add costs one dict put. A read costs a scan of its result, plus one lookup per element if the
-// sizes match.
+// The state is an immutable map, and an add costs one update of that map. A read costs a scan of its result.
+// If the result has as many elements as the set, the read also costs one lookup per element.
 type Set struct{ elementwise }
 
 var (
@@ -77,7 +77,7 @@ func (s SetState) equals(list history.Value) bool {
 	return true
 }
 
-// Why reports how the read differs from the set.
+// Why returns the reason that Step refused op. It reports how the read differs from the set.
 func (Set) Why(s SetState, op history.Op) string {
 	found := op.Out.Value
 	if !found.IsList() {
@@ -120,8 +120,9 @@ func (Set) prune(ops []history.Op) []history.Op {
 			if !returned {
 				continue
 			}
-			// If the read ended before the add began (end <= op.Invoke), the history is illegal. In that case
-			// leave the add unchanged, and let the search find the violation.
+			// The only add of this element took effect before the first read of the element ended, so make
+			// that time the add's completion. But if that read ended before the add began, the history is
+			// illegal. Leave the add as it is, and let the search find the violation.
 			if adders[op.In.Value] == 1 && end > op.Invoke {
 				op.Complete = end
 			}
@@ -147,9 +148,9 @@ func firstSeen(ops []history.Op) map[history.Value]int {
 	return seen
 }
 
-// removableUnobserved marks the operations that a legal history can do without: every read, and every
-// insertion of an element that no read returned. Elements are never removed, so an element that no read
-// returned was inserted after the last read.
+// removableUnobserved marks the operations that can be dropped from a history without creating a violation. A
+// read can be dropped because it changes nothing. So can the insertion of an element that no read returned:
+// the collection only grows, so that insertion came after the last read, and no result depends on it.
 func removableUnobserved(ops []history.Op) []bool {
 	seen := firstSeen(ops)
 	return markIf(func(op *history.Op) bool {

@@ -11,21 +11,19 @@ import (
 // Decide checks any set history without a search. It takes O(n log n) time, plus time linear in the size of
 // the reads' results.
 //
-// A set only grows. So the reads must go in order of size, and each result must contain the previous one.
+// A set only grows. So the reads must go in order of size, and each result must contain the previous one. An
+// element enters between the last read that lacks it and the first read that has it.
 //
-// An element enters between the last read that lacks it and the first read that has it. If 1 was added twice,
-// Decide assumes that the earlier add inserted it, since that add is easier to fit. The later add changes
-// nothing.
-//
-// Decide then checks this order against real time; see findInversion. Here the smaller read must come first,
-// but it began after the larger read had ended:
+// Decide checks this order against real time. Here the smaller read must come first, but it began after the
+// larger read had ended:
 //
 //	add 1        |------------------|
 //	read = [1]     |--|
 //	read = []            |--|
 //
-// The proof of a violation may omit any read. If a read in the proof returned 1, the proof needs only the
-// earliest add of 1, which can always go before the others.
+// A violation comes with a subset of ops as proof. That subset may omit any read. If 1 was added several
+// times, a read of 1 needs only the add that began first, because that add can take effect as early as any of
+// the others.
 func (Set) Decide(ops []history.Op) (model.Decision, bool) {
 	s, applies := newSetReads(ops)
 	if !applies {
@@ -34,11 +32,12 @@ func (Set) Decide(ops []history.Op) (model.Decision, bool) {
 	if violation := s.sortReads(ops); violation != nil {
 		return *violation, true
 	}
-	return s.membership(ops).decide(s.ranks(ops)), true
+	return s.growOnly(ops).decide(s.ranks(ops)), true
 }
 
-// Order returns the operations sorted by rank; see Decide. An add of unknown outcome is left out, unless it
-// is the first add of an element that some read returned.
+// Order returns a linearization in which the reads go from the smallest result to the largest, with the adds
+// in between. An add of unknown outcome is left out, unless it is the first add of an element that some read
+// returned.
 func (Set) Order(ops []history.Op) []int {
 	s, _ := newSetReads(ops)
 	s.sortReads(ops)
@@ -116,11 +115,11 @@ func (s *setReads) sortReads(ops []history.Op) *model.Decision {
 			e := s.element(v)
 			switch {
 			case e == nil:
-				return new(s.membership(ops).refuteElements([]history.Value{v}, []int{r.op},
+				return new(s.growOnly(ops).violationForElements([]history.Value{v}, []int{r.op},
 					"a read returned %s, which nobody added", v))
 			case e.last == k:
-				return new(s.membership(ops).refuteElements([]history.Value{v}, []int{r.op}, "a read returned %s twice",
-					v))
+				return new(s.growOnly(ops).violationForElements([]history.Value{v}, []int{r.op},
+					"a read returned %s twice", v))
 			case e.first == noIndex:
 				e.first = k
 			default:
@@ -135,7 +134,7 @@ func (s *setReads) sortReads(ops []history.Op) *model.Decision {
 		r.class = before.class
 		if old < before.size {
 			a, b := missingElement(ops[before.op], ops[r.op]), missingElement(ops[r.op], ops[before.op])
-			return new(s.membership(ops).refuteElements([]history.Value{a, b}, []int{before.op, r.op},
+			return new(s.growOnly(ops).violationForElements([]history.Value{a, b}, []int{before.op, r.op},
 				"of two reads, one returned %s but lacks %s, and the other one the other way round", a, b))
 		}
 		if r.size > before.size {
@@ -145,11 +144,11 @@ func (s *setReads) sortReads(ops []history.Op) *model.Decision {
 	return nil
 }
 
-// ranks gives each operation its rank, that is, its place in the order. Reads get the odd ranks 1, 3, 5 and
-// so on, from the smallest result to the largest.
+// ranks gives each operation a rank, a number for its place in the linearization. Reads get the odd ranks 1,
+// 3, 5 and so on, from the smallest result to the largest.
 //
-// Adds fit between the reads. If x first appears in a read of rank 5, the earliest add of x gets rank 4.
-// Later adds of x get rank 4 or higher.
+// Adds fit between the reads. If x first appears in a read of rank 5, the add of x that began first gets rank
+// 4. Any other add of x changes nothing from then on, so it may take any rank from 4 up.
 func (s *setReads) ranks(ops []history.Op) []rankedOp {
 	classes := make([]int, len(ops))
 	unseen := 0
@@ -160,7 +159,7 @@ func (s *setReads) ranks(ops []history.Op) []rankedOp {
 	for i, op := range ops {
 		r := rankedOp{op: i, invoke: op.Invoke, complete: deadlineOf(op), maxRank: anyRank}
 		switch {
-		case op.Outcome == history.Failed || isLostRead(&op):
+		case op.Outcome == history.Failed || isUnackedRead(&op):
 			continue
 		case op.In.F == history.Read:
 			r.minRank = 2*classes[i] + 1
@@ -181,8 +180,8 @@ func (s *setReads) ranks(ops []history.Op) []rankedOp {
 	return ranked
 }
 
-func (s *setReads) membership(ops []history.Op) membership {
-	return membership{ops: ops, verb: "added", adder: func(v history.Value) int {
+func (s *setReads) growOnly(ops []history.Op) growOnlyHistory {
+	return growOnlyHistory{ops: ops, verb: "added", adder: func(v history.Value) int {
 		if e := s.element(v); e != nil {
 			return e.adder
 		}

@@ -9,7 +9,7 @@ import (
 
 // Stack is a last-in, first-out stack that starts empty. A pop that returns Absent found it empty.
 //
-// An operation costs one dict put or remove.
+// The state is an immutable map, and a push or pop costs one update of that map.
 type Stack struct{ elementwise }
 
 var (
@@ -64,7 +64,7 @@ func (Stack) Step(s StackState, op history.Op) (next StackState, ok bool) {
 	}
 }
 
-// Why reports the actual top element.
+// Why returns the reason that Step refused op. It reports the actual top element.
 func (Stack) Why(s StackState, op history.Op) string {
 	if s.dict.size == 0 {
 		return fmt.Sprintf("it returned %s but the stack was empty", op.Out.Value)

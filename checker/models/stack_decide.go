@@ -18,28 +18,22 @@ import (
 // Decide checks the history of a stack without a search. It takes O(n log n) time for a bounded number of
 // clients.
 //
-// An element is certainly on the stack from the end of its push to the start of its pop. Call that interval
-// its stay. (If the push and pop overlap, the element has no stay and blocks nothing.) Elements whose stays
-// overlap, directly or through other elements, form a group.
+// While a stack is not empty, its bottom element cannot change. So for each period in which the stack is
+// certainly non-empty, some element must have been pushed first and popped last. Decide looks for that
+// element, sets it aside, and repeats with the elements above it. (Abdulla, Aiswarya, Atig, Jonsson and
+// others use the same structure: "Efficient linearizability monitoring for stacks, queues, sets and
+// multisets", 2025.)
 //
-// The stack is never empty during a group's stays, so one element must lie at the bottom throughout. Decide
-// looks for an element that can be pushed first and popped last. Any such element will do, because moving it
-// to the bottom keeps a legal order legal. Decide removes it, regroups the rest, and repeats. (Abdulla,
-// Aiswarya, Atig, Jonsson and others use the same structure: "Efficient linearizability monitoring for
-// stacks, queues, sets and multisets", 2025.)
-//
-// A group with no possible bottom is a violation. Here 1 was not popped last, and 2 was not pushed first, so
-// neither can be the bottom:
+// If there is no such element, the history is illegal. Here 1 was not popped last, and 2 was not pushed
+// first, so neither can be the bottom:
 //
 //	push 1, 2   |--| |--|
 //	pop = 1                |--|
 //	pop = 2                      |--|
 //
-// Decide gives no verdict if the answer depends on which elements the indeterminate pops took. An
-// indeterminate push counts only if its element was returned. For elements that were pushed twice, see
-// decideDuplicates.
-//
-// UnorderedQueue.Decide lists the operations that the proof of a violation may omit.
+// Decide may leave the history undecided, for example if the answer depends on which elements the
+// indeterminate pops took. A violation comes with a subset of ops as proof. UnorderedQueue.Decide lists what
+// that subset may omit.
 func (m Stack) Decide(ops []history.Op) (model.Decision, bool) {
 	q, violation, applies := newQueueHistory(ops)
 	if !applies {
@@ -49,48 +43,49 @@ func (m Stack) Decide(ops []history.Op) (model.Decision, bool) {
 		return decisionOrZero(violation), applies
 	}
 	generous := q.assignRelaxed(ops, q.elements)
-	if d := newNesting(ops, generous).decide(q, generous); !d.Legal || len(q.lost) == 0 {
+	if d := newNesting(ops, generous).decide(q, generous); !d.Legal || len(q.indeterminateDequeues) == 0 {
 		return d, true
 	}
-	taken := q.assignBuried(ops)
+	taken := q.assignIndeterminatePops(ops)
 	d := newNesting(ops, taken).decide(q, taken)
 	return d, d.Legal
 }
 
-// assignBuried guesses which unreturned elements the indeterminate pops took. It picks the elements with the
-// earliest deadlines.
+// assignIndeterminatePops guesses which elements were taken by the pops of unknown outcome. It chooses among
+// the elements that no pop returned, and prefers those that had to be gone soonest.
 //
-// Say that x is pushed, and a later pop returns nothing, or an element from below x. Then x was gone by the
-// end of that pop. The earliest such time is the deadline of x.
-//
-// Here 2 has a deadline and 3 has none, so the indeterminate pop takes 2:
+// An element has to be gone when a later pop finds the stack empty, or returns something from below that
+// element. Here 2 had to be gone before 1 was popped, while 3 can stay. So the indeterminate pop takes 2:
 //
 //	push 1   |--|
 //	push 2        |--|
 //	pop (unknown)       |---
 //	pop = 1               |--|
 //	push 3                     |--|
-func (q queueHistory) assignBuried(ops []history.Op) []queueElement {
+func (q queueHistory) assignIndeterminatePops(ops []history.Op) []queueElement {
 	ends := newSuffixMinTree(len(ops))
 	for _, i := range q.empties {
 		ends.add(i, ops[i].Complete)
 	}
 	below := slices.DeleteFunc(slices.Clone(q.elements), func(e queueElement) bool { return e.dequeue == noIndex })
 	slices.SortFunc(below, func(a, b queueElement) int { return cmp.Compare(a.entered, b.entered) })
-	var needs []deadline
+	var deadlines []deadline
 	for i, e := range q.elements { // in the order in which their pushes began
 		for ; len(below) > 0 && below[0].entered < ops[e.enqueue].Invoke; below = below[1:] {
 			ends.add(below[0].dequeue, ops[below[0].dequeue].Complete)
 		}
-		if by := ends.from(firstMomentAfter(ops, e.entered)); e.dequeue == noIndex && by != history.Never {
-			needs = append(needs, deadline{i, by})
+		if by := ends.from(firstInvokedAfter(ops, e.entered)); e.dequeue == noIndex && by != history.Never {
+			deadlines = append(deadlines, deadline{i, by})
 		}
 	}
-	return q.assignLost(ops, needs, q.elements)
+	return q.assignMostUrgent(ops, deadlines, q.elements)
 }
 
-// nesting computes how the elements of a stack nest, that is, which elements lie below which. It repeatedly splits the
-// elements into groups and removes the bottom element of each group, as Stack.Decide describes.
+// nesting computes how the elements of a stack nest, that is, which elements lie below which.
+//
+// An element is certainly on the stack from the end of its push to the start of its pop. Elements whose
+// intervals overlap, directly or through other elements, form a group. The stack is never empty during a
+// group, so one of its elements must lie at the bottom throughout.
 type nesting struct {
 	ops      []history.Op
 	elements []queueElement // sorted by the end of the push
@@ -123,7 +118,7 @@ func newNesting(ops []history.Op, elements []queueElement) *nesting {
 	slices.SortFunc(p.elements, func(a, b queueElement) int { return cmp.Compare(a.entered, b.entered) })
 	for i, e := range p.elements {
 		p.blocks[i].depth = noIndex
-		p.certain[i] = momentRange{firstMomentAfter(ops, e.entered), len(ops)}
+		p.certain[i] = momentRange{firstInvokedAfter(ops, e.entered), len(ops)}
 		if taker := e.taker(); taker != noIndex {
 			p.certain[i].until = taker
 		}
@@ -138,11 +133,12 @@ func newNesting(ops []history.Op, elements []queueElement) *nesting {
 	return p
 }
 
-// nest works out which elements lie below which, and records each element's time on the stack in p.blocks.
+// nest works out which elements lie below which, and records each element's time on the stack in p.blocks. If
+// it finds a period in which no element can be the bottom, it sets p.stuck and stops.
 //
-// For each interval in which the stack is never empty, nest picks an element to lie at the bottom. It then
-// repeats with the remaining elements; see Stack.Decide. If no element can be the bottom, it sets p.stuck and
-// stops.
+// Take push 1, push 2, pop 2, push 3, pop 3, pop 1. The stack is never empty in between, and 1 can be the
+// bottom throughout. With 1 set aside, two shorter periods remain, one for 2 and one for 3. nest handles each
+// of them in the same way.
 func (p *nesting) nest() {
 	type group struct {
 		first int // index of the group's first element
@@ -164,6 +160,8 @@ func (p *nesting) nest() {
 	for len(groups) > 0 {
 		g := groups[len(groups)-1]
 		groups = groups[:len(groups)-1]
+		// If several elements can be the bottom, any of them will do. Moving that element to the bottom of a
+		// legal order gives another legal order.
 		lowest := p.findBottom(g.momentRange)
 		if lowest == noIndex {
 			p.stuck = p.coveringElements(g.first, g.until)
@@ -177,19 +175,20 @@ func (p *nesting) nest() {
 	}
 }
 
-// findBottom returns an element that can lie at the bottom of the stack throughout the interval `group`, or
-// noIndex if there is none:
+// findBottom returns an element that can lie at the bottom of the stack throughout the given period, or
+// noIndex if there is none. The element's push must be in progress when the period starts, and its pop, if it
+// has one, when the period ends:
 //
-//	group          |---------|
+//	period         |---------|
 //	push        |----|
 //	pop                    |----|
 //
-// It examines only the pushes that are in progress as the interval starts. Each client has at most one.
-func (p *nesting) findBottom(group momentRange) int {
-	for i := range p.pushes.across(group.from) {
+// There are few pushes to examine, because each client runs only one operation at a time.
+func (p *nesting) findBottom(period momentRange) int {
+	for i := range p.pushes.runningBefore(period.from) {
 		e := p.elements[i]
-		canLeaveLast := e.dequeue == noIndex || !endedBy(p.ops, e.dequeue, group.until)
-		if p.certain[i].until <= group.until && canLeaveLast {
+		canLeaveLast := e.dequeue == noIndex || !endedBy(p.ops, e.dequeue, period.until)
+		if p.certain[i].until <= period.until && canLeaveLast {
 			return i
 		}
 	}
@@ -199,8 +198,9 @@ func (p *nesting) findBottom(group momentRange) int {
 // coveringElements returns the fewest elements that keep the stack non-empty from the push of
 // p.elements[first] to the moment `until`.
 //
-// It shrinks the proof when no element can be the bottom of the stack. These few elements are enough to show
-// that some element had to be.
+// It is used to report a period in which the stack is never empty, yet no element can be the bottom
+// throughout. The returned elements show that contradiction by themselves, so the report can leave out all
+// others.
 func (p *nesting) coveringElements(first, until int) []int {
 	all := []int{first}
 	for at := p.certain[first].until; at < until; {
@@ -215,8 +215,9 @@ func (p *nesting) coveringElements(first, until int) []int {
 	return all
 }
 
-// The `decide` method reports a violation if, in some group of elements, none can have been at the bottom;
-// see Stack.Decide. Otherwise it goes on to check the pops that found the stack empty.
+// decide reports a violation if the stack was non-empty for some period, yet no element can have been at the
+// bottom for all of that period. That is impossible, because the bottom element changes only when the stack
+// becomes empty. If there is no such period, decide goes on to check the pops that found the stack empty.
 func (p *nesting) decide(q queueHistory, elements []queueElement) model.Decision {
 	if len(p.stuck) == 0 {
 		return q.decideEmpties(p.ops, elements)
@@ -241,16 +242,14 @@ const (
 	passesAfter // an element is pushed and popped just before the next moment
 )
 
-// Order returns a linearization. It pushes and pops each element at the times that nesting.nest chose.
-//
-// An element that need not stay on the stack is pushed and popped back to back. If its push and pop overlap,
-// that happens during the overlap. Otherwise it happens just before the pop begins.
+// Order returns a linearization of a history that Decide found legal. Each element is pushed before the
+// elements that lie on top of it, and popped after them.
 func (m Stack) Order(ops []history.Op) []int {
 	q, _, distinct := newQueueHistory(ops)
 	if !distinct {
 		return m.Order(renameByFirstLegalGuess(ops, stackGuesses(), m.Decide))
 	}
-	p := newNesting(ops, q.assignBuried(ops))
+	p := newNesting(ops, q.assignIndeterminatePops(ops))
 	var moments []moment
 	free := newSuccessorSet(len(ops)) // the moments at which the stack may be empty
 	for _, s := range p.certain {
@@ -267,6 +266,9 @@ func (m Stack) Order(ops []history.Op) []int {
 			out.at, out.kind, out.turn = b.until, leavesBlock, -b.depth
 		case out.op == noIndex: // never popped, and no operation began after its push ended
 			in.at, in.kind = len(ops), passes
+		// In the last two cases, no other operation began between the end of the push and the start of the
+		// pop, so the element is pushed and popped back to back. If the push ended first, both take effect
+		// just before the pop begins. If the two overlap, both take effect during the overlap.
 		case p.certain[i].from == out.op:
 			in.at, in.kind = out.op-1, passesAfter
 			out.at, out.kind = in.at, in.kind

@@ -40,16 +40,15 @@ const guessMax = 1 << 10
 type stackEntry struct{ push, until int }
 
 // matchTopmost guesses which push each pop undid, by simulating a stack. Each pop is matched with the topmost
-// copy of the value that it returned. If the stack has no such copy, pendingPush looks for a push that is
-// still to come. matchTopmost returns nil if some pop has no match.
+// copy of the value that it returned. matchTopmost returns nil if some pop has no match.
 //
-// The callbacks `push` and `pop` give the time at which the simulation applies each operation.
-func matchTopmost(ops []history.Op, push, pop func(history.Op) int) []pair {
+// pushTime and popTime give the time at which the simulation applies each operation.
+func matchTopmost(ops []history.Op, pushTime, popTime func(history.Op) int) []pair {
 	at := func(i int) int {
 		if isInsertion(ops[i]) {
-			return push(ops[i])
+			return pushTime(ops[i])
 		}
-		return pop(ops[i])
+		return popTime(ops[i])
 	}
 	var inTurn []int
 	for i, op := range ops {
@@ -60,10 +59,10 @@ func matchTopmost(ops []history.Op, push, pop func(history.Op) int) []pair {
 	slices.SortFunc(inTurn, func(a, b int) int { return cmp.Compare(at(a), at(b)) })
 	pairs := []pair{}
 	var pile []stackEntry
-	early := make([]bool, len(ops)) // pushes matched to a pop before the simulation reached them
+	claimed := make([]bool, len(ops)) // pushes matched to a pop before the simulation reached them
 	for _, i := range inTurn {
 		if isInsertion(ops[i]) {
-			if !early[i] {
+			if !claimed[i] {
 				pile = append(pile, stackEntry{i, history.Never})
 			}
 			continue
@@ -76,11 +75,13 @@ func matchTopmost(ops []history.Op, push, pop func(history.Op) int) []pair {
 			}
 		}
 		if height < lowest {
-			pending := pendingPush(ops, early, i, at)
+			// The simulated stack has no copy of the value. The simulated times are only a guess, so a push
+			// that the simulation has not applied may really have come before this pop.
+			pending := pendingPush(ops, claimed, i, at)
 			if pending == noIndex {
 				return nil
 			}
-			early[pending] = true
+			claimed[pending] = true
 			pairs = append(pairs, pair{pending, i})
 			continue
 		}
@@ -96,18 +97,18 @@ func matchTopmost(ops []history.Op, push, pop func(history.Op) int) []pair {
 	return pairs
 }
 
-// pendingPush finds a push that can supply the value for ops[pop]. matchTopmost calls it when the replayed
-// stack lacks that value.
+// pendingPush finds a push that can supply the value for ops[pop], when the stack that matchTopmost simulates
+// lacks that value.
 //
-// The push must have begun before the pop ended, and must not have been replayed yet. Of those pushes,
-// pendingPush returns the position of the one that ends first, or noIndex.
+// The push must have begun before the pop ended, and the simulation must not have applied it yet. Of those
+// pushes, pendingPush returns the position of the one that ends first, or noIndex.
 //
-// at(i) is the time at which ops[i] is due to be replayed. early[i] is true if another pop has already
-// claimed ops[i].
-func pendingPush(ops []history.Op, early []bool, pop int, at func(int) int) int {
-	found, until := noIndex, firstMomentAfter(ops, ops[pop].Complete)
+// at(i) is the time at which the simulation applies ops[i]. claimed[i] is true if ops[i] has already been
+// matched with another pop.
+func pendingPush(ops []history.Op, claimed []bool, pop int, at func(int) int) int {
+	found, until := noIndex, firstInvokedAfter(ops, ops[pop].Complete)
 	for i := max(0, until-guessMax); i < until; i++ {
-		if !isInsertion(ops[i]) || early[i] || ops[i].In.Value != ops[pop].Out.Value {
+		if !isInsertion(ops[i]) || claimed[i] || ops[i].In.Value != ops[pop].Out.Value {
 			continue
 		}
 		comesLater := isAcked(ops[i]) && at(i) > at(pop)

@@ -50,7 +50,7 @@ func (s StoreState) put(key string, v history.Value) StoreState {
 func (Store) ID() string   { return "store" }
 func (Store) Name() string { return "store" }
 
-// Admit accepts txn.
+// Admit accepts only transactions.
 func (Store) Admit(in history.Input) error { return admitOnly(in, history.Txn) }
 
 func (m Store) Hints() model.Hints[StoreState] {
@@ -84,7 +84,8 @@ func (m Store) Step(s StoreState, op history.Op) (next StoreState, ok bool) {
 	return next, ok
 }
 
-// Why reports the first micro-operation that contradicts the state.
+// Why returns the reason that Step refused op. It reports the first micro-operation that contradicts the
+// state.
 func (m Store) Why(s StoreState, op history.Op) string {
 	before, offending, _ := m.run(s, op)
 	held := before.get(offending.Key)

@@ -19,13 +19,11 @@ import (
 //	read x = [], append 1 to y   |------|
 //	read y = [], append 2 to x     |------|
 //
-// What Decide can report depends on the keys:
+// Decide reports violations only among keys that hold lists. It declares a history legal only if all keys
+// hold lists, or all keys hold plain values. It leaves other histories undecided.
 //
-//   - Only lists: a violation, or that the history is legal.
-//   - Only registers: that the history is legal. Violations go to the search, which finds smaller proofs.
-//   - A mix: a violation among the lists.
-//
-// A proof may omit a transaction if nothing in the proof reads its appends; see Store.removable.
+// A violation comes with a subset of ops as proof. That subset may omit a transaction if nothing in the
+// subset reads its appends.
 func (m Store) Decide(ops []history.Op) (d model.Decision, applies bool) {
 	return m.DecideContext(context.Background(), ops)
 }
@@ -45,13 +43,15 @@ func (Store) DecideContext(ctx context.Context, ops []history.Op) (d model.Decis
 		f := e.Explain(ctx, v)
 		return s.proof(s.lists, f), ctx.Err() == nil
 	}
-	if s.allOfKind(history.Append) {
+	if s.allOfKind(listKey) {
 		return model.Decision{Legal: true}, v.Status == checker.Valid
 	}
-	if !s.allOfKind(history.Write) {
+	if !s.allOfKind(registerKey) {
 		return model.Decision{}, false
 	}
-	registers := s.transactions(history.Write)
+	// For registers, accept only a verdict of legal. Leave violations to the general linearizability search,
+	// which finds smaller proofs.
+	registers := s.transactions(registerKey)
 	registers.Partial = true // if values repeat, leave the history to the linearizability search
 	v = isolation.Judge(ctx, registers, isolation.StrictSerializable)[0]
 	return model.Decision{Legal: true}, v.Status == checker.Valid
@@ -65,8 +65,8 @@ func (m Store) Order(ops []history.Op) []int { return m.OrderContext(context.Bac
 func (Store) OrderContext(ctx context.Context, ops []history.Op) (order []int) {
 	s := newStoreKeys(ops)
 	some := s.lists
-	if !s.allOfKind(history.Append) {
-		some = s.transactions(history.Write)
+	if !s.allOfKind(listKey) {
+		some = s.transactions(registerKey)
 	}
 	v := isolation.Judge(ctx, some, isolation.StrictSerializable)[0]
 	if v.Status != checker.Valid {
@@ -82,18 +82,25 @@ func (Store) OrderContext(ctx context.Context, ops []history.Op) (order []int) {
 // storeKeys.transactions.
 func positionOf(h *txn.History, i int32) int { return int(h.Txns[i].Line) - 1 }
 
-// storeKeys classifies the keys of a store by how the history uses them. The map `kind` reuses three
-// constants of history.Func as labels:
-//
-//   - history.Append: the key holds a list.
-//   - history.Write: the key holds a register.
-//   - history.Txn stands for "neither", which the isolation checker cannot handle. Such a key is used in
-//     both ways, or has a whole list written to it, or gets the same element twice.
+// keyKind says how a history uses one key of a store.
+type keyKind uint8
+
+const (
+	// The isolation checker cannot handle an unsupportedKey. Such a key is used both as a list and as a
+	// register, or has a whole list written to it, or gets the same element twice.
+	unsupportedKey keyKind = iota
+	// A listKey holds a list, which only appends can change.
+	listKey
+	// A registerKey holds a plain value, which writes replace.
+	registerKey
+)
+
+// storeKeys classifies the keys of a store by how the history uses them.
 type storeKeys struct {
 	ops    []history.Op
 	micros [][]history.Micro // the micro-operations of each transaction, decoded once
-	lists  *txn.History      // the history restricted to keys of kind Append
-	kind   map[string]history.Func
+	lists  *txn.History      // the history restricted to the keys that hold lists
+	kind   map[string]keyKind
 	// The keys that no transaction sets with a write. Only appends can change such a key, so it is either
 	// absent or holds a list.
 	unwritten map[string]bool
@@ -125,29 +132,29 @@ func newStoreKeys(ops []history.Op) storeKeys {
 	s := storeKeys{
 		ops:       ops,
 		micros:    micros,
-		kind:      make(map[string]history.Func, len(keys)),
+		kind:      make(map[string]keyKind, len(keys)),
 		unwritten: map[string]bool{},
 	}
 	for key, u := range keys {
 		s.unwritten[key] = !u.written
 		switch {
 		case !u.written && !u.scalar:
-			s.kind[key] = history.Append
+			s.kind[key] = listKey
 		case !u.appended && !u.list:
-			s.kind[key] = history.Write
+			s.kind[key] = registerKey
 		default:
-			s.kind[key] = history.Txn
+			s.kind[key] = unsupportedKey
 		}
 	}
-	s.lists = s.transactions(history.Append)
+	s.lists = s.transactions(listKey)
 	unclear := false
 	for _, v := range s.lists.Versions {
 		if v.Writer == txn.Several { // appended twice, so a read cannot tell which append it saw
-			s.kind[s.lists.Keys[v.Key]], unclear = history.Txn, true
+			s.kind[s.lists.Keys[v.Key]], unclear = unsupportedKey, true
 		}
 	}
 	if unclear {
-		s.lists = s.transactions(history.Append)
+		s.lists = s.transactions(listKey)
 	}
 	return s
 }
@@ -171,23 +178,22 @@ func (s storeKeys) findNonListRead() (position int, read history.Micro) {
 	return noIndex, read
 }
 
-// allOfKind reports whether every key has the label f in s.kind. For example, allOfKind(history.Append)
-// reports whether all keys hold lists.
-func (s storeKeys) allOfKind(f history.Func) bool {
+// allOfKind reports whether every key is of the given kind.
+func (s storeKeys) allOfKind(want keyKind) bool {
 	for _, kind := range s.kind {
-		if kind != f {
+		if kind != want {
 			return false
 		}
 	}
 	return true
 }
 
-// The `transactions` method converts the history to a txn.History, the input of package `isolation`. It keeps
-// only one kind of key: lists if f is history.Append, and registers if f is history.Write.
+// transactions converts the history to a txn.History, the input of package `isolation`. It keeps only the
+// keys of the given kind.
 //
 // Each transaction's Line field is set to its position in s.ops plus 1, so that positionOf can find the
 // original operation.
-func (s storeKeys) transactions(f history.Func) *txn.History {
+func (s storeKeys) transactions(want keyKind) *txn.History {
 	type event struct{ at, op int }
 	events := make([]event, 0, 2*len(s.ops))
 	for i, op := range s.ops {
@@ -199,7 +205,7 @@ func (s storeKeys) transactions(f history.Func) *txn.History {
 		}
 	}
 	slices.SortFunc(events, func(a, b event) int { return a.at - b.at })
-	mixed := !s.allOfKind(f)
+	mixed := !s.allOfKind(want)
 	var b txn.Builder
 	var idle []string // synthetic clients, one per concurrent transaction
 	clients := map[int]string{}
@@ -215,7 +221,9 @@ func (s storeKeys) transactions(f history.Func) *txn.History {
 		one.Client = clients[e.op]
 		one.Ops = s.micros[e.op]
 		if mixed {
-			one.Ops = slices.DeleteFunc(slices.Clone(one.Ops), func(m history.Micro) bool { return s.kind[m.Key] != f })
+			one.Ops = slices.DeleteFunc(slices.Clone(one.Ops), func(m history.Micro) bool {
+				return s.kind[m.Key] != want
+			})
 		}
 		if !one.Begins {
 			idle = append(idle, one.Client)
@@ -237,15 +245,13 @@ func (s storeKeys) transactions(f history.Func) *txn.History {
 	return h
 }
 
-// The `proof` method converts f, a violation from the isolation checker, into a Decision with a small proof.
+// proof converts f, a violation from the isolation checker, into a Decision with a small proof.
 //
 // Say that A appended 7 to x, and then B read x as []. The proof is just A and B, and ignores every list
 // element but 7.
-//
-// In general, the proof covers the elements that f's transactions appended, and any that f.Flaw names. It
-// consists of f's transactions, the writers of those elements, and one read per key to show the elements'
-// order.
 func (s storeKeys) proof(h *txn.History, f isolation.Refutation) model.Decision {
+	// Choose the list elements that matter: those that the violation names, and those that its transactions
+	// appended.
 	elements := map[int32]bool{} // the chosen elements, as indexes in h.Versions
 	if f.Flaw != nil {
 		for _, v := range f.Flaw.Versions {
@@ -260,6 +266,8 @@ func (s storeKeys) proof(h *txn.History, f isolation.Refutation) model.Decision 
 			}
 		}
 	}
+	// Besides the violation's own transactions, the proof needs the transactions that appended the chosen
+	// elements, and one read of each key to show the order of those elements.
 	longest := map[int32]int32{} // by key: the length of the shortest read that shows all chosen elements
 	for k, order := range h.Orders {
 		for place, v := range order {

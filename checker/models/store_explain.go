@@ -23,8 +23,8 @@ func (m Store) Explain(ops, essential []history.Op, culprit history.Op) []string
 // ExplainContext is like Explain, but may return nil once ctx has ended.
 func (Store) ExplainContext(ctx context.Context, ops, essential []history.Op, _ history.Op) []string {
 	s := newStoreKeys(ops)
-	for _, f := range []history.Func{history.Append, history.Write} {
-		whole := s.transactions(f)
+	for _, kind := range []keyKind{listKey, registerKey} {
+		whole := s.transactions(kind)
 		those := map[int32]bool{}
 		for i := range whole.Txns {
 			if slices.ContainsFunc(essential, func(op history.Op) bool {

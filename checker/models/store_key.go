@@ -123,7 +123,7 @@ func (k storeKey) Step(s history.Value, op history.Op) (next history.Value, ok b
 	return Register{}.Step(s, k.register(op))
 }
 
-// Why contrasts op's result with the key's actual value.
+// Why returns the reason that Step refused op. It contrasts op's result with the key's actual value.
 func (k storeKey) Why(s history.Value, op history.Op) string {
 	return Register{}.Why(s, k.register(op))
 }
@@ -134,7 +134,8 @@ func (k storeKey) Access(op *history.Op) model.Access[history.Value] {
 	return Register{}.Access(&as)
 }
 
-// removable converts ops to register operations, and applies the Removable hint of Register.
+// removable marks the transactions that can be dropped from the key's history without creating a violation.
+// It converts them to register operations, and defers to Register.removable.
 func (k storeKey) removable(ops []history.Op) []bool { return Register{}.removable(k.registers(ops)) }
 
 // closure implements model.Hints.Closure. It converts ops to register operations, and defers to
@@ -151,5 +152,5 @@ func (storeKey) Explain(ops, essential []history.Op, culprit history.Op) []strin
 // Infer returns false. Access already describes each operation exactly, so there is nothing to infer.
 func (storeKey) Infer([]history.Op) (model.Cell[history.Value], bool) { return nil, false }
 
-// Admit accepts txn.
+// Admit accepts only transactions.
 func (storeKey) Admit(in history.Input) error { return Store{}.Admit(in) }

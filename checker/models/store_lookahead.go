@@ -9,8 +9,7 @@ import (
 // transaction T reads it. If the search overwrites the 1 before it places T, it can never place T. The hint
 // rules out that dead end.
 //
-// This works only for values that cannot come back (see hasSingleOrigin). model.Lookahead calls them
-// "resources".
+// This works only for values that no other operation can write again; see hasSingleOrigin.
 func (m Store) lookahead(ops []history.Op) model.Lookahead[StoreState] {
 	s := m.indexValues(ops)
 	resources := idTable[cellValue]{}
@@ -43,15 +42,15 @@ func (m Store) lookahead(ops []history.Op) model.Lookahead[StoreState] {
 	}}
 }
 
-// hasSingleOrigin reports whether v.value is written to v.key at most once. The initial state counts as one
-// write of Absent.
-//
-// It returns false for a list, and for a key that is ever appended to, because appends might build the same
-// value again.
+// hasSingleOrigin reports whether the key can come to hold the value at most once, so that the value is gone
+// for good once it is overwritten.
 func (s valueIndex) hasSingleOrigin(v cellValue) bool {
 	most := 1
 	if v.value == history.Absent {
+		// Every key starts out absent, so any write of Absent would be the second time.
 		most = 0
 	}
+	// Lists never qualify, nor do keys that are appended to, because appends might build the same value
+	// again.
 	return s.stored[v] <= most && !s.lists[v.key] && !v.value.IsList()
 }

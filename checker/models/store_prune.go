@@ -79,19 +79,21 @@ func (s valueIndex) firstObservedAt(micros []history.Micro) int {
 	return end
 }
 
-// prune implements the Prune hint. It simplifies indeterminate transactions in two ways.
+// prune simplifies indeterminate transactions in two ways, without changing the verdict (see
+// model.Hints.Prune).
 //
 // If a read returned a value that only transaction T wrote, T must have taken effect by the end of that read.
-// prune makes that time T's deadline.
+// prune makes that time T's completion.
 //
 // If nobody read any of T's updates, prune drops T. That hides no violation, because T need not have taken
-// effect. Nor does it create one, because no read depends on T. Two cases involve appends:
-//
-//   - If T writes a whole list, a later append may need that list. So T is kept.
-//   - If T writes a non-list, dropping T may let an indeterminate append succeed. That is harmless,
-//     because the append need not take effect.
+// effect. Nor does it create one, because no read depends on T.
 func (m Store) prune(ops []history.Op) []history.Op {
 	s := m.indexValues(ops)
+	// Appends need care, because they fail on a key that holds something other than a list.
+	//
+	// Say that x holds 5, and T writes [] to x. A later append to x is legal only thanks to T, so
+	// allUnobserved keeps T. Now say that T writes 5 to x. Without T, an indeterminate append to x might
+	// succeed instead of failing. That is harmless, because the append need not take effect at all.
 	kept := slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool {
 		return op.Outcome == history.Unknown && s.allUnobserved(m.micros(&op))
 	})
@@ -108,8 +110,9 @@ func (m Store) prune(ops []history.Op) []history.Op {
 	return kept
 }
 
-// removable implements the Removable hint. It marks read-only transactions, and transactions whose updates
-// nobody read. The comment on Store.prune explains why removing them is safe.
+// removable marks the transactions that can be dropped from a history without creating a violation (see
+// model.Hints.Removable). These are the read-only transactions, and the transactions whose updates nobody
+// read. No other transaction's result depends on them.
 func (m Store) removable(ops []history.Op) []bool {
 	s := m.indexValues(ops)
 	return markIf(func(op *history.Op) bool { return s.allUnobserved(m.micros(op)) })(ops)

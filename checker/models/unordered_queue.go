@@ -8,14 +8,14 @@ import (
 )
 
 // UnorderedQueue is a multiset that returns its elements in any order and starts empty. A dequeue that
-// returns Absent found the queue empty. A drain removes all elements atomically, unless Shared.Drains is set.
+// returns Absent found the queue empty. A drain removes all elements at once. Set Shared.Drains to allow for
+// clients that drain the queue one element at a time.
 //
 // An indeterminate dequeue may remove any element at any later time. Instead of guessing which element and
-// when, the model counts these dequeues in the state. Each of them can excuse one missing element. For
-// example, if a dequeue finds the queue empty although the state holds two elements, it uses up two from the
-// count.
+// when, the model counts these dequeues in the state. If a later dequeue finds the queue empty although the
+// state holds two elements, the model concludes that two of the counted dequeues took them.
 //
-// An operation costs one dict put or remove.
+// The elements are kept in an immutable map, and an enqueue or dequeue costs one update of that map.
 type UnorderedQueue struct {
 	elementwise
 	Shared
@@ -32,7 +32,7 @@ type UnorderedQueueState struct {
 	counts  dict
 	size    int64 // the sum of the counts
 	missing int64 // how many elements may have been taken by indeterminate dequeues
-	turns   drainTurns
+	drains  drainProgress
 }
 
 // String returns the elements, such as "{1, 2, 2}". If indeterminate dequeues may have taken some of them, it
@@ -69,7 +69,7 @@ func (UnorderedQueue) Admit(in history.Input) error {
 
 func (m UnorderedQueue) Hints() model.Hints[UnorderedQueueState] {
 	return model.Hints[UnorderedQueueState]{
-		StateBytes: func(s UnorderedQueueState) int { return s.counts.bytes() + s.turns.bytes() },
+		StateBytes: func(s UnorderedQueueState) int { return s.counts.bytes() + s.drains.bytes() },
 		Removable:  markIf(isEmptyRemoval),
 	}
 }
@@ -81,16 +81,16 @@ func (UnorderedQueue) Step(s UnorderedQueueState, op history.Op) (next Unordered
 	case history.Enqueue:
 		return s.add(op.In.Value, 1), true
 	case history.Dequeue:
-		turns, inTurn := s.turns.after(op.In)
-		s.turns = turns
+		drains, inOrder := s.drains.after(op.In)
+		s.drains = drains
 		switch {
-		case !inTurn:
+		case !inOrder:
 			return s, false
 		case !isAcked(op):
 			s.missing++
 			return s, true
 		case op.Out.Value == history.Absent:
-			return s.empty(s.size)
+			return s.clear(s.size)
 		case s.count(op.Out.Value) == 0:
 			return s, false
 		default:
@@ -98,7 +98,7 @@ func (UnorderedQueue) Step(s UnorderedQueueState, op history.Op) (next Unordered
 		}
 	case history.Drain:
 		if !isAcked(op) {
-			return UnorderedQueueState{missing: s.missing, turns: s.turns}, true
+			return UnorderedQueueState{missing: s.missing, drains: s.drains}, true
 		}
 		return s.drain(op.Out.Value)
 	default:
@@ -106,12 +106,12 @@ func (UnorderedQueue) Step(s UnorderedQueueState, op history.Op) (next Unordered
 	}
 }
 
-// The `empty` method returns the state after a drain or an empty dequeue, which leaves the queue empty.
+// clear returns the state after an operation has shown that the queue has no elements left.
 //
-// `gone` counts the elements that should have been returned but were not. Indeterminate dequeues must have
+// `gone` is the number of elements that the state still held at that point. Indeterminate dequeues must have
 // taken them, one each. ok is false if there were too few of those dequeues.
-func (s UnorderedQueueState) empty(gone int64) (next UnorderedQueueState, ok bool) {
-	return UnorderedQueueState{missing: s.missing - gone, turns: s.turns}, gone <= s.missing
+func (s UnorderedQueueState) clear(gone int64) (next UnorderedQueueState, ok bool) {
+	return UnorderedQueueState{missing: s.missing - gone, drains: s.drains}, gone <= s.missing
 }
 
 // drain applies a drain operation whose result is `list`. Any element of the queue that is missing from the
@@ -124,17 +124,17 @@ func (s UnorderedQueueState) drain(list history.Value) (next UnorderedQueueState
 		}
 		rest = rest.add(v, -1)
 	}
-	next, ok = rest.empty(rest.size)
+	next, ok = rest.clear(rest.size)
 	if !ok || !isListOrAbsent(list) {
 		return s, false
 	}
 	return next, true
 }
 
-// Why reports the queue's actual contents.
+// Why returns the reason that Step refused op. It reports the queue's actual contents.
 func (UnorderedQueue) Why(s UnorderedQueueState, op history.Op) string {
-	if !s.turns.allow(op.In) {
-		return outOfTurnReason
+	if !s.drains.allow(op.In) {
+		return outOfOrderReason
 	}
 	if op.In.F == history.Dequeue && op.Out.Value != history.Absent {
 		return fmt.Sprintf("it returned %s, which was not in the queue", op.Out.Value)
@@ -162,14 +162,12 @@ func (UnorderedQueue) Why(s UnorderedQueueState, op history.Op) string {
 //	dequeue = 1                       |--|
 //	dequeue = 2                                   |--|
 //
-// An indeterminate enqueue counts only if its element was returned. An element that was never returned may
-// have gone to an indeterminate dequeue; see assignUnreturned.
-//
-// The proof of a violation may omit:
+// A violation comes with a subset of ops as proof. To keep that subset small, Decide may omit the following,
+// because omitting them cannot make a legal history illegal:
 //
 //   - Any dequeue or drain that found the queue empty.
 //   - Any element, together with all operations on it.
-//   - All indeterminate dequeues, if every element in the proof was returned.
+//   - All indeterminate dequeues, if acknowledged operations removed every element in the proof.
 //   - An indeterminate dequeue that began after the proof's acknowledged dequeues had ended.
 func (UnorderedQueue) Decide(ops []history.Op) (model.Decision, bool) {
 	if d, applies := decideGradual(ops, decideUnordered); applies {
@@ -183,10 +181,9 @@ func (UnorderedQueue) Decide(ops []history.Op) (model.Decision, bool) {
 func decideUnordered(ops []history.Op) (model.Decision, bool) { return decideQueue(ops, false) }
 
 // Order returns a linearization in which each element stays in the queue as briefly as possible. That leaves
-// the most room for dequeues that found nothing. If an enqueue overlaps its dequeue, the two take effect
-// together, as soon as both have begun.
+// the most room for dequeues that found nothing.
 //
-// An indeterminate dequeue is included only if assignUnreturned gave it an element.
+// An indeterminate dequeue is included only if it is assumed to have taken an element.
 func (UnorderedQueue) Order(ops []history.Op) []int {
 	if order := orderGradual(ops, orderUnordered); order != nil {
 		return order
@@ -206,13 +203,14 @@ func orderUnordered(ops []history.Op) []int {
 	elements, _ := q.scheduleDrains(ops)
 	moments := q.emptyMoments(ops, elements)
 	for _, e := range elements {
-		in, out := q.of(e.entered, 0), q.of(e.taken, e.turn)
+		in, out := q.fineTime(e.entered, 0), q.fineTime(e.taken, e.substep)
+		// If the enqueue overlaps the dequeue, the two take effect together, as soon as both have begun.
 		if out < in {
-			out = max(q.of(ops[e.enqueue].Invoke, 0), out)
+			out = max(q.fineTime(ops[e.enqueue].Invoke, 0), out)
 			in = out
 		}
 		moments = append(moments, moment{at: in, kind: enqueueMoment, op: e.enqueue})
-		if taker := e.taker(); taker != noIndex && e.turn == 0 { // drains are already in moments
+		if taker := e.taker(); taker != noIndex && e.substep == 0 { // drains are already in moments
 			moments = append(moments, moment{at: out, kind: dequeueMoment, op: taker})
 		}
 	}

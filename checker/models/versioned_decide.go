@@ -12,21 +12,16 @@ import (
 // are no deletes, and that every acknowledged update and observed value carries its revision.
 //
 // Revisions fix the order: reads of Absent, then the update that created revision 1, then the reads of
-// revision 1, and so on. Decide checks this order against real time; see findInversion. For example, if a
-// write returns revision 7, a later read must not return revision 5, even with the same value.
+// revision 1, and so on. Decide checks this order against real time. For example, if a write returns revision
+// 7, a later read must not return revision 5, even with the same value. Decide leaves the history undecided
+// if the answer depends on a revision that nobody saw.
 //
-// A read may show a revision that no update returned. An indeterminate update must have created it; see
-// assignCreators. Indeterminate updates that are not needed for this never took effect.
+// A violation comes with a subset of ops as proof. So that no value in that subset seems to come from
+// nowhere, it keeps the following updates, and may omit all others:
 //
-// Revisions that nobody saw can leave the history undecided. Say that revision 5 holds "a", and a
-// compare-and-set from "b" created revision 9. If an indeterminate update might have written "b" in between,
-// Decide returns false.
-//
-// The proof of a violation must show where its values came from. It may omit all other updates.
-//
-//   - A read of "a" at revision 5 needs the update that returned revision 5. If there is none, it needs
-//     every indeterminate update that writes "a".
-//   - A compare-and-set from "a" needs every update that writes "a".
+//   - For a read of "a" at revision 5, the update that returned revision 5. If there is none, every
+//     indeterminate update that writes "a".
+//   - For a compare-and-set from "a", every update that writes "a".
 func (VersionedRegister) Decide(ops []history.Op) (model.Decision, bool) {
 	ops, lowest := withInitialRevision(ops)
 	d, applies := decideRevisions(ops)
@@ -43,6 +38,8 @@ func decideRevisions(ops []history.Op) (model.Decision, bool) {
 	if !applies || violation != nil {
 		return decisionOrZero(violation), applies
 	}
+	// A read may show a revision that no update returned, so an indeterminate update must have created it.
+	// All other indeterminate updates are assumed to have had no effect.
 	violation, applies = r.assignCreators()
 	if !applies || violation != nil {
 		return decisionOrZero(violation), applies
@@ -70,11 +67,12 @@ func (VersionedRegister) Order(ops []history.Op) []int {
 }
 
 // A candidate is an indeterminate update that may have created a version.
-//
-// The field `index` is the update's index in revisions.ranked. The field `after` is the highest rank among
-// the operations that ended before the update began. The update must follow those operations, so it cannot
-// take a lower rank.
-type candidate struct{ index, after int }
+type candidate struct {
+	index int // the update's index in revisions.ranked
+	// after is the earliest place in the order (the lowest rank) that the update can take, because the update
+	// must follow every operation that ended before it began.
+	after int
+}
 
 // updateArgs holds the arguments of an update. The field `writes` is true for a write, and false for a
 // compare-and-set.
@@ -124,10 +122,10 @@ func (r *revisions) describeUncreated(v *version) string {
 //   - (violation, true): a version has no creator, or a compare-and-set expected the wrong value.
 //   - (nil, false): undecided. A creator is missing or wrong, but a version that nobody saw may explain that.
 func (r *revisions) assignCreators() (violation *model.Decision, applies bool) {
-	left := r.candidates()
+	unused := r.candidates()
 	stored := map[history.Value]bool{} // values of indeterminate updates
 	swapped := map[history.Value]bool{}
-	for args := range left {
+	for args := range unused {
 		stored[args.value] = true
 		swapped[args.value] = swapped[args.value] || !args.writes
 	}
@@ -135,9 +133,10 @@ func (r *revisions) assignCreators() (violation *model.Decision, applies bool) {
 	for n := range r.versions {
 		v := &r.versions[n]
 		switch {
-		case v.creator == noIndex && !r.assignCreator(v, 2*(n+1), left, before.value):
-			// No update fits. But a compare-and-set to v.value might, if a version that nobody saw held the
-			// value that it expected.
+		case v.creator == noIndex && !r.assignCreator(v, 2*(n+1), unused, before.value):
+			// None of the unused updates fits after the previous known version. But there may be a version in
+			// between that nobody saw. An indeterminate compare-and-set could then have changed that
+			// version's value to v.value, so the history is undecided.
 			if swapped[v.value] {
 				return nil, false
 			}
@@ -147,7 +146,9 @@ func (r *revisions) assignCreators() (violation *model.Decision, applies bool) {
 			}
 			return &d, true
 		case r.ops[v.creator].In.F == history.CAS && r.ops[v.creator].In.Expect != before.value:
-			// An indeterminate update may have written the expected value at a revision that nobody saw.
+			// The compare-and-set did not expect the previous known value. Say that revision 5 holds "a", and
+			// a compare-and-set from "b" created revision 9. If an indeterminate update could have written
+			// "b" in between, the history may still be legal, so leave it undecided.
 			if expect := r.ops[v.creator].In.Expect; stored[expect] && v.revision > before.revision+1 {
 				return nil, false
 			}
@@ -162,30 +163,34 @@ func (r *revisions) assignCreators() (violation *model.Decision, applies bool) {
 }
 
 // assignCreator picks an indeterminate update as the creator of version v, and reports whether it found one.
-// The map `left` holds the updates that are still unused.
+// The map `unused` holds the updates that are still unused.
 //
 // It prefers a compare-and-set that expects `previous`, the value of the version before v. Failing that, it
 // takes a write.
-func (r *revisions) assignCreator(v *version, rank int, left map[updateArgs][]candidate, previous history.Value) bool {
-	// Use up compare-and-sets first. A write fits after any value, so it is more useful later. Within each
-	// kind, take the earliest update, since indeterminate updates have no deadline. This greedy choice is
-	// optimal.
-	return r.tryAssign(v, rank, left, updateArgs{expect: previous, value: v.value}) ||
-		r.tryAssign(v, rank, left, updateArgs{value: v.value, writes: true})
+func (r *revisions) assignCreator(
+	v *version, rank int, unused map[updateArgs][]candidate, previous history.Value,
+) bool {
+	// Use up compare-and-sets first. A write fits after any value, so it is more useful later.
+	//
+	// Among updates with the same arguments, take the one that began first, because it is the most likely to
+	// fit. Saving it for later would gain nothing: an indeterminate update can take effect arbitrarily late,
+	// so any update that fits this version also fits later versions.
+	return r.tryAssign(v, rank, unused, updateArgs{expect: previous, value: v.value}) ||
+		r.tryAssign(v, rank, unused, updateArgs{value: v.value, writes: true})
 }
 
-// tryAssign looks in `left` for the earliest indeterminate update with the arguments `args`. It removes the
-// update from `left`, records that it created v, and sets its place in the order to `rank`.
+// tryAssign tries to make an indeterminate update with the arguments `args` the creator of version v. It
+// takes the earliest such update out of `unused`, and sets that update's place in the order to `rank`.
 //
 // It returns false if there is no such update, or if the update began too late to take that place.
-func (r *revisions) tryAssign(v *version, rank int, left map[updateArgs][]candidate, args updateArgs) bool {
-	all := left[args]
+func (r *revisions) tryAssign(v *version, rank int, unused map[updateArgs][]candidate, args updateArgs) bool {
+	all := unused[args]
 	if len(all) == 0 || all[0].after > rank {
 		return false
 	}
 	chosen := &r.ranked[all[0].index]
 	chosen.minRank, chosen.maxRank = rank, rank
-	v.creator, left[args] = chosen.op, all[1:]
+	v.creator, unused[args] = chosen.op, all[1:]
 	return true
 }
 
@@ -209,46 +214,43 @@ func (r *revisions) prove(positions []int, why string, args ...any) model.Decisi
 	}
 	proof, found, made := slices.Clone(positions), map[uint64]bool{}, map[change]bool{}
 	for _, i := range positions {
-		_, finds := accessedValue(&r.ops[i])
-		found[r.ops[i].Out.Revision] = found[r.ops[i].Out.Revision] || finds
+		_, onlyObserved := accessedValue(&r.ops[i])
+		found[r.ops[i].Out.Revision] = found[r.ops[i].Out.Revision] || onlyObserved
 	}
 	for i := range r.ops {
 		op := &r.ops[i]
-		if v, finds := accessedValue(op); isAcked(*op) && !finds && found[op.Out.Revision] {
+		if v, onlyObserved := accessedValue(op); isAcked(*op) && !onlyObserved && found[op.Out.Revision] {
 			proof, made[change{op.Out.Revision, v}] = append(proof, i), true
 		}
 	}
 	guessed := map[history.Value]bool{} // observed values that no acknowledged update explains
 	for _, i := range positions {
-		v, finds := accessedValue(&r.ops[i])
-		if finds && !made[change{r.ops[i].Out.Revision, v}] {
+		v, onlyObserved := accessedValue(&r.ops[i])
+		if onlyObserved && !made[change{r.ops[i].Out.Revision, v}] {
 			guessed[v] = true
 		}
 	}
 	for i := range r.ops {
 		op := &r.ops[i]
-		if v, finds := accessedValue(op); op.Outcome == history.Unknown && !finds && guessed[v] {
+		if v, onlyObserved := accessedValue(op); op.Outcome == history.Unknown && !onlyObserved && guessed[v] {
 			proof = append(proof, i)
 		}
 	}
-	// A compare-and-set that may have succeeded also needs the update that wrote its expected value. Rather
-	// than look for that update, use the whole history as the proof.
+	// If the proof has a compare-and-set that may have succeeded, the proof must also show where the expected
+	// value came from. Rather than look for the update that wrote that value, use the whole history as the
+	// proof.
 	if slices.ContainsFunc(proof, func(i int) bool {
-		_, finds := accessedValue(&r.ops[i])
-		return r.ops[i].In.F == history.CAS && !finds
+		_, onlyObserved := accessedValue(&r.ops[i])
+		return r.ops[i].In.F == history.CAS && !onlyObserved
 	}) {
 		proof = nil
 	}
 	return violationf(proof, why, args...)
 }
 
-// withInitialRevision returns a copy of ops in which the initial value has a revision. That value is written
-// by ops[0], a synthetic write (see model.IsStep). If there is no initial value, ops is returned unchanged.
-//
-// The initial value normally gets revision 1, which leaves the most room for later revisions. But say that
-// the oldest revision in any result is revision 5, that it holds the initial value, and that no update
-// returned it. Then the initial value gets revision 5. This is safe even if an indeterminate update wrote
-// that value again, because no result can tell the two writes apart.
+// withInitialRevision returns a copy of ops in which the register's initial value has a revision. That value
+// is written by ops[0], a synthetic write (see model.IsStep). If there is no initial value, ops is returned
+// unchanged.
 //
 // `lowest` is the position of an operation that shows the oldest revision. It is noIndex if there is none, or
 // if there is no initial value.
@@ -264,13 +266,17 @@ func withInitialRevision(ops []history.Op) (all []history.Op, lowest int) {
 		if !isAcked(ops[i]) || r == 0 || higher {
 			continue
 		}
-		_, finds := accessedValue(&ops[i])
-		if lowest == noIndex || r < ops[lowest].Out.Revision || !finds {
-			lowest, made = i, !finds
+		_, onlyObserved := accessedValue(&ops[i])
+		if lowest == noIndex || r < ops[lowest].Out.Revision || !onlyObserved {
+			lowest, made = i, !onlyObserved
 		}
 	}
 	ops = slices.Clone(ops)
+	// Revision 1 leaves the most room for later revisions.
 	ops[0].Out.Revision = 1
+	// Say that the oldest known revision is 5, and that a read found the initial value there. Unless some
+	// update returned revision 5, assume that the initial value has that revision. This is safe even if an
+	// indeterminate update wrote the same value again, because no result can tell the two writes apart.
 	if lowest != noIndex && !made && ops[lowest].Out.Value == ops[0].In.Value {
 		ops[0].Out.Revision = ops[lowest].Out.Revision
 	}

@@ -97,7 +97,8 @@ func (s VersionedState) change(value history.Value, op history.Op) (next Version
 	return VersionedState{Value: value, Revision: r, Exact: true}, r > s.Revision
 }
 
-// Why contrasts op's result with the register's actual value or revision.
+// Why returns the reason that Step refused op. It contrasts op's result with the register's actual value or
+// revision.
 func (VersionedRegister) Why(s VersionedState, op history.Op) string {
 	if _, ok := (KV{}).Step(s.Value, op); !ok {
 		return KV{}.Why(s.Value, op)
@@ -105,10 +106,11 @@ func (VersionedRegister) Why(s VersionedState, op history.Op) string {
 	return fmt.Sprintf("it returned revision %d but the register held %s", op.Out.Revision, s)
 }
 
-// kind implements model.Hints.Kind. An operation counts as read-only (model.Finds) only if it updates nothing
-// and returns no revision.
+// kind tells the search which operations leave the model's state unchanged (see model.Hints.Kind).
 //
-// Returning a revision can change the model's state, for example from "revision 5 or higher" to "revision 7".
+// The state includes what is known about the revision, so even a read can change it. For example, a read that
+// returns revision 7 turns "revision 5 or higher" into "revision 7". A read or a refused compare-and-set
+// therefore counts as read-only only if it returns no revision.
 func (VersionedRegister) kind(op *history.Op) model.Kind {
 	if isReadOnly(op) && op.Out.Revision == 0 {
 		return model.Finds

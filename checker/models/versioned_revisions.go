@@ -28,12 +28,12 @@ type revisions struct {
 	ops      []history.Op
 	versions []version // ascending
 	at       []int32   // by position: index in versions of the version created or observed, or noIndex
-	// `ranked` holds the operations with their ranks. An acknowledged operation has a rank from the start. An
-	// indeterminate update gets one only when it is chosen as the creator of a version.
-	//
-	// `ends` caches sortedCompletions(ranked).
+	// ranked holds each operation's rank, a number for its place in the order that the revisions require. An
+	// acknowledged operation has a rank from the start. An indeterminate update gets one only if it is chosen
+	// to explain a revision that no acknowledged update returned.
 	ranked []rankedOp
-	ends   []completion
+	// ends caches sortedCompletions(ranked).
+	ends []completion
 }
 
 // newRevisions reconstructs the register's versions from the results in ops. It returns a violation if two
@@ -58,7 +58,7 @@ func newRevisions(ops []history.Op) (r *revisions, violation *model.Decision, ap
 	for i := range ops {
 		op := &ops[i]
 		r.at[i] = noIndex
-		switch v, finds := accessedValue(op); {
+		switch v, onlyObserved := accessedValue(op); {
 		case op.Outcome == history.Failed:
 		case op.Outcome == history.Unknown && op.In.F.Looks():
 		case op.In.F == history.Watch:
@@ -72,11 +72,11 @@ func newRevisions(ops []history.Op) (r *revisions, violation *model.Decision, ap
 		default:
 			n, _ := slices.BinarySearch(numbers, op.Out.Revision)
 			r.at[i] = int32(n)
-			if d := r.recordVersion(&r.versions[n], i, v, finds); violation == nil {
+			if d := r.recordVersion(&r.versions[n], i, v, onlyObserved); violation == nil {
 				violation = d
 			}
 			rank := 2 * (n + 1)
-			if finds {
+			if onlyObserved {
 				rank++
 			}
 			r.ranked = append(r.ranked, rankedAt(i, op, rank))
@@ -121,7 +121,8 @@ func rankedAt(i int, op *history.Op, rank int) rankedOp {
 	return rankedOp{op: i, invoke: op.Invoke, complete: deadlineOf(*op), minRank: rank, maxRank: rank}
 }
 
-// unranked returns the operation at position i with bounds that allow any rank.
+// unranked returns an entry for the operation at position i that does not yet restrict the operation's place
+// in the order.
 func unranked(i int, op *history.Op) rankedOp {
 	return rankedOp{op: i, invoke: op.Invoke, complete: history.Never, maxRank: anyRank}
 }
@@ -136,7 +137,7 @@ func distinctRevisions(ops []history.Op) (numbers []uint64, applies bool) {
 	numbers = make([]uint64, 0, len(ops))
 	for i := range ops {
 		op := &ops[i]
-		switch v, finds := accessedValue(op); {
+		switch v, onlyObserved := accessedValue(op); {
 		case op.Outcome == history.Failed:
 		case op.In.F == history.Watch:
 			for e := range op.Out.Value.Versions() {
@@ -147,9 +148,9 @@ func distinctRevisions(ops []history.Op) (numbers []uint64, applies bool) {
 		case !isAcked(*op) || isAbsentRead(op):
 		case op.Out.Revision == 0:
 			return nil, false
-		case finds && op.In.F == history.CAS && v == op.In.Expect:
+		case onlyObserved && op.In.F == history.CAS && v == op.In.Expect:
 			return nil, false
-		case finds && op.In.F == history.CAS && v == history.Absent:
+		case onlyObserved && op.In.F == history.CAS && v == history.Absent:
 			return nil, false
 		default:
 			numbers = append(numbers, op.Out.Revision)
@@ -159,36 +160,37 @@ func distinctRevisions(ops []history.Op) (numbers []uint64, applies bool) {
 	return slices.Compact(numbers), true
 }
 
-// isAbsentRead reports whether op is a read that returned Absent, and so precedes all updates.
+// isAbsentRead reports whether op is a read that returned Absent. In a history without deletes, such a read
+// must precede all updates.
 func isAbsentRead(op *history.Op) bool {
 	return isAcked(*op) && op.In.F == history.Read && op.Out.Value == history.Absent
 }
 
 // accessedValue returns the value that op stored or observed. The second result is true if op only observed
 // it.
-func accessedValue(op *history.Op) (v history.Value, finds bool) {
+func accessedValue(op *history.Op) (v history.Value, onlyObserved bool) {
 	if op.In.F == history.Write || maySwap(op) {
 		return op.In.Value, false
 	}
 	return op.Out.Value, true
 }
 
-// recordVersion records that, according to r.ops[i], version v holds the given value. The flag `finds` is
-// true if the operation only observed the version, and false if it created the version.
+// recordVersion records that, according to r.ops[i], version v holds the given value. onlyObserved is true if
+// the operation saw the version, and false if it created the version.
 //
 // It returns a violation if v is already known to hold a different value, or if two updates claim to have
 // created v.
-func (r *revisions) recordVersion(v *version, i int, value history.Value, finds bool) *model.Decision {
+func (r *revisions) recordVersion(v *version, i int, value history.Value, onlyObserved bool) *model.Decision {
 	switch {
 	case v.seen == noIndex:
 		v.seen, v.value = i, value
-		if !finds {
+		if !onlyObserved {
 			v.creator = i
 		}
 	case value != v.value:
 		return new(r.prove([]int{i, v.seen}, "revision %d was seen with two values, %s and %s",
 			v.revision, v.value, value))
-	case finds:
+	case onlyObserved:
 	case v.creator != noIndex:
 		return new(r.prove([]int{i, v.creator}, "two changes were given revision %d", v.revision))
 	default:

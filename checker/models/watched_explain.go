@@ -9,9 +9,10 @@ import (
 )
 
 // This file puts violations of a WatchedRegister into words. A watch is an operation that returns all
-// versions of the register after a given revision. The parameter `essential` holds a few operations whose
-// results contradict each other, whatever the other operations did. Each explain function returns nil if the
-// operations do not fit its pattern.
+// versions of the register after a given revision.
+//
+// The functions here start from a few operations whose results contradict each other, whatever the other
+// operations did. Each explain function returns nil if those operations do not fit its pattern.
 
 // explainWatch describes a watch that contradicts itself, or a contradiction between two operations of which at least
 // one is a watch.

@@ -67,7 +67,8 @@ func (v boundedVersion) String() string {
 func (WatchedRegister) ID() string   { return "watched-register" }
 func (WatchedRegister) Name() string { return "watched register" }
 
-// Admit accepts read, write, cas, and watch after a non-negative integer revision.
+// Admit accepts read, write, cas and watch. The argument of a watch is the revision to start after, and must
+// be a non-negative integer.
 func (WatchedRegister) Admit(in history.Input) error {
 	if after, ok := parseInt(in.Value, math.MaxInt64); in.F == history.Watch && (!ok || after < 0) {
 		return errors.New("a watch begins after a revision, a whole number that is not negative")
@@ -126,8 +127,9 @@ func (m WatchedRegister) Step(s WatchedState, op history.Op) (next WatchedState,
 //
 // A watch from revision 5 is legal if it returned exactly the versions after revision 5.
 //
-// The watch also narrows down revisions that the state knows only roughly. Each returned version now has an
-// exact revision. Every other version must have revision 5 or lower.
+// If an update never returned its revision, the state holds only bounds on that revision, and the watch
+// tightens them. The versions that the watch returned get exact revisions. The versions that it did not
+// return must have revision 5 or lower.
 func applyWatch(s WatchedState, all []boundedVersion, op history.Op) (next WatchedState, ok bool) {
 	after, _ := parseInt(op.In.Value, math.MaxInt64)
 	events := slices.Collect(op.Out.Value.Versions())
@@ -167,7 +169,7 @@ func narrowRevisions(all []boundedVersion) (WatchedState, bool) {
 	return WatchedState{history.List(items...)}, true
 }
 
-// Why contrasts op's result with the register's actual versions.
+// Why returns the reason that Step refused op. It contrasts op's result with the register's actual versions.
 func (WatchedRegister) Why(s WatchedState, op history.Op) string {
 	all := s.all()
 	var now boundedVersion
@@ -217,9 +219,9 @@ func (WatchedRegister) Decide(ops []history.Op) (model.Decision, bool) {
 // Order returns the operations in revision order.
 func (WatchedRegister) Order(ops []history.Op) []int { return VersionedRegister{}.Order(ops) }
 
-// prune implements model.Hints.Prune. It drops indeterminate watches. It also drops an indeterminate update
-// of v, if no operation returned v and no compare-and-set expected v. No result depends on the dropped
-// operations.
+// prune drops the indeterminate operations that no result depends on (see model.Hints.Prune). These are all
+// indeterminate watches, and each indeterminate update whose new value no operation returned and no
+// compare-and-set expected.
 func (WatchedRegister) prune(ops []history.Op) []history.Op {
 	seen := map[history.Value]bool{}
 	for _, op := range ops {
@@ -236,7 +238,8 @@ func (WatchedRegister) prune(ops []history.Op) []history.Op {
 	})
 }
 
-// removable marks the read-only operations.
+// removable marks the operations that can be dropped from a history without creating a violation (see
+// model.Hints.Removable). These are the watches, reads and refused compare-and-sets, which change nothing.
 func (WatchedRegister) removable(ops []history.Op) []bool {
 	return markIf(func(op *history.Op) bool { return op.In.F == history.Watch || isReadOnly(op) })(ops)
 }

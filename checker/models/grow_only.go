@@ -12,9 +12,10 @@ import (
 // in the order (see ranks.go). This step checks the ranks against real time. If they disagree, it builds a
 // proof: a small subset of the history that is not linearizable on its own.
 
-// membership checks the order of a set's or a list's operations against real time, and builds the proof if
-// they disagree. It suits both models, because neither removes elements, and their reads return everything.
-type membership struct {
+// growOnlyHistory is the history of a set or a list. Its methods check the order of the operations against
+// real time, and build the proof if the two disagree. Sets and lists can share this code, because neither
+// ever loses an element, and a read of either returns all elements.
+type growOnlyHistory struct {
 	ops    []history.Op
 	verb   string                    // the verb for messages, such as "appended"
 	adder  func(v history.Value) int // position of the first operation that added v, or noIndex
@@ -23,7 +24,7 @@ type membership struct {
 
 // decide returns a violation if the ranks of the operations contradict real time (see findInversion). Otherwise it
 // declares the history legal.
-func (m membership) decide(ranked []rankedOp) model.Decision {
+func (m growOnlyHistory) decide(ranked []rankedOp) model.Decision {
 	_, late, found := findInversion(ranked)
 	if !found {
 		return model.Decision{Legal: true}
@@ -37,28 +38,28 @@ func (m membership) decide(ranked []rankedOp) model.Decision {
 	return m.refute(early.op, late.op)
 }
 
-// refute returns the violation for two operations whose ranks contradict real time: ops[early] ended before
-// ops[late] began, yet the reads require the opposite order.
-func (m membership) refute(early, late int) model.Decision {
+// refute returns the violation for two operations that took effect in an impossible order: ops[early] ended
+// before ops[late] began, yet the reads require the opposite order.
+func (m growOnlyHistory) refute(early, late int) model.Decision {
 	x, y := m.ops[early], m.ops[late]
 	proof := []int{early, late}
 	switch {
 	case x.In.F != history.Read && y.In.F == history.Read:
-		return m.refuteElements([]history.Value{x.In.Value}, proof, "a read lacks %s, which %s",
+		return m.violationForElements([]history.Value{x.In.Value}, proof, "a read lacks %s, which %s",
 			x.In.Value, describeOrigin(x, "had been "+m.verb+" before it began"))
 	case y.In.F == history.Read:
 		v := missingElement(x, y)
-		return m.refuteElements([]history.Value{v}, proof,
+		return m.violationForElements([]history.Value{v}, proof,
 			"a read lacks %s, which another one had returned before it began", v)
 	case x.In.F == history.Read:
-		return m.refuteElements([]history.Value{y.In.Value}, proof,
+		return m.violationForElements([]history.Value{y.In.Value}, proof,
 			"a read returned %s before the first %s of it began", y.In.Value, y.In.F)
 	default:
 		read, how := m.reader(y.In.Value), "but lacks"
 		if slices.Contains(slices.Collect(m.ops[read].Out.Value.Elements()), x.In.Value) {
 			how = "before"
 		}
-		return m.refuteElements([]history.Value{x.In.Value, y.In.Value}, append(proof, read),
+		return m.violationForElements([]history.Value{x.In.Value, y.In.Value}, append(proof, read),
 			"a read returned %s %s %s, which %s",
 			y.In.Value, how, x.In.Value, describeOrigin(x, fmt.Sprintf("had been %s before %s was",
 				m.verb, y.In.Value)))
@@ -80,11 +81,14 @@ func missingElement(one, other history.Op) history.Value {
 	return history.Absent
 }
 
-// refuteElements returns a violation that concerns only the given elements; see model.Decision.Parts.
+// violationForElements returns a violation whose report shows only the given elements, and leaves all others
+// out of the reads' results (see model.Decision.Parts).
 //
 // `proof` holds the positions of the operations that show the violation. If these include a read of element
-// x, refuteElements adds the insertion of x, so that x does not seem to come from nowhere.
-func (m membership) refuteElements(elements []history.Value, proof []int, why string, args ...any) model.Decision {
+// x, the insertion of x is added to the proof, so that x does not seem to come from nowhere.
+func (m growOnlyHistory) violationForElements(
+	elements []history.Value, proof []int, why string, args ...any,
+) model.Decision {
 	var parts []string
 	for _, v := range elements {
 		parts = append(parts, string(v))
