@@ -5,8 +5,8 @@ import "time"
 // The types in this file only carry results. Package harness/expect computes them. Their JSON names are stored in
 // result.json, and must not change (see docs/compatibility.md).
 
-// Availability describes how well a store served its clients during faults. It counts only updates, except in
-// Hits. Reads say little about availability, because any node may answer one.
+// Availability describes how well a store served its clients during faults. It judges the store by the updates
+// that it acknowledged. Reads say little about availability, because any node may answer one.
 type Availability struct {
 	// Sentences is a human-readable summary.
 	Sentences []string `json:"sentences"`
@@ -15,13 +15,15 @@ type Availability struct {
 	// which no node was connected to a majority.
 	Healthy Service `json:"healthy"`
 	Lost    Service `json:"lost"`
-	// Hits summarizes the faults, grouped by the kind of fault and by the role of the targeted nodes.
+	// Hits summarizes the injected faults, grouped by the kind of fault and by the role of the targeted nodes.
+	// Unlike the other fields, it counts reads as well as updates.
 	Hits []Hit `json:"hits"`
 	// Recoveries is in chronological order.
 	Recoveries []Recovery `json:"recoveries"`
 }
 
-// Service measures how many updates a store acknowledged during some part of a run.
+// Service holds the availability figures for one part of a run: how many updates the clients requested, how
+// many of them the store acknowledged, and the longest gap between acknowledgements.
 type Service struct {
 	Time         time.Duration `json:"time"`  // in nanoseconds, like all durations here
 	Asked        int           `json:"asked"` // updates requested, except refused compare-and-sets
@@ -43,23 +45,21 @@ type Hit struct {
 	Operations int    `json:"operations"` // operations open during each fault, summed; includes reads
 }
 
-// Recovery measures how long clients waited for service after a fault was injected or healed.
+// Recovery measures how long updates stalled after a fault was injected or healed.
 //
-// The measurement starts at `At`, when the injection or healing began. It ends when the store acknowledges a
-// new update. After a healing, "new" means sent after `At`. After an injection, it means sent after the fault
-// was confirmed, because an earlier update may escape the fault.
-//
-// `Took` is the longest gap between acknowledgements. If the measurement lasts 5s, and an older update is
-// acknowledged after 1s, then Took is 4s.
-//
-// A Recovery is reported only if a majority of the nodes stayed connected and free of faults until the
-// measurement ended.
+// A Recovery is reported only if a majority of the nodes stayed connected and free of faults until the store
+// had recovered.
 type Recovery struct {
 	Kind   string        `json:"kind"` // the kind of fault
 	Text   string        `json:"text"`
 	Healed bool          `json:"healed,omitempty"` // true after a healing, false after an injection
-	At     time.Duration `json:"at"`
-	Took   time.Duration `json:"took"`
+	At     time.Duration `json:"at"`               // when the injection or healing began
+	// Took is the longest stretch without any acknowledged update between At and the moment of recovery.
+	//
+	// The store has recovered once it acknowledges an update that was sent after the injection was confirmed,
+	// or after the healing began. An update sent earlier may have slipped through before the fault took hold,
+	// so its acknowledgement interrupts the stall, but does not count as the recovery.
+	Took time.Duration `json:"took"`
 }
 
 // Visit calls v.Availability.

@@ -60,7 +60,9 @@ func Unproven(operations, succeeded int) string {
 	}
 }
 
-// coverageTally accumulates the coverage of the keys scanned so far.
+// coverageTally records which kinds of activity a history has shown so far: which functions succeeded, which
+// faults were active during an operation, and whether any operations overlapped. [Coverage] uses it to decide
+// whether the history has enough activity to prove anything.
 type coverageTally struct {
 	any, overlap bool
 	succeeded    map[history.Func]bool
@@ -71,7 +73,7 @@ type coverageTally struct {
 	faultKinds map[string]bool // kinds of faults in force while an operation was open
 }
 
-// add adds the coverage of one key's operations.
+// add updates the tally with the operations of one key.
 func (s *coverageTally) add(ops []history.Op, faults []history.Span) {
 	end := -1
 	for i := range ops {

@@ -46,11 +46,12 @@ type Core struct {
 	// Culprit is the operation whose completion made the history non-linearizable. The history up to just
 	// before that completion is linearizable.
 	Culprit history.Op `json:"culprit"`
-	// Ops holds the operations that are needed to show the violation. Culprit is usually one of them. It can
-	// be missing if its only role is to reveal that an operation never took effect.
+	// Ops holds the operations that are needed to show the violation. They appear as they stood when Culprit
+	// completed, so an operation that was still running then has an unknown outcome here.
 	//
-	// The history is cut off when Culprit completes. An operation that completes later has an unknown outcome
-	// here.
+	// Culprit is usually one of them, but may be left out if it failed. Say that a read returns 1 while
+	// write(1) is running, and the write then fails. The write is the Culprit, but the read of a value that was
+	// never stored shows the violation by itself.
 	Ops []history.Op `json:"core"`
 	// The operations that the explanation in Core.Sentences mentions. Some of them may be absent from
 	// Core.Ops.
@@ -63,9 +64,9 @@ type Core struct {
 	// among them, in order. It is empty if no cycle explains the violation.
 	Cast  []Role       `json:"cast,omitempty"`
 	Cycle []Precedence `json:"cycle,omitempty"`
-	// Synthetic operations that set up the state in which the operations in Ops begin. They replace earlier
-	// operations that were left out of Ops. For example, one add of 7 to a counter may replace adds of 3 and
-	// 4.
+	// First holds synthetic operations that bring the object into the state from which Ops starts. They stand
+	// in for the earlier part of the history, which is not shown. For example, if a counter had received adds
+	// of 3 and 4, First may hold a single add of 7.
 	First []history.Op `json:"first,omitempty"`
 	// These two fields show how far a linearization can get. `Order` lists the IDs of some operations from
 	// Ops, in a legal order that cannot be extended any further. `State` is the model's state after those
@@ -75,8 +76,8 @@ type Core struct {
 	// The reasons why the attempt in Order is stuck. Each entry is an operation that real-time order would
 	// allow next, but that the model rejects.
 	Refused []Refusal `json:"refused"`
-	// Faults lists the faults that were active while Culprit ran. If an operation in Ops completed before
-	// Culprit began, the period extends back to the earliest of those completions.
+	// Faults lists the faults that were active around the violation: from the start of Culprit, or from the
+	// first completion in Ops if that is earlier, until Culprit completed.
 	//
 	// Faults that are known to have hit only uninvolved nodes are left out.
 	Faults []history.Span `json:"faults"`
@@ -96,7 +97,8 @@ func (c *Core) Each(f func(op *history.Op)) {
 	}
 }
 
-// A Role gives a transaction the short name by which an explanation refers to it, and summarizes what it did.
+// A Role describes one of the transactions involved in a violation. It holds the short name that the
+// explanation uses for the transaction, and a summary of its reads and writes.
 type Role struct {
 	ID   int    `json:"id"`
 	Name string `json:"name"` // such as T1
@@ -122,8 +124,10 @@ func (o *Order) Visit(v EvidenceVisitor) { v.Order(o) }
 // Visit calls v.Core.
 func (c *Core) Visit(v EvidenceVisitor) { v.Core(c) }
 
-// CoreOf returns e if it is a Core, and nil otherwise. It is for code that only deals with cores;
-// code that displays evidence should implement EvidenceVisitor.
+// CoreOf returns e as a [Core], the kind of evidence that shows a violation. It returns nil if e is any other
+// kind of evidence.
+//
+// Code that displays evidence must handle every kind, and should implement [EvidenceVisitor] instead.
 func CoreOf(e Evidence) *Core {
 	core, _ := e.(*Core)
 	return core

@@ -28,8 +28,9 @@ const (
 	// AllAlgorithms tries Direct first. If that does not decide, it races DepthFirst, Frontier and Windows. It
 	// never uses Porcupine.
 	AllAlgorithms Algorithm = ""
-	// The Direct algorithm uses a method specific to the model; see model.Cell and model.Decider. It often takes
-	// O(n log n) time, but may search on counters, banks and stores of registers.
+	// The Direct algorithm uses a method specific to the model; see model.Cell and model.Decider. It often
+	// takes O(n log n) time. It can take longer for counters, banks and stores of registers, whose methods
+	// sometimes have to search.
 	Direct Algorithm = "direct"
 	// The DepthFirst algorithm searches for a linearization depth first.
 	DepthFirst Algorithm = "depth-first"

@@ -285,7 +285,7 @@ func (r Recorded) halts(applied nemesis.Schedule) runcheck.Halts {
 	if r.Test.Runtime == Simulated {
 		return runcheck.Halts{}
 	}
-	return runcheck.Halts{Applied: applied, Nodes: r.Test.Nodes, Direct: r.Test.Direct}
+	return runcheck.Halts{Applied: applied, Nodes: r.Test.Nodes, ClientsPinned: r.Test.Direct}
 }
 
 // haltsHeld checks that kill and pause faults took effect: no node may answer a request while it is down or

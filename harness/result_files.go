@@ -62,7 +62,7 @@ func buildReport(dir Dir, t Test, h *judge.History, r Result) report.Report {
 		Started: t.Started, Duration: time.Duration(r.Duration),
 		Snapshots: r.Observed.Snapshots, MembershipChanges: r.Observed.MembershipChanges, NodeArgs: t.NodeArgs,
 		Verdict: r.Checks, Consistency: r.Consistency, Expectations: r.Expectations,
-		History: h.History, All: h.Unsampled(),
+		History: h.History, All: h.ByKeyIfSampled(),
 		Notes: slices.Concat(t.Problems, describeMissed(t.Missed)), Alongside: dir.files().LinkedFiles(),
 	}
 }

@@ -30,7 +30,7 @@ func (o *causalOrder) checkCausal(ctx context.Context) Verdict {
 		if i%1024 == 0 && ctx.Err() != nil {
 			return Verdict{Model: Causal, Reason: "It was not decided in " + budgetGiven(ctx) + "."}
 		}
-		if !a.reads || a.source == untraced {
+		if !a.reads || a.source == unknownSource {
 			continue
 		}
 		if w, ok := o.findOverwriter(i); ok {

@@ -24,9 +24,12 @@ type causalOrder struct {
 	// past holds a vector clock for each access. past[i][s] is the number of accesses of session s that causally
 	// precede access i. The clock also counts access i itself.
 	past [][]int32
-	// `cycle` is nil unless the causal order has a cycle. Its entries are indices into record.accesses, in
-	// pairs: a read, then the write that it saw. In [r1, w1, r2, w2], one session ran r2 before w1, and
-	// another ran r1 before w2. A single compare-and-set can be both r2 and w1.
+	// `cycle` is nil unless the causal order has a cycle. For example, session A reads x=1 and then writes y=1,
+	// while session B reads y=1 and then writes x=1.
+	//
+	// The entries are indices into record.accesses. Each read is followed by the write whose value it returned,
+	// so the example gives [A reads x, B writes x, B reads y, A writes y]. A compare-and-set can appear twice
+	// in a row, as a write and as a read.
 	cycle []int
 	// stopReason says why the causal order could not be computed or checked in full. It is empty if nothing
 	// stopped early.
@@ -128,16 +131,16 @@ func (o *causalOrder) computeClock(i int) {
 	o.past[i] = clock
 }
 
-// findCycle sets o.cycle if the causal order has a cycle. at[s] counts the accesses of session s that have a
-// vector clock.
-//
-// A session with accesses left over is stuck: its next read saw a write in a session that is also stuck.
-// findCycle follows these reads from session to session, until a session repeats.
+// findCycle sets o.cycle if the causal order has a cycle. It runs after newCausalOrder has computed as many
+// vector clocks as it can. at[s] is the position in session s at which that computation stopped.
 func (o *causalOrder) findCycle(at []int) {
 	for s := range at {
 		if at[s] == len(o.sessions[s]) {
 			continue
 		}
+		// The computation stopped before the end of session s, at a read of a write that never got a clock. So
+		// the session of that write stopped early too, at another such read. Follow these reads from session to
+		// session, until a session repeats.
 		met := map[int]int{} // session -> index in o.cycle
 		for {
 			if start, again := met[s]; again {

@@ -33,8 +33,8 @@ func (o *causalOrder) checkSessionGuarantees(ctx context.Context) []Verdict {
 	default:
 		for s := range o.sessions {
 			w := sessionScan{
-				causalOrder: o, session: s, seen: make([][]int, o.keys),
-				lastSeen: make([]seenWrites, len(o.sessions)), found: found,
+				causalOrder: o, session: s, newestByKey: make([][]int, o.keys),
+				newestByWriter: make([]newestReads, len(o.sessions)), found: found,
 			}
 			if len(found) == len(models) || !w.run(ctx) {
 				break
@@ -57,28 +57,35 @@ func (o *causalOrder) checkSessionGuarantees(ctx context.Context) []Verdict {
 type sessionScan struct {
 	*causalOrder
 	session int
-	// seen[key][n] covers the writes to the key by one session, byKey[key][n]. It identifies the read that
-	// saw the newest of these writes, as an index in record.accesses, or `none`. If several reads saw that
-	// write, the last one counts.
-	seen     [][]int
-	lastSeen []seenWrites // indexed by the session that made the writes
-	found    map[string]Verdict
+	// newestByKey remembers, for each key and each session that wrote it, the most advanced read so far. If a
+	// session wrote x=1 and then x=2, and both values have been read, the entry for x and that session is the
+	// latest read of x=2.
+	//
+	// An entry is an index in record.accesses, or `none`. The slices are indexed like causalOrder.byKey.
+	newestByKey [][]int
+	// newestByWriter is like newestByKey, but covers all keys at once. It is indexed by the writing session.
+	newestByWriter []newestReads
+	found          map[string]Verdict
 }
 
-// seenWrites records the newest writes by a session W that the scanned session has read. Say that W wrote y,
-// x and x again, and all three writes were read. `latest` is the read of the last write, to x. `other` is the
-// read of y: W's newest write to any key but x.
-//
-// Both fields are indices in record.accesses, or `none`.
-type seenWrites struct{ latest, other int }
+// newestReads holds two reads that show how far the session being checked has caught up with the writes of one
+// session, W. Each read is an index in record.accesses, or `none`.
+type newestReads struct {
+	// anyKey is the read that got furthest in W's sequence of writes. If W wrote y=1, x=1 and x=2, and all
+	// three values have been read, it is the read of x=2.
+	anyKey int
+	// otherKey is the read that got furthest among the keys that anyKey did not read. In the example, it is the
+	// read of y=1.
+	otherKey int
+}
 
 // The constant `none` stands in for the index of a read if there is no such read.
 const none = -1
 
 // run checks the session. If ctx is done first, it sets stopReason and returns false.
 func (w *sessionScan) run(ctx context.Context) bool {
-	for s := range w.lastSeen {
-		w.lastSeen[s] = seenWrites{none, none}
+	for s := range w.newestByWriter {
+		w.newestByWriter[s] = newestReads{none, none}
 	}
 	for n, i := range w.sessions[w.session] {
 		if n%1024 == 0 && ctx.Err() != nil {
@@ -86,7 +93,7 @@ func (w *sessionScan) run(ctx context.Context) bool {
 			return false
 		}
 		a := &w.accesses[i]
-		if !a.reads || a.uncertain || a.source == untraced {
+		if !a.reads || a.uncertain || a.source == unknownSource {
 			continue
 		}
 		w.checkReadYourWrites(i)
@@ -124,7 +131,7 @@ func (w *sessionScan) checkReadYourWrites(i int) {
 // checkMonotonicReads checks the read at index i against the "monotonic reads" guarantee.
 func (w *sessionScan) checkMonotonicReads(i int) {
 	a := &w.accesses[i]
-	for _, earlier := range w.seen[a.key] {
+	for _, earlier := range w.newestByKey[a.key] {
 		if earlier == none {
 			continue
 		}
@@ -142,106 +149,110 @@ func (w *sessionScan) checkMonotonicReads(i int) {
 func (w *sessionScan) checkOtherSessions(i int) {
 	a := &w.accesses[i]
 	for _, t := range w.byKey[a.key] {
-		through := w.lastSeen[t.session].latest
-		if through >= 0 && w.accesses[through].key == a.key {
-			through = w.lastSeen[t.session].other
+		linkingRead := w.newestByWriter[t.session].anyKey
+		if linkingRead >= 0 && w.accesses[linkingRead].key == a.key {
+			linkingRead = w.newestByWriter[t.session].otherKey
 		}
-		if t.session == w.session || through < 0 {
+		if t.session == w.session || linkingRead < 0 {
 			continue
 		}
-		seen := w.accesses[through].source
+		seen := w.accesses[linkingRead].source
 		if w.isUnviolated(MonotonicWrites) {
 			first, ok := lastUpTo(w.accesses[seen].index-1, t.writes)
 			if ok && w.missesWrite(a, first) {
-				w.addViolation(MonotonicWrites, w.describeIndirect(first, w.describeWrite(first), through, i), first,
-					seen, through, i)
+				reason := w.describeIndirect(first, w.describeWrite(first), linkingRead, i)
+				w.addViolation(MonotonicWrites, reason, first, seen, linkingRead, i)
 			}
 		}
 		if w.isUnviolated(WritesFollowReads) {
 			if read, ok := w.findNewerRead(t, w.accesses[seen].index-1, a.source); ok {
-				w.addViolation(WritesFollowReads, w.describeIndirect(read, w.describeRead(read), through, i), read,
-					seen, through, i)
+				reason := w.describeIndirect(read, w.describeRead(read), linkingRead, i)
+				w.addViolation(WritesFollowReads, reason, read, seen, linkingRead, i)
 			}
 		}
 	}
 }
 
 // describeIndirect describes a violation of "monotonic writes" or "writes follow reads". Such a violation
-// involves another session P, and happens in three steps:
+// involves two sessions, P and Q:
 //
-//  1. P reads or writes a key x, and later writes another key y.
-//  2. The scanned session reads P's write of y.
-//  3. The scanned session then reads a version of x that is older than the one that P read or wrote.
+//  1. P reads or writes a key x (accessToX), and later writes another key y.
+//  2. Q reads P's write of y (readOfY).
+//  3. Q then reads a version of x that is older than the one that P read or wrote (staleReadOfX).
 //
-// The arguments are indices into record.accesses: `before` is P's access to x, `through` is the read in step
-// 2, and i is the read in step 3. `did` is a phrase that describes P's access to x.
-func (w *sessionScan) describeIndirect(before int, did string, through, i int) string {
-	seen := w.accesses[through].source
+// The integer arguments are indices into record.accesses. accessText is a phrase for accessToX, such as "wrote
+// 1 to x".
+func (w *sessionScan) describeIndirect(accessToX int, accessText string, readOfY, staleReadOfX int) string {
+	writeOfY := w.accesses[readOfY].source
 	return fmt.Sprintf("%s %s and then %s; %s %s and then %s, which is older",
-		w.processName(before), did, w.describeWrite(seen), w.processName(i), w.describeRead(through), w.describeRead(i))
+		w.processName(accessToX), accessText, w.describeWrite(writeOfY),
+		w.processName(staleReadOfX), w.describeRead(readOfY), w.describeRead(staleReadOfX))
 }
 
-// recordRead updates w.seen and w.lastSeen for the read w.accesses[i].
+// recordRead updates w.newestByKey and w.newestByWriter for the read w.accesses[i].
 func (w *sessionScan) recordRead(i int) {
 	a := &w.accesses[i]
 	from := &w.accesses[a.source]
-	if w.seen[a.key] == nil {
-		w.seen[a.key] = slices.Repeat([]int{none}, len(w.byKey[a.key]))
+	if w.newestByKey[a.key] == nil {
+		w.newestByKey[a.key] = slices.Repeat([]int{none}, len(w.byKey[a.key]))
 	}
 	index := func(read int) int { return w.accesses[w.accesses[read].source].index }
-	before := &w.seen[a.key][w.sessionIndex(a.key, from.session)]
+	before := &w.newestByKey[a.key][w.sessionIndex(a.key, from.session)]
 	if *before == none || index(*before) <= from.index {
 		*before = i
 	}
-	n := &w.lastSeen[from.session]
+	n := &w.newestByWriter[from.session]
 	switch {
-	case n.latest == none:
-		n.latest = i
-	case index(n.latest) < from.index:
-		if w.accesses[n.latest].key != a.key {
-			n.other = n.latest
+	case n.anyKey == none:
+		n.anyKey = i
+	case index(n.anyKey) < from.index:
+		if w.accesses[n.anyKey].key != a.key {
+			n.otherKey = n.anyKey
 		}
-		n.latest = i
-	case w.accesses[n.latest].key != a.key && (n.other == none || index(n.other) < from.index):
-		n.other = i
+		n.anyKey = i
+	case w.accesses[n.anyKey].key != a.key && (n.otherKey == none || index(n.otherKey) < from.index):
+		n.otherKey = i
 	}
 }
 
-// findNewerRead returns a read in t.reads that saw something newer than the write `a`, or false if there is
-// none. It ignores reads whose position in the session is greater than `index`.
+// findNewerRead looks among t.reads, one session's reads of one key, for a read that returned a newer version
+// than the given write stored. It considers only the session's first prefixLen operations, and returns false if
+// there is no such read.
 //
-// Both `a` and the result are indices in record.accesses. `a` may also be the constant `initial`.
-func (o *causalOrder) findNewerRead(t *keyAccesses, index, a int) (int, bool) {
-	n := countUpTo(index, t.reads)
+// The write and the result are indices in record.accesses. The write may also be the constant `initial`, for
+// the key's initial value.
+func (o *causalOrder) findNewerRead(t *keyAccesses, prefixLen, write int) (int, bool) {
+	n := countUpTo(prefixLen, t.reads)
 	if n == 0 {
 		return 0, false
 	}
 	if t.pastOfReads == nil {
 		o.computePastOfReads(t)
 	}
-	heard := t.pastOfReads[n-1]
-	if heard == nil {
+	pastOfReads := t.pastOfReads[n-1]
+	if pastOfReads == nil {
 		return 0, false
 	}
-	mayBeOlder := a == initial
-	if a >= 0 {
-		mayBeOlder = int(heard[o.accesses[a].session]) >= o.accesses[a].index
+	mayBeOlder := write == initial
+	if write >= 0 {
+		mayBeOlder = int(pastOfReads[o.accesses[write].session]) >= o.accesses[write].index
 	}
 	if !mayBeOlder {
 		return 0, false
 	}
 	for _, r := range t.reads[:n] {
-		if first := o.accesses[r.access].source; first >= 0 && first != a && o.isOlder(a, first) {
+		if first := o.accesses[r.access].source; first >= 0 && first != write && o.isOlder(write, first) {
 			return r.access, true
 		}
 	}
 	return 0, false
 }
 
-// computePastOfReads fills in t.pastOfReads. With it, findNewerRead can usually answer "no" without a scan.
+// computePastOfReads fills in t.pastOfReads, an index that speeds up findNewerRead. The index shows in one
+// lookup whether any of a session's first reads of a key may have returned something newer than a given write.
 //
-// t.pastOfReads[n] is a vector clock for reads 0 to n. If they saw the writes A and B, the clock covers
-// everything strictly before A or strictly before B. It is nil if none of the reads was traced to a write.
+// t.pastOfReads[n] summarizes t.reads[:n+1]. It is a vector clock that covers every operation that causally
+// precedes one of the writes that those reads saw. It is nil if none of those reads is linked to a write.
 func (o *causalOrder) computePastOfReads(t *keyAccesses) {
 	t.pastOfReads = make([][]int32, len(t.reads))
 	var clock []int32
@@ -253,7 +264,7 @@ func (o *causalOrder) computePastOfReads(t *keyAccesses) {
 			}
 			for s, known := range o.past[from] {
 				if s == o.accesses[from].session {
-					known--
+					known-- // a write does not precede itself
 				}
 				clock[s] = max(clock[s], known)
 			}

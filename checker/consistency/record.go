@@ -10,10 +10,12 @@ import (
 	"senkei/internal/textfmt"
 )
 
-// This file converts a register history to a record, the form that the checks in this package work on. Each operation
-// that may have taken effect becomes an access, and each process becomes a session. A read is traced to its source, the
-// write whose value it returned, only if exactly one write could have stored that value. Guessing a source could
-// produce a false violation. A write of unknown outcome whose value nobody found is left out.
+// This file prepares a register history for the checks in this package. Those checks need to know the order of
+// each process's operations, and which write each read saw.
+//
+// A read is linked to a write only if no other write could have stored the value that the read returned,
+// because a guess could produce a false violation. A write of unknown outcome is left out if nobody read its
+// value.
 
 // access is an operation that may have taken effect, with the value that it found and the value that it
 // stored. A read only finds a value, and a write only stores a value. A successful compare-and-set does both.
@@ -27,20 +29,21 @@ type access struct {
 	// foundID and storedID are integer IDs for the values in the fields `found` and `stored`. Each distinct
 	// pair of key and value has its own ID.
 	foundID, storedID int
-	// source identifies the write whose value this access found, as an index in record.accesses. It may
-	// instead be one of the constants `initial` and `untraced`.
+	// source is the index in record.accesses of the write whose value this operation read. It is the constant
+	// `initial` if the operation read the key's initial value. It is unknownSource if the operation reads
+	// nothing, or if the history does not tell which write it saw.
 	source int
-	// `uncertain` marks a write of unknown outcome whose value was read, but which still may not have taken
-	// effect. There are two ways for that to happen:
+	// `uncertain` is true for a write that may or may not have taken effect. Such a write was never
+	// acknowledged. Some operation read the value that it would have stored, but that is no proof in two cases:
 	//
-	//   - The value could have come from another write, or from the initial state.
-	//   - Its only readers are compare-and-sets that may not have taken effect themselves.
+	//   - Another write, or the initial state, could have supplied the same value.
+	//   - The only readers are compare-and-sets that may not have taken effect themselves.
 	uncertain bool
 }
 
 const (
-	initial  = -1 // the access read the key's initial value
-	untraced = -2 // the access is not a read, or its source is unknown
+	initial       = -1 // the access read the key's initial value
+	unknownSource = -2 // the access is not a read, or its source is unknown
 )
 
 // keyValue is one value of one key.
@@ -60,7 +63,9 @@ type impossibility struct {
 	why    string
 }
 
-// record is a history reduced to accesses, with each read traced to its write if possible.
+// record is a register history in the form that the checks in this package need. It keeps only the operations
+// that may have taken effect (the accesses), and groups them by process (the sessions). Where possible, it
+// links each read to the write whose value the read returned.
 type record struct {
 	accesses   []access
 	sessions   [][]int // by session: indices into accesses, in invocation order
@@ -125,7 +130,7 @@ func possibleAccesses(ops []history.Op, first history.Initial) (accesses []acces
 		if op.Outcome == history.Failed || isUnansweredRead {
 			continue
 		}
-		a := access{op: op, source: untraced, key: intern(keys, op.In.Key)}
+		a := access{op: op, source: unknownSource, key: intern(keys, op.In.Key)}
 		if a.key == len(starts) {
 			starts = append(starts, intern(numbers, keyValue{a.key, first.Of(op.In.Key)}))
 		}
@@ -184,17 +189,17 @@ func writersOf(accesses []access, valueCount int, starts []int) writers {
 	return w
 }
 
-// findEffective works out which accesses took effect.
+// findEffective works out which operations took effect, including those that were never acknowledged. A write
+// of unknown outcome gives itself away when somebody reads its value.
 //
-// certain[i] is true if access i was acknowledged, or is the only possible source of a value that a `certain`
-// access read.
-//
-// maybe[i] is true if access i is not `certain`, but is a possible source of a value that a `certain` or
-// `maybe` access read.
-//
-// Nobody observed the remaining accesses, and the caller drops them.
+// Both results are indexed like `accesses`. certain[i] is true if operation i must have taken effect, and
+// maybe[i] is true if it only may have. If neither is true, nobody observed the operation, and the caller drops
+// it.
 func findEffective(accesses []access, writers writers) (certain, maybe []bool) {
 	certain, maybe = make([]bool, len(accesses)), make([]bool, len(accesses))
+	// propagate follows the reads in `start` back to the writes that may have supplied their values, and marks
+	// those writes. A marked compare-and-set has itself read a value, so it is followed in turn. If onlyUnique
+	// is set, a value with several possible writers is not followed.
 	propagate := func(marked []bool, start []int, onlyUnique bool) {
 		for len(start) > 0 {
 			a := accesses[start[0]]
@@ -221,12 +226,15 @@ func findEffective(accesses []access, writers writers) (certain, maybe []bool) {
 			all = append(all, i)
 		}
 	}
+	// An acknowledged operation took effect. If it read a value that only one write could have stored, then
+	// that write took effect too.
 	propagate(certain, slices.Clone(all), true)
 	for i := range accesses {
 		if certain[i] && accesses[i].op.Outcome != history.OK {
 			all = append(all, i)
 		}
 	}
+	// If a value has several possible writers, any of them may have taken effect.
 	propagate(maybe, all, false)
 	return certain, maybe
 }
@@ -284,7 +292,7 @@ func (r *record) describeWrite(i int) string {
 func (r *record) processName(i int) string { return r.accesses[i].op.Who() }
 
 // ops returns the operations of the given accesses, without duplicates. It skips negative indices, such as
-// the constants `initial` and `untraced`.
+// the constants `initial` and `unknownSource`.
 func (r *record) ops(accesses ...int) []history.Op {
 	var ops []history.Op
 	var done []int

@@ -60,14 +60,14 @@ func (s *search) explain() (string, []history.Op) {
 	var parts []string
 	var accesses []int
 	for _, w := range s.findWaitCycle() {
-		part := s.processName(w.head) + " " + s.describeAccess(w.head)
-		if w.until == untraced {
+		part := s.processName(w.blocked) + " " + s.describeAccess(w.blocked)
+		if w.blocker == noBlocker {
 			part += ", which fits nowhere any more"
 		} else {
-			part += " only after " + s.processName(w.until) + " " + s.describeAccess(w.until)
+			part += " only after " + s.processName(w.blocker) + " " + s.describeAccess(w.blocker)
 		}
 		parts = append(parts, part)
-		accesses = append(accesses, w.head, w.until)
+		accesses = append(accesses, w.blocked, w.blocker)
 	}
 	return textfmt.Sentence(fmt.Sprintf("no order of all operations keeps the order of each process; the "+
 		"longest one, of %d operations, ends where %s",
@@ -84,8 +84,9 @@ func (r *record) checkAsTransactions(ctx context.Context) Verdict {
 		}
 		e := txn.Event{Line: i + 1, Client: strconv.Itoa(a.session), Outcome: txn.Committed}
 		key := strconv.Itoa(a.key)
-		// Replace each written value with the index of its write. Then only the initial state reads as
-		// history.Absent, and a deleted key cannot be mistaken for it.
+		// A read of a deleted key and a read of the initial state can both return history.Absent. To tell them
+		// apart, use the index of each write in place of the value that it wrote. That leaves history.Absent
+		// for the initial state alone.
 		if a.reads {
 			found := history.Absent
 			if a.source != initial {

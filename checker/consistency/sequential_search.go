@@ -26,12 +26,12 @@ const (
 // search.next counts as one step. The limit amounts to one to three seconds.
 const stepsMax = 30_000_000
 
-// search is a depth-first search for a total order of the accesses that respects session order and explains every
-// result. To take an access means to append it to the order. An access is outstanding until it has been taken. Three
-// rules prune the search:
+// search is a depth-first search for a total order of the operations that respects the order of each session
+// and explains every result. It builds the order by appending one operation at a time. Three rules prune the
+// search:
 //
-//   - A read is taken as soon as the current value matches its result, because a read changes nothing.
-//   - A value that has a single writer is not overwritten while a read of that value is outstanding.
+//   - A read is appended as soon as the current value matches its result, because a read changes nothing.
+//   - A value that has a single writer is not overwritten until all reads of that value are in the order.
 //   - States that turned out to be dead ends are cached.
 type search struct {
 	*record
@@ -41,8 +41,8 @@ type search struct {
 
 	at           []int32 // by session: how many of its accesses are in the order
 	current      []int32 // by key: the ID of its current value
-	pendingReads []int   // by value ID: outstanding reads if the value has exactly one writer, else -1
-	remaining    int     // outstanding accesses that certainly took effect
+	pendingReads []int   // by value ID: its reads not yet in the order; -1 unless it has exactly one writer
+	remaining    int     // the accesses that certainly took effect but are not yet in the order
 	trail        []undoEntry
 	deadEnds     map[string]bool
 
@@ -59,11 +59,12 @@ type undoEntry struct {
 	held   int32
 }
 
-// searchBytes estimates a search's memory per access, not counting the states that it remembers.
-const searchBytes = 64
+// searchBytesPerOp estimates the memory that a search needs for each operation of the history. The cache of
+// dead ends is counted separately.
+const searchBytesPerOp = 64
 
 func newSearch(ctx context.Context, r *record, memoryBytes int64) *search {
-	s := &search{record: r, ctx: ctx, bytesLeft: memoryBytes - searchBytes*int64(len(r.accesses)),
+	s := &search{record: r, ctx: ctx, bytesLeft: memoryBytes - searchBytesPerOp*int64(len(r.accesses)),
 		deadEnds: map[string]bool{},
 		at:       make([]int32, len(r.sessions)), current: make([]int32, r.keys),
 		pendingReads: make([]int, len(r.writers))}
@@ -94,9 +95,10 @@ type frame struct {
 	next  []int // the writes that remain to be tried there
 }
 
-// run searches until it has taken every access that certainly took effect. It need not take the uncertain accesses.
+// run searches for an order that contains every operation that certainly took effect. Writes that may not have
+// taken effect can be included or left out.
 func (s *search) run() searchResult {
-	s.takeReads()
+	s.appendReads()
 	frames := []frame{{len(s.trail), s.candidateWrites()}}
 	for rounds := 0; s.remaining > 0; {
 		if s.steps > stepsMax || s.bytesLeft < 0 {
@@ -119,8 +121,8 @@ func (s *search) run() searchResult {
 		}
 		i := top.next[0]
 		top.next = top.next[1:]
-		s.take(i)
-		s.takeReads()
+		s.appendToOrder(i)
+		s.appendReads()
 		if s.deadEnds[string(s.encodeState())] {
 			s.undoTo(top.trail)
 			continue
@@ -139,11 +141,8 @@ func (s *search) next(n int) (int, bool) {
 	return s.sessions[n][s.at[n]], true
 }
 
-// fits reports whether access i can be appended to the order built so far. The access must be the next one of
-// its session.
-//
-// A read must match the key's current value. A write must wait if other accesses still need to read the
-// current value, and no other write can bring that value back.
+// fits reports whether the operation s.accesses[i] can be appended to the order built so far. The operation
+// must be the next one of its session.
 func (s *search) fits(i int) bool {
 	a, held := &s.accesses[i], s.current[s.accesses[i].key]
 	if a.reads && int32(a.foundID) != held {
@@ -152,6 +151,8 @@ func (s *search) fits(i int) bool {
 	if !a.stores {
 		return a.op.In.F != history.CAS || a.found != a.op.In.Expect
 	}
+	// If the current value has only one writer, it can never come back once it is overwritten. So all of its
+	// reads must be in the order by now, except for this operation's own read if it is a compare-and-set.
 	own := 0
 	if a.reads && !a.uncertain {
 		own = 1
@@ -159,12 +160,12 @@ func (s *search) fits(i int) bool {
 	return s.pendingReads[held] < 0 || s.pendingReads[held] == own
 }
 
-// takeReads extends the order with as many read-only accesses as it can. It advances each session until the
+// appendReads extends the order with as many read-only accesses as it can. It advances each session until the
 // session's next access is a write, or a read that does not match the key's current value.
-func (s *search) takeReads() {
+func (s *search) appendReads() {
 	for n := range s.sessions {
 		for i, ok := s.next(n); ok && !s.accesses[i].stores && s.fits(i); i, ok = s.next(n) {
-			s.take(i)
+			s.appendToOrder(i)
 		}
 	}
 }
@@ -182,7 +183,7 @@ func (s *search) candidateWrites() []int {
 	return fit
 }
 
-func (s *search) take(i int) {
+func (s *search) appendToOrder(i int) {
 	a := &s.accesses[i]
 	s.trail = append(s.trail, undoEntry{i, s.current[a.key]})
 	s.adjustPending(i, -1)
@@ -225,14 +226,22 @@ func (s *search) saveIfDeepest() {
 	}
 }
 
-// A `wait` says that one access blocks another. `head` is next in its session, but `until` must go first.
-type wait struct{ head, until int }
+// A `wait` records that one operation cannot be appended to the order until another has been. Both are given as
+// indices in record.accesses.
+type wait struct {
+	blocked int // the next operation of some session
+	blocker int // the operation that must come first, or noBlocker
+}
 
-// findWaitCycle explains why the search got stuck at its longest order. It returns a cycle of sessions that
-// block each other: for example, A waits for an access of B, and B waits for an access of A.
+// noBlocker is the value of wait.blocker if no remaining operation could unblock wait.blocked.
+const noBlocker = -1
+
+// findWaitCycle explains a failed search. It goes back to the longest partial order that the search found, and
+// works out why no session could continue from there.
 //
-// If it meets an access that nothing can unblock, it returns only that access, with `until` set to
-// `untraced`.
+// The result is usually a cycle, as in a deadlock: session A waits for an operation of B, and B waits for an
+// operation of A. If findWaitCycle meets an operation that nothing can unblock, it returns a single entry for
+// that operation, with noBlocker as its blocker.
 func (s *search) findWaitCycle() []wait {
 	s.at, s.current = s.deepAt, s.deepHolds
 	var waits []wait
@@ -246,24 +255,23 @@ func (s *search) findWaitCycle() []wait {
 			return waits[start:]
 		}
 		met[n] = len(waits)
-		head := s.sessions[n][s.at[n]]
-		until := s.findBlocker(head)
-		if until == untraced {
-			return []wait{{head, until}}
+		blocked := s.sessions[n][s.at[n]]
+		blocker := s.findBlocker(blocked)
+		if blocker == noBlocker {
+			return []wait{{blocked, blocker}}
 		}
-		waits = append(waits, wait{head, until})
-		n = s.accesses[until].session
+		waits = append(waits, wait{blocked, blocker})
+		n = s.accesses[blocker].session
 	}
 }
 
-// findBlocker returns an access that must come before access i but is not yet in the order. It returns the
-// constant `untraced` if there is none.
-//
-// Say that the key now holds 1. If access i reads 2, it waits for a write of 2. If it only writes, it waits
-// for a read of 1.
+// findBlocker returns an operation that must be appended to the order before s.accesses[i] can be, or noBlocker
+// if there is none. The result is an index in s.accesses.
 func (s *search) findBlocker(i int) int {
 	a := s.accesses[i]
 	held := s.current[a.key]
+	// Say that the key now holds 1. A read of 2 is blocked by a write of 2, which must come first. A write is
+	// blocked by a read of 1, because that read could not return 1 after the value was overwritten.
 	needsWrite := a.reads && int32(a.foundID) != held
 	for n := range s.sessions {
 		for _, j := range s.sessions[n][s.at[n]:] {
@@ -279,11 +287,12 @@ func (s *search) findBlocker(i int) int {
 			}
 		}
 	}
-	return untraced
+	return noBlocker
 }
 
-// encodeState encodes the current state: the position of each session and the value of each key. The outstanding
-// accesses need no encoding, because the positions determine them. The result is valid only until the next call.
+// encodeState returns the key under which the search's current state is cached in s.deadEnds. The state
+// consists of the value of each register, and the number of operations that each session has in the order. The
+// result is valid only until the next call.
 func (s *search) encodeState() []byte {
 	s.keyBytes = s.keyBytes[:0]
 	for _, n := range s.at {

@@ -46,24 +46,24 @@ func (s staleReads) CheckKey(ctx context.Context, key string, h history.History,
 	return v
 }
 
-// moveReadsFirst returns ops with the invocation of every successful read moved before all other events. It
-// drops the reads that did not succeed.
-//
-// Of several reads with the same request and result, it keeps only the one that completes first. The others
-// add no constraint, because they can all take effect at the same point as that read.
+// moveReadsFirst rewrites a history so that a linearizability checker accepts stale reads in it. It makes every
+// successful read begin before all other events, so that the checker may place the read at any point up to its
+// completion. It drops the reads that did not succeed.
 func moveReadsFirst(ops []history.Op) []history.Op {
-	type look struct {
+	type requestAndResult struct {
 		in  history.Input
 		out history.Output
 	}
-	first := map[look]int{} // index in reads
-	var reads, changes []history.Op
+	first := map[requestAndResult]int{} // index in reads
+	var reads, writes []history.Op
 	for _, op := range ops {
 		switch {
 		case !isReadOnly(op):
-			changes = append(changes, op)
+			writes = append(writes, op)
 		case op.Outcome == history.OK:
-			same := look{op.In, op.Out}
+			// Of several reads with the same request and result, keep only the one that completes first. The
+			// others add no constraint, because they can all take effect at the same point as that read.
+			same := requestAndResult{op.In, op.Out}
 			at, met := first[same]
 			if !met {
 				first[same] = len(reads)
@@ -77,10 +77,10 @@ func moveReadsFirst(ops []history.Op) []history.Op {
 	for i := range reads {
 		reads[i].Invoke, reads[i].Complete = i, reads[i].Complete+shift
 	}
-	for i := range changes {
-		changes[i].Invoke, changes[i].Complete = changes[i].Invoke+shift, history.Shift(changes[i].Complete, shift)
+	for i := range writes {
+		writes[i].Invoke, writes[i].Complete = writes[i].Invoke+shift, history.Shift(writes[i].Complete, shift)
 	}
-	return append(reads, changes...)
+	return append(reads, writes...)
 }
 
 // isReadOnly reports whether op cannot have changed the state.

@@ -17,12 +17,13 @@ type Dirty struct {
 	// Certain is true if the value provably vanished. If it is false, the later reads may merely have been
 	// stale.
 	Certain bool
-	// Sentences describes the last operation in Reads, and a later read that returned an older value.
+	// Sentences explains the suspicion to the user: one read returned Value, and a read after it returned an
+	// older value.
 	Sentences []string
 	Named     []history.Op // the operations that Sentences mentions
 }
 
-// DirtyReads returns the certain and the possible dirty reads in the history of one register with the given
+// DirtyReads finds the certain and the possible dirty reads in the history of one register with the given
 // initial value. It returns nil if h has any operation other than a read, write or compare-and-set.
 //
 // It looks for a value that was read and then vanished. For example, write(1) is acknowledged, write(2) times
@@ -30,18 +31,10 @@ type Dirty struct {
 //
 //   - No write of v was acknowledged.
 //   - No acknowledged compare-and-set replaced v.
-//   - After the last read of v, another read began and returned an older value.
+//   - After the last read of v, another read began and returned an older value. That is a value from before v
+//     was written, or one that compare-and-sets derived from such a value without passing through v.
 //
-// A value is older than v if it is the initial value, or if its write completed before any write of v began.
-// After cas(1, 3), the value 3 counts as being as old as 1. A value that compare-and-sets derived from v
-// never counts as older.
-//
-// The later read might merely be stale. Dirty.Certain is set only in two cases that rule this out:
-//
-//   - The same node returns v, and later a fresh update of an older value. In the example, a node serves
-//     the last read of 2, then cas(1, 3) begins, and then that node returns 3.
-//   - Every node returns an older value after all faults are healed, at least a second after the
-//     last read of v.
+// The read of the older value might merely be stale. Dirty.Certain is set only if the history rules that out.
 func DirtyReads(initial history.Value, h history.History) []Dirty {
 	r := newRegister(initial, h.Ops)
 	if r == nil {
@@ -53,55 +46,64 @@ func DirtyReads(initial history.Value, h history.History) []Dirty {
 		if len(r.stored[v]) == 0 || r.replaced[v] || slices.ContainsFunc(r.stored[v], acknowledged) {
 			continue
 		}
-		last := slices.MaxFunc(r.reads[v], func(a, b history.Op) int { return a.Complete - b.Complete })
-		if later, chain, certain := r.findOlderRead(v, last, lastHeal(h.Faults)); later != nil {
+		lastRead := slices.MaxFunc(r.reads[v], func(a, b history.Op) int { return a.Complete - b.Complete })
+		if olderRead, chain, certain := r.findOlderRead(v, lastRead, lastHeal(h.Faults)); olderRead != nil {
 			d := Dirty{Value: v, Reads: r.reads[v], Certain: certain}
-			d.describe(h, *r.stored[v][0], last, *later, chain)
+			d.describe(h, *r.stored[v][0], lastRead, *olderRead, chain)
 			all = append(all, d)
 		}
 	}
 	return all
 }
 
-// findOlderRead looks for a read that began after `last`, the final read of v, and returned a value older
-// than v (see DirtyReads). `healed` is the position in the history at which the last fault was healed.
+// findOlderRead looks for a sign that the value v vanished from the register: a read that returned an older
+// value, although it began after the last read of v had completed. `healed` is the position in the history at
+// which the last fault was healed.
 //
-// It returns the read, or nil, and the lineage of the older value. `certain` is true if v has provably
-// vanished, and false if the read may just be stale.
+// It returns that read, or nil, and the chain of compare-and-sets that led to the older value. `certain` is
+// true if v has provably vanished, and false if the read may just be stale.
 func (r *register) findOlderRead(
-	v history.Value, last history.Op, healed int,
-) (found *history.Op, of lineage, certain bool) {
+	v history.Value, lastRead history.Op, healed int,
+) (found *history.Op, foundChain casChain, certain bool) {
 	firstWrite := slices.MinFunc(r.stored[v], func(a, b *history.Op) int { return a.Invoke - b.Invoke }).Invoke
 	nodesWithout := map[history.NodeID]bool{}
-	for i := range r.looks {
-		later := &r.looks[i]
-		chain, known := r.lineageOf(later.Out.Value)
-		isOlder := known && chain.began <= firstWrite && !slices.Contains(chain.values, v)
-		if later.Invoke < last.Complete || !isOlder {
+	for i := range r.allReads {
+		read := &r.allReads[i]
+		chain, known := r.casChainOf(read.Out.Value)
+		// Date the value by the start of its chain of compare-and-sets. Say that the register held 1 before v
+		// was written, and the read returns the 3 from cas(1, 3). That compare-and-set found 1 and not v, so
+		// reading 3 speaks against v just as reading 1 would.
+		isOlder := known && chain.originCompleted <= firstWrite && !slices.Contains(chain.values, v)
+		if read.Invoke < lastRead.Complete || !isOlder {
 			continue
 		}
 		if found == nil {
-			found, of = later, chain
+			found, foundChain = read, chain
 		}
-		if later.Node == "" {
+		if read.Node == "" {
 			continue
 		}
-		if later.Invoke > healed && later.Start-last.End >= settleTime {
-			nodesWithout[later.Node] = true
+		// Staleness is ruled out if every node returns an older value after the faults were healed, and at
+		// least settleTime after the last read of v.
+		if read.Invoke > healed && read.Start-lastRead.End >= settleTime {
+			nodesWithout[read.Node] = true
 		}
-		sameNodeMovedOn := later.Node == last.Node && chain.newest > last.Complete
+		// It is also ruled out if the node that returned v now shows an update that began after that read. A
+		// node serves the last read of v, then cas(1, 3) begins, and then the same node returns 3. So the node
+		// is not lagging, and yet it no longer has v.
+		sameNodeMovedOn := read.Node == lastRead.Node && chain.lastInvoked > lastRead.Complete
 		if sameNodeMovedOn || len(nodesWithout) == len(r.nodes) {
-			return later, chain, true
+			return read, chain, true
 		}
 	}
-	return found, of, false
+	return found, foundChain, false
 }
 
 // register holds the operations on one register, indexed by the values that they read and wrote.
 type register struct {
 	initial    history.Value
 	nodes      map[history.NodeID]bool         // the nodes that received any request
-	looks      []history.Op                    // successful reads, sorted by Invoke
+	allReads   []history.Op                    // successful reads, sorted by Invoke
 	valuesRead []history.Value                 // the distinct values read, except the initial one
 	reads      map[history.Value][]history.Op  // by value returned
 	stored     map[history.Value][]*history.Op // by value written, including writes of unknown outcome
@@ -130,7 +132,7 @@ func newRegister(initial history.Value, ops []history.Op) *register {
 			}
 		case op.Outcome == history.OK:
 			v := op.Out.Value
-			r.looks = append(r.looks, op)
+			r.allReads = append(r.allReads, op)
 			if v != initial && r.reads[v] == nil {
 				r.valuesRead = append(r.valuesRead, v)
 			}
@@ -140,19 +142,19 @@ func newRegister(initial history.Value, ops []history.Op) *register {
 	return r
 }
 
-// A lineage traces a value back through compare-and-sets. After write(1), cas(1, 2) and cas(2, 3), the
-// lineage of 3 is [3, 2, 1].
-type lineage struct {
-	values []history.Value
-	began  int // completion of the write of the oldest value; -1 for the initial value
-	newest int // the latest invocation among the writes of these values
+// A casChain traces a value back through the compare-and-sets that produced it. After write(1), cas(1, 2) and
+// cas(2, 3), the chain of 3 is [3, 2, 1].
+type casChain struct {
+	values          []history.Value
+	originCompleted int // completion of the write of the oldest value; -1 for the initial value
+	lastInvoked     int // the latest invocation among the writes of these values
 }
 
-// lineageOf traces v back through the compare-and-sets that produced it, to a plain write or the initial
+// casChainOf traces v back through the compare-and-sets that produced it, to a plain write or the initial
 // value. It returns false if a value on the way has no source or several possible sources, or if the trace
 // runs in a circle.
-func (r *register) lineageOf(v history.Value) (lineage, bool) {
-	l := lineage{began: -1, newest: -1}
+func (r *register) casChainOf(v history.Value) (casChain, bool) {
+	l := casChain{originCompleted: -1, lastInvoked: -1}
 	for !slices.Contains(l.values, v) {
 		l.values = append(l.values, v)
 		switch writers := r.stored[v]; {
@@ -161,9 +163,9 @@ func (r *register) lineageOf(v history.Value) (lineage, bool) {
 		case len(writers) > 1 || v == r.initial:
 			return l, false
 		default:
-			l.newest = max(l.newest, writers[0].Invoke)
+			l.lastInvoked = max(l.lastInvoked, writers[0].Invoke)
 			if writers[0].In.F == history.Write {
-				l.began = writers[0].Complete
+				l.originCompleted = writers[0].Complete
 				return l, true
 			}
 			v = writers[0].In.Expect
@@ -172,14 +174,14 @@ func (r *register) lineageOf(v history.Value) (lineage, bool) {
 	return l, false
 }
 
-// describe fills in d.Sentences and d.Named from three operations. `change` is the unacknowledged write of
-// d.Value. `read` is the last read of that value. `later` is the read that found an older value, and l is the
-// lineage of the older value.
-func (d *Dirty) describe(h history.History, change, read, later history.Op, l lineage) {
-	d.Named = []history.Op{change, read, later}
+// describe fills in d.Sentences and d.Named. The sentences say that the write of d.Value was never
+// acknowledged, that lastRead returned the value anyway, and that olderRead then returned an older value. l is
+// the chain of compare-and-sets that led to the older value.
+func (d *Dirty) describe(h history.History, write, lastRead, olderRead history.Op, l casChain) {
+	d.Named = []history.Op{write, lastRead, olderRead}
 	first := l.values[len(l.values)-1]
-	text := fmt.Sprintf("%s, %s, found %s", later.Subject(), textfmt.RelativeTime(later.Start-read.End, "later"),
-		later.Out.Value)
+	text := fmt.Sprintf("%s, %s, found %s", olderRead.Subject(),
+		textfmt.RelativeTime(olderRead.Start-lastRead.End, "later"), olderRead.Out.Value)
 	if len(l.values) > 1 {
 		text += fmt.Sprintf("; compare-and-sets had led there from %s, and none of them found %s", first, d.Value)
 	} else if first != history.Absent {
@@ -188,18 +190,18 @@ func (d *Dirty) describe(h history.History, change, read, later history.Op, l li
 	if d.Certain {
 		d.Sentences = []string{
 			textfmt.Sentence(fmt.Sprintf("dirty read: %s found %s, which then vanished; %s was never acknowledged",
-				read.Subject(), d.Value, change.Request())),
+				lastRead.Subject(), d.Value, write.Request())),
 			textfmt.Sentence(text),
 		}
 	} else {
 		d.Sentences = []string{
 			textfmt.Sentence(fmt.Sprintf(
 				"%s returned %s, which no later operation returned; %s was never acknowledged",
-				read.Subject(), d.Value, change.Request())),
+				lastRead.Subject(), d.Value, write.Request())),
 			textfmt.Sentence(text),
 			fmt.Sprintf("So either %s vanished, which makes that a dirty read, or %s was stale.",
-				d.Value, later.Out.Value),
+				d.Value, olderRead.Out.Value),
 		}
 	}
-	d.Sentences = append(d.Sentences, describeContext(h, read, later)...)
+	d.Sentences = append(d.Sentences, describeContext(h, lastRead, olderRead)...)
 }

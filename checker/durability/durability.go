@@ -4,8 +4,8 @@
 // [Check] tests whether a key's acknowledged writes survive until all faults are healed.
 // [DirtyReads] finds unacknowledged values that clients read and that later vanished.
 //
-// In this package, a look is an operation that only observes the object, such as a read or a refused
-// compare-and-set. A change is an operation that modifies it.
+// In this package, any operation that only observes the object counts as a read, including a refused
+// compare-and-set. Any operation that modifies the object counts as a write.
 package durability
 
 import (
@@ -23,28 +23,25 @@ import (
 const (
 	propertyName = "durability"
 	lostForGood  = "acknowledged writes are lost for good"
-	// Missing is the Summary of an Invalid verdict in which the loss may not be permanent. A write is
-	// missing, but some node was not queried and may still have it.
+	// Missing is the Summary that [Check] reports if the final read lacks an acknowledged write, but the write
+	// may not be lost for good. Some node was never queried, and may still have it.
 	Missing = "acknowledged writes are missing at the end"
 )
 
-// Check reports whether acknowledged writes to one key were lost. h holds the key's operations, and all
-// faults and leader changes of the run. p is the object's consistency property, and `nodes` lists the nodes
-// that may hold a copy.
+// Check reports whether acknowledged writes to one key were lost. h holds the key's operations, and all faults
+// and leader changes of the run. p is the object's consistency property, and `nodes` lists the nodes that may
+// hold a copy.
 //
 // The verdict is Invalid, with a checker.Core as Evidence, in these cases:
 //
 //   - After all faults were healed, a node answered that its data is gone; see history.Op.IsGone.
-//   - The last read after the healing missed an acknowledged write.
+//   - The last read after the healing missed an acknowledged write, and no other read after the healing saw it.
+//     Writes acknowledged less than a second before the last read are exempt, because they may just be slow. If
+//     a node that was not queried may still have the write, the Summary is [Missing].
 //   - Acknowledged writes contradict each other, as when two compare-and-sets replace the same value.
 //
-// The last two cases are checked only if p is not nil, and both are also violations of p. The verdict is
-// Unknown if p cannot decide within the limits, and Valid otherwise.
-//
-// A write does not count as lost if it was acknowledged less than a second before the last read: it may just
-// be slow. Nor is it lost if another read saw it after the healing.
-//
-// A loss is called permanent only if every node was queried. Otherwise the Summary is [Missing].
+// The last two cases are also violations of p, and are not checked if p is nil. The verdict is Unknown if p
+// cannot decide within the limits, and Valid otherwise.
 func Check(
 	ctx context.Context, p checker.Keyed, key string, h history.History, nodes []history.NodeID, lim checker.Limits,
 ) checker.Verdict {
@@ -54,8 +51,8 @@ func Check(
 	if p == nil {
 		return checker.Verdict{Property: propertyName, Key: key, Status: checker.Valid}
 	}
-	// Check the writes and the last read against p twice: with every acknowledged write required, and then
-	// with all writes optional. If only the second check passes, a write was lost.
+	// A write was lost if the last read violates p, but would satisfy p had some acknowledged writes never
+	// taken effect.
 	l := &lossFinder{ctx: ctx, property: p, key: key, history: h, nodes: nodes, limits: lim}
 	switch core := l.find(); {
 	case l.doubt:
@@ -87,7 +84,7 @@ func lossVerdict(key, reason string, core *checker.Core) checker.Verdict {
 // reply counts only if all of the following hold:
 //
 //   - The request began after all faults had been healed.
-//   - Some change had been acknowledged before the request.
+//   - Some write had been acknowledged before the request.
 //   - No later request succeeded. This rules out a node that had just started and was still loading its data.
 func findGoneAnswer(key string, h history.History) *checker.Core {
 	healed := lastHeal(h.Faults)
@@ -104,7 +101,7 @@ func findGoneAnswer(key string, h history.History) *checker.Core {
 		return nil
 	}
 	answer := h.Ops[at]
-	last := lastChange(h.Ops, answer.Invoke)
+	last := lastAcknowledgedWrite(h.Ops, answer.Invoke)
 	if last == nil {
 		return nil
 	}
@@ -144,8 +141,8 @@ func describeHealing(faults []history.Span) string {
 	return "all faults healed"
 }
 
-// lastChange returns the last acknowledged change that completed before the position `before`, or nil.
-func lastChange(ops []history.Op, before int) (last *history.Op) {
+// lastAcknowledgedWrite returns the last acknowledged write that completed before the position `before`, or nil.
+func lastAcknowledgedWrite(ops []history.Op, before int) (last *history.Op) {
 	for i, op := range ops {
 		isLatest := last == nil || op.Complete > last.Complete
 		if op.Changed() && op.Complete < before && isLatest {
@@ -158,25 +155,25 @@ func lastChange(ops []history.Op, before int) (last *history.Op) {
 // faultsShownMax is how many faults a sentence names.
 const faultsShownMax = 3
 
-// describeContext returns sentences about what happened to the cluster around a lost write. `change` is the
-// write, and `look` is the operation that missed it.
+// describeContext returns sentences about what happened to the cluster between a lost write and the read that
+// missed it.
 //
 // The sentences name the leader change that may have caused the loss (see describeFailover), and the faults
 // that were active around that time. A fault is mentioned only if it hit a relevant node: a leader at that
-// time, or a node that served `change` or `look`.
-func describeContext(h history.History, change, look history.Op) []string {
-	sentences, from, to := describeFailover(h.Leaders, change, look)
+// time, or a node that served the write or the read.
+func describeContext(h history.History, write, read history.Op) []string {
+	sentences, from, to := describeFailover(h.Leaders, write, read)
 	inForce := h.During(from, to)
-	nodes := append(leadersDuring(h.Leaders, from, to), change.Node, look.Node)
+	nodes := append(leadersDuring(h.Leaders, from, to), write.Node, read.Node)
 	slices.Sort(nodes)
 	nodes = slices.Compact(nodes)
 	var faults []string
 	for _, s := range violation.Touching(inForce, nodes) {
-		if s.From < change.Complete {
+		if s.From < write.Complete {
 			faults = append(faults, fmt.Sprintf("%s, begun %s",
-				s.Text, textfmt.RelativeTime(change.End-s.Start, "before")))
+				s.Text, textfmt.RelativeTime(write.End-s.Start, "before")))
 		} else {
-			faults = append(faults, fmt.Sprintf("%s, %s", s.Text, textfmt.RelativeTime(s.Start-change.End, "later")))
+			faults = append(faults, fmt.Sprintf("%s, %s", s.Text, textfmt.RelativeTime(s.Start-write.End, "later")))
 		}
 	}
 	switch {
@@ -204,35 +201,35 @@ func leadersDuring(leaders []history.LeaderChange, from, to int) []history.NodeI
 	return nodes
 }
 
-// describeFailover describes the failover that may have lost the write `change`. `look` is the later
-// operation that missed the write.
+// describeFailover describes the change of leader that may have caused an acknowledged write to be missing from
+// a later read.
 //
-// It picks the first failover between the two operations, or else the last one before the write. An earlier
-// failover matters because a deposed leader may still acknowledge writes.
-//
-// `from` and `to` are the history positions between which to look for related faults. They span the write and
-// the failover. With no failover, they run from the write to `look`.
-func describeFailover(leaders []history.LeaderChange, change, look history.Op) (sentences []string, from, to int) {
-	next := slices.IndexFunc(leaders, func(l history.LeaderChange) bool { return l.Position > change.Complete })
+// It also returns the range of history positions in which to look for related faults. The range spans the write
+// and the failover, or the write and the read if there was no failover.
+func describeFailover(leaders []history.LeaderChange, write, read history.Op) (sentences []string, from, to int) {
+	next := slices.IndexFunc(leaders, func(l history.LeaderChange) bool { return l.Position > write.Complete })
 	if next < 0 {
 		next = len(leaders)
 	}
 	switch {
-	case next < len(leaders) && leaders[next].Position < look.Invoke:
+	case next < len(leaders) && leaders[next].Position < read.Invoke:
+		// The leader changed between the write and the read. Describe the first such change.
 		l, led := leaders[next], "not known"
 		if next > 0 {
 			led = string(leaders[next-1].Node)
 		}
 		text := fmt.Sprintf("The leader was %s; %s took over %s.",
-			led, l.Node, textfmt.RelativeTime(l.Time-change.End, "later"))
-		return []string{text}, change.Invoke, l.Position
+			led, l.Node, textfmt.RelativeTime(l.Time-write.End, "later"))
+		return []string{text}, write.Invoke, l.Position
 	case next > 1:
+		// Otherwise describe the last change before the write. It matters because a deposed leader may still
+		// acknowledge writes.
 		l := leaders[next-1]
 		text := fmt.Sprintf("The leader was %s, which had taken over from %s %s.",
-			l.Node, leaders[next-2].Node, textfmt.RelativeTime(change.End-l.Time, "before"))
-		return []string{text}, l.Position, change.Complete
+			l.Node, leaders[next-2].Node, textfmt.RelativeTime(write.End-l.Time, "before"))
+		return []string{text}, l.Position, write.Complete
 	case next == 1:
 		sentences = []string{fmt.Sprintf("The leader was %s all the time.", leaders[0].Node)}
 	}
-	return sentences, change.Invoke, look.Invoke
+	return sentences, write.Invoke, read.Invoke
 }

@@ -61,8 +61,8 @@ type property struct {
 	Options
 	noun   string       // "set", "counter" or "log"
 	update history.Func // the kind of operation that changes the object: add or append
-	// regroup, if not nil, redistributes the operations among the keys before they are checked. Logs need it,
-	// because one poll can read several keys.
+	// regroup, if not nil, redistributes the operations among the keys before they are checked. Kafka-style
+	// logs need it: each key is one log, but a single poll operation can read from several logs.
 	regroup func(keyedOps) keyedOps
 	check   func(object) finding
 }

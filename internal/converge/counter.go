@@ -97,8 +97,7 @@ func parseCount(v history.Value) (n int64, ok bool) {
 	return n, err == nil
 }
 
-// checkCounter checks one counter against the rules of [Counter]. If there are several violations, it prefers
-// to report a wrong final read, because Maelstrom would report that one too.
+// checkCounter checks one counter against the rules of [Counter].
 func checkCounter(o object) finding {
 	adds, doubt := sumAdds(o)
 	if doubt != "" {
@@ -110,6 +109,8 @@ func checkCounter(o object) finding {
 			return finding{doubt: fmt.Sprintf("%s returned %s, which is no integer", o.name(read), show(read.Out.Value))}
 		}
 	}
+	// Only one violation is reported. Look for a wrong final read first, because Maelstrom checks only the
+	// final reads. A user who runs both tools then sees the same violation in both.
 	end := checkLastCounterReads(o, adds, reads)
 	if end.isViolation() {
 		return end
@@ -149,7 +150,7 @@ func checkLastCounterReads(o object, adds counterAdds, reads []*history.Op) find
 			result.doubt = fmt.Sprintf("the last read%s%s began before the last add had ended", o.of(), read.On())
 		case !isPossible:
 			result.doubt = fmt.Sprintf("the last read%s%s returned %d instead of %s, but %s",
-				o.of(), read.On(), n, describeRanges(sums), o.quiet.describeHaste(read, history.Add))
+				o.of(), read.On(), n, describeRanges(sums), o.quiet.describeWhyInconclusive(read, history.Add))
 		case n != latest:
 			result.doubt = fmt.Sprintf("the last reads%s returned %d%s and %d%s, but an add of unknown outcome may "+
 				"have taken effect late", o.of(), n, read.On(), latest, last[0].On())

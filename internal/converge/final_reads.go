@@ -26,7 +26,8 @@ type instant struct {
 // endOf returns the instant at which an operation ended.
 func endOf(op *history.Op) instant {
 	if op.Outcome == history.Unknown {
-		// There is no completion event, so use the invocation's position. op.End is when the client gave up.
+		// The operation never completed, so its only position in the sequence of events is that of its
+		// invocation. It does have an end time: the time at which the client gave up waiting.
 		return instant{op.Invoke, op.End}
 	}
 	return instant{op.Complete, op.End}
@@ -79,9 +80,10 @@ func (q quiescence) describeWait(read *history.Op, update history.Func) string {
 	return text
 }
 
-// describeHaste explains why `read` does not prove a loss, although it lacks an update. For example, the read
-// began too early, or a fault was never healed.
-func (q quiescence) describeHaste(read *history.Op, update history.Func) string {
+// describeWhyInconclusive is for a read that lacks an update, but does not prove that the store lost the
+// update. It returns the reason, such as "a fault was never healed". The argument `update` is the kind of
+// operation to name in the text: add or append.
+func (q quiescence) describeWhyInconclusive(read *history.Op, update history.Func) string {
 	switch {
 	case q.position == history.Never:
 		return "a fault was never healed"
@@ -103,19 +105,23 @@ type session struct {
 
 func sessionOf(op *history.Op) session { return session{op.Process, op.Node} }
 
-// lastReads selects the reads that show each replica's final state. The input must be sorted by invocation,
-// and the result is in reverse order. It selects:
-//   - the last read on each node;
-//   - each client's last read on a node, if that read is final (see isFinal);
-//   - each client's last read with no recorded node, if it began after all updates and faults. It need not
-//     wait for Options.Settle, because it may be the only read of its replica.
+// lastReads selects the reads that show the state in which each replica ended. The input must be sorted by
+// invocation, and the result is in reverse order.
 func (o object) lastReads(reads []*history.Op) []*history.Op {
 	var last []*history.Op
 	sessions, nodes := map[session]bool{}, map[history.NodeID]bool{}
 	for _, read := range slices.Backward(reads) {
 		s := sessionOf(read)
-		mayBeOtherReplica := read.Node == "" && read.Invoke > o.quiet.position
-		if !nodes[read.Node] || !sessions[s] && (o.quiet.isFinal(read) || mayBeOtherReplica) {
+		isLastOnNode, isLastOfClient := !nodes[read.Node], !sessions[s]
+		switch {
+		case isLastOnNode:
+			last = append(last, read)
+		case isLastOfClient && o.quiet.isFinal(read):
+			// The replicas had had time to agree, so this read must show every update too.
+			last = append(last, read)
+		case isLastOfClient && read.Node == "" && read.Invoke > o.quiet.position:
+			// The history does not say which node answered, so this may be the only read of some replica. It
+			// began after all updates and faults, so keep it, even though the replica may still have lagged.
 			last = append(last, read)
 		}
 		sessions[s], nodes[read.Node] = true, true

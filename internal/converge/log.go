@@ -10,8 +10,10 @@ import (
 	"senkei/history"
 )
 
-// Log returns a property that checks append-only logs whose readers may lag, as in Kafka. Offsets may have
-// gaps.
+// Log returns a property that checks append-only logs whose readers may lag, as in Kafka. Clients append
+// messages to a log, and read them back by polling from an offset. Other operations are ignored.
+//
+// Offsets may have gaps, but the log must obey these rules:
 //
 //   - Each offset holds one message. A message that was appended n times occupies at most n offsets. Failed
 //     appends do not count.
@@ -19,14 +21,12 @@ import (
 //   - A poll returns messages in order from the requested offset, and misses none. It may stop early.
 //   - Once the replicas have had time to agree, a poll may be empty only if it starts past the last message.
 //
-// For a Valid verdict, some poll must return each acknowledged message, and every node must return the last
-// one.
+// The verdict is Valid only if the clients polled enough to expose a lost message. Each acknowledged message
+// must appear in some poll, and every node must have been polled up to the end of the log.
 //
 // A poll has one of two forms:
 //   - Without a key, it asks for {"k":offset,…} and returns {"k":[[offset,message],…],…}.
 //   - With a key, it returns a plain list of messages. Their offsets are assumed to have no gaps.
-//
-// Operations other than appends and polls are ignored.
 func Log(o Options) checker.Property {
 	return checker.Scanned{
 		Scanner: property{Options: o, noun: "log", update: history.Append, regroup: distributePolls, check: checkLog},
@@ -223,11 +223,11 @@ func (l *logHistory) checkPolls() (result finding) {
 		}
 		resumesAt, hasPolled := next[p.op.Process]
 		next[p.op.Process] = p.entries[len(p.entries)-1].offset + 1
-		f, isAtStart := l.checkPoll(p)
+		f, onlyStartIsWrong := l.checkPoll(p)
 		if !f.isViolation() {
 			continue
 		}
-		if !isAtStart || hasPolled && resumesAt == p.from {
+		if !onlyStartIsWrong || hasPolled && resumesAt == p.from {
 			return f
 		}
 		if !result.isViolation() {
@@ -241,8 +241,9 @@ func (l *logHistory) checkPolls() (result finding) {
 // checkPoll checks that a poll returned its messages in order, and skipped none. The caller must pass a poll
 // with at least one message.
 //
-// isAtStart is set if the only error is a wrong starting offset. Maelstrom would miss that violation.
-func (l *logHistory) checkPoll(p poll) (f finding, isAtStart bool) {
+// onlyStartIsWrong is true if the poll's only error is that it did not start at the requested offset. Maelstrom
+// can miss that error, because it does not compare a poll with its request.
+func (l *logHistory) checkPoll(p poll) (f finding, onlyStartIsWrong bool) {
 	subject := fmt.Sprintf("%s from offset %d", l.name(p.op), p.from)
 	for i := 1; i < len(p.entries); i++ {
 		if before, offset := p.entries[i-1].offset, p.entries[i].offset; offset <= before {
@@ -275,8 +276,8 @@ func (l *logHistory) checkPoll(p poll) (f finding, isAtStart bool) {
 	if asked == start {
 		return finding{}, false
 	}
-	// The poll skipped messages at its start. If a skipped message appears in no poll at all, it also looks
-	// lost. That is more than a wrong starting offset, so isAtStart is false.
+	// The poll started too late, and so skipped some messages. If no other poll returned one of them either,
+	// the store may have lost that message. Report it first, as more than a wrong starting offset.
 	for _, offset := range l.offsets[asked:start] {
 		if s := l.slots[offset]; !s.polled {
 			return skip(s, first), false
@@ -313,22 +314,23 @@ func (l *logHistory) checkLastPolls() (result finding) {
 		}
 		for _, offset := range l.offsets[from:] {
 			if s := l.slots[offset]; l.quiet.isFinal(op) && l.quiet.settledSince(endOf(s.known), op) {
-				return l.explainUnread(p, s)
+				return l.explainEmptyFinalPoll(p, s)
 			}
 		}
 		if result.doubt == "" {
 			result.doubt = fmt.Sprintf("the last poll%s%s returned nothing although offset %d exists, but %s",
-				l.of(), op.On(), l.offsets[from], l.quiet.describeHaste(op, history.Append))
+				l.of(), op.On(), l.offsets[from], l.quiet.describeWhyInconclusive(op, history.Append))
 		}
 	}
 	if result.doubt == "" {
-		result.doubt = cmp.Or(l.describeUnpolled(), stoppedEarly)
+		result.doubt = cmp.Or(l.describeMissingEvidence(), stoppedEarly)
 	}
 	return result
 }
 
-// explainUnread explains a final poll that returned nothing, although it should have returned the message in slot s.
-func (l *logHistory) explainUnread(p poll, s *slot) finding {
+// explainEmptyFinalPoll returns the violation for a lost message. The poll p came back empty after the replicas
+// had had time to agree, although s shows that the log has a message at or after the requested offset.
+func (l *logHistory) explainEmptyFinalPoll(p poll, s *slot) finding {
 	f := finding{
 		summary: "a message is missing at the end", culprit: p.op,
 		others: append([]*history.Op{s.known}, l.mayHaveAppended(s.value)...),
@@ -341,9 +343,10 @@ func (l *logHistory) explainUnread(p poll, s *slot) finding {
 	return f
 }
 
-// describeUnpolled describes a gap in the evidence: a message that was never polled, or a node that never
-// returned the last message. A loss could hide in either gap. It returns "" if there is no gap.
-func (l *logHistory) describeUnpolled() string {
+// describeMissingEvidence checks whether the clients read enough of the log to expose a lost message. They did
+// not if some message was never read back, or if some node was never read up to the end of the log. It returns
+// a phrase that describes the first such omission, or "" if there is none.
+func (l *logHistory) describeMissingEvidence() string {
 	polled := map[history.Value]int{}
 	for _, offset := range l.offsets {
 		s := l.slots[offset]

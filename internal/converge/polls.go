@@ -47,11 +47,12 @@ func canonicalKey(key string) string { return logKey(history.KeyValue(key)) }
 // returns {"k":[[offset,message],…],…}.
 func isMultiPoll(op *history.Op) bool { return op.In.F == history.Poll && op.In.Value.IsMap() }
 
-// distributePolls regroups a history so that each log can be checked on its own. If one poll asks for logs A
-// and B, each log gets its part of that poll.
+// distributePolls regroups a history so that each log can be checked on its own. Each key of the history is one
+// log. A poll that reads logs A and B at once belongs to neither key, and is filed under the empty key.
+// distributePolls splits such a poll, and gives each log its part.
 //
-// The input must yield the empty key first. That key holds the polls of several logs, which must be split
-// before any log is yielded.
+// The input must yield the empty key first, as it does if the keys are sorted. Otherwise a log could be yielded
+// before its polls had been split off.
 func distributePolls(keys keyedOps) keyedOps {
 	return func(yield func(string, []history.Op) bool) {
 		shared := map[string][]history.Op{}

@@ -54,8 +54,9 @@ func checkSet(o object) finding {
 	}
 	table := newElementTable(o.ops)
 	impossible := scanSetReads(o, table, reads)
-	// Prefer to report a lost element. A loss matters more than the other violations, and Maelstrom detects no other
-	// kind.
+	// Only one violation is reported, and a lost element comes first. It matters more than the other
+	// violations. It is also the only kind that Maelstrom detects, so a user who runs both tools sees the same
+	// violation in both.
 	end := checkLastSetReads(o, table, reads)
 	if impossible.isViolation() && !end.isViolation() {
 		return impossible
@@ -150,7 +151,7 @@ func checkLastSetReads(o object, t *elementTable, reads []*history.Op) finding {
 		}
 		if result.doubt == "" {
 			result.doubt = fmt.Sprintf("the last read%s%s lacks %s, but %s",
-				o.of(), read.On(), show(missing[0].value), o.quiet.describeHaste(read, history.Add))
+				o.of(), read.On(), show(missing[0].value), o.quiet.describeWhyInconclusive(read, history.Add))
 		}
 	}
 	if on, found := o.findUnreadNode(last); found {

@@ -21,12 +21,14 @@ type SetStats struct {
 	//
 	// Each list is in the order of the adds.
 	Lost, NeverRead, Stale []history.Value
-	// Quantiles of two latencies. Both start when an element is first acknowledged or read.
-	//   - For an element that stays in the set, the stable latency ends when the last read without it begins.
-	//   - For a lost element, the lost latency ends when the last read with it begins.
-	//
-	// A slice is nil if there are no elements of its kind.
-	StableLatencies, LostLatencies []Quantile
+	// StableLatencies says how long the stable elements took to become visible for good. An element's latency
+	// is the time from its first acknowledgement or sighting to the start of the last read that lacked the
+	// element. The slice is nil if no element is stable.
+	StableLatencies []Quantile
+	// LostLatencies says how long the lost elements survived. An element's latency is the time from its first
+	// acknowledgement or sighting to the start of the last read that returned the element. The slice is nil if
+	// no element was lost.
+	LostLatencies []Quantile
 }
 
 // Quantile says that the fraction Q of the latencies are at most Millis milliseconds.

@@ -70,8 +70,8 @@ const marginMin = 100 * time.Millisecond
 // timeLimit is the value that WithTimeLimit stores in a context. It says how long work may continue after the
 // context's deadline.
 type timeLimit struct {
-	margin time.Duration
-	cutoff time.Time // the deadline plus the margin
+	margin       time.Duration
+	hardDeadline time.Time // the deadline plus the margin; work that is still running then is abandoned
 }
 
 type timeLimitKey struct{}
@@ -91,8 +91,8 @@ func WithTimeLimit(parent context.Context, limit time.Duration) (context.Context
 
 // WithTimeShare gives one stage of a check the given percentage of the remaining time.
 //
-// If the stage misses its deadline, [Await] waits only half as long as usual before abandoning it (see
-// [WithTimeLimit]). That leaves time for the later stages.
+// Work that overruns its deadline normally gets a short margin in which to finish, before [Await] abandons it.
+// The stage gets only half of that margin, so that time is left for the later stages.
 func WithTimeShare(ctx context.Context, percent int) (context.Context, context.CancelFunc) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
@@ -114,23 +114,28 @@ func graceOf(ctx context.Context) time.Duration {
 	if !ok {
 		return gracePeriod
 	}
-	return min(gracePeriod, limit.margin, time.Until(limit.cutoff))
+	return min(gracePeriod, limit.margin, time.Until(limit.hardDeadline))
 }
 
-// UntilCutoff returns a context for writing out the result of a check, which is needed even if the check ran
-// out of time. The new context does not end with ctx. It ends at the cutoff that [WithTimeLimit] set, or
-// never if there is no cutoff.
-func UntilCutoff(ctx context.Context) (context.Context, context.CancelFunc) {
+// UntilHardDeadline returns a context for writing out the result of a check, which is needed even if the check
+// ran out of time.
+//
+// [WithTimeLimit] sets two deadlines: the one at which ctx ends, and a slightly later hard deadline, at which
+// unfinished work is abandoned. The new context outlives ctx, and ends at the hard deadline. If no time limit
+// was set, it never ends by itself.
+func UntilHardDeadline(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx = context.WithoutCancel(ctx)
 	if limit, ok := ctx.Value(timeLimitKey{}).(timeLimit); ok {
-		return context.WithDeadline(ctx, limit.cutoff)
+		return context.WithDeadline(ctx, limit.hardDeadline)
 	}
 	return ctx, func() {}
 }
 
-// Await runs a function that should return soon after ctx ends. If the function has not returned within a
-// grace period after that, Await abandons it and reports false. If the cutoff that [WithTimeLimit] set has
-// already passed, Await reports false without calling the function.
+// Await runs work that should return soon after ctx ends, and protects the caller in case it does not. Once ctx
+// has ended, Await waits for at most gracePeriod, and less if the check's time limit requires it. It then
+// abandons the work and reports false.
+//
+// If ctx has already ended and there is no time left to wait, Await reports false without starting the work.
 func Await[T any](ctx context.Context, work func() T) (T, bool) {
 	return await(ctx, func() time.Duration { return graceOf(ctx) }, work)
 }

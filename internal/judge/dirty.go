@@ -10,11 +10,13 @@ import (
 	"senkei/internal/textfmt"
 )
 
-// ExplainDirtyReads takes the verdict for property p, and returns it with better explanations for dirty
-// reads. It never changes the status.
+// ExplainDirtyReads takes the verdict for property p, and returns it with better explanations for dirty reads.
+// It never changes the status.
 //
-// Say write(2) is never acknowledged, one read returns 2, and later reads return the old value 1. The checker
-// blames the later reads for being stale. But the real culprit is the dirty read of 2.
+// Say that a register holds 1, write(2) times out, one read returns 2, and all later reads return 1. The
+// checker assumes that the write took effect, and blames the later reads for being stale. More likely, the
+// store exposed the 2 before committing it, and then rolled the write back. In that case the wrong read is the
+// read of 2.
 //
 // The new explanation comes from package durability. The summary also gains a count of the reads that were
 // certainly dirty.

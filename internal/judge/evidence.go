@@ -29,13 +29,14 @@ type Evidence struct {
 	transactions int
 	readsTried   bool
 	observed     bool // some operation returned information about the store
-	// `sets` has an entry for each key that may be a set. An acknowledged add creates the entry. So does a
-	// successful read of a list, or of null, which may stand for an empty set.
+	// `sets` tracks, by key, whether a set was read after something had been added to it. The model is not
+	// known yet when operations are counted, so every key whose operations look like those of a set gets an
+	// entry.
 	sets map[string]setEvidence
 }
 
-// setEvidence holds two event positions. Comparing them shows whether a set was read after an element was
-// added.
+// setEvidence records when a set was first added to, and when it was last read. A lost element can show only if
+// the read came after the add. Both fields are positions in the history's sequence of events.
 type setEvidence struct {
 	firstAdd int // the earliest acknowledgement of an add, or history.Never
 	lastRead int // the latest invocation of a successful read, or -1
@@ -71,6 +72,7 @@ func (e *Evidence) Add(op *history.Op) {
 }
 
 func (e *Evidence) trackSet(op *history.Op) {
+	// A read of a set returns its elements as a list. An empty set may also be returned as null.
 	isRead := op.In.F == history.Read && (op.Out.Value == history.Absent || op.Out.Value.IsList())
 	if !isRead && op.In.F != history.Add {
 		return
@@ -138,16 +140,18 @@ func (e *Evidence) AddTransactions(h *txn.History) {
 	}
 }
 
-// NeedsOperations reports whether [Evidence.AddTransactions] was not enough. The caller must then pass each
-// operation of the full history to [Evidence.Add] instead.
-//
-// [Evidence.Missing] needs to know whether any transaction tried to read. But a txn.History keeps only the
-// reads of committed transactions. If it has no reads, an uncommitted transaction may still have tried one.
+// NeedsOperations reports whether the compact history given to [Evidence.AddTransactions] lacked facts that
+// [Evidence.Missing] needs. If so, the caller must start over, and pass each operation of the full history to
+// [Evidence.Add].
 func (e *Evidence) NeedsOperations() bool {
+	// A history proves nothing if reads were tried but none succeeded. A txn.History keeps only the reads of
+	// committed transactions. So if it has no reads, it cannot tell whether the uncommitted transactions tried
+	// to read.
 	return !e.observed && e.Counts.OK > 0 && e.Counts.OK < e.Counts.Total()
 }
 
-// setModel is the ID of the set model. For that model, only a read of all elements counts as evidence.
+// setModel is the ID of the set model. A history of sets can reveal a lost element only if somebody read the
+// whole set after an add, so [Evidence.Missing] requires such a read for this model.
 const setModel = "set"
 
 // Missing returns the reason why the history proves nothing, such as "no transaction committed, so there is

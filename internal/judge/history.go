@@ -14,22 +14,21 @@ import (
 	"senkei/history"
 )
 
-// History is a history that is being checked. It is stored in one of two ways. A short history is "held": all
-// its operations are in memory. A long history is "shelved": its operations are in a history.SpillStore, and
-// are loaded one key at a time. A shelved history needs memory only for the list of keys, and for the
-// operations of the keys being checked.
+// History is a history that is being checked. A short history keeps all its operations in memory (see [Hold]).
+// A long history is spilled to a history.SpillStore, and loaded one key at a time (see [Spill]). It then needs
+// memory only for the list of keys, and for the operations of the keys being checked.
 type History struct {
-	// History.Ops is only a sample, for the report, if the operations are in a SpillStore. The faults,
-	// leaders and notes are always complete.
+	// If the history is too long to keep in memory, History.Ops holds only a sample of its operations, for the
+	// report. The faults, leaders and notes are always complete.
 	history.History
 	Evidence Evidence
 	Duration time.Duration // the time at which the last operation ended
 
-	index  keyIndex
-	shelf  *history.SpillStore // nil if all operations are in memory
-	sample sampler
-	gone   map[string]bool
-	err    error
+	index      keyIndex
+	spillStore *history.SpillStore // nil if all operations are in memory
+	sample     sampler
+	gone       map[string]bool
+	err        error
 }
 
 // keyIndex gives access to the operations of each key. The key argument is an index into Keys().
@@ -39,37 +38,37 @@ type keyIndex interface {
 	Ops(key int) ([]history.Op, error)
 }
 
-type heldIndex struct{ history.Groups }
+type memoryIndex struct{ history.Groups }
 
-func (h heldIndex) Ops(key int) ([]history.Op, error) { return h.Groups.Ops(key), nil }
+func (h memoryIndex) Ops(key int) ([]history.Op, error) { return h.Groups.Ops(key), nil }
 
 // Lookup returns the operations of a key. It is safe for concurrent use.
 type Lookup func(key string) ([]history.Op, error)
 
-// Hold wraps a history that is already in memory. For a history that is too long for that, use [Shelve].
+// Hold wraps a history that is already in memory. For a history that is too long for that, use [Spill].
 func Hold(whole history.History) *History {
-	h := &History{History: whole, index: heldIndex{whole.Groups()}, gone: map[string]bool{}}
+	h := &History{History: whole, index: memoryIndex{whole.Groups()}, gone: map[string]bool{}}
 	for i := range whole.Ops {
 		h.count(&whole.Ops[i])
 	}
 	return h
 }
 
-// Shelve builds a history whose operations are stored by key in a history.SpillStore, instead of being held
+// Spill builds a history whose operations are stored by key in a history.SpillStore, instead of being held
 // in memory. The caller must close the result.
 //
 // The callback `read` supplies the history. It must pass each operation to `put`, and then return the rest of
 // the history, such as its faults.
-func Shelve(read func(put func(*history.Op) error) (history.History, error)) (*History, error) {
-	shelf := history.NewSpillStore("")
-	h := &History{index: shelf, shelf: shelf, gone: map[string]bool{}}
+func Spill(read func(put func(*history.Op) error) (history.History, error)) (*History, error) {
+	spillStore := history.NewSpillStore("")
+	h := &History{index: spillStore, spillStore: spillStore, gone: map[string]bool{}}
 	rest, err := read(func(op *history.Op) error {
 		h.count(op)
 		h.sample.put(op)
-		return shelf.Put(op)
+		return spillStore.Put(op)
 	})
 	if err != nil {
-		_ = shelf.Close() // the file is temporary, so an error does not matter
+		_ = spillStore.Close() // the file is temporary, so an error does not matter
 		return nil, err
 	}
 	h.History = rest
@@ -85,16 +84,16 @@ func (h *History) count(op *history.Op) {
 	h.Duration = max(h.Duration, op.End)
 }
 
-// Held reports whether h.Ops holds all operations.
-func (h *History) Held() bool { return h.shelf == nil }
+// InMemory reports whether h.Ops holds all operations.
+func (h *History) InMemory() bool { return h.spillStore == nil }
 
-// Close releases the SpillStore of a history that was built by [Shelve]. For any other history, it does
+// Close releases the SpillStore of a history that was built by [Spill]. For any other history, it does
 // nothing.
 func (h *History) Close() error {
-	if h.Held() {
+	if h.InMemory() {
 		return nil
 	}
-	return h.shelf.Close()
+	return h.spillStore.Close()
 }
 
 // Keys returns the keys in ascending order.
@@ -132,8 +131,8 @@ func (h *History) Lookup() Lookup {
 	}
 }
 
-// ByKey yields all operations, grouped by key. If a shelved history cannot be read, the iteration stops early, and the
-// Err method says why.
+// ByKey yields all operations, grouped by key. For a long history, it loads them from the SpillStore. If that
+// fails, the iteration stops early, and [History.Err] says why.
 func (h *History) ByKey() iter.Seq2[string, []history.Op] {
 	return func(yield func(string, []history.Op) bool) {
 		for i, key := range h.Keys() {
@@ -152,10 +151,10 @@ func (h *History) ByKey() iter.Seq2[string, []history.Op] {
 // Err returns the error that made an iteration over [History.ByKey] stop early, or nil if there was none.
 func (h *History) Err() error { return h.err }
 
-// Unsampled returns the value for report.Report.All. If h.Ops is only a sample, that is an iterator over the
-// full history, key by key. If h.Ops is complete, it is nil.
-func (h *History) Unsampled() iter.Seq2[string, []history.Op] {
-	if h.Held() {
+// ByKeyIfSampled gives the HTML report access to the operations that h.Ops lacks (see report.Report.All). It
+// returns h.ByKey() if h.Ops is only a sample, and nil if h.Ops is complete.
+func (h *History) ByKeyIfSampled() iter.Seq2[string, []history.Op] {
+	if h.InMemory() {
 		return nil
 	}
 	return h.ByKey()
@@ -168,8 +167,8 @@ func NeedsWhole(p checker.Property) bool {
 	return !keyed && !scanned
 }
 
-// Check checks whether the history has the property p. It panics if the history is shelved and p needs all of
-// it in memory; see NeedsWhole.
+// Check checks whether the history has the property p. Some properties need all operations in memory at once
+// (see [NeedsWhole]). Check panics if p is one of them, but the history was built by [Spill].
 func (h *History) Check(ctx context.Context, p checker.Property, lim checker.Limits) checker.Verdict {
 	switch p := p.(type) {
 	case checker.Keyed:
@@ -180,7 +179,7 @@ func (h *History) Check(ctx context.Context, p checker.Property, lim checker.Lim
 		}
 		return Undecided(p.Name(), "", Exhausted(ctx))
 	}
-	if !h.Held() {
+	if !h.InMemory() {
 		panic("judge: the property " + p.Name() + " needs the whole history")
 	}
 	task := Task{

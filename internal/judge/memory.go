@@ -39,11 +39,12 @@ func WithCollectorControl(ctx context.Context) context.Context {
 type MemoryBudget struct {
 	// Bytes is the limit on the growth of the live heap; 0 means checker.DefaultMemoryBytes.
 	Bytes int64
-	// Flat makes the garbage collector run more often. Set it if the history and the checker's data hold few
-	// pointers, as with transactions.
+	// FewPointers says that the history and the checker's data hold few pointers, as is the case for
+	// transactions.
 	//
-	// A heap with few pointers is cheap to collect. Growing it costs more: one page fault for each new page.
-	Flat bool
+	// The garbage collector is then made to run more often. Collecting such a heap is cheaper than letting it
+	// grow, because there is little to scan, whereas every new page costs a page fault.
+	FewPointers bool
 }
 
 // heapLimit expresses a MemoryBudget as two heap sizes in bytes: the limit for live objects, and the limit
@@ -76,10 +77,10 @@ func (b MemoryBudget) Begin(parent context.Context) (ctx context.Context, releas
 
 // garbagePercent returns the GOGC value to use when the live heap holds inUse bytes.
 func (b MemoryBudget) garbagePercent(inUse int64) int {
-	const flatPercent, flatBytesMin = 20, 32 << 20
+	const fewPointersPercent, fewPointersBytesMin = 20, 32 << 20
 	percent := int64(100)
-	if b.Flat && inUse >= flatBytesMin {
-		percent = flatPercent
+	if b.FewPointers && inUse >= fewPointersBytesMin {
+		percent = fewPointersPercent
 	}
 	return int(min(percent, 100*garbageMax/max(1, inUse)))
 }
@@ -112,7 +113,7 @@ func GuardMemory(parent context.Context, lim checker.Limits) (guarded context.Co
 			cancel(checker.ErrMemory)
 		}
 	})
-	return pollingContext{ctx, parent}, func() {
+	return parentErrContext{ctx, parent}, func() {
 		cancel(nil)
 		watcher.Wait()
 		endBudget()
@@ -146,16 +147,17 @@ func readMetric(name string) int64 {
 	return int64(sample[0].Value.Uint64())
 }
 
-// pollingContext is a context that also asks its parent on each call to Err. An ordinary context does not.
+// parentErrContext is a context whose Err method also calls the Err method of its parent. An ordinary context
+// learns of its parent's end only through the parent's Done channel.
 //
-// Package senkeitest needs this. Under testing/synctest, timers do not fire while a checker is busy. So
-// senkeitest detects the deadline by reading the real clock in the parent's Err method.
-type pollingContext struct {
+// Package senkeitest needs this. Under testing/synctest, timers do not fire while a checker is busy, so no Done
+// channel closes at the deadline. Instead, senkeitest supplies a parent whose Err method reads the real clock.
+type parentErrContext struct {
 	context.Context
 	parent context.Context
 }
 
-func (c pollingContext) Err() error {
+func (c parentErrContext) Err() error {
 	if err := c.Context.Err(); err != nil {
 		return err
 	}

@@ -55,7 +55,7 @@ const violationMargin = time.Second
 //
 // It does nothing if the violation is nil, or if the whole history is in memory.
 func (h *History) SampleAround(violation *checker.Core) {
-	if h.Held() || violation == nil {
+	if h.InMemory() || violation == nil {
 		return
 	}
 	involved := map[int]bool{violation.Culprit.ID: true}

@@ -13,14 +13,14 @@ import (
 
 func TestSampleIsEvenAndIncludesViolation(t *testing.T) {
 	const n = 5*sampleSize + 3
-	shelf := history.NewSpillStore("")
-	k := &History{index: shelf, shelf: shelf}
+	spillStore := history.NewSpillStore("")
+	k := &History{index: spillStore, spillStore: spillStore}
 	var drawn sampler
 	for i := range n {
 		op := history.Op{ID: i, Invoke: 2 * i, Complete: 2*i + 1, In: history.Input{Key: fmt.Sprint(i % 1000)}, Start: time.Duration(i) * time.Millisecond}
 		op.End = op.Start
 		drawn.put(&op)
-		require.NoError(t, shelf.Put(&op))
+		require.NoError(t, spillStore.Put(&op))
 	}
 	require.LessOrEqual(t, len(drawn.ops), 2*sampleSize)
 	require.GreaterOrEqual(t, len(drawn.ops), sampleSize/2)

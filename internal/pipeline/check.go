@@ -67,8 +67,8 @@ type Result struct {
 	// Consistency says which weaker consistency models the history still satisfies. It is set only for a
 	// history of registers that is not linearizable; see [Input.WeakerModels].
 	Consistency *consistency.Judgement
-	// Reservation is a warning to print with a Valid verdict. It is set if the parser skipped a part of the
-	// file that could have changed the verdict. Its text begins with "Senkei ignored".
+	// Reservation is a caveat to a Valid verdict: the parser skipped a part of the file that could have changed
+	// the verdict. It is a phrase for the user that begins with "Senkei ignored", or "" if there is no caveat.
 	Reservation string
 	// Unwritten is the error, if any, that prevented writing the report or the certificate. Such an error
 	// does not affect the verdict.
@@ -154,8 +154,8 @@ func (p plan) run(ctx context.Context, in *Input) (*Result, error) {
 
 // memoryBudget returns the budget for checking an input.
 func (p plan) memoryBudget(in *Input) judge.MemoryBudget {
-	b := judge.MemoryBudget{Bytes: p.Limits.MemoryBytes, Flat: in.Transactions != nil}
-	if b.Flat && b.Bytes == 0 {
+	b := judge.MemoryBudget{Bytes: p.Limits.MemoryBytes, FewPointers: in.Transactions != nil}
+	if b.FewPointers && b.Bytes == 0 {
 		b.Bytes = max(checker.DefaultMemoryBytes, defaultBytesPerOp*int64(len(in.Transactions.Ops)))
 	}
 	return b
@@ -163,8 +163,9 @@ func (p plan) memoryBudget(in *Input) judge.MemoryBudget {
 
 // searchBudget returns the context for finding and explaining the verdict.
 //
-// If a certificate or a report was requested, searchBudget saves 20% of the remaining time for writing them.
-// A single slow key or isolation level could use up all the time that the search gets.
+// One slow key or isolation level can use up all the time that the search gets, which would leave none for
+// writing a certificate or a report. So if either was requested, the search gets only 80% of the remaining
+// time.
 func (p plan) searchBudget(ctx context.Context) (context.Context, context.CancelFunc) {
 	if p.Certificate.Path == "" && p.Report.Path == "" {
 		return ctx, func() {}
@@ -192,7 +193,7 @@ func (p plan) writeReport(ctx context.Context, r *Result) error {
 	if p.Report.Path == "" {
 		return nil
 	}
-	rendering, stop := judge.UntilCutoff(ctx)
+	rendering, stop := judge.UntilHardDeadline(ctx)
 	defer stop()
 	var page bytes.Buffer
 	err, done := judge.Await(rendering, func() error { return errors.Join(report.Write(&page, r.Page()), r.Ops.Err()) })
@@ -268,7 +269,7 @@ func (p plan) addDetails(ctx context.Context, r *Result, property checker.Proper
 	ctx, release := judge.GuardMemory(ctx, p.Limits)
 	defer release()
 	r.addLines(ctx, v)
-	if !r.Ops.Held() && !canHold(r.Counts, p.Limits) {
+	if !r.Ops.InMemory() && !canHold(r.Counts, p.Limits) {
 		return nil
 	}
 	r.Consistency, err = r.WeakerModels(ctx, property, v, p.Limits)
@@ -314,7 +315,7 @@ func (r *Result) Page() report.Report {
 	r.Ops.SampleAround(checker.CoreOf(r.Verdict.Evidence))
 	page := report.Report{
 		Name: r.source.title(), Workload: r.Model, Duration: r.Ops.Duration, Verdict: r.Verdict,
-		Consistency: r.Consistency, History: r.Ops.History, All: r.Ops.Unsampled(), Notes: r.Notes,
+		Consistency: r.Consistency, History: r.Ops.History, All: r.Ops.ByKeyIfSampled(), Notes: r.Notes,
 	}
 	if r.Levels != nil {
 		page.Workload = string(r.Levels.Level)

@@ -352,7 +352,7 @@ func TestViolationSurvivesTimeoutInWeakerModels(t *testing.T) {
 	in, err := Read(t.Context(), path, ReadOptions{MustStream: true})
 	require.NoError(t, err)
 	defer in.Close()
-	require.False(t, in.Ops.Held())
+	require.False(t, in.Ops.InMemory())
 	ctx, cancel := context.WithTimeout(t.Context(), 0)
 	defer cancel()
 	weaker, err := in.WeakerModels(ctx, specs.Register.Property, checker.Verdict{Status: checker.Invalid}, checker.Limits{})

@@ -9,55 +9,58 @@ import (
 	"senkei/history"
 )
 
-// An interpretation is an alternative reading of a history that corrects a common recording mistake, such as
-// numbers in quotes. If a history is invalid as written but valid under an interpretation, the user is shown
-// that interpretation's hint. The verdict stays Invalid. To add a hint, add an entry to `interpretations`.
-type interpretation struct {
+// A recordingMistake is a common error in the way that users record histories, such as putting numbers in
+// quotes. It can make the history of a correct store look invalid.
+//
+// If a history becomes valid once the mistake is corrected, the user is shown a hint about the mistake. The
+// verdict stays Invalid. To add a hint, add an entry to recordingMistakes.
+type recordingMistake struct {
 	models []string // the models to which it applies; nil for all
-	// The `apply` function returns the reinterpreted history. It returns false if the history cannot contain
-	// this mistake.
-	apply func(history.History) (history.History, bool)
-	hint  string
+	// The `correct` function returns a copy of the history with the recording mistake corrected. It returns
+	// false if it can tell that the history does not have the mistake, which saves checking the copy.
+	correct func(history.History) (history.History, bool)
+	hint    string
 }
 
-var interpretations = []interpretation{
+var recordingMistakes = []recordingMistake{
 	{
-		models: []string{specs.Log.ID}, apply: func(h history.History) (history.History, bool) {
+		models: []string{specs.Log.ID}, correct: func(h history.History) (history.History, bool) {
 			return h.Counted(), true
 		},
 		hint: "The history is valid if log offsets may begin at any number and have gaps, as in Kafka and NATS. If your store's do, pass --gaps.",
 	},
 	{
-		models: []string{specs.VersionedRegister.ID, specs.WatchedRegister.ID}, apply: withoutReadRevisions,
+		models: []string{specs.VersionedRegister.ID, specs.WatchedRegister.ID}, correct: withoutReadRevisions,
 		hint: "Only the revisions of reads make this history invalid. If they are revisions of the store (etcd's header.revision) and not of the key (mod_revision), pass --model key-value, which ignores them.",
 	},
 	{
-		apply: extractKeys,
-		hint:  `The history is valid if values such as {"key":"a","value":1} or ["a",1] contain the key. If they do, move it into the field "key" of each event, and leave only the value in "value".`,
+		correct: extractKeys,
+		hint:    `The history is valid if values such as {"key":"a","value":1} or ["a",1] contain the key. If they do, move it into the field "key" of each event, and leave only the value in "value".`,
 	},
 	{
-		apply: unquoteNumbers,
-		hint:  `The history is valid if texts such as "1" or "null" stand for the number 1 or for nothing, as some clients return them. If they do, write them without quotes.`,
+		correct: unquoteNumbers,
+		hint:    `The history is valid if texts such as "1" or "null" stand for the number 1 or for nothing, as some clients return them. If they do, write them without quotes.`,
 	},
 }
 
-// findHint looks for a recording mistake that would explain why h is invalid. It corrects each common mistake
-// in turn (see the `interpretation` type), and checks the history again. It returns the hint for the first
-// correction that makes the history valid, or "" if none does.
+// findHint looks for a recording mistake that would explain why h is invalid. It corrects each of the
+// recordingMistakes in turn, and checks the history again. It returns the hint for the first correction that
+// makes the history valid, or "" if none does.
 func findHint(ctx context.Context, h history.History, model string, p checker.Property, lim checker.Limits) string {
-	for _, r := range interpretations {
-		if ctx.Err() != nil || r.models != nil && !slices.Contains(r.models, model) {
+	for _, mistake := range recordingMistakes {
+		if ctx.Err() != nil || mistake.models != nil && !slices.Contains(mistake.models, model) {
 			continue
 		}
-		if other, changed := r.apply(h); changed && p.Check(ctx, other, lim).Status == checker.Valid {
-			return r.hint
+		if other, changed := mistake.correct(h); changed && p.Check(ctx, other, lim).Status == checker.Valid {
+			return mistake.hint
 		}
 	}
 	return ""
 }
 
-// withoutReadRevisions returns a copy of h with the revision numbers removed from its reads. The boolean is
-// always true, which tells findHint to check the copy.
+// withoutReadRevisions corrects a history whose reads recorded the revision of the whole store, instead of the
+// revision of their key. It returns a copy of h in which the reads have no revision. Only a check of that copy
+// can tell whether h has this mistake, so the boolean is always true.
 func withoutReadRevisions(h history.History) (history.History, bool) {
 	h.Ops = slices.Clone(h.Ops)
 	for i := range h.Ops {

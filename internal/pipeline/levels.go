@@ -38,7 +38,7 @@ func (p plan) judgeLevels(ctx context.Context, r *Result) error {
 	if err != nil {
 		return err
 	}
-	r.Levels.Notes = slices.Concat(r.Levels.Notes, remedies(r.Account))
+	r.Levels.Notes = slices.Concat(r.Levels.Notes, adviceOnIgnoredParts(r.Account))
 	var evidence judge.Evidence
 	evidence.AddTransactions(h)
 	r.Model, r.Counts, r.Notes = "rw-register", evidence.Counts, r.Levels.Notes

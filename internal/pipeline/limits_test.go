@@ -15,7 +15,7 @@ import (
 	"senkei/internal/output"
 )
 
-func TestAReportPastTheCutoffIsNotWritten(t *testing.T) {
+func TestAReportPastTheHardDeadlineIsNotWritten(t *testing.T) {
 	r := checkText(t, event(0, "invoke", "read", "", "null")+event(0, "ok", "read", "", "null"), Request{})
 	dir := t.TempDir()
 	p := plan{Request: Request{Report: output.File{Path: filepath.Join(dir, "report.html")}}}
@@ -30,7 +30,7 @@ func TestAReportPastTheCutoffIsNotWritten(t *testing.T) {
 	require.Empty(t, left)
 }
 
-func TestAShelvedHistoryIsReadAgainOnlyIfItFits(t *testing.T) {
+func TestASpilledHistoryIsReadAgainOnlyIfItFits(t *testing.T) {
 	read := event(0, "invoke", "read", "", "null") + event(0, "ok", "read", "", "1")
 	path := filepath.Join(t.TempDir(), "history")
 	require.NoError(t, os.WriteFile(path, []byte(strings.Repeat(read, 10)), 0o600))

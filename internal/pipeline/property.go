@@ -39,8 +39,9 @@ func (req Request) plan() (plan, error) {
 	if m, ok := findEventual(req.Model); ok {
 		return p.planEventual(m)
 	}
-	// "list-append" names both a transaction model and a spec (it is an alias of "store"). With --level, use
-	// the transaction model. Without --level, use the spec, and check linearizability.
+	// The name "list-append" is ambiguous. In package isolation, it is a kind of transaction history. In
+	// package specs, it is an alias of the linearizable model "store". Choose the first meaning if the user
+	// gave --level, and the second otherwise.
 	_, isSpec := specs.Named(req.Model)
 	meansSpec := isSpec && req.Level == ""
 	isTxnModel := isolation.IsModel(req.Model) && !meansSpec
@@ -89,11 +90,12 @@ func modelIDs(all []specs.Spec) (ids []string) {
 	return ids
 }
 
-// propertyOf returns the property against which to check the input. If --initial was given, it sets the
-// initial state of the property's model.
-//
-// It returns an error if the ReadOptions.Admit hook rejected an operation while the input was being read.
+// propertyOf returns the property against which to check the input. The property's model starts in the state
+// that the --initial flag specifies, if any. propertyOf returns an error if the input has an operation that the
+// property cannot check.
 func (p plan) propertyOf(in *Input) (checker.Property, error) {
+	// The ReadOptions.Admit hook vetted each operation while the input was being read, and left its error in
+	// in.refusal.
 	if wrong, ok := in.refusal.(unsupportedOpError); ok {
 		return nil, usagef("%w; %s", wrong, suggestModels(in.Ops))
 	}
@@ -172,12 +174,13 @@ func suggestModels(h *judge.History) string {
 // only the models whose state is a single object with named parts, such as a bank with its accounts.
 var partNames = map[string]string{"store": "key", "bank": "account"}
 
-// ResolveInitial matches the --initial flag against the keys that occur in the history. For example,
-// "--initial a=1" is an error unless "a" is in `keys`.
-//
-// The models "store" and "bank" are an exception if the history has no keys. Then "--initial a=1 --initial
-// b=2" sets the single initial state {"a":1,"b":2}.
+// ResolveInitial matches the --initial flags against the keys that occur in the history. For example,
+// "--initial a=1" is an error unless "a" is in `keys`, or names a part of a single object, such as an account
+// of a bank.
 func ResolveInitial(m specs.Spec, initial history.Initial, keys []string) (history.Initial, error) {
+	// An operation on a store or a bank can touch several keys or accounts. It names them in its argument, and
+	// leaves its own Key field empty. Such a history has a single object, so "--initial a=1 --initial b=2"
+	// gives that object the initial state {"a":1,"b":2}.
 	if part, hasParts := partNames[m.ID]; hasParts && slices.Equal(keys, []string{""}) {
 		return joinParts(initial, part)
 	}

@@ -16,19 +16,22 @@ import (
 	"senkei/internal/judge"
 )
 
-// This file reads a history into an Input. A short history is "held", which means that all its operations are in
-// memory. A long history is "shelved": it is read as a stream and packed by key (see judge.Shelve). The choice must
-// never change a verdict.
+// This file reads a history into an Input. A short history is loaded into memory. A long history is read as a
+// stream, and packed by key into a history.SpillStore (see judge.Spill). The choice must never change a
+// verdict.
 
 const (
 	// StreamAbove is a file size in bytes. A larger history file is not loaded whole, but read as a stream
-	// (see judge.Shelve).
+	// (see judge.Spill).
 	//
 	// The threshold is for JSON Lines files. For other formats, formats.Weight estimates the equivalent size.
 	StreamAbove = 64 << 20
-	// rereadMax is the size of the largest streamed file that may be read a second time, in full. Hints (see
-	// findHint) and checks of weaker consistency models need the whole history in memory, so larger files get
-	// neither. As with StreamAbove, the size is in bytes of JSON Lines.
+	// rereadMax is the size in bytes of the largest streamed file that may be read a second time, in full.
+	// Hints (see findHint) and checks of weaker consistency models need the whole history in memory, so larger
+	// files get neither.
+	//
+	// A compressed file or a CSV table holds more operations per byte than JSON Lines, so formats.Weight scales
+	// its size up before the comparison.
 	rereadMax = 8 * StreamAbove
 )
 
@@ -41,7 +44,7 @@ type ReadOptions struct {
 	Operations bool
 	// Hold keeps all operations in memory, however many there are.
 	Hold bool
-	// MustStream forces the file to be read as a stream, whatever its size (see judge.Shelve). If the file
+	// MustStream forces the file to be read as a stream, whatever its size (see judge.Spill). If the file
 	// cannot be streamed, reading fails with history.ErrNotStreamed.
 	MustStream bool
 	// StreamAbove, if not 0, overrides the package's StreamAbove constant.
@@ -108,7 +111,7 @@ func (o ReadOptions) shouldStream(path string) bool {
 }
 
 // load makes one attempt to read the history in src. If `stream` is true, it tries to read the file as a
-// stream and pack the operations by key (see judge.Shelve). Otherwise it loads all operations into memory.
+// stream and pack the operations by key (see judge.Spill). Otherwise it loads all operations into memory.
 func load(ctx context.Context, src source, o ReadOptions, stream bool) (*Input, error) {
 	in := &Input{source: src, options: o}
 	gauge := judge.GaugeOf(ctx)
@@ -122,13 +125,13 @@ func load(ctx context.Context, src source, o ReadOptions, stream bool) (*Input, 
 	if o.Operations {
 		read = formats.All().LoadOperations
 	}
-	var err, shelfErr error
+	var err, spillErr error
 	if stream {
-		in.Ops, err = judge.Shelve(func(put func(*history.Op) error) (history.History, error) {
+		in.Ops, err = judge.Spill(func(put func(*history.Op) error) (history.History, error) {
 			format.Each = func(op *history.Op) error {
 				in.accept(op)
-				shelfErr = put(op)
-				return shelfErr
+				spillErr = put(op)
+				return spillErr
 			}
 			in.file, err = read(src.path, format)
 			if err != nil {
@@ -139,7 +142,7 @@ func load(ctx context.Context, src source, o ReadOptions, stream bool) (*Input, 
 		if err != nil {
 			// Report a parse error as ErrNotStreamed, so that [Read] tries again without streaming. With the
 			// whole file in memory, the parser can repair some errors and explain others better.
-			return nil, cmp.Or(judge.Ended(ctx), shelfErr, history.ErrNotStreamed)
+			return nil, cmp.Or(judge.Ended(ctx), spillErr, history.ErrNotStreamed)
 		}
 	} else if in.file, err = read(src.path, format); err != nil {
 		return nil, cmp.Or(judge.Ended(ctx), err)
@@ -155,14 +158,15 @@ func load(ctx context.Context, src source, o ReadOptions, stream bool) (*Input, 
 		}
 	}
 	in.Account = in.file.Account
-	in.Notes = slices.Concat(in.Account.Notes, remedies(in.Account))
+	in.Notes = slices.Concat(in.Account.Notes, adviceOnIgnoredParts(in.Account))
 	return in, nil
 }
 
-// remedies returns advice on input that Senkei ignored but that could change the verdict. It skips input for
-// which there is no advice, because a.Notes already mentions that input.
-func remedies(a formats.Account) (notes []string) {
+// adviceOnIgnoredParts returns a note for each part of the file that the parser skipped but that could change
+// the verdict, such as an unknown column. The note tells the user what to do about it.
+func adviceOnIgnoredParts(a formats.Account) (notes []string) {
 	for _, part := range a.Decisive() {
+		// A part with no remedy, such as a truncated last line, is already mentioned in a.Notes.
 		if part.Remedy != "" {
 			notes = append(notes, part.String())
 		}
@@ -207,7 +211,7 @@ func (in *Input) Close() error {
 
 // Whole returns the history with all its operations. If the operations are not in memory, it reads the source again.
 func (in *Input) Whole(ctx context.Context) (history.History, error) {
-	if in.Ops != nil && in.Ops.Held() {
+	if in.Ops != nil && in.Ops.InMemory() {
 		return in.Ops.History, nil
 	}
 	if in.whole == nil {
@@ -242,7 +246,7 @@ func canHold(counts judge.Counts, lim checker.Limits) bool {
 // wholeIfAffordable is like Whole, for optional work that only adds detail to a verdict. It reports false if the file
 // is too long, or if the time runs out.
 func (in *Input) wholeIfAffordable(ctx context.Context) (h history.History, ok bool, err error) {
-	if !in.Ops.Held() && formats.Weight(in.source.path) > rereadMax {
+	if !in.Ops.InMemory() && formats.Weight(in.source.path) > rereadMax {
 		return h, false, nil
 	}
 	h, err = in.Whole(ctx)

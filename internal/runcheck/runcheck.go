@@ -26,27 +26,27 @@ import (
 type Halts struct {
 	Applied nemesis.Schedule // the injected faults, with their actual times
 	Nodes   []history.NodeID
-	// Direct is true if an operation recorded on node n1 was really sent to n1, and to no other node.
+	// ClientsPinned is true if each request went only to the node that its operation records.
 	//
-	// If Direct is false, a success recorded on a halted n1 may have come from n2. So only a write that
-	// succeeded while all nodes were halted shows that a kill or pause failed.
-	Direct bool
+	// If it is false, a client may have failed over. A success recorded on a killed n1 may really have come
+	// from n2, and so proves nothing about n1. In that case, Halts objects only to a write that succeeded while
+	// every node should have been down.
+	ClientsPinned bool
 }
 
 func (Halts) Name() string { return "effective kills and pauses" }
 
-// Steps selects the schedule steps for [Halts.Scan] to check: those that should silence their targets
-// completely.
-//
-// If h.Direct is false, any healthy node may have answered a client. So a step is then selected only if it
-// silences every node.
+// Steps selects the faults for [Halts.Scan] to check: those during which the targeted nodes should not answer
+// any request, such as kills and pauses.
 func (h Halts) Steps() nemesis.Schedule {
 	return slices.DeleteFunc(slices.Clone(h.Applied), func(s nemesis.Step) bool {
 		d := s.Fault.Damage()
 		if !d.Whole || len(d.Nodes) == 0 {
 			return true
 		}
-		return !h.Direct && len(d.Nodes) < len(h.Nodes)
+		// If clients can fail over, any running node may have answered them. An answer is then suspicious only
+		// if the fault stopped every node.
+		return !h.ClientsPinned && len(d.Nodes) < len(h.Nodes)
 	})
 }
 
@@ -63,7 +63,7 @@ func (h Halts) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) chec
 				if !during || op.Outcome != history.OK || !slices.Contains(halted, op.Node) {
 					continue
 				}
-				if !h.Direct && !op.Changed() {
+				if !h.ClientsPinned && !op.Changed() {
 					continue
 				}
 				return checker.Verdict{Property: h.Name(), Summary: checker.NothingProved, Reason: fmt.Sprintf(
@@ -76,8 +76,9 @@ func (h Halts) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) chec
 	return checker.Verdict{Property: h.Name(), Status: checker.Valid}
 }
 
-// Guard wraps a check that assumes that the kills and pauses worked. If a node answered a request while it
-// should have been down, that assumption is wrong. The wrapper then changes an Invalid verdict to Unknown.
+// Guard keeps the check s from blaming the store for a kill or pause that failed to stop its node. It returns a
+// wrapper around s. If a node answered a request while it should have been down, the wrapper changes an Invalid
+// verdict to Unknown.
 func (h Halts) Guard(s checker.Scanner) checker.Scanner { return guarded{s, h} }
 
 type guarded struct {

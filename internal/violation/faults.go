@@ -67,8 +67,9 @@ func MayHit(fault history.Span, node history.NodeID) bool {
 	return Hits(fault, node) || !namesTargets(fault.Text, node)
 }
 
-// Hits reports whether the description of a fault names the node as a target. Unlike MayHit, it returns false if the
-// description names no node.
+// Hits reports whether the fault is known to have hit the node, because the fault's description names the node
+// as a target. For example, "kill n2, n4" hits n2. For a description without node names, such as "transfer the
+// leadership", Hits is always false, whereas [MayHit] is always true.
 func Hits(fault history.Span, node history.NodeID) bool {
 	if node == "" {
 		return false
