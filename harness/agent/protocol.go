@@ -40,7 +40,8 @@ type Rules struct {
 	Shaped map[netip.Addr]cluster.Traffic `json:"shaped,omitempty"`
 }
 
-// maxBodyBytes limits a request or response body. It is ample for rules about MaxPeers addresses.
+// maxBodyBytes limits a request or response body. It leaves ample room for a Rules value that names the maximum
+// number of peers.
 const maxBodyBytes = 64 << 10
 
 // decode reads exactly one JSON value.
@@ -107,7 +108,8 @@ type Dial struct {
 	WaitMS int        `json:"wait_ms"` // connection timeout
 }
 
-// A Hear request fetches the result of a link test from the agent that receives the packets.
+// Hear is the request "tell me which test packets you have received". It ends a test of the network link
+// between two agents, and goes to the agent at the receiving end.
 type Hear struct {
 	Session uint64 `json:"session"`
 	Packets int    `json:"packets"` // how many to wait for

@@ -25,9 +25,10 @@ type Kernel interface {
 
 // Tester runs link tests between agents.
 type Tester interface {
-	// Expect prepares to receive the packets of a test.
+	// Expect begins a test of the network link from another agent to this one. It starts recording the packets
+	// that carry the given session ID, which is unique to that test.
 	Expect(session uint64) error
-	// Send sends the packets of a test.
+	// Send sends the packets of a link test to the agent at the other end of the link.
 	Send(s Send) error
 	// Heard returns the result of a test: what this agent received. The call waits for the test's packets,
 	// and then ends the test.

@@ -91,17 +91,18 @@ type Disks interface {
 	Cure(ctx context.Context, f DiskFault, nodes ...history.NodeID) error
 }
 
-// DiskSwapper restarts nodes on substitute disks.
-//
-// SwapDisks gives each node an empty disk (DiskEmpty) or an outdated copy of its own disk (DiskOld).
-//
-// ReturnDisks heals the fault, and waits until the nodes serve clients. A node gets its original disk back
-// only if it is not serving on the substitute. It is safe to pass nodes that were never swapped.
+// DiskSwapper restarts nodes on substitute disks, to simulate data loss or a restore from an old backup.
 //
 // Implementations must also support one separate feature: limiting a disk fault to some files
 // (DiskFault.Files).
 type DiskSwapper interface {
+	// SwapDisks gives each node an empty disk (DiskEmpty) or an outdated copy of its own disk (DiskOld).
 	SwapDisks(ctx context.Context, with DiskTrouble, nodes ...history.NodeID) error
+	// ReturnDisks heals the fault, and waits until the nodes serve clients. It is safe to pass nodes that were
+	// never swapped.
+	//
+	// A node that is not serving gets its original disk back. A node that is serving keeps the substitute,
+	// because swapping again would discard whatever the node has written since.
 	ReturnDisks(ctx context.Context, nodes ...history.NodeID) error
 }
 
@@ -120,12 +121,12 @@ type DiskDamage struct {
 	// Swapped is true while an older copy or an empty disk stands in for the node's original disk. It stays true even
 	// if the node has written to the substitute.
 	Swapped bool
-	// `Lost` describes the data that the last power cut destroyed. LossErr is set if no cut can be confirmed:
-	// either none happened, or it did not work.
+	// Lost describes the unsynced data that the last power cut destroyed.
 	//
-	// On a real node, a test file is written before the cut, and only its first half is synced. The cut
-	// worked if the first half survives and some of the second half is lost.
-	Lost    string
+	// To find out, a runtime with real nodes writes a test file before the cut, and syncs only the first half.
+	// Afterwards the first half must be intact, and some of the second half must be gone.
+	Lost string
+	// LossErr is set if there has been no power cut, or if the last cut did not leave the expected damage.
 	LossErr error
 }
 

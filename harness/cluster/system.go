@@ -22,12 +22,12 @@ type System interface {
 	Ports() []Port
 	// Launch describes how to start the node at endpoint e. It reads nothing and starts nothing.
 	//
-	// Nodes of the same role must have the same number of processes, started the same way. For example, if
-	// one node starts its second process from an Image, the others must not use a Build or a Binary for
-	// theirs.
+	// All nodes of a role must get the same number of processes, and corresponding processes must be of the
+	// same kind: all from an Image, all from a Build, or all from a Binary.
 	//
-	// This holds even if e has only an ID or is zero, as in calls from SampleLaunches. A zero Endpoint stands
-	// for a node of the first role.
+	// [SampleLaunches] calls Launch before any addresses exist, to learn which processes the nodes have. So
+	// Launch must list the usual processes even if e holds only an ID. If e is entirely zero, Launch must
+	// describe a node of the first role.
 	Launch(e Endpoint) Launch
 	// Ready returns nil if the given node answers requests. It contacts only that node, and does not require
 	// the cluster to have a quorum.
@@ -203,14 +203,16 @@ var ErrNoEffect = errors.New("the operation had no effect")
 // ErrGone wraps ErrNoEffect, because the failed operation itself changed nothing.
 var ErrGone = fmt.Errorf("%s: %w", history.Gone, ErrNoEffect)
 
-// These errors mean that the problem lies with the client. They are no evidence that the store is down.
-//   - ErrMayServe: the store sent a reply that the client did not understand.
-//   - ErrNotAsked: the client was not ready, and sent nothing.
+// A client returns these errors when an operation fails through its own fault, so that the failure is not taken
+// as evidence that the store is down.
 //
-// Detect the errors with errors.Is, or with the [Marked] function for a recorded operation. Do not change
-// their text: it is stored in history files.
+// Detect the errors with errors.Is, or with the [Marked] function for a recorded operation. Do not change their
+// text: it is stored in history files.
 var (
+	// ErrMayServe means that the store sent a reply that the client did not understand. For all we know, the
+	// store is serving correctly.
 	ErrMayServe = errors.New("the store may serve")
+	// ErrNotAsked means that the client was not ready, and sent nothing.
 	ErrNotAsked = errors.New("the store was not asked")
 )
 
@@ -242,8 +244,8 @@ type LeaderView interface {
 	Status(ctx context.Context, at Node) (Status, error)
 }
 
-// Former is an optional interface of a System whose nodes do not form a cluster by themselves, but need an
-// explicit bootstrap step.
+// A Former forms a cluster out of running nodes. A System should implement this optional interface if its nodes
+// do not find each other by themselves, but need an explicit bootstrap step.
 type Former interface {
 	// Form joins the nodes into one cluster. It is called after all the nodes are ready, and before the run's
 	// clock starts. The runtime retries it until it succeeds, unless the error wraps ErrPermanent.

@@ -42,13 +42,13 @@ var Distributions = []Distribution{"uniform", Normal, Pareto}
 // the time from any fixed starting point.
 func (t Traffic) Gone(now time.Duration) bool { return t.Flap > 0 && now/t.Flap%2 == 1 }
 
-// Late returns the delay of one packet: t.Delay plus a random jitter. The `below` argument is the source of
-// random numbers: below(n) must return a number in [0, n), for n >= 1.
+// Late returns the delay of one packet: t.Delay plus a random jitter. randomBelow(n) must return a random
+// number in [0, n), for n >= 1.
 //
 // The simulator calls this method with its seeded random numbers, and a seed must give the same run on every
 // machine. The method therefore uses only integer arithmetic. If you change the number or the order of the
 // random draws, existing seeds that use the Normal or Pareto distribution will give different runs.
-func (t Traffic) Late(below func(n int64) int64) time.Duration {
+func (t Traffic) Late(randomBelow func(n int64) int64) time.Duration {
 	span := int64(t.Jitter)
 	switch {
 	case span == 0:
@@ -56,17 +56,17 @@ func (t Traffic) Late(below func(n int64) int64) time.Duration {
 	case t.Distribution == Normal: // mean of four uniform draws (Irwin–Hall)
 		sum := int64(0)
 		for range 4 {
-			sum += below(span + 1)
+			sum += randomBelow(span + 1)
 		}
 		return t.Delay + time.Duration(sum/4)
 	case t.Distribution == Pareto:
 		most := span/64 + 1
-		for most < span && below(2) == 0 {
+		for most < span && randomBelow(2) == 0 {
 			most *= 2
 		}
-		return t.Delay + time.Duration(below(min(most, span)+1))
+		return t.Delay + time.Duration(randomBelow(min(most, span)+1))
 	}
-	return t.Delay + time.Duration(below(span+1))
+	return t.Delay + time.Duration(randomBelow(span+1))
 }
 
 // Lateness holds a link's current random delay, which all its packets share. The delay is redrawn at
@@ -80,11 +80,11 @@ type Lateness struct {
 	drawnAt time.Time
 }
 
-// At returns the delay of a packet that is sent at the given time. The `below` argument is the source of
-// random numbers, as in Traffic.Late.
-func (l *Lateness) At(now time.Time, t Traffic, below func(n int64) int64) time.Duration {
+// At returns how long to delay a packet that is sent at the time `now`, on a link that t degrades.
+// randomBelow(n) must return a random number in [0, n).
+func (l *Lateness) At(now time.Time, t Traffic, randomBelow func(n int64) int64) time.Duration {
 	if t != l.traffic || now.Sub(l.drawnAt) >= t.Jitter {
-		*l = Lateness{t.Late(below), t, now}
+		*l = Lateness{t.Late(randomBelow), t, now}
 	}
 	return l.delay
 }
@@ -143,9 +143,9 @@ type LinkResult struct {
 	Delay     time.Duration // median latency of received packets, minus a healthy link's if that is known
 	Reset     bool          // the connection was refused or reset
 	Rate      int           // kbit/s between the first and last packets received; 0 if fewer than two arrived
-	// If the two nodes have a connection that goes around the tested link, this field describes it: for
-	// example, "from 127.0.0.1:4001 to 127.0.0.1:4002". Faults on the link miss that connection. The field is
-	// empty if the runtime knows of none.
+	// Around describes a direct connection between the two nodes that bypasses the runtime's proxies, for
+	// example "from 127.0.0.1:4001 to 127.0.0.1:4002". Network faults have no effect on such a connection. The
+	// field is empty if the runtime knows of none.
 	Around string
 }
 

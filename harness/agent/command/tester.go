@@ -196,8 +196,8 @@ func (t *tester) Dial(ctx context.Context, d agent.Dial) (cluster.LinkResult, er
 	return cluster.LinkResult{Sent: 1, Reset: reset}, ctx.Err()
 }
 
-// Heard returns the result of a test: what this agent received. The call waits for the test's packets, and
-// then ends the test.
+// Heard finishes a test of the network link from another agent to this one. It waits for the test's UDP
+// packets, and reports how many of them arrived and how fast.
 func (t *tester) Heard(ctx context.Context, h agent.Hear) (cluster.LinkResult, error) {
 	t.mu.Lock()
 	s := t.tests[h.Session]

@@ -19,9 +19,9 @@ type fixture struct {
 	c       cluster.Cluster
 	offers  cluster.Offers
 	monitor linkMonitor
-	// `process` is the last client ID used, shared by all subtests. Connections belong to clients, so each
-	// operation takes a new ID to get a fresh connection.
-	process *history.Process
+	// lastClient is the ID of the client that ran the latest operation, in any subtest. Each operation uses a
+	// new client, so that it gets a fresh connection.
+	lastClient *history.Process
 }
 
 func start(t *testing.T, s Subject) *fixture {
@@ -31,7 +31,9 @@ func start(t *testing.T, s Subject) *fixture {
 	c, err := runtime.Start(ctx, s.System, history.OnRegister, nodes)
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
-	f := &fixture{c: c, offers: runtime.Offers(s.System), monitor: heartbeatMonitor{}, process: new(history.Process)}
+	f := &fixture{
+		c: c, offers: runtime.Offers(s.System), monitor: heartbeatMonitor{}, lastClient: new(history.Process),
+	}
 	if observer, err := cluster.As[cluster.Observer](c); err == nil {
 		f.monitor = leaderMonitor{observer}
 	}
@@ -64,11 +66,11 @@ func (f *fixture) network() cluster.Network { return capability[cluster.Network]
 
 func (f *fixture) invoke(n history.NodeID, in history.Input) (string, error) {
 	f.t.Helper()
-	*f.process++
-	f.c.Invoke(*f.process, n, in)
+	*f.lastClient++
+	f.c.Invoke(*f.lastClient, n, in)
 	done, ok := f.c.Await(f.ctx, f.c.Now()+maxWait)
 	f.True(ok, "%s on %s did not end", in.F, n)
-	f.Equal(*f.process, done.Process)
+	f.Equal(*f.lastClient, done.Process)
 	return string(done.Output.Value), done.Err
 }
 

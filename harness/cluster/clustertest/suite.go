@@ -26,10 +26,12 @@ const maxWait = time.Minute
 
 // Subject is a runtime under test.
 type Subject struct {
-	// Runtime returns a new runtime, whose timeout for client operations must be at most 2 s.
+	// Runtime returns a new instance of the runtime under test. Its client operations must time out within 2 s,
+	// because several tests wait for an operation on an unavailable node to fail.
 	Runtime func(t *testing.T) cluster.Runtime
-	// The system to test, usually built by [System]. A runtime that cannot run binaries needs a different
-	// one: a key-value store whose nodes can say who the leader is.
+	// System is the store that the tests run on the runtime. It is usually the result of the [System] function,
+	// whose nodes are binaries. If the runtime cannot run binaries, supply another key-value store. Its nodes
+	// must report their leader, because the tests then detect cut links by watching the leader.
 	System cluster.System
 	// The Leftovers function lists the resources that the tests' clusters have not released, such as
 	// processes, directories and containers. Leave it nil if the runtime creates no such resources.

@@ -150,7 +150,8 @@ func (c *Cluster) closeConnections() error {
 	return errors.Join(err, c.cli.Close())
 }
 
-// Log writes the node's complete log to w, one program after another.
+// Log writes the node's complete log to w. If the node consists of several programs, their logs are written one
+// after another, not interleaved.
 func (c *Cluster) Log(ctx context.Context, id history.NodeID, w io.Writer) error {
 	n, ok := c.nodes[id]
 	if !ok {

@@ -91,10 +91,11 @@ func (c *Cluster) createVolume(ctx context.Context, name string, uses []services
 	})
 }
 
-// writeCopy archives a host folder to w in tar format. The folder is the Source that all the given mounts
-// share. Inside the archive, it is renamed to copyFolder.
+// writeCopy writes one of the user's folders to w as a tar archive, from which Docker fills a volume. In the
+// archive, the folder is named copyFolder.
 //
-// If a mount's subpath does not exist, writeCopy adds an empty directory for it, as Docker Compose does.
+// `uses` lists the places where the compose file mounts that folder, or a subpath of it, into a container. If
+// such a subpath does not exist, writeCopy adds an empty directory for it, as Docker Compose does.
 func writeCopy(w io.Writer, uses []services.Mount) error {
 	folder := uses[0].Source
 	tw := tar.NewWriter(w)

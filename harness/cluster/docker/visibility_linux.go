@@ -17,7 +17,8 @@ import (
 // checkProcessVisibility returns an error if the containers' processes are invisible from here, for example
 // because the daemon runs on another machine.
 //
-// The check can miss some cases. The real proof comes when containerProcesses finds a process.
+// The check is a heuristic, so a nil result is no guarantee. If the processes turn out to be invisible after
+// all, the first attempt to find a node's processes fails.
 func checkProcessVisibility(ctx context.Context, cli *client.Client) error {
 	daemon, err := cli.Info(ctx)
 	if err != nil {

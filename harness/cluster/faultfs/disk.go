@@ -150,8 +150,8 @@ func (d *Disk) handleSyncCall(caller, fd int) {
 	if isOpen && stat.Dev != d.device {
 		return // syncfs of another file system
 	}
-	// If fd is already closed, we cannot tell which disk was synced. Assume that it was this disk if the
-	// thread has opened a file or directory here since the last mount.
+	// If the thread has already closed fd, we cannot tell which file system it synced, and must guess. A thread
+	// that has opened nothing on this disk since it was mounted presumably synced another one.
 	if !isOpen && fd >= 0 && !d.openers[caller] {
 		return // syncfs by a thread that never used this disk
 	}

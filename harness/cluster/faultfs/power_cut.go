@@ -125,8 +125,9 @@ func (d *Disk) restoreNames() error {
 	return err
 }
 
-// moveAside removes an entry from the directory `dir`. It unlinks a file, but moves a subdirectory into the
-// directory `kept`. Both directories are given as file descriptors.
+// moveAside frees a name in the directory `dir`, so that a rollback can restore the name's earlier target. A
+// file is simply unlinked. A subdirectory is moved into the directory `kept` instead, because the rollback may
+// have to put it back under another name. Both directories are given as file descriptors.
 func moveAside(dir int, name string, kept int) error {
 	var stat unix.Stat_t
 	if err := unix.Fstatat(dir, name, &stat, unix.AT_SYMLINK_NOFOLLOW); err != nil {

@@ -108,7 +108,7 @@ func (w *syncWatcher) follow() {
 		return
 	}
 	_ = pipe.Read(func(fd uintptr) bool {
-		w.read(int(fd))
+		w.drainTrace(int(fd))
 		return false // wait for more
 	})
 }
@@ -119,14 +119,15 @@ func (w *syncWatcher) catchUp() error {
 	if err != nil {
 		return err
 	}
-	return pipe.Control(func(fd uintptr) { w.read(int(fd)) })
+	return pipe.Control(func(fd uintptr) { w.drainTrace(int(fd)) })
 }
 
 // syncCallPattern matches a line such as "  postgres-812   [001] .....  37.026506: sys_syncfs(fd: 1f)".
 var syncCallPattern = regexp.MustCompile(`-(\d+) +\[\d+\].*: sys_sync(?:fs\(fd: ([0-9a-f]+)\))?`)
 
-// read passes each call that is waiting in the trace pipe to onSync.
-func (w *syncWatcher) read(pipe int) {
+// drainTrace reads the kernel's trace pipe until it is empty, and calls onSync for each sync(2) or syncfs(2)
+// system call recorded there.
+func (w *syncWatcher) drainTrace(pipe int) {
 	w.readMu.Lock()
 	defer w.readMu.Unlock()
 	text := make([]byte, 4<<10) // the kernel hands over whole lines

@@ -44,11 +44,15 @@ func inodeOf(path string) (inode uint64, isDir bool, err error) {
 	return info.Sys().(*syscall.Stat_t).Ino, info.IsDir(), nil
 }
 
-// save remembers a directory entry's inode, so that a power cut can restore the entry. Call it before
-// changing the entry. Only the first call after a sync records an inode.
+// save remembers a directory entry's inode, so that a power cut can restore the entry. Call it before changing
+// the entry. Only the first call after a sync records an inode. `at` is the entry's key, and `path` is its file
+// path.
 //
-// `at` is the entry's key, and `path` is its file path. When renaming A to B, save A with B as the last
-// argument, and vice versa. This makes both names become durable together.
+// `others` lists entries that must become durable together with this one. For example, renaming a to b takes
+// two calls:
+//
+//	save(a, pathOfA, b)
+//	save(b, pathOfB, a)
 func (n *entryUndoLog) save(at entryKey, path string, others ...entryKey) error {
 	if e, noted := n.dirs[at.dir][at.name]; noted {
 		e.renamePeers = append(e.renamePeers, others...)
@@ -69,11 +73,10 @@ func (n *entryUndoLog) save(at entryKey, path string, others ...entryKey) error 
 	return nil
 }
 
-// preserve must be called before a file or an empty directory is unlinked. If the undo log still refers to
-// that file or directory, a power cut would have to bring it back. In that case it is saved in the holding
-// directory, `n.kept`.
+// preserve keeps a file or an empty directory that is about to be deleted, in case a simulated power cut has to
+// undo the deletion. It keeps it in the directory n.kept, and only if the undo log refers to it.
 //
-// A file is saved as a hard link. A directory cannot be linked, so it is moved instead. The result `gone` is
+// A file is kept as a hard link. A directory cannot be linked, so it is moved instead. The result `gone` is
 // then true, and the caller has nothing left to unlink.
 func (n *entryUndoLog) preserve(path string) (gone bool, err error) {
 	inode, isDir, err := inodeOf(path)

@@ -70,16 +70,16 @@ func (c *Clocks) Started(ctx context.Context, n history.NodeID) error {
 	return c.install(ctx, n, clock)
 }
 
-// The While method waits for node n to become ready, by calling `serves`. It applies the node's clock fault
-// both before and after the wait.
+// While keeps node n's clock fault in force while the node starts up. It applies the fault, calls awaitReady to
+// wait for the node, and then applies the fault again.
 //
-// The second time is needed because shells and container entry points often exec the real program, and exec
-// resets the clock to the true time.
-func (c *Clocks) While(ctx context.Context, n history.NodeID, serves func(ctx context.Context) error) error {
+// The fault must be applied again because shells and container entry points often exec the real program, and
+// exec undoes the fault.
+func (c *Clocks) While(ctx context.Context, n history.NodeID, awaitReady func(ctx context.Context) error) error {
 	if err := c.Started(ctx, n); err != nil {
 		return err
 	}
-	if err := serves(ctx); err != nil {
+	if err := awaitReady(ctx); err != nil {
 		return err
 	}
 	return c.Started(ctx, n)

@@ -42,18 +42,19 @@ type members struct {
 
 // Remove removes the nodes from the cluster, one after the other.
 func (m members) Remove(ctx context.Context, nodes ...history.NodeID) error {
-	return m.change(ctx, leaveTimeout, nodes, func(ctx context.Context, n history.NodeID, leader cluster.Status) error {
+	tryRemove := func(ctx context.Context, n history.NodeID, leader cluster.Status) error {
 		if _, member := findMember(leader, n); !member {
 			return nil
 		}
 		return pendingError(m.sys.RemoveMember(ctx, m.leaderNode(leader), n))
-	})
+	}
+	return m.changeEach(ctx, leaveTimeout, nodes, tryRemove)
 }
 
 // Add adds nodes back into the cluster after they were removed. It adds one node at a time, and waits until
 // that node has become a voting member.
 func (m members) Add(ctx context.Context, nodes ...history.NodeID) error {
-	return m.change(ctx, joinTimeout, nodes, func(ctx context.Context, n history.NodeID, leader cluster.Status) error {
+	tryAdd := func(ctx context.Context, n history.NodeID, leader cluster.Status) error {
 		held, member := findMember(leader, n)
 		switch {
 		case held.Voter:
@@ -62,7 +63,8 @@ func (m members) Add(ctx context.Context, nodes ...history.NodeID) error {
 			return errors.New("it has not caught up with the log yet")
 		}
 		return pendingError(m.sys.AddMember(ctx, m.leaderNode(leader), n, m.shell.addrs[n].Nodes))
-	})
+	}
+	return m.changeEach(ctx, joinTimeout, nodes, tryAdd)
 }
 
 // leadership wraps a cluster to add leadership transfers. It implements cluster.Leadership.
@@ -74,23 +76,23 @@ type leadership struct {
 // Transfer makes the given node the leader. It keeps asking the current leader to hand over, until the given
 // node reports that it leads. It gives up after leaveTimeout, the same limit as for removing a node.
 func (l leadership) Transfer(ctx context.Context, to history.NodeID) error {
-	step := func(ctx context.Context, to history.NodeID, leader cluster.Status) error {
+	tryTransfer := func(ctx context.Context, to history.NodeID, leader cluster.Status) error {
 		if leader.Node == to {
 			return nil
 		}
 		return pendingError(l.sys.Transfer(ctx, l.leaderNode(leader), to))
 	}
-	return l.change(ctx, leaveTimeout, []history.NodeID{to}, step)
+	return l.changeEach(ctx, leaveTimeout, []history.NodeID{to}, tryTransfer)
 }
 
-// The change method makes a membership or leadership change for each node in turn. The time limit `within`
-// applies to each node separately.
+// changeEach makes a membership or leadership change for each node in turn. The time limit `within` applies to
+// each node separately.
 //
-// For each node, it calls `step` with the leader's latest status until `step` returns nil. A typical `step`
-// returns nil if the status shows that the change is complete. If not, it asks the leader for the change and
-// returns an error.
-func (o observer) change(ctx context.Context, within time.Duration, nodes []history.NodeID,
-	step func(ctx context.Context, n history.NodeID, leader cluster.Status) error) error {
+// For each node, changeEach keeps calling tryChange with the leader's latest status. That callback must return
+// nil if the status shows that the change is complete. Otherwise the callback should ask the leader for the
+// change if necessary, and return an error so that it is called again.
+func (o observer) changeEach(ctx context.Context, within time.Duration, nodes []history.NodeID,
+	tryChange func(ctx context.Context, n history.NodeID, leader cluster.Status) error) error {
 	for _, n := range nodes {
 		if _, ok := o.shell.addrs[n]; !ok {
 			return fmt.Errorf("%q is not a node of this cluster", n)
@@ -100,7 +102,7 @@ func (o observer) change(ctx context.Context, within time.Duration, nodes []hist
 			if err != nil {
 				return err
 			}
-			return step(ctx, n, leader)
+			return tryChange(ctx, n, leader)
 		})
 		if err != nil {
 			return fmt.Errorf("%s: %w", n, err)
@@ -142,7 +144,7 @@ func (o observer) leaderNode(leader cluster.Status) cluster.Node {
 	return cluster.Node{ID: leader.Node, Ports: o.shell.addrs[leader.Node].Harness}
 }
 
-// pendingError turns a nil error into errRequested, so that `observer.change` polls again instead of
+// pendingError turns a nil error into errRequested, so that `observer.changeEach` polls again instead of
 // finishing. The leader may accept a request and never carry it out. Only a later status shows whether the
 // change happened.
 func pendingError(err error) error { return cmp.Or(err, errRequested) }

@@ -210,15 +210,15 @@ func Poll(ctx context.Context, within, every time.Duration, ask func(ctx context
 	}
 }
 
-// Motion returns the state of a whole node, given how many of its processes are running, are paused
-// (`frozen`) and have exited (`stopped`). If they are not all in the same state, the result is cluster.Mixed.
-func Motion(running, frozen, stopped int) cluster.Motion {
+// Motion sums up a node's processes in one state, given how many of them are running, are paused and have
+// exited. If they are not all in the same state, the result is cluster.Mixed.
+func Motion(running, paused, exited int) cluster.Motion {
 	switch {
-	case frozen == 0 && stopped == 0:
+	case paused == 0 && exited == 0:
 		return cluster.Running
-	case running == 0 && stopped == 0:
+	case running == 0 && exited == 0:
 		return cluster.Frozen
-	case running == 0 && frozen == 0:
+	case running == 0 && paused == 0:
 		return cluster.Stopped
 	}
 	return cluster.Mixed

@@ -14,8 +14,9 @@ import (
 // Nodes connect directly when they tell each other their real ports instead of their proxies' ports.
 type bypasses map[cluster.Link]string
 
-// findBypasses finds the connections that bypass the proxies, which are those with a node at both ends. The
-// proxies run inside the harness, so a proxied connection always has the harness at one end.
+// findBypasses finds the connections between nodes that avoid the proxies. The proxies run inside the harness,
+// so a proxied connection always has the harness at one end. A connection with a node at both ends must
+// therefore be direct.
 func (c *Cluster) findBypasses() (bypasses, error) {
 	now, err := processes.Look()
 	if err != nil {

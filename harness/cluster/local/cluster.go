@@ -133,10 +133,8 @@ func (c *Cluster) Restart(ctx context.Context, nodes ...history.NodeID) error {
 	return live.Each("restart", nodes, c.nodes, func(n *node) error { return n.start(ctx) })
 }
 
-// Stop kills each program of the node that is still running.
-//
-// The methods Stop, Begin and Excuse implement live.Machines, the interface that disk faults use to stop and
-// start nodes.
+// Stop kills each program of the node that is still running. It is part of live.Machines, the interface that
+// disk faults use to stop and start nodes.
 func (c *Cluster) Stop(ctx context.Context, id history.NodeID) error {
 	return c.nodes[id].killRemaining(ctx)
 }
@@ -209,7 +207,8 @@ func (c *Cluster) updateLinks(verb string, links []cluster.Link, do func(*link))
 	return nil
 }
 
-// Log writes the node's log files to w, one program after another.
+// Log writes the node's log to w. If the node consists of several programs, their logs are written one after
+// another, not interleaved.
 func (c *Cluster) Log(_ context.Context, n history.NodeID, w io.Writer) error {
 	if c.nodes[n] == nil {
 		return fmt.Errorf("log of %q: not a node of this cluster", n)

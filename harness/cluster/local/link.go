@@ -35,8 +35,9 @@ func newLink() *link { return &link{relays: map[*relay]struct{}{}} }
 type connPair struct {
 	client *net.TCPConn
 	server *net.TCPConn // nil if the link was cut when the client dialled
-	// `aborted` is set when a cut makes the proxy reset its socket to one node, say B. The proxy must leave
-	// its socket to node A open. Otherwise A would learn of the reset, and no information may cross a cut.
+	// `aborted` is set when the link to one of the two nodes is cut, and the proxy resets its socket to that
+	// node to discard undelivered data. The flag keeps the proxy from resetting the other socket too. The other
+	// node would notice that, but a real network partition gives no such signal.
 	aborted atomic.Bool
 }
 

@@ -76,10 +76,11 @@ func Orphans(judge *owner.Judge) ([]Orphan, error) {
 	return orphans, nil
 }
 
-// deadRuns returns the directories of the runs in the judge's scope whose harness has certainly exited.
+// deadRuns returns the directories of the runs that should be cleaned up, and whose harness has certainly
+// exited.
 //
-// It demands this certainty even if the user has declared the runs finished (owner.Judge.Over). A run might
-// come from another machine, and killing its PIDs here would hit unrelated processes.
+// This is stricter than judge.Condemns alone, which also accepts a run if the user says that it is finished.
+// Such a run might come from another machine, and killing its PIDs here would hit unrelated processes.
 func deadRuns(judge *owner.Judge) ([]owner.Dir, error) {
 	dirs, err := owner.Dirs()
 	return slices.DeleteFunc(dirs, func(dir owner.Dir) bool {
@@ -90,7 +91,8 @@ func deadRuns(judge *owner.Judge) ([]owner.Dir, error) {
 // recordProcess records a process in the run's directory.
 func recordProcess(dir string, pid int) error { return appendProcess(dir, processesFile, pid) }
 
-// recordReaper records a reaper in the run's directory.
+// recordReaper saves the PID of the helper process under which a program runs (see package reaper). If the
+// harness dies, [Heal] finds the program's processes by looking for that helper's descendants.
 func recordReaper(dir string, pid int) error { return appendProcess(dir, reapersFile, pid) }
 
 func appendProcess(dir, name string, pid int) error {
@@ -156,7 +158,7 @@ func Heal(ctx context.Context, judge *owner.Judge, log func(string)) (int, error
 		healed++
 		log(fmt.Sprintf("killed process %d of run %s", o.PID, o.Run))
 	}
-	err = errors.Join(err, emptyReapers(ctx, judge))
+	err = errors.Join(err, killStragglers(ctx, judge))
 	dirs, e := owner.Dirs()
 	err = errors.Join(err, e)
 	for _, dir := range dirs {
@@ -173,12 +175,12 @@ func Heal(ctx context.Context, judge *owner.Judge, log func(string)) (int, error
 	return healed, err
 }
 
-// emptyReapers kills the last processes of dead runs. They can escape [Heal]'s first pass by being forked
-// just before their parent is killed.
+// killStragglers kills any processes of dead runs that [Heal] missed in its first pass. Heal misses a process
+// that is forked after the scan, just before its parent is killed.
 //
-// Every program runs under a helper process, its reaper. So emptyReapers kills each reaper's descendants, and
-// waits for the reaper to exit.
-func emptyReapers(ctx context.Context, judge *owner.Judge) error {
+// Every program runs under a helper process, which adopts such children and exits only when none are left (see
+// package reaper). So killStragglers kills each helper's descendants until the helper exits.
+func killStragglers(ctx context.Context, judge *owner.Judge) error {
 	dirs, err := deadRuns(judge)
 	for _, dir := range dirs {
 		for _, reaper := range readProcesses(dir.Path, reapersFile) {

@@ -88,7 +88,10 @@ func (p *process) wait(tree *reaper.Tree, program processes.Process) {
 		}
 		// Kill whatever is left. We can ignore a failed kill, because node.checkSurvivors reports any process
 		// that still listens on the node's ports.
-		if program.Lives() { // the reaper died, not the program
+		//
+		// If the program is still alive, then someone has killed the helper process that it ran under.
+		// killMembers needs that helper to find the processes, so search from the program itself first.
+		if program.Lives() {
 			_ = killFamily(context.Background(), program.ID)
 		}
 		_ = p.killMembers(context.Background())
@@ -275,8 +278,9 @@ func (p *process) terminate(ctx context.Context, signal string, grace time.Durat
 		if err != nil {
 			return live.Final{Err: err}
 		}
-		// Drop the dead processes, then add the new ones. We cannot just rescan, because a scan misses
-		// orphans on systems that have no reaper.
+		// Update the list of surviving processes, instead of replacing it with the result of this scan. Outside
+		// Linux, a scan cannot find a process whose parent has exited, so we must remember such processes from
+		// earlier scans.
 		left = slices.DeleteFunc(left, func(m processes.Process) bool { return !m.Lives() })
 		for _, m := range p.members(table) {
 			if !slices.Contains(left, m) {

@@ -13,8 +13,8 @@ type Judge struct {
 	// Scope reports whether the Judge should consider the named run at all. Runs outside the scope are never
 	// cleaned up.
 	Scope func(run string) bool
-	// The `Over` flag means that the user has declared the runs finished. If we cannot tell whether a run's
-	// harness is alive, we clean up the run only when this flag is set.
+	// Over is true if the user vouches that the runs selected by Scope have finished, as by naming them in
+	// `senkei heal`. Such a run is then cleaned up even if we cannot tell whether its harness has exited.
 	Over bool
 
 	mu     sync.Mutex

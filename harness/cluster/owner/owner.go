@@ -83,17 +83,18 @@ func Gone(text string) error {
 	}
 	switch {
 	case i.machine == "":
-		return i.goneWithoutScope()
+		return i.goneFromUnknownMachine()
 	case i.machine != at.machine:
 		return errors.New("its senkei ran on another machine, or before this one was restarted")
 	case i.namespace == at.namespace:
-		return i.goneHere()
+		return i.goneFromOwnNamespace()
 	}
-	return i.goneAnywhere()
+	return i.goneFromAnyNamespace()
 }
 
-// goneHere implements [Gone] for a process in the caller's own PID namespace.
-func (i identity) goneHere() error {
+// goneFromOwnNamespace looks for the process in the caller's own PID namespace. It returns nil if the process
+// has exited, ErrRuns if it is still running, and another error if we are not allowed to see it.
+func (i identity) goneFromOwnNamespace() error {
 	p := processes.Process{ID: i.pid, Began: i.began}
 	switch {
 	case isExiting(i.pid):
@@ -106,9 +107,9 @@ func (i identity) goneHere() error {
 	return nil
 }
 
-// goneAnywhere searches all PID namespaces on this machine for the process. It returns nil if the process has
-// exited, ErrRuns if it is still running, and another error if the search fails.
-func (i identity) goneAnywhere() error {
+// goneFromAnyNamespace searches all PID namespaces on this machine for the process. It returns nil if the
+// process has exited, ErrRuns if it is still running, and another error if the search fails.
+func (i identity) goneFromAnyNamespace() error {
 	lives, err := livesInAnyNamespace(i.pid, i.began)
 	if err != nil {
 		return fmt.Errorf("its senkei ran in another container: %w", err)
@@ -119,15 +120,15 @@ func (i identity) goneAnywhere() error {
 	return nil
 }
 
-// goneWithoutScope implements [Gone] for an identity from Senkei's first release (commit 0ade458). That
-// release recorded a PID and a start time, but no machine.
-//
-// If the process left a run directory here, we assume that it ran on this machine. If not, we cannot tell
-// whether it has exited.
-func (i identity) goneWithoutScope() error {
-	if err := i.goneHere(); err != nil {
+// goneFromUnknownMachine returns nil if a process has certainly exited, given an identity that does not say
+// which machine the process ran on. Senkei's first release (commit 0ade458) recorded only a PID and a start
+// time.
+func (i identity) goneFromUnknownMachine() error {
+	if err := i.goneFromOwnNamespace(); err != nil {
 		return err
 	}
+	// The process is not running here, but it may be running on another machine. We rule that out only if the
+	// process left a run directory on this machine.
 	dirs, err := Dirs()
 	if err != nil {
 		return err
@@ -135,5 +136,5 @@ func (i identity) goneWithoutScope() error {
 	if !slices.ContainsFunc(dirs, func(d Dir) bool { return d.Owner == fmt.Sprintf("%d:%d", i.pid, i.began) }) {
 		return errors.New("an older senkei started it, perhaps on another machine")
 	}
-	return i.goneAnywhere()
+	return i.goneFromAnyNamespace()
 }

@@ -76,7 +76,8 @@ func (t Table) Family(id int) []Process {
 	return all
 }
 
-// Family is like Table.Family on a fresh snapshot.
+// Family returns the process with the given PID, followed by all its current descendants. It returns nil if the
+// process has ended.
 func Family(id int) ([]Process, error) {
 	t, err := Look()
 	return t.Family(id), err

@@ -32,9 +32,9 @@ const (
 // Rules returns all rules.
 func Rules() []Rule { return rulebook.All() }
 
-// FindRule returns the rule with the given key, such as "I3 leader completeness". The field Finding.Class
-// holds such a key.
-func FindRule(class string) (Rule, bool) { return rulebook.Find(class) }
+// FindRule looks up a rule by its key, which is its ID followed by its name, such as "I3 leader completeness".
+// To find the rule that a [Finding] is about, pass Finding.Class.
+func FindRule(ruleKey string) (Rule, bool) { return rulebook.Find(ruleKey) }
 
 // ParseRuleClasses reads a set of classes, such as "safety,liveness".
 func ParseRuleClasses(text string) (RuleClass, error) { return rulebook.ParseClasses(text) }
@@ -119,19 +119,20 @@ func (w *World) Died() *Finding { return w.fatal }
 // Unlike a serious violation (see [World.Broken]), a warning does not stop the checking of rules.
 func (w *World) Slight() *Finding { return w.warning }
 
-// Difference returns the first violation of a design rule, or nil. It shows only that a node behaved
-// differently from Senkei's own Raft implementation, so the safety and liveness checks continue.
+// Difference returns the first occasion on which a node did not behave exactly as Senkei's own Raft
+// implementation is designed to, or nil if there was none. Such a difference need not be a bug, so the
+// simulator goes on checking safety and liveness afterwards.
 func (w *World) Difference() *Finding { return w.difference }
 
-func (w *World) newFinding(class string, server raft.ID, text string) *Finding {
-	return &Finding{Class: class, Server: server, Node: w.nodeOf(server), At: w.now, Text: text}
+func (w *World) newFinding(ruleKey string, server raft.ID, text string) *Finding {
+	return &Finding{Class: ruleKey, Server: server, Node: w.nodeOf(server), At: w.now, Text: text}
 }
 
-// fail records a serious violation of the rule whose key is `class`, and ends all further checks. If
-// Options.Rules excludes the rule, the violation is ignored.
-func (w *World) fail(class string, server raft.ID, text string) {
-	if w.opts.Rules.Selects(ruleClass(class)) {
-		w.stopChecks(w.newFinding(class, server, text))
+// fail records that a server has broken a rule, and stops checking rules for the rest of the run. It does
+// nothing if Options.Rules excludes the rule. To record a violation and keep checking, use World.warn.
+func (w *World) fail(ruleKey string, server raft.ID, text string) {
+	if w.opts.Rules.Selects(ruleClass(ruleKey)) {
+		w.stopChecks(w.newFinding(ruleKey, server, text))
 	}
 }
 
@@ -145,23 +146,23 @@ func (w *World) stopChecks(f *Finding) {
 	}
 }
 
-// warn records a minor violation of the rule whose key is `class`, and lets the checks continue. If
-// Options.Rules excludes the rule, the violation is ignored.
-func (w *World) warn(class string, server raft.ID, text string) {
-	of := ruleClass(class)
+// warn records that a server has broken a rule, but unlike World.fail, it lets the checks continue. It does
+// nothing if Options.Rules excludes the rule.
+func (w *World) warn(ruleKey string, server raft.ID, text string) {
+	of := ruleClass(ruleKey)
 	first := &w.warning
 	if of == Design {
 		first = &w.difference
 	}
 	if *first == nil && w.opts.Rules.Selects(of) {
-		*first = w.newFinding(class, server, text)
+		*first = w.newFinding(ruleKey, server, text)
 	}
 }
 
 // crashWithFinding crashes a server that has panicked or flooded the network. It records a finding with the
-// given class and text. `short` is a briefer description, for the trace.
-func (w *World) crashWithFinding(s *server, class, text, short string) {
-	f := w.newFinding(class, s.id, text)
+// given rule and text. `short` is a briefer description, for the trace.
+func (w *World) crashWithFinding(s *server, ruleKey, text, short string) {
+	f := w.newFinding(ruleKey, s.id, text)
 	w.stopChecks(f)
 	if w.fatal == nil {
 		w.fatal = f

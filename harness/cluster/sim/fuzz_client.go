@@ -18,15 +18,16 @@ import (
 type Visitors struct {
 	Count int           `json:"count"`
 	Every time.Duration `json:"every"` // the mean time from one request to the next
-	// Sessions makes these extra clients send their commands in sessions, with sequence numbers. A client
-	// starts a new session every fuzzSessionCommands commands.
+	// Sessions makes each fuzz client number its commands, so that servers can recognize a retry. The numbers
+	// count up within a session, and the client starts a new session after every fuzzSessionCommands commands.
 	Sessions bool `json:"sessions,omitempty"`
 	// Operator enables a simulated careless administrator, who sends ill-timed and invalid requests. Its
 	// value is the mean interval between the administrator's actions. Zero disables the administrator.
 	Operator time.Duration `json:"operator,omitempty"`
 }
 
-// fuzzClient is a visitor: an extra client that sends random requests to the reference node. See [Visitors].
+// A fuzzClient sends random requests to Senkei's own Raft implementation, to reach cases that the ordinary
+// workload misses. Options.Visitors configures these clients.
 type fuzzClient struct {
 	w               *World
 	program         *referenceProgram
@@ -48,8 +49,9 @@ const (
 	fuzzSessionCommands = 4
 )
 
-// startFuzzClients starts the visitors and the careless administrator (see operator). It does nothing unless
-// the servers run the reference node.
+// startFuzzClients starts the clients that send random requests. If v.Operator is set, it also starts a
+// simulated administrator, who sends ill-timed and invalid requests. It does nothing if the servers run a
+// user's code instead of Senkei's own Raft implementation.
 func (w *World) startFuzzClients(v Visitors) {
 	program, is := w.program.(*referenceProgram)
 	if !is {

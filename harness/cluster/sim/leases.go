@@ -8,12 +8,12 @@ import (
 	"senkei/node/kv"
 )
 
-// This file checks rule I26: a lease on a key must not expire early, even if the leader changes. "Early" is
-// measured in true time, not by any server's clock. A separate design rule, D26, predicts the exact moment of
-// the expiry.
-//
-// classLease is the key of rule I26, as used in Finding.Class.
-var classLease = rulebook.ByID("I26").Key()
+// This file checks that a lease on a key does not expire early, even if the leader changes. "Early" is measured
+// in true time, not by any server's clock. Package steps has a stricter check, which predicts the exact moment
+// of the expiry.
+
+// leaseRuleKey identifies the rule "a lease lasts and ends" in a Finding.
+var leaseRuleKey = rulebook.ByID("I26").Key()
 
 // leases tracks the key leases that are active after the latest applied log entry.
 type leases struct {
@@ -40,7 +40,7 @@ func (p *referenceProgram) trackLeases(s *server, c *kv.Change) {
 		if known && item == nil && p.ledger.Expired() == c.Applied {
 			if passed := w.now - held.startedAt; passed < w.minTrueDuration(held.ttl) &&
 				w.clocksSteadySince(held.startedAt) {
-				w.warn(classLease, s.id, fmt.Sprintf(
+				w.warn(leaseRuleKey, s.id, fmt.Sprintf(
 					"the lease of key %q from entry %d on ended after %v instead of %v",
 					key, held.index, passed, held.ttl))
 			}

@@ -22,12 +22,14 @@ type Network struct {
 	// ReorderBy is the longest extra delay of a reordered or repeated message.
 	ReorderBy time.Duration `json:"reorder_by"`
 
-	// These fields make some messages very late, so that other messages overtake them. Late is the chance
-	// that this happens to a message, and LateBy is the longest extra delay. LateBy should be long enough for
-	// an election to take place meanwhile. If LateKind is set, only messages of that kind are affected.
-	Late     int           `json:"late,omitempty"`
-	LateBy   time.Duration `json:"late_by,omitempty"`
-	LateKind string        `json:"late_kind,omitempty"`
+	// Late is the chance, in parts of 10,000, that a message is delayed so much that later messages overtake
+	// it.
+	Late int `json:"late,omitempty"`
+	// LateBy is the longest extra delay of a late message. It should be long enough for an election to take
+	// place meanwhile.
+	LateBy time.Duration `json:"late_by,omitempty"`
+	// If LateKind is set, only messages of that kind, such as "Append", can be late.
+	LateKind string `json:"late_kind,omitempty"`
 	// Echo is the chance that an old message is delivered again.
 	//
 	// For each server, the network saves the latest message of each kind from each sender. Whenever the
@@ -44,7 +46,7 @@ type link struct {
 	sent        uint64        // messages so far
 	lastArrival time.Duration // arrival time of the latest in-order message
 	idleAt      time.Duration // under a bandwidth limit, when the backlog will have been sent
-	// These two fields measure the messages sent per second, to detect a flood; see floodMessages.
+	// These two fields measure the messages sent per second, to detect a flood; see baseFloodLimit.
 	second     time.Duration // the time of the latest send, as a count of whole seconds
 	sentBefore uint64        // the value of link.sent when that second began
 }
@@ -67,7 +69,7 @@ type linkFaults struct {
 type network struct {
 	w          *World
 	cfg        Network
-	floodLimit uint64         // messages allowed per link and second; see floodMessages
+	floodLimit uint64         // messages allowed per link and second; see baseFloodLimit
 	faults     [][]linkFaults // indexed by slot number: [from][to]
 	// disruptedAt is the time of the latest disruption: a lost message, or an unusually late one. A late
 	// message counts at its arrival time, so disruptedAt is in the future while that message is in flight.
@@ -75,7 +77,8 @@ type network struct {
 }
 
 func newNetwork(w *World, cfg Network, slots int) *network {
-	n := &network{w: w, cfg: cfg, floodLimit: floodMessages + uint64(4*time.Second/w.opts.Tick)}
+	// Raise the flood limit to allow for the messages that ticks and fuzz clients legitimately cause.
+	n := &network{w: w, cfg: cfg, floodLimit: baseFloodLimit + uint64(4*time.Second/w.opts.Tick)}
 	if v := w.opts.Visitors; v.Count > 0 {
 		n.floodLimit += 4 * uint64(v.Count) * uint64(time.Second/v.Every)
 	}
@@ -112,12 +115,11 @@ func (n *network) faultsOn(from, to *server) *linkFaults {
 	return &n.faults[from.slot.number][to.slot.number]
 }
 
-// floodMessages is the base for network.floodLimit, which caps the messages per second from one server to
-// another. The cap adds room for traffic from ticks and fuzz clients (see Visitors).
+// baseFloodLimit is how many messages per second one server may send to another, not counting the allowances
+// that newNetwork adds. If a server exceeds the total, the simulator crashes that server and reports a "flood".
 //
-// The simulator crashes a server that exceeds the cap, and records a "flood" finding. Otherwise servers that
-// answer each message with two would exhaust its memory.
-const floodMessages = 50_000
+// Without a limit, a bug that answers each message with two more would make the simulator run out of memory.
+const baseFloodLimit = 50_000
 
 // send schedules the delivery of a message, which may also be lost or duplicated. `describe` formats the
 // message for the trace.

@@ -44,7 +44,7 @@ func (o *operator) run() {
 		case 0:
 			o.transfer(s, &d)
 		case 1, 2:
-			o.change(s, &d)
+			o.requestOddChange(s, &d)
 		case 3:
 			o.downgrade(s, &d)
 		default:
@@ -67,11 +67,12 @@ func (o *operator) transfer(s *server, d *rng) {
 	}), func(reply) {})
 }
 
-// change sends s a configuration request that should leave the same servers in the cluster. It is one of:
-//   - RemoveServer for a non-member;
-//   - RemoveServer for the only member, which s must refuse;
-//   - AddServer for an existing member, with a new address.
-func (o *operator) change(s *server, d *rng) {
+// requestOddChange tests the edge cases of membership changes, without adding or removing a server. It asks s
+// to do one of the following:
+//   - remove a server that is not a member;
+//   - remove the only member, which s must refuse;
+//   - add an existing member again, with a new address.
+func (o *operator) requestOddChange(s *server, d *rng) {
 	r := replica.Request{
 		Change: &raft.Change{Kind: raft.RemoveServer, Server: raft.Server{ID: nonMemberID}}, Forward: true,
 	}

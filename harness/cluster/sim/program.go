@@ -41,9 +41,9 @@ type program interface {
 	// configurations returns every cluster configuration that some server may be using. That includes the
 	// older configurations to which a server would revert if its log were truncated.
 	configurations() []raft.Configuration
-	// finalWrite returns a write request for the given leader. World.Write sends it at the end of a run, to
+	// commitProbe returns a write request for the given leader. World.Write sends it at the end of a run, to
 	// prove that the healed cluster can still commit.
-	finalWrite(leader *server) clientRequest
+	commitProbe(leader *server) clientRequest
 	// describeDivergence says how the given nodes still disagree, or returns "" if they have converged.
 	// `core` is the majority of nodes that World.Settle has healed.
 	describeDivergence(core []history.NodeID) string

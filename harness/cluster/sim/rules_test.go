@@ -58,12 +58,12 @@ func TestADesignFindingNamesItsFileAndNoGuarantee(t *testing.T) {
 func TestADesignFindingHidesNoHarm(t *testing.T) {
 	for _, chosen := range []RuleClass{0, Safety | Liveness} {
 		w := &World{opts: Options{Rules: chosen}}
-		w.warn(classMajority, "n1", "")
+		w.warn(majorityRuleKey, "n1", "")
 		require.Equal(t, chosen == 0, w.Difference() != nil)
 		require.True(t, w.isChecking())
-		w.warn(classLease, "n1", "")
+		w.warn(leaseRuleKey, "n1", "")
 		w.fail(classAvailability, "n1", "")
-		require.Equal(t, classLease, w.Slight().Class)
+		require.Equal(t, leaseRuleKey, w.Slight().Class)
 		require.Equal(t, classAvailability, w.Broken().Class)
 	}
 }

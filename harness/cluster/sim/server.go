@@ -52,7 +52,7 @@ type server struct {
 	process    incarnation    // nil while it is down
 	status     replica.Status // after its latest step
 	paused     bool
-	flooded    *server // the peer to which it has sent too many messages, or nil; see floodMessages
+	flooded    *server // the peer to which it has sent too many messages, or nil; see baseFloodLimit
 	wiped      bool    // permanently destroyed, with its disk
 	cpuPercent int     // CPU limit in percent; 0 means no limit
 

@@ -19,12 +19,11 @@ import (
 // faults, a majority of the nodes is healed for good. These nodes are called the core. They must then make
 // progress without the other nodes.
 
-// Majority chooses the nodes that [World.Settle] should heal. It takes nodes in the given order until they
-// form a majority of every configuration that may be active. It skips nodes whose disk is corrupt, and
-// reports false if too few remain.
+// Majority picks just enough nodes for the cluster to make progress, so that [World.Settle] can heal those and
+// cut off the rest. It takes nodes in the given order until they form a quorum of every configuration that may
+// be active. It skips nodes whose disk is corrupt, and reports false if too few remain.
 //
-// While an administrative request is unanswered (see [World.Changing]), the configuration may still change.
-// Majority then needs all the nodes, so one corrupt disk makes it report false.
+// While [World.Changing] is true, the future members are unknown, so every node must be picked.
 func (w *World) Majority(order []history.NodeID) ([]history.NodeID, bool) {
 	var usable []history.NodeID
 	for _, n := range order {
@@ -46,8 +45,8 @@ func (w *World) Majority(order []history.NodeID) ([]history.NodeID, bool) {
 
 // isQuorum reports whether the given nodes are a majority of each of the given configurations.
 //
-// The majority must hold whichever learners get promoted. So a learner in `nodes` adds no vote, while a
-// learner outside `nodes` counts as a vote against.
+// A learner may be promoted to a voter at any time, so isQuorum assumes the worst: that the learners outside
+// `nodes` will be promoted, and those in `nodes` will not.
 func (w *World) isQuorum(nodes []history.NodeID, all []raft.Configuration) bool {
 	for _, c := range all {
 		have, others := 0, 0
@@ -66,16 +65,19 @@ func (w *World) isQuorum(nodes []history.NodeID, all []raft.Configuration) bool 
 	return true
 }
 
-// LeadsMajority reports whether the given nodes are a majority of the current leader's configuration. It returns false
-// if there is no leader, or if a change is under way.
+// LeadsMajority reports whether the given nodes form a quorum, according to the current leader's list of
+// members. The leader need not be one of them. The result is false if there is no leader, or if the members may
+// be about to change (see [World.Changing]).
 func (w *World) LeadsMajority(nodes []history.NodeID) bool {
 	leader := w.currentLeader()
 	return leader != nil && !w.Changing() && w.isQuorum(nodes, []raft.Configuration{leader.status.Configuration})
 }
 
-// Changing reports whether an administrative request is still unanswered. Such a request is a membership
-// change, a leadership transfer, or the write that [World.Write] sends. Requests from the careless
-// administrator (see Visitors.Operator) do not count.
+// Changing reports whether the cluster's members or its leader may be about to change, because the simulator
+// has asked for a membership change or a leadership transfer and has no answer yet. It is also true while a
+// write sent by [World.Write] is unanswered.
+//
+// The random requests that Visitors.Operator enables do not count.
 func (w *World) Changing() bool {
 	return slices.ContainsFunc(w.adminRequests, func(a *adminRequest) bool { return !a.done })
 }
@@ -129,22 +131,22 @@ func (w *World) Settle(core []history.NodeID) error {
 }
 
 // Write checks that the cluster accepts writes, since a cluster may answer reads and yet be unable to commit.
-// It asks the leader to commit an extra write that belongs to no client, and retries for the duration
-// `within`. It passes the outcome to the callback `then`.
+// It asks the leader to commit an extra write that belongs to no client, and retries until the timeout. It then
+// calls `done` with the outcome.
 //
-// For a user's nodes, the extra write is a request to add the leader as a member, which it already is. If
-// those nodes do not support membership changes (see Options.Changes), Write sends nothing and reports
-// success.
-func (w *World) Write(within time.Duration, then func(error)) {
+// If the servers run a user's code (Options.Node), the extra write is a request to add the leader as a member,
+// which it already is. If that code does not support membership changes (Options.Changes), Write sends nothing
+// and reports success.
+func (w *World) Write(timeout time.Duration, done func(error)) {
 	if w.opts.Node != nil && !w.opts.Changes {
-		then(nil)
+		done(nil)
 		return
 	}
-	end := w.now + within
+	end := w.now + timeout
 	w.Do(func(context.Context) error {
 		for w.now < end {
 			if leader := w.currentLeader(); leader != nil {
-				if err := w.submit(leader, w.program.finalWrite(leader), end); err == nil ||
+				if err := w.submit(leader, w.program.commitProbe(leader), end); err == nil ||
 					errors.Is(err, errStopped) {
 					return err
 				}
@@ -154,23 +156,24 @@ func (w *World) Write(within time.Duration, then func(error)) {
 			}
 		}
 		return errTimeout
-	}, then)
+	}, done)
 }
 
-func (p *referenceProgram) finalWrite(*server) clientRequest {
+func (p *referenceProgram) commitProbe(*server) clientRequest {
 	return p.w.wrapRequest(replica.Request{Command: kv.Command{Op: kv.Put, Key: "written to the healed cluster"}})
 }
 
-// Disagreement describes how the given nodes still differ, or returns "" if they have converged. `core`
-// should list the nodes that [World.Settle] has healed. Nodes that are not members of the cluster are
-// ignored.
+// Disagreement describes how the given nodes still differ, or returns "" if they have converged. Pass it the
+// nodes that [World.Settle] has healed. Nodes that are not members of the cluster are ignored.
 //
-// Reference nodes have converged when all of the following hold:
+// Nodes that run Senkei's own Raft implementation have converged when all of the following hold:
 //   - One of them is the leader, and the others follow it.
 //   - Their logs are fully committed and applied.
 //   - Their states are equal.
 //   - No request is open.
-func (w *World) Disagreement(core []history.NodeID) string { return w.program.describeDivergence(core) }
+func (w *World) Disagreement(nodes []history.NodeID) string {
+	return w.program.describeDivergence(nodes)
+}
 
 func (p *referenceProgram) describeDivergence(core []history.NodeID) string {
 	w := p.w

@@ -18,17 +18,18 @@ import (
 // cannot always make a prediction. The rules here always apply, because they only compare elapsed time with
 // generous limits.
 
-// The keys of the rules that this file checks, as used in Finding.Class.
+// These values identify, in a Finding, the rules that this file checks.
 var (
 	// A leader that loses its majority steps down within a few election timeouts, so that its
 	// clients try another server (thesis §6.2).
-	classMajority = rulebook.ByID("D16").Key()
+	majorityRuleKey = rulebook.ByID("D16").Key()
 	// A leader whose disk hangs must step down, because it cannot confirm clients' writes.
-	classDisk = rulebook.ByID("D17").Key()
+	diskRuleKey = rulebook.ByID("D17").Key()
 	// Every request is answered in time, even if the answer only says that the outcome is unknown.
-	classDeadline = rulebook.ByID("I20").Key()
-	// A follower that hears its leader catches up, by entries or by a snapshot (paper §5.3, §7).
-	classCatchUp = rulebook.ByID("I33").Key()
+	deadlineRuleKey = rulebook.ByID("I20").Key()
+	// If a lagging follower can receive messages from its leader, it must catch up, by means of entries or a
+	// snapshot (paper §5.3, §7).
+	catchUpRuleKey = rulebook.ByID("I33").Key()
 )
 
 const (
@@ -61,11 +62,17 @@ type livenessTimers struct {
 	requests       []timedRequest  // requests that were open at the last check, oldest first
 }
 
-// timedRequest records when an open request arrived, by two clocks: livenessTimers.observed and
-// livenessTimers.maxClock. Each clock gives an age for the request, and the smaller age counts.
+// timedRequest records when an open request arrived, so that we can tell when it is overdue. The time is
+// measured in two ways. Each can overstate how long the server has had to answer, so the check uses whichever
+// gives the shorter wait.
 type timedRequest struct {
-	id                 uint64
-	observed, maxClock time.Duration
+	id uint64
+	// `observed` is the value of livenessTimers.observed, which leaves out pauses of the server. It advances
+	// only at ticks, so the first tick also charges the request for some time before it arrived.
+	observed time.Duration
+	// maxClock is the server's highest clock reading so far. It is exact at the arrival, but it keeps running
+	// while the server is paused.
+	maxClock time.Duration
 }
 
 // recordInputs records the ticks and requests of one step. `now` is the server's clock reading, and
@@ -126,11 +133,11 @@ func (w *World) checkLiveness(s *server) {
 	}
 	timeout := w.opts.Replica.ElectionTimeout
 	if alone := d.observed - max(d.since, w.majorityRepliedAt(s)); alone > majorityTimeouts*timeout {
-		w.warn(classMajority, s.id, fmt.Sprintf("%s led term %d for %v without an answer from a majority",
+		w.warn(majorityRuleKey, s.id, fmt.Sprintf("%s led term %d for %v without an answer from a majority",
 			s.id, d.term, alone))
 	}
 	if waits := d.observed - d.diskOKAt; waits > diskTimeouts*timeout {
-		w.warn(classDisk, s.id, fmt.Sprintf("%s led term %d for %v while its disk was stuck", s.id, d.term, waits))
+		w.warn(diskRuleKey, s.id, fmt.Sprintf("%s led term %d for %v while its disk was stuck", s.id, d.term, waits))
 	}
 }
 
@@ -148,7 +155,7 @@ func (w *World) checkRequestDeadline(s *server) {
 	oldest, within := d.requests[0], w.opts.Replica.RequestTimeout
 	if waits := min(d.observed-oldest.observed,
 		d.maxClock-oldest.maxClock); waits > within+w.opts.Replica.ElectionTimeout {
-		w.fail(classDeadline, s.id, fmt.Sprintf("%s left request %d unanswered for %v; the limit is %v",
+		w.fail(deadlineRuleKey, s.id, fmt.Sprintf("%s left request %d unanswered for %v; the limit is %v",
 			s.id, oldest.id, waits, within))
 	}
 }
@@ -202,7 +209,7 @@ func (w *World) checkCatchUp(s *server) {
 	}
 	if nodes := w.healthyMajority(since); slices.Contains(nodes, s.slot.node) &&
 		slices.Contains(nodes, leader.slot.node) {
-		w.warn(classCatchUp, s.id, fmt.Sprintf(
+		w.warn(catchUpRuleKey, s.id, fmt.Sprintf(
 			"%s has been at entry %d for %v, although it hears %s, which has committed entry %d",
 			s.id, s.status.Commit, w.now-s.progressedAt, leader.id, leader.status.Commit))
 	}

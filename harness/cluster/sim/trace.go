@@ -31,9 +31,9 @@ func (t *Trace) recorded() history.Trace {
 // has a notable event. If two calls return the same number, nothing visible happened between them.
 func (t *Trace) Turns() int { return t.turns }
 
-// tracedMax bounds each of a trace's two lists: messages and local events. When a list reaches 2*tracedMax
-// items, the older half is dropped.
-const tracedMax = 100_000
+// traceKeepEvents is how many recent events survive when one of a trace's lists is trimmed. A list is trimmed
+// whenever it has grown to twice this length.
+const traceKeepEvents = 100_000
 
 // These are the values of TraceEvent.Lost. Each gives a reason why a message has not arrived.
 const (
@@ -48,8 +48,8 @@ const (
 // returns how many.
 func (t *Trace) appendEvent(all *[]history.TraceEvent, e history.TraceEvent) (dropped int) {
 	t.turns++
-	if len(*all) >= 2*tracedMax {
-		*all, dropped = slices.Clone((*all)[tracedMax:]), tracedMax
+	if len(*all) >= 2*traceKeepEvents {
+		*all, dropped = slices.Clone((*all)[traceKeepEvents:]), traceKeepEvents
 	}
 	*all = append(*all, e)
 	return dropped

@@ -33,8 +33,9 @@ func (w *World) beginFault(kind, text string) (end func()) {
 	}
 }
 
-// beginLastingFault is like beginFault, for a fault that may last until the cluster is healed. World.Settle
-// calls the returned function, in case the caller has not.
+// beginLastingFault reports that an unscheduled fault has begun, and returns a function that reports the end of
+// the fault. Calling that function is optional: if the fault is still open when World.Settle heals the cluster,
+// Settle ends it.
 func (w *World) beginLastingFault(kind, text string) (end func()) {
 	end = w.beginFault(kind, text)
 	w.endFaults = append(w.endFaults, end)
@@ -42,7 +43,8 @@ func (w *World) beginLastingFault(kind, text string) (end func()) {
 }
 
 // beginNoise adds one fault to the history for all background noise: randomly lost, duplicated and delayed
-// messages. The fault lasts until Settle. If the run has no noise, beginNoise does nothing.
+// messages. The fault lasts until the cluster is healed at the end of the run. If the run has no noise,
+// beginNoise does nothing.
 func (w *World) beginNoise() {
 	n := w.opts.Network
 	var parts []string

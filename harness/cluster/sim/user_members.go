@@ -95,9 +95,10 @@ func userChangeRequest(f history.Func, id raft.ID) clientRequest {
 	return userRequest{history.Input{F: f, Key: string(id)}}
 }
 
-// finalWrite returns a request to add the leader as a member. The leader is a member already, so the request
-// changes nothing. The cluster must commit it anyway, which shows that the cluster accepts writes.
-func (p *userProgram) finalWrite(leader *server) clientRequest {
+// commitProbe returns a harmless request that tests whether the cluster can still commit. The request is to add
+// the leader as a member. That changes nothing, because the leader is a member already, but the cluster must
+// commit it anyway.
+func (p *userProgram) commitProbe(leader *server) clientRequest {
 	return userChangeRequest(machine.Join, leader.id)
 }
 

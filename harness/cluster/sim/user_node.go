@@ -65,10 +65,9 @@ func (p *userProgram) checkLiveness(*server) {}
 func (p *userProgram) violation() *Finding { return p.finding }
 
 // describeDivergence says how the given nodes disagree with the leader, or returns "" if they agree.
-//
-// Without Options.Elect, the nodes need not agree on a leader, so it always returns "". Only the clients'
-// final reads then show whether the cluster has recovered.
 func (p *userProgram) describeDivergence(core []history.NodeID) string {
+	// Unless the run requires the nodes to elect a leader, there is nothing to compare. Only the clients' final
+	// reads then show whether the cluster has recovered.
 	if !p.w.opts.Elect {
 		return ""
 	}
@@ -156,19 +155,19 @@ func (l *userIncarnation) checkRules(now time.Duration, e machine.Event, a machi
 	}
 }
 
-// statusAfterRestart returns the status that the node would have if it restarted now. It starts a throwaway
-// copy of the node from the disk. rules.Judge uses the result to check that the node saved its term and vote
-// before sending m.
-//
-// It returns nil, which skips that check, if no node has used its disk or restarted yet, or if this node does
-// not report its term at startup.
+// statusAfterRestart returns the status that the node would have if it restarted now, by starting a throwaway
+// copy of the node from its disk. The caller uses the result to check that the node saved its term and vote
+// before sending m. A nil result means that the check should be skipped.
 func (l *userIncarnation) statusAfterRestart(now time.Duration, m machine.Send) *machine.Status {
 	reportsTerm, reportsVote := true, true
 	if n, ok := l.node.(interface{ ReportsAtStart() (term, vote bool) }); ok {
 		reportsTerm, reportsVote = n.ReportsAtStart()
 	}
-	if !l.program.needsDisk || !reportsTerm {
-		return nil
+	if !l.program.needsDisk {
+		return nil // so far, this run has involved neither disks nor restarts
+	}
+	if !reportsTerm {
+		return nil // a restarted copy would not tell us which term it found
 	}
 	other := l.program.newNode(l.program.startParams(l.server, now))
 	defer closeNode(other)

@@ -26,9 +26,10 @@ type ServerView struct {
 	ID     raft.ID
 	Up     bool
 	Paused bool
-	// The fields Status and Inside describe the server after its latest step. If the server is down, they
-	// hold the term, vote, log and state that it would recover at a restart.
+	// Status is the server's current status, such as its role and term. If the server is down, this field and
+	// the next describe the state that it would recover from its disk.
 	Status replica.Status
+	// Inside holds the internal details that Status omits, such as the vote and the log entries.
 	Inside replica.Inside
 }
 

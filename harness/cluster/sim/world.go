@@ -127,7 +127,8 @@ func New(o Options) *World {
 	return w
 }
 
-// addServerToSlot puts a new server in a slot.
+// addServerToSlot creates a server with the given ID and a blank disk, but does not start it. The slot is a
+// named position in the cluster, such as "n3", which the new server takes over from any earlier one.
 func (w *World) addServerToSlot(st *slot, id raft.ID) *server {
 	s := &server{number: len(w.servers), id: id, slot: st, clock: clock{rate: w.baseRate(st), setAt: w.now}}
 	s.disk, s.workDraws = newDisk(w, s), drawPrefix(w.seed, drawWork, uint64(s.number), 0)

@@ -8,7 +8,7 @@ import (
 // Clock describes a process's skewed time as a function of the true time. The zero value shows the true time.
 //
 // Jump, Speed and Strobe return a modified copy, and affect no process. Pass the result to Set to install it.
-type Clock struct{ wall, steady track }
+type Clock struct{ wall, steady skew }
 
 // Now is a reading of the machine's true clocks.
 type Now struct {
@@ -16,9 +16,12 @@ type Now struct {
 	Steady time.Duration // CLOCK_MONOTONIC: time since boot
 }
 
-// track is the skew of one clock, either the wall clock or the monotonic clock. All fields except slope are in
-// nanoseconds. The assembly stubs read the fields by offset, so the order of the fields must not change.
-type track struct {
+// A skew describes how one clock, either the wall clock or the monotonic clock, differs from the true time. All
+// fields except slope are in nanoseconds.
+//
+// The order of the fields must not change, because the assembly code that we copy into the target process
+// (stub_linux_amd64.s) reads them by offset.
+type skew struct {
 	base   int64 // the true time from which drift is measured
 	ahead  int64 // how far the clock is ahead of the true time at `base`
 	slope  int64 // drift per unit of true time, in units of 2^-32
@@ -28,7 +31,7 @@ type track struct {
 
 // at returns the skewed time that corresponds to the given true time. The SKEW macro in the assembly stubs must compute
 // the same result.
-func (t track) at(now int64) int64 {
+func (t skew) at(now int64) int64 {
 	shown := now + t.ahead + drift(now-t.base, t.slope)
 	if t.period > 0 && now/t.period%2 == 1 {
 		shown += t.strobe
@@ -51,8 +54,8 @@ func drift(elapsed, slope int64) int64 {
 
 // withSlope returns a copy of t with a new drift rate. The displayed time does not jump: at the true time
 // `now`, the copy and t show the same time.
-func (t track) withSlope(now, slope int64) track {
-	return track{
+func (t skew) withSlope(now, slope int64) skew {
+	return skew{
 		base:   now,
 		ahead:  t.ahead + drift(now-t.base, t.slope),
 		slope:  slope,
@@ -68,9 +71,12 @@ func (c Clock) Jump(by time.Duration) Clock {
 	return c
 }
 
-// installDelay is the time allowed between computing a slower clock and installing it with Set. The old clock
-// runs on meanwhile, so time would jump back at the switch. To prevent that, [Clock.Speed] makes the two
-// clocks agree installDelay from now, instead of right now.
+// installDelay is how long we expect it to take, at most, from computing a Clock to installing it with Set.
+//
+// The delay matters when a clock is slowed down. Suppose that the new clock is computed at time 0 to run at
+// half speed, and is installed 4 ms later. The old clock then shows 4 ms and the new one only 2 ms, so time
+// would jump back. [Clock.Speed] avoids that by giving the new clock a head start, which the old clock needs
+// this long to make up.
 const installDelay = 5 * time.Millisecond
 
 // Speed makes the wall clock and the monotonic clock run at the given percentage of the true speed, from 1 to

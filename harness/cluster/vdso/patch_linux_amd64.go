@@ -37,8 +37,8 @@ var (
 
 const (
 	maxStubBytes = 1024
-	trackBytes   = 5 * 8
-	clockBytes   = 2 * trackBytes
+	skewBytes    = 5 * 8
+	clockBytes   = 2 * skewBytes
 	// stateBytes is the size of the state, which is the data at the end of a patched vDSO. The state consists of the
 	// magic number, a pointer to the active clock, and two slots that each hold a clock. A new clock is written to the
 	// inactive slot, and a single write of the pointer then activates it.
@@ -137,19 +137,19 @@ func Set(pid int, c Clock) error {
 	return nil
 }
 
-// set installs c in the process. The vDSO has room for two clocks, of which one is in use. set writes c over
-// the unused one, and then switches the pointer to it. If the process is not yet patched, set also installs
-// the stubs.
-//
-// The Get function and the assembly stubs both decode the stored clock. If its encoding changes here, they
-// must change too.
+// set installs c in the process. If the process has not been patched yet, set also replaces the time functions
+// in its vDSO with our own code, which applies c to the true time.
 func (p *process) set(c Clock) error {
+	// The process keeps running, and must never read a half-written clock. So there are two slots for clocks,
+	// and a pointer says which slot is active. We fill the inactive slot, and then switch the pointer.
 	slot := p.stateOffset() + 16
 	if p.isPatched() && p.activeClockOffset() == slot {
 		slot += clockBytes
 	}
+	// Get and the code in stub_linux_amd64.s both decode these bytes, so they must change if this encoding
+	// does.
 	var encoded []byte
-	for _, t := range []track{c.wall, c.steady} {
+	for _, t := range []skew{c.wall, c.steady} {
 		for _, v := range []int64{t.base, t.ahead, t.slope, t.period, t.strobe} {
 			encoded = binary.LittleEndian.AppendUint64(encoded, uint64(v))
 		}
@@ -226,8 +226,8 @@ func (p *process) activeClockOffset() int {
 	return int(binary.LittleEndian.Uint64(p.image[p.stateOffset()+8:]) - p.start)
 }
 
-// Get reads the clock of a process from its memory, and checks that the jumps to the stubs are still in
-// place. It returns the zero Clock if the process was never patched.
+// Get returns the clock that [Set] has installed in a process, or the zero Clock if Set was never called for
+// it. Get fails if the process's time functions no longer use that clock.
 func Get(pid int) (Clock, error) {
 	p, err := openProcess(pid)
 	if err != nil {
@@ -252,9 +252,9 @@ func Get(pid int) (Clock, error) {
 		return c, fmt.Errorf("the clock of process %d is damaged", pid)
 	}
 	encoded := p.image[p.activeClockOffset():]
-	for i, t := range []*track{&c.wall, &c.steady} {
+	for i, t := range []*skew{&c.wall, &c.steady} {
 		for j, v := range []*int64{&t.base, &t.ahead, &t.slope, &t.period, &t.strobe} {
-			*v = int64(binary.LittleEndian.Uint64(encoded[i*trackBytes+j*8:]))
+			*v = int64(binary.LittleEndian.Uint64(encoded[i*skewBytes+j*8:]))
 		}
 	}
 	return c, nil

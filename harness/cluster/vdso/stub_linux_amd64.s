@@ -13,13 +13,13 @@
 #define END MOVQ $0x0e4d0e4d0e4d0e4d, AX
 #define SYS_clock_gettime 228
 
-// TRACK points R8 at the wall track of the active clock. The monotonic track follows it.
-#define TRACK \
+// WALL_SKEW points R8 at the wall skew of the active clock. The monotonic skew follows it.
+#define WALL_SKEW \
 	MOVQ STATE, R8; \
 	MOVQ (R8), R8
 
-// SKEW applies the track at R8 to the true time in the timespec at SI. It returns the seconds in AX
-// and the nanoseconds in DX. It must agree with track.at.
+// SKEW applies the skew at R8 to the true time in the timespec at SI. It returns the seconds in AX
+// and the nanoseconds in DX. It must agree with skew.at.
 #define SKEW(steady) \
 	IMUL3Q $1000000000, (SI), AX; \
 	ADDQ 8(SI), AX; \
@@ -53,7 +53,7 @@ TEXT ·clockGettime(SB), NOSPLIT|NOFRAME, $0-0
 	JNZ  out
 	CMPL DI, $11
 	JHI  out
-	TRACK
+	WALL_SKEW
 	MOVL $0x821, DX // CLOCK_REALTIME, _COARSE, and CLOCK_TAI
 	BTL  DI, DX
 	JCS  skew
@@ -78,7 +78,7 @@ TEXT ·gettimeofday(SB), NOSPLIT|NOFRAME, $0-0
 	XORL  DI, DI
 	MOVL  $SYS_clock_gettime, AX
 	SYSCALL
-	TRACK
+	WALL_SKEW
 	SKEW(steady)
 	MOVQ  AX, (SI)
 	MOVQ  DX, AX
@@ -99,7 +99,7 @@ TEXT ·timeOfDay(SB), NOSPLIT|NOFRAME, $0-0
 	XORL DI, DI
 	MOVL $SYS_clock_gettime, AX
 	SYSCALL
-	TRACK
+	WALL_SKEW
 	SKEW(steady)
 	POPQ DI
 	ADDQ $24, SP

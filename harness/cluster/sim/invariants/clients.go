@@ -27,14 +27,9 @@ var freshReads = rulebook.ByID("I12")
 //
 //   - If a command succeeds, it was committed and took effect, and the reply carries its result.
 //   - If a configuration change succeeds, the configuration in the reply was committed.
-//   - If every attempt of a command with a session gets an error that promises "no effect", the command
-//     never takes effect.
+//   - If a client is told "this had no effect" each time it sends a command, the command never takes effect.
+//     This part is checked only for commands with a sequence number, whose retries can be recognized.
 //   - A read or a watch, however stale, reflects the state at the server's applied index.
-//
-// The ledger knows the correct result of each log entry (see equalStates), so it checks a reply by finding
-// the command's entry. With a session, retries may create several entries, and the one that took effect
-// counts. Without a session, the command has no ID. Its entry is then found by content, and can match only
-// one reply.
 var trueReplies = rulebook.ByID("I13")
 
 // I14, exactly once: if several committed entries have the same client and sequence number, at most one of
@@ -105,11 +100,11 @@ func newCommandIndex() commandIndex {
 	}
 }
 
-// recordCommit records that the command c was committed at the given index, in an entry with the given hash.
-// It returns the command's record, or nil if c has no session.
+// recordCommit records that the command c was committed at the given index, in an entry with the given hash. It
+// returns the command's record, or nil if c has no session.
 //
-// `result` is the result that the oracle computed for the entry. `effective` is false if the oracle found
-// that the entry had no effect, for example because it was a duplicate.
+// `result` is the correct result of the entry, which the caller gets by applying the entry to its own copy of
+// the store. `effective` is false if the entry had no effect there, for example because it was a duplicate.
 func (w *commandIndex) recordCommit(
 	index uint64, c *kv.Command, hash uint64, result kv.Result, effective bool,
 ) *committedCommand {
@@ -172,7 +167,7 @@ func (l *Ledger) checkReply(sv *server, r *replica.Reply) {
 	case r.Err != nil && r.Result.Code >= kv.TooLarge && req.Watch == nil: // the store could not execute the command
 		l.checkWrite(sv, &req.Command, &r.Result)
 	case definite && req.Command.Client == "" && req.Command.Op != 0:
-		l.consumeRequest(sv, &req.Command, hashCommand(&req.Command))
+		l.countOutcome(sv, &req.Command, hashCommand(&req.Command))
 	case definite && req.Command.Client != "":
 		a := l.writes.attemptsOf(&req.Command)
 		a.refused++
@@ -260,6 +255,8 @@ func (l *Ledger) checkChange(sv *server, r *replica.Reply) {
 		sv.id, r.Configuration)
 }
 
+// checkWrite checks the result that a server returned for the command c, by finding c's committed entry. If c
+// has a session, retries may have created several entries, and the one that took effect counts.
 func (l *Ledger) checkWrite(sv *server, c *kv.Command, result *kv.Result) {
 	if c.Client == "" {
 		l.checkSessionlessWrite(sv, c, result)
@@ -310,6 +307,8 @@ func (l *Ledger) checkResult(sv *server, c *kv.Command, w *committedCommand, res
 		sv.id, c.Seq, c.Client, formatFields(*result), formatFields(e.result), e.index)
 }
 
+// checkSessionlessWrite checks the result that a server returned for a command without a session. Such a
+// command has no ID, so its committed entry is found by content. Each entry can account for only one reply.
 func (l *Ledger) checkSessionlessWrite(sv *server, c *kv.Command, result *kv.Result) {
 	key := hashCommand(c)
 	fitting := l.writes.sessionless[key]
@@ -384,17 +383,17 @@ func formatFields(v any) string {
 // I32, no extra commits: a command that clients submitted n times is committed at most n times, even if the
 // network duplicates messages (paper §8).
 //
-// If the command has no session, a submission does not count when its error promises "no effect".
+// For a command without a session, each error that promises "no effect" lowers n by one. Such errors for a
+// command with a session are checked by trueReplies instead.
 //
 // Commands that expire leases are exempt, because the leader proposes them itself.
 var noExtraCommits = rulebook.ByID("I32")
 
-// consumeRequest decrements the count of pending client requests for the command c. It is called when c is
-// committed or definitely refused. If no request was pending, it records a violation of noExtraCommits (I32)
-// as a warning.
+// countOutcome checks that the command c does not have more outcomes than clients sent requests for it. Call it
+// each time c is committed or definitely refused. `hash` is the hash of the log entry that holds c.
 //
-// The counts are in Ledger.pending, keyed by `hash`, the hash of c's log entry.
-func (l *Ledger) consumeRequest(sv *server, c *kv.Command, hash uint64) {
+// An extra outcome breaks the rule noExtraCommits, but does not stop the other checks.
+func (l *Ledger) countOutcome(sv *server, c *kv.Command, hash uint64) {
 	if c.Op == kv.Expire {
 		return
 	}

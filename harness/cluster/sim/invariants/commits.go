@@ -6,16 +6,9 @@ import (
 	"senkei/node/replica"
 )
 
-// I9, commitment by majority: only a leader may commit new entries. The last entry that it commits must be
-// from its own term, and durable on a majority of its voters (paper §5.3, §5.4.2 and Figure 8; thesis §4.1,
-// and §4.2.1 on learners).
-//
-// Copies on crashed servers count. So does an acknowledged copy on a disk that was later wiped: a wiped
-// server never returns, so it cannot vote for a leader that lacks the entry.
-//
-// The ledger cannot see the order of events within a step. If the step changes the configuration, a majority
-// of either configuration will do (see checkMajority). If the leader steps down, the ledger cannot tell which
-// voters counted, and skips the majority check.
+// I9, commitment by majority: only a leader may commit new entries. The last entry that it commits must be from
+// its own term, and durable on a majority of its voters (paper §5.3, §5.4.2 and Figure 8; thesis §4.1, and
+// §4.2.1 on learners). A voter that has crashed still counts, because its disk keeps the entry.
 var majorityCommit = rulebook.ByID("I9")
 
 // checkNewCommit checks a commit index that no server has reached before.
@@ -23,6 +16,8 @@ func (l *Ledger) checkNewCommit(sv *server, s *replica.Status) {
 	index := s.Commit
 	term, _ := sv.log.term(index)
 	led := sv.role == raft.Leader
+	// If a leader commits and steps down in the same step, none of these cases applies. We cannot tell which
+	// voters it counted, so we skip the majority check.
 	switch {
 	case s.Role == raft.Leader && term != s.Term:
 		l.fail(majorityCommit, sv,
@@ -47,10 +42,14 @@ func (l *Ledger) checkMajority(sv *server, index, term uint64) {
 	var held, voters int
 	points := sv.log.configs
 	for i := range points {
-		// Skip an outdated configuration. It is outdated if the leader had a newer one before this step, or
-		// if the log has a newer one at or before `index`.
-		if replaced := i+1 < len(points) && points[i+1].index <= max(index, sv.configIndex); replaced {
-			continue
+		// Skip this configuration if the leader cannot have used it, because the next one had taken over.
+		if i+1 < len(points) {
+			next := points[i+1].index
+			leaderAlreadyHadNext := next <= sv.configIndex
+			entryFallsUnderNext := next <= index
+			if leaderAlreadyHadNext || entryFallsUnderNext {
+				continue
+			}
 		}
 		held, voters = l.countReplicas(points[i].configuration, index, term)
 		if held > voters/2 {
@@ -79,6 +78,8 @@ func (l *Ledger) countReplicas(c raft.Configuration, index, term uint64) (held, 
 // reports whether the server had acknowledged the entry before the wipe.
 func (sv *server) holds(index, term uint64) bool {
 	if sv.disk == nil {
+		// A lost copy may still count towards a majority. A wiped server never returns, so it cannot vote for a
+		// leader that lacks the entry.
 		if sv.promised.ackedIn != term {
 			return sv.promised.ackedIn > term
 		}

@@ -11,7 +11,7 @@
 //
 // [Ledger.Broken], [Ledger.Slight] and [Ledger.Difference] return the first violation of each severity.
 //
-// The Ledger keeps three records: a copy of each server's log (its "mirror"), every entry that any log has
+// The Ledger keeps three records: a copy of each server's log, every entry that any log has
 // ever held, and the one global sequence of committed entries (the "chain"). It applies the chain to an
 // independent store, which supplies the expected states and replies.
 //

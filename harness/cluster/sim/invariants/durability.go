@@ -17,17 +17,14 @@ import (
 // §9.6).
 var monotoneTermOneVote = rulebook.ByID("I6")
 
-// I8, durable before sent: a server sends a message only after the state that the message reveals is durable.
-// That state must then survive a crash (paper Figure 2, "updated on stable storage before responding to
-// RPCs"; thesis §3.8). The state consists of:
+// durableBeforeSent is rule I8: a server sends a message only after the state that the message reveals is
+// durable. That state must then survive a crash (paper Figure 2, "updated on stable storage before responding
+// to RPCs"; thesis §3.8). The state consists of:
 //
 //   - the term;
 //   - the vote, including a candidate's or a leader's vote for itself;
-//   - for an AppendReply, the entries up to Message.Match. The server must keep these entries unchanged for
-//     the rest of the term.
-//
-// The entries are not checked if the server has moved to a later term by the time the reply goes out. The new
-// leader may have replaced them, and it ignores replies from old terms.
+//   - for an AppendReply, the entries up to Message.Match. The server must keep these entries unchanged for the
+//     rest of the term.
 var durableBeforeSent = rulebook.ByID("I8")
 
 // The type `promises` records what a server has committed itself to by sending messages: its term, its vote,
@@ -42,9 +39,10 @@ type promises struct {
 	ackedEntryTerm uint64 // the term of the entry at index acked, or 0 if unknown
 }
 
-// checkMessage checks an outgoing message. Despite its name, `now` is not a time but the sender's current
-// term, which may be later than m.Term.
-func (l *Ledger) checkMessage(sv *server, m *raft.Message, now uint64) {
+// checkMessage checks that a message agrees with the sender's earlier messages and with the state on its disk.
+// currentTerm is the sender's term now. It may be later than m.Term, because a message can be held back until a
+// disk write completes.
+func (l *Ledger) checkMessage(sv *server, m *raft.Message, currentTerm uint64) {
 	l.recordCampaignMessage(sv, m)
 	grantsPreVote := m.Type == raft.PreVoteReply && !m.Refused
 	if m.Type == raft.PreVote || grantsPreVote {
@@ -70,7 +68,10 @@ func (l *Ledger) checkMessage(sv *server, m *raft.Message, now uint64) {
 		}
 	case raft.AppendReply:
 		sv.recordRoundAck(m)
-		if !m.Refused && m.Term == now {
+		// Check the acknowledged entries only if the server is still in the term of its reply. In a later term,
+		// a new leader may have replaced them. That is harmless, because the new leader ignores replies from
+		// old terms.
+		if !m.Refused && m.Term == currentTerm {
 			l.checkAck(sv, m)
 		}
 	}

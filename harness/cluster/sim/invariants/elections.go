@@ -112,7 +112,7 @@ func (l *Ledger) recordTermCommit(term, index uint64) {
 // have held the entry with this index and term when it was elected. The caller must ensure that the entry was
 // committed in a term before o.term.
 func (l *Ledger) checkCompleteness(sv *server, o leadership, index, term uint64) {
-	held, long := l.seen.at(index, o.last, o.lastTerm)
+	held, long := l.seen.termInLog(index, o.last, o.lastTerm)
 	switch {
 	case !long:
 		l.fail(leaderCompleteness, sv,

@@ -9,9 +9,8 @@ import (
 	"senkei/node/replica"
 )
 
-// Disk exposes the part of a server's storage that would survive a power cut at this moment.
-//
-// Data that the server read at startup always counts as durable here, because the server assumes that it is.
+// Disk exposes the data that a server is entitled to treat as durable: the data that it read at startup, and
+// the writes that have become durable since then.
 type Disk interface {
 	// DurableHard returns Raft's hard state: the term and the vote that are stored on disk.
 	DurableHard() raft.HardState
@@ -56,7 +55,7 @@ type server struct {
 	alive        bool
 	incarnations int
 	disk         Disk // nil once it was wiped
-	log          mirror
+	log          logCopy
 	writtenIndex uint64 // highest log index that the server has handed to its disk
 	promised     promises
 	hard         raft.HardState         // the latest vote that it wrote, with its term
@@ -136,7 +135,9 @@ func (l *Ledger) Broken() *Violation { return l.broken }
 // it.
 func (l *Ledger) Slight() *Violation { return l.warning }
 
-// Difference returns the first broken design rule, or nil. The checks continue after it.
+// Difference returns the first occasion on which a server did not behave exactly as Senkei's Raft
+// implementation is designed to, or nil if there was none. Such a difference need not be a bug, so it does not
+// stop the checks.
 func (l *Ledger) Difference() *Violation { return l.difference }
 
 // Floor returns the highest log index that has been acknowledged to any client. A linearizable read that
@@ -228,7 +229,7 @@ func (l *Ledger) SteppedWithLog(id raft.ID, effects []replica.Effect, s replica.
 		applied := sv.applied
 		led, end := sv.ledTerm, sv.log.last()
 		more := l.checkSent(sv, effects, &s)
-		l.syncMirror(sv, log)
+		l.copyUnwrittenEntries(sv, log)
 		l.checkLog(sv, &s)
 		l.checkAppendOnly(sv, &s, led, end)
 		l.checkCommit(sv, &s)

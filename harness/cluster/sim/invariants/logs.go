@@ -11,7 +11,7 @@ import (
 )
 
 // This file tracks each server's log. It applies the server's writes to the ledger's copy of that log (see
-// mirror.go). It also compares each entry with the entries that other logs have held, which are kept in
+// log_copy.go). It also compares each entry with the entries that other logs have held, which are kept in
 // Ledger.seen.
 
 // I2, log matching: if two logs hold an entry with the same index and term, the logs are identical up to that
@@ -70,20 +70,22 @@ func (s *entryIndex) add(e *raft.Entry, prev, hash uint64) {
 	(*s)[e.Index] = append((*s)[e.Index], seenEntry{*e, hash, prev})
 }
 
-// The method `at` returns the term of the entry at `index`. It looks in the log whose last entry has the
-// index `last` and the given term. By log matching, there is only one such log.
+// termInLog returns the term of the entry at `index` in one particular log, which the caller identifies by its
+// last entry. That is enough, because Raft's log matching property says that two logs with the same last entry
+// are identical.
 //
-// It walks back from that last entry, and returns false if it reaches an entry that was never seen, or if the
-// log is too short.
-func (s entryIndex) at(index, last, term uint64) (uint64, bool) {
-	for ; last > index; last-- {
-		k := s.find(last, term)
+// The result is false if that log ends before `index`, or if one of the entries needed was never recorded.
+func (s entryIndex) termInLog(index, lastIndex, lastTerm uint64) (uint64, bool) {
+	// Walk back from the last entry. Each recorded entry knows the term of the entry before it.
+	at, term := lastIndex, lastTerm
+	for ; at > index; at-- {
+		k := s.find(at, term)
 		if k == nil {
 			return 0, false
 		}
 		term = k.prev
 	}
-	return term, last == index
+	return term, at == index
 }
 
 // hashEntry returns a fingerprint of an entry's kind, command and configuration.
@@ -104,7 +106,7 @@ func hashEntry(e *raft.Entry) uint64 {
 	return sum ^ d.Sum64()
 }
 
-// checkPersist checks a server's disk write, and applies the write to the ledger's mirror of the server's log.
+// checkPersist checks a server's disk write, and applies the write to the ledger's copy of the server's log.
 func (l *Ledger) checkPersist(sv *server, p *replica.Persist) {
 	l.checkVote(sv, p)
 	if p.Install != nil {
@@ -125,7 +127,7 @@ func (l *Ledger) checkPersist(sv *server, p *replica.Persist) {
 	for i, e := range tail {
 		index := first + uint64(i)
 		if index > max(sv.log.last(), sv.writtenIndex) {
-			break // the remaining entries were only in memory; syncMirror restores them
+			break // the remaining entries were only in memory; copyUnwrittenEntries restores them
 		}
 		if index > sv.log.last() || sv.log.entries[index-sv.log.base-1] != e {
 			sv.truncatedAt = min(sv.truncatedAt, index)
@@ -135,13 +137,13 @@ func (l *Ledger) checkPersist(sv *server, p *replica.Persist) {
 	sv.writtenIndex = sv.log.last()
 }
 
-// syncMirror brings the mirror up to date with the server's in-memory log. It adds the entries that the
-// server has not yet handed to its disk.
+// copyUnwrittenEntries updates our copy of a server's log with the entries that the server holds only in
+// memory. We normally learn of entries from the server's disk writes, and so would miss these.
 //
-// Raft lets a server delay such writes, as long as it does not acknowledge the entries or count them towards
-// a majority. Rules I8 and I9 check those two conditions.
-func (l *Ledger) syncMirror(sv *server, log []raft.Entry) {
-	// Find the last index at which the log and the mirror have the same term. By log matching, they agree on
+// Raft lets a server delay writing an entry, as long as the server does not acknowledge the entry or count it
+// towards a majority. The rules durableBeforeSent and majorityCommit check those two conditions.
+func (l *Ledger) copyUnwrittenEntries(sv *server, log []raft.Entry) {
+	// Find the last index at which the log and our copy have the same term. By log matching, they agree on
 	// all entries up to there.
 	agreed := len(log)
 	for ; agreed > 0 && log[agreed-1].Index > sv.log.base; agreed-- {
@@ -162,8 +164,8 @@ func (l *Ledger) syncMirror(sv *server, log []raft.Entry) {
 		sv.id, unwritten[0].Index)
 }
 
-// drop removes the entry at index and all later entries from the mirror. It is called when the server has
-// truncated its log only in memory, so the server's disk may still hold those entries.
+// drop removes the entry at index and all later entries from our copy of the server's log. It is called when
+// the server has truncated its log only in memory, so the server's disk may still hold those entries.
 func (sv *server) drop(index uint64) {
 	if len(sv.log.truncate(index)) > 0 {
 		sv.truncatedAt, sv.writtenIndex = min(sv.truncatedAt, index), min(sv.writtenIndex, index-1)
@@ -236,12 +238,13 @@ func (l *Ledger) checkLog(sv *server, s *replica.Status) {
 	l.checkConfiguration(sv, s)
 }
 
-// recoverLog rebuilds the mirror from the log that a server found at startup.
+// recoverLog checks the log that a server found on its disk at startup, and replaces our copy of the server's
+// log with it.
 func (l *Ledger) recoverLog(sv *server, found *replica.Disk) {
 	if found.Base.Index > 0 {
 		l.checkMeta(sv, &found.Base, "found on its disk")
 	}
-	sv.log = newMirror(found.Base)
+	sv.log = newLogCopy(found.Base)
 	for i := range found.Entries {
 		e := &found.Entries[i]
 		if sv.incarnations == 1 && l.seen.find(e.Index, e.Term) == nil { // a log prepared before the first start

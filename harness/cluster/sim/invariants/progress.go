@@ -61,7 +61,8 @@ func (l *Ledger) checkApply(sv *server, c *kv.Change) {
 	}
 }
 
-// checkApplied checks that the applied index in the server's status matches the changes that the server has written.
+// checkApplied checks that a server reports its applied index truthfully. The index in its status must be that
+// of the last log entry whose effect it has written to its state on disk.
 func (l *Ledger) checkApplied(sv *server, s *replica.Status) {
 	if s.Applied != sv.applied {
 		l.fail(monotoneProgress, sv,

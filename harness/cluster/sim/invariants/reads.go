@@ -51,9 +51,10 @@ func (l *Ledger) checkConfirmed(sv *server, q *openRequest) {
 	if q.ledTerm == 0 || sv.role != raft.Leader || sv.ledTerm != q.ledTerm { // the server did not stay leader
 		return
 	}
-	// The members may have changed between the confirmation and the reply, so a majority of any recent
-	// configuration is enough. First try the configurations in the leader's log. Then try the committed ones,
-	// going back as far as the one that was in effect when the read arrived.
+	// Look for a majority that has acknowledged this leader since the read arrived. The members may have
+	// changed after those acknowledgements, so a majority of any recent configuration is enough. First try the
+	// configurations in the leader's log. Then try the committed ones, going back as far as the one that was in
+	// effect when the read arrived.
 	for i := len(sv.log.configs) - 1; i >= 0; i-- {
 		if l.isConfirmedBy(sv, sv.log.configs[i].configuration, q) {
 			return

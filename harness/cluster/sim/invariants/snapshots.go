@@ -40,7 +40,8 @@ func (l *Ledger) checkSentSnapshot(sv *server, meta *raft.SnapshotMeta) {
 	}
 }
 
-// checkInstall checks a snapshot that replaces a server's state and log, and updates the mirror.
+// checkInstall checks a snapshot that replaces a server's state and log. It then makes the same change to our
+// copy of that server's log.
 func (l *Ledger) checkInstall(sv *server, in *raft.Install) {
 	if in.Meta.Index <= sv.commit {
 		l.fail(monotoneProgress, sv, "%s installed a snapshot of entry %d after it had committed entry %d",
@@ -62,7 +63,7 @@ func (l *Ledger) checkInstall(sv *server, in *raft.Install) {
 	}
 }
 
-// checkCompaction checks a log compaction, and updates the mirror.
+// checkCompaction checks a log compaction, and applies it to our copy of the server's log.
 func (l *Ledger) checkCompaction(sv *server, meta *raft.SnapshotMeta) {
 	if meta.Index < sv.log.base || meta.Index > sv.applied {
 		l.fail(snapshotContent, sv, "%s compacted its log up to entry %d, "+

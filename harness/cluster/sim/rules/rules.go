@@ -68,12 +68,9 @@ type Judge struct {
 	leaders []leader                // in order of first appearance
 	chain   []committedEntry        // the committed entries; chain[i] has log index i+1
 	broken  *Broken
-	// reportsGrants is true once the nodes are known to report each vote as soon as they grant it. Until then
-	// the Judge may be missing votes, so checkMajority reports no violations.
-	//
-	// It is set when some node A reports a vote for B but no leader. That shows that A did not wait for B to
-	// win before reporting the vote.
-	reportsGrants bool
+	// reportsVotesPromptly is true once we know that the nodes report each vote as soon as they grant it. Until
+	// then we may be missing votes, so we cannot accuse a leader of lacking a majority.
+	reportsVotesPromptly bool
 }
 
 // node is the Judge's record of what one node has reported. The record outlives restarts of the node.
@@ -199,8 +196,10 @@ func (j *Judge) Told(id string, s *machine.Status) {
 	}
 	if s.Vote != "" {
 		n.reportedVotes[s.Term] = s.Vote
+		// This node has voted for another, and knows of no leader yet. So it did not wait for the outcome of
+		// the election before it reported the vote.
 		if s.Vote != id && s.Leader == "" {
-			j.reportsGrants = true
+			j.reportsVotesPromptly = true
 		}
 	}
 	leads, checked := s.Leader == id, before.Commit // `checked` counts the entries that need no new check
@@ -246,8 +245,8 @@ func (j *Judge) checkLeader(n *node, term uint64) {
 
 // checkMajority checks that a majority of the nodes have reported a vote for the new leader n.
 //
-// Some node implementations do not report every vote. The check is therefore skipped until the nodes are
-// known to do so; see Judge.reportsGrants.
+// Some node implementations report their votes late or not at all, which would make a rightful leader fail this
+// check. So the check applies only after we have seen a node report a vote promptly.
 func (j *Judge) checkMajority(n *node, term uint64) {
 	members := len(n.status.Members)
 	if members == 0 {
@@ -259,7 +258,7 @@ func (j *Judge) checkMajority(n *node, term uint64) {
 			votes++
 		}
 	}
-	if j.reportsGrants && 2*votes <= members {
+	if j.reportsVotesPromptly && 2*votes <= members {
 		j.fail(ElectedByMajority, n,
 			"%s leads term %d, but only %d of %d nodes have reported a vote for it in that term",
 			n.id, term, votes, members)

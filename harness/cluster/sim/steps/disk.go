@@ -19,8 +19,8 @@ import (
 //   - A token is the sequence number of a write. The disk reports it back when the write is durable.
 
 const (
-	// A server's stable index matches the writes that its disk has confirmed. The server applies exactly the
-	// entries that are both durable and committed.
+	// This rule says when a server may rely on a log entry. The server treats an entry as durable exactly when
+	// its disk has confirmed the write. It applies exactly the entries that are both durable and committed.
 	ruleWriteSchedule = "D45"
 	// Compaction leaves the last Config.SnapshotMargin applied entries in the log, for followers that lag
 	// slightly. While a snapshot is being sent, it also leaves all entries after the snapshot. Otherwise the
@@ -34,7 +34,8 @@ const (
 const (
 	// diskTimeouts is the number of election timeouts after which a write counts as hung.
 	diskTimeouts = 4
-	// While a snapshot is being sent, a log may keep this many times Config.SnapshotMargin applied entries.
+	// maxMarginsWhileSending limits how far a log may grow while compaction waits for a snapshot to be sent.
+	// For example, if Config.SnapshotMargin is 100, compaction stops waiting at 1600 applied entries.
 	maxMarginsWhileSending = 16
 )
 
@@ -119,8 +120,9 @@ func (j *Judge) recordPersisted() uint64 {
 	return stable
 }
 
-// recordWrite records a new write. It returns the new stable index, which changes if the write truncates the log or
-// installs a snapshot.
+// recordWrite records that the server has started the disk write p. `stable` is the last log index that was
+// known to be durable before the write, and recordWrite returns its new value. The value changes only if p
+// overwrites entries or installs a snapshot.
 func (j *Judge) recordWrite(p *replica.Persist, stable uint64) uint64 {
 	d := &j.disk
 	repeatsHard := p.Hard != nil && *p.Hard == d.hard
@@ -152,24 +154,21 @@ func (j *Judge) recordWrite(p *replica.Persist, stable uint64) uint64 {
 	return stable
 }
 
-// checkCompaction checks that the server has compacted its log exactly as far as it should. Say that
-// Config.SnapshotMargin is 100, and the log has n applied entries. The first case that matches says how many
-// must remain:
-//
-//   - The log exceeds Bounds.LogBytes: n/4, but at most 100.
-//   - n < 200: all of them.
-//   - n < 1600 (see maxMarginsWhileSending) and a snapshot is being sent: 100, or all those after the
-//     snapshot if that is more.
-//   - Otherwise: 100.
+// checkCompaction checks that the server has compacted its log exactly as far as it should. Compacting too
+// little wastes memory. Compacting too much discards entries that a lagging follower may still need.
 func (j *Judge) checkCompaction() {
 	b, a := j.before, j.after
-	keep, held := j.cfg.SnapshotMargin, a.Applied-b.base.Index
+	margin, held := j.cfg.SnapshotMargin, a.Applied-b.base.Index
 	want := b.base.Index
 	if j.logExceedsLimit() {
-		want = a.Applied - min(keep, held/4)
-	} else if held >= 2*keep {
-		want = a.Applied - keep
-		if a.Sending > 0 && held < maxMarginsWhileSending*keep {
+		// The log takes too many bytes. Keep only a quarter of the applied entries, and at most the margin.
+		want = a.Applied - min(margin, held/4)
+	} else if held >= 2*margin {
+		// Normally the server waits until the log holds twice the margin, and then cuts it back to the margin.
+		want = a.Applied - margin
+		// A follower that is receiving a snapshot will need the entries after it. Keep those too, unless the
+		// log has grown too long.
+		if a.Sending > 0 && held < maxMarginsWhileSending*margin {
 			want = max(b.base.Index, min(want, a.Sending))
 		}
 	}

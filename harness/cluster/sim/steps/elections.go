@@ -8,9 +8,9 @@ import (
 	"senkei/node/replica"
 )
 
-// This file holds the design rules about elections. For a step with one input, it predicts the server's role, term,
-// vote and election timer, and compares them with the actual values. "Figure 2" is that of the Raft paper. For the
-// terms "batched" and "in doubt", see the package comment.
+// This file checks that a server takes part in elections exactly as designed. Each time the server handles a
+// single input, such as a message or a tick, the Judge predicts the server's new role, term, vote and election
+// timer, and compares them with the actual values. "Figure 2" refers to the Raft paper.
 
 const (
 	// A server neither campaigns nor supports a candidate for one election timeout after hearing from its
@@ -31,14 +31,18 @@ const (
 
 // voterState is the part of a server's election state that the server does not expose, so the Judge must track it.
 type voterState struct {
-	heardUntil   time.Duration       // on Raft's clock, until when the leader counts as alive
-	boundUntil   span[time.Duration] // on the server's clock, until when a leader's lease may depend on this server
-	votes        map[raft.ID]bool    // replies to the latest campaign (true if granted); nil if unknown
-	lastTimeouts [2]time.Duration    // the last two randomized timeouts
+	// heardUntil is the time, on Raft's clock, until which the leader counts as alive.
+	heardUntil time.Duration
+	// refusesVotesUntil is the time, on the server's clock, until which a leader's read lease may depend on
+	// this server's not electing anyone else.
+	refusesVotesUntil span[time.Duration]
+
+	votes        map[raft.ID]bool // replies to the latest campaign (true if granted); nil if unknown
+	lastTimeouts [2]time.Duration // the last two randomized timeouts
 }
 
 func newVoter(cfg *replica.Config, now time.Duration) voterState {
-	return voterState{boundUntil: exactly(now + cfg.ElectionTimeout)}
+	return voterState{refusesVotesUntil: exactly(now + cfg.ElectionTimeout)}
 }
 
 // prediction is the election state that the server should have after a step with one input. The predict
@@ -84,7 +88,7 @@ func (j *Judge) checkElections() {
 	case replica.Persisted:
 		j.tallyVotes(&o)
 	case replica.TimeOut:
-		if bound := j.voter.boundUntil; j.cfg.Lease == 0 || j.clock >= bound.most {
+		if bound := j.voter.refusesVotesUntil; j.cfg.Lease == 0 || j.clock >= bound.most {
 			wait = 0
 		} else {
 			o.inDoubt = j.clock >= bound.least
@@ -150,7 +154,7 @@ func (j *Judge) predictTick(o *prediction, wait time.Duration) {
 		o.rule = ruleElectionTimers
 		if j.before.mayCampaign() {
 			o.role = raft.PreCandidate
-			j.requestVotes(raft.Message{Type: raft.PreVote, Term: o.term + 1})
+			j.expectVoteRequests(raft.Message{Type: raft.PreVote, Term: o.term + 1})
 			j.tallyVotes(o)
 		}
 	}
@@ -160,7 +164,7 @@ func (j *Judge) predictTick(o *prediction, wait time.Duration) {
 func (j *Judge) predictMessage(o *prediction, m *raft.Message) {
 	isOrdinaryVote := m.Type == raft.Vote && !m.Transfer
 	if m.Type == raft.PreVote || isOrdinaryVote {
-		if j.protectsLeader(o, m) {
+		if j.mustRejectCandidate(o, m) {
 			return
 		}
 	}
@@ -205,16 +209,17 @@ func (j *Judge) predictMessage(o *prediction, m *raft.Message) {
 	}
 }
 
-// protectsLeader reports whether the server must reject the candidate that sent m, so that the current leader
-// is not deposed. To reject a candidate, a server refuses its pre-vote request or ignores its vote request.
+// mustRejectCandidate reports whether the server must turn down the vote or pre-vote request m, because the
+// current leader may still be alive. If m is a pre-vote request, it also records that the server owes a
+// refusal. A vote request is simply ignored.
 //
-// If the Judge cannot tell, protectsLeader returns true and sets o.inDoubt.
-func (j *Judge) protectsLeader(o *prediction, m *raft.Message) bool {
+// If the Judge cannot tell, mustRejectCandidate marks the prediction as uncertain and returns true.
+func (j *Judge) mustRejectCandidate(o *prediction, m *raft.Message) bool {
 	v, leases := &j.voter, j.cfg.Lease > 0
 	heardLeader := o.leader != raft.None && j.raftClock < v.heardUntil
 	leaderAlive := o.role == raft.Leader || heardLeader
 	wouldDepose := leaderAlive && m.Term > o.term
-	boundByLease := leases && j.clock < v.boundUntil.least
+	boundByLease := leases && j.clock < v.refusesVotesUntil.least
 	if wouldDepose || boundByLease {
 		o.rule = ruleLeaderStickiness
 		if m.Type == raft.PreVote {
@@ -224,12 +229,13 @@ func (j *Judge) protectsLeader(o *prediction, m *raft.Message) bool {
 		}
 		return true
 	}
-	o.inDoubt = leases && j.clock < v.boundUntil.most
+	o.inDoubt = leases && j.clock < v.refusesVotesUntil.most
 	return o.inDoubt
 }
 
-// requestVotes starts a campaign in the model. It records that the server must send a request to every other voter.
-func (j *Judge) requestVotes(m raft.Message) {
+// expectVoteRequests is called when the Judge predicts that the server starts a campaign. It records that the
+// server must send the request m to every other voter, and forgets the replies to any earlier campaign.
+func (j *Judge) expectVoteRequests(m raft.Message) {
 	b := j.before
 	m.Index, m.LogTerm = b.LastIndex, b.termAt(b.LastIndex)
 	for _, s := range b.Configuration.Servers {
@@ -243,7 +249,7 @@ func (j *Judge) requestVotes(m raft.Message) {
 
 func (j *Judge) becomeCandidate(o *prediction, transfer bool) {
 	o.electionState, o.resetsTimer = electionState{role: raft.Candidate, term: o.term + 1, vote: j.cfg.ID}, true
-	j.requestVotes(raft.Message{Type: raft.Vote, Term: o.term, Transfer: transfer})
+	j.expectVoteRequests(raft.Message{Type: raft.Vote, Term: o.term, Transfer: transfer})
 }
 
 // recordVote records a reply to a vote request, and counts the votes again. Only the first reply from each server
@@ -300,19 +306,19 @@ func (j *Judge) updateTally() {
 }
 
 // recordLeaderContact records when the server last heard from a leader. A leader's lease assumes that its
-// followers help elect nobody else for one election timeout after that (see voterState.boundUntil).
+// followers help elect nobody else for one election timeout after that (see voterState.refusesVotesUntil).
 func (j *Judge) recordLeaderContact() {
 	v, timeout := &j.voter, j.cfg.ElectionTimeout
 	for i := range j.inputs {
 		switch m := j.inputs[i].Message; {
 		case !hasType(m, raft.Append, raft.Snapshot):
 		case m.Term == j.after.Term:
-			v.heardUntil, v.boundUntil = j.inputs[i].raftClock+timeout, exactly(j.clock+timeout)
+			v.heardUntil, v.refusesVotesUntil = j.inputs[i].raftClock+timeout, exactly(j.clock+timeout)
 		case m.Term >= j.before.Term:
-			// The term changed in this step, and m is from the old leader. The Judge does not know whether m
-			// came early enough to be accepted. So it raises the latest possible value of boundUntil, and
-			// leaves the earliest alone.
-			v.boundUntil.most = j.clock + timeout
+			// The term changed in this step, and m is from the old leader. If m arrived before the change, the
+			// server accepted it, and must refuse votes for another election timeout. We cannot tell, so we
+			// know that deadline only as a range. Extend the upper end of the range, and keep the lower.
+			v.refusesVotesUntil.most = j.clock + timeout
 		}
 	}
 }

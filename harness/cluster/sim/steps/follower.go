@@ -44,7 +44,7 @@ func (j *Judge) handleAppend(m *raft.Message) {
 	last, commit := b.LastIndex, b.Commit
 	if m.Index >= b.base.Index && !b.holds(m.Index, m.LogTerm) {
 		reply.Refused, reply.Match = true, m.Index
-		reply.Index, reply.LogTerm = b.hint(m.Index, m.LogTerm)
+		reply.Index, reply.LogTerm = b.lastPossibleMatch(m.Index, m.LogTerm)
 	} else {
 		j.expectEarlyReply(reply)
 		end := m.Index + uint64(len(m.Entries))

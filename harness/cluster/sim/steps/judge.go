@@ -17,7 +17,8 @@ type Node interface {
 	Servers() raft.Configuration
 }
 
-// Input is one input of a step, plus extra details for the Judge, such as the decoded message.
+// Input is an event that the server under test has handled, such as a tick, a message or a client's request. It
+// wraps a replica.Input with facts that the checks need, such as the decoded message.
 type Input struct {
 	replica.Input
 	Message   *raft.Message   // the decoded payload of a replica.Received, if it is a Raft message
@@ -69,8 +70,8 @@ type step struct {
 	ticked  bool          // one of the inputs was a tick
 	elapsed time.Duration // how far Raft's clock advanced
 	// leaderChanged is true if the leader or the term changed in this step, or a leadership transfer ended.
-	// Each of these makes the server retry or fail its waiting requests. The step may then contain extra
-	// messages and disk writes.
+	// Each of these makes the server retry or fail its waiting requests. That can cause messages and disk
+	// writes that the Judge has not predicted, so several checks are more lenient when this field is set.
 	leaderChanged bool
 }
 
@@ -96,8 +97,8 @@ func New(cfg replica.Config, found replica.Disk, node Node, status *replica.Stat
 func (j *Judge) Stepped(
 	now time.Duration, inputs []Input, effects []replica.Effect, status *replica.Status,
 ) (first *Breach) {
-	// A node that departs from the design may break a check's assumptions and make the check panic. Report
-	// that as a breach. Otherwise the panic would look like a crash of the node.
+	// If the node behaves in a way that the checks do not expect, a check may panic. Report the panic as a
+	// broken rule. If it escaped, the simulator would think that the node itself had panicked.
 	defer func() {
 		if r := recover(); r != nil {
 			j.fail(ruleRoleTransitions, "took a step that the design rules cannot follow (%v)", r)

@@ -18,9 +18,10 @@ const (
 	// Once per election timeout a leader checks that it has heard from a majority, and steps down if
 	// it has not (thesis §6.2).
 	ruleQuorumCheck = "D16"
-	// A leader steps down when a write has taken four election timeouts.
+	// A leader steps down when it has waited four election timeouts for its disk to finish a write.
 	ruleStalledDisk = "D17"
-	// A leader promotes a learner that has caught up within an election timeout (thesis §4.2.1).
+	// A leader promotes a learner once the learner is fast enough: it must have needed at most one election
+	// timeout to catch up with the leader's log (thesis §4.2.1).
 	ruleLearnerPromotion = "D27"
 	// A removed leader steps down as soon as its removal is committed, and not before (thesis §4.2.2).
 	ruleStepDownAfterRemoval = "D30"

@@ -35,11 +35,8 @@ func (j *Judge) expectMessage(rule string, m raft.Message) {
 	j.owed = append(j.owed, o)
 }
 
-// checkOwed checks that the server sent every message in j.owed that is due, and no others. It leaves Append,
-// Snapshot and TimeoutNow to checkLeader.
-//
-// A batched step may send extra messages, because the Judge cannot predict its replies. So may a step that
-// confirms a disk write, because it can release replies held back from an earlier batched step.
+// checkOwed checks that the server sent every message that the Judge has predicted and that is now due, and no
+// others. It ignores Append, Snapshot and TimeoutNow messages, which checkLeader covers.
 func (j *Judge) checkOwed() {
 	due := func(o *owedMessage) bool { return o.token <= j.disk.durableToken }
 	var stray *raft.Message
@@ -68,9 +65,13 @@ func (j *Judge) checkOwed() {
 			j.fail(o.rule, "did not send %s %s", o.To, describe(&o.Message))
 		}
 	}
+	// If the server handled several inputs at once, the Judge could not predict its replies, so an unexpected
+	// message is no violation.
 	if stray == nil || j.batched {
 		return
 	}
+	// The server may have held such unpredicted replies back until a disk write completed, so excuse unexpected
+	// messages at that point too.
 	if _, persisted := j.inputs[0].Input.(replica.Persisted); !persisted {
 		j.fail(ruleNoRedundantIO, "sent %s %s after %s", stray.To, describe(stray), j.describeInput())
 	}

@@ -10,9 +10,10 @@ import (
 	"senkei/node/raft"
 )
 
-// This file holds the design rules for the messages that a leader sends to each peer. A peer is in one of three states:
-// probing for the point where the logs match, replicating entries, or streaming a snapshot. The window is the limit on
-// the entries and bytes that are in flight to one peer.
+// This file checks that a leader sends each peer exactly the messages that it should, and never has more
+// entries or bytes in flight than its limits allow. What the leader should send depends on the peer's state:
+// the leader is either probing for the point where their logs match, replicating entries, or streaming a
+// snapshot.
 
 const (
 	// A leader sends a message to every member in each heartbeat interval (paper §5.2). A removed server
@@ -44,7 +45,7 @@ type peer struct {
 	id           raft.ID
 	state        string
 	match, next  uint64
-	inflight     []batch
+	inflight     []sentAppend
 	entries      int // number of entries in flight
 	bytes        int // size of the entries in flight
 	round        uint64
@@ -58,16 +59,15 @@ type peer struct {
 	catchUpSince time.Duration
 	ready        bool // its latest catch-up round was fast enough for promotion
 
-	// What the leader must send to this peer in this step: how many probes, and which snapshot chunks.
+	// `probes` is how many empty Appends the leader now owes this peer, to find out where their logs match.
 	probes int
+	// `chunks` lists the snapshot chunks that the leader now owes this peer.
 	chunks []chunk
 }
 
-// batch records the size of a group of items. It has two uses:
-//   - For the entries of one Append, `last` is the index of the last entry.
-//   - For the watch events of one revision, `last` is that revision (see storeModel.recent).
-type batch struct {
-	last           uint64
+// sentAppend describes an Append that the leader has sent, and that the peer has not yet acknowledged.
+type sentAppend struct {
+	last           uint64 // index of its last entry
 	entries, bytes int
 }
 
@@ -88,11 +88,12 @@ func (l *leadership) peer(id raft.ID) *peer {
 	return nil
 }
 
-// updatePeers updates the Judge's list of peers to match the leader's configuration. After a membership
-// change, pass the index of its log entry. After an election, pass the leader's last index.
+// updatePeers updates the Judge's list of peers to match the leader's configuration, after an election or a
+// membership change. A new peer starts in the given replication state. A removed member stays in the list,
+// because it still gets heartbeats.
 //
-// A new member starts in the given replication state. A removed member stays in the list, because it still
-// gets heartbeats.
+// `index` is the point in the log at which the list changes: the leader's last index after an election, or the
+// index of the entry that changes the members. Replication to a new peer starts just after that point.
 func (j *Judge) updatePeers(index uint64, state string) {
 	l, c := j.lead, &j.after.Configuration
 	for _, s := range c.Servers {
@@ -164,7 +165,7 @@ func (j *Judge) handleRejection(p *peer, m *raft.Message) {
 	if p.isStreaming() || m.Match <= p.match || answersOldProbe {
 		return
 	}
-	hint, _ := j.before.hint(m.Index, m.LogTerm)
+	hint, _ := j.before.lastPossibleMatch(m.Index, m.LogTerm)
 	next := max(hint, p.match) + 1
 	isNewProbe := p.state != probing || next != p.next
 	if isNewProbe && next > j.before.base.Index {
@@ -341,7 +342,7 @@ func (j *Judge) freeWindow(p *peer) int {
 // more. It then records m as in flight.
 func (j *Judge) checkWindow(p *peer, m *raft.Message) {
 	room, n := j.freeWindow(p), len(m.Entries)
-	sent := batch{last: m.Index + uint64(n), entries: n, bytes: entriesSize(m.Entries)}
+	sent := sentAppend{last: m.Index + uint64(n), entries: n, bytes: entriesSize(m.Entries)}
 	following := j.after.between(sent.last, sent.last+1)
 	switch {
 	case room <= 0:

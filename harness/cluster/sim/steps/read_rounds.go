@@ -11,15 +11,16 @@ import (
 // majority has sent the number back.
 
 const (
-	// A leader answers a read only after a majority has acknowledged a round that began after the
-	// read arrived (thesis §6.4).
+	// Before a leader answers a read, it must confirm that it still leads. A majority must acknowledge a round
+	// of heartbeats that began after the read arrived (thesis §6.4).
 	ruleReadConfirmation = "D24"
 	// A leader begins a read round as soon as it is allowed to. It answers a read as soon as a majority has
 	// confirmed the read's round and the leader has applied the log up to the read index.
 	ruleReadSchedule = "D37"
-	// Reads that arrive during a round share the next round. The next round begins when the current round is
-	// confirmed, or when a heartbeat is due. Without the second case, a round whose messages were lost would
-	// block all later reads.
+	// A leader confirms its leadership with one round of heartbeats at a time, and all reads that arrive
+	// meanwhile share the next round. The next round begins when a majority has acknowledged the current one,
+	// or when the heartbeat timer fires. Without the second case, a round whose messages were lost would block
+	// all later reads.
 	ruleReadBatching = "D39"
 	// A leader's read lease lasts for Config.Lease from the start of its latest confirmed round. A leader
 	// that has sent TimeoutNow has no lease (thesis §6.4.1).
@@ -47,8 +48,9 @@ type readRounds struct {
 	mayBegin bool // a new round was allowed
 }
 
-// checkRounds checks that the leader begins read rounds at the right times. It also checks that the leader
-// claims a read lease exactly when it should.
+// checkRounds checks the rounds of heartbeats with which a leader confirms that it still leads before it
+// answers reads. The leader must begin each round at the right time, and must claim a read lease exactly when
+// those rounds have earned it one.
 func (j *Judge) checkRounds() {
 	b, a, l := j.before, j.after, j.lead
 	l.stale = l.stale || a.ConfigurationIndex != b.ConfigurationIndex
@@ -88,16 +90,15 @@ func (j *Judge) checkRounds() {
 	}
 }
 
-// updateConfirmed recomputes the latest read round that a majority has acknowledged, and extends the leader's
-// read lease accordingly.
+// updateConfirmed recomputes the latest round of heartbeats that a majority has acknowledged, and extends the
+// leader's read lease accordingly.
 //
-// The leader counts towards the majority. `own` is the round to count for the leader itself: the latest round
-// that it has begun.
-func (j *Judge) updateConfirmed(own uint64) {
+// The leader is part of that majority, and counts as having acknowledged every round up to latestBegun.
+func (j *Judge) updateConfirmed(latestBegun uint64) {
 	l := j.lead
 	answered := func(id raft.ID) uint64 {
 		if id == j.cfg.ID {
-			return own
+			return latestBegun
 		}
 		return max(l.first, l.peer(id).round)
 	}

@@ -16,7 +16,8 @@ const (
 	// A server reports Overloaded only while it has too many open requests, or too many bytes of uncommitted entries.
 	ruleOverload = "D34"
 	// A server returns an error if and only if the error's documented reason applies. Each error must be
-	// truthful about whether the request may have had an effect. Overloaded has its own rule, above.
+	// truthful about whether the request may have had an effect. The error code replica.Overloaded is covered
+	// by ruleOverload instead.
 	ruleErrorCodes = "D52"
 )
 
@@ -66,14 +67,12 @@ func (j *Judge) checkAdmission(q *request, a *answer) bool {
 	return true
 }
 
-// mustRefuse returns the error with which the server must refuse to start q, or "" if no refusal is required.
-//
-// It never returns LastVoter for a batched step. That error depends on the configuration at the moment that q
-// arrived, and the Judge cannot see the states inside such a step.
+// mustRefuse returns the error with which the server must refuse to start the request q, or "" if no refusal is
+// required.
 func (j *Judge) mustRefuse(q *request) replica.Code {
 	b, a := j.before, j.after
 	switch {
-	case j.reachesOlderServer(q):
+	case j.needsUpgradedPeer(q):
 		return replica.UpgradePending
 	case a.Role != raft.Leader:
 		cannotFindLeader := a.Leader == raft.None && isNonMember(a)
@@ -87,6 +86,8 @@ func (j *Judge) mustRefuse(q *request) replica.Code {
 			return replica.NoTransferee
 		}
 	case q.kind == kindChange && a.Transferring == raft.None:
+		// This error depends on the configuration at the moment that q arrived. If the server handled several
+		// inputs at once, the Judge cannot know that configuration.
 		if !j.batched && leavesNoVoter(b, q.change) {
 			return replica.LastVoter
 		}
@@ -104,9 +105,10 @@ func leavesNoVoter(v *view, change *raft.Change) bool {
 	return !slices.ContainsFunc(applyChange(v.Configuration, change), func(s raft.Server) bool { return !s.Learner })
 }
 
-// reachesOlderServer reports whether q uses key leases and would reach a server too old to support them. A
-// request on the leader reaches all other members. A forwarded request reaches the leader.
-func (j *Judge) reachesOlderServer(q *request) bool {
+// needsUpgradedPeer reports whether the request q uses key leases, and this server would have to send it to a
+// server that is too old to support them. A leader would replicate q to all other members. A follower would
+// forward q only to the leader.
+func (j *Judge) needsUpgradedPeer(q *request) bool {
 	a := j.after
 	return q.needsLeases && slices.ContainsFunc(a.Configuration.Servers, func(s raft.Server) bool {
 		if !j.requests.lacksLeases[s.ID] || s.ID == a.ID {
@@ -117,12 +119,10 @@ func (j *Judge) reachesOlderServer(q *request) bool {
 	})
 }
 
-// uncommittedBytes returns the size of the entries in the index range (after, upTo], for comparison with the
-// limit Bounds.UncommittedBytes.
-//
-// As a shortcut, it returns 0 if that limit has its default value, because no simulated run writes enough to
-// reach the default.
+// uncommittedBytes returns the size of the entries in the index range (after, upTo]. The result is good only
+// for comparing with the limit Bounds.UncommittedBytes, because it may be 0 if that limit is out of reach.
 func (j *Judge) uncommittedBytes(after, upTo uint64) int {
+	// No simulated run writes enough to reach the default limit, so save the work of adding up the entries.
 	if j.cfg.Bounds.UncommittedBytes == limits.UncommittedBytesMax {
 		return 0
 	}
@@ -182,8 +182,9 @@ func (j *Judge) isRelayed(q *request, err *replica.Error) bool {
 // the Judge has lost track of q (stageUnknown), it gives the server the benefit of the doubt.
 func (j *Judge) isJustified(q *request, ans *answer) bool {
 	b, a, doubt := j.before, j.after, q.stage == stageUnknown
-	// The correct error depends on q's stage, and q.stage may be stale in a batched step. For example, the
-	// leader's reply moves q to a new stage, and then a tick in the same step times q out.
+	// Which errors are justified depends on what the request was waiting for, which q.stage records. That
+	// record may be out of date if the server handled several inputs at once. For example, the leader's reply
+	// may have ended one wait, just before a tick made the request time out.
 	mayBeAnswered := j.batched && j.replyTo(q) != nil
 	moved := doubt || mayBeAnswered
 	inFlight := q.stage == stageProposed || q.stage == stageForwarded

@@ -43,7 +43,7 @@ const (
 	stageWatching
 )
 
-// waitsFor describes what a request is waiting for in each stage. checkEnd uses it to report a request that
+// waitsFor describes what a request is waiting for in each stage. checkSuccessTiming uses it to report a request that
 // succeeded too early.
 var waitsFor = map[stage]string{
 	stageParked: "a leader", stageForwarded: "the leader's reply", stageAwaitingReadIndex: "the leader's read index",
@@ -55,9 +55,9 @@ var waitsFor = map[stage]string{
 // must include a tick at or after q's deadline.
 func (j *Judge) isExpired(q *request) bool { return j.ticked && j.clock >= q.deadline }
 
-// advance moves q to its next stage, if it has reached one, and checks how the server handled q in this step.
-// `a` is the server's answer, or nil if q is still open.
-func (j *Judge) advance(q *request, a *answer) {
+// checkRequest checks how the server has handled the open request q while it processed its latest inputs, and
+// updates the Judge's record of what q is waiting for. `a` is the server's answer, or nil if q is still open.
+func (j *Judge) checkRequest(q *request, a *answer) {
 	r := &j.requests
 	if q.hasDuplicate {
 		return
@@ -88,11 +88,13 @@ func (j *Judge) advance(q *request, a *answer) {
 		q.stage = stageWatching
 	default:
 		j.advanceStage(q)
-		j.checkEnd(q, a)
+		j.checkSuccessTiming(q, a)
 	}
 }
 
-// advanceStage moves q to the stage that it should be in after this step. The server must not have refused q.
+// advanceStage works out what the request q is waiting for after the server's latest inputs, and stores that in
+// q.stage. For example, once the leader has sent a read index, a follower's read waits for that index to be
+// applied. Do not call advanceStage for a request that the server has refused.
 func (j *Judge) advanceStage(q *request) {
 	b, a := j.before, j.after
 	awaitsLeader := q.stage == stageForwarded || q.stage == stageAwaitingReadIndex
@@ -111,14 +113,14 @@ func (j *Judge) advanceStage(q *request) {
 	deposed := a.Role != raft.Leader || a.Term != b.Term
 	switch q.stage {
 	case stageArrived:
-		j.startRequest(q)
+		j.checkDispatch(q)
 	case stageParked, stageAwaitingReadIndex:
 		if j.leaderChanged {
-			j.startRequest(q)
+			j.checkDispatch(q)
 		}
 	case stageQueued, stageConfirming:
 		if deposed {
-			j.startRequest(q)
+			j.checkDispatch(q)
 		}
 	case stageProposed, stageForwarded:
 		entryInDoubt := deposed && q.index > a.Applied
@@ -143,9 +145,10 @@ func (j *Judge) replyTo(q *request) *replica.PeerReply {
 	return nil
 }
 
-// startRequest checks the first thing that the server does with q, such as appending it to the log or
-// forwarding it to the leader. It sets q.stage accordingly. It is also called when the server starts q over.
-func (j *Judge) startRequest(q *request) {
+// checkDispatch checks that the server has set the request q on its way, for example by appending it to the log
+// or forwarding it to the leader. It records in q.stage what q waits for next. It is called when q arrives, and
+// again if a change of leader makes the server retry q.
+func (j *Judge) checkDispatch(q *request) {
 	a := j.after
 	if code := j.mustRefuse(q); code != "" {
 		j.fail(ruleErrorCodes, "did not refuse %s as %q", q, code)
@@ -264,9 +267,10 @@ func (j *Judge) joinRound(q *request) {
 	}
 }
 
-// checkEnd checks that the server answers q with success in the right step. For a write, that is the step
-// that applies its entry. `a` is the server's answer, or nil if q is still open.
-func (j *Judge) checkEnd(q *request, a *answer) {
+// checkSuccessTiming checks that the server reports the success of the request q neither too early nor too
+// late. For example, it must answer a write as soon as it applies the write's entry. `a` is the server's
+// answer, or nil if q is still open.
+func (j *Judge) checkSuccessTiming(q *request, a *answer) {
 	v := j.after
 	var must, may bool
 	rule := ruleRequestRouting

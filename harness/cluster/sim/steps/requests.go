@@ -93,11 +93,10 @@ type sender struct {
 
 // forwardWindow models how a server detects duplicates among the requests that one sender forwards to it.
 //
-// Each request has a sequence number, which is its nonce minus the sender's first nonce. The server remembers
-// only a sliding window of these numbers. The window holds Bounds.Forwards numbers, and ends at the highest
-// number seen so far, `latest`.
+// The sender numbers its requests consecutively. The server remembers which numbers it has seen, but only
+// within a sliding window of Bounds.Forwards numbers.
 type forwardWindow struct {
-	latest uint64
+	latest uint64 // the highest number seen so far, at which the window ends
 	seen   map[uint64]bool
 }
 
@@ -105,8 +104,8 @@ func newRequests(found *replica.Disk) requests {
 	return requests{startTerm: found.Hard.Term, senders: map[sender]*forwardWindow{}, lacksLeases: map[raft.ID]bool{}}
 }
 
-// checkRequests checks how the server handled each open request in this step. It drops the answered requests
-// from the Judge's list, and then checks that the server has leaked none.
+// checkRequests checks how the server handled each open request in this step. It also checks for leaks: the
+// server must not keep records of requests that ended long ago.
 func (j *Judge) checkRequests() {
 	r := &j.requests
 	noneOpen := len(r.open) == 0 && j.after.Open == 0
@@ -117,7 +116,7 @@ func (j *Judge) checkRequests() {
 	for i := range r.open {
 		q := &r.open[i]
 		a := r.answerTo(q)
-		j.advance(q, a)
+		j.checkRequest(q, a)
 		q.answered = a != nil
 	}
 	if len(r.answers) > 0 {
@@ -126,8 +125,8 @@ func (j *Judge) checkRequests() {
 	for len(r.recent) > 0 && j.ticked && r.recent[0] <= j.clock {
 		r.recent = r.recent[1:]
 	}
-	// Check that the server leaks no requests. It may keep up to three table rows per request, and only until
-	// the request's deadline. len(r.recent) is the number of requests whose deadline has not passed.
+	// Check for leaks. The server lists a request in several maps and slices, and View.Tracked is their total
+	// size. We allow three items for each request whose deadline has not passed, and none for older requests.
 	switch a := j.after; {
 	case a.Open != len(r.open):
 		j.fail(ruleRequestRouting, "has %d open requests, but owes %d answers", a.Open, len(r.open))
@@ -156,7 +155,7 @@ func (j *Judge) collectRequests() {
 		r.certain = false // that request may restart, and its entry or message could be matched to another request
 	}
 	for i := range j.inputs {
-		j.admit(&j.inputs[i])
+		j.recordRequestInput(&j.inputs[i])
 	}
 	asked := 0
 	for _, e := range j.effects {
@@ -197,14 +196,12 @@ func (j *Judge) mayHaveLostLeader() bool {
 	return j.before.Wait <= j.elapsed || slices.ContainsFunc(j.inputs, timesOut)
 }
 
-// admit records one input of the step:
-//   - A request from a client or a peer joins the open requests, unless the server must ignore it (see
-//     recordForward).
-//   - A reply from a peer joins the step's replies.
-//   - An input of type replica.Knows updates the record of which peers support key leases.
-//
-// Other inputs are ignored.
-func (j *Judge) admit(in *Input) {
+// recordRequestInput updates the Judge's record of requests with one input that the server has handled. Three
+// kinds of input matter:
+//   - a new request from a client or a peer, unless the server must ignore it as a possible duplicate;
+//   - a peer's reply to a request from this server;
+//   - a notice of which command formats a peer supports.
+func (j *Judge) recordRequestInput(in *Input) {
 	r := &j.requests
 	var q request
 	switch x := in.Input.(type) {
@@ -274,6 +271,7 @@ func (j *Judge) recordForward(from raft.ID, m *replica.Forward) bool {
 		f = &forwardWindow{seen: map[uint64]bool{}}
 		j.requests.senders[sender{from, m.First}] = f
 	}
+	// A sender's nonces count up from a random start, m.First.
 	number := m.Nonce - m.First
 	repeated := f.seen[number] || number+uint64(j.cfg.Bounds.Forwards) <= f.latest
 	f.latest, f.seen[number] = max(f.latest, number), true

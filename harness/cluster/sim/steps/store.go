@@ -39,10 +39,16 @@ type storeModel struct {
 	stagedLeases []keyLease // the leases in the snapshot that is being received
 	inDoubt      bool       // it is unknown when the leader first saw the leases
 
-	recent          []batch // the changes that the store remembers for watches, by revision
-	events, bytes   int     // totals over all batches in `recent`
-	compacted       uint64  // the store remembers all changes after this revision
-	compactedBefore uint64  // the value of `compacted` before the step
+	recent          []revisionSize // the changes that the store remembers for watches, by revision
+	events, bytes   int            // totals over all revisions in `recent`
+	compacted       uint64         // the store remembers all changes after this revision
+	compactedBefore uint64         // the value of `compacted` before the step
+}
+
+// revisionSize records how many watch events one revision of the store produced, and their size.
+type revisionSize struct {
+	revision      uint64
+	events, bytes int
 }
 
 type keyLease struct {
@@ -114,29 +120,29 @@ func (j *Judge) updateStore() {
 // recordApply updates the model's leases and watch history with an applied change. Like the store, it discards the
 // oldest revisions while the watch history exceeds its bounds.
 func (j *Judge) recordApply(c *kv.Change) {
-	k, changes := &j.store, batch{last: c.Applied}
+	k, changes := &j.store, revisionSize{revision: c.Applied}
 	for key, item := range c.Items {
 		k.leases = withItem(k.leases, key, item)
 		if item == nil || item.Revision == c.Applied { // a lease renewal alone is not a watch event
-			changes.entries++
+			changes.events++
 			changes.bytes += recordBytes + len(key)
 			if item != nil {
 				changes.bytes += len(item.Value)
 			}
 		}
 	}
-	if changes.entries == 0 {
+	if changes.events == 0 {
 		return
 	}
 	k.recent = append(k.recent, changes)
-	k.events += changes.entries
+	k.events += changes.events
 	k.bytes += changes.bytes
 	for k.events > j.cfg.Bounds.Events || k.bytes > j.cfg.Bounds.EventBytes {
 		oldest := k.recent[0]
 		k.recent = k.recent[1:]
-		k.events -= oldest.entries
+		k.events -= oldest.events
 		k.bytes -= oldest.bytes
-		k.compacted = oldest.last
+		k.compacted = oldest.revision
 	}
 }
 
@@ -147,8 +153,8 @@ func (j *Judge) checkKeyLeases() {
 	if !j.ticked {
 		return
 	}
-	// The server may have been leader for only part of a batched step. For example, a candidate wins, handles
-	// the tick, and steps down.
+	// If the server handled several inputs at once, it may have been leader only in between. For example, a
+	// candidate may win its election, handle the tick, and step down again.
 	mayHaveLed := j.batched && b.Role != raft.Follower && b.Role != raft.PreCandidate
 	if a.Role != raft.Leader && !mayHaveLed {
 		for i := range k.leases {
@@ -217,8 +223,9 @@ func (j *Judge) checkWatch(q *request, found *kv.Result) {
 		}
 		return
 	}
-	// A page never splits a revision, so its last revision may exceed the size limit. Add up only the earlier
-	// revisions: they must fit.
+	// Check that the reply fits in one page. The events of a revision are never split across pages, so the
+	// events of the last revision may take the page over its limits. We therefore compare only the events of
+	// the earlier revisions with the limits.
 	bytes, events, last := 0, 0, found.Events[n-1].Revision
 	all := 0
 	for _, e := range found.Events {

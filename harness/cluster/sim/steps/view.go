@@ -65,12 +65,13 @@ func (v *view) isAheadOf(index, term uint64) bool {
 	return index < v.LastIndex
 }
 
-// hint finds where to retry after a rejected Append (paper §5.3). The arguments describe an entry in the
-// other server's log.
+// lastPossibleMatch finds where to retry after a rejected Append (paper §5.3). `index` and `term` describe an
+// entry in the other server's log.
 //
-// It returns the index and term of v's last entry that exceeds neither `index` nor `term`. The two logs
-// cannot match beyond that point. If the result lies in the compacted part of v's log, its term is 0.
-func (v *view) hint(index, term uint64) (uint64, uint64) {
+// Terms never decrease along a log, so the other log has no higher term up to that index. An entry of v's log
+// can therefore match only if its index is at most `index` and its term is at most `term`. The result is the
+// index and term of the last such entry. The term is 0 if the entry has been compacted.
+func (v *view) lastPossibleMatch(index, term uint64) (uint64, uint64) {
 	if index < v.base.Index || v.base.Term > term {
 		return min(index, v.base.Index-1), 0
 	}

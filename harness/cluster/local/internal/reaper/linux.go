@@ -14,8 +14,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This file implements the reaper on Linux. Some of the code runs in the harness, and some in the reaper
-// process.
+// This file implements the reaper on Linux. The reaper is a helper process that starts a program, adopts any
+// processes that the program leaves behind, such as daemons, and reports when each of them exits. Some of the
+// code here runs in the harness, and some in the reaper.
 //
 // In the harness, [Start] creates the reaper by executing the harness's own binary again, with processName as
 // argv[0]. In the new process, this package's init function sees that name and calls `reap`, so the binary's

@@ -17,8 +17,9 @@ const (
 	Safety Class = 1 << iota
 	// Liveness rules say that the cluster makes progress. Their deadlines are generous.
 	Liveness
-	// Design rules predict the reference node's exact behaviour. They catch many mistakes long before those
-	// mistakes do any harm. However, a correct node with a different design also breaks them.
+	// Design is the class of rules that check whether a node behaves exactly as Senkei's own Raft
+	// implementation is meant to. Such rules catch many mistakes long before they do any harm. However, a
+	// correct node with a different design would break them too.
 	Design
 )
 
@@ -98,10 +99,11 @@ func ByID(id string) Rule {
 	return table[i]
 }
 
-// The method Succeeds reports whether `key` is an old name of r. A replay needs this to read failures saved
-// by earlier releases.
+// Succeeds reports whether r is the successor of the rule with the given key, that is, the same rule under a
+// newer ID. A replay needs this to recognize failures that earlier releases saved.
 //
-// The IDs of design rules once had the prefix "I". So any key that starts with "I42 " is an old name of D42.
+// Only design rules have changed their IDs, from the prefix "I" to "D". For example, rule D42 is the successor
+// of any rule whose key starts with "I42 ".
 func (r Rule) Succeeds(key string) bool {
 	number, isDesign := strings.CutPrefix(r.ID, "D")
 	return isDesign && strings.HasPrefix(key, "I"+number+" ")

@@ -12,8 +12,8 @@ var table = []Rule{
 	{"", "panic", Safety, in("world.go")},
 	{"", "flood", Liveness, in("server.go")},
 
-	// The next three rules apply to every node implementation, but are checked only if the user selects their
-	// class.
+	// The next three rules also apply to every node implementation, but a user can turn them off by choosing
+	// not to check safety rules or liveness rules.
 	{"", "disk protocol", Safety, in("disk.go")},
 	{"", "one reply a request", Safety, in("server.go")},
 	{"", "liveness", Liveness, []string{"harness/simulation/liveness.go"}},
@@ -59,11 +59,11 @@ var table = []Rule{
 	{"I20", "every request is answered in time", Liveness, in("timers.go")},
 	{"I33", "who is behind catches up", Liveness, in("timers.go")},
 
-	// Design rules predict the reference node's exact behaviour. Name each after a mechanism, such as
-	// "request timers", not after a guarantee.
+	// The remaining rules check that Senkei's own Raft implementation behaves exactly as designed. Each is
+	// named after the mechanism that it checks, such as "request timers".
 	//
-	// If a design rule shares its number with an invariant, it is the mechanism behind that invariant. For
-	// example, D20 implements I20.
+	// Some numbers appear with both "I" and "D". For example, I20 guarantees that every request is answered in
+	// time, and D20 checks the timers that provide this guarantee.
 	{"D15", "size limits", Design, in("steps/disk.go", "invariants/progress.go")},
 	{"D16", "quorum checks", Design, in("steps/leader.go", "timers.go")},
 	{"D17", "stalled disk checks", Design, in("steps/leader.go", "timers.go")},

@@ -2,12 +2,12 @@ package invariants
 
 import "senkei/node/raft"
 
-// A mirror is the ledger's copy of one server's log. It holds the entries that the server has handed to its
+// A logCopy is the ledger's copy of one server's log. It holds the entries that the server has handed to its
 // disk, followed by the entries that the server has only in memory.
 //
 // A snapshot or a compaction removes entries from the start of the log. The last entry removed is called the
 // "base", and the log starts right after it.
-type mirror struct {
+type logCopy struct {
 	base, baseTerm uint64
 	entries        []entry         // from base+1 on
 	configs        []indexedConfig // in index order, from the base's configuration to the current one
@@ -23,16 +23,16 @@ type indexedConfig struct {
 	configuration raft.Configuration
 }
 
-func newMirror(base raft.SnapshotMeta) mirror {
-	m := mirror{base: base.Index, baseTerm: base.Term}
+func newLogCopy(base raft.SnapshotMeta) logCopy {
+	m := logCopy{base: base.Index, baseTerm: base.Term}
 	m.configs = append(m.configs, indexedConfig{base.ConfigurationIndex, base.Configuration})
 	return m
 }
 
-func (m *mirror) last() uint64 { return m.base + uint64(len(m.entries)) }
+func (m *logCopy) last() uint64 { return m.base + uint64(len(m.entries)) }
 
 // term returns the term at index, or false if index is before the base or after the last entry.
-func (m *mirror) term(index uint64) (uint64, bool) {
+func (m *logCopy) term(index uint64) (uint64, bool) {
 	switch {
 	case index == m.base:
 		return m.baseTerm, true
@@ -42,15 +42,15 @@ func (m *mirror) term(index uint64) (uint64, bool) {
 	return m.entries[index-m.base-1].term, true
 }
 
-func (m *mirror) lastTerm() uint64 {
+func (m *logCopy) lastTerm() uint64 {
 	term, _ := m.term(m.last())
 	return term
 }
 
-func (m *mirror) latestConfig() *indexedConfig { return &m.configs[len(m.configs)-1] }
+func (m *logCopy) latestConfig() *indexedConfig { return &m.configs[len(m.configs)-1] }
 
 // push appends e to the log. c is the configuration that e holds, or nil if e is not a configuration entry.
-func (m *mirror) push(e entry, c *raft.Configuration) {
+func (m *logCopy) push(e entry, c *raft.Configuration) {
 	m.entries = append(m.entries, e)
 	if c != nil {
 		m.configs = append(m.configs, indexedConfig{m.last(), *c})
@@ -59,7 +59,7 @@ func (m *mirror) push(e entry, c *raft.Configuration) {
 
 // truncate removes and returns the entry at index and all later entries. The index must be after the base. The result
 // is valid until the next call of push.
-func (m *mirror) truncate(index uint64) []entry {
+func (m *logCopy) truncate(index uint64) []entry {
 	if index > m.last() {
 		return nil
 	}
@@ -74,7 +74,7 @@ func (m *mirror) truncate(index uint64) []entry {
 
 // compact discards the entries up to meta.Index, and makes that entry the base. The entry must be in the log,
 // or be the base already.
-func (m *mirror) compact(meta *raft.SnapshotMeta) {
+func (m *logCopy) compact(meta *raft.SnapshotMeta) {
 	m.entries = m.entries[meta.Index-m.base:]
 	m.base, m.baseTerm = meta.Index, meta.Term
 	for len(m.configs) > 1 && m.configs[1].index <= meta.Index {
@@ -84,7 +84,7 @@ func (m *mirror) compact(meta *raft.SnapshotMeta) {
 
 // install makes a snapshot the new base of the log. If `keep` is true, the entries after the snapshot stay.
 // Otherwise install drops them, and returns how many it dropped.
-func (m *mirror) install(meta raft.SnapshotMeta, keep bool) (gone int) {
+func (m *logCopy) install(meta raft.SnapshotMeta, keep bool) (gone int) {
 	var tail []entry
 	var configs []indexedConfig
 	if meta.Index < m.last() {
@@ -95,7 +95,7 @@ func (m *mirror) install(meta raft.SnapshotMeta, keep bool) (gone int) {
 			}
 		}
 	}
-	*m = newMirror(meta)
+	*m = newLogCopy(meta)
 	if !keep {
 		return len(tail)
 	}
