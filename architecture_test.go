@@ -64,6 +64,8 @@ var mayImport = map[string][]string{
 	"internal/replays":                      {"checker", "harness", "harness/cluster/owner", "harness/reproduce", "internal/binaries", "internal/runsetup", "internal/runtimes", "internal/systems", "internal/usage", "workloads"},
 	"internal/probes":                       {"harness/cluster/live", "harness/proving", "harness/systems/declared", "history", "internal/binaries", "internal/runtimes", "internal/services", "internal/systems", "nemesis"},
 	"internal/cleanup":                      {"harness/cluster/docker", "harness/cluster/local", "harness/cluster/owner", "internal/commands"},
+	"internal/labrun":                       {"node/labs"},
+	"internal/certcheck":                    {"checker/certificate", "checker/specs", "checker/verify/levels", "history", "history/txn", "internal/pipeline", "internal/usage"},
 	"internal/sweep":                        {"harness", "harness/campaign", "harness/cluster/processes", "harness/cluster/sim", "harness/simulation/", "internal/binaries", "internal/seeds", "internal/usage", "internal/worker", "node/marks", "workloads"},
 	"internal/shards":                       {"checker", "harness", "harness/campaign", "harness/cluster/processes", "harness/matrix", "harness/simulation", "internal/binaries", "internal/fingerprint", "internal/runtimes", "internal/seeds", "internal/sweep", "internal/systems", "internal/usage", "internal/worker", "nemesis", "node/marks", "workloads"},
 	"internal/hunts":                        {"harness/catalogue", "internal/binaries", "internal/usage", "internal/worker", "node/bugs"},
@@ -172,7 +174,7 @@ var mayImport = map[string][]string{
 	"docs/extending/quorum":                 {},
 	"cmd/senkei-agent":                      {"harness/agent/command"},
 	"cmd/senkei-node":                       {"node/command"},
-	"cmd/senkei":                            {"internal/maelstrom/", "internal/composefile", "internal/scaffold", "internal/violation", "internal/judge", "internal/output", "internal/pipeline", "internal/fingerprint", "history/", "checker/", "workloads", "nemesis", "machine/", "harness/", "node/bugs/", "node/command", "node/explore", "node/labs", "node/marks", "internal/junit", "internal/binaries", "internal/hunts", "internal/shards", "internal/sweep", "internal/usage", "internal/worker", "internal/converge", "internal/cleanup", "internal/probes", "internal/replays", "internal/runsetup", "internal/runtimes", "internal/systems"},
+	"cmd/senkei":                            {"internal/maelstrom/", "internal/composefile", "internal/scaffold", "internal/violation", "internal/judge", "internal/output", "internal/pipeline", "internal/fingerprint", "history/", "checker/", "workloads", "nemesis", "machine/", "harness/", "node/bugs/", "node/command", "node/explore", "node/labs", "node/marks", "internal/junit", "internal/binaries", "internal/hunts", "internal/shards", "internal/sweep", "internal/usage", "internal/worker", "internal/converge", "internal/certcheck", "internal/cleanup", "internal/labrun", "internal/probes", "internal/replays", "internal/runsetup", "internal/runtimes", "internal/systems"},
 	"":                                      {},
 	"machine/internal/strictjson":           {},
 }

@@ -173,7 +173,3 @@ func worstVerdict(r campaign.Result) error {
 	}
 	return exitWith(worst)
 }
-
-func readResult(path string) (campaign.Result, error) {
-	return usage.ReadFile(path, "a result that senkei campaign wrote", campaign.ReadResult)
-}

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/campaign"
 	"senkei/internal/binaries"
+	"senkei/internal/shards"
 	"senkei/internal/textfmt"
 	"senkei/internal/usage"
 	"senkei/node/bugs"
@@ -42,7 +42,7 @@ something is unknown or missing, or the canary was not found.`,
 			if err := output.Validate(); err != nil {
 				return usage.Wrap(err)
 			}
-			all, err := readResults(args)
+			all, err := shards.ReadResults(args)
 			if err != nil {
 				return err
 			}
@@ -53,7 +53,7 @@ something is unknown or missing, or the canary was not found.`,
 			if err := output.Write(cmd.Context(), whole.Write); err != nil {
 				return err
 			}
-			if err := writeCorpus(corpus, whole); err != nil {
+			if err := shards.WriteCorpus(corpus, whole); err != nil {
 				return err
 			}
 			printSummary(cmd.OutOrStdout(), whole)
@@ -73,13 +73,13 @@ func campaignShowCommand() *cobra.Command {
 		Short: "Summarize a result, and list the findings that are new, known, gone or back since EARLIER ones",
 		Args:  usageArgs(cobra.MinimumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			now, err := readResult(args[0])
+			now, err := shards.ReadResult(args[0])
 			if err != nil {
 				return err
 			}
 			var earlier []campaign.Summary
 			for _, path := range args[1:] {
-				r, err := readResult(path)
+				r, err := shards.ReadResult(path)
 				if err != nil {
 					return err
 				}
@@ -90,49 +90,6 @@ func campaignShowCommand() *cobra.Command {
 			return exitWith(now.Summary().ExitCode())
 		},
 	}
-}
-
-// readResults reads result files. A directory stands for all .json files in it.
-func readResults(paths []string) (all []campaign.Result, err error) {
-	for _, path := range paths {
-		files := []string{path}
-		if info, err := os.Stat(path); err == nil && info.IsDir() {
-			files, err = filepath.Glob(filepath.Join(path, "*.json"))
-			if err != nil || len(files) == 0 {
-				return nil, usage.Errorf("%s: it holds no result", path)
-			}
-		}
-		for _, file := range files {
-			r, err := readResult(file)
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, r)
-		}
-	}
-	return all, nil
-}
-
-// writeCorpus saves one plan for each group of similar findings in r, so that a later campaign can start from
-// these plans. Each file in dir is named after its group. Groups that have no shrunk plan, or that involve an
-// injected bug, are skipped. If dir is "", writeCorpus does nothing.
-func writeCorpus(dir string, r campaign.Result) error {
-	if dir == "" {
-		return nil
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	for _, g := range r.Summary().Groups {
-		if len(g.Plan) == 0 || g.Bug != "" {
-			continue
-		}
-		path := filepath.Join(dir, g.Name()+".json")
-		if err := harness.WriteJSON(path, g.Plan); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // groupsMax limits how many groups of findings, and how many restarted shards, a summary lists.

@@ -11,6 +11,7 @@ import (
 
 	"senkei/golden"
 	"senkei/harness/campaign"
+	"senkei/internal/shards"
 )
 
 const smallCampaign = "name: small\nsimulations: [{profile: swarm, seeds: 1-24, shards: 3}]\nhistories: {files: " +
@@ -24,7 +25,7 @@ func chdirToCampaign(t *testing.T) {
 }
 
 func resultOf(t *testing.T, path string) campaign.Result {
-	r, err := readResult(path)
+	r, err := shards.ReadResult(path)
 	require.NoError(t, err)
 	return r
 }

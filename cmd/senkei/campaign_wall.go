@@ -15,6 +15,7 @@ import (
 	"senkei/harness/play"
 	"senkei/harness/report"
 	"senkei/harness/simulation"
+	"senkei/internal/shards"
 	"senkei/internal/usage"
 )
 
@@ -36,7 +37,7 @@ files are read.`,
 			if err := output.Validate(); err != nil {
 				return usage.Wrap(err)
 			}
-			all, err := readResults(args)
+			all, err := shards.ReadResults(args)
 			if err != nil {
 				return err
 			}

@@ -1,20 +1,18 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"senkei/internal/binaries"
+	"senkei/internal/labrun"
 	"senkei/internal/textfmt"
 	"senkei/internal/usage"
 	"senkei/node/labs"
@@ -101,19 +99,7 @@ func labSolveCommand() *cobra.Command {
 		Short: "Compare your code with the real code",
 		Args:  usageArgs(cobra.ExactArgs(1)),
 		RunE: withLabWork(func(cmd *cobra.Command, w labs.Work, args []string) (err error) {
-			for _, f := range w.Lab.Functions {
-				diff := exec.CommandContext(cmd.Context(), "diff", "-u",
-					"--label", "yours/"+f.Path, "--label", "real/"+f.Path,
-					filepath.Join(w.Dir, f.Path), filepath.Join(w.Root, f.Path))
-				diff.Stdout, diff.Stderr = asCode(cmd.OutOrStdout()), cmd.ErrOrStderr()
-				err := diff.Run()
-				exit, exited := errors.AsType[*exec.ExitError](err)
-				filesDiffer := exited && exit.ExitCode() == 1
-				if err != nil && !filesDiffer {
-					return fmt.Errorf("compare %s: %w", f.Path, err)
-				}
-			}
-			return nil
+			return labrun.Diff(cmd.Context(), w, asCode(cmd.OutOrStdout()), cmd.ErrOrStderr())
 		}),
 	}
 }
@@ -208,29 +194,26 @@ func checkLabDifference(cmd *cobra.Command, w labs.Work, f labs.Finding, seeds s
 	return err
 }
 
-// labRules is the value of --rules with which a lab is simulated. It leaves out the design rules, which
-// describe how the reference node behaves. A correct solution may behave differently.
-const labRules = "safety,liveness"
-
 // runLabClusters builds the user's solution to a lab, and tests it in simulated clusters. If `nodes` is true,
 // it then tests the solution on real nodes too.
 func runLabClusters(cmd *cobra.Command, w labs.Work, seeds string, nodes bool) error {
 	out := cmd.OutOrStdout()
-	commands := []string{"senkei"}
-	if nodes {
-		commands = append(commands, "senkei-node", "senkei-agent")
-	}
-	bin, err := w.Commands(cmd.Context(), commands...)
+	solution, err := labrun.Build(cmd.Context(), w, labrun.Options{
+		RealNodes: nodes,
+		Exec:      func(path, dir string, args ...string) error { return runSenkei(cmd, path, dir, args...) },
+	})
 	if err != nil {
 		return err
 	}
-	do := func(args ...string) error { return runSenkei(cmd, filepath.Join(bin, "senkei"), w.Dir, args...) }
-	began := time.Now()
-	if err := do("sim", "--seeds", seeds, "--keep", "1", "--rules", labRules); err != nil {
-		return shrinkLabFailure(out, w, do, began, err)
+	failure, err := solution.Simulate(seeds)
+	if failure != "" {
+		return cmp.Or(shrinkLabFailure(out, w, solution, failure), err)
+	}
+	if err != nil {
+		return err
 	}
 	if nodes {
-		if err := do("run", "--time", "20s"); err != nil {
+		if err := solution.RunRealNodes(); err != nil {
 			return err
 		}
 	}
@@ -240,42 +223,14 @@ func runLabClusters(cmd *cobra.Command, w labs.Work, seeds string, nodes bool) e
 	return nil
 }
 
-// shrinkLabFailure handles a failed `senkei sim` of a lab. It shrinks the first failure that the simulation
-// saved, and prints the `senkei play` command that shows the shrunk failure. It returns the simulation's
-// error, `failed`, unless shrinking itself goes wrong.
-//
-// The callback `do` runs the senkei binary that was built from the lab. `began` is the time at which the
-// simulation started.
-func shrinkLabFailure(out io.Writer, w labs.Work, do func(...string) error, began time.Time, failed error) error {
-	file, err := firstFailureSince(w.Dir, began)
-	if err != nil || file == "" {
-		return errors.Join(err, failed)
-	}
+// shrinkLabFailure shrinks a failure that the simulation of a lab saved, and prints the `senkei play` command that
+// shows the result. It ignores the exit code of `senkei shrink`, which only repeats the verdict.
+func shrinkLabFailure(out io.Writer, w labs.Work, solution labrun.Solution, failure string) error {
 	fmt.Fprintln(out, "\nThe first failure, shrunk:")
-	if err := do("shrink", file, "--runs", "300", "--rules", labRules); err != nil && !errors.As(err, new(exitStatus)) {
+	smaller, err := solution.Shrink(failure)
+	if err != nil && !errors.As(err, new(exitStatus)) {
 		return err
 	}
-	small := filepath.Join(filepath.Dir(file)+"-shrunk", "failure.json")
-	fmt.Fprintf(out, "\nWatch it with your own code: cd %s && bin/senkei play %s\n", w.Dir, small)
-	return failed
-}
-
-// firstFailureSince looks under dir for a failure.json that was saved since the time `began`. This excludes
-// the files from earlier checks of the lab. It returns the file's path relative to dir, or "" if there is no
-// such file. If there are several, it returns the first by name.
-func firstFailureSince(dir string, began time.Time) (string, error) {
-	kept, err := filepath.Glob(filepath.Join(dir, "store", "sim", "*", "failure.json"))
-	if err != nil {
-		return "", err
-	}
-	for _, path := range kept {
-		info, err := os.Stat(path)
-		if err != nil {
-			return "", err
-		}
-		if !info.ModTime().Before(began.Truncate(time.Second)) { // some file systems have one-second timestamps
-			return filepath.Rel(dir, path)
-		}
-	}
-	return "", nil
+	fmt.Fprintf(out, "\nWatch it with your own code: cd %s && bin/senkei play %s\n", w.Dir, smaller)
+	return nil
 }

@@ -13,17 +13,16 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/certificate"
-	"senkei/checker/specs"
 	"senkei/checker/verify"
 	"senkei/history"
+	"senkei/internal/certcheck"
 	"senkei/internal/pipeline"
 	"senkei/internal/textfmt"
 	"senkei/internal/usage"
 )
 
 // verifyCommand returns `senkei verify`. A certificate is a file with the evidence for a verdict. Package
-// certificate encodes and decodes the file. Package checker/verify checks the evidence for linearizability,
-// and package checker/verify/levels checks the evidence for isolation levels.
+// certcheck verifies it.
 func verifyCommand() *cobra.Command {
 	var from historyFlags
 	cmd := &cobra.Command{
@@ -39,8 +38,13 @@ leaves something unknown.`,
 			if err != nil {
 				return usage.Wrap(err)
 			}
-			if _, err := parseInitial(from.initial); err != nil {
-				return err
+			var initial *history.Initial // nil without --initial
+			if len(from.initial) > 0 {
+				given, err := parseInitial(from.initial)
+				if err != nil {
+					return err
+				}
+				initial = &given
 			}
 			file, err := os.Open(args[1])
 			if err != nil {
@@ -59,18 +63,11 @@ leaves something unknown.`,
 			}
 			from.printNotes(input.Notes)
 			if ofTransactions {
-				return from.verifyTransactions(cmd.OutOrStdout(), path, input.Transactions, in, missing)
+				return verifyTransactions(cmd.OutOrStdout(), path, input.Transactions, in, initial, missing)
 			}
-			h := input.Ops.History
-			c, err := certificate.Decode(in, h)
-			if err == nil {
-				h, err = from.checkInitialValues(h, c)
-			}
+			c, h, err := certcheck.Operations(in, input.Ops.History, initial)
 			if _, wrong := errors.AsType[pipeline.UsageError](err); wrong {
 				return err
-			}
-			if err == nil {
-				err = verifyCertificate(h, c)
 			}
 			if errors.Is(err, certificate.ErrVersion) {
 				return usage.Wrap(err)
@@ -92,48 +89,6 @@ leaves something unknown.`,
 	cmd.Flags().Lookup("initial").Usage = "initial `VALUE`s of objects, as for senkei check; " +
 		"the certificate is rejected if it says otherwise"
 	return cmd
-}
-
-// checkInitialValues returns an error if the certificate's initial values differ from those given with
-// --initial. Without that flag it checks nothing.
-//
-// It also returns the history to verify, which is normally h. Certificates in format version 2 expect the
-// initial values as writes at the start of the history. For those, checkInitialValues adds the writes to h.
-func (s historyFlags) checkInitialValues(h history.History, c certificate.Certificate) (history.History, error) {
-	if len(s.initial) == 0 {
-		return h, nil
-	}
-	initial, err := parseInitial(s.initial)
-	if err != nil {
-		return h, err
-	}
-	if written := initial.Written(h); len(written.Ops) > len(h.Ops) && certificate.Digest(written) == c.History {
-		return written, nil
-	}
-	if m, ok := specs.Named(c.Model); ok && len(initial.Keys) > 0 {
-		initial, err = pipeline.ResolveInitial(m, initial, h.Groups().Keys())
-		if err != nil {
-			return h, err
-		}
-	}
-	for _, k := range c.Keys {
-		if said := initial.Of(k.Key); said != k.Initial {
-			return h, fmt.Errorf("it says that key %q began with %s, but --initial says %s", k.Key, k.Initial, said)
-		}
-	}
-	return h, nil
-}
-
-// verifyCertificate verifies a certificate against the model that the certificate names.
-func verifyCertificate(h history.History, c certificate.Certificate) error {
-	m, ok := specs.Named(c.Model)
-	if !ok {
-		return fmt.Errorf("it uses the unknown model %q; the models are %s", c.Model, modelNames(specs.All()))
-	}
-	if !m.Knows(h) {
-		return fmt.Errorf("it is for the model %s, which does not fit this history", c.Model)
-	}
-	return m.Verify(h, c)
 }
 
 // printProof prints the outcome of verifying c, where err is the verifier's error or nil. It returns the exit

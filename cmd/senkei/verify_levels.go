@@ -6,12 +6,11 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strings"
 
 	"senkei/checker/certificate"
-	"senkei/checker/verify/levels"
 	"senkei/history"
 	"senkei/history/txn"
+	"senkei/internal/certcheck"
 	"senkei/internal/usage"
 )
 
@@ -20,26 +19,19 @@ import (
 //
 // A nil h means that the file at path is not a history of transactions. The certificate is then rejected.
 //
+// `initial` holds the values of --initial, or is nil if that flag was not given.
+//
 // missingEvidence, if not empty, says why the history shows too little to count as valid. The result is then
 // unknown, unless some level is violated.
-func (s historyFlags) verifyTransactions(
-	out io.Writer, path string, h *txn.History, in io.Reader, missingEvidence string,
+func verifyTransactions(
+	out io.Writer, path string, h *txn.History, in io.Reader, initial *history.Initial, missingEvidence string,
 ) error {
 	if h == nil {
 		fmt.Fprintln(out)
 		printLine(out, "REJECTED: the certificate is for transactions, but %s holds other operations", path)
 		return exitStatus(exitInvalid)
 	}
-	c, err := certificate.DecodeTransactions(in, h)
-	if errors.Is(err, certificate.ErrVersion) {
-		return usage.Wrap(err)
-	}
-	if err == nil {
-		err = levels.Certificate(h, c)
-	}
-	if err == nil {
-		err = s.checkTransactionInitialValues(h, c)
-	}
+	c, err := certcheck.Transactions(in, h, initial)
 	if _, wrong := errors.AsType[usage.Error](err); wrong {
 		return err
 	}
@@ -63,54 +55,6 @@ func (s historyFlags) verifyTransactions(
 	return err
 }
 
-// checkTransactionInitialValues returns an error if the initial values in c differ from those given with
-// --initial. Without that flag it checks nothing.
-//
-// It compares the values key by key, because the same initial state can be written in several ways: for
-// example, as one value for all keys, or as a value for each key.
-func (s historyFlags) checkTransactionInitialValues(h *txn.History, c certificate.Transactions) error {
-	if len(s.initial) == 0 {
-		return nil
-	}
-	initial, err := parseInitial(s.initial)
-	if err != nil {
-		return err
-	}
-	given, err := h.WithInitial(initial)
-	if err != nil {
-		return usage.Errorf("--initial: %w", err)
-	}
-	assumed, err := h.WithInitial(c.Initial)
-	if err != nil {
-		return err
-	}
-	for k, key := range h.Keys {
-		if claimed, said := initialValueText(assumed, k), initialValueText(given, k); claimed != said {
-			return fmt.Errorf("it says that key %s began with %s, but --initial says %s",
-				history.ShowKey(key), claimed, said)
-		}
-	}
-	return nil
-}
-
-// initialValueText returns the initial value of the key with index k, as JSON.
-func initialValueText(h *txn.History, k int) string {
-	var values []string
-	if h.Initial != nil {
-		for _, version := range h.Initial[k] {
-			values = append(values, h.Show(h.Versions[version].Value))
-		}
-	}
-	switch {
-	case h.Lists:
-		return "[" + strings.Join(values, ",") + "]"
-	case len(values) == 0:
-		return "null"
-	default:
-		return values[0]
-	}
-}
-
 // printLevels prints the certificate's verdict on each isolation level, and returns the exit code as an
 // error.
 func printLevels(out io.Writer, h *txn.History, all []certificate.Level) error {
@@ -131,7 +75,7 @@ func printLevels(out io.Writer, h *txn.History, all []certificate.Level) error {
 		default:
 			printLine(out, "  %s: violated, proved by transactions that have no order:", l.Level)
 		}
-		for n, i := range transactionsInProof(h, l) {
+		for n, i := range certcheck.TransactionsInProof(h, l) {
 			if n == coreOperationsMax {
 				fmt.Fprintln(out, "    …")
 				break
@@ -143,24 +87,4 @@ func printLevels(out io.Writer, h *txn.History, all []certificate.Level) error {
 		return exitStatus(exitUnknown)
 	}
 	return nil
-}
-
-// transactionsInProof returns the transactions that appear in the proof of a violation. They are sorted in the order in
-// which they ended.
-func transactionsInProof(h *txn.History, l certificate.Level) (all []int32) {
-	if l.Flaw != nil {
-		all = append(all, h.TxnOf(*l.Flaw))
-	}
-	for _, c := range l.Cases {
-		all = append(all, c.Either...)
-		for _, s := range c.Cycle {
-			if s.Kind == certificate.InSession || s.Kind == certificate.InTime {
-				all = append(all, s.From, s.To)
-			} else {
-				all = append(all, h.TxnOf(s.From), h.TxnOf(s.To))
-			}
-		}
-	}
-	slices.Sort(all)
-	return slices.Compact(all)
 }
