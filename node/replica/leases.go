@@ -35,7 +35,7 @@ func (r *Replica) endLeases() {
 		}
 		if r.now >= end.at {
 			over = append(over, key)
-			end.at = r.now + r.cfg.RequestTimeout // propose it again then, if the key still exists
+			end.at = r.now + r.cfg.RequestTimeout // if the key still exists by then, propose its expiry again
 		}
 		ends[key] = end
 	}

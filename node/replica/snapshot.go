@@ -52,8 +52,8 @@ func (r *Replica) install(in *raft.Install) {
 	}
 	store, err := r.incoming.Store(in.Meta.Index, r.cfg.Bounds.Sessions)
 	if err != nil {
-		// The received snapshot does not form a valid store. There is no way to recover, so stop the process.
-		// The core has already dropped the old state's log, and the new state is corrupt.
+		// The received snapshot is corrupt. We cannot go back to the old store, because Raft has already
+		// discarded the log that goes with it. So stop the process.
 		panic(fmt.Sprintf("replica: the snapshot of %d: %v", in.Meta.Index, err))
 	}
 	r.store, r.incoming = store, nil

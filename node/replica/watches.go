@@ -20,7 +20,8 @@ func (r *Replica) watch(req *request) {
 	}
 }
 
-// tryAnswerWatch answers a watch and returns true, unless its keys have not changed.
+// tryAnswerWatch answers a watch if there are events or an error to report, and returns whether it did. Otherwise
+// it moves the watch up to the current revision, so that the next attempt looks only at newer changes.
 func (r *Replica) tryAnswerWatch(req *request) bool {
 	found := r.store.Changes(*req.watch)
 	if found.Code == kv.Done && len(found.Events) == 0 {

@@ -15,11 +15,12 @@ func EmptyState() kv.State {
 // Recover validates a loaded disk. It fails if the log has a gap or a decreasing term, or if the applied index
 // lies outside the log.
 //
-// If the server crashed while it was receiving a snapshot, Recover attaches the chunks received so far, so that
-// the transfer can resume. But a server installs a snapshot only at the moment when the last chunk arrives, so
-// resuming with all chunks present would leave it stuck. That is why a snapshot that was fully received but not
-// installed before the crash is ignored: the server would never request another chunk, and so never
-// install it.
+// If the server crashed partway through receiving a snapshot, Recover adds the chunks received so far to the
+// result, so that the transfer can resume.
+//
+// If the server had received every chunk but had not yet installed the snapshot, Recover ignores the chunks, and
+// the transfer starts over. Resuming would leave the server stuck, because it installs a snapshot only when the
+// last chunk arrives, and it would never ask for that chunk again.
 func Recover(disk replica.Disk, staging *Staging, staged kv.State) (replica.Disk, error) {
 	if staging != nil && !staging.Complete {
 		disk.Staged = &replica.Staged{Meta: staging.Meta, Next: staging.Next, State: staged}

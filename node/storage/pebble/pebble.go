@@ -92,8 +92,10 @@ func (p *Store) Bootstrap(d replica.Disk) error {
 	})
 }
 
-// Persist atomically makes the batch durable, along with all earlier calls of Apply, Stage and Compact.
-// After a disk error it is unknown whether the batch is stored, and every later call fails too.
+// Persist writes the batch atomically, and returns once it is durable. The writes of all earlier calls to Apply,
+// Stage and Compact are then durable too.
+//
+// If Persist fails with a disk error, the batch may or may not have been stored, and every later call fails too.
 func (p *Store) Persist(batch []replica.Persist) error {
 	next := func() (storage.Extent, error) { return p.extent.Persist(batch) }
 	return p.advance("persist", next, pebble.Sync, func(b *pebble.Batch, _ storage.Extent) (err error) {

@@ -2,9 +2,9 @@ package pebble
 
 import "github.com/cockroachdb/pebble/v2/vfs"
 
-// watchedFS reports every write and sync that fails, before Pebble learns of it.
-// Pebble answers some such errors with a panic whose message does not name the cause,
-// and retries others in the background.
+// watchedFS wraps a file system, and calls `report` for every failed write or sync before Pebble sees the error.
+// We cannot rely on Pebble to pass these errors on. For some it panics with a message that omits the cause, and
+// for others it retries in the background.
 type watchedFS struct {
 	vfs.FS
 	report func(error)
