@@ -185,6 +185,8 @@ func (d *decoder) parseField(f jsonevent.Field, text []byte, e *Event) (err erro
 	case jsonevent.Fault:
 		if n, err := strconv.Atoi(string(text)); err == nil {
 			e.Fault = &n
+		} else { // another tool's field of the same name; report it as unused
+			d.unknown = append(d.unknown, jsonevent.RawField{Name: []byte("fault"), Value: text})
 		}
 	case jsonevent.Phase:
 		e.Phase = d.parseLenient(text)

@@ -142,6 +142,8 @@ func (p *rawEvent) parseField(name string, v *form.Form) error {
 	case "fault":
 		if n, err := strconv.Atoi(v.Text); v.Kind == form.Number && err == nil {
 			p.Fault = &n
+		} else {
+			p.others = append(p.others, unknownField{name, *v})
 		}
 	case "revision":
 		if n, err := strconv.ParseUint(v.Text, 10, 64); v.Kind == form.Number && err == nil {

@@ -243,6 +243,32 @@ func TestStrayTextIsDecisive(t *testing.T) {
 	}
 }
 
+func TestForeignFaultFieldIsReported(t *testing.T) {
+	const (
+		json    = `{"process":0,"type":"invoke","f":"write","value":1}` + "\n" + `{"process":0,"type":"ok","f":"write",`
+		edn     = "{:process 0 :type :invoke :f :write :value 1}\n{:process 0 :type :ok :f :write "
+		ignored = `the field "fault" (line 2)`
+	)
+	for text, want := range map[string]string{
+		json + `"value":1,"fault":"timeout"}`: ignored,
+		json + `"value":1,"fault":null}`:      "",
+		json + `"value":1}` + "\n" + `{"process":"nemesis","type":"info","f":"kill","fault":"crash"}`: "",
+		edn + ":value 1 :fault :timeout}":                                         ignored,
+		edn + ":value 1 :fault nil}":                                              "",
+		edn + ":value 1}\n{:process :nemesis :type :info :f :kill :fault :crash}": "",
+	} {
+		path := filepath.Join(t.TempDir(), "history")
+		require.NoError(t, os.WriteFile(path, []byte(text+"\n"), 0o600))
+		f, err := formats.All().Load(path, formats.Options{})
+		require.NoError(t, err, text)
+		got := ""
+		for _, part := range f.Account.Decisive() {
+			got += part.Brief()
+		}
+		require.Equal(t, want, got, text)
+	}
+}
+
 func FuzzMutatedJSON(f *testing.F)      { fuzzMutations(f, "jsonl") }
 func FuzzMutatedJepsen(f *testing.F)    { fuzzMutations(f, "edn", "jepsen-txt") }
 func FuzzMutatedTables(f *testing.F)    { fuzzMutations(f, "csv", "tsv", "json-rows") }
