@@ -129,6 +129,7 @@ func (j *Judge) checkCommit(n *node, checked uint64) {
 		case e.Term == unknownTerm:
 		case c.Term == unknownTerm:
 			*c = committedEntry{e, n.id, n.status.Term}
+			j.checkLeaders(i) // no leader was checked against the placeholder
 		case c.Term != e.Term || !bytes.Equal(c.Data, e.Data):
 			j.fail(StateMachineSafety, n,
 				"%s committed entry %d of term %d (%#q), but %s committed the one of term %d (%#q) there",

@@ -25,6 +25,11 @@ func follows(id string, term, commit uint64, l []machine.Entry) func(*Judge) {
 	return func(j *Judge) { j.Told(id, &machine.Status{Term: term, Commit: commit, Log: l}) }
 }
 
+// compacted reports the status of a node that has compacted its whole log, which ended at the index `commit`.
+func compacted(id string, term, commit uint64) func(*Judge) {
+	return func(j *Judge) { j.Told(id, &machine.Status{Term: term, Commit: commit, First: commit + 1, Log: log()}) }
+}
+
 // sends reports a message from a node whose disk holds the given term and vote.
 func sends(id string, m machine.Send, term uint64, vote string) func(*Judge) {
 	return func(j *Judge) {
@@ -80,6 +85,12 @@ func TestEachViolationNamesItsRule(t *testing.T) {
 			[]func(*Judge){follows("n1", 2, 2, log(1, 2)), leads("n2", 3, log(1))}},
 		"a leader before others tell of it": {LeaderCompleteness,
 			[]func(*Judge){leads("n2", 3, log(1)), follows("n1", 2, 2, log(1, 2))}},
+		"a leader that lacks what was first committed in a snapshot": {LeaderCompleteness, []func(*Judge){
+			compacted("n1", 2, 2), leads("n2", 3, log(1)), follows("n3", 2, 2, log(1, 2)),
+		}},
+		"a leader that differs from what was first committed in a snapshot": {LeaderCompleteness, []func(*Judge){
+			compacted("n1", 2, 2), leads("n2", 4, log(1, 3)), follows("n3", 2, 2, log(1, 2)),
+		}},
 		"a leader that has something else there": {LeaderCompleteness,
 			[]func(*Judge){follows("n1", 2, 2, log(1, 2)), leads("n2", 4, log(1, 3))}},
 		"different entries committed": {StateMachineSafety,
@@ -123,6 +134,19 @@ func TestLegalReportsPass(t *testing.T) {
 		sends("n1", machine.Send{Term: 3, Vote: "n3"}, 4, ""),
 		// the rest is compacted
 		func(j *Judge) { j.Told("n5", &machine.Status{Term: 3, Commit: 5, First: 5, Log: log(3)}) },
+	} {
+		step(j)
+		require.Nil(t, j.Broken())
+	}
+}
+
+func TestCorrectLeadersPassWhenCompactedEntriesAppear(t *testing.T) {
+	j := New()
+	for _, step := range []func(*Judge){
+		leads("n1", 2, log(1)),                     // elected before entry 2 existed
+		compacted("n2", 2, 2), leads("n2", 3, nil), // it holds both entries in its snapshot
+		leads("n3", 4, log(1, 2)),
+		follows("n1", 2, 2, log(1, 2)),
 	} {
 		step(j)
 		require.Nil(t, j.Broken())
