@@ -19,8 +19,9 @@ import (
 //	append "c"           |--|
 //	read = "a"                  |--|
 //
-// For each read, Decide scans the operations that replace the whole value (writes, compare-and-sets and
-// deletes), and at most lookBackMax others. The proof of a violation may omit read-only operations.
+// For each read, Decide looks up the operations that replace the whole value (writes, compare-and-sets and
+// deletes) in an index, and scans at most lookBackMax others. The proof of a violation may omit read-only
+// operations.
 func (KV) Decide(ops []history.Op) (model.Decision, bool) {
 	if countFunc(ops, history.Append) == 0 {
 		return model.Decision{}, false
@@ -52,23 +53,17 @@ func (KV) Order([]history.Op) []int { panic("models: nothing was found legal") }
 type completionIndex struct {
 	ops    []history.Op
 	ended  []int // positions of acknowledged operations, by completion
-	stores []int // positions of operations that may have replaced the value, latest completion first
+	stores storeIndex
 }
 
 func newCompletionIndex(ops []history.Op) completionIndex {
-	p := completionIndex{ops: ops}
+	p := completionIndex{ops: ops, stores: newStoreIndex(ops)}
 	for i, op := range ops {
 		if isAcked(op) {
 			p.ended = append(p.ended, i)
 		}
-		if op.In.F == history.Append || op.Outcome == history.Failed || isReadOnly(&ops[i]) {
-			continue
-		}
-		p.stores = append(p.stores, i)
 	}
-	byEnd := func(a, b int) int { return cmp.Compare(deadlineOf(ops[a]), deadlineOf(ops[b])) }
-	slices.SortFunc(p.ended, byEnd)
-	slices.SortFunc(p.stores, func(a, b int) int { return byEnd(b, a) })
+	slices.SortFunc(p.ended, func(a, b int) int { return cmp.Compare(ops[a].Complete, ops[b].Complete) })
 	return p
 }
 
@@ -85,7 +80,7 @@ func (p completionIndex) findContradiction(read int) int {
 	}
 	// From the time `since` until the read, the value can only have grown by appends. So the read's result
 	// must contain every string that was appended or observed during that period.
-	since := p.lastPossibleStore(r, found)
+	since := p.stores.lastPossibleStore(r, found)
 	before, _ := slices.BinarySearchFunc(p.ended, r.Invoke, func(i, at int) int {
 		return cmp.Compare(p.ops[i].Complete, at)
 	})
@@ -110,21 +105,6 @@ func (p completionIndex) refusalCouldExplain(read history.Op) bool {
 	return slices.ContainsFunc(p.ops, func(op history.Op) bool {
 		return isRefusedCAS(&op) && op.Invoke < read.Complete && canGrowFrom(found, op.In.Value)
 	})
-}
-
-// lastPossibleStore returns a time after which the value that the read found can only have grown by appends.
-//
-// Say that the read found "ab". The last update to replace the whole value stored either "ab" itself, or a
-// prefix such as "a" that appends then completed. The result is the latest end of any such update, or -1
-// (noIndex) if there is none.
-func (p completionIndex) lastPossibleStore(read history.Op, found history.Value) int {
-	for _, i := range p.stores {
-		v, _ := storedValue(p.ops[i])
-		if p.ops[i].Invoke < read.Complete && p.ops[i].ID != read.ID && canGrowFrom(found, v) {
-			return deadlineOf(p.ops[i])
-		}
-	}
-	return noIndex
 }
 
 // canGrowFrom reports whether its first argument can result from zero or more appends to v. For example, "ab"
