@@ -36,7 +36,6 @@ var fieldsForSecrets = []string{"clients", "form", "leader", "objects", "process
 type secrets struct {
 	*redact.Redactor
 	values  map[string]string // secret values, keyed by the name of the environment variable
-	sources []string          // the names of the environment variables
 	missing []error           // one for each required environment variable that is empty
 }
 
@@ -72,7 +71,6 @@ func (s *secrets) resolve(vars variables, trees ...ast.Node) error {
 		}
 	}
 	s.Redactor = redact.New(s.values)
-	s.sources = slices.Sorted(maps.Keys(s.values))
 	return nil
 }
 
@@ -108,7 +106,7 @@ func (d *Description) CheckSecrets() error { return errors.Join(d.secrets.missin
 func (s *System) Redact(text string) string { return s.d.redact(text) }
 
 // SecretSources returns the names of the environment variables that hold the description's secrets.
-func (s *System) SecretSources() []string { return slices.Clone(s.d.secrets.sources) }
+func (s *System) SecretSources() []string { return slices.Sorted(maps.Keys(s.d.secrets.values)) }
 
 // redact masks the secrets in a message.
 func (d *Description) redact(text string) string { return d.secrets.Text(text) }
