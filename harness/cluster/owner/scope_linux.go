@@ -58,7 +58,7 @@ func livesInAnyNamespace(id int, began uint64) (bool, error) {
 	all, err := procfs.AllProcs()
 	for _, p := range all {
 		stat, e := p.Stat()
-		if e != nil || stat.Starttime != began || stat.State == "Z" {
+		if e != nil || stat.Starttime != began || isZombie(stat) {
 			continue
 		}
 		status, e := p.NewStatus()
@@ -80,5 +80,8 @@ func isExiting(pid int) bool {
 		return false
 	}
 	stat, err := proc.Stat()
-	return err == nil && stat.State == "Z"
+	return err == nil && isZombie(stat)
 }
+
+// isZombie reports whether a process's main thread has exited, and the process has not been reaped yet.
+func isZombie(stat procfs.ProcStat) bool { return stat.State == "Z" }
