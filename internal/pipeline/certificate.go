@@ -72,9 +72,15 @@ func CertifyLevels(ctx context.Context, h *txn.History, result *isolation.Result
 		if err != nil {
 			return err
 		}
+		// Applying the initial values copies the history, so do it once for both checks.
+		initialized, err := h.WithInitial(c.Initial)
+		if err != nil {
+			return err
+		}
+		c.Initial = history.Initial{}
 		digest := make(chan error, 1)
-		go func() { digest <- levels.Digest(h, c) }()
-		claims := levels.Claims(context.WithoutCancel(ctx), h, c)
+		go func() { digest <- levels.Digest(initialized, c) }()
+		claims := levels.Claims(context.WithoutCancel(ctx), initialized, c)
 		return cmp.Or(<-digest, claims)
 	})
 }

@@ -75,10 +75,11 @@ func Certificate(h *txn.History, c certificate.Transactions) error {
 
 // CertificateContext is like Certificate, but gives up and returns the cause of ctx if ctx ends first.
 func CertificateContext(ctx context.Context, h *txn.History, c certificate.Transactions) error {
-	if err := Digest(h, c); err != nil {
-		return err
+	h, err := h.WithInitial(c.Initial)
+	if err != nil || c.History != certificate.DigestTransactions(h) {
+		return errOtherHistory
 	}
-	return Claims(ctx, h, c)
+	return checkClaims(ctx, h, c.Levels)
 }
 
 var errOtherHistory = errors.New("it is of another history")
@@ -94,14 +95,19 @@ func Digest(h *txn.History, c certificate.Transactions) error {
 }
 
 // The Claims function verifies the proof for each level in c. It assumes that c was made for the history h,
-// which [Digest] checks. [CertificateContext] calls both functions, but a caller may also run them
-// concurrently.
+// which [Digest] checks. [CertificateContext] makes both checks in turn, but a caller may also run the two
+// functions concurrently.
 func Claims(ctx context.Context, h *txn.History, c certificate.Transactions) error {
 	h, err := h.WithInitial(c.Initial)
 	if err != nil {
 		return errOtherHistory
 	}
-	for _, claim := range c.Levels {
+	return checkClaims(ctx, h, c.Levels)
+}
+
+// checkClaims verifies the proof of each claim. The certificate's initial values must already be applied to h.
+func checkClaims(ctx context.Context, h *txn.History, claims []certificate.Level) error {
+	for _, claim := range claims {
 		if _, ok := levels[claim.Level]; !ok {
 			return fmt.Errorf("it names the level %q, which does not exist", claim.Level)
 		}
