@@ -38,7 +38,7 @@ func describeViolation(t testing.TB, m *blackbox.Model, v *blackbox.Violation) s
 		fmt.Fprintf(&b, "Nothing could be left: %s\n", err)
 		return b.String()
 	}
-	page := report.Report{Name: t.Name(), Workload: verdict.Property, Verdict: verdict, History: h, CoreIsPrefix: true}
+	page := report.Report{Name: t.Name(), Verdict: verdict, History: h, CoreIsPrefix: true}
 	if isPartitioned(m) {
 		page.Notes = []string{"This page shows only the partition that has the violation."}
 	}
@@ -60,7 +60,8 @@ func describeState(state any) string {
 }
 
 // historyOf converts the Porcupine operations in v to a history.History, so that the report can draw them.
-// The model supplies each operation's label.
+// The operations have no function or key, because only the model knows what they mean. The value of each is the
+// model's description of it, which the report uses as its label.
 //
 // In a History, the operations of one process must not overlap. A Porcupine client's operations may overlap,
 // for example if ClientId is not set. We split that client into several processes.
@@ -78,7 +79,7 @@ func historyOf(m *blackbox.Model, v *blackbox.Violation) history.History {
 		busyUntil[own[idle]] = op.Return
 		ops[i] = history.Op{
 			ID: i, Process: own[idle], Client: "client " + strconv.Itoa(op.ClientId), Outcome: history.OK,
-			In:     history.Input{F: "call", Value: history.Symbol(m.OperationText(op))},
+			In:     history.Input{Value: history.Symbol(m.OperationText(op))},
 			Invoke: int(op.Call), Complete: int(op.Return),
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -93,6 +94,17 @@ func TestAViolationOfAPorcupineModelIsExplained(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(page), "get() -&gt; &lt;0&gt;")
 	require.NotContains(t, string(page), "<0>")
+}
+
+func TestTheReportOfAPorcupineHistoryShowsOnlyWhatItHas(t *testing.T) {
+	f := &fake{TB: t}
+	senkeitest.AssertLinearizable(f, registerModel, twoPutsAndGets(0))
+	page, err := os.ReadFile(pathIn(f.end(), "Report"))
+	require.NoError(t, err)
+	for _, text := range []string{"call put", ">call<", "1 key", "0 faults", ">Faults<", ">Leaders<", "The key then"} {
+		require.Zero(t, strings.Count(string(page), text), text)
+	}
+	require.Contains(t, string(page), "<code>put(1)</code>")
 }
 
 func TestAModelWithoutDescribeFunctionsIsReadable(t *testing.T) {

@@ -65,6 +65,7 @@ type page struct {
 	Weaker       *weakerModels
 	Trace        *diagram
 	Empty        bool   // there is nothing to draw
+	Opaque       bool   // the operations have only descriptions; see Report.hasOpaqueOps
 	Located      bool   // the violation is in the drawing
 	Drawn        string // describes the omitted operations
 	Tones        []kindLegend
@@ -182,6 +183,7 @@ func newPage(r Report) *page {
 		marked:       e.marked,
 		total:        sum.operations,
 		Empty:        sum.operations == 0,
+		Opaque:       r.hasOpaqueOps(),
 		HasTimes:     c.timed,
 		Notes:        clipAll(r.Notes, sentenceRunes, maxNotes),
 		Counts:       sum.rows(),

@@ -115,6 +115,10 @@ func (r Report) all() iter.Seq2[string, []history.Op] {
 	return r.History.ByKey()
 }
 
+// hasOpaqueOps reports whether the operations have no function, and only a description as their value. Such a
+// history comes from a user's Porcupine model, so nothing is known about its keys, faults or leaders.
+func (r Report) hasOpaqueOps() bool { return len(r.History.Ops) > 0 && r.History.Ops[0].In.F == "" }
+
 // execute renders the page as HTML, from the template report.html.
 func (p *page) execute() ([]byte, error) {
 	var text bytes.Buffer

@@ -80,6 +80,7 @@ func (p *page) describeRun(r Report, sum totals) {
 	}
 	seed := textIf(r.Seed != 0, fmt.Sprint(r.Seed))
 	lasted := textIf(r.Duration > 0, elapsed(r.Duration))
+	showKeys := !p.Opaque && (sum.keys > 0 || sum.operations == 0)
 	p.Subject = facts(nameRunes,
 		fact{"system", r.System},
 		fact{"bug", r.Bug},
@@ -88,8 +89,8 @@ func (p *page) describeRun(r Report, sum totals) {
 		fact{"", textIf(len(r.Nodes) > 0, textfmt.Count(len(r.Nodes), "node"))},
 		fact{"", textIf(r.Clients > 0, textfmt.Count(r.Clients, "client"))},
 		fact{"", textfmt.Count(sum.operations, "operation")},
-		fact{"", textIf(sum.keys > 0 || sum.operations == 0, textfmt.Count(sum.keys, "key"))},
-		fact{"", textfmt.Count(len(r.History.Faults), "fault")},
+		fact{"", textIf(showKeys, textfmt.Count(sum.keys, "key"))},
+		fact{"", textIf(!p.Opaque, textfmt.Count(len(r.History.Faults), "fault"))},
 		fact{"", lasted},
 		fact{"seed", seed})
 	p.Facts = facts(sentenceRunes,
@@ -105,11 +106,7 @@ func (p *page) describeRun(r Report, sum totals) {
 		fact{"Seed", seed},
 		fact{"Started", textIf(!r.Started.IsZero(), r.Started.UTC().Format("2006-01-02 15:04:05 UTC"))},
 		fact{"Duration", lasted},
-		fact{
-			"Operations",
-			textfmt.Number(sum.operations) + textIf(sum.keys > 0 || sum.operations == 0,
-				" on "+textfmt.Count(sum.keys, "key")),
-		},
+		fact{"Operations", textfmt.Number(sum.operations) + textIf(showKeys, " on "+textfmt.Count(sum.keys, "key"))},
 		fact{
 			"Leader changes",
 			textIf(len(r.History.Leaders) > 0, textfmt.Number(violation.LeaderChanges(r.History.Leaders))),

@@ -58,6 +58,9 @@ func clipAll(texts []string, max, most int) []string {
 
 // label names an operation and its result in a few words: "write 57", "read → 41".
 func label(op history.Op) string {
+	if op.In.F == "" { // see Report.hasOpaqueOps
+		return clip(op.In.Value.String(), valueRunes)
+	}
 	return op.Label(func(s string) string { return clip(s, valueRunes) })
 }
 

@@ -109,6 +109,7 @@ function opLabel(run, i) {
   const { ops, tables } = run;
   const f = tables.funcs[ops.func[i]], ok = outcomeOf(run, i) === OK;
   const value = valueText(run, ops.value[i]), found = valueText(run, ops.found[i]);
+  if (f === "") return value;
   if (f === "read") return ok ? "read → " + found : "read";
   if (f === "cas") {
     const text = "cas " + valueText(run, ops.expect[i]) + " → " + value;
