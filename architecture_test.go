@@ -143,7 +143,7 @@ var mayImport = map[string][]string{
 	"machine/host":                          {"history", "machine", "machine/internal/strictjson"},
 	"simtest":                               {"history/", "checker", "machine", "workloads", "harness", "harness/cluster/sim", "harness/simulation/", "senkeitest"},
 	"examples/":                             {"history", "machine"},
-	"senkeitest":                            {"internal/blackbox", "internal/judge", "internal/output", "internal/pipeline", "history/", "checker", "harness", "harness/cluster", "harness/report"},
+	"senkeitest":                            {"internal/blackbox", "internal/judge", "internal/output", "internal/pipeline", "history/", "checker", "checker/isolation", "checker/model", "checker/specs", "harness", "harness/cluster", "harness/report"},
 	"senkeitest/storetest":                  {"history/", "checker", "workloads", "nemesis", "harness", "harness/cluster", "harness/cluster/local"},
 	"node/limits":                           {},
 	"node/marks":                            {},

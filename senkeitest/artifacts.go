@@ -1,15 +1,12 @@
 package senkeitest
 
 import (
-	"cmp"
 	"flag"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -29,8 +26,8 @@ func describeFailure(t testing.TB, p checker.Property, r *pipeline.Result, path 
 	if r.Consistency != nil {
 		fmt.Fprintln(&b, r.Consistency.Summary())
 	}
-	fmt.Fprintf(&b, "%d operations: %d ok, %d failed, %d unknown\n",
-		r.Counts.Total(), r.Counts.OK, r.Counts.Failed, r.Counts.Unknown)
+	fmt.Fprintf(&b, "%s: %d ok, %d failed, %d unknown\n",
+		textfmt.Count(r.Counts.Total(), "operation"), r.Counts.OK, r.Counts.Failed, r.Counts.Unknown)
 	dir, err := Artifacts(t)
 	if err != nil {
 		fmt.Fprintf(&b, "Nothing could be left: %s\n", err)
@@ -45,21 +42,7 @@ func describeFailure(t testing.TB, p checker.Property, r *pipeline.Result, path 
 	}
 	saveArtifact(&b, dir, "Report", "report.html", func(w io.Writer) error { return report.Write(w, page) })
 	if path != "" {
-		fmt.Fprintf(&b, "Again: senkeitest.CheckFile, or senkei check %s%s\n", path, initialFlags(checker.InitialOf(p)))
-	}
-	return b.String()
-}
-
-// initialFlags returns the --initial flags that tell `senkei check` each key's starting value. A history file
-// does not record those values. Each flag is preceded by a space.
-func initialFlags(initial history.Initial) string {
-	var b strings.Builder
-	if initial.Every != history.Absent {
-		b.WriteString(" --initial " + textfmt.ShellQuote(string(initial.Every)))
-	}
-	for _, key := range slices.Sorted(maps.Keys(initial.Keys)) {
-		value := cmp.Or(initial.Keys[key], "null")
-		b.WriteString(" --initial " + textfmt.ShellQuote(key+"="+string(value)))
+		fmt.Fprintf(&b, "Again: %s\n", howToCheckAgain(p, r.Ops, path))
 	}
 	return b.String()
 }

@@ -63,8 +63,12 @@ func runCheck(t testing.TB, p checker.Property, limit time.Duration, lim checker
 	})
 	cancel()
 	checkMu.Unlock()
+	advice := recorderAdvice
+	if path != "" {
+		advice = checkFileAdvice
+	}
 	if err != nil {
-		t.Errorf("senkeitest: %s", err)
+		t.Errorf("senkeitest: %s", describeError(err, advice))
 		return checker.Verdict{Property: p.Name(), Summary: checker.NothingProved, Reason: err.Error()}
 	}
 	defer result.Close()
@@ -75,7 +79,7 @@ func runCheck(t testing.TB, p checker.Property, limit time.Duration, lim checker
 		}
 	}
 	if result.Verdict.Status != checker.Valid {
-		t.Errorf("senkeitest: %s", describeFailure(t, p, result, path))
+		t.Errorf("senkeitest: %s", advice.Replace(describeFailure(t, p, result, path)))
 	}
 	return result.Verdict
 }

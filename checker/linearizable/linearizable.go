@@ -32,6 +32,10 @@ func (l linearizable) Name() string { return "linearizable " + l.model.Name() }
 // Model returns the model's ID.
 func (l linearizable) Model() string { return l.model.ID() }
 
+// ModelValue returns the model that was passed to Of or Beginning. Unlike the ID, it tells a built-in model
+// from a user's model that embeds it.
+func (l linearizable) ModelValue() any { return l.model }
+
 // Admit returns an error if the model does not support the request.
 func (l linearizable) Admit(in history.Input) error { return l.model.Admit(in) }
 

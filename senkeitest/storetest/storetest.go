@@ -31,6 +31,18 @@ var Defaults = harness.Test{
 // checkTimeout is the time limit for checking a history.
 const checkTimeout = time.Minute
 
+// testAdvice rewords advice about flags of the senkei command, which the author of a test cannot pass, so that
+// it names something that the author can do.
+var testAdvice = strings.NewReplacer(
+	"raise --rate or --clients, or lower --keys", "raise Test.Rate or Test.Clients, or lower Test.Keys",
+	"raise --check-time", "lower Test.Time",
+	"raise --memory", "lower Test.Time",
+	" (objects begin empty, unless --initial gives them a value)", " (objects begin empty)",
+	", unless --initial says with what", "",
+	"choose --runtime docker", "use the command senkei run --runtime docker",
+	"; --runtime docker", "; the command senkei run --runtime docker",
+)
+
 // Run starts a local cluster of the system sys, runs the test that o describes, and returns the result. By
 // default the workload runs for ten seconds with a random seed.
 //
@@ -40,12 +52,12 @@ func Run(t testing.TB, sys cluster.System, o harness.Test) harness.Result {
 	result, tempDir, err := run(t.Context(), sys, withDefaults(sys, o))
 	switch {
 	case err != nil:
-		t.Fatalf("the test of %s came to no result: %v", sys.Name(), err)
+		t.Fatalf("the test of %s came to no result: %s", sys.Name(), testAdvice.Replace(err.Error()))
 	case result.ExitCode == 0:
 		_ = os.RemoveAll(tempDir) // best effort: leftovers are in the temporary directory
 	default:
 		t.Errorf("%s: %s\n  %s\nReport: %s", strings.ToUpper(result.Verdict), result.Checks.Summary,
-			strings.Join(result.Checks.Because(), "\n  "), result.Report)
+			testAdvice.Replace(strings.Join(result.Checks.Because(), "\n  ")), result.Report)
 	}
 	return result
 }

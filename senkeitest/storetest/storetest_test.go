@@ -109,3 +109,23 @@ func TestTheGuideShowsTheTestAsItIs(t *testing.T) {
 	example, _, _ = strings.Cut(example, "\n}\n")
 	require.Contains(t, string(guide), example)
 }
+
+// failureLog is a testing.TB that records a failure instead of reporting it.
+type failureLog struct {
+	testing.TB
+	text string
+}
+
+func (f *failureLog) Errorf(format string, args ...any) { f.text += fmt.Sprintf(format, args...) }
+
+func TestAdviceNamesFieldsOfTheTest(t *testing.T) {
+	binary, err := os.Executable()
+	require.NoError(t, err)
+	t.Setenv("TMPDIR", t.TempDir()) // a failed run keeps its files
+	f := &failureLog{TB: t}
+	storetest.Run(f, store{binary}, harness.Test{
+		Nodes: []history.NodeID{"n1"}, Workload: "session", Clients: 1, // so that no operations overlap
+		Time: harness.Duration(200 * time.Millisecond),
+	})
+	require.Contains(t, f.text, "raise Test.Rate or Test.Clients, or lower Test.Keys")
+}

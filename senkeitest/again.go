@@ -1,0 +1,83 @@
+package senkeitest
+
+import (
+	"cmp"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"senkei/checker"
+	"senkei/checker/isolation"
+	"senkei/checker/model"
+	"senkei/checker/specs"
+	"senkei/history"
+	"senkei/internal/judge"
+	"senkei/internal/textfmt"
+)
+
+// howToCheckAgain tells the user how to check the history h, which is stored at `path`, against p again. It
+// offers a `senkei check` command only if that command can check the same property.
+func howToCheckAgain(p checker.Property, h *judge.History, path string) string {
+	const function = "senkeitest.CheckFile"
+	command := function + ", or senkei check " + textfmt.ShellQuote(path)
+	if level, ok := isolation.LevelOf(p); ok {
+		return command + " --level " + string(level)
+	}
+	if id, ok := builtinModelID(p, h); ok {
+		return command + " --model " + id + initialFlags(checker.InitialOf(p), h.Keys())
+	}
+	return function
+}
+
+// modelProperty is a property that was made by linearizable.Of or linearizable.Beginning.
+type modelProperty interface {
+	checker.Keyed
+	ModelValue() any
+}
+
+// builtinModelID returns the argument of --model with which `senkei check` judges h as p does. It returns
+// false if there is none.
+func builtinModelID(p checker.Property, h *judge.History) (string, bool) {
+	own, ok := p.(modelProperty)
+	if !ok {
+		return "", false
+	}
+	spec, ok := specs.Named(own.Model())
+	if !ok {
+		return "", false
+	}
+	// The ID is not enough, because a user's model that embeds a built-in one inherits its ID.
+	used, builtin := own.ModelValue(), spec.Property.(modelProperty).ModelValue()
+	if reflect.TypeOf(used) != reflect.TypeOf(builtin) {
+		return "", false
+	}
+	if reflect.DeepEqual(used, builtin) {
+		return spec.ID, true
+	}
+	// The only option of a built-in model is models.Shared, which the command always sets for a queue. It
+	// affects the verdict only if a drain overlaps a dequeue or another drain.
+	for _, ops := range h.ByKey() {
+		if model.SharesDrains(ops) {
+			return "", false
+		}
+	}
+	return spec.ID, true
+}
+
+// initialFlags returns the --initial flags that tell `senkei check` each key's starting value. A history file
+// does not record those values. Each flag is preceded by a space.
+func initialFlags(initial history.Initial, usedKeys []string) string {
+	var b strings.Builder
+	if initial.Every != history.Absent {
+		b.WriteString(" --initial " + textfmt.ShellQuote(string(initial.Every)))
+	}
+	for _, key := range slices.Sorted(maps.Keys(initial.Keys)) {
+		if !slices.Contains(usedKeys, key) {
+			continue // the command rejects a key that the history does not have
+		}
+		value := cmp.Or(initial.Keys[key], "null")
+		b.WriteString(" --initial " + textfmt.ShellQuote(key+"="+string(value)))
+	}
+	return b.String()
+}
