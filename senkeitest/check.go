@@ -59,7 +59,7 @@ func runCheck(t testing.TB, p checker.Property, limit time.Duration, lim checker
 	checkMu.Lock()
 	ctx, cancel := withTimeLimit(t, limit)
 	result, err := check(ctx, pipeline.Request{
-		Property: p, Limits: lim, Read: pipeline.ReadOptions{Admit: admitter(p)},
+		Property: p, Limits: lim, Read: pipeline.ReadOptions{Admit: operationValidator(p)},
 	})
 	cancel()
 	checkMu.Unlock()
@@ -84,9 +84,9 @@ func runCheck(t testing.TB, p checker.Property, limit time.Duration, lim checker
 	return result.Verdict
 }
 
-// admitter returns a validator to run on each operation before the history is checked. An operation is valid
-// if its kind is listed in history.Funcs. If p is a checker.Keyed, the operation must also pass p.Admit.
-func admitter(p checker.Property) func(*history.Op) error {
+// operationValidator returns a function that rejects operations that p cannot check, so that a mistake in
+// recording is reported as an error and not as a violation.
+func operationValidator(p checker.Property) func(*history.Op) error {
 	known := history.Funcs()
 	keyed, _ := p.(checker.Keyed)
 	return func(op *history.Op) error {
@@ -97,6 +97,7 @@ func admitter(p checker.Property) func(*history.Op) error {
 		if keyed == nil {
 			return nil
 		}
+		// The property's model may support only some functions. A register has no enqueue, for example.
 		if err := keyed.Admit(op.In); err != nil {
 			return fmt.Errorf("operation %d, %s, does not fit %s: %w", op.ID, op, p.Name(), err)
 		}

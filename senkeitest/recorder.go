@@ -179,12 +179,8 @@ type processPool struct {
 	free []history.Process
 }
 
-// historyBefore returns the history of the events numbered below `position`, which must not exceed r.next.
-// Each event takes its number from that counter.
-//
-// It is safe to call while clients are recording. Client.Begin holds the client's lock from taking a number
-// until it has stored the invocation, so we never miss one. Op.complete takes its number before it locks, so
-// we may miss a completion. That is harmless: the operation counts as still in progress.
+// historyBefore returns the history of the first `position` events. At least that many events must have been
+// numbered already. It is safe to call while clients are recording.
 func (r *Recorder) historyBefore(position int64) history.History {
 	r.mu.Lock()
 	clients := slices.Clone(r.clients)
@@ -195,6 +191,13 @@ func (r *Recorder) historyBefore(position int64) history.History {
 		}
 	}
 	r.mu.Unlock()
+	// A client may have numbered an event but not stored it yet.
+	//
+	// We cannot miss an invocation that way. Client.Begin numbers and stores it under the client's lock, and
+	// c.events waits for that lock.
+	//
+	// We can miss a completion, because Op.complete numbers it before taking the lock. That is harmless: the
+	// operation then counts as still in progress, so its outcome is unknown.
 	for _, c := range clients {
 		events = c.events(events, position)
 	}
