@@ -104,12 +104,20 @@ func newQueueHistory(ops []history.Op) (q queueHistory, violation *model.Decisio
 	if !applies || violation != nil {
 		return q, violation, applies
 	}
+	matched := 0 // how many of the returned elements have an enqueue
 	for _, e := range q.elements {
-		if e.dequeue != noIndex && ops[e.dequeue].Complete < ops[e.enqueue].Invoke {
+		if e.dequeue == noIndex {
+			continue
+		}
+		matched++
+		if ops[e.dequeue].Complete < ops[e.enqueue].Invoke {
 			in, out := ops[e.enqueue].In, ops[e.dequeue].In
 			return q, new(violationForElements(ops, []history.Value{in.Value}, nil, "%s was %s before it was %s",
 				in.Value, pastParticiple[out.F], pastParticiple[in.F])), true
 		}
+	}
+	if matched == len(out) {
+		return q, nil, true
 	}
 	for i, op := range ops {
 		for v := range (*removedElements)(&ops[i]).all {

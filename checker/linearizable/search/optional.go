@@ -19,8 +19,8 @@ import (
 func Free(
 	ctx context.Context, o engine.Object, ops []history.Op, free []bool, steps int, bytes int64,
 ) (engine.Answer, int) {
-	var some []history.Op
-	var optional []bool
+	some := make([]history.Op, 0, len(ops))
+	optional := make([]bool, 0, len(ops))
 	for i, op := range ops {
 		hasNoEffect := op.Outcome == history.Failed || op.In.F.Looks()
 		if free[i] && hasNoEffect {

@@ -69,7 +69,8 @@ func NewTimeline(ops []history.Op, kind func(*history.Op) model.Kind) *Timeline 
 		Ops: ops, effects: make([]effect, len(ops)), class: make([]int32, len(ops)),
 		slot: make([]int32, len(ops)), Events: make([]event, 0, 2*len(ops)),
 	}
-	classes := map[classKey]int32{}
+	// Growing the map is slow, because its keys are large. But a long history may have only a few classes.
+	classes := make(map[classKey]int32, min(len(ops), 128))
 	for i := range ops {
 		op := &ops[i]
 		t.effects[i], t.class[i], t.slot[i] = effectOf(kind(op)), none, none
