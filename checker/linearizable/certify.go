@@ -64,9 +64,11 @@ func certifyKey(property certifiable, key string, ops []history.Op, v checker.Ve
 	}
 }
 
-// verifiableViolation converts a core (a small non-linearizable subset of ops) to the violation that a
-// certificate records. The verifier is stricter than some models about which operations may be left out, so
-// the result may list more operations than the core does.
+// verifiableViolation builds a certificate's evidence that a key is not linearizable: a small subset of the
+// key's operations, ops, that has no legal order.
+//
+// It starts from `core`, the subset that the checker reported, and may add to it. Package verify, which
+// checks certificates, can insist on operations that the checker considered irrelevant.
 //
 // `steps` holds the synthetic operations that set up the key's initial state.
 func verifiableViolation(model string, steps, ops []history.Op, core checker.Core) *certificate.Violation {
@@ -79,9 +81,8 @@ func verifiableViolation(model string, steps, ops []history.Op, core checker.Cor
 	}
 	for {
 		some := slices.DeleteFunc(slices.Clone(known), func(op history.Op) bool { return !chosen[op.ID] })
-		// Put back each operation that the verifier does not allow to be left out. This cannot hide the
-		// violation. A model only drops operations whose removal keeps a legal history legal, so if the
-		// larger set were legal, the core would be legal too.
+		// Add to the evidence every operation that package verify requires. The evidence stays
+		// non-linearizable, because the checker only omitted operations that cannot repair a violation.
 		removable := verify.Removable(model, slices.Concat(steps, some))
 		added := map[history.Value]bool{}
 		for _, op := range known {
@@ -97,8 +98,9 @@ func verifiableViolation(model string, steps, ops []history.Op, core checker.Cor
 			return v
 		}
 		for _, op := range known {
-			// Suppose that we put back an append of 3 to a list. The violation may depend on where 3 appears
-			// in the list, so also put back the operations that returned 3.
+			// The evidence for the violation has just gained some operations, say an append of 3 to a list.
+			// The violation may depend on where 3 appears in the list, so also add the operations that
+			// returned 3.
 			shows := func(v history.Value) bool { return added[v] }
 			chosen[op.ID] = chosen[op.ID] || slices.ContainsFunc(slices.Collect(op.Out.Value.Elements()), shows)
 		}

@@ -105,18 +105,17 @@ func (p portfolio) zonesFit(operations int) bool {
 	return int64(operations)*each <= p.limits.MemoryBytes
 }
 
-// decideByZones decides the history of a single-value object (a model.Cell), such as a register. It uses the
-// algorithm in package `zones`, which must know the value that each operation finds and stores.
-//
-// An operation alone does not always show these values. An append of "b", for example, does not say what it
-// found. decideByZones then calls Cell.Infer, which deduces the values from the other operations: if a read
-// returned "ab", the append found "a".
+// decideByZones checks the history of a single-value object (a model.Cell), such as a register. It uses the
+// fast algorithm in package `zones`, which applies only if no value is written twice.
 func (p portfolio) decideByZones(ctx context.Context, ops []history.Op) directResult {
 	if !p.zonesFit(len(ops)) {
 		return directResult{}
 	}
 	z, inferred := p.cell.newZones(ops), false
 	if z.Foreign {
+		// The algorithm must know the register's value before and after each operation, but an operation such
+		// as an append of "b" does not show them. Deduce the values from the other operations (see
+		// Cell.Infer): if a read returned "ab", the value before the append was "a".
 		z, inferred = p.cell.newInferredZones(ops)
 		if !inferred {
 			return directResult{}
@@ -138,9 +137,11 @@ func (p portfolio) decideByZones(ctx context.Context, ops []history.Op) directRe
 	}}
 }
 
-// locateByZones finds the shortest non-linearizable prefix of ops, and the culprit: the operation whose
-// completion ends that prefix. Where possible, it reduces the prefix to the few operations that z needs to
-// prove the violation.
+// locateByZones pinpoints a violation in a register's history. z is the fast checker for registers with
+// unique values, and has found `violation` in ops.
+//
+// The result blames the operation whose completion first makes the history non-linearizable. As evidence, it
+// lists a few operations that prove the violation, or failing that, the whole history up to that completion.
 func (p portfolio) locateByZones(
 	ctx context.Context, z *zones.Zones, violation zones.Violation, ops []history.Op,
 ) finding {
@@ -167,8 +168,9 @@ func (p portfolio) locateByZones(
 func (p portfolio) shortestByZones(
 	ctx context.Context, z *zones.Zones, violation zones.Violation, ops []history.Op,
 ) int {
-	// Guess that the prefix ends with the last operation involved in the violation. If the history has only
-	// one violation, two tests confirm the guess: that prefix, and the next shorter one.
+	// We look for the shortest illegal prefix of the history by bisection, and a good first guess saves most
+	// of the work. Guess that the history turns illegal when the last operation involved in the known
+	// violation completes. The guess is right if the history has no other violation.
 	suggested := z.LastEnd(z.Core(violation, math.MaxInt), math.MaxInt)
 	check := func(position int) (engine.Answer, int) {
 		if ctx.Err() != nil {
@@ -177,10 +179,12 @@ func (p portfolio) shortestByZones(
 		violation, ok, applies := z.Decide(position)
 		switch {
 		case !applies:
-			// z requires that no value is written twice, and a prefix can break that rule although the whole
-			// history does not. Say that a compare-and-set to 5 is refused, and another operation writes 5.
-			// In a prefix that ends before the refusal, both may have written 5. Fall back on the general
-			// search.
+			// The fast checker cannot handle this prefix, because some value may have been written twice in
+			// it. Use the general search instead.
+			//
+			// This can happen although the whole history has no duplicate write. Say that one client writes
+			// 5, and another client's compare-and-set to 5 is refused. If the prefix ends before the refusal,
+			// the compare-and-set might still succeed.
 			return p.search(ctx, minimize.Prefix(ops, history.Op{Complete: position}), 0).Answer, minimize.Always
 		case ok:
 			return engine.Legal, minimize.Always
@@ -231,20 +235,22 @@ func callDecider(ctx context.Context, d decider, ops []history.Op) (model.Decisi
 	return d.Decide(ops)
 }
 
-// prefixSearchSteps is a search budget, in steps per operation. To locate a violation, locateByDecider tests
-// prefixes of an illegal history with the model's own algorithm. If that algorithm cannot handle a prefix,
-// the general search takes over with this budget. The budget can be small, because running out only makes the
-// explanation less precise.
+// prefixSearchSteps limits the work of pinpointing a violation, which involves checking many prefixes of the
+// history. If the model's fast algorithm cannot handle a prefix, we search that prefix for a legal order,
+// with this many steps per operation. The limit can be low, because running out only makes the explanation
+// less precise.
 const prefixSearchSteps = 1 << 4
 
-// locateByDecider finds the shortest non-linearizable prefix of ops, and blames the operation that completes
-// last in it. It tests prefixes with d, the model's own checking algorithm. `decision` is d's answer for all
-// of ops.
+// locateByDecider pinpoints a violation, for a model that has its own checking algorithm, d. It finds the
+// shortest non-linearizable prefix of ops, and blames the operation whose completion ends that prefix.
+//
+// The caller must already have run d on all of ops, and passes the result as `decision`.
 func (p portfolio) locateByDecider(ctx context.Context, d decider, ops []history.Op, decision model.Decision) finding {
 	ends := minimize.Ends(ops)
 	cut := ops // a prefix of ops, with the same indices
-	// Whenever d finds a violation, it names the operations involved. The violation is probably complete as
-	// soon as the last of them completes, so test that prefix next. This keeps the number of tests small.
+	// `suggested` guesses where the shortest illegal prefix ends, which saves most steps of the bisection
+	// below. The model has named the operations involved in a violation, so the guess is the point at which
+	// the last of them returned.
 	suggested := func() int { return indexOfEnd(ops, ends, lastSuspectEnd(decision, cut)) }
 	var buffer []history.Op // shared by all tries, since prefixes are long
 	bad := minimize.FirstBad(minimize.Always, len(ends)-1, suggested(), func(at int) (engine.Answer, int) {

@@ -20,25 +20,29 @@ import (
 // Different states can have the same sum, so the model may still reject that order. The order is therefore
 // replayed on the model before it is accepted.
 
-// decideBySums tries five searches in turn, until one of them answers. These constants are their budgets, in
-// the same order. Except for sumStepsFixed, they are in steps per operation of the history.
+// These constants limit the searches that check a counter or a bank. No search is the fastest on every
+// history, so decideBySums tries several, and moves on to the next when one runs out of steps. The limits are
+// listed in the order in which the searches run.
 const (
-	// quickRisingSteps is for a first attempt with Sums.DecideRising, the method for counters that never
-	// decrease. It gives up early, because the next search is faster when all amounts differ.
-	quickRisingSteps = 1 << 11
-	// arrangeSteps is for Sums.Arrange, a quick search that can find a legal order but cannot prove a
-	// violation.
-	arrangeSteps = 1 << 8
-	// risingSteps is for a second, longer attempt with Sums.DecideRising.
-	risingSteps = 1 << 15
-	// searchSteps is for the general search, which works for any model. It beats Sums.Decide when many sets
-	// of additions have the same total.
-	searchSteps = 1 << 9
-	// sumSteps is for the last search, the exhaustive Sums.Decide.
-	sumSteps = 1 << 12
-	// sumStepsFixed is a flat number of extra steps for the two longest searches: the second
-	// Sums.DecideRising, and Sums.Decide.
-	sumStepsFixed = 1 << 22
+	// quickRisingStepsPerOp is the step limit for the first run of Sums.DecideRising, a search for counters
+	// that never decrease. The limit is low because Sums.Arrange, which runs next, is faster if every
+	// increment has a different size.
+	quickRisingStepsPerOp = 1 << 11
+	// arrangeStepsPerOp is the step limit for Sums.Arrange, a quick search that can find a legal order but
+	// cannot prove a violation.
+	arrangeStepsPerOp = 1 << 8
+	// risingStepsPerOp is the step limit for retrying Sums.DecideRising, the search for counters that never
+	// decrease, after the quick searches have failed.
+	risingStepsPerOp = 1 << 15
+	// generalStepsPerOp is the step limit for the general search, which works for any model. On a counter,
+	// that search beats the specialized Sums.Decide when many sets of increments have the same total.
+	generalStepsPerOp = 1 << 9
+	// exhaustiveStepsPerOp is the step limit for Sums.Decide, the exhaustive search that runs when all
+	// quicker ones have failed.
+	exhaustiveStepsPerOp = 1 << 12
+	// longSearchBaseSteps lets the expensive searches run for a while even on a short history. Their step
+	// limit is this number plus an allowance per operation (risingStepsPerOp or exhaustiveStepsPerOp).
+	longSearchBaseSteps = 1 << 22
 )
 
 // decideBySums decides the history of an object whose only updates are additions, such as a counter.
@@ -67,25 +71,28 @@ func (p portfolio) decideBySums(ctx context.Context, ops []history.Op) directRes
 		case engine.Legal:
 			return legal(order), true
 		case engine.Illegal:
-			locate := func() finding { return findingFromSums(known, terms, counter.RefuteRising(sumStepsFixed+steps)) }
+			locate := func() finding {
+				return findingFromSums(known, terms, counter.RefuteRising(longSearchBaseSteps+steps))
+			}
 			return directResult{Answer: engine.Illegal, locate: locate}, true
 		default:
 			return directResult{}, false
 		}
 	}
-	if r, decided := decideRising(quickRisingSteps * len(ops)); decided {
+	if r, decided := decideRising(quickRisingStepsPerOp * len(ops)); decided {
 		return r
 	}
-	if order := sums.New(ctx, known, terms, memory).Arrange(arrangeSteps * len(ops)); order != nil {
+	if order := sums.New(ctx, known, terms, memory).Arrange(arrangeStepsPerOp * len(ops)); order != nil {
 		return legal(order)
 	}
-	if r, decided := decideRising(sumStepsFixed + risingSteps*len(ops)); decided {
+	if r, decided := decideRising(longSearchBaseSteps + risingStepsPerOp*len(ops)); decided {
 		return r
 	}
-	if p.search(ctx, ops, searchSteps*len(ops)).Answer == engine.Legal {
+	if p.search(ctx, ops, generalStepsPerOp*len(ops)).Answer == engine.Legal {
 		return directResult{} // the caller's search will find the order again
 	}
-	answer, order, proof := sums.New(ctx, known, terms, memory).Decide(sumStepsFixed + sumSteps*len(ops))
+	steps := longSearchBaseSteps + exhaustiveStepsPerOp*len(ops)
+	answer, order, proof := sums.New(ctx, known, terms, memory).Decide(steps)
 	switch answer {
 	case engine.Legal:
 		return legal(order)
@@ -111,13 +118,14 @@ func findingFromSums(ops []history.Op, terms model.Sums, proof *sums.Proof) find
 		f.steps = nil
 		return f
 	}
-	// The proof starts at a read in the middle of the history, and omits the additions that completed before
-	// that read. If the initial state is unknown, the model accepts any starting sum, so they can stay
-	// omitted. Otherwise terms.Step merges them into one synthetic operation: add(3) and add(4) become
-	// add(7).
+	// The proof starts in the middle of the history, so it lacks the earlier additions. That is fine if the
+	// model accepts any starting sum, which it signals with a nil terms.Step.
 	if terms.Step == nil {
 		return f
 	}
+	// The model starts from a fixed sum, so the proof has to account for the additions that completed before
+	// its first read began. To keep the proof short, merge them into one synthetic operation: add(3) and
+	// add(4) become add(7).
 	var before []history.Op
 	for i, op := range ops {
 		if !terms.Terms[i].Reads && op.Outcome == history.OK && op.Complete < ops[proof.First].Invoke {
@@ -127,7 +135,7 @@ func findingFromSums(ops []history.Op, terms model.Sums, proof *sums.Proof) find
 	if len(before) > 0 {
 		f.steps = model.Steps(terms.Step(before))
 	}
-	if ended := withoutSteps(slices.Clone(before)); len(ended) > 0 {
+	if ended := withoutSetupSteps(slices.Clone(before)); len(ended) > 0 {
 		f.summarized = model.Steps(terms.Step(ended))
 	}
 	f.bad = slices.Concat(f.steps, f.bad)

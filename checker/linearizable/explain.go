@@ -34,26 +34,26 @@ func (l linearizable) explain(ctx context.Context, key string, h history.History
 	}
 	evidence := &checker.Core{Key: key, Parts: f.parts, Culprit: culprit, Ops: l.minimizer(ctx).Core(f.bad, culprit.ID)}
 	if f.steps != nil {
-		evidence.First, evidence.Ops = f.summarized, slices.Concat(f.steps, withoutSteps(evidence.Ops))
+		evidence.First, evidence.Ops = f.summarized, slices.Concat(f.steps, withoutSetupSteps(evidence.Ops))
 	} else {
-		evidence.Ops = withSteps(h.Ops, evidence.Ops, evidence.Parts)
+		evidence.Ops = withSetupSteps(h.Ops, evidence.Ops, evidence.Parts)
 	}
 	core := evidence.Ops // still includes the setup steps
 	evidence.Ops = model.Apart(core)
 	explain.Follow(ctx, l.Object, evidence, l.limits.MemoryBytes)
-	evidence.Ops, evidence.Order = withoutSteps(slices.Clone(core)), orderWithoutSteps(evidence.Order)
+	evidence.Ops, evidence.Order = withoutSetupSteps(slices.Clone(core)), orderWithoutSetupSteps(evidence.Order)
 	from := culprit.Invoke
 	for _, op := range evidence.Ops {
 		from = min(from, op.Complete)
 	}
 	essential := f.essential
 	if len(essential) == 0 {
-		essential = explain.Essential(ctx, l.Object, model.Apart(l.essentialCandidates(h.Ops, core, *evidence)),
+		essential = explain.Essential(ctx, l.Object, model.Apart(l.contradictionCandidates(h.Ops, core, *evidence)),
 			model.Apart(core), l.limits.MemoryBytes)
 		essential = restrictToParts(model.Whole(essential, core), evidence.Parts)
 	}
 	if len(essential) <= explainedMax {
-		evidence.Named = withoutSteps(slices.Clone(essential))
+		evidence.Named = withoutSetupSteps(slices.Clone(essential))
 		if x, ok := l.model.(explainer); ok {
 			evidence.Sentences = callExplainer(ctx, x, h.Ops, essential, culprit)
 		}
@@ -85,25 +85,27 @@ func (l linearizable) explain(ctx context.Context, key string, h history.History
 	return evidence
 }
 
-// essentialPrefixMax is the length of the longest history that is searched in full for the operations that
-// contradict each other. Beyond that, only the minimized violation is searched, to keep explanations cheap.
-const essentialPrefixMax = 5000
+// contradictionSearchOpsMax keeps explanations cheap. To explain a violation, we search the history for
+// operations that contradict each other. If more than this many operations lead up to the violation, we
+// search only a minimized version of the history.
+const contradictionSearchOpsMax = 5000
 
-// essentialCandidates returns the operations among which explain.Essential should look for a contradiction.
-// Normally that is the whole history up to the completion of e.Culprit. If that is too long, the result is
-// `core`, the few operations that were left after minimizing the violation.
-func (l linearizable) essentialCandidates(ops, core []history.Op, e checker.Core) []history.Op {
+// contradictionCandidates chooses the operations to search when explaining a violation. Normally it returns
+// the whole history, ops, up to the completion of e.Culprit, which revealed the violation. If that would be
+// too costly to search, it returns `core`, the minimized version of the history.
+func (l linearizable) contradictionCandidates(ops, core []history.Op, e checker.Core) []history.Op {
 	length := slices.IndexFunc(ops, func(op history.Op) bool { return op.Invoke > e.Culprit.Complete })
 	if length < 0 {
 		length = len(ops)
 	}
-	if length > essentialPrefixMax {
+	if length > contradictionSearchOpsMax {
 		return core
 	}
 	known := minimize.Prefix(ops, e.Culprit)
-	// If the violation involves only some keys of a store, remove the accesses to other keys. This is safe
-	// only for transactions. On a queue, where e.Parts names elements, an operation on another element still
-	// matters: a dequeue that returned 1 also shows that it did not take 2.
+	// If the violation involves only some keys of a transactional store, remove the accesses to other keys.
+	//
+	// Do not filter a queue's operations by element in the same way, because the elements are not
+	// independent. A dequeue that returned 1 cannot have taken 2, and the contradiction may rest on that.
 	if len(e.Parts) > 0 && e.Culprit.In.F == history.Txn {
 		known = minimize.Within(known, e.Parts)
 	}

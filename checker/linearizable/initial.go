@@ -50,8 +50,8 @@ func (l linearizable) setupSteps(key string, ops []history.Op) ([]history.Op, er
 	return model.Begin(l.model, l.initial.Of(key), ops)
 }
 
-// orderWithoutSteps removes the setup steps, which have negative IDs, from an order.
-func orderWithoutSteps(ids []int) []int {
+// orderWithoutSetupSteps removes the setup steps, which have negative IDs, from an order.
+func orderWithoutSetupSteps(ids []int) []int {
 	return slices.DeleteFunc(ids, func(id int) bool { return id < 0 })
 }
 
@@ -62,7 +62,8 @@ func restoreRecorded(c *checker.Core, steps int) {
 	c.Each(func(op *history.Op) {
 		// Remove the annotations that model.Read added for the checker's own use.
 		*op = model.Plain(*op)
-		// Each synthetic operation pushed the real ones back by two events.
+		// Restore the original positions. To make room for the synthetic operations at the front, every real
+		// operation was moved later, by two positions for each synthetic one.
 		shiftOp(op, -2*steps)
 	})
 	shiftFaults(c.Faults, -2*steps)
@@ -107,18 +108,18 @@ func protectSetupSteps(removable func([]history.Op) []bool) func([]history.Op) [
 	}
 }
 
-// withSteps prepends to `core`, a minimized violation, the synthetic operations in ops that set up the
-// initial state. It includes them whether or not the violation needs them, because the explanation refers to
-// the whole initial state.
+// withSetupSteps returns the minimized history `core` with all setup steps in front. Setup steps are the
+// synthetic operations at the start of ops that establish the initial state. The violation may not need all
+// of them, but its explanation refers to the whole initial state.
 //
-// If the violation concerns only some keys or elements of the object, `parts` names them, and the synthetic
-// operations are trimmed to match.
-func withSteps(ops, core []history.Op, parts []string) []history.Op {
+// If the violation concerns only some keys or elements of the object, `parts` names them, and the setup steps
+// are trimmed to match.
+func withSetupSteps(ops, core []history.Op, parts []string) []history.Op {
 	n := slices.IndexFunc(ops, func(op history.Op) bool { return !model.IsStep(op) })
 	if n <= 0 {
 		return core
 	}
-	return append(minimize.Within(ops[:n], parts), withoutSteps(core)...)
+	return append(minimize.Within(ops[:n], parts), withoutSetupSteps(core)...)
 }
 
-func withoutSteps(core []history.Op) []history.Op { return slices.DeleteFunc(core, model.IsStep) }
+func withoutSetupSteps(core []history.Op) []history.Op { return slices.DeleteFunc(core, model.IsStep) }

@@ -39,9 +39,9 @@ func isIllegalPart(p model.Part, ctx context.Context, lim checker.Limits) bool {
 	return partChecker(p, lim).decide(ctx, p.Ops, len(p.Ops)+partSteps).Answer == engine.Illegal
 }
 
-// partSteps limits the search for a violation in a single part of an object, such as one key of a store. A
-// part with n operations gets n+partSteps calls of the model's Step method, which is enough to find a
-// violation that involves only a few operations.
+// partSteps keeps the separate check of one part of an object, such as one key of a store, short. The search
+// gets one model step per operation, plus this many for backtracking. A violation that involves only a few
+// operations takes little backtracking to find.
 const partSteps = 1 << 14
 
 // decideByParts checks each part of a composite object, such as each key of a store, on its own. It answers
@@ -63,18 +63,21 @@ func (p portfolio) decideByParts(ctx context.Context, ops []history.Op) directRe
 // history in parts[0] must be non-linearizable.
 func (p portfolio) locateByParts(ctx context.Context, ops []history.Op, parts []model.Part) (f finding) {
 	ends := minimize.Ends(ops)
-	// Find the earliest violation in any single part. The whole history is illegal from there on.
-	first := ops[ends[len(ends)-1]].Complete
+	// Check each part, such as each key of a store, on its own. illegalAt starts at the end of the history,
+	// and moves back to the earliest position at which one part is illegal. The whole history is illegal from
+	// there on.
+	illegalAt := ops[ends[len(ends)-1]].Complete
 	for i, part := range parts {
 		if i > 0 && !isIllegalPart(part, ctx, p.limits) {
 			continue
 		}
 		if f := partChecker(part, p.limits).find(ctx, part.Ops); f.Answer == engine.Illegal {
-			first = min(first, f.culprit.Complete)
+			illegalAt = min(illegalAt, f.culprit.Complete)
 		}
 	}
-	// A violation that spans several parts may have happened earlier, so test shorter prefixes too.
-	bad := minimize.EndAt(ops, ends, first)
+	// The whole history may turn illegal before illegalAt. A store, for example, can violate atomicity across
+	// two keys while each key still looks fine on its own. So test shorter prefixes too.
+	bad := minimize.EndAt(ops, ends, illegalAt)
 	f.bad, f.culprit = p.shortestBadPrefix(ctx, ops, ends[:bad+1], minimize.Always, bad-1)
 	return p.attributeToPart(ctx, ops, f)
 }
@@ -111,8 +114,9 @@ type culpritPart struct {
 	finding
 }
 
-// explain describes a violation that is confined to b, such as one key of a store. The result also serves as
-// the evidence for the whole object.
+// explain describes a violation of a composite object, such as a store, that shows in one part alone, such as
+// one key. It uses only the operations on that part. `culprit` is the operation to blame, as it appears in
+// the history of the whole object.
 func (b culpritPart) explain(
 	ctx context.Context, key string, h history.History, culprit history.Op, lim checker.Limits,
 ) *checker.Core {

@@ -45,7 +45,7 @@ func (l linearizable) CheckKey(ctx context.Context, key string, h history.Histor
 			v.Summary += ": " + p.Promise()
 		}
 		if f.order != nil {
-			v.Evidence = &checker.Order{IDs: orderWithoutSteps(f.order)}
+			v.Evidence = &checker.Order{IDs: orderWithoutSetupSteps(f.order)}
 		}
 	case engine.Illegal:
 		core := l.explain(ctx, key, h, f)

@@ -33,9 +33,11 @@ const (
 	// The exact value matters little. With turns 8 times longer or shorter, the cost of checking a benchmark
 	// history changes by a factor of 1.4 at most.
 	turnSteps = 1 << 13
-	// firstTurnSteps is the length of the first turns. They are short because the answer often comes early.
-	// With full-length first turns, 15 of the 293 benchmark histories would be slower, by a factor of up to
-	// 3.8 in steps.
+	// firstTurnSteps is how many steps a search engine runs at first before the next engine gets its turn.
+	// Turns start short, and then double up to turnSteps, because the answer often comes early.
+	//
+	// With full-length turns from the start, 15 of the 293 benchmark histories would take up to 3.8 times as
+	// many steps.
 	firstTurnSteps = turnSteps / 8
 	// soloExtraSteps sets the head start of the depth-first search. Before the other engines join, it gets
 	// one step per operation plus this many, which is enough to finish if it hardly backtracks.
@@ -43,8 +45,9 @@ const (
 	// The value is a compromise. Lowering it to 0 makes ten benchmark histories up to 2.7 times as costly.
 	// Raising it to 20,000 saves a quarter on some histories, but makes others 3.8 times as costly.
 	soloExtraSteps = 500
-	// frontierDelayRounds delays the start of the breadth-first search (search.Frontier). The cheap searches
-	// of short stretches of the history (relax.NewWindows) first get this many turns without it.
+	// frontierDelayRounds is how many rounds the breadth-first search (search.Frontier) sits out at the
+	// start. In a round, each other engine gets one turn. The delay gives a head start to the cheap searches
+	// of short stretches of the history (relax.NewWindows).
 	//
 	// Without this delay, two of the 293 benchmark histories take twice as many steps. A delay of ten does no
 	// better or worse than three.

@@ -42,8 +42,8 @@ type Progress struct {
 	Over   bool
 }
 
-// Between is roughly how many search states an engine processes between two checks of its time and memory
-// budgets.
+// The constant Between is the polling interval for a search's time and memory limits. An engine checks the
+// limits about once per this many search states.
 const Between = 64
 
 // These constants keep a search from overflowing its 32-bit indices.
@@ -51,17 +51,19 @@ const (
 	// CountMax is the most entries that any table of a search may hold. It is well below the largest 32-bit
 	// index, because a table keeps growing until the next budget check.
 	CountMax = 1 << 30
-	// Beyond is a number of bytes that is beyond any memory budget. A table with more than CountMax entries
-	// reports this as its size, so the next budget check stops the search. A few of these values can be
-	// summed without overflow.
+	// The constant Beyond is a sentinel for "infinitely many bytes". A table that outgrows CountMax entries
+	// reports it as its memory use, so that the search stops at its next memory check. A few of these values
+	// can be summed without overflow.
 	Beyond = int64(1) << 60
 )
 
-// Spent checks whether a search has used up its budget, and returns Undecided if the search may continue. It
-// returns OutOfMemory if the memory in use, `held`, exceeds the limit `bytes`. If ctx is done, it returns the
-// reason, as [Ended] does.
-func Spent(ctx context.Context, held, bytes int64) Answer {
-	if held > bytes {
+// Spent tells a search whether it has to stop. It returns:
+//
+//   - OutOfMemory if usedBytes exceeds maxBytes, or if ctx was cancelled for lack of memory.
+//   - OutOfTime if ctx is done for any other reason.
+//   - Undecided if the search may continue.
+func Spent(ctx context.Context, usedBytes, maxBytes int64) Answer {
+	if usedBytes > maxBytes {
 		return OutOfMemory
 	}
 	return Ended(ctx)

@@ -10,9 +10,9 @@ import (
 type Object interface {
 	// Kind classifies an operation. See model.KindOf.
 	Kind(op *history.Op) model.Kind
-	// Knows reports whether ops can be treated as plain reads, writes and compare-and-sets of a single value.
-	// For that, the model must be a model.Cell, and must know the values that each operation reads and
-	// writes.
+	// Knows reports whether the object is a register (a model.Cell) whose model knows the exact values that
+	// each of ops reads and writes. If so, a search can treat ops as plain reads, writes and
+	// compare-and-sets.
 	Knows(ops []history.Op) bool
 	// Prepared returns the object with its model specialized for ops. See model.Prepared.
 	Prepared(ops []history.Op) Object

@@ -18,11 +18,12 @@ type States interface {
 	Why(state int32, op history.Op) string
 	// Text formats a state for display.
 	Text(state int32) string
-	// Lookahead returns facts that let a search detect dead ends early. They concern resources that cannot be
-	// restored once destroyed, such as a register value that is written only once (see [model.Lookahead]).
+	// Lookahead helps a search to avoid dead ends. If 5 is written to a register only once, for example, the
+	// search should not overwrite it while a read of 5 has yet to take effect. An irreplaceable thing like
+	// this 5 is called a resource (see [model.Lookahead]).
 	//
-	// needs[i] lists the resources that ops[i] requires. ends(state, i) lists the resources that ops[i] would
-	// destroy in the given state of this table. `ends` is nil if the model provides no such facts.
+	// needs[i] lists the resources that ops[i] requires. ends(state, i) lists those that ops[i] would destroy
+	// if it were applied to the state with the given ID. `ends` is nil if the model does not track resources.
 	Lookahead(ops []history.Op) (needs [][]int32, ends func(state int32, op int) []int32)
 	// Bytes estimates how much memory the states take.
 	Bytes() int64
@@ -38,7 +39,8 @@ type Numbered[S comparable] struct {
 	held    int64       // the sum of size over all states
 }
 
-// Number returns a state table for m that holds only the initial state.
+// Number starts a numbering of m's states, so that a search can refer to each state by an integer. The
+// initial state gets the number 0. Other states get their numbers as the search reaches them.
 func Number[S comparable](m model.Model[S]) *Numbered[S] {
 	s := &Numbered[S]{model: m, numbers: map[S]int32{}, size: model.HintsOf(m).StateBytes}
 	s.Of(m.Init())

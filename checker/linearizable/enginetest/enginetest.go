@@ -12,8 +12,9 @@ import (
 )
 
 // SomeOps returns random operations for projection.Model, sorted by Invoke. At most `clients` operations run
-// at a time. On average, one in every `crashed` operations crashes, which means that it never completes.
-func SomeOps(r *rand.Rand, operations, clients, crashed int) []history.Op {
+// at a time. With probability 1/crashOneIn, an operation's client crashes, so that the operation never
+// completes.
+func SomeOps(r *rand.Rand, operations, clients, crashOneIn int) []history.Op {
 	var ops []history.Op
 	var open []int
 	for position := 0; len(ops) < operations || len(open) > 0; position++ {
@@ -29,7 +30,7 @@ func SomeOps(r *rand.Rand, operations, clients, crashed int) []history.Op {
 			continue
 		}
 		at := r.IntN(len(open))
-		if op := &ops[open[at]]; r.IntN(crashed) > 0 {
+		if op := &ops[open[at]]; r.IntN(crashOneIn) > 0 {
 			op.Outcome, op.Complete = history.OK, position
 		}
 		open = slices.Delete(open, at, at+1)

@@ -13,7 +13,7 @@ import (
 // [Essential] narrows a violation down by searching many variants of the history for a legal order. These
 // constants limit that work.
 const (
-	// essentialSteps is the budget that a series of such searches shares, in calls of the model's Step
+	// essentialSteps limits the work of one attempt to narrow a violation down, in calls of the model's Step
 	// method. Most violations need a few hundred.
 	essentialSteps = 1 << 12
 	// opsPerStep accounts for the cost of setting up a search: scanning this many operations counts as one
@@ -21,27 +21,32 @@ const (
 	opsPerStep = 16
 )
 
-// Essential returns a set of operations whose results contradict each other, whatever the outcomes of all
-// other operations. An example is two acquires of a lock with no release between them. The set is usually
-// small, and is minimal unless the step budget ran out. If there is a choice, Essential prefers later
-// operations.
+// Essential picks the operations that an explanation of a violation should name. Their results contradict
+// each other, whatever the outcomes of all other operations. An example is two acquires of a lock with no
+// release between them.
 //
-// ops is a non-linearizable history, and `core` is what minimize.Minimizer.Core left of it. The core still
-// holds operations that merely lead up to the contradiction, such as a release before the two acquires.
-func Essential(ctx context.Context, o engine.Object, ops, core []history.Op, bytes int64) []history.Op {
-	// Start with the core, which is small and therefore cheap to search.
-	t := newReducer(ctx, o, core, bytes)
+// ops is the non-linearizable history. `minimized` is a shorter version of it that is still non-linearizable,
+// from minimize.Minimizer.Core.
+//
+// The result is usually small, and is minimal unless the step budget ran out. If there is a choice, Essential
+// prefers later operations.
+func Essential(ctx context.Context, o engine.Object, ops, minimized []history.Op, bytes int64) []history.Op {
+	// Look for the contradiction in the minimized history first, because it is cheap to search. Even that
+	// history has operations that merely lead up to the contradiction, such as a release before two
+	// conflicting acquires.
+	t := newReducer(ctx, o, minimized, bytes)
 	essential := t.reduce()
-	if len(core) == len(ops) {
+	if len(minimized) == len(ops) {
 		return essential
 	}
-	// An operation outside the core might resolve the contradiction. So search the whole history, ignoring
-	// all results but those just picked. If that finds a legal order, the pick was wrong, and we start over
-	// with the whole history. If the search runs out of budget, the pick stands.
+	// The operations in `essential` contradict each other within the minimized history. But the full history
+	// may have an operation that reconciles them, such as a release between two acquires. So check them
+	// against the full history. If the check runs out of budget, assume that they pass.
 	whole := newReducer(ctx, o, ops, bytes)
 	if whole.searchWithOnly(essential) != engine.Legal {
 		return essential
 	}
+	// The minimized history was misleading, so look for the contradiction in the full history.
 	return newReducer(ctx, o, ops, bytes).reduce()
 }
 
@@ -71,8 +76,8 @@ func newReducer(ctx context.Context, o engine.Object, ops []history.Op, bytes in
 	return t
 }
 
-// reduce ignores as many results as it can while the history stays illegal, and returns the operations whose
-// results are still needed.
+// reduce returns the operations whose results make the history illegal. It finds them by elimination: if the
+// history is still illegal when an operation is allowed to return anything, that operation is not to blame.
 func (t *reducer) reduce() []history.Op {
 	// Try large groups of consecutive operations first, and halve the size after each pass.
 	for groupSize := (len(t.binding) + 1) / 2; groupSize > 0; groupSize /= 2 {

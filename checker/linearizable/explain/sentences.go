@@ -31,7 +31,8 @@ func Plainly(e checker.Core, essential []history.Op, why string) []string {
 		proof = fmt.Sprintf("%d operations, the last of which is %s", len(essential), claims[len(essential)-1])
 		contradiction = proof
 	}
-	// The model's reason does not name the clients involved, so follow it with a list of the operations.
+	// The model's description of the violation, `why`, does not name the clients involved. So add a second
+	// sentence that lists their operations.
 	if why != "" {
 		return []string{textfmt.Sentence(why), textfmt.Sentence("This is the proof: " + proof)}
 	}

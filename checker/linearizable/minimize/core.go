@@ -68,12 +68,14 @@ func (m Minimizer) smallCore(bad []history.Op, culprit int) []history.Op {
 		return nil
 	}
 	closure := m.Closure(bad)
-	// check takes some indices into `bad`, and adds the operations that those depend on. It returns the
-	// enlarged set, sorted, and whether that set is linearizable.
-	check := func(part []int) ([]int, engine.Answer) {
+	// expandAndCheck tests whether some operations, given as indices into `bad`, are linearizable. A read
+	// would look wrong without the write of its value, so it first expands the set with all such
+	// dependencies. It returns the expanded set, sorted, and the answer.
+	expandAndCheck := func(part []int) ([]int, engine.Answer) {
 		part = closure(part, most)
 		if part == nil {
-			// The set has grown too large to be useful. Answer Legal, so that the caller tries another.
+			// With its dependencies, the set is too large to be a useful counterexample. Treat it like a set
+			// that shows no violation, so that the caller moves on to the next candidate.
 			return nil, engine.Legal
 		}
 		slices.Sort(part)
@@ -81,10 +83,10 @@ func (m Minimizer) smallCore(bad []history.Op, culprit int) []history.Op {
 		return part, a
 	}
 	for i := len(bad) - 1; i >= max(0, len(bad)-tries); i-- {
-		switch part, a := check(slices.Compact([]int{last, i})); a {
+		switch part, a := expandAndCheck(slices.Compact([]int{last, i})); a {
 		case engine.Legal:
 		case engine.Illegal:
-			return model.Chosen(bad, shrinkClosure(part, last, check))
+			return model.Chosen(bad, shrinkClosure(part, last, expandAndCheck))
 		default:
 			return nil
 		}
@@ -95,15 +97,16 @@ func (m Minimizer) smallCore(bad []history.Op, culprit int) []history.Op {
 // shrinkClosure removes unneeded operations from `part`, an illegal subset of a history. The operation with
 // index `keep` always stays.
 //
-// `check` adds to a subset the operations that it depends on, such as the write whose value a read returned,
-// and tests the enlarged subset for linearizability.
-func shrinkClosure(part []int, keep int, check func(part []int) ([]int, engine.Answer)) []int {
+// expandAndCheck tests whether a subset is linearizable. It first expands the subset with any missing
+// dependencies, such as the write whose value a read returned, and it returns the expanded subset too.
+func shrinkClosure(part []int, keep int, expandAndCheck func(part []int) ([]int, engine.Answer)) []int {
 	for n := 0; n < len(part); {
 		rest := slices.Delete(slices.Clone(part), n, n+1)
-		// Compare the sizes, because removing one operation can pull in others. In write(1), write(2),
-		// write(1), read = 1, the read can only have seen the second write(1). Once write(2) is removed, the
-		// read could have seen either write(1), so `check` includes both.
-		if smaller, a := check(rest); part[n] != keep && a == engine.Illegal && len(smaller) < len(part) {
+		// Removing an operation does not always shrink the subset. Without that operation, a read may have
+		// more writes that it could have seen, and all of those get added as dependencies. So accept the new
+		// subset only if it really is smaller.
+		smaller, a := expandAndCheck(rest)
+		if part[n] != keep && a == engine.Illegal && len(smaller) < len(part) {
 			part, n = smaller, 0
 		} else {
 			n++
@@ -117,12 +120,13 @@ func shrinkClosure(part []int, keep int, check func(part []int) ([]int, engine.A
 const (
 	// CoreSteps is the fixed part of the budget, which even the shortest history gets.
 	CoreSteps = 1 << 16
-	// coreTries sets the part that grows with the history. The budget allows for about this many searches of
-	// the whole history, provided that they hardly backtrack.
-	coreTries = 20
+	// searchesPerBudget makes the budget for minimizing a history grow with the history's length. The budget
+	// is enough to search the whole history about this many times, provided that the searches hardly
+	// backtrack.
+	searchesPerBudget = 20
 )
 
-func reductionBudget(bad []history.Op) int { return coreTries*4*len(bad) + CoreSteps }
+func reductionBudget(bad []history.Op) int { return searchesPerBudget*4*len(bad) + CoreSteps }
 
 // reduction tracks the remaining budget while [Minimizer.Core] drops operations from an illegal history.
 type reduction struct {

@@ -2,8 +2,8 @@ package minimize
 
 import "senkei/checker/linearizable/engine"
 
-// Always is -1, and stands for "none" wherever this package expects a position or an index. As the end of a
-// prefix, it denotes the empty prefix, which is always linearizable.
+// The constant Always means "no position" or "no index" in this package. It is named after its use as the end
+// of the empty prefix of a history, which is always linearizable.
 const Always = -1
 
 // FirstBad finds the shortest illegal prefix of a history, and returns the position at which it ends. It
@@ -17,9 +17,10 @@ const Always = -1
 // `suggested`, or -1 for none. Along with an Illegal answer, `check` may return a new guess.
 func FirstBad(good, bad, suggested int, check func(at int) (a engine.Answer, suggested int)) int {
 	for minDistance := 0; bad-good > 1; {
-		// Test the guessed position if there is one, and bisect otherwise. A series of poor guesses could
-		// shorten the known illegal prefix by just one position at a time. To prevent that, shorten it by at
-		// least minDistance, which doubles after each Illegal answer.
+		// Try the guessed position if there is a usable one, and the midpoint otherwise.
+		//
+		// Poor guesses could make this a linear search: bad-1, bad-2, bad-3, and so on. To prevent that, stay
+		// at least minDistance below `bad`, and double that distance after each Illegal answer.
 		try := min(suggested, bad-max(1, minDistance))
 		if try <= good {
 			try = good + (bad-good)/2

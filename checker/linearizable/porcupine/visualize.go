@@ -38,8 +38,9 @@ func Visualize[S comparable](
 	lim.MemoryBytes = cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes)
 	o := engine.ObjectOf(m)
 	all := model.Relevant(h.Ops)
-	// Pruning can also change how an operation is drawn. If a write timed out but a read returned its value,
-	// the write is drawn as ending where that read saw it.
+	// Let the model simplify the operations of unknown outcome, as it does before a check. This affects the
+	// picture. If a write timed out but a read returned its value, the model gives the write an end, so the
+	// write is drawn as ending where that read saw it.
 	if prune := model.HintsOf(m).Prune; prune != nil {
 		all = prune(all)
 	}

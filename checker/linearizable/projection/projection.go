@@ -32,27 +32,28 @@ func (Model) ID() string   { return "projection" }
 func (Model) Name() string { return "projection" }
 func (Model) Init() bool   { return false }
 
-// Step applies an operation that [Of] has simplified. The state, `holds`, is true if the register holds the
-// one value that is being tracked.
-func (Model) Step(holds bool, op history.Op) (next, ok bool) {
+// Step applies op to the simplified register, which remembers only whether the real register has one chosen
+// value. That single bit is the state, hasChosen. op must come from [Of].
+func (Model) Step(hasChosen bool, op history.Op) (next, ok bool) {
 	acknowledged := op.Outcome == history.OK
-	fits := holds == (op.In.Expect == It)
+	mayMatch := hasChosen == (op.In.Expect == It)
 	switch op.In.F {
 	case Finds:
-		return holds, fits
+		return hasChosen, mayMatch
 	case Stores:
 		return op.In.Value == It, true
 	case Swaps:
-		// Say that 1 is tracked. Then 2 and 3 look alike, so a swap that expects 2 fits even if the register
-		// really holds 3. A legal order of the real history still stays legal here. In that order, an
-		// acknowledged swap did find the value that it expected. And if a swap of unknown outcome did not
-		// find its value, it had no effect, so the search can leave it out.
-		if !fits {
-			return holds, !acknowledged
+		if !mayMatch {
+			// The real register cannot have held the expected value, so the compare-and-set had no effect.
+			// That is legal only if its outcome is unknown.
+			return hasChosen, !acknowledged
 		}
+		// Assume that the compare-and-set succeeds. It may really have failed, because this model cannot tell
+		// most values apart. But that never causes a false violation: an acknowledged compare-and-set did
+		// succeed, and the search is free to leave out one of unknown outcome.
 		return op.In.Value == It, true
 	default:
-		return holds, false
+		return hasChosen, false
 	}
 }
 

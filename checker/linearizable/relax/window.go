@@ -8,18 +8,19 @@ import (
 	"senkei/history"
 )
 
-// A window is the part of a register's history between two positions, both inclusive. If a window has no
-// legal order, then the whole history has none.
+// This file looks for a violation in a window: a short stretch of a register's history between two positions,
+// both inclusive. That is much cheaper than searching the whole history for a legal order.
 //
-// To see why, suppose that the history has a legal order, so that each operation takes effect at one instant.
-// Keep only the operations whose instants lie in the window. The search of the window accepts that sequence,
-// because it allows for everything that can have happened outside:
+// A violation in the window must be a violation of the whole history too. So the search allows for everything
+// that can have happened outside the window:
 //
 //   - The register holds some value when the window starts. The search starts from every possible value.
-//   - An operation that began before the window may already have taken effect. The search treats it as
-//     optional.
+//   - An operation that began before the window may already have taken effect. The search need not apply it.
 //   - An operation that completes after the window may take effect later. The search need not apply it
 //     either.
+//
+// If the whole history has a legal order, the search therefore accepts the piece of that order that falls
+// within the window.
 
 // ValueWindow returns a search for a legal order of one stretch of a register's history. It takes the same
 // arguments as [CellWindow], but the search is faster and less precise, because it tracks only whether the
@@ -47,10 +48,10 @@ func CellWindow[S comparable](m model.Cell[S], ops []history.Op, from, to int) *
 			switch m.Access(&op).Kind {
 			case model.Stores:
 			case model.Swaps:
-				// This compare-and-set began before the searched stretch of the history, and may already have
-				// taken effect, so the search need not apply it. Mark its outcome as unknown. Otherwise the
-				// search would treat it as interchangeable with an identical one that begins later and does
-				// have to be applied.
+				// This compare-and-set began before the window, so it may already have taken effect, and is
+				// optional within the window. The search assumes that identical operations are
+				// interchangeable. Mark the outcome as unknown, so that this optional operation differs from
+				// a required one that begins later.
 				op.Outcome, op.Out = history.Unknown, history.Output{}
 			default:
 				continue // it may have taken effect before the window
@@ -73,8 +74,8 @@ func newWindow[S comparable](m model.Model[S], list []history.Op, first []S, fro
 // startStates returns the values that the register may hold at `position`, where a window starts: the initial
 // value, and any value that an earlier operation may have stored.
 //
-// The operations in `window` can tell values apart only if they read or expect them. All remaining values are
-// equivalent, so the result includes just one of those.
+// To keep the list short, it omits equivalent values. If no operation in `window` reads 7 or 8, or has a
+// compare-and-set from them, then starting from 7 is the same as starting from 8, and only one is listed.
 func startStates[S comparable](m model.Cell[S], ops, window []history.Op, position int) []S {
 	found := map[S]bool{} // the values that the window expects; true once added to `states`
 	for i := range window {

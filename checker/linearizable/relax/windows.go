@@ -23,8 +23,9 @@ type windows struct {
 	Current WindowSearch
 }
 
-// An Open function prepares a search of the window [from, to] around op, the suspect operation. It returns
-// nil if its kind of search does not apply to op.
+// Open is the type of a constructor for window searches. A window search looks for a violation between the
+// positions `from` and `to` of a history, around the suspect operation op. The constructor may return nil to
+// decline, as the one from [ValueWindows] does if op is a write.
 type Open func(op *history.Op, from, to int) WindowSearch
 
 // WindowSearch is a search of one short stretch of a history. Taken returns the steps that it has taken, and
@@ -125,8 +126,9 @@ func ValueWindows[S comparable](m model.Cell[S], ops []history.Op) Open {
 	}
 }
 
-// CellWindows returns a function that sets up a search for a violation in a short stretch of a register's
-// history. Unlike with [ValueWindows], the search tracks the register's exact value.
+// CellWindows returns a constructor of [CellWindow] searches, for use with [NewWindows]. Each of these
+// searches checks a short stretch of ops against the full register model m. [ValueWindows] is the faster but
+// less precise alternative.
 func CellWindows[S comparable](m model.Cell[S], ops []history.Op) Open {
 	return func(_ *history.Op, from, to int) WindowSearch { return CellWindow(m, ops, from, to) }
 }

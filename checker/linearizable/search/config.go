@@ -48,22 +48,21 @@ func has(mask []uint64, slot int32) bool { return mask[slot>>6]>>(slot&63)&1 == 
 func set(mask []uint64, slot int32)      { mask[slot>>6] |= 1 << (slot & 63) }
 func unset(mask []uint64, slot int32)    { mask[slot>>6] &^= 1 << (slot & 63) }
 
-// dominates reports whether search state `a` can do everything that search state `b` can, so that `b` need
-// not be explored. That is the case if all of these hold:
-//
-//   - Both have the same first word, which holds the model's state.
-//   - Every operation that `a` still has to apply, `b` has to apply too.
-//   - Every operation that `b` can still apply, `a` can apply too. This includes the operations that never
-//     complete.
+// dominates reports whether search state `a` is at least as good as search state `b`, so that `b` need not be
+// explored. That is the case if both have the same model state, and `a` has no extra obligations and no fewer
+// choices.
 func (l layout) dominates(a, b configuration) bool {
 	if a[0] != b[0] {
 		return false
 	}
 	for i := 1; i <= l.masks; i++ {
+		// An extra obligation is a "must" bit that only `a` has. A missing choice is a "may" bit that only
+		// `b` has.
 		if a[i]&^b[i] != 0 || b[i+l.masks]&^a[i+l.masks] != 0 {
 			return false
 		}
 	}
+	// Operations that never complete are choices too, so `a` must not have used up more of them than `b`.
 	usedA, usedB := l.used(a), l.used(b)
 	for i, guard := range l.guards {
 		// Compare all counters in the word with one subtraction. Each counter has a spare top bit, its guard,

@@ -92,13 +92,13 @@ func (s *configSet) find(c configuration) (at int, found bool) {
 	return at, false
 }
 
-// findLatest returns the index of the entry for `first` in the hash table s.latest, or the index of the free
-// entry where it belongs. That table groups the set's members by their first uint64, which holds the model's
-// state.
-func (s *configSet) findLatest(first uint64) int {
+// findLatest probes the hash table s.latest, which leads from a model state to the newest search state that
+// has it. The key, firstWord, is the word of an encoded search state that holds the model state. findLatest
+// returns the index of the key's entry, or of the free entry where the key belongs.
+func (s *configSet) findLatest(firstWord uint64) int {
 	mask := len(s.latest) - 1
-	at := int(mix(first)) & mask
-	for s.latest[at] != 0 && s.at(int(s.latest[at] - 1))[0] != first {
+	at := int(mix(firstWord)) & mask
+	for s.latest[at] != 0 && s.at(int(s.latest[at] - 1))[0] != firstWord {
 		at = (at + 1) & mask
 	}
 	return at

@@ -41,10 +41,11 @@ type frame struct {
 
 // pathStep records that the search applied one operation, and at which point in the history.
 type pathStep struct {
-	// op is an index into Timeline.Ops. For an operation that never completes, it is instead ^n, which means
-	// the next unused member of Timeline.crashed[n].
+	// op identifies the operation, normally as an index into Timeline.Ops. Operations that never complete are
+	// grouped with identical ones, and are identified only by group: the negative value ^n means the first
+	// operation in the group Timeline.crashed[n] that has not been applied yet.
 	op int32
-	// at is the index in Timeline.Events of the event just before which the operation was applied.
+	// `at` is an index into Timeline.Events. The operation took effect just before that event.
 	at int
 }
 
@@ -93,7 +94,7 @@ func (d *Depth) Turn(ctx context.Context, steps int, bytes int64) engine.Answer 
 			continue
 		}
 		d.steps++ // charge a step even if the option does not call the model
-		if o.op == skipped {
+		if o.op == applyNothing {
 			d.passCompletion(d.scratch, d.slot[d.Events[d.at].Op])
 		} else {
 			d.apply(d.scratch, o)
@@ -112,30 +113,27 @@ func (d *Depth) nextOption() (option, bool) {
 	c := d.seen.at(int(f.config))
 	d.rewind(int(c[0] >> 32))
 	copy(d.scratch, c)
-	// The search only ever stops at the completion of an operation, here `wanted`. Generate the ways to
-	// continue in three stages, because the cheap early ones often suffice:
-	//
-	//   - Stage 0: move on without applying `wanted`, if it is optional.
-	//   - Stage 1: apply `wanted`.
-	//   - Stage 2: apply another operation first.
-	//
-	// For a register, stage 1 is skipped, because a compare-and-set may be more urgent (see
-	// walker.prioritize). Stage 2 then includes `wanted`.
+	// The search stands at the completion of the operation `wanted`, and has to get past it. Generate the
+	// ways to do so in three stages, because the cheap early ones often suffice.
 	for wanted := d.Events[d.at].Op; int(f.next) == len(d.choices); f.stage++ {
 		switch slot := d.slot[wanted]; f.stage {
 		case 0:
+			// Move on without applying `wanted`, if it does not have to take effect.
 			if !has(d.must(c), slot) {
-				d.choices = append(d.choices, option{op: skipped})
+				d.choices = append(d.choices, option{op: applyNothing})
 			}
 		case 1:
+			// Apply `wanted` right away. On a register, leave that to the next stage, which first tries any
+			// compare-and-set that needs the current value.
 			if d.isCell || !has(d.may(c), slot) {
-				break // leave it to stage 2
+				break
 			}
 			if next, ok := d.try(c, wanted); ok {
 				d.choices = append(d.choices, option{wanted, next})
 				f.offeredWanted = true
 			}
 		case 2:
+			// Try all remaining operations that could take effect next.
 			for _, o := range d.candidates(c, wanted) {
 				if !f.offeredWanted || o.op != wanted {
 					d.choices = append(d.choices, o)
@@ -170,7 +168,8 @@ func (d *Depth) pushNext() bool {
 	return true
 }
 
-// saveBestPath saves the path to the deepest configuration before the search backtracks from it.
+// saveBestPath copies the search's current sequence of choices to d.bestPath, if that sequence got further
+// through the history than any other. It must be called before the search backtracks.
 func (d *Depth) saveBestPath() {
 	if d.recordsPath && d.isBest {
 		d.bestPath = d.path()
@@ -186,7 +185,7 @@ func (d *Depth) path() []pathStep {
 		if f.next == f.from {
 			continue // nothing has been tried there
 		}
-		if o := d.choices[f.next-1].op; o != skipped {
+		if o := d.choices[f.next-1].op; o != applyNothing {
 			list = append(list, pathStep{op: o, at: int(d.seen.at(int(f.config))[0] >> 32)})
 		}
 	}

@@ -2,8 +2,9 @@ package search
 
 import "senkei/checker/model"
 
-// An effect classifies how an operation interacts with the model's state. The search uses it to avoid trying
-// orders that are equivalent; see the `configuration` type.
+// An effect says what an operation does to the model's state: a read only observes it, a write overwrites it,
+// and an append extends it. The search uses this to skip orders that make no difference, such as the
+// different orders of two reads.
 type effect uint8
 
 const (

@@ -7,12 +7,15 @@ import (
 	"senkei/checker/linearizable/engine"
 )
 
-// Frontier is a breadth-first search for a legal order. It holds all configurations that are possible at the current
-// event, and keeps no configurations from earlier events. The number of configurations therefore depends on the
-// concurrency, and not on the length of the history. When no operation is open, there is just one configuration for
-// each possible state.
+// Frontier is a breadth-first search for a legal order. It moves through the history one event at a time, and
+// keeps the set of all search states that are possible at that event. A search state (a configuration) is a
+// state of the model, plus a record of which running operations have taken effect.
 //
-// Like Depth, Frontier linearizes just in time (Lowe, "Testing for linearizability", 2017, section 3.2, and Knossos).
+// Frontier forgets the search states of earlier events. The number that it holds therefore depends on how
+// many operations run at once, and not on the length of the history.
+//
+// Like Depth, Frontier puts off applying operations until a completion forces it to (just-in-time
+// linearization: Lowe, "Testing for linearizability", 2017, section 3.2, and Knossos).
 type Frontier struct {
 	*walker
 	live         *configSet // the configurations before the current event
@@ -65,7 +68,8 @@ func (f *Frontier) Turn(ctx context.Context, steps int, bytes int64) engine.Answ
 			f.classify(f.live.at(f.classified), f.slot[f.Events[f.at].Op])
 			f.classified++
 		case f.inEvent && f.extended < f.intermediate.n:
-			// Second, apply open operations in the states that have not, in every order that leads to it.
+			// Second, handle the search states that have not yet applied the completing operation. Other
+			// running operations may take effect before it, so try them in every order.
 			f.extend()
 		case f.inEvent:
 			// Finally, continue with the states in which the operation is allowed to complete.
@@ -86,16 +90,20 @@ func (f *Frontier) Turn(ctx context.Context, steps int, bytes int64) engine.Answ
 	}
 }
 
-// handleEvent starts to process e, the next event of the history. Usually it can move all search states past
-// e at once. But if e completes an operation that some state has yet to apply, the search has to branch.
-// handleEvent then only prepares for that, and leaves the work to Frontier.Turn.
+// handleEvent moves all search states past e, the next event of the history, if that involves no choices.
+//
+// There are choices if e completes an operation that has not taken effect in some search state. Exploring
+// them can take long, so handleEvent then just sets f.inEvent, and Frontier.Turn does the work in small
+// steps.
 func (f *Frontier) handleEvent(e event) {
 	f.steps += f.live.n
 	if !e.Ends {
 		f.pass()
-		// Record the new operation in each search state, in place. That could make two states equal, but so
-		// rarely that it is not worth looking for duplicates. It also makes the hash tables of f.live stale,
-		// which is harmless because the set is cleared before they are used again.
+		// Mark the invoked operation as running in every search state. Updating the states in place is safe:
+		// it leaves the hash tables of f.live stale, but f.live is cleared before its next lookup.
+		//
+		// The update could also make two states equal, but so rarely that it is not worth looking for
+		// duplicates.
 		for i := range f.live.n {
 			f.begin(f.live.at(i), e.Op)
 		}
@@ -119,19 +127,17 @@ func (f *Frontier) beginCompletion() {
 	f.inEvent, f.classified, f.extended = true, 0, 0
 }
 
-// classify decides what happens to the search state c when an operation is about to complete. `slot`
-// identifies that operation.
-//
-//   - If the operation has taken effect in c, then c goes to f.next, ready for the next event.
-//   - If the operation has yet to take effect, c goes to f.intermediate, where more operations are applied to
-//     it.
-//   - If the operation can still take effect but does not have to, c goes to both.
+// classify files the search state c according to whether it is ready for an operation to complete. `slot`
+// identifies that operation. c can go to f.next, to f.intermediate, or to both.
 func (f *Frontier) classify(c configuration, slot int32) {
 	must, may := has(f.must(c), slot), has(f.may(c), slot)
 	if must || may {
+		// The operation has not taken effect in c, so queue c to have more operations applied.
 		f.intermediate.add(c)
 	}
 	if !must {
+		// The operation has taken effect in c, or does not have to, like a write that may have been
+		// overwritten unseen. So c can move on to the next event.
 		copy(f.passed, c)
 		f.passCompletion(f.passed, slot)
 		f.next.add(f.passed)

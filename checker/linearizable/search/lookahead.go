@@ -39,8 +39,8 @@ func newLookahead(s engine.States, ops []history.Op) *lookahead {
 	return l
 }
 
-// isDeadEnd reports whether applying op in the search state c would make another operation impossible. For
-// example, op may overwrite a value that is written only once, and that a later read returns.
+// isDeadEnd reports whether applying op in the search state c would make another operation impossible. Say
+// that 5 is written only once, and a read of 5 has yet to take effect. Then overwriting the 5 is a dead end.
 func (w *walker) isDeadEnd(c configuration, op int32) bool {
 	if w.lookahead == nil {
 		return false
@@ -54,9 +54,9 @@ func (w *walker) isDeadEnd(c configuration, op int32) bool {
 	return false
 }
 
-// isNeeded reports whether a running operation still needs `resource`, which is something that cannot be
-// restored, such as a value that is written only once. It considers the operations that the search state c
-// still has to apply, other than `except`.
+// isNeeded reports whether a running operation depends on `resource`, as a read of 5 depends on the
+// register's value 5 (see model.Lookahead). It considers the operations that the search state c still has to
+// apply, other than `except`.
 func (w *walker) isNeeded(c configuration, resource, except int32) bool {
 	for i, word := range w.must(c) {
 		for ; word != 0; word &= word - 1 {

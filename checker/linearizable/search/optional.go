@@ -7,15 +7,14 @@ import (
 	"senkei/history"
 )
 
-// Free looks for a legal order of ops in which some operations are unconstrained. ops must be sorted by
-// Invoke.
+// The function Free searches for a legal order in which some operations are free to behave in any way. It is
+// used to test whether those operations matter to a violation: if the answer is still Illegal, they do not.
 //
-// If free[i] is set, the result of ops[i] is ignored. The operation may take effect between its invocation
-// and its completion, or not at all. An Illegal answer therefore shows that the results of the other
-// operations contradict each other.
+// If free[i] is set, the result of ops[i] is ignored. That operation may take effect between its invocation
+// and its completion, or not at all. ops must be sorted by Invoke.
 //
-// Free gives up after about the given number of steps. It returns the answer and the number of steps that it
-// took.
+// The search gives up after about the given number of steps. Free returns the answer and the number of steps
+// taken.
 func Free(
 	ctx context.Context, o engine.Object, ops []history.Op, free []bool, steps int, bytes int64,
 ) (engine.Answer, int) {

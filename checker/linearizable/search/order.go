@@ -77,17 +77,19 @@ func (a *orderBuilder) replayStep(o int32) {
 	if a.effects[op] != overwrites {
 		here++ // an unseen operation goes after op, where it leaves the state unchanged
 	}
-	// Look at the other operations that this step has taken care of. A read that matches the new state goes
-	// right after op. An update that op could have overwritten, or that would now change nothing, may never
-	// be applied by the search. In case it is not, remember where it fits into the order.
+	// Applying op may have relieved the search of applying other running operations, by clearing their "must"
+	// bits. Those operations still need a place in the order.
 	must := a.must(a.config)
 	for i, word := range a.must(before) {
 		for word &^= must[i]; word != 0; word &= word - 1 {
 			switch other := a.occupant[i*64+bits.TrailingZeros64(word)]; {
 			case other == op:
 			case a.effects[other] == observes:
+				// This read returned the state that op produced, so it goes right after op.
 				a.place(other)
 			default:
+				// This update can take effect here unnoticed, because op overwrites it or it changes nothing.
+				// Remember the place, and use it unless the search applies the update later.
 				a.insertAt[other] = here
 			}
 		}

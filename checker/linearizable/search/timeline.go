@@ -54,8 +54,9 @@ func (c *crashedClass) count(counters []uint64) int32 {
 	return int32(counters[c.word] >> c.shift & (1<<c.width - 1))
 }
 
-// classKey identifies a class: operations with equal keys are interchangeable.
-type classKey struct {
+// opSignature holds everything about an update that matters to the model. Two updates with the same
+// signature, such as two writes of 1, are interchangeable.
+type opSignature struct {
 	in           history.Input
 	out          history.Output
 	acknowledged bool
@@ -70,16 +71,16 @@ func NewTimeline(ops []history.Op, kind func(*history.Op) model.Kind) *Timeline 
 		slot: make([]int32, len(ops)), Events: make([]event, 0, 2*len(ops)),
 	}
 	// Growing the map is slow, because its keys are large. But a long history may have only a few classes.
-	classes := make(map[classKey]int32, min(len(ops), 128))
+	classes := make(map[opSignature]int32, min(len(ops), 128))
 	for i := range ops {
 		op := &ops[i]
 		t.effects[i], t.class[i], t.slot[i] = effectOf(kind(op)), none, none
 		if t.effects[i] == observes {
 			continue
 		}
-		a := classKey{in: op.In, out: op.Out, acknowledged: op.Outcome == history.OK}
+		a := opSignature{in: op.In, out: op.Out, acknowledged: op.Outcome == history.OK}
 		if t.effects[i] == overwrites || t.effects[i] == extends {
-			a = classKey{in: op.In, blind: true} // the result is irrelevant
+			a = opSignature{in: op.In, blind: true} // the result is irrelevant
 		}
 		n, ok := classes[a]
 		if !ok {
@@ -145,8 +146,9 @@ func (t *Timeline) assignSlots() {
 	}
 }
 
-// packCounters decides where the counter of each crashedClass is stored within a configuration. It packs as
-// many counters as fit into each 64-bit word.
+// packCounters lays out the counters in a search state. There is one counter for each group of identical
+// operations that never complete, and it says how many of them have taken effect. To keep search states
+// small, as many counters as fit share each 64-bit word.
 func (t *Timeline) packCounters() {
 	word, used := 0, uint(0)
 	for i := range t.crashed {

@@ -9,12 +9,13 @@ import (
 	"senkei/checker/linearizable/engine"
 )
 
-// This file holds the moves from one search state (a configuration) to the next. The depth-first and the
-// breadth-first search share them. A search state has two bits for each running operation, at a bit number
-// called the operation's slot:
+// This file holds the moves from one search state to the next. The depth-first and the breadth-first search
+// share them.
 //
-//   - The "must" bit says that the operation still has to take effect.
-//   - The "may" bit says that the search can still choose to apply the operation.
+// A search state has two bits for each running operation. "May" means that the search can still apply the
+// operation, and "must" means that the operation cannot complete until it has taken effect. A write starts
+// with both bits set, and applying it clears both. If another write is applied first, only "must" is cleared,
+// because our write could have been overwritten before anybody saw it.
 //
 // An optimization here may skip moves, but must never change the answer. If a legal order can be reached from
 // a search state, at least one of the remaining moves must still lead to a legal order.
@@ -48,14 +49,14 @@ type cachedStep struct {
 
 // option is an operation that may take effect next.
 type option struct {
-	op   int32 // an open operation, ^n for the next member of crashed class n, or the constant skipped
+	op   int32 // an open operation, ^n for the next member of crashed class n, or the constant applyNothing
 	next int32 // the resulting state
 }
 
-// skipped is a special value of option.op, for the choice to apply no operation at all. The search has that
-// choice when the completing operation is optional, such as a write that may have been overwritten before
-// anybody read it.
-const skipped = math.MinInt32
+// applyNothing is a special value of option.op. It stands for letting an operation complete without applying
+// it. The search may do that if the operation could have taken effect unnoticed, like a write that was
+// overwritten before anybody read it.
+const applyNothing = math.MinInt32
 
 func newWalker(o engine.Object, t *Timeline) *walker {
 	w := &walker{
@@ -134,8 +135,9 @@ func (w *walker) begin(c configuration, op int32) {
 		return
 	}
 	if w.effects[op] != observes {
-		// The search may apply an update from now on. Normally it also must. But an update that would change
-		// nothing could take effect right now without a trace, so it is optional.
+		// The search normally has to apply an update before it completes. One exception is an update that
+		// would not change the current state. We can pretend that it took effect right now, so applying it
+		// later is allowed but not required.
 		required := w.optional == nil || !w.optional[op]
 		if required && !w.isNoOp(c.state(), op) {
 			set(w.must(c), slot)
@@ -143,15 +145,16 @@ func (w *walker) begin(c configuration, op int32) {
 		set(w.may(c), slot)
 		return
 	}
-	// A read is never a choice. Waiting has no advantage, so it takes effect as soon as the state matches its
-	// result.
+	// The search does not branch on when a read takes effect. A read changes nothing, so the first state that
+	// matches its result is as good as any. If the current state does not match, the read has to wait for one
+	// that does.
 	if _, ok := w.step(c.state(), op); !ok {
 		set(w.must(c), slot)
 	}
 }
 
-// isNoOp reports whether op is an update that observes nothing and would not change the given state. An
-// example is adding 1 to a set that already has 1.
+// isNoOp reports whether applying op in the given state would go unnoticed: op would leave the state
+// unchanged, and its result says nothing about the state. An example is adding 1 to a set that already has 1.
 func (w *walker) isNoOp(state, op int32) bool {
 	if w.effects[op] != extends {
 		return false
@@ -180,8 +183,9 @@ func (w *walker) step(state, op int32) (next int32, ok bool) {
 	return next, ok
 }
 
-// try returns the ID of the state that results from applying op in c. ok is false if the model refuses op, or if the
-// lookahead shows that applying op is a dead end.
+// try works out whether op can take effect next in the search state c, and returns the ID of the resulting
+// model state. ok is false if the model refuses op, or if op would destroy a value that another operation
+// still needs (see isDeadEnd).
 func (w *walker) try(c configuration, op int32) (next int32, ok bool) {
 	next, ok = w.step(c.state(), op)
 	return next, ok && !w.isDeadEnd(c, op)
@@ -227,26 +231,20 @@ func (w *walker) candidates(c configuration, wanted int32) []option {
 }
 
 // mustAlsoTry reports whether the search must try op as well as `best`, an identical operation that completes
-// earlier. Normally `best` is enough. The exception is an update that builds on the current state, such as an
-// append. Consider these steps:
+// earlier. Normally `best` is enough.
 //
-//  1. `best`, an append of "a", is invoked.
-//  2. A write of "x" takes effect. It may have overwritten `best`, so `best` no longer has to be applied.
-//  3. op, another append of "a", is invoked. It does have to be applied.
-//
-// To end up with "xa", the search has to choose op. If it chose `best`, op would still have to follow, giving
-// "xaa".
+// The exception arises when op still has to be applied, but `best` does not, because a concurrent write may
+// already have erased its effect. Say that both append "a", and the value is "x". Applying op alone gives
+// "xa". If the search applied `best` instead, op would still have to follow, giving "xaa".
 //
 // Writes need no exception, because writing a value twice is the same as writing it once.
 func (w *walker) mustAlsoTry(c configuration, op, best int32) bool {
 	return w.effects[op] == extends && has(w.must(c), w.slot[op]) && !has(w.must(c), w.slot[best])
 }
 
-// addCrashedOptions appends to w.options the crashed operations that may take effect next in c. From each
-// class of interchangeable crashed operations, it adds only the first one that is still unused.
-//
-// It skips a class if an equivalent operation that did not crash can still take effect. That operation should
-// be used first, because it has to take effect before it completes, whereas a crashed operation can wait.
+// addCrashedOptions handles the operations that never complete, for example because their client crashed. It
+// appends to w.options those that could take effect next in the search state c. Of several identical ones, it
+// offers only the first that has not been applied.
 func (w *walker) addCrashedOptions(c configuration) {
 	used := w.used(c)
 	for n := range w.crashed {
@@ -255,6 +253,8 @@ func (w *walker) addCrashedOptions(c configuration) {
 		if w.begun[n] == 0 {
 			return // classes are sorted by their first invocation
 		}
+		// Skip this group if all of its operations so far are used up. Also skip it if an identical operation
+		// that does complete is available. That one should be used first, because it has a deadline.
 		if k >= w.begun[n] || w.firstToEnd[w.class[l.members[0]]] != none {
 			continue
 		}
@@ -277,13 +277,15 @@ func (w *walker) prioritize(c configuration, wanted int32) {
 			}
 		}
 	}
-	// On a register, start with the compare-and-sets that have yet to succeed. They can succeed with the
-	// current value, and any other operation may overwrite that value.
+	// On a register, give top priority to the compare-and-sets that still have to take effect. Those in
+	// w.options all expect the current value, so they may lose their chance if another operation goes first
+	// and overwrites it.
 	if w.isCell {
 		move(func(o option) bool { return o.op >= 0 && w.effects[o.op] == updates && has(w.must(c), w.slot[o.op]) })
 	}
 	move(func(o option) bool {
-		// Next come `wanted` itself, and the operations after which the model would accept it.
+		// The search has to get past the completion of `wanted`. So prefer `wanted` itself, and any operation
+		// that leads to a state in which `wanted` is legal.
 		if o.op == wanted {
 			return true
 		}
@@ -292,8 +294,10 @@ func (w *walker) prioritize(c configuration, wanted int32) {
 	})
 }
 
-// apply lets the operation o.op take effect in the search state c, which it modifies in place. It also marks
-// the other running operations that the search no longer has to apply as a result.
+// apply lets the operation o.op take effect in the search state c, which it modifies in place.
+//
+// That can settle other running operations too, and apply clears their "must" bits. For example, applying
+// write(1) satisfies a running read that returned 1.
 func (w *walker) apply(c configuration, o option) {
 	effect := updates
 	if o.op < 0 {
@@ -318,15 +322,17 @@ func (w *walker) apply(c configuration, o option) {
 	}
 	c.setState(o.next)
 	for i := range must {
-		// An update that would not change the new state could take effect now without a trace, so it becomes
-		// optional. An example is adding 1 to a set that already has 1.
+		// The model's state has just changed, so some running updates may have become no-ops, like adding 1
+		// to a set that now has 1. We can pretend that they take effect now, so the search no longer has to
+		// apply them.
 		for word := must[i] & w.extending[i]; word != 0; word &= word - 1 {
 			slot := int32(i*64 + bits.TrailingZeros64(word))
 			if w.isNoOp(o.next, w.occupant[slot]) {
 				unset(must, slot)
 			}
 		}
-		// A read that matches the new state takes effect at once.
+		// Let each waiting read take effect if its result matches the state that the model has just reached.
+		// A read changes nothing, so there is no reason to put it off.
 		for word := must[i] & w.observing[i]; word != 0; word &= word - 1 {
 			slot := int32(i*64 + bits.TrailingZeros64(word))
 			if _, ok := w.step(o.next, w.occupant[slot]); ok {
@@ -352,8 +358,8 @@ func (w *walker) advance(c configuration) bool {
 	return false
 }
 
-// isPending reports whether a running operation is still waiting to be applied in the search state c, even if
-// it is optional. `slot` is the operation's bit number in c's masks.
+// isPending reports whether the search state c has yet to apply a running operation, whether it is required
+// to or merely allowed to. `slot` is the operation's bit number in c's masks.
 func (w *walker) isPending(c configuration, slot int32) bool {
 	return has(w.must(c), slot) || has(w.may(c), slot)
 }

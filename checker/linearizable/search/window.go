@@ -8,13 +8,12 @@ import (
 )
 
 // NewWindow returns a search of one stretch (a window) of a history, which is a cheap way to look for a
-// violation there. `from` and `to` are the indices of the window's first and last events in the history.
-// `list` holds the operations that overlap the window. Those that began before the window need not take
-// effect.
+// violation there. The window runs from position `from` to position `to`, inclusive, and `list` holds the
+// operations that overlap it.
 //
-// The model's state at the start of the window is not known, so the search tries each state in `first`. These
-// are state numbers from the table s.
-func NewWindow(o engine.Object, s engine.States, list []history.Op, first []int32, from, to int) *Frontier {
+// The model's state at the start of the window is not known, so the search tries each of startStates. These
+// are state IDs that s has assigned.
+func NewWindow(o engine.Object, s engine.States, list []history.Op, startStates []int32, from, to int) *Frontier {
 	t := NewTimeline(list, o.Kind)
 	t.Events = t.Events[:t.eventsBefore(to+1)]
 	f := NewFrontier(o, t)
@@ -24,12 +23,14 @@ func NewWindow(o engine.Object, s engine.States, list []history.Op, first []int3
 		f.pass()
 	}
 	f.live.clear()
+	// An update that began before the window may already have taken effect. So the search may apply it, but
+	// does not have to.
 	for slot, op := range f.occupant {
 		if op != none && f.effects[op] != observes {
 			set(f.may(f.scratch), int32(slot))
 		}
 	}
-	for _, state := range first {
+	for _, state := range startStates {
 		f.scratch.setState(state)
 		f.live.add(f.scratch)
 	}

@@ -20,8 +20,9 @@ var fastBounds = bounds{maxSubsets: 16, maxUnacked: engine.CountMax}
 // The variable `unbounded` holds limits so high that a search tries every subset of the additions.
 var unbounded = bounds{maxSubsets: engine.CountMax, initialUnacked: engine.CountMax, maxUnacked: engine.CountMax}
 
-// Arrange makes a quick, incomplete search for a legal order, of about the given number of steps. It returns
-// the order as indices into the operations given to New. A nil result means only that it found none.
+// Arrange makes a quick attempt to find a legal order, and gives up after about the given number of steps. It
+// returns the order as indices into the operations given to New. It does not try every possibility, so a nil
+// result does not mean that the history is illegal.
 func (s *Sums) Arrange(steps int) (order []int) {
 	s.steps = steps
 	starts, _ := s.initialSums()
@@ -112,7 +113,7 @@ func (s *Sums) order(last *searchState) []int {
 			order = append(order, int(op))
 		}
 	}
-	for _, a := range last.open {
+	for _, a := range last.skippedAdds {
 		order = append(order, int(s.adds[a].op))
 	}
 	for _, a := range s.adds[last.nextAdd:] {

@@ -19,23 +19,14 @@ type Proof struct {
 // Nowhere marks a missing index.
 const Nowhere = -1
 
-// lookBackMax limits the search for a short counterexample. To show that a read's result is impossible,
-// Sums.refute starts from the result of an earlier read, and goes back by at most this many reads.
+// lookBackMax limits the search for a short counterexample. Such a counterexample runs from some earlier read
+// to the read with the impossible result. Sums.refute considers only this many reads, the most recent ones,
+// as starting points.
 const lookBackMax = 64
 
-// refute tries to prove that the suspect read, s.reads[last], returned an impossible result. The history must
-// be legal before the suspect read completes. refute returns nil if it finds no proof.
-//
-// To keep the proof small, refute starts from the result of an earlier read and not from the beginning of the
-// history. If no legal order leads from that read to the suspect read, the whole history has no legal order
-// either. The adds are treated as follows:
-//
-//   - An add that completed before the earlier read began is part of that read's result, so the proof
-//     omits it.
-//   - An add that overlaps the earlier read may or may not be part of its result. Both cases are tried.
-//   - An unacknowledged addition is optional, as always.
-//
-// refute tries starting points further and further back, and finally the beginning of the history.
+// refute tries to prove that the suspect read, s.reads[last], returned an impossible result. It returns nil
+// if it finds no proof. The caller must already have established that the history is legal up to just before
+// that read completes.
 func (s *Sums) refute(last int32) *Proof {
 	until := s.reads[last].end
 	var before []int32 // reads that completed before the suspect began, latest first
@@ -45,6 +36,9 @@ func (s *Sums) refute(last int32) *Proof {
 		}
 	}
 	slices.SortFunc(before, func(a, b int32) int { return cmp.Compare(s.reads[b].end, s.reads[a].end) })
+	// To keep the proof small, start from the result of an earlier read. If no legal order leads from that
+	// read to the suspect, the whole history has no legal order either. Try a recent read first, and then go
+	// further and further back.
 	for back := 1; back <= min(lookBackMax, len(before)); back *= 2 {
 		first := s.reads[before[back-1]]
 		w := s.excerpt(first, until)
@@ -60,11 +54,12 @@ func (s *Sums) refute(last int32) *Proof {
 		if found.truncated {
 			break
 		}
-		p := w.proof(last, s)
+		p := w.toProof(last, s)
 		p.First, p.Ops = int(first.op), append(p.Ops, int(first.op))
 		slices.Sort(p.Ops)
 		return p
 	}
+	// No short proof was found, so search from the beginning of the history.
 	whole := s.excerpt(read{begin: -1, end: -1}, until)
 	whole.start, whole.startKnown = s.start, s.startKnown
 	starts, complete := whole.initialSums()
@@ -73,16 +68,16 @@ func (s *Sums) refute(last int32) *Proof {
 		var truncated bool
 		order, _, truncated = whole.searchFromEach(starts, unbounded)
 		if order == nil && complete && !truncated {
-			return whole.proof(last, s)
+			return whole.toProof(last, s)
 		}
 	}
 	s.steps = whole.steps
 	return nil
 }
 
-// proof packages w, a stretch of the history that has no legal order, as a Proof. The read with the
-// impossible result is s.reads[last], where s is the full history.
-func (w *Sums) proof(last int32, s *Sums) *Proof {
+// toProof returns a Proof that lists all operations of w, a stretch of the history that has no legal order. s
+// is the full history, and s.reads[last] is the read with the impossible result.
+func (w *Sums) toProof(last int32, s *Sums) *Proof {
 	p := &Proof{Culprit: int(s.reads[last].op), First: Nowhere}
 	for _, r := range w.reads {
 		p.Ops = append(p.Ops, int(r.op))
@@ -103,7 +98,8 @@ func (s *Sums) excerpt(first read, until int) *Sums {
 			w.reads = append(w.reads, r)
 		}
 	}
-	// An addition that completed before `first` began is already part of that read's result, so leave it out.
+	// The stretch starts from the result of the read `first`. That result already includes the additions that
+	// completed before the read began, so leave those out.
 	for _, a := range s.adds {
 		if a.begin < until && a.end > first.begin {
 			w.adds = append(w.adds, a)

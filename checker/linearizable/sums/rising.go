@@ -27,12 +27,13 @@ func (s *Sums) DecideRising(steps int) (a engine.Answer, order []int) {
 	return r.Answer, r.order
 }
 
-// sweepWidths lists the sweeps to try, in order. Each entry is a beam width or the constant `relaxed`; see
-// sweep.width. The first two entries usually suffice: a beam of width 1 decides most legal histories, and the
-// relaxed sweep decides most illegal ones.
-var sweepWidths = []int{1, relaxed, 4, 16, 64}
+// sweepWidths lists the searches to try, in order, on a counter that never decreases. A positive entry is the
+// width of a beam search, which is good at finding a legal order. relaxedMode selects a search that can only
+// prove a violation. The first two entries decide most histories.
+var sweepWidths = []int{1, relaxedMode, 4, 16, 64}
 
-// decideReads decides the history that consists of all adds and only the given reads.
+// decideReads checks whether the history is linearizable if all reads but the given ones are ignored. The
+// counter must never decrease.
 func (s *Sums) decideReads(reads []read, steps int) sweepResult {
 	readGroups := groupReads(reads)
 	if lastEnd, ok := s.checkBounds(readGroups); !ok {
@@ -41,7 +42,7 @@ func (s *Sums) decideReads(reads []read, steps int) sweepResult {
 	s.steps = steps
 	for _, width := range sweepWidths {
 		reserve := 0
-		if width == relaxed { // a relaxed sweep can grow without bound, so save steps for the later beams
+		if width == relaxedMode { // a relaxed sweep can grow without bound, so save steps for the later beams
 			reserve = s.steps / 3
 		}
 		s.steps -= reserve
@@ -58,11 +59,11 @@ func (s *Sums) decideReads(reads []read, steps int) sweepResult {
 type readGroup struct {
 	sum   uint64
 	reads []read // sorted by invocation
-	// lastBegin is the position at which the last read of this sum or a lower one begins. The counter cannot
-	// have passed this sum before then, so the sum must include every addition that had completed.
+	// lastBegin is the latest invocation among the reads that returned `sum` or less. At that point the
+	// counter is still at most `sum`. So any addition that completed before lastBegin must be part of `sum`.
 	lastBegin int
-	// firstEnd is the position at which the first read of this sum or a higher one completes. The counter
-	// must have reached this sum by then, so the sum cannot include an addition that begins later.
+	// firstEnd is the earliest completion among the reads that returned `sum` or more. At that point the
+	// counter is already at least `sum`. So no addition that begins after firstEnd can be part of `sum`.
 	firstEnd int
 }
 
@@ -86,15 +87,15 @@ func groupReads(reads []read) (all []readGroup) {
 	return all
 }
 
-// checkBounds looks for obviously impossible reads of a counter that only rises. readGroups holds the reads
-// grouped by result, lowest first. Each result must pass two tests:
+// checkBounds looks for obviously impossible reads of a counter that never decreases. readGroups holds the
+// reads grouped by result, lowest first. Each result must pass two tests:
 //
 //   - It does not show the counter going down. No read of 3 may begin after a read of 5 has completed.
 //   - It is neither too low nor too high. Say that the counter starts at 0, add(2) completes before a read
 //     begins, and add(3) overlaps the read. Then the read must return at least 2 and at most 5.
 //
-// If a result fails, ok is false. lastEnd is then the position by which all reads of that result or a lower
-// one had completed.
+// checkBounds stops at the first result that fails, and returns false. To help the caller locate the
+// violation, it also returns lastEnd, the latest completion among the reads examined so far.
 func (s *Sums) checkBounds(readGroups []readGroup) (lastEnd int, ok bool) {
 	byEnd := slices.SortedFunc(slices.Values(s.adds), func(a, b add) int { return cmp.Compare(a.end, b.end) })
 	byBegin := [][]add{s.adds, s.unacked}
@@ -148,5 +149,5 @@ func (s *Sums) RefuteRising(steps int) *Proof {
 	if p := s.refute(culprit); p != nil {
 		return p
 	}
-	return s.excerpt(read{begin: -1, end: -1}, s.reads[culprit].end).proof(culprit, s)
+	return s.excerpt(read{begin: -1, end: -1}, s.reads[culprit].end).toProof(culprit, s)
 }

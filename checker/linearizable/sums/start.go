@@ -15,18 +15,19 @@ const (
 	witnesses  = 12 // how many of those are used
 )
 
-// inferInitialSums infers the candidate initial sums from the first reads. `complete` is false if there may
-// be other candidates.
+// inferInitialSums works out which values the sum may have started with, judging by the first reads.
+// `complete` is false if there may be other candidates.
 //
-// A read returns the initial sum, plus all adds that completed before it began, plus some subset of the
-// concurrent adds. Each such subset thus implies one initial sum. The candidates come from the read with the
-// fewest subsets, and the other reads then eliminate most of them.
+// Say that a read returns 10, add(2) completed before it began, and add(3) overlaps it. Then the initial sum
+// was 8 or 5, depending on whether the read saw add(3).
 func (s *Sums) inferInitialSums() (starts []uint64, complete bool) {
 	first := s.reads[:min(firstReads, len(s.reads))]
 	seen := make([]*subsetSumProblem, len(first))
 	for i, r := range first {
 		seen[i] = s.problemDuring(r)
 	}
+	// Take the candidates from the read that leaves the fewest possibilities. Then use other reads to
+	// eliminate most of them.
 	order := make([]int, len(first))
 	for i := range order {
 		order[i] = i

@@ -27,8 +27,9 @@ type subsetSumProblem struct {
 	allowed     uint32 // bit set of the usable unacknowledged additions, for eachSubsetFromTable
 }
 
-// A group holds additions of the same amount. The search uses the one that completes first, which saves the
-// others for later reads. Unacknowledged additions never complete, so they are used last.
+// A group holds additions of the same amount, any of which would explain a read's result equally well. When
+// the search needs only some of them, it takes those that complete first, because the others stay available
+// to later reads for longer. Additions of unknown outcome never complete, so they are taken last.
 type group struct {
 	amount         uint64
 	acked, unacked []int32
@@ -44,16 +45,19 @@ type partialSum struct {
 
 func comparePartial(p partialSum, sum uint64) int { return cmp.Compare(p.sum, sum) }
 
-// A pick is one link in a list that describes a subset of the additions, such as "two additions of 5, and one
-// of 3". Each pick covers one amount: it takes n additions from subsetSumProblem.groups[group]. The list runs
-// backward, and `before` is the index of the previous pick, or `none`.
-type pick struct{ before, group, n int32 }
+// A pick is a node in a linked list that describes a subset of the additions. The subset {5, 5, 3} takes two
+// nodes: "two additions of 5" and "one addition of 3".
+type pick struct {
+	before int32 // the previous node, as an index into subsetSumProblem.picks, or `none`
+	group  int32 // the amount, as an index into subsetSumProblem.groups
+	n      int32 // how many additions of that amount the subset has
+}
 
 const none = int32(-1)
 
-// problemAt sorts the given additions by whether a read would see them, supposing that the read takes effect
-// at the event with index `time`. The read must see the additions that have completed by then, and may see
-// those that are still running. It cannot see those that begin later.
+// problemAt sets up a subset-sum problem: which of `adds` did a read see, if it took effect at the position
+// `time`? Additions that had completed by then are required, and those still running are optional. Additions
+// that begin later are left out.
 func (s *Sums) problemAt(time int, adds addSet) *subsetSumProblem {
 	c := &subsetSumProblem{}
 	for _, a := range adds.acked {
@@ -103,17 +107,20 @@ func (c *subsetSumProblem) trim(sum int64) {
 // lists the subsets of each half. It gives up if either list grows longer than this.
 const partialsMax = 1 << 14
 
-// prepare splits the additions into two halves, and lists the totals that each half can produce (Horowitz and
-// Sahni, "Computing partitions with applications to the knapsack problem", Journal of the ACM 21, 1974). It
-// lists only subsets with at most maxUnacked unacknowledged additions, and reports whether the lists
-// nevertheless cover all subsets.
+// prepare does the first step of solving the subset-sum problem by meeting in the middle. It splits the
+// additions into two halves, and stores in c.halves the totals that each half can produce (Horowitz and
+// Sahni, "Computing partitions with applications to the knapsack problem", Journal of the ACM 21, 1974).
+//
+// It skips subsets that have more than maxUnacked additions of unknown outcome, and may skip others to save
+// memory. It returns true only if it skipped none.
 func (c *subsetSumProblem) prepare(s *Sums, maxUnacked int) (complete bool) {
 	unacked := 0
 	for _, g := range c.groups {
 		unacked += len(g.unacked)
 	}
 	c.maxUnacked = min(maxUnacked, unacked)
-	// If the lists get too long, allow fewer unacknowledged additions and try again.
+	// If there are too many subsets to enumerate, halve the number of unknown-outcome additions that a subset
+	// may have, and try again.
 	for !c.enumerate() && c.maxUnacked > 0 {
 		c.maxUnacked /= 2
 	}

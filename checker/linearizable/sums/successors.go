@@ -6,21 +6,23 @@ import (
 	"senkei/checker/linearizable/engine"
 )
 
-// successors yields the search states that can follow n. Each of them applies just enough additions for one
-// more read to take effect. The result is false if a search limit may have hidden some states.
+// successors yields the search states that can follow n. Each of them explains one more read. If the sum is 3
+// in n and a read returned 10, for example, a successor applies pending additions that total 7.
+//
+// The result is false if a search limit may have hidden some states.
 func (s *Sums) successors(n *searchState, limits bounds, yield func(*searchState)) (complete bool) {
-	limit := s.readDeadline(n)
+	limit := s.firstPendingReadEnd(n)
 	waiting := slices.Clone(n.skippedReads)
 	for r := n.nextRead; int(r) < len(s.reads) && s.reads[r].begin < limit; r++ {
 		waiting = append(waiting, r)
 	}
-	// Start with the most urgent read, the one that completes first. If the sum only rises, the read with the
-	// lowest result has to come next instead, and no other read need be tried.
+	// Choose the read to explain next, `target`. In general, take the read that completes first.
 	first := slices.IndexFunc(waiting, func(r int32) bool { return s.reads[r].end == limit })
 	if s.monotonic {
+		// The sum never decreases, so the read with the lowest result has to come next.
 		first = s.lowestRead(waiting)
 	}
-	urgent := waiting[first]
+	target := waiting[first]
 	waiting = slices.Delete(waiting, first, first+1)
 	if s.monotonic {
 		waiting = nil
@@ -29,11 +31,11 @@ func (s *Sums) successors(n *searchState, limits bounds, yield func(*searchState
 	for maxUnacked := limits.initialUnacked; ; maxUnacked = max(1, 2*maxUnacked) {
 		found := false
 		complete = true
-		all := s.subsetsTo(n, urgent, open, maxUnacked, limits.maxSubsets, func(subset addSet) {
+		all := s.subsetsTo(n, target, open, maxUnacked, limits.maxSubsets, func(subset addSet) {
 			found = true
-			// Another read could take effect before the urgent one. But whatever that read sees, the urgent
-			// read sees too. So if the urgent read needs additions of 2 and 5, the other read can only have
-			// seen additions of 2 or 5.
+			// The additions in `subset` lead to the result of the read `target`. Another read could take
+			// effect along the way, after only some of them. If `subset` is add(2) and add(5), for example,
+			// another read might see just the add(2). So try the other reads too, using only those amounts.
 			part := s.withSameAmounts(open, subset, limit)
 			for _, r := range waiting {
 				complete = s.subsetsTo(n, r, part, engine.CountMax, limits.maxSubsets,
@@ -48,8 +50,8 @@ func (s *Sums) successors(n *searchState, limits bounds, yield func(*searchState
 	}
 }
 
-// lowestRead finds the read with the smallest result, and returns its index in `waiting`. If the sum only
-// rises, that read must take effect next.
+// lowestRead finds the read with the smallest result, and returns its index in `waiting`. On a counter that
+// never decreases, that read must take effect before the others.
 func (s *Sums) lowestRead(waiting []int32) int {
 	lowest := 0
 	for i, r := range waiting {
@@ -67,7 +69,7 @@ type addSet struct{ acked, unacked []int32 }
 // availableAdds returns the additions that the search state n has not used yet, and that begin before the
 // position `limit`.
 func (s *Sums) availableAdds(n *searchState, limit int) addSet {
-	all := addSet{acked: slices.Clone(n.open)}
+	all := addSet{acked: slices.Clone(n.skippedAdds)}
 	for a := n.nextAdd; int(a) < len(s.adds) && s.adds[a].begin < limit; a++ {
 		all.acked = append(all.acked, a)
 	}
@@ -83,11 +85,12 @@ func (s *Sums) availableAdds(n *searchState, limit int) addSet {
 	return all
 }
 
-// withSameAmounts narrows down the additions that a read may have seen, given that a later read saw only
-// `subset`. It returns the additions in `all` whose amounts occur in `subset`.
+// withSameAmounts returns the additions in `all` whose amounts occur in `subset`, and also those that
+// complete by the position `limit`.
 //
-// The earlier read takes effect by the position `limit`. Additions that complete by then are kept whatever
-// their amounts, because the read may be forced to see them.
+// It narrows the search for a read that takes effect partway through `subset`. Such a read can only have seen
+// additions from `subset`, or equal ones in their place. But the read may take effect as late as `limit`, and
+// then has to see every addition that has completed, whatever its amount.
 func (s *Sums) withSameAmounts(all, subset addSet, limit int) addSet {
 	amounts := map[uint64]bool{}
 	for _, a := range subset.acked {
@@ -159,9 +162,9 @@ func (s *Sums) subsetsTo(
 	return complete
 }
 
-// readPositions returns the positions in the history at which it is worth letting a read take effect, in
-// ascending order. The first is `begin`, the earliest possible. A later position is useful only if the read
-// can see another addition there, so the rest are the positions at which one of `adds` begins.
+// readPositions returns, in ascending order, the positions in the history that the search should try as a
+// read's linearization point. The first is `begin`, the earliest possible one. Delaying the read helps only
+// if it can then see one more addition, so the other positions are the invocations of `adds` after `begin`.
 func (s *Sums) readPositions(begin int, adds addSet) []int {
 	times := []int{begin}
 	for _, a := range adds.acked {
@@ -192,11 +195,14 @@ func (s *Sums) successor(n *searchState, subset addSet) *searchState {
 	for _, a := range adds {
 		next.nextAdd = max(next.nextAdd, a+1)
 	}
-	open := slices.Clone(n.open)
+	open := slices.Clone(n.skippedAdds)
 	for a := n.nextAdd; a < next.nextAdd; a++ {
 		open = append(open, a)
 	}
-	next.open = slices.DeleteFunc(open, func(a int32) bool { _, taken := slices.BinarySearch(adds, a); return taken })
+	next.skippedAdds = slices.DeleteFunc(open, func(a int32) bool {
+		_, taken := slices.BinarySearch(adds, a)
+		return taken
+	})
 	next.usedUnacked = slices.Concat(n.usedUnacked, unacked)
 	slices.Sort(next.usedUnacked)
 	take := func(a add) {

@@ -93,22 +93,25 @@ func suffixMinima(n int, end func(i int) int) []int {
 // A searchState records which additions and reads have taken effect so far, on one path of the search.
 type searchState struct {
 	sum uint64
-	// nextAdd and nextRead say how far this path of the search has got in Sums.adds and Sums.reads. No
-	// operation at or after these indices has taken effect yet.
+	// nextAdd is an index into Sums.adds, just past the last addition that has taken effect. nextRead is the
+	// same for Sums.reads.
 	nextAdd, nextRead int32
-	// `open` lists the additions before nextAdd that have not taken effect either, in ascending order.
-	open []int32
-	// skippedReads lists the reads before nextRead that have not taken effect either, in ascending order.
-	skippedReads []int32
-	usedUnacked  []int32 // unacknowledged additions that have taken effect, ascending
-	addDeadline  int     // the earliest completion among the adds that have not taken effect
-	time         int     // the latest invocation among the applied operations
-	parent       *searchState
-	applied      []int32 // indices of the operations applied since parent, in order
+	// skippedAdds lists the additions below the index nextAdd that have yet to take effect, in ascending
+	// order.
+	skippedAdds []int32
+	// skippedReads lists the reads below the index nextRead that have yet to take effect, in ascending order.
+	skippedReads       []int32
+	usedUnacked        []int32 // unacknowledged additions that have taken effect, ascending
+	firstPendingAddEnd int     // the earliest completion among the adds that have not taken effect
+	time               int     // the latest invocation among the applied operations
+	parent             *searchState
+	applied            []int32 // indices of the operations applied since parent, in order
 }
 
 // addsApplied returns how many adds have taken effect.
-func (n *searchState) addsApplied() int { return int(n.nextAdd) - len(n.open) + len(n.usedUnacked) }
+func (n *searchState) addsApplied() int {
+	return int(n.nextAdd) - len(n.skippedAdds) + len(n.usedUnacked)
+}
 
 // outcome is the result of a search.
 type outcome struct {
@@ -133,7 +136,7 @@ func (s *Sums) search(from []*searchState, limits bounds) (found outcome) {
 	queue, seen := &stateHeap{}, map[string][][]int{}
 	put := func(n *searchState) {
 		s.applyReads(n)
-		n.addDeadline = s.addDeadline(n)
+		n.firstPendingAddEnd = s.firstPendingAddEnd(n)
 		key, ends := s.visitedKey(n)
 		if !slices.ContainsFunc(seen[key], func(other []int) bool { return noneEarlier(other, ends) }) {
 			seen[key] = append(seen[key], ends)
@@ -145,7 +148,7 @@ func (s *Sums) search(from []*searchState, limits bounds) (found outcome) {
 	}
 	for popped := 1; queue.Len() > 0; popped++ {
 		n := heap.Pop(queue).(*searchState)
-		found.until = max(found.until, s.readDeadline(n))
+		found.until = max(found.until, s.firstPendingReadEnd(n))
 		if n.readsApplied() == len(s.reads) {
 			found.last = n
 			return found
@@ -168,14 +171,16 @@ func (s *Sums) search(from []*searchState, limits bounds) (found outcome) {
 // readsApplied returns how many reads have taken effect.
 func (n *searchState) readsApplied() int { return int(n.nextRead) - len(n.skippedReads) }
 
-// visitedKey returns what the search needs to recognize that it has already been in a state like n.
+// visitedKey describes the search state n, so that the search can skip states that are no better than one it
+// has visited.
 //
-// States with the same key differ only in when their unused additions complete. `ends` lists those
-// completions, in the same order for all such states. A later completion leaves the search more freedom. So
-// if two states both have an unused add(5), which completes at position 10 in one and at 20 in the other, the
-// first state is redundant.
+// `key` encodes what has taken effect, but identifies the additions that were passed over only by their
+// amounts. `ends` holds the completions of those additions, sorted by amount and then by completion.
+//
+// Among states with the same key, later completions are better. An add(5) that must take effect by position
+// 20 leaves the search more freedom than one that must take effect by position 10.
 func (s *Sums) visitedKey(n *searchState) (key string, ends []int) {
-	open := slices.Clone(n.open)
+	open := slices.Clone(n.skippedAdds)
 	slices.SortFunc(open, func(a, b int32) int {
 		return cmp.Or(cmp.Compare(s.adds[a].amount, s.adds[b].amount), cmp.Compare(s.adds[a].end, s.adds[b].end))
 	})
@@ -215,7 +220,7 @@ func (h stateHeap) Less(i, j int) bool {
 		cmp.Compare(b.readsApplied(), a.readsApplied()),
 		cmp.Compare(a.addsApplied(), b.addsApplied()),
 		cmp.Compare(len(a.usedUnacked), len(b.usedUnacked)),
-		cmp.Compare(b.addDeadline, a.addDeadline),
+		cmp.Compare(b.firstPendingAddEnd, a.firstPendingAddEnd),
 	) < 0
 }
 func (h stateHeap) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
@@ -226,8 +231,9 @@ func (h *stateHeap) Pop() any {
 	return last
 }
 
-// applyReads lets every read take effect that returned n.sum and that real time allows next. There is no
-// reason to postpone such a read: it does not change the sum, so it cannot make another operation illegal.
+// applyReads applies the pending reads that returned the current sum, n.sum, as far as real-time order
+// allows. There is no reason to postpone such a read: it does not change the sum, so it cannot make another
+// operation illegal.
 func (s *Sums) applyReads(n *searchState) {
 	for again := true; again; {
 		again = false
@@ -238,7 +244,7 @@ func (s *Sums) applyReads(n *searchState) {
 			n.applied = append(n.applied, s.reads[r].op)
 			return true
 		})
-		limit := min(s.readDeadline(n), s.addDeadline(n))
+		limit := min(s.firstPendingReadEnd(n), s.firstPendingAddEnd(n))
 		for r := n.nextRead; int(r) < len(s.reads) && s.reads[r].begin < limit; r++ {
 			if s.reads[r].sum != n.sum {
 				continue
@@ -253,9 +259,9 @@ func (s *Sums) applyReads(n *searchState) {
 	}
 }
 
-// readDeadline considers the reads that have not taken effect in the search state n, and returns the position
-// at which the first one completes. No operation that begins after this position can take effect yet.
-func (s *Sums) readDeadline(n *searchState) int {
+// firstPendingReadEnd returns the earliest completion among the reads that have yet to take effect in the
+// search state n. An operation that begins after this position has to wait for that read.
+func (s *Sums) firstPendingReadEnd(n *searchState) int {
 	first := s.firstReadEnd[n.nextRead]
 	for _, r := range n.skippedReads {
 		first = min(first, s.reads[r].end)
@@ -263,11 +269,11 @@ func (s *Sums) readDeadline(n *searchState) int {
 	return first
 }
 
-// addDeadline considers the acknowledged additions that the search state n has not used, and returns the
-// position at which the first one completes. No read that begins after this position can take effect yet.
-func (s *Sums) addDeadline(n *searchState) int {
+// firstPendingAddEnd returns the earliest completion among the acknowledged additions that have yet to take
+// effect in the search state n. A read that begins after this position has to wait for that addition.
+func (s *Sums) firstPendingAddEnd(n *searchState) int {
 	first := s.firstAddEnd[n.nextAdd]
-	for _, a := range n.open {
+	for _, a := range n.skippedAdds {
 		first = min(first, s.adds[a].end)
 	}
 	return first

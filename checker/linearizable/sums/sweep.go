@@ -11,17 +11,16 @@ import (
 
 // This file holds the sweep, the search behind DecideRising.
 //
-// If a counter only rises, its reads take effect in ascending order of their results. Say that it starts at
-// 0, and reads return 2, 4 and 5. Then some additions must total 2, others another 2, and yet others 1. A
-// sweep goes through the results from the lowest up, and tracks every selection of additions that produces
-// the results so far.
+// If a counter never decreases, its reads take effect in ascending order of their results. Say that it starts
+// at 0, and reads return 2 and 5. Then we need some additions that total 2, and further additions that total
+// 3. A sweep goes through the results from the lowest up, and tracks every set of additions that explains the
+// results so far.
 //
 // An unacknowledged addition can take effect at any later time, or never. With many of those, there are too
-// many selections to track, so a sweep takes one of two shortcuts:
+// many sets to track, so a sweep takes one of two shortcuts:
 //
-//   - A beam search keeps only the most promising selections. If it succeeds, the history is legal. If it
-//     fails, the right selection may have been dropped, so the history is known to be illegal only if none
-//     was.
+//   - A beam search keeps only the most promising sets. If it succeeds, the history is legal. A failure
+//     proves nothing, unless the search never had to discard a set.
 //   - A relaxed sweep forgets which unacknowledged additions it has used, and only keeps their total within
 //     bounds. It might use the same add(2) to get from 0 to 2 and from 2 to 4. So success proves nothing, but
 //     if even a relaxed sweep fails, the history is illegal.
@@ -43,40 +42,43 @@ func countAt[T string | []byte](spent T, class int) int {
 	return int(b[0]) | int(b[1])<<8 | int(b[2])<<16 | int(b[3])<<24
 }
 
-// A layer holds the ways found so far for the counter to reach one value that was read. Each way is a
-// selection of additions, and extends a selection in the layer of the next lower value.
+// A layer holds the candidate explanations for one value that was read from the counter. If a read returned
+// 5, its layer might hold two sets of additions: {add(5)} and {add(2), add(3)}. Each set builds on a set in
+// the previous layer, which explains the next lower value that was read.
 type layer struct {
 	cursor
 	selections []selection
 	open       []openAdd // by descending amount, and then by completion
 }
 
-// openAdd is an acknowledged addition that overlaps some reads, so they may or may not have seen it. One bit
-// of selection.used says whether they did.
+// openAdd is an acknowledged addition that overlaps a read, so it may or may not be part of the value that
+// was read. The search tracks both possibilities, and stores sets of such additions as bit masks.
 type openAdd struct {
 	add
 	bit uint64 // its bit in selection.used
 }
 
-// The constant `relaxed` is passed in place of a beam width, to ask for a different kind of search. That
-// search may use an unacknowledged addition more than once. This is too generous, so a failure proves the
-// history illegal, but a success proves nothing.
-const relaxed = 0
+// relaxedMode is a special value of sweep.width. It selects a search with relaxed rules, in which an
+// increment of unknown outcome may be counted more than once. If even those rules allow no order, the history
+// is illegal. If they allow one, that proves nothing.
+const relaxedMode = 0
 
 // beamSize scales the beam search. For each value that was read, the search remembers at most
 // beamSize*sweep.width ways for the counter to reach that value.
 const beamSize = 16
 
-// If a beam search cannot reach some read's result, it may have dropped the right selection of additions
-// earlier. It then retries once: it goes back by retryLayers results, and continues from there with a beam
-// that is retryWidening times as wide.
+// These constants control how a beam search recovers when it cannot explain a value that was read. It may
+// have discarded the right candidate at a lower value, so it backs up and retries once with a wider beam.
 const (
-	retryLayers   = 32
+	// retryLayers is how far a failed beam search backs up, counted in distinct values that were read.
+	retryLayers = 32
+	// retryWidening is the factor by which a failed beam search widens its beam for the retry.
 	retryWidening = 16
 )
 
-// A cursor marks a place in Sums.adds and Sums.unacked, which are sorted by invocation. The additions before
-// the cursor began early enough to be included in the read result that is being worked on.
+// A cursor records how many of the counter's additions the search has taken into account so far. It indexes
+// Sums.adds and Sums.unacked, which are sorted by invocation. As the search moves on to higher read results,
+// the cursor moves past the additions that began in time to be part of them.
 type cursor struct {
 	nextAdd, nextUnacked int
 	unackedSum           uint64 // the total of the unacknowledged additions before nextUnacked
@@ -88,23 +90,25 @@ type cursor struct {
 type sweep struct {
 	*Sums
 	readGroups []readGroup
-	classes    [][]add // the unacknowledged additions grouped by amount, largest first; each group sorted by invocation
+	// unackedByAmount groups the unacknowledged additions into classes of equal amount, largest first. Each
+	// class is sorted by invocation.
+	unackedByAmount [][]add
 	// `width` says how many alternatives the search keeps. A wider search is slower, but less likely to drop
 	// the right choice of additions. See addSelection and trimToBeam for the exact limits, and the constant
-	// `relaxed` for a special value.
+	// relaxedMode for a special value.
 	width  int
 	layers []layer // one per read group; empty in a relaxed sweep
 	cursor
 	dropped bool // whether the beam has dropped a selection
 
-	// The remaining fields are scratch space for nextLayer, which gets from one read result to the next.
-	next       []selection
-	byUsed     map[uint64][]int32 // by value of selection.used: indices into `next`
-	from       selection          // the selection being extended, with its own index as parent
-	candidates []openAdd
-	available  []int // by class: how many of its unacknowledged additions have begun
-	spent      []byte
-	fills      int // how many ways chooseUnacked has found in its current run
+	// The remaining fields are scratch space for the method nextLayer and its helpers.
+	next         []selection
+	byUsed       map[uint64][]int32 // by value of selection.used: indices into `next`
+	from         selection          // the selection being extended, with its own index as parent
+	candidates   []openAdd
+	available    []int // by class: how many of its unacknowledged additions have begun
+	spent        []byte
+	combinations int // how many chooseUnacked has found in its current run
 }
 
 // sweepResult is the result of one attempt to find a legal order for a counter that only rises.
@@ -114,31 +118,35 @@ type sweepResult struct {
 	lastEnd       int // unless Legal: the last completion among the reads that it tried to reach
 }
 
-// sweep makes one attempt to find a legal order for a counter that only rises. It goes through the reads from
-// the lowest result to the highest, and chooses additions that raise the counter from each result to the
+// sweep makes one attempt to find a legal order for a counter that never decreases. It goes through the reads
+// from the lowest result to the highest, and chooses additions that raise the counter from each result to the
 // next.
 //
-// `width` is the width of a beam search, or the constant `relaxed`. readGroups must have passed checkBounds.
+// `width` limits how many alternative choices it keeps along the way. With the special width relaxedMode, it
+// can only prove a violation, and never returns an order.
+//
+// The caller must first rule out obviously impossible reads with checkBounds.
 func (s *Sums) sweep(readGroups []readGroup, width int) (r sweepResult) {
 	w := &sweep{
-		Sums: s, readGroups: readGroups, classes: classesOf(s.unacked), width: width, byUsed: map[uint64][]int32{},
+		Sums: s, readGroups: readGroups, unackedByAmount: classesOf(s.unacked),
+		width: width, byUsed: map[uint64][]int32{},
 	}
-	w.available, w.spent = make([]int, len(w.classes)), make([]byte, countSize*len(w.classes))
+	w.available, w.spent = make([]int, len(w.unackedByAmount)), make([]byte, countSize*len(w.unackedByAmount))
 	first := layer{selections: []selection{{spent: string(w.spent)}}}
 	last, held, widenedUntil := first, int64(0), -1
 	for i := 0; i < len(readGroups); i++ {
-		below, p := readGroup{sum: s.start, lastBegin: -1}, readGroups[i]
+		previous, target := readGroup{sum: s.start, lastBegin: -1}, readGroups[i]
 		if i > 0 {
-			below = readGroups[i-1]
+			previous = readGroups[i-1]
 		}
-		for _, read := range p.reads {
+		for _, read := range target.reads {
 			r.lastEnd = max(r.lastEnd, read.end)
 		}
 		if i > widenedUntil {
 			w.width = width
 		}
 		var fits bool
-		if last, fits = w.nextLayer(last, below, p); !fits {
+		if last, fits = w.nextLayer(last, previous, target); !fits {
 			return r
 		}
 		bytes := int64(cap(w.next)+len(last.open)) * int64(selectionBytes+len(w.spent))
@@ -146,7 +154,7 @@ func (s *Sums) sweep(readGroups []readGroup, width int) (r sweepResult) {
 			return r
 		}
 		switch {
-		case len(last.selections) > 0 && width != relaxed:
+		case len(last.selections) > 0 && width != relaxedMode:
 			w.layers = append(w.layers, last)
 			held += int64(len(last.selections)+len(last.open)) * int64(selectionBytes+len(w.spent))
 		case len(last.selections) > 0:
@@ -166,7 +174,7 @@ func (s *Sums) sweep(readGroups []readGroup, width int) (r sweepResult) {
 			w.cursor = last.cursor
 		}
 	}
-	if width == relaxed {
+	if width == relaxedMode {
 		return sweepResult{Answer: engine.Silent}
 	}
 	return sweepResult{Answer: engine.Legal, order: w.order()}
@@ -191,20 +199,20 @@ func classesOf(adds []add) (classes [][]add) {
 	return classes
 }
 
-// nextLayer finds the ways to raise the counter from one read result, below.sum, to the next higher one,
-// p.sum. `last` holds the selections of additions that reach below.sum. nextLayer extends them, and returns
-// the selections that reach p.sum.
+// nextLayer advances the search from one value that was read, previous.sum, to the next higher one,
+// target.sum. `last` holds the sets of additions that explain the lower value. nextLayer extends those sets
+// with further additions, and returns the sets that explain the higher value.
 //
 // The result `fits` is false if more than 64 acknowledged additions have to be tracked at once, because
 // selection.used has only 64 bits.
-func (w *sweep) nextLayer(last layer, below, p readGroup) (next layer, fits bool) {
+func (w *sweep) nextLayer(last layer, previous, target readGroup) (next layer, fits bool) {
 	var kept uint64 // the bits of the adds that stay open
 	for _, a := range last.open {
-		if a.end > below.lastBegin {
+		if a.end > previous.lastBegin {
 			next.open, kept = append(next.open, a), kept|a.bit
 		}
 	}
-	for taken := kept; w.nextAdd < len(w.adds) && w.adds[w.nextAdd].begin < p.firstEnd; w.nextAdd++ {
+	for taken := kept; w.nextAdd < len(w.adds) && w.adds[w.nextAdd].begin < target.firstEnd; w.nextAdd++ {
 		if a := w.adds[w.nextAdd]; a.amount != 0 {
 			bit := ^taken & (taken + 1)
 			if bit == 0 {
@@ -213,11 +221,11 @@ func (w *sweep) nextLayer(last layer, below, p readGroup) (next layer, fits bool
 			next.open, taken = append(next.open, openAdd{a, bit}), taken|bit
 		}
 	}
-	for ; w.nextUnacked < len(w.unacked) && w.unacked[w.nextUnacked].begin < p.firstEnd; w.nextUnacked++ {
+	for ; w.nextUnacked < len(w.unacked) && w.unacked[w.nextUnacked].begin < target.firstEnd; w.nextUnacked++ {
 		w.unackedSum += w.unacked[w.nextUnacked].amount
 	}
-	for a := w.nextAdd; a < len(w.adds) && w.adds[a].begin < p.lastBegin; a++ {
-		if w.adds[a].end < p.lastBegin && w.adds[a].amount != 0 {
+	for a := w.nextAdd; a < len(w.adds) && w.adds[a].begin < target.lastBegin; a++ {
+		if w.adds[a].end < target.lastBegin && w.adds[a].amount != 0 {
 			w.dropped = false // no beam could succeed: this add lies between two reads of the same sum
 			return next, true
 		}
@@ -227,14 +235,14 @@ func (w *sweep) nextLayer(last layer, below, p readGroup) (next layer, fits bool
 	})
 	w.next = w.next[:0]
 	clear(w.byUsed)
-	for _, cutoff := range w.cutoffs(next.open, p) {
+	for _, cutoff := range w.cutoffs(next.open, target) {
 		w.countAvailable(cutoff.time)
 		for i, a := range last.selections {
 			w.from, w.from.used, w.from.parent = a, a.used&kept, int32(i)
-			w.extend(next.open, cutoff, p.sum-below.sum)
+			w.extend(next.open, cutoff, target.sum-previous.sum)
 		}
 	}
-	if w.width != relaxed {
+	if w.width != relaxedMode {
 		w.trimToBeam()
 	}
 	next.selections, next.cursor = slices.Clone(w.next), w.cursor
@@ -249,25 +257,29 @@ type cutoff struct {
 	add      openAdd // the acknowledged addition that begins at `time`, if any; it must be included
 }
 
-// cutoffs returns the guesses worth trying for when the counter reached p.sum.
-func (w *sweep) cutoffs(open []openAdd, p readGroup) []cutoff {
-	// Up to p.lastBegin, a later guess costs nothing, because the additions that complete by then must be
-	// included anyway. But the counter must have reached the sum by p.firstEnd.
-	cutoffs := []cutoff{{time: min(p.lastBegin, p.firstEnd)}}
-	// An even later guess helps only if it lets another addition contribute. So add one guess for each
-	// addition that begins in the remaining time.
+// cutoffs lists the moments at which the counter may have reached the value target.sum. The moment matters
+// because the value must include the additions that had completed by then, and cannot include those that had
+// not begun. To save work, cutoffs omits any moment that offers no more choices than a listed one.
+func (w *sweep) cutoffs(open []openAdd, target readGroup) []cutoff {
+	// One moment can stand for all moments up to target.lastBegin. Additions that complete before lastBegin
+	// are part of target.sum in any case, so a later moment in that range only makes more additions
+	// available. Take the latest, but not beyond target.firstEnd, by which a read has seen the counter at
+	// target.sum or higher.
+	cutoffs := []cutoff{{time: min(target.lastBegin, target.firstEnd)}}
+	// The counter may also have reached target.sum between target.lastBegin and target.firstEnd. In that
+	// range, only the invocation of an addition opens up new choices, so list the moment of each invocation.
 	for _, a := range open {
-		if a.begin > p.lastBegin {
+		if a.begin > target.lastBegin {
 			cutoffs = append(cutoffs, cutoff{time: a.begin, add: a})
 		}
 	}
 	byBegin := func(a add, time int) int { return cmp.Compare(a.begin, time) }
-	i, _ := slices.BinarySearchFunc(w.unacked, p.lastBegin, byBegin)
-	for ; i < len(w.unacked) && w.unacked[i].begin < p.firstEnd; i++ {
+	i, _ := slices.BinarySearchFunc(w.unacked, target.lastBegin, byBegin)
+	for ; i < len(w.unacked) && w.unacked[i].begin < target.firstEnd; i++ {
 		cutoffs = append(cutoffs, cutoff{time: w.unacked[i].begin})
 	}
 	for i := range cutoffs {
-		cutoffs[i].deadline = max(cutoffs[i].time, p.lastBegin)
+		cutoffs[i].deadline = max(cutoffs[i].time, target.lastBegin)
 	}
 	return cutoffs
 }
@@ -275,15 +287,17 @@ func (w *sweep) cutoffs(open []openAdd, p readGroup) []cutoff {
 // countAvailable counts the unacknowledged additions that were invoked at or before the position `time`. It
 // stores one count per amount in w.available.
 func (w *sweep) countAvailable(time int) {
-	for i, class := range w.classes {
+	for i, class := range w.unackedByAmount {
 		n, _ := slices.BinarySearchFunc(class, time+1, func(a add, time int) int { return cmp.Compare(a.begin, time) })
 		w.available[i] = n
 	}
-	w.steps -= len(w.classes)
+	w.steps -= len(w.unackedByAmount)
 }
 
-// extend tries every way to raise the counter by exactly `gap`. It starts from the selection w.from, and uses
-// further additions that were invoked no later than the position c.time.
+// extend takes w.from, a set of additions that explains one value of the counter, and looks for further
+// additions that raise the counter by exactly `gap`. It records each enlarged set in w.next.
+//
+// c says when the counter reached the higher value, which rules some additions in and others out.
 func (w *sweep) extend(open []openAdd, c cutoff, gap uint64) {
 	used := w.from.used
 	if used&c.add.bit != 0 {
@@ -296,9 +310,9 @@ func (w *sweep) extend(open []openAdd, c cutoff, gap uint64) {
 		if used&a.bit != 0 || a.begin > c.time {
 			continue
 		}
-		// Of two additions with the same amount, the one that completes first is used first, because the
-		// other can be saved for longer. So using c.add also means using the equal additions that complete
-		// before it.
+		// An addition must be included if it completed before the deadline. So must c.add, and any addition
+		// of the same amount that completes before c.add. Among equal additions, it is always best to take
+		// the one that completes first, because the others stay available for longer.
 		isRequired := a.end < c.deadline || a.amount == c.add.amount && a.end <= c.add.end
 		switch {
 		case isRequired && a.amount > gap:
@@ -326,37 +340,40 @@ func (w *sweep) chooseAcked(candidates []openAdd, used, gap uint64) {
 			w.chooseAcked(candidates[i+1:], used|a.bit, gap-a.amount)
 		}
 	}
-	if w.from.total+gap > w.unackedSum || w.width == relaxed && len(w.byUsed[used]) > 0 {
+	if w.from.total+gap > w.unackedSum || w.width == relaxedMode && len(w.byUsed[used]) > 0 {
 		return
 	}
 	next := w.from
 	next.used, next.total = used, next.total+gap
-	w.fills = 0
+	w.combinations = 0
 	copy(w.spent, next.spent)
 	w.chooseUnacked(next, 0, gap)
 }
 
-// chooseUnacked tries the ways to raise the counter by exactly `gap` with unacknowledged additions, and
-// records each way as an extension of `a`. It uses only the amounts in w.classes[first:]. It tries large
-// amounts first, to save the small ones for later.
+// chooseUnacked completes `a`, a set of additions that is still `gap` short of a value that was read. It
+// looks for combinations of unacknowledged additions that total `gap`, and records each completed set in
+// w.next. It returns false if the caller should stop looking, because the limit on combinations or on steps
+// has been reached.
 //
-// It returns false once it has found enough ways, or if the budget runs out.
+// It tries large amounts first, to save the small ones for later. So that no combination comes up twice, a
+// recursive call uses only the amounts in w.unackedByAmount[first:].
 func (w *sweep) chooseUnacked(a selection, first int, gap uint64) (more bool) {
 	if gap == 0 {
-		// A beam search wants up to w.width ways. A relaxed sweep only needs to know that there is one.
-		if w.fills++; w.width != relaxed && w.fills > w.width {
+		// The chosen additions now add up to the value that was read. A beam search records up to w.width
+		// such combinations. In relaxedMode it does not matter which additions were chosen, so one is enough.
+		if w.combinations++; w.width != relaxedMode && w.combinations > w.width {
 			w.dropped = true
 			return false
 		}
 		w.addSelection(a)
-		return w.width != relaxed
+		return w.width != relaxedMode
 	}
 	a.count++
-	for class := first; class < len(w.classes); class++ {
+	for class := first; class < len(w.unackedByAmount); class++ {
 		if w.steps--; w.steps < 0 {
 			return false
 		}
-		amount, n := w.classes[class][0].amount, countAt(w.spent, class)
+		amount, n := w.unackedByAmount[class][0].amount, countAt(w.spent, class)
 		if amount > gap || n >= w.available[class] {
 			continue
 		}
@@ -370,22 +387,24 @@ func (w *sweep) chooseUnacked(a selection, first int, gap uint64) (more bool) {
 	return true
 }
 
-// addSelection records `a` in w.next, as one way to reach the read result that is being worked on. A beam
-// search may drop `a`, or another selection, to stay within its width.
+// addSelection records in w.next that the set of additions `a` adds up to the value that the search is trying
+// to explain. If a beam search already has too many similar sets, it keeps only the best, which may not
+// include `a`.
 func (w *sweep) addSelection(a selection) {
 	const keepCost = 8 // steps
-	rivals := w.byUsed[a.used]
-	w.steps -= keepCost + len(rivals)
+	sameAcked := w.byUsed[a.used]
+	w.steps -= keepCost + len(sameAcked)
 	at := int32(len(w.next))
-	if w.width != relaxed {
-		if slices.ContainsFunc(rivals, func(i int32) bool { return w.next[i].spent == string(w.spent) }) {
+	if w.width != relaxedMode {
+		if slices.ContainsFunc(sameAcked, func(i int32) bool { return w.next[i].spent == string(w.spent) }) {
 			return
 		}
-		// The rivals use the same acknowledged additions as `a`, and differ only in the unacknowledged ones.
-		// Keep at most w.width of them, preferring those that use the fewest.
-		if len(rivals) == w.width {
+		// Keep at most w.width sets that have the same acknowledged additions. If there is no room for `a`,
+		// discard whichever set uses up the most unacknowledged additions.
+		if len(sameAcked) == w.width {
 			w.dropped = true
-			at = slices.MaxFunc(rivals, func(i, j int32) int { return cmp.Compare(w.next[i].count, w.next[j].count) })
+			byCount := func(i, j int32) int { return cmp.Compare(w.next[i].count, w.next[j].count) }
+			at = slices.MaxFunc(sameAcked, byCount)
 			if w.next[at].count <= a.count {
 				return
 			}
@@ -398,15 +417,15 @@ func (w *sweep) addSelection(a selection) {
 		w.next[at] = a
 		return
 	}
-	w.next, w.byUsed[a.used] = append(w.next, a), append(rivals, at)
+	w.next, w.byUsed[a.used] = append(w.next, a), append(sameAcked, at)
 }
 
-// trimToBeam keeps the search small, by discarding all but the beamSize*w.width most promising selections of
-// additions in w.next.
+// trimToBeam keeps the search small. w.next holds sets of additions that all explain the same value, and
+// trimToBeam discards all but the beamSize*w.width most promising ones.
 //
-// The most promising selections are those whose unacknowledged additions have the smallest total. Such
-// additions are worth saving, because they can take effect at any later time. An acknowledged addition has to
-// take effect before it completes.
+// A set is more promising the less it relies on unacknowledged additions, measured by their total. An
+// unacknowledged addition that is left unused can still explain any later read, whereas an acknowledged one
+// has to take effect before it completes.
 func (w *sweep) trimToBeam() {
 	size := beamSize * w.width
 	if len(w.next) <= size {
@@ -417,57 +436,4 @@ func (w *sweep) trimToBeam() {
 		return cmp.Or(cmp.Compare(a.total, b.total), cmp.Compare(a.count, b.count), cmp.Compare(a.used, b.used))
 	})
 	w.next, w.dropped = w.next[:size], true
-}
-
-// order returns a legal order of the operations, after a successful search.
-func (w *sweep) order() []int {
-	// Take any selection that reaches the highest result, and follow its parents back to the lowest.
-	path := make([]selection, len(w.layers))
-	for i, at := len(w.layers)-1, int32(0); i >= 0; i-- {
-		path[i] = w.layers[i].selections[at]
-		at = path[i].parent
-	}
-	// Let each operation take effect as early as possible. That is at its invocation, unless it has to wait.
-	// The additions that raise the counter from 2 to 4, for example, wait for the reads of 2, and the reads
-	// of 4 wait for those additions.
-	type placed struct{ op, time int }
-	var all []placed
-	isPlaced := map[int32]bool{}
-	floor, latest := -1, -1
-	place := func(op int32, begin int) {
-		if !isPlaced[op] {
-			isPlaced[op], all, latest = true, append(all, placed{int(op), max(floor, begin)}), max(latest, begin)
-		}
-	}
-	spent := make([]int, len(w.classes))
-	for i, a := range path {
-		for _, open := range w.layers[i].open {
-			if a.used&open.bit != 0 {
-				place(open.op, open.begin)
-			}
-		}
-		for class, adds := range w.classes {
-			for ; spent[class] < countAt(a.spent, class); spent[class]++ {
-				place(adds[spent[class]].op, adds[spent[class]].begin)
-			}
-		}
-		floor = latest
-		for _, r := range w.readGroups[i].reads {
-			place(r.op, r.begin)
-		}
-		floor = latest
-	}
-	for _, a := range w.adds {
-		if a.amount == 0 {
-			all = append(all, placed{int(a.op), a.begin})
-		} else {
-			place(a.op, a.begin)
-		}
-	}
-	slices.SortStableFunc(all, func(a, b placed) int { return cmp.Compare(a.time, b.time) })
-	order := make([]int, len(all))
-	for i, p := range all {
-		order[i] = p.op
-	}
-	return order
 }

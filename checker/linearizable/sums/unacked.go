@@ -44,9 +44,11 @@ func (s *Sums) buildUnackedTable() bool {
 	return true
 }
 
-// leaveOutUnacked prepares c for eachSubsetFromTable, which takes the unacknowledged additions from a
-// precomputed table. It removes those additions from c.groups. The table covers the whole history, so
-// c.allowed records which of them this problem may use.
+// leaveOutUnacked removes the additions of unknown outcome from the subset-sum problem c, to make it smaller.
+// eachSubsetFromTable will look those additions up in a precomputed table instead.
+//
+// That table covers the whole history, including additions that are not available here. So leaveOutUnacked
+// records the available ones in c.allowed.
 func (c *subsetSumProblem) leaveOutUnacked() {
 	for i := range c.groups {
 		for _, a := range c.groups[i].unacked {
@@ -56,8 +58,10 @@ func (c *subsetSumProblem) leaveOutUnacked() {
 	}
 }
 
-// eachSubsetFromTable is like eachSubset, but looks up the unacknowledged additions in the table that
-// buildUnackedTable built.
+// eachSubsetFromTable yields each set of additions whose total is `sum`, until yield returns false. It
+// replaces eachSubset when there are too many additions of unknown outcome to enumerate for every read. For
+// each subset of the acknowledged additions, it looks up the missing amount in s.unackedTable, which lists
+// the totals that the others can produce.
 func (c *subsetSumProblem) eachSubsetFromTable(s *Sums, sum uint64, yield func(subset addSet) bool) {
 	s.steps -= len(c.halves[0]) * len(c.halves[1])
 	for _, p := range c.halves[0] {

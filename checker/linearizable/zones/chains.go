@@ -25,25 +25,26 @@ func (z *Zones) linkChains(position int) (Violation, bool) {
 	for v := range int32(len(z.groups)) {
 		c := &z.groups[v]
 		if c.observed && c.store == none && v != initialValue {
-			return Violation{Kind: unstored, a: v}, false
+			return Violation{Kind: unstored, subject: v}, false
 		}
 		if v == initialValue || !z.wasStored(v, position) || z.ops[c.store].observed < 0 {
 			continue
 		}
 		before := &z.groups[z.ops[c.store].observed]
 		if before.next != none {
-			return Violation{Kind: swappedTwice, a: before.next, b: v}, false
+			return Violation{Kind: swappedTwice, subject: before.next, other: v}, false
 		}
 		before.next = v
 	}
 	return Violation{}, true
 }
 
-// Order checks the order that compare-and-sets impose on the values: cas(1, 2) and cas(2, 3) force the
-// sequence 1, 2, 3. It records each such sequence in z.chains, as one stage of [Zones.Decide].
+// Order is the stage of [Zones.Decide] that builds z.chains. A chain is a sequence of values that
+// compare-and-sets force on the register: cas(1, 2) and cas(2, 3) give the chain 1, 2, 3. Order considers the
+// history only up to `position`.
 //
-// It returns true on success. It fails with a violation if a sequence contradicts real time, or runs in a
-// circle, as with cas(1, 2) and cas(2, 1).
+// It returns a violation and false if a chain contradicts real time, or runs in a circle, as with cas(1, 2)
+// and cas(2, 1).
 func (z *Zones) Order(position int) (Violation, bool) {
 	if z.chains == nil {
 		z.chains = make([]chain, 0, len(z.groups))
@@ -62,7 +63,7 @@ func (z *Zones) Order(position int) (Violation, bool) {
 				start, end = z.ops[c.store].invoke, z.ops[c.store].endAt(position)
 			}
 			if end < whole.maxStart || c.minEnd < max(whole.maxStart, start) {
-				return Violation{Kind: disorder, a: head}, false
+				return Violation{Kind: disorder, subject: head}, false
 			}
 			whole.maxStart = max(whole.maxStart, start, c.maxStart)
 			whole.minEnd = min(whole.minEnd, end, c.minEnd)
@@ -71,7 +72,7 @@ func (z *Zones) Order(position int) (Violation, bool) {
 	}
 	for v := range int32(len(z.groups)) {
 		if v != initialValue && z.wasStored(v, position) && !z.groups[v].reachable {
-			return Violation{Kind: swapCycle, a: v}, false
+			return Violation{Kind: swapCycle, subject: v}, false
 		}
 	}
 	return Violation{}, true
@@ -101,13 +102,18 @@ func firstFrom(chains []chain, position, guess int) int {
 	return at
 }
 
-// findConflict checks that the entries of z.chains can be put in some order. Each entry is a run of
-// operations that must stay together. findConflict fails with a violation if real time requires each of two
-// runs to come before the other.
+// findConflict checks that z.chains can be put in an order that respects real time. A chain is a group of
+// operations that must take effect back to back, such as a write and the reads of its value. If chain A has
+// to precede chain B, and B also has to precede A, findConflict returns a violation and false.
 func (z *Zones) findConflict() (Violation, bool) {
-	// If one operation of a chain completes before another begins, the chain occupies the register for the
-	// whole time in between. That interval is called a forward zone, and no two of them may overlap. Every
-	// other chain has a backward zone: the interval during which all of its operations are running.
+	// A chain's operations, such as a write and the reads of its value, must take effect back to back. There
+	// are two kinds of chain:
+	//
+	//   - If one of its operations completes before another begins, the chain needs the register to itself
+	//     for the whole time in between. That interval is called a forward zone, and no two of them may
+	//     overlap.
+	//   - Otherwise there is an interval during which all of its operations are running, and any instant in
+	//     it will do. That interval is called a backward zone.
 	forward := 0
 	for i, c := range z.chains {
 		if c.minEnd < c.maxStart {
@@ -119,17 +125,20 @@ func (z *Zones) findConflict() (Violation, bool) {
 	slices.SortFunc(forwardZones, func(a, b chain) int { return cmp.Compare(a.minEnd, b.minEnd) })
 	for i := 1; i < len(forwardZones); i++ {
 		if forwardZones[i].minEnd < forwardZones[i-1].maxStart {
-			return Violation{Kind: conflict, a: forwardZones[i-1].head, b: forwardZones[i].head}, false
+			return Violation{Kind: conflict, subject: forwardZones[i-1].head, other: forwardZones[i].head}, false
 		}
 	}
 	after := 0
 	for _, p := range backwardZones {
-		// The chain p has to take effect at some moment between p.maxStart and p.minEnd. That is impossible
-		// if another chain occupies the register for that whole interval. The occupied intervals do not
-		// overlap, so only the last one to begin before p.maxStart needs checking.
+		// The operations in p are all running from p.maxStart to p.minEnd, and need one instant in that
+		// interval to take effect. There is none if the interval lies inside a forward zone, during which
+		// other operations have the register to themselves.
+		//
+		// Forward zones do not overlap, so the only one that could contain the interval is the last to begin
+		// before it.
 		after = firstFrom(forwardZones, p.maxStart, after)
 		if after > 0 && p.minEnd < forwardZones[after-1].maxStart {
-			return Violation{Kind: conflict, a: forwardZones[after-1].head, b: p.head}, false
+			return Violation{Kind: conflict, subject: forwardZones[after-1].head, other: p.head}, false
 		}
 	}
 	return Violation{}, true

@@ -15,78 +15,79 @@ import (
 // Violation describes why the operations on a cell are not linearizable.
 type Violation struct {
 	Kind violationKind
-	// The fields a and b say where the violation is. Their meaning depends on Kind, and is given with each
+	// `subject` and `other` say where the violation is. Their meaning depends on Kind, and is given with each
 	// violationKind constant.
-	a, b int32
+	subject, other int32
 }
 
 type violationKind uint8
 
 const (
-	// Contradiction means that no state allows the result of the operation Zones.ops[a].
+	// Contradiction means that no state allows an operation's result. Violation.subject is the operation's
+	// index in Zones.ops.
 	Contradiction violationKind = iota
-	// unstored means that the value with ID a was observed, but never written.
+	// unstored means that a value was observed, but never written. Violation.subject is the value's ID.
 	unstored
-	// swappedTwice means that two compare-and-sets replaced the same value. a and b are the IDs of their new
-	// values.
+	// swappedTwice means that two compare-and-sets replaced the same value. Violation.subject and
+	// Violation.other are the IDs of their new values.
 	swappedTwice
-	// swapCycle means that compare-and-sets lead in a circle from the value with ID a back to itself.
+	// swapCycle means that compare-and-sets lead in a circle, as cas(1, 2) and cas(2, 1) do.
+	// Violation.subject is the ID of one value on the circle.
 	swapCycle
 	// disorder means that real time contradicts the order of a chain, which is a sequence of values linked by
-	// compare-and-sets. a is the ID of the chain's first value.
+	// compare-and-sets. Violation.subject is the ID of the chain's first value.
 	disorder
-	// conflict means that each of two chains must come before the other. a and b are the IDs of their first
-	// values.
+	// conflict means that each of two chains must come before the other. Violation.subject and
+	// Violation.other are the IDs of their first values.
 	conflict
 )
 
-// LastKnown considers the operations that had completed with a known outcome by the given position in the
-// history. It returns the position at which the last of them completed, or -1 if there are none.
-func (z *Zones) LastKnown(position int) int {
+// LastKnown returns the position of the last completion at or before `limit`, or -1 if there is none.
+// Operations of unknown outcome do not count.
+func (z *Zones) LastKnown(limit int) int {
 	last := beforeAll
 	for i := range z.ops {
-		if a := &z.ops[i]; a.knownAt(position) {
+		if a := &z.ops[i]; a.knownAt(limit) {
 			last = max(last, a.complete)
 		}
 	}
 	return last
 }
 
-// LastEnd returns the position at which the last of the operations in `some` completed, where `some` is a
-// result of [Zones.Core]. It counts only operations that had completed with a known outcome by `position`,
-// and returns -1 if there are none.
-func (z *Zones) LastEnd(some []int32, position int) int {
+// LastEnd returns the position of the last completion among the operations in `core`, which must come from
+// [Zones.Core]. It ignores completions after `limit` and operations of unknown outcome, and returns -1 if
+// that leaves none.
+func (z *Zones) LastEnd(core []int32, limit int) int {
 	last := beforeAll
-	for _, i := range some {
-		if a := &z.ops[i]; a.knownAt(position) {
+	for _, i := range core {
+		if a := &z.ops[i]; a.knownAt(limit) {
 			last = max(last, a.complete)
 		}
 	}
 	return last
 }
 
-// Core returns a few operations that prove a violation, including the writes of the values that they read. It
-// must be called right after the [Zones.Decide] that found the violation, with the same `position` for the
-// end of the checked prefix.
+// Core returns a few operations that prove a violation, including the writes of the values that they read.
+// The result is a sorted list of internal indices. Pass it to [Zones.Positions] to get indices into the
+// history.
 //
-// The operations are identified by z's own numbering, in ascending order. [Zones.Positions] converts these
-// numbers to indices into the history.
+// `violation` must come from the latest call to [Zones.Decide], and `position` must be that call's argument.
 func (z *Zones) Core(violation Violation, position int) []int32 {
 	p := &proof{Zones: z, position: position, in: map[int32]bool{}}
 	switch violation.Kind {
 	case Contradiction:
-		p.add(violation.a)
+		p.add(violation.subject)
 	case unstored:
-		p.add(p.firstObserver(violation.a))
+		p.add(p.firstObserver(violation.subject))
 	case swappedTwice:
-		p.add(z.groups[violation.a].store)
-		p.add(z.groups[violation.b].store)
+		p.add(z.groups[violation.subject].store)
+		p.add(z.groups[violation.other].store)
 	case swapCycle:
-		p.addCycle(violation.a)
+		p.addCycle(violation.subject)
 	case disorder:
-		p.addDisorder(violation.a)
+		p.addDisorder(violation.subject)
 	case conflict:
-		p.addConflict(violation.a, violation.b)
+		p.addConflict(violation.subject, violation.other)
 	}
 	p.addDependencies()
 	return slices.Sorted(slices.Values(p.list))
@@ -147,8 +148,10 @@ func (p *proof) addDependencies() {
 }
 
 // firstObserver returns the index of an operation that certainly saw the value v in the register: either a
-// read of v, or a compare-and-set that replaced v. If there are several, it picks the first to complete. It
-// picks an operation that has not completed only if there is no other.
+// read of v, or a compare-and-set that replaced v. If there are several, it picks the first to complete.
+//
+// As a last resort it picks a compare-and-set that has not completed, but must have succeeded because its new
+// value was observed.
 func (p *proof) firstObserver(v int32) int32 {
 	if p.observers == nil {
 		p.observers = slices.Repeat([]int32{none}, len(p.groups))
@@ -223,9 +226,12 @@ func (p *proof) storeOf(v int32) (start, end int) {
 	return store.invoke, store.endAt(p.position)
 }
 
-// addConflict proves that two chains (sequences of values linked by compare-and-sets) cannot be put in either
-// order. From each chain, it adds an operation that completes early and one that begins late. a and b are the
-// IDs of the chains' first values.
+// addConflict adds to the proof the operations which show that two chains must each come before the other. A
+// chain is a sequence of values linked by compare-and-sets, and a and b are the IDs of the chains' first
+// values.
+//
+// It takes up to four operations: one of chain A that completes before one of chain B begins, and such a pair
+// the other way around.
 func (p *proof) addConflict(a, b int32) {
 	zoneA := p.conflictingPrefix(a, chain{minEnd: math.MaxInt, maxStart: beforeAll})
 	zoneB := p.conflictingPrefix(b, zoneA)
@@ -239,8 +245,8 @@ func (p *proof) addConflict(a, b int32) {
 // conflictingPrefix keeps a proof small by using only as much of a chain as it needs. A chain is a sequence
 // of values linked by compare-and-sets, and this one starts at the value `head`.
 //
-// The result is the shortest prefix of the chain that real time forces both before and after `other`. If
-// there is no such prefix, the result is the whole chain.
+// It returns the shortest prefix of the chain that conflicts with `other`, or the whole chain if no prefix
+// does. Two chains conflict if each has an operation that completes before an operation of the other begins.
 func (p *proof) conflictingPrefix(head int32, other chain) chain {
 	zone := chain{head: head, minEnd: math.MaxInt, maxStart: beforeAll}
 	for v := head; v != none; v = p.groups[v].next {

@@ -20,14 +20,16 @@ const (
 // The latest call to [Zones.Decide] must have checked the whole history and found it legal.
 func (z *Zones) Linearization() []int {
 	chains := slices.Clone(z.chains)
-	// Each chain has two times: the earliest completion (minEnd) and the latest invocation (maxStart) among
-	// its operations. Either can come first, and sorting by the smaller one respects real time. To see why,
-	// say that chain A must precede chain B:
+	// A chain is a group of operations that take effect back to back, such as a write and the reads of its
+	// value. Sort the chains by their earliest completion (minEnd) or their latest invocation (maxStart),
+	// whichever is smaller.
 	//
-	//   - Some operation of A completed before some operation of B began, so A.minEnd < B.maxStart.
-	//   - The history is legal, so the reverse is not true, and A.maxStart <= B.minEnd.
+	// This respects real time. Say that chain A must precede chain B. Then B's sort key is no smaller than
+	// A's, whichever of its two times it is:
 	//
-	// So the smaller of A's two times is no later than either of B's.
+	//   - B.maxStart > A.minEnd, because some operation of B began after some operation of A completed.
+	//   - B.minEnd >= A.maxStart, because otherwise B would also have to precede A, and the history would be
+	//     illegal.
 	slices.SortFunc(chains, func(a, b chain) int {
 		return cmp.Compare(min(a.minEnd, a.maxStart), min(b.minEnd, b.maxStart))
 	})

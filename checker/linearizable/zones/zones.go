@@ -185,7 +185,7 @@ func (z *Zones) Decide(position int) (violation Violation, legal, applies bool) 
 	}
 	z.groups[initialValue].stores, z.groups[initialValue].acked = 1, 1
 	if at := z.buildGroups(position); at != none {
-		return Violation{Kind: Contradiction, a: at}, false, true
+		return Violation{Kind: Contradiction, subject: at}, false, true
 	}
 	z.propagateObserved(position)
 	for v := range z.groups {
