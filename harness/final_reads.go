@@ -137,11 +137,9 @@ func (l *replyCounter) Done(op history.Op) {
 	l.Generator.Done(op)
 }
 
-// isHopeless reports whether retrying the final reads is pointless, because the client cannot parse the
-// store's replies. It assumes so if both of these hold:
-//
-//   - Every reply that l has counted was unparsable.
-//   - No operation of the same kind (such as "read") has succeeded at any time in this run.
+// isHopeless reports whether retrying the final reads is pointless, because the client cannot parse the store's
+// replies. It assumes so if every reply to the final reads was unparsable, and no read of that type has
+// succeeded earlier in the run either.
 func (l *replyCounter) isHopeless() bool { return l.unparsed > 0 && l.others == 0 }
 
 // The `issue` method makes the clients take their operations from g. The returned replyCounter counts the

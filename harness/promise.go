@@ -22,8 +22,9 @@ import (
 // durable, as InnoDB does. A crash may roll back a write that was read but never acknowledged.
 const KeepsAcknowledged = promise.KeepsAcknowledged
 
-// KeepsNothing is the Test.Crash value for a store that keeps its data only in memory. A crashed
-// node restarts empty, so the store may lose writes, but only when all nodes are down at once.
+// KeepsNothing says that a store keeps none of its data across a crash, because the data is only in memory. A
+// crashed node restarts empty, so the store may lose writes, but only when all nodes are down at once. It is a
+// value for Test.Crash, the field that says which data must survive a crash.
 const KeepsNothing = promise.KeepsNothing
 
 // Outage is a period in which all nodes were down, or all nodes of one role.

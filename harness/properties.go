@@ -199,8 +199,8 @@ func servedAfterHealing(r Recorded) (checker.Property, error) {
 // It applies only to a store with a YAML description, because the description's parsing rules may have
 // mistakes. The replies of Senkei's own node are always parsable.
 func repliesParsed(r Recorded) (checker.Property, error) {
-	// Only a YAML description states the store's guarantees as text, so we recognize such a store by that
-	// text.
+	// Test.Promise is the text in which a YAML description states the store's guarantees. It is empty if the
+	// store has no description.
 	hasDescription := r.Test.Promise != ""
 	if !hasDescription {
 		return nil, nil
@@ -208,8 +208,8 @@ func repliesParsed(r Recorded) (checker.Property, error) {
 	return asProperty(expect.Understood{})
 }
 
-// invariants reports whether the simulator found a broken Raft invariant. It applies only to simulated runs,
-// where the nodes' internal state is checked independently of the history.
+// invariants returns a property that is violated if the simulator found a broken Raft invariant. It applies
+// only to simulated runs, where the nodes' internal state is checked independently of the history.
 func invariants(r Recorded) (checker.Property, error) {
 	if r.Test.Runtime != Simulated {
 		return nil, nil

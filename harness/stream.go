@@ -19,14 +19,17 @@ func IsLong(path string) bool { return formats.Weight(path) > pipeline.StreamAbo
 var ErrNotLong = errors.New("the history has to be judged as a whole")
 
 // JudgeLong checks a long history file against the property p. It streams the file instead of holding it in
-// memory, although it may then load an invalid history to see which weaker consistency models it satisfies.
+// memory. Only if the history violates p may JudgeLong load it after all, to see which weaker consistency
+// models it satisfies.
 //
-// If the file cannot be streamed, or if the callback `admit` rejects one of its operations, JudgeLong returns
-// ErrNotLong. The caller should then load the whole file and use JudgeHistory.
+// JudgeLong returns ErrNotLong if the file cannot be streamed, or if `admit` returns an error for one of its
+// operations. The caller should then load the whole file and use JudgeHistory.
 //
-// The optional callback `afterCheck` can be used to write a report. Its argument `sample` has only some of
-// the operations, but every fault, leader change and note. Its argument `all` iterates over all operations,
-// by key.
+// If afterCheck is not nil, it is called after the check, typically to write a report. It receives:
+//
+//   - r, the result;
+//   - sample, a history with only some of the operations, but with every fault, leader change and note;
+//   - all, an iterator over all operations, by key.
 func JudgeLong(ctx context.Context, path string, o formats.Options, p checker.Keyed, admit func(*history.Op) error,
 	lim checker.Limits,
 	afterCheck func(r Result, sample history.History, all iter.Seq2[string, []history.Op]) error,

@@ -118,14 +118,16 @@ type Send struct {
 	// Kind and Text label the message in the diagram of a run. For example, Kind may be "Vote", and Text
 	// "asks for a vote in term 3". Kind also lets a partition drop just the "Vote" messages, say.
 	Kind, Text string
-	// Term and Vote let the simulator check Raft's rule that a node must save its term and its vote before it
-	// tells other nodes about them. For example, Term 3 and Vote "n2" mean that this message says "I have
-	// reached term 3, and in that term I voted for n2". Leave both empty if the message says nothing of the
-	// kind, as with a pre-vote request. The simulator also checks that the term and the vote never regress.
+	// Term is the sender's term, if the message reveals it to the receiver. Leave it 0 otherwise, as in a
+	// pre-vote request.
 	//
-	// To find out what the sender has saved, the simulator creates an extra node from the sender's disk, and
-	// gives it one Tick. It then reads the term and the vote from that node's Status.
+	// Setting Term lets the simulator check Raft's rule that a node must save its term before it tells other
+	// nodes about it, and that the term never goes back. To see what was saved, the simulator boots a throwaway
+	// copy of the node from the sender's disk, and reads the copy's Status after one Tick.
 	Term uint64
+	// Vote is the candidate that the sender voted for in Term, if the message reveals that vote. For example,
+	// Term 3 and Vote "n2" mean "in term 3, I voted for n2". The simulator checks the vote in the same way as
+	// the term.
 	Vote string
 }
 

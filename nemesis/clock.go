@@ -137,8 +137,9 @@ func readClocks(ctx context.Context, c cluster.Cluster, nodes []history.NodeID) 
 	return all, nil
 }
 
-// Probe reads the targets' clocks, and checks their speed (for Rate) or their repeated jumps (for Strobe). It
-// does not check a one-time jump, which [Clock.Inject] has already verified.
+// Probe reads the targets' clocks to see whether the fault is in force. If the fault changes the clocks' speed
+// (f.Rate), Probe checks that speed. If the fault makes the clocks jump back and forth (f.Strobe), Probe checks
+// for those jumps. It does not check a one-time jump, which [Clock.Inject] has already verified.
 func (f Clock) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
 	reader, err := cluster.As[cluster.ClockReader](c)
 	if err != nil {
@@ -187,8 +188,8 @@ func (f Clock) strobe(ctx context.Context, c cluster.Cluster, what string, perio
 	return Hit(ctx, c, what, set, f.Targets)
 }
 
-// Damage reports that the targets' clocks are skewed. The nodes keep running, so other kinds of fault may
-// still hit them.
+// Damage lists the nodes whose clocks are skewed, so that a second clock fault will not choose them as targets.
+// Other kinds of fault may still choose them, because the nodes keep running.
 func (f Clock) Damage() Damage {
 	return Damage{Clocks: f.Targets.Names, Momentary: f.Jump != 0 && f.Strobe == 0}
 }

@@ -68,17 +68,17 @@ func (t Table) With(defined ...Definition) Table {
 	return all
 }
 
-// kind returns the Kind for the fault that d defines.
-//
-// The built-in kinds are created with [Describe], but that would not work here. All user-defined faults share
-// the Go type Defined, so each value must carry its Definition to know its own name and effect. Describe would
-// leave that field empty.
+// kind returns the metadata and the parser for the user-defined fault d, so that schedules can use it like a
+// built-in fault.
 func (d Definition) kind() Kind {
 	usual := Targets{Spec: cmp.Or(d.Targets, One)}
 	lasts := "for: 2s, "
 	if d.Momentary {
 		lasts = ""
 	}
+	// Built-in faults are registered with Describe, which takes a fault's name from its Go type. That would not
+	// work here, because all user-defined faults share one type. Instead, every fault value that we create
+	// below carries a copy of d, which gives it its name and effect.
 	return Kind{
 		Summary:    "the commands that the store's description gives",
 		Example:    fmt.Sprintf("{at: 3s, %sfault: %s, targets: %s}", lasts, d.Name, usual),
@@ -166,9 +166,9 @@ func (f Defined) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (str
 	})
 }
 
-// Damage lists the target nodes. It also sets Damage.Whole, which means that the targets answer nothing, if the
-// user declared that the fault silences or crashes them. A fault without a heal command never sets
-// Damage.Whole, because such a fault is already over when Inject returns.
+// Damage lists the target nodes, and says whether they are completely unresponsive (Damage.Whole). They are
+// unresponsive if the user declared that the fault silences or crashes them. The exception is a fault without a
+// heal command, which is already over when Inject returns.
 func (f Defined) Damage() Damage {
 	d := f.definition
 	silent := d.Effect == Silences || d.Effect == Crashes

@@ -31,8 +31,8 @@ const (
 
 var events = []Event{NewLeader, Write, Uncommitted, CaughtUp}
 
-// OfNodes reports whether Senkei must query the nodes' status to detect the event. That is true of NewLeader,
-// Uncommitted and CaughtUp.
+// OfNodes reports whether e is a change in the state of the nodes, which Senkei can detect only by polling
+// their status. That is true of NewLeader, Uncommitted and CaughtUp.
 func (e Event) OfNodes() bool { return e == NewLeader || e == Uncommitted || e == CaughtUp }
 
 // Moment is a stage in the life cycle of a step's fault. A later step can wait for it; see OfStep.

@@ -59,9 +59,11 @@ type Damage struct {
 	// nothing. If it is false, they may still work in part.
 	Whole bool
 
-	// `Removed` lists the nodes that are no longer members. `Lost` lists the nodes that have lost the
-	// contents of their disks. Both are subsets of Nodes. Bind limits how many such nodes there may be at
-	// once; see budget.go.
+	// These two lists are subsets of Nodes. `Removed` lists the nodes that are no longer members of the
+	// cluster, and `Lost` lists the nodes that have lost the contents of their disks.
+	//
+	// No store can survive too much of either. So Senkei lets only a minority of the nodes be without their
+	// disks, and never while a member is removed; see budget.go.
 	Removed, Lost []history.NodeID
 
 	// Momentary is set if the fault is over when Inject returns, as a restart is. There is then nothing to
@@ -86,13 +88,13 @@ type View struct {
 	Hit func(step int) []history.NodeID
 }
 
-// excluding returns a copy of v in which some more nodes may not be chosen as targets. It passes the callback a
-// record of what each active fault affects, and the callback returns the nodes to avoid. For example, a clock
-// fault avoids the nodes whose clocks are already skewed, although other kinds of fault may hit them.
-func (v View) excluding(damaged func(Damage) []history.NodeID) View {
+// excluding returns a copy of v that puts additional nodes off limits as targets. It calls nodesToAvoid once
+// for each active fault, with that fault's Damage. For example, a clock fault passes a function that returns
+// Damage.Clocks, so that it does not pick a node whose clock is already skewed.
+func (v View) excluding(nodesToAvoid func(Damage) []history.NodeID) View {
 	held := make([]Damage, 0, 2*len(v.Held))
 	for _, d := range v.Held {
-		held = append(held, d, Damage{Nodes: damaged(d)})
+		held = append(held, d, Damage{Nodes: nodesToAvoid(d)})
 	}
 	v.Held = held
 	return v

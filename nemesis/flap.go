@@ -55,9 +55,9 @@ func (f Flap) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string
 	}, want, want.choose("some of the packets", "all packets"))
 }
 
-// Damage keeps other network faults off the flapping links. Listing the links in Damage.Links stops other
-// faults from cutting them, since they are already down half of the time. Listing them in Damage.Shaped stops
-// other faults from making them slow or lossy.
+// Damage reports the flapping links both as cut and as unreliable. Faults avoid links that already have their
+// kind of damage. So while the links flap, no partition will cut them, and no other fault will make them slow
+// or lossy.
 func (f Flap) Damage() Damage { return Damage{Shaped: f.boundLinks, Links: f.boundLinks} }
 
 func (f Flap) Check() error {

@@ -9,7 +9,7 @@ import (
 )
 
 // This file implements the faults that stop a node. They share one generic type, Halt. To add such a fault,
-// define an empty type that implements the `halt` interface. Then create its Kind with haltKind, and add that
+// define an empty type that implements haltMethod. Then create its Kind with haltKind, and add that
 // to Kinds.
 
 // These faults stop their targets for a while.
@@ -27,13 +27,13 @@ type (
 )
 
 // Halt is a fault that stops its targets. The type parameter H selects how they are stopped.
-type Halt[H halt] struct {
+type Halt[H haltMethod] struct {
 	Targets Targets `yaml:"targets" json:"targets"`
 }
 
-// The `halt` interface is implemented by one empty type for each way to stop a node, such as `killed` or
-// `frozen`. These types serve only as the type argument of Halt.
-type halt interface{ facts() haltFacts }
+// A haltMethod is a way to stop a node, such as killing or freezing it. Each implementation is an empty struct
+// type, whose only purpose is to be the type argument of Halt, as in Halt[killed].
+type haltMethod interface{ facts() haltFacts }
 
 // haltFacts describes one way to stop a node. It holds the names and functions that are specific to Kill,
 // Terminate, Power or Pause.
@@ -104,7 +104,7 @@ func applyToTargets[C any](
 	}
 }
 
-func haltKind[H halt]() Kind {
+func haltKind[H haltMethod]() Kind {
 	is := Halt[H]{}.facts()
 	return Describe[Halt[H]](Kind{
 		Summary:    is.summary,
@@ -143,8 +143,7 @@ func (f Halt[H]) Heal(ctx context.Context, c cluster.Cluster) error {
 	return f.facts().heal(ctx, c, f.facts().healVerb+" "+f.Targets.String(), f.Targets)
 }
 
-// Probe checks that the targets' processes are in the wanted state. While a power cut is in force, it also
-// verifies that the targets' disks lost unsynced data and nothing else.
+// Probe checks that the targets' processes are stopped or running, as `want` requires.
 func (f Halt[H]) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
 	motion := cluster.Running
 	if want == InForce {
@@ -154,6 +153,8 @@ func (f Halt[H]) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (str
 	if _, power := any(f).(Power); !power || err != nil || want == Healed {
 		return saw, err
 	}
+	// This fault is a power cut, which affects the disks too. Check that they lost only data that was not
+	// synced.
 	lost, err := probeDisks(ctx, c, f.Targets.Names,
 		func(disks cluster.DiskTester, n history.NodeID) (string, bool, error) {
 			is, err := disks.ReadDisk(ctx, n)

@@ -82,9 +82,9 @@ func TargetsParameter(of ...Spec) Parameter {
 	}
 }
 
-// Describe sets up a new kind of fault. The caller provides the metadata in k, such as the summary and the
-// example, and names the struct that implements the fault as F. The result is a copy of k that takes its name
-// from F, and decodes the steps of a schedule file into values of type F.
+// Describe creates the Kind for a new type of fault. The type parameter F is the struct that implements the
+// fault, and k holds its description, such as the summary and the example. The result is a copy of k that takes
+// its name from F, and decodes the steps of a schedule file into values of type F.
 //
 // F's yaml tags name the fields in schedule files, and its json tags name them in histories. Stored runs
 // contain both, so a built-in fault must keep its field names; see docs/compatibility.md.

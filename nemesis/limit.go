@@ -107,25 +107,26 @@ func applyLimits(ctx context.Context, c cluster.Cluster, what string, l cluster.
 
 // Probe asks the operating system how much of a processor each target may use.
 func (f CPU) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
-	return inspectAll(ctx, c, f.Targets.Names, func(is cluster.Condition) (string, bool) {
-		// is.Limits.CPU may be a rough measurement rather than the configured limit, so allow a margin.
-		limited := is.Limits.CPU > 0 && is.Limits.CPU <= f.Percent+f.Percent/2+5
-		text := fmt.Sprintf("is %s with %d%% of a processor", is.Motion, is.Limits.CPU)
-		if is.Limits.CPU == 0 {
-			text = fmt.Sprintf("is %s without a limit", is.Motion)
+	return inspectAll(ctx, c, f.Targets.Names, func(state cluster.Condition) (string, bool) {
+		// The reported CPU limit may be a rough measurement rather than the configured value, so allow a
+		// margin.
+		limited := state.Limits.CPU > 0 && state.Limits.CPU <= f.Percent+f.Percent/2+5
+		text := fmt.Sprintf("is %s with %d%% of a processor", state.Motion, state.Limits.CPU)
+		if state.Limits.CPU == 0 {
+			text = fmt.Sprintf("is %s without a limit", state.Motion)
 		}
-		return text, is.Motion == cluster.Running && limited == bool(want)
+		return text, state.Motion == cluster.Running && limited == bool(want)
 	}, fmt.Sprintf("%d%%: %t", f.Percent, want))
 }
 
 // Probe asks the operating system for the targets' memory limit, and whether they are alive.
 func (f Memory) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
-	return inspectAll(ctx, c, f.Targets.Names, func(is cluster.Condition) (string, bool) {
-		if is.Motion == cluster.Stopped {
+	return inspectAll(ctx, c, f.Targets.Names, func(state cluster.Condition) (string, bool) {
+		if state.Motion == cluster.Stopped {
 			return "was killed", want == InForce
 		}
-		limited := is.Limits.Memory == f.MiB
-		return fmt.Sprintf("is %s with a limit of %d MiB", is.Motion, is.Limits.Memory), limited == bool(want)
+		limited := state.Limits.Memory == f.MiB
+		return fmt.Sprintf("is %s with a limit of %d MiB", state.Motion, state.Limits.Memory), limited == bool(want)
 	}, fmt.Sprintf("%d MiB: %t", f.MiB, want))
 }
 

@@ -44,8 +44,9 @@ func Mixes() []Mix {
 	}
 }
 
-// FindMix returns the mix with this name. The name of a scene selects a mix that plays only that
-// scene. The error lists the valid names.
+// FindMix looks up a recipe for random fault schedules by name. It accepts the general recipes from [Mixes],
+// such as "crashes", and those from [Scenes], which each repeat one short fault scenario. The error lists the
+// valid names.
 func FindMix(name string) (Mix, error) {
 	var names []string
 	for _, m := range append(Mixes(), Scenes()...) {

@@ -16,7 +16,8 @@ import (
 type Shape string
 
 const (
-	// Halves splits the nodes at random into a minority and the rest.
+	// Halves splits the nodes at random into two sides. The sides need not be equal: one is a minority, and the
+	// other has all remaining nodes.
 	Halves Shape = "halves"
 	// Isolate cuts the targets off from all other nodes, both ways.
 	Isolate Shape = "isolate"
@@ -163,7 +164,7 @@ func (f Partition) bind(v View) (Partition, error) {
 	case Ring, Listed:
 		f.Links, err = bindRing(f.Links, v)
 	case Isolate, OneWay:
-		if _, same := f.Targets.Spec.step(); same {
+		if _, same := f.Targets.Spec.referencedStep(); same {
 			v.Held = nil // a stopped or paused node can still be partitioned
 		}
 		f.Targets, err = f.Targets.Bind(v)

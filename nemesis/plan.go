@@ -155,10 +155,11 @@ func newPlanner(rng *rand.Rand, p Profile) *planner {
 	}
 	pl.view.Rand = rng
 	pl.leaderFirst = p.LeaderFirst && pl.knowsLeader
-	// Every kind of fault should occur at least once, even in a short run. So divide the run's time equally
-	// among the kinds, and shorten the faults and the gaps until one gap plus one fault fits into one such
-	// slot. A random duration can be 1.5 times its mean, so the two means may add up to only 2/3 of a slot. For
-	// example, 4 kinds in 12 s get 3 s each, which allows a mean of 2 s for gap and fault together.
+	// Every kind of fault should occur at least once, even in a short run. So give each kind an equal slot of
+	// the run's time, and shorten the faults and the gaps until one gap plus one fault fits into a slot.
+	//
+	// The actual lengths are random, up to 1.5 times their mean. So in a slot of 3 s, for example, a gap plus a
+	// fault may last only 2 s on average.
 	most := (p.Duration - pl.idleAt) / time.Duration(len(p.Kinds)) * 2 / 3
 	if wanted := pl.interval + pl.hold; wanted > most {
 		shrink := float64(most) / float64(wanted)
@@ -214,8 +215,8 @@ func (p *planner) last() Step {
 }
 
 // tryOverlap picks the targets for a step that starts while earlier faults are still active. It avoids the
-// nodes and links that those faults occupy. A step that targets the leader may get its node only at run time;
-// see bindUnlessLeader.
+// nodes and links that those faults occupy. If the step targets the leader, the choice of node is normally
+// deferred until run time; see bindUnlessLeader.
 //
 // tryOverlap returns false if:
 //

@@ -97,8 +97,9 @@ func probeLinks(
 	if err != nil {
 		return "", err
 	}
-	// The test packets may show the fault in force while the two nodes talk over a direct connection that
-	// avoids the faulty link. The fault then has no effect on the nodes, so that counts as a failure too.
+	// Two nodes may have a direct connection that bypasses the link on which we injected the fault. Our test
+	// packets would then be affected, but the nodes' own traffic would not. So the probe must fail if there is
+	// such a connection.
 	bypassed := func(r cluster.LinkResult) bool { return want == InForce && r.Around != "" }
 	if slices.ContainsFunc(results, bypassed) {
 		text += "; --runtime docker leaves no way around"

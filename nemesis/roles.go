@@ -71,8 +71,8 @@ func (v View) candidates(s Spec, role string) ([]history.NodeID, error) {
 // voters returns the nodes that count toward a "minority" or a "majority".
 func (v View) voters() []history.NodeID {
 	roles := v.Roles.For(v.Nodes)
-	// A cluster may have several groups of nodes with different jobs. Use the first group of which the store
-	// needs a majority. If the store needs no majority of any group, use the nodes that serve clients.
+	// A cluster may have several groups of nodes with different jobs. The voters are the first group that needs
+	// a quorum to work. If no group needs a quorum, fall back to the nodes that serve clients.
 	if quorums := roles.Quorums(); len(quorums) > 0 {
 		return quorums[0]
 	}

@@ -25,9 +25,11 @@ type Route struct {
 	// Part restricts the fault to some of the targets' links. [Half] selects the links to a random half of the
 	// other nodes. [Rest] selects the links that no other fault has made slow or lossy.
 	//
-	// Use the two in turn to delay all messages to a node without ever cutting the node off. If all its links
-	// got a delay of 3 s at once, the node would receive nothing for the first 3 s. So first delay Half, while
-	// the other links still deliver. Then delay Rest 3 s later, when the first half is delivering again.
+	// The purpose is to delay all messages to a node without ever cutting the node off. A link that gets a
+	// delay of 3 s delivers nothing for the first 3 s, so the links must not all get it at once:
+	//
+	//   - At 0 s, delay Half. The other links still deliver.
+	//   - At 3 s, the first half delivers again, so it is safe to delay Rest.
 	Part Part `yaml:"part,omitempty" json:"part,omitempty"`
 	// Links lists the links explicitly, instead of Targets.
 	Links []Link `yaml:"links,omitempty" json:"links,omitempty"`
@@ -171,8 +173,8 @@ func (r Route) Heal(ctx context.Context, c cluster.Cluster) error {
 	return With(c, "heal "+r.description, func(s cluster.Shaper) error { return s.Unshape(ctx, r.boundLinks) })
 }
 
-// Damage reports that the route's links are slow or unreliable. That keeps other faults such as Delay and
-// Loss off these links. A partition may still cut them.
+// Damage lists the route's links as slow or unreliable. Faults such as Delay and Loss check this list when they
+// choose their links, and refuse to share one. A partition may still cut these links.
 func (r Route) Damage() Damage { return Damage{Shaped: r.boundLinks} }
 
 // Check returns an error if the route is malformed, whatever the cluster. For example, a route may not give

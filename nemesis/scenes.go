@@ -15,9 +15,11 @@ type scene struct {
 	name, summary string
 	kinds         []string // kinds of fault that the scene requires
 
-	// This function generates the faults of the sequence, as at most sceneStepsMax steps of a schedule. Each
-	// step has an After field, which lists the events that trigger it. In the first step, that list must begin
-	// with startDelay. Each later step must be triggered by an earlier one.
+	// The `steps` function generates the scene's faults, as schedule steps. It may return up to sceneStepsMax
+	// steps.
+	//
+	// Each step has an After field, which lists the events that trigger it. In the first step, that list must
+	// begin with startDelay. Each later step must be triggered by an earlier one.
 	//
 	// Steps refer to each other by their position in the whole schedule, counted from 1. firstStep is the
 	// position that the first step will have, so OfStep(firstStep, Begins) means "when the first step begins".
@@ -68,11 +70,11 @@ func (m Mix) planScenes(rng *rand.Rand, p Profile) (Schedule, error) {
 		startDelay := d.drawDelay(0, 500)
 		for _, step := range next.steps(d, startDelay, len(s)+1) {
 			step.At, step.Scene = at, next.name
-			// The first step of the sequence must not begin before the time `at`. Setting step.At is not
-			// enough, because this step is triggered by the events in its After list, and At is not saved for
-			// such a step. So put the time at the front of that list too, as an entry such as "12s". The first
-			// step is the one whose list begins with startDelay.
-			if step.After[0] == startDelay {
+			// A step that waits for events has no start time in a schedule file. So to keep the scene from
+			// starting early, make its first step wait for the scene's start time as well. For example, the
+			// list of events [200ms, write] becomes [12s, 200ms, write].
+			isFirstStep := step.After[0] == startDelay
+			if isFirstStep {
 				step.After = slices.Insert(step.After, 0, Event(at.String()))
 			}
 			s = append(s, step)
@@ -203,9 +205,9 @@ var scenes = []scene{
 					Fault: Delay{Route: half, Delay: Duration(late)}},
 				{After: Events{OfStep(firstStep, Begins), Event((late + 400*time.Millisecond).String())}, For: 2 * late,
 					Fault: Delay{Route: rest, Delay: Duration(late)}},
-				// Cut the leader's outgoing links, so that the followers elect a new leader. Wait until the
-				// delayed links have started to deliver the followers' replies to the old leader. More replies
-				// are still in flight at that point, and will reach the old leader after the cut.
+				// By the time of this step, all links to the leader are delivering the followers' replies, but
+				// late. Now cut the leader's outgoing links, so that the followers elect a new leader. The
+				// replies that are still in flight will reach the old leader after the cut.
 				{After: Events{OfStep(firstStep+1, Begins), Event((2*late - 500*time.Millisecond).String())}, For: late,
 					Fault: Partition{Shape: OneWay, Direction: Out, Targets: leader}},
 			}

@@ -25,8 +25,11 @@ var ErrNoLeader = errors.New("no leader is known")
 type Spec string
 
 // These constants describe which nodes a fault should hit. They never select a node that another fault has
-// stopped, frozen or removed (see Damage.Nodes for the full list). If n1 of five nodes is down, "all" means the
-// other four, but "majority" still means three nodes. If n1 is the leader, "leader" fails.
+// stopped, frozen or removed (see Damage.Nodes for the full list). For example, if one of five nodes is down:
+//
+//   - "all" means the other four;
+//   - "majority" still means three nodes;
+//   - "leader" fails if the leader is the node that is down.
 //
 // In some clusters, different nodes have different roles. Followers are then chosen among the nodes that could
 // become leader, and minorities and majorities among the nodes that vote. Use Spec.Of to choose among the nodes
@@ -69,8 +72,9 @@ const stepSpecPrefix = "step-"
 // SameAs returns the Spec for the nodes that the given step targeted. Steps are numbered from 1 in time order.
 func SameAs(step int) Spec { return Spec(fmt.Sprint(stepSpecPrefix, step)) }
 
-// step reports whether s was made by SameAs, and returns the number of the step that s refers to.
-func (s Spec) step() (int, bool) {
+// referencedStep parses a Spec such as "step-2", which means "the nodes that step 2 of the schedule hit", and
+// returns the step's number. It returns false for any other Spec.
+func (s Spec) referencedStep() (int, bool) {
 	text, ok := strings.CutPrefix(string(s), stepSpecPrefix)
 	step, err := strconv.Atoi(text)
 	return step, ok && err == nil && step > 0
@@ -129,7 +133,7 @@ func (t Targets) Check() error {
 	case len(t.Names) > 0:
 		return fmt.Errorf("targets are both %q and names", t.Spec)
 	case !slices.Contains(AnySpec, spec):
-		if _, ok := t.Spec.step(); ok {
+		if _, ok := t.Spec.referencedStep(); ok {
 			return nil
 		}
 		return fmt.Errorf("targets %.40q are unknown; choose one of %s, step-1, or write nodes as a list, such as [n1]",
@@ -163,7 +167,7 @@ func (t Targets) choose(v View) ([]history.NodeID, error) {
 	if err := t.Check(); err != nil {
 		return nil, err
 	}
-	if step, ok := t.Spec.step(); ok {
+	if step, ok := t.Spec.referencedStep(); ok {
 		if v.Hit == nil || len(v.Hit(step)) == 0 {
 			return nil, fmt.Errorf("step %d has not hit any node yet", step)
 		}

@@ -43,17 +43,17 @@ type clientGroup struct {
 	generator keyGenerator
 }
 
-// newKeyed divides the clients into groups that each share a key. It also gives each client a probability of
-// reading rather than writing, which is passed to keyGenerator.next as a suggestion.
+// newKeyed divides the clients into groups. All clients in a group work on the same key. It also decides what
+// fraction of each client's operations are reads, although a workload without reads ignores that fraction.
 func newKeyed(o Options, fresh func() keyGenerator) *keyedPhase {
 	k := &keyedPhase{opsPerKey: o.OpsPerKey, newGenerator: fresh, current: map[string]*clientGroup{}}
 	for _, size := range o.groupSizes() {
 		group := &clientGroup{}
 		for range size {
 			readShare := cmp.Or(readFraction(o.Reads), halfReads)
-			// Unless the user set Options.Reads, make some clients read-only. Do this only if the group is
-			// large enough for every node to get at least two of its clients. In a smaller group, a node's only
-			// client might be read-only, and that node would get no writes for the group's key.
+			// Unless the user set Options.Reads, make some clients read-only. Do this only if the group has at
+			// least two clients per node. In a smaller group, a node's only client might be read-only, and that
+			// node would get no writes for the group's key.
 			if o.Reads == 0 && size >= 2*o.Nodes && o.isReader(len(k.groups)) {
 				readShare = allReads
 			}

@@ -72,8 +72,8 @@ func (l *lock) next(r *rand.Rand, c Client, _ readFraction) history.Input {
 		}
 		return history.Input{F: history.Release, Value: token}
 	case !l.expires && len(l.held) == 0 && l.refused >= stuckAfter:
-		// No client has been told that it holds the lock, so none will release it, and it will not expire
-		// either. Force a release.
+		// The lock seems to be stuck: acquires keep failing, although no client knows that it holds the lock.
+		// Nobody would ever release the lock, and it does not expire, so force a release.
 		l.refused = 0
 		return history.Input{F: history.Release}
 	default:

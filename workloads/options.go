@@ -30,8 +30,8 @@ type Options struct {
 	// the workload's default.
 	TxnLength int
 	// Without lists the kinds of operation that the store does not support, such as history.CAS. A workload
-	// avoids such an operation only if it has a substitute for it; Workload.Spares lists the operations that
-	// have one. Any other operation is essential to the workload, and is issued even if it is listed here.
+	// leaves out such an operation if the operation is optional for that workload (see Workload.Spares). An
+	// essential operation is issued even if it is listed here.
 	Without []history.Func
 }
 
@@ -53,10 +53,11 @@ func (o Options) value(n int64) history.Value {
 	return o.text(n)
 }
 
-// `text` formats n as a string value: a space, the digits, and enough dots to reach ValueBytes.
+// The `text` method formats n as a string value, such as " 17". If ValueBytes asks for a longer value, it pads
+// the string with dots, as in " 17...".
 //
-// The space marks where a value begins, so appended values can be split apart again. Without it, "17" could
-// also be read as "1" followed by "7".
+// The leading space lets us split appended values apart again. Without it, "17" could also be read as "1"
+// followed by "7".
 func (o Options) text(n int64) history.Value {
 	text := fmt.Sprintf(" %d", n)
 	return history.Text(text + strings.Repeat(".", max(0, o.ValueBytes-len(text))))

@@ -27,8 +27,8 @@ func Append() Workload {
 		history.OnText, history.Append, Options.text, specs.KV.Property)
 }
 
-// collectionWorkload returns a workload in which clients insert unique elements into objects and read whole
-// objects.
+// collectionWorkload returns a workload in which each key holds a collection, such as a set or a list. Clients
+// insert unique elements, and read whole collections.
 func collectionWorkload(
 	name, summary string, on history.Object, put history.Func, element func(Options, int64) history.Value,
 	p checker.Property,

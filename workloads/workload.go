@@ -17,9 +17,9 @@ type Workload struct {
 	// Functions lists the kinds of operation that the workload issues, such as history.Read. Each kind must
 	// succeed at least once in a run. Otherwise the run proves nothing.
 	Functions []history.Func
-	// Spares lists the workload's optional operations, which it leaves out if the store does not support them
-	// (see Options.Without). For example, compare-and-set is optional in the Register workload, which can use a
-	// plain write instead.
+	// Spares lists the operations that the workload can do without. It leaves them out if the store does not
+	// support them (see Options.Without). For example, the Register workload can do without compare-and-set, by
+	// using a plain write instead.
 	Spares []history.Func
 	// Property is the condition that the history must satisfy, such as linearizability. If it implements
 	// checker.Keyed, it is checked key by key while the run is in progress.

@@ -45,11 +45,12 @@ func WriteFrame(w io.Writer, r Result) error {
 // ErrNoFrame is returned by ReadFrames if the log has no line that WriteFrame wrote.
 var ErrNoFrame = errors.New("the log holds no complete result")
 
-// ReadFrames returns the results that WriteFrame wrote to a log, and skips all other lines. A retried shard
-// may have written several results. ReadFrames returns at most versionsMax of them.
+// ReadFrames extracts shard results from a log. It decodes the lines that WriteFrame wrote, and skips all other
+// output. A log normally holds one result, but may hold several if the shard was retried. ReadFrames stops
+// reading once it has shardOutcomesMax results.
 //
-// It fails only if it finds no valid result. If the log is readable and has no frames at all, the error is
-// ErrNoFrame.
+// It fails only if it finds no valid result. If the log is readable but has no line from WriteFrame at all, the
+// error is ErrNoFrame.
 func ReadFrames(log io.Reader) ([]Result, error) {
 	limited := &io.LimitedReader{R: log, N: logBytesMax}
 	lines := bufio.NewReaderSize(limited, 64<<10)
@@ -65,7 +66,7 @@ func ReadFrames(log io.Reader) ([]Result, error) {
 				lastErr = frameErr
 			}
 		}
-		finished := err != nil || len(found) == versionsMax
+		finished := err != nil || len(found) == shardOutcomesMax
 		if finished && len(found) > 0 {
 			return found, nil
 		}

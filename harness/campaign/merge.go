@@ -8,9 +8,9 @@ import (
 	"slices"
 )
 
-// versionsMax caps the length of Done.Told, the list of different outcomes reported for one shard. Any cap
-// above 1 is enough to reveal a conflict.
-const versionsMax = 3
+// shardOutcomesMax limits how many outcomes we keep track of for a shard that ran more than once. Two would
+// already be enough to show that the outcomes disagree.
+const shardOutcomesMax = 3
 
 // Merge combines results, counting each shard once. Neither the order nor the grouping of the arguments
 // matters, and repeating a result changes nothing. If a shard has conflicting outcomes, Merge keeps the one
@@ -47,10 +47,10 @@ func Merge(results ...Result) (Result, error) {
 
 // outcomeHashes returns a hash of each distinct outcome that has been reported for this shard. A shard can
 // have several outcomes if it ran more than once, for example after a retry. The list is sorted, and has at
-// most versionsMax entries.
+// most shardOutcomesMax entries.
 func (d Done) outcomeHashes() []string {
 	all := slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(d.Told), d.Facts.digest()))))
-	return all[:min(len(all), versionsMax)]
+	return all[:min(len(all), shardOutcomesMax)]
 }
 
 // mergeOutcomes combines two reports for a shard that ran more than once. It keeps the worse outcome, so that
@@ -65,7 +65,7 @@ func mergeOutcomes(a, b Done) Done {
 	if isWorse(b, a) {
 		worst = b
 	}
-	worst.Told = hashes[:min(len(hashes), versionsMax)]
+	worst.Told = hashes[:min(len(hashes), shardOutcomesMax)]
 	return worst
 }
 

@@ -33,11 +33,11 @@ func NewResult(c Campaign, version string) Result {
 type Done struct {
 	Facts
 	Cost
-	// Told is used to detect a shard that ran more than once and gave different outcomes. It holds one hash
-	// for each distinct outcome. The list is sorted, and only the first few hashes are kept.
+	// The Told field holds a hash of each distinct outcome that has been reported for this shard. The list is
+	// sorted, and only the first few hashes are kept.
 	//
-	// A simulated shard should give the same outcome every time. So a second hash means that the simulation
-	// is nondeterministic, or that someone submitted a wrong result.
+	// A shard may run more than once, but a simulated shard should give the same outcome every time. So a
+	// second hash means that the simulation is nondeterministic, or that someone submitted a wrong result.
 	Told []string `json:"told,omitempty"`
 }
 
@@ -108,7 +108,8 @@ type Finding struct {
 // unknown.
 const NotShrunk = "not shrunk"
 
-// Key names the group that the finding belongs to.
+// Key returns the string by which findings are deduplicated. Two findings with the same key probably show the
+// same bug, so they are merged and reported as one.
 func (f Finding) Key() string { return f.Finder + " | " + f.Shape + " | " + f.Place }
 
 // Name returns a short hexadecimal hash of Key, for use in file names and identifiers.

@@ -132,8 +132,9 @@ func (s Simulation) Args() (args []string) {
 	return args
 }
 
-// Place returns the simulation's name for display and for Finding.Place, such as "swarm register". The name
-// does not depend on the seeds.
+// The Place method returns a display name for the simulation, which tells the user where in the campaign a
+// failure was found. For example, the name is "swarm register" for a simulation with the profile "swarm" and
+// the workload "register". The name does not depend on the seeds.
 func (s Simulation) Place() string {
 	words := []string{s.Profile, cmp.Or(s.Workload, "register")}
 	if s.Bug != "" {

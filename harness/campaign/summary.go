@@ -42,9 +42,10 @@ type Broken struct {
 type Group struct {
 	Finding       // the shards' findings, combined by mergeFindings
 	Shards  []int // ascending
-	// Rest counts further failed runs that probably show the same bug, and are not included in Finding.Runs.
-	// They failed the same check in the same part of the campaign. But they were not shrunk, so we cannot
-	// tell whether the same operations and faults triggered them.
+	// The Rest field counts failed runs that probably show the same bug, but that we could not confirm as
+	// members of this group. They failed the same check in the same test (such as one simulation). But they
+	// were not shrunk to a small case, so we cannot tell whether the same operations and faults triggered them.
+	// Finding.Runs does not include these runs.
 	Rest int
 	Bug  string
 	Kept string // directory of a saved example run, if any
@@ -62,8 +63,9 @@ type Part struct {
 	// of runs up to and including the first failed run, or 0 if no run failed. The runs are counted as if
 	// they had been executed one after another, in the campaign's order.
 	KillRuns int
-	// KillCPU estimates the processor time that it took to reach the first failure, or is 0 if no run failed.
-	// It assumes that all runs of one shard take equally long.
+	// KillCPU estimates how much processor time it took to find a bug (to "kill" it, as mutation testing says).
+	// That is the time up to the first failed run, assuming that all runs of one shard take equally long. It is
+	// 0 if no run failed.
 	KillCPU time.Duration
 }
 
@@ -130,8 +132,8 @@ func (s *Summary) add(d Done) {
 		s.Broken = append(s.Broken, Broken{d.Number, d.Broken})
 	}
 	if d.Canary {
-		// This shard is the self-test, which runs with an injected bug and is expected to fail. So its runs
-		// are left out of the totals.
+		// This shard is the campaign's self-test, which runs with an injected bug. Record only whether it found
+		// that bug. Its failures are intended, so its runs are left out of the totals.
 		s.Canary = Missed
 		if d.Failed > 0 {
 			s.Canary = Found

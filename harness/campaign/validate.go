@@ -116,9 +116,9 @@ func (d Done) validate() error {
 		return errors.New("its times are out of range")
 	case !fitsName(d.Part) || !fitsName(d.Bug) || tooManyNames:
 		return errors.New("a name is too long, or there are too many")
-	case len(d.Findings) > FindingsMax || len(d.Told) > versionsMax:
+	case len(d.Findings) > FindingsMax || len(d.Told) > shardOutcomesMax:
 		return fmt.Errorf("%d findings and %d tellings are more than %d and %d",
-			len(d.Findings), len(d.Told), FindingsMax, versionsMax)
+			len(d.Findings), len(d.Told), FindingsMax, shardOutcomesMax)
 	}
 	for kind, n := range d.Faults {
 		if !fitsName(kind) || n < 0 || n > countMax {

@@ -29,12 +29,12 @@ type Order struct {
 // Result is the outcome of hunting one bug.
 type Result struct {
 	Bug string `json:"bug"`
-	// Each bug comes with a saved test plan that is designed to trigger it, as in directed testing. The
-	// Directed field says how the last run of that plan failed, such as "linearizability". It is "" if the
-	// run passed.
+	// Directed is the result of the bug's directed test, a saved test plan that is designed to trigger the bug.
+	// It holds the kind of failure that the plan caused on its last try, such as "linearizability", or "" if
+	// the plan passed.
 	Directed string `json:"directed"`
-	// Tries is how many times the saved test plan was run. The plan is retried with other seeds until it
-	// fails in the expected way.
+	// Tries is how many times the bug's saved test plan was run. It is normally 1. But a change to the node's
+	// code can make the plan miss the bug with its own seed, and the plan is then retried with other seeds.
 	Tries   int                 `json:"tries"`
 	Plan    *simulation.Failure `json:"plan,omitempty"`    // the plan that triggers the bug, or nil
 	New     bool                `json:"new,omitempty"`     // whether this hunt derived Plan
@@ -49,16 +49,17 @@ type Result struct {
 	//   - the clients' history violates consistency;
 	//   - a majority of the nodes does not answer after its faults are healed.
 	Blind map[string]int `json:"blind"`
-	// BlindRuns is the number of runs that were searched for failures that a black-box test would find. It
-	// can exceed Runs, because extra seeds are tried if the main search finds no such failure.
+	// BlindRuns is the number of runs in which we looked for a black-box failure, that is, a failure that shows
+	// without inspecting the nodes' internal state. It starts out equal to Runs. If none of those runs had such
+	// a failure, we try further seeds, and count them here too.
 	BlindRuns int           `json:"blind_runs"`
 	First     uint64        `json:"first"` // the seed of the first failed run
 	CPU       time.Duration `json:"cpu"`   // processor time until the first failed run
 	// Called is the number of runs that executed the buggy code.
 	Called int `json:"called"`
-	// If the search missed the bug, Changed tells whether the bug had any effect at all. The first few runs
-	// that execute the buggy code are repeated with the bug turned off. Changed is the number of those runs
-	// that then behaved differently.
+	// Changed is the number of passing runs that behaved differently when they were repeated with the bug
+	// turned off. If no run failed, this count shows whether the bug had any effect at all. Only the first few
+	// runs that execute the buggy code are repeated.
 	Changed int `json:"changed"`
 
 	Took time.Duration `json:"took"` // processor time of the whole hunt
@@ -131,7 +132,8 @@ func Hunt(o Order) (Result, error) {
 	return h.result, err
 }
 
-// Directed returns the saved plan that triggers a bug, or nil if there is none.
+// Directed loads a bug's directed test, which is a saved test plan that is designed to trigger the bug. It
+// returns nil if the bug has no such plan.
 func Directed(bug bugs.Bug) (*simulation.Failure, error) {
 	text := bug.Plan()
 	if len(text) == 0 {
@@ -229,9 +231,10 @@ func (h *hunter) search() (shortest *seeds.Run, err error) {
 	return shortest, err
 }
 
-// searchBlackBox finds out whether a black-box test, which cannot see the nodes' internal state, would also
-// find the bug. Unless the main search has already shown that, it tries the remaining seeds with the checks
-// of internal invariants turned off.
+// searchBlackBox finds out whether the bug can also be detected by a black-box test, which cannot see the
+// nodes' internal state. If an earlier run already failed in a way that is visible from outside, there is
+// nothing to do. Otherwise searchBlackBox runs the remaining seeds with the checks of internal invariants
+// turned off, until one of them fails.
 func (h *hunter) searchBlackBox() error {
 	r := &h.result
 	r.BlindRuns = r.Runs
@@ -266,8 +269,8 @@ const comparedMax = 10
 // the original run's events.
 func (h *hunter) compareWithoutBug(p simulation.Plan, w workloads.Workload, hash uint64) {
 	r := &h.result
-	// The comparison serves only to explain a missed bug, so it is not needed once some run has failed. It is
-	// also pointless if this run never executed the buggy code.
+	// Repeating a run without the bug only helps to explain why the bug went undetected. So skip the repeat if
+	// an earlier run has detected the bug, or if this run never executed the buggy code.
 	if len(r.Found) > 0 || !chosen.Reached() || r.Called > comparedMax {
 		return
 	}

@@ -30,8 +30,9 @@ type Availability struct {
 	Within time.Duration
 	Nodes  []history.NodeID
 	Roles  cluster.Roles // the roles of Nodes; nil if all nodes have the same role
-	// Observations holds the nodes' answers to status polls. A poll that began late shows that Senkei itself
-	// was stalled. Such a stall does not count against the store.
+	// Observations holds the nodes' answers to Senkei's periodic status polls. This check uses only the times
+	// of the polls. An unusually long gap between two polls shows that Senkei itself was stalled, and the store
+	// is not blamed for that time.
 	Observations []Observation
 	// Voters says that the nodes vote on every write, so a write needs a majority. It is then a violation to
 	// acknowledge a write while no majority can form.
@@ -110,12 +111,15 @@ type serviceStats struct {
 // faultEvent is the injection or the healing of a fault. We measure how long the store takes to recover from
 // each such event.
 type faultEvent struct {
-	// While the operations are being scanned, Recovery.Took holds a provisional value. It is the time from
-	// effectiveAt to the first acknowledgement of a write that began between this event and the next. It is
-	// -1 if no such write was acknowledged.
+	// Recovery is the entry that we report for this injection or healing.
+	//
+	// Its Took field holds an intermediate value until serviceStats.recoveries computes the final one. Take the
+	// writes that began after this injection or healing, and before the next one. Took is the time from
+	// effectiveAt until the first of them was acknowledged, or -1 if none was.
 	checker.Recovery
-	// effectiveAt is when a probe confirmed the injected fault, or when the healing began. A write that began
-	// earlier may not have been affected by the event.
+	// effectiveAt is the time from which new writes count as evidence of recovery. For an injection, that is
+	// when a probe confirmed the fault, because an earlier write may have slipped through before the fault took
+	// hold. For a healing, it is when the healing began.
 	effectiveAt time.Duration
 }
 
@@ -195,8 +199,9 @@ func (s *serviceStats) add(op *history.Op) {
 	s.noteRecovery(op)
 }
 
-// noteRecovery takes an acknowledged write as proof that the store has recovered from a fault event, that is,
-// an injection or a healing. It updates the recovery time of the last event that preceded the write.
+// noteRecovery helps to measure how soon writes succeed again after a fault is injected or healed. op must be
+// an acknowledged write. noteRecovery finds the last injection or healing before op began. If op is the first
+// write to succeed since then, as far as we have seen, it records how long that took.
 func (s *serviceStats) noteRecovery(op *history.Op) {
 	m, _ := slices.BinarySearchFunc(s.faultEvents, op.Start, func(m faultEvent, at time.Duration) int {
 		if m.effectiveAt <= at {
@@ -238,15 +243,14 @@ func (s *serviceStats) writeAttempted(from, to time.Duration) bool {
 // recoveriesMax bounds the number of recoveries reported.
 const recoveriesMax = 2000
 
-// recoveries measures how long writes stalled after each fault event, that is, each injection or healing.
-//
-// The store has recovered from an event once it acknowledges a write that began after the event took effect.
-// Recovery.Took is the longest gap between acknowledgements until then.
+// recoveries measures how long writes stalled each time that a fault was injected or healed. Either change can
+// disturb a cluster, for example by causing an election.
 func (s *serviceStats) recoveries() (all []checker.Recovery) {
 	served := time.Duration(-1) // earliest acknowledgement of a write begun after the event m, or -1
 	for _, m := range slices.Backward(s.faultEvents) {
-		// We walk backwards in time, because a write that began after a later event also shows that the store
-		// has recovered from this one.
+		// Find the moment of recovery: the first acknowledgement of any write that began after m took effect.
+		// m.Took covers only the writes that began before the next injection or healing. But we walk backwards
+		// in time, so `served` already covers all later writes. Take the earlier of the two.
 		earlier := served < 0 || m.effectiveAt+m.Took < served
 		if m.Took >= 0 && earlier {
 			served = m.effectiveAt + m.Took
@@ -256,6 +260,8 @@ func (s *serviceStats) recoveries() (all []checker.Recovery) {
 		if served >= 0 && slices.ContainsFunc(s.periods, func(p Period) bool {
 			return p.Health == Healthy && p.From <= m.effectiveAt && served <= p.To
 		}) {
+			// Writes that were already in flight may have been acknowledged before the recovery. So report the
+			// longest time without any acknowledgement, which is the stall that clients really saw.
 			silence, _ := s.ended.gap(m.At, served)
 			m.Took = min(silence, served-m.At) // silence is rounded to bucketWidth
 			all = append(all, m.Recovery)

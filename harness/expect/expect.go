@@ -59,12 +59,12 @@ type Property struct {
 // Name returns "expectations", the name under which the verdict is reported.
 func (Property) Name() string { return Name }
 
-// Scan checks the conditions that the fault schedule requires of the run, such as "leader: new". The verdict
-// has one part for each condition. If a step's fault was injected several times, its conditions get a part
-// for each time.
+// Scan checks the conditions that the fault schedule requires of the run, such as "leader: new". Each condition
+// gets its own sub-verdict in Verdict.Parts. If a fault was injected several times, its conditions are checked
+// once per injection, and get one sub-verdict each time.
 //
-// Every part has a one-sentence Reason, even if the condition was met. A part is Unknown if the run was not
-// observed for long enough to decide it.
+// Every sub-verdict has a one-sentence Reason, even if the condition was met. A sub-verdict is Unknown if the
+// run was not observed for long enough to decide it.
 func (p Property) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
 	terms := termsFor(p.Roles.For(nil))
 	var parts []checker.Verdict
@@ -121,8 +121,8 @@ func (e Expectation) windows(seen runData) []history.Span {
 	return windows
 }
 
-// summaries holds the Summary text for each verdict status. checker.Merge may reuse one of these texts as the
-// summary of the whole run, so they do not mention a particular expectation.
+// summaries gives the text of Verdict.Summary for each status. The texts are deliberately general, and do not
+// say which condition was checked, because checker.Merge may reuse one as the summary of the whole run.
 var summaries = map[checker.Status]string{
 	checker.Valid:   "every expectation was met",
 	checker.Invalid: "an expectation was not met",

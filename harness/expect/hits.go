@@ -23,12 +23,9 @@ func (a Availability) hits(s *serviceStats) []checker.Hit {
 	var all []checker.Hit
 	opened, over := s.opened.cumulative(), s.closed.cumulative()
 	for _, step := range a.Applied {
-		// On a busy machine, a fault may take effect only after the clients have stopped. No operation
-		// overlaps such a late fault, so reporting it could make the verdict Unknown ("this fault tested
-		// nothing").
-		//
-		// That verdict is deserved only if the run had no earlier fault of the same kind. If there was one,
-		// leave the late fault out of the result.
+		// On a busy machine, a fault may take effect only after the clients have stopped. Such a late fault
+		// tests nothing, and reporting it could turn the verdict into Unknown. So skip it if an earlier fault
+		// of the same kind has already been counted.
 		isLate := a.ClientsEnd > 0 && step.At >= a.ClientsEnd
 		if isLate && slices.ContainsFunc(all, func(h checker.Hit) bool { return h.Kind == step.Fault.Kind() }) {
 			continue
@@ -133,10 +130,12 @@ func cutOff(d nemesis.Damage, nodes []history.NodeID) []history.NodeID {
 				links++
 			}
 		}
-		// A node has two links per peer, one in each direction. It counts as isolated in two cases:
-		//   - More than half of its links are cut or degraded.
-		//   - Exactly half are, and the whole cluster has no more cut links than this one node has peers.
-		//     That is how a one-way partition of a single node looks.
+		// A node has two links per peer, one in each direction. It counts as isolated if more than half of them
+		// are cut or degraded.
+		//
+		// It also counts as isolated by a one-way partition, which hits exactly half. With five nodes, for
+		// example, that is 4 of the node's 8 links. But a ring partition can also cut 4 links of every node, so
+		// we require that no more than 4 links are cut in the whole cluster.
 		peers := len(nodes) - 1
 		isolatedOneWay := links == peers && len(d.Links) <= peers
 		if links > peers || isolatedOneWay {

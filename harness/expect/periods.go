@@ -81,12 +81,11 @@ func PeriodsOfRoles(applied nemesis.Schedule, roles cluster.Roles, end time.Dura
 	return periods
 }
 
-// rebind completes a fault that was read back from a run's schedule file. The file omits the fields that can
-// be derived, such as the list of links that a partition cut. Calling Fault.Bind again recomputes them.
-//
-// Bind also takes the leader and a random source, which it uses to choose targets. This fault already names
-// its targets, so placeholders suffice for both.
+// rebind completes a fault that was read back from a run's schedule file. The file omits the fields that can be
+// derived, such as the list of links that a partition cut. Calling Fault.Bind again recomputes them.
 func rebind(f nemesis.Fault, nodes []history.NodeID) nemesis.Fault {
+	// Bind needs a leader and a random source only to choose targets. This fault already names its targets, so
+	// dummy values will do.
 	again, err := f.Bind(nemesis.View{Nodes: nodes, Leader: nodes[0], Rand: rand.New(rand.NewPCG(0, 0))})
 	if err != nil {
 		return f

@@ -12,20 +12,26 @@ import (
 // sets a deadline for writes to resume after the fault. `available` says whether writes should keep
 // succeeding during the fault.
 
-// checkRecovery checks a condition such as `recovers-within: 5s`. Once a healthy majority of the nodes
-// exists, the store must acknowledge a write within that time. `window` is the period in which the step's
-// fault was in force, or the step's own period if it has no fault.
+// checkRecovery checks a condition such as `recovers-within: 5s`, which a user can attach to an entry in the
+// fault schedule. Once a healthy majority of the nodes exists, the store must acknowledge a write within that
+// time.
+//
+// The deadline applies at the start of `window`, the period in which the entry's fault was in force, and again
+// at its end. If the entry has no fault, `window` is the period that the entry itself specifies, and the
+// deadline applies only once.
 //
 // A missed deadline is a violation only if the majority was certainly healthy and the clients were still
 // running. Otherwise the verdict is Unknown.
 func (e Expectation) checkRecovery(seen runData, window history.Span) checker.Verdict {
-	// The store may have to recover twice. First, it must recover from the injection, for example by electing
-	// a new leader. We can demand that only if a healthy majority exists while the fault is in force.
+	// Collect the moments at which the recovery deadline starts to run. The store must resume writes after the
+	// fault is injected, for example by electing a new leader. But we can demand that only if a healthy
+	// majority exists while the fault is in force.
 	moments := []time.Duration{seen.firstHealthy(window.Start)}
 	if moments[0] >= window.End {
 		moments = nil
 	}
-	// Second, it must recover from the healing, which can disturb the cluster again.
+	// Healing a fault can interrupt writes too, for example if a returning node forces an election. So the
+	// deadline starts again when the fault is healed.
 	if e.Fault {
 		if window.To == history.Never {
 			return unknown("the fault was never healed")
@@ -76,8 +82,8 @@ func (r runData) isHealthyAt(at time.Duration) bool {
 	})
 }
 
-// clientsStoppedBefore reports whether the clients had stopped writing before the time `at`. They had if the
-// run's main phase was over, and they began no more writes.
+// clientsStoppedBefore reports whether the clients had stopped writing before the time `at`. It returns true if
+// the run's main phase was over by then, and no write began at or after that time.
 //
 // Reads do not count, because the final reads come after the writes have stopped.
 func (r runData) clientsStoppedBefore(at time.Duration) bool {

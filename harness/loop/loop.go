@@ -81,11 +81,12 @@ func (l *Loop) Enlist(n int, first history.Process, nodes []history.NodeID) {
 }
 
 // Overlap lets each client start an operation without waiting for the replies to its earlier ones. `most`
-// limits the number of open operations over all clients. Overlap(0) restores the default, in which each
-// client waits for its reply. Overlap must not be called while an operation is open.
+// limits the number of open operations over all clients. Overlap(0) restores the default, in which each client
+// waits for its reply. Overlap must not be called while an operation is open.
 //
-// Overlap does nothing if clients are slow to start (see StartClients). Each concurrent operation would need
-// another instance of the client, and starting all those would take too long.
+// Overlap does nothing if the store is accessed through a client program that is slow to start (see
+// StartClients). Each concurrent operation would need its own copy of that program, and starting them all would
+// take too long.
 func (l *Loop) Overlap(most int) {
 	if l.starter != nil {
 		return

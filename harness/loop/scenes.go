@@ -29,7 +29,8 @@ const (
 )
 
 // sceneScheduler decides in which order to run the scenes of a fault schedule. A scene is a short fault
-// scenario of a few steps. The scheduler prefers the scenes that have shown the most new behaviour so far.
+// scenario, such as "pause the leader, then cut it off". The scheduler favours the scenes that keep provoking
+// behaviour that it has not seen before, such as a read that succeeds on a partitioned node.
 type sceneScheduler struct {
 	times   []time.Duration // times[i] is the earliest start of the i-th remaining play, of any scene
 	pending []*scene        // the remaining scenes, in plan order
@@ -37,10 +38,10 @@ type sceneScheduler struct {
 
 	tried map[string]bool // the fault kinds whose injection was attempted
 
-	current *scene // the current scene; nil before the first
-	began   time.Duration
-	busy    time.Duration // the last time that a fault of the current scene was active or due
-	served  int           // successful minus unsuccessful operations since the current scene began
+	current        *scene // the current scene; nil before the first
+	began          time.Duration
+	lastActive     time.Duration // the last time that a fault of the current scene was active or due
+	successSurplus int           // successful minus unsuccessful operations since the current scene began
 }
 
 // scene is a short fault scenario: a group of steps in the fault schedule that are scheduled as a unit.
@@ -50,7 +51,8 @@ type scene struct {
 	steps []*step
 }
 
-// sceneStats holds the statistics of all plays of one scene.
+// sceneStats records the results of one fault scenario (a scene), over all the times that it has run. The
+// scheduler uses them to decide how soon to run that scenario again.
 type sceneStats struct {
 	plays    int
 	complete int // plays in which every fault came into force
@@ -69,10 +71,11 @@ type effect struct {
 	hit         bool   // whether the event occurred on a node that one of those faults hit
 }
 
-// add queues a step that belongs to a scene. The step does not run until the scheduler chooses that scene.
+// add queues one step of a multi-step fault scenario (a scene). The step does not run until the scheduler
+// chooses that scenario.
 //
-// If the step has the same planned time as the step added before it, it joins that step's scene. Otherwise it
-// starts a new scene.
+// All steps of a scenario have the same planned time, s.At, and must be added one after another. So a step with
+// a different time starts a new scenario.
 func (a *sceneScheduler) add(s *step) {
 	if n := len(a.pending); n == 0 || a.pending[n-1].at != s.At {
 		a.pending = append(a.pending, &scene{name: s.Scene, at: s.At})
@@ -85,31 +88,30 @@ func (a *sceneScheduler) add(s *step) {
 	last.steps = append(last.steps, s)
 }
 
-// expectedNovelty estimates how many new kinds of behaviour (see `effect`) a fault scenario will show the
-// next time that it runs. It multiplies two factors:
-//
-//   - The fraction of past runs that injected all their faults.
-//   - The Good-Turing estimate: the number of behaviours seen in exactly one run, divided by the number of
-//     runs.
-//
-// Laplace smoothing keeps both factors above zero.
+// expectedNovelty estimates how much we would learn from running a fault scenario once more. The result is the
+// expected number of behaviours of the store that the scenario has not shown before. It is always above zero.
 func (e *sceneStats) expectedNovelty() float64 {
+	// If many behaviours have been seen only once, there are probably more to discover. This is the Good-Turing
+	// estimate: the next run will show about as many new behaviours as were seen exactly once, divided by the
+	// number of runs.
 	once := 0
 	for _, plays := range e.effects {
 		if plays == 1 {
 			once++
 		}
 	}
+	// Scale that estimate by the fraction of runs that managed to inject all their faults. Adding 1 and 2
+	// (Laplace smoothing) keeps both factors above zero.
 	return float64(e.complete+1) / float64(e.plays+2) * float64(once+1) / float64(e.plays+1)
 }
 
-// countOutcome adds 1 to a.served for a successful operation, and subtracts 1 for any other. A positive total
+// countOutcome adds 1 to a.successSurplus for a successful operation, and subtracts 1 for any other. A positive total
 // means that the store is serving clients.
 func (a *sceneScheduler) countOutcome(o history.Outcome) {
 	if o == history.OK {
-		a.served++
+		a.successSurplus++
 	} else {
-		a.served--
+		a.successSurplus--
 	}
 }
 
@@ -149,8 +151,8 @@ func (inj *Injector) beginScene(now time.Duration) time.Duration {
 	}
 	inj.updateSceneStats(now)
 	a.current = a.choose()
-	a.began, a.busy = now, now
-	a.served = 0
+	a.began, a.lastActive = now, now
+	a.successSurplus = 0
 	a.times = a.times[1:]
 	if a.played[a.current.name] == nil {
 		a.played[a.current.name] = &sceneStats{effects: map[effect]int{}}
@@ -163,19 +165,22 @@ func (inj *Injector) beginScene(now time.Duration) time.Duration {
 	return now
 }
 
-// finishScene tries to wrap up the current scene (a short fault scenario), and reports whether the next one
-// may begin. That is the case once the scene's faults are over and the store serves clients again. Neither a
-// step that is never triggered nor a store that never recovers can hold up the next scene for ever.
+// finishScene tries to wrap up the current scene (a short fault scenario), and reports whether the next one may
+// begin. It waits for three things in turn:
+//
+//   - The scene's active faults must be over.
+//   - The scene's remaining steps must be triggered. After triggerTimeout, they are dropped.
+//   - The store must serve clients again. After serviceTimeout, the next scene begins anyway.
 func (inj *Injector) finishScene(now time.Duration) bool {
 	a := &inj.scenes
 	if inj.anyStep(func(s *step) bool { return s.Scene != "" && s.stage != abandoned && len(s.awaited) == 0 }) {
-		a.busy = now
+		a.lastActive = now
 		return false
 	}
 	// Any remaining steps are waiting for the events that trigger them. Give them triggerTimeout, and then
 	// drop them.
 	waits := inj.anyStep(func(s *step) bool { return s.Scene != "" && s.stage == waiting })
-	if waits && now < a.busy+triggerTimeout {
+	if waits && now < a.lastActive+triggerTimeout {
 		return false
 	}
 	for _, s := range inj.steps {
@@ -184,8 +189,9 @@ func (inj *Injector) finishScene(now time.Duration) bool {
 		}
 	}
 	inj.dropFinished()
-	// The store counts as serving if most operations since the scene began have succeeded.
-	return a.served > 0 || now >= a.busy+serviceTimeout
+	isServing := a.successSurplus > 0 // more operations have succeeded than not since the scene began
+	waitedLongEnough := now >= a.lastActive+serviceTimeout
+	return isServing || waitedLongEnough
 }
 
 // updateSceneStats updates the statistics of the scene (a short fault scenario) that has just finished. It
@@ -224,13 +230,20 @@ func (inj *Injector) recordEffect(event string, node history.NodeID) {
 	a.played[a.current.name].seen[e] = true
 }
 
-// Tried filters `kinds` down to the kinds of fault that the run attempted to inject. A schedule may hold more
-// fault scenarios (scenes) than there is time for, and a run is not required to test the kinds that it never
-// reached.
+// Tried narrows down the kinds of fault that the run is required to have tested, given the planned `kinds`.
+//
+// Some schedules consist of short fault scenarios, and hold more of them than a run may have time for. If the
+// run never got to the scenario with a power cut, say, it should not be faulted for not testing power cuts. So
+// for such a schedule, Tried returns only the kinds that the run attempted to inject.
 func (inj *Injector) Tried(kinds []string) []string {
-	// A schedule without scenes is meant to run in full, so all its kinds are required. The same goes for a
-	// run that attempted no fault at all: with an empty list, it could pass without having tested anything.
-	if len(inj.scenes.played) == 0 || len(inj.scenes.tried) == 0 {
+	if len(inj.scenes.played) == 0 {
+		// An ordinary schedule, which has no scenarios, is meant to run in full. So the run must have tested
+		// every kind of fault that was planned.
+		return kinds
+	}
+	if len(inj.scenes.tried) == 0 {
+		// The run attempted no fault at all. If we returned no kinds, the run could pass without having tested
+		// anything.
 		return kinds
 	}
 	return slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool { return !inj.scenes.tried[kind] })

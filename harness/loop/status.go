@@ -63,11 +63,11 @@ func (inj *Injector) Unhealed() []string {
 	return texts
 }
 
-// HealedBut reports whether all faults are healed, except for those whose healing failed with one of the
+// HealedBut reports whether all faults are healed. It overlooks any fault whose healing failed with one of the
 // given errors.
 //
-// `left` holds the nodes that these excepted faults hit. For each node, it gives the time at which the
-// injector first tried to heal the node's fault.
+// `left` holds the nodes that are still affected by the overlooked faults. For each node, it gives the time at
+// which the injector first tried to heal the node's fault.
 func (inj *Injector) HealedBut(reasons ...error) (left map[history.NodeID]time.Duration, ok bool) {
 	left = map[history.NodeID]time.Duration{}
 	for _, s := range inj.steps {

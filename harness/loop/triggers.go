@@ -17,9 +17,9 @@ import (
 //
 // A step may repeat. An injection that timed out is retried once.
 
-// schedule makes a step of the fault schedule wait for its next turn. Depending on the step, that turn comes
-// either at a fixed time, or after certain events, such as the election of a new leader. Events before `now`
-// do not count.
+// schedule makes the step wait for its trigger. It is called before the step first runs, and again before each
+// repetition. The trigger is either a fixed time, or a sequence of events such as the election of a new leader.
+// Events that happened before `now` do not count.
 func (s *step) schedule(now time.Duration) {
 	s.stage, s.awaited, s.waitStart = waiting, s.After, now
 	if len(s.After) == 0 {

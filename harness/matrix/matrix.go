@@ -48,8 +48,8 @@ func Read(r io.Reader) (Matrix, error) { return schema.Read[Matrix](r, fileBytes
 
 var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
-// Validate checks the matrix's name, time, seeds and size. Problems with a single cell are reported
-// by its run.
+// Validate checks the matrix's name, time, seeds and size. It does not check the individual combinations of
+// parameters. A mistake such as an unknown workload is reported later, by the runs that use it.
 func (m Matrix) Validate() error {
 	if !validName.MatchString(m.Name) {
 		return fmt.Errorf("name %q: it names a folder, with at most 64 letters, digits, dots, underscores and dashes",

@@ -38,10 +38,11 @@ type Action struct {
 // replayed.
 const actionResolution = time.Millisecond
 
-// Do performs an action. The action changes the session's future, so Do discards everything that was planned
-// after the current time.
+// Do carries out something that the user has asked for, such as killing a server, at the simulation's current
+// time. From then on the user is in control, so Do discards any operations and faults that were scheduled for
+// later.
 //
-// If Do returns an error, the session is unchanged. The error's text is meant for the user.
+// If Do returns an error, the simulation is unchanged. The error's text is meant for the user.
 func (p *Player) Do(a Action) error {
 	if p.session.Settling() {
 		return fmt.Errorf("a majority is in its final healing, which allows no actions: go back before %v to act",

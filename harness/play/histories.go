@@ -9,8 +9,8 @@ import (
 	"senkei/history"
 )
 
-// Promise says whether a history keeps the promise of one consistency model. On the page, the user types in a
-// history of register operations, and sees one Promise per model.
+// A Promise is the verdict on one history under one consistency model, such as sequential consistency. On the
+// page, the user types in a history of register operations, and sees one such verdict per model.
 type Promise struct {
 	Model   string `json:"model"`
 	Meaning string `json:"meaning"`
@@ -19,8 +19,9 @@ type Promise struct {
 	Ops     []int  `json:"ops,omitempty"` // the violating operations, numbered in order of invocation
 }
 
-// The function Promises returns one [Promise] per consistency model, strongest first, for a history given as
-// JSON Lines. It uses the property `linearizable` to check linearizability.
+// The function Promises checks a history, given as JSON Lines, against each consistency model. It returns one
+// verdict per model, strongest model first. The argument `linearizable` is the checker to use for
+// linearizability.
 func Promises(text string, linearizable checker.Property) ([]Promise, error) {
 	h, err := history.Decode(strings.NewReader(text))
 	if err != nil {

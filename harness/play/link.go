@@ -91,11 +91,11 @@ func (p *Player) Reset(seed uint64) error {
 	return p.load(simulation.Sandbox(seed, p.node.New != nil), 0)
 }
 
-// Failure exports the session so far as the contents of a failure.json file, for `senkei replay`.
+// The Failure method exports the session so far as the contents of a failure.json file, for `senkei replay`.
 //
-// The file must say what went wrong. To find out, Failure reruns the session and ends it like any simulation:
-// it heals a majority of the servers and reads the keys one last time. If nothing is wrong, the result's
-// Class is empty.
+// Such a file also records the outcome of the run. To get one, the method reruns the session and ends it like
+// any simulation: it heals a majority of the servers and reads the keys one last time. If that run passes, the
+// file's Class field, which names the kind of failure, is empty.
 func (p *Player) Failure(version string) simulation.Failure {
 	plan := p.truncatedPlan()
 	f := simulation.NewFailure(plan, simulation.Run(plan, p.workload, simulation.Options{Node: p.node.New}), p.node.Bug,

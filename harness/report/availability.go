@@ -131,14 +131,14 @@ func (a *availability) plot(all []checker.Recovery) {
 	a.Height = a.Bottom + 20
 }
 
-// hitTargets lists the standard columns of the report's table that counts faults by which nodes they hit. The
-// entry "" is for faults that began while no leader was known.
-var hitTargets = []string{"leader", "followers", "majority", "all", ""}
+// The report has a table that shows which nodes the faults hit. standardHitColumns lists the columns that this
+// table always has. The entry "" is for faults that began while no leader was known.
+var standardHitColumns = []string{"leader", "followers", "majority", "all", ""}
 
 func (a *availability) count(hits []checker.Hit) {
-	roles := slices.Clone(hitTargets)
-	for _, h := range hits { // add a column for each role that is not in hitTargets
-		if !slices.Contains(roles, h.Role) && len(roles) < len(hitTargets)+maxKinds {
+	roles := slices.Clone(standardHitColumns)
+	for _, h := range hits { // add a column for each role that is not in standardHitColumns
+		if !slices.Contains(roles, h.Role) && len(roles) < len(standardHitColumns)+maxKinds {
 			roles = append(roles, h.Role)
 		}
 	}

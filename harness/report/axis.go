@@ -69,8 +69,9 @@ func newEventAxis(events []event, needs []minDistance, left, width float64) even
 	return s
 }
 
-// weight determines how much of the axis's spare width goes to the gap between events i-1 and i. It is the
-// square root of the time between them.
+// weight determines how wide the gap between events i-1 and i is drawn. Each gap first gets its minimum width,
+// and any pixels left over are then shared out in proportion to the weights. A gap's weight is the square root
+// of its duration.
 func (s eventAxis) weight(i int) float64 {
 	return math.Sqrt(math.Max(float64(s.events[i].us-s.events[i-1].us), 1))
 }

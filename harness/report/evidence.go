@@ -37,8 +37,8 @@ func (v *evidenceView) Order(*checker.Order) {}
 // Availability does nothing, because newAvailability builds that section separately.
 func (v *evidenceView) Availability(*checker.Availability) {}
 
-// Core handles the evidence of a violation. It builds the page's explanation, and highlights the operations
-// that prove the violation.
+// Core implements checker.EvidenceVisitor for a checker.Core, the small set of operations that proves a
+// violation. It builds the page's explanation of the violation, and marks those operations for highlighting.
 func (v *evidenceView) Core(c *checker.Core) {
 	v.explanation = newExplanation(c, v.report, v.clock)
 	if len(c.Ops) == 0 {

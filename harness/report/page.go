@@ -216,7 +216,7 @@ func newPage(r Report) *page {
 // draw adds the run's operations to the page's timeline. If their encoding would take more than the given
 // number of bytes, it adds only a sample.
 func (p *page) draw(r Report, bytes int) {
-	if !p.Scripted() {
+	if !p.NeedsScripts() {
 		return
 	}
 	l := newRows(r.History.Ops, r.Clients, p.clock)
@@ -233,9 +233,10 @@ func (p *page) draw(r Report, bytes int) {
 }
 
 const (
-	// jumpMicros is how far back the timeline reaches, at most, when the reader clicks "jump to the
-	// violation". A small margin is added on top.
-	jumpMicros = 3_000_000
+	// When the reader clicks "jump to the violation", the timeline zooms in on the operations that prove the
+	// violation. jumpLookBackMicros keeps that view narrow: it leaves out whatever happened more than this long
+	// before the violation, apart from a small margin.
+	jumpLookBackMicros = 3_000_000
 	// maxMarked is the maximum number of operations that the timeline highlights.
 	maxMarked = 300
 )
@@ -254,7 +255,7 @@ func (p *page) locateViolation(ops []history.Op, kept []int) {
 		from = min(from, begin)
 	}
 	if p.clock.timed {
-		from = max(from, end-jumpMicros)
+		from = max(from, end-jumpLookBackMicros)
 	}
 	margin := max((end-from)/6, 1000)
 	v.From, v.To = max(from-margin, 0), min(end+margin, p.clock.end)
@@ -272,8 +273,9 @@ func (p *page) locateViolation(ops []history.Op, kept []int) {
 	p.Located = true
 }
 
-// Scripted reports whether there is something for the scripts to draw.
-func (p *page) Scripted() bool { return !p.Empty || p.Trace != nil }
+// NeedsScripts reports whether the page needs its JavaScript, which draws the timeline of operations and the
+// message diagram. It is false if the run has neither.
+func (p *page) NeedsScripts() bool { return !p.Empty || p.Trace != nil }
 
 // Data returns the JSON that the scripts read. The encoder escapes <, > and &, so that text from the run cannot close
 // the HTML element that holds the JSON.

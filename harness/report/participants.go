@@ -50,9 +50,9 @@ func newParticipants(m *highlights, c clock, t *Trace) participants {
 	return all
 }
 
-// messageInvolvement returns the part that a message plays in the violation. A client's request or reply
-// plays the same part as its operation: none, one of the operations in the proof, or the operation that
-// exposed the violation.
+// messageInvolvement decides how to highlight a message in the diagram. A client's request or reply is
+// highlighted like the operation that it belongs to. So the result is isCulprit if that operation exposed the
+// violation, inCore if it is another operation in the proof, and notInvolved for all other messages.
 func (c participants) messageInvolvement(from party, sent int64, to party, received int64) involvement {
 	most := notInvolved
 	// A client often starts an operation at the very moment that its previous operation ends. At that moment,

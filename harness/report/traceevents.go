@@ -51,7 +51,8 @@ func drawnRows(t *Trace, nodes []history.NodeID, involved participants) []party 
 	for _, n := range nodes {
 		parties = append(parties, party{node: n})
 	}
-	// Nodes go on top if a node broke an invariant and no client is involved. Otherwise clients go on top.
+	// The diagram normally has the clients' rows above the nodes' rows. But if a node broke an invariant and no
+	// client is involved, the nodes matter most, so put their rows first.
 	if len(involved) == 0 && slices.ContainsFunc(t.Moments, func(m history.TraceEvent) bool {
 		return m.Kind == "violation"
 	}) {
@@ -60,8 +61,8 @@ func drawnRows(t *Trace, nodes []history.NodeID, involved participants) []party 
 	return append(rows, parties...)
 }
 
-// traceEventsOf returns the events to show in time order. At equal times, local events come before
-// messages.
+// traceEventsOf returns the events that the message diagram shows, sorted by time. At equal times, an event
+// within one node, such as a crash, comes before a message.
 func traceEventsOf(t *Trace, rowOf map[party]int, involved participants) []traceEvent {
 	type link struct {
 		from, to party

@@ -320,17 +320,18 @@ func (c *violationView) Why(n int) string {
 // Down adds an offset to a coordinate. Despite the name, the template uses it for x coordinates too.
 func (c *violationView) Down(y, by float64) float64 { return y + by }
 
-// Certain returns the width of the band's solid middle, where the fault or leadership was certainly in
-// effect. The band's pale ends show the uncertain time on either side.
-func (b viewBand) Certain() float64 { return max(b.W-b.Begun-b.Ending, 0) }
+// A fault or a leadership is drawn as a horizontal band. The band is solid where the fault or leadership was
+// certainly in effect, and pale at the ends, where we are not sure. SolidWidth returns the width of the solid
+// part.
+func (b viewBand) SolidWidth() float64 { return max(b.W-b.Begun-b.Ending, 0) }
 
 // EndingX returns the x coordinate at which the band's pale right end begins. The pale end covers the time in
 // which the fault or the leadership may already have been over.
 func (b viewBand) EndingX() float64 { return b.X + b.W - b.Ending }
 
-// Below returns the height of the shaded area under a fault's or leader's band. The area reaches from the top
-// of the band down to the time axis.
-func (c *violationView) Below(b viewBand) float64 { return c.End - b.Y }
+// ShadeHeight returns the height of the shaded rectangle that shows which operations ran during a fault or a
+// leadership. The rectangle reaches from the top of b, the band that labels it, down to the time axis.
+func (c *violationView) ShadeHeight(b viewBand) float64 { return c.End - b.Y }
 
 // OpenPath returns the SVG path that outlines the bar of an operation that never completed. The outline is
 // open on the right.

@@ -61,9 +61,9 @@ type swappedFault struct {
 	swap           *leaderSwap
 }
 
-// Bind chooses the nodes that the fault hits in the replay. They are the recorded targets, except that the
-// leader of the recorded run and the replay's current leader trade places. Bind saves this pair of nodes in
-// f.swap, so that later client operations are redirected in the same way.
+// Bind chooses the nodes that the fault hits in the replay. Say that n1 led the recorded run, but n3 leads now.
+// Then a fault that hit n1 now hits n3, and vice versa. Any other target stays the same. Bind saves this pair
+// of nodes in f.swap, so that later client operations are redirected in the same way.
 //
 // If no leader is known, Bind fails with nemesis.ErrNoLeader, and the fault injector tries again.
 func (f swappedFault) Bind(v nemesis.View) (nemesis.Fault, error) {

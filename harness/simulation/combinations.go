@@ -13,11 +13,12 @@ import (
 // hit the leader, or the leader and one follower, within a fraction of an election timeout. Faults that are planned one
 // after another never coincide like that.
 
-// A combination returns a group of overlapping faults. The first fault starts at the given time.
+// A faultGroupGenerator is a function that generates one group of overlapping faults. The first fault starts at
+// the given time.
 //
-// A combination need not respect the limit on how many nodes may be disabled at once. As with any schedule,
-// the fault injector enforces that limit when it chooses each fault's target nodes.
-type combination func(c *faultCombiner, at time.Duration) []nemesis.Step
+// A generator need not respect the limit on how many nodes may be disabled at once. As with any schedule, the
+// fault injector enforces that limit when it chooses each fault's target nodes.
+type faultGroupGenerator func(c *faultCombiner, at time.Duration) []nemesis.Step
 
 // faultCombiner holds the inputs for generating a group of overlapping faults: the source of randomness, the
 // election timeout that scales the faults' timing, and the nodes that the faults may hit.
@@ -54,9 +55,9 @@ func (c *faultCombiner) partition(at time.Duration, t nemesis.Targets) nemesis.S
 	return nemesis.Step{At: at, For: c.between(200, 600), Fault: f}
 }
 
-// allCombinations lists the combinations that profiles and Mutate choose from. They choose by index, so
-// adding or reordering entries changes the plans of existing seeds.
-var allCombinations = []combination{
+// faultGroupGenerators lists the groups of overlapping faults that profiles and Mutate choose from. They choose
+// by index, so adding or reordering entries changes the plans of existing seeds.
+var faultGroupGenerators = []faultGroupGenerator{
 	// The leader is cut off and then paused. When it resumes, its inbox may still hold messages from before
 	// it was cut off.
 	func(c *faultCombiner, at time.Duration) []nemesis.Step {

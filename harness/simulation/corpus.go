@@ -14,12 +14,12 @@ import (
 
 // This file implements coverage-guided fuzzing of simulation plans.
 //
-// Some branches of the node's code run so rarely that a fresh random plan seldom reaches them. But once one
-// plan has reached such a branch, copies of that plan with small random changes (see Mutate) often reach it
-// too. So we save that plan in a collection, the corpus. Later runs over a range of seeds then spend half of
-// their seeds on changed copies of the saved plans.
+// Some situations are so rare that a fresh random plan seldom reaches them. A situation is either one branch of
+// the node's code, or two branches that run close together in time (see Situation). But once one plan has
+// reached a rare situation, copies of that plan with small random changes (see Mutate) often reach it too.
 //
-// The same goes for two branches that rarely run close together in time. The Situation type covers both cases.
+// So we save that plan in a collection, the corpus. Later runs over a range of seeds then spend half of their
+// seeds on changed copies of the saved plans.
 
 // Source returns the plan and workload for a seed. It must be deterministic.
 type Source func(seed uint64) (Plan, workloads.Workload, error)
@@ -63,9 +63,11 @@ func readPlan(path string) (Plan, error) {
 	return f.Plan, err
 }
 
-// corpusBlockSeeds is how many consecutive seeds get fresh plans before [Corpus.Among] switches to mutated
-// plans, and vice versa. It is 8 because catalogue.Mixed picks the profile of a fresh plan by seed%8. If Among
-// switched after every seed, fresh plans would have only even seeds, and some profiles would never be used.
+// [Corpus.Among] alternates between fresh plans and mutated plans in blocks of corpusBlockSeeds seeds.
+//
+// It cannot simply alternate after every seed. catalogue.Mixed picks the profile of a fresh plan from a list of
+// eight, by seed%8. If only even seeds got fresh plans, the profiles at odd positions would never be used. A
+// block of eight seeds covers the whole list.
 const corpusBlockSeeds = 8
 
 // Among mixes the corpus into a source of fresh plans. The returned Source alternates in blocks of eight seeds:
@@ -76,9 +78,9 @@ func (c Corpus) Among(freshPlans Source) Source {
 		if len(c) == 0 || seed/corpusBlockSeeds%2 == 0 {
 			return freshPlans(seed)
 		}
-		// Only seeds 8 to 15, 24 to 31 and so on get here. Indexing the corpus by seed could therefore skip
-		// some plans forever. So renumber these seeds without gaps: 8 to 15 become 0 to 7, and 24 to 31 become
-		// 8 to 15.
+		// We want to cycle through all plans of the corpus, but only seeds 8 to 15, 24 to 31 and so on get
+		// here. With 16 plans, c[seed%16] would never pick the first eight. So renumber the seeds without gaps:
+		// 8 to 15 become 0 to 7, and 24 to 31 become 8 to 15.
 		turn := seed/(2*corpusBlockSeeds)*corpusBlockSeeds + seed%corpusBlockSeeds
 		p := Mutate(c[turn%uint64(len(c))], seed)
 		w, err := workloads.Named(p.Workload)
@@ -113,8 +115,9 @@ type Learnt struct {
 // by a fluke, and is of no use for fuzzing.
 const planVariantsTried = 10
 
-// Learn proposes new plans for the corpus. It looks among the runs that s describes for plans that reach rarely
-// executed code (see [Survey.Rare]), and skips any code that the corpus already reaches.
+// Learn proposes new plans for the corpus. The survey s holds the code coverage of many runs. Learn picks plans
+// from those runs that reached rarely executed code (see [Survey.Rare]), unless the corpus already reaches that
+// code.
 //
 // A Survey remembers only the seed of each run, so Learn needs planForSeed to rebuild the run's plan. Pass the
 // same Source that generated the plans for those runs.
@@ -148,9 +151,10 @@ func (c Corpus) Learn(s *Survey, planForSeed Source) (all []Learnt, err error) {
 	return all, nil
 }
 
-// mostRobustPlan looks for a plan that reliably reaches one piece of rare code, stats.Situation. The candidates
-// are the plans of the runs that got there earliest. The winner is the candidate that most often still gets
-// there after small random changes. If no candidate ever does, best.variantHits is 0.
+// mostRobustPlan looks for a plan that reliably reaches the rare code that `stats` describes. Its candidates
+// are the plans of the runs that reached this code earliest. It runs several randomly changed copies of each
+// candidate, counts how many of the copies reach the code too, and returns the candidate with the highest
+// count. If no copy reaches the code, best.variantHits is 0.
 func mostRobustPlan(stats Sight, planForSeed Source) (best Learnt, err error) {
 	for _, visit := range stats.Soonest {
 		p, w, err := planForSeed(visit.Seed)
@@ -180,8 +184,8 @@ func mostRobustPlan(stats Sight, planForSeed Source) (best Learnt, err error) {
 	return best, nil
 }
 
-// trailingOperationsMax limits the number of operations that truncateAfter keeps beyond the time at which it
-// cuts a plan.
+// When truncateAfter shortens a plan, it keeps a few operations after the moment of interest, so that clients
+// can observe what happens next. trailingOperationsMax limits their number.
 const trailingOperationsMax = 20
 
 // truncateAfter returns a shorter copy of the plan. The copy is unchanged up to the time `at`. Its safety

@@ -46,7 +46,8 @@ func (r *runner) awaitUncertainRecovery(majority []history.NodeID) (stuck string
 	// events so far decide the rest.
 	r.hash = r.world.Hash()
 	r.poll(r.world.Now()+r.plan.Liveness, func() bool { return r.hasConverged(majority) })
-	// The nodes can serve requests only if they are also a majority of the member list that their leader uses.
+	// Agreeing on a leader is not enough. To serve requests, the healed nodes must be a majority of the member
+	// list that this leader uses, and that list may be an old one.
 	if r.hasConverged(majority) && r.world.LeadsMajority(majority) {
 		return r.awaitRecovery(majority)
 	}

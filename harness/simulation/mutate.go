@@ -69,13 +69,13 @@ func (m *mutant) randomFault() *nemesis.Step {
 // mutations lists the possible changes. A change that is listed twice is twice as likely. Editing the list changes
 // which mutant each seed gives. Saved failures are not affected, because they store the whole plan.
 var mutations = []func(m *mutant){
-	addCombination, addCombination, addRestart, addPowerCut, addElectionTimeout, moveFault, stretchFault, dropFault,
-	repeatFault, moveOperations,
+	addOverlappingFaults, addOverlappingFaults, addRestart, addPowerCut, addElectionTimeout,
+	moveFault, stretchFault, dropFault, repeatFault, moveOperations,
 }
 
-// addCombination adds a combination of faults near the end of the plan.
-func addCombination(m *mutant) {
-	m.add(pick(m.rng, allCombinations...)(&m.faultCombiner, m.timeNearEnd())...)
+// addOverlappingFaults adds a random group of overlapping faults near the end of the plan.
+func addOverlappingFaults(m *mutant) {
+	m.add(pick(m.rng, faultGroupGenerators...)(&m.faultCombiner, m.timeNearEnd())...)
 }
 
 func addRestart(m *mutant) {

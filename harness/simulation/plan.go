@@ -53,10 +53,12 @@ type Plan struct {
 	// `Changes` allows membership changes in the plan. It also adds a check: at the end of the run, the
 	// cluster must accept a membership change. It applies only to a user's own node implementation.
 	Changes bool `json:"changes,omitempty"`
-	// Order lists the nodes in order of preference for the liveness phase. That phase heals only a majority
-	// of the nodes, and prefers those that come first in this list.
+	// At the end of a run, the simulator heals just a majority of the nodes, and checks that they recover
+	// without the others. Order lists all nodes, and the simulator picks that majority from the front of the
+	// list.
 	Order []history.NodeID `json:"order"`
-	// Final holds the final reads, which the healed majority must answer.
+	// Final holds the reads that are issued at the end of the run, after a majority of the nodes has been
+	// healed. Those nodes must answer them.
 	Final []history.Input `json:"final"`
 }
 

@@ -44,7 +44,7 @@ type draft struct {
 	hold           time.Duration
 	// The `combined` field lists functions that each generate a group of overlapping faults. If it is set,
 	// the plan's faults come from these functions, and the `kinds` field is ignored.
-	combined []combination
+	combined []faultGroupGenerator
 	// pauseFactor scales the pause between one group of overlapping faults and the next (see
 	// drawOverlappingFaults). A value of 0 is treated as 1.
 	pauseFactor time.Duration
@@ -109,7 +109,8 @@ func Profiles() []Profile {
 	}
 }
 
-// FindProfile returns the profile or stage with this name. The error lists the valid names.
+// FindProfile returns the profile with this name. It searches both the general profiles ([Profiles]) and those
+// of the Raft course ([Stages]). The error lists the valid names.
 func FindProfile(name string) (Profile, error) {
 	var names []string
 	for _, p := range slices.Concat(Profiles(), Stages()) {
@@ -240,7 +241,7 @@ func drawLeaseProfile(rng *rand.Rand, d *draft) {
 		n.LateKind = pick(rng, "", "Append", "AppendReply", "AppendReply", "AppendReply", "TimeoutNow")
 	}
 	s.SnapshotMargin = pick(rng, 50, 50, uint64(1), 5)
-	d.combined = allCombinations
+	d.combined = faultGroupGenerators
 }
 
 // drawElectionProfile makes messages and writes slow relative to the election timeout, so that servers
@@ -276,7 +277,7 @@ func drawElectionProfile(rng *rand.Rand, d *draft) {
 	for at := s.ElectionTimeout; at < d.Safety; at += s.ElectionTimeout * time.Duration(1+rng.IntN(30)) / 10 {
 		d.Interventions = append(d.Interventions, Intervention{At: at, Do: TimeOut, Node: pick(rng, d.Nodes...)})
 	}
-	d.combined = allCombinations
+	d.combined = faultGroupGenerators
 }
 
 // drawSwarmProfile randomizes every setting and the set of fault kinds (Groce et al., "Swarm testing", 2012). Turning

@@ -21,9 +21,6 @@ import (
 
 // drawTightProfile sets up the "tight" profile. It sets the node's resource limits so low that a few log
 // entries reach them. It also adds extra clients that fuzz the node's API (see sim.Visitors).
-//
-// In some plans, servers stay busy for a long time after each step. Messages then pile up, so that a server
-// processes old and new messages in the same batch.
 func drawTightProfile(rng *rand.Rand, d *draft) {
 	s := &d.Settings
 	d.setNodeCount(pick(rng, 3, 3, 4, 5))
@@ -41,6 +38,8 @@ func drawTightProfile(rng *rand.Rand, d *draft) {
 	if rng.IntN(3) == 0 {
 		s.Lease, s.Client.LeaseReads = s.ElectionTimeout*leasePercent/100, true
 	}
+	// For some seeds, keep servers busy for a long time after each step. Messages then pile up, so that a
+	// server processes old and new messages in the same batch.
 	s.WorkMax = pick(rng, 0, time.Millisecond, 40*time.Millisecond)
 	n := &s.Network
 	n.DelayMax = pick(rng, n.DelayMax, s.ElectionTimeout/10)
@@ -70,7 +69,7 @@ func drawTightProfile(rng *rand.Rand, d *draft) {
 		}
 		b.UncommittedBytes = pick(rng, 0, 300, 1000)
 	}
-	d.combined = append(slices.Clip(allCombinations), leaderRemoved, receiverFallsSilent, receiverWritesSlowly)
+	d.combined = append(slices.Clip(faultGroupGenerators), leaderRemoved, receiverFallsSilent, slowDiskDuringSnapshot)
 	d.pauseFactor = pick(rng, time.Duration(1), 8)
 	addCoincidences(d)
 }
@@ -155,9 +154,10 @@ func receiverFallsSilent(c *faultCombiner, at time.Duration) []nemesis.Step {
 	}
 }
 
-// receiverWritesSlowly lets a server fall behind, and reconnects it with a slow disk. A second snapshot can then arrive
-// before the server has written the first.
-func receiverWritesSlowly(c *faultCombiner, at time.Duration) []nemesis.Step {
+// slowDiskDuringSnapshot partitions a server, so that it falls behind and needs a snapshot. Just after the
+// partition heals, it slows down that server's disk. A second snapshot can then arrive before the server has
+// written the first.
+func slowDiskDuringSnapshot(c *faultCombiner, at time.Duration) []nemesis.Step {
 	one, away := c.randomNode(), c.between(200, 300)
 	trouble := pick(c.rng, cluster.DiskSlow, cluster.DiskStalled)
 	return []nemesis.Step{

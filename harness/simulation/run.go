@@ -55,9 +55,10 @@ type Outcome struct {
 	// Class is the kind of failure, such as "linearizability", "I3 leader completeness",
 	// "liveness", "panic" or "unknown". It is empty if the run passed.
 	Class string `json:"class,omitempty"`
-	// Blind is the kind of failure that can be seen without looking inside the nodes: a crash, an invalid
-	// history or a failure to recover. It is empty if there was none of these. For example, if a node broke an
-	// internal invariant but the clients noticed nothing, then Class names the invariant and Blind is empty.
+	// Blind is the kind of failure that a black-box test would report, being blind to the nodes' internal
+	// state. That is a crash, an invalid history or a failure to recover. It is empty if there was none of
+	// these. For example, if a node broke an internal invariant but the clients noticed nothing, then Class
+	// names the invariant and Blind is empty.
 	Blind string `json:"blind,omitempty"`
 	// Finding describes what went wrong, such as a broken invariant, a panic or a failure to recover. It is
 	// nil if the run passed. It is also nil if the only problem is an invalid history, which Verdict
@@ -360,20 +361,18 @@ func (r *runner) buildOutcome(stuck string) Outcome {
 	case stuck != "":
 		o.Blind = ClassLiveness
 	}
-	// A run may have several problems. Report only the most severe one, so check for them in order of severity.
+	// A run may have several problems, but o.Class and o.Finding report only the most severe one. Start from
+	// the failure that is visible from outside the nodes, if any. The cases below are in order of severity, and
+	// a case that has an o.Finding takes the class from there instead.
 	o.Class = o.Blind
 	switch {
-	case o.Finding != nil:
-		// The simulator found a serious problem, such as a broken invariant, and o.Finding already describes it.
+	case o.Finding != nil: // the simulator has already found a serious problem, such as a broken invariant
 	case o.Blind == ClassLiveness:
 		o.Finding = &sim.Finding{Class: ClassLiveness, At: r.world.Now(), Text: stuck}
-	case o.Blind != "":
-		// A node crashed or the history is invalid, and o.Class already says so.
-	case r.world.Slight() != nil:
-		// A rule was broken in a minor way, which does no harm by itself.
+	case o.Blind != "": // a crash or an invalid history, which needs no separate Finding
+	case r.world.Slight() != nil: // a rule was broken in a minor way, which does no harm by itself
 		o.Finding = r.world.Slight()
-	case r.world.Difference() != nil:
-		// A node merely behaved differently from Senkei's reference node.
+	case r.world.Difference() != nil: // a node merely behaved differently from Senkei's reference node
 		o.Finding = r.world.Difference()
 	case o.Verdict.Status == checker.Unknown && len(o.History.Ops) > 0:
 		o.Finding = &sim.Finding{Class: ClassUnknown, At: r.world.Now(), Text: o.Verdict.Reason}

@@ -102,18 +102,21 @@ func crashAll(_ *rand.Rand, d *draft) {
 	d.addFault(6000*ms, 200*ms, nemesis.Power{Targets: everyNode})
 }
 
-// unwrittenEntries cuts the followers' power before they have written new entries. It also isolates the leader, so that
-// the followers must continue without the leader.
-func unwrittenEntries(rng *rand.Rand, d *draft) {
+// cutPowerDuringSync is a fault scenario that catches followers that acknowledge log entries before syncing
+// them. It cuts the followers' power while new entries are still on their way to disk. It also isolates the
+// leader, so that the followers must continue without the leader's copy of those entries.
+func cutPowerDuringSync(rng *rand.Rand, d *draft) {
 	d.setNodeCount(3)
 	d.Safety, d.operationCount = 18*time.Second, 300
 	d.Settings.Disk.SyncMin, d.Settings.Disk.SyncMax = 40*ms, 40*ms
 	d.Settings.Client.OpTimeout = 300 * ms
 	for at := 3 * time.Second; at < 16*time.Second; at += 3 * time.Second {
-		// Send a burst of requests just before the power cut, so that the followers are still syncing the new
-		// entries when they lose power. The right lead time depends on the leader. It is 30 ms if the leader
-		// replicates new entries at once, and 65 ms if the leader first spends 40 ms syncing them. We don't
-		// know which kind of leader the user has written, so pick at random.
+		// Send a burst of requests just before the power cut, timed so that the followers are in the middle of
+		// their 40 ms sync when they lose power.
+		//
+		// If the leader replicates new entries at once, a burst 30 ms before the cut does that. If the leader
+		// first syncs the entries itself, a burst 65 ms before the cut does: 40 ms for the leader, and 25 ms
+		// for the followers. We don't know which kind of leader the user has written, so pick at random.
 		d.burstTimes = append(d.burstTimes, at-pick(rng, 30*ms, 65*ms, 65*ms))
 		d.addFault(at-300*ms, 400*ms, nemesis.Kill{Targets: nemesis.Targets{Spec: nemesis.Follower}})
 		d.addFault(at, 2000*ms, isolate(leader))

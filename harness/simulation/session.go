@@ -90,8 +90,8 @@ func (s *Session) History() history.History {
 	return h
 }
 
-// Settling reports whether the run has entered its liveness phase, in which a majority of the nodes is healed
-// and must converge. That phase begins when the virtual time reaches Plan.Safety.
+// Settling reports whether the run has entered its last phase, in which a majority of the nodes is healed and
+// must converge. That phase follows the phase with faults, whose length is Plan.Safety.
 func (s *Session) Settling() bool { return s.Now() >= s.plan.Safety }
 
 // Outcome returns the run's result, or nil until the run is over.

@@ -227,9 +227,9 @@ func (s *shrinker) removeNoise() {
 		func(t *Settings) { t.Network.Reorder = 0 },
 		func(t *Settings) { t.Network.Late, t.Network.LateBy, t.Network.LateKind = 0, 0, "" },
 		func(t *Settings) { t.Network.CutsSpare = false },
-		// If duplication or reordering is still on at this point, the failure seems to need it. In that case,
-		// try making it frequent, because a regular event is easier to follow in a trace than a rare one. A
-		// rate that is already 0 stays 0.
+		// We have just tried to turn off duplication and reordering. If one of them is still on, the run
+		// probably does not fail without it. In that case, try making it frequent, because a regular event is
+		// easier to follow in a trace than a rare one. A rate that is already 0 stays 0.
 		func(t *Settings) { t.Network.Duplicate = min(1, t.Network.Duplicate) * 10_000 },
 		func(t *Settings) { t.Network.Reorder = min(1, t.Network.Reorder) * 5000 },
 		func(t *Settings) { t.Network.Jitter = 0 },
@@ -244,8 +244,8 @@ func (s *shrinker) removeNoise() {
 	} {
 		s.try(func(p *Plan) { quieter(&p.Settings) })
 	}
-	// Most plans do not use the following settings. Try turning each one off only if it is on, because every
-	// attempt costs a run.
+	// Every attempt costs a whole run, even if it changes nothing. The following settings are already off in
+	// most plans, so check before spending a run on them.
 	if s.best.Settings.Network.Echo > 0 {
 		s.try(func(p *Plan) { p.Settings.Network.Echo = 0 })
 	}

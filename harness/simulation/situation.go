@@ -18,8 +18,9 @@ type Situation uint16
 
 func newSituation(a, b int) Situation { return Situation(min(a, b)*marksCount + max(a, b)) }
 
-// branches returns the IDs of the two code branches that s stands for, in ascending order. If s stands for a
-// single branch, both results are the ID of that branch.
+// branches unpacks s. A Situation encodes a pair of branches of the node's code that ran close together, and
+// this method returns their IDs in ascending order. A single branch is encoded as a pair with itself, so both
+// results are then equal.
 func (s Situation) branches() (first, second marks.Mark) {
 	return marks.Mark(int(s) / marksCount), marks.Mark(int(s) % marksCount)
 }

@@ -38,7 +38,7 @@ func Stages() []Profile {
 			kinds: []string{"kill", "power", "partition"},
 			draw: func(rng *rand.Rand, d *draft) {
 				d.applyStageDefaults(rng)
-				d.applyScenario(rng, crashAll, unwrittenEntries, deposedLeaders, figure8)
+				d.applyScenario(rng, crashAll, cutPowerDuringSync, deposedLeaders, figure8)
 			},
 		},
 		{
@@ -54,7 +54,7 @@ func Stages() []Profile {
 				d.perKey = 150
 				d.interval, d.hold = 4*time.Second, 4*time.Second
 				d.Settings.Network.Duplicate, d.Settings.Network.Reorder = 500, 1000
-				d.applyScenario(rng, oldAppends, deposedLeaders, figure8, unwrittenEntries)
+				d.applyScenario(rng, oldAppends, deposedLeaders, figure8, cutPowerDuringSync)
 			},
 		},
 		{

@@ -13,7 +13,7 @@ import (
 
 // Story describes a plan in plain English, in chronological order. The first sentence describes the cluster.
 // Then there is one sentence for each planned event, such as a client's operation, a fault or a dropped
-// message. The last sentence says when a majority of the nodes is left to recover.
+// message. The last sentence gives the time at which the simulator heals a majority of the nodes.
 func Story(p Plan) []string {
 	type entry struct {
 		at   time.Duration

@@ -17,8 +17,8 @@ type Survey struct {
 	sights map[Situation]Sight
 }
 
-// Sight holds a [Survey]'s statistics for one [Situation]: how many runs reached it, and which runs reached
-// it soonest.
+// Sight holds the coverage statistics for one branch of the node's code, or one pair of branches. It says how
+// many runs reached that code, and which runs reached it soonest.
 type Sight struct {
 	Situation Situation
 	Runs      int     // number of runs that reached it

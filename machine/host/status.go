@@ -18,11 +18,10 @@ import (
 type reportedState struct {
 	mu     sync.Mutex
 	status machine.Status
-	// `base` is the log index just before the first reported entry. It is normally 0.
-	//
-	// `sums` holds running digests of the log. If `base` is 99, sums[0] is 0, sums[1] covers entry 100, and
-	// sums[2] covers entries 100 and 101. The slice is empty until the node reports a log.
+	// `base` is the log index just before the first entry that the node has reported. It is normally 0.
 	base uint64
+	// sums[i] is a digest of the first i log entries after index `base`. So sums[0] is the digest of no
+	// entries, which is 0. The slice is empty until the node reports a log.
 	sums []uint64
 }
 

@@ -23,10 +23,12 @@ func (p *process) awaitsNextEvent() bool {
 		text, _ := os.ReadFile(dir + name) // an empty text matches nothing below
 		return string(text)
 	}
-	// Check that the process is blocked reading its input, and that there is no input left to wake it up. The
-	// pipe must be checked first. Otherwise we might see the process blocked, the process might then wake up
-	// and read the event, and we would find the pipe empty and wrongly take a busy process for a blocked one. A
-	// process that is blocked on an empty pipe stays blocked, so the later checks have no such race.
+	// Check that there is no input left in the pipe, and that the process is blocked reading it. Such a process
+	// stays blocked, because nothing can wake it up.
+	//
+	// The pipe must be checked first. In the other order, the process could wake up and read the event between
+	// our two checks. We would then have seen a blocked process and an empty pipe, although the process is
+	// busy.
 	if !isPipeEmpty(p.stdin) || !strings.HasPrefix(read("syscall"), fmt.Sprintf("%d 0x0 ", syscall.SYS_READ)) {
 		return false
 	}

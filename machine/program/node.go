@@ -152,8 +152,9 @@ func (n *node) perform(now time.Duration, actions []action, a *machine.Answer) {
 			n.writes++
 			a.Write = append(a.Write, do.write(n.writes))
 		case do.Timer.Present:
-			// The next tick subtracts all the time since the last tick, including the part before this timer
-			// was set. Add that part here, so that the timer does not fire early.
+			// The timer counts down only on ticks. Say that the last tick was 15 ms ago. The next tick will
+			// deduct those 15 ms from the timer too, although they passed before the timer was set. So add them
+			// here, or the timer would fire early.
 			n.timer = time.Duration(do.Timer.Value)*time.Millisecond + n.sinceTick(now)
 		case do.Status != nil:
 			do.Status.merge(&n.reported, a)

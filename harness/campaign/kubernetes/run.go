@@ -75,7 +75,8 @@ func (c *Cluster) Run(
 		}
 		before := len(missing)
 		missing = slices.DeleteFunc(slices.Clone(missing), func(n int) bool { return all.delivered[n] })
-		// If a Job that we created delivered no result at all, another one is unlikely to do better.
+		// Give up if we created this Job ourselves and it delivered no result at all. Running the same shards
+		// in a new Job would most likely fail in the same way.
 		if own && len(missing) == before {
 			return nil
 		}

@@ -158,7 +158,9 @@ type canaryResult struct {
 	Canary campaign.Canary
 }
 
-// Class returns the CSS class of the canary's state. It is empty unless the canary was found or missed.
+// Class returns the CSS class that colours the result of the self-test: "valid" if the campaign found the
+// injected bug, and "invalid" if it missed the bug. It returns "" if the campaign has no self-test, or if the
+// result is not in yet.
 func (b canaryResult) Class() string {
 	return map[campaign.Canary]string{campaign.Found: "valid", campaign.Missed: "invalid"}[b.Canary]
 }
@@ -195,8 +197,8 @@ func (f finding) Pill() (p struct{ Text, Class string }) {
 // campaign.
 type detection struct {
 	Bug, Place string
-	// LatestRuns is the number of runs that the latest execution needed to find the bug, or 0 if it missed
-	// the bug.
+	// LatestRuns is the number of seeds that the campaign had to run to find the bug, the last time that it
+	// looked for the bug. It is 0 if the campaign missed the bug that time.
 	LatestRuns int
 	// FewestRuns and MostRuns are the best and the worst case, among the executions that found the bug.
 	FewestRuns, MostRuns int

@@ -16,9 +16,11 @@ import (
 )
 
 const (
-	// pollInterval is how often we read the file in which a node reports its assertions. The Antithesis SDK
-	// empties that file whenever the node starts. So if a node restarts by itself, we lose the assertions
-	// that it reported since our last read.
+	// pollInterval is how often we read the file to which a node writes the results of its assertions.
+	//
+	// The Antithesis SDK, which writes that file, empties it whenever the node starts. When Senkei restarts a
+	// node, it reads the file first, so nothing is lost. But a node may also restart without warning, and we
+	// then lose whatever it wrote since our last poll.
 	pollInterval = 500 * time.Millisecond
 	readTimeout  = 10 * time.Second
 	maxFileBytes = 64 << 20
@@ -77,12 +79,8 @@ func Start(
 	return collector, nil
 }
 
-// skipEarlierFailures marks the failures that are already in the node's file as seen, so that they are not
-// copied to the run directory and blamed on this run.
-//
-// If there are any, it also sets f.problem to say that this run's results may be incomplete. The SDK may
-// report each assertion's failure only once, so the same assertion could fail again during the run without
-// being noticed.
+// skipEarlierFailures marks the assertion failures that are already in the node's file as seen, so that they
+// are not copied to the run directory and blamed on this run.
 func (f *nodeFile) skipEarlierFailures(ctx context.Context, reader cluster.FileReader) error {
 	text, err := reader.ReadFile(ctx, f.node, f.path, maxFileBytes)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -91,6 +89,8 @@ func (f *nodeFile) skipEarlierFailures(ctx context.Context, reader cluster.FileR
 	for line := range bytes.Lines(text) {
 		if a, ok := parse(line); ok && a.failed() {
 			f.seen[a] = true
+			// The node's assertion library (the Antithesis SDK) may report each assertion's failure only once.
+			// If this assertion fails again during the run, we may never hear of it, so warn the user.
 			f.problem = fmt.Errorf("on %s, the assertion %s had failed before the run: restart the node", f.node, a)
 		}
 	}

@@ -27,8 +27,8 @@ const (
 	// checked.
 	heldOpsMax = 1 << 16
 	// heldTransactionsMax limits how many transactions a Checker holds in memory. It is higher than the limit
-	// for other operations (heldOpsMax), because transactions are all checked as one history rather than key
-	// by key.
+	// for other operations (heldOpsMax). Those are checked key by key, and can be dropped once the workload is
+	// done with their key. Transactions span keys, so each check needs all of them since the start of the run.
 	heldTransactionsMax = 1 << 18
 	// checkEvery is the minimum number of operations between two checks of a key.
 	checkEvery = 16

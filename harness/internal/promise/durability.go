@@ -58,7 +58,7 @@ func (c Checker) CheckDurability(
 	}
 	verdicts := judge.Run(judge.WithoutGauge(ctx), lim, tasks)
 	slices.SortStableFunc(verdicts, func(a, b checker.Verdict) int {
-		return cmp.Or(cmp.Compare(rankByCulprit(a), rankByCulprit(b)), violation.Compare(a, b, c.Faults))
+		return cmp.Or(cmp.Compare(readsFirstRank(a), readsFirstRank(b)), violation.Compare(a, b, c.Faults))
 	})
 	v := checker.Merge("durability", verdicts...)
 	if v.Status == checker.Invalid {
@@ -67,9 +67,9 @@ func (c Checker) CheckDurability(
 	return v
 }
 
-// rankByCulprit returns a sort key for a verdict on a lost write: 1 if a compare-and-set revealed the loss,
-// and 0 if a read did. Reads come first because they are easier to explain to the user.
-func rankByCulprit(v checker.Verdict) int {
+// readsFirstRank returns a sort key for a verdict on a lost write: 0 if a read revealed the loss, and 1 if a
+// compare-and-set did. Reads come first because they are easier to explain to the user.
+func readsFirstRank(v checker.Verdict) int {
 	if e := checker.CoreOf(v.Evidence); e != nil && e.Culprit.In.F == history.CAS {
 		return 1
 	}

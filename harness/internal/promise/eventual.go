@@ -52,9 +52,12 @@ func (c Checker) CheckConvergence(ctx context.Context, p checker.Property, lim c
 	return v
 }
 
-// mayBeRollback reports whether the violation could just be a crash undoing an unacknowledged write. That
-// takes three things: a store that promises to keep only acknowledged writes, a crash, and an operation with
-// an unknown outcome in the evidence.
+// mayBeRollback reports whether the violation could just be a crash undoing an unacknowledged write. It returns
+// true if all of these hold:
+//
+//   - The store is allowed to lose unacknowledged writes in a crash.
+//   - A node crashed during the run.
+//   - One of the operations that prove the violation has an unknown outcome.
 func (c Checker) mayBeRollback(core *checker.Core) bool {
 	crashed := len(crashesAmong(c.Faults, c.Defined)) > 0
 	unacknowledged := slices.ContainsFunc(core.Ops, func(op history.Op) bool { return op.Outcome == history.Unknown })

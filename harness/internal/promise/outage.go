@@ -22,10 +22,11 @@ type Outage struct {
 	From, To time.Duration
 }
 
-// FindOutages returns the periods in which the applied faults had taken down all nodes.
+// FindOutages returns the periods in which the applied faults had taken down all nodes. A store that keeps its
+// data only in memory may lose everything in such a period.
 //
-// Even a rolling restart of all nodes is an outage, because every target counts as down for the whole fault.
-// This is deliberate: a node has no time to copy its data back before the next one restarts.
+// A rolling restart of all nodes counts too, although some node is always up. Each node comes back empty, and
+// the next one may restart before the first has fetched the data from its peers.
 func FindOutages(applied nemesis.Schedule, nodes []history.NodeID) []Outage {
 	defined := applied.Definitions()
 	crashed := slices.DeleteFunc(slices.Clone(applied), func(s nemesis.Step) bool {
@@ -89,8 +90,9 @@ func opsOfPeriod(ops []history.Op, outages []Outage, period int) []history.Op {
 			continue
 		}
 		endsInside := op.Complete == history.Never || op.End < ends
-		// This operation began before the period, or ran into the next outage. If it may have written, keep
-		// it with an unknown outcome, because its write may or may not be visible. Otherwise drop it.
+		// We are checking the time between two outages, from `began` to `ends`. An operation that does not lie
+		// wholly within that time may have had its effect erased by an outage. If it may have written, keep it
+		// but make its outcome unknown. Otherwise drop it.
 		if op.Start <= began || !endsInside {
 			if op.Looked() || op.Outcome == history.Failed {
 				continue

@@ -1,18 +1,20 @@
-// Package promise checks a run against the guarantees that its store gives, which may be weaker than the
-// workload's property. For example, a workload checks linearizability, but the store allows stale reads.
+// Package promise checks a run against the guarantees that the store under test really gives. A workload
+// normally checks a strict property, such as linearizability, but many stores promise less. This package avoids
+// blaming a store for anomalies that its documentation permits.
 //
-// A promise may permit three anomalies:
+// A store may permit three anomalies:
 //
 //   - A crash rolls back a write that was read but never acknowledged.
 //   - An outage of all nodes loses writes.
 //   - A read is stale.
 //
-// The history is first checked against the workload's property. The keys that violate it are then checked
-// again, this time tolerating the permitted anomalies. If it is unclear whether the promise explains a
-// violation, the verdict is Unknown.
+// The history is first checked against the strict property. The keys that fail are then checked again, this
+// time tolerating the permitted anomalies. If we cannot tell whether a permitted anomaly caused a failure, the
+// verdict is Unknown.
 //
-// A transactional history gets no second pass. Instead, if the store permits rollbacks, any reads of writes
-// that a crash may have rolled back are removed before the first pass; see [Transactions].
+// Transactions span keys, so they are checked only once, as a whole. If the store permits rollbacks, we first
+// remove the read-only transactions that saw an unacknowledged write that a crash may have undone. See
+// [Transactions].
 package promise
 
 import (
@@ -71,9 +73,9 @@ type Checker struct {
 // CheckProperty checks the history against the workload's property p, such as linearizability. Data that was
 // lost in a crash is not a violation if the store's guarantees permit that loss.
 //
-// It returns two verdicts, because some stores also permit stale reads. For such a store, `strict` counts a
-// stale read as a violation, and `lenient` does not. For any other store, the two are equal. They are also
-// equal if all nodes were down at once (c.Outages), because only the lenient check is then done.
+// It returns two verdicts, which can differ only for a store that permits stale reads. `strict` counts a stale
+// read as a violation, and `lenient` does not. The exception is a run with c.Outages, for which both results
+// hold the lenient verdict.
 //
 // For a store that promises a weaker consistency model than p, see [Checker.ApplyModel].
 func (c Checker) CheckProperty(
@@ -142,8 +144,10 @@ func (c Checker) ApplyModel(verdict checker.Verdict, weaker *consistency.Judgeme
 	return v
 }
 
-// TolerateLag softens a verdict from [Checker.CheckDurability] for a store whose replicas may lag. In such a
-// store, a write that the final read did not find is not necessarily lost.
+// TolerateLag revises a verdict from [Checker.CheckDurability] for a store whose replicas may lag. In such a
+// store, a write that the final read did not find is not necessarily lost. So an Invalid key becomes Valid if
+// the store's consistency model explains what the read found, or Unknown if another replica may still have the
+// write.
 func (c Checker) TolerateLag(lost checker.Verdict) checker.Verdict {
 	if lost.Status != checker.Invalid || !c.MayLag() {
 		return lost
@@ -153,8 +157,9 @@ func (c Checker) TolerateLag(lost checker.Verdict) checker.Verdict {
 	for i, part := range parts {
 		core := checker.CoreOf(part.Evidence)
 		if part.Status != checker.Invalid || core == nil || core.Culprit.IsGone() {
-			// Keep this key's verdict. In particular, keep it if a node replied that the data no longer
-			// exists, because a replica that merely lags would not say that.
+			// Leave this key's verdict as it is, because lag cannot explain it. Either there is no violation to
+			// explain, or a node replied that the data no longer exists. A replica that merely lags would not
+			// say that.
 			continue
 		}
 		ops, err := operations(part.Key)

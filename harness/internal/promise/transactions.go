@@ -23,9 +23,12 @@ func (p Transactions) Check(ctx context.Context, h history.History, lim checker.
 	return p.check(ctx, h, lim, func(position int) bool { return crashedAfter(crashes, position) })
 }
 
-// CheckAssumingCrashes is like Check, but for a history that does not list its faults. It assumes that a
-// crash may have followed any write. So if p.MayRollBack is set, it ignores every read-only transaction that
-// saw an unacknowledged write.
+// CheckAssumingCrashes is like Check, but for a history that does not list its faults, so that we cannot tell
+// when nodes crashed.
+//
+// That matters only if p.MayRollBack is set, which allows a crash to undo an unacknowledged write. To avoid
+// false alarms, we then assume that any such write may have been undone, and ignore every read-only transaction
+// that saw one.
 func (p Transactions) CheckAssumingCrashes(ctx context.Context, h history.History, lim checker.Limits) checker.Verdict {
 	return p.check(ctx, h, lim, func(int) bool { return true })
 }

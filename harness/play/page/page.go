@@ -115,9 +115,9 @@ func pack(code []byte) (string, error) {
 	return base64.StdEncoding.EncodeToString(out.Bytes()), nil
 }
 
-// Asking builds a version of the player's page that asks its HTTP server to carry out each action, instead of
-// running the simulator in the browser with WebAssembly. This version is for a user's own node, which the
-// server starts with `command`.
+// The function Asking builds the interactive simulator's web page for a user's own node implementation. The
+// usual page runs the simulator in the browser, as WebAssembly, but a browser cannot run the user's program. So
+// this page asks its HTTP server to carry out each action. `command` is how that server starts the node.
 func Asking(command string) ([]byte, error) { return assemble(program{node: command}, nil, nil) }
 
 // Policy returns the page's Content-Security-Policy. It allows only the page's own style, script and

@@ -13,9 +13,9 @@ import (
 // This file tells a user which of Raft's rules went unchecked. A rule can be checked only if the user's node reports
 // the status fields that the rule needs, so a trial records which fields the node ever reported.
 
-// features is a bit set that is used to tell which of Raft's rules could be checked on a user's node. Most bits
-// mean that the node has reported a status field that some rule needs, such as its term. The other bits mean
-// that some run had client operations or membership changes, which make further rules relevant.
+// features is a bit set of things that have been seen in the runs of a user's node. Examples are "the node
+// reported its term" and "a run had membership changes". We use it to list the rules of Raft that were relevant
+// to the runs, but could not be checked because the node reported too little.
 type features = uint32
 
 const (

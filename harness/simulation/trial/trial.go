@@ -128,7 +128,8 @@ func Faults(c simulation.Counts) (sum int) {
 	return sum
 }
 
-// Did returns a one-line summary of c, such as "80 operations, 75 of them answered, under 6 faults".
+// The function Did summarizes what the runs did in one line, such as "80 operations, 75 of them answered, under
+// 6 faults".
 func Did(c simulation.Counts) string {
 	return fmt.Sprintf("%d operations, %d of them answered, under %d faults", c.Operations, c.OK, Faults(c))
 }
