@@ -206,8 +206,8 @@ func (a *Assembler) apply(line int, e *Event) error {
 
 // assignProcess sets e.Process if the event has a client name instead of a number.
 //
-// A file of transactions may leave out both the name and the number. If its first client event does that, all
-// later events must do the same, except "info" events, which may come from a nemesis.
+// It also handles a file of transactions that does not identify its clients at all. We recognize such a file by
+// its first client event, and return an error if a later event does have a client name or a process number.
 func (a *Assembler) assignProcess(e *Event) error {
 	if e.isFromHarness() {
 		return nil
@@ -219,7 +219,7 @@ func (a *Assembler) assignProcess(e *Event) error {
 		a.anonymousEvents, a.firstLine = isAnonymous, a.line
 	}
 	switch {
-	case a.anonymousEvents && !isAnonymous && e.Type != typeInfo:
+	case a.anonymousEvents && !isAnonymous && e.Type != typeInfo: // an "info" event may come from a nemesis
 		return a.errorf("the event has a process, but the one on line %d has none; give each event one", a.firstLine)
 	case e.Process != nil, isAnonymous && !a.anonymousEvents:
 		return nil
@@ -290,8 +290,9 @@ func (a *Assembler) translateFunc(e *Event) {
 	case e.F == "unlock":
 		e.F = string(Release)
 	}
-	// Some files label a whole transaction "read" or "write", or give it no function at all. We recognize the
-	// first event of such a transaction by its value, and the completion by the client's open operation.
+	// Some files label a whole transaction "read" or "write", or give it no function at all. Relabel those events
+	// as Txn. An invocation is a transaction if its value is a list of reads and writes. A completion is a
+	// transaction if the invocation that it completes was one.
 	switch Func(e.F) {
 	case "", Read, Write:
 		isFirstEvent := e.Type == typeInvoke || a.h.Untimed

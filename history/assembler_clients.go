@@ -11,8 +11,10 @@ import (
 
 // firstProvisionalProcess is the lowest temporary process number.
 //
-// A client named "c0", for example, needs a number above all those in the file. We know the highest only at
-// the end of the file. So the client gets a temporary number, and finalProcess converts it later.
+// Every client needs a process number, so we make one up for a client that has only a name, such as "c0". That
+// number must not clash with any process number in the file, but we know which numbers the file uses only once we
+// have read all of it. Until then, the client has a very large temporary number, which finalProcess later
+// replaces.
 const firstProvisionalProcess Process = 1 << 40
 
 // clientState tracks one client's latest operation and current process while a file is being read.
@@ -87,7 +89,8 @@ func (a *Assembler) processForName(name string) Process {
 	return p
 }
 
-// allocateProcess allocates a provisional process number.
+// allocateProcess returns a new process number that does not clash with those in the file. The number is
+// temporary: once the whole file has been read, finalProcess replaces it with a smaller one.
 func (a *Assembler) allocateProcess() Process {
 	a.provisionalCount++
 	return firstProvisionalProcess + Process(a.provisionalCount-1)
@@ -118,10 +121,12 @@ func (a *Assembler) displayName(e *Event) string {
 	return e.Process.String()
 }
 
-// clientLabel returns the value of Op.Client for e:
-//   - "alice" for a client named alice.
-//   - "" for client 3 while it runs as process 3, because Op.Process already says so.
-//   - "3" for client 3 after it has moved to another process (see allocateSuccessor).
+// clientLabel returns the client name to store in Op.Client for the event e. If the file gives the client a name,
+// such as "alice", that is the label.
+//
+// A client that has only a number, say 3, normally needs no label, because Op.Process is 3 too. But if the client
+// carries on after an operation of unknown outcome, we give it a new process number, `current`. The label "3" then
+// preserves the number that the file used.
 func clientLabel(e *Event, current Process) string {
 	if e.Client == "" && current != *e.Process {
 		return e.Process.String()

@@ -61,12 +61,13 @@ func (a *Assembler) addMonitorEvent(e *Event, position int) error {
 	return nil
 }
 
-// closeOpenFaults gives an end time to each fault that was never healed: it sets Span.End to the latest time
-// in the history.
+// closeOpenFaults makes each fault that was never healed last until the end of the history. It sets the fault's
+// Span.End to the highest timestamp of any operation, leader change or fault.
 //
-// Operations that were streamed to Options.Each are missing from h.Ops, so the caller passes their latest
-// time in `latest`.
-func (h *History) closeOpenFaults(latest time.Duration) {
+// Operations that were streamed to Options.Each are missing from h.Ops, so the caller must pass their highest
+// timestamp as latestStreamed.
+func (h *History) closeOpenFaults(latestStreamed time.Duration) {
+	latest := latestStreamed
 	for i := range h.Ops {
 		latest = max(latest, h.Ops[i].Start, h.Ops[i].End)
 	}

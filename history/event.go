@@ -42,9 +42,9 @@ type Event struct {
 	Text     string // human-readable description of the fault
 	Error    string
 	Txn      string // id of the transaction, if the operation is one of its statements
-	// Understood is set by a file parser on a nemesis event whose kind it recognizes, such as "kill". It
-	// matters only if the event has neither a Fault nor a Phase. The Assembler skips every such event, and
-	// warns the user about it unless Understood is set.
+	// Understood suppresses the warning about an unknown kind of fault. The Assembler skips a nemesis event that
+	// has neither a Fault nor a Phase, and normally warns the user about it. A file parser sets Understood if it
+	// recognizes the event's kind, such as "kill", so that no warning is needed.
 	Understood bool
 
 	stamp *stamp // the parsed time, if Time cannot represent it

@@ -18,8 +18,8 @@ import (
 // in order of first appearance. They are collected so that one error message can name them all.
 type unknownFuncs []string
 
-// observe adds e.F to s if e is a client's event and e.F is not a known function. `functions` is the user's
-// mapping of names, and a name in it counts as known.
+// observe records the function name of a client's event, if we do not recognize that name. `functions` holds the
+// names that the user has defined, such as "put" for Write, and those count as recognized.
 func (s *unknownFuncs) observe(e *Event, functions map[string]Func) {
 	_, mapped := functions[e.F]
 	if e.F == "" || mapped || e.isFromHarness() {

@@ -36,8 +36,8 @@ const (
 // Looks reports whether f is a read-only function: Read, Poll or Watch.
 func (f Func) Looks() bool { return f == Read || f == Poll || f == Watch }
 
-// Tells reports whether f requires a result, that is, whether every successful operation of f must report one,
-// even if it is null. A read requires a result. A write has none, and the result of an append is optional.
+// Tells reports whether a successful operation of this kind must return a result, even if the result is null. It
+// is true for a read. It is false for a write, which returns nothing, and for an append, whose result is optional.
 func (f Func) Tells() bool { return signatures[f].resultRequired }
 
 // valueForm is the expected type of an argument or a result.
@@ -56,14 +56,13 @@ const (
 	formTransaction // the list of a transaction's operations
 )
 
-// signature describes the request and the result of a function.
-//
-// An invocation has the request in its field "value", and an ok event normally has the result there. With
-// separateResult, the ok event repeats the request in "value", and puts the result in "result".
+// signature describes what one kind of operation, such as a read or an append, takes and returns.
 type signature struct {
-	request, result valueForm
-	separateResult  bool
-	resultRequired  bool // an ok event must include the result, even if it is null
+	request, result valueForm // the types of the argument and of the result
+	// separateResult is set if an ok event has the result in its field "result", and repeats the argument in
+	// "value". Otherwise the result is in "value".
+	separateResult bool
+	resultRequired bool // an ok event must include the result, even if it is null
 }
 
 // signatures holds the signature of every supported function. A function is supported exactly if it has an entry here.
@@ -92,11 +91,12 @@ var signatures = map[Func]signature{
 // Funcs returns all supported functions in alphabetical order.
 func Funcs() []Func { return slices.Sorted(maps.Keys(signatures)) }
 
-// Asks reports whether f takes an argument.
+// Asks reports whether operations of this kind take an argument. For example, a write takes the value to be
+// written, but a read takes nothing.
 func (f Func) Asks() bool { return signatures[f].request != formNone }
 
-// `Answers` reports two facts: whether f has a result, and whether that result goes in Event.Result instead
-// of Event.Value.
+// Answers reports whether operations of this kind return a result, and where an ok event stores it. If isSeparate
+// is true, as for an append, the result is in Event.Result. Otherwise, as for a read, it is in Event.Value.
 func (f Func) Answers() (hasResult, isSeparate bool) {
 	s := signatures[f]
 	return s.result != formNone, s.separateResult

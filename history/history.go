@@ -44,9 +44,10 @@ type Origin struct {
 // position of its "info" event, if h.Origins records one.
 func (h History) EndOf(i int) int {
 	op := &h.Ops[i]
-	// A saved certificate (the evidence for a verdict) refers to transactions by number, and transactions are
-	// numbered in the order in which they end. So code that converts or rewrites a history must keep each
-	// "info" event in its original place, or the certificate would refer to the wrong transactions.
+	// A transaction of unknown outcome never completes, but the file may have an "info" event where its client
+	// gave up. We need that event's position because transactions are numbered in the order in which they end, and
+	// saved certificates (the evidence for a verdict) refer to those numbers. If converting a history moved the
+	// event, the numbers would change, and a certificate would refer to the wrong transactions.
 	if op.Complete == Never && op.In.F == Txn && len(h.Origins) == len(h.Ops) {
 		return h.Origins[i].End
 	}
@@ -66,9 +67,9 @@ type Span struct {
 	// Start and End are times since the run began. If the fault was never healed, End is the latest time in
 	// the history.
 	Start, End time.Duration
-	// Injecting a fault takes time, so a history may record two events: "begin", and then "inject" once the
-	// fault is confirmed. `Seen` and SeenAt are the index and the time of the second event, so Seen > From.
-	// Both are 0 if the history has only one event.
+	// Seen and SeenAt are the event position and the time at which the fault was confirmed to be in force.
+	// Injecting a fault takes time, so this is after the span's start. Both are 0 unless the history has separate
+	// events for the start of the injection ("begin") and for its confirmation ("inject").
 	Seen   int
 	SeenAt time.Duration
 }
@@ -112,11 +113,11 @@ func (h History) During(from, to int) []Span {
 	return spans
 }
 
-// extendBackTo moves the start of the fault s back to the moment when its injection began.
+// extendBackTo returns a copy of the fault s that also covers the time that it took to inject the fault.
 //
-// Injecting a fault takes time, so a history may have a "begin" event when the injection starts, and an
-// "inject" event when the fault is confirmed. s must start at the "inject" event, and `begun` at the "begin"
-// event. If there was no "begin" event, pass the zero Span to get s back unchanged.
+// A history may have a "begin" event when the injection starts, and an "inject" event when the fault is confirmed.
+// The caller builds s from the "inject" event, and `begun` from the earlier "begin" event. The result starts where
+// `begun` does. If there was no "begin" event, pass the zero Span to get s back unchanged.
 func (s Span) extendBackTo(begun Span) Span {
 	hasBeginEvent := begun.To == Never // in the zero Span, To is 0
 	if hasBeginEvent {

@@ -141,11 +141,11 @@ func (a *Assembler) interpret(e *Event, field Field) bool {
 }
 
 // interpretEffect handles a field that says whether the operation took effect, such as "success" or
-// "rows_affected". If the field says that an ok event had no effect, interpretEffect sets e.Result to false.
+// "rows_affected". If the field says that an ok event had no effect, interpretEffect records that in e.Result.
 //
-// It returns false if the field is unclear or conflicts with the rest of the event. The caller must then report
-// the field as ignored.
-func (a *Assembler) interpretEffect(e *Event, field Field) bool {
+// It reports whether it could make sense of the field. It cannot if the field's value is unclear or conflicts with
+// the rest of the event, and the caller must then report the field as ignored.
+func (a *Assembler) interpretEffect(e *Event, field Field) (understood bool) {
 	denies := field.Text == "false" || field.Text == "0"
 	isNonzeroCount := !denies && IsWhole(field.Text)
 	affirms := field.Text == "true" || isNonzeroCount
@@ -191,9 +191,9 @@ func (a *Assembler) ignoreField(line int, e *Event, field Field) {
 	}
 	known.count++
 	known.varies = known.varies || field.Text != known.first
-	// A null normally says nothing, so it cannot change the verdict. A "fail" event is different: the field
-	// might hold the value that a failed compare-and-set found, and null would then show that the register was
-	// empty.
+	// An unknown field that holds data could change the verdict, but one that holds null normally cannot. The
+	// exception is in a "fail" event. There, the unknown field could be the value that a failed compare-and-set
+	// found, and null would mean that the register was empty.
 	known.mayBeEvidence = known.mayBeEvidence || !field.isNull() || e.Type == typeFail
 }
 
@@ -241,11 +241,11 @@ func (a *Assembler) ignoreKnown(name string, e *Event) {
 // The "value" of a "fail" or "info" event is never reported, because it only repeats the request or describes
 // the error.
 func (a *Assembler) reportUnusedValues(e *Event, op *Op) {
-	isRefusal := e.Type == typeFail && op.In.F == CAS
-	if orAbsent(e.Observed) != Absent && !isRefusal {
+	isFailedCAS := e.Type == typeFail && op.In.F == CAS
+	if orAbsent(e.Observed) != Absent && !isFailedCAS {
 		a.ignoreKnown("observed", e)
 	}
-	if e.Result != "" && !a.isResultRedundant(e, op, isRefusal) {
+	if e.Result != "" && !a.isResultRedundant(e, op, isFailedCAS) {
 		a.ignoreKnown("result", e)
 	}
 	value := orAbsent(e.Value)
@@ -260,13 +260,12 @@ func (a *Assembler) reportUnusedValues(e *Event, op *Op) {
 	}
 }
 
-// isResultRedundant reports whether e.Result can be dropped without losing information. That is true if op
-// already holds the result, or if the result is a mere status, like "ok" for a successful write. isRefusal is
-// true if e is the "fail" event of a compare-and-set.
-func (a *Assembler) isResultRedundant(e *Event, op *Op, isRefusal bool) bool {
+// isResultRedundant reports whether e.Result can be dropped without losing information. That is true if op already
+// holds the result, or if the result is a mere status, like "ok" for a successful write.
+func (a *Assembler) isResultRedundant(e *Event, op *Op, isFailedCAS bool) bool {
 	result := orAbsent(e.Result)
 	switch {
-	case isRefusal:
+	case isFailedCAS: // the result could be the value that it found, which matters unless e.Observed has it too
 		repeatsObserved := e.Observed != "" && result == orAbsent(e.Observed)
 		return repeatsObserved || result.isStatusWord()
 	case result == Absent:

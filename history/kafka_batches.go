@@ -56,7 +56,9 @@ type batchSplitter struct {
 	output  []bufferedEvent
 }
 
-// splitKafkaBatches replaces each batch in a.buffered by its single-log operations.
+// splitKafkaBatches rewrites the events in a.buffered so that each operation accesses only one log. In Jepsen's
+// Kafka test, one operation is a batch of sends and polls that may involve several logs. Each batch is replaced by
+// separate Append and Poll operations.
 func (a *Assembler) splitKafkaBatches() error {
 	u := batchSplitter{offsets: map[string][]int64{}, polled: map[string]map[int64]bool{}}
 	open := map[string]int{}  // by process: the index of its open invocation
@@ -153,7 +155,9 @@ func (u *batchSplitter) recordOffsets(response Value) error {
 	return nil
 }
 
-// split splits a batch, given its invocation and completion, into single-log operations.
+// split converts one Kafka operation, which is a batch of sends and polls, to ordinary operations. It returns an
+// Append for each send, and a Poll for each log from which a poll returned entries. `request` and `response` are
+// the batch's invocation and completion.
 func (u *batchSplitter) split(a *Assembler, request, response *Event) (parts []batchPart, err error) {
 	add := func(f Func, log string, v, result Value) {
 		p := batchPart{
@@ -170,12 +174,13 @@ func (u *batchSplitter) split(a *Assembler, request, response *Event) (parts []b
 			p.completion.Type, p.completion.Error = typeInfo, "no offset was told"
 		}
 		p.invocation.Process, p.invocation.Client = request.Process, request.Client
-		// The operations that we make from one batch are concurrent, but a process can have only one open
-		// operation. So only the first of them runs on the client's own process, and the others borrow spare
-		// processes.
+		// The appends and polls of one Kafka request all run at the same time, but a process can run only one
+		// operation at a time. So only the first of them gets the client's own process number. Each of the others
+		// borrows an unused number from the pool u.spare.
 		isFirst := len(parts) == 0
-		// A process cannot be used again after an "info" event. If we introduced that event above, the
-		// operation must borrow a process too, because the client needs its own process for its next batch.
+		// An "info" event (unknown outcome) retires its process number for good. If we changed an "ok" to "info"
+		// above, the client knows nothing of that, and will go on using its number. So this operation must run
+		// under a number from u.spare, even if it is the first.
 		becameInfo := p.completion.Type != response.Type
 		p.borrowed = !isFirst || becameInfo
 		if p.borrowed {
@@ -248,10 +253,9 @@ func (u *batchSplitter) rank(log string, offset int64) int64 {
 // pollStart infers the offset from which a poll started reading, given the first offset that it returned. Both
 // offsets are in the new, gapless numbering (see batchSplitter.rank).
 //
-// Consumers must not skip entries, so we hold a poll responsible for any entries just before its first one that
-// no poll ever returned. Jepsen applies the same rule. For example, if this poll returned offset 5, and the
-// other polls returned only 0 to 2, then pollStart returns 3. The checker will then see that 3 and 4 were
-// skipped.
+// Say this poll's first entry is at offset 5, and the other polls returned only the offsets 0 to 2. Nobody ever
+// received 3 and 4, although consumers must not skip entries. Like Jepsen, we blame this poll for the gap:
+// pollStart returns 3, so the checker sees a poll that started at 3 and missed two entries.
 func (u *batchSplitter) pollStart(log string, place int64) int64 {
 	for place > 0 && !u.polled[log][u.offsets[log][place-1]] {
 		place--

@@ -38,16 +38,18 @@ type logSummary struct {
 	first         int             // index of the append with the lowest offset
 	last          int             // index of the append with the highest offset
 
-	// hasTrustedOffsets is set if there is a sign that the log's high offsets come from the way the store
-	// counts, and not from one wrong answer. Either of these is such a sign:
-	//   - A poll found an entry at the highest offset, just where the entry's append said it was.
+	// hasTrustedOffsets is set if the highest offset that an append returned appears to be genuine. Say three
+	// appends returned 100, 101 and 102. We want to conclude that this store's offsets start at 100, but not on
+	// the basis of a wrong answer from a buggy store. Either of these is enough evidence:
+	//   - A poll found the entry at that highest offset.
 	//   - Offsets grew over time, as they should: the append with the lowest offset finished before the append
 	//     with the highest began.
 	hasTrustedOffsets bool
-	// skipsOffsets is set if a poll shows that the store leaves gaps between offsets. Say appends returned the
-	// offsets 0, 2 and 4, and a poll from 0 returns those three entries in a row. Without gaps, the last two
-	// would be at 1 and 2. We require two such mismatches in one poll, because a single one may be a bug in the
-	// store.
+	// skipsOffsets is set if a poll shows that the store leaves gaps between offsets. For example, appends
+	// returned the offsets 0, 2 and 4, and a poll from 0 returned those three entries with nothing between them.
+	//
+	// One poll must have at least two entries whose offsets are higher than their places in the poll suggest, like
+	// 2 and 4 here. A single such entry may be a bug in the store.
 	skipsOffsets bool
 }
 
@@ -109,8 +111,9 @@ func (op *Op) reportsOffset() bool {
 	return op.Outcome == OK && op.In.F == Poll
 }
 
-// compareWithPolls sets l.hasTrustedOffsets and l.skipsOffsets. For each polled entry, it compares two offsets:
-// where the poll found the entry, and where the append said it was.
+// compareWithPolls uses the polls to find out how the store numbers this log's entries. If polls find entries at
+// the offsets that the appends returned, those offsets can be trusted (l.hasTrustedOffsets). If entries come
+// earlier in a poll than their offsets suggest, the store leaves gaps (l.skipsOffsets).
 func (l *logSummary) compareWithPolls(ops []Op) {
 	l.hasTrustedOffsets = ops[l.first].Complete < ops[l.last].Invoke
 	for _, i := range l.ops {
@@ -145,11 +148,12 @@ func (h History) Counted() History {
 	return h
 }
 
-// logBounds maps each log's key to its number of appends and its highest offset. It is used only for
-// streaming (see Options.Each).
+// logBounds detects logs whose offsets do not run 0, 1, 2 and so on, while a history is being streamed (see
+// Options.Each). For each log's key, it holds the number of appends and the highest offset. An offset that is too
+// high for the number of appends shows that the log has gaps or starts above 0.
 //
-// A log that skips offsets or starts above 0 may need renumbering, but streamed operations can no longer be
-// changed. If the Assembler finds such a log at the end of the file, it returns ErrNotStreamed.
+// Such a log may need renumbering, but streamed operations can no longer be changed. So the Assembler returns
+// ErrNotStreamed at the end of the file.
 type logBounds map[string]logBound
 
 type logBound struct {
@@ -197,8 +201,9 @@ func (a *Assembler) mayRenumber() bool {
 	if a.isKafka { // splitKafkaBatches does the renumbering
 		return false
 	}
-	// If the user gave initial values, a log may already hold entries when the history starts. Offsets above 0
-	// are then correct as they are, so we change them only if the user asks for that.
+	// By default, we renumber a log whose offsets start above 0, because a log is assumed to start empty. But if
+	// the user gave initial values, the log may already hold entries, and its offsets may be correct as they are.
+	// In that case, renumber only if the user asks for it.
 	hasInitialValues, userAskedToRenumber := a.options.Begun, a.options.Gaps
 	return !hasInitialValues || userAskedToRenumber
 }
@@ -218,8 +223,8 @@ func (a *Assembler) renumberLogs() {
 	lowest, hasTrustedOffsets, skipsOffsets := int64(Never), false, false
 	for _, l := range logs {
 		lowest = min(lowest, l.lowest)
-		// If a store counts 0, 1, 2 and so on, then n appends cannot reach offset n. So only a log that does
-		// reach it is evidence that this store counts differently.
+		// With the usual numbering, n appends get the offsets 0 to n-1. A log that stays in that range tells us
+		// nothing. Only a log with a higher offset can show that the store skips offsets or starts above 0.
 		if l.highest >= int64(l.appends) {
 			hasTrustedOffsets = hasTrustedOffsets || l.hasTrustedOffsets
 			skipsOffsets = skipsOffsets || l.skipsOffsets

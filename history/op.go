@@ -124,9 +124,12 @@ const Gone = "what was stored is gone"
 // that contains the [Gone] marker.
 func (o Op) IsGone() bool { return o.Outcome == Failed && strings.Contains(o.Err, Gone) }
 
-// Ended reports whether the client stopped waiting, either because it got a response or because it gave up.
-// If the history shows neither, o.End just equals o.Start.
-func (o Op) Ended() bool { return o.Complete != Never || o.End > o.Start }
+// Ended reports whether the history shows that the client stopped waiting for the operation, either because it got
+// a response or because it gave up.
+func (o Op) Ended() bool {
+	// An operation without a response has an End after its Start only if the history says when the client gave up.
+	return o.Complete != Never || o.End > o.Start
+}
 
 // Looked reports whether the operation only observed the object: it is a read, a poll, a watch or a refused
 // compare-and-set. A transaction never counts, even if it only reads.

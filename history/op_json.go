@@ -30,18 +30,18 @@ type opJSON struct {
 	End      time.Duration   `json:"end"`
 }
 
-// MarshalJSON encodes the operation as one JSON object. The object has the fields that the operation's
-// completion event has in a history file, such as "process", "type", "f", "key" and "value". It adds these
-// fields:
+// MarshalJSON encodes the operation as one JSON object. The object has the fields that the operation's completion
+// event has in a history file, such as "process", "type", "f", "key" and "value". It adds these fields:
 //   - "id" and "client" are Op.ID and Op.Client.
 //   - "invoke" and "complete" are the positions of the two events in the history. "complete" is null if the
 //     outcome is unknown.
 //   - "start" and "end" are times in nanoseconds.
-//   - "asked" is the argument of an operation that acquired a lock, whose "value" holds the lock's token
-//     instead.
 //
 // For a compare-and-set, "value" is [expected, new]. If it found another value, "type" is "fail" and "observed"
 // holds that value.
+//
+// For a successful acquire of a lock, "value" is the token that the store returned. The acquire's argument, if it
+// has one, is in the extra field "asked".
 func (o Op) MarshalJSON() ([]byte, error) {
 	var e Event
 	e.setCompletion(o)

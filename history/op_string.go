@@ -101,8 +101,9 @@ func (o Op) String() string {
 	return text
 }
 
-// Done returns the operation's argument, In.Value, filled in with what was actually done. The two differ only
-// for a successful transaction, where Done returns Out.Value so as to include the results of the reads.
+// Done returns the value to show when describing what the operation did. For a successful transaction, that is
+// Out.Value, which lists the transaction's steps together with the results of its reads. For any other operation,
+// it is the argument, In.Value.
 func (o Op) Done() Value {
 	if o.In.F == Txn && o.Outcome == OK {
 		return o.Out.Value

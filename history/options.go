@@ -18,10 +18,12 @@ type Options struct {
 	Paired bool
 	// Functions maps a file's function names to Funcs, such as "put" to Write.
 	Functions map[string]Func
-	// Begun declares that objects may already hold data when the history starts, because the user gave initial
-	// values. It turns off two guesses that assume empty objects:
-	//   - In a table such as a CSV file, a read that returns "" is no longer taken to have found nothing.
-	//   - The offsets of a log are no longer renumbered to start at 0, unless Gaps is set.
+	// Begun declares that the store was not empty when the history started, because the user gave initial values.
+	// The reader is then more cautious in two ways:
+	//   - In a table such as a CSV file, a read that returns "" may have found an initial value. So the reader
+	//     does not treat "" as "not found".
+	//   - A log may already hold entries, so its offsets may rightly start above 0. The reader renumbers them
+	//     only if Gaps is set.
 	Begun bool
 	// Gaps declares that the offsets of a log may start at any number and may skip numbers. The reader then
 	// renumbers the offsets consecutively from 0.
@@ -47,7 +49,7 @@ type Options struct {
 	//
 	// Deprecated: Use [Initial.Written], or give the checker an [Initial].
 	Initial Value
-	// Origins, if set, makes the reader fill in History.Origins.
+	// Origins, if set, makes the reader record the line numbers of each operation in History.Origins.
 	Origins bool
 	// Untimed, if set, makes the reader accept a file that records only the completions of transactions.
 	// Without the invocations, such a file has no real-time order. See History.Untimed.

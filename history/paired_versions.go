@@ -54,9 +54,11 @@ func fillsInVersion(request, response Value) bool {
 	return gainsVersion && keepsValue
 }
 
-// Numbered reports whether the file's values come with version numbers, judging by the events passed to
-// Preview. `found` is true if they are written as [version value], as in Jepsen's etcd test. `keyed` is also
-// true if a key comes first, as in [key [version value]].
+// Numbered reports whether the file's values come with version numbers, as in Jepsen's etcd test. It judges by the
+// events passed to Preview, and returns:
+//   - true, false for values of the form [version value];
+//   - true, true for values of the form [key [version value]];
+//   - false, false for values without a version.
 func (a *Assembler) Numbered() (found, keyed bool) {
 	return a.versions.layout != plainValues, a.versions.layout == keyedVersions
 }

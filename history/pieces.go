@@ -31,8 +31,9 @@ type Piece struct {
 
 // A Splitter finds event boundaries in successive chunks of a file.
 type Splitter interface {
-	// Begin inspects the start of the file. It overwrites with spaces any syntax that encloses the events, such as the
-	// opening bracket of a list.
+	// Begin prepares the first chunk of the file for splitting. Some files wrap all their events in one list, but
+	// each piece must be readable as a plain sequence of events. So Begin overwrites the start of such a wrapper,
+	// such as the opening bracket, with spaces.
 	Begin(text []byte)
 	// Split returns `end`, the offset at which the last complete event in `text` ends. The text must start at
 	// an event boundary.

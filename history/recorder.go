@@ -134,8 +134,10 @@ func (r *Recorder) Inject(id int, kind, text string, value any, err error, now t
 	return r.recordFault(id, kind, text, value, phaseInject, err, now)
 }
 
-// Heal records that the healing of fault id has started, so the fault may no longer be in force. If
-// err is not nil, it records that the healing failed.
+// Heal records that the harness has started to heal the fault with the given id. From then on, the fault cannot be
+// assumed to be in force.
+//
+// If the healing fails, call Heal again with the error as err. For the first call, err is nil.
 func (r *Recorder) Heal(id int, kind, text string, value any, err error, now time.Duration) error {
 	return r.recordFault(id, kind, text, value, phaseHeal, err, now)
 }

@@ -183,12 +183,12 @@ func (a *Assembler) mergeGroup(g *statementGroup) (Op, Origin, error) {
 		if err != nil {
 			return op, Origin{}, NewLineError(a.lineOf(i), "%v", err)
 		}
-		// Decide whether this statement's reads and writes become part of the merged transaction. An aborted
-		// transaction includes all its statements, even failed ones, because if someone reads an aborted write,
-		// the checker must be able to name the writer. Any other transaction includes the statements that
-		// succeeded, and if its own outcome is unknown, also those of unknown outcome.
+		// If the transaction aborted, keep all its statements, even failed ones. Should someone read one of the
+		// aborted writes, the checker can then name the writer.
+		isAborted := outcome == Failed
+		// If the transaction may or may not have committed, keep the statements that may or may not have run.
 		bothUnknown := outcome == Unknown && statement.Outcome == Unknown
-		if statement.Outcome == OK || outcome == Failed || bothUnknown {
+		if statement.Outcome == OK || isAborted || bothUnknown {
 			micros = append(micros, effect...)
 		}
 	}
@@ -245,7 +245,7 @@ func (a *Assembler) outcomeOf(g *statementGroup) Outcome {
 	case control > fields.Begin && last.Outcome == Unknown:
 		return Unknown
 	case control == fields.Commit && !unknownWrite:
-		// If a write had an unknown outcome, even a successful commit would not tell us what was committed.
+		// The commit succeeded, and we know which writes it covered.
 		return OK
 	case control != fields.Commit && g.explicit && a.statements.controls[fields.Commit]:
 		// The file logs commits, but has none for this transaction, so we cannot assume that it committed.

@@ -14,15 +14,15 @@ import (
 // until the Assembler adds the event to the history. Until then, the raw time stays in Event.Time or
 // Event.stamp.
 
-// stamp holds an event's time when the file does not give it as a plain integer, which would fit in Event.Time.
-// The time may be a date, a duration, a number with a fraction, or text that could not be parsed.
+// stamp holds a timestamp that Event.Time cannot represent, because the file does not give it as a plain integer.
+// It may be a date, a duration, a number with a fraction, or text that could not be parsed.
 type stamp struct {
 	time instant.Time
 	err  error
 }
 
-// stampZero is the Event.stamp of an event whose time is explicitly 0. It distinguishes that event from one
-// without a time, whose Event.Time is also 0.
+// stampZero marks an event whose time in the file is exactly 0. Event.Time is 0 both for such an event and for one
+// without a time. To tell them apart, Event.stamp points to stampZero in the first case, and is nil in the second.
 var stampZero = stamp{}
 
 // Stamp sets the event's time from `text`, which is an integer or any form that instant.Parse accepts.

@@ -141,7 +141,7 @@ func (v Value) canonicalTransaction() (Value, error) {
 }
 
 // isTransaction reports whether v is a non-empty list of a transaction's operations. An empty list does not count,
-// because it could be any other value.
+// because it could just as well be ordinary data, such as the result of reading an empty log.
 func (v Value) isTransaction() bool {
 	if !strings.HasPrefix(string(v), `[["`) {
 		return false

@@ -40,14 +40,13 @@ func (a *Assembler) mayBeTruncated(v Value) bool {
 	prefix := strings.TrimSuffix(string(v), `"`)
 	for i := range a.h.Ops {
 		op := &a.h.Ops[i]
-		// Normally v can be a truncated value only if some client wrote a longer value that starts with v. But
-		// these operations make the store produce values that no client wrote, such as sums, offsets or tokens.
-		// Any of those might start with v, so we must assume that v is truncated.
+		// With these operations, the store makes up values of its own, such as sums, offsets or tokens. We cannot
+		// list those values, so we must assume that v could be the first part of one.
 		switch op.In.F {
 		case Add, Append, Acquire, Generate:
 			return true
 		}
-		// "12" may be a truncated "123" if some client wrote "123".
+		// Any other value must have come from a client. "12" may be a truncated "123" if some client wrote "123".
 		if op.In.Value != v && strings.HasPrefix(string(op.In.Value), prefix) {
 			return true
 		}

@@ -21,8 +21,9 @@ import (
 // Encode also writes some fields that Jepsen ignores: :observed, :result, :revision, :node, :fault, :phase,
 // :text, and :senkei/client for a client's name.
 func Encode(w io.Writer, h history.History) error {
-	// A write of [5 1] could also be a write of the list [5 1]. So we use pairs only if at least one operation
-	// shows Decode that the values are pairs, as a read of [5 nil] does.
+	// We would like to write each value as a [key value] pair, but that form is ambiguous: a write of [5 1] could
+	// mean "write 1 to key 5" or "write the list [5 1]". Decode assumes pairs only if some operation makes no
+	// sense otherwise, such as a read that is invoked with [5 nil]. So use pairs only if h has such an operation.
 	lacksKey := func(op history.Op) bool { return op.In.Key == "" }
 	keyed := !slices.ContainsFunc(h.Ops, lacksKey) && slices.ContainsFunc(h.Ops, provesPair)
 	events, err := h.Events()

@@ -71,8 +71,11 @@ func (o unknownField) isKeyAlias() bool {
 	return fields.IsKey(o.name) && o.value.Kind != form.Nil && !fields.IsNetworkState(o.name, o.value.String())
 }
 
-// mayBeTransaction reports whether the event may belong to a transaction, and so may omit :process. A :fail
-// or :info event may have no value to judge by, so it gets the benefit of the doubt.
+// mayBeTransaction reports whether the event could belong to a transaction. That matters because only the events
+// of transactions are allowed to omit :process.
+//
+// It returns true for every :fail and :info event, because those events need not have a value that we could
+// inspect.
 func (p *rawEvent) mayBeTransaction() bool {
 	mayOmitValue := p.Type == "fail" || p.Type == "info"
 	return p.F == string(history.Txn) || mayOmitValue || isMicros(p.value, nil)
@@ -109,8 +112,8 @@ func (p *rawEvent) takeKeyAliases() form.Form {
 // uses the first such field, and removes it from p.others.
 func (p *rawEvent) takeResultAlias() form.Form {
 	for i, field := range p.others {
-		// Appends are excluded. We treat the result of an append as its offset in a log, and accept an offset
-		// only from the field :result itself.
+		// The result of an append is taken as the new entry's offset in the log. We accept an offset only from a
+		// field that is named exactly :result, so for an append, skip fields such as :output.
 		if fields.IsResult(field.name) && p.F != string(history.Append) {
 			p.others = slices.Delete(p.others, i, i+1)
 			return field.value
@@ -196,9 +199,9 @@ func (d *decoder) extractKey(p *rawEvent) (v form.Form, err error) {
 	}
 	p.Key, err = d.internKey(&pair[0])
 	if p.Type == "ok" && d.returnsCollection[p.F] {
-		// This function sometimes returns a plain collection, so we cannot tell whether a result such as [1 2]
-		// is a [key value] pair or just a list of two elements. We take it for a pair only if the invocation's
-		// key was 1 too.
+		// Other operations with the same :f have returned plain collections. So a result such as [1 2] could be a
+		// list of two elements rather than a [key value] pair. Treat it as a pair only if its first element is the
+		// key that the operation was invoked with.
 		if key, open := d.assembler.Open(&p.Event); open && key != p.Key {
 			p.Key = ""
 			return v, err
@@ -207,9 +210,11 @@ func (d *decoder) extractKey(p *rawEvent) (v form.Form, err error) {
 	return pair[1], err
 }
 
-// observeCollectionResult sets d.returnsCollection for the event's function (:f) if the event's result is
-// clearly a collection and not a [key value] pair. For example, once a :read has returned [1 2 3], extractKey
-// no longer assumes that a :read that returns [1 2] has found the value 2 at key 1.
+// observeCollectionResult remembers which kinds of operation (:f) return collections. It sets d.returnsCollection
+// for the event's :f if the result is a set, or a list whose length is not 2.
+//
+// extractKey needs to know this, because a result such as [1 2] is ambiguous. It normally means "key 1 has the
+// value 2". But if another :read has returned [1 2 3], then [1 2] may be just a shorter list.
 func (d *decoder) observeCollectionResult(p *rawEvent) {
 	if p.Type != "ok" || p.isFromHarness() {
 		return

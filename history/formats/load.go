@@ -54,8 +54,8 @@ func (a Account) Decisive() []history.Ignored {
 func (a Account) allNotes() []string {
 	notes := slices.Clone(a.Notes)
 	for _, part := range a.Decisive() {
-		// Ignored input that comes with no advice, such as a truncated end of the file, already has its own
-		// sentence in a.Notes. Do not mention it twice.
+		// Add only the parts that have a Remedy. A part without one, such as a truncated end of the file, is
+		// already described in a.Notes.
 		if part.Remedy != "" {
 			notes = append(notes, part.String())
 		}
@@ -82,16 +82,20 @@ func (f *File) Operations() (history.History, error) {
 	return f.History, nil
 }
 
-// Load reads the history file at path. The file may be in any format in t, or in any format that
-// [ForTransactions] returns. Invalid content gives a *history.LineError with the path.
+// Load reads the history file at path. The file may be in any format in t, or in any format that [ForTransactions]
+// returns. Invalid content gives a *history.LineError with the path.
 //
-// If Options.Each is set, Load streams the operations to that function. The exception is a file whose first
-// operation is a transaction, which is loaded whole. If Load returns history.ErrNotStreamed, the caller must
-// discard the operations that it received, and load the file again without Options.Each.
+// # Streaming
 //
-// Load may read a file more than once, for example to sort events whose indexes are out of order. That is
-// impossible for a pipe, so the caller must choose the right Options up front: Options.Each to stream the
-// pipe, or Options.Order to sort it.
+// If Options.Each is set, Load passes the operations to that function as it reads them. If Load then returns
+// history.ErrNotStreamed, the caller must discard those operations, and load the file again without Options.Each.
+// A file whose first operation is a transaction is never streamed.
+//
+// # Pipes
+//
+// Load sometimes reads a file twice, for example when it discovers that the events need sorting. A pipe can be
+// read only once, so the caller must decide in advance. Set Options.Order if the events need sorting, or
+// Options.Each to stream them.
 func (t Table) Load(path string, o Options) (*File, error) {
 	if f := t.loadCompact(path, o); f != nil {
 		return f, nil
@@ -254,9 +258,10 @@ func openText(r io.Reader, o Options) (*textStream, error) {
 	return in, nil
 }
 
-// account builds the report on how the file was read, and adds the details of its compression. Call it only
-// after the whole stream has been read, because truncated data is not detected before then.
-func (in *textStream) account(format string, notes []string, ignored []history.Ignored) Account {
+// buildAccount returns the Account that tells the user how the file was read. If the file was compressed, the
+// Account names the compression, and warns if the compressed data was truncated. Call buildAccount only after the
+// whole stream has been read, because truncation is not detected before then.
+func (in *textStream) buildAccount(format string, notes []string, ignored []history.Ignored) Account {
 	a := Account{Format: format, Notes: notes, Ignored: ignored}
 	if in.decompressor == nil {
 		return a
@@ -309,7 +314,7 @@ func (t Table) decode(r io.Reader, o Options) (*File, error) {
 	if o.Each == nil && len(h.Ops) == 0 {
 		h.Notes = append(h.Notes, fmt.Sprintf("The file, read as %s, has no operations.", format.Name))
 	}
-	account := in.account(format.Name, h.Notes, h.Ignored)
+	account := in.buildAccount(format.Name, h.Notes, h.Ignored)
 	h.Notes, h.Ignored = account.Notes, account.Ignored
 	return &File{History: h, Account: account}, nil
 }
@@ -357,7 +362,7 @@ func (t Table) loadCompact(path string, o Options) *File {
 	if err != nil || len(h.Txns) == 0 {
 		return nil
 	}
-	account := in.account(format, h.Notes, h.Ignored)
+	account := in.buildAccount(format, h.Notes, h.Ignored)
 	h.Notes, h.Ignored = account.Notes, account.Ignored
 	o.Each, o.Read = nil, nil
 	return &File{Transactions: h, Account: account, reload: func() (*File, error) { return t.LoadOperations(path, o) }}

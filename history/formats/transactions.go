@@ -45,9 +45,9 @@ func findTransactional(name string) *Transactional {
 // microList matches a value that holds the operations of a transaction, in JSON or EDN.
 var microList = regexp.MustCompile(`[":]value"?\s*:?\s*\[\s*\[\s*[":](?:r|w|append|read|write)["\s,]`)
 
-// transactionalFormat returns the stream's format if that format can hold only transactions (see
-// ForTransactions), and nil otherwise. It uses o.Format if that is set, and otherwise detects the format from
-// the beginning of the text.
+// transactionalFormat checks whether the file is in one of the special formats for transactions (see
+// ForTransactions). It returns that format, or nil for any other file. It uses o.Format if that is set, and
+// otherwise looks at the beginning of the text.
 func (in *textStream) transactionalFormat(o Options) *Transactional {
 	if o.Format != "" || len(o.Columns) > 0 {
 		return findTransactional(o.Format)
@@ -73,7 +73,7 @@ func (in *textStream) decodeTransactional(format *Transactional, o Options) (*Fi
 	if err != nil {
 		return nil, err
 	}
-	account := in.account(format.Name, h.Notes, h.Ignored)
+	account := in.buildAccount(format.Name, h.Notes, h.Ignored)
 	h.Notes, h.Ignored = account.Notes, account.Ignored
 	return &File{Transactions: h, Account: account,
 		reload: func() (*File, error) { return &File{History: h.Recorded()}, nil }}, nil

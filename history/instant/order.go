@@ -69,16 +69,18 @@ func NewOrder() *Order {
 	}
 }
 
-// Parallel returns the number of clients that Sort has found to run several operations at once, as a connection
-// pool does. Sort breaks ties differently for such clients. So if this number grows, earlier calls of Sort may
-// have chosen the wrong order.
+// Parallel returns how many clients are known so far to run several operations at once, as a connection pool does.
+//
+// Sort breaks ties differently for such clients. A caller that sorts a history in batches should therefore watch
+// this number. If it grows, the earlier batches may be in the wrong order.
 func (o *Order) Parallel() int { return len(o.parallel) }
 
-// Sort sorts the starts and ends of operations by time, in place. If a client has several with the same time,
-// pass them in the order in which they happened.
+// Sort sorts the starts and ends of operations by time, in place. If one client has several starts or ends with
+// the same timestamp, pass them in the order in which they happened.
 //
-// When an operation ends just as another client starts one on the same key, Sort puts the start first, so that
-// the two overlap. The result, `touching`, counts the ends that Sort delayed for this reason.
+// If an operation ends at the very time at which another client starts an operation on the same key, we cannot
+// tell which came first. Sort then places the end after the start, so that the two operations overlap. It returns
+// the number of ends that it moved for this reason.
 func (o *Order) Sort(edges []Edge) (touching int) {
 	slices.SortStableFunc(edges, func(a, b Edge) int {
 		return cmp.Or(cmp.Compare(a.At(), b.At()), cmp.Compare(a.To, b.To))
@@ -106,12 +108,11 @@ func (o *Order) Sort(edges []Edge) (touching int) {
 	return touching
 }
 
-// queueID returns the ID of the queue for e, the start or end of an operation. We break a tie by putting the
-// starts and ends that share a timestamp into queues, and then merging the queues. The merge preserves the
-// order within each queue.
+// queueID returns the ID of the queue in which breakTie puts e. breakTie orders events that have the same
+// timestamp by merging several queues, so events in the same queue keep their relative order.
 //
-// Normally each client has one queue, which keeps its operations sequential. An operation gets a queue of its
-// own if its client is unknown, or if its client runs operations in parallel.
+// Normally each client has one queue, which keeps its operations sequential. An operation gets a queue of its own
+// if its client is unknown, or if its client runs operations in parallel.
 func (o *Order) queueID(e *Edge) int {
 	if !e.Alone && !o.parallel[e.Client] {
 		return e.Client
@@ -154,8 +155,9 @@ func (o *Order) buildQueues(edges []Edge) {
 	clear(o.queues)
 	clear(o.pendingStarts)
 	clear(o.ownPendingStarts)
-	// A client finishes the operation that it was already running before it starts a new one. So the first pass
-	// queues the ends of operations that started before this timestamp, and the second pass queues the rest.
+	// All of these edges have the same timestamp, say 20. If a client has one operation at 10–20 and another at
+	// 20–30, the first must end before the second starts. So make two passes: first queue the ends of the
+	// operations that started before 20, and then queue all other edges.
 	for _, older := range []bool{true, false} {
 		for _, e := range edges {
 			if older != (e.Ends && e.From < e.To) {
@@ -174,12 +176,13 @@ func (o *Order) buildQueues(edges []Edge) {
 	}
 }
 
-// tryPlace appends e, the start or end of an operation, to the output o.placed, unless e has to wait. It
-// reports whether it appended e. c is the ID of the queue that e came from, which normally stands for e's
-// client.
+// tryPlace is one step in ordering the events that share a timestamp. It appends the event e to the output,
+// o.placed, unless another event must come first. It reports whether it appended e. c identifies e's client, as
+// returned by queueID.
 //
-// A start never waits. An end waits until all other queues' starts on the same key have been placed, because we
-// want those operations to overlap with the one that is ending.
+// An event that starts an operation can always be placed. An event that ends an operation must wait as long as
+// another client still has an operation to start on the same key. The timestamps do not show which of the two
+// events came first, so we make the operations overlap.
 func (o *Order) tryPlace(c int, e Edge) bool {
 	key := e.Key
 	switch {
@@ -193,13 +196,13 @@ func (o *Order) tryPlace(c int, e Edge) bool {
 	return true
 }
 
-// breakDeadlock resolves a tie in which clients are waiting for each other, by letting one client overlap its
-// own operations.
+// breakDeadlock is called when none of the remaining events with the same timestamp can be placed, because the
+// clients are waiting for each other. It lets one client overlap its own operations.
 //
-// Say clients A and B each end one operation and start another, all on the same key at time 20. To make
-// different clients overlap, we want B's start before A's end, and A's start before B's end. But each client's
-// start is queued behind its own end, so neither client can go on. breakDeadlock moves A's start ahead of A's
-// end.
+// Say clients A and B both finish a write at time 20, and both start a read of the same key at time 20. We cannot
+// tell whether A's write finished before B's read began, so those two must overlap. The same goes for B's write
+// and A's read. Each write therefore waits for the other client's read to start, but each read is queued behind
+// its own client's write. breakDeadlock lets A's read start before A's write finishes.
 func (o *Order) breakDeadlock() {
 	for _, c := range o.queueIDs {
 		begins := func(e Edge) bool { return !e.Ends }

@@ -81,8 +81,8 @@ const (
 	minUnixSeconds = 1_000_000_000
 )
 
-// See shows the Scale one of the file's times. The Scale infers the file's unit from all the times that it has
-// seen.
+// See records one timestamp from the file. The Scale infers the file's time unit from all the timestamps recorded
+// so far.
 func (s *Scale) See(t Time) {
 	if t == (Time{}) {
 		return // many programs write 0 for an unknown time

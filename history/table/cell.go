@@ -39,11 +39,11 @@ func (c *cell) hasValue() bool { return !c.isNull() && !c.isEmpty() }
 // isNull reports whether the cell holds no value.
 func (c *cell) isNull() bool { return c.value == "" || c.value == "null" }
 
-// isEmpty reports whether the cell holds an empty string that may stand for null. Many programs write "" when
-// they have no value.
+// isEmpty reports whether the cell holds an empty string that may stand for null. Many programs write "" when they
+// have no value.
 //
-// It returns false if the cell's text still has quotes after CSV unquoting, as when the file has """""" in
-// place of "". Whoever wrote that meant a real empty string.
+// It returns false if the cell's content is itself a pair of quote characters, escaped as CSV requires. A program
+// that takes the trouble to write that means a real empty string.
 func (c *cell) isEmpty() bool { return c.value == `""` && !c.isQuoted }
 
 // isBlank reports whether the cell counts as not filled in. f is the function of the cell's row.

@@ -26,12 +26,13 @@ type cutEnd struct {
 // fractionPattern matches the fraction at the end of a number or a date.
 var fractionPattern = regexp.MustCompile(`[.,]\d*$`)
 
-// cutEndOf checks whether the file may have been truncated in the middle of an end time or a duration. If
-// not, it returns the zero value. Call it only for a last row that has no newline.
+// cutEndOf checks whether the file may have been truncated in the middle of its last cell, if that cell is an end
+// time or a duration. If so, it returns the row's line and what we know about the uncut value. Otherwise it
+// returns the zero cutEnd. Call it only for a last row that has no newline.
 func (r *rowReader) cutEndOf(row []field, line int) cutEnd {
-	// An end time that has as many digits as its start time can be incomplete only if the clock gained a digit
-	// during the operation, as from 999 to 1000. That is unlikely for a clock with this many digits, so we
-	// trust such an end time.
+	// minTrustedDigits is the length from which we trust an end time that is as long as its start time. Such an
+	// end time can have been truncated only if the real one was longer than the start time, as when an operation
+	// runs from 999 to 1000. A clock with nine or more digits very rarely gains a digit.
 	const minTrustedDigits = 9
 	const fractionDigits = 9
 	last, start := len(row)-1, r.column[roleStart]
@@ -55,10 +56,12 @@ func (r *rowReader) cutEndOf(row []field, line int) cutEnd {
 	return cut
 }
 
-// widenCutEnd prevents a false violation when the file may have been cut off inside the end time or the
-// duration of its last operation, p. It extends p to overlap every operation that p could have overlapped. For
-// example, p may seem to end at 12 but really have ended at 125, so it must overlap an operation that starts at
-// 100.
+// widenCutEnd prevents a false violation when the end time or the duration of the file's last operation, p, may
+// have lost its final digits.
+//
+// For example, a crash may have truncated the end time 125 to 12. Then p would wrongly seem to precede an
+// operation that starts at 100. So widenCutEnd extends p until it overlaps every operation that the lost digits
+// could have reached.
 //
 // Extending p can also hide a real violation, so any change is reported in History.Ignored.
 func (s *sequencer) widenCutEnd(p *pendingOp) {

@@ -62,9 +62,9 @@ func (h *sample) checkTimestampUnit(t *table, rows []timedRow, times, durations 
 	pairs, overlapping := count(unit)
 	isClear := pairs > 0 && overlapping == 0
 	if unit == instant.Second {
-		// For a guess of seconds, we tolerate overlaps in up to half of the pairs, provided that the obvious
-		// alternative is clearly wrong. The alternative is to read the timestamps in the same unit as the
-		// durations, and it is clearly wrong if every pair then overlaps.
+		// The timestamps have fractions, so we guessed that they are in seconds. The main alternative is that they
+		// have the same unit as the durations. Accept seconds only if they fit much better: with the alternative
+		// unit, every operation must overlap its client's next one, and with seconds, at most half may do so.
 		_, others := count(cmp.Or(durations.Unit, instant.Millisecond))
 		isClear = pairs > 0 && others == pairs && 2*overlapping <= pairs
 	}

@@ -41,8 +41,9 @@ func (h *sample) hasEmbeddedKeys(l *layout) bool {
 	}
 	for row := range h.readRows(l) {
 		v, err := history.ParseValue([]byte(row[l.column[roleValue]]))
-		// A write of {"key":"a","value":1} proves nothing, because the whole object could be the data. But in a
-		// read, a bare {"key":"a"} is almost certainly there to say which key to read.
+		// Look for a read whose value is just {"key":"a"}, which almost certainly says which key to read. Writes
+		// are no help in detecting embedded keys, because in a write of {"key":"a","value":1}, the whole object
+		// could be the data.
 		if _, rest, ok := v.Named(); err == nil && ok && rest == history.Absent {
 			return true
 		}

@@ -94,8 +94,9 @@ func (h *sample) guessRoles(l *layout) (certain bool, flag string) {
 	// We are certain only if the guess explains the whole table, and the columns come in their usual order.
 	lacking := l.missingRoles(h.hasArguments(l))
 	isComplete := len(lacking) == 0 && !isAmbiguous && l.has(roleValue)
-	// We trust two shapes of table. One has a row for each event, and no key column. The other has a key
-	// column, and exactly one pair of columns that could be the start and end times.
+	// A guess is safe to use without asking the user only if the table has one of two common shapes. Either it has
+	// a row for each event and no key column, or it has a key column and exactly one pair of columns that could be
+	// the start and end times.
 	hasUsualShape := (l.hasEventRows() && !l.has(roleKey)) || (len(pairs) == 1 && l.has(roleKey))
 	usesAllColumns := h.findFree(l, 0, h.hasData) < 0
 	certain = isComplete && hasUsualShape && usesAllColumns && slices.IsSorted(l.mainColumns())
@@ -136,9 +137,9 @@ func (h *sample) isRequestColumn(l *layout, column int) bool {
 	return blank && h.hasData(column)
 }
 
-// isResultColumn reports whether a column appears to hold results. The column must have some content. But in
-// the rows of operations that take an argument, such as writes, it may hold only nulls and status words such as
-// "ok".
+// isResultColumn reports whether a column appears to hold the operations' results. Such a column has data in some
+// rows, but none in the rows of writes and other operations that take an argument. Nulls and status words such as
+// "ok" do not count as data in those rows.
 func (h *sample) isResultColumn(l *layout, column int) bool {
 	for cell, hasArgument := range h.cellsWithArguments(l, column) {
 		if hasArgument && !isNullOrStatus(cell) {
@@ -195,7 +196,10 @@ func (h *sample) pickStartColumn(pairs []int) int {
 }
 
 // isUnmistakableTime reports whether a cell is unlikely to be anything but a time: a date, a time of day, a
-// fraction, or a number as long as a Unix time. Blank and infinite times also qualify.
+// fraction, or a number as long as a Unix time.
+//
+// Callers test every cell of a column, and an unfinished operation has a blank or infinite end time. Such cells
+// must not rule the column out, so the result is true for them too.
 func isUnmistakableTime(cell string) bool {
 	if isNullText(cell) || noEndPattern.MatchString(cell) {
 		return true

@@ -45,9 +45,9 @@ type columnUsage struct {
 	varies bool
 }
 
-// unusedCellKind is the key under which we count cells whose data did not become part of any operation. The
-// user gets one warning for each kind. For example, {roleResult, history.Write} stands for the cells in the
-// result column of all writes.
+// unusedCellKind identifies a group of cells whose data did not become part of any operation. Cells are grouped by
+// their column and by the function of their row, and the user gets one warning for each group. For example, one
+// group is the cells in the result column of all writes.
 type unusedCellKind struct {
 	role role
 	f    history.Func
@@ -130,12 +130,8 @@ func (h *sample) skippedColumns(l *layout) []bool {
 	return skipped
 }
 
-// reportIgnored tells the Assembler about the cells that no operation used.
-//
-// A column without a role is reported as decisive, which means that it could change the verdict. There are
-// two exceptions:
-//   - The column holds only null.
-//   - The column has the same cell in every row, and its name does not suggest a result, a success flag or an error.
+// reportIgnored tells the Assembler which parts of the table we did not use, so that it can warn the user. These
+// are whole columns whose meaning we do not know, and single cells that no operation needed.
 func (t *table) reportIgnored() {
 	for i, c := range t.usage.columns {
 		if c.count == 0 {
@@ -145,6 +141,8 @@ func (t *table) reportIgnored() {
 		if i < len(t.header) {
 			name = canonicalColumnName(t.header[i])
 		}
+		// An unused column could change the verdict, unless it carries no information. That is so if it holds only
+		// null. It is also so if every row has the same cell, unless the column's name suggests an outcome.
 		isEvidence := fields.IsResult(name) || fields.IsSuccessFlag(name) || fields.IsErrorDetail(name)
 		isUniformLabel := c.count == t.usage.rows && !isEvidence
 		isConstant := !c.varies && (isUniformLabel || isNullText(c.first))

@@ -193,14 +193,13 @@ func (m *interpreter) interpret(r *row) (o operation, err error) {
 	default:
 		err = m.interpretResult(r, &o)
 	}
-	// Two things override that outcome: the event types "fail" and "info", and a missing end time, which leaves
-	// the outcome unknown unless the operation definitely failed.
+	// So far, o.outcome reflects only the status and result cells. Other cells can override it.
 	switch {
-	case r.event != "":
+	case r.event != "": // the event types "fail" and "info" take precedence
 		if how := outcomeOfEventType[r.event]; how != outcomeOK {
 			o.outcome = how
 		}
-	case !r.hasEnd && o.outcome != outcomeFailed:
+	case !r.hasEnd && o.outcome != outcomeFailed: // without an end time, the operation may still be running
 		o.outcome = outcomeUnknown
 	}
 	o.outcome = cmp.Or(o.outcome, outcomeOK) // nothing in the row says otherwise
@@ -389,11 +388,11 @@ func (m *interpreter) interpretResult(r *row, o *operation) error {
 // transaction.
 func (m *interpreter) interpretArgumentAndResult(r *row, o *operation) error {
 	o.result = r.result.value
-	// A table may have only a value column, which then serves as both the argument and the result. So a blank
-	// result defaults to the argument. The exception is a string passed to a lock's acquire, as in
-	// acquire("alice"). That string names the owner and is not a lock token, so the result stays blank.
+	// A string that is passed to a lock's acquire, as in acquire("alice"), names the owner. It must not be
+	// mistaken for the token that the acquire returned.
 	namesOwner := o.f == history.Acquire && strings.HasPrefix(string(o.argument), `"`)
 	if o.result == "" && !namesOwner {
+		// The table may have only a value column, which then holds both the argument and the result.
 		o.result = o.argument
 	}
 	if o.f == history.Acquire && !m.hasStatusColumn {

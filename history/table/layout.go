@@ -26,9 +26,9 @@ type layout struct {
 	keyColumns        []int
 	extraErrorColumns []int // error columns other than the first
 	transferColumns   []int // columns with the parts of a transfer; see sample.claimTransferColumns
-	// funcsMarkedOK holds the kinds of operation, such as write, whose success the table marks explicitly. If
-	// some write has the status "ok", we cannot assume that a write with a blank status succeeded, so its
-	// outcome is unknown.
+	// funcsMarkedOK holds each kind of operation, such as write, for which some row has a status like "ok". A
+	// blank status normally means success. But if the table says "ok" for some writes and nothing for others, the
+	// blank ones may not have succeeded, so we treat their outcome as unknown.
 	funcsMarkedOK   map[history.Func]bool
 	reportsObserved bool // failed compare-and-sets report the value found; see sample.reportsObservedValues
 	readsRepeatKey  bool // a read's value cell repeats its key; see sample.readsRepeatKey

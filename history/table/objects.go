@@ -123,28 +123,29 @@ func columnsOf(first jsonObject) (ordered stringIndex) {
 	return ordered
 }
 
-// flatten converts a JSON object to a row. It stores the fields in the given slice, grows it as needed, and
-// returns it. n gives each column's index, and gains an entry for each new column.
+// flatten converts a JSON object to a table row, with one cell for each of the object's fields. It stores the
+// cells in `row`, which it grows as needed and returns. The receiver maps column names to their positions in the
+// row, and flatten adds any new names to it.
 //
-// A nested request or response is flattened too: {"Input":{"Key":1}} fills the column Input.Key. The string
-// argument is the prefix for column names, here "Input.". Pass "" at the top level.
-func (n *stringIndex) flatten(to []field, under string, object history.Value) []field {
+// A nested request or response is flattened too: {"Input":{"Key":1}} fills the column Input.Key. The recursive
+// call for that object gets the prefix "Input.". Other callers pass an empty prefix.
+func (n *stringIndex) flatten(row []field, prefix string, object history.Value) []field {
 	for name, value := range object.Entries() {
 		text, _ := name.Text()
 		if value.IsMap() && isRequestOrResponse(text, value) {
-			to = n.flatten(to, under+text+".", value)
+			row = n.flatten(row, prefix+text+".", value)
 			continue
 		}
-		i := n.number(under + text)
-		for len(to) <= i {
-			to = append(to, field{})
+		i := n.number(prefix + text)
+		for len(row) <= i {
+			row = append(row, field{})
 		}
-		to[i] = field{text: []byte(value), kind: fieldJSON}
+		row[i] = field{text: []byte(value), kind: fieldJSON}
 		if value == history.Absent {
-			to[i].text = []byte("null")
+			row[i].text = []byte("null")
 		}
 	}
-	return to
+	return row
 }
 
 // Common names of nested request and response objects.

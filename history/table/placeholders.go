@@ -55,9 +55,11 @@ func (h *sample) claimNewValueColumn(l *layout) int {
 	return at
 }
 
-// hasCASWithValue reports whether some compare-and-set has real data in the value column. Null and 0 do not
-// count, because programs put them in fields that they do not use. Rows that are too short to reach `column`
-// are skipped.
+// hasCASWithValue reports whether some compare-and-set has its data in the regular value column. If so, the caller
+// must not look for the new value in another column.
+//
+// Null and 0 do not count as data, because programs put them in fields that they do not use. Rows that are too
+// short to reach `column` are skipped.
 func (h *sample) hasCASWithValue(l *layout, column int) bool {
 	return slices.ContainsFunc(h.rows, func(row []string) bool {
 		if max(column, l.column[roleValue], l.column[roleFunction]) >= len(row) {

@@ -61,8 +61,11 @@ func parseRole(name string) (role, bool) {
 	return role(i), i >= 0
 }
 
-// commonNames lists common column names for each role, the likeliest first, normalized by foldName. If a
-// name appears under several roles, the cells decide; see sample.fitsRole.
+// commonNames lists the headers that a column commonly has for each role (meaning), such as "thread" for the
+// client column. The names are normalized by foldName, and the likeliest come first.
+//
+// Some names are ambiguous: "return" may head the end times or the results. sample.fitsRole then looks at the
+// column's contents to choose.
 var commonNames = [roleCount][]string{
 	roleClient: strings.Fields(`client clientid clientname process processid proc pid thread threadid threadname tid
 		worker workerid workername session sessionid user userid goroutine goroutineid actor agent connection connectionid conn caller`),

@@ -47,11 +47,10 @@ const columnsListed = 40
 // isIgnored reports whether the user excluded a whole column with --ignore.
 func (h *sample) isIgnored(column int) bool {
 	return slices.ContainsFunc(h.ignore, func(name string) bool {
-		// The columns "value", "result" and "expected" are never excluded as a whole, because some operations
-		// need them. "--ignore result", for example, only silences the warning about results that we have no
-		// use for, such as those of writes.
-		isCells := name == roleValue.String() || name == roleResult.String() || name == roleExpected.String()
-		return !isCells && h.resolveColumn(name) == column
+		// Some operations need the value, result and expected columns, so --ignore never drops them. For these
+		// columns, the flag only means "do not warn about unused cells", such as a result in the row of a write.
+		isAlwaysRead := name == roleValue.String() || name == roleResult.String() || name == roleExpected.String()
+		return !isAlwaysRead && h.resolveColumn(name) == column
 	})
 }
 

@@ -32,8 +32,8 @@ type sequencer struct {
 	emptyWasNull       bool                   // emptyIsNull at the last flush
 	units              [2]int64               // clock.units at the last flush
 	touching           int                    // operations that end at the instant when another begins
-	writtenSuspects    map[history.Value]bool // written values that look like errors
-	takenForError      map[history.Value]bool // results treated as errors, since they were not in writtenSuspects
+	writtenErrorLike   map[history.Value]bool // written values that look like errors
+	takenForError      map[history.Value]bool // results treated as errors, since they were not in writtenErrorLike
 	hasComputedResults bool                   // reads may return sums or concatenations
 	abandoned          []pendingOp            // operations of unknown outcome; see needsFinalInfoEvent
 	cutEnd             cutEnd
@@ -58,8 +58,9 @@ type pendingOp struct {
 // slow operation is logged on completion.
 const windowRows = 1 << 17
 
-// buffer adds operations to s.pending. When streaming, it emits the older events once windowRows operations are
-// waiting. If emptyIsNull is set, those events report a result of "" as null.
+// buffer adds operations to s.pending, where they wait to be sorted. When streaming, the buffer holds only about
+// windowRows operations, so buffer flushes the older half whenever it is full. If emptyIsNull is set, that flush
+// reports a result of "" as null.
 func (s *sequencer) buffer(operations []operation, emptyIsNull bool) error {
 	if s.isStreaming && s.pending == nil {
 		s.pending = make([]pendingOp, 0, windowRows+len(operations)) // the window will probably fill
@@ -79,29 +80,28 @@ func (s *sequencer) buffer(operations []operation, emptyIsNull bool) error {
 	return nil
 }
 
-// observeWrite records what o writes, so that sequencer.resolveOutcome can tell whether the result of a read
-// is data or an error.
-//   - If o writes a value that looks like an error or a status, the value is added to s.writtenSuspects.
-//   - If o is an add or an append, s.hasComputedResults is set. Reads may then return values that no single
-//     operation wrote, such as sums.
+// observeWrite records what o writes. A read that returns "connection refused" has probably failed, but not if
+// some operation wrote that very string. So we remember every written value that looks like an error or a status,
+// and sequencer.resolveOutcome consults those values.
 func (s *sequencer) observeWrite(o *operation) {
+	// After an add or an append, reads may return values that no single operation wrote, such as sums.
 	s.hasComputedResults = s.hasComputedResults || o.f == history.Add || o.f == history.Append
 	if hasResult, _ := o.f.Answers(); o.isSuspect && !hasResult {
-		s.writtenSuspects[o.argument] = true
+		s.writtenErrorLike[o.argument] = true
 		for part := range o.argument.Elements() { // the expected and new values of a compare-and-set
-			s.writtenSuspects[part] = true
+			s.writtenErrorLike[part] = true
 		}
 	}
 }
 
-// resolveOutcome decides the final outcome of o. It needs to know about the other rows, because a result such
-// as "connection refused" or 503 could be either data or an error. If it cannot tell which, it returns an
-// error.
+// resolveOutcome decides the final outcome of o, whose result may look like an error, as "connection refused" or
+// 503 does. Such a result counts as data if some other row wrote that value. Otherwise an error message makes the
+// outcome unknown. If resolveOutcome cannot tell what the result means, it returns an error.
 func (s *sequencer) resolveOutcome(o *operation) error {
 	o.resolveNotFound()
 	hasResult, _ := o.f.Answers()
 	switch {
-	case !o.isSuspect || !hasResult || s.writtenSuspects[o.result]:
+	case !o.isSuspect || !hasResult || s.writtenErrorLike[o.result]:
 		return nil // the result does not look like an error, or some operation really wrote it
 	case s.hasComputedResults && isHTTPCode(o.result): // a number such as 503 may be a sum or a concatenation
 		return nil
@@ -159,8 +159,9 @@ func (s *sequencer) prepareOp(p *pendingOp) error {
 // flush passes buffered events to the Assembler in order. If `all` is set, it emits every event. Otherwise it
 // holds back the recent ones, because rows that we have not read yet may belong before them.
 func (s *sequencer) flush(all, emptyIsNull bool) error {
-	// We emit the events before `horizon`. A partial flush sets it to the earliest start time in the newer half
-	// of the buffer, so all of that half is held back.
+	// We emit only the events before the time `horizon`. If `all` is set, there is no such limit. Otherwise the
+	// loop lowers the horizon to the earliest start time in the newer half of the buffer, which holds back all of
+	// that half.
 	horizon := int64(instant.Never)
 	for i := range s.pending {
 		p := &s.pending[i]
@@ -214,19 +215,19 @@ func (s *sequencer) flush(all, emptyIsNull bool) error {
 	return nil
 }
 
-// keepsEndPosition reports whether the operation p must end at the position in the file's "last" column, even
-// if its outcome is unknown.
+// keepsEndPosition reports whether p must end where the table says it does, even if its outcome is unknown.
+// Normally an operation of unknown outcome stays open until the history ends.
 //
-// Normally an operation of unknown outcome stays open until the history ends. But transactions are numbered in
-// order of completion, so leaving one open would renumber the others. See history.History.EndOf.
+// The exception is a transaction in a table that gives each event's position in the history. Transactions are
+// identified by the order in which they end, so moving one's end would change the numbers of all later
+// transactions. See history.History.EndOf.
 func (s *sequencer) keepsEndPosition(p *pendingOp) bool { return s.hasPositions && p.f == history.Txn }
 
-// needsFinalInfoEvent reports whether we must make up a completion for the operation p. Such a completion has
-// the type "info", which means that the outcome is unknown.
+// needsFinalInfoEvent reports whether p needs an "info" event (outcome unknown) at the very end of the history.
 //
-// An operation of unknown outcome normally gets no completion at all. But the file may give it an end time or
-// an error text, and only a completion can carry those. The made-up event goes at the very end of the history,
-// because the operation may take effect at any time until then.
+// An operation of unknown outcome normally gets no completion event at all. But its row may have an error text, or
+// the time at which the client gave up, and only a completion event can carry those details. The event goes last,
+// whatever its time, because the operation may still take effect after the client has given up.
 func (s *sequencer) needsFinalInfoEvent(p *pendingOp) bool {
 	if p.outcome != outcomeUnknown || p.isFromHarness() || p.to != instant.Never {
 		return false
@@ -285,7 +286,7 @@ func (s *sequencer) submit(p *pendingOp, e history.Event, at int64) error {
 // s.abandoned. The order of these info events does not matter.
 func (s *sequencer) drain(emptyIsNull bool) error {
 	for v := range s.takenForError {
-		if s.writtenSuspects[v] { // a later window wrote the value, so it was data after all
+		if s.writtenErrorLike[v] { // a later window wrote the value, so it was data after all
 			return history.ErrNotStreamed
 		}
 	}

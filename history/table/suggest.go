@@ -6,9 +6,10 @@ import "slices"
 // they are in another language. It names a column only if the contents leave no doubt, because a user who
 // copies a wrong flag gets a wrong verdict.
 
-// suggestColumnsFlag assigns the roles that are evident from the cells, and returns the equivalent --columns flag. The
-// flag also lists the roles that the remaining columns may have, each with the placeholder NAME for the user to fill
-// in.
+// suggestColumnsFlag returns a --columns flag to suggest to a user whose column names we did not recognize. If a
+// column's contents show what it means, as with start times, the flag names that column, and l is updated to
+// match. For the other columns that we need or expect, the flag has a placeholder for the user to fill in, as in
+// key=NAME.
 func (h *sample) suggestColumnsFlag(l *layout) (flag string) {
 	var given []role
 	pick := func(r role, test func(int) bool) {
@@ -44,7 +45,8 @@ func (h *sample) rolesToAskFor(l *layout) []role {
 			left++
 		}
 	}
-	// If there are columns to spare, they probably have optional roles, so ask for the likeliest of those too.
+	// The table may have more unexplained columns than missing required roles. The extra columns probably hold
+	// something optional, such as the client or the key. Add one optional role for each, the likeliest first.
 	for _, r := range []role{roleClient, roleKey, roleResult, roleValue} {
 		isCovered := l.has(r) || (r == roleResult && l.has(roleStatus))
 		if len(lacking) < left && !isCovered && !slices.Contains(lacking, r) {

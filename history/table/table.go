@@ -128,7 +128,7 @@ func (h *sample) newTable(o Options) (*table, error) {
 	t.hasPositions = l.hasPositions()
 	t.isStreaming = o.Each != nil
 	t.order = instant.NewOrder()
-	t.writtenSuspects = map[history.Value]bool{}
+	t.writtenErrorLike = map[history.Value]bool{}
 	t.takenForError = map[history.Value]bool{}
 	if !l.has(roleClient) {
 		t.assembler.SetAnonymous()
@@ -219,10 +219,12 @@ func (t *table) finish() (history.History, error) {
 	h, err := t.assembler.History()
 	if !t.layout.hasEventRows() {
 		for i := range h.Origins {
-			// Origin.End should hold the position of the event that ends the operation. For an operation of
-			// unknown outcome, we may have made that event up, and put it after all the real ones. Its position
-			// means nothing, so we replace it with Op.Complete, which is Never in that case. Only a table with
-			// the columns "first" and "last" can give such an event a real position.
+			// Origin.End must not point to an event that the table does not have. For an operation of unknown
+			// outcome, the sequencer may have added an "info" event at the end of the history. Op.Complete is
+			// Never for such an operation, and equals Origin.End for any other, so use it instead.
+			//
+			// If the table gives the position of each event (t.hasPositions), an "info" event can be real. We
+			// recognize the added ones by their position, which is beyond all those in the table.
 			lastRealPosition := t.index
 			if !t.hasPositions || h.Origins[i].End > lastRealPosition {
 				h.Origins[i].End = h.Ops[i].Complete

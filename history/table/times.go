@@ -94,9 +94,8 @@ func parseDigits[T ~string | ~[]byte](text T) (n int64, ok bool) {
 // 1.23457E+13.
 func hasLostDigits(text string) bool {
 	parts := exponentPattern.FindStringSubmatch(text)
-	// 1e+05 looks rounded, but it is how the R language prints exactly 100000. Programs usually round to six
-	// significant digits, and a number with this exponent has only six digits, so we assume that none were
-	// lost.
+	// The R language prints exactly 100000 as 1e+05, so make an exception for that exponent. It covers 100000 to
+	// 999999, and programs usually keep six significant digits, which is enough to print all of those exactly.
 	if parts == nil || strings.HasSuffix(text, "e+05") {
 		return false
 	}

@@ -43,10 +43,12 @@ func (h *sample) tokenPattern(l *layout) *regexp.Regexp {
 	slices.Sort(results)
 	switch {
 	case slices.ContainsFunc(results, failureCodePattern.MatchString) && all(results, codeLike.MatchString):
-		// Numbers such as 200 and 409 are status codes, so the table has no tokens at all.
+		// The acquires returned numbers such as 200 and 409. Those are status codes, so this table's result column
+		// does not hold lock tokens.
 		return noToken
 	case !hasSuccessWord && all(results, isText) && len(slices.Compact(slices.Clone(results))) == len(results):
-		// Every acquire returned a different string, such as "lease-17", and none returned "ok".
+		// Every acquire returned a different string, such as "lease-17", and none returned "ok". Status messages
+		// would repeat, so these strings must be the lock tokens.
 		return tokenLike
 	}
 	return numberPattern

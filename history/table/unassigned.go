@@ -67,9 +67,9 @@ func (h *sample) mayHoldKeys(l *layout, column int) bool {
 		if isTimeName(name) || h.all(column, h.isFunction) {
 			return false
 		}
-		// A column called "user" could hold keys, or could just be another label for the client. We take it for
-		// a label if each client always has the same value there. The same goes for a column that could be
-		// another label for the function.
+		// A column called "user" could hold keys, or could just repeat the client under another name. Likewise, a
+		// column called "action" could just repeat the function (read, write and so on). So the column can hold
+		// keys only if it varies among one client's rows, and also among one function's rows.
 		return h.varies(column, l.column[roleClient]) && h.varies(column, l.column[roleFunction])
 	}
 	return !isCommonName(name)

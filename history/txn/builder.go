@@ -30,9 +30,9 @@ type Event struct {
 type Builder struct {
 	// ZeroInitial declares that every key starts with the value 0.
 	ZeroInitial bool
-	// Told is an optional progress hint, which the Builder uses to estimate the final size of its slices.
-	// Between calls to Add, the caller may set it to the fraction of all events that have been added so far,
-	// from 0 to 1. Zero means unknown.
+	// Told is the fraction of all events that have been added so far, from 0 to 1, or 0 if that is unknown. The
+	// caller may update it between calls to Add. It is only a hint, which the Builder uses to estimate the final
+	// size of its slices.
 	Told float64
 
 	h           History
@@ -284,10 +284,11 @@ func (b *Builder) normalizeInitialReads() {
 }
 
 // resolveDeletes handles reads that found a register empty, if some transaction may have deleted that register.
-// Such a read may have seen either the delete or the initial state, so the checker must not assume either one.
+// The register may have been empty because it had not been written yet, or because of the delete. The checker must
+// not assume either one.
 //
-// We store a delete as a write of null. So resolveDeletes makes the read refer to that null, and sets the
-// null's Writer to [Several], the marker for a value that has more than one possible source.
+// We store a delete as a write of the value null. So resolveDeletes changes each such read to a read of null, and
+// marks that value as having more than one possible source (see [Several]).
 func (b *Builder) resolveDeletes() {
 	deleted, hasDeletes := b.texts[nullText]
 	if !hasDeletes || b.h.Lists {

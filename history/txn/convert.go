@@ -8,14 +8,14 @@ import (
 	"senkei/history"
 )
 
-// Of converts h to the compact form. All operations of h must be transactions.
+// Of converts h to this package's compact History type. All operations of h must be transactions.
 //
-// If h records where each operation was in its file (see history.History.Origins), each Txn.Line is a line
-// number in that file. Otherwise it is an event number. Without that record, we also do not know when a
-// transaction of unknown outcome ended, so such transactions come last.
+// Of works best if h.Origins is filled in. Without it, Txn.Line holds event numbers instead of line numbers. We
+// also cannot tell when a transaction of unknown outcome ended, so such transactions go at the end of
+// History.Txns.
 //
-// Transactions that differ in Input.Key, as with jepsen.independent, are taken to run on separate stores. To
-// keep the stores apart, the key x of store 7 is renamed to [7,"x"], and a client gets one session per store.
+// Transactions that differ in Input.Key, as with jepsen.independent, are taken to run on separate stores. To keep
+// the stores apart, the key x of store 7 is renamed to [7,"x"], and a client gets one session per store.
 func Of(h history.History) (*History, error) {
 	independent := false
 	for i := range h.Ops {

@@ -16,13 +16,14 @@ import (
 // nullText is the text of the value that a delete writes.
 const nullText = "null"
 
-// WithInitial returns a history like h in which the keys begin with the given values instead of empty. It does
-// not change h. If initial.Every is a map, such as {"x":5}, it is taken as a map from keys to their initial
-// values.
+// WithInitial returns a copy of h in which the keys start with the given values instead of empty. It does not
+// change h. initial.Every normally gives one value for all keys. But if it is a JSON object, such as {"x":5}, it
+// gives each key its own value.
 //
-// Reads are adjusted so that the checker need not look for a transaction that wrote the initial data. If a
-// register begins at 5, a read of 5 becomes a read of the initial state, unless a transaction may have written
-// 5 too. If a list begins as [1,2], a read of [1,2,3] becomes a read of [3].
+// The checker expects every value that is read to come from some transaction, and initial data does not. So
+// WithInitial rewrites the reads as if the keys had started empty. If a list starts as [1,2], a read of [1,2,3]
+// becomes a read of [3]. If a register starts at 5, a read of 5 becomes a read of an unwritten register, unless a
+// transaction may have written 5 too.
 func (h *History) WithInitial(initial history.Initial) (*History, error) {
 	if initial.Every == history.Absent && len(initial.Keys) == 0 {
 		return h, nil
@@ -105,9 +106,11 @@ func (h *History) keysNamed(name string) (keys []int) {
 	return keys
 }
 
-// applyInitialRegisters records each register's initial value in h.Initial, and updates the reads to match. A
-// read that returned the initial value becomes a read of the initial state ([Nothing]). A read that found the
-// register empty can no longer have seen the initial state, so it becomes a read of a deleted register.
+// applyInitialRegisters records each register's initial value in h.Initial, and updates the reads to match.
+//
+// In a read, the version [Nothing] means "no transaction had written this register yet". Until now, that described
+// the reads that found the register empty. If the register starts at 5, it describes the reads that returned 5
+// instead.
 func (h *History) applyInitialRegisters(values []history.Value, index versionIndex) {
 	for k, v := range values {
 		if v != history.Absent {
@@ -120,9 +123,9 @@ func (h *History) applyInitialRegisters(values []history.Value, index versionInd
 			continue
 		}
 		switch op.Version {
-		case Nothing: // the key had a value, so it must have been deleted
+		case Nothing: // the read found the register empty, so its initial value must have been deleted
 			h.Ops[n].Version = index.version(op.Key(), nullText)
-		case first[0]:
+		case first[0]: // the read returned the initial value
 			writer := &h.Versions[op.Version].Writer
 			writerAborted := *writer >= 0 && h.Txns[*writer].Outcome == Aborted
 			if *writer == Nobody || writerAborted {
@@ -135,10 +138,10 @@ func (h *History) applyInitialRegisters(values []history.Value, index versionInd
 	}
 }
 
-// applyInitialLists records each list's initial elements in h.Initial. No transaction appended those elements,
-// so it hides them from the checker: it removes them from the front of every read, and from each list's known
-// order of elements (h.Orders). A read that does not start with all of them is reported in h.Flaws as
-// Incompatible.
+// applyInitialLists records each list's initial elements in h.Initial, and removes those elements from the front
+// of every read and of h.Orders. The checker then sees only elements that transactions appended.
+//
+// A read that does not start with all the initial elements is impossible, and is added to h.Flaws as Incompatible.
 func (h *History) applyInitialLists(values []history.Value, index versionIndex) error {
 	for k, list := range values {
 		if list != history.Absent && !list.IsList() {
@@ -154,8 +157,9 @@ func (h *History) applyInitialLists(values []history.Value, index versionIndex) 
 			h.Initial[k] = append(h.Initial[k], v)
 		}
 	}
-	// matched[k] counts how many of key k's initial elements appear, in order, at the start of its longest
-	// read.
+	// Each list should start with the elements that the user gave as its initial value. matched[k] is how many of
+	// those elements the longest read of key k got right. For the initial value [1,2,3] and the read [1,2,9], it
+	// is 2.
 	matched := make([]int32, len(h.Keys))
 	for k, order := range h.Orders {
 		for n := 0; n < min(len(order), len(h.Initial[k])) && order[n] == h.Initial[k][n]; n++ {

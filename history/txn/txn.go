@@ -41,15 +41,15 @@ type History struct {
 	Orders [][]int32
 	// Flaws lists the reads that returned an impossible list, which no order of the appends can explain.
 	//
-	// The flaws that the Builder finds come first, sorted by Flaw.Op. Those that WithInitial finds follow
-	// them. Do not change this order: a certificate (a file with the evidence for a verdict) contains a
-	// digest that depends on it.
+	// The Builder sorts its flaws by Flaw.Op, and WithInitial appends any new flaws at the end. Do not change this
+	// order: a certificate (a file with the evidence for a verdict) contains a digest that depends on it.
 	Flaws []Flaw
 	// Initial holds, for each key, the versions that the key begins with. A register has at most one. Initial is nil if
 	// all keys begin empty; see WithInitial.
 	Initial [][]int32
-	// Partial is set if this history is an excerpt of a larger one. A value may then be marked as written more
-	// than once (its Version.Writer is [Several]), even though the excerpt contains only one of the writes.
+	// Partial is set if this history is an excerpt of a larger one. The excerpt keeps what the full history knew
+	// about duplicate writes. So a Version.Writer may be [Several] although only one write of that value is in the
+	// excerpt.
 	Partial bool
 	// Notes are sentences for the user about input that was skipped or interpreted during reading.
 	Notes []string
@@ -75,8 +75,8 @@ type Txn struct {
 	// process. A transaction of unknown outcome ends its session, and the later transactions of that process belong to
 	// a new session.
 	Session int32
-	// Began says when this transaction began, by counting the transactions that had already ended. So every
-	// transaction in History.Txns[:Began] precedes this one in real time, unless its outcome is unknown. Began
+	// Began is the number of transactions that had already ended when this one began. Those are
+	// History.Txns[:Began], and all of them that have a known outcome precede this transaction in real time. Began
 	// is 0 if History.Timed is false.
 	Began   int32
 	Line    uint32  // 1-based line or event number of its completion; 0 if unknown
@@ -94,12 +94,14 @@ const (
 // Op is one operation of a transaction.
 type Op struct {
 	kindAndKey uint32 // the kind in the lowest bit, the key above
-	// Version identifies the data that was written or read. Normally it is an index into History.Versions, or
-	// [Nothing] for a read of a register that had no value yet.
+	// Version identifies the data that was written or read.
 	//
-	// For a read of a list, Version is a length instead: the read returned the first Version elements of
-	// History.Orders[key], followed by its own transaction's appends. If the read contradicts that order,
-	// Version counts the elements before the first difference, and the read is listed in History.Flaws.
+	// For a write, an append or a read of a register, it is an index into History.Versions. It is [Nothing] if the
+	// read found that the register had no value yet.
+	//
+	// For a read of a list, it is a length. For example, 3 means that the read returned History.Orders[key][:3],
+	// followed by any appends of its own transaction. If the read contradicts History.Orders, the length covers
+	// only the part that agrees, and the read is listed in History.Flaws.
 	Version int32
 }
 
@@ -123,14 +125,14 @@ type Version struct {
 }
 
 const (
-	// Nobody, as a Version.Writer, means that a read returned the value but no transaction wrote it.
+	// The constant Nobody is the Version.Writer of a value that a read returned but no transaction wrote.
 	Nobody int32 = -1
-	// Several, as a Version.Writer, means that a read of the value does not show which write it saw, because
-	// the value may have been written more than once.
+	// The constant Several is the Version.Writer of a value that may have been written more than once. A read of
+	// such a value does not show which write it saw.
 	//
-	// Only writes that other transactions may see are counted. So aborted writes do not count. If a transaction
-	// writes 7 to a register twice, only the last write is visible, and we count one. If it appends 7 to a list
-	// twice, both elements are visible, and we count two.
+	// Only writes that other transactions could see make a value ambiguous, so aborted writes do not. Nor does a
+	// transaction that writes 7 to a register twice, because only its last write is visible. But a transaction
+	// that appends 7 to a list twice does, because both elements are visible.
 	Several int32 = -2
 )
 
@@ -144,8 +146,8 @@ type Flaw struct {
 	// Element is the list element at which the read goes wrong, as an index into History.Versions, or -1 for
 	// none.
 	Element int32
-	// Instead is the element that was expected in that place, as an index into History.Versions, or -1 for
-	// none.
+	// Instead is the element that the read should have returned at the position where it goes wrong. It is an
+	// index into History.Versions, or -1 for none.
 	Instead int32
 }
 

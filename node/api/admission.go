@@ -59,8 +59,9 @@ func (q *quota) take(ctx context.Context, bytes int64, deadline time.Time) bool 
 
 // submit passes a request to the store, and returns the reply.
 //
-// A write first waits until there is room for it in the memory quota h.writes. If the leader then refuses it as
-// overloaded, submit retries it, provided that it has at least largeWriteBytes.
+// A write first waits for room in the memory quota h.writes. An overloaded leader may still refuse the write.
+// submit then retries a large write (see largeWriteBytes), but not a small one. A leader without room even for a
+// small write has probably lost its quorum, and the client should learn that without delay.
 //
 // The deadline limits only the wait for memory and the retrying. Once the store has received an attempt, submit
 // waits for the reply even past the deadline.

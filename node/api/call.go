@@ -44,11 +44,11 @@ func doCall[T any](ctx context.Context, c *Client, call call) (T, error) {
 	for n := 0; ; n++ {
 		reply, failure := attempt[T](ctx, c, call)
 		if failure != nil {
-			// Report a definite failure only if no attempt so far can have taken effect.
+			// Report a definite failure only if neither this attempt nor an earlier one can have taken effect.
+			// noEffect covers this attempt, and inDoubt covers the earlier ones.
 			//
-			// SessionExpired proves that this attempt had no effect, since the store rejects commands from
-			// unknown sessions. The server still leaves Definite unset, because an earlier attempt may have
-			// succeeded. The client tracks that case in inDoubt.
+			// The server never marks SessionExpired as definite, because it cannot know about earlier attempts.
+			// But the store rejects commands from unknown sessions, so this attempt certainly had no effect.
 			noEffect := failure.Definite || failure.Code == replica.SessionExpired
 			failure.Definite = !inDoubt && noEffect
 			inDoubt = !failure.Definite

@@ -35,9 +35,9 @@ func (s *session) advance(err *Error) {
 		// The command is in doubt and may still be applied, so the next command needs a new number.
 		s.seq++
 	default:
-		// The session's first command is in doubt, so neither number is safe for the next one. If the store
-		// applied the command, number 1 looks like a retry. If it did not, number 2 is rejected. Start a new
-		// session.
+		// The session's first command, which has sequence number 1, may or may not have been applied. If it was,
+		// the store would take another command with number 1 for a retry. If it was not, the store does not know
+		// the session, and would reject number 2. No number is safe for the next command, so start a new session.
 		*s = newSession()
 	}
 }

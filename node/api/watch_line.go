@@ -131,8 +131,11 @@ func (l *lineWriter) fillBuffer(b []byte) (filled []byte, more bool) {
 	return b, !l.slow
 }
 
-// appendEvent appends e to b as JSON. A long e.Value takes several calls: each call encodes up to 4 KiB
-// (watchWriteBytes) and leaves the rest in e.Value. The last call removes e from l.events.
+// appendEvent appends the next piece of e's JSON encoding to b, and consumes what it has encoded. e must be the
+// first of l.events.
+//
+// One call encodes at most watchWriteBytes of e.Value, and cuts those bytes off e.Value. Once the whole event is
+// encoded, appendEvent removes it from l.events.
 func (l *lineWriter) appendEvent(b []byte, e *kv.Event) []byte {
 	if !l.inEvent {
 		l.inEvent = true

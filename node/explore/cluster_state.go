@@ -162,12 +162,12 @@ func (x *explorer) union(a, b uint32) uint32 {
 // If two unrelated states get the same fingerprint, the search wrongly skips one. This is rare: with three
 // servers and 30 million states, it happens in about 1 search in 10,000.
 func (x *explorer) canonical(w *clusterState) uint64 {
-	// Hash w under every permutation of the names, and take the smallest hash.
+	// Hash w once for every way of permuting the servers' names, and take the smallest hash. States that differ
+	// only in names have the same set of hashes, and so the same minimum.
 	//
-	// Taking the smallest makes collisions a little more likely, because it favours low values. The minimum of
-	// k hashes collides k²/(2k-1) times as often as a single hash. Three servers have k = 6 permutations, which
-	// gives a factor of 3.3. There are about n²/2 pairs among n states, so the risk of any collision is n²/2 ×
-	// 3.3/2^64.
+	// The collision rate of 1 search in 10,000 is derived as follows. A minimum favours low values, so the minimum
+	// of k hashes collides k²/(2k-1) times as often as one hash. For three servers, k is 6 and that factor is 3.3.
+	// Among 30 million states there are 4.5e14 pairs, and 4.5e14 × 3.3 / 2^64 is about 1/10,000.
 	var sums [120]uint64 // NodesMax factorial
 	x.fingerprints(w, sums[:len(x.renamings)])
 	return slices.Min(sums[:len(x.renamings)])

@@ -8,16 +8,16 @@ import (
 	"senkei/node/raft"
 )
 
-// This file encodes server states, messages and the record of past leaders and commits (safetyHistory) as
-// bytes, so that the explorer can intern and hash them (see table.go).
+// This file encodes server states, messages and the record of past leaders and commits (safetyHistory) as bytes,
+// so that the explorer can intern and hash them (see table.go).
 //
-// Every encoder takes a renaming, which is a permutation of the servers' names, such as swapping n1 and n2.
-// The encoder writes the new names. Two states are equivalent if and only if one of them, after some
-// renaming, has the same encoding as the other.
+// Every encoder takes a renaming, which is a permutation of the servers' names, such as swapping n1 and n2. The
+// encoder writes the new names. Two states are equivalent if and only if one of them, after some renaming, has the
+// same encoding as the other.
 //
-// The hash of a whole cluster is the sum of the hashes of its server states, messages and safetyHistory. Values
-// of different kinds must therefore never have the same encoding, so each encoding starts with a letter that
-// identifies its kind.
+// Each encoding starts with a letter that identifies its kind, such as 'S' for a server. Without it, a server and
+// a message could encode to the same bytes. The hash of a cluster could not tell them apart, because it just adds
+// up the hashes of the parts.
 
 // appendServer appends every part of a server's state that can affect its future behaviour. It omits the server's
 // clock, whose value never matters to the explorer.

@@ -66,10 +66,10 @@ type Result struct {
 	// Stopped says why the search ended early: ErrStates, ErrMemory or the context's error. It is nil if the
 	// search reached the requested depth or found a violation.
 	Stopped error
-	// The next two fields say how far the search got beyond Progress.Depth. They are set only if it stopped
-	// early.
-	Followed int // how many of the states first reached at that depth have had their successors checked
-	Waiting  int // how many states were first reached at that depth in total
+	// The next two fields are set only if the search stopped early. The search goes level by level, and these
+	// fields say how much of the unfinished level it did. That level holds the new states at Progress.Depth.
+	Followed int // the states of that level whose successors were checked
+	Waiting  int // all states of that level
 }
 
 // These errors appear in Result.Stopped when a limit ends an exploration early.

@@ -20,17 +20,17 @@ type committedEntry struct {
 	commitTerm uint64 // the term of the leader that first committed the entry
 }
 
-// observe updates the record of who led each term, which entries were committed, and how many proposals were
-// made. The invariants check the servers against this record.
+// observe updates the record of who led each term, which entries were committed, and how many proposals were made,
+// after server s has made move m. The invariants check the servers against this record.
 //
-// `number` is the record's ID in x.histories before move m, and the result is its ID afterwards. s is the
-// server that just moved.
-func (x *explorer) observe(number uint32, m move, s *server) uint32 {
-	old := &x.histories.items[number]
+// Records are immutable and shared between cluster states, so a state refers to its record by an ID in
+// x.histories. observe takes the ID of the old record, and returns the ID of the updated one.
+func (x *explorer) observe(oldID uint32, m move, s *server) uint32 {
+	old := &x.histories.items[oldID]
 	leads := s.raft.Role() == raft.Leader && old.leaders[s.raft.Term()]>>m.server&1 == 0
 	commits := int(s.raft.Commit()) > len(old.committed)
 	if !leads && !commits && m.kind != propose {
-		return number
+		return oldID
 	}
 	p := *old
 	if m.kind == propose {

@@ -126,10 +126,12 @@ func (x *explorer) act(s *server, in input) (e effect) {
 // wait advances the server's clock by d, and fires the timers that are then due.
 func (s *server) wait(d time.Duration) {
 	s.now += d
-	// If a disk write stays pending for several election timeouts, package raft concludes that the disk hangs,
-	// and a leader steps down. We need not explore that case, because a leader that loses its quorum steps down
-	// in the same way. Every call of Persisted counts as a sign of life from the disk, so call it with
-	// arguments that make nothing durable.
+	// Keep package raft from concluding that the disk hangs, as it would if a write stayed pending for several
+	// election timeouts. Any call of Persisted counts as a sign of life from the disk, and this one makes nothing
+	// durable.
+	//
+	// The search loses nothing by this. A hung disk makes a leader step down, and we already explore that for a
+	// leader that loses its quorum.
 	s.raft.Persisted(0, 0, nil)
 	s.raft.Tick(s.now)
 }
@@ -140,9 +142,9 @@ func (x *explorer) timeOut(s *server) {
 		s.wait(electionTimeout)
 	}
 	s.wait(2 * electionTimeout)
-	// Unless Options.PreVotes is set, let s win its pre-vote at once, which saves two message deliveries. This
-	// hides no election, because a pre-vote can only stop an election from starting (thesis §9.6). The shortcut
-	// does hide one other event: a server learning of a newer term from a refused pre-vote.
+	// Unless Options.PreVotes is set, let s win its pre-vote at once, which saves two message deliveries. The
+	// search still reaches every possible election, because a pre-vote can only stop an election from starting
+	// (thesis §9.6). It misses only the case in which a server learns of a newer term from a refused pre-vote.
 	for _, id := range x.names {
 		if !x.options.PreVotes && id != s.id && s.raft.Role() == raft.PreCandidate {
 			s.raft.Step(raft.Message{Type: raft.PreVoteReply, From: id, To: s.id, Term: s.raft.Term() + 1})

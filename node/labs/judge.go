@@ -102,10 +102,10 @@ func (w Work) runScript(ctx context.Context, program, name string) (string, *Fin
 	output, failed := w.run(ctx, program, dir, "-test.run=^TestInteractions$", "-rewrite", "-print-steps")
 	differences := compare(string(text), extractTraces(output))
 	broken := slices.IndexFunc(differences, func(d difference) bool { return d.isKnownMistake(name) })
-	// Decide whether to blame the student if the test script failed. The script was written for Senkei's own
-	// code, so it can fail just because a correct solution sends different messages. If the student's output
-	// differs from the expected output, we therefore count only a known mistake, a timeout, or a fatal error
-	// such as a panic.
+	// Decide whether a failure of the test script is the student's fault. It is if the student's trace matches the
+	// expected one. If the traces differ, the script may have failed only because a correct solution sends
+	// different messages than Senkei's own code. We then blame the student only for a known mistake, a timeout, or
+	// a fatal error such as a panic.
 	failureCounts := len(differences) == 0 || broken >= 0 || errors.Is(failed,
 		errTimeout) || fatalFailure.MatchString(output)
 	if f := w.toFinding(failed, output); f != nil && failureCounts {
@@ -143,11 +143,11 @@ func (d difference) describe(rule string) string {
 		fmt.Sprintf("real code  %s\nyour code  %s", cmp.Or(d.wanted, "(nothing)"), cmp.Or(d.found, "(nothing)"))
 }
 
-// The `context` method shows the student where in the test script the outputs differ. It returns the comment
-// and the commands of that step.
+// The `context` method shows the student where the outputs differ. A test script is a series of steps, each with a
+// comment and some commands, and the result quotes the step in which the difference occurred.
 //
-// `rule` is the sentence that says what the whole script checks. It is printed separately, so the step's
-// comment is left out if it is the same sentence.
+// `rule` is the sentence that says what the whole script checks. The caller prints that sentence separately, so a
+// step comment that only repeats it is left out.
 func (d difference) context(rule string) string {
 	var text strings.Builder
 	if d.comment != "" && d.comment != rule {

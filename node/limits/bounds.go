@@ -27,8 +27,9 @@ type Bounds struct {
 	GroupBytes       int `json:"group_bytes,omitempty"`
 }
 
-// forEach calls the given function for every field of b. It passes a pointer to the field, and the field's default.
-func (b *Bounds) forEach(do func(bound *int, limit int)) {
+// forEach calls the given function for every field of b. It passes a pointer to the field, and the field's default
+// value, which is also the highest value allowed.
+func (b *Bounds) forEach(do func(field *int, defaultValue int)) {
 	do(&b.ValueBytes, ValueBytesMax)
 	do(&b.RangeItems, RangeItemsMax)
 	do(&b.RangeBytes, RangeBytesMax)

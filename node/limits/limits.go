@@ -41,12 +41,12 @@ const (
 	// largest allowed body. If a node handled much more data at once, its heartbeats would be delayed for too
 	// long.
 	BodiesBytesMax = 13 << 20
-	// WritesBytesMax bounds the total size of the keys and values in a node's pending writes (submitted but
-	// not yet answered). A single larger write is allowed, but only while no other write is pending.
+	// WritesBytesMax bounds the total size of the keys and values in a node's pending writes (submitted but not
+	// yet answered). A single larger write is allowed, but only while no other write is pending.
 	//
-	// The bound is small because every node has its own allowance, and all their writes end up at one leader.
-	// Five nodes can have 5 MiB pending together, which is all that the leader accepts (UncommittedBytesMax).
-	// Even a slow cluster must commit that much within the request timeout.
+	// The bound is small so that even a slow cluster can commit all pending writes before they time out. The
+	// writes of all nodes end up at one leader, so five nodes can give it 5 MiB at once. That is also the most
+	// that the leader accepts (UncommittedBytesMax).
 	WritesBytesMax = 1 << 20
 	// QueuedRequestsMax bounds the number of requests in each of two queues: the requests that wait because of
 	// BodiesBytesMax, and those that wait because of WritesBytesMax.

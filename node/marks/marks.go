@@ -60,7 +60,7 @@ const (
 	RefusalStale
 	// ReplyOfOldTerm: a leader received a reply from an earlier term. The reply must be ignored.
 	ReplyOfOldTerm
-	// ForgottenMatch: a leader must ignore an acknowledgement from an old term, as the entries may be gone by now.
+	// ForgottenMatch: a leader got an old term's acknowledgement of uncommitted entries. It must not count that reply.
 	ForgottenMatch
 
 	// Disk writes, and the checks that make a leader step down.
@@ -73,7 +73,7 @@ const (
 	CommittedBeforeOwnDisk
 	// ApplyWaitedForDisk: committed entries are not on the local disk yet. They must not be applied until they are.
 	ApplyWaitedForDisk
-	// WriteOutlived: log entries were replaced while being written to disk. Their replacements are not durable yet.
+	// WriteOutlived: a disk write finished after its entries were replaced. The new entries must not count as durable.
 	WriteOutlived
 	// DiskStalled: a leader steps down because its disk hangs, which keeps it from answering clients.
 	DiskStalled
@@ -94,7 +94,7 @@ const (
 	SnapshotReplacedLog
 	// SnapshotReplacedTail: the log extends past a snapshot but conflicts with it, so the log is discarded.
 	SnapshotReplacedTail
-	// SnapshotKeptLog: the log holds a snapshot's last entry, so installing the snapshot must keep the later entries.
+	// SnapshotKeptLog: a server installed a snapshot that agrees with its log, and kept the entries after the snapshot.
 	SnapshotKeptLog
 	// SnapshotReplacedStaged: a new snapshot replaces a partly received snapshot. Their chunks must not be mixed.
 	SnapshotReplacedStaged
@@ -104,7 +104,7 @@ const (
 	ChunkResent
 	// ChunkOutOfOrder: a snapshot chunk is a duplicate or arrived too early. The chunk must not be stored.
 	ChunkOutOfOrder
-	// LogSpared: a leader delays compaction, to keep the entries that follow a snapshot it is sending.
+	// LogSpared: a leader postponed compacting its log, because a follower will need the entries after its snapshot.
 	LogSpared
 
 	// Membership.
@@ -166,7 +166,7 @@ const (
 	ForwardRefused
 	// ForwardRepeated: a forwarded request arrived twice. The second copy must be dropped.
 	ForwardRepeated
-	// ForwardOutlived: a forwarded request may have run before this server restarted, so it must not be run now.
+	// ForwardOutlived: a forwarded request may date from before this server's restart. It must not run a second time.
 	ForwardOutlived
 	// LeaderLost: the leader changed while a write was in progress. The write may or may not take effect.
 	LeaderLost
@@ -182,7 +182,7 @@ const (
 	SequenceStale
 	// SessionUnknown: a command belongs to a client session that the store does not know.
 	SessionUnknown
-	// RemovedSentAway: a removed server refuses a request, rather than wait for a leader that never comes.
+	// RemovedSentAway: a server that was removed from the cluster refused a request, since it has no leader to ask.
 	RemovedSentAway
 	// PauseForgiven: the process was paused between two ticks. The pause must not count towards the election timeout.
 	PauseForgiven

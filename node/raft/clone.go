@@ -47,19 +47,19 @@ func clonePointer[T any](p *T) *T {
 	return &c
 }
 
-// AppendState appends a canonical encoding of the server's state to b. Two servers with the same Config and
-// equal encodings behave identically from now on. Server names go through the `rename` callback first, so
-// that the caller can compare states that differ only in names.
+// AppendState appends a canonical encoding of the server's state to b. Two servers with the same Config and equal
+// encodings behave identically from now on. Server names go through the `rename` callback first, so that the
+// caller can compare states that differ only in names.
 //
-// The encoding leaves out two things:
-//   - Timers, except for the result of HeardLeaderRecently. A follower that has waited 1 ms for its leader has
-//     the same encoding as one that has waited 100 ms. So the caller must advance time only in ways that affect
-//     both alike, such as a jump so long that both time out. The same goes for a leader's wait for its
-//     followers or its disk.
-//   - Flow control windows, which matter only with thousands of entries.
+// The encoding leaves out the timers, except for the result of HeardLeaderRecently. For example, a follower that
+// has waited 1 ms for its leader has the same encoding as one that has waited 100 ms. A small step in time could
+// make only one of the two time out, so the caller must avoid such steps. A jump so long that both time out is
+// fine. The same goes for a leader's wait for its followers or its disk.
 //
-// Call AppendState only right after Ready. It supports only elections and replication: the server must never
-// have had a read, a lease, a leadership transfer, a snapshot or a configuration change.
+// The encoding also leaves out the flow control windows, which matter only with thousands of entries.
+//
+// Call AppendState only right after Ready. It supports only elections and replication: the server must never have
+// had a read, a lease, a leadership transfer, a snapshot or a configuration change.
 func (r *Raft) AppendState(b []byte, rename func(ID) ID) []byte {
 	neverRead := r.cfg.Lease == 0 && r.reads.round == 0 && len(r.reads.waiting) == 0
 	noSnapshot := r.staged == nil && r.log.base == 0

@@ -60,7 +60,7 @@ type progress struct {
 	// `next` is the paper's nextIndex. Its meaning depends on the state:
 	//   - probe: each Append asks whether the peer has the entry at next-1. If the peer does not, `next` is lowered.
 	//   - replicate: `next` is the first unsent entry, so the entries between `match` and `next` are in flight.
-	//   - streaming: `next` refers to a compacted entry. It moves past the log's base once the peer has the snapshot.
+	//   - streaming: the peer is being sent a snapshot, because the entry at `next` has been compacted away.
 	next uint64
 
 	// inflight tracks the entries that were sent in the replicate state and are not yet acknowledged. It is empty in

@@ -149,8 +149,8 @@ type SnapshotMeta struct {
 	ConfigurationIndex uint64 `cbor:"4,keyasint,omitempty"`
 }
 
-// Names is an equality test: it reports whether m and other refer to the same snapshot. Comparing the index and
-// term is enough, because the state after a given entry is the same on every server.
+// Names reports whether m and other identify the same snapshot. Comparing the index and term is enough, because
+// the state after a given entry is the same on every server.
 func (m SnapshotMeta) Names(other SnapshotMeta) bool {
 	return m.Index == other.Index && m.Term == other.Term
 }

@@ -186,11 +186,12 @@ func peerCommandFormat(m transport.Memory) kv.Generation {
 	case m.Commands != 0:
 		return kv.Generation(m.Commands)
 	case m.Own != "":
-		// The peer is too old to state its format, but it does send an identifier for its disk. Only Senkei's
-		// first release does that, and its commands support leases on keys.
+		// The handshake has a disk name but no command format. Senkei's first release sent such handshakes, and
+		// that release can read commands with leases on keys.
 		return kv.WithLeases
 	default:
-		// Pre-release builds send neither a format nor a disk identifier.
+		// The handshake has neither a disk name nor a command format, so the peer is a pre-release build. Assume
+		// the oldest command format, which has no leases on keys.
 		return kv.BeforeLeases
 	}
 }

@@ -60,9 +60,9 @@ func (s *Server) loop(ctx context.Context) error {
 
 // round holds the inputs that one iteration of the event loop passes to Replica.Step.
 type round struct {
-	inputs []replica.Input
-	bytes  int
-	full   bool // the leader is overloaded and refuses all writes; see addClientInput
+	inputs       []replica.Input
+	bytes        int
+	isOverloaded bool // the leader is overloaded and refuses all writes; see addClientInput
 }
 
 func (r *round) add(in replica.Input, bytes int) {
@@ -72,18 +72,18 @@ func (r *round) add(in replica.Input, bytes int) {
 
 // addClientInput adds a client's request of the given size to this iteration of the event loop.
 func (r *round) addClientInput(in replica.Input, bytes int) {
-	// An iteration takes only limits.RoundBytesMax of requests, because large writes are slow to process. But
-	// an overloaded leader just refuses each write, and that is quick even for a large one. So do not count the
-	// size.
-	if r.full {
+	// Large writes are slow to process, so each iteration stops taking requests once their sizes add up to
+	// limits.RoundBytesMax. While the leader is overloaded, a request uses none of that budget, because the leader
+	// will only refuse the write, which is quick at any size.
+	if r.isOverloaded {
 		bytes = 0
 	}
 	r.add(in, bytes)
 }
 
-func (r *round) reset(full bool) {
+func (r *round) reset(isOverloaded bool) {
 	clear(r.inputs) // frees the inputs' data
-	*r = round{inputs: r.inputs[:0], full: full}
+	*r = round{inputs: r.inputs[:0], isOverloaded: isOverloaded}
 }
 
 func diskFailed(err error) error {

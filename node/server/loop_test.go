@@ -73,7 +73,7 @@ func TestRoundBoundsRaftAndClientsSeparately(t *testing.T) {
 					s.inbox.deliver("n2", ofRaft(c.bytes))
 					s.inbox.deliver("n2", make([]byte, c.bytes))
 				}
-				r := round{full: c.full}
+				r := round{isOverloaded: c.full}
 				s.drain(&r, nil)
 				require.Len(t, r.inputs, c.raft+c.clients)
 				require.Len(t, s.inbox.raft.queue, c.sent-c.raft)

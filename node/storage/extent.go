@@ -107,8 +107,8 @@ func (e Extent) Install(i raft.Install) (Extent, error) {
 	return e, nil
 }
 
-// Entries checks that the entries can be written to the log, and returns e with Last set to the new end of the
-// log. The caller does the writing.
+// The Entries method validates a write of log entries, and returns the Extent that the store will have after that
+// write. The caller does the writing.
 //
 // The entries replace the tail of the log, starting at the index of entries[0]. That index must be greater than
 // e.Base, and at most e.Last+1.

@@ -35,11 +35,12 @@ type hello struct {
 	Memory     Memory  `cbor:"8,keyasint,omitzero"`
 }
 
-// Memory is the part of a handshake that detects lost disk data. It holds what the sender remembers, as in
-// "My disk is named X, and yours was named Y." If the receiver knows different names, one of the two servers
-// has lost data.
+// Memory is what the sender of a handshake remembers about itself and the receiver. Its main purpose is to detect
+// a server that has lost its data.
 //
-// A Memory also says which command formats the sender can read.
+// Each server stores a unique name on its disk, so a wiped or replaced disk gets a new name. The sender reports
+// its own disk's name, and the name that it remembers for the receiver's disk. If the receiver knows a different
+// name for either disk, that disk's data has been lost.
 //
 // This package only carries a Memory; package server fills it in and checks it.
 type Memory struct {

@@ -41,9 +41,11 @@ func NewReader(text string) *Reader {
 	return &Reader{text: text, isUTF8: utf8.ValidString(text), line: 1}
 }
 
-// NewReaderOf returns a Reader for text that starts at the given line number. If the text begins with a list,
-// the Reader returns that list as one value, whereas a Reader from NewReader would return its elements one by
-// one.
+// NewReaderOf returns a Reader for text that is an excerpt of a file. `line` is the file's line number for the
+// first line of the excerpt, so that forms and errors get the right line numbers.
+//
+// If the text begins with a list, the Reader returns that list as one value. (A Reader from NewReader would return
+// the list's elements one by one.)
 func NewReaderOf(text string, line int) *Reader {
 	return &Reader{text: text, isUTF8: utf8.ValidString(text), line: line, started: true}
 }
@@ -53,9 +55,9 @@ func Parse(text string) (Form, error) { return NewReaderOf(text, 1).Next() }
 
 // Next returns the next top-level EDN value, or io.EOF after the last one.
 //
-// The result shares memory with the Reader. For example, if Next returns [1 [2 3]], the slice that holds the
-// outer list's elements is valid only until the next call. The inner list [2 3] stays valid for longer, until
-// the caller empties the buffer r.Items.
+// The Reader reuses memory, so the result is valid only for a while. The next call of Next overwrites the result's
+// own Items slice. Collections that are nested inside the result are stored in the buffer r.Items instead, and
+// stay valid until the caller empties that buffer.
 //
 // Malformed input gives a *history.LineError, which is wrapped in a *Cut if the input is truncated. The Reader
 // must not be used after an error.

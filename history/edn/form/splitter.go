@@ -115,8 +115,8 @@ func (s *Splitter) closesEnclosingList(c byte) bool {
 // followsHash reports whether the current byte comes directly after a #.
 func (s *Splitter) followsHash(text []byte) bool { return s.pos > 0 && text[s.pos-1] == '#' }
 
-// takeEnd returns the offset just after the last complete top-level collection that Split has found, or 0 if
-// there is none yet.
+// takeEnd returns the offset just after the last complete top-level collection that Split has found, and resets
+// the Splitter for the text after that offset. If no collection is complete yet, it returns 0 and resets nothing.
 func (s *Splitter) takeEnd() (end int) {
 	end = s.end
 	if end > 0 {

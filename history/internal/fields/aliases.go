@@ -16,8 +16,8 @@ var keyNames = map[string]bool{
 	"topic": true, "partition": true, "queue": true, "lock": true, "account": true,
 }
 
-// IsKey reports whether field is a common name for an operation's key. If an event has no
-// "key" but several such fields, such as a topic and a partition, they form the key together.
+// IsKey reports whether field is a common name for the field that holds an operation's key, such as "key",
+// "register" or "topic".
 func IsKey[T ~string | []byte](field T) bool {
 	var buffer [16]byte
 	return len(field) < len(buffer) && keyNames[string(AppendFolded(buffer[:0], field))]

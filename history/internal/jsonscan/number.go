@@ -33,12 +33,14 @@ func IsInteger[T ~string | []byte](text T) bool {
 // maxExponent is the largest absolute value that a number's exponent may have. Real data never exceeds it.
 const maxExponent = 1_000_000_000
 
-// The canonical form of a number has an exponent only if that avoids a long run of zeros.
+// These limits decide whether a number is written out in full, as in 1000, or in scientific notation, as in 1e30.
 const (
-	// maxTrailingZeros is the most zeros that we write out at the end of a whole number. It is large enough that
-	// no 64-bit integer gets an exponent.
+	// maxTrailingZeros is the most zeros that a whole number may end with and still be written out in full. With
+	// more zeros, we switch to scientific notation. The limit is high enough that every 64-bit integer is written
+	// in full.
 	maxTrailingZeros = 21
-	// A fraction gets an exponent if it starts with maxLeadingZeros zeros or more, so 0.0000001 becomes 1e-7.
+	// maxLeadingZeros is the number of zeros after the decimal point at which we switch to scientific notation. So
+	// 0.000001 is written out in full, but 0.0000001 becomes 1e-7.
 	maxLeadingZeros = 6
 )
 

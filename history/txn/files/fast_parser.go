@@ -37,10 +37,10 @@ type event struct {
 	isFromHarness bool // a nemesis or monitor event
 	isTxn         bool // its value holds operations
 	// hasErrors is set if the event has a field that describes an error, such as "error".
-	//
-	// hasUnknown is set if the event has a nonstandard field that cannot simply be skipped, because the
-	// general reader would use it or tell the user about it.
-	hasErrors, hasUnknown bool
+	hasErrors bool
+	// hasUnknown is set if the event has a nonstandard field that fastParser must not skip. The full parsers in
+	// packages history and edn would use that field, or warn the user about it.
+	hasUnknown bool
 }
 
 // parseEvent parses the next event.
@@ -63,9 +63,9 @@ func (u *fastParser) parseEvent(e *event) bool {
 		return false
 	}
 	if e.isFromHarness {
-		// The process is called "nemesis" or "monitor", so this looks like a fault or a change of leader. But
-		// in EDN, the general reader (edn.Decode) may take "monitor" for the name of an ordinary client, unless
-		// the event's type is info. We must agree with that reader, so we leave such events to it.
+		// An event of the process "nemesis" or "monitor" is normally a fault or a change of leader. In EDN,
+		// however, "monitor" can also be an ordinary client, unless the event's type is info. Only the full parser
+		// (edn.Decode) can decide that, so reject the event here.
 		mayBeClient := u.isEDN && e.Client != "nemesis" && e.typ != "info"
 		return !mayBeClient && !e.isTxn
 	}

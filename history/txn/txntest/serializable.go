@@ -108,7 +108,8 @@ const (
 	committed       // its transaction has committed, but it has not seen the response
 )
 
-// A store executes transactions serially.
+// store is the simulated database behind the generated histories. It executes one transaction at a time, so its
+// histories are serializable.
 type store struct {
 	Options
 	rng     *rand.Rand

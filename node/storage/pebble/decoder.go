@@ -13,8 +13,9 @@ import (
 
 // decoder rebuilds a store's contents from its database records. layout.go defines their format.
 //
-// Add the records in sorted order, so that the live state's generation number comes first. The decoder needs
-// that number to separate live items and sessions from those of a partly received snapshot (see staging.go).
+// The database may hold two sets of items and sessions: those of the current state, and those of a partly received
+// snapshot (see staging.go). Their keys contain different generation numbers, and one record says which generation
+// is current. Add the records in sorted order, so that the decoder sees that record first.
 type decoder struct {
 	disk       replica.Disk // its Staged field is not used
 	generation uint64

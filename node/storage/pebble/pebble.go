@@ -249,8 +249,8 @@ func (p *Store) write(wait *pebble.WriteOptions, fill func(b *pebble.Batch) erro
 	})
 }
 
-// putEffect adds the writes of one Persist effect to a batch. `at` is the store's extent before the effect,
-// and the result is the extent after it.
+// putEffect adds the writes of one Persist effect to a batch. `at` summarizes the store before the effect,
+// including where its log starts and ends. The result is the same summary after the effect.
 func putEffect(b *pebble.Batch, at storage.Extent, effect replica.Persist) (after storage.Extent, err error) {
 	if effect.Hard != nil {
 		if err := b.Set([]byte{hardPrefix}, codec.Marshal(*effect.Hard), nil); err != nil {

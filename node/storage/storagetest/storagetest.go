@@ -53,7 +53,8 @@ func Meta(index, term uint64) raft.SnapshotMeta {
 	return raft.SnapshotMeta{Index: index, Term: term, Configuration: Voters, ConfigurationIndex: 1}
 }
 
-// Chunk returns one chunk of a snapshot. It holds one item and one session, whose names are unique to this chunk.
+// Chunk returns a made-up snapshot chunk for tests. The chunk holds one item and one session. Their names include
+// the snapshot's index and the chunk's number, so that a test can tell which chunks a store has kept.
 func Chunk(meta raft.SnapshotMeta, number uint64, last bool) replica.Stage {
 	return replica.Stage{Meta: meta, Number: number, Chunk: kv.Chunk{
 		Items: []kv.ItemRecord{{
