@@ -85,14 +85,14 @@ type fileResult struct {
 	ratioMax  float64
 }
 
-// fileRow describes one measurement: a history, the command to run on it, and the targets. A target
-// of 0 means none.
+// fileRow describes one measurement: a history, the command to run on it, and the time and memory limits that
+// the command should stay within. A limit of 0 means none.
 type fileRow struct {
 	what      string
 	of        historySpec
-	secondMax float64
-	peakMax   int64
-	ratioMax  float64 // target time, as a multiple of the time for historySpec.baseline
+	secondMax float64 // time limit in seconds
+	peakMax   int64   // limit on peak memory in bytes
+	ratioMax  float64 // time limit, as a multiple of the time for historySpec.baseline
 	args      func(r fileBench, path string) []string
 }
 

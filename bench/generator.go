@@ -141,9 +141,9 @@ func (e *generator) isFixed(n int) bool {
 
 // mustRunAlone reports whether operation n may begin only when no other operation is open.
 //
-// Some histories contain a fixed write and read, which are later corrupted to make the history invalid (see
-// isFixed). Nothing may overlap that pair. So the write, the read and the operation after them each wait for
-// all open operations to end.
+// Some histories contain a predetermined write and read, so that the benchmark can later make the history
+// invalid by changing the read's result (see isFixed). That works only if nothing overlaps the pair. So the
+// write, the read and the operation after them each wait for all open operations to end.
 func (e *generator) mustRunAlone(n int) bool { return e.isFixed(n) || e.isFixed(n-1) }
 
 // resolveLost decides the fate of e.lost[at], an operation that got no response, and removes it from e.lost.

@@ -279,12 +279,13 @@ func (l *activeKey) begin(number int, processes *int) error {
 // generated separately with the process IDs 0 to `last`, so keys that are interleaved in the file would
 // otherwise share IDs.
 //
-// `retired` marks the processes that ended with an operation of unknown outcome. *processes is the next ID that
-// no key has used yet.
+// `retired` marks the processes whose last operation never completed. Their IDs must not be reused, because a
+// process can have only one operation open. *processes is the next ID that no key has used yet.
 func (l *activeKey) assignProcesses(
 	ops []history.Op, retired map[history.Process]bool, last history.Process, processes *int,
 ) {
-	// Take over the IDs that the previous key left free, and allocate new ones when those run out.
+	// l.processes holds the process IDs that l's previous key has finished with. Reuse those first, and
+	// allocate new IDs when they run out.
 	numbers := make([]int, last+1)
 	for p := range numbers {
 		if p < len(l.processes) {
@@ -294,7 +295,8 @@ func (l *activeKey) assignProcesses(
 			*processes++
 		}
 	}
-	// Leave the IDs to the next key, except those of processes whose last operation never completed.
+	// Refill l.processes with the IDs that the next key may reuse. A process whose last operation never
+	// completed still has that operation open, so its ID is left out.
 	l.processes = l.processes[:0]
 	for p, number := range numbers {
 		if !retired[history.Process(p)] {

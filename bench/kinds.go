@@ -30,9 +30,9 @@ type kind struct {
 	// plant corrupts a valid history so that it is certainly invalid. It looks for a suitable operation in
 	// ops[from:], and returns false if there is none. See plant.go.
 	plant func(ops []history.Op, from int) bool
-	// needsFixedPair is true if random operations alone offer no result that can be corrupted into a certain
-	// violation. The generator then includes two fixed operations for that purpose, at violationIndex and the
-	// next index. No other operation overlaps them.
+	// The benchmark makes a history invalid by corrupting one result. For some objects, a corrupted result of a
+	// random operation might still be legal. needsFixedPair is true for those. The generator then includes a
+	// predetermined write and read, at violationIndex and the next index, which no other operation overlaps.
 	needsFixedPair bool
 	senkei         checker.Keyed
 	// Porcupine's side of the comparison. `model` returns the Porcupine model. `translate` converts an

@@ -118,8 +118,9 @@ func duplicateDequeue(ops []history.Op, at int) bool {
 	return early >= 0
 }
 
-// dropElement removes an element from the result of the read ops[at]. It picks an element that was added before the
-// read began.
+// dropElement makes a set's history invalid, by removing an element from the result of the read ops[at]. It
+// picks an element whose add completed before the read began, so the read was required to return it. It returns
+// false if there is no such element.
 func dropElement(ops []history.Op, at int) bool {
 	lost := lastOK(ops, at, ops[at].Invoke, hasFunc(history.Add))
 	if lost >= 0 {

@@ -10,8 +10,8 @@ import (
 // valid histories. An object's request method invents the nth request and must not change the object. Its apply
 // method executes a request atomically and returns the result. The generator may apply a request late or never.
 //
-// Both methods must take all randomness from their argument, so that both checkers get the same history from a
-// seed.
+// Both methods must take all randomness from their argument. A seed must always give the same history, so that
+// Senkei and Porcupine are measured on the same input.
 
 // register simulates a register that gets equally many reads and writes. Every written value is unique.
 type register struct{ value history.Value }
@@ -38,8 +38,9 @@ func (g *register) apply(_ *rand.Rand, in history.Input) history.Output {
 // repeatingValueRegister simulates a register that gets random reads, writes and compare-and-sets. It uses only
 // a few distinct values, so the same value is written many times.
 //
-// Two of the requests are not random: a write of 1, and then a read. To make the history invalid,
-// plantReadOfZero later changes the result of that read to 0.
+// Two of the requests are not random: a write of 1, and then a read. Nothing else can store 0 between the two,
+// so the read cannot legally return 0. To make the history invalid, plantReadOfZero changes the read's result
+// to 0.
 type repeatingValueRegister struct {
 	register
 	fixedWriteIndex int // the index of the write of 1
@@ -49,8 +50,9 @@ func (p *repeatingValueRegister) request(r *rand.Rand, n int, lost bool) history
 	const values = 5
 	value := history.Int(r.Int64N(values))
 	if lost {
-		// A request that gets no response must never store 0. It could take effect late, between the fixed
-		// write of 1 and the read after it, and then the corrupted read of 0 would be legal.
+		// The benchmark makes this history invalid by having one read return 0 just after a write of 1. A
+		// request that gets no response can take effect at any later time, even between those two. If it stored
+		// 0, that read would be legal after all. So never pick 0 here.
 		value = history.Int(1 + r.Int64N(values-1))
 	}
 	if n == p.fixedWriteIndex {

@@ -37,7 +37,8 @@ const (
 	growthMax = 20   // ten times the operations may take at most this many times as long
 )
 
-// targetsOf evaluates each target on the measured rows.
+// targetsOf compares the benchmark's results with each of Senkei's performance goals, and reports which goals
+// were met.
 func targetsOf(all []rowResult) []target {
 	both := func(m rowResult) bool { return m.Senkei.Verdict != none && m.Porcupine.Verdict != none }
 	builtIn := []target{

@@ -36,10 +36,10 @@ const (
 
 var modelSuffixes = []string{unchangedModel, readOnlyHint, bothHints}
 
-// The names of the rows whose histories come from Porcupine's own tests.
+// These constants name the benchmark cases whose histories come from Porcupine's own tests.
 //
-// Porcupine has many etcd logs, and they are grouped into two rows. The valid row checks all the linearizable
-// logs, and the row with a violation checks all the others.
+// Porcupine has many etcd logs, so they are combined into just two cases. One case checks all the linearizable
+// logs, and the other checks all the rest.
 const (
 	etcdLogs = "Porcupine's etcd logs"
 	kvLog    = "Porcupine's key-value log"
@@ -64,8 +64,9 @@ func userModelRows() (all []row) {
 	return all
 }
 
-// userModel splits w.Kind into the object's name and one of modelSuffixes. A suffix means that both checkers
-// use the same Porcupine model. Without a suffix, ok is false, and Senkei uses a built-in model.
+// userModel reports whether, in the benchmark case w, Senkei checks with a model that a user wrote for
+// Porcupine, instead of a built-in model. If so, w.Kind consists of the object's name and one of modelSuffixes,
+// and userModel returns those two parts.
 func (w row) userModel() (object, suffix string, ok bool) {
 	for _, suffix := range modelSuffixes {
 		if object, ok := strings.CutSuffix(w.Kind, suffix); ok {
@@ -75,8 +76,8 @@ func (w row) userModel() (object, suffix string, ok bool) {
 	return "", "", false
 }
 
-// userModelCheck prepares the check for a row that uses a Porcupine model with both checkers. The arguments come from
-// row.userModel.
+// userModelCheck prepares the check for a benchmark case in which Senkei and Porcupine are given the same
+// porcupine.Model. The arguments come from row.userModel.
 func (t trial) userModelCheck(object, suffix string) (check, error) {
 	w := t.Row
 	w.Kind = object

@@ -132,8 +132,9 @@ func (f *findFlags) huntInWorkers(cmd *cobra.Command, all []bugs.Bug) ([]catalog
 
 // writeResults writes the files that --plans and --write ask for, and prints the summary.
 //
-// It returns exitInvalid as an error if a bug was missed. A bug is missed if its stored simulation ran, and
-// the expected check did not catch it.
+// Each bug has a stored simulation that is known to trigger it, and a check that is supposed to catch it. If
+// any of these simulations ran without being caught by that check, writeResults returns exitInvalid as an
+// error.
 func (f *findFlags) writeResults(out io.Writer, results []catalogue.Result) error {
 	pictures := strings.TrimSuffix(f.write, filepath.Ext(f.write)) // a folder next to the page
 	page, err := catalogue.Page(results, filepath.Base(pictures))

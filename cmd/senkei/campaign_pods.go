@@ -105,7 +105,7 @@ func (f *campaignFlags) runShard(cmd *cobra.Command, c campaign.Campaign, number
 	if err != nil {
 		return err
 	}
-	if err := campaign.WriteFrame(rawWriter(cmd.OutOrStdout()), done[0]); err != nil {
+	if err := campaign.WriteFrame(withoutEscaping(cmd.OutOrStdout()), done[0]); err != nil {
 		return err
 	}
 	return worstVerdict(done[0])

@@ -168,13 +168,12 @@ func printGroup(out io.Writer, g campaign.Remembered, compared bool) {
 	printFailure(out, textfmt.Shorten(g.Text, sentenceRunes), g.Replay, g.Kept)
 }
 
-// printFailure prints the description of a failure, and a command that reproduces it. savedDir is the
-// directory in which the failed run was saved, or "" if it was not saved.
-//
-// The command is normally the `replay` argument. For a saved simulation, it is "senkei replay" with the
-// failure.json in savedDir, because the description refers to that file.
+// printFailure prints a failure's description (`text`), and the command that reproduces it (`replay`). savedDir
+// is the directory in which the failed run was saved, or "" if it was not saved.
 func printFailure(out io.Writer, text, replay, savedDir string) {
 	printLine(out, "  %s", text)
+	// For a saved simulation, the text describes the run in failure.json, so print a command that replays that
+	// file instead.
 	if plan := filepath.Join(savedDir, "failure.json"); savedDir != "" && !strings.HasPrefix(replay, "senkei run") {
 		replay = "senkei replay " + textfmt.ShellQuote(plan)
 	}

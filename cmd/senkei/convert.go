@@ -113,8 +113,9 @@ func (s historyFlags) encoder(
 // withFirstWrites returns h, preceded by writes that set the initial values. It returns a usage error if h's
 // model has no write operation, as with a queue.
 //
-// A history of appends and reads could be a string, which has writes, or a list, which has none. The initial
-// value decides: "a" means a string and is accepted, while [1] means a list and gives the error.
+// If h has only appends and reads, they could act on a string, which supports writes, or on a list, which does
+// not. The initial value then decides. For example, "a" means a string and is accepted, while [1] means a list
+// and gives the error.
 func withFirstWrites(h history.History, initial history.Initial) (history.History, error) {
 	written := initial.Written(h)
 	if specs.Register.Knows(h) {
@@ -140,7 +141,7 @@ func historyWriter(out io.Writer) io.Writer {
 	if terminalWidth(out) > 0 {
 		return out
 	}
-	return rawWriter(out)
+	return withoutEscaping(out)
 }
 
 // transactionEncoder returns a function that writes the transactions in h, without their start and end times.

@@ -58,7 +58,7 @@ func (f *podFlags) manifest(cmd *cobra.Command, file string) error {
 	if err != nil {
 		return usage.Wrap(err)
 	}
-	return kubernetes.Write(rawWriter(cmd.OutOrStdout()), job)
+	return kubernetes.Write(withoutEscaping(cmd.OutOrStdout()), job)
 }
 
 // attach runs `senkei campaign attach`. It reads the campaign from an existing Job, and then collects the

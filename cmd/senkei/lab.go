@@ -171,9 +171,11 @@ func printFindingDetails(out io.Writer, f labs.Finding) {
 	}
 }
 
-// checkLabDifference handles a lab solution that differs from the reference node without breaking a rule. To
-// find out whether the difference does harm, it simulates whole clusters of the user's code with the given
-// seeds (see runLabClusters). With no seeds, the verdict is unknown.
+// checkLabDifference judges a student's solution to a Raft exercise, in the case where the scripted tests found
+// no error, but saw the solution behave differently from Senkei's own code.
+//
+// To find out whether the difference does harm, it simulates whole clusters of the student's code with the
+// given seeds. With no seeds, the verdict is unknown.
 func checkLabDifference(cmd *cobra.Command, w labs.Work, f labs.Finding, seeds string, nodes bool) error {
 	out := cmd.OutOrStdout()
 	fmt.Fprintf(out, "note: your code acts unlike the real code, which may be harmless. "+

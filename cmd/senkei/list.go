@@ -57,9 +57,12 @@ func systemsCommand() *cobra.Command {
 	return listCommand("systems", short, func(_ context.Context, w io.Writer) error {
 		for _, s := range systems.All() {
 			able := slices.DeleteFunc(runtimes.For(s), func(r runtimes.Runtime) bool {
-				// Always list an already running cluster as usable. It may lack endpoints now, but the user
-				// can give them later with --set.
-				return !s.IsRunning() && r.Offers(s).Lacks() != nil
+				// Senkei only connects to this kind of system, and the user supplies the addresses later, with
+				// --set. Without addresses the check below would fail, so keep the runtime in the list.
+				if s.IsRunning() {
+					return false
+				}
+				return r.Offers(s).Lacks() != nil
 			})
 			where := textfmt.JoinNames(able, func(r runtimes.Runtime) string { return r.Name })
 			fmt.Fprintf(w, "%s\t%s\t%s\n\t\t%s\n", s.Name, where, s.Summary, describeObjects(s))

@@ -64,8 +64,8 @@ func runSenkei(cmd *cobra.Command, path, dir string, args ...string) error {
 	command := exec.CommandContext(cmd.Context(), path, args...)
 	worker.Interruptible(command)
 	command.Dir = dir
-	command.Stdout = rawWriter(cmd.OutOrStdout()) // the child escapes its own output
-	command.Stderr = rawWriter(cmd.ErrOrStderr())
+	command.Stdout = withoutEscaping(cmd.OutOrStdout()) // the child escapes its own output
+	command.Stderr = withoutEscaping(cmd.ErrOrStderr())
 	err := command.Run()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() > 0 {
 		return exitStatus(exit.ExitCode())

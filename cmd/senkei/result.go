@@ -265,10 +265,11 @@ func selectOperations(core *checker.Core) (ops []history.Op, more int) {
 	return slices.DeleteFunc(ops, func(op history.Op) bool { return !chosen[op.ID] }), more
 }
 
-// showsConsistency reports whether the output should list the weaker consistency models that hold.
+// If a history is not linearizable, the output can list the weaker consistency models that it does satisfy.
+// showsConsistency reports whether to print that list.
 //
-// If a store promises little, a run can be valid although no such model holds. The list is then left out,
-// because "none" would seem to contradict the verdict.
+// The list is left out if it is empty and the run is valid anyway, as happens with a store that promises very
+// little. Printing "none" would seem to contradict the verdict.
 func showsConsistency(r harness.Result) bool {
 	if r.Consistency == nil {
 		return false

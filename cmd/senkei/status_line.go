@@ -19,7 +19,7 @@ type statusLine struct {
 }
 
 func newStatusLine(out io.Writer) *statusLine {
-	return &statusLine{out: rawWriter(out), width: terminalWidth(out)}
+	return &statusLine{out: withoutEscaping(out), width: terminalWidth(out)}
 }
 
 // redraw replaces the line with text, or prints a new line if the output is not a terminal.

@@ -76,7 +76,7 @@ func checkSystem(cmd *cobra.Command, o runsetup.Options, name string) error {
 	if err != nil {
 		return err
 	}
-	wrong, err := probes.Description(ctx, sys, rt, out, func() {
+	wrong, err := probes.CheckDescription(ctx, sys, rt, out, func() {
 		fmt.Fprintf(out, "%s on %s (%s)\n", sys.Name, rt.Name, why)
 		printServices(out, sys)
 	})

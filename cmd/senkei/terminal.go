@@ -74,8 +74,9 @@ func asCode(w io.Writer) io.Writer {
 	return w
 }
 
-// rawWriter returns the raw writer behind w, for machine-readable output such as a history.
-func rawWriter(w io.Writer) io.Writer {
+// withoutEscaping returns a writer that passes bytes on unchanged, whereas w may escape control characters and
+// wrap lines for display. Use it for machine-readable output, such as a history.
+func withoutEscaping(w io.Writer) io.Writer {
 	if s, ok := w.(displayWriter); ok {
 		return s.raw
 	}
@@ -84,7 +85,7 @@ func rawWriter(w io.Writer) io.Writer {
 
 // terminalWidth returns the width in columns of the terminal behind w, or 0 if w is not a terminal.
 func terminalWidth(w io.Writer) int {
-	f, ok := rawWriter(w).(*os.File)
+	f, ok := withoutEscaping(w).(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) || !enableEscapes(f) {
 		return 0
 	}

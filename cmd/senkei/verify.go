@@ -191,8 +191,11 @@ func onKey(key string) string {
 	return fmt.Sprintf(" on key %s", history.ShowKey(key))
 }
 
-// subVerdict returns the direct child of v that judges the named property. Children with no Parts of their
-// own are skipped. It returns v itself if v has that name, or if no child matches.
+// subVerdict picks the verdict on one property, such as linearizability, out of v, the verdict on a whole run.
+//
+// It looks in v.Parts for a verdict with that name. Only a verdict that has Parts of its own qualifies, because
+// a certificate is built from these verdicts on the individual keys. If v itself has the name, or if nothing
+// qualifies, the result is v.
 func subVerdict(v checker.Verdict, name string) checker.Verdict {
 	i := slices.IndexFunc(v.Parts, func(v checker.Verdict) bool { return v.Property == name && v.Parts != nil })
 	if v.Property == name || i < 0 {

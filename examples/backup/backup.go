@@ -74,10 +74,11 @@ func (n *Node) Step(_ time.Duration, e machine.Event) (a machine.Answer) {
 	return a
 }
 
-// isSafe reports whether the primary may reveal its current copy to clients. It may once the backup has
-// confirmed that version. With the Hasty bug, the primary's own disk is enough.
+// isSafe reports whether the primary may reveal its current copy to clients. That is safe once the backup has
+// confirmed that it has the same version.
 func (n *Node) isSafe() bool {
 	if n.Hasty {
+		// This is the deliberate bug: the primary waits only for its own disk.
 		return n.durable == n.copy.Number
 	}
 	return n.confirmed == n.copy.Number

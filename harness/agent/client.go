@@ -60,8 +60,8 @@ func (c Client) Send(ctx context.Context, s Send) error {
 	return err
 }
 
-// Heard returns the result of a link test: what the agent received. The call waits for the test's packets,
-// and then ends the test.
+// Heard finishes a link test on the receiving agent. It waits for the test's packets to arrive, ends the test,
+// and returns a summary of the packets that the agent received.
 func (c Client) Heard(ctx context.Context, h Hear) (cluster.LinkResult, error) {
 	return c.result(ctx, http.MethodDelete, "/tests", h)
 }

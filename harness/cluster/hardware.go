@@ -67,11 +67,11 @@ const (
 	// DiskUnsyncable means that writes succeed but syncs fail with an I/O error. As with DiskFailing,
 	// Disks.Cure restarts the node if it has stopped.
 	DiskUnsyncable DiskTrouble = "unsyncable"
-	// DiskEmpty and DiskOld restart the node on a different disk; see DiskSwapper. With DiskEmpty, the node
-	// keeps its name but has lost all its data. With DiskOld, it gets a copy of its own disk from a second
-	// earlier.
+	// DiskEmpty restarts the node on an empty disk. The node keeps its name, but has lost all its data. See
+	// DiskSwapper.
 	DiskEmpty DiskTrouble = "empty"
-	DiskOld   DiskTrouble = "old"
+	// DiskOld restarts the node on a copy of its own disk that is one second out of date. See DiskSwapper.
+	DiskOld DiskTrouble = "old"
 )
 
 // DiskFault describes a disk fault to inject: its kind, and the files that it affects.
@@ -121,12 +121,11 @@ type DiskDamage struct {
 	// Swapped is true while an older copy or an empty disk stands in for the node's original disk. It stays true even
 	// if the node has written to the substitute.
 	Swapped bool
-	// Lost describes the unsynced data that the last power cut destroyed.
-	//
-	// To find out, a runtime with real nodes writes a test file before the cut, and syncs only the first half.
-	// Afterwards the first half must be intact, and some of the second half must be gone.
+	// Lost describes the unsynced data that the last power cut destroyed. With real nodes, it describes the
+	// damage to a test file, which the runtime wrote before the cut and synced only half of.
 	Lost string
-	// LossErr is set if there has been no power cut, or if the last cut did not leave the expected damage.
+	// LossErr is nil if the disk shows that a power cut took effect: synced data survived, and unsynced data
+	// was lost. Otherwise it says why a cut cannot be confirmed, for example because there has been none.
 	LossErr error
 }
 

@@ -130,8 +130,8 @@ type upgradable struct {
 // Unwrap returns the underlying system.
 func (u upgradable) Unwrap() System { return u.System }
 
-// Launch returns the underlying system's launch, with Process.Upgrade set for each binary that has a second
-// version.
+// Launch returns the wrapped system's instructions for starting the node e. For each binary that can be
+// upgraded, it sets Process.Upgrade to the path of the new version.
 func (u upgradable) Launch(e Endpoint) Launch {
 	l := u.System.Launch(e)
 	for i, p := range l.Processes {
@@ -209,8 +209,8 @@ var ErrGone = fmt.Errorf("%s: %w", history.Gone, ErrNoEffect)
 // Detect the errors with errors.Is, or with the [Marked] function for a recorded operation. Do not change their
 // text: it is stored in history files.
 var (
-	// ErrMayServe means that the store sent a reply that the client did not understand. For all we know, the
-	// store is serving correctly.
+	// ErrMayServe means that the store may be serving correctly, although the operation failed. The store did
+	// reply, but the client did not understand the reply.
 	ErrMayServe = errors.New("the store may serve")
 	// ErrNotAsked means that the client was not ready, and sent nothing.
 	ErrNotAsked = errors.New("the store was not asked")

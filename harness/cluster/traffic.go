@@ -42,8 +42,8 @@ var Distributions = []Distribution{"uniform", Normal, Pareto}
 // the time from any fixed starting point.
 func (t Traffic) Gone(now time.Duration) bool { return t.Flap > 0 && now/t.Flap%2 == 1 }
 
-// Late returns the delay of one packet: t.Delay plus a random jitter. randomBelow(n) must return a random
-// number in [0, n), for n >= 1.
+// Late draws at random how late one packet will be. The result is t.Delay plus a random jitter. randomBelow(n)
+// must return a random number in [0, n), for n >= 1.
 //
 // The simulator calls this method with its seeded random numbers, and a seed must give the same run on every
 // machine. The method therefore uses only integer arithmetic. If you change the number or the order of the

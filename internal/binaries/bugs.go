@@ -34,8 +34,9 @@ func ActivateBug(bug string) bool {
 	return err == nil
 }
 
-// SelfWithBug returns the path of a senkei binary that supports the bug, and a cleanup function. If possible, it uses
-// this executable or the binary from `senkei campaign prepare`. Otherwise it builds a new binary.
+// SelfWithBug returns the path of a senkei binary that has the named bug compiled in, and a cleanup function.
+// If possible, it uses this executable or the binary from `senkei campaign prepare`. Otherwise it builds a new
+// binary.
 func SelfWithBug(ctx context.Context, bug string) (path string, remove func(), err error) {
 	if err := CheckBug(bug); err != nil {
 		return "", nil, err

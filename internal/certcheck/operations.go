@@ -17,9 +17,9 @@ import (
 // Operations reads a certificate of linearizability from `in`, and verifies it against h. If `initial` is not nil,
 // the certificate must assume those initial values.
 //
-// It returns the certificate, and the history whose operations the certificate refers to. That history is normally
-// h. Certificates in format version 2 expect the initial values as writes at the start of the history, so for those
-// it is h with these writes added.
+// It returns the certificate, and the history that the certificate's operation IDs refer to. Normally that is
+// just h. For a certificate in format version 2, the returned history also has writes at the start, which set
+// the initial values.
 //
 // The error is a pipeline.UsageError if `initial` does not fit the model. It wraps certificate.ErrVersion if the
 // format is unknown, and verify.ErrTooLarge if a part cannot be verified. Any other error rejects the certificate.

@@ -18,8 +18,8 @@ import (
 	"senkei/internal/textfmt"
 )
 
-// Heal cleans up after the runs that `judge` selects, and returns the number of faults healed plus the number of
-// resources removed. It continues after an error.
+// Heal cleans up after runs that have ended. The `judge` argument decides which runs those are. Heal returns
+// the number of faults healed plus the number of resources removed. It continues after an error.
 //
 // It first heals the custom faults: those that a system's description injects and heals with its own commands. The
 // healing commands may need the nodes, so they must run before the nodes are removed.

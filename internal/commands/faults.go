@@ -148,11 +148,8 @@ func indexOf(commands [][]string, command []string) int {
 	return slices.IndexFunc(commands, func(other []string) bool { return slices.Equal(other, command) })
 }
 
-// HealDefined heals a user-defined fault on the given nodes, by running their pending heal commands.
-//
-// It does not report the failure of a heal command if the matching inject command failed too. Such a heal
-// command will probably never succeed, and the run should not wait for it. The fault stays recorded, so Close
-// tries again and reports the error.
+// HealDefined heals a user-defined fault on the given nodes, by running their pending heal commands. If a heal
+// command fails, it stays pending, and Close tries it again.
 func (c *commander) HealDefined(ctx context.Context, fault string, nodes []history.NodeID) error {
 	s, err := c.lock(fault)
 	if err != nil {
@@ -171,6 +168,8 @@ func (c *commander) HealDefined(ctx context.Context, fault string, nodes []histo
 	}
 	var failures []error
 	for i, failure := range s.heal(ctx, c.runner, due) {
+		// If the fault could not even be injected, its heal command will probably never succeed. Leave that
+		// error for Close to report, so that the run does not keep waiting for the heal.
 		if due[i].injected {
 			failures = append(failures, failure)
 		}

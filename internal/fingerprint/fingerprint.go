@@ -24,25 +24,26 @@ const (
 	maxEntries     = 100_000 // a larger tree gets a unique fingerprint, so results are not reused
 )
 
-// Set is a set of inputs. The zero Set is empty.
+// Set collects the files and values on which a run depends. Add them with the Add methods, and then call Sum to
+// get their fingerprint. The zero Set is empty.
 type Set struct {
 	sums     map[string]string // by path or name
 	followed map[string]bool
 }
 
-// Value adds an input that is not a file.
-func (s *Set) Value(name, value string) {
+// AddValue includes a named value in the fingerprint, such as the ID of a Docker image.
+func (s *Set) AddValue(name, value string) {
 	if s.sums == nil {
 		s.sums, s.followed = map[string]string{}, map[string]bool{}
 	}
 	s.sums[name] = value
 }
 
-// File adds the content of the regular file at path, and reports whether it did. It adds nothing for a
-// missing file, a folder, or a file that the kernel generates.
+// AddFile includes the content of the regular file at path in the fingerprint, and reports whether it did. It
+// ignores a missing file, a folder, or a file that the kernel generates.
 //
 // Creating or deleting the file changes the fingerprint, even if the file is empty.
-func (s *Set) File(path string) bool {
+func (s *Set) AddFile(path string) bool {
 	info, err := os.Stat(path)
 	if err != nil || !info.Mode().IsRegular() || isKernelFile(path) {
 		return false
@@ -56,7 +57,7 @@ func (s *Set) File(path string) bool {
 		_, err = io.Copy(sum, file)
 		_ = file.Close()
 	}
-	s.Value(path, fmt.Sprintf("%x %o %v", sum.Sum(nil), info.Mode()&0o111, err))
+	s.AddValue(path, fmt.Sprintf("%x %o %v", sum.Sum(nil), info.Mode()&0o111, err))
 	return true
 }
 
@@ -70,10 +71,11 @@ func isKernelFile(path string) bool {
 
 var word = regexp.MustCompile(`[\pL\pN_./+-]+`)
 
-// Script adds the file at path. If that is a text file of at most maxScriptBytes, Script also adds the files
-// that the text names; see Text.
-func (s *Set) Script(path string) {
-	if !s.File(path) || s.followed[path] {
+// AddScript includes the file at path in the fingerprint. A script's behaviour also depends on the files that
+// it uses. So if this is a text file of at most maxScriptBytes, AddScript includes the files that it mentions
+// too; see [Set.AddText].
+func (s *Set) AddScript(path string) {
+	if !s.AddFile(path) || s.followed[path] {
 		return
 	}
 	s.followed[path] = true
@@ -81,28 +83,28 @@ func (s *Set) Script(path string) {
 		return
 	}
 	if text, err := os.ReadFile(path); err == nil && !bytes.Contains(text, []byte{0}) {
-		s.Text(string(text), filepath.Dir(path))
+		s.AddText(string(text), filepath.Dir(path))
 	}
 }
 
-// Text adds the files that are mentioned in a text, such as a command line or a script. It tries each word as
-// a path relative to `folder`, as an absolute path, and as the name of a program in PATH.
+// AddText includes in the fingerprint every file that a text mentions, because a command line or a script
+// probably depends on those files. It tries each word as a path relative to `folder`, as an absolute path, and
+// as the name of a program in PATH.
 //
-// A file that is found relative to `folder` is added with [Set.Script], so the files that it mentions are
-// added too.
-func (s *Set) Text(text, folder string) {
+// A file that is found relative to `folder` may be a script itself, so it is searched for file names in turn.
+func (s *Set) AddText(text, folder string) {
 	for _, w := range slices.Compact(slices.Sorted(slices.Values(word.FindAllString(text, -1)))) {
-		s.Script(filepath.Join(folder, w))
+		s.AddScript(filepath.Join(folder, w))
 		if filepath.IsAbs(w) {
-			s.File(w)
+			s.AddFile(w)
 		} else if path, err := exec.LookPath(w); err == nil {
-			s.File(path)
+			s.AddFile(path)
 		}
 	}
 }
 
-// Tree adds each file below root for which the keep function returns true. It skips hidden folders and caches.
-func (s *Set) Tree(root string, keep func(path string) bool) {
+// AddTree adds each file below root for which the keep function returns true. It skips hidden folders and caches.
+func (s *Set) AddTree(root string, keep func(path string) bool) {
 	if resolved, err := filepath.EvalSymlinks(root); err == nil {
 		root = resolved
 	}
@@ -112,12 +114,12 @@ func (s *Set) Tree(root string, keep func(path string) bool) {
 		switch {
 		case err != nil: // the run cannot read it either
 		case entries > maxEntries:
-			s.Value(root, time.Now().String())
+			s.AddValue(root, time.Now().String())
 			return filepath.SkipAll
 		case d.IsDir() && path != root && (strings.HasPrefix(d.Name(), ".") || d.Name() == "__pycache__"):
 			return filepath.SkipDir
 		case !d.IsDir() && keep(path):
-			s.File(path)
+			s.AddFile(path)
 		}
 		return nil
 	})

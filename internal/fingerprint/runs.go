@@ -34,16 +34,17 @@ var ofSelf = sync.OnceValue(func() string {
 		"agent": binaries.Sibling(binaries.Host.FileName("senkei-agent")),
 	} {
 		var one Set
-		one.File(path)
-		inputs.Value(name, one.Sum())
+		one.AddFile(path)
+		inputs.AddValue(name, one.Sum())
 	}
 	return inputs.Sum()
 })
 
-// OfRun returns the fingerprint of everything that `senkei run` with these arguments tests.
+// OfRun returns a fingerprint of the binaries, images and files that a run depends on. `args` holds the run's
+// arguments to `senkei run`.
 func OfRun(ctx context.Context, args []string) string {
 	var inputs Set
-	inputs.Value("senkei", ofSelf())
+	inputs.AddValue("senkei", ofSelf())
 	words := strings.Split(strings.Join(args, "="), "=")
 	for i, word := range words {
 		flag := words[max(0, i-1)]
@@ -55,7 +56,7 @@ func OfRun(ctx context.Context, args []string) string {
 		case flag == "--bug":
 			addSources(ctx, &inputs)
 		default: // a schedule, or the path in --binary=NAME=PATH
-			inputs.Script(word)
+			inputs.AddScript(word)
 		}
 	}
 	return inputs.Sum()
@@ -67,35 +68,35 @@ func OfRun(ctx context.Context, args []string) string {
 func addSystem(ctx context.Context, inputs *Set, name string, images bool) {
 	system, err := systems.Find(name)
 	if err != nil || system.IsReference() {
-		inputs.File(name)
+		inputs.AddFile(name)
 		return
 	}
 	if systems.IsDescriptionFile(name) {
-		inputs.Script(name)
+		inputs.AddScript(name)
 		if text, _ := os.ReadFile(name); system.Description.Program != nil ||
 			strings.Contains(string(text), ".Folder") {
-			inputs.Tree(filepath.Dir(name), IsSource)
+			inputs.AddTree(filepath.Dir(name), IsSource)
 		}
 	} else if text, err := declared.Source(name); err == nil {
-		inputs.Text(string(text), os.DevNull) // a built-in description has no files beside it
+		inputs.AddText(string(text), os.DevNull) // a built-in description has no files beside it
 	}
 	if file := system.Description.ComposeFile(); file != "" {
 		addCompose(ctx, inputs, file)
 	}
 	for _, runtime := range []string{"local", "docker"} {
 		for _, p := range systems.Processes(system.Unconfigured(runtime)) {
-			inputs.Script(p.Binary)
+			inputs.AddScript(p.Binary)
 			for _, arg := range p.Args {
-				inputs.Script(arg)
+				inputs.AddScript(arg)
 			}
 			for _, pattern := range append(p.Pack, p.Build) {
 				paths, _ := filepath.Glob(pattern) // a bad pattern is reported later, by the run itself
 				for _, path := range paths {
-					inputs.Tree(path, everything)
+					inputs.AddTree(path, everything)
 				}
 			}
 			if p.Image != "" && images {
-				inputs.Value("image "+p.Image, docker.ImageID(ctx, p.Image))
+				inputs.AddValue("image "+p.Image, docker.ImageID(ctx, p.Image))
 			}
 		}
 	}
@@ -107,24 +108,24 @@ func everything(string) bool { return true }
 func addCompose(ctx context.Context, inputs *Set, path string) {
 	project, err := composefile.Load(ctx, composefile.Options{Paths: []string{path}})
 	if err != nil {
-		// We cannot tell which files and images the run depends on. Use a random fingerprint, so that no
-		// saved result is reused. This is not an error: the run itself may still load the file, with the help
-		// of flags such as --compose-allow.
-		inputs.Value(path, rand.Text())
+		// Without the compose file, we cannot tell which files and images the run depends on. Use a random
+		// fingerprint, so that no saved result is reused. Do not report an error, because the run has flags
+		// that we lack, such as --compose-allow, and may well be able to load the compose file.
+		inputs.AddValue(path, rand.Text())
 		return
 	}
 	settings, _ := json.Marshal(project) // plain data always encodes
-	inputs.Value(path, string(settings))
+	inputs.AddValue(path, string(settings))
 	for _, s := range project.Services {
 		if s.Build != nil {
-			inputs.File(s.Build.Dockerfile)
-			inputs.Tree(s.Build.Context, everything)
+			inputs.AddFile(s.Build.Dockerfile)
+			inputs.AddTree(s.Build.Context, everything)
 		} else {
-			inputs.Value("image "+s.Image, docker.ImageID(ctx, s.Image))
+			inputs.AddValue("image "+s.Image, docker.ImageID(ctx, s.Image))
 		}
 		for _, m := range s.Mounts {
 			if m.Kind == services.Copy || m.Kind == services.Bind {
-				inputs.Tree(m.Source, everything)
+				inputs.AddTree(m.Source, everything)
 			}
 		}
 	}
@@ -134,7 +135,7 @@ func addCompose(ctx context.Context, inputs *Set, path string) {
 // from them.
 func addSources(ctx context.Context, inputs *Set) {
 	if root, err := binaries.SourceRoot(ctx); err == nil {
-		inputs.Tree(root, func(path string) bool {
+		inputs.AddTree(root, func(path string) bool {
 			return IsSource(path) || filepath.Ext(path) == ".patch"
 		})
 	}
@@ -143,7 +144,7 @@ func addSources(ctx context.Context, inputs *Set) {
 // OfShard returns the fingerprint of everything that a shard tests.
 func OfShard(ctx context.Context, c campaign.Campaign, s campaign.Shard) string {
 	var inputs Set
-	inputs.Value("senkei", ofSelf())
+	inputs.AddValue("senkei", ofSelf())
 	seen := map[matrix.Cell]bool{}
 	for _, cell := range s.Runs {
 		cell.Seed = 0 // all seeds have the same inputs
@@ -152,13 +153,13 @@ func OfShard(ctx context.Context, c campaign.Campaign, s campaign.Shard) string 
 		}
 		seen[cell] = true
 		args := c.Runs.Args(cell)
-		inputs.Value(strings.Join(args, " "), OfRun(ctx, args))
+		inputs.AddValue(strings.Join(args, " "), OfRun(ctx, args))
 	}
 	for _, path := range s.Files {
-		inputs.File(path)
+		inputs.AddFile(path)
 	}
 	if cmp.Or(s.Simulation, &campaign.Simulation{}).Bug != "" &&
-		!inputs.File(binaries.Sibling(binaries.Host.FileName(binaries.PreparedName))) {
+		!inputs.AddFile(binaries.Sibling(binaries.Host.FileName(binaries.PreparedName))) {
 		addSources(ctx, &inputs)
 	}
 	return inputs.Sum()

@@ -70,8 +70,10 @@ func (s Solution) Simulate(seeds string) (failure string, err error) {
 	return failure, simErr
 }
 
-// Shrink minimizes a failure that [Solution.Simulate] found, and returns the path of the smaller failure.json. The
-// path is set even with an error, because `senkei shrink` exits with the verdict of the smaller run.
+// Shrink minimizes a failure that [Solution.Simulate] found, and returns the path of the smaller failure.json.
+//
+// The path is set even if there is an error, because an error is normal here. The smaller run still fails, and
+// `senkei shrink` reports that with a nonzero exit code.
 func (s Solution) Shrink(failure string) (smaller string, err error) {
 	err = s.run("shrink", failure, "--runs", "300", "--rules", rules)
 	return filepath.Join(filepath.Dir(failure)+"-shrunk", "failure.json"), err

@@ -141,7 +141,8 @@ func (j judgement) explain(ctx context.Context, r *harness.Result, lim checker.L
 func (j judgement) warnIfMaelstromMayMiss(
 	ctx context.Context, core *checker.Core, brokenKeys []string, lim checker.Limits,
 ) string {
-	// Sets, counters and logs need no case here, because their checkers in package converge add the warning.
+	// Sets, counters and logs need no case here. Their checkers, in package converge, already say when
+	// Maelstrom might miss a violation.
 	switch j.workload.Name {
 	case workload.TxnRWRegister:
 		isBadRead := len(core.Cycle) == 0 && len(core.Cast) == 2 // a reader and a writer, as in G1a and G1b

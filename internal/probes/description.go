@@ -16,12 +16,13 @@ import (
 	"senkei/internal/systems"
 )
 
-// Description starts a small cluster of sys, which must have a description, and sends it requests. It returns the
-// mistakes that the description makes in interpreting the store's replies.
+// CheckDescription tests the YAML file that describes the store sys. It starts a small cluster, sends it
+// requests, and returns the mistakes that the YAML makes in interpreting the replies. sys.Description must not
+// be nil.
 //
 // It calls `starting` once the executables are ready, just before the cluster starts. From then on, it writes its
 // progress and the store's replies to out.
-func Description(
+func CheckDescription(
 	ctx context.Context, sys systems.System, rt runtimes.Runtime, out io.Writer, starting func(),
 ) (mistakes []string, err error) {
 	if err := rt.CheckSupports(sys); err != nil {

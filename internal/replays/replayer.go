@@ -1,7 +1,8 @@
-// Package replays repeats and shrinks a live run, which is a run on real nodes. Package reproduce reads the recorded
-// operations and faults, and proposes smaller runs. This package starts a cluster for each try, and judges it.
+// Package replays runs a recorded test again on real nodes, either unchanged or in a smaller version. For each
+// try, it starts a cluster and judges the result. It relies on the `reproduce` package to read the recorded
+// operations and faults, and to propose the smaller versions.
 //
-// Live runs are not deterministic, so a violation may come back in only some of the tries.
+// Runs on real nodes are not deterministic, so a violation may come back in only some of the tries.
 package replays
 
 import (
@@ -132,8 +133,11 @@ func isBundledIn(dir harness.Dir) bool {
 	return errors.Join(err1, err2, err3) == nil && os.SameFile(own, beside)
 }
 
-// ResolveLinks returns the directory that a link such as store/latest points to. Any other path is returned as it
-// is. Resolve a run's path before the first try, because each try redirects store/latest to itself.
+// ResolveLinks returns the directory that a link such as store/latest points to. Any other path is returned as
+// it is.
+//
+// Call it before replaying a run. Each replay is saved as a new run, so store/latest then no longer points to
+// the original.
 func ResolveLinks(path string) harness.Dir {
 	if real, err := filepath.EvalSymlinks(path); err == nil {
 		path = real

@@ -40,7 +40,8 @@ func (r *Replayer) Shrink(
 	fails := func(candidate reproduce.Recorded) (bool, error) {
 		var failed harness.Dir
 		found, tries := 0, 0
-		// Stop when enough tries have failed, or when too few are left to reach that number.
+		// Keep trying until the violation has appeared shrinkFailuresNeeded times, or until too few tries are
+		// left for that to happen.
 		for ; found < shrinkFailuresNeeded && tries-found <= shrinkTriesMax-shrinkFailuresNeeded; tries++ {
 			if time.Since(began) > timeLimit {
 				return false, errOutOfTime

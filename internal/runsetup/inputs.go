@@ -8,14 +8,15 @@ import (
 	"senkei/internal/systems"
 )
 
-// RecordInputs stores in t the files and the names of the programs that are needed to repeat the run. A bug report
-// quotes them.
+// RecordInputs records in t what is needed to repeat the run, so that a bug report can quote it. It stores the
+// contents of the input files, and the names of the programs that must be installed.
 func (o *Options) RecordInputs(t *harness.Test, sys systems.System) {
 	t.Files = o.inputFiles()
 	if sys.IsReference() {
 		return
 	}
-	// Local nodes start the description's own executables, unless the user has named others.
+	// With the local runtime, the nodes run the programs that the store's YAML file names, so those must be
+	// installed too. That does not apply if the user has chosen other programs with --binary.
 	nodesFromPath := t.Runtime == "local" && len(sys.Executables.Programs) == 0
 	programs, files := sys.Description.Needs(nodesFromPath)
 	t.Programs = programs

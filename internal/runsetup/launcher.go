@@ -40,7 +40,8 @@ func (l *Launcher) Close() error { return l.Binaries.Remove() }
 
 // Observer follows the progress of a run.
 type Observer interface {
-	// KeyPrefix is called before the run starts, if its keys will stay in the store under a common prefix.
+	// KeyPrefix receives the common prefix of the keys that the run will leave behind in the store, so that the
+	// user can find them later. It is called before the run starts, and only if there is such a prefix.
 	KeyPrefix(prefix string)
 	// Startup receives a line of text whenever the start of the cluster advances.
 	Startup(line string)

@@ -29,8 +29,9 @@ import (
 
 // Options are the settings of a run, as the user gave them.
 //
-// The steps of the set-up write their choices back into the options, such as the runtime that "auto" stands for.
-// So the final options repeat the same run on another machine.
+// While the run is being set up, automatic settings are replaced with the values that were chosen. For example,
+// the runtime "auto" may become "docker". Another machine that is given the final options therefore makes the
+// same choices.
 type Options struct {
 	// Test holds the settings that are saved with the run. [Options.Plan] derives the remaining fields.
 	harness.Test

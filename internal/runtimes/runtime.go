@@ -15,7 +15,8 @@ type Runtime struct {
 	Name string
 	// Available returns an error if the runtime is unavailable on this machine.
 	Available func(ctx context.Context) error
-	// NewPlain creates the runtime without the additions of [Runtime.New].
+	// NewPlain creates the cluster.Runtime without support for user-defined fault commands and log commands.
+	// [Runtime.New] adds that support.
 	NewPlain func(Options) cluster.Runtime
 }
 
@@ -30,8 +31,8 @@ type Options struct {
 	Progress  func(line string) // receives a line of text whenever the startup advances
 }
 
-// New creates the runtime. It adds support for two things that a description may define: commands that
-// inject custom faults, and a command that prints a node's log.
+// New creates the cluster.Runtime that this table row stands for. The result also supports the commands that a
+// store's YAML file may define for injecting custom faults and for printing a node's log.
 func (r Runtime) New(o Options) cluster.Runtime {
 	return commands.WithFaults(commands.WithLogs(r.NewPlain(o)), o.Run)
 }

@@ -40,9 +40,10 @@ func All() []Runtime {
 	}
 }
 
-// runningRuntime returns the runtime that connects to an existing cluster instead of starting one. A system
-// uses this runtime if and only if its description lists endpoints.
-func runningRuntime() Runtime {
+// existingClusterRuntime returns the runtime that connects to an existing cluster instead of starting one. A
+// store uses this runtime if and only if its YAML file gives the addresses of running nodes, in an endpoints
+// section.
+func existingClusterRuntime() Runtime {
 	return Runtime{running.Name, alwaysAvailable, func(o Options) cluster.Runtime {
 		return running.Runtime{OpTimeout: o.OpTimeout}
 	}}
@@ -66,7 +67,7 @@ func Choices() string { return strings.Join(Names(), ", ") }
 // that they are available on this machine.
 func For(s systems.System) []Runtime {
 	if s.IsRunning() {
-		return []Runtime{runningRuntime()}
+		return []Runtime{existingClusterRuntime()}
 	}
 	return All()
 }
@@ -79,7 +80,7 @@ func Choose(ctx context.Context, s systems.System, name string) (chosen Runtime,
 			return chosen, "", usage.Errorf("--runtime %s: %s has endpoints, so its nodes are running already; "+
 				"omit --runtime", name, s.Name)
 		}
-		return runningRuntime(), "running already", nil
+		return existingClusterRuntime(), "running already", nil
 	}
 	all, wanted, why := All(), name, "as asked"
 	if name == Auto {

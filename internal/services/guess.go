@@ -95,9 +95,9 @@ func groupBy(services []*Service, key func(*Service) string) []Group {
 	return groups
 }
 
-// joinFirstNodes corrects the grouping of services by name for a store whose first node is named differently
-// from the rest. For example, the services "primary", "replica1" and "replica2" start out as two groups. If
-// they run the same image, joinFirstNodes adds "primary" to the front of the replicas' group.
+// joinFirstNodes handles stores whose first node is named differently from the rest. For example, grouping by
+// name puts the service "primary" in one group, and "replica1" and "replica2" in another. If they run the same
+// image, joinFirstNodes adds "primary" to the front of the replicas' group.
 func joinFirstNodes(groups []Group) []Group {
 	for _, lone := range groups {
 		if len(lone.Services) != 1 || !firstNodeName.MatchString(lone.Name) {

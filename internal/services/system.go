@@ -39,8 +39,9 @@ type Layout struct {
 	ports map[history.NodeID][]cluster.Port
 }
 
-// maxNodes is the maximum number of nodes in the store under test. The nodes of a store that it depends on do
-// not count. The same limit applies to systems that Senkei starts without a compose file.
+// maxNodes is the maximum number of nodes in the store under test. Supporting services do not count, such as
+// the etcd cluster that Patroni needs. The same limit applies to systems that Senkei starts without a compose
+// file.
 const maxNodes = 9
 
 // NewLayout chooses the project's nodes and their ports. sys describes the store under test, and supplies the

@@ -31,11 +31,13 @@ type System struct {
 // Executables are the user's choices of what a system's nodes run. The maps hold absolute paths, keyed by process
 // name (see [System.ParsePrograms]).
 type Executables struct {
-	// Programs replace the executables that the description names.
+	// Programs maps a process name to the path of an executable. That executable runs in place of the one that
+	// the store's YAML file names.
 	Programs map[string]string
 	// Upgrades are second versions of executables. A restart fault with "version: new" switches a node to them.
 	Upgrades map[string]string
-	// Pack runs this machine's binaries even inside containers, instead of an image.
+	// Pack makes containers run the binaries that are installed on this machine. By default, containers run the
+	// store's Docker image.
 	Pack bool
 }
 
@@ -62,9 +64,10 @@ func (s System) New(o Options) cluster.System {
 	return sys
 }
 
-// Unconfigured is like [System.New], but uses no options and no local executables. The result is meant for asking
-// what the system supports, not for running it. It keeps the upgrades, because they add a capability.
+// Unconfigured is like [System.New], but uses no options and no local executables. The result is meant for
+// asking what the system supports, not for running it.
 func (s System) Unconfigured(runtime string) cluster.System {
+	// Keep the binaries from --upgrade, because the system supports upgrading a node only if it has them.
 	s.Executables = Executables{Upgrades: s.Executables.Upgrades}
 	return s.New(Options{Runtime: runtime})
 }

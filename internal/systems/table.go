@@ -16,7 +16,7 @@ import (
 	"senkei/internal/usage"
 )
 
-// Reference is the name of the reference node.
+// Reference is the value of --system that selects Senkei's own Raft-based store, known as the reference node.
 const Reference = "node"
 
 // All returns the built-in systems, starting with the reference node.

@@ -24,9 +24,10 @@ const flatPath = "api"
 const (
 	publicMark  = "Ω"
 	privateMark = "ω"
-	// packagePrefix is used to record which packages a module has. Merging them all into one package would lose
-	// that list, so `flatten` declares a dummy constant for each importable package, and names it packagePrefix
-	// plus the import path. These names are never compiled, so they need not be valid identifiers.
+	// The `flatten` function merges all of a module's packages into one, which would hide the addition or
+	// removal of a package. So it also declares a dummy constant for each importable package, named
+	// packagePrefix plus the import path. These names are never compiled, so they need not be valid
+	// identifiers.
 	packagePrefix = publicMark + "package "
 )
 
@@ -217,8 +218,9 @@ func (f *flattener) namedType(t *types.Named) types.Type {
 	return instance
 }
 
-// `define` copies t and its methods into the flattened package, as a new type rather than an alias. flatName
-// gives the copy its name. Repeated calls return the same copy.
+// `define` copies the named type t and its methods into f.flat, the single package in which we collect the
+// module's whole API for comparison. The copy is a new type rather than an alias, and flatName gives it its
+// name. Repeated calls return the same copy.
 func (f *flattener) define(name *types.TypeName, t *types.Named) *types.Named {
 	if copied := f.named[name]; copied != nil {
 		return copied

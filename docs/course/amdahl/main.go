@@ -63,7 +63,7 @@ func main() {
 		}
 		speedups = append(speedups, one.Seconds()/took.Seconds())
 		fmt.Printf("%10d  %4d ms  %6.2f  %6.2f  %s\n",
-			n, took.Milliseconds(), speedups[n-1], law(n), strings.Repeat("█", int(10*speedups[n-1])))
+			n, took.Milliseconds(), speedups[n-1], predictedSpeedup(n), strings.Repeat("█", int(10*speedups[n-1])))
 	}
 	if err := os.WriteFile("amdahl.svg", []byte(plot(speedups)), 0o644); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -72,8 +72,9 @@ func main() {
 	fmt.Println("\nThe plot is in amdahl.svg: dots are measured, the line is the law.")
 }
 
-// law returns the speedup that Amdahl's law predicts for n goroutines.
-func law(n int) float64 {
+// predictedSpeedup returns the speedup that Amdahl's law predicts for n goroutines, given that `alone` of the
+// pieces of work must run serially.
+func predictedSpeedup(n int) float64 {
 	share := float64(alone) / pieces
 	return 1 / (share + (1-share)/float64(n))
 }
@@ -81,12 +82,12 @@ func law(n int) float64 {
 // plot returns an SVG chart of the measured and the predicted speedups.
 func plot(speedups []float64) string {
 	const width, height, margin = 640.0, 400.0, 40.0
-	top := max(law(len(speedups)), slices.Max(speedups))
+	top := max(predictedSpeedup(len(speedups)), slices.Max(speedups))
 	x := func(n int) float64 { return margin + (width-2*margin)*float64(n-1)/float64(len(speedups)-1) }
 	y := func(speedup float64) float64 { return height - margin - (height-2*margin)*speedup/top }
 	var line, dots strings.Builder
 	for i, s := range speedups {
-		fmt.Fprintf(&line, "%.1f,%.1f ", x(i+1), y(law(i+1)))
+		fmt.Fprintf(&line, "%.1f,%.1f ", x(i+1), y(predictedSpeedup(i+1)))
 		fmt.Fprintf(&dots, `<circle cx="%.1f" cy="%.1f" r="5"/><text x="%.1f" y="%.1f">%d</text>`,
 			x(i+1), y(s), x(i+1), height-margin/2, i+1)
 	}

@@ -23,9 +23,9 @@ func together() {
 	all.Wait()
 }
 
-// blocked makes three slow calls in one loop, as a server with a single goroutine would. While one call
-// blocks, the loop can do nothing else.
-func blocked() {
+// oneAtATime shows the cost of blocking. It makes three slow calls in one loop, as a server with a single
+// goroutine would. While one call blocks, the loop can do nothing else, so the waits add up.
+func oneAtATime() {
 	questions := make(chan string, 3)
 	for _, question := range []string{"a", "b", "c"} {
 		questions <- question
@@ -50,7 +50,7 @@ func main() {
 		do   func()
 	}{
 		{"three tasks that wait at the same time", together},
-		{"three tasks in one loop that blocks", blocked},
+		{"three tasks in one loop that blocks", oneAtATime},
 		{"a future, and other work meanwhile", future},
 	} {
 		began := time.Now()

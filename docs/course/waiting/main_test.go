@@ -11,9 +11,9 @@ func TestEachWayTakesAsLongAsThePageSays(t *testing.T) {
 		do    func()
 		takes time.Duration
 	}{
-		"together": {together, time.Second},
-		"blocked":  {blocked, 3 * time.Second},
-		"future":   {future, time.Second},
+		"together":      {together, time.Second},
+		"one at a time": {oneAtATime, 3 * time.Second},
+		"future":        {future, time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -15,19 +15,19 @@ import (
 	"senkei/harness/agent"
 )
 
-// kernel implements agent.Kernel with its own nftables table. In outline, the table has these chains:
+// kernel implements agent.Kernel with its own nftables table. It cuts a link by dropping the link's packets. It
+// degrades a link by queueing the packets for the shaper, which delays, drops or duplicates them in user space.
+//
+// In outline, the table has these chains:
 //
 //	input:   to the agent's control port    accept
-//	         a duplicate from the shaper    accept
+//	         a copy made by the shaper      accept, so that it is not shaped again
 //	         from a peer in Rules.Cut       jump to cut
 //	         from a peer in Rules.Shaped    queue for the shaper, or reject with a TCP reset
 //	output:  from the agent's control port  accept
 //	         to a peer in Rules.Mute        jump to cut
 //	cut:     a TCP ACK without data         accept
 //	         anything else                  drop
-//
-// Links between nodes are cut on the receiver's side. A drop on the sender's side would make sendto fail with
-// EPERM, whereas a real network drops silently. The output chain is used only for packets to clients.
 //
 // A cut link still carries ACKs without data. TCP stalls without its ACKs, so dropping them would cut the
 // opposite direction too.

@@ -40,6 +40,8 @@ func ruleset(r agent.Rules) [3][][]expr.Any {
 			&expr.Verdict{Kind: expr.VerdictAccept},
 		},
 	}
+	// Links between nodes are cut on the receiver's side. A drop on the sender's side would make sendto fail
+	// with EPERM, whereas a real network drops silently. The output chain is used only for packets to clients.
 	for _, p := range r.Cut {
 		input = append(input, append(matchSource(p), &expr.Verdict{Kind: expr.VerdictJump, Chain: cutChain}))
 	}

@@ -30,8 +30,10 @@ type Subject struct {
 	// because several tests wait for an operation on an unavailable node to fail.
 	Runtime func(t *testing.T) cluster.Runtime
 	// System is the store that the tests run on the runtime. It is usually the result of the [System] function,
-	// whose nodes are binaries. If the runtime cannot run binaries, supply another key-value store. Its nodes
-	// must report their leader, because the tests then detect cut links by watching the leader.
+	// whose nodes are binaries.
+	//
+	// If the runtime cannot run binaries, supply another key-value store. The nodes of such a substitute must
+	// report their leader, because watching the leader is how the tests detect its cut links.
 	System cluster.System
 	// The Leftovers function lists the resources that the tests' clusters have not released, such as
 	// processes, directories and containers. Leave it nil if the runtime creates no such resources.
@@ -74,7 +76,7 @@ func Run(t *testing.T, s Subject) {
 	})
 	t.Run("Close cleans up during faults", func(t *testing.T) { testClose(t, s) })
 	t.Run("an unsupported system is rejected", func(t *testing.T) {
-		runtime, sys := s.Runtime(t), unlaunchable{s.System}
+		runtime, sys := s.Runtime(t), noProcessSystem{s.System}
 		why := runtime.Offers(sys).Lacks()
 		require.ErrorIs(t, why, errors.ErrUnsupported)
 		_, err := runtime.Start(t.Context(), sys, history.OnRegister, nodes)
@@ -122,10 +124,10 @@ func (s Subject) expectNoLeftovers(t *testing.T) {
 	}
 }
 
-// unlaunchable is a system whose Launch has no processes.
-type unlaunchable struct{ cluster.System }
+// noProcessSystem is a system whose nodes have no program to run. Every runtime must refuse to start it.
+type noProcessSystem struct{ cluster.System }
 
-func (unlaunchable) Launch(cluster.Endpoint) cluster.Launch { return cluster.Launch{} }
+func (noProcessSystem) Launch(cluster.Endpoint) cluster.Launch { return cluster.Launch{} }
 
 // badFlagSystem is a system in which n2 gets an unknown flag and exits at once. No node ever becomes ready.
 type badFlagSystem struct{ cluster.System }

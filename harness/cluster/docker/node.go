@@ -122,7 +122,8 @@ func (c *Cluster) lastLines(ctx context.Context, p *program, lines int) string {
 	return "(none)"
 }
 
-// logs writes the program's complete log to w. If the program has two versions, it writes the logs of both containers.
+// logs writes the program's complete log to w. A program that can be upgraded has one container for the old
+// version and one for the new. In that case the log of the inactive container comes first.
 func (c *Cluster) logs(ctx context.Context, p *program, w io.Writer) error {
 	var err error
 	if p.upgrade != "" {

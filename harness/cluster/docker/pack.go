@@ -96,7 +96,8 @@ func addGlob(pattern string, into map[string]bool) error {
 	return nil
 }
 
-// addTree adds a file, or all files in a directory. A symbolic link is added as a copy of the file that it points to.
+// addTree adds a path to `into`, the set of files to pack into the image. If the path is a directory, it adds
+// all files below that directory instead. A symbolic link to a file counts as an ordinary file.
 func addTree(path string, into map[string]bool) error {
 	root, err := filepath.EvalSymlinks(path)
 	if err != nil {

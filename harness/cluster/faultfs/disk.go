@@ -150,12 +150,13 @@ func (d *Disk) handleSyncCall(caller, fd int) {
 	if isOpen && stat.Dev != d.device {
 		return // syncfs of another file system
 	}
-	// If the thread has already closed fd, we cannot tell which file system it synced, and must guess. A thread
-	// that has opened nothing on this disk since it was mounted presumably synced another one.
+	// If the thread has already closed fd, we cannot tell which file system it synced, and must guess. If the
+	// thread has never opened a file on this disk, we assume that it synced a different file system.
 	if !isOpen && fd >= 0 && !d.openers[caller] {
 		return // syncfs by a thread that never used this disk
 	}
-	// Leave the probe file of Disk.Mark unsynced. It must lose data in a power cut, to prove that the cut worked.
+	// Mark everything as synced, except for our own test file. Disk.Mark leaves half of that file unsynced on
+	// purpose, so that the loss of this half can later prove that a power cut worked.
 	mark := d.contents[d.markInode]
 	d.dropUndoRecords()
 	if mark != nil {

@@ -73,8 +73,8 @@ func (n *entryUndoLog) save(at entryKey, path string, others ...entryKey) error 
 	return nil
 }
 
-// preserve keeps a file or an empty directory that is about to be deleted, in case a simulated power cut has to
-// undo the deletion. It keeps it in the directory n.kept, and only if the undo log refers to it.
+// preserve is called just before a file or an empty directory is deleted. If the undo log refers to the file, a
+// simulated power cut may have to bring the file back. So preserve saves such a file in the directory n.kept.
 //
 // A file is kept as a hard link. A directory cannot be linked, so it is moved instead. The result `gone` is
 // then true, and the caller has nothing left to unlink.

@@ -70,8 +70,8 @@ func (c *Clocks) Started(ctx context.Context, n history.NodeID) error {
 	return c.install(ctx, n, clock)
 }
 
-// While keeps node n's clock fault in force while the node starts up. It applies the fault, calls awaitReady to
-// wait for the node, and then applies the fault again.
+// The While method keeps node n's clock fault in force during the node's startup. It applies the fault, calls
+// awaitReady to wait for the node, and then applies the fault again.
 //
 // The fault must be applied again because shells and container entry points often exec the real program, and
 // exec undoes the fault.

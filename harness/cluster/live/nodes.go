@@ -133,7 +133,7 @@ const (
 type Witness interface {
 	// Exited returns an error that describes the node's exit, with its log tail, or nil if it is running.
 	Exited(ctx context.Context, n history.NodeID) error
-	// Said returns the end of a node's log, up to the given number of lines.
+	// Said returns what node n said last in its log: the log's final lines, up to the given number.
 	Said(ctx context.Context, n history.NodeID, lines int) string
 }
 

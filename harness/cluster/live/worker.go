@@ -78,16 +78,16 @@ func ProcessOf(ctx context.Context) (history.Process, bool) {
 	return p, ok
 }
 
-// operationTimeout returns the timeout for an operation of client number p. Normally the timeout lies between
-// 75% and 100% of `limit`. It varies by client, so that the clients do not all give up at once.
+// operationTimeout returns the timeout for an operation of client number p. The timeout is at most `limit`.
 //
-// Odd-numbered clients time out on reads four times sooner, and so can read more often. This keeps reads
-// arriving at a partitioned node while most clients are stuck in writes.
-//
-// If you change these fractions, also change requiredOpTimeout in package `declared`, which depends on them.
+// If you change the fractions below, also change requiredOpTimeout in package `declared`, which depends on
+// them.
 func operationTimeout(limit time.Duration, p history.Process, f history.Func) time.Duration {
+	// Spread the timeouts between 75% and 100% of the limit, so that the clients do not all give up at once.
 	const steps = 16
 	d := limit - limit/4*time.Duration(p/2%steps)/steps
+	// During a partition, most clients are soon stuck waiting for replies, and few reads would reach the
+	// isolated node. So half of the clients give up on a read early, which frees them to send more reads.
 	if f.Looks() && p%2 == 1 {
 		d /= 4
 	}

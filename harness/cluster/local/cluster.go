@@ -69,7 +69,8 @@ func (c *Cluster) Close() error {
 // clients can reach each node. The nodes lose contact with each other, because Detach closes the proxies
 // between them.
 //
-// After Detach, Close does nothing. Heal can remove the nodes once this process has exited.
+// After Detach, Close does nothing. Once this process has exited, the nodes can be removed with [Heal], which
+// cleans up after finished runs.
 func (c *Cluster) Detach() (map[history.NodeID]string, error) {
 	c.closeOnce.Do(func() {
 		c.releaseResources()

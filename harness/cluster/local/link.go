@@ -35,9 +35,11 @@ func newLink() *link { return &link{relays: map[*relay]struct{}{}} }
 type connPair struct {
 	client *net.TCPConn
 	server *net.TCPConn // nil if the link was cut when the client dialled
-	// `aborted` is set when the link to one of the two nodes is cut, and the proxy resets its socket to that
-	// node to discard undelivered data. The flag keeps the proxy from resetting the other socket too. The other
-	// node would notice that, but a real network partition gives no such signal.
+	// `aborted` is true if the proxy has reset one of the two sockets itself, to discard the data that was
+	// still undelivered when a link was cut.
+	//
+	// Normally the proxy passes a reset on to the other socket. It must not do so in this case, because a real
+	// network partition sends no signal to the sender.
 	aborted atomic.Bool
 }
 

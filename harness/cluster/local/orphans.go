@@ -79,8 +79,8 @@ func Orphans(judge *owner.Judge) ([]Orphan, error) {
 // deadRuns returns the directories of the runs that should be cleaned up, and whose harness has certainly
 // exited.
 //
-// This is stricter than judge.Condemns alone, which also accepts a run if the user says that it is finished.
-// Such a run might come from another machine, and killing its PIDs here would hit unrelated processes.
+// The second condition matters because a user can also ask to clean up a run whose harness we know nothing
+// about. Such a run might come from another machine, and killing its PIDs here would hit unrelated processes.
 func deadRuns(judge *owner.Judge) ([]owner.Dir, error) {
 	dirs, err := owner.Dirs()
 	return slices.DeleteFunc(dirs, func(dir owner.Dir) bool {
@@ -139,8 +139,10 @@ func runAndOwner(pid int) (run, harness string) {
 	return run, harness
 }
 
-// Heal kills all orphans, waits until they are gone, and removes the data directories of dead runs. It logs each killed
-// process and each removed directory, and returns how many there were in total.
+// Heal cleans up after the runs that `judge` selects. It kills the node processes that have outlived those
+// runs, waits until the processes are gone, and removes the runs' data directories.
+//
+// It logs each killed process and each removed directory, and returns how many there were in total.
 func Heal(ctx context.Context, judge *owner.Judge, log func(string)) (int, error) {
 	// Unmount the dead runs' disks first. A process that is blocked on such a disk cannot be killed until the
 	// disk is unmounted.

@@ -75,8 +75,8 @@ func spawnRecorded(cmd *exec.Cmd, record func(reaper int) error) (*process, erro
 // wait blocks until the program and its descendants have exited. It then records the exit status and closes
 // p.done.
 //
-// If the program fails, or someone kills its reaper (the helper process that runs it), wait kills everything
-// that is left. During a graceful stop, wait kills nothing.
+// Any remaining processes are killed if the program fails, or if someone kills the helper process that it runs
+// under. That does not apply during a graceful stop, which gives them time to exit.
 func (p *process) wait(tree *reaper.Tree, program processes.Process) {
 	status := tree.Wait(func() {
 		p.mu.Lock()
@@ -89,8 +89,9 @@ func (p *process) wait(tree *reaper.Tree, program processes.Process) {
 		// Kill whatever is left. We can ignore a failed kill, because node.checkSurvivors reports any process
 		// that still listens on the node's ports.
 		//
-		// If the program is still alive, then someone has killed the helper process that it ran under.
-		// killMembers needs that helper to find the processes, so search from the program itself first.
+		// killMembers finds its targets by listing the descendants of the helper process that the program runs
+		// under. If the program is still alive here, then it is the helper that has died, and killMembers would
+		// find nothing. So kill the program and its descendants directly.
 		if program.Lives() {
 			_ = killFamily(context.Background(), program.ID)
 		}

@@ -13,16 +13,19 @@ type Judge struct {
 	// Scope reports whether the Judge should consider the named run at all. Runs outside the scope are never
 	// cleaned up.
 	Scope func(run string) bool
-	// Over is true if the user vouches that the runs selected by Scope have finished, as by naming them in
-	// `senkei heal`. Such a run is then cleaned up even if we cannot tell whether its harness has exited.
+	// Over is true if the user has declared that the runs in Scope are over, for example by passing their names
+	// to `senkei heal`. Such a run is cleaned up even if we cannot tell whether its harness has exited.
 	Over bool
 
 	mu     sync.Mutex
 	spared map[string]error
 }
 
-// Condemns reports whether a run's resources should be removed. `owner` is the identity of the process that
-// started the run, as returned by Self.
+// Condemns reports whether a run should be cleaned up. `owner` identifies the process that started the run, in
+// the form that Self returns.
+//
+// A run in j.Scope is cleaned up if its owner has certainly exited. If we cannot tell whether the owner has
+// exited, j.Over decides.
 func (j *Judge) Condemns(run, owner string) bool {
 	if !j.Scope(run) {
 		return false

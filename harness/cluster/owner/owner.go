@@ -120,9 +120,11 @@ func (i identity) goneFromAnyNamespace() error {
 	return nil
 }
 
-// goneFromUnknownMachine returns nil if a process has certainly exited, given an identity that does not say
-// which machine the process ran on. Senkei's first release (commit 0ade458) recorded only a PID and a start
-// time.
+// goneFromUnknownMachine handles the identities that Senkei's first release (commit 0ade458) recorded. They
+// hold only a PID and a start time, so the process could have run on any machine.
+//
+// Like Gone, it returns nil if the process has certainly exited, and otherwise an error that says why the
+// process may still be running.
 func (i identity) goneFromUnknownMachine() error {
 	if err := i.goneFromOwnNamespace(); err != nil {
 		return err

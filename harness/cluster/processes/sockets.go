@@ -93,7 +93,7 @@ func eachSocket(do func(e Ends, inode uint64) (more bool)) error {
 	if err != nil {
 		return err
 	}
-	//lint:ignore SA1019 a few lookups a second need no faster way than the kernel's tables as text
+	//lint:ignore SA1019 parsing the text tables in /proc is slow, but fast enough for a few lookups a second
 	tables := []func() (procfs.NetTCP, error){fs.NetTCP, fs.NetTCP6}
 	for _, table := range tables {
 		lines, err := table()

@@ -21,11 +21,12 @@ var classAvailability = rulebook.ByID("I19").Key()
 const availabilityTimeouts = 30
 
 // availabilityLimit returns how long a healthy majority may go without committing anything.
-//
-// The limit is a multiple of the election timeout or of ten message delays, whichever is longer. Raft expects
-// an election timeout of roughly ten message delays or more (paper §5.6).
 func (w *World) availabilityLimit() time.Duration {
-	return availabilityTimeouts * max(w.opts.Replica.ElectionTimeout, 10*(w.network.cfg.DelayMax+w.network.cfg.Jitter))
+	// Raft expects its election timeout to last at least ten message delays or so (paper §5.6). If the network
+	// is too slow for that, allow as much time as if the timeout were long enough.
+	messageDelay := w.network.cfg.DelayMax + w.network.cfg.Jitter
+	timeout := max(w.opts.Replica.ElectionTimeout, 10*messageDelay)
+	return availabilityTimeouts * timeout
 }
 
 // availabilityState tracks when the cluster last made progress.

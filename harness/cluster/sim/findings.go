@@ -66,8 +66,9 @@ const noHarmSeen = "differs from the node's design; no harm seen"
 
 // Rule returns the broken rule as text for the user, such as "durable before sent (I8)".
 //
-// Breaking a design rule is not a bug in itself. In that case the text begins with "differs from the node's
-// design; no harm seen", and also names the source files that hold the check.
+// Some rules only check that a node behaves exactly as Senkei's own Raft implementation is designed to, and a
+// correct node may break them. For such a rule, the text begins with "differs from the node's design; no harm
+// seen", and also names the source files that hold the check.
 func (f Finding) Rule() string {
 	switch f.Class {
 	case "panic":
@@ -112,11 +113,12 @@ func (w *World) Broken() *Finding { return w.broken }
 // reports this even if another rule was broken earlier.
 func (w *World) Died() *Finding { return w.fatal }
 
-// Slight returns the first minor violation of a safety or liveness rule, or nil if there was none. A minor
-// violation, also called a warning, does no harm by itself. For example, a server votes for a candidate with
-// a stale log, but the candidate loses the election.
+// Slight returns the first minor violation of a safety or liveness rule, or nil if there was none. A violation
+// is minor if it does no harm by itself. For example, a server votes for a candidate with a stale log, but the
+// candidate loses the election.
 //
-// Unlike a serious violation (see [World.Broken]), a warning does not stop the checking of rules.
+// The simulator keeps checking rules after a minor violation, whereas it stops after a serious one (see
+// [World.Broken]).
 func (w *World) Slight() *Finding { return w.warning }
 
 // Difference returns the first occasion on which a node did not behave exactly as Senkei's own Raft

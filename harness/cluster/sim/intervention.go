@@ -27,11 +27,9 @@ func (e event) delivers(p Packet) bool {
 }
 
 // removeFromQueue removes all copies of a message from the event queue, and returns them.
-//
-// The missing message may stall the cluster, which would not be the cluster's fault. removeFromQueue
-// therefore also restarts the timer that detects when a healthy cluster commits nothing (see
-// availability.go).
 func (w *World) removeFromQueue(p Packet) []event {
+	// The cluster may stall without this message. Since we took the message away, the availability check must
+	// not blame the cluster for that, so restart the check's timer.
 	w.availability.progressedAt = w.now
 	var taken []event
 	for _, at := range w.queue.heap {

@@ -56,16 +56,16 @@ func (p *referenceProgram) trackLeases(s *server, c *kv.Change) {
 	}
 }
 
-// minTrueDuration returns how much true time must pass before a lease of length d may expire, less a 1%
-// tolerance.
+// minTrueDuration returns the shortest time that a lease of length d may last, as measured by a perfect clock.
 //
-// The fastest clock decides, because each server times a lease by its own clock. If one runs at double speed,
-// the result for a 10 s lease is 4.95 s.
+// Each server times a lease by its own clock, so the fastest clock in the cluster decides. For example, if one
+// clock runs at double speed, a 10 s lease may end after only 5 s.
 func (w *World) minTrueDuration(d time.Duration) time.Duration {
 	fastest := clock{rate: trueRate}
 	for _, rate := range w.opts.Rates {
 		fastest.rate = max(fastest.rate, rate)
 	}
+	// Allow a tolerance of 1%.
 	return fastest.trueDuration(d) * 99 / 100
 }
 

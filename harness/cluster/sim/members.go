@@ -121,8 +121,9 @@ func (w *World) nextServerID(st *slot) raft.ID {
 	}
 }
 
-// isDiskNeeded reports whether losing the disk of s would leave some configuration without a majority of
-// intact disks.
+// isDiskNeeded reports whether the cluster needs the disk of s, because a majority of the voters would no
+// longer have intact disks without it. During a membership change, servers may disagree about who the voters
+// are, so it checks every Raft configuration that may be in use.
 func (w *World) isDiskNeeded(s *server) bool {
 	for _, c := range w.program.configurations() {
 		lost, voters := 0, 0

@@ -77,7 +77,9 @@ type network struct {
 }
 
 func newNetwork(w *World, cfg Network, slots int) *network {
-	// Raise the flood limit to allow for the messages that ticks and fuzz clients legitimately cause.
+	// A server that sends too many messages per second is reported for flooding the network. A correct server
+	// also sends more if it ticks more often, or if extra clients send it random requests (see Visitors), so
+	// raise the limit for both.
 	n := &network{w: w, cfg: cfg, floodLimit: baseFloodLimit + uint64(4*time.Second/w.opts.Tick)}
 	if v := w.opts.Visitors; v.Count > 0 {
 		n.floodLimit += 4 * uint64(v.Count) * uint64(time.Second/v.Every)
@@ -167,8 +169,9 @@ func (n *network) recordLoss(p packet, why string) {
 	n.w.trace.recordLoss(p, why)
 }
 
-// tolerableLoss is the highest rate of lost or late messages at which the network still counts as reliable, in parts of
-// 10,000. At this rate, retransmission makes up for the losses within an election timeout or two.
+// tolerableLoss is the largest share of messages that may be lost or late on a network that still counts as
+// reliable. It is 3%, in units of 0.01%. At this rate, retransmission makes up for the losses within an
+// election timeout or two.
 const tolerableLoss = 300
 
 // isReliableSince reports whether the network has been reliable since the given time. Either of two

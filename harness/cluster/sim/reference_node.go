@@ -136,10 +136,10 @@ func (l *referenceIncarnation) step(now time.Duration, inputs []input) {
 	l.inputs, l.checkerInputs = l.inputs[:0], l.checkerInputs[:0]
 }
 
-// checkStep looks for minor problems in a step, and records them as warnings. A minor problem is a broken
-// design rule, or a safety violation that has done no harm yet. Checking continues after either.
+// checkStep records a warning if the latest step broke a rule without doing any harm yet. An example is a vote
+// for a candidate with a stale log, or a deviation from the node's design. A warning does not stop the checks.
 //
-// World.collectFinding records serious problems later.
+// Violations that do stop the checks are handled by World.collectFinding instead.
 func (l *referenceIncarnation) checkStep(now time.Duration) {
 	w, ledger := l.program.w, l.program.ledger
 	if !w.isChecking() || ledger.Broken() != nil {
@@ -217,8 +217,8 @@ func (l *referenceIncarnation) internalState() replica.Inside { return l.replica
 
 func (l *referenceIncarnation) end() { l.program.ledger.Stopped(l.server.id) }
 
-// referenceRequest is a request to the reference node. It is part of a client operation, or comes from a
-// visitor (see Visitors) or an administrator.
+// referenceRequest is a request to Senkei's own Raft implementation. It comes from one of the workload's
+// clients, from an extra client that sends random requests (see Visitors), or from an administrator.
 type referenceRequest struct {
 	program   *referenceProgram
 	step      reference.Step

@@ -19,11 +19,11 @@ import (
 // faults, a majority of the nodes is healed for good. These nodes are called the core. They must then make
 // progress without the other nodes.
 
-// Majority picks just enough nodes for the cluster to make progress, so that [World.Settle] can heal those and
-// cut off the rest. It takes nodes in the given order until they form a quorum of every configuration that may
-// be active. It skips nodes whose disk is corrupt, and reports false if too few remain.
+// Majority picks just enough nodes for the cluster to make progress. Pass them to [World.Settle], to test that
+// a bare majority recovers without help from the other nodes.
 //
-// While [World.Changing] is true, the future members are unknown, so every node must be picked.
+// It takes nodes in the given order until they form a quorum, skipping any node whose disk is corrupt. It
+// returns false if too few nodes are usable.
 func (w *World) Majority(order []history.NodeID) ([]history.NodeID, bool) {
 	var usable []history.NodeID
 	for _, n := range order {
@@ -31,8 +31,11 @@ func (w *World) Majority(order []history.NodeID) ([]history.NodeID, bool) {
 			usable = append(usable, n)
 		}
 	}
+	// Servers may disagree about the membership, so we need a quorum of every configuration that may be active.
 	all := w.program.configurations()
 	if w.Changing() {
+		// The membership may be about to change. We cannot know which nodes a future quorum will need, so pick
+		// all of them.
 		return usable, len(usable) == len(order) && w.isQuorum(usable, all)
 	}
 	for n := range usable {
@@ -82,8 +85,10 @@ func (w *World) Changing() bool {
 	return slices.ContainsFunc(w.adminRequests, func(a *adminRequest) bool { return !a.done })
 }
 
-// Settle ends the fault phase of a run. It permanently heals the network and the nodes in `core`. The
-// remaining nodes are cut off from all others, and half of them are also killed.
+// Settle ends the fault phase of a run, so that the caller can check that a majority recovers by itself. `core`
+// lists the nodes of that majority. Settle heals them, and the links between them, for good.
+//
+// To keep the remaining nodes from helping, Settle isolates each of them, and also kills half of them.
 func (w *World) Settle(core []history.NodeID) error {
 	ctx := context.Background()
 	outside := slices.DeleteFunc(slices.Clone(w.opts.Nodes), func(n history.NodeID) bool {

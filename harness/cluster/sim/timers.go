@@ -25,7 +25,8 @@ var (
 	majorityRuleKey = rulebook.ByID("D16").Key()
 	// A leader whose disk hangs must step down, because it cannot confirm clients' writes.
 	diskRuleKey = rulebook.ByID("D17").Key()
-	// Every request is answered in time, even if the answer only says that the outcome is unknown.
+	// deadlineRuleKey identifies the rule that every request must be answered in time, even if the answer only
+	// says that the outcome is unknown.
 	deadlineRuleKey = rulebook.ByID("I20").Key()
 	// If a lagging follower can receive messages from its leader, it must catch up, by means of entries or a
 	// snapshot (paper §5.3, §7).
@@ -62,17 +63,19 @@ type livenessTimers struct {
 	requests       []timedRequest  // requests that were open at the last check, oldest first
 }
 
-// timedRequest records when an open request arrived, so that we can tell when it is overdue. The time is
-// measured in two ways. Each can overstate how long the server has had to answer, so the check uses whichever
-// gives the shorter wait.
+// timedRequest records when an open request arrived, so that we can tell when it is overdue.
+//
+// The arrival is recorded both by the server's clock and by a count of the time between its ticks. Either can
+// make the wait look longer than it really was, so the check uses whichever gives the shorter wait.
 type timedRequest struct {
 	id uint64
-	// `observed` is the value of livenessTimers.observed, which leaves out pauses of the server. It advances
-	// only at ticks, so the first tick also charges the request for some time before it arrived.
-	observed time.Duration
-	// maxClock is the server's highest clock reading so far. It is exact at the arrival, but it keeps running
-	// while the server is paused.
-	maxClock time.Duration
+	// observedAtArrival is the value that livenessTimers.observed had when the request arrived. That counter
+	// leaves out pauses of the server, but it advances only at ticks. So a wait that is measured with it starts
+	// at the last tick before the request arrived, which is a little too early.
+	observedAtArrival time.Duration
+	// clockAtArrival is the server's highest clock reading at the time when the request arrived. A wait that is
+	// measured with it starts at the right moment, but includes any time for which the server was paused.
+	clockAtArrival time.Duration
 }
 
 // recordInputs records the ticks and requests of one step. `now` is the server's clock reading, and
@@ -153,8 +156,8 @@ func (w *World) checkRequestDeadline(s *server) {
 		return
 	}
 	oldest, within := d.requests[0], w.opts.Replica.RequestTimeout
-	if waits := min(d.observed-oldest.observed,
-		d.maxClock-oldest.maxClock); waits > within+w.opts.Replica.ElectionTimeout {
+	if waits := min(d.observed-oldest.observedAtArrival,
+		d.maxClock-oldest.clockAtArrival); waits > within+w.opts.Replica.ElectionTimeout {
 		w.fail(deadlineRuleKey, s.id, fmt.Sprintf("%s left request %d unanswered for %v; the limit is %v",
 			s.id, oldest.id, waits, within))
 	}

@@ -175,8 +175,9 @@ func (l *userIncarnation) statusAfterRestart(now time.Duration, m machine.Send) 
 	if status == nil || reportsVote {
 		return status
 	}
-	// This node does not reveal its saved vote at startup. Copy the vote from m, so that the vote check
-	// always passes.
+	// This node reveals its saved term at startup, but not its saved vote, so only the term can be checked. The
+	// caller compares the returned vote with the one in the outgoing message m. Return m's own vote, so that
+	// the node is not wrongly accused of failing to save it.
 	return &machine.Status{Term: status.Term, Vote: m.Vote}
 }
 

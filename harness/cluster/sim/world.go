@@ -38,7 +38,8 @@ type Options struct {
 	Network Network
 	Disk    Disk
 	Clients Clients
-	// Visitors configures additional fuzz clients.
+	// Visitors configures extra clients that run alongside the workload. They send random requests, to reach
+	// cases that ordinary workloads miss.
 	Visitors Visitors
 	// Object is the data type that clients store under every key. The default is a register.
 	Object history.Object

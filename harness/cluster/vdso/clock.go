@@ -75,8 +75,10 @@ func (c Clock) Jump(by time.Duration) Clock {
 //
 // The delay matters when a clock is slowed down. Suppose that the new clock is computed at time 0 to run at
 // half speed, and is installed 4 ms later. The old clock then shows 4 ms and the new one only 2 ms, so time
-// would jump back. [Clock.Speed] avoids that by giving the new clock a head start, which the old clock needs
-// this long to make up.
+// would jump back.
+//
+// To avoid that, [Clock.Speed] starts the new clock slightly ahead. The old clock catches up with it only after
+// installDelay has passed.
 const installDelay = 5 * time.Millisecond
 
 // Speed makes the wall clock and the monotonic clock run at the given percentage of the true speed, from 1 to

@@ -106,8 +106,8 @@ func openProcess(pid int) (*process, error) {
 	return p, nil
 }
 
-// stateOffset returns the offset in the vDSO at which Set stores its data: the magic number, a pointer and
-// two clocks. That data occupies the last stateBytes bytes of the vDSO.
+// When Set patches a process's vDSO, it stores the clock settings in the vDSO's last stateBytes bytes.
+// stateOffset returns the offset at which that area begins.
 func (p *process) stateOffset() int { return len(p.image) - stateBytes }
 
 func (p *process) isPatched() bool {
@@ -146,8 +146,8 @@ func (p *process) set(c Clock) error {
 	if p.isPatched() && p.activeClockOffset() == slot {
 		slot += clockBytes
 	}
-	// Get and the code in stub_linux_amd64.s both decode these bytes, so they must change if this encoding
-	// does.
+	// If you change this encoding, also update its two decoders: the Get function, and the assembly code in
+	// stub_linux_amd64.s.
 	var encoded []byte
 	for _, t := range []skew{c.wall, c.steady} {
 		for _, v := range []int64{t.base, t.ahead, t.slope, t.period, t.strobe} {

@@ -115,9 +115,9 @@ func (c *client) runOperation(
 // txnControlFailure returns the result of an operation whose SQL BEGIN or COMMIT did not succeed. `word` is
 // "begin" or "commit", and `a` and `err` are the results of sending that statement.
 //
-// The user's YAML says how to classify the responses to an operation's own statements, but not to BEGIN and
-// COMMIT. So the caller passes the nearest of those statements as q: the first for BEGIN, and the last for
-// COMMIT. The response is classified as if it had answered q.
+// The user's YAML has no rules for classifying the response to BEGIN or COMMIT. So this function borrows the
+// rules of q, which is one of the statements inside the transaction. The caller passes the first statement for
+// BEGIN, and the last one for COMMIT.
 func (c *client) txnControlFailure(
 	q *Question, word string, at cluster.Node, in history.Input, a response, err error,
 ) (history.Output, error) {

@@ -13,8 +13,8 @@ import (
 	"senkei/harness/cluster"
 )
 
-// askCommand answers a question by running a command on this machine, in the description's folder. `words`
-// holds the program and its arguments. The command's standard output becomes the response.
+// askCommand queries the store by running a command on this machine, in the folder that holds the store's YAML
+// file. `words` holds the program and its arguments. The command's standard output becomes the response.
 //
 // A non-zero exit status counts as an error response from the store. The error text quotes the last line of
 // the command's stderr, or of its stdout if stderr is empty.

@@ -73,9 +73,9 @@ func (d *Description) protoFiles() []string {
 	return names
 }
 
-// Beside reads a file in the description's folder, so that a run can store a copy with its results. `name` is
-// one of the relative paths that [Description.Needs] returns. It is an error if the file holds a private key
-// or a secret, since those must not be stored.
+// The Beside method reads a file that lies beside the store's YAML file, so that a run can store a copy with
+// its results. `name` is one of the relative paths that [Description.Needs] returns. It is an error if the file
+// holds a private key or a secret, since those must not be stored.
 func (d *Description) Beside(name string) ([]byte, error) {
 	text, err := os.ReadFile(d.path(name))
 	if bytes.Contains(text, []byte("PRIVATE KEY-----")) || d.redact(string(text)) != string(text) {

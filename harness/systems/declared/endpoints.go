@@ -158,8 +158,8 @@ func (d *Description) nodesAreProvided() bool { return d.Endpoints.line > 0 || d
 
 // IsRunning reports whether d describes a cluster that is already running, so that Senkei starts no nodes.
 func (d *Description) IsRunning() bool {
-	// An endpoints section that lists no nodes still means a running cluster, unless a processes or compose
-	// section says how Senkei can start the nodes itself.
+	// The endpoints section gives the addresses of nodes that someone else has started. Even an empty section
+	// implies such a cluster, unless a processes or compose section tells Senkei how to start the nodes itself.
 	return len(d.Endpoints.nodes) > 0 || d.Endpoints.line > 0 && len(d.Processes) == 0 && d.Compose == nil
 }
 

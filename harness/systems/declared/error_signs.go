@@ -59,10 +59,13 @@ func errorSignInText(message string) string {
 // r is the rule that matched the response. If the response looks like an error message that r did not expect,
 // rejectApparentError returns an error, which makes the operation's outcome unknown.
 func (r *Rule) rejectApparentError(a response) error {
-	// There is no need to look for an error message if the user expects one, as with a refused compare-and-set
-	// or an HTTP status of 300 or above. Nor is there if the user's own conditions have already examined the
-	// body.
-	if r.Is.text == "refused" || r.inspectsContent() || a.status >= 300 {
+	// We are looking for errors that the user has overlooked. A refused compare-and-set normally comes with an
+	// error message, and so does an HTTP status of 300 or above, so the user already expects one there.
+	if r.Is.text == "refused" || a.status >= 300 {
+		return nil
+	}
+	// If the rule has conditions on the body, then the user has already said which bodies it applies to.
+	if r.inspectsContent() {
 		return nil
 	}
 	if sign := errorSign(a.doc); sign != "" {

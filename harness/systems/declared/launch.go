@@ -12,7 +12,7 @@ import (
 // This file turns a description's processes section into the cluster.Launch of a node: what to run, with
 // which arguments, environment and files. It starts nothing itself.
 
-// Options holds the per-run settings of a described system.
+// Options holds the settings for one run of a store that is described in YAML.
 type Options struct {
 	// Binaries maps process names to executables that override the description's image or binary.
 	Binaries map[string]string
@@ -23,8 +23,8 @@ type Options struct {
 	Trace func(Exchange)
 	// Isolation is the isolation level that transactions request. See Description.Isolation.
 	Isolation string
-	// Said is the path of a log file for whatever the client programs "say" on stderr. The file is created on
-	// the first write. If the path is empty, no file is written.
+	// The Said field is the path of a log file that collects the stderr of the client programs. The file is
+	// created on the first write. If the path is empty, no file is written.
 	Said string
 	// Waits, if not nil, is told what Senkei is waiting for during a slow start-up. It receives progress
 	// messages for the user, such as why a node is still not ready.

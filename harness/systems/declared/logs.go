@@ -46,8 +46,9 @@ func (s *System) LogCommand(n history.NodeID) (command []string, dir string, err
 	return command, s.d.folder, err
 }
 
-// assertionSource is the template data for the path of the assertion file. Users see the name of this type in template
-// errors.
+// The user gives the path of a node's assertion file as a template, such as "{{.ID}}.jsonl" (see
+// Logs.Antithesis). assertionSource holds the fields that this template can use. Users see the name of this
+// type in template errors.
 type assertionSource struct{ ID string }
 
 // assertionFile returns the path of the file to which node n writes its assertions. A relative path is resolved against

@@ -184,15 +184,18 @@ func (d *Description) checkNodeNames() error {
 	return nil
 }
 
-// Roles returns the groups of nodes that the harness should use:
-//   - For a cluster that is already running: one unnamed role that lists all the nodes.
-//   - For a store that needs no majority: one unnamed role with Quorum set to false.
-//   - Otherwise: the contents of the description's roles section. If there is no such section, the result
-//     is nil, and the harness treats all nodes alike.
+// Roles returns the store's groups of nodes, such as its database servers and its coordinators. They come from
+// the roles section of the store's YAML file. If there is no such section, the result is normally nil, and the
+// harness treats all nodes alike.
+//
+// A cluster that is already running, or a store that needs no majority, always gets a single group with no
+// name.
 func (s *System) Roles() cluster.Roles { return s.d.clusterRoles() }
 
 func (d *Description) clusterRoles() cluster.Roles {
 	hasQuorum := !d.Quorum.isSet() || d.Quorum.isTrue()
+	// The harness learns the names of running nodes, and whether a majority is needed, only from the roles. So
+	// these two cases need a role even if the YAML file defines none.
 	if d.IsRunning() || !hasQuorum {
 		return cluster.Roles{{Nodes: d.endpointNames(), Clients: true, Leader: d.Leader != nil, Quorum: hasQuorum}}
 	}

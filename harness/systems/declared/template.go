@@ -112,12 +112,13 @@ func (t Text) fill(data any) (string, error) {
 	return b.String(), nil
 }
 
-// fillAll fills in each of the texts.
+// fillAll executes each of the templates with the given data.
 func fillAll(texts []Text, data any) ([]string, error) {
 	return mapSlice(texts, func(t Text) (string, error) { return t.fill(data) })
 }
 
-// fillPairs fills in the values of a mapping, and returns each with its name.
+// fillPairs executes each value of the mapping as a template with the given data. It returns {name, result}
+// pairs.
 func fillPairs(mapping Ordered[Text], data any) ([][2]string, error) {
 	return mapSlice(mapping, func(e Entry[Text]) ([2]string, error) {
 		text, err := e.Value.fill(data)
@@ -125,7 +126,8 @@ func fillPairs(mapping Ordered[Text], data any) ([][2]string, error) {
 	})
 }
 
-// fillEnv fills in environment variables, and returns each as NAME=value.
+// fillEnv executes the value of each environment variable as a template with the given data. It returns the
+// variables in the form NAME=value.
 func fillEnv(env Ordered[Text], data any) ([]string, error) {
 	return mapSlice(env, func(e Entry[Text]) (string, error) {
 		text, err := e.Value.fill(data)

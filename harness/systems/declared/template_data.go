@@ -84,9 +84,9 @@ func (s standing) Port(port string) (string, error) {
 	return number, err
 }
 
-// Direct returns the host:port on which a node really listens for the named port. Without a `node` argument, it
-// returns the address of the node that is being launched. Use {{.Direct}} for a store that always advertises
-// the address it listens on.
+// Direct implements {{.Direct}} in the templates of a store's YAML file. It returns the host:port on which a
+// node really listens for the named port. The node defaults to the one that is being launched. Use it for a
+// store that always advertises the address it listens on.
 //
 // With local processes, {{.Direct}} bypasses the proxy that injects network faults, while {{.Addr}} goes
 // through it. In containers, the two are the same.

@@ -53,22 +53,20 @@ type Trial struct {
 	tried    []triedObject
 	reported map[string]bool // functions (and "leader") whose problem has been reported
 
-	minLatency map[objectFunc]time.Duration
+	minLatency map[operationKind]time.Duration
 	stopped    bool // the client program failed to start
 }
 
-// triedObject is an object in the store, such as a register, on which a fixed sequence of test operations (the
-// script) has been run. It includes a model of the object (the oracle), which knows the state that those
-// operations should have left.
+// triedObject is an object in the store, such as a register, on which the trial has run test operations.
 type triedObject struct {
-	script
-	oracle
+	script     // the operations
+	oracle     // a model of the object, which knows the state that the operations should have left
 	key        string
 	operations int
-	// `mistake` is the function, such as cas, of the first operation that gave a wrong result on this object,
-	// or "" if there was none. Once it is set, the oracle's state may differ from the store's, so later wrong
-	// results may only be a consequence of the first.
-	mistake history.Func
+	// firstWrongFunc is the type, such as cas, of the first operation that gave a wrong result on this object.
+	// It is "" if there was none. After a wrong result, the store may no longer be in the state that we expect,
+	// so later wrong results may only be a consequence of the first.
+	firstWrongFunc history.Func
 }
 
 // NewTrial returns a trial of d that logs each step to w.
@@ -79,7 +77,7 @@ func NewTrial(d *Description, o Options, w io.Writer) *Trial {
 		w:          w,
 		reported:   map[string]bool{},
 		answers:    map[string]int{},
-		minLatency: map[objectFunc]time.Duration{},
+		minLatency: map[operationKind]time.Duration{},
 	}
 }
 
@@ -309,17 +307,17 @@ func (t *Trial) checkOperation(
 	op := history.Op{In: in, Out: out, Outcome: cluster.OutcomeOf(err)}
 	blame := func(format string, args ...any) {
 		what := fmt.Sprint(o.object, " ", in.F)
-		mayFollow := o.mistake != "" && (op.Outcome != history.Unknown || t.repeatsLastProblem())
+		mayFollow := o.firstWrongFunc != "" && (op.Outcome != history.Unknown || t.repeatsLastProblem())
 		switch {
 		case t.reported[what]:
 		case mayFollow:
-			t.logf("    NOTE: this is unexpected, but may only follow from the mistake in %s", o.mistake)
+			t.logf("    NOTE: this is unexpected, but may only follow from the mistake in %s", o.firstWrongFunc)
 		default:
 			t.reported[what] = true
 			t.lastProblem = t.finalExchange()
 			t.reportProblem(what+format, args...)
 		}
-		o.mistake = cmp.Or(o.mistake, in.F)
+		o.firstWrongFunc = cmp.Or(o.firstWrongFunc, in.F)
 	}
 	expectsAbsent := in.F == history.CAS && in.Expect == history.Absent
 	switch {
@@ -329,10 +327,10 @@ func (t *Trial) checkOperation(
 	case op.Outcome == history.Failed && in.F.Tells():
 		blame(" on a healthy node counts as fail: add a rule for the answer (%v)", err)
 	case op.Outcome == history.Failed && expectsAbsent && o.changes(in):
-		// The compare-and-set failed, although it expected an empty register and the register was empty. That
-		// need not be the user's mistake, because some stores have no way to express "write only if absent". So
-		// log a note instead of reporting a problem. If the operation did take effect after all, the next read
-		// will show it.
+		// This compare-and-set should have succeeded: it expected an empty register, and the register was
+		// empty. But the failure need not be a mistake in the user's YAML, because some stores have no way to
+		// express "write only if absent". So only log a note. If the YAML has instead classified a success as a
+		// failure, the next read will expose that.
 		t.logf("    NOTE: the store cannot compare with absent, or the request is wrong: a run counts such a " +
 			"compare-and-set as fail")
 	case op.Outcome == history.Failed && o.changes(in):
@@ -353,9 +351,10 @@ func (t *Trial) checkDurability(ctx context.Context) {
 		if look.F == "" || !slices.Contains(t.sys.Functions(o.object), look.F) {
 			continue
 		}
-		if o.mistake != "" {
+		if o.firstWrongFunc != "" {
 			t.logf("  %s %s", o.object, look.F)
-			t.logf("    not tried, as %s is wrong already: whether the data is still there is not known", o.mistake)
+			t.logf("    not tried, as %s is wrong already: whether the data is still there is not known",
+				o.firstWrongFunc)
 			continue
 		}
 		client := t.sys.Open(t.at, o.object)

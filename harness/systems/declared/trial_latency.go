@@ -12,17 +12,17 @@ import (
 // defaultOpTimeout is the default --op-timeout, used if neither the user nor the description sets one.
 const defaultOpTimeout = 2 * time.Second
 
-// objectFunc identifies a function on a kind of object.
-type objectFunc struct {
+// operationKind identifies a kind of operation, such as a read of a register or an add to a set.
+type operationKind struct {
 	object history.Object
 	f      history.Func
 }
 
-// recordLatency keeps the lowest latency seen for each function. It uses the minimum because a function's
-// first call can include start-up costs, such as waiting for a client program.
+// recordLatency keeps the lowest latency seen for each kind of operation. It uses the minimum because the first
+// operation of a kind can include start-up costs, such as waiting for a client program.
 func (t *Trial) recordLatency(o history.Object, f history.Func, took time.Duration) {
-	if before, known := t.minLatency[objectFunc{o, f}]; !known || took < before {
-		t.minLatency[objectFunc{o, f}] = took
+	if before, known := t.minLatency[operationKind{o, f}]; !known || took < before {
+		t.minLatency[operationKind{o, f}] = took
 	}
 }
 
@@ -30,7 +30,7 @@ func (t *Trial) recordLatency(o history.Object, f history.Func, took time.Durati
 // warning suggests a longer --op-timeout.
 func (t *Trial) warnIfSlow() {
 	given := cmp.Or(t.d.Times.OpTimeout.Duration, defaultOpTimeout)
-	var slowest objectFunc
+	var slowest operationKind
 	var needs time.Duration
 	for what, took := range t.minLatency {
 		n := requiredOpTimeout(what.f, took)
@@ -51,11 +51,13 @@ func (t *Trial) warnIfSlow() {
 // requiredOpTimeout returns the smallest --op-timeout at which no client gives up on an operation that lasts
 // for `took`. The result is longer than `took`, because some clients give up before the full timeout.
 func requiredOpTimeout(f history.Func, took time.Duration) time.Duration {
-	// The least patient client waits for only 3/4 of the timeout. This fraction and the one below must match
-	// operationTimeout in package `live`, which gives the reasons for them.
+	// Some clients give up after only 3/4 of --op-timeout, so the timeout must be 4/3 of the operation's
+	// duration. The factors in this function must match operationTimeout in package `live`, which explains
+	// them.
 	needs := took * 4 / 3
 	if f.Looks() {
-		// Some clients give up on reads four times sooner still.
+		// For a read, some clients wait only a quarter of their usual time. So the timeout must be four times
+		// as long.
 		needs *= 4
 	}
 	return needs

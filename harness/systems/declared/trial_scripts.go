@@ -125,8 +125,10 @@ func lockScript(token history.Value) []scriptStep {
 	}
 }
 
-// `scripts` lists the fixed sequences of operations that a Trial runs. The trial skips any operation that the
-// system does not support. The sequences leave data behind, which the trial looks for after a restart.
+// `scripts` lists the operations with which a Trial tests the user's description of a store. Each script is a
+// fixed sequence of operations on one object. Operations that the store does not support are skipped.
+//
+// A script should leave some data in its object, so that the Trial can check that the data survives a restart.
 var scripts = []script{
 	{history.OnRegister, oracleFor(models.VersionedRegister{}), []scriptStep{
 		// The first three compare-and-sets cover the cases that involve an empty register:

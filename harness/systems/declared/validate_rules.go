@@ -25,8 +25,9 @@ func hasVerdict(rules []Rule, words ...string) bool {
 	return slices.ContainsFunc(rules, func(r Rule) bool { return slices.Contains(words, r.Is.text) })
 }
 
-// checkVerdicts checks that each rule of the request q gives a verdict (Rule.Is) that makes sense for the
-// function f. For example, "absent" makes sense for a read, but not for a write.
+// checkVerdicts checks that the user has classified the responses to the request q in a way that makes sense. f
+// is the type of the operation that q belongs to, such as "read" or "write". For example, a response can mean
+// "absent" for a read, but not for a write.
 //
 // An operation may consist of several requests. `hasNextStep` is true if another request follows q.
 func (d *Description) checkVerdicts(f Word, q *Question, hasNextStep bool) error {
@@ -74,8 +75,8 @@ func (r *Rule) checkVerdict(f Word, hasNextStep bool) error {
 	return nil
 }
 
-// checkSuccess returns an error if an operation can never succeed, because no rule gives the verdict "ok" or
-// "absent".
+// checkSuccess returns an error if an operation can never succeed, because the user's YAML classifies none of
+// its responses as "ok" or "absent". `steps` holds the requests that make up the operation.
 func (d *Description) checkSuccess(f Word, steps []*Question) error {
 	succeeds := func(q *Question) bool { return hasVerdict(q.Answers, "ok", "absent") }
 	if slices.ContainsFunc(steps, succeeds) || hasVerdict(d.Clients.Answers, "ok", "absent") {
@@ -140,8 +141,8 @@ func checkRules(rules []Rule, protocol string, statements []string) error {
 	return nil
 }
 
-// check returns an error if s lists a status that does not exist in the protocol, such as NOT_FOUND in HTTP.
-// `protocol` is empty if the rule applies to several protocols.
+// check returns an error if s lists a status that does not exist in the given protocol, such as NOT_FOUND in
+// HTTP. If `protocol` is empty, s applies to several protocols, and any status is accepted.
 func (s Statuses) check(protocol string) error {
 	for _, one := range s {
 		switch {

@@ -24,10 +24,10 @@ var (
 	// quotedText matches a string constant of a template.
 	quotedText     = `"(?:\\.|[^"\\])*"|` + "`[^`]*`"
 	templateAction = regexp.MustCompile(`(?s)\{\{(?:` + quotedText + `|.)*?\}\}`)
-	// actionOperand matches the tokens that variables.inline looks at inside {{ }}:
-	//   - a string constant, such as "abc";
-	//   - a variable, such as .Vars.port;
-	//   - any other "." or "$", such as the dot in .Key.
+	// actionOperand matches the tokens that variables.inline has to examine inside {{ }}:
+	//   - a variable, such as .Vars.port, which it replaces;
+	//   - a string constant, such as "abc", whose contents it must leave alone;
+	//   - any other "." or "$", as in .Key, which shows that the template needs data that is known only later.
 	actionOperand = regexp.MustCompile(quotedText + `|\$?\.Vars\b(?:\.\w+)?|[.$]`)
 	// bareCondition matches an action that uses a variable directly as a condition, such as {{if .Vars.tls}}.
 	bareCondition = regexp.MustCompile(`\bif\s+(?:not\s+)?\$?\.Vars\.(\w+)\s*-?\}\}$`)
@@ -65,7 +65,7 @@ func (vars variables) override(values map[string]string) error {
 	return nil
 }
 
-// choices returns a clause for an error message that lists the names of the declared variables.
+// choices lists the names of the declared variables, worded for use in an error message.
 func (vars variables) choices() string {
 	if len(vars) == 0 {
 		return "the description has no vars"

@@ -8,8 +8,10 @@ import (
 	"senkei/node/kv"
 )
 
-// watchStream is an open watch on one connection. Successive watch operations share the stream, provided that
-// each operation starts at the revision where the previous one ended. The watch therefore stays open across
+// watchStream is a long-lived connection on which the store sends us changes.
+//
+// Each watch operation in the history reads one batch of changes from the stream. If the next operation starts
+// at the revision where the previous one ended, it reuses the stream. The stream therefore stays open across
 // faults, as it would in a real client.
 type watchStream struct {
 	query     kv.Query

@@ -27,11 +27,12 @@ type Step struct {
 // continuation takes the result of a step, and returns either the next step or the operation's outcome. See Step.After.
 type continuation func(r kv.Result) (next *Step, out history.Output, err error)
 
-// After takes the result of the step's request, and returns the next step. If the operation is over, `next`
-// is nil, and `out` and `err` hold the operation's output and error.
+// After takes the store's result for the request s, and returns the operation's next request. If the operation
+// is over, `next` is nil, and `out` and `err` hold the operation's output and error.
 //
-// An error that wraps cluster.ErrNoEffect means that the operation had no effect. Any other error means that
-// the store returned a value that no operation could have written.
+// An error that wraps cluster.ErrNoEffect is an ordinary failure, such as trying to acquire a lock that is
+// held. The only other possible error is that the result makes no sense, because it holds a value that no
+// operation could have written.
 func (s Step) After(r kv.Result) (next *Step, out history.Output, err error) { return s.after(r) }
 
 // Failure converts err, the error of the step's request, to the error of the whole operation. The caller sets

@@ -29,8 +29,10 @@ func watch(in history.Input) (Step, error) {
 	}}, nil
 }
 
-// continueWatch returns a step that waits for the next events of w. The operation ends once it has received
-// an event whose revision is at least `until`. `seen` holds the versions received so far.
+// continueWatch returns the next request of a watch operation. The request waits for further changes to the
+// register that w watches. More requests follow, until a change with revision `until` or later has arrived.
+//
+// `seen` holds the changes that the operation has received so far.
 func continueWatch(w kv.Watch, until uint64, seen []history.Version) *Step {
 	return &Step{Watch: &w, Looks: true, after: func(r kv.Result) (*Step, history.Output, error) {
 		seen := slices.Clone(seen)

@@ -60,7 +60,8 @@ func (c Code) IsDefinite() bool { return codeNames[c] != "" && c != Timeout && c
 
 // Error is the body of a message of type "error".
 //
-// An error without a "code" field is a timeout. Timeout is 0, and Maelstrom's Go library omits zero values.
+// An error without a "code" field counts as a timeout. That is because the error code for a timeout is 0, and
+// Maelstrom's Go library omits fields whose value is zero.
 type Error struct {
 	Code Code
 	Text string

@@ -7,7 +7,8 @@ import (
 	"senkei/internal/maelstrom/protocol"
 )
 
-// statesKept is the number of recent states, including the newest, that a request may observe.
+// The seq-kv service deliberately answers some reads from an older version of its data. statesKept is how many
+// recent versions it can choose from, including the newest.
 const statesKept = 32
 
 // sequential implements the service seq-kv. It is a sequentially consistent store that deliberately serves
@@ -56,8 +57,8 @@ func (s *sequential) Handle(m protocol.Message, body protocol.Body) protocol.Fie
 	return reply
 }
 
-// cellAt returns a key's cell as it was in the given version of the store. Only the most recent versions are
-// available; see statesKept.
+// cellAt returns the value, if any, that a key had in the given version of the store. Only the latest
+// statesKept versions are available.
 func (s *sequential) cellAt(version int, key history.Value) cell {
 	for _, later := range s.undo[len(s.undo)-(s.version-version):] {
 		if later.key == key {

@@ -12,8 +12,8 @@ import (
 // This file holds the request generators that the workloads share. A run has a main phase of random requests,
 // and may end with a phase of final reads.
 //
-// In a Maelstrom test, the same seed gives the same faults but different requests. So the code here need not
-// use random numbers in a stable order.
+// The requests depend on the timing of real processes, so a seed repeats only a run's faults, and not its
+// requests. It is therefore fine to change the order in which this code draws random numbers.
 
 // A source chooses the requests for the main phase of a workload. It is told about each finished operation,
 // so later requests can depend on earlier results.

@@ -32,9 +32,9 @@ type Options struct {
 
 // convergence returns the options for the eventual-consistency checkers in package converge.
 //
-// A run waits for o.Settle before its final reads, but the checkers allow an update only half of that time to
-// reach every node. The other half is a margin: even if the last update finishes somewhat late, its time has
-// run out before the final reads, so a stale final read is still caught.
+// The checkers count a read as stale only if an update has had enough time to reach every node. They are told
+// that half of o.Settle is enough, although the run waits for all of o.Settle before its final reads. That way
+// a stale final read is caught even if the last update finished somewhat late.
 func (o Options) convergence() converge.Options {
 	return converge.Options{Settle: max(o.Settle/2, 1), Nodes: o.Nodes, Maelstrom: true}
 }

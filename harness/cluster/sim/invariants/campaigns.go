@@ -40,8 +40,8 @@ type campaignPermit struct {
 func (l *Ledger) recordCampaignMessage(sv *server, m *raft.Message) {
 	switch {
 	case m.Type == raft.Vote:
-		if c := (candidacy{m.Term, sv.id, m.Index, m.LogTerm}); !slices.Contains(l.candidates, c) {
-			l.candidates = append(l.candidates, c)
+		if c := (candidacy{m.Term, sv.id, m.Index, m.LogTerm}); !slices.Contains(l.voteRequests, c) {
+			l.voteRequests = append(l.voteRequests, c)
 		}
 	case m.Type == raft.PreVoteReply && !m.Refused:
 		l.permits = append(l.permits, campaignPermit{ballot: ballot{m.Term, sv.id, m.To}})
@@ -70,11 +70,11 @@ func (l *Ledger) checkVote(sv *server, p *replica.Persist) {
 		l.checkCampaign(sv, term)
 		return
 	}
-	i := slices.IndexFunc(l.candidates, func(c candidacy) bool { return c.term == term && c.id == p.Hard.Vote })
+	i := slices.IndexFunc(l.voteRequests, func(c candidacy) bool { return c.term == term && c.id == p.Hard.Vote })
 	if i < 0 {
 		return
 	}
-	c := l.candidates[i]
+	c := l.voteRequests[i]
 	if own := sv.log.lastTerm(); cmp.Or(cmp.Compare(c.lastTerm, own), cmp.Compare(c.lastIndex, sv.log.last())) < 0 {
 		l.warn(upToDateVotes, sv,
 			"%s voted in term %d for %s, whose log ends at entry %d of term %d; its own ends at entry %d of term %d",
@@ -96,8 +96,9 @@ func (l *Ledger) checkCampaign(sv *server, term uint64) {
 	}
 	askedTo := func(e campaignPermit) bool { return e.isTransfer && e.term == term && e.to == sv.id }
 	if votes <= voters/2 && !slices.ContainsFunc(l.permits, askedTo) {
-		l.recordDifference(preVoteFirst, sv, "%s campaigned in term %d although only %d of %d voters had said that "+
-			"it could win, and no leader had asked it to",
+		l.recordDesignDifference(preVoteFirst, sv,
+			"%s campaigned in term %d although only %d of %d voters had said that "+
+				"it could win, and no leader had asked it to",
 			sv.id, term, votes, voters)
 	}
 }

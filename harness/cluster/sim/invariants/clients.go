@@ -126,13 +126,14 @@ func (w *commandIndex) recordCommit(
 	return one
 }
 
-// tookEffect reports whether a server really executed the command, judging by the state change c that the
-// server wrote for it. Executing a command changes an item or the client's session.
-func (w *committedCommand) tookEffect(c *kv.Change) bool {
-	if len(c.Items) > 0 {
+// tookEffect reports whether a server really executed w.command, instead of skipping it as a duplicate.
+// `change` is the update that the server made to its state when it applied the command's log entry. A real
+// execution always updates an item or the client's session.
+func (w *committedCommand) tookEffect(change *kv.Change) bool {
+	if len(change.Items) > 0 {
 		return true
 	}
-	session, changed := c.Sessions[w.command.Client]
+	session, changed := change.Sessions[w.command.Client]
 	if !changed {
 		return false
 	}
@@ -237,7 +238,7 @@ func (l *Ledger) checkWatches(sv *server) {
 		}
 	}
 	if firstMissed > 0 {
-		l.recordDifference(promptWatches, sv, "%s applied entry %d and told watch %d nothing of %s",
+		l.recordDesignDifference(promptWatches, sv, "%s applied entry %d and told watch %d nothing of %s",
 			sv.id, sv.applied, firstID, textfmt.Count(firstMissed, "change"))
 	}
 }
@@ -255,8 +256,9 @@ func (l *Ledger) checkChange(sv *server, r *replica.Reply) {
 		sv.id, r.Configuration)
 }
 
-// checkWrite checks the result that a server returned for the command c, by finding c's committed entry. If c
-// has a session, retries may have created several entries, and the one that took effect counts.
+// checkWrite checks the result that a server returned for the command c, by comparing it with the correct
+// result of c's committed entry. If the client retried c within a session, the log may hold several entries for
+// c. checkWrite then uses the entry that was executed, and ignores the duplicates.
 func (l *Ledger) checkWrite(sv *server, c *kv.Command, result *kv.Result) {
 	if c.Client == "" {
 		l.checkSessionlessWrite(sv, c, result)
@@ -383,16 +385,18 @@ func formatFields(v any) string {
 // I32, no extra commits: a command that clients submitted n times is committed at most n times, even if the
 // network duplicates messages (paper §8).
 //
-// For a command without a session, each error that promises "no effect" lowers n by one. Such errors for a
-// command with a session are checked by trueReplies instead.
+// A refused request must not be committed either. If clients submit a command three times, and one attempt gets
+// an error that promises "no effect", then only two commits are allowed. Refusals are counted this way only for
+// commands without a session. For the others, rule I13 (trueReplies) checks them.
 //
 // Commands that expire leases are exempt, because the leader proposes them itself.
 var noExtraCommits = rulebook.ByID("I32")
 
-// countOutcome checks that the command c does not have more outcomes than clients sent requests for it. Call it
-// each time c is committed or definitely refused. `hash` is the hash of the log entry that holds c.
+// countOutcome matches one commit or one definite refusal of the command c with a client's request for c. Each
+// request can be matched only once. If no request is left, the server has broken the rule noExtraCommits. That
+// is recorded as a warning, and the other checks continue.
 //
-// An extra outcome breaks the rule noExtraCommits, but does not stop the other checks.
+// `hash` is the hash of the log entry that holds c.
 func (l *Ledger) countOutcome(sv *server, c *kv.Command, hash uint64) {
 	if c.Op == kv.Expire {
 		return

@@ -42,7 +42,8 @@ func (l *Ledger) checkMajority(sv *server, index, term uint64) {
 	var held, voters int
 	points := sv.log.configs
 	for i := range points {
-		// Skip this configuration if the leader cannot have used it, because the next one had taken over.
+		// Skip this configuration if a newer configuration had already replaced it. The leader cannot have
+		// counted the old configuration's voters then.
 		if i+1 < len(points) {
 			next := points[i+1].index
 			leaderAlreadyHadNext := next <= sv.configIndex
@@ -78,8 +79,9 @@ func (l *Ledger) countReplicas(c raft.Configuration, index, term uint64) (held, 
 // reports whether the server had acknowledged the entry before the wipe.
 func (sv *server) holds(index, term uint64) bool {
 	if sv.disk == nil {
-		// A lost copy may still count towards a majority. A wiped server never returns, so it cannot vote for a
-		// leader that lacks the entry.
+		// This server's disk has been wiped. If the server acknowledged the entry before that, the leader is
+		// right to count it towards a majority, even though the server no longer has the entry. That is safe
+		// because a wiped server never returns, so it can never vote for a candidate that lacks the entry.
 		if sv.promised.ackedIn != term {
 			return sv.promised.ackedIn > term
 		}

@@ -9,7 +9,11 @@
 //   - [Ledger.Requested] records a client's request.
 //   - [Ledger.Stepped] or [Ledger.SteppedWithLog] checks a server's step.
 //
-// [Ledger.Broken], [Ledger.Slight] and [Ledger.Difference] return the first violation of each severity.
+// Three methods report what the checks have found:
+//
+//   - [Ledger.Broken] returns the first serious violation, which ends the checking.
+//   - [Ledger.Slight] returns the first violation that has done no harm yet.
+//   - [Ledger.Difference] returns the first deviation from the node's design, which need not be a bug.
 //
 // The Ledger keeps three records: a copy of each server's log, every entry that any log has
 // ever held, and the one global sequence of committed entries (the "chain"). It applies the chain to an

@@ -9,8 +9,8 @@ import (
 	"senkei/node/replica"
 )
 
-// Disk exposes the data that a server is entitled to treat as durable: the data that it read at startup, and
-// the writes that have become durable since then.
+// Disk gives the checks access to a server's durable data. That is the data that the server read at startup,
+// plus the writes that have become durable since then.
 type Disk interface {
 	// DurableHard returns Raft's hard state: the term and the vote that are stored on disk.
 	DurableHard() raft.HardState
@@ -18,7 +18,8 @@ type Disk interface {
 	// DurableBase returns, although the log no longer holds that entry. For any other index outside the log,
 	// ok is false.
 	DurableTerm(index uint64) (term uint64, ok bool)
-	// DurableBase returns the index just before the log's first entry.
+	// DurableBase returns the index at which the log on disk was last compacted. The first entry on disk has
+	// the next index.
 	DurableBase() uint64
 }
 
@@ -33,9 +34,9 @@ type Ledger struct {
 	bounds  limits.Bounds
 	servers []*server // in order of first start; few enough for a linear search
 	ballots []ballot  // votes, in the order given
-	// `candidates` holds the vote requests that were sent. `permits` holds the messages that allow a server
-	// to campaign: granted pre-votes and TimeoutNow messages.
-	candidates  []candidacy
+	// voteRequests holds the vote requests that candidates have sent.
+	voteRequests []candidacy
+	// `permits` holds the messages that allow a server to campaign: granted pre-votes and TimeoutNow messages.
 	permits     []campaignPermit
 	pending     map[uint64]int // requests not yet committed or refused, by command hash
 	leaders     []leadership   // in ascending order of terms
@@ -106,8 +107,9 @@ func (l *Ledger) warn(r rulebook.Rule, sv *server, format string, args ...any) {
 	}
 }
 
-// recordDifference records a broken design rule. All checks continue.
-func (l *Ledger) recordDifference(r rulebook.Rule, sv *server, format string, args ...any) {
+// recordDesignDifference records that a server did not behave exactly as Senkei's Raft implementation is
+// designed to. Such a difference need not be a bug, so all checks continue.
+func (l *Ledger) recordDesignDifference(r rulebook.Rule, sv *server, format string, args ...any) {
 	if l.difference == nil {
 		l.difference = newViolation(r, sv, format, args...)
 	}
@@ -130,9 +132,9 @@ func New(founding raft.Configuration, margin uint64, bounds limits.Bounds) *Ledg
 // Broken returns the first broken invariant, or nil. Nothing is checked once an invariant is broken.
 func (l *Ledger) Broken() *Violation { return l.broken }
 
-// The method Slight returns the first minor violation, or nil. A minor violation breaks a safety rule but has
-// done no harm yet, like a vote for a candidate with a stale log who then loses. The checks continue after
-// it.
+// Slight returns the first slight violation of a safety rule, or nil if there was none. A violation is slight
+// if it has done no harm yet. For example, a server votes for a candidate with a stale log, but the candidate
+// loses. The checks continue after such a violation.
 func (l *Ledger) Slight() *Violation { return l.warning }
 
 // Difference returns the first occasion on which a server did not behave exactly as Senkei's Raft

@@ -160,7 +160,7 @@ func (l *Ledger) copyUnwrittenEntries(sv *server, log []raft.Entry) {
 	for i := range unwritten {
 		l.checkAppend(sv, &unwritten[i], true)
 	}
-	l.recordDifference(writeSchedule, sv, "%s appended entry %d, but did not hand it to its disk in the same step",
+	l.recordDesignDifference(writeSchedule, sv, "%s appended entry %d, but did not hand it to its disk in the same step",
 		sv.id, unwritten[0].Index)
 }
 

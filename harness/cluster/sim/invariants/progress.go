@@ -25,9 +25,9 @@ var monotoneProgress = rulebook.ByID("I7")
 //   - A leader accepts no command while its uncommitted entries exceed Bounds.UncommittedBytes.
 var boundedGrowth = rulebook.ByID("D15")
 
-// maxMarginsWhileSending is a multiplier for Config.SnapshotMargin. While a snapshot is being sent, a log may
+// maxLogGrowthFactor is a multiplier for Config.SnapshotMargin. While a snapshot is being sent, a log may
 // keep this many times the usual number of applied entries. Package raft uses the same limit.
-const maxMarginsWhileSending = 16
+const maxLogGrowthFactor = 16
 
 // checkCommit checks a server's commit index after a step.
 func (l *Ledger) checkCommit(sv *server, s *replica.Status) {
@@ -102,17 +102,17 @@ func (l *Ledger) checkGrowth(sv *server, s *replica.Status) {
 			}
 		}
 		if waited > l.bounds.UncommittedBytes {
-			l.recordDifference(boundedGrowth, sv,
+			l.recordDesignDifference(boundedGrowth, sv,
 				"%s took entry %d while %d bytes before it were not committed; the limit is %d",
 				sv.id, sv.lastProposal, waited, l.bounds.UncommittedBytes)
 		}
 	}
-	if kept := s.Applied + 1 - s.FirstIndex; s.Applied >= s.FirstIndex && kept > maxMarginsWhileSending*l.margin {
-		l.recordDifference(boundedGrowth, sv, "%s keeps %d applied entries in its log, more than the limit of %d",
-			sv.id, kept, maxMarginsWhileSending*l.margin)
+	if kept := s.Applied + 1 - s.FirstIndex; s.Applied >= s.FirstIndex && kept > maxLogGrowthFactor*l.margin {
+		l.recordDesignDifference(boundedGrowth, sv, "%s keeps %d applied entries in its log, more than the limit of %d",
+			sv.id, kept, maxLogGrowthFactor*l.margin)
 	}
 	if s.Open > l.bounds.Open {
-		l.recordDifference(boundedGrowth, sv, "%s has %d open requests, more than the limit of %d",
+		l.recordDesignDifference(boundedGrowth, sv, "%s has %d open requests, more than the limit of %d",
 			sv.id, s.Open, l.bounds.Open)
 	}
 }

@@ -51,15 +51,16 @@ func (l *Ledger) checkConfirmed(sv *server, q *openRequest) {
 	if q.ledTerm == 0 || sv.role != raft.Leader || sv.ledTerm != q.ledTerm { // the server did not stay leader
 		return
 	}
-	// Look for a majority that has acknowledged this leader since the read arrived. The members may have
-	// changed after those acknowledgements, so a majority of any recent configuration is enough. First try the
-	// configurations in the leader's log. Then try the committed ones, going back as far as the one that was in
-	// effect when the read arrived.
+	// Look for a majority that has acknowledged this leader since the read arrived. The membership may have
+	// changed while the read was waiting, and we do not know which configuration the leader used for its count.
+	// So accept a majority of any configuration that it could have used, starting with those in its log.
 	for i := len(sv.log.configs) - 1; i >= 0; i-- {
 		if l.isConfirmedBy(sv, sv.log.configs[i].configuration, q) {
 			return
 		}
 	}
+	// The leader may have compacted away the configuration that it used. So also try the committed
+	// configurations, back to the one that was in effect when the read arrived.
 	for i := len(l.chain.configs) - 1; i >= 0; i-- {
 		if l.isConfirmedBy(sv, l.chain.configs[i].configuration, q) {
 			return

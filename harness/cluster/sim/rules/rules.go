@@ -196,8 +196,9 @@ func (j *Judge) Told(id string, s *machine.Status) {
 	}
 	if s.Vote != "" {
 		n.reportedVotes[s.Term] = s.Vote
-		// This node has voted for another, and knows of no leader yet. So it did not wait for the outcome of
-		// the election before it reported the vote.
+		// checkMajority counts the reported votes for each new leader. That is fair only if nodes report a vote
+		// as soon as they grant it, so look for evidence that they do. A node that reports a vote for another
+		// node, before it knows who won, is such evidence.
 		if s.Vote != id && s.Leader == "" {
 			j.reportsVotesPromptly = true
 		}

@@ -11,11 +11,10 @@ import (
 	"senkei/node/replica"
 )
 
-// This file holds the design rules about a server's disk: when the server writes, applies and compacts
-// entries. It uses three terms:
+// This file checks that a server writes, applies and compacts its log entries exactly when it is designed to.
+// It uses two terms:
 //
 //   - The stable index is the last log index that is known to be durable.
-//   - A margin is a unit of log length, equal to Config.SnapshotMargin entries.
 //   - A token is the sequence number of a write. The disk reports it back when the write is durable.
 
 const (
@@ -34,9 +33,10 @@ const (
 const (
 	// diskTimeouts is the number of election timeouts after which a write counts as hung.
 	diskTimeouts = 4
-	// maxMarginsWhileSending limits how far a log may grow while compaction waits for a snapshot to be sent.
-	// For example, if Config.SnapshotMargin is 100, compaction stops waiting at 1600 applied entries.
-	maxMarginsWhileSending = 16
+	// maxLogGrowthFactor limits how long a server may put off compaction while it is sending a snapshot. It
+	// must compact once the number of applied entries in its log reaches this multiple of
+	// Config.SnapshotMargin.
+	maxLogGrowthFactor = 16
 )
 
 // diskModel tracks the writes that a server has issued, and those confirmed as durable.
@@ -94,7 +94,8 @@ func (j *Judge) checkWrites() {
 	case a.SnapshotsInstalled != d.installed:
 		j.fail(ruleWriteSchedule, "reports %d installed snapshots instead of %d", a.SnapshotsInstalled, d.installed)
 	case j.leaderChanged || j.mayHaveLostLeader() || d.installed != b.SnapshotsInstalled:
-		// Skip checkCompaction. It predicts only one compaction, and this step may have had two.
+		// The server may have compacted its log twice in this step. checkCompaction can only work out the
+		// result of a single compaction, so skip it.
 	default:
 		j.checkCompaction()
 	}
@@ -120,9 +121,10 @@ func (j *Judge) recordPersisted() uint64 {
 	return stable
 }
 
-// recordWrite records that the server has started the disk write p. `stable` is the last log index that was
-// known to be durable before the write, and recordWrite returns its new value. The value changes only if p
-// overwrites entries or installs a snapshot.
+// recordWrite records that the server has started the disk write p.
+//
+// `stable` is the last log index that was known to be durable before the write. recordWrite returns that index,
+// adjusted if p overwrites entries or installs a snapshot.
 func (j *Judge) recordWrite(p *replica.Persist, stable uint64) uint64 {
 	d := &j.disk
 	repeatsHard := p.Hard != nil && *p.Hard == d.hard
@@ -161,14 +163,16 @@ func (j *Judge) checkCompaction() {
 	margin, held := j.cfg.SnapshotMargin, a.Applied-b.base.Index
 	want := b.base.Index
 	if j.logExceedsLimit() {
-		// The log takes too many bytes. Keep only a quarter of the applied entries, and at most the margin.
+		// The log takes too many bytes. The server keeps only a quarter of the applied entries, and never more
+		// than Config.SnapshotMargin of them.
 		want = a.Applied - min(margin, held/4)
 	} else if held >= 2*margin {
-		// Normally the server waits until the log holds twice the margin, and then cuts it back to the margin.
+		// Normally the server compacts once its log holds 2*Config.SnapshotMargin applied entries, and keeps
+		// the last Config.SnapshotMargin of them.
 		want = a.Applied - margin
 		// A follower that is receiving a snapshot will need the entries after it. Keep those too, unless the
 		// log has grown too long.
-		if a.Sending > 0 && held < maxMarginsWhileSending*margin {
+		if a.Sending > 0 && held < maxLogGrowthFactor*margin {
 			want = max(b.base.Index, min(want, a.Sending))
 		}
 	}

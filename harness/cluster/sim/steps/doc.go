@@ -1,8 +1,9 @@
-// Package steps, an implementation detail of Senkei, checks each step of one reference server against
-// a model of its design. Given the server's state and inputs, it verifies that the server behaved
-// exactly as packages raft and replica specify. Package invariants detects the damage that a bug does
-// to a cluster, which may take a rare combination of faults. This package detects the bug itself, the
-// first time that the faulty code runs.
+// Package steps, an implementation detail of Senkei, checks each step of one reference server against a model
+// of its design. Given the server's state and inputs, it verifies that the server behaved exactly as packages
+// raft and replica specify.
+//
+// This catches a bug the first time that the faulty code runs. By contrast, the checks in the `invariants`
+// package see only the damage that a bug does to a cluster, which may take a rare combination of faults.
 //
 // Call New each time a server starts, and Judge.Stepped after every step.
 //
@@ -12,9 +13,10 @@
 // server's pending writes, replies owed, followers' progress, read rounds and open requests. From
 // these it predicts the step, and compares the prediction with the server's new state and effects.
 //
-// For example, a follower receives a new entry from its leader. The Judge predicts that the follower
-// appends the entry now, and acknowledges it in the step that makes it durable. Replying earlier
-// breaks rule D44 (no redundant I/O). Not replying in that step breaks rule D43 (follower replies).
+// For example, a follower receives a new entry from its leader. The Judge predicts that the follower appends
+// the entry now, and acknowledges it in the step that makes it durable. If the follower replies earlier, it has
+// sent a message that nothing called for, which breaks rule D44. If it does not reply in that step, it breaks
+// rule D43.
 //
 // # Uncertainty
 //

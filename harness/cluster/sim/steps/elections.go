@@ -33,8 +33,8 @@ const (
 type voterState struct {
 	// heardUntil is the time, on Raft's clock, until which the leader counts as alive.
 	heardUntil time.Duration
-	// refusesVotesUntil is the time, on the server's clock, until which a leader's read lease may depend on
-	// this server's not electing anyone else.
+	// refusesVotesUntil is the time, on the server's clock, until which the server must not help to elect a new
+	// leader if read leases are enabled. The old leader's lease may still be running until then.
 	refusesVotesUntil span[time.Duration]
 
 	votes        map[raft.ID]bool // replies to the latest campaign (true if granted); nil if unknown
@@ -233,8 +233,8 @@ func (j *Judge) mustRejectCandidate(o *prediction, m *raft.Message) bool {
 	return o.inDoubt
 }
 
-// expectVoteRequests is called when the Judge predicts that the server starts a campaign. It records that the
-// server must send the request m to every other voter, and forgets the replies to any earlier campaign.
+// expectVoteRequests records that the server should now start a campaign, and so must send the vote request m
+// to every other voter. It also forgets the replies to any earlier campaign.
 func (j *Judge) expectVoteRequests(m raft.Message) {
 	b := j.before
 	m.Index, m.LogTerm = b.LastIndex, b.termAt(b.LastIndex)
@@ -305,8 +305,8 @@ func (j *Judge) updateTally() {
 	}
 }
 
-// recordLeaderContact records when the server last heard from a leader. A leader's lease assumes that its
-// followers help elect nobody else for one election timeout after that (see voterState.refusesVotesUntil).
+// recordLeaderContact records when the server last heard from a leader. After each such contact, the server
+// must refuse to vote for one election timeout, because the leader's read lease relies on it.
 func (j *Judge) recordLeaderContact() {
 	v, timeout := &j.voter, j.cfg.ElectionTimeout
 	for i := range j.inputs {
@@ -315,9 +315,10 @@ func (j *Judge) recordLeaderContact() {
 		case m.Term == j.after.Term:
 			v.heardUntil, v.refusesVotesUntil = j.inputs[i].raftClock+timeout, exactly(j.clock+timeout)
 		case m.Term >= j.before.Term:
-			// The term changed in this step, and m is from the old leader. If m arrived before the change, the
-			// server accepted it, and must refuse votes for another election timeout. We cannot tell, so we
-			// know that deadline only as a range. Extend the upper end of the range, and keep the lower.
+			// The term changed in this step, and m is from the old leader. If m arrived before the term
+			// changed, the server accepted m, and must refuse votes for another election timeout. If m arrived
+			// afterwards, the server rejected it. We cannot tell which happened, so raise only the upper bound
+			// of refusesVotesUntil.
 			v.refusesVotesUntil.most = j.clock + timeout
 		}
 	}

@@ -36,8 +36,8 @@ type Breach struct {
 
 // A Judge checks the steps of one incarnation of a server, from a start to the next crash.
 //
-// This file holds the Judge's state and its entry points. The rules are in the other files, by topic. Stepped
-// reaches them through stepChecks.
+// This file holds the Judge's state and its entry points. The checks themselves are in the other files, by
+// topic. The stepChecks table lists them in the order in which they run.
 type Judge struct {
 	cfg           replica.Config // with all defaults filled in
 	node          Node

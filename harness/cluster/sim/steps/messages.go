@@ -70,8 +70,9 @@ func (j *Judge) checkOwed() {
 	if stray == nil || j.batched {
 		return
 	}
-	// The server may have held such unpredicted replies back until a disk write completed, so excuse unexpected
-	// messages at that point too.
+	// An unexpected message is also fine if this step's input was the completion of a disk write. The message
+	// may be a reply from an earlier step that the Judge could not predict, and that had to wait for this
+	// write.
 	if _, persisted := j.inputs[0].Input.(replica.Persisted); !persisted {
 		j.fail(ruleNoRedundantIO, "sent %s %s after %s", stray.To, describe(stray), j.describeInput())
 	}

@@ -88,12 +88,11 @@ func (l *leadership) peer(id raft.ID) *peer {
 	return nil
 }
 
-// updatePeers updates the Judge's list of peers to match the leader's configuration, after an election or a
-// membership change. A new peer starts in the given replication state. A removed member stays in the list,
-// because it still gets heartbeats.
+// updatePeers updates the Judge's list of peers to match the leader's configuration. It is called after an
+// election or a membership change.
 //
-// `index` is the point in the log at which the list changes: the leader's last index after an election, or the
-// index of the entry that changes the members. Replication to a new peer starts just after that point.
+// `index` is the log index at which the new list takes effect. Each new peer starts in the given replication
+// state, and its replication begins with the entry after that index.
 func (j *Judge) updatePeers(index uint64, state string) {
 	l, c := j.lead, &j.after.Configuration
 	for _, s := range c.Servers {
@@ -106,6 +105,7 @@ func (j *Judge) updatePeers(index uint64, state string) {
 	}
 	slices.SortFunc(l.peers, func(p, q *peer) int { return cmp.Compare(p.id, q.id) })
 	for _, p := range l.peers {
+		// A removed member stays in the list, because it still gets heartbeats.
 		if findMember(c, p.id) != nil {
 			p.removalIndex = 0
 		} else {
@@ -114,8 +114,9 @@ func (j *Judge) updatePeers(index uint64, state string) {
 	}
 }
 
-// handlePeerReply applies an AppendReply or a SnapshotReply to the model. `now` is the time at which the
-// reply arrived, on Raft's clock.
+// handlePeerReply updates the Judge's record of a follower's replication progress, after the leader has
+// received an AppendReply or a SnapshotReply from that follower. `now` is the time at which the reply arrived,
+// on Raft's clock.
 func (j *Judge) handlePeerReply(m *raft.Message, now time.Duration) {
 	l, b := j.lead, j.before
 	p := l.peer(m.From)

@@ -41,7 +41,8 @@ var indefiniteCodes = []replica.Code{
 //   - a request that was meant for an earlier incarnation of the server;
 //   - a request beyond the limit on open requests.
 //
-// A batched step hides how many requests were open when q arrived, so the limit is not checked there.
+// If the server handled several inputs at once, the Judge cannot know how many requests were open when q
+// arrived. It then does not check the limit.
 func (j *Judge) checkAdmission(q *request, a *answer) bool {
 	var want replica.Code
 	switch {
@@ -105,24 +106,28 @@ func leavesNoVoter(v *view, change *raft.Change) bool {
 	return !slices.ContainsFunc(applyChange(v.Configuration, change), func(s raft.Server) bool { return !s.Learner })
 }
 
-// needsUpgradedPeer reports whether the request q uses key leases, and this server would have to send it to a
-// server that is too old to support them. A leader would replicate q to all other members. A follower would
-// forward q only to the leader.
+// needsUpgradedPeer reports whether the request q has to be refused until another server is upgraded. Older
+// servers do not support leases, which make a key expire. So a request that uses a lease must not be sent to
+// one of them.
 func (j *Judge) needsUpgradedPeer(q *request) bool {
 	a := j.after
 	return q.needsLeases && slices.ContainsFunc(a.Configuration.Servers, func(s raft.Server) bool {
 		if !j.requests.lacksLeases[s.ID] || s.ID == a.ID {
 			return false
 		}
+		// The server s is too old. A leader replicates q to every member, so q always reaches s. A follower
+		// sends q to s only if it forwards q, and s is the leader.
 		forwardsToIt := q.mayForward && s.ID == a.Leader
 		return a.Role == raft.Leader || forwardsToIt
 	})
 }
 
-// uncommittedBytes returns the size of the entries in the index range (after, upTo]. The result is good only
-// for comparing with the limit Bounds.UncommittedBytes, because it may be 0 if that limit is out of reach.
+// uncommittedBytes returns the size of the entries in the index range (after, upTo], for comparison with the
+// limit Bounds.UncommittedBytes. As a shortcut, it returns 0 if the limit is too high for a simulated run to
+// reach.
 func (j *Judge) uncommittedBytes(after, upTo uint64) int {
-	// No simulated run writes enough to reach the default limit, so save the work of adding up the entries.
+	// No simulated run has enough uncommitted bytes to reach the default limit, so there is no need to add them
+	// up.
 	if j.cfg.Bounds.UncommittedBytes == limits.UncommittedBytesMax {
 		return 0
 	}
@@ -182,9 +187,11 @@ func (j *Judge) isRelayed(q *request, err *replica.Error) bool {
 // the Judge has lost track of q (stageUnknown), it gives the server the benefit of the doubt.
 func (j *Judge) isJustified(q *request, ans *answer) bool {
 	b, a, doubt := j.before, j.after, q.stage == stageUnknown
-	// Which errors are justified depends on what the request was waiting for, which q.stage records. That
-	// record may be out of date if the server handled several inputs at once. For example, the leader's reply
-	// may have ended one wait, just before a tick made the request time out.
+	// The right error depends on what the request was waiting for, which q.stage records. For example, a
+	// request that runs out of time gets NoLeader if it was waiting for a leader, and Timeout otherwise.
+	//
+	// However, q.stage is out of date if the leader's reply arrived in the same step as other inputs. The reply
+	// may have moved q on to another stage before the server answered it.
 	mayBeAnswered := j.batched && j.replyTo(q) != nil
 	moved := doubt || mayBeAnswered
 	inFlight := q.stage == stageProposed || q.stage == stageForwarded

@@ -13,7 +13,8 @@ import (
 // from then on.
 
 const (
-	// A request is answered no later than the first tick after its deadline.
+	// ruleRequestTimers is the ID of the rule that a request must be answered no later than the first tick
+	// after its deadline.
 	ruleRequestTimers = "D20"
 	// A server does not sit on a request. It appends, forwards or answers the request as soon as it can. When
 	// the leader changes:
@@ -22,7 +23,8 @@ const (
 	//   - A request that was waiting for a leader starts again.
 	//   - A read that the old leader has not yet confirmed starts again.
 	ruleRequestRouting = "D31"
-	// A membership change adds, updates or removes the named server, and returns the new members.
+	// ruleMemberChanges is the ID of the rule that a membership change must add, update or remove the named
+	// server, and return the new members.
 	ruleMemberChanges = "D51"
 )
 
@@ -145,9 +147,9 @@ func (j *Judge) replyTo(q *request) *replica.PeerReply {
 	return nil
 }
 
-// checkDispatch checks that the server has set the request q on its way, for example by appending it to the log
-// or forwarding it to the leader. It records in q.stage what q waits for next. It is called when q arrives, and
-// again if a change of leader makes the server retry q.
+// checkDispatch checks that the server has started to process the request q, for example by appending it to the
+// log or forwarding it to the leader. It records in q.stage what q waits for next. It is called when q arrives,
+// and again if a change of leader makes the server retry q.
 func (j *Judge) checkDispatch(q *request) {
 	a := j.after
 	if code := j.mustRefuse(q); code != "" {

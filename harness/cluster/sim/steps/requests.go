@@ -125,8 +125,9 @@ func (j *Judge) checkRequests() {
 	for len(r.recent) > 0 && j.ticked && r.recent[0] <= j.clock {
 		r.recent = r.recent[1:]
 	}
-	// Check for leaks. The server lists a request in several maps and slices, and View.Tracked is their total
-	// size. We allow three items for each request whose deadline has not passed, and none for older requests.
+	// Check for leaks. View.Tracked is the total number of entries in the maps and slices in which the server
+	// tracks requests. One request can appear in several of these, so allow three entries for each request
+	// whose deadline has not passed. Older requests must have left no entries behind.
 	switch a := j.after; {
 	case a.Open != len(r.open):
 		j.fail(ruleRequestRouting, "has %d open requests, but owes %d answers", a.Open, len(r.open))

@@ -28,8 +28,9 @@ const (
 	ruleWatchDelivery = "D35"
 )
 
-// recordBytes is the overhead counted for each item or event, in addition to its strings. It must equal the constant of
-// the same name in package kv.
+// The store limits the size of its snapshot chunks and of its watch history. For these limits, each record
+// counts as recordBytes plus the length of its strings. The value must equal the constant of the same name in
+// package kv.
 const recordBytes = 64
 
 // storeModel is the Judge's model of a server's key-value store. It tracks only the leases on keys, and the
@@ -153,8 +154,9 @@ func (j *Judge) checkKeyLeases() {
 	if !j.ticked {
 		return
 	}
-	// If the server handled several inputs at once, it may have been leader only in between. For example, a
-	// candidate may win its election, handle the tick, and step down again.
+	// If the server handled several inputs at once, it may have been the leader at the tick, even if it is not
+	// the leader now. For example, a candidate may win its election, handle the tick, and step down, all in one
+	// step.
 	mayHaveLed := j.batched && b.Role != raft.Follower && b.Role != raft.PreCandidate
 	if a.Role != raft.Leader && !mayHaveLed {
 		for i := range k.leases {

@@ -65,16 +65,17 @@ func (v *view) isAheadOf(index, term uint64) bool {
 	return index < v.LastIndex
 }
 
-// lastPossibleMatch finds where to retry after a rejected Append (paper §5.3). `index` and `term` describe an
-// entry in the other server's log.
+// lastPossibleMatch finds where to retry after a rejected Append (paper §5.3). The other server's log has an
+// entry with the given index and term, and nothing after that entry matches v's log.
 //
-// Terms never decrease along a log, so the other log has no higher term up to that index. An entry of v's log
-// can therefore match only if its index is at most `index` and its term is at most `term`. The result is the
-// index and term of the last such entry. The term is 0 if the entry has been compacted.
+// It returns the index and term of the last entry in v's log that could still match. The term is 0 if that
+// entry has been compacted.
 func (v *view) lastPossibleMatch(index, term uint64) (uint64, uint64) {
 	if index < v.base.Index || v.base.Term > term {
 		return min(index, v.base.Index-1), 0
 	}
+	// Terms never decrease along a log. So if the other server has term 3 at index 10, its entries 1 to 10 all
+	// have term 3 or lower, and none of our entries with term 4 or higher can match them. Skip those.
 	held := v.between(0, index)
 	index = v.base.Index + uint64(sort.Search(len(held), func(i int) bool { return held[i].Term > term }))
 	return index, v.termAt(index)

@@ -139,8 +139,8 @@ func (t *Tree) run(commands *os.File, c command) error {
 // 1". This is the program's own status if that is nonzero, and otherwise the status of the last process to
 // exit. So a script that starts a daemon and exits with 0 yields the daemon's status.
 //
-// The callback gives early notice, while descendants may still be running. It runs as soon as the program
-// exits with an error, or someone kills the reaper.
+// Wait calls `failed` as soon as the program exits with an error, even if its descendants are still running. It
+// also calls `failed` if someone kills the helper process that the program runs under.
 func (t *Tree) Wait(failed func()) (status string) {
 	defer t.pipe.Close()
 	programExited, programFailed := false, false

@@ -32,7 +32,8 @@ var table = []Rule{
 	{"", "state machine safety", Safety, in("rules/logs.go")},
 	{"", "one change at a time", Safety, in("rules/members.go")},
 
-	// The reference node's safety.
+	// These rules check that Senkei's own Raft implementation keeps the safety guarantees of Raft and of the
+	// store.
 	{"I1", "election safety", Safety, in("invariants/elections.go")},
 	{"I2", "log matching", Safety, in("invariants/logs.go")},
 	{"I3", "leader completeness", Safety, in("invariants/elections.go")},
@@ -54,7 +55,7 @@ var table = []Rule{
 	{"I26", "a lease lasts and ends", Safety, in("leases.go")},
 	{"I32", "asked for as often as done", Safety, in("invariants/clients.go")},
 
-	// The reference node's liveness.
+	// These rules check that Senkei's own Raft implementation keeps making progress.
 	{"I19", "a healthy majority serves", Liveness, in("availability.go")},
 	{"I20", "every request is answered in time", Liveness, in("timers.go")},
 	{"I33", "who is behind catches up", Liveness, in("timers.go")},
