@@ -15,17 +15,20 @@ import (
 // This file lets checkers and the verifier mark drains as non-atomic, and check each one as a sequence of
 // dequeues. The marks are stored in Input.Expect, and are for internal use only.
 
-// Reader is a Model that preprocesses a history before it is checked. That lets the meaning of an operation
-// depend on the rest of the history.
+// Reader is an optional interface for a Model that needs to preprocess a history before the check. The name
+// means "reading" as in "interpreting", and has nothing to do with read operations.
+//
+// For example, an operation that empties a queue normally counts as atomic. If two such operations overlap, the
+// queue's model may mark both of them to be checked as a series of single dequeues instead.
 type Reader interface {
-	// Read preprocesses ops and returns the history to check. For example, if two clients emptied a queue at
-	// the same time, the queue's model may mark those operations as non-atomic. ops must hold all operations
-	// on one object, sorted by Invoke.
+	// Read preprocesses ops and returns the history to check. ops must hold all operations on one object, sorted
+	// by Invoke.
 	Read(ops []history.Op) []history.Op
 }
 
-// Read lets the model m preprocess a history, and returns the history to check. If m needs no preprocessing
-// (it does not implement [Reader]), the result is ops itself.
+// Read returns the history ops as the model m interprets it, ready to be checked. For example, a queue's model
+// may mark some operations as non-atomic. Most models take the history as it is. They do not implement [Reader],
+// and the result is then ops itself.
 func Read(m any, ops []history.Op) []history.Op {
 	if r, ok := m.(Reader); ok {
 		return r.Read(ops)
@@ -76,12 +79,12 @@ func Plain(op history.Op) history.Op {
 	return op
 }
 
-// SharesDrains reports whether any drain overlaps another drain or a dequeue. An operation of unknown outcome
-// counts as overlapping everything after its invocation.
+// SharesDrains reports whether a drain, an operation that empties a queue, overlaps another drain or a dequeue.
+// An operation of unknown outcome counts as overlapping everything after its invocation.
 //
-// Only if there is such an overlap does it matter whether a drain takes the elements all at once or one by
-// one. Without an overlap, taking them one by one is the same as taking them all at the moment when the
-// client found the queue empty.
+// Some clients implement a drain as a loop that dequeues until the queue is empty. If another client removes
+// elements during that loop, the two clients share the elements, and the drain is visibly not atomic. If nobody
+// does, the loop has the same result as one atomic step at its end, so the checker can ignore the difference.
 func SharesDrains(ops []history.Op) bool {
 	drained, taken := 0, 0 // latest completion so far: of drains, and of drains and dequeues
 	for i := range ops {
@@ -123,11 +126,13 @@ func (d Dequeues) Next(op history.Op) (next history.Op, last bool) {
 	return all[0], len(all) == 1
 }
 
-// Unfolded upgrades the linearization in a version 2 certificate to the current format. Version 2 lists the
-// ID of a queue's drain once. The current format repeats that ID for each dequeue that makes up the drain.
+// Unfolded converts the linearization in an old (version 2) certificate to the current format. The formats
+// differ for a non-atomic drain, which empties a queue by a series of dequeues. Version 2 lists the drain's ID
+// once, and the current format repeats the ID for each dequeue. For example, if drain 7 consists of three
+// dequeues, the order [6 7 8] unfolds to [6 7 7 7 8].
 //
-// `order` is the linearization, as operation IDs, and `old` says whether it comes from a version 2
-// certificate. If `old` is false, Unfolded returns `order` unchanged.
+// `order` is the linearization, as operation IDs. `old` says whether it comes from a version 2 certificate. If
+// not, Unfolded returns it unchanged.
 func Unfolded(order []int, ops []history.Op, old bool) []int {
 	if !old {
 		return order
@@ -179,8 +184,9 @@ func DequeuesOf(ops []history.Op) Dequeues {
 		found := op.Out.Value
 		op.In.F, op.In.Expect = history.Dequeue, history.Absent
 		if op.Outcome == history.Unknown {
-			// This drain may have taken any element that nobody returned, so it becomes one dequeue for each
-			// such element. That covers all of them, so later drains of unknown outcome get no dequeues.
+			// The outcome of this drain is unknown, so it may have removed any of the elements that were
+			// enqueued but never returned. Give it one dequeue of unknown outcome for each such element. Those
+			// dequeues are enough to remove all such elements, so later drains of unknown outcome need none.
 			dequeues[op.ID] = slices.Repeat([]history.Op{op}, max(left, 0))
 			left = 0
 			continue
@@ -237,15 +243,15 @@ func Apart(ops []history.Op) []history.Op {
 	return apart
 }
 
-// Whole translates operations back to the original history ops, after [Apart] has split its non-atomic drains
-// into dequeues. `apart` holds some of the operations that Apart returned. Whole returns the same operations,
-// except that dequeues which came from a drain are replaced by that one drain.
-func Whole(apart, ops []history.Op) []history.Op {
-	if !HasGradual(ops) {
-		return apart
+// Whole undoes [Apart], which splits each non-atomic drain of a queue into single dequeues. Given some
+// operations from the split history, Whole returns the operations of the original history that they came from.
+// For example, two dequeues that came from the same drain turn back into that one drain.
+func Whole(split, original []history.Op) []history.Op {
+	if !HasGradual(original) {
+		return split
 	}
-	return slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool {
-		return !slices.ContainsFunc(apart, func(part history.Op) bool { return part.ID == op.ID })
+	return slices.DeleteFunc(slices.Clone(original), func(op history.Op) bool {
+		return !slices.ContainsFunc(split, func(part history.Op) bool { return part.ID == op.ID })
 	})
 }
 

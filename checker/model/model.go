@@ -67,18 +67,22 @@ type Hints[S comparable] struct {
 	// Removable marks the operations that can be dropped without creating a violation. If ops is linearizable, it must
 	// stay linearizable when any subset of the marked operations is dropped.
 	Removable func(ops []history.Op) []bool
-	// Closure returns a function that extends a subset of ops with the operations that it depends on. For
-	// example, a read depends on the write of its value. If ops is linearizable, the extended subset must be
-	// linearizable too.
+	// Closure helps the checker to shrink a failing history to a few operations. An arbitrary subset can fail
+	// for the wrong reason, for example because it has a read of 5 but lacks the write of 5.
 	//
-	// Subsets are lists of indexes into ops. The function returns nil if the result would have more than
-	// `most` operations.
+	// Closure(ops) therefore returns a function that completes a subset, by adding such missing operations. If
+	// ops is linearizable, every completed subset must be linearizable too.
+	//
+	// That function takes and returns lists of indexes into ops. It returns nil if the completed subset would
+	// have more than `most` operations.
 	Closure func(ops []history.Op) func(part []int, most int) []int
 }
 
-// Sums encodes the history of an object whose updates are all additions, so that the history can be checked
-// with arithmetic modulo 2^64. Each state is represented by one number, its sum. For a counter, the sum is
-// simply its value. For a bank, the sum is a hash of all balances, so two different states may, very rarely,
+// Sums describes a history as additions to, and reads of, a single number, so that the history can be checked
+// with arithmetic modulo 2^64. For a counter, that number is simply the counter's value.
+//
+// An object with several numbers can use a weighted sum of them. A bank, for example, multiplies each balance by
+// a pseudo-random weight for its account, and adds up the products. Two different states may then, very rarely,
 // have the same sum.
 type Sums struct {
 	Start uint64
@@ -86,9 +90,9 @@ type Sums struct {
 	Plain bool // whether sums never wrap, so that they can be ordered as int64
 	// Terms holds the encoding of each operation, in the order of the history.
 	Terms []Term
-	// Step combines several additions into one synthetic operation. For example, add(3) and add(4) become
-	// add(7). This keeps the proof of a violation short, because one operation can stand for everything that
-	// happened long before the violation.
+	// Step returns one synthetic operation, a "setup step", that has the same effect as all the additions in
+	// ops. For example, add(3) and add(4) become add(7). The report of a violation can then start with this one
+	// operation, instead of listing every addition that happened long before the violation.
 	//
 	// This function is nil if the initial state is unknown. The model then accepts any starting sum, so a
 	// proof can simply omit the early additions.
@@ -107,11 +111,12 @@ type Term struct {
 //
 // Anything that exists at most once, like this 5, is called a resource. Resources are numbered from 0.
 type Lookahead[S comparable] struct {
-	// Needs[i] lists the resources that must exist when ops[i] takes effect. For example, a read that
-	// returned 5 needs the value 5.
+	// Needs[i] lists the values ("resources") that must still be in the state when ops[i] takes effect, each
+	// identified by its resource number. For example, a read that returned 5 needs the value 5.
 	Needs [][]int32
-	// Ends(s, op) returns the resources that ops[op] would permanently destroy if it took effect in state s.
-	// For example, a write destroys the value that it overwrites. Ends lists only resources that exist in s.
+	// Ends(s, op) returns the values ("resources") that would be gone for good if ops[op] took effect in state
+	// s. For example, a write ends the life of the value that it overwrites. The result uses the same resource
+	// numbers as Needs, and lists only values that are present in s.
 	Ends func(s S, op int) []int32
 }
 
@@ -132,7 +137,8 @@ type Cell[S comparable] interface {
 	Infer(ops []history.Op) (c Cell[S], ok bool)
 }
 
-// Access describes the effect of one operation on a cell.
+// Access describes how one operation reads or writes an object that holds a single value, such as a register
+// (see [Cell]).
 type Access[S comparable] struct {
 	Kind   Kind
 	Found  S // for Finds and Swaps: the value that the cell must have held
@@ -140,7 +146,8 @@ type Access[S comparable] struct {
 }
 
 // Kind says how an operation uses the object's state: whether it reads the state, overwrites it, or both. The
-// zero value, Transforms, promises nothing, so it is a correct answer for any operation.
+// checker uses this knowledge to take shortcuts. When in doubt, use the zero value, [Transforms], which allows
+// no shortcuts and so is correct for any operation.
 type Kind uint8
 
 const (
@@ -149,8 +156,8 @@ const (
 	Transforms Kind = iota
 	// An operation of kind Nothing neither observes nor changes the state. An example is a read whose result was lost.
 	Nothing
-	// An operation of kind Finds is a read. It observes the state and, wherever it is legal, leaves the state
-	// unchanged.
+	// An operation of kind Finds is a read. The state determines whether its result is legal, and a legal read
+	// never changes the state.
 	Finds
 	// An operation of kind Stores is a blind write. It is legal in every state, and the new state does not depend on
 	// the old state.
@@ -163,9 +170,9 @@ const (
 	// An operation of kind Extends is a blind update, such as an append. It observes nothing, but the new
 	// state depends on the old state. Cell.Access never returns this kind.
 	//
-	// An ordinary model must accept such an update in every state. A model from Hints.Prepare knows the whole
-	// history, so it may refuse an update that leads to a dead end. For example, it may refuse to append "b"
-	// at offset 3 if some read showed "a" there.
+	// Model.Step must accept such an update in every state. The one exception is a model returned by
+	// Hints.Prepare, which has seen the whole history. That model may refuse an update that would make some
+	// other operation's result impossible.
 	Extends
 )
 
@@ -175,8 +182,9 @@ type Composite[S comparable] interface {
 	Model[S]
 	// Parts returns the names of the parts that op touches, such as its keys.
 	//
-	// Ignoring some parts must never make a legal order illegal. For example, the order must stay legal if
-	// all accesses to key y are deleted from every operation; see history.Op.Within.
+	// The checker uses these names to trim the report of a violation to the parts that matter. For a violation
+	// on key x, for example, it deletes the accesses to other keys from every operation (see history.Op.Within).
+	// The model must guarantee that such trimming never makes a legal order illegal.
 	Parts(op history.Op) []string
 	// Divide splits ops into a separate history for each part, and returns the parts sorted by name. It
 	// includes only the parts that can be modeled as a [Cell], and returns nil if there are none. A violation
@@ -187,14 +195,14 @@ type Composite[S comparable] interface {
 	Divide(ops []history.Op) []Part
 }
 
-// Part is one cell of an object, such as one key of a store, with the operations on it. If the
-// history is linearizable, so is every part.
+// Part is a piece of an object that holds a single value, such as one key of a store, together with the
+// operations on that piece. If the whole history is linearizable, so is the history of every part.
 type Part struct {
 	Name string
 	Cell Cell[history.Value]
-	// Ops holds the operations that touch this part, sorted by Invoke. An operation that also touches other
-	// parts is reduced to its effect on this one. The reduced operation must be a request that is supported
-	// both by this part's model and by the model of the whole object.
+	// Ops holds the operations that touch this part, sorted by Invoke. Each is trimmed to this part: in the part
+	// for key x, a transaction that writes x and y appears as a transaction that writes only x. Both Cell and
+	// the model of the whole object must accept the trimmed operation as a valid request.
 	Ops []history.Op
 }
 

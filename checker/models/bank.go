@@ -23,34 +23,34 @@ import (
 // The state is an immutable map of balances. A transfer costs two updates of the map, and a read costs one
 // lookup per account.
 type Bank struct {
-	// knownAfter is a position in the history after which the balances are certainly known, because an
+	// balancesKnownAfter is a position in the history after which the balances are certainly known, because an
 	// operation has read or set them. It is 0 if there is no such position. Bank.prepare computes it.
-	knownAfter int
+	balancesKnownAfter int
 }
 
 var _ model.Hinter[BankState] = Bank{}
 
-// BankState maps accounts to their nonzero balances. Two reserved keys, unreadKey and hiddenKey, record
-// which balances are unknown.
+// BankState maps accounts to their nonzero balances. Two reserved keys, balancesUnknownKey and untrackedKey,
+// record which balances are unknown.
 type BankState struct{ dict dict }
 
 const (
-	// unreadKey is a reserved key in a BankState. It is present for as long as the balances are unknown, that
-	// is, until they are first read or set.
-	unreadKey history.Value = "unread"
-	// hiddenKey is a reserved key in a BankState. Its value lists the accounts that appear in no read, and
-	// whose balances therefore stay unknown.
-	hiddenKey history.Value = "unshown"
+	// balancesUnknownKey is a reserved key in a BankState. It is present until the balances are first read or
+	// set.
+	balancesUnknownKey history.Value = "unread"
+	// untrackedKey is a reserved key in a BankState. Its value lists the accounts whose balances the model does
+	// not track. These accounts appear in transfers but in no read, so their balances can never be learned.
+	untrackedKey history.Value = "unshown"
 )
 
 // String returns the balances, such as "{1: -3, 2: 3}".
 func (s BankState) String() string {
-	if s.dict.has(unreadKey) {
+	if s.dict.has(balancesUnknownKey) {
 		return "what nobody had read yet"
 	}
 	var pairs []history.Value
 	for _, account := range s.dict.keys() {
-		if account != hiddenKey {
+		if account != untrackedKey {
 			pairs = append(pairs, history.Value(fmt.Sprintf("%s: %d", string(account), s.dict.count(account))))
 		}
 	}
@@ -80,18 +80,20 @@ func (m Bank) Hints() model.Hints[BankState] {
 }
 
 // kind tells the search which operations leave the model's state unchanged (see model.Hints.Kind). Not every
-// read does, because the model learns the balances from the first read. So a read counts as read-only only if
-// it began after m.knownAfter, when the balances were already known.
+// read does, because the model learns the balances from the first read. So a read counts as read-only only if it
+// began after m.balancesKnownAfter.
 func (m Bank) kind(op *history.Op) model.Kind {
-	if op.In.F == history.Read && m.knownAfter > 0 && op.Invoke > m.knownAfter {
+	if op.In.F == history.Read && m.balancesKnownAfter > 0 && op.Invoke > m.balancesKnownAfter {
 		return model.Finds
 	}
 	return model.Transforms
 }
 
-// prepare returns a Bank that knows from what time on the balances are known, so that the search can treat
-// later reads as read-only. That time is the earliest completion of an operation that reads or sets all
-// balances. prepare implements model.Hints.Prepare.
+// prepare implements model.Hints.Prepare. It works out which reads the search may treat as read-only.
+//
+// The first read does change the model's state, because the model learns the balances from it. Once any
+// operation that reads or sets all balances has completed, later reads have nothing left to teach. prepare
+// returns a Bank that records the earliest such completion.
 func (Bank) prepare(ops []history.Op) model.Model[BankState] {
 	first := history.Never
 	for i := range ops {
@@ -102,7 +104,7 @@ func (Bank) prepare(ops []history.Op) model.Model[BankState] {
 	if first == history.Never {
 		return Bank{}
 	}
-	return Bank{knownAfter: first}
+	return Bank{balancesKnownAfter: first}
 }
 
 // fixesBalances reports whether op makes the balances known: it is a successful read, or a write of all
@@ -117,10 +119,10 @@ func fixesBalances(op *history.Op) bool {
 // 60, "1": 40}, or one balance for all accounts. If v is Absent, the first read defines the balances.
 func (Bank) Begin(v history.Value, ops []history.Op) ([]history.Op, error) {
 	if v == history.Absent {
-		// An account that no read shows has an unknown balance, because the first read does not define it
-		// either. Tell the model which accounts these are, so that it does not expect reads to show them.
-		if hidden := accountsOf(ops, false); len(hidden) > 0 {
-			return []history.Op{setupStep(history.Write, history.List(hidden...))}, nil
+		// The model will learn the balances from the first read. But some accounts may appear only in transfers,
+		// and never in a read. Their balances stay unknown, so tell the model not to track them.
+		if untracked := accountsOf(ops, false); len(untracked) > 0 {
+			return []history.Op{setupStep(history.Write, history.List(untracked...))}, nil
 		}
 		return nil, nil
 	}
@@ -185,18 +187,16 @@ func canonicalAccount(v history.Value) history.Value {
 	return v
 }
 
-// Init returns the state in which all balances are unknown.
-func (Bank) Init() BankState { return BankState{dict{}.put(unreadKey, history.Absent)} }
+// Init returns a state that holds no balances, only a marker that says that they are still unknown.
+func (Bank) Init() BankState { return BankState{dict{}.put(balancesUnknownKey, history.Absent)} }
 
-// Step applies a client's transfer or read.
-//
-// It also applies the synthetic write that [Bank.Begin] uses to set up the initial state. That write holds
-// either a map of all balances, or a list of the accounts whose balances are unknown and must not be tracked.
+// Step applies a client's transfer or read, or the synthetic write with which [Bank.Begin] sets up the initial
+// state.
 func (Bank) Step(s BankState, op history.Op) (next BankState, ok bool) {
 	switch op.In.F {
 	case history.Transfer:
 		m, _ := history.ParseTransfer(op.In.Value)
-		if s.dict.has(unreadKey) {
+		if s.dict.has(balancesUnknownKey) {
 			return s, true
 		}
 		return s.add(m.From, -m.Amount).add(m.To, m.Amount), true
@@ -204,27 +204,29 @@ func (Bank) Step(s BankState, op history.Op) (next BankState, ok bool) {
 		switch {
 		case !isAcked(op):
 			return s, true
-		case s.dict.has(unreadKey):
+		case s.dict.has(balancesUnknownKey):
 			return s.withBalances(op.Out.Value)
 		default:
 			return s, s.equals(op.Out.Value)
 		}
 	case history.Write:
+		// This is the setup operation from Begin. A map gives the initial balances.
 		if op.In.Value.IsMap() {
 			return s.withBalances(op.In.Value)
 		}
-		return BankState{s.dict.put(hiddenKey, op.In.Value)}, true
+		// Otherwise the value lists the accounts that no read ever shows.
+		return BankState{s.dict.put(untrackedKey, op.In.Value)}, true
 	default:
 		panic(unsupportedFunc("bank", op.In))
 	}
 }
 
 // add credits amount to an account. It does nothing if the account's balance is not tracked, because no read
-// ever shows that account (see hiddenKey).
+// ever shows that account (see untrackedKey).
 func (s BankState) add(account history.Value, amount int64) BankState {
 	account = canonicalAccount(account)
-	hidden, _ := s.dict.get(hiddenKey)
-	for other := range hidden.Elements() {
+	untracked, _ := s.dict.get(untrackedKey)
+	for other := range untracked.Elements() {
 		if other == account {
 			return s
 		}
@@ -235,7 +237,7 @@ func (s BankState) add(account history.Value, amount int64) BankState {
 // withBalances returns s with its balances set for the first time. s must hold no balances yet. ok is false
 // unless the argument is a map of integers or history.Absent.
 func (s BankState) withBalances(balances history.Value) (next BankState, ok bool) {
-	next = BankState{s.dict.remove(unreadKey)}
+	next = BankState{s.dict.remove(balancesUnknownKey)}
 	for account, balance := range balances.Entries() {
 		n, isNumber := parseInt(balance, 1<<62)
 		if !isNumber {
@@ -250,7 +252,7 @@ func (s BankState) withBalances(balances history.Value) (next BankState, ok bool
 // a zero balance.
 func (s BankState) equals(read history.Value) bool {
 	size := s.dict.size
-	if s.dict.has(hiddenKey) {
+	if s.dict.has(untrackedKey) {
 		size--
 	}
 	if !read.IsMap() {
@@ -285,21 +287,24 @@ func (Bank) Why(s BankState, op history.Op) string {
 
 func (s BankState) sum() (sum int64) {
 	for account := range s.dict.all() {
-		if account != hiddenKey {
+		if account != untrackedKey {
 			sum += s.dict.count(account)
 		}
 	}
 	return sum
 }
 
-// sumsOfBank implements the Sums hint. It encodes each transfer and each read as a single number, so that the checker
-// can treat the bank like a counter. Each account gets a weight, which is a hash of its name. A read is encoded as the
-// weighted sum of the balances. A transfer is encoded as the change that it causes in that sum.
+// sumsOfBank lets the checker treat a bank like a single counter, which is much faster to check (see
+// model.Sums). The counter's value is a weighted sum of the balances, in which each account's weight is a hash
+// of its name.
+//
+// Say that account a has weight 3 and account b has weight 7. A read of {a: 10, b: 1} then counts as a read of
+// 37, and a transfer of 1 from a to b counts as adding 4.
 func sumsOfBank(ops []history.Op) (model.Sums, bool) {
-	s, hidden := model.Sums{Terms: make([]model.Term, len(ops))}, map[history.Value]bool{}
-	times := func(account history.Value) uint64 {
+	s, untracked := model.Sums{Terms: make([]model.Term, len(ops))}, map[history.Value]bool{}
+	weight := func(account history.Value) uint64 {
 		account = canonicalAccount(account)
-		if hidden[account] {
+		if untracked[account] {
 			return 0
 		}
 		return xxhash.Sum64String(string(account)) | 1
@@ -310,11 +315,11 @@ func sumsOfBank(ops []history.Op) (model.Sums, bool) {
 		switch {
 		case op.In.F == history.Transfer:
 			m, _ := history.ParseTransfer(op.In.Value)
-			t.Sum = uint64(m.Amount) * (times(m.To) - times(m.From))
+			t.Sum = uint64(m.Amount) * (weight(m.To) - weight(m.From))
 			continue
 		case op.In.F == history.Write && !op.In.Value.IsMap():
 			for account := range op.In.Value.Elements() {
-				hidden[account] = true
+				untracked[account] = true
 			}
 			continue
 		case op.In.F == history.Write:
@@ -326,7 +331,7 @@ func sumsOfBank(ops []history.Op) (model.Sums, bool) {
 			if !isNumber {
 				return s, false
 			}
-			t.Sum += uint64(n) * times(account)
+			t.Sum += uint64(n) * weight(account)
 		}
 	}
 	return s, true
@@ -343,17 +348,18 @@ func (Bank) Explain(ops, essential []history.Op, _ history.Op) []string {
 	}
 	claim := fmt.Sprintf("%s's read%s found %s", clientName(last), last.On(), last.Out.Value)
 	reads := filterByFunc(essential, history.Read)
-	was, by, known := bankTotal(ops, reads[0])
-	showsTotal := len(reads) == 2 || (len(reads) < 2 && by == "") // known from a second read or the initial balances
+	was, fromRead, known := bankTotal(ops, reads[0])
+	showsTotal := len(reads) == 2 || (len(reads) < 2 && !fromRead) // known from a second read or the initial balances
 	if is := found.sum(); known && is != was && showsTotal {
-		if by == "" {
-			by = "the accounts began with"
+		source := "the accounts began with"
+		if fromRead {
+			source = fmt.Sprintf("%s's read%s found", clientName(reads[0]), reads[0].On())
 		}
 		change := fmt.Sprintf("%d were lost", was-is)
 		if is > was {
 			change = fmt.Sprintf("%d came from nowhere", is-was)
 		}
-		return asSentences(fmt.Sprintf("%s, which makes %d, but %s %d: %s", claim, is, by, was, change))
+		return asSentences(fmt.Sprintf("%s, which makes %d, but %s %d: %s", claim, is, source, was, change))
 	}
 	moved, together := filterByFunc(essential, history.Transfer), ""
 	if len(moved) > 0 {
@@ -379,19 +385,17 @@ func (Bank) Explain(ops, essential []history.Op, _ history.Op) []string {
 	}
 }
 
-// bankTotal returns the total amount of money in the bank. It takes the total from the initial balances if
-// they were given, and otherwise from the result of the given read. `known` is false if the total is
-// unreliable, because there are accounts whose balances no read returned.
+// bankTotal returns the total amount of money in the bank. It adds up the initial balances if they were given.
+// Otherwise it adds up the result of the given read, and sets fromRead.
 //
-// If the total comes from the read, `by` holds the words that introduce it in a message. In "process 1's read
-// found 100", `by` is everything before the number. Otherwise `by` is empty.
-func bankTotal(ops []history.Op, read history.Op) (sum int64, by string, known bool) {
+// `known` is false if the total is unreliable, because there are accounts whose balances no read returned.
+func bankTotal(ops []history.Op, read history.Op) (sum int64, fromRead, known bool) {
 	for _, op := range ops {
 		if model.IsStep(op) {
 			s, _ := BankState{}.withBalances(op.In.Value)
-			return s.sum(), "", op.In.Value.IsMap()
+			return s.sum(), false, op.In.Value.IsMap()
 		}
 	}
 	s, known := BankState{}.withBalances(read.Out.Value)
-	return s.sum(), fmt.Sprintf("%s's read%s found", clientName(read), read.On()), known
+	return s.sum(), true, known
 }

@@ -95,7 +95,7 @@ func sumsOfCounter(ops []history.Op) (model.Sums, bool) {
 	return s, true
 }
 
-// combineAdds returns one setup step that has the combined effect of the adds in ops.
+// combineAdds returns one synthetic add whose amount is the total of the adds in ops.
 func combineAdds(ops []history.Op) history.Op {
 	sum := int64(0)
 	for i := range ops {

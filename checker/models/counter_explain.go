@@ -49,23 +49,23 @@ func counterValue(v history.Value) (n int64, isNumber bool) {
 // explainSum explains a single read whose result, `found`, is impossible. It compares that result with the
 // lowest and the highest value that the counter can have had; see changeBounds.
 func explainSum(ops, essential []history.Op, read history.Op, found int64) []string {
-	least, most, must := changeBounds(ops, essential, history.Op{Invoke: -1, Complete: -1}, read)
+	least, most, cited := changeBounds(ops, essential, history.Op{Invoke: -1, Complete: -1}, read)
 	claim := fmt.Sprintf("%s's read of %s%s returned %s",
 		clientName(read), objectName("counter", read), read.On(), read.Out.Value)
-	switch acknowledged := listRequests(must); {
-	case found < least && len(must) > 0:
+	switch acknowledged := listRequests(cited); {
+	case found < least && len(cited) > 0:
 		return asSentences(fmt.Sprintf("%s, but it stood at %d or more: %s had been acknowledged before the read began",
 			claim, least, acknowledged))
-	case found > most && len(must) > 0:
+	case found > most && len(cited) > 0:
 		return asSentences(fmt.Sprintf("%s, but it stood at %d or less: %s had been acknowledged before the read began",
 			claim, most, acknowledged))
 	case found < least:
 		return asSentences(fmt.Sprintf("%s, but at least %d had been added by then", claim, least))
 	case found > most:
 		return asSentences(fmt.Sprintf("%s, but at most %d had been added by then", claim, most))
-	case len(must)+1 < len(essential): // the proof has operations that the sentence would not name
+	case len(cited)+1 < len(essential): // the proof has operations that the sentence would not name
 		return nil
-	case len(must) > 0:
+	case len(cited) > 0:
 		return asSentences(fmt.Sprintf("%s, but %s had been acknowledged before the read began, "+
 			"and no combination of the other additions makes that sum", claim, acknowledged))
 	default:
@@ -77,13 +77,13 @@ func explainSum(ops, essential []history.Op, read history.Op, found int64) []str
 // their results with the range of changes that were possible in between.
 func explainStep(ops, essential []history.Op, before, read history.Op) []string {
 	was, _ := counterValue(before.Out.Value)
-	least, most, must := changeBounds(ops, essential, before, read)
+	least, most, cited := changeBounds(ops, essential, before, read)
 	found, _ := counterValue(read.Out.Value)
 	claim := fmt.Sprintf("%s's read of %s%s returned %d after %s's read%s had returned %d",
 		clientName(read), objectName("counter", read), read.On(), found, clientName(before), before.On(), was)
 	also := ""
-	if len(must) > 0 {
-		also = ", with " + listRequests(must)
+	if len(cited) > 0 {
+		also = ", with " + listRequests(cited)
 	}
 	switch {
 	case found-was < least && least == 0:
@@ -99,17 +99,19 @@ func explainStep(ops, essential []history.Op, before, read history.Op) []string 
 	}
 }
 
-// changeBounds returns the least and the most that the counter can have changed between two reads. To bound
-// the counter's value instead, pass a dummy first read that precedes the whole history.
+// changeBounds returns the least and the most that the counter can have changed between two reads. To bound the
+// counter's value instead, pass a dummy first read that precedes the whole history.
 //
-// `essential` holds the operations that the explanation may cite. changeBounds counts on an add having taken
-// effect only if that add is among them, and ran entirely between the reads. It returns those adds in `must`.
-func changeBounds(ops, essential []history.Op, before, read history.Op) (least, most int64, must []history.Op) {
+// The bounds go into an explanation, which may mention only the operations in `essential`. The result `cited`
+// lists the adds among those operations that the bounds rely on.
+func changeBounds(ops, essential []history.Op, before, read history.Op) (least, most int64, cited []history.Op) {
+	// An add that ran entirely between the two reads certainly took effect between them. Rely on that only for
+	// the adds that the explanation may mention.
 	certain := map[int]bool{}
 	for _, op := range essential {
 		if op.In.F == history.Add && precedes(before, op) && precedes(op, read) {
 			certain[op.ID] = true
-			must = append(must, op)
+			cited = append(cited, op)
 		}
 	}
 	for _, op := range ops {
@@ -120,11 +122,12 @@ func changeBounds(ops, essential []history.Op, before, read history.Op) (least, 
 		case certain[op.ID] || op.ID < 0: // a negative ID marks the initial value
 			least, most = least+n, most+n
 		default:
-			// This add may or may not count, so an add of 3 raises only the upper bound.
+			// This add may or may not have taken effect between the reads, so allow for both. A positive amount
+			// raises the upper bound, and a negative amount lowers the lower bound.
 			least, most = least+min(n, 0), most+max(n, 0)
 		}
 	}
-	return least, most, must
+	return least, most, cited
 }
 
 // listRequests lists the operations' requests in prose.

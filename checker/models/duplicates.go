@@ -9,17 +9,21 @@ import (
 	"senkei/history"
 )
 
-// This file handles queues and stacks in which the same value is inserted more than once. The result of a
-// removal then does not say which insertion it belongs to, so the code guesses a matching of removals with
-// insertions.
+// This file handles queues and stacks in which the same value is inserted more than once. If 7 was inserted
+// twice, a removal that returns 7 does not say which of the two copies it took. The code deals with that in two
+// ways.
 //
-// A guess that works proves the history legal. A guess that fails proves nothing. A violation is therefore
-// reported only if it shows in the operations on a single value, where the matching does not matter.
+// To prove a history legal, it guesses which copy each removal took, and checks the history under that
+// assumption. If that check fails, nothing is proved, because the guess may have been wrong.
+//
+// To prove a history illegal, it looks at one value at a time, which needs no guess. For example, if 7 was
+// inserted twice and removed three times, it does not matter which removal took which copy.
 
 // decideDuplicates decides the history of a queue or stack into which some value was inserted more than once.
-// The function `decide` can handle only distinct elements, so decideDuplicates uses `guesses` to work out
-// which copy each removal took. If it finds neither a violation nor a guess that works, the history is
-// undecided, and the second result is false.
+// The second result is false if it cannot reach a verdict.
+//
+// `decide` is a checker for histories whose elements are all distinct. `guesses` holds heuristics that match
+// each removal with an insertion, so that equal elements can be told apart and `decide` can be used.
 func decideDuplicates(
 	ops []history.Op, guesses []guess, decide func([]history.Op) (model.Decision, bool),
 ) (model.Decision, bool) {
@@ -28,9 +32,11 @@ func decideDuplicates(
 	if violation, ok := refuteSingleValue(ops); violation != nil || !ok {
 		return decisionOrZero(violation), ok
 	}
-	// Then guess which copy each removal took, and give the copies distinct names. If the renamed history is
-	// legal, so is the original. Do not try this if a drain has been split into single dequeues, because
-	// those dequeues must keep their order.
+	// Next, try to prove the history legal. Guess which insertion each removal belongs to, and rename equal
+	// elements so that they become distinct. If the renamed history is legal, so is the original.
+	//
+	// Skip this step if an operation that empties the queue has been split into single dequeues, because those
+	// dequeues must also keep their order.
 	applies := !slices.ContainsFunc(ops, isGradualDequeue) && renameByFirstLegalGuess(ops, guesses, decide) != nil
 	return model.Decision{Legal: true}, applies
 }
@@ -38,9 +44,12 @@ func decideDuplicates(
 // A guess is a function that matches each removal with an insertion. It returns nil if it finds no matching.
 type guess func(ops []history.Op) []pair
 
-// renameByFirstLegalGuess turns a history with duplicate elements into a legal history with distinct
-// elements. Each of `guesses` proposes which insertion each removal belongs to, and the elements are renamed
-// to match. The result is the first renamed history that `decide` finds legal, or nil if there is none.
+// renameByFirstLegalGuess tries to rename the elements in ops so that they are all distinct, and the history is
+// legal. Say that 7 was enqueued twice and dequeued once. The enqueues become 7a and 7b, so to speak, and a
+// guess chooses which of the two the dequeue returned.
+//
+// It tries each guess in turn, and returns the first renamed history that `decide` finds legal, or nil if there
+// is none.
 func renameByFirstLegalGuess(
 	ops []history.Op, guesses []guess, decide func([]history.Op) (model.Decision, bool),
 ) []history.Op {
@@ -58,16 +67,16 @@ func renameByFirstLegalGuess(
 // renameDistinct returns a copy of ops in which every inserted element is renamed to its own integer. Each
 // entry of `pairs` matches an insertion with a removal, and the removal takes the insertion's new name.
 //
-// The renaming keeps smaller elements smaller. For example, the elements 7, 7 and 9 might become 1, 2 and 11.
-// Of the two 7s, the one that comes first in `pairs` gets the lower number. A 7 that is never removed gets
-// the higher one.
+// The renaming keeps smaller elements smaller, because a priority queue depends on their order.
 func renameDistinct(ops []history.Op, pairs []pair) []history.Op {
 	named, matched, last := slices.Clone(ops), make([]bool, len(ops)), map[history.Value]int64{}
 	all, _ := groupByValue(ops)
+	// Reserve a block of integers for each value, with lower blocks for smaller values.
 	for rank, t := range all {
 		last[t.element] = int64(rank) * int64(len(ops)+1)
 	}
 	name := func(v history.Value) history.Value { last[v]++; return history.Int(last[v]) }
+	// Copies of a value take the integers of its block in turn. The copies that were removed go first.
 	for _, p := range pairs {
 		v := name(ops[p.put].In.Value)
 		named[p.put].In.Value, named[p.take].Out.Value, matched[p.put] = v, v, true
@@ -123,8 +132,10 @@ func groupByValue(ops []history.Op) (all []valueGroup, others []int) {
 
 // queueGuesses lists two ways to guess which copy of a value a dequeue took. Unordered queues and priority
 // queues need such a guess, because they may return equal elements in any order. If 7 was enqueued twice, one
-// guess is that the newer 7 left first, and the other is that the older 7 did. Only the second guess
-// considers that an indeterminate dequeue may have removed a 7.
+// guess is that the newer 7 left first, and the other is that the older 7 did.
+//
+// matchLIFO is a simple simulation that ignores dequeues of unknown outcome. matchFIFO runs a search, which can
+// also let such a dequeue take a 7.
 var queueGuesses = []guess{matchLIFO, matchFIFO}
 
 // matchLIFO matches each removal with the most recent unmatched insertion of the same value. It returns nil
@@ -155,7 +166,7 @@ func matchFIFO(ops []history.Op) []pair {
 	pairs := []pair{}
 	all, others := groupByValue(ops)
 	for _, t := range all {
-		some, p, legal, _ := t.checkAlone(ops, others)
+		some, p, legal, _ := t.checkIsolated(ops, others)
 		if !legal {
 			return nil
 		}
@@ -168,27 +179,25 @@ func matchFIFO(ops []history.Op) []pair {
 	return pairs
 }
 
-// checkAlone checks whether the operations on t's value are linearizable on their own. `others` lists the
-// positions of extra operations to include, such as removals that found nothing.
+// checkIsolated checks whether the operations in the group are linearizable when the rest of the history is
+// ignored. `others` lists the positions of extra operations to include, such as removals that found nothing.
 //
-// It uses the search for FIFO queues (see pairing). That works for any collection here, because the order of
-// equal elements cannot matter.
-//
-// It returns the positions that it checked, the finished search and the verdict. `applies` is false if the
-// search gave up.
-func (t valueGroup) checkAlone(ops []history.Op, others []int) (positions []int, p *pairing, legal, applies bool) {
+// Besides the verdict, it returns the positions that it checked, and the finished search, which holds the order
+// that was found. `applies` is false if the search gave up.
+func (t valueGroup) checkIsolated(ops []history.Op, others []int) (positions []int, p *pairing, legal, applies bool) {
 	positions = slices.Concat(t.ops, others)
 	slices.Sort(positions)
+	// With only one value, all elements are equal, so a stack or any kind of queue behaves exactly like a FIFO
+	// queue. The search for FIFO queues therefore works for all of them.
 	p = newPairing(model.Chosen(ops, positions))
 	legal, applies = p.search()
 	return positions, p, legal, applies
 }
 
-// The budget of refuteSingleValue, counted in operations examined, is duplicateStepsFixed plus duplicateStepsPerOp for
-// each operation in the history.
+// These constants limit the work that refuteSingleValue may do. One step is one look at an operation.
 const (
-	duplicateStepsPerOp = 1 << 6
-	duplicateStepsFixed = 1 << 20
+	duplicateStepsFixed = 1 << 20 // the steps allowed for any history
+	duplicateStepsPerOp = 1 << 6  // the extra steps allowed for each operation in the history
 )
 
 // refuteSingleValue looks for a violation that involves just one value in a queue or stack. There are two
@@ -222,14 +231,14 @@ func refuteSingleValue(ops []history.Op) (violation *model.Decision, ok bool) {
 // `others` lists the removals that concern every value: those that found the collection empty, and those of
 // unknown outcome. They are checked along with the value's own operations.
 func (t valueGroup) refute(ops []history.Op, others []int) (proof []int, ok bool) {
-	all, _, legal, ok := t.checkAlone(ops, others)
+	all, _, legal, ok := t.checkIsolated(ops, others)
 	if legal || !ok {
 		return nil, ok
 	}
-	// To keep the proof small, leave out the removals that found the collection empty, unless the violation
-	// depends on them.
+	// Try for a smaller counterexample. The acknowledged operations in `others` are the removals that found the
+	// collection empty. Drop them, keep only the removals of unknown outcome, and see if the violation remains.
 	indeterminate := slices.DeleteFunc(slices.Clone(others), func(i int) bool { return isAcked(ops[i]) })
-	if fewer, _, legal, ok := t.checkAlone(ops, indeterminate); ok && !legal {
+	if fewer, _, legal, ok := t.checkIsolated(ops, indeterminate); ok && !legal {
 		return fewer, true
 	}
 	return all, true

@@ -27,6 +27,6 @@ func (elementwise) Parts(op history.Op) []string {
 	return names
 }
 
-// Divide returns nil, because the elements of a collection cannot be checked independently of each other, as
-// the keys of a store can.
+// Divide returns nil, because a collection cannot be split into a separate history for each element. For
+// example, whether a dequeue may return 2 can depend on whether 1 is still in the queue.
 func (elementwise) Divide([]history.Op) []model.Part { return nil }

@@ -78,9 +78,11 @@ func (FencedLock) acquire(s FencedLockState, op history.Op) (next FencedLockStat
 	}
 }
 
-// release reports whether a release with token v is legal in state s: the lock must be held, and v must be
-// the holder's token. It also returns the token to remember as the last one issued. If v is Absent, the
-// client named no token, and any holder matches.
+// release reports whether a release with token v is legal in state s: the lock must be held, and v must be the
+// holder's token. If v is Absent, the client named no token, and any holder matches.
+//
+// It also returns the holder's token, which the next acquire must exceed. That is usually s.Token. But if the
+// holder's acquire never returned its token, v may be the first evidence of what the token was.
 func (s FencedLockState) release(v history.Value) (token int64, fits bool) {
 	if v == history.Absent {
 		return s.Token, s.Held

@@ -113,12 +113,12 @@ func (FIFOQueue) Why(s FIFOQueueState, op history.Op) string {
 	}
 }
 
-// isEmptyRemoval reports whether op is a dequeue or pop that returned Absent. A legal history stays legal
-// without op.
+// isEmptyRemoval reports whether op is a dequeue or pop that found the collection empty. Such an operation
+// removes nothing, so a legal history stays legal without it.
 //
-// This holds even for UnorderedQueue, where op can change the model's state. If the state holds 1, op shows
-// that an indeterminate dequeue took the 1. Without op, the state keeps both the 1 and that dequeue, so a
-// later operation can still draw the same conclusion.
+// That holds even for UnorderedQueue, whose Step learns from an empty result that dequeues of unknown outcome
+// must have taken the remaining elements. If op is dropped, Step can still draw that conclusion later, when
+// another operation needs it.
 func isEmptyRemoval(op *history.Op) bool {
 	return isRemoval(*op) && isAcked(*op) && op.Out.Value == history.Absent
 }
@@ -126,8 +126,9 @@ func isEmptyRemoval(op *history.Op) bool {
 // removalKind tells the search which operations on a queue or stack are read-only (see model.Hints.Kind).
 // These are the dequeues and pops that found nothing to remove.
 func removalKind(op *history.Op) model.Kind {
-	// The last dequeue of a non-atomic drain also finds nothing, but is not read-only, because the state
-	// records each drain's progress. Such a dequeue has its drain's ID in In.Expect.
+	// There is one exception. A non-atomic drain is checked as a series of dequeues, and the state records how
+	// far that series has got. So its final, empty dequeue does change the state. The dequeues of a drain can be
+	// recognized by their In.Expect field, which holds the drain's ID.
 	if isEmptyRemoval(op) && op.In.Expect == history.Absent {
 		return model.Finds
 	}

@@ -34,24 +34,22 @@ func (FIFOQueue) Decide(ops []history.Op) (model.Decision, bool) {
 	return decideDequeues(ops, decidePairs)
 }
 
-// decideDistinctFIFO decides histories in which no element was enqueued twice.
+// decideDistinctFIFO decides the history of a FIFO queue in which no element was enqueued twice. The second
+// result is false if it cannot reach a verdict.
 //
-// An indeterminate enqueue is ignored, unless some dequeue or drain returned its element. An element that
-// nothing returned either went to an indeterminate dequeue (see assignUnreturned), or counts as dequeued
-// last.
+// It works out when each element can have left the queue, and checks that the elements can have entered in the
+// same order. Most elements leave through the operation that returned them. If no operation returned an element,
+// a dequeue of unknown outcome may have taken it (see assignUnreturned), or else it stays in the queue for good.
 //
-// A drain counts as a series of dequeues. If the drain is atomic, they happen in one instant, and every
-// element that was enqueued before that instant must be gone afterwards (see scheduleDrains).
+// A drain, which empties the queue, counts as a series of dequeues. For an atomic drain, they all happen in one
+// instant (see scheduleDrains).
 func decideDistinctFIFO(ops []history.Op) (model.Decision, bool) {
 	return decideGradual(ops, func(ops []history.Op) (model.Decision, bool) {
 		d, applies := decideQueue(ops, true)
-		// The dequeues of a non-atomic drain must also keep their order, which decideQueue does not check.
-		// Building the linearization does check it. Here the second drain returned 4 before 1, although 1 was
-		// enqueued first:
-		//
-		//	enqueue 1, 2, 3, 4   one after the other
-		//	drain = [2,3]        |-------|
-		//	drain = [4,1]          |-------|
+		// One check remains. A non-atomic drain empties the queue by repeated dequeues, so its result must list
+		// the elements oldest first. decideQueue treats those dequeues as concurrent, and so would accept a
+		// drain that returned [2, 1] although 1 was enqueued before 2. linearizeFIFO does respect their order,
+		// and fails on such a history.
 		if applies && d.Legal && slices.ContainsFunc(ops, isGradualDequeue) {
 			if _, ok := linearizeFIFO(ops); !ok {
 				d = violationf(nil, "drains returned elements in an order in which these cannot have been enqueued")
@@ -87,9 +85,10 @@ func (q *queueHistory) rankEnqueues(ops []history.Op, elements []queueElement) [
 	return ranked
 }
 
-// nextDrainTime returns when the first atomic drain at or after the given time takes effect, as a fine time
-// (see fineTimeScale). A drain empties the queue, so an element that was enqueued by the given time must have
-// left by then. If there is no such drain, the result is anyRank, which means no limit.
+// nextDrainTime returns the deadline for leaving the queue, for an element that was enqueued by the given time.
+// The deadline is the next atomic drain, because a drain empties the queue.
+//
+// The result is on the scale of q.fineTime. If no drain follows, it is anyRank, which means no deadline.
 func (q *queueHistory) nextDrainTime(time int) int {
 	i, _ := slices.BinarySearchFunc(q.drains, time, func(d drain, at int) int { return cmp.Compare(d.after, at) })
 	if i == len(q.drains) {
@@ -110,9 +109,9 @@ func refuteOvertaking(ops []history.Op, elements []queueElement, first, second q
 		return violationForElements(ops, []history.Value{a, b}, nil, "%s was %s before %s but %s after it",
 			a, arrivalWord, b, pastParticiple[ops[first.dequeue].In.F])
 	}
-	// No dequeue returned `first`, so the proof must show that no indeterminate dequeue can have taken it.
-	// Include the older elements that no dequeue returned either. They were ahead of `first`, so each of them
-	// needed one of the indeterminate dequeues, and none was left for `first`.
+	// No dequeue returned `first`, but a dequeue of unknown outcome might have taken it. The counterexample has
+	// to rule that out, by showing that such dequeues were used up on older elements. So it includes every
+	// element that was ahead of `first` and was never returned either.
 	values := []history.Value{b}
 	for _, e := range elements {
 		if e.dequeue == noIndex && e.entered <= first.entered {

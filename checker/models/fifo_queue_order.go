@@ -38,8 +38,10 @@ func linearizeFIFO(ops []history.Op) (moments []moment, ok bool) {
 	}
 	slices.SortFunc(remaining, func(a, b elementTimes) int { return cmp.Compare(a.dequeueStart, b.dequeueStart) })
 	in, out, turn := 0, 0, 0
-	// The queue is empty at each atomic drain, and at each dequeue that found nothing. These points cut time
-	// into intervals. Each element enters and leaves within one interval, the earliest possible.
+	// The queue must be empty at certain points: after each atomic drain, and at each dequeue that found
+	// nothing. No element can stay in the queue across such a point, so handle the intervals between these
+	// points one at a time. splitAt assigns each element to the earliest interval in which it can enter and
+	// leave.
 	for k := range len(empties) + 1 {
 		group, rest := remaining, []elementTimes(nil)
 		if k > 0 {
@@ -48,14 +50,15 @@ func linearizeFIFO(ops []history.Op) (moments []moment, ok bool) {
 		if k < len(empties) {
 			group, rest = q.splitAt(empties[k], remaining)
 		}
-		// Put the elements of this interval in order. Drained elements, and elements that never leave, go
-		// last.
+		// Choose the order in which the elements in `group` pass through the queue. Elements that stay until the
+		// queue is drained, or that never leave, go last.
 		line, ok := sortTopologically(group, drainSuccessors(ops, group, func(s elementTimes) int { return s.dequeue }))
 		if !ok {
 			return nil, false
 		}
-		// Let each enqueue and dequeue take effect as early as that order allows. Thanks to the sort, none
-		// has to wait beyond its own end.
+		// Go through the elements in queue order, and let each enqueue and dequeue take effect as early as it
+		// can: once it has begun, and the previous element's has taken effect. That is never after the
+		// operation's own end, because sortTopologically respects real time.
 		for _, i := range line {
 			s := group[i]
 			in, turn = max(in, s.enqueueStart), turn+1
@@ -70,8 +73,9 @@ func linearizeFIFO(ops []history.Op) (moments []moment, ok bool) {
 	return moments, true
 }
 
-// elementTimes bounds when one element entered a FIFO queue and when it left. The bounds are fine times:
-// history times that are subdivided to order the elements within a drain (see fineTimeScale).
+// elementTimes bounds when one element entered a FIFO queue and when it left. The bounds are on the scale of
+// fineTimeScale, which adds substeps between the history's events, so that elements that are drained at the same
+// time still leave one after the other.
 type elementTimes struct {
 	enqueue, dequeue         int // positions in the history; noIndex if there was none
 	drained                  bool
@@ -97,7 +101,8 @@ func (q *queueHistory) newElementTimes(ops []history.Op, e queueElement) element
 	if s.drained {
 		s.dequeueEnd = s.dequeueStart
 	}
-	// An element enters before it leaves, so its enqueue is over by the time its dequeue ends.
+	// The enqueue must take effect before the dequeue does. So if the dequeue ends first, its end is the
+	// deadline for the enqueue too.
 	s.enqueueEnd = min(q.fineTime(e.entered, 0), s.dequeueEnd)
 	return s
 }
@@ -105,9 +110,9 @@ func (q *queueHistory) newElementTimes(ops []history.Op, e queueElement) element
 // splitAt divides the elements at m, a moment at which the queue is empty. It returns the elements that pass
 // through the queue before m, and those that pass through after m. `elements` must be sorted by dequeueStart.
 //
-// The two halves can be put in order separately, because no element of the second half has to precede an
-// element of the first. That is true even of two elements that one non-atomic drain returned: the drain's
-// dequeues begin in order, so the split cannot reverse them.
+// The caller can order the two halves separately, because no element of the second half has to precede an
+// element of the first. Take a non-atomic drain that returned [1, 2], for example. Its dequeue of 1 begins
+// before its dequeue of 2, so if 2 is in the first half, 1 is there too.
 func (q *queueHistory) splitAt(m moment, elements []elementTimes) (before, after []elementTimes) {
 	n, _ := slices.BinarySearchFunc(elements, m.at+1, func(s elementTimes, at int) int {
 		return cmp.Compare(s.dequeueStart, at)
@@ -121,8 +126,9 @@ func (q *queueHistory) splitAt(m moment, elements []elementTimes) (before, after
 		switch {
 		case s.dequeueStart > q.fineTime(d.after, 0): // taken by the drain
 		case s.enqueueStart > q.fineTime(d.first, 0):
-			// This element was enqueued after one that the drain returned, so it cannot leave before the
-			// drain.
+			// The drain at m empties the queue, and returns some element that is older than s. So s cannot have
+			// left before the drain, because the older element was still ahead of it. The drain did not return s
+			// either. That leaves only one option: s both enters and leaves after the drain.
 			s.enqueueStart, s.dequeueStart = m.at+1, m.at+1
 			late = append(late, s)
 			continue
@@ -145,61 +151,73 @@ func (q *queueHistory) splitAt(m moment, elements []elementTimes) (before, after
 //   - x's dequeue ended before y's dequeue began.
 //   - A non-atomic drain returned y right after x. The caller says so by setting follower[x] to y, and all
 //     other entries of `follower` to noIndex.
-func sortTopologically(group []elementTimes, follower []int32) (line []int32, ok bool) {
-	byBegan := indexesBy(group, func(s elementTimes) int { return s.enqueueStart })
-	byEntered := indexesBy(group, func(s elementTimes) int { return s.enqueueEnd })
-	byGone := indexesBy(group, func(s elementTimes) int { return s.dequeueEnd })
-	line = make([]int32, 0, len(group))
-	within := make([]int8, len(group)) // by element: conditions met, minus 1 until its drain predecessor is placed
+func sortTopologically(group []elementTimes, follower []int32) (order []int32, ok bool) {
+	byEnqueueStart := indexesBy(group, func(s elementTimes) int { return s.enqueueStart })
+	byEnqueueEnd := indexesBy(group, func(s elementTimes) int { return s.enqueueEnd })
+	byDequeueEnd := indexesBy(group, func(s elementTimes) int { return s.dequeueEnd })
+	order = make([]int32, 0, len(group))
+	// met[i] counts the conditions that element i has met, and the element is ready at 2. An element that
+	// follows another one in a drain has a third condition, so its count starts at -1.
+	met := make([]int8, len(group))
 	for _, i := range follower {
 		if i != noIndex {
-			within[i]--
+			met[i]--
 		}
 	}
-	const both = 2
+	const ready = 2
 	advance := func(i int32) {
-		within[i]++
-		if within[i] == both {
-			line = append(line, i)
+		met[i]++
+		if met[i] == ready {
+			order = append(order, i)
 		}
 	}
-	// An element joins `line`, the result, once all elements that must precede it have joined. The loop keeps
-	// five cursors, which only ever move forward:
-	//
-	//   - `entered` and `gone` point at the waiting elements whose enqueue and whose dequeue end first.
-	//   - `begun` and `taken` count the elements whose enqueue and whose dequeue began by those two ends.
-	//   - `passed` counts the elements of `line` whose followers have been released.
-	for begun, taken, passed, entered, gone := 0, 0, 0, 0, 0; len(line) < len(group); {
-		for within[byEntered[entered]] == both {
-			entered++
+	// This is Kahn's algorithm, without building the edges. An element joins `order` once it meets three
+	// conditions, one for each of the loops below that call `advance`. An element that has not joined yet is
+	// called waiting. Each cursor only moves forward, so the loop takes linear time in total.
+	var (
+		enqueueEnding int // cursor in byEnqueueEnd: the waiting element whose enqueue ends first
+		dequeueEnding int // cursor in byDequeueEnd: the waiting element whose dequeue ends first
+		nextEnqueue   int // cursor in byEnqueueStart: the next element to test for condition 1
+		nextDequeue   int // cursor in group: the next element to test for condition 2
+		nextJoined    int // cursor in order: the next element whose follower is to meet condition 3
+	)
+	for len(order) < len(group) {
+		for met[byEnqueueEnd[enqueueEnding]] == ready {
+			enqueueEnding++
 		}
-		for within[byGone[gone]] == both {
-			gone++
+		for met[byDequeueEnd[dequeueEnding]] == ready {
+			dequeueEnding++
 		}
-		before := begun + taken + passed
-		firstEnqueueEnd := group[byEntered[entered]].enqueueEnd
-		for ; begun < len(group) && group[byBegan[begun]].enqueueStart <= firstEnqueueEnd; begun++ {
-			advance(byBegan[begun])
+		progress := nextEnqueue + nextDequeue + nextJoined
+		// Condition 1: no waiting element's enqueue ended before this element's enqueue began.
+		firstEnqueueEnd := group[byEnqueueEnd[enqueueEnding]].enqueueEnd
+		for nextEnqueue < len(group) && group[byEnqueueStart[nextEnqueue]].enqueueStart <= firstEnqueueEnd {
+			advance(byEnqueueStart[nextEnqueue])
+			nextEnqueue++
 		}
-		for ; taken < len(group) && group[taken].dequeueStart <= group[byGone[gone]].dequeueEnd; taken++ {
-			advance(int32(taken))
+		// Condition 2: no waiting element's dequeue ended before this element's dequeue began.
+		firstDequeueEnd := group[byDequeueEnd[dequeueEnding]].dequeueEnd
+		for ; nextDequeue < len(group) && group[nextDequeue].dequeueStart <= firstDequeueEnd; nextDequeue++ {
+			advance(int32(nextDequeue))
 		}
-		for ; passed < len(line); passed++ {
-			if i := follower[line[passed]]; i != noIndex {
+		// Condition 3: if a drain returned another element just before this one, that element has joined.
+		for ; nextJoined < len(order); nextJoined++ {
+			if i := follower[order[nextJoined]]; i != noIndex {
 				advance(i)
 			}
 		}
-		// If no cursor moved, the remaining elements wait for each other in a cycle.
+		// If this round made no progress, the waiting elements must precede each other in a cycle, and no order
+		// exists.
 		//
-		// Such a cycle always involves the order within a drain. The other two constraints, on enqueue times
-		// and on dequeue times, are interval orders: if x < y and u < v, then x < v or u < y. A cycle of
-		// those constraints alone could therefore be shortened to two elements, one of which overtakes the
-		// other. Decide has already checked that no element overtakes another.
-		if begun+taken+passed == before {
+		// Such a cycle always involves the order in which some drain returned its elements. A cycle made only of
+		// enqueue and dequeue times could be shortened to two elements, because real-time order is an interval
+		// order. One of the two would then have been enqueued earlier but dequeued later, which Decide has
+		// already ruled out.
+		if nextEnqueue+nextDequeue+nextJoined == progress {
 			return nil, false
 		}
 	}
-	return line, true
+	return order, true
 }
 
 // indexesBy returns the indexes of group, sorted by the given key.

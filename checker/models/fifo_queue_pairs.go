@@ -16,10 +16,12 @@ import (
 // pairing is a backtracking search for the order in which elements passed through a FIFO queue. It is needed
 // when a value was enqueued twice, because a dequeue of that value could match either enqueue.
 //
-// The search builds the order from the front. Each step picks the next element, and adds ("places") its
-// enqueue and its dequeue together. A wrong choice therefore shows at once, not when the element reaches the
-// head of the queue. Elements that are never dequeued go at the end. The method `candidates` has the rules
-// for what may come next.
+// Each step picks the element that passes through the queue next, and "places" it: the step adds both its
+// enqueue and its dequeue to the order. Choosing both at once exposes a wrong choice immediately. A general
+// search would pick only the enqueue, and would not notice the mistake until the element reached the head of the
+// queue.
+//
+// Elements that are never dequeued go at the end. The method `candidates` has the rules for what may come next.
 type pairing struct {
 	ops                   []history.Op
 	placed                []bool      // by position: whether the operation is placed
@@ -115,7 +117,7 @@ func (p *pairing) search() (legal, applies bool) {
 			p.place(next[0])
 			continue
 		case len(next) == 0 && len(p.trail) >= p.longestTrail:
-			p.longestTrail, p.stuck = len(p.trail), p.waiting()
+			p.longestTrail, p.stuck = len(p.trail), p.eligibleValues()
 		}
 		if !p.backtrack() {
 			return false, true
@@ -124,10 +126,11 @@ func (p *pairing) search() (legal, applies bool) {
 	return false, false
 }
 
-// waiting returns the distinct values of the enqueues and dequeues that real time allows to come next in the
-// order. When the search gets stuck, these are the values for which it could not match an enqueue with a
-// dequeue.
-func (p *pairing) waiting() []history.Value {
+// eligibleValues returns the distinct values that the search could try to enqueue or dequeue next. An enqueue is
+// eligible if no other remaining enqueue ended before it began, and likewise for a dequeue.
+//
+// When the search gets stuck, these are the values for which it could not match an enqueue with a dequeue.
+func (p *pairing) eligibleValues() []history.Value {
 	var all []history.Value
 	_, entered := p.firstToEnd(p.enqueues, p.put)
 	for i := range p.unplacedBefore(p.enqueues, p.put, entered) {
@@ -257,9 +260,9 @@ func (p *pairing) stateKey() string {
 	return string(key)
 }
 
-// candidates returns the choices for the search's next step. Each choice is an enqueue and a dequeue of the
-// same element, or a lone dequeue that found the queue empty. The most urgent choice comes last, and should
-// be tried first.
+// candidates returns the choices for the search's next step. Each choice is an enqueue and a dequeue of the same
+// element, or a lone dequeue that found the queue empty. The caller should try the choices from last to first,
+// which starts with the one whose enqueue or dequeue ends earliest.
 //
 // If one choice is certain to be as good as any other (see isSafeChoice), candidates returns only that
 // choice.
@@ -278,9 +281,12 @@ func (p *pairing) candidates() []pair {
 			continue
 		}
 		if v == history.Absent {
-			// This dequeue found nothing. The queue can be empty now if this dequeue, and all dequeues that
-			// are already placed, began before any remaining enqueue ended. Placing it now rules out no other
-			// choice, so there is no need to try alternatives.
+			// This dequeue found the queue empty. To come next, it must take effect after all dequeues that are
+			// already in the order, but before all remaining enqueues. That is possible if no remaining enqueue
+			// ended before this dequeue and those earlier ones had begun.
+			//
+			// An empty dequeue changes nothing, so choosing it now rules out nothing, and there is no need to
+			// try alternatives.
 			if max(p.lastTaken, p.ops[i].Invoke) < entered {
 				return []pair{{noIndex, i}}
 			}
@@ -295,9 +301,10 @@ func (p *pairing) candidates() []pair {
 		}
 		next = append(next, pair{puts[at], i})
 	}
-	slices.SortFunc(next, func(a, b pair) int { return cmp.Compare(p.urgency(b), p.urgency(a)) })
-	// An indeterminate dequeue is the last resort. It takes the element whose enqueue ends first, because the
-	// other enqueues can wait longer.
+	slices.SortFunc(next, func(a, b pair) int { return cmp.Compare(p.earlierEnd(b), p.earlierEnd(a)) })
+	// As a last resort, let a dequeue of unknown outcome remove an element. Give it the element whose enqueue
+	// ends first, because that enqueue has the tightest deadline. The other enqueues can still take effect
+	// later.
 	indeterminateHasBegun := p.indeterminateUsed < len(p.indeterminateDequeues) &&
 		p.ops[p.indeterminateDequeues[p.indeterminateUsed]].Invoke < taken
 	if urgent != noIndex && p.ops[urgent].Invoke < taken && indeterminateHasBegun {
@@ -327,33 +334,40 @@ func (p *pairing) firstOfEach(time int) []int {
 	return first
 }
 
-// urgency returns the time at which the first of the pair's two operations ends. The search tries the pairs
+// earlierEnd returns the time at which the first of the pair's two operations ends. The search tries the pairs
 // with the earliest such time first.
-func (p *pairing) urgency(next pair) int {
+func (p *pairing) earlierEnd(next pair) int {
 	return min(p.ops[next.put].Complete, p.ops[next.take].Complete)
 }
 
-// isSafeChoice reports whether the search can commit to `next` as its next step, without trying the
-// alternatives. That is so if any legal order of the remaining operations can be rearranged to start with the
-// enqueue and the dequeue in `next`.
+// isSafeChoice reports whether the search can commit to `next`, an enqueue and its dequeue, without trying any
+// alternative. That is safe if every legal order of the remaining operations can be rearranged to start with
+// those two.
 //
-// The idea is that two operations on the same value can trade places. Say that a legal order starts with some
-// other enqueue of that value. If the enqueue in `next` ends first, the other enqueue can wait at least as
-// long, so the two can be swapped. The same goes for two dequeues of the value.
+// The rearrangement swaps operations on equal values, which changes no result. Say that A and B both enqueue 7,
+// both have begun, and A ends before B does:
+//
+//	A: enqueue 7   |------|
+//	B: enqueue 7     |----------|
+//
+// If a legal order has B first and A later, the two can be swapped, because B is still running at any later time
+// when A is. So the search loses nothing by choosing A first. The same goes for two dequeues of 7.
 func (p *pairing) isSafeChoice(next pair) bool {
 	put, take := p.ops[next.put], p.ops[next.take]
 	_, entered := p.firstToEnd(p.enqueues, p.put)
 	if !isAcked(put) {
 		return false
 	}
-	// The pair cannot move to the front if a dequeue that found nothing may have to come before it.
+	// Look for a remaining dequeue that found the queue empty, and that began before the operations in `next`
+	// had both ended. It might have to take effect before them, so it is not safe to put them first.
 	emptyMayIntervene := p.empty < len(p.empties) &&
 		p.ops[p.empties[p.empty]].Invoke < max(put.Complete, take.Complete)
 	if take.Invoke > entered && emptyMayIntervene {
 		return false
 	}
-	// The dequeue must end first among the remaining dequeues of this value. It also cannot trade places with
-	// a dequeue of a concurrent drain, because a drain's dequeues must keep their order.
+	// The choice is unsafe if another remaining dequeue of the same value ends earlier, because that dequeue
+	// might need to go first. It is also unsafe if the other dequeue is one step of a non-atomic drain, because
+	// the steps of a drain have a fixed order, and cannot be postponed freely.
 	for i := range p.unplacedBefore(p.dequeues, p.take, take.Complete) {
 		other := &p.ops[i]
 		if i == next.take || other.Out.Value != take.Out.Value {
@@ -364,7 +378,8 @@ func (p *pairing) isSafeChoice(next pair) bool {
 			return false
 		}
 	}
-	// The enqueue must end first among the remaining enqueues of this value.
+	// The choice is unsafe if another remaining enqueue of the same value ends earlier, because that enqueue
+	// might need to go first.
 	for i := range p.unplacedBefore(p.enqueues, p.put, put.Complete) {
 		if p.ops[i].In.Value == put.In.Value && p.ops[i].Complete < put.Complete {
 			return false

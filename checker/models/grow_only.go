@@ -81,11 +81,11 @@ func missingElement(one, other history.Op) history.Value {
 	return history.Absent
 }
 
-// violationForElements returns a violation whose report shows only the given elements, and leaves all others
-// out of the reads' results (see model.Decision.Parts).
+// violationForElements returns a violation that concerns only the given elements. When the violation is
+// reported, all other elements are hidden, so a read of [1, 2] may be shown as a read of [1] (see
+// model.Decision.Parts).
 //
-// `proof` holds the positions of the operations that show the violation. If these include a read of element
-// x, the insertion of x is added to the proof, so that x does not seem to come from nowhere.
+// `proof` holds the positions of the operations that show the violation.
 func (m growOnlyHistory) violationForElements(
 	elements []history.Value, proof []int, why string, args ...any,
 ) model.Decision {
@@ -95,6 +95,7 @@ func (m growOnlyHistory) violationForElements(
 		returned := slices.ContainsFunc(proof, func(i int) bool {
 			return slices.Contains(slices.Collect(m.ops[i].Out.Value.Elements()), v)
 		})
+		// If the proof has a read of v, it needs the insertion of v too, or v would seem to come from nowhere.
 		if by := m.adder(v); by != noIndex && returned {
 			proof = append(proof, by)
 		}

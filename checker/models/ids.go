@@ -11,7 +11,7 @@ import (
 // IDs models a generator of unique IDs. It follows the unique-ids workload of Jepsen and Maelstrom. A request for an ID
 // constrains nothing if its outcome is unknown.
 //
-// An operation costs one dict put.
+// The state is an immutable map of the IDs issued so far, and each request costs one update of that map.
 type IDs struct{}
 
 var _ model.Hinter[IDsState] = IDs{}

@@ -79,9 +79,9 @@ func (KV) Why(s history.Value, op history.Op) string {
 	return Register{}.Why(s, op)
 }
 
-// removable marks the operations that can be dropped from a history without creating a violation (see
-// model.Hints.Removable). Read-only operations always can. If ops can be translated into register operations,
-// so can updates that nobody observed.
+// removable marks the operations that no other operation's result depends on, so that a legal history stays
+// legal without them (see model.Hints.Removable). It always marks the read-only operations. It also marks the
+// updates that nobody observed, but only if the history can be translated into register operations.
 func (KV) removable(ops []history.Op) []bool {
 	if list, ok := toRegisterOps(ops); ok {
 		return Register{}.removable(list)

@@ -19,9 +19,10 @@ import (
 //	append "c"           |--|
 //	read = "a"                  |--|
 //
-// For each read, Decide looks up the operations that replace the whole value (writes, compare-and-sets and
-// deletes) in an index, and scans at most lookBackMax others. The proof of a violation may omit read-only
-// operations.
+// To stay fast, Decide compares each read with at most lookBackMax earlier operations.
+//
+// A violation comes with a subset of ops as proof. That subset holds the two contradicting operations and all
+// updates, and omits the other read-only operations.
 func (KV) Decide(ops []history.Op) (model.Decision, bool) {
 	if countFunc(ops, history.Append) == 0 {
 		return model.Decision{}, false
@@ -94,12 +95,11 @@ func (p completionIndex) findContradiction(read int) int {
 	return noIndex
 }
 
-// refusalCouldExplain reports whether the read's result could be right after all, because a compare-and-set
-// that was reported as refused did take effect.
+// refusalCouldExplain reports whether the blame for an impossible read might lie with a compare-and-set instead.
+// A faulty store might apply a compare-and-set, yet tell the client that it was refused.
 //
-// Say that the read returned "ab", and a compare-and-set to "a" was refused. If that compare-and-set really
-// stored "a", an append of "b" could then have produced "ab". So the wrong result may be the refusal, not the
-// read.
+// Say that the read returned "ab", and a compare-and-set to "a" was reported as refused. If the store applied it
+// anyway, an append of "b" could then have produced "ab", and the read would be correct.
 func (p completionIndex) refusalCouldExplain(read history.Op) bool {
 	found, _ := observedValue(read)
 	return slices.ContainsFunc(p.ops, func(op history.Op) bool {

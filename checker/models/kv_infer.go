@@ -30,8 +30,8 @@ type appendEffect struct{ before, after history.Value }
 
 // Infer works out which value each append extended, so that the key can be checked as a register.
 //
-// For example, one client writes "a", another appends "b", and a read returns "ab". The append then counts as
-// a compare-and-set from "a" to "ab". If no result shows an append, it counts as a plain write of a unique
+// For example, one client writes "a", another appends "b", and a read returns "ab". The append then counts as a
+// compare-and-set from "a" to "ab". An append whose text nobody observed counts as a plain write of a unique
 // value.
 //
 // Infer fails if it cannot tell which operation produced a value. It also fails unless all stored values are
@@ -50,14 +50,17 @@ func inferAppends(ops []history.Op) (m inferredKV, ok bool) {
 	o := newOrigins(ops)
 	m = inferredKV{effects: map[int]appendEffect{}, conflicting: map[int]bool{}}
 	for _, op := range ops {
-		// Work backwards from each observed value, for example from "ab" to "a".
+		// Each observed value shows what the appends that built it did. For example, a read of "ab" shows that
+		// the append of "b" changed "a" to "ab".
 		if v, ok := observedValue(op); ok && !m.trace(ops, o, v) {
 			return m, false
 		}
 	}
 	for _, op := range ops {
-		// An indeterminate compare-and-set may have observed the value that it expected, so that value needs
-		// an unambiguous origin too. Do not trace the value, because the key may never have held it.
+		// A compare-and-set of unknown outcome may have found the value that it expected, so give up if it is
+		// unclear which operation could have produced that value. But the compare-and-set may also have found
+		// something else. Unlike a read, it does not prove that the key ever held the value, so infer nothing
+		// from it.
 		if op.In.F == history.CAS && op.Outcome == history.Unknown && !m.hasKnownOrigin(ops, o, op.In.Expect) {
 			return m, false
 		}
@@ -109,7 +112,9 @@ func (m inferredKV) hasKnownOrigin(ops []history.Op, o origins, v history.Value)
 	return known
 }
 
-// Access classifies op's effect on the key, using the inferred effects of appends.
+// Access says how op reads and writes the key. If the results in the history show that an append changed "a" to
+// "ab", that append counts as a compare-and-set from "a" to "ab". An append that nobody observed counts as a
+// plain write.
 func (m inferredKV) Access(op *history.Op) model.Access[history.Value] {
 	if op.In.F != history.Append {
 		return m.KV.Access(op)

@@ -10,15 +10,15 @@ import (
 	"senkei/history"
 )
 
-// prefixKV is a variant of KV that speeds up the search of one history with appends. KV.prepare builds it.
+// prefixKV is a variant of the KV model with far fewer states, which makes a history with appends faster to
+// search. KV.prepare builds one for each such history.
 //
-// It merges states that no operation can tell apart. Say that "a", "b" and "c" are appended concurrently, and
-// a read returns "abc". Only "a", "ab" and "abc" can lead to that result. Strings such as "b" and "ca" are
-// dead ends whatever is appended next. Plain KV would explore each dead end separately, but prefixKV
-// represents them all by one state, unobservedNode.
+// Say that "a", "b" and "c" are appended concurrently, and a read returns "abc". Only "a", "ab" and "abc" can
+// lead to that result. Strings such as "b" and "ca" cannot, whatever is appended next. KV would explore each of
+// those strings separately, but prefixKV represents them all by one state, unobservedNode.
 //
-// The other states are the nodes of a trie. There is one node for each prefix of a string that an operation
-// returned, or that a compare-and-set compared the key with.
+// The other states are the nodes of a trie. The trie holds the strings that operations returned, and the strings
+// that compare-and-sets expected.
 type prefixKV struct {
 	base  KV
 	found []string           // the texts that were found or expected, sorted, each once
@@ -36,8 +36,8 @@ type trieNode struct{ from, to, size int }
 const (
 	// absentNode is the state in which the key is absent.
 	absentNode int32 = iota
-	// unobservedNode stands for all strings that no appends can turn into a string that some operation
-	// observed.
+	// unobservedNode stands for every string that is not a prefix of any observed or expected string. Appending
+	// to such a string can never produce one of those, so there is no need to tell these strings apart.
 	unobservedNode
 )
 

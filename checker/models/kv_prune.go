@@ -13,8 +13,8 @@ import (
 // Otherwise it drops each indeterminate write, compare-and-set or append whose text nobody observed. Say that
 // an append of "c" timed out, and no result contains a "c". No result depends on that append, so it can go.
 //
-// If a result does contain a "c", prune leaves the append alone. It cannot conclude that the append had taken
-// effect by then, as Register.prune does for writes, because the "c" might come from other appends.
+// If some read did return a "c", prune leaves the append as it is. It would be wrong to conclude that the append
+// took effect before that read ended, because the "c" might have come from another append.
 func (KV) prune(ops []history.Op) []history.Op {
 	if fitsRegister(ops) {
 		return Register{}.prune(ops)

@@ -73,11 +73,12 @@ func (s storeSummary) with(op history.Op) storeSummary {
 	return s
 }
 
-// lastPossibleStore returns a time after which the value that the read found can only have grown by appends.
+// lastPossibleStore bounds when the key was last overwritten before the given read, which returned `found`.
+// Between the returned time and the read, only append operations can have changed the key.
 //
-// Say that the read found "ab". The last update to replace the whole value stored either "ab" itself, or a
-// prefix such as "a" that appends then completed. The result is the latest end of any such update, or -1
-// (noIndex) if there is none.
+// Say that the read returned "ab". The last overwrite must have stored "ab" or a prefix such as "a", or have
+// deleted the key. lastPossibleStore returns the latest end of any such update, or -1 (noIndex) if there is
+// none.
 func (x storeIndex) lastPossibleStore(read history.Op, found history.Value) int {
 	stem, isText := stemOf(found)
 	latest := x.latestDeadline(read, stem)

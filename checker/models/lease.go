@@ -95,9 +95,10 @@ type tokenIndex struct {
 	inferred           map[int]int64 // by position: the token assigned to an indeterminate acquire
 }
 
-// newTokenIndex records which operation acquired and which released each of a lease's fencing tokens. The
-// last result is false if that is impossible, because an acknowledged operation lacks its token. Otherwise,
-// newTokenIndex returns a violation in any of these cases:
+// newTokenIndex finds, for each of a lease's fencing tokens, the operations that acquired and released it. This
+// requires every acknowledged operation to carry its token. If one does not, `applies` is false.
+//
+// It returns a violation in any of these cases:
 //
 //   - A token is invalid.
 //   - A token was issued twice, or released twice.
@@ -141,8 +142,9 @@ func newTokenIndex(ops []history.Op) (l tokenIndex, violation *model.Decision, a
 		}
 	}
 	slices.Sort(missing)
-	// Say that tokens 5 and 7 were released, but no acquire returned them. Two indeterminate acquires must
-	// have received them. Give 5 to the one that began first, and 7 to the next.
+	// A client can release the lease only with a fencing token that some acquire was given. If no acknowledged
+	// acquire returned that token, an acquire of unknown outcome must have received it. Tokens increase over
+	// time, so give the lowest such token to the acquire that began first, and so on.
 	for n, token := range missing {
 		if n == len(indeterminateAcquires) {
 			return l, new(violationf(nil, "token %d was released, but it cannot have been given to anybody",

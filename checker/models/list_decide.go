@@ -138,11 +138,14 @@ func (l *listReads) refuteDivergence(v history.Value, read int) *model.Decision 
 	panic("models: two reads are said to differ that do not")
 }
 
-// ranks gives each operation a rank, a number for its place in the order that the reads require. The append
-// of the nth element has rank 2n, and a read of n elements has rank 2n+1.
+// ranks numbers the operations in the order that the reads require. Lower numbers (ranks) must take effect
+// first. If the final list is [a, b], the ranks are:
 //
-// An acknowledged append that no read shows must follow all reads. An indeterminate append that no read shows
-// need not have happened, and is left out.
+//	1   reads of []
+//	2   the append of a
+//	3   reads of [a]
+//	4   the append of b
+//	5   reads of [a, b]
 func (l *listReads) ranks() []rankedOp {
 	ranked := make([]rankedOp, 0, len(l.ops))
 	for i := range l.ops {
@@ -158,9 +161,10 @@ func (l *listReads) ranks() []rankedOp {
 			r.minRank = 2 * (l.indexOf[i] + 1)
 			r.maxRank = r.minRank
 		case isAcked(*op):
+			// This append succeeded, but its element is missing from every read, so it comes after all reads.
 			r.minRank, r.maxRank = 2*(len(l.elements)+1), anyRank
 		default:
-			continue
+			continue // the append's outcome is unknown and nobody read its element, so assume that it never happened
 		}
 		ranked = append(ranked, r)
 	}

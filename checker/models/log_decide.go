@@ -41,7 +41,8 @@ func (Log) Decide(ops []history.Op) (model.Decision, bool) {
 			return *violation, true
 		}
 	}
-	ranked, complete := l.ranks(l.fillHoles())
+	l.fillHoles()
+	ranked, complete := l.ranks()
 	if _, late, found := findInversion(ranked); found {
 		early := cheapestInversion(ranked, late, func(r rankedOp) int {
 			if ops[r.op].In.F == history.Append && !l.isRevealed(r.op) {
@@ -51,8 +52,9 @@ func (Log) Decide(ops []history.Op) (model.Decision, bool) {
 		})
 		return l.refute(early.op, late.op), true
 	}
-	// Acknowledged appends with unknown offsets were assumed to go at the end of the log, in any order. The
-	// history counts as legal only if that assumption cannot have hidden a violation.
+	// No violation was found, but the check may have been too lenient. If nobody saw the offset of some
+	// acknowledged append, the check could not compare that offset with the results of other operations. If the
+	// offset might matter, leave the history undecided.
 	return model.Decision{Legal: true}, complete && !l.ambiguous
 }
 
@@ -65,7 +67,8 @@ func (Log) Order(ops []history.Op) []int {
 			l.recordOffsets(i, op)
 		}
 	}
-	ranked, _ := l.ranks(l.fillHoles())
+	l.fillHoles()
+	ranked, _ := l.ranks()
 	return inRankOrder(ranked)
 }
 
@@ -78,8 +81,10 @@ type logOffsets struct {
 	offsetOf []int                 // by position: the append's offset, or noIndex
 	filled   []bool                // by position: whether fillHoles assigned the append's offset
 	length   int                   // one more than the highest known offset
-	// `ambiguous` is set if it is unclear which appends filled the gaps between the known offsets. That
-	// happens if there is a gap, and an acknowledged append has no known offset.
+	// ackedWithoutOffset counts the acknowledged appends whose offsets no result reveals. fillHoles sets it.
+	ackedWithoutOffset int
+	// `ambiguous` is set if some of the acknowledged appends with unknown offsets might belong in a gap between
+	// the known offsets, and not at the end of the log. Their place in the order is then unknown.
 	ambiguous bool
 }
 
@@ -162,24 +167,25 @@ func (l *logOffsets) place(i int, offset int64, v history.Value) *model.Decision
 	}
 }
 
-// fillHoles decides which appends wrote the offsets that no result shows. If results show offsets 0 and 2,
-// for example, some append must have filled the hole at offset 1.
+// fillHoles assigns appends to the gaps between the known offsets. If entries were seen at offsets 0 and 2, for
+// example, some append must have written offset 1.
 //
-// Its result is the number of acknowledged appends whose offsets are unknown. If there are any, one of them
-// might belong in a hole, so fillHoles leaves the holes open and sets l.ambiguous.
-func (l *logOffsets) fillHoles() (tail int) {
+// It fills such holes with appends of unknown outcome. But if an acknowledged append also lacks an offset, that
+// append might be the one that belongs in a hole. fillHoles then leaves the holes open, and sets l.ambiguous.
+func (l *logOffsets) fillHoles() {
 	indeterminate, acked := l.appendsWithoutOffset()
 	holes := l.holes()
+	l.ackedWithoutOffset = len(acked)
 	l.ambiguous = len(acked) > 0 && len(holes) > 0
 	if l.ambiguous {
-		return len(acked)
+		return
 	}
-	// Fill the holes with indeterminate appends, earliest first. That is the best choice, because an
-	// indeterminate append can take effect arbitrarily late.
+	// Give the lowest hole to the append that began first, and so on. No other assignment can do better. An
+	// append of unknown outcome has no deadline, so all that can go wrong is that it began too late for its
+	// hole.
 	for k, offset := range holes { // there are enough appends, because l.length <= len(l.appends)
 		l.filled[indeterminate[k]], l.offsetOf[indeterminate[k]] = true, offset
 	}
-	return len(acked)
 }
 
 // appendsWithoutOffset returns the positions of the appends whose offsets are unknown, split by their
@@ -209,13 +215,13 @@ func (l *logOffsets) holes() []int {
 	return holes
 }
 
-// ranks gives each operation a rank, a number for its place in the order that the offsets require. The append
-// at offset n gets rank 2n+1, and polls get the even ranks in between. `tail` is the number of acknowledged
-// appends whose offsets are unknown. Those appends go last, in any order.
+// ranks numbers the operations on a log in the order that the entries' offsets require. Lower numbers (ranks)
+// must take effect first. The append at offset n gets rank 2n+1, and polls get the even ranks in between.
+// fillHoles must have been called.
 //
 // `complete` is false if some requirement could not be expressed as a rank. The ranks can then still reveal a
 // violation, but cannot prove the history legal.
-func (l *logOffsets) ranks(tail int) (ranked []rankedOp, complete bool) {
+func (l *logOffsets) ranks() (ranked []rankedOp, complete bool) {
 	complete, ranked = true, make([]rankedOp, 0, len(l.ops))
 	for i, op := range l.ops {
 		r := rankedOp{op: i, invoke: op.Invoke, complete: deadlineOf(op), maxRank: anyRank}
@@ -228,6 +234,7 @@ func (l *logOffsets) ranks(tail int) (ranked []rankedOp, complete bool) {
 		case !isAcked(op), op.In.F == history.Append && l.ambiguous:
 			continue
 		case op.In.F == history.Append:
+			// Acknowledged appends whose offsets are unknown go at the end of the log, in any order.
 			r.minRank = 2*l.length + 1
 		default:
 			offset, _ := parseInt(op.In.Value, math.MaxInt64)
@@ -241,9 +248,10 @@ func (l *logOffsets) ranks(tail int) (ranked []rankedOp, complete bool) {
 			case offset <= int64(l.length):
 				r.maxRank = int(2 * offset)
 			default: // the poll fits anywhere if the log never grew past its offset
-				// Say that two appends with unknown offsets take offsets 5 and 6, and poll(6) was empty. The
-				// poll must precede the append that got offset 6, but nobody knows which one that is.
-				complete = complete && offset >= int64(l.length+tail)
+				// If the log did grow past it, the ranks are incomplete. Say that two appends with unknown
+				// offsets must have taken offsets 5 and 6, and poll(6) was empty. The poll must precede
+				// whichever append got offset 6, and a rank cannot express that.
+				complete = complete && offset >= int64(l.length+l.ackedWithoutOffset)
 			}
 		}
 		ranked = append(ranked, r)
@@ -311,9 +319,12 @@ func highestOffset(op history.Op) (offset int64, reveals bool) {
 	return offset, reveals
 }
 
-// completeProof turns the positions of some contradictory operations into a proof. An append at offset 3
-// makes sense only with the three appends before it, so completeProof adds the appends that may have come
-// earlier. This is safe: the operations still contradict each other with those appends present.
+// completeProof extends a few contradictory operations to a counterexample that makes sense on its own. It takes
+// and returns positions in the history.
+//
+// Say that one of the operations is an append that got offset 3. Taken alone, that append is illegal for the
+// wrong reason, because the first append to a log gets offset 0. So completeProof adds the appends that may have
+// filled the lower offsets. The original contradiction remains when they are added.
 func (l *logOffsets) completeProof(positions []int) []int {
 	top, last := int64(noIndex), noIndex
 	for _, i := range positions {

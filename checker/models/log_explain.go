@@ -10,9 +10,10 @@ import (
 	"senkei/internal/textfmt"
 )
 
-// This file explains in words why the history of a log is not linearizable. Its functions take `essential`, a
-// few operations whose results contradict each other, whatever the other operations did. Each function
-// returns nil if the operations do not fit its pattern, and the checker then uses a generic message.
+// This file puts violations of the Log model, an append-only log with offsets, into words. The checker first
+// narrows a violation down to a few operations whose results contradict each other, and passes them in the
+// parameter `essential`. Each function here recognizes one kind of contradiction. If none matches, the result is
+// nil, and the checker uses a generic message.
 
 // Explain puts a violation into words. It recognizes an impossible offset, such as one that was given to two
 // appends, and a poll that returned nothing although the log had entries. It also recognizes an entry that
@@ -25,12 +26,12 @@ func (Log) Explain(ops, essential []history.Op, _ history.Op) []string {
 	if last.In.F == history.Append {
 		return explainTakenOffset(essential)
 	}
-	// A poll may return just part of the log, so only an empty poll can prove that an entry is missing. The
-	// code further down handles an empty poll that contradicts other operations. In every other case, look
-	// for an entry that was returned too often.
-	if len(essential) == 1 || last.In.F != history.Poll || len(returnedElements(last)) > 0 {
+	isEmptyPoll := last.In.F == history.Poll && len(returnedElements(last)) == 0
+	if len(essential) == 1 || !isEmptyPoll {
 		return explainDuplicate(ops, essential, "appended")
 	}
+	// An empty poll claims that the log ends before the requested offset, which earlier appends can contradict.
+	// A poll with entries makes no such claim, because a poll may return just part of the log.
 	others := essential[:len(essential)-1]
 	if !allHaveFunc(others, history.Append) || !allBefore(others, last) {
 		return nil
@@ -40,8 +41,12 @@ func (Log) Explain(ops, essential []history.Op, _ history.Op) []string {
 		last.Request(), listRequests(others)))
 }
 
-// explainOffsets explains an offset that holds two entries, an offset beyond the end of the log, or an offset that is
-// lower than the offset of an earlier append.
+// explainOffsets returns sentences that explain why the operations in `essential` show impossible log offsets.
+// It returns nil unless the violation is of one of these kinds:
+//
+//   - Two different entries were seen at the same offset.
+//   - An append got an offset beyond the end of the log.
+//   - An append got a lower offset than an earlier append.
 func explainOffsets(ops, essential []history.Op) []string {
 	last := essential[len(essential)-1]
 	if len(essential) == 1 && last.In.F == history.Append {
@@ -74,8 +79,9 @@ func explainOffsets(ops, essential []history.Op) []string {
 	return nil
 }
 
-// explainTakenOffset explains an append that returned an offset which was already taken. For example, an append cannot
-// get offset 1 if two other appends had ended before it began.
+// explainTakenOffset explains an append that returned an offset which was already taken. A log assigns the
+// offsets 0, 1, 2 and so on, without gaps. So if two appends had ended before a third began, offsets 0 and 1
+// were taken, and the third cannot have got either.
 func explainTakenOffset(essential []history.Op) []string {
 	last, others := essential[len(essential)-1], essential[:len(essential)-1]
 	offset, isOffset := parseInt(last.Out.Value, math.MaxInt64)

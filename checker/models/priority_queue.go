@@ -61,9 +61,9 @@ func (PriorityQueue) Admit(in history.Input) error {
 	return admitOnly(in, history.Enqueue, history.Dequeue, history.Drain)
 }
 
-// Read implements model.Reader, which lets a model reinterpret operations before they are checked. A priority
-// queue never treats a drain as atomic. Each drain counts as a sequence of dequeues, each of which takes the
-// smallest element; see model.Gradual.
+// Read preprocesses a history before it is checked (see model.Reader). It marks every drain, an operation that
+// empties the queue, as non-atomic. The checker then treats the drain as a series of dequeues, each of which
+// takes the smallest element.
 func (PriorityQueue) Read(ops []history.Op) []history.Op { return model.Gradual(ops) }
 
 func (m PriorityQueue) Hints() model.Hints[PriorityQueueState] {

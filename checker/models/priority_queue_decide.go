@@ -57,8 +57,9 @@ func decidePriority(ops []history.Op) (model.Decision, bool) {
 	}
 	l := newExitSchedule(ops, q.assignByDeadline(ops, elements))
 	d := l.decide(q)
-	// The schedule ignores the order of the dequeues within a drain. If it breaks that order, it proves
-	// nothing, and the history is left undecided.
+	// One check remains. A drain that returned [1, 2] must have removed 1 before 2, but the exit times in l were
+	// chosen without regard to that. If they get such an order wrong, other times might still work, so leave the
+	// history undecided.
 	return d, d.Legal && l.keepsDrainOrder()
 }
 
@@ -187,7 +188,8 @@ type exitSchedule struct {
 	stuck    int            // the first element whose dequeue ended before it could leave, or noIndex
 }
 
-// newExitSchedule computes the schedule. elements must be in ascending order.
+// newExitSchedule works out the earliest time at which each element can leave a priority queue. `elements` must
+// be sorted by value, smallest first, because each element has to wait for the smaller ones.
 func newExitSchedule(ops []history.Op, elements []queueElement) exitSchedule {
 	l := exitSchedule{ops, elements, make([]int, len(elements)), newSuccessorSet(len(ops)), noIndex}
 	for i, e := range elements {
@@ -201,9 +203,11 @@ func newExitSchedule(ops []history.Op, elements []queueElement) exitSchedule {
 	return l
 }
 
-// earliestExit returns how early e could leave the queue if no smaller element were in the way. Both its
-// enqueue and its dequeue must have begun, so the result is the index in l.ops of whichever began later. If
-// nothing removes e, the result is len(l.ops), which stands for the end of the history.
+// earliestExit returns the earliest time at which e could leave the priority queue, ignoring all other elements.
+// That is when its enqueue and its dequeue have both begun.
+//
+// The time is given as an index in l.ops, where i means "when l.ops[i] began". If nothing removes e, the result
+// is len(l.ops), which stands for the end of the history.
 func (l exitSchedule) earliestExit(e queueElement) int {
 	if taker := e.taker(); taker != noIndex {
 		return max(e.enqueue, taker)
@@ -211,9 +215,10 @@ func (l exitSchedule) earliestExit(e queueElement) int {
 	return len(l.ops)
 }
 
-// decide checks that every dequeue can have returned its result before it ended. It reports a violation if a
-// dequeue returned an element, although the queue held a smaller one the whole time. It also reports one if a
-// dequeue returned nothing, although the queue was never empty.
+// decide returns the verdict on a priority queue's history. There are two kinds of violation:
+//
+//   - A dequeue returned an element, although a smaller one was in the queue the whole time.
+//   - A dequeue returned nothing, although the queue was never empty while it ran.
 func (l exitSchedule) decide(q queueHistory) model.Decision {
 	if l.stuck != noIndex {
 		e := l.elements[l.stuck]
@@ -229,22 +234,20 @@ func (l exitSchedule) decide(q queueHistory) model.Decision {
 	return model.Decision{Legal: true}
 }
 
-// proofMax limits the number of elements in a proof. If more elements would be needed, the whole history is used as the
-// proof.
-const proofMax = 100
+// proofElementsMax limits how many queue elements may appear in the counterexample for a violation. If more
+// would be needed, the whole history serves as the counterexample.
+const proofElementsMax = 100
 
-// proof returns the operations that show why ops[dequeue] cannot have returned its result: the queue always
-// held an element that had to leave first. Such elements are among the `smaller` smallest ones. The proof
-// covers the period from the start of ops[from] to the end of the dequeue.
+// proof returns a counterexample for ops[dequeue], a dequeue whose result is impossible because some element
+// with higher priority was always in the queue. The counterexample is a list of positions in the history. It is
+// nil, which means "use the whole history", if it would need more than proofElementsMax elements.
 //
-// Those elements may have had to wait too. If 3 waits for 2, and 2 waits for 1, the proof includes both 2 and
-// 1.
-//
-// If the proof needs more than proofMax elements, the result is nil, which means "use the whole history".
-func (l exitSchedule) proof(smaller, from, dequeue int) []int {
-	type need struct{ smaller, from, until int } // an interval to cover; `until` is noIndex for the dequeue's end
+// The elements with higher priority are l.elements[:numBlockers]. proof picks enough of them to keep the queue
+// occupied from the start of ops[from] to the end of the dequeue.
+func (l exitSchedule) proof(numBlockers, from, dequeue int) []int {
+	type need struct{ numBlockers, from, until int } // an interval to cover; `until` is noIndex for the dequeue's end
 	proof, have := []int{dequeue}, map[int]bool{}
-	needs := []need{{smaller, from, noIndex}}
+	needs := []need{{numBlockers, from, noIndex}}
 	for ; len(needs) > 0; needs = needs[1:] {
 		n := needs[0]
 		needsCover := func(at int) bool {
@@ -254,13 +257,15 @@ func (l exitSchedule) proof(smaller, from, dequeue int) []int {
 			return at < n.until
 		}
 		for at := n.from; needsCover(at); {
-			best := l.lastToLeave(n.smaller, at)
+			best := l.lastToLeave(n.numBlockers, at)
 			if e := l.elements[best]; !have[best] {
 				have[best] = true
-				if len(have) > proofMax {
+				if len(have) > proofElementsMax {
 					return nil
 				}
 				proof = append(proof, e.enqueue)
+				// If e stayed in the queue only because still smaller elements had to leave first, the
+				// counterexample needs those elements too.
 				if begins := l.earliestExit(e); begins < l.leaves[best] {
 					needs = append(needs, need{best, begins, l.leaves[best]})
 				}
@@ -271,13 +276,13 @@ func (l exitSchedule) proof(smaller, from, dequeue int) []int {
 	return proofAround(l.ops, proof...)
 }
 
-// lastToLeave looks at the elements that are certainly in the queue when ops[moment] begins, and returns the
-// index of the one that leaves last. It considers only l.elements[:smaller], the elements with the lowest
-// values. The caller must know that one of them is in the queue.
-func (l exitSchedule) lastToLeave(smaller, moment int) int {
+// lastToLeave returns the index of the element that stays in the queue longest, among those that are certainly
+// in it when l.ops[opIndex] begins. It considers only the n smallest elements, and at least one of those must be
+// in the queue at that time.
+func (l exitSchedule) lastToLeave(n, opIndex int) int {
 	best := noIndex
-	for i, e := range l.elements[:smaller] {
-		present := e.entered < l.ops[moment].Invoke && l.leaves[i] > moment
+	for i, e := range l.elements[:n] {
+		present := e.entered < l.ops[opIndex].Invoke && l.leaves[i] > opIndex
 		if !present {
 			continue
 		}

@@ -7,7 +7,8 @@ const (
 	collectionPromise = "no lost or repeated element was found"
 )
 
-// The Promise methods state what a valid history guarantees; see model.Promiser.
+// Each Promise method returns a phrase that tells the user what it means for a history to pass the check, such
+// as "no lock was held twice". See model.Promiser.
 
 func (Mutex) Promise() string          { return lockPromise }
 func (OwnedMutex) Promise() string     { return lockPromise }

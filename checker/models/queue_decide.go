@@ -52,9 +52,12 @@ type queueHistory struct {
 	// indeterminateDrain is the position of the first drain whose outcome is unknown, or noIndex. Such a
 	// drain may or may not have emptied the queue.
 	indeterminateDrain int
-	// If drainTakesAny is false, the indeterminate drain is assumed to have taken nothing. If it is true, the
-	// drain may take any element that no other operation returned, and need not take them all at once. That
-	// is more than a real drain can do, so a violation that remains is real.
+	// drainTakesAny says what to assume about the drain of unknown outcome. If it is false, that drain took
+	// nothing.
+	//
+	// If it is true, the drain may take any element that no other operation returned, each at a different time.
+	// This allows everything that the drain could have done, and more. So a history that fails even under this
+	// assumption is certainly illegal.
 	drainTakesAny bool
 	fifo          bool // whether the queue is FIFO
 	fineTimeScale
@@ -276,8 +279,9 @@ func indeterminateRemovalsBefore(ops []history.Op, time int) []int {
 // elements. The dequeue that began first takes the element that entered first, and so on, until the dequeues
 // run out.
 //
-// This greedy choice is optimal, because the oldest element is always the most urgent. If A entered before B,
-// then any result that requires B to be gone requires A to be gone too.
+// No other assignment can do better. An element has to be removed only if a later result shows that it is gone,
+// for example a dequeue that finds the queue empty. A result that shows this for one element also shows it for
+// all older elements, so it is best to remove the oldest first.
 func (q queueHistory) assignUnreturned(ops []history.Op) []queueElement {
 	elements := slices.Clone(q.elements)
 	var left []*queueElement
@@ -290,8 +294,8 @@ func (q queueHistory) assignUnreturned(ops []history.Op) []queueElement {
 	dequeues := q.indeterminateDequeues
 	for k, e := range left {
 		switch {
-		// If the indeterminate drain is allowed to take elements, let it take e when no indeterminate dequeue
-		// is left, or when the drain began before the next such dequeue.
+		// Remove e as early as possible. Use the drain of unknown outcome, where that is allowed, unless an
+		// unused dequeue of unknown outcome began sooner.
 		case q.drainTakesAny && (k >= len(dequeues) || q.indeterminateDrain < dequeues[k]):
 			e.assumedTaker = q.indeterminateDrain
 		case k < len(dequeues):

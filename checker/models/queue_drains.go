@@ -15,11 +15,11 @@ import (
 // which elements it took. A guess that works proves the history legal. A guess that fails proves nothing, and
 // must never be reported as a violation.
 
-// A drain is an acknowledged operation that removed all elements atomically.
+// A drain is an acknowledged operation that removed all elements of a queue atomically.
 //
-// scheduleDrains lets each drain take effect as early as possible. A drain only ever waits for some operation
-// to begin, such as the enqueue of an element that it returned. So the chosen time is always just after an
-// invocation.
+// scheduleDrains picks the earliest possible linearization point for each drain. That point is always just after
+// some operation's invocation. For example, a drain that returned [1] cannot take effect until both the drain
+// and the enqueue of 1 have been invoked.
 type drain struct {
 	op       int // position in the history
 	least    int // lower bound on `after`: the latest invocation of the drain and of its elements' enqueues
@@ -84,8 +84,9 @@ func (q *queueHistory) scheduleDrains(ops []history.Op) (elements []queueElement
 // placeDrains sets the time of each drain (drain.after), and sorts q.drains by that time. It returns a
 // violation if some drain has no possible time.
 //
-// `held` lists the elements that no acknowledged drain returned, and must come from certainlyPresent. A drain
-// returns everything in the queue, so no drain can take effect while one of these elements is there.
+// A drain returns everything in the queue, so it has to take effect at a time when the queue holds nothing else.
+// `held` lists the elements that can be in the way: those that leave by some other means, or never leave. It
+// must come from certainlyPresent.
 func (q *queueHistory) placeDrains(ops []history.Op, held []queueElement) *model.Decision {
 	spans, placed := mergeSpans(held), make([]drain, 0, len(q.drains))
 	put := func(d *drain, from int) *model.Decision {
@@ -145,9 +146,11 @@ func nextReadyDrain(left []drain) int {
 	})
 }
 
-// assignSubsteps numbers the elements in the order in which the drains removed them, so that elements which
-// leave at the same time still have an order. If the first drain returned [a, b], then a gets substep 1, b
-// gets substep 2, and the drain itself gets substep 3. It updates `elements` and q.drains in place.
+// assignSubsteps puts the drained elements in order. An atomic drain removes all its elements at the same time,
+// but a FIFO check needs to know which one left first. So each element gets a tie-breaking number, its substep.
+//
+// If the first drain returned [a, b], then a gets substep 1 and b gets substep 2. Substep 3 marks the point at
+// which the drain is done and the queue is empty. assignSubsteps updates `elements` and q.drains in place.
 func (q *queueHistory) assignSubsteps(ops []history.Op, elements []queueElement) {
 	enqueued := make(map[history.Value]int, len(elements))
 	for i, e := range elements {
@@ -233,9 +236,10 @@ func decideQueue(ops []history.Op, inOrder bool) (model.Decision, bool) {
 	if d.Proof == nil || len(q.drains) == 0 {
 		return d, true
 	}
-	// A drain cannot take effect until the elements that it did not return have left the queue. If the proof
-	// omits those elements, the drain can take effect sooner, and the violation may disappear. So check the
-	// proof on its own, and fall back to the whole history if it is legal.
+	// d.Proof is a subset of the history that is meant to show the violation by itself. With drains, it might
+	// not. The subset may omit an element that forced a drain to take effect late, and an earlier drain may make
+	// the subset legal. So check the subset again. If it passes, report the violation with the whole history
+	// instead.
 	some := proofOps(ops, d)
 	if q, violation, _ := newQueueHistory(some); violation == nil {
 		q.fifo = inOrder
@@ -259,12 +263,12 @@ func proofOps(ops []history.Op, d model.Decision) []history.Op {
 	return some
 }
 
-// legalQueueHistory prepares a legal history for building its linearization. It returns the operations to
-// order, and the same operations arranged by element. ok is false if decideQueue cannot decide the history.
+// legalQueueHistory prepares a legal history for building its linearization. It returns the operations to order,
+// and the same operations arranged by element. ok is false if decideQueue cannot decide the history.
 //
-// Normally the returned operations are just ops. But the history may be legal only if a drain of unknown
-// outcome took some elements. The returned operations are then a copy of ops, in which that drain appears to
-// have returned those elements.
+// Normally the returned operations are just ops. Sometimes, however, elements vanish from the queue, and the
+// only explanation is that a drain of unknown outcome took them. legalQueueHistory then returns a copy of ops in
+// which that drain has succeeded and returned those elements.
 func legalQueueHistory(ops []history.Op, inOrder bool) (_ []history.Op, q queueHistory, ok bool) {
 	q, _, ok = newQueueHistory(ops)
 	q.fifo = inOrder
@@ -299,9 +303,9 @@ func (q *queueHistory) guessIndeterminateDrains(ops []history.Op) []history.Op {
 
 // guessDrainResult guesses which elements the first indeterminate drain took, and returns them as a list.
 //
-// The guess is that the drain ran as late as possible, and took those elements in the queue that no other
-// operation returned. Say that x is such an element, and a dequeue that ended at time 10 found the queue
-// empty. The drain is assumed to be what removed x, so it ran by time 10.
+// Some elements were enqueued but never returned, and the drain may be what removed them. The guess is that the
+// drain ran just in time, and took all such elements that were in the queue by then. For example, if x was never
+// returned, and the queue was next found empty at time 10, the guess is that the drain ran just before time 10.
 func (q *queueHistory) guessDrainResult(ops []history.Op) history.Value {
 	// Find each element's deadline for leaving the queue. If a drain, or a dequeue that found nothing, began
 	// after x was enqueued, then x is gone by the end of that operation. In a FIFO queue, x is also gone once

@@ -8,9 +8,12 @@ import (
 	"senkei/history"
 )
 
-// This file lets the queue deciders handle gradual drains. A gradual drain is a drain that counts as a sequence of
-// dequeues, the last of which finds the queue empty. The functions here expand each such drain into its dequeues, run a
-// decider, and translate the proof or order back to the original operations.
+// Some clients empty a queue by dequeuing until nothing is left, and record that loop as one drain operation.
+// Such a drain is not atomic, and names in this file call it "gradual".
+//
+// The algorithms that check queue histories know nothing about these drains. The functions here replace each one
+// with its single dequeues, and run an algorithm on the result. They then map the operations in its answer back
+// to the original history.
 
 // decideGradual lets `decide`, a function that checks queue histories, handle non-atomic drains. It replaces
 // each such drain with the dequeues that make it up, and calls `decide` on the result. If that finds a
@@ -39,10 +42,11 @@ func decideGradual(ops []history.Op, decide func([]history.Op) (model.Decision, 
 	slices.Sort(d.Proof)
 	slices.Sort(elements)
 	d.Proof, d.Parts = slices.Compact(d.Proof), slices.Compact(elements) // the drain returned other elements too
-	// If a drain returned an element that was enqueued while the drain ran, the drain's remaining dequeues
-	// cannot begin before that enqueue. A proof that omits the element lets those dequeues begin sooner, and
-	// the violation may disappear. So check the proof on its own, and fall back to the whole history if
-	// needed.
+	// d.Proof is a subset of the history that is meant to show the violation by itself, but trimming the drains
+	// may have removed the violation. Say that a drain returned [1, 2], and 1 was enqueued late in the drain.
+	// Then 2 was dequeued later still. In a subset without element 1, that constraint on 2 is lost.
+	//
+	// So check the subset again. Unless it still fails, report the violation with the whole history instead.
 	some, _ := expandDrains(proofOps(ops, d))
 	if alone, still := decide(some); !still || alone.Legal {
 		return model.Decision{Why: d.Why}, applies
@@ -64,11 +68,11 @@ func orderGradual(ops []history.Op, order func([]history.Op) []int) []int {
 	return list
 }
 
-// decideDequeues lets `decide` check a queue history even though it knows only enqueues and dequeues. It
-// replaces every drain, an operation that empties the queue, with a sequence of dequeues.
+// decideDequeues checks a queue's history with `decide`, a function that understands only enqueues and dequeues.
+// To make that possible, each drain (an operation that empties the queue) is replaced with a series of dequeues.
 //
-// Unlike decideGradual, it does so even if drains must remove all elements at once. That is correct only if
-// no other removal can come between the dequeues. So if such a drain overlaps a dequeue or another drain, the
+// Unlike decideGradual, decideDequeues splits up atomic drains too. Splitting an atomic drain is correct only if
+// no other removal can come between its dequeues. So if an atomic drain overlaps a dequeue or another drain, the
 // history is left undecided.
 func decideDequeues(ops []history.Op, decide func([]history.Op) (model.Decision, bool)) (model.Decision, bool) {
 	if !model.HasGradual(ops) && model.SharesDrains(ops) {
@@ -80,13 +84,14 @@ func decideDequeues(ops []history.Op, decide func([]history.Op) (model.Decision,
 // orderDequeues returns a linearization of a history that decideDequeues found legal. It replaces each
 // operation that drains the queue with a sequence of dequeues, and calls `order` on the result.
 //
-// If drains must remove all elements at once, each drain appears only once in the linearization. It takes the
-// place of the last of its dequeues, the one that finds the queue empty.
+// A drain that is marked as non-atomic appears in the result once for each of its dequeues. An atomic drain
+// appears only once.
 func orderDequeues(ops []history.Op, order func([]history.Op) []int) []int {
 	list := orderGradual(model.Gradual(ops), order)
 	if model.HasGradual(ops) {
 		return list
 	}
+	// The drains are atomic. Keep only the last dequeue of each, the one that finds the queue empty.
 	last := map[int]int{} // by position: index of its last appearance in list
 	for k, i := range list {
 		last[i] = k

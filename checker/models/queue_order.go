@@ -8,11 +8,11 @@ import (
 	"senkei/history"
 )
 
-// This file helps the queue and stack deciders to build a linearization. They choose the point at which each
-// operation takes effect, and then sort the operations by those points.
+// This file helps the Order methods of queues and stacks to build a linearization. Those methods choose the
+// point at which each operation takes effect, and then sort the operations by those points.
 //
-// A helper that takes or returns a moment as a plain int means the start of an operation: 3 stands for the
-// time when ops[3] began.
+// Some helpers identify a point in time by the index of the operation that began then. For example, 3 stands for
+// the time when ops[3] began.
 
 // moment is the linearization point of an operation on a queue or stack.
 type moment struct {
@@ -44,10 +44,11 @@ func sortMoments(moments []moment) []int {
 	return order
 }
 
-// emptyMoments returns the linearization points of the drains, and of the dequeues that found nothing, in
-// time order. Each of those dequeues takes effect as soon as the queue can be empty.
+// emptyMoments returns the points in the linearization at which the queue must be empty, in time order. There is
+// one for each atomic drain, which leaves the queue empty, and one for each dequeue that found nothing. Each
+// such dequeue takes effect as soon as the queue can be empty.
 //
-// `elements` must already have been through assignUnreturned.
+// `elements` must already record which elements the dequeues of unknown outcome took; see assignUnreturned.
 func (q queueHistory) emptyMoments(ops []history.Op, elements []queueElement) []moment {
 	spans := mergeSpans(certainlyPresent(elements))
 	moments := make([]moment, 0, len(q.drains)+len(q.empties)+2*len(elements))

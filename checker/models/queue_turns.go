@@ -5,19 +5,23 @@ import (
 	"senkei/history"
 )
 
-// Shared is embedded in a queue model, and says what a drain means when it overlaps other drains or dequeues.
-// An atomic drain takes all elements at once. A gradual drain dequeues until it finds the queue empty, so it
-// may share the elements with other clients.
+// Shared is an option of the queue models. It says whether concurrent clients may share out a queue's elements
+// while one of them is draining (emptying) the queue.
+//
+// By default they may not, because a drain takes all elements in one atomic step. Set Drains if clients drain
+// the queue by dequeuing in a loop until nothing is left.
 type Shared struct {
-	// Drains allows a drain to be a sequence of dequeues instead of one atomic step. That makes a difference
-	// only if some drain overlaps a dequeue or another drain. In such a history, every drain is checked as a
-	// sequence of dequeues.
+	// Drains declares that clients may empty the queue with a loop of dequeues, so that a drain operation need
+	// not be atomic. This matters only in a history where some drain overlaps a dequeue or another drain. All
+	// drains in such a history are checked as loops of dequeues.
 	Drains bool
 }
 
-// Read preprocesses a history before it is checked (see model.Reader). If s allows non-atomic drains, and
-// some drain overlaps a dequeue or another drain, Read marks every drain to be checked as a sequence of
-// dequeues. Otherwise it returns ops unchanged.
+// Read preprocesses a history before it is checked (see model.Reader). It decides whether drains, the operations
+// that empty the queue, count as atomic.
+//
+// If s.Drains is set, and some drain overlaps a dequeue or another drain, Read marks all drains as non-atomic.
+// Otherwise it returns ops unchanged.
 func (s Shared) Read(ops []history.Op) []history.Op {
 	if s.Drains && model.SharesDrains(ops) {
 		return model.Gradual(ops)
@@ -25,12 +29,12 @@ func (s Shared) Read(ops []history.Op) []history.Op {
 	return ops
 }
 
-// drainProgress is the part of a queue's state that keeps the dequeues of a non-atomic drain in order. Such a
-// drain is checked as a sequence of numbered dequeues.
+// drainProgress is the part of a queue's state that tracks non-atomic drains. Such a drain empties the queue one
+// element at a time, so the checker splits it into dequeues number 1, 2, 3 and so on. These dequeues must take
+// effect in that order.
 //
-// For each drain, drainProgress records the number of the last dequeue that was applied, and allows only
-// higher numbers. Numbers may be skipped, because the checker also checks excerpts of a history, which can
-// lack some of a drain's dequeues.
+// drainProgress records the last number that was applied for each drain, and allows only higher numbers. It
+// allows gaps, because the checker also checks excerpts of a history, which can lack some of the dequeues.
 type drainProgress struct{ latest dict }
 
 // allow reports whether the given dequeue may come next. The dequeues of a drain must go in
@@ -41,8 +45,9 @@ func (t drainProgress) allow(in history.Input) bool {
 	return drain == history.Absent || t.latest.count(drain) < turn
 }
 
-// after returns a copy of t which records that the given dequeue has been applied. inOrder is false if the
-// dequeue comes too late, because a later dequeue of the same drain has already been applied.
+// after returns a copy of t which records that the given dequeue has been applied. This matters only for a
+// dequeue that is one step of a non-atomic drain, because those steps must take effect in order. inOrder is
+// false if a later step of the same drain has already been applied.
 func (t drainProgress) after(in history.Input) (next drainProgress, inOrder bool) {
 	drain, turn := model.TurnOf(in)
 	if drain == history.Absent {
@@ -54,7 +59,8 @@ func (t drainProgress) after(in history.Input) (next drainProgress, inOrder bool
 	return drainProgress{t.latest.put(drain, history.Int(turn))}, true
 }
 
-// isGradualDequeue reports whether op is a dequeue of a gradual drain.
+// isGradualDequeue reports whether op is one of the single dequeues into which the checker split a non-atomic
+// drain, an operation that empties a queue one element at a time.
 func isGradualDequeue(op history.Op) bool {
 	drain, _ := model.TurnOf(op.In)
 	return drain != history.Absent

@@ -79,9 +79,9 @@ func inRankOrder(ranked []rankedOp) []int {
 		for ; ended < len(ends) && ends[ended].complete < op.invoke; ended++ {
 			rank = max(rank, ranked[ends[ended].index].minRank)
 		}
-		// op must come after every operation that ended before op began, so raise op's rank to the highest of
-		// theirs. The raised rank stays within op.maxRank, because findInversion would otherwise have
-		// reported a violation.
+		// The operations will be sorted by rank, and op must sort after all operations that ended before it
+		// began. The variable `rank` holds the highest rank among those operations, so give op at least that
+		// rank. This cannot exceed op.maxRank, or findInversion would have reported a violation.
 		places[i] = place{max(rank, op.minRank), i}
 	}
 	slices.SortFunc(places, func(a, b place) int {

@@ -26,9 +26,9 @@ func (Register) closure(ops []history.Op) func(part []int, most int) []int {
 		origin[v] = list[max(0, slices.IndexFunc(list, func(i int) bool { return ops[i].In.F == history.Write }))]
 	}
 	return func(part []int, most int) []int {
-		whole := slices.Clone(part)
-		for next := 0; next < len(whole); next++ {
-			r := ops[whole[next]]
+		selected := slices.Clone(part)
+		for next := 0; next < len(selected); next++ {
+			r := ops[selected[next]]
 			v, observes := observedValue(r)
 			if r.In.F == history.CAS && r.Outcome == history.Unknown {
 				v, observes = r.In.Expect, true
@@ -36,10 +36,10 @@ func (Register) closure(ops []history.Op) func(part []int, most int) []int {
 			if !observes {
 				continue
 			}
-			// Skip the writes of v that the subset shows to be overwritten. Say that one client writes 1, 2
-			// and 1, and then reads 1. If the write of 2 is in the subset, the read cannot have seen the
-			// first write of 1.
-			since := lastOverwrite(ops, whole, v, r.Invoke)
+			// r needs the writes of v that it may have seen, but not those that an already selected operation
+			// overwrote. Say that one client writes 1, 2 and 1, and then reads 1. If the write of 2 is selected,
+			// the read cannot have seen the first write of 1, so that write can be skipped.
+			since := lastOverwrite(ops, selected, v, r.Invoke)
 			for k, i := range storers[v] {
 				if ops[i].Complete < since {
 					if k > 0 {
@@ -49,15 +49,15 @@ func (Register) closure(ops []history.Op) func(part []int, most int) []int {
 					// of those writes anyway, so that v does not seem to come from nowhere.
 					i = origin[v]
 				}
-				if !slices.Contains(whole, i) {
-					whole = append(whole, i)
+				if !slices.Contains(selected, i) {
+					selected = append(selected, i)
 				}
-				if len(whole) > most {
+				if len(selected) > most {
 					return nil
 				}
 			}
 		}
-		return whole
+		return selected
 	}
 }
 
@@ -69,9 +69,9 @@ func (Register) closure(ops []history.Op) func(part []int, most int) []int {
 //	read = v                   |--|
 //	                ^ cutoff   ^ readStart
 //
-// The evidence for an overwrite is a write, or a read of another value, that completed before readStart.
-// lastOverwrite looks for such operations at the positions in `subset`. It returns the latest start among
-// them, or -1 if there are none.
+// In this example, the cutoff is the start of "write 2". In general, it is the start of the latest operation
+// that proves v to be overwritten: a write, or a read of another value, that completed before readStart. Only
+// the operations at the positions in `subset` count. If none qualifies, the result is -1.
 func lastOverwrite(ops []history.Op, subset []int, v history.Value, readStart int) int {
 	last := -1
 	for _, i := range subset {

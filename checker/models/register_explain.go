@@ -69,9 +69,9 @@ func (t explanation) explainWrongRefusal() []string {
 // explainNeverStored describes an operation that observed a value which nobody had written. It also describes
 // a read that found the register absent despite an initial value.
 func (t explanation) explainNeverStored() []string {
-	// The operation to describe need not be the one that completed the violation. Say that a read returns 5
-	// while a compare-and-set to 5 is running. Only the later refusal of that compare-and-set makes the read
-	// illegal.
+	// Look at all the contradicting operations, not just the culprit, whose completion made the history illegal.
+	// Say that a read returns 5 while a compare-and-set to 5 is running, and the compare-and-set is later
+	// refused. The compare-and-set is the culprit, but it is the read that saw a value which nobody stored.
 	for _, op := range append([]history.Op{t.culprit}, t.essential...) {
 		v, ok := observedValue(op)
 		if !ok {
@@ -95,9 +95,11 @@ func (t explanation) lacksOrigin(observer history.Op, v history.Value) bool {
 	if len(storers) == 0 {
 		return true
 	}
-	// A compare-and-set from v to v needs v to be there already, so it cannot explain where v came from.
-	// Point that out only if the observer is illegal all by itself. Otherwise leave the violation to the
-	// other patterns.
+	// Some operations did store v. But a compare-and-set from v to v needs v to be there already, so if they are
+	// all of that kind, v still came from nowhere.
+	//
+	// Give this explanation only if the checker has narrowed the violation down to the one operation that saw v.
+	// If more operations are involved, leave the violation to the other explain methods.
 	introduces := func(op *history.Op) bool { return op.In.F != history.CAS || op.In.Expect != op.In.Value }
 	isWholeProof := len(t.essential) == 1 && observer.ID == t.essential[0].ID
 	return isWholeProof && !slices.ContainsFunc(storers, introduces)
@@ -141,9 +143,12 @@ func (t explanation) whyNotStored(observer history.Op, v history.Value) string {
 	return ", which no operation ever stored" + t.describeLastWrite(observer) + t.initialHint()
 }
 
-// describeRefusals helps to explain why `observer` should not have seen v. It returns a phrase for each
-// compare-and-set that would have stored v, but was refused. After three, the rest are summed up, as in "2
-// more were refused". Attempts that began after the observer had ended are left out.
+// describeRefusals lists the refused attempts to set the register to v, with one phrase for each
+// compare-and-set. The phrases go into a message that explains why `observer`, an operation that returned v,
+// should not have seen that value.
+//
+// Attempts that began after `observer` had ended are left out. After three phrases, the rest are summed up, as
+// in "2 more were refused".
 func (t explanation) describeRefusals(observer history.Op, v history.Value) []string {
 	const most = 3
 	var all []string
@@ -180,9 +185,9 @@ func (t explanation) initialValue() history.Value {
 	return v
 }
 
-// describeLastWrite returns a clause that names the last attempt to write before `observer` ended. The
-// observer saw a value that nobody wrote, and this helps the user to spot a near miss, such as a value that
-// is off by one digit.
+// describeLastWrite returns a clause that names the last attempt to write before `observer` ended. It is used
+// when `observer` returned a value that nobody wrote. Seeing the last write next to that value helps the user to
+// spot a near miss, such as a value that is off by one digit.
 func (t explanation) describeLastWrite(observer history.Op) string {
 	for _, op := range slices.Backward(t.ops) {
 		requestsStore := op.In.Value != history.Absent && !model.IsStep(op)
@@ -227,8 +232,9 @@ func (t explanation) explainOldRevision() []string {
 		for _, early := range t.essential {
 			newer, known := valueAfter(early)
 			older, knownToo := valueAfter(late)
-			// Deleting an absent key may return any revision, so a delete's revision is weak evidence. Cite
-			// it only if the violation has just two operations, which leaves no other pair to cite.
+			// A delete's revision is weak evidence, because deleting an absent key may return any revision. If
+			// the violation involves more than two operations, skip the delete, and try to explain the violation
+			// with the others.
 			if early.In.F == history.Delete && len(t.essential) > 2 {
 				continue
 			}
@@ -327,17 +333,14 @@ func (t explanation) wasStoredAfter(witness, other history.Op) bool {
 	return v != history.Absent
 }
 
-// isCertainlyNewer reports whether an explanation may say that the value `old` had been overwritten.
-// `witness` wrote or read some other value, and a read that began afterwards returned `old`. One of these
-// must hold:
-//
-//   - `witness` is a write, so it replaced whatever was there.
-//   - `old` is Absent, the state before any write.
-//   - The value that `witness` read was written after every write of `old`; see wasStoredAfter.
+// isCertainlyNewer reports whether the value that `witness` wrote or read is certainly newer than the value
+// `old`. Only then may an explanation say that `old` had been overwritten.
 func (t explanation) isCertainlyNewer(witness history.Op, old history.Value) bool {
+	// A write replaces whatever was there, and any value is newer than the initial Absent.
 	if _, stored := storedValue(witness); stored || old == history.Absent {
 		return true
 	}
+	// The witness only read its value. That value must have been written after every write of `old`.
 	for _, op := range t.ops {
 		if v, ok := storedValue(op); ok && v == old && !t.wasStoredAfter(witness, op) {
 			return false
@@ -374,31 +377,33 @@ func (t explanation) describeWitness(op history.Op, v history.Value, at string) 
 	}
 }
 
-// describeOverwrite returns the sentences that explain a stale read. The operation `late` observed the value
-// `found`, although `witness` had already written or read a newer value. `before` may hold one more
-// operation, which shows that `found` was there before that newer value.
+// describeOverwrite returns the sentences that explain a stale read: staleOp observed oldValue, although newerOp
+// had already written or read a newer value.
+//
+// ageEvidence is optional. It may hold one operation, which shows that oldValue is indeed the older of the two
+// values.
 func (t explanation) describeOverwrite(
-	late history.Op, found history.Value, witness history.Op, before []history.Op,
+	staleOp history.Op, oldValue history.Value, newerOp history.Op, ageEvidence []history.Op,
 ) []string {
-	newer, _ := valueAfter(witness)
+	newer, _ := valueAfter(newerOp)
 	was := ", which had been overwritten: "
-	if found == history.Absent {
+	if oldValue == history.Absent {
 		was = " although a value had been stored: "
 	}
 	verb := "return"
-	if late.In.F == history.CAS {
+	if staleOp.In.F == history.CAS {
 		verb = "find"
 	}
 	because := "a"
-	if len(before) > 0 {
+	if len(ageEvidence) > 0 {
 		because = fmt.Sprintf("%s, which was stored once, had been there before: %s; so a",
-			found, t.describePresence(before[0], found))
+			oldValue, t.describePresence(ageEvidence[0], oldValue))
 	}
 	return asSentences(
 		fmt.Sprintf("%s%s%s %s the %s began",
-			describeObservation(late, found), was, t.describeWitness(witness, newer, ""),
-			textfmt.RelativeTime(late.Start-witness.End, "before"), late.In.F.Noun()),
-		fmt.Sprintf("%s linearizable %s had to %s %s or something newer", because, late.In.F.Noun(), verb, newer),
+			describeObservation(staleOp, oldValue), was, t.describeWitness(newerOp, newer, ""),
+			textfmt.RelativeTime(staleOp.Start-newerOp.End, "before"), staleOp.In.F.Noun()),
+		fmt.Sprintf("%s linearizable %s had to %s %s or something newer", because, staleOp.In.F.Noun(), verb, newer),
 	)
 }
 
@@ -415,9 +420,9 @@ func (t explanation) describePresence(op history.Op, v history.Value) string {
 	}
 }
 
-// explainReappearance describes a value that was stored only once, yet came back after it had been replaced.
-// For example, three successive reads return 1, 2 and 1. It is unknown which of the three operations found a
-// stale value.
+// explainReappearance describes a value that was stored only once, yet came back after it had been replaced. For
+// example, three successive reads return 1, 2 and 1. The history does not show which of them was stale, so the
+// explanation names all three.
 func (t explanation) explainReappearance() []string {
 	if len(t.essential) != 3 || !precedes(t.essential[0], t.essential[1]) || !precedes(t.essential[1], t.essential[2]) {
 		return nil
@@ -463,9 +468,9 @@ func (t explanation) storers(v history.Value) (all []*history.Op) {
 	return all
 }
 
-// hasSingleOrigin reports whether the register can have got the value v in only one way. For Absent, that
-// means that there is no initial value and no delete. For any other value, it means that exactly one
-// operation can have stored it.
+// hasSingleOrigin reports whether the register can have got the value v in only one way, so that v cannot come
+// back once it is overwritten. For an ordinary value, exactly one operation can have stored it. For Absent, the
+// register must have started out empty, and no delete can have emptied it again.
 func (t explanation) hasSingleOrigin(v history.Value) bool {
 	if v == history.Absent {
 		return t.initialValue() == history.Absent && !slices.ContainsFunc(t.ops, func(op history.Op) bool {

@@ -15,10 +15,15 @@ import (
 // If no operation returned 5 or may have found it in a compare-and-set, prune drops the write.
 func (Register) prune(ops []history.Op) []history.Op {
 	for {
-		observed := observers(ops)
-		// Dropping an unobserved write hides no violation, because the write need not have taken effect. Nor
-		// does it create one, because no result depends on its value. Without the write, an indeterminate
-		// compare-and-set might match the older value, but that operation need not take effect either.
+		observed := firstObservedTimes(ops)
+		// Drop each write whose outcome is unknown and whose value nobody observed. This keeps the verdict.
+		//
+		// If the history is legal without the write, it is also legal with it, because the write may simply
+		// never have taken effect.
+		//
+		// If the history is legal with the write, it stays legal without it, because no result depends on the
+		// written value. The write may have been what stopped a compare-and-set of unknown outcome from
+		// succeeding, but that compare-and-set can be assumed never to have run.
 		kept := slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool {
 			v, ok := storedValue(op)
 			_, needed := observed[v]
@@ -31,9 +36,12 @@ func (Register) prune(ops []history.Op) []history.Op {
 	}
 }
 
-// observers maps each observed value to the earliest completion of an operation that observed the value. The entry is
-// history.Never if the only observers are indeterminate compare-and-sets.
-func observers(ops []history.Op) map[history.Value]int {
+// firstObservedTimes returns, for each value that some operation observed, the time by which the register must
+// have held it. That time is the earliest completion of such an operation.
+//
+// A compare-and-set of unknown outcome may or may not have observed the value that it expected. If nothing else
+// observed that value, its time is history.Never.
+func firstObservedTimes(ops []history.Op) map[history.Value]int {
 	observed := map[history.Value]int{}
 	observe := func(v history.Value, end int) {
 		if earlier, ok := observed[v]; !ok || end < earlier {
@@ -52,9 +60,11 @@ func observers(ops []history.Op) map[history.Value]int {
 
 // endAtFirstObserver gives deadlines to indeterminate writes, by setting their Complete field in place.
 //
-// Say that the only write of 5 timed out, and a read of 5 ended at time 10. The write must have taken effect
-// by 10. With several writes of 5, there is no telling which one did. `observed` maps each value to the time
-// when it was first seen; see observers.
+// Say that the only write of 5 timed out, and a read of 5 ended at time 10. The write must have taken effect by
+// 10, so that becomes its deadline. If there are several writes of 5, none gets a deadline, because the read may
+// have seen any of them.
+//
+// `observed` is the result of firstObservedTimes.
 func endAtFirstObserver(ops []history.Op, observed map[history.Value]int) []history.Op {
 	stored := map[history.Value]int{}
 	for _, op := range ops {
@@ -83,7 +93,7 @@ func endAtFirstObserver(ops []history.Op, observed map[history.Value]int) []hist
 // Dropping them may hide a violation, which is allowed here. So unlike Register.prune, removable includes
 // acknowledged operations.
 func (Register) removable(ops []history.Op) []bool {
-	observed := observers(ops)
+	observed := firstObservedTimes(ops)
 	return markIf(func(op *history.Op) bool {
 		v, ok := storedValue(*op)
 		_, needed := observed[v]

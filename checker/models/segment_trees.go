@@ -23,7 +23,8 @@ func newPresenceTree(moments int) *presenceTree {
 	return &presenceTree{leaves, make([]int32, 2*leaves), make([]int32, 2*leaves)}
 }
 
-// The `add` method adds n to the element count at every moment in the range s.
+// The `add` method records that n more elements are on the stack throughout the time range s. A negative n takes
+// elements away.
 func (p *presenceTree) add(s momentRange, n int32) { p.addBelow(1, 0, p.leaves, s, n) }
 
 func (p *presenceTree) addBelow(node, from, until int, s momentRange, n int32) {
@@ -44,11 +45,11 @@ func (p *presenceTree) addBelow(node, from, until int, s momentRange, n int32) {
 // element is known to be on it. Such a moment must exist.
 func (p *presenceTree) firstFree(from int) int { return p.freeBelow(1, 0, p.leaves, from, 0) }
 
-// freeBelow is the recursive step of firstFree. It searches the subtree at the given node for the first
-// moment at or after `begin` whose count is 0. It returns noIndex if there is none.
+// freeBelow is the recursive step of firstFree. It searches one subtree of the segment tree for the first time,
+// at or after `begin`, when no element is known to be on the stack. It returns noIndex if there is none.
 //
-// The node covers the moments [from, until). The argument `above` is the sum of p.added over the node's
-// ancestors.
+// The subtree's root is `node`, and covers the times [from, until). `above` is the number of elements that were
+// recorded at the node's ancestors, and so are on the stack for that whole range.
 func (p *presenceTree) freeBelow(node, from, until, begin int, above int32) int {
 	if until <= begin || p.least[node]+above > 0 {
 		return noIndex
@@ -76,23 +77,22 @@ func newPushTree(ops int) *pushTree {
 	return &pushTree{leaves, slices.Repeat([]int32{noIndex}, 2*leaves), make([]int32, ops)}
 }
 
-// set records that ops[push] pushed the given element. `ended` says when the push ended, as the index of the
-// first operation that began afterwards.
+// set records the push operation at position opIndex in the history, and the element that it pushed. nextOpIndex
+// marks the end of the push: it is the position of the first operation that began after the push had ended.
 //
-// To erase the record, pass noIndex for `ended`.
-func (p *pushTree) set(push, element, ended int) {
-	p.element[push] = int32(element)
-	node := p.leaves + push
-	p.last[node] = int32(ended)
+// To erase the record, pass noIndex for nextOpIndex.
+func (p *pushTree) set(opIndex, element, nextOpIndex int) {
+	p.element[opIndex] = int32(element)
+	node := p.leaves + opIndex
+	p.last[node] = int32(nextOpIndex)
 	for node /= 2; node > 0; node /= 2 {
 		p.last[node] = max(p.last[2*node], p.last[2*node+1])
 	}
 }
 
-// runningBefore yields the elements whose pushes were in progress at the last invocation before ops[next]
-// began.
-func (p *pushTree) runningBefore(next int) iter.Seq[int] {
-	return func(yield func(int) bool) { p.below(1, 0, p.leaves, next, yield) }
+// runningAt yields the elements whose pushes were in progress when the operation at position opIndex began.
+func (p *pushTree) runningAt(opIndex int) iter.Seq[int] {
+	return func(yield func(int) bool) { p.below(1, 0, p.leaves, opIndex+1, yield) }
 }
 
 func (p *pushTree) below(node, from, until, moment int, yield func(int) bool) bool {

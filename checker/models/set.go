@@ -120,9 +120,9 @@ func (Set) prune(ops []history.Op) []history.Op {
 			if !returned {
 				continue
 			}
-			// The only add of this element took effect before the first read of the element ended, so make
-			// that time the add's completion. But if that read ended before the add began, the history is
-			// illegal. Leave the add as it is, and let the search find the violation.
+			// If this is the only add of the element, it must have taken effect by the time that a read first
+			// returned the element, so use that time as its completion. The exception is a read that ended
+			// before the add even began. That is a violation, which the search will find by itself.
 			if adders[op.In.Value] == 1 && end > op.Invoke {
 				op.Complete = end
 			}
@@ -148,9 +148,11 @@ func firstSeen(ops []history.Op) map[history.Value]int {
 	return seen
 }
 
-// removableUnobserved marks the operations that can be dropped from a history without creating a violation. A
-// read can be dropped because it changes nothing. So can the insertion of an element that no read returned:
-// the collection only grows, so that insertion came after the last read, and no result depends on it.
+// removableUnobserved marks the operations that no other result depends on, so that a legal history stays legal
+// without them. These are the reads, and the insertions of elements that no read returned.
+//
+// Such an insertion cannot have affected any read. Elements are never removed, so a read that came after the
+// insertion would have returned its element.
 func removableUnobserved(ops []history.Op) []bool {
 	seen := firstSeen(ops)
 	return markIf(func(op *history.Op) bool {

@@ -21,9 +21,9 @@ import (
 //	read = [1]     |--|
 //	read = []            |--|
 //
-// A violation comes with a subset of ops as proof. That subset may omit any read. If 1 was added several
-// times, a read of 1 needs only the add that began first, because that add can take effect as early as any of
-// the others.
+// A violation comes with a subset of ops as proof. That subset keeps only the reads that the violation involves.
+// If one of them returned an element that was added several times, only the add that began first is needed,
+// because it can take effect as early as any of the others.
 func (Set) Decide(ops []history.Op) (model.Decision, bool) {
 	s, applies := newSetReads(ops)
 	if !applies {
@@ -35,9 +35,11 @@ func (Set) Decide(ops []history.Op) (model.Decision, bool) {
 	return s.growOnly(ops).decide(s.ranks(ops)), true
 }
 
-// Order returns a linearization in which the reads go from the smallest result to the largest, with the adds
-// in between. An add of unknown outcome is left out, unless it is the first add of an element that some read
-// returned.
+// Order returns a linearization in which the reads are sorted by how many elements they returned, with the adds
+// in between.
+//
+// An add of unknown outcome is included only if it is needed to explain a read. That is the case if some read
+// returned its element, and no other add of that element began earlier.
 func (Set) Order(ops []history.Op) []int {
 	s, _ := newSetReads(ops)
 	s.sortReads(ops)
@@ -144,11 +146,17 @@ func (s *setReads) sortReads(ops []history.Op) *model.Decision {
 	return nil
 }
 
-// ranks gives each operation a rank, a number for its place in the linearization. Reads get the odd ranks 1,
-// 3, 5 and so on, from the smallest result to the largest.
+// ranks numbers the operations in the order that the reads require. Lower numbers (ranks) must take effect
+// first. A set only grows, so reads with fewer elements come first, and the adds fit in between. For example:
 //
-// Adds fit between the reads. If x first appears in a read of rank 5, the add of x that began first gets rank
-// 4. Any other add of x changes nothing from then on, so it may take any rank from 4 up.
+//	1   reads of {}
+//	2   the add of x
+//	3   reads of {x}
+//	4   the add of y
+//	5   reads of {x, y}
+//
+// If x was added several times, only the add that began first must have rank 2. The others change nothing once x
+// is in the set, so they may have any rank from 2 up.
 func (s *setReads) ranks(ops []history.Op) []rankedOp {
 	classes := make([]int, len(ops))
 	unseen := 0

@@ -31,9 +31,11 @@ import (
 //	pop = 1                |--|
 //	pop = 2                      |--|
 //
-// Decide may leave the history undecided, for example if the answer depends on which elements the
-// indeterminate pops took. A violation comes with a subset of ops as proof. UnorderedQueue.Decide lists what
-// that subset may omit.
+// Decide may leave the history undecided, for example if the answer depends on which elements the pops of
+// unknown outcome took.
+//
+// A violation comes with a subset of ops as proof. The subset is chosen by the same rules as for a queue, which
+// are described in the documentation of [UnorderedQueue.Decide].
 func (m Stack) Decide(ops []history.Op) (model.Decision, bool) {
 	q, violation, applies := newQueueHistory(ops)
 	if !applies {
@@ -83,9 +85,9 @@ func (q queueHistory) assignIndeterminatePops(ops []history.Op) []queueElement {
 
 // nesting computes how the elements of a stack nest, that is, which elements lie below which.
 //
-// An element is certainly on the stack from the end of its push to the start of its pop. Elements whose
-// intervals overlap, directly or through other elements, form a group. The stack is never empty during a
-// group, so one of its elements must lie at the bottom throughout.
+// An element is certainly on the stack from the end of its push to the start of its pop. Where such intervals
+// overlap, they merge into a longer period in which the stack is never empty. The bottom of a stack cannot
+// change until the stack is empty, so a single element must lie at the bottom for that whole period.
 type nesting struct {
 	ops      []history.Op
 	elements []queueElement // sorted by the end of the push
@@ -133,12 +135,14 @@ func newNesting(ops []history.Op, elements []queueElement) *nesting {
 	return p
 }
 
-// nest works out which elements lie below which, and records each element's time on the stack in p.blocks. If
-// it finds a period in which no element can be the bottom, it sets p.stuck and stops.
+// nest works out which elements lie below which, and records each element's time on the stack in p.blocks.
 //
-// Take push 1, push 2, pop 2, push 3, pop 3, pop 1. The stack is never empty in between, and 1 can be the
-// bottom throughout. With 1 set aside, two shorter periods remain, one for 2 and one for 3. nest handles each
-// of them in the same way.
+// Take push 1, push 2, pop 2, push 3, pop 3, pop 1. The stack is never empty from the first push to the last
+// pop, so one element must lie at the bottom for that whole period. Here it is 1. With 1 set aside, two shorter
+// periods remain, one for 2 and one for 3, and nest handles each of them in the same way.
+//
+// If no element can be at the bottom for the whole of some period, the history is illegal. nest then sets
+// p.stuck and stops.
 func (p *nesting) nest() {
 	type group struct {
 		first int // index of the group's first element
@@ -160,8 +164,9 @@ func (p *nesting) nest() {
 	for len(groups) > 0 {
 		g := groups[len(groups)-1]
 		groups = groups[:len(groups)-1]
-		// If several elements can be the bottom, any of them will do. Moving that element to the bottom of a
-		// legal order gives another legal order.
+		// If several elements could lie at the bottom of the stack, any of them will do. Given a legal order, we
+		// can move the chosen element's push to the start of the period and its pop to the end. The element is
+		// then out of the way of all others, so the order stays legal.
 		lowest := p.findBottom(g.momentRange)
 		if lowest == noIndex {
 			p.stuck = p.coveringElements(g.first, g.until)
@@ -175,9 +180,9 @@ func (p *nesting) nest() {
 	}
 }
 
-// findBottom returns an element that can lie at the bottom of the stack throughout the given period, or
-// noIndex if there is none. The element's push must be in progress when the period starts, and its pop, if it
-// has one, when the period ends:
+// findBottom returns an element that can lie at the bottom of the stack throughout the given period, or noIndex
+// if there is none. The element's push must be in progress when the period starts. If the element is ever
+// popped, that pop must be in progress when the period ends:
 //
 //	period         |---------|
 //	push        |----|
@@ -185,7 +190,7 @@ func (p *nesting) nest() {
 //
 // There are few pushes to examine, because each client runs only one operation at a time.
 func (p *nesting) findBottom(period momentRange) int {
-	for i := range p.pushes.runningBefore(period.from) {
+	for i := range p.pushes.runningAt(period.from - 1) {
 		e := p.elements[i]
 		canLeaveLast := e.dequeue == noIndex || !endedBy(p.ops, e.dequeue, period.until)
 		if p.certain[i].until <= period.until && canLeaveLast {
@@ -198,9 +203,9 @@ func (p *nesting) findBottom(period momentRange) int {
 // coveringElements returns the fewest elements that keep the stack non-empty from the push of
 // p.elements[first] to the moment `until`.
 //
-// It is used to report a period in which the stack is never empty, yet no element can be the bottom
-// throughout. The returned elements show that contradiction by themselves, so the report can leave out all
-// others.
+// It is used to keep the report of a violation small. Say that the history is push 1, push 2, pop 1, pop 2, one
+// after the other. Between them, 1 and 2 keep the stack non-empty, so one of them must be the first in and the
+// last out, yet neither is. These two elements are enough to show the violation, whatever else was on the stack.
 func (p *nesting) coveringElements(first, until int) []int {
 	all := []int{first}
 	for at := p.certain[first].until; at < until; {
@@ -215,9 +220,9 @@ func (p *nesting) coveringElements(first, until int) []int {
 	return all
 }
 
-// decide reports a violation if the stack was non-empty for some period, yet no element can have been at the
-// bottom for all of that period. That is impossible, because the bottom element changes only when the stack
-// becomes empty. If there is no such period, decide goes on to check the pops that found the stack empty.
+// decide returns the verdict on a stack's history, once nest has run. If nest got stuck, the elements cannot
+// have been pushed and popped in last-in, first-out order, and decide reports the elements involved. Otherwise,
+// it remains to check the pops that found the stack empty.
 func (p *nesting) decide(q queueHistory, elements []queueElement) model.Decision {
 	if len(p.stuck) == 0 {
 		return q.decideEmpties(p.ops, elements)
@@ -266,13 +271,13 @@ func (m Stack) Order(ops []history.Op) []int {
 			out.at, out.kind, out.turn = b.until, leavesBlock, -b.depth
 		case out.op == noIndex: // never popped, and no operation began after its push ended
 			in.at, in.kind = len(ops), passes
-		// In the last two cases, no other operation began between the end of the push and the start of the
-		// pop, so the element is pushed and popped back to back. If the push ended first, both take effect
-		// just before the pop begins. If the two overlap, both take effect during the overlap.
 		case p.certain[i].from == out.op:
+			// The pop was the very next operation to begin after the push had ended. Push and pop the element
+			// back to back, just before the pop begins.
 			in.at, in.kind = out.op-1, passesAfter
 			out.at, out.kind = in.at, in.kind
 		default:
+			// The push and the pop overlap. Push and pop the element back to back, as soon as both have begun.
 			in.at, in.kind = max(e.enqueue, out.op), passes
 			out.at, out.kind = in.at, in.kind
 		}

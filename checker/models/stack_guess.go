@@ -75,8 +75,9 @@ func matchTopmost(ops []history.Op, pushTime, popTime func(history.Op) int) []pa
 			}
 		}
 		if height < lowest {
-			// The simulated stack has no copy of the value. The simulated times are only a guess, so a push
-			// that the simulation has not applied may really have come before this pop.
+			// This pop returned a value that is not in `pile`, our replay of the stack. The replay only guesses
+			// when each operation took effect, so the push of that value may be one that it has not reached yet.
+			// Look ahead for such a push, and match the pop with it.
 			pending := pendingPush(ops, claimed, i, at)
 			if pending == noIndex {
 				return nil
@@ -97,14 +98,14 @@ func matchTopmost(ops []history.Op, pushTime, popTime func(history.Op) int) []pa
 	return pairs
 }
 
-// pendingPush finds a push that can supply the value for ops[pop], when the stack that matchTopmost simulates
-// lacks that value.
+// pendingPush looks ahead for a push of the value that ops[pop] returned. matchTopmost replays the history on a
+// simulated stack, and calls pendingPush if it reaches a pop before it has seen a matching push.
 //
-// The push must have begun before the pop ended, and the simulation must not have applied it yet. Of those
-// pushes, pendingPush returns the position of the one that ends first, or noIndex.
+// A push qualifies if it began before the pop ended, and the replay has not applied it yet. pendingPush returns
+// the position of the qualifying push that ends first, or noIndex.
 //
-// at(i) is the time at which the simulation applies ops[i]. claimed[i] is true if ops[i] has already been
-// matched with another pop.
+// at(i) is the time at which the replay applies ops[i]. claimed[i] is true if ops[i] has already been matched
+// with another pop.
 func pendingPush(ops []history.Op, claimed []bool, pop int, at func(int) int) int {
 	found, until := noIndex, firstInvokedAfter(ops, ops[pop].Complete)
 	for i := max(0, until-guessMax); i < until; i++ {

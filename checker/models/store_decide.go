@@ -22,8 +22,9 @@ import (
 // Decide reports violations only among keys that hold lists. It declares a history legal only if all keys
 // hold lists, or all keys hold plain values. It leaves other histories undecided.
 //
-// A violation comes with a subset of ops as proof. That subset may omit a transaction if nothing in the
-// subset reads its appends.
+// A violation comes with a subset of ops as proof. If a transaction in that subset reads a list element, the
+// transaction that appended the element is included too, so that the element does not seem to come from nowhere.
+// Other transactions may be omitted.
 func (m Store) Decide(ops []history.Op) (d model.Decision, applies bool) {
 	return m.DecideContext(context.Background(), ops)
 }
@@ -266,13 +267,14 @@ func (s storeKeys) proof(h *txn.History, f isolation.Refutation) model.Decision 
 			}
 		}
 	}
-	// Besides the violation's own transactions, the proof needs the transactions that appended the chosen
-	// elements, and one read of each key to show the order of those elements.
-	longest := map[int32]int32{} // by key: the length of the shortest read that shows all chosen elements
+	// The transactions in f.Core are not enough to show the violation by themselves. Add the transactions that
+	// appended the list elements in `elements`. For each key, also add one read that is long enough to contain
+	// all those elements, to show their order.
+	minReadLength := map[int32]int32{} // by key: how long a read must be to contain those elements
 	for k, order := range h.Orders {
 		for place, v := range order {
 			if elements[v] {
-				longest[int32(k)] = int32(place + 1)
+				minReadLength[int32(k)] = int32(place + 1)
 			}
 		}
 	}
@@ -281,9 +283,9 @@ func (s storeKeys) proof(h *txn.History, f isolation.Refutation) model.Decision 
 			if op.Kind() == txn.Write && elements[op.Version] {
 				txns = append(txns, int32(i))
 			}
-			if length := longest[op.Key()]; op.Kind() == txn.Read && length > 0 && op.Version >= length {
+			if length := minReadLength[op.Key()]; op.Kind() == txn.Read && length > 0 && op.Version >= length {
 				txns = append(txns, int32(i))
-				delete(longest, op.Key())
+				delete(minReadLength, op.Key())
 			}
 		}
 	}

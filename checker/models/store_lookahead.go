@@ -42,15 +42,15 @@ func (m Store) lookahead(ops []history.Op) model.Lookahead[StoreState] {
 	}}
 }
 
-// hasSingleOrigin reports whether the key can come to hold the value at most once, so that the value is gone
-// for good once it is overwritten.
+// hasSingleOrigin reports whether there is at most one way for v.key to get the value v.value. If so, the value
+// can never come back once it is overwritten.
 func (s valueIndex) hasSingleOrigin(v cellValue) bool {
 	most := 1
 	if v.value == history.Absent {
-		// Every key starts out absent, so any write of Absent would be the second time.
+		// Being absent at the start already counts as one way, so there must be no write of Absent.
 		most = 0
 	}
-	// Lists never qualify, nor do keys that are appended to, because appends might build the same value
-	// again.
+	// Counting writes is not enough if the value is a list, or if the key is ever appended to. Appends might
+	// build the same value again, so answer false in those cases.
 	return s.stored[v] <= most && !s.lists[v.key] && !v.value.IsList()
 }

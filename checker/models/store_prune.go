@@ -89,11 +89,12 @@ func (s valueIndex) firstObservedAt(micros []history.Micro) int {
 // effect. Nor does it create one, because no read depends on T.
 func (m Store) prune(ops []history.Op) []history.Op {
 	s := m.indexValues(ops)
-	// Appends need care, because they fail on a key that holds something other than a list.
+	// Drop each transaction whose outcome is unknown, if nobody read its updates.
 	//
-	// Say that x holds 5, and T writes [] to x. A later append to x is legal only thanks to T, so
-	// allUnobserved keeps T. Now say that T writes 5 to x. Without T, an indeterminate append to x might
-	// succeed instead of failing. That is harmless, because the append need not take effect at all.
+	// An unread write can still affect a later append, which succeeds only if the key is absent or holds a list.
+	// A write of a list may be what lets an append succeed, so allUnobserved never lets us drop one. A write of
+	// a number may be what made an append of unknown outcome fail. Dropping that write is harmless, because we
+	// can assume that the append never ran.
 	kept := slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool {
 		return op.Outcome == history.Unknown && s.allUnobserved(m.micros(&op))
 	})
@@ -101,8 +102,9 @@ func (m Store) prune(ops []history.Op) []history.Op {
 		if op.Outcome != history.Unknown {
 			continue
 		}
-		// op took effect before the first read of its writes ended. If that read ended before op began, leave
-		// the violation for the search to report.
+		// If a read saw a value that only op wrote, op must have taken effect by the end of that read, so use
+		// that time as op's completion. The exception is a read that ended before op even began. That is a
+		// violation, which the search will find by itself.
 		if end := s.firstObservedAt(m.micros(&op)); end > op.Invoke {
 			kept[i].Complete = end
 		}
@@ -110,9 +112,9 @@ func (m Store) prune(ops []history.Op) []history.Op {
 	return kept
 }
 
-// removable marks the transactions that can be dropped from a history without creating a violation (see
-// model.Hints.Removable). These are the read-only transactions, and the transactions whose updates nobody
-// read. No other transaction's result depends on them.
+// removable marks the transactions that no other transaction's result depends on (see model.Hints.Removable).
+// These are the read-only transactions, and the transactions whose updates nobody read. A legal history stays
+// legal without them, which is not true of, say, a write whose value somebody read.
 func (m Store) removable(ops []history.Op) []bool {
 	s := m.indexValues(ops)
 	return markIf(func(op *history.Op) bool { return s.allUnobserved(m.micros(op)) })(ops)

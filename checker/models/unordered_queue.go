@@ -162,8 +162,8 @@ func (UnorderedQueue) Why(s UnorderedQueueState, op history.Op) string {
 //	dequeue = 1                       |--|
 //	dequeue = 2                                   |--|
 //
-// A violation comes with a subset of ops as proof. To keep that subset small, Decide may omit the following,
-// because omitting them cannot make a legal history illegal:
+// A violation comes with a subset of ops as proof. The subset must not fail merely because something was left
+// out of it, as a dequeue would without its enqueue. So Decide leaves out only the following:
 //
 //   - Any dequeue or drain that found the queue empty.
 //   - Any element, together with all operations on it.
@@ -204,7 +204,8 @@ func orderUnordered(ops []history.Op) []int {
 	moments := q.emptyMoments(ops, elements)
 	for _, e := range elements {
 		in, out := q.fineTime(e.entered, 0), q.fineTime(e.taken, e.substep)
-		// If the enqueue overlaps the dequeue, the two take effect together, as soon as both have begun.
+		// Keep the element in the queue as briefly as possible. If its enqueue and its dequeue overlap, it need
+		// not stay at all, so put the two back to back, as soon as both have begun.
 		if out < in {
 			out = max(q.fineTime(ops[e.enqueue].Invoke, 0), out)
 			in = out

@@ -16,8 +16,9 @@ import (
 // 7, a later read must not return revision 5, even with the same value. Decide leaves the history undecided
 // if the answer depends on a revision that nobody saw.
 //
-// A violation comes with a subset of ops as proof. So that no value in that subset seems to come from
-// nowhere, it keeps the following updates, and may omit all others:
+// A violation comes with a subset of ops as proof. Besides the operations that contradict each other, the subset
+// has the updates that may have written the values which those operations saw. Without these updates, the values
+// would seem to come from nowhere.
 //
 //   - For a read of "a" at revision 5, the update that returned revision 5. If there is none, every
 //     indeterminate update that writes "a".
@@ -57,8 +58,8 @@ func decideRevisions(ops []history.Op) (model.Decision, bool) {
 	return r.refute(early.op, late.op), true
 }
 
-// Order returns a linearization in which the revisions ascend. It includes an indeterminate update only if
-// assignCreators chose that update as the creator of a revision.
+// Order returns a linearization in which the revisions ascend. An update of unknown outcome is included only if
+// it is needed to explain a revision that somebody observed.
 func (VersionedRegister) Order(ops []history.Op) []int {
 	ops, _ = withInitialRevision(ops)
 	r, _, _ := newRevisions(ops)
@@ -115,12 +116,14 @@ func (r *revisions) describeUncreated(v *version) string {
 	return fmt.Sprintf("%s was seen at revision %d, but no write can have stored it there", v.value, v.revision)
 }
 
-// assignCreators finds the update that created each version. If no acknowledged update returned the version's
-// revision, it picks an indeterminate update. There are three outcomes:
+// assignCreators finds, for each revision that somebody saw, the update that wrote it. Usually an acknowledged
+// update returned that revision. If none did, assignCreators picks an update of unknown outcome.
 //
-//   - (nil, true): every version has a valid creator.
-//   - (violation, true): a version has no creator, or a compare-and-set expected the wrong value.
-//   - (nil, false): undecided. A creator is missing or wrong, but a version that nobody saw may explain that.
+// It returns a violation if no update can have written some revision, or if a compare-and-set succeeded although
+// the previous value was not the one that it expected.
+//
+// `applies` is false if the history must be left undecided. That happens if such a violation might be explained
+// away by an extra update, whose revision nobody saw.
 func (r *revisions) assignCreators() (violation *model.Decision, applies bool) {
 	unused := r.candidates()
 	stored := map[history.Value]bool{} // values of indeterminate updates
@@ -134,9 +137,9 @@ func (r *revisions) assignCreators() (violation *model.Decision, applies bool) {
 		v := &r.versions[n]
 		switch {
 		case v.creator == noIndex && !r.assignCreator(v, 2*(n+1), unused, before.value):
-			// None of the unused updates fits after the previous known version. But there may be a version in
-			// between that nobody saw. An indeterminate compare-and-set could then have changed that
-			// version's value to v.value, so the history is undecided.
+			// No update can have produced v directly from the previous known value. But the register may have
+			// gone through a value that nobody saw, and a compare-and-set of unknown outcome may have changed
+			// that value to v.value. If there is such a compare-and-set, leave the history undecided.
 			if swapped[v.value] {
 				return nil, false
 			}
@@ -146,9 +149,11 @@ func (r *revisions) assignCreators() (violation *model.Decision, applies bool) {
 			}
 			return &d, true
 		case r.ops[v.creator].In.F == history.CAS && r.ops[v.creator].In.Expect != before.value:
-			// The compare-and-set did not expect the previous known value. Say that revision 5 holds "a", and
-			// a compare-and-set from "b" created revision 9. If an indeterminate update could have written
-			// "b" in between, the history may still be legal, so leave it undecided.
+			// A compare-and-set wrote v, but its expected value differs from the register's previous known
+			// value. That is a violation, unless an unseen update came in between.
+			//
+			// Say that revision 5 holds "a", and a compare-and-set from "b" wrote revision 9. If an update of
+			// unknown outcome could have written "b" at revision 6, 7 or 8, leave the history undecided.
 			if expect := r.ops[v.creator].In.Expect; stored[expect] && v.revision > before.revision+1 {
 				return nil, false
 			}
@@ -170,20 +175,21 @@ func (r *revisions) assignCreators() (violation *model.Decision, applies bool) {
 func (r *revisions) assignCreator(
 	v *version, rank int, unused map[updateArgs][]candidate, previous history.Value,
 ) bool {
-	// Use up compare-and-sets first. A write fits after any value, so it is more useful later.
-	//
-	// Among updates with the same arguments, take the one that began first, because it is the most likely to
-	// fit. Saving it for later would gain nothing: an indeterminate update can take effect arbitrarily late,
-	// so any update that fits this version also fits later versions.
+	// Prefer a compare-and-set, and save the writes for later versions. A write can follow any value, while a
+	// compare-and-set can follow only the value that it expects.
 	return r.tryAssign(v, rank, unused, updateArgs{expect: previous, value: v.value}) ||
 		r.tryAssign(v, rank, unused, updateArgs{value: v.value, writes: true})
 }
 
-// tryAssign tries to make an indeterminate update with the arguments `args` the creator of version v. It
-// takes the earliest such update out of `unused`, and sets that update's place in the order to `rank`.
+// tryAssign looks in `unused` for an update of unknown outcome that has the given arguments, and that can have
+// created version v. If it finds one, it records that update as v's creator, removes it from `unused`, and fixes
+// its place in the order at `rank`.
 //
 // It returns false if there is no such update, or if the update began too late to take that place.
 func (r *revisions) tryAssign(v *version, rank int, unused map[updateArgs][]candidate, args updateArgs) bool {
+	// Only the update that began first needs to be tried. If it began too late, so did the others. Saving it for
+	// a later version would gain nothing either: these updates have no deadline, so any other update that could
+	// create v can also create a later version.
 	all := unused[args]
 	if len(all) == 0 || all[0].after > rank {
 		return false
@@ -205,13 +211,15 @@ func (r *revisions) refute(early, late int) model.Decision {
 		y.Out.Revision, x.Out.Revision)
 }
 
-// prove returns a violation whose proof starts from the operations at `positions`. If one of those operations
-// saw a version, prove adds every update that may have created that version.
+// prove builds a violation from the positions of some operations that contradict each other. The violation
+// includes a proof, which is a subset of the history that fails on its own. The proof consists of those
+// operations, plus the updates that may have written the values that they saw.
 func (r *revisions) prove(positions []int, why string, args ...any) model.Decision {
 	type change struct {
 		revision uint64
 		value    history.Value
 	}
+	// For a read of "a" at revision 5, add the update that returned revision 5.
 	proof, found, made := slices.Clone(positions), map[uint64]bool{}, map[change]bool{}
 	for _, i := range positions {
 		_, onlyObserved := accessedValue(&r.ops[i])
@@ -223,6 +231,7 @@ func (r *revisions) prove(positions []int, why string, args ...any) model.Decisi
 			proof, made[change{op.Out.Revision, v}] = append(proof, i), true
 		}
 	}
+	// If no acknowledged update wrote "a" at revision 5, add every update of unknown outcome that writes "a".
 	guessed := map[history.Value]bool{} // observed values that no acknowledged update explains
 	for _, i := range positions {
 		v, onlyObserved := accessedValue(&r.ops[i])
@@ -236,9 +245,9 @@ func (r *revisions) prove(positions []int, why string, args ...any) model.Decisi
 			proof = append(proof, i)
 		}
 	}
-	// If the proof has a compare-and-set that may have succeeded, the proof must also show where the expected
-	// value came from. Rather than look for the update that wrote that value, use the whole history as the
-	// proof.
+	// A compare-and-set that may have succeeded makes sense only together with the update that wrote its
+	// expected value. Rather than look for that update, give up on finding a small subset. A nil proof stands
+	// for the whole history.
 	if slices.ContainsFunc(proof, func(i int) bool {
 		_, onlyObserved := accessedValue(&r.ops[i])
 		return r.ops[i].In.F == history.CAS && !onlyObserved
@@ -248,12 +257,12 @@ func (r *revisions) prove(positions []int, why string, args ...any) model.Decisi
 	return violationf(proof, why, args...)
 }
 
-// withInitialRevision returns a copy of ops in which the register's initial value has a revision. That value
-// is written by ops[0], a synthetic write (see model.IsStep). If there is no initial value, ops is returned
-// unchanged.
+// withInitialRevision chooses a revision for the register's initial value. That value is written by ops[0], a
+// synthetic write (see model.IsStep), which has no revision of its own. The result is a copy of ops in which
+// ops[0] has one. If there is no initial value, ops is returned unchanged.
 //
-// `lowest` is the position of an operation that shows the oldest revision. It is noIndex if there is none, or
-// if there is no initial value.
+// The choice depends on the operation that shows the oldest revision, so the proof of a violation must include
+// that operation. `lowest` is its position, or noIndex if there is no such operation or no initial value.
 func withInitialRevision(ops []history.Op) (all []history.Op, lowest int) {
 	if len(ops) == 0 || !model.IsStep(ops[0]) {
 		return ops, noIndex
@@ -272,11 +281,15 @@ func withInitialRevision(ops []history.Op) (all []history.Op, lowest int) {
 		}
 	}
 	ops = slices.Clone(ops)
-	// Revision 1 leaves the most room for later revisions.
+	// By default, give the initial value the lowest possible revision, so that it precedes the revisions of all
+	// updates.
 	ops[0].Out.Revision = 1
-	// Say that the oldest known revision is 5, and that a read found the initial value there. Unless some
-	// update returned revision 5, assume that the initial value has that revision. This is safe even if an
-	// indeterminate update wrote the same value again, because no result can tell the two writes apart.
+	// But a read may have revealed the true revision. If the oldest revision in the history was returned
+	// together with the initial value, and no update claims to have created it, take it to be the initial
+	// revision.
+	//
+	// An update of unknown outcome might instead have written the same value again at that revision. That makes
+	// no difference, because no result can tell the two writes apart.
 	if lowest != noIndex && !made && ops[lowest].Out.Value == ops[0].In.Value {
 		ops[0].Out.Revision = ops[lowest].Out.Revision
 	}

@@ -46,8 +46,9 @@ func (VersionedRegister) Admit(in history.Input) error {
 	return admitOnly(in, history.Read, history.Write, history.CAS, history.Delete)
 }
 
-// Hints returns the model's hints. Prune and Removable are those of KV. They drop updates that nobody
-// observed, which is safe here too, because the remaining revisions still increase.
+// Hints returns the model's hints. It reuses KV's Prune and Removable hints, which drop updates that nobody
+// observed. That is safe with revisions too. Dropping an update only leaves a gap in the revisions, and this
+// model allows gaps.
 func (m VersionedRegister) Hints() model.Hints[VersionedState] {
 	return model.Hints[VersionedState]{Kind: m.kind, Prune: KV{}.prune, Removable: KV{}.removable}
 }
@@ -108,9 +109,9 @@ func (VersionedRegister) Why(s VersionedState, op history.Op) string {
 
 // kind tells the search which operations leave the model's state unchanged (see model.Hints.Kind).
 //
-// The state includes what is known about the revision, so even a read can change it. For example, a read that
-// returns revision 7 turns "revision 5 or higher" into "revision 7". A read or a refused compare-and-set
-// therefore counts as read-only only if it returns no revision.
+// A read usually does change the state, because the state includes what the model knows about the revision. For
+// example, a read that returns revision 7 turns "revision 5 or higher" into "revision 7". So a read or a refused
+// compare-and-set leaves the state unchanged for certain only if its result has no revision.
 func (VersionedRegister) kind(op *history.Op) model.Kind {
 	if isReadOnly(op) && op.Out.Revision == 0 {
 		return model.Finds

@@ -15,7 +15,8 @@ import (
 // It also gives each operation a rank, its place in the order (see ranks.go). Count the versions from 1. The
 // update that created version n has rank 2n, and the operations that observed that version have rank 2n+1.
 
-// version is the register's value at one revision.
+// A version is one entry in the register's change history, such as "it held 3 at revision 7". Each update
+// creates a new version.
 type version struct {
 	revision uint64
 	value    history.Value
@@ -29,8 +30,8 @@ type revisions struct {
 	versions []version // ascending
 	at       []int32   // by position: index in versions of the version created or observed, or noIndex
 	// ranked holds each operation's rank, a number for its place in the order that the revisions require. An
-	// acknowledged operation has a rank from the start. An indeterminate update gets one only if it is chosen
-	// to explain a revision that no acknowledged update returned.
+	// acknowledged operation gets its rank from the revision that it returned. An update of unknown outcome
+	// starts without a rank, and gets one if assignCreators decides that it took effect.
 	ranked []rankedOp
 	// ends caches sortedCompletions(ranked).
 	ends []completion
@@ -116,13 +117,14 @@ func (r *revisions) recordWatch(i int, numbers []uint64) (violation *model.Decis
 	return violation
 }
 
-// rankedAt returns the operation at position i with a fixed rank.
+// rankedAt builds a rankedOp for op, the operation at position i, that pins op to exactly one place (rank) in
+// the linearization.
 func rankedAt(i int, op *history.Op, rank int) rankedOp {
 	return rankedOp{op: i, invoke: op.Invoke, complete: deadlineOf(*op), minRank: rank, maxRank: rank}
 }
 
-// unranked returns an entry for the operation at position i that does not yet restrict the operation's place
-// in the order.
+// unranked builds a rankedOp for op, the operation at position i, that allows op to take any place (rank) in the
+// linearization.
 func unranked(i int, op *history.Op) rankedOp {
 	return rankedOp{op: i, invoke: op.Invoke, complete: history.Never, maxRank: anyRank}
 }

@@ -14,8 +14,9 @@ import (
 // The functions here start from a few operations whose results contradict each other, whatever the other
 // operations did. Each explain function returns nil if those operations do not fit its pattern.
 
-// explainWatch describes a watch that contradicts itself, or a contradiction between two operations of which at least
-// one is a watch.
+// explainWatch puts into words a violation that involves a watch. The watch may be wrong by itself, for example
+// if it returned revision 7 before revision 6. Or it may disagree with another operation, for example by
+// skipping a revision that a write returned.
 func explainWatch(ops, essential []history.Op) []string {
 	for _, op := range essential {
 		if sentences := explainWatchOrder(op); sentences != nil {

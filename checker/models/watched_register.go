@@ -122,14 +122,10 @@ func (m WatchedRegister) Step(s WatchedState, op history.Op) (next WatchedState,
 	}
 }
 
-// applyWatch applies op, a watch, to the state s. The parameter `all` must be the result of s.all(), and is
-// modified.
+// applyWatch applies op, a watch, to the state s. A watch names a starting revision, and is legal if it returned
+// exactly the changes that were made after that revision.
 //
-// A watch from revision 5 is legal if it returned exactly the versions after revision 5.
-//
-// If an update never returned its revision, the state holds only bounds on that revision, and the watch
-// tightens them. The versions that the watch returned get exact revisions. The versions that it did not
-// return must have revision 5 or lower.
+// The parameter `all` must be the result of s.all(), and is modified.
 func applyWatch(s WatchedState, all []boundedVersion, op history.Op) (next WatchedState, ok bool) {
 	after, _ := parseInt(op.In.Value, math.MaxInt64)
 	events := slices.Collect(op.Out.Value.Versions())
@@ -137,6 +133,8 @@ func applyWatch(s WatchedState, all []boundedVersion, op history.Op) (next Watch
 	if older < 0 {
 		return s, false
 	}
+	// The events must match the newest versions. If the revision of one of those versions was known only within
+	// bounds, the event now pins it down.
 	for i, e := range events {
 		v, revision := &all[older+i], int64(e.Revision)
 		if e.Value != v.value || revision <= after {
@@ -144,6 +142,7 @@ func applyWatch(s WatchedState, all []boundedVersion, op history.Op) (next Watch
 		}
 		v.least, v.most = max(v.least, revision), min(v.most, revision)
 	}
+	// The watch did not return the older versions, so their revisions cannot exceed its starting revision.
 	if older > 0 {
 		all[older-1].most = min(all[older-1].most, after)
 	}
@@ -219,9 +218,9 @@ func (WatchedRegister) Decide(ops []history.Op) (model.Decision, bool) {
 // Order returns the operations in revision order.
 func (WatchedRegister) Order(ops []history.Op) []int { return VersionedRegister{}.Order(ops) }
 
-// prune drops the indeterminate operations that no result depends on (see model.Hints.Prune). These are all
-// indeterminate watches, and each indeterminate update whose new value no operation returned and no
-// compare-and-set expected.
+// prune drops the operations of unknown outcome that no result depends on (see model.Hints.Prune). It drops
+// every such watch. It drops such an update if nobody saw the written value, that is, if the value appears
+// neither in a result nor as the expected value of a compare-and-set.
 func (WatchedRegister) prune(ops []history.Op) []history.Op {
 	seen := map[history.Value]bool{}
 	for _, op := range ops {
