@@ -54,11 +54,12 @@ type Recovery struct {
 	Text   string        `json:"text"`
 	Healed bool          `json:"healed,omitempty"` // true after a healing, false after an injection
 	At     time.Duration `json:"at"`               // when the injection or healing began
-	// Took is the longest stretch without any acknowledged update between At and the moment of recovery.
+	// Took is how long updates stalled: the longest gap between acknowledgements, from At until the store had
+	// recovered.
 	//
-	// The store has recovered once it acknowledges an update that was sent after the injection was confirmed,
-	// or after the healing began. An update sent earlier may have slipped through before the fault took hold,
-	// so its acknowledgement interrupts the stall, but does not count as the recovery.
+	// The store counts as recovered once it acknowledges an update that was sent after the event. (For an
+	// injection, that means after the fault was confirmed.) An update that was sent earlier proves nothing,
+	// because it may have slipped through before the fault took hold. Its acknowledgement still ends a gap.
 	Took time.Duration `json:"took"`
 }
 

@@ -46,12 +46,12 @@ type Core struct {
 	// Culprit is the operation whose completion made the history non-linearizable. The history up to just
 	// before that completion is linearizable.
 	Culprit history.Op `json:"culprit"`
-	// Ops holds the operations that are needed to show the violation. They appear as they stood when Culprit
-	// completed, so an operation that was still running then has an unknown outcome here.
+	// Ops holds the operations that are needed to show the violation. They appear as they stood at the moment
+	// when the history became invalid, so an operation that was still running then has an unknown outcome here.
 	//
-	// Culprit is usually one of them, but may be left out if it failed. Say that a read returns 1 while
-	// write(1) is running, and the write then fails. The write is the Culprit, but the read of a value that was
-	// never stored shows the violation by itself.
+	// Ops usually includes Culprit, the operation that completed at that moment. It may omit a Culprit that
+	// failed. For example, a read returns 1 while write(1) is running, which is fine until the write fails. The
+	// failure makes the history invalid, but the read of a value that was never stored is enough to show it.
 	Ops []history.Op `json:"core"`
 	// The operations that the explanation in Core.Sentences mentions. Some of them may be absent from
 	// Core.Ops.
@@ -76,8 +76,9 @@ type Core struct {
 	// The reasons why the attempt in Order is stuck. Each entry is an operation that real-time order would
 	// allow next, but that the model rejects.
 	Refused []Refusal `json:"refused"`
-	// Faults lists the faults that were active around the violation: from the start of Culprit, or from the
-	// first completion in Ops if that is earlier, until Culprit completed.
+	// Faults lists the faults that were active around the violation. That period ends when Culprit completes.
+	// It begins when Culprit starts, or earlier if some operation in Ops had already completed by then: in that
+	// case it begins at the first such completion.
 	//
 	// Faults that are known to have hit only uninvolved nodes are left out.
 	Faults []history.Span `json:"faults"`

@@ -7,9 +7,9 @@ import (
 	"senkei/history"
 )
 
-// NoEffect returns the property that failed writes stay invisible: no operation observes the value of a
-// failed write. The usual cause of a violation is a client that recorded a timeout as a failure. A check
-// against the object's model would reject such a history too, but NoEffect gives a more specific diagnosis.
+// NoEffect returns a property that checks that no operation observes the value of a failed write. The usual
+// cause of a violation is a client that recorded a timeout as a failure. A check against the object's model
+// would reject such a history too, but NoEffect gives a more specific diagnosis.
 //
 // An operation observes a value if its result is that value, or contains it as an element. A value is checked
 // only if every write of it failed.

@@ -131,14 +131,15 @@ func (v Verdict) Because() []string {
 // sentenceCollector is the EvidenceVisitor with which Verdict.Because extracts sentences from evidence.
 type sentenceCollector []string
 
-// The Order method collects nothing. An Order only shows that the history is valid, and the verdict says that
-// already.
+// Order implements EvidenceVisitor. A linearization is the evidence for a valid verdict, which needs no
+// explanation, so there are no sentences to collect.
 func (*sentenceCollector) Order(*Order) {}
 
 // Core collects the explanation of the violation.
 func (s *sentenceCollector) Core(c *Core) { *s = slices.Clone(c.Sentences) }
 
-// Availability collects the availability summary.
+// Availability implements EvidenceVisitor. It collects the sentences that say how well the store served its
+// clients during faults.
 func (s *sentenceCollector) Availability(a *Availability) { *s = slices.Clone(a.Sentences) }
 
 // verdictJSON is the form of a Verdict in result.json. Stored runs must stay readable, so the JSON names must not

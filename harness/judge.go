@@ -95,7 +95,7 @@ func JudgeAnnotated(
 	parts := append([]checker.Verdict{lost, allowed}, judged...)
 	v := checker.Merge("run", parts...)
 	if v.Status == checker.Valid {
-		v = h.Evidence.Require(w.Property, v)
+		v = h.Evidence.DowngradeIfVacuous(w.Property, v)
 	}
 	if errors.Is(judge.Ended(ctx), ErrInterrupted) && v.Status != checker.Invalid {
 		return Result{}, ErrInterrupted

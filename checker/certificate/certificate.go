@@ -15,18 +15,18 @@ type Certificate struct {
 	History string
 	// Keys has an entry for each key of the history, in ascending order.
 	Keys []Key
-	// AtOnce is true if the certificate treats each drain as one atomic step, as format version 2 does. A
-	// drain is an operation that takes all elements from a queue. If AtOnce is true, Key.Order lists a drain
-	// just once, no matter how many elements it took.
+	// AtOnce matters only for queues that have a drain operation, which takes all remaining elements. It is
+	// true for a certificate in the old format, version 2, which treats a drain as one atomic step. Key.Order
+	// then lists each drain just once, however many elements it took.
 	AtOnce bool
 }
 
-// Excused tells a certificate that is merely outdated from one that is wrong. err is the result of verifying
-// one key. If the certificate's old format may be to blame for err, Excused returns an error that wraps
-// ErrVersion. Otherwise it returns err unchanged.
+// Excused decides whether a failed verification may be due to the certificate's old format, rather than to a
+// wrong proof. err is the result of verifying one key.
 //
-// The caller sets drainOverlaps if the key is a queue on which a drain (an operation that takes all elements)
-// ran concurrently with a dequeue or with another drain.
+// The formats differ for a queue on which a drain (an operation that takes all elements) overlapped a dequeue
+// or another drain. Set drainOverlaps for such a key. If it is set and c has the old format, Excused replaces a
+// non-nil err with an error that wraps ErrVersion. In every other case it returns err unchanged.
 func (c Certificate) Excused(err error, drainOverlaps bool) error {
 	// Format version 2 treated a drain as one atomic step, whereas the current rules let other operations take
 	// elements in the middle of a drain. That difference matters only if such an operation overlaps a drain.
@@ -57,7 +57,7 @@ type Key struct {
 	Order []int `json:"order,omitempty"`
 	// Violation is the proof for an invalid key.
 	Violation *Violation `json:"violation,omitempty"`
-	// Reason says in a sentence why the key is unknown.
+	// Reason is set if Status is Unknown. It says in one sentence why the checker reached no verdict.
 	Reason string `json:"reason,omitempty"`
 }
 

@@ -86,13 +86,18 @@ const (
 	ReadWrite  Kind = "rw"      // From read a version older than To's write
 	InSession  Kind = "session" // To came later in the session of From
 	InTime     Kind = "time"    // From had committed when To began
-	// A `Known` step orders two writers of a key by citing a read in a third transaction. For example, T1
-	// writes x = 1 and T2 writes x = 2. The isolation level requires T3 to see T1's write, yet T3 reads x = 2.
-	// Then 2 must be the newer value, so T1 precedes T2.
+	// A `Known` step says that a reader knew of one write to a key, yet returned another, which must therefore
+	// be the newer one. For example:
 	//
-	// In this example, `From` is T1's write and `To` is T3's read. The step need not name T2, because the value
-	// that was read identifies its writer. If the read returned the initial state instead, T1 would have to
-	// precede the initial state, so the step is a contradiction by itself.
+	//	T1: write x = 1
+	//	T2: write x = 2
+	//	T3: read x = 2, although the isolation level requires T3 to see T1's writes
+	//
+	// This proves that T1 precedes T2. The step records only the evidence: `From` is T1's write, and `To` is
+	// T3's read. The verifier finds T2 by looking up who wrote the 2.
+	//
+	// If T3 had read the initial state of x, T1 would have to precede the initial state. That is impossible, so
+	// such a step proves a violation all by itself.
 	Known Kind = "known"
 )
 

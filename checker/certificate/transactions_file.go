@@ -14,8 +14,9 @@ import (
 // These constants appear in the header of a certificate file, and show that the file is about isolation levels
 // and not about linearizability. They are a stored format, and must not change.
 const (
-	// transactionsVersion differs from the version of linearizability certificates, so that a release of Senkei
-	// that knows only those reports a version mismatch.
+	// transactionsVersion is the format version of a certificate about isolation levels. Linearizability
+	// certificates use different numbers. An older Senkei that cannot read certificates about isolation levels
+	// therefore reports a version mismatch.
 	transactionsVersion = 4
 	transactionsMark    = Mark + "4,"
 	transactionsModel   = "transactions"
@@ -28,10 +29,10 @@ const (
 	txnBytesMax = 128 // per transaction and level
 )
 
-// transactionsHead is the first line of a certificate about isolation levels. It extends the header of a
-// linearizability certificate. In both, the field "keys" counts the entries that follow, which here are
-// isolation levels.
+// transactionsHead is the first line of a certificate about isolation levels. It reuses the header of a
+// linearizability certificate, and adds the initial values of the keys.
 type transactionsHead struct {
+	// head.Keys counts the lines that follow the header. Here, each of those is an isolation level, not a key.
 	head
 	Initial     history.Value            `json:"initial,omitempty"`
 	InitialKeys map[string]history.Value `json:"initial_keys,omitempty"`

@@ -24,12 +24,15 @@ type causalOrder struct {
 	// past holds a vector clock for each access. past[i][s] is the number of accesses of session s that causally
 	// precede access i. The clock also counts access i itself.
 	past [][]int32
-	// `cycle` is nil unless the causal order has a cycle. For example, session A reads x=1 and then writes y=1,
-	// while session B reads y=1 and then writes x=1.
+	// `cycle` is nil unless the causal order has a cycle. It lists the operations on the cycle as indices into
+	// record.accesses, going backward from effect to cause. The entries come in pairs: a read, and then the
+	// write that it saw. For example:
 	//
-	// The entries are indices into record.accesses. Each read is followed by the write whose value it returned,
-	// so the example gives [A reads x, B writes x, B reads y, A writes y]. A compare-and-set can appear twice
-	// in a row, as a write and as a read.
+	//	session A: read x=1, write y=1
+	//	session B: read y=1, write x=1
+	//	cycle:     A reads x, B writes x, B reads y, A writes y
+	//
+	// A compare-and-set can appear twice in a row, as a write and as a read.
 	cycle []int
 	// stopReason says why the causal order could not be computed or checked in full. It is empty if nothing
 	// stopped early.
@@ -112,7 +115,7 @@ func newCausalOrder(ctx context.Context, r *record, memoryBytes int64) *causalOr
 // clocks per access: one in o.past, and one in keyAccesses.pastOfReads.
 func (o *causalOrder) estimateBytes() int64 {
 	clock := int64(4*len(o.sessions) + 24)
-	return int64(len(o.accesses)) * (recordBytes + 2*clock)
+	return int64(len(o.accesses)) * (recordBytesPerOp + 2*clock)
 }
 
 // computeClock computes the clock of access i. Its predecessors' clocks must already exist.
@@ -138,9 +141,9 @@ func (o *causalOrder) findCycle(at []int) {
 		if at[s] == len(o.sessions[s]) {
 			continue
 		}
-		// The computation stopped before the end of session s, at a read of a write that never got a clock. So
-		// the session of that write stopped early too, at another such read. Follow these reads from session to
-		// session, until a session repeats.
+		// Session s is stuck at a read, which waits for its write to be placed in the causal order. That
+		// write's session must be stuck too, at an earlier read of its own. As in deadlock detection, follow
+		// who waits for whom until a session repeats. That gives the cycle.
 		met := map[int]int{} // session -> index in o.cycle
 		for {
 			if start, again := met[s]; again {

@@ -50,20 +50,23 @@ func Applies(h history.History) bool {
 	})
 }
 
-// Judge checks h against each consistency model. `initial` holds the registers' initial values. Judge does
-// not check linearizability itself: the caller passes that verdict in `linearizable`.
+// Judge checks h against each consistency model. `initial` holds the registers' initial values. Judge does not
+// check linearizability itself: the caller passes that verdict in `linearizable`.
 //
-// Each process is one session. Failed operations are ignored. An operation of unknown outcome whose value nobody
-// observed matters only to eventual consistency.
+// Each process is one session. Failed operations are ignored. So is a write of unknown outcome if nobody read
+// its value, except by the check of eventual consistency.
 //
-// The checks of causal consistency and of the session guarantees are exact if each observed value was written
-// only once to its key, counting the initial value as a write. They take about O(operations × processes) time.
+// The checks work best if each value that was read was written only once to its key, counting the initial value
+// as a write:
 //
-// Sequential consistency over several keys is NP-hard (Gibbons and Korach, "Testing shared memories", 1997).
-// If the values are unique, package isolation decides it. Otherwise a bounded search is used.
+//   - Causal consistency and the session guarantees are then decided exactly, in about
+//     O(operations × processes) time.
+//   - Sequential consistency is then decided by package isolation, which ignores lim.MemoryBytes. Otherwise
+//     it takes a bounded search, because the problem is NP-hard for several keys (Gibbons and Korach,
+//     "Testing shared memories", 1997).
 //
-// The verdict on a model is Unknown if its check needs more than lim.MemoryBytes, or is unfinished when ctx
-// is done. The memory limit does not cover package isolation, and neither limit covers eventual consistency.
+// A check that runs out of time or memory gives the verdict Unknown. The check of eventual consistency always
+// runs to completion.
 func Judge(
 	ctx context.Context, h history.History, initial history.Initial, linearizable checker.Verdict, lim checker.Limits,
 ) Judgement {

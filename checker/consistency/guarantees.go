@@ -57,9 +57,9 @@ func (o *causalOrder) checkSessionGuarantees(ctx context.Context) []Verdict {
 type sessionScan struct {
 	*causalOrder
 	session int
-	// newestByKey remembers, for each key and each session that wrote it, the most advanced read so far. If a
-	// session wrote x=1 and then x=2, and both values have been read, the entry for x and that session is the
-	// latest read of x=2.
+	// newestByKey remembers the newest value that this session has read of each key, separately for each
+	// session that wrote the key. Say that another session wrote x=1 and then x=2, and this one has read both.
+	// The entry for x and that writer is then the latest read of x=2.
 	//
 	// An entry is an index in record.accesses, or `none`. The slices are indexed like causalOrder.byKey.
 	newestByKey [][]int
@@ -68,15 +68,17 @@ type sessionScan struct {
 	found          map[string]Verdict
 }
 
-// newestReads holds two reads that show how far the session being checked has caught up with the writes of one
-// session, W. Each read is an index in record.accesses, or `none`.
+// newestReads remembers the newest writes of one writer that a reader has seen. It keeps the reads of two
+// different keys, because the check of a read of x needs the newest write to some key other than x.
+//
+// Each field is the index of a read in record.accesses, or `none`.
 type newestReads struct {
-	// anyKey is the read that got furthest in W's sequence of writes. If W wrote y=1, x=1 and x=2, and all
-	// three values have been read, it is the read of x=2.
-	anyKey int
-	// otherKey is the read that got furthest among the keys that anyKey did not read. In the example, it is the
-	// read of y=1.
-	otherKey int
+	// `newest` is the read that returned the writer's most recent write, of those seen so far. If the writer
+	// wrote y=1, x=1 and x=2, and all three were read, it is the read of x=2.
+	newest int
+	// newestOfOtherKey is like `newest`, but must be a read of a different key than that one. If the writer
+	// wrote y=1, x=1 and x=2, and all three were read, it is the read of y=1.
+	newestOfOtherKey int
 }
 
 // The constant `none` stands in for the index of a read if there is no such read.
@@ -149,9 +151,9 @@ func (w *sessionScan) checkMonotonicReads(i int) {
 func (w *sessionScan) checkOtherSessions(i int) {
 	a := &w.accesses[i]
 	for _, t := range w.byKey[a.key] {
-		linkingRead := w.newestByWriter[t.session].anyKey
+		linkingRead := w.newestByWriter[t.session].newest
 		if linkingRead >= 0 && w.accesses[linkingRead].key == a.key {
-			linkingRead = w.newestByWriter[t.session].otherKey
+			linkingRead = w.newestByWriter[t.session].newestOfOtherKey
 		}
 		if t.session == w.session || linkingRead < 0 {
 			continue
@@ -203,24 +205,25 @@ func (w *sessionScan) recordRead(i int) {
 	}
 	n := &w.newestByWriter[from.session]
 	switch {
-	case n.anyKey == none:
-		n.anyKey = i
-	case index(n.anyKey) < from.index:
-		if w.accesses[n.anyKey].key != a.key {
-			n.otherKey = n.anyKey
+	case n.newest == none:
+		n.newest = i
+	case index(n.newest) < from.index:
+		if w.accesses[n.newest].key != a.key {
+			n.newestOfOtherKey = n.newest
 		}
-		n.anyKey = i
-	case w.accesses[n.anyKey].key != a.key && (n.otherKey == none || index(n.otherKey) < from.index):
-		n.otherKey = i
+		n.newest = i
+	case w.accesses[n.newest].key != a.key &&
+		(n.newestOfOtherKey == none || index(n.newestOfOtherKey) < from.index):
+		n.newestOfOtherKey = i
 	}
 }
 
-// findNewerRead looks among t.reads, one session's reads of one key, for a read that returned a newer version
-// than the given write stored. It considers only the session's first prefixLen operations, and returns false if
-// there is no such read.
+// findNewerRead reports whether a session read a version of a key that is newer than the given write. If so, it
+// also returns that read. t holds the session's accesses to the key, and only the session's first prefixLen
+// operations count.
 //
-// The write and the result are indices in record.accesses. The write may also be the constant `initial`, for
-// the key's initial value.
+// Both operations are identified by their index in record.accesses. Pass the constant `initial` as the write to
+// stand for the key's initial value.
 func (o *causalOrder) findNewerRead(t *keyAccesses, prefixLen, write int) (int, bool) {
 	n := countUpTo(prefixLen, t.reads)
 	if n == 0 {
@@ -248,11 +251,13 @@ func (o *causalOrder) findNewerRead(t *keyAccesses, prefixLen, write int) (int, 
 	return 0, false
 }
 
-// computePastOfReads fills in t.pastOfReads, an index that speeds up findNewerRead. The index shows in one
-// lookup whether any of a session's first reads of a key may have returned something newer than a given write.
+// computePastOfReads fills in t.pastOfReads, which lets findNewerRead skip most of its scans.
 //
-// t.pastOfReads[n] summarizes t.reads[:n+1]. It is a vector clock that covers every operation that causally
-// precedes one of the writes that those reads saw. It is nil if none of those reads is linked to a write.
+// If a read returned something newer than a write W, then W is in the causal past of the write that the read
+// saw. So for each n, we merge the causal pasts of the writes that t.reads[:n+1] saw into one vector clock,
+// t.pastOfReads[n]. If W is not in that clock, none of these reads returned anything newer than W.
+//
+// The clock is nil if none of the reads could be traced to a write.
 func (o *causalOrder) computePastOfReads(t *keyAccesses) {
 	t.pastOfReads = make([][]int32, len(t.reads))
 	var clock []int32

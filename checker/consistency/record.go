@@ -33,8 +33,8 @@ type access struct {
 	// `initial` if the operation read the key's initial value. It is unknownSource if the operation reads
 	// nothing, or if the history does not tell which write it saw.
 	source int
-	// `uncertain` is true for a write that may or may not have taken effect. Such a write was never
-	// acknowledged. Some operation read the value that it would have stored, but that is no proof in two cases:
+	// `uncertain` is true for a write that was never acknowledged, if we cannot tell whether it took effect.
+	// Usually a read of its value would settle that. Here the value was read, but one of these applies:
 	//
 	//   - Another write, or the initial state, could have supplied the same value.
 	//   - The only readers are compare-and-sets that may not have taken effect themselves.
@@ -52,8 +52,8 @@ type keyValue struct {
 	value history.Value
 }
 
-// writers lists, for each value ID, the accesses that may have stored that value. The list for a key's
-// initial value includes the constant `initial`.
+// writers lists, for each value ID, the writes that may have stored that value, as indices in record.accesses.
+// If a key began with the value, its list also has the sentinel `initial` (-1), because no write was needed.
 type writers [][]int
 
 // impossibility records an access whose result cannot occur in any order of the operations, such as a read of
@@ -78,9 +78,9 @@ type record struct {
 	ambiguous  string // why not every value can be traced to one write; empty if all can
 }
 
-// recordBytes is the estimated memory use of each access, in bytes. It includes the access's share of the
-// per-key state that the checks build.
-const recordBytes = 384
+// recordBytesPerOp estimates the memory that a record needs for each operation that it holds. It includes a
+// share of the per-key state that the checks build.
+const recordBytesPerOp = 384
 
 // newRecord builds the record of ops, which must be sorted by Invoke. `first` holds the initial values of the
 // keys.

@@ -151,8 +151,9 @@ func (s *search) fits(i int) bool {
 	if !a.stores {
 		return a.op.In.F != history.CAS || a.found != a.op.In.Expect
 	}
-	// If the current value has only one writer, it can never come back once it is overwritten. So all of its
-	// reads must be in the order by now, except for this operation's own read if it is a compare-and-set.
+	// This operation overwrites the key's current value. If that value was written only once, it can never come
+	// back, so we must not overwrite it while reads of it are still waiting to be placed. A compare-and-set is
+	// itself one of those reads, and need not wait for itself.
 	own := 0
 	if a.reads && !a.uncertain {
 		own = 1
@@ -270,8 +271,9 @@ func (s *search) findWaitCycle() []wait {
 func (s *search) findBlocker(i int) int {
 	a := s.accesses[i]
 	held := s.current[a.key]
-	// Say that the key now holds 1. A read of 2 is blocked by a write of 2, which must come first. A write is
-	// blocked by a read of 1, because that read could not return 1 after the value was overwritten.
+	// Look among the operations that have not been placed yet. Say that the key now holds 1. A read of 2 has to
+	// wait for a write of 2. A write has to wait for any remaining read of 1, which could not return 1 after
+	// the value was overwritten.
 	needsWrite := a.reads && int32(a.foundID) != held
 	for n := range s.sessions {
 		for _, j := range s.sessions[n][s.at[n]:] {

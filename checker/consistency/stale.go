@@ -61,8 +61,9 @@ func moveReadsFirst(ops []history.Op) []history.Op {
 		case !isReadOnly(op):
 			writes = append(writes, op)
 		case op.Outcome == history.OK:
-			// Of several reads with the same request and result, keep only the one that completes first. The
-			// others add no constraint, because they can all take effect at the same point as that read.
+			// Of several reads with the same request and result, keep only the one that completes first. We are
+			// about to move the start of every read to the beginning of the history. So wherever the checker
+			// places that one read, it could place the others too.
 			same := requestAndResult{op.In, op.Out}
 			at, met := first[same]
 			if !met {

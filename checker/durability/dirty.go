@@ -17,8 +17,8 @@ type Dirty struct {
 	// Certain is true if the value provably vanished. If it is false, the later reads may merely have been
 	// stale.
 	Certain bool
-	// Sentences explains the suspicion to the user: one read returned Value, and a read after it returned an
-	// older value.
+	// Sentences tells the user why this looks like a dirty read: one read returned Value, and a later read
+	// returned an older value.
 	Sentences []string
 	Named     []history.Op // the operations that Sentences mentions
 }
@@ -31,10 +31,12 @@ type Dirty struct {
 //
 //   - No write of v was acknowledged.
 //   - No acknowledged compare-and-set replaced v.
-//   - After the last read of v, another read began and returned an older value. That is a value from before v
-//     was written, or one that compare-and-sets derived from such a value without passing through v.
+//   - After the last read of v, another read began and returned a value from before v was written.
 //
-// The read of the older value might merely be stale. Dirty.Certain is set only if the history rules that out.
+// A value that was derived from an old value counts as old too. In the example, the later read might return the
+// 3 from cas(1, 3), which also shows that the 2 was gone.
+//
+// The later read might merely be stale. Dirty.Certain is set only if the history rules that out.
 func DirtyReads(initial history.Value, h history.History) []Dirty {
 	r := newRegister(initial, h.Ops)
 	if r == nil {
@@ -56,24 +58,25 @@ func DirtyReads(initial history.Value, h history.History) []Dirty {
 	return all
 }
 
-// findOlderRead looks for a sign that the value v vanished from the register: a read that returned an older
-// value, although it began after the last read of v had completed. `healed` is the position in the history at
-// which the last fault was healed.
+// findOlderRead looks for a sign that the value `suspect` vanished from the register: a read that began after
+// lastRead, the last read of `suspect`, and returned an older value. It returns that read, or nil, along with
+// the origin of the older value.
 //
-// It returns that read, or nil, and the chain of compare-and-sets that led to the older value. `certain` is
-// true if v has provably vanished, and false if the read may just be stale.
+// The read may just be stale, so `certain` reports whether the history rules that out. One way to rule it out
+// uses the reads after `healed`, the position in the history at which the last fault was healed.
 func (r *register) findOlderRead(
-	v history.Value, lastRead history.Op, healed int,
+	suspect history.Value, lastRead history.Op, healed int,
 ) (found *history.Op, foundChain casChain, certain bool) {
-	firstWrite := slices.MinFunc(r.stored[v], func(a, b *history.Op) int { return a.Invoke - b.Invoke }).Invoke
+	firstWrite := slices.MinFunc(r.stored[suspect], func(a, b *history.Op) int { return a.Invoke - b.Invoke }).Invoke
 	nodesWithout := map[history.NodeID]bool{}
 	for i := range r.allReads {
 		read := &r.allReads[i]
 		chain, known := r.casChainOf(read.Out.Value)
-		// Date the value by the start of its chain of compare-and-sets. Say that the register held 1 before v
-		// was written, and the read returns the 3 from cas(1, 3). That compare-and-set found 1 and not v, so
-		// reading 3 speaks against v just as reading 1 would.
-		isOlder := known && chain.originCompleted <= firstWrite && !slices.Contains(chain.values, v)
+		// Decide whether this read returned something older than the suspect value. A value that a
+		// compare-and-set stored is as old as the value that it replaced. For example, say that the register
+		// held 1, and then the suspect 2 was written. A read of the 3 from cas(1, 3) is as good as a read of 1,
+		// because the compare-and-set found 1 and not 2.
+		isOlder := known && chain.originCompleted <= firstWrite && !slices.Contains(chain.values, suspect)
 		if read.Invoke < lastRead.Complete || !isOlder {
 			continue
 		}
@@ -83,14 +86,15 @@ func (r *register) findOlderRead(
 		if read.Node == "" {
 			continue
 		}
-		// Staleness is ruled out if every node returns an older value after the faults were healed, and at
-		// least settleTime after the last read of v.
+		// One node that lacks the suspect value may just be lagging. But if every node lacks it after the
+		// faults have healed and the nodes have had settleTime to catch up, the value is really gone. So
+		// collect these nodes.
 		if read.Invoke > healed && read.Start-lastRead.End >= settleTime {
 			nodesWithout[read.Node] = true
 		}
-		// It is also ruled out if the node that returned v now shows an update that began after that read. A
-		// node serves the last read of v, then cas(1, 3) begins, and then the same node returns 3. So the node
-		// is not lagging, and yet it no longer has v.
+		// The suspect value is really gone if the node that once returned it has moved on without it. For
+		// example, n1 returns the suspect 2, then cas(1, 3) begins, and then n1 returns 3. n1 cannot be
+		// lagging, because it has applied a newer update, and yet that update found 1 and not 2.
 		sameNodeMovedOn := read.Node == lastRead.Node && chain.lastInvoked > lastRead.Complete
 		if sameNodeMovedOn || len(nodesWithout) == len(r.nodes) {
 			return read, chain, true
@@ -174,15 +178,18 @@ func (r *register) casChainOf(v history.Value) (casChain, bool) {
 	return l, false
 }
 
-// describe fills in d.Sentences and d.Named. The sentences say that the write of d.Value was never
-// acknowledged, that lastRead returned the value anyway, and that olderRead then returned an older value. l is
-// the chain of compare-and-sets that led to the older value.
-func (d *Dirty) describe(h history.History, write, lastRead, olderRead history.Op, l casChain) {
+// describe explains the dirty read to the user, in d.Sentences, and lists the three operations involved in
+// d.Named:
+//
+//   - `write` tried to store d.Value, but was never acknowledged.
+//   - lastRead returned d.Value anyway.
+//   - olderRead then returned an older value, whose origin is given by `chain`.
+func (d *Dirty) describe(h history.History, write, lastRead, olderRead history.Op, chain casChain) {
 	d.Named = []history.Op{write, lastRead, olderRead}
-	first := l.values[len(l.values)-1]
+	first := chain.values[len(chain.values)-1]
 	text := fmt.Sprintf("%s, %s, found %s", olderRead.Subject(),
 		textfmt.RelativeTime(olderRead.Start-lastRead.End, "later"), olderRead.Out.Value)
-	if len(l.values) > 1 {
+	if len(chain.values) > 1 {
 		text += fmt.Sprintf("; compare-and-sets had led there from %s, and none of them found %s", first, d.Value)
 	} else if first != history.Absent {
 		text += fmt.Sprintf(", which had been there before anyone asked to store %s", d.Value)

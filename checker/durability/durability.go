@@ -23,8 +23,9 @@ import (
 const (
 	propertyName = "durability"
 	lostForGood  = "acknowledged writes are lost for good"
-	// Missing is the Summary that [Check] reports if the final read lacks an acknowledged write, but the write
-	// may not be lost for good. Some node was never queried, and may still have it.
+	// Missing is the Summary that [Check] reports when it cannot be sure that a loss is permanent. That happens
+	// if the final read lacks an acknowledged write, but some node was not queried and might still have the
+	// write.
 	Missing = "acknowledged writes are missing at the end"
 )
 
@@ -35,10 +36,11 @@ const (
 // The verdict is Invalid, with a checker.Core as Evidence, in these cases:
 //
 //   - After all faults were healed, a node answered that its data is gone; see history.Op.IsGone.
-//   - The last read after the healing missed an acknowledged write, and no other read after the healing saw it.
-//     Writes acknowledged less than a second before the last read are exempt, because they may just be slow. If
-//     a node that was not queried may still have the write, the Summary is [Missing].
+//   - After all faults were healed, no read saw an acknowledged write that the last read should have seen.
 //   - Acknowledged writes contradict each other, as when two compare-and-sets replace the same value.
+//
+// A write gets one second to become visible before a read is expected to see it. If a node that was not queried
+// may still have the write, the verdict's Summary is the more cautious text in the constant [Missing].
 //
 // The last two cases are also violations of p, and are not checked if p is nil. The verdict is Unknown if p
 // cannot decide within the limits, and Valid otherwise.
@@ -51,8 +53,8 @@ func Check(
 	if p == nil {
 		return checker.Verdict{Property: propertyName, Key: key, Status: checker.Valid}
 	}
-	// A write was lost if the last read violates p, but would satisfy p had some acknowledged writes never
-	// taken effect.
+	// Check the last read against p. If the read is illegal, but becomes legal when we leave out some
+	// acknowledged writes, then those writes were lost.
 	l := &lossFinder{ctx: ctx, property: p, key: key, history: h, nodes: nodes, limits: lim}
 	switch core := l.find(); {
 	case l.doubt:
@@ -204,8 +206,8 @@ func leadersDuring(leaders []history.LeaderChange, from, to int) []history.NodeI
 // describeFailover describes the change of leader that may have caused an acknowledged write to be missing from
 // a later read.
 //
-// It also returns the range of history positions in which to look for related faults. The range spans the write
-// and the failover, or the write and the read if there was no failover.
+// It also returns the range of history positions in which to look for related faults. If there was a failover,
+// the range lies between the write and the failover. Otherwise it extends from the write to the read.
 func describeFailover(leaders []history.LeaderChange, write, read history.Op) (sentences []string, from, to int) {
 	next := slices.IndexFunc(leaders, func(l history.LeaderChange) bool { return l.Position > write.Complete })
 	if next < 0 {
@@ -222,8 +224,8 @@ func describeFailover(leaders []history.LeaderChange, write, read history.Op) (s
 			led, l.Node, textfmt.RelativeTime(l.Time-write.End, "later"))
 		return []string{text}, write.Invoke, l.Position
 	case next > 1:
-		// Otherwise describe the last change before the write. It matters because a deposed leader may still
-		// acknowledge writes.
+		// The leader did not change between the write and the read, so describe the last leader change before
+		// the write. That one matters because a deposed leader may still acknowledge writes.
 		l := leaders[next-1]
 		text := fmt.Sprintf("The leader was %s, which had taken over from %s %s.",
 			l.Node, leaders[next-2].Node, textfmt.RelativeTime(write.End-l.Time, "before"))

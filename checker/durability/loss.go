@@ -125,12 +125,12 @@ func (l *lossFinder) checkWithRead(read history.Op) checker.Verdict {
 		case op.Invoke > read.Complete, op.Looked():
 			continue
 		case op.Outcome == history.Failed && !l.expected[op.In.Value]:
-			// Drop a failed write, unless a compare-and-set expected its value. Say that write(1) fails, but
-			// cas(1, 2) succeeds. That is a bug in the store, but it is not a lost write. If write(1) were
-			// dropped, nothing would explain the 1, and Check would wrongly report a loss. So the next
-			// case keeps write(1), with an unknown outcome.
+			// A failed write had no effect, so drop it, as long as no compare-and-set expected its value.
 			continue
 		case l.optional[op.ID] || op.Outcome == history.Failed:
+			// Let the checker decide whether this write took effect. That includes a failed write whose value a
+			// compare-and-set expected. If write(1) fails but cas(1, 2) succeeds, the store has a bug, but it has
+			// not lost a write. Keeping write(1) explains the 1, so that we do not report a loss.
 			op.Outcome = history.Unknown
 			op.Out = history.Output{}
 			op.Complete = history.Never
@@ -158,7 +158,8 @@ func (l *lossFinder) setOptionalWrites(writes []history.Op) {
 // that write was lost, and it is made optional again.
 func (l *lossFinder) identifyLost() {
 	for from := 0; len(l.lost) < lostMax && !l.doubt; {
-		// To save checks, find the next lost write by binary search.
+		// Each call of checkWithRead checks the key's history again, which is slow. So rather than try the
+		// writes one by one, find the next lost write by binary search.
 		from += sort.Search(len(l.acked)-from, func(n int) bool {
 			l.setOptionalWrites(append(slices.Clone(l.lost), l.acked[from+n+1:]...))
 			return l.checkWithRead(l.finalRead).Status != checker.Valid

@@ -22,22 +22,24 @@ import (
 // forbiddenCycle returns a refutation that consists of one cycle that the isolation level l forbids, or nil if
 // it finds no such cycle. The cycle may rely on the write orders in r.assumed.
 func (r *record) forbiddenCycle(ctx context.Context, l Level) *Refutation {
-	// At snapshot isolation and above, no other write can fall between a transaction's read of a key and its
-	// write of that key. Assuming this reveals more cycles, but a faulty store may have broken that very rule,
-	// which makes it harder to name the anomaly. So search without the assumption first, and then with it.
+	// Search twice. The first search makes no assumption about updates, so its cycles show exactly which
+	// anomaly occurred. The second search assumes that updates are atomic: when a transaction reads a key and
+	// then writes it, no other write falls in between. Snapshot isolation and stronger levels promise this, so
+	// the second search can find more cycles.
 	for n, r := range []*record{r.withoutAtomicUpdates(), r} {
+		assumesAtomicUpdates := n == 1
 		found, _ := r.findCycles(ctx)
 		for _, c := range found {
 			if !l.forbidsCycle(c) {
 				continue
 			}
-			// If only the second search found the cycle, the cycle assumes that no write slipped in between
-			// some transaction's read and its write. But perhaps one did. The store would then have lost an
-			// update, which is the milder anomaly G-single. We cannot tell, so report G-single instead of G0 or
-			// G1c.
+			// A cycle that assumes atomic updates has two possible causes. Either the store really produced
+			// this cycle, or one of the updates was not atomic. The latter is a lost update, which counts as
+			// G-single and is milder than G0 or G1c. We cannot tell which happened, so report the milder
+			// anomaly.
 			kind, by := c.Anomaly.split()
 			isG0OrG1c := cycleClasses[kind].name == G0 || cycleClasses[kind].name == G1c
-			if n == 1 && isG0OrG1c {
+			if assumesAtomicUpdates && isG0OrG1c {
 				c.Anomaly = GSingle + suffixes[by]
 			}
 			f := &Refutation{Cycle: &c}
@@ -65,30 +67,31 @@ func (r *record) refuteByCases(ctx context.Context, l Level, depth int) *Refutat
 		return f
 	}
 	type forcedPair struct {
-		impossible [2]writeRun
+		impossible [2]writeSequence
 		then       *Refutation
 	}
 	var forced []forcedPair
-	open := r.unorderedRuns()
+	open := r.unorderedSequences()
 	if len(open)*len(r.h.Txns) > effortMax {
 		return nil
 	}
-	// For each pair of writes whose order is unknown, try both orders. If both lead to a cycle, the refutation
-	// is complete. If only one does, the opposite order is forced, and is noted in `forced`.
+	// Take each pair of writes A and B whose order is unknown, and try both orders. If both lead to a cycle,
+	// those two cases explain the violation, and we are done. If only "A before B" leads to a cycle, then B
+	// must come first, and we note that in `forced`.
 	for _, p := range open {
 		if ctx.Err() != nil {
 			return nil
 		}
-		back := [2]writeRun{p[1], p[0]}
-		one := r.assume(p[0], p[1], open).forbiddenCycle(ctx, l)
-		other := r.assume(p[1], p[0], open).forbiddenCycle(ctx, l)
+		back := [2]writeSequence{p[1], p[0]}
+		ifFirst := r.assume(p[0], p[1], open).forbiddenCycle(ctx, l)
+		ifSecond := r.assume(p[1], p[0], open).forbiddenCycle(ctx, l)
 		switch {
-		case one != nil && other != nil:
-			return r.newCaseSplit(p, one, other)
-		case one != nil:
-			forced = append(forced, forcedPair{p, one})
-		case other != nil:
-			forced = append(forced, forcedPair{back, other})
+		case ifFirst != nil && ifSecond != nil:
+			return r.newCaseSplit(p, ifFirst, ifSecond)
+		case ifFirst != nil:
+			forced = append(forced, forcedPair{p, ifFirst})
+		case ifSecond != nil:
+			forced = append(forced, forcedPair{back, ifSecond})
 		}
 	}
 	if forced == nil {
@@ -101,16 +104,16 @@ func (r *record) refuteByCases(ctx context.Context, l Level, depth int) *Refutat
 	for _, f := range forced {
 		with.assumed = append(with.assumed, [2]keyVersion{f.impossible[1].last, f.impossible[0].first})
 	}
-	rest := with.refuteByCases(ctx, l, depth-1)
-	// The refutation `rest` may rely on one of the new assumptions, say "A before B". The explanation must then
-	// cover the alternative too. So turn `rest` into two cases: "if B came before A", with the cycle that was
-	// found earlier, and "if A came before B", with `rest`.
+	explanation := with.refuteByCases(ctx, l, depth-1)
+	// The recursive call took the forced orders for granted, but the user needs to be shown why they hold. So
+	// for each forced order "B before A" that the explanation uses, put a case in front of the explanation: "if
+	// A came before B, there is this cycle".
 	for _, f := range slices.Backward(forced) {
-		if rest != nil && rest.dependsOn(f.impossible[1].last, f.impossible[0].first) {
-			rest = r.newCaseSplit(f.impossible, f.then, rest)
+		if explanation != nil && explanation.dependsOn(f.impossible[1].last, f.impossible[0].first) {
+			explanation = r.newCaseSplit(f.impossible, f.then, explanation)
 		}
 	}
-	return rest
+	return explanation
 }
 
 // dependsOn reports whether the refutation f, or any case nested in it, relies on version s of a key being
@@ -123,26 +126,31 @@ func (f *Refutation) dependsOn(s, next keyVersion) bool {
 		f.Either[1].Then.dependsOn(s, next)
 }
 
-// newCaseSplit combines two refutations into one that reads "if p[0] was written first, then `one`; if p[1] was
-// written first, then `other`". It may modify both refutations.
+// newCaseSplit builds an explanation with two cases, one for each order of the writes p[0] and p[1]. ifFirst
+// shows the violation that results if p[0] came first, and ifSecond shows the violation that results if p[1]
+// did. newCaseSplit may modify both.
 //
-// If one of the two cases is too obvious to mention, newCaseSplit returns just the other case.
-func (r *record) newCaseSplit(p [2]writeRun, one, other *Refutation) *Refutation {
+// A case that is obviously impossible (see Cycle.isTrivial) is not worth showing. The result is then the
+// remaining case alone.
+func (r *record) newCaseSplit(p [2]writeSequence, ifFirst, ifSecond *Refutation) *Refutation {
 	both := &Refutation{Either: []Case{
-		{r.writer[p[0].last], r.writer[p[1].first], *one}, {r.writer[p[1].last], r.writer[p[0].first], *other}}}
-	if other.Cycle != nil && other.Cycle.isTrivial() {
-		one, other = other, one
+		{r.writer[p[0].last], r.writer[p[1].first], *ifFirst},
+		{r.writer[p[1].last], r.writer[p[0].first], *ifSecond},
+	}}
+	obvious, shown := ifFirst, ifSecond
+	if ifSecond.Cycle != nil && ifSecond.Cycle.isTrivial() {
+		obvious, shown = ifSecond, ifFirst
 	}
-	if one.Cycle == nil || !one.Cycle.isTrivial() {
+	if obvious.Cycle == nil || !obvious.Cycle.isTrivial() {
 		return both
 	}
-	if other.Cycle != nil {
-		other.Cycle.Anomaly = both.mildestCycle().Anomaly
+	if shown.Cycle != nil {
+		shown.Cycle.Anomaly = both.mildestCycle().Anomaly
 	}
-	// The obvious case is dropped from the explanation, but the caller must still justify the write orders that
-	// it relied on.
-	other.writeOrders = append(other.writeOrders, one.writeOrders...)
-	return other
+	// We leave out the case that is obviously impossible. Its cycle may still rest on write orders that our
+	// callers assumed, so pass those on. The callers then know that the explanation has to justify them.
+	shown.writeOrders = append(shown.writeOrders, obvious.writeOrders...)
+	return shown
 }
 
 // isTrivial reports whether c is too obvious to mention in a case analysis. That is so if c has just two
@@ -162,12 +170,9 @@ func (c *Cycle) isTrivial() bool {
 	return b == WriteWrite && isFact(a)
 }
 
-// mildestCycle chooses the cycle by which to name the violation that f shows. f may consist of several cases,
-// one for each possible order of some writes, each with its own cycle. We cannot tell which order really
-// happened, so mildestCycle returns the cycle with the least severe anomaly.
-//
-// If any of the cycles relies on session order or real-time order, the anomaly's name gets the suffix
-// "-process" or "-realtime".
+// mildestCycle returns the least severe of the cycles in f, which gives the violation its name. There are
+// several cycles if f is a case analysis, with one case for each possible order of some writes. We cannot tell
+// which order really happened, so we accuse the store only of the mildest anomaly.
 func (f *Refutation) mildestCycle() Cycle {
 	if f.Either == nil {
 		return *f.Cycle
@@ -178,26 +183,29 @@ func (f *Refutation) mildestCycle() Cycle {
 	if otherKind > kind {
 		a, kind = b, otherKind
 	}
+	// If either case relies on session order or real time, so does the violation as a whole. Its name then
+	// needs the suffix "-process" or "-realtime".
 	a.Anomaly = cycleClasses[kind].name + suffixes[max(by, otherBy)]
 	return a
 }
 
-// unorderedRuns returns the questions about write order that are still open. Each is a pair of runs of
-// consecutive writes to the same key, where either run might come first: the reads do not tell, and r.assumed
-// does not say.
-func (r *record) unorderedRuns() (pairs [][2]writeRun) {
-	// Versions below r.firstUnordered already have a known order, so skip them. Among the rest, a run begins at
-	// each version that does not directly follow another.
+// unorderedSequences returns the pairs of writes to the same key whose order is unknown, because neither the
+// reads nor r.assumed determine it. Writes that must directly follow each other are treated as one
+// writeSequence.
+func (r *record) unorderedSequences() (pairs [][2]writeSequence) {
+	// Start at r.firstUnordered, because the writes with lower numbers already have a known order. A write that
+	// is known to come right after another (hasPredecessor) is in the middle of a sequence, so skip it. Each of
+	// the remaining writes begins a sequence.
 	for a := r.firstUnordered; a < len(r.writer); a++ {
 		for b := a + 1; b < len(r.writer); b++ {
 			if r.key[a] != r.key[b] || r.hasPredecessor[a] || r.hasPredecessor[b] {
 				continue
 			}
-			x := writeRun{keyVersion(a), r.endOfRun(keyVersion(a))}
-			y := writeRun{keyVersion(b), r.endOfRun(keyVersion(b))}
+			x := writeSequence{keyVersion(a), r.endOfSequence(keyVersion(a))}
+			y := writeSequence{keyVersion(b), r.endOfSequence(keyVersion(b))}
 			if !slices.Contains(r.assumed, [2]keyVersion{x.last, y.first}) &&
 				!slices.Contains(r.assumed, [2]keyVersion{y.last, x.first}) {
-				pairs = append(pairs, [2]writeRun{x, y})
+				pairs = append(pairs, [2]writeSequence{x, y})
 			}
 		}
 	}
@@ -205,14 +213,14 @@ func (r *record) unorderedRuns() (pairs [][2]writeRun) {
 }
 
 // assume returns a copy of r with the added assumption that the writes in `before` precede the writes in
-// `after`. `open` must be the result of r.unorderedRuns.
-func (r *record) assume(before, after writeRun, open [][2]writeRun) *record {
+// `after`. `open` must be the result of r.unorderedSequences.
+func (r *record) assume(before, after writeSequence, open [][2]writeSequence) *record {
 	with := *r
 	with.assumed = slices.Clone(r.assumed)
-	// The assumption carries over to other keys: if T1 wrote x before T2 did, then T1 also wrote y before T2
-	// did. So settle every open pair that is a choice between the same two transactions.
+	// Ordering two writes also orders their transactions: if T1 wrote x before T2 did, then T1 also wrote y
+	// before T2 did. So record the same order for every key that these two transactions both wrote.
 	for _, p := range open {
-		for _, p := range [][2]writeRun{p, {p[1], p[0]}} {
+		for _, p := range [][2]writeSequence{p, {p[1], p[0]}} {
 			if r.writer[p[0].last] == r.writer[before.last] && r.writer[p[1].first] == r.writer[after.first] {
 				with.assumed = append(with.assumed, [2]keyVersion{p[0].last, p[1].first})
 			}

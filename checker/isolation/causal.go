@@ -28,44 +28,49 @@ import (
 type vectorClocks struct {
 	chain []int32 // by transaction: the number of its chain, or none
 	rank  []int32 // by transaction: its position in its chain, from 1
-	// firstChain[i] is the first chain that has an entry in the clock of transaction i. Earlier chains need no
-	// entry, because all their writers are in the transaction's causal past.
+	// firstChain lets a vector clock omit its leading entries. Each entry covers one chain of causally ordered
+	// writers. If firstChain[i] is 5, then every writer in chains 0 to 4 causally precedes transaction i, and
+	// past[i] begins with the entry for chain 5.
 	firstChain []int32
-	// past[i] is the vector clock of transaction i. It has one entry for each chain of writers, starting with
-	// chain number firstChain[i]. An entry counts the chain's writers that are in the causal past of i, or are
-	// i itself. Entries beyond the end of the slice count as 0.
+	// past[i] is the vector clock of transaction i. It has an entry for each chain, a series of writers in
+	// which each causally precedes the next. An entry of 3 means that the first 3 writers of that chain precede
+	// i, or are i itself.
+	//
+	// The slice begins at chain number firstChain[i]. Entries beyond its end count as 0.
 	past [][]int32
-	// unchained[i] lists the writers in the causal past of transaction i that belong to no chain, and so do not
-	// appear in its clock.
+	// unchained[i] lists, in ascending order, the writers that causally precede transaction i but that the
+	// vector clocks do not track. These are the writers that few transactions follow; see trackedSuccessorsMin.
 	unchained map[int32][]int32
 }
 
 // These constants keep the vector clocks short. A clock has one entry for each chain of causally ordered
 // writers, so the aim is to have few chains.
 const (
-	// enoughSuccessors is how many transactions must causally follow a writer for the writer to be tracked in
-	// the vector clocks. A writer with fewer successors is listed by name in each of them instead.
-	enoughSuccessors = 64
-	// initialOpenChainsMax is the initial limit on how many chains of writers may be growing at the same time.
-	// When the limit is exceeded, newClocks stops extending those chains, so that later vector clocks can drop
-	// their entries.
+	// trackedSuccessorsMin decides which writers the vector clocks track: those that at least this many
+	// transactions causally follow. For any other writer, it is cheaper to give each of its few successors an
+	// explicit note of it, in vectorClocks.unchained.
+	trackedSuccessorsMin = 64
+	// initialOpenChainsMax keeps the vector clocks from growing with the length of the history. A clock has an
+	// entry for each chain of causally ordered writers, and can drop an entry only after its chain has been
+	// closed to new writers. newClocks considers closing the chains once more than this many are open. The
+	// limit doubles if the history turns out to need more.
 	initialOpenChainsMax = 32
-	// writersPerChain is the average length that chains of writers must reach before newClocks stops extending
-	// them. If there are too many chains while they are still shorter than this, newClocks allows twice as many
-	// chains instead.
+	// writersPerChain tells whether a history really needs as many vector clock entries as it has. Each entry
+	// covers a chain of causally ordered writers. If newClocks reaches its limit on chains while they average
+	// fewer writers than this, the history has many concurrent writers, and newClocks doubles the limit.
 	writersPerChain = 64
 )
 
 // countSuccessors estimates, for each transaction, how many other transactions have it in their causal past.
 // The estimate may be too high, because a successor is counted once for each path that leads to it.
 //
-// The caller only needs to know whether a count reaches enoughSuccessors, so the counts are capped at that
+// The caller only needs to know whether a count reaches trackedSuccessorsMin, so the counts are capped at that
 // value.
 func countSuccessors(order []int32, into *adjacency) []uint8 {
 	known := make([]uint8, len(order))
 	for _, i := range slices.Backward(order) {
 		for _, before := range into.of(i) {
-			known[before] = min(enoughSuccessors, known[before]+known[i]+1)
+			known[before] = min(trackedSuccessorsMin, known[before]+known[i]+1)
 		}
 	}
 	return known
@@ -89,7 +94,7 @@ func (r *record) newClocks(ctx context.Context, order []int32, into *adjacency) 
 	var (
 		lengths       []int32 // by chain: its length
 		slab          []int32 // unused memory for clocks
-		open          int32   // the first chain that still accepts writers; earlier chains are closed
+		firstOpen     int32   // the first chain that still accepts writers; earlier chains are closed
 		writers       int     // the number of writers in the open chains
 		openChainsMax = initialOpenChainsMax
 	)
@@ -116,7 +121,7 @@ func (r *record) newClocks(ctx context.Context, order []int32, into *adjacency) 
 				}
 			}
 			unchained = append(unchained, c.unchained[before]...)
-			if successors[before] < enoughSuccessors && writes(before) {
+			if successors[before] < trackedSuccessorsMin && writes(before) {
 				unchained = append(unchained, before)
 			}
 		}
@@ -124,20 +129,24 @@ func (r *record) newClocks(ctx context.Context, order []int32, into *adjacency) 
 			slices.Sort(unchained)
 			c.unchained[i] = slices.Compact(unchained)
 		}
-		// Closed chains no longer grow. So once all their writers are in this transaction's past, the clock can
-		// drop its entries for them.
-		if closed := open - first; closed > 0 && slices.Equal(past[:closed], lengths[first:open]) {
-			first, past = open, past[closed:]
+		// Shorten the vector clock `past` if possible. It has an entry for each chain of causally ordered
+		// writers, and the chains below firstOpen accept no more writers. If transaction i follows every writer
+		// in those chains, their entries can never change again, so drop them.
+		if closed := firstOpen - first; closed > 0 && slices.Equal(past[:closed], lengths[first:firstOpen]) {
+			first, past = firstOpen, past[closed:]
 		}
 		c.firstChain[i], c.past[i] = first, past
-		// A chain can be extended only by a transaction that causally follows its last writer. A writer with
-		// few successors would probably block its chain for good, so it joins none.
-		if successors[i] < enoughSuccessors || !writes(i) {
+		// Only writers need to be tracked in the vector clocks. Leave out a writer with few causal successors
+		// too. Tracking it would put it at the end of a chain of writers, which only one of its successors
+		// could then extend. That chain would probably never grow again, and would waste an entry in every
+		// later clock.
+		if successors[i] < trackedSuccessorsMin || !writes(i) {
 			continue
 		}
-		// Join the first open chain whose writers are all in this transaction's past, or else begin a new
-		// chain.
-		offset := max(0, int(open-first))
+		// Add transaction i to a chain of writers, in which each must causally follow the one before. Pick the
+		// first chain that still accepts writers, and whose last writer precedes i. If there is none, begin a
+		// new chain.
+		offset := max(0, int(firstOpen-first))
 		for offset < len(past) && past[offset] != lengths[int(first)+offset] {
 			offset++
 		}
@@ -151,14 +160,17 @@ func (r *record) newClocks(ctx context.Context, order []int32, into *adjacency) 
 		c.rank[i] = lengths[chain]
 		c.past[i] = past
 		writers++
-		// Chains pile up over time, because a session that begins with a write has an empty past, and so must
-		// begin a new chain. When there are too many, close them all, unless they are still short.
+		// Every chain of writers costs an entry in each vector clock, and new chains keep appearing: a session
+		// that begins with a write follows nobody, so it cannot extend an existing chain. Keep their number in
+		// check.
 		switch {
-		case len(lengths)-int(open) <= openChainsMax:
+		case len(lengths)-int(firstOpen) <= openChainsMax:
 		case writers < writersPerChain*openChainsMax:
+			// We reached the limit after only a few writers, so the history really needs this many chains.
 			openChainsMax *= 2
 		default:
-			open, writers = int32(len(lengths)), 0
+			// Stop adding writers to the existing chains, so that later vector clocks can drop their entries.
+			firstOpen, writers = int32(len(lengths)), 0
 		}
 	}
 	return c
@@ -237,8 +249,9 @@ func (r *record) causalOrderings(ctx context.Context, order []int32, into *adjac
 					require(w)
 				}
 			}
-			// Go through the key's writers one causal chain at a time. Of a chain's writers in the reader's
-			// past, only the last needs a constraint, because the others already precede that one.
+			// Each writer of this key that causally precedes the reader must also precede `source`. The writers
+			// are sorted into chains, in which each precedes the next. So it is enough to find, in each chain,
+			// the last writer that precedes the reader, and to add the constraint for that one.
 			for all := writes[from[r.key[s]]:from[r.key[s]+1]]; len(all) > 0; {
 				l := c.chain[r.writer[all[len(all)-1]]]
 				known := c.countInPast(i, l) // excluding i itself

@@ -2,9 +2,14 @@ package isolation
 
 import "slices"
 
-// This file holds the clause learning of orderSearch, which works as in a SAT solver. A literal says that one
-// run of consecutive writes to a key precedes another. A conflict is a clause whose literals are all false. In
-// this file, "level" does not mean isolation level. It means decision level: the number of guesses in force.
+// This file holds the clause learning of orderSearch, which works as in a SAT solver. The search guesses the
+// order of writes, and when its guesses lead to a cycle, it learns a clause that keeps it from repeating them.
+//
+// The terms are those of SAT solving:
+//
+//   - A literal is a statement such as "write A precedes write B".
+//   - A conflict is a clause whose literals are all false.
+//   - A level is a decision level, the number of guesses in force. It is not an isolation level.
 //
 // A learned clause may rule out only those combinations of write orders that would lead to a cycle. Otherwise a
 // valid history could be reported as a violation.
@@ -166,8 +171,9 @@ func (s *orderSearch) suspects(conflict *clause) []int32 {
 	return sortUnique(txns)
 }
 
-// appendTransactions appends to txns the transactions that are needed to show the dependency cycle that clause
-// c rules out. A learned clause stems from other clauses and has no cycle of its own, so it adds nothing.
+// appendTransactions collects the evidence behind clause c. If c was made to rule out a dependency cycle, it
+// appends to txns the transactions involved in that cycle. If c was learned from other clauses, it has no cycle
+// of its own, and txns is returned unchanged.
 func (s *orderSearch) appendTransactions(txns []int32, c *clause) []int32 {
 	if c.cycle == nil {
 		return txns
@@ -175,10 +181,11 @@ func (s *orderSearch) appendTransactions(txns []int32, c *clause) []int32 {
 	cycle := s.transactions(c.cycle)
 	slices.Reverse(cycle) // shortestPath lists the nodes against the direction of the edges
 	txns = append(txns, s.r.shortcutCycle(cycle, s.graphShape.order)...)
-	// The cycle arises only if certain writes happen in a certain order, so their writers are needed too.
+	// Each literal of the clause stands for an order of two sequences of writes, and that order created an edge
+	// of the cycle. To reproduce the edge, the explanation needs all the transactions that made those writes.
 	for _, l := range c.literals {
-		for _, run := range s.variables[l.variable()].runs {
-			for at := run.first; at != none; at = s.r.next[at] {
+		for _, sequence := range s.variables[l.variable()].sequences {
+			for at := sequence.first; at != none; at = s.r.next[at] {
 				txns = append(txns, s.r.writer[at])
 			}
 		}

@@ -35,12 +35,12 @@ func (c *closure) row(node int32) (row []uint64, offset int) {
 	return c.bits[int(node)*c.width:][:min(c.width, c.words-offset)], offset
 }
 
-// reaches reports whether the graph has a path from the node `from` to the node `to`. `to` must be the start or
-// the commit of a transaction, because the closure does not track paths to other nodes.
+// reaches reports whether the graph has a path from the node `from` to the node `to`. `to` must be a node that
+// stands for a transaction's start or commit. Paths to auxiliary nodes, such as those for real time, are not
+// stored.
 //
-// For a large graph, the closure saves memory by tracking only pairs of nodes that are close together in
-// topological order. For any other pair, reaches returns false even if there is a path; isTooFar detects that
-// case.
+// To save memory in a large graph, only paths between nearby nodes are stored. If the two nodes are far apart
+// in topological order, reaches returns false even if there is a path. Use isTooFar to detect that case.
 func (c *closure) reaches(from, to int32) bool {
 	word := int(c.column[to]/64 - c.column[from]/64)
 	if word < 0 || word >= c.width {
@@ -49,8 +49,9 @@ func (c *closure) reaches(from, to int32) bool {
 	return c.bits[int(from)*c.width+word]>>(c.column[to]%64)&1 == 1
 }
 
-// isTooFar reports whether the closure does not know if `from` reaches `to`. That happens only for a large
-// graph, where the closure saves memory by ignoring pairs of nodes that are far apart in topological order.
+// isTooFar reports whether `to` lies so far after `from` in topological order that c has no bit for this pair
+// of nodes. c then cannot tell whether there is a path between them. This happens only in a large graph, where
+// c drops distant pairs to save memory.
 func (c *closure) isTooFar(from, to int32) bool {
 	return int(c.column[to]/64-c.column[from]/64) >= c.width
 }
@@ -65,9 +66,10 @@ func (c *closure) compute(into *adjacency, order []int32) {
 			columns++
 		}
 	}
-	// The set of nodes that a node reaches is the union of its successors and the sets that they reach. The
-	// loop below computes this union, and skips any successor that is already in it. The nearest successor
-	// usually reaches most of the others, so listing the successors in topological order saves the most work.
+	// A node reaches its successors, and everything that they reach. The main loop below therefore merges each
+	// successor's row into the node's row, unless the node is already known to reach that successor. The
+	// nearest successor usually reaches most of the others, so list the successors in topological order to save
+	// the most merges.
 	out := newAdjacency(len(order), func(add func(node, successor int32)) {
 		for _, n := range order {
 			for _, before := range into.of(n) {

@@ -26,11 +26,11 @@ type Step struct {
 	// FromOp and ToOp are the two operations that create the dependency, as indices in History.Ops. Both are
 	// -1 if Kind is InSession or InTime.
 	FromOp, ToOp int32
-	// Witness is set if the step says that one append to a list came before another. It is the transaction
-	// whose read shows this order. For example, to show that 1 was appended before 2, the witness may have read
-	// [1, 2]. It may also have read just [1], which shows that 1 was there when 2 was not yet.
+	// Witness is the transaction whose read proves the order of two appends to a list. Say that `From` appended
+	// 1 and `To` appended 2. A read of [1, 2] proves that 1 came first. So does a read of just [1], because at
+	// that moment the list held 1 but not yet 2.
 	//
-	// Witness is -1 for any other step, or if no witness was recorded.
+	// Witness is -1 if this edge does not order two appends, or if no such read was recorded.
 	Witness int32
 	version keyVersion // the version that FromOp wrote or read
 	next    keyVersion // the version that ToOp wrote
@@ -93,8 +93,9 @@ func (r *record) findAppend(i int32, s keyVersion, otherwise int32) int32 {
 // findWitness returns a read that shows the order of the two appends in step s. The result is an index in
 // History.Ops, or `none`.
 //
-// It picks the first read that contains both elements. If the later element was never read, it picks the
-// first read that contains the earlier element.
+// Say that s puts the append of 1 before the append of 2. findWitness picks the first read that contains both.
+// If nobody ever read 2, it picks the first read that contains 1, which shows that 1 was in the list before 2
+// was.
 func findWitness(h *txn.History, s Step) int32 {
 	order := h.Orders[s.Key]
 	first, second := slices.Index(order, h.Ops[s.FromOp].Version), slices.Index(order, h.Ops[s.ToOp].Version)

@@ -21,8 +21,8 @@ type cycleClass struct {
 	name            Anomaly
 	first           Kind
 	allowsWriteRead bool // whether WriteRead steps are allowed
-	// manyReadWrites is true if the cycle must have two or more ReadWrite steps. If it is false, the search
-	// adds no ReadWrite steps to the step that it starts from.
+	// manyReadWrites is true if the cycle must have two or more ReadWrite steps. If it is false, the cycle has
+	// exactly one (G-single, where `first` is ReadWrite), or none at all (G0 and G1c).
 	manyReadWrites bool
 	// adjacentReadWrites is true if the cycle must have two ReadWrite steps in a row, as for G2-item. If it is
 	// false, the cycle must not have two in a row.
@@ -57,9 +57,9 @@ func (a Anomaly) split() (kind int, by orderConstraint) {
 // cycleSearchBudget limits the states visited in the search for one class of cycle in one component.
 const cycleSearchBudget = 5_000_000
 
-// pathState is a state of the breadth-first search for a cycle. Which anomaly a cycle shows depends on its
-// ReadWrite steps. So besides where a path ends, the state records whether the last step was a ReadWrite, and
-// whether the path has enough such steps yet.
+// pathState is a state of the breadth-first search for a cycle. Each anomaly calls for a certain pattern of
+// ReadWrite steps, such as two in a row for G2-item. So besides where a path ends, the state records how much
+// of that pattern the path has matched.
 type pathState struct {
 	at int32 // the transaction at the end of the path, as an index into component.txns
 	// afterReadWrite is true if the path ends with a ReadWrite step.
@@ -154,9 +154,10 @@ func (h *cycleSearch) allows(s Step) bool {
 	if h.by == anyOrder {
 		return s.Kind != InSession
 	}
-	// If s.unread is set, s puts append A before append B only because some read returned A without B. The
-	// violation is easier to follow if the cycle includes that read, as a ReadWrite step. So leave s to the
-	// searches for anomalies that have ReadWrite steps.
+	// Some edges put append A before append B only because a read returned A, and no read ever returned B. A
+	// cycle that uses such an edge hides the read that it depends on. The same violation is easier to follow as
+	// a cycle that passes through the read, which takes a ReadWrite step. So reject these edges when looking
+	// for G0 or G1c, whose cycles have no ReadWrite step.
 	return !s.unread || h.first == ReadWrite
 }
 

@@ -145,10 +145,10 @@ func (e *Examination) checkLevel(ctx context.Context, l Level, p searchMode) Ver
 // impliedVerdict returns the verdict on l if it follows from the verdicts that have been reached so far.
 func (e *Examination) impliedVerdict(l Level) (Verdict, bool) {
 	for _, v := range e.verdicts {
-		// Read uncommitted cannot inherit a Valid verdict, because it cannot reuse the order of transactions
-		// that proves the verdict. At a stronger level, a transaction of unknown outcome counts as committed
-		// once its write has been read, and so appears in the order. At read uncommitted that read may be
-		// dirty, so the transaction does not count as committed, and must not appear.
+		// If a level holds, so do the weaker ones, and they can share the order of transactions that proves it.
+		// Read uncommitted is the exception, because its order may need different transactions. Say that T1
+		// timed out, and T2 read T1's write. Stronger levels conclude that T1 committed, and put it in the
+		// order. At read uncommitted, T2's read may be dirty, so T1 must stay out of the order.
 		holds := v.Status == checker.Valid && v.Level.Implies(l) && l != ReadUncommitted
 		violated := v.Status == checker.Invalid && l.Implies(v.Level)
 		if holds || violated {
@@ -179,9 +179,9 @@ func (e *Examination) checkTracedReads(ctx context.Context, l Level, p searchMod
 	return e.r.searchLevel(ctx, l, p)
 }
 
-// longHistoryTxns is the number of transactions from which a history's dependency graph is expensive to build.
-// For such a history, the checker first tests whether the few transactions that violated another isolation
-// level also violate the current one.
+// A history with at least longHistoryTxns transactions counts as long, and its dependency graph is expensive to
+// build. The checker then tries a shortcut first: if a few transactions violated another isolation level, it
+// tests whether they violate the current level too.
 const longHistoryTxns = 10_000
 
 // reuseViolation tries to reuse a violation that was found for another level. It takes the few transactions

@@ -46,11 +46,11 @@ type Case struct {
 // caseDepthMax limits the recursion depth of refuteByCases, which builds the case analysis for a violation.
 const caseDepthMax = 12
 
-// Explain returns a refutation that shows why the verdict v is Invalid. The refutation is a directly visible
-// anomaly such as an aborted read, a dependency cycle, or a small case analysis.
+// Explain works out why the verdict v is Invalid. The result shows an impossible read (such as a read of an
+// aborted write), a dependency cycle, or a few cases that each end in a cycle.
 //
-// If Explain finds none of these, it sets only Refutation.Core. The refutation then lists transactions that
-// have no valid order, but does not say why.
+// Explain may fail to find any of these. The result then only lists, in its Core field, some transactions that
+// cannot be put in a valid order.
 func (e *Examination) Explain(ctx context.Context, v Verdict) Refutation {
 	switch {
 	case v.Flaw != nil:
@@ -84,8 +84,8 @@ func misorderedRead(h *txn.History, f Flaw) int32 {
 	return firstRead(h, key, slices.Index(h.Orders[key], f.Versions[1]))
 }
 
-// explainSuspects explains a violation with as few transactions as it can, starting from the
-// verdict's suspects.
+// explainSuspects explains a violation with as few transactions as it can. It starts from v.Suspects, the
+// transactions that the check blamed when it found the violation.
 func (e *Examination) explainSuspects(ctx context.Context, v Verdict) Refutation {
 	if ctx.Err() != nil && len(v.Suspects) <= smallCoreSize {
 		// The time is up, perhaps because the search for another isolation level took all of it. Explaining a
@@ -116,10 +116,10 @@ func (e *Examination) findDirectCycle(ctx context.Context, l Level) *Refutation 
 		return nil
 	}
 	f := e.r.explainCycle(best)
-	// forbidsCycle looks only at the kinds of the cycle's steps. At the weak isolation levels that is not
-	// enough, because their rules also depend on details such as what a transaction had read earlier. So
-	// confirm the violation by checking a small history: the cycle's transactions, and those that they read
-	// from.
+	// At the weak isolation levels, the kinds of a cycle's edges are not enough to prove a violation. The rules
+	// also depend on details, such as what a transaction had read earlier. So double-check by running the real
+	// check on a small history, made of the transactions on the cycle and the writers of the values that they
+	// read.
 	needsCheck := l.isRegistersOnly() || l == ReadUncommitted
 	if needsCheck && !e.r.isViolatedBy(ctx, l, withSources(e.r.h, f.Core...), boundedSearch) {
 		return nil
@@ -137,8 +137,9 @@ func (r *record) explainCycle(c *Cycle) *Refutation {
 	return f
 }
 
-// findCycles returns the shortest cycle of each anomaly. For each anomaly, it also returns the number of
-// strongly connected components that contain such a cycle. The result is cached.
+// findCycles returns one example of each kind of cycle in the history, such as G1c or G-single. The example is
+// the shortest cycle of its kind. The map says, for each kind, how many strongly connected components contain
+// such a cycle. The result is cached.
 func (e *Examination) findCycles(ctx context.Context) ([]Cycle, map[Anomaly]int) {
 	if e.cycleCounts == nil {
 		// The cached cycles are used for every isolation level, so they must not rely on a guarantee that only
@@ -158,8 +159,9 @@ func (e *Examination) ExplainAmong(ctx context.Context, l Level, txns []int32) (
 	return e.r.explainCore(ctx, l, txns), true
 }
 
-// txnsAfterDeadlineMax limits the work that is done after the context has ended. A violation that involves at
-// most this many transactions is quick to explain and to prove, so that is still done. A larger one is not.
+// txnsAfterDeadlineMax limits the work that is done after the context has ended. A violation with at most this
+// many transactions is quick to explain and to prove, so we do that even though the time is up. For a larger
+// violation, we skip that work.
 const txnsAfterDeadlineMax = 1000
 
 // explainCore explains why the transactions in txns violate the isolation level l. To keep the explanation
@@ -268,9 +270,8 @@ func translateVersions(h, part *txn.History, versions []int32) (same []int32) {
 // translateToWhole converts a refutation of the smaller history `part` into a refutation of the whole history
 // r.h, by rewriting its indices in place. Transaction i of `part` is transaction txns[i] of r.h.
 //
-// If a step says that one list append preceded another, the explanation cites a read that shows this. That read
-// may lie outside `part`, so translateToWhole looks for it in r.h, and stores its transaction in Step.Witness.
-// It returns all such transactions.
+// It returns the additional transactions of r.h that the explanation cites: those whose reads show the order of
+// two appends.
 func (f *Refutation) translateToWhole(r *record, part *txn.History, txns []int32) (witnesses []int32) {
 	h := r.h
 	op := func(i, n int32) int32 {
@@ -288,6 +289,8 @@ func (f *Refutation) translateToWhole(r *record, part *txn.History, txns []int32
 			}
 			f.Cycle.Steps[n] = s
 		}
+		// The read that shows the order of two appends may lie outside `part`, so look for it in the whole
+		// history.
 		witnesses = r.addWitnesses(f.Cycle)
 	}
 	for n := range f.Either {

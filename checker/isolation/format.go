@@ -93,8 +93,8 @@ func (e *Examination) Describe(f Refutation) Explanation {
 	return explanation
 }
 
-// anomaly returns the anomaly that f shows. It returns "" if f is only a set of transactions, with no flaw,
-// cycle or case split.
+// anomaly returns the name of the anomaly that f shows, such as G1c. It returns "" if f merely lists the
+// transactions involved, without saying what went wrong.
 func (f Refutation) anomaly() Anomaly {
 	switch {
 	case f.Flaw != nil:
@@ -176,12 +176,12 @@ func (t formatter) describe(f Refutation) (name string, sentences []string) {
 	}
 }
 
-// describeSources describes a violation that involves an ambiguous read: the value that it returned was written
-// more than once. The description goes through the writes that the read may have seen, and shows that each
-// leads to a violation.
+// describeSources describes a violation in which a read returned a value that was written more than once. We
+// cannot tell which write the read saw, so the sentences go through the candidates: "If T3 got x = 1 from T1:
+// ... If T3 got x = 1 from T2: ...".
 //
-// Different writes may lead to different anomalies. The result `name` is the anomaly of the first case, which
-// normally assumes that the read saw the most recent of the writes.
+// Each candidate may lead to a different anomaly. describeSources names the violation after the first
+// candidate, which is normally the most recent write before the read.
 func (t formatter) describeSources(f Refutation) (name string, sentences []string) {
 	read := f.sources[0].read
 	reader, value, key := t.name(t.h.TxnOf(read)), t.formatReadAt(read), t.key(t.h.Ops[read].Key())

@@ -106,8 +106,9 @@ func (t formatter) describeLostUpdate(f Flaw) string {
 		t.value(f.Versions[0]))
 }
 
-// similarKeyHint checks whether an unexplained value was written to a look-alike key, such as the string "3"
-// instead of the number 3. It returns a phrase that names that key, or "".
+// similarKeyHint helps to explain a read of a value that nobody wrote to that key. It checks whether the value
+// was written to a look-alike key instead, such as the string "3" rather than the number 3. It returns a phrase
+// that names the look-alike key, or "".
 func (t formatter) similarKeyHint(version int32) string {
 	v := t.h.Versions[version]
 	name := t.h.Keys[v.Key]

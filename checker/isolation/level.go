@@ -10,9 +10,11 @@ type Level string
 
 // The isolation levels. At every level, a transaction must see its own writes.
 //
-// On registers, ReadCommitted, ReadAtomic and Causal are as Biswas and Enea define them ("On the complexity
-// of checking transactional consistency", 2019). On lists, ReadCommitted means PL2, as it does in Elle, while
-// ReadAtomic and Causal are not defined.
+// On registers, ReadCommitted, ReadAtomic and Causal are as Biswas and Enea define them ("On the complexity of
+// checking transactional consistency", 2019).
+//
+// On lists, ReadAtomic and Causal are not defined. ReadCommitted there follows Adya's weaker definition of read
+// committed, which he calls PL-2. The Elle checker does the same.
 const (
 	ReadUncommitted          Level = "read-uncommitted" // Adya's PL-1
 	PL2                      Level = "pl-2"             // Adya's read committed

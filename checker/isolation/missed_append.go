@@ -75,11 +75,11 @@ func (r *record) missedAppendInOrder(by orderConstraint) *Cycle {
 	return nil
 }
 
-// firstLaterElement helps to tell a lost append from one that is merely slow to appear. `read` lacks an element
-// that the transaction `writer` appended. If the read does contain a newer element, the list has moved on
-// without the missing one.
+// firstLaterElement returns the first element in a read of a list that was appended by a transaction that ended
+// after the transaction `writer`. It returns `none` if there is no such element.
 //
-// firstLaterElement returns the first element in the read whose transaction ended after `writer`, or `none`.
+// This helps to tell whether an append by `writer` was lost, or is merely slow to appear. If a read lacks that
+// append but has a later one, the list has moved on without it.
 func firstLaterElement(h *txn.History, read txn.Op, writer int32) int32 {
 	for _, v := range h.Orders[read.Key()][:read.Version] {
 		if h.Versions[v].Writer > writer {

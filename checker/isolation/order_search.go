@@ -8,14 +8,14 @@ import (
 
 // orderSearch looks for an order of each key's writes that keeps the precedence graph acyclic. It uses
 // conflict-driven clause learning, as a SAT solver does. Writes that must directly follow each other are
-// treated as a unit, a run, so each choice is about which of two runs comes first.
+// treated as one writeSequence, so each choice is about which of two sequences comes first.
 //
 // The search starts from a topological order of the graph, and repeats these steps:
 //
-//  1. Find two runs of one key that overlap in the topological order, so that neither is finished and read
-//     before the other begins. If there are none, the order is a solution. A history that is nearly in order
-//     therefore costs little.
-//  2. Guess which of the two runs comes first. Add the edges that follow from the guess, and update the
+//  1. Find two writes to one key that overlap in the topological order. They overlap if the second write
+//     comes too early: before the first has committed, or before everybody has read the first value. If no
+//     writes overlap, the order is a solution. A history that is nearly in order therefore costs little.
+//  2. Guess which of the two comes first. Add the edges that follow from the guess, and update the
 //     topological order to respect them.
 //  3. If the new edges close a cycle, learn a clause that rules out the choices that caused the cycle. Then
 //     undo guesses, back to the earliest point at which that clause forces a different choice. The topological
@@ -33,17 +33,17 @@ type orderSearch struct {
 	ctx context.Context
 
 	variables []variable
-	// Each SAT variable decides the order of two runs of writes. firstVariable and variableOf find the variable
-	// for a given pair of runs, identified by their first versions a and b, with a < b.
+	// firstVariable and variableOf together map a pair of write sequences {a, b} to the SAT variable that
+	// decides their order. A sequence is identified by writeSequence.first, and a is the lower of the two.
 	//
-	// Most runs need only one variable, and a slice is much faster than a map. So the first variable that is
-	// created for a goes in firstVariable[a], and only further ones go in variableOf[{a, b}].
+	// Most sequences are compared with only one other, and a slice is much faster than a map. So
+	// firstVariable[a] holds one variable for a, and only additional ones go in variableOf[{a, b}].
 	firstVariable []int32
 	variableOf    map[[2]keyVersion]int32
 	watches       map[literal][]*clause // the learned clauses to visit when a literal becomes false
-	// forced[v] records why the `prune` method deduced the value of variable v. Variables are numbered in order
-	// of creation, and `prune` creates its variables before the search creates any. So this slice covers
-	// exactly the variables whose values `prune` deduced.
+	// Before the search begins, the `prune` method deduces the order of some writes, and creates a variable for
+	// each deduction. forced[v] records the reason for variable v. The variables that the search creates later
+	// have higher numbers, and no entry here.
 	forced []forcedOrder
 
 	trail      []literal  // the literals that hold, in the order of their assignment
@@ -60,22 +60,22 @@ type orderSearch struct {
 	conflict *clause // once the search has failed: a clause that is false without any decision
 }
 
-// A literal is a SAT variable or its negation. Here, each variable decides which of two runs of writes to a key
-// comes first. For variable v, the literal 2v says that runs[0] comes first, and the literal 2v+1 says that
-// runs[1] does.
+// A literal is a SAT variable or its negation. Each variable decides the order of two sequences of writes to a
+// key, say A and B. For variable v, the literal 2v means "A before B", and the literal 2v+1 means "B before A".
+// A and B are stored, in that order, in variable.sequences.
 type literal int32
 
 func (l literal) variable() int32 { return int32(l >> 1) }
 func (l literal) not() literal    { return l ^ 1 }
 
-// A variable is one yes-or-no choice of the search: which of two runs of consecutive writes to a key comes
-// first.
+// A variable is one yes-or-no choice of the search. It decides which of two sequences of writes to the same key
+// comes first.
 type variable struct {
-	runs   [2]writeRun
-	value  literal // the literal that holds, or none
-	level  int32   // the number of decisions in force when it was assigned
-	reason *clause // the clause that forced the value; nil if it was guessed or set by pruning
-	marked bool    // scratch space for the learn method
+	sequences [2]writeSequence
+	value     literal // the literal that holds, or none
+	level     int32   // the number of decisions in force when it was assigned
+	reason    *clause // the clause that forced the value; nil if it was guessed or set by pruning
+	marked    bool    // scratch space for the learn method
 }
 
 // decision records the lengths of orderSearch.trail and polygraph.added just before a guess. To retract the
@@ -85,7 +85,7 @@ type decision struct{ trail, edges int }
 func newOrderSearch(ctx context.Context, p *polygraph) *orderSearch {
 	return &orderSearch{
 		polygraph: p, ctx: ctx, variableOf: map[[2]keyVersion]int32{}, watches: map[literal][]*clause{},
-		queued: make([]bool, len(p.runs)), restartAt: math.MaxInt,
+		queued: make([]bool, len(p.sequences)), restartAt: math.MaxInt,
 	}
 }
 
@@ -101,23 +101,26 @@ func (s *orderSearch) enableRestarts() {
 	s.restartAt = conflictsPerRestartMin + s.nodes/nodesPerConflict
 }
 
-// enqueue schedules key k for a check of whether the current topological order keeps its writes apart.
+// enqueue adds key k to the search's work list. The search will then check whether any two writes to k overlap
+// in the graph's topological order, and if so, choose which comes first.
 func (s *orderSearch) enqueue(k int32) {
-	if !s.queued[k] && len(s.runs[k]) > 1 {
+	if !s.queued[k] && len(s.sequences[k]) > 1 {
 		s.queued[k] = true
 		s.queue = append(s.queue, k)
 	}
 }
 
 func (s *orderSearch) enqueueAll() {
-	for k := range s.runs {
+	for k := range s.sequences {
 		s.enqueue(int32(k))
 	}
 }
 
-// run performs the search. It returns an order of the graph's nodes, which include the starts and commits of
-// the transactions, that explains every read. If no such order exists, `possible` is false. If the time or the
-// budget runs out first, `order` is nil and `possible` is true.
+// run performs the search. If it succeeds, it returns the graph's nodes in an order that explains every read.
+// That order says when each transaction starts and commits.
+//
+// If no such order exists, `possible` is false. If the time or the budget runs out first, `order` is nil and
+// `possible` is true.
 func (s *orderSearch) run() (order []int32, possible bool) {
 	s.enqueueAll()
 	for len(s.queue) > 0 {
@@ -128,46 +131,48 @@ func (s *orderSearch) run() (order []int32, possible bool) {
 		k := s.queue[len(s.queue)-1]
 		s.queue = s.queue[:len(s.queue)-1]
 		s.queued[k] = false
-		runs := s.runs[k]
-		s.sortRuns(runs)
-		for n := 1; n < len(runs); n++ {
+		sequences := s.sequences[k]
+		s.sortSequences(sequences)
+		for n := 1; n < len(sequences); n++ {
 			s.budget--
-			a, b := runs[n-1], runs[n]
-			forward := s.displacement(a, b)
-			polls := n == 1 || forward > 0 // ctx.Err is too slow to call for every ordered pair
+			a, b := sequences[n-1], sequences[n]
+			aFirstCost := s.displacement(a, b)
+			polls := n == 1 || aFirstCost > 0 // ctx.Err is too slow to call for every ordered pair
 			if s.budget < 0 || polls && s.ctx.Err() != nil {
 				return nil, true
 			}
-			if forward == 0 {
+			if aFirstCost == 0 {
 				continue
 			}
 			s.enqueue(k)
-			backward := s.displacement(b, a)
-			if backward < forward {
+			// The writes in a do not entirely precede those in b, so we must choose which come first. Prefer
+			// the choice that disturbs the topological order least, and swap the names so that this choice is
+			// "a before b".
+			bFirstCost := s.displacement(b, a)
+			if bFirstCost < aFirstCost {
 				a, b = b, a
 			}
-			// `forward` and `backward` measure how far the topological order is from having one run of writes
-			// entirely before the other. If `backward` is 0, an earlier guess in this loop has already
-			// separated the two runs. Otherwise we must guess, and a and b are now arranged in the way that
-			// disturbs the order least.
-			if backward > 0 && !s.decide(s.literalOf(a, b)) {
+			// Guess that the writes in a precede those in b. There is nothing to guess if bFirstCost is 0: an
+			// earlier guess in this loop has then already moved the two apart.
+			if bFirstCost > 0 && !s.decide(s.literalOf(a, b)) {
 				return nil, false
 			}
-			// A guess rearranges the topological order, so these two runs of writes may have changed places.
-			// Sort them again, so that the next iteration continues with whichever is now later. As in bubble
-			// sort, a run can thus move a long way in a single pass.
-			s.sortRuns(runs[n-1 : n+1])
+			// Deciding the order of two sequences of writes moves nodes around, so the two may have changed
+			// places. Sort them again, so that the next iteration continues with whichever is now later. As in
+			// bubble sort, a sequence can thus move a long way in a single pass.
+			s.sortSequences(sequences[n-1 : n+1])
 		}
 	}
 	return s.order, true
 }
 
-// restart undoes all guesses, and computes a fresh topological order that is close to s.hint. It keeps the
-// learned clauses.
+// restart undoes all of the search's guesses about the order of writes, but keeps the learned clauses. It also
+// resets the graph's topological order to one close to s.hint, our estimate of the order in which the
+// transactions really committed.
 //
-// Each guess rearranges the topological order, and undoing the guess does not move anything back. Without
-// restarts, the order would grow more and more scrambled, and would put writes out of place faster than the
-// search can fix them.
+// The reset is needed because each guess moves nodes in the topological order, and undoing the guess does not
+// move them back. The order would drift ever further from the real one, and new overlaps between writes would
+// appear faster than the search can resolve them.
 func (s *orderSearch) restart() {
 	if len(s.decisions) > 0 {
 		s.backtrack(0)
@@ -181,7 +186,7 @@ func (s *orderSearch) restart() {
 }
 
 // literalOf returns the literal "a precedes b", and creates its variable if necessary.
-func (s *orderSearch) literalOf(a, b writeRun) literal {
+func (s *orderSearch) literalOf(a, b writeSequence) literal {
 	if a.first > b.first {
 		return s.literalOf(b, a).not()
 	}
@@ -193,7 +198,7 @@ func (s *orderSearch) literalOf(a, b writeRun) literal {
 		v = s.newVariable(a, b)
 		s.firstVariable[a.first] = v
 	}
-	if s.variables[v].runs[1] == b {
+	if s.variables[v].sequences[1] == b {
 		return literal(2 * v)
 	}
 	v, ok := s.variableOf[[2]keyVersion{a.first, b.first}]
@@ -204,8 +209,8 @@ func (s *orderSearch) literalOf(a, b writeRun) literal {
 	return literal(2 * v)
 }
 
-func (s *orderSearch) newVariable(a, b writeRun) int32 {
-	s.variables = append(s.variables, variable{runs: [2]writeRun{a, b}, value: none})
+func (s *orderSearch) newVariable(a, b writeSequence) int32 {
+	s.variables = append(s.variables, variable{sequences: [2]writeSequence{a, b}, value: none})
 	return int32(len(s.variables) - 1)
 }
 
@@ -227,8 +232,8 @@ func (s *orderSearch) decide(l literal) bool {
 	s.assign(l, nil)
 	conflict := s.propagate()
 	if conflict != nil && s.propagated == before {
-		// The edges of l itself close a cycle, so the opposite of l must be true. This case is common, and is
-		// not worth learning a clause for.
+		// The guess failed at once: the edges for the guessed order of writes close a cycle. So take the guess
+		// back, and use the opposite order. This case is common, and is not worth learning a clause for.
 		s.backtrack(len(s.decisions) - 1)
 		s.assign(l.not(), conflict)
 		conflict = s.propagate()
@@ -248,9 +253,9 @@ func (s *orderSearch) decide(l literal) bool {
 }
 
 // propagate works out the consequences of the literals that were assigned since its last call. Each literal
-// orders two runs of writes, so propagate adds the edges for that order to the graph. A literal may also leave
-// a learned clause with only one way to be true. propagate then assigns that remaining literal, and processes
-// it in turn.
+// orders two sequences of writes, so propagate adds the edges for that order to the graph. A literal may also
+// leave a learned clause with only one way to be true. propagate then assigns that remaining literal, and
+// processes it in turn.
 //
 // If it runs into a contradiction, it returns a clause whose literals are all false. Otherwise it returns nil.
 func (s *orderSearch) propagate() (conflict *clause) {
@@ -270,8 +275,8 @@ func (s *orderSearch) propagate() (conflict *clause) {
 // addEdges adds the edges that the literal l implies. If an edge would close a cycle, addEdges stops there and returns
 // the cycle.
 func (s *orderSearch) addEdges(l literal) *path {
-	runs := s.variables[l.variable()].runs
-	for from, to := range s.edges(runs[l&1], runs[l.not()&1]) {
+	sequences := s.variables[l.variable()].sequences
+	for from, to := range s.edges(sequences[l&1], sequences[l.not()&1]) {
 		moved, cycle := s.insert(from, to, l)
 		if cycle != nil {
 			return cycle

@@ -42,21 +42,21 @@ func entangledWrites(rng *rand.Rand) *txn.History {
 	return concurrent(txns)
 }
 
-// hasAcyclicChoice tries both orders of each pair of write runs, and rebuilds the graph for each.
-func hasAcyclicChoice(t *testing.T, r record, shape graphShape, pairs [][2]writeRun) bool {
+// hasAcyclicChoice tries both orders of each pair of write sequences, and rebuilds the graph for each.
+func hasAcyclicChoice(t *testing.T, r record, shape graphShape, pairs [][2]writeSequence) bool {
 	if _, cycle := newGraph(&r, shape).into.topologicalSort(t.Context()); cycle != nil {
 		return false
 	}
 	if len(pairs) == 0 {
 		return true
 	}
-	with := func(a, b writeRun) record {
+	with := func(a, b writeSequence) record {
 		r := r
 		r.assumed = append(slices.Clip(r.assumed), [2]keyVersion{a.last, b.first})
 		return r
 	}
 	// A pair that has at most one possible order comes first, or this would take too long.
-	at := max(0, slices.IndexFunc(pairs, func(p [2]writeRun) bool {
+	at := max(0, slices.IndexFunc(pairs, func(p [2]writeSequence) bool {
 		return !hasAcyclicChoice(t, with(p[0], p[1]), shape, nil) || !hasAcyclicChoice(t, with(p[1], p[0]), shape, nil)
 	}))
 	a, b, rest := pairs[at][0], pairs[at][1], slices.Delete(slices.Clone(pairs), at, at+1)
@@ -88,7 +88,7 @@ func TestSearchAgreesWithTryingEveryChoice(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*histories/10; seed++ {
 		r := newRecord(entangledWrites(rand.New(rand.NewPCG(seed, 9))))
 		for _, l := range []Level{SnapshotIsolation, Serializable} {
-			want := hasAcyclicChoice(t, *r, shapes[l], r.unorderedRuns())
+			want := hasAcyclicChoice(t, *r, shapes[l], r.unorderedSequences())
 			for _, prunes := range []bool{false, true} {
 				g := newGraph(r, shapes[l])
 				start, _ := g.into.topologicalSort(t.Context())
@@ -121,7 +121,7 @@ func TestSearchAgreesWithTryingEveryChoice(t *testing.T) {
 					continue
 				}
 				part := newRecord(Part(r.h, suspects))
-				require.False(t, hasAcyclicChoice(t, *part, shapes[l], part.unorderedRuns()),
+				require.False(t, hasAcyclicChoice(t, *part, shapes[l], part.unorderedSequences()),
 					"seed %d, %s, pruning %v: the suspects violate nothing", seed, l, prunes)
 			}
 		}

@@ -73,9 +73,9 @@ func (p *partBuilder) version(v int32) int32 {
 	return p.versions[v]
 }
 
-// copyLists copies each list from the whole history to the smaller history that is being built. It drops the
-// elements whose writers are not in the smaller history, both from the list and from the result of each read.
-// An element that several transactions appended (txn.Several) is always kept.
+// copyLists gives the smaller history its own History.Orders, which holds the elements of each list in the
+// order that reads revealed. An element is dropped if its writer was left out of the smaller history. An
+// element that several transactions appended (txn.Several) is always kept.
 func (p *partBuilder) copyLists() {
 	p.part.Orders = make([][]int32, len(p.wholeKeys))
 	lengths := make([][]int32, len(p.wholeKeys)) // lengths[key][n]: how many of the list's first n elements stay
@@ -89,6 +89,7 @@ func (p *partBuilder) copyLists() {
 			lengths[n] = append(lengths[n], int32(len(p.part.Orders[n])))
 		}
 	}
+	// A read of a list is stored as the number of elements that it returned, so subtract the dropped ones.
 	for n, op := range p.part.Ops {
 		if op.Kind() == txn.Read {
 			p.part.Ops[n].Version = lengths[op.Key()][op.Version]

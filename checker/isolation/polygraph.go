@@ -7,18 +7,18 @@ import (
 )
 
 // polygraph is a precedence graph together with the choices that remain open about the order of writes. Each
-// choice is about two runs of consecutive writes to the same key: one run must come before the other, and
-// either answer adds edges to the graph. An isolation level holds if all the choices can be made without
+// choice is about two sequences of consecutive writes to the same key: one sequence must come before the other,
+// and either answer adds edges to the graph. An isolation level holds if all the choices can be made without
 // creating a cycle. orderSearch makes them.
 //
 // The polygraph keeps its nodes in topological order while edges are added and removed (Pearce and Kelly, "A
 // dynamic topological sort algorithm for directed acyclic graphs", 2006).
 type polygraph struct {
 	*graph
-	runs   [][]writeRun // by key: the runs of writes whose order is undetermined
-	order  []int32      // the nodes, in topological order
-	rank   []int32      // by node: its index in `order`
-	budget int          // how many more steps a search may take
+	sequences [][]writeSequence // by key: the sequences of writes whose order is undetermined
+	order     []int32           // the nodes, in topological order
+	rank      []int32           // by node: its index in `order`
+	budget    int               // how many more steps a search may take
 
 	// The remaining fields are nil until the `prepare` method allocates them.
 	out               adjacency // by node: its successors in the graph
@@ -32,13 +32,13 @@ type polygraph struct {
 	reached, reaching []int32   // the nodes that the forward and the backward traversal visited
 }
 
-// A writeRun is a sequence of one or more writes to a key that must directly follow each other. For example, if
-// T2 reads the x that T1 wrote and then writes x, no other write to x can come between the two. The search
-// therefore orders whole runs, and not single writes.
+// A writeSequence holds one or more writes to a key that must directly follow each other. For example, if T2
+// reads the x that T1 wrote and then writes x, no other write to x can come between the two. The search
+// therefore orders whole sequences, and not single writes.
 //
 // Each write is identified by the version that it created. record.next leads from the first version to the
 // last.
-type writeRun struct{ first, last keyVersion }
+type writeSequence struct{ first, last keyVersion }
 
 // addedEdge is an edge that was added to the graph because one write to a key was put before another, either by
 // a guess or by deduction.
@@ -57,11 +57,12 @@ type path struct {
 // unknown. `order` must be a topological order of g.
 func newPolygraph(g *graph, order []int32) *polygraph {
 	r := g.r
-	p := &polygraph{graph: g, rank: make([]int32, g.nodes), runs: make([][]writeRun, len(r.h.Keys))}
+	p := &polygraph{graph: g, rank: make([]int32, g.nodes), sequences: make([][]writeSequence, len(r.h.Keys))}
 	p.setOrder(order)
 	for s := r.firstUnordered; s < len(r.writer); s++ {
 		if !r.hasPredecessor[s] {
-			p.runs[r.key[s]] = append(p.runs[r.key[s]], writeRun{keyVersion(s), r.endOfRun(keyVersion(s))})
+			sequence := writeSequence{keyVersion(s), r.endOfSequence(keyVersion(s))}
+			p.sequences[r.key[s]] = append(p.sequences[r.key[s]], sequence)
 		}
 	}
 	return p
@@ -93,24 +94,24 @@ func (p *polygraph) prepare() {
 	})
 }
 
-func (p *polygraph) firstStart(a writeRun) int32  { return p.start(p.r.writer[a.first]) }
-func (p *polygraph) firstCommit(a writeRun) int32 { return p.commit(p.r.writer[a.first]) }
+func (p *polygraph) firstStart(a writeSequence) int32  { return p.start(p.r.writer[a.first]) }
+func (p *polygraph) firstCommit(a writeSequence) int32 { return p.commit(p.r.writer[a.first]) }
 
-// sortRuns sorts runs of writes to match the graph's current topological order. A run's position is that of the
-// start node of its first writer.
-func (p *polygraph) sortRuns(runs []writeRun) {
-	byStart := func(a, b writeRun) int { return int(p.rank[p.firstStart(a)] - p.rank[p.firstStart(b)]) }
-	if !slices.IsSortedFunc(runs, byStart) {
-		slices.SortFunc(runs, byStart)
+// sortSequences sorts sequences of writes by where they begin in the graph's current topological order. A
+// sequence begins when the transaction that made its first write starts.
+func (p *polygraph) sortSequences(sequences []writeSequence) {
+	byStart := func(a, b writeSequence) int { return int(p.rank[p.firstStart(a)] - p.rank[p.firstStart(b)]) }
+	if !slices.IsSortedFunc(sequences, byStart) {
+		slices.SortFunc(sequences, byStart)
 	}
 }
 
-// The method `edges` yields the graph edges that put one run of writes to a key, `a`, before another, `b`. Say
-// that `a` ends with T1 writing x = 1, and `b` begins with T2 writing x = 2. The edges then say that:
+// The method `edges` yields the graph edges that put one sequence of writes to a key, `a`, before another, `b`.
+// Say that `a` ends with T1 writing x = 1, and `b` begins with T2 writing x = 2. The edges then say that:
 //
 //   - T1 commits before T2 starts.
 //   - Every transaction that read x = 1, except T2 itself, starts before T2 commits.
-func (p *polygraph) edges(a, b writeRun) iter.Seq2[int32, int32] {
+func (p *polygraph) edges(a, b writeSequence) iter.Seq2[int32, int32] {
 	return func(yield func(from, to int32) bool) {
 		r := p.r
 		if !yield(p.commit(r.writer[a.last]), p.firstStart(b)) {
@@ -124,12 +125,12 @@ func (p *polygraph) edges(a, b writeRun) iter.Seq2[int32, int32] {
 	}
 }
 
-// displacement measures how far the run of writes `a` is from preceding the run `b` in the current topological
-// order. The result is 0 if `a` already precedes `b`.
+// displacement estimates how much the current topological order would have to change to put the writes in `a`
+// before the writes in `b`. The result is 0 if they are in that order already.
 //
 // Otherwise, some of the edges from p.edges(a, b) point backward in the order. The result is then the greatest
 // number of positions by which such an edge points backward.
-func (p *polygraph) displacement(a, b writeRun) (worst int32) {
+func (p *polygraph) displacement(a, b writeSequence) (worst int32) {
 	for from, to := range p.edges(a, b) {
 		worst = max(worst, p.rank[from]-p.rank[to])
 	}
@@ -164,8 +165,9 @@ func (p *polygraph) truncate(n int) {
 	p.added = p.added[:n]
 }
 
-// insert adds an edge, repairs the order, and returns the nodes that it moved. If the edge would close a
-// cycle, insert changes nothing and returns that cycle.
+// insert adds an edge to the graph. If the edge points backward in the topological order, insert moves nodes
+// until that order is valid again, and returns the nodes that it moved. If the edge would close a cycle, insert
+// changes nothing and returns that cycle.
 func (p *polygraph) insert(from, to int32, cause literal) (moved []int32, cycle *path) {
 	if p.rank[from] > p.rank[to] {
 		if cycle := p.shortestPath(to, from, len(p.added)); cycle != nil {
@@ -186,9 +188,9 @@ func (p *polygraph) insert(from, to int32, cause literal) (moved []int32, cycle 
 // If there is no path, p.reached is left holding the nodes that `from` can reach and that precede `goal` in
 // p.order. The `reorder` method needs those.
 func (p *polygraph) shortestPath(from, goal int32, addedCount int) *path {
-	// A path only moves forward in topological order, so nodes after the goal can be skipped. This requires
-	// p.order to be up to date for all the usable edges. A search for a cycle cannot rely on that, so it skips
-	// nothing.
+	// In an acyclic graph, a path only moves forward in topological order, so we can skip the nodes that come
+	// after the goal. If the caller is looking for a cycle, some edges must point backward, so we cannot skip
+	// any node.
 	rankMax := p.rank[goal]
 	if from == goal {
 		rankMax = math.MaxInt32

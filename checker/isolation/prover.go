@@ -43,8 +43,9 @@ func (p *prover) prove(ctx context.Context) []certificate.Case {
 		return nil
 	}
 	pairs := p.unorderedWriters()
-	// The proof needs two cases, one for each order of some pair of writers. Prefer a pair for which one order
-	// leads straight to a cycle. That case is then finished, and only the other may need to be divided further.
+	// There is no cycle yet, so pick two transactions that write the same key, and prove the violation
+	// separately for "A before B" and "B before A". To keep the proof small, prefer a pair for which one of
+	// these assumptions creates a cycle right away. Only the other assumption then needs more work.
 	for _, pair := range pairs {
 		for _, pair := range [][2]int32{pair, {pair[1], pair[0]}} {
 			p.assumed[pair]++
@@ -105,9 +106,11 @@ func (p *prover) unorderedWriters() (pairs [][2]int32) {
 	return pairs
 }
 
-// The method `links` returns the edges that the certificate verifier accepts under the current assumptions.
-// It returns at most one edge from any transaction to another. It chooses a read-write edge (ReadWrite) only
-// if no other kind of edge is available.
+// The method `links` returns all the edges between transactions that a proof may use. The certificate verifier
+// accepts each of them, given the history and the orders of transactions in p.assumed.
+//
+// There is at most one edge from any transaction to another. A ReadWrite edge is chosen only if no other kind
+// is available.
 func (p *prover) links(ctx context.Context) (all []link) {
 	type ends struct {
 		from, to int32

@@ -13,13 +13,13 @@ import (
 // edges, because the search checks every key afterwards. But it must never settle on an order when the opposite
 // order is still possible.
 
-// These constants limit the work spent on deducing write orders before the search. In a large history, their
-// effect is that only writes close together in the graph's topological order are compared.
+// These constants limit the work spent on deducing write orders before the search. A large history has too many
+// pairs of writes to compare them all, so each write is compared only with those near it.
 const (
-	closureBytesMax = 32 << 20  // the memory for the graph's transitive closure
-	pairsPerRound   = 4_000_000 // roughly how many pairs of writes one round compares
-	pairsPerRun     = 8         // each run of writes is compared with at least this many later runs
-	roundsMax       = 64
+	closureBytesMax  = 32 << 20  // the memory for the graph's transitive closure
+	pairsPerRound    = 4_000_000 // roughly how many pairs of writes one round compares
+	pairsPerSequence = 8         // each sequence of writes is compared with at least this many later sequences
+	roundsMax        = 64
 )
 
 // forcedOrder records why a write A must precede a write B. The graph already has a path from the node `from`
@@ -40,11 +40,11 @@ type forcedOrder struct {
 // nil.
 func (s *orderSearch) prune() (suspects []int32) {
 	s.prepare()
-	runs := 1
-	for _, ofKey := range s.runs {
-		runs += len(ofKey)
+	sequences := 1
+	for _, ofKey := range s.sequences {
+		sequences += len(ofKey)
 	}
-	window := max(pairsPerRun, pairsPerRound/runs)
+	window := max(pairsPerSequence, pairsPerRound/sequences)
 	reach := newClosure(s.graph)
 	s.hint = s.likelyOrder(s.ctx)
 	var contradicted []int32 // nodes that the last round has put on a cycle
@@ -63,7 +63,7 @@ func (s *orderSearch) prune() (suspects []int32) {
 		}
 		reach.compute(&into, order)
 		edges := len(s.added)
-		for _, ofKey := range s.runs {
+		for _, ofKey := range s.sequences {
 			if s.ctx.Err() != nil {
 				break
 			}
@@ -75,17 +75,21 @@ func (s *orderSearch) prune() (suspects []int32) {
 	}
 }
 
-// pruneKey deduces what it can about the order of one key's writes, which are given as runs of consecutive
-// writes. It compares each run with up to `window` of the runs that follow it. `reach` must be the transitive
-// closure of the graph, including the added edges s.added[:edges].
+// pruneKey deduces what it can about the order of one key's writes. It takes the sequences of writes in pairs,
+// and if one order of a pair would create a cycle, it adds the edges for the opposite order. Each sequence is
+// paired with at most `window` later ones.
 //
-// If neither of two runs can come first, the isolation level is violated. pruneKey then adds the edges for one
-// of the two orders anyway, so that the graph has a cycle that shows the violation. It returns one node from
-// each such cycle.
-func (s *orderSearch) pruneKey(runs []writeRun, window int, reach *closure, edges int) (contradicted []int32) {
+// `reach` must be the transitive closure of the graph as it was when s.added had the length `edges`.
+//
+// If both orders of a pair would create a cycle, the isolation level is violated. pruneKey then adds the edges
+// for one order anyway, so that the graph has a cycle that shows the violation. It returns one node from each
+// such cycle.
+func (s *orderSearch) pruneKey(
+	sequences []writeSequence, window int, reach *closure, edges int,
+) (contradicted []int32) {
 	// obstacle reports whether the writes in `a` cannot precede those in `b`, because one of the edges for that
 	// order would close a cycle. If so, it also returns the graph path that forms the rest of the cycle.
-	obstacle := func(a, b writeRun) (forcedOrder, bool) {
+	obstacle := func(a, b writeSequence) (forcedOrder, bool) {
 		for from, to := range s.edges(a, b) {
 			if reach.reaches(to, from) {
 				return forcedOrder{to, from, edges}, true
@@ -93,11 +97,11 @@ func (s *orderSearch) pruneKey(runs []writeRun, window int, reach *closure, edge
 		}
 		return forcedOrder{}, false
 	}
-	s.sortRuns(runs)
-	var successors []int32 // the first commit of each run that is known to follow the run `a`
-	for n, a := range runs {
+	s.sortSequences(sequences)
+	var successors []int32 // the first commit of each sequence that is known to follow the sequence `a`
+	for n, a := range sequences {
 		successors = successors[:0]
-		for _, b := range runs[n+1 : min(n+1+window, len(runs))] {
+		for _, b := range sequences[n+1 : min(n+1+window, len(sequences))] {
 			precedesB := func(commit int32) bool { return reach.reaches(commit, s.firstStart(b)) }
 			if slices.ContainsFunc(successors, precedesB) { // a precedes b by transitivity
 				continue
@@ -107,7 +111,7 @@ func (s *orderSearch) pruneKey(runs []writeRun, window int, reach *closure, edge
 			switch {
 			case isAFirst:
 				s.force(a, b, whyAFirst, reach)
-				if len(successors) < pairsPerRun {
+				if len(successors) < pairsPerSequence {
 					successors = append(successors, s.firstCommit(b))
 				}
 			case isBFirst:
@@ -121,20 +125,20 @@ func (s *orderSearch) pruneKey(runs []writeRun, window int, reach *closure, edge
 	return contradicted
 }
 
-// force records that the run of writes `a` must precede the run `b`, and adds the edges that put them in that
-// order.
-func (s *orderSearch) force(a, b writeRun, why forcedOrder, reach *closure) {
+// force records that the sequence of writes `a` must precede the sequence `b`, and adds the edges that put them
+// in that order.
+func (s *orderSearch) force(a, b writeSequence, why forcedOrder, reach *closure) {
 	l, before := literal(2*len(s.variables)), len(s.added)
 	for from, to := range s.edges(a, b) {
-		// Skip an edge that the graph already implies. In a large graph, `reach` cannot tell this for nodes
-		// that are far apart, and we skip those edges too. That is safe, because the main search later checks
-		// the order of every key's writes anyway.
+		// Skip the edge if the graph already has a path between its ends. Also skip it if its ends are too far
+		// apart for `reach` to tell. Leaving out an edge is safe, because the main search later checks the
+		// order of every key's writes anyway.
 		if !reach.reaches(from, to) && !reach.isTooFar(from, to) {
 			s.link(from, to, l)
 		}
 	}
 	if len(s.added) > before {
-		s.variables = append(s.variables, variable{runs: [2]writeRun{a, b}, value: l})
+		s.variables = append(s.variables, variable{sequences: [2]writeSequence{a, b}, value: l})
 		s.forced = append(s.forced, why)
 	}
 }

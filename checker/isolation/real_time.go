@@ -2,37 +2,44 @@ package isolation
 
 import "senkei/history/txn"
 
-// realTimeNodes encodes real-time order in about two edges per transaction, however many transactions overlap.
-// It cuts time into intervals at each completion of a transaction, and adds an auxiliary graph node for every
-// interval in which some transaction began. The edges are:
+// realTimeNodes adds real-time order to the graph: a transaction that committed must precede every transaction
+// that began afterwards. An edge for each such pair would take quadratic space. So we build a timeline of
+// auxiliary nodes instead, and attach each transaction to it with two edges.
 //
-//   - from each interval's node to the next
-//   - from an interval's node to the start of each transaction that began in the interval
-//   - from each commit to the first interval node after the transaction ended
+// For example, say that T1 and T2 commit, then T3 and T4 begin, and later T5 begins:
+//
+//	commit T1 -+
+//	commit T2 -+-> node 1 ---------> node 2
+//	                 +-> start T3      +-> start T5
+//	                 +-> start T4
+//
+// Transactions share a node if no transaction completed between their beginnings.
 type realTimeNodes struct {
-	first int32   // the node of the first interval
-	until []int32 // until[n] counts the interval nodes that lie before the nth completion
+	first       int32   // the first node of the timeline
+	nodesBefore []int32 // nodesBefore[n] counts the timeline's nodes that lie before the nth completion
 }
 
 func newRealTimeNodes(h *txn.History, first int32) realTimeNodes {
 	m := realTimeNodes{first, make([]int32, len(h.Txns)+2)}
 	for i := range h.Txns {
-		m.until[h.Txns[i].Began+1] = 1
+		m.nodesBefore[h.Txns[i].Began+1] = 1
 	}
-	for n := 1; n < len(m.until); n++ {
-		m.until[n] += m.until[n-1]
+	for n := 1; n < len(m.nodesBefore); n++ {
+		m.nodesBefore[n] += m.nodesBefore[n-1]
 	}
 	return m
 }
 
-func (m realTimeNodes) count() int { return int(m.until[len(m.until)-1]) }
+func (m realTimeNodes) count() int { return int(m.nodesBefore[len(m.nodesBefore)-1]) }
 
-// nodeAfter returns the auxiliary graph node for the time just after `ended` transactions had completed. If no
-// transaction began at that time, there is no such node, and the result is the next later one.
+// nodeAfter returns the auxiliary graph node for a moment in real time. The moment is given as the number of
+// transactions that had completed by then, which is also how Txn.Began measures time.
 //
-// Txn.Began is the number of transactions that had completed when a transaction began. So m.nodeAfter(t.Began)
-// is the node for the time at which t began.
-func (m realTimeNodes) nodeAfter(ended int32) int32 { return m.first + m.until[ended] }
+// Only moments at which some transaction began have a node. For any other moment, the result is the next later
+// node.
+func (m realTimeNodes) nodeAfter(completions int32) int32 {
+	return m.first + m.nodesBefore[completions]
+}
 
 // addEdges generates the edges that encode real-time order in g. It calls before(a, b) for each edge from
 // node a to node b.
@@ -46,10 +53,11 @@ func (m realTimeNodes) addEdges(g *graph, before func(a, b int32)) {
 			continue
 		}
 		before(m.nodeAfter(t.Began), g.start(i))
-		// Put the commit of transaction i before all transactions that began after i ended. Transactions are
-		// numbered from 0 in order of completion, so once i has ended, i+1 transactions have completed. If no
-		// transaction began after that, there is no node to link to.
-		if t.Outcome == txn.Committed && int(m.until[i+1]) < m.count() {
+		// Transaction i must commit before every transaction that began after i ended. One edge is enough for
+		// that: to the auxiliary node for the moment at which i ended. Transactions are numbered from 0 in
+		// order of completion, so that is the moment of i+1 completions.
+		anyBeganLater := int(m.nodesBefore[i+1]) < m.count()
+		if t.Outcome == txn.Committed && anyBeganLater {
 			before(g.commit(i), m.nodeAfter(i+1))
 		}
 	}

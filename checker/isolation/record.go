@@ -12,9 +12,11 @@ import (
 // It is an index into slices such as record.writer and record.key. The initial states come first, so version k
 // is the initial state of key k.
 //
-// A keyVersion is not an index into txn.History.Versions, which lists the individual values that were written.
-// For example, if a transaction writes x = 1 and then x = 2, there are two values, but the transaction leaves
-// only one version behind, x = 2. Likewise, a transaction's consecutive appends to a list form one version.
+// Not every write creates a version. If a transaction writes x = 1 and then x = 2, it leaves only one version
+// behind, x = 2. Likewise, a transaction's consecutive appends to a list form one version.
+//
+// Despite its name, txn.History.Versions lists every written value, including that x = 1. Do not index it with
+// a keyVersion.
 type keyVersion = int32
 
 // The constant `none` stands for a missing index, such as that of a transaction, an operation or a version.
@@ -34,15 +36,16 @@ type record struct {
 	// unknown outcome whose writes were read. Any other transaction of unknown outcome can be ignored.
 	tookEffect []bool
 
-	// firstUnordered divides the versions into two groups. Those below it have a known place in their key's
-	// write order: they are the initial states, and the appends that some read returned.
+	// firstUnordered is the number of the first version whose place in its key's write order no read shows
+	// directly. Versions are numbered so that all of these come last. The lower numbers belong to the initial
+	// states, and to the appends that some read returned.
 	firstUnordered int
 
 	writer []int32 // by keyVersion; none for an initial state or an untraceable writer
 	key    []int32 // by keyVersion
-	// versionOfValue maps a written value, given as an index in History.Versions, to the version of the key
-	// that the write created. The entry is `none` if there is no such version, as for a register write that was
-	// aborted, or overwritten by its own transaction.
+	// versionOfValue[v] is the keyVersion that resulted from writing the value History.Versions[v]. It is
+	// `none` if the value never became the key's committed state, as for a register write that was aborted, or
+	// overwritten by its own transaction.
 	versionOfValue []keyVersion
 	intermediate   []bool // by index in History.Versions: the value's writer wrote the key again later
 	// repeatedWrites maps {transaction, key} to the version that the transaction wrote, for values that were
@@ -113,9 +116,9 @@ func newRecord(h *txn.History) *record {
 	}
 	most := len(h.Keys) + len(h.Versions) // an upper bound on the number of key versions, unless values repeat
 	r.writer, r.key, r.nextInList = make([]int32, 0, most), make([]int32, 0, most), make([]keyVersion, 0, most)
-	// Number the versions whose place in the write order is known before all others, so that other code can
-	// recognize them by s < r.firstUnordered. These are the initial states, and the appends that a read
-	// returned.
+	// Versions are numbered in the order in which we add them. Add the initial states first, and then the
+	// appends that a read returned. These all have a known place in their key's write order, and other code
+	// recognizes them by a number below r.firstUnordered.
 	for k := range h.Keys {
 		r.addVersion(none, int32(k))
 	}
@@ -164,8 +167,9 @@ func (r *record) markTookEffect() {
 	}
 }
 
-// addOrderedVersions adds the versions of each list whose order is known, because some read returned their
-// elements. Consecutive elements form a single version if the same transaction appended them.
+// addOrderedVersions creates versions for the appends that some read returned. Their order is known: a read of
+// [1, 2] shows that 1 was appended before 2. If one transaction appended several elements in a row, they form a
+// single version.
 func (r *record) addOrderedVersions() {
 	if !r.h.Lists {
 		return
@@ -199,8 +203,8 @@ func (r *record) addOrderedVersions() {
 	}
 }
 
-// addUnorderedVersions adds the versions whose place in the write order no read reveals. That covers every
-// write to a register, and any append to a list that no read returned.
+// addUnorderedVersions creates versions for the writes whose order the reads do not show directly. These are
+// all writes to registers, and the appends whose elements were never read.
 //
 // If a transaction wrote a key several times, only its last write creates a version. A transaction that did not
 // take effect creates none.

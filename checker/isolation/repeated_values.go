@@ -52,8 +52,9 @@ type sourceSearch struct {
 // written more than once. A read of such a value may have seen any of those writes, so the search must try to
 // match each such read to a write. It does not modify `whole`.
 func newSourceSearch(ctx context.Context, whole *txn.History, l Level) *sourceSearch {
-	// Work on a copy in which each writer of a repeated value has its own entry in Versions. The search can
-	// then match a read to a write just by setting the read's Version.
+	// If T1 and T2 both wrote x = 5, the history has a single entry for that value in its table of written
+	// values, Versions. Work on a copy that has one entry for T1's write and another for T2's. The search can
+	// then say which write a read saw just by pointing the read at one of the entries.
 	h := *whole
 	h.Ops, h.Versions = slices.Clone(h.Ops), slices.Clone(h.Versions)
 	s := &sourceSearch{ctx: ctx, level: l, h: &h, sources: map[int32][]source{}, budget: sourceSearchBudget}
@@ -104,9 +105,11 @@ func newSourceSearch(ctx context.Context, whole *txn.History, l Level) *sourceSe
 	return s
 }
 
-// choose assumes that a read saw the write `from`, and returns a function that undoes the assumption. If reads
-// must be repeatable, the transaction's later reads of that value are assumed to have seen the same write.
-func (s *sourceSearch) choose(read int32, from source) (undo func()) {
+// choose assumes that the given read saw the given write, and returns a function that undoes the assumption.
+//
+// Say that the read returned x = 5, and its transaction later reads x = 5 again. If the level requires
+// repeatable reads, choose assumes that the later read saw the same write.
+func (s *sourceSearch) choose(read int32, write source) (undo func()) {
 	i := s.h.TxnOf(read)
 	ops := s.h.OpsOf(i)[read-int32(s.h.Txns[i].First):]
 	if !s.level.forbids(Unrepeatable) {
@@ -115,7 +118,7 @@ func (s *sourceSearch) choose(read int32, from source) (undo func()) {
 	before := slices.Clone(ops)
 	for n := range ops {
 		if ops[n] == before[0] {
-			ops[n].Version = from.version
+			ops[n].Version = write.version
 		}
 	}
 	return func() { copy(ops, before) }
@@ -132,8 +135,8 @@ func (s *sourceSearch) check() Verdict {
 
 func (s *sourceSearch) isStopped() bool { return s.budget < 0 || s.ctx.Err() != nil }
 
-// run returns the verdict on s.level. It first tries the likeliest source for every read, and searches only
-// if that fails.
+// run returns the verdict on s.level. It first assumes that each ambiguous read saw the likeliest of the writes
+// of its value. If that does not satisfy the level, it tries the other ways to match reads to writes.
 func (s *sourceSearch) run() Verdict {
 	if s.isStopped() {
 		return Verdict{}
@@ -182,9 +185,11 @@ func (s *sourceSearch) solve(reads []int32) (Verdict, *sourceProof) {
 	return Verdict{Status: checker.Invalid}, proof
 }
 
-// The method `proves` reports whether p still proves a violation. The search builds p while it assumes that
-// certain reads saw certain writes, and calls `proves` after it has dropped one of these assumptions. `proves`
-// checks the history again for every combination of writes that p covers.
+// The method `proves` reports whether every case in the proof p still ends in a violation. It checks the
+// history again for each case.
+//
+// The search uses this to simplify proofs. Say that it found p while assuming that some read saw T1's write. If
+// p still holds without that assumption, the read is irrelevant, and the proof need not mention it.
 func (s *sourceSearch) proves(p *sourceProof) bool {
 	if p == nil {
 		return !s.isStopped() && s.check().Status == checker.Invalid
@@ -211,11 +216,11 @@ type sourceCase struct {
 	then         Refutation
 }
 
-// explain turns the search's result p into a refutation that a person can follow. For each write that p.read
-// may have seen, the refutation shows the violation that would result. It covers only the first `shown` of the
-// writes in s.sources, where the most recent write before the read comes first.
+// explain turns the proof p into a refutation that a person can follow. p.read returned a value that was
+// written more than once, so the refutation goes through those writes, and shows the violation that results if
+// the read saw each one.
 //
-// If such a violation in turn depends on what a second read saw, only the first write for that read is covered.
+// To stay short, it covers at most `shown` writes, likeliest first, and only counts the rest.
 func (s *sourceSearch) explain(p *sourceProof, shown int) Refutation {
 	if p == nil {
 		h := *s.h
@@ -230,6 +235,7 @@ func (s *sourceSearch) explain(p *sourceProof, shown int) Refutation {
 	f := Refutation{Core: []int32{s.h.TxnOf(p.read)}, otherSources: len(sources) - shown}
 	for n, from := range sources[:shown] {
 		undo := s.choose(p.read, from)
+		// This case may in turn depend on what another read saw. Show only the likeliest write for that read.
 		then := s.explain(p.then[n], 1)
 		undo()
 		f.sources = append(f.sources, sourceCase{p.read, from.writer, then})

@@ -25,9 +25,9 @@ type Report struct {
 	Anomalies    []Finding     `json:"anomalies,omitempty"`
 	Notes        []string      `json:"notes,omitempty"` // assumptions made while reading or checking the history
 
-	// Decisive holds the verdicts on the strongest levels that hold, on the weakest levels that are violated,
-	// and on the undecided levels. The verdicts on all other levels follow from these, so a certificate records
-	// only these.
+	// Decisive lists the verdicts that a certificate must record, because the verdicts on all other isolation
+	// levels follow from them. They are the verdicts on the strongest satisfied levels, the weakest violated
+	// levels, and the undecided levels.
 	Decisive []Verdict `json:"-"`
 }
 

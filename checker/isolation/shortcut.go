@@ -14,9 +14,11 @@ import (
 // transactions in between, although about three are enough to show the violation. Removing the others by trial
 // and error, as shrinkToCore does, would take far too long.
 
-// shortcutCycle shortens a cycle of transactions by skipping ahead wherever session order or real time, as `by`
-// says, already puts one transaction before a later one on the cycle. `cycle` lists each transaction once, and
-// has an implied edge from its last element back to its first.
+// shortcutCycle removes needless transactions from a cycle. For example, if the cycle passes through T1, T2 and
+// T3 of one session, it can go straight from T1 to T3. `by` says which order such shortcuts may use: session
+// order or real time.
+//
+// `cycle` lists each transaction once, and has an implied edge from its last element back to its first.
 func (r *record) shortcutCycle(cycle []int32, by orderConstraint) []int32 {
 	if by == anyOrder || len(cycle) <= smallCoreSize {
 		return cycle
@@ -28,24 +30,25 @@ func (r *record) shortcutCycle(cycle []int32, by orderConstraint) []int32 {
 // shortcutPath shortens a path of transactions, keeping both ends. For example, A, B, C, D becomes A, D if A
 // precedes D directly. `by` says which order counts: session order or real time.
 func (r *record) shortcutPath(path []int32, by orderConstraint) []int32 {
-	// Transactions are numbered in order of completion, which lets one test serve for both orders: a committed
-	// transaction x precedes y if group(x) == group(y) and x < cutoff(y).
+	// Session order and real-time order can both be described by two functions: a committed transaction x
+	// precedes y if group(x) == group(y) and x < cutoff(y). This works because transactions are numbered in
+	// order of completion.
 	//
-	// For session order, each session is a group, and y follows all lower-numbered transactions of its session.
-	// So the cutoff is y itself.
+	// In session order, a transaction follows all lower-numbered transactions of its own session.
 	group := func(i int32) int32 { return r.h.Txns[i].Session }
 	cutoff := func(i int32) int32 { return i }
 	if by == byTime {
-		// For real time, all transactions are in one group, and y follows those that had ended when it began.
-		// Txn.Began counts these, so it is the cutoff.
+		// In real time, sessions do not matter. A transaction follows all that had completed when it began. For
+		// example, if its Began field is 7, it follows transactions 0 to 6.
 		group = func(int32) int32 { return 0 }
 		cutoff = func(i int32) int32 { return r.h.Txns[i].Began }
 	}
-	// From each transaction, we want to skip to the furthest transaction on the path that it precedes. To find
-	// that one by binary search, list the candidates of each group, going backward from the end of the path.
+	// List the positions on the path that are worth jumping to, so that the loop below can find the longest
+	// jump by binary search. There is one list per session, or a single list for real time.
 	//
-	// A transaction is no candidate if one further along has at least the same cutoff, because whatever
-	// precedes the nearer one also precedes the further one. The cutoffs in each list are therefore increasing.
+	// Transaction x can jump to y if x < cutoff(y). Walk backward from the end of the path, and keep a
+	// transaction only if its cutoff is higher than any in its list so far. Otherwise, whoever could jump to it
+	// could also jump further. Each list thus ends up sorted by cutoff.
 	targets := map[int32][]int{}
 	for at, i := range slices.Backward(path) {
 		all := targets[group(i)]

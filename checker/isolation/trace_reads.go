@@ -75,12 +75,14 @@ func (r *record) traceReads() {
 		}
 	}
 	for k := range r.lastKnown {
-		r.lastKnown[k] = r.endOfRun(keyVersion(k))
+		r.lastKnown[k] = r.endOfSequence(keyVersion(k))
 	}
 }
 
-// endOfRun follows the links in r.next from version s, and returns the last version that it reaches.
-func (r *record) endOfRun(s keyVersion) keyVersion {
+// endOfSequence returns the last version in the unbroken sequence of writes that begins with version s. For
+// example, if B is known to directly follow A, and C to directly follow B, then the sequence that begins with A
+// ends with C.
+func (r *record) endOfSequence(s keyVersion) keyVersion {
 	for r.next[s] != none {
 		s = r.next[s]
 	}
@@ -90,8 +92,9 @@ func (r *record) endOfRun(s keyVersion) keyVersion {
 // withoutAtomicUpdates returns a copy of r for the levels below snapshot isolation. At those levels, a
 // read-modify-write is not atomic: another write may fall between a transaction's read and its write.
 //
-// The copy differs only in lastKnown, which holds each key's last version with a known place in the write
-// order. In r, a read-modify-write can establish that place. In the copy, only a read of a list can.
+// For example, say that T1 reads the initial state of x, and then writes x. r concludes that T1's write is the
+// first write to x. The copy does not, because it trusts only the orders that reads of lists show. The two
+// differ only in the field lastKnown.
 func (r *record) withoutAtomicUpdates() *record {
 	with := *r
 	with.lastKnown = make([]keyVersion, len(r.lastKnown))
@@ -105,11 +108,11 @@ func (r *record) withoutAtomicUpdates() *record {
 	return &with
 }
 
-// firstDifference compares two reads of one list, and returns the first element that only the longer read has.
-// For example, for [1] and [1, 2, 3] that is the element 2. The result is a slice that holds just the element's
-// index in History.Versions. For registers, the result is nil.
+// firstDifference returns the value for Flaw.Versions when a transaction read a list twice, and got results of
+// different lengths. The first read returned `length` elements, and op is the second read.
 //
-// The first read returned `length` elements. The second read is op, and must have a different length.
+// The slice has one entry: the index in History.Versions of the first element that only the longer read has.
+// For [1] and [1, 2, 3], that is the element 2. For registers, the slice is nil.
 func (r *record) firstDifference(length int32, op txn.Op) []int32 {
 	if !r.h.Lists {
 		return nil
@@ -126,10 +129,12 @@ func (r *record) firstDifference(length int32, op txn.Op) []int32 {
 func (r *record) linkUpdate(before, after keyVersion, writer, value int32) {
 	switch {
 	case before == none, after == none, before == after:
-		// There are not two distinct versions to put in order. For example, the transaction may have written
-		// the key without reading it.
+		// The transaction did not replace one version of the key with another. For example, it wrote the key
+		// without reading it first.
+		return
 	case r.isOrderedByReads(after):
-		// The write is an append to a list, and a read of that list already shows where it belongs.
+		// The new version is an append that some read returned, so its place in the list is already known.
+		return
 	case r.next[before] == none:
 		r.next[before] = after
 	case r.next[before] != after && !r.isOrderedByReads(r.next[before]):
@@ -202,8 +207,9 @@ func (r *record) traceRead(reader int32, n int, op txn.Op, missedOwnWrite bool) 
 	case w == txn.Several:
 		r.noteAmbiguous(v)
 	case w == reader:
-		// A transaction that writes 1, writes 2 and then reads 1 has already been reported for missing its own
-		// write. It did write 1 earlier, so do not also report that it read from the future.
+		// The transaction read a value that it writes itself. Normally this means that the read saw a write
+		// that had not happened yet, which is the anomaly Future. The exception is a transaction that writes 1,
+		// writes 2 and then reads 1. That read is stale instead, and has already been reported.
 		written := missedOwnWrite && slices.Contains(r.h.OpsOf(reader)[:n], txn.OpOf(txn.Write, op.Key(), v))
 		if !written {
 			r.addFlaw(Future, reader, n, none, v)

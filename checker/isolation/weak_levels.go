@@ -79,16 +79,18 @@ func (r *record) findWeakOrder(ctx context.Context, l Level) (order, cycle []int
 	return nil, append(cycle, r.orderingWitnesses(l, &into, used...)...), false
 }
 
-// orderingWitnesses returns the extra transactions that are needed to show why some writers must precede
-// others. Each element of `orderings` is one such constraint, and stems from a read, so the reading transaction
-// is needed. `into` lists the direct causal predecessors of each transaction.
-func (r *record) orderingWitnesses(l Level, into *adjacency, orderings ...ordering) (txns []int32) {
+// orderingWitnesses returns the transactions that an explanation needs to justify the given orderings. Each
+// ordering says that one writer precedes another because of some read, so the explanation needs at least the
+// transaction that made this read.
+//
+// `predecessors` lists the direct causal predecessors of each transaction.
+func (r *record) orderingWitnesses(l Level, predecessors *adjacency, orderings ...ordering) (txns []int32) {
 	const pathsMax = 16 // each path may take a traversal of the whole history
 	for n, p := range orderings {
-		// For causal consistency, we must also show why the reader had to see the earlier writer. That takes
-		// the whole causal path between the two.
+		// Under causal consistency, the transaction p.reader had to see the writes of p.before because a causal
+		// path leads from p.before to p.reader. The explanation must show that whole path.
 		if l == Causal && n < pathsMax {
-			txns = append(txns, r.causalPath(into, p.before, p.reader)...)
+			txns = append(txns, r.causalPath(predecessors, p.before, p.reader)...)
 		} else {
 			txns = append(txns, p.reader)
 		}
@@ -101,9 +103,12 @@ func (r *record) keepEffective(order []int32) []int32 {
 	return slices.DeleteFunc(order, func(i int32) bool { return !r.tookEffect[i] })
 }
 
-// ordering says that the transaction `before` must precede the transaction `after`, because of a read by the
-// transaction `reader`. If `after` is `none`, it stands for the initial state. Nothing can precede the
-// initial state, so such an ordering is a violation by itself.
+// An ordering says that one writer of a key must precede another. For example, T3 is required to see T1's write
+// of x, but reads the x that T2 wrote. T2's write must then be the newer one, which gives {before: T1, after:
+// T2, reader: T3}.
+//
+// If T3 read the initial state of x instead, `after` is `none`. Nothing can precede the initial state, so such
+// an ordering is a violation by itself.
 type ordering struct{ before, after, reader int32 }
 
 // addReadEdges adds an edge from each writer to its readers.
@@ -203,11 +208,11 @@ func (s *seenWriters) add(i, source int32) {
 	}
 }
 
-// orderBefore appends the orderings that follow from one read: transaction i read the key from the
-// transaction `source`.
+// orderBefore appends the orderings that follow from one read, in which transaction i read the given key from
+// the transaction `source`.
 //
-// Reads must not go back in time. So if i has also read from another writer of this key, that writer must
-// precede `source`.
+// Transaction i must not miss the writes of any transaction that has been recorded with s.add. So if one of
+// those also wrote this key, its write must be older than the one that i read, and it must precede `source`.
 func (s *seenWriters) orderBefore(orderings []ordering, i, key, source int32) []ordering {
 	for at := *s.first.of(i, key); at != none; at = s.all[at].next {
 		if s.all[at].who != source {
@@ -249,8 +254,9 @@ func (r *record) readCommittedOrderings(ctx context.Context) (orderings []orderi
 	return orderings
 }
 
-// readAtomicOrderings returns the orderings that read atomic requires. A transaction that reads from a writer must not
-// miss any of that writer's writes. It must not miss the earlier writes of its own session either.
+// readAtomicOrderings returns the constraints "this writer must precede that one" that the level ReadAtomic
+// imposes. At this level, a transaction that reads from a writer must not miss any of that writer's writes. It
+// must not miss the earlier writes of its own session either.
 func (r *record) readAtomicOrderings(ctx context.Context) (orderings []ordering) {
 	writers := newSeenWriters(r)
 	type place struct{ session, key int32 }

@@ -17,7 +17,8 @@ var (
 	// triedBytesMax limits the memory that the `refute` function uses to remember the sequences of operations
 	// that it has already tried.
 	triedBytesMax = 256 << 20
-	// stateBytes is the assumed size of one state of the model, for estimating that memory.
+	// stateBytes is the assumed size of one state of the model. The `refute` function uses it to estimate when
+	// it has reached triedBytesMax.
 	stateBytes = 200
 )
 

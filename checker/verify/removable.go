@@ -10,69 +10,69 @@ import (
 // Removable returns a predicate that reports whether the proof of a violation may leave out an operation.
 // `core` holds the operations that the proof keeps, sorted by Invoke. `model` is the model's ID.
 //
-// The proof shows that `core` has no legal order. That carries over to the whole history only if the operations
-// that were left out could not have helped. So an operation is removable only if deleting it from a legal order
-// is sure to leave a legal order. In short, the operation must either change nothing, or change only values
-// that `core` cannot have observed.
+// A proof shows that `core` has no legal order, but leaving out the wrong operation could make any history look
+// like that. For example, a read of 1 is illegal once the write of 1 is left out. So an operation is removable
+// only if taking it out of a legal order is sure to leave a legal order. In short, it must either change
+// nothing, or change only values that `core` cannot have observed.
 func Removable(model string, core []history.Op) func(history.Op) bool {
 	observesAll := false
-	// since[v] is set for each value v that an operation in `core` observes. A write of v that ended at or
-	// before the time since[v] was overwritten before any of those operations began, so none of them can have
+	// staleUntil has an entry for each value that an operation in `core` observes. The entry is a position in
+	// the history. If a write of that value had ended by then, it was overwritten too early for `core` to have
 	// seen it.
-	since := map[history.Value]int{}
+	staleUntil := map[history.Value]int{}
 	for _, r := range core {
 		sees, _, known := effectOf(model, r)
-		// An append to a string creates a value that no operation mentions, so we cannot tell which earlier
-		// writes it depends on. Play safe, and count it as observing every value. Do the same for a transaction
-		// that writes a whole list.
+		// Normally an operation's result tells us which writes it depends on. That is not true of an append to
+		// a string, which builds on whatever the string held before. To be safe, assume that such an append
+		// depends on every write. Assume the same of a transaction that writes a whole list.
 		appendsToString := r.In.F == history.Append && model == "key-value"
 		writesList := r.In.F == history.Txn && !known
 		observesAll = observesAll || appendsToString || writesList
 		for _, v := range sees {
-			if _, later := since[v]; !later {
-				since[v] = lastOverwriteStart(model, core, v, r.Invoke)
+			if _, later := staleUntil[v]; !later {
+				staleUntil[v] = lastOverwriteStart(model, core, v, r.Invoke)
 			}
 		}
 	}
-	// Here is why the test below is safe for each kind of model. (In all of them, deleting operations may
-	// change what an operation of unknown outcome would do. That is harmless, because such an operation can be
-	// left out of the order altogether.)
+	// The predicate lets a proof leave out an operation if the operations that it keeps (`core`) observe none
+	// of the values that the operation changes. Here is why a legal order stays legal without it:
 	//
-	// Register or other single value: a write of v can go if the core never observes v, or if v was overwritten
-	// before the core first observes it. If the model numbers its revisions, the remaining writes still have
-	// increasing numbers. A delete can never go, because deleting an absent value may return any revision.
+	//   - Register: nobody in `core` read the written value, or it was overwritten before they did. So no result
+	//     changes. If the model numbers its revisions, the remaining writes still have increasing numbers.
+	//   - Set or list: a read after the add of x would have returned x. No read in `core` did, so the add came
+	//     after all of them, and did not affect them.
+	//   - Queue or stack: if `core` never mentions x, inserting or taking x does not affect it, because the
+	//     other elements keep their order.
+	//   - Multi-key store: nobody in `core` read what the transaction wrote or appended.
 	//
-	// Set or list: an add of x can go if no read in the core returned x. A read after the add would have
-	// returned x, so the add came after all those reads, and did not affect them.
-	//
-	// Queue or stack: inserting or taking x can go if the core never mentions x, because the other elements
-	// keep their order. A dequeue of unknown outcome can never go, because it could have taken any element.
-	//
-	// Store: a transaction can go if the core reads nothing that it wrote or appended. The exception is a write
-	// of a whole list, because a later append may need that list.
+	// An operation of unknown outcome might behave differently in the shorter order. That is harmless, because
+	// such an operation need not be in the order at all.
 	return func(op history.Op) bool {
 		_, changes, known := effectOf(model, op)
 		return known && !slices.ContainsFunc(changes, func(v history.Value) bool {
-			latest, seen := since[v]
+			latest, seen := staleUntil[v]
 			mayBeObserved := seen && latest < op.Complete
 			return observesAll || mayBeObserved
 		})
 	}
 }
 
-// lastOverwriteStart helps to rule out old writes as the source of a read. The read began at `position` and
-// returned v. It cannot have seen a write of v that ended before the time that lastOverwriteStart returns.
+// lastOverwriteStart finds out which writes are too old to explain a read. The read began at `position`, and
+// returned v. It cannot have seen a write of v that ended before the position that lastOverwriteStart returns.
 //
-// That time is the start of the latest operation in `core` that completed before the read, and that proves
-// earlier writes of v to be gone. Such an operation is either a write, or a read that returned another value:
+// In this example, the second write hides the first from the read, so the result is the start of the second
+// write:
 //
 //	write v   |--|
 //	write 2         |--|
 //	read = v                   |--|
 //	                ^ result   ^ position
 //
-// The result is -1 if there is no such operation. It is also -1 for a model such as a set, in which a write
-// does not replace the earlier ones.
+// A read of 2 in place of the second write would do as well, because it also shows that v was gone.
+// lastOverwriteStart picks the latest such operation in `core`.
+//
+// The result is -1 if there is none. It is also -1 for a model such as a set, in which a write does not replace
+// the earlier ones.
 func lastOverwriteStart(model string, core []history.Op, v history.Value, position int) int {
 	for _, op := range slices.Backward(core) {
 		isRefused := op.In.F == history.CAS && !op.Out.Swapped
@@ -84,15 +84,18 @@ func lastOverwriteStart(model string, core []history.Op, v history.Value, positi
 	return -1
 }
 
-// holdsSingleValue maps a model's ID to whether the model is like a register: an object with one value, which
-// each write replaces.
-//
-// Having an entry at all, true or false, also allows proofs for that model to leave out operations. So before
-// you add a model, make sure that the reasoning inside the function Removable holds for it.
+// holdsSingleValue holds the IDs of the models that are like a register: an object with one value, which each
+// write replaces.
 var holdsSingleValue = map[string]bool{
-	"register": true, "key-value": true, "versioned-register": true, "store": false, "counter": false,
-	"set": false, "list": false, "fifo-queue": false, "unordered-queue": false, "log": false,
-	"priority-queue": false, "stack": false,
+	"register": true, "key-value": true, "versioned-register": true,
+}
+
+// allowsRemoval holds the IDs of the models for which the proof of a violation may leave out operations. Before
+// you add a model, make sure that the reasoning inside the function Removable holds for it.
+var allowsRemoval = map[string]bool{
+	"register": true, "key-value": true, "versioned-register": true, "store": true, "counter": true,
+	"set": true, "list": true, "fifo-queue": true, "unordered-queue": true, "log": true,
+	"priority-queue": true, "stack": true,
 }
 
 // effectOf describes what op does in the model with the given ID:
@@ -103,7 +106,7 @@ var holdsSingleValue = map[string]bool{
 //   - `known` is false if op may have effects that `changes` does not list. A proof must not leave out such an
 //     op.
 func effectOf(model string, op history.Op) (sees, changes []history.Value, known bool) {
-	_, hasRules := holdsSingleValue[model]
+	hasRules := allowsRemoval[model]
 	succeeded := op.Outcome == history.OK
 	refused := succeeded && !op.Out.Swapped // meaningful for a compare-and-set only
 	input := op.In.Value
@@ -120,6 +123,7 @@ func effectOf(model string, op history.Op) (sees, changes []history.Value, known
 		for m := range cmp.Or(op.Out.Value, input).Micros() {
 			if m.F != history.Read {
 				changes = append(changes, history.List(history.Text(m.Key), m.Value))
+				// A proof must keep a write of a whole list, because a later append may need that list.
 				known = known && !m.Value.IsList()
 				continue
 			}
@@ -131,10 +135,12 @@ func effectOf(model string, op history.Op) (sees, changes []history.Value, known
 	case f == history.Enqueue || f == history.Push:
 		return []history.Value{input}, []history.Value{input}, hasRules
 	case (f == history.Dequeue || f == history.Pop) && op.Out.Value != history.Absent:
+		// A proof must keep a dequeue of unknown outcome, because it could have taken any element.
 		return []history.Value{op.Out.Value}, []history.Value{op.Out.Value}, hasRules && succeeded
 	case f == history.Dequeue || f == history.Drain || f == history.Pop:
 		return found, found, hasRules && succeeded
 	default: // the other updates; the effect of a delete, a string append or a lock is not known
+		// A proof must keep every delete, because a delete of an absent value may return any revision.
 		isWrite := f == history.Write && hasRules
 		return nil, []history.Value{input}, isWrite || model == "set" || model == "list"
 	}

@@ -114,17 +114,14 @@ func checkOrder[S comparable](
 	return nil
 }
 
-// checkViolation checks v, the violation that a certificate gives for one key. ops holds the operations on
+// checkViolation checks v, a certificate's proof that one key is not linearizable. ops holds the operations on
 // that key, and `steps` holds the synthetic operations that set up its initial state.
 //
-// v picks a point in the history (the cut), and a few operations (the core). Operations that began after the
-// cut are ignored, and those pending at the cut have an unknown outcome. Two conditions must hold:
+// The proof considers the history up to the position v.Cut, and blames the few operations in v.Core. It is
+// correct if both of these hold:
 //
-//   - Every operation outside the core is safe to leave out; see Removable.
-//   - The core has no legal order, starting from the initial state.
-//
-// Then ops has no legal order either. If it had one, we could truncate that order at the cut and delete
-// everything outside the core. The result would be a legal order for the core, which has none.
+//   - All other operations are safe to leave out; see Removable.
+//   - The blamed operations have no legal order, starting from the initial state.
 func checkViolation[S comparable](
 	ctx context.Context, m Model[S], v certificate.Violation, steps, ops []history.Op,
 ) error {
@@ -150,15 +147,19 @@ func checkViolation[S comparable](
 			return fmt.Errorf("operation %d, %s, is missing in its core", op.ID, op)
 		}
 	}
+	// If the whole history had a legal order, we could cut that order off at v.Cut and take out the removable
+	// operations. That would leave a legal order of the blamed operations, so it is enough to show that they
+	// have none.
 	return refute(ctx, m, model.Apart(core))
 }
 
 // narrowToProof rewrites op in place, so that it holds only the information that the proof v considers. It
 // returns false if nothing of op is left, in which case the proof ignores op.
 func narrowToProof(model string, op *history.Op, v certificate.Violation) (relevant bool) {
-	// The proof considers the history only up to position v.Cut. An operation that began later is ignored, and
-	// one that succeeded later gets an unknown outcome. A failed operation has no effect, so it is ignored even
-	// if it failed after v.Cut.
+	// Rewind op to what was known at position v.Cut. If it had not begun, it is ignored. If it was still
+	// running and succeeded later, its outcome becomes unknown.
+	//
+	// An operation that failed at any time is ignored too, because it had no effect.
 	*op, relevant = op.KnownAt(v.Cut)
 	// The proof may also be limited to the keys or elements in v.Parts. If so, strip all others from op.
 	if relevant && divisibleModels[model] {
@@ -173,8 +174,9 @@ func narrowToProof(model string, op *history.Op, v certificate.Violation) (relev
 // That is safe because a legal order stays legal if we erase one part, say key x, from every operation. So if
 // there is no legal order without x, there was none with x either.
 //
-// An operation of unknown outcome needs care: it may have had no effect because of x, and would have one once x
-// is erased. But such an operation is optional, so it can simply be left out of the order.
+// This holds even for operations of unknown outcome. Say that a transaction timed out, and did nothing because
+// x had the wrong value. With x erased, nothing would stop it from taking effect. But it timed out, so a legal
+// order can simply leave it out.
 var divisibleModels = map[string]bool{
 	"store": true, "set": true, "list": true, "fifo-queue": true, "unordered-queue": true, "priority-queue": true,
 	"stack": true,

@@ -19,8 +19,9 @@ import (
 //   - A final read must equal the sum of all acknowledged adds, plus some subset of the adds with an unknown
 //     outcome.
 //
-// Say an add of 1 timed out, and two final reads return 5 and 6. The verdict is Unknown, because the add may
-// have taken effect between the reads.
+// A Valid verdict also requires the final reads to agree with each other. If they obey the rules above but
+// disagree, the verdict is Unknown. For example, reads of 5 and 6 may both be right if an add of 1 timed out,
+// and took effect between them.
 func Counter(o Options) checker.Property {
 	return checker.Scanned{Scanner: property{Options: o, noun: "counter", update: history.Add, check: checkCounter}}
 }
@@ -158,7 +159,7 @@ func checkLastCounterReads(o object, adds counterAdds, reads []*history.Op) find
 			result.doubt = fmt.Sprintf("the adds%s of unknown outcome have too many possible sums", o.of())
 		}
 	}
-	if on, found := o.findUnreadNode(last); found {
+	if on, found := o.findNodeWithoutRead(last); found {
 		result.doubt = fmt.Sprintf("no read%s%s succeeded, so no loss could show there", o.of(), on)
 	}
 	return result

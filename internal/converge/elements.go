@@ -12,15 +12,15 @@ type element struct {
 	// add is the earliest attempt that may have added the element. If all attempts failed, it is the earliest
 	// failure.
 	add *history.Op
-	// known is the earliest proof that the element is in the set: an acknowledged add, or a read that
-	// returned the element, whichever completed first. It is nil if there is no proof.
-	known *history.Op
+	// firstProof is the earliest proof that the element is in the set: an acknowledged add, or a read
+	// that returned the element, whichever completed first. It is nil if there is no proof.
+	firstProof *history.Op
 }
 
 // witness records op as proof that e is in the set, unless an earlier proof is known.
 func (e *element) witness(op *history.Op) {
-	if e.known == nil || op.Complete < e.known.Complete {
-		e.known = op
+	if e.firstProof == nil || op.Complete < e.firstProof.Complete {
+		e.firstProof = op
 	}
 }
 

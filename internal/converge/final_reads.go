@@ -42,9 +42,9 @@ type quiescence struct {
 }
 
 // findQuiescence returns the instant by which all updates and faults had ended, and whether any update was
-// acknowledged. An update is an operation whose function is `update`.
+// acknowledged. updateFunc says which operations are the updates, such as history.Add for a set.
 func findQuiescence(
-	keys keyedOps, faults []history.Span, update history.Func, settle time.Duration,
+	keys keyedOps, faults []history.Span, updateFunc history.Func, settle time.Duration,
 ) (q quiescence, acknowledged bool) {
 	q = quiescence{instant: instant{position: -1}, settle: settle, hadFaults: len(faults) > 0}
 	extend := func(end instant) { q.position, q.time = max(q.position, end.position), max(q.time, end.time) }
@@ -53,7 +53,7 @@ func findQuiescence(
 	}
 	for _, ops := range keys {
 		for i := range ops {
-			if op := &ops[i]; op.In.F == update && op.Outcome != history.Failed {
+			if op := &ops[i]; op.In.F == updateFunc && op.Outcome != history.Failed {
 				extend(endOf(op))
 				acknowledged = acknowledged || op.Outcome == history.OK
 			}
@@ -68,7 +68,8 @@ func (q quiescence) settledSince(at instant, read *history.Op) bool {
 	return read.Invoke > at.position && read.Start-at.time >= q.settle
 }
 
-// isFinal reports whether a read began at least the settle time after quiescence. Such a read must show every update.
+// isFinal reports whether a read began late enough that it must show every update. That is so if all updates
+// and faults had ended, and the replicas had then been given Options.Settle to agree.
 func (q quiescence) isFinal(read *history.Op) bool { return q.settledSince(q.instant, read) }
 
 // describeWait says how long after quiescence a final read began: "10 s after the last add or fault".
@@ -117,11 +118,13 @@ func (o object) lastReads(reads []*history.Op) []*history.Op {
 		case isLastOnNode:
 			last = append(last, read)
 		case isLastOfClient && o.quiet.isFinal(read):
-			// The replicas had had time to agree, so this read must show every update too.
+			// A later read covers this node already. But this client's last read began after the time allowed
+			// for the replicas to agree, so it must show every update as well.
 			last = append(last, read)
 		case isLastOfClient && read.Node == "" && read.Invoke > o.quiet.position:
-			// The history does not say which node answered, so this may be the only read of some replica. It
-			// began after all updates and faults, so keep it, even though the replica may still have lagged.
+			// We want the last read of every replica, but this history does not say which node answered. Each
+			// client may have talked to a different replica, so take the last read of each client, as long as
+			// it began after all updates and faults.
 			last = append(last, read)
 		}
 		sessions[s], nodes[read.Node] = true, true
@@ -129,10 +132,11 @@ func (o object) lastReads(reads []*history.Op) []*history.Op {
 	return last
 }
 
-// findUnreadNode looks for a node that served none of the given reads, and returns a phrase such as " on n2".
+// findNodeWithoutRead looks for a node that served none of the given reads. A loss on such a node would have
+// gone unnoticed. It returns a phrase that names the node in a message, such as " on n2".
 //
-// For a history without node names, the phrase is "", and `found` is true only if there are no reads.
-func (o object) findUnreadNode(reads []*history.Op) (on string, found bool) {
+// A history without node names is treated as having one unnamed node, whose phrase is "".
+func (o object) findNodeWithoutRead(reads []*history.Op) (on string, found bool) {
 	isRead := map[history.NodeID]bool{"": true}
 	for _, read := range reads {
 		isRead[read.Node] = true

@@ -276,8 +276,9 @@ func (l *logHistory) checkPoll(p poll) (f finding, onlyStartIsWrong bool) {
 	if asked == start {
 		return finding{}, false
 	}
-	// The poll started too late, and so skipped some messages. If no other poll returned one of them either,
-	// the store may have lost that message. Report it first, as more than a wrong starting offset.
+	// The poll began at a higher offset than it asked for, and so skipped some messages. Look for a skipped
+	// message that no poll ever returned. The store may have lost that message, which is more serious than a
+	// wrong starting offset.
 	for _, offset := range l.offsets[asked:start] {
 		if s := l.slots[offset]; !s.polled {
 			return skip(s, first), false
@@ -343,9 +344,9 @@ func (l *logHistory) explainEmptyFinalPoll(p poll, s *slot) finding {
 	return f
 }
 
-// describeMissingEvidence checks whether the clients read enough of the log to expose a lost message. They did
-// not if some message was never read back, or if some node was never read up to the end of the log. It returns
-// a phrase that describes the first such omission, or "" if there is none.
+// describeMissingEvidence checks whether the clients read enough of the log to expose a lost message. That
+// requires every message to have been read back, and every node to have been read up to the end of the log. It
+// returns a phrase that describes the first gap in this coverage, or "" if there is none.
 func (l *logHistory) describeMissingEvidence() string {
 	polled := map[history.Value]int{}
 	for _, offset := range l.offsets {
@@ -370,7 +371,7 @@ func (l *logHistory) describeMissingEvidence() string {
 			complete = append(complete, p.op)
 		}
 	}
-	if on, found := l.findUnreadNode(complete); found {
+	if on, found := l.findNodeWithoutRead(complete); found {
 		return fmt.Sprintf("no poll%s%s reached offset %d, so no loss could show there", l.of(), on, last)
 	}
 	return ""

@@ -54,9 +54,8 @@ func checkSet(o object) finding {
 	}
 	table := newElementTable(o.ops)
 	impossible := scanSetReads(o, table, reads)
-	// Only one violation is reported, and a lost element comes first. It matters more than the other
-	// violations. It is also the only kind that Maelstrom detects, so a user who runs both tools sees the same
-	// violation in both.
+	// Only one violation is reported, so prefer a lost element to any other. It is the most serious kind. It is
+	// also the only kind that Maelstrom detects, so a user who runs both tools sees the same violation in both.
 	end := checkLastSetReads(o, table, reads)
 	if impossible.isViolation() && !end.isViolation() {
 		return impossible
@@ -66,17 +65,17 @@ func checkSet(o object) finding {
 
 // scanSetReads returns the first violation that replication lag cannot excuse, such as a duplicate or an
 // element that nobody added. It also records each read as proof that the elements it returned are in the set
-// (see element.known).
+// (see element.firstProof).
 func scanSetReads(o object, t *elementTable, reads []*history.Op) (first finding) {
 	// These three slices are indexed like t.elements. The loop uses them because they are compact enough to
 	// fit in the processor's cache.
 	lastRead := make([]int, len(t.elements))  // the last read that returned the element, numbered from 1
-	provenAt := make([]int, len(t.elements))  // element.known.Complete
+	provenAt := make([]int, len(t.elements))  // element.firstProof.Complete
 	allowedAt := make([]int, len(t.elements)) // element.add.Invoke, or Never if the add failed
 	for i, e := range t.elements {
 		provenAt[i], allowedAt[i] = history.Never, history.Never
-		if e.known != nil {
-			provenAt[i] = e.known.Complete
+		if e.firstProof != nil {
+			provenAt[i] = e.firstProof.Complete
 		}
 		if e.add.Outcome != history.Failed {
 			allowedAt[i] = e.add.Invoke
@@ -127,9 +126,10 @@ func explainSetItem(o object, t *elementTable, read *history.Op, item int) findi
 	return f
 }
 
-// checkLastSetReads checks that the replicas ended with every known element.
+// checkLastSetReads checks that the replicas ended with every element that they should have: those whose add
+// was acknowledged, and those that some read returned.
 func checkLastSetReads(o object, t *elementTable, reads []*history.Op) finding {
-	if !slices.ContainsFunc(t.elements, func(e element) bool { return e.known != nil }) {
+	if !slices.ContainsFunc(t.elements, func(e element) bool { return e.firstProof != nil }) {
 		return finding{}
 	}
 	var result finding
@@ -140,7 +140,7 @@ func checkLastSetReads(o object, t *elementTable, reads []*history.Op) finding {
 			continue
 		}
 		overdue := slices.DeleteFunc(slices.Clone(missing), func(e *element) bool {
-			return !o.quiet.isFinal(read) || !o.quiet.settledSince(endOf(e.known), read)
+			return !o.quiet.isFinal(read) || !o.quiet.settledSince(endOf(e.firstProof), read)
 		})
 		if len(overdue) > 0 {
 			f := explainLoss(o, read, overdue)
@@ -154,7 +154,7 @@ func checkLastSetReads(o object, t *elementTable, reads []*history.Op) finding {
 				o.of(), read.On(), show(missing[0].value), o.quiet.describeWhyInconclusive(read, history.Add))
 		}
 	}
-	if on, found := o.findUnreadNode(last); found {
+	if on, found := o.findNodeWithoutRead(last); found {
 		result.doubt = fmt.Sprintf("no read%s%s succeeded, so no loss could show there", o.of(), on)
 	}
 	return result
@@ -170,7 +170,7 @@ func missingElements(t *elementTable, read *history.Op) []*element {
 	}
 	var missing []*element
 	for i := range t.elements {
-		if e := &t.elements[i]; e.known != nil && !present[i] {
+		if e := &t.elements[i]; e.firstProof != nil && !present[i] {
 			missing = append(missing, e)
 		}
 	}
@@ -183,7 +183,7 @@ func explainLoss(o object, read *history.Op, lost []*element) finding {
 	e := lost[max(0, slices.IndexFunc(lost, func(e *element) bool { return e.add.Outcome == history.OK }))]
 	proof, others := e.add, []*history.Op{e.add}
 	if e.add.Outcome != history.OK {
-		proof, others = e.known, append(others, e.known)
+		proof, others = e.firstProof, append(others, e.firstProof)
 	}
 	fact := fmt.Sprintf("%s's add of %s%s was acknowledged", proof.Who(), show(e.value), proof.On())
 	if proof.In.F == history.Read {

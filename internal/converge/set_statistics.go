@@ -21,13 +21,13 @@ type SetStats struct {
 	//
 	// Each list is in the order of the adds.
 	Lost, NeverRead, Stale []history.Value
-	// StableLatencies says how long the stable elements took to become visible for good. An element's latency
-	// is the time from its first acknowledgement or sighting to the start of the last read that lacked the
-	// element. The slice is nil if no element is stable.
+	// StableLatencies covers the elements that are in the last read, and says how long reads kept missing them.
+	// The clock starts when an element is first acknowledged or read. It stops at the start of the last read
+	// that still lacked the element. The slice is nil if there are no such elements.
 	StableLatencies []Quantile
-	// LostLatencies says how long the lost elements survived. An element's latency is the time from its first
-	// acknowledgement or sighting to the start of the last read that returned the element. The slice is nil if
-	// no element was lost.
+	// LostLatencies says how long the lost elements survived before they vanished. (Maelstrom calls this a
+	// latency.) The clock starts when an element is first acknowledged or read. It stops at the start of the
+	// last read that still returned the element. The slice is nil if no element was lost.
 	LostLatencies []Quantile
 }
 
@@ -47,13 +47,13 @@ func SetStatistics(h history.History) SetStats {
 	for i, e := range t.elements {
 		switch {
 		case present[i] != nil && (absent[i] == nil || absent[i].Invoke < present[i].Invoke):
-			millis := latencyMillis(e.known, absent[i])
+			millis := latencyMillis(e.firstProof, absent[i])
 			stable = append(stable, millis)
 			if millis > 0 {
 				stats.Stale = append(stats.Stale, e.value)
 			}
-		case e.known != nil && absent[i] != nil && e.known.Complete < absent[i].Invoke:
-			lost = append(lost, latencyMillis(e.known, present[i]))
+		case e.firstProof != nil && absent[i] != nil && e.firstProof.Complete < absent[i].Invoke:
+			lost = append(lost, latencyMillis(e.firstProof, present[i]))
 			stats.Lost = append(stats.Lost, e.value)
 		default:
 			stats.NeverRead = append(stats.NeverRead, e.value)
@@ -67,18 +67,18 @@ func SetStatistics(h history.History) SetStats {
 // i, and absent[i] is the last read that lacks it. Either may be nil. Reads that ended before the element's
 // add began do not count.
 //
-// As a side effect, it updates element.known from the reads.
+// As a side effect, it updates element.firstProof from the reads.
 func findLastSightings(t *elementTable, reads []*history.Op) (present, absent []*history.Op) {
 	n := len(t.elements)
 	present, absent = make([]*history.Op, n), make([]*history.Op, n)
 	seenIn := make([]int, n)   // the most recently visited read that returned the element, numbered from 1
-	provenAt := make([]int, n) // element.known.Complete
+	provenAt := make([]int, n) // element.firstProof.Complete
 	addedAt := make([]int, n)  // element.add.Invoke
 	pending := make([]int, n)  // the elements whose entry in absent is still nil
 	for i, e := range t.elements {
 		provenAt[i], addedAt[i], pending[i] = history.Never, e.add.Invoke, i
-		if e.known != nil {
-			provenAt[i] = e.known.Complete
+		if e.firstProof != nil {
+			provenAt[i] = e.firstProof.Complete
 		}
 	}
 	for r, read := range slices.Backward(reads) {
@@ -108,14 +108,15 @@ func findLastSightings(t *elementTable, reads []*history.Op) (present, absent []
 	return present, absent
 }
 
-// latencyMillis returns the whole milliseconds from the end of `known` to the start of `read`. It returns 0
-// if that time is negative, or if `read` is nil.
-func latencyMillis(known, read *history.Op) int64 {
+// latencyMillis returns the whole milliseconds from the end of firstProof to the start of `read`. firstProof is
+// the add or read that first showed an element to be in the set. The result is 0 if that time is negative, or
+// if `read` is nil.
+func latencyMillis(firstProof, read *history.Op) int64 {
 	if read == nil {
 		return 0
 	}
 	// Add 1 ns to match Maelstrom, which measures to just after the start of the read.
-	return max(0, read.Start+time.Nanosecond-known.End).Milliseconds()
+	return max(0, read.Start+time.Nanosecond-firstProof.End).Milliseconds()
 }
 
 // quantiles sorts the latencies in place, and returns their quantiles. Among n latencies, quantile q is the latency at

@@ -67,32 +67,32 @@ const gracePeriod = 500 * time.Millisecond
 // less, a mere scheduling delay could make healthy work look stuck.
 const marginMin = 100 * time.Millisecond
 
-// timeLimit is the value that WithTimeLimit stores in a context. It says how long work may continue after the
-// context's deadline.
-type timeLimit struct {
+// windDown is the extra time that work gets after its context's deadline, so that it can stop and return a
+// partial result. WithTimeLimit stores it in the context.
+type windDown struct {
 	margin       time.Duration
 	hardDeadline time.Time // the deadline plus the margin; work that is still running then is abandoned
 }
 
-type timeLimitKey struct{}
+type windDownKey struct{}
 
-// WithTimeLimit is like context.WithTimeout, with two differences:
-//   - The context ends slightly early, because the limit must also cover the program's startup and exit.
-//   - After the context ends, [Await] waits a little longer before it abandons running work.
+// WithTimeLimit is like context.WithTimeout, but is meant for the time limit of a whole check.
 //
-// This extra wait is the "margin": a tenth of the limit, but at least marginMin. There is one margin for the
-// whole check, not one per stage.
+// The context ends slightly early, to leave time for the program's startup and exit. It ends early by a tenth
+// of the limit, but by no more than marginMin.
+//
+// Work that is still running then gets a margin in which to return a partial result, before [Await] abandons
+// it. The margin is a tenth of the limit, but at least marginMin. All stages of the check share this one
+// margin.
 func WithTimeLimit(parent context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
 	deadline := time.Now().Add(limit - min(limit/10, marginMin))
 	margin := max(limit/10, marginMin)
-	ctx := context.WithValue(parent, timeLimitKey{}, timeLimit{margin, deadline.Add(margin)})
+	ctx := context.WithValue(parent, windDownKey{}, windDown{margin, deadline.Add(margin)})
 	return context.WithDeadline(ctx, deadline)
 }
 
-// WithTimeShare gives one stage of a check the given percentage of the remaining time.
-//
-// Work that overruns its deadline normally gets a short margin in which to finish, before [Await] abandons it.
-// The stage gets only half of that margin, so that time is left for the later stages.
+// WithTimeShare returns a context for one stage of a check. The context ends when the stage has used the given
+// percentage of the remaining time.
 func WithTimeShare(ctx context.Context, percent int) (context.Context, context.CancelFunc) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
@@ -101,16 +101,18 @@ func WithTimeShare(ctx context.Context, percent int) (context.Context, context.C
 	if left := time.Until(deadline); left > 0 {
 		deadline = deadline.Add(-left / 100 * time.Duration(100-percent))
 	}
-	if limit, ok := ctx.Value(timeLimitKey{}).(timeLimit); ok {
+	if limit, ok := ctx.Value(windDownKey{}).(windDown); ok {
+		// A stage that overruns its deadline gets extra time in which to stop. Give it only half of the usual
+		// amount, so that time is left for the later stages.
 		limit.margin /= 2
-		ctx = context.WithValue(ctx, timeLimitKey{}, timeLimit{limit.margin, deadline.Add(limit.margin)})
+		ctx = context.WithValue(ctx, windDownKey{}, windDown{limit.margin, deadline.Add(limit.margin)})
 	}
 	return context.WithDeadline(ctx, deadline)
 }
 
 // graceOf returns how much longer to wait for work to return, once its context has ended.
 func graceOf(ctx context.Context) time.Duration {
-	limit, ok := ctx.Value(timeLimitKey{}).(timeLimit)
+	limit, ok := ctx.Value(windDownKey{}).(windDown)
 	if !ok {
 		return gracePeriod
 	}
@@ -125,7 +127,7 @@ func graceOf(ctx context.Context) time.Duration {
 // was set, it never ends by itself.
 func UntilHardDeadline(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx = context.WithoutCancel(ctx)
-	if limit, ok := ctx.Value(timeLimitKey{}).(timeLimit); ok {
+	if limit, ok := ctx.Value(windDownKey{}).(windDown); ok {
 		return context.WithDeadline(ctx, limit.hardDeadline)
 	}
 	return ctx, func() {}

@@ -21,7 +21,7 @@ func (c Counts) Total() int { return c.OK + c.Failed + c.Unknown }
 
 // Evidence tracks whether a history has any operations that could have shown a violation. If the database was
 // down all the time, for example, there are none, and the history satisfies every property trivially.
-// [Evidence.Require] turns such a verdict into Unknown.
+// [Evidence.DowngradeIfVacuous] turns such a verdict into Unknown.
 type Evidence struct {
 	Counts Counts
 
@@ -29,14 +29,14 @@ type Evidence struct {
 	transactions int
 	readsTried   bool
 	observed     bool // some operation returned information about the store
-	// `sets` tracks, by key, whether a set was read after something had been added to it. The model is not
-	// known yet when operations are counted, so every key whose operations look like those of a set gets an
-	// entry.
+	// `sets` lets Missing notice a set that nobody read after an add, in which a lost element would go unseen.
+	// Add does not know which model will be checked, so it makes an entry for every key whose operations look
+	// like those of a set.
 	sets map[string]setEvidence
 }
 
-// setEvidence records when a set was first added to, and when it was last read. A lost element can show only if
-// the read came after the add. Both fields are positions in the history's sequence of events.
+// setEvidence tracks whether a set was read after an element was added. Without such a read, a lost element
+// would go unnoticed. Both fields are positions in the history's sequence of events.
 type setEvidence struct {
 	firstAdd int // the earliest acknowledgement of an add, or history.Never
 	lastRead int // the latest invocation of a successful read, or -1
@@ -121,8 +121,10 @@ func hasRead(transaction history.Value) bool {
 	return false
 }
 
-// AddTransactions counts all transactions of h. It is the counterpart of [Evidence.Add] for a history in the
-// compact form of package txn. That form omits some facts, so call [Evidence.NeedsOperations] afterwards.
+// AddTransactions counts all transactions of h, as [Evidence.Add] would count them one by one.
+//
+// A txn.History omits the reads of transactions that did not commit, and these occasionally matter. Call
+// [Evidence.NeedsOperations] afterwards to find out whether they do.
 func (e *Evidence) AddTransactions(h *txn.History) {
 	e.transactions += len(h.Txns)
 	isRead := func(op txn.Op) bool { return op.Kind() == txn.Read }
@@ -140,13 +142,14 @@ func (e *Evidence) AddTransactions(h *txn.History) {
 	}
 }
 
-// NeedsOperations reports whether the compact history given to [Evidence.AddTransactions] lacked facts that
-// [Evidence.Missing] needs. If so, the caller must start over, and pass each operation of the full history to
-// [Evidence.Add].
+// NeedsOperations reports whether the counts from [Evidence.AddTransactions] are too incomplete to tell whether
+// the history proves anything. If so, the caller must start over with a new Evidence, and pass each operation
+// of the full history to [Evidence.Add].
 func (e *Evidence) NeedsOperations() bool {
-	// A history proves nothing if reads were tried but none succeeded. A txn.History keeps only the reads of
-	// committed transactions. So if it has no reads, it cannot tell whether the uncommitted transactions tried
-	// to read.
+	// Suppose that some transactions committed, but none of them read anything. If the other transactions tried
+	// to read, then every read failed, and the history proves nothing. If they did not, the workload simply has
+	// no reads. A txn.History drops the reads of uncommitted transactions, so only the full history can tell
+	// which it was.
 	return !e.observed && e.Counts.OK > 0 && e.Counts.OK < e.Counts.Total()
 }
 
@@ -188,9 +191,10 @@ func (e *Evidence) Missing(model string) string {
 	}
 }
 
-// Require downgrades v, the verdict on property p, to Unknown if the history has too little evidence (see
-// [Evidence.Missing]). It never downgrades a violation.
-func (e *Evidence) Require(p checker.Property, v checker.Verdict) checker.Verdict {
+// DowngradeIfVacuous returns v, the verdict on property p, unless the history could not have shown a violation
+// anyway, for example because no operation succeeded. It then returns an Unknown verdict, with the reason from
+// [Evidence.Missing]. An Invalid verdict is never changed.
+func (e *Evidence) DowngradeIfVacuous(p checker.Property, v checker.Verdict) checker.Verdict {
 	model := ""
 	if keyed, ok := p.(checker.Keyed); ok {
 		model = keyed.Model()

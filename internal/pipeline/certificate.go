@@ -32,8 +32,8 @@ var ErrUnproved = errors.New("--certificate was not written")
 type Proof struct {
 	// Notes warns the user if Senkei could not finish verifying the certificate. Otherwise it is empty.
 	//
-	// A checker that runs out of time may leave the certificate unminimized. A large certificate can take far
-	// longer to verify than it took to find.
+	// This can happen if the checker ran out of time before it had shrunk the proof, because a large proof can
+	// take far longer to verify than it took to find.
 	Notes []string
 
 	text []byte

@@ -232,7 +232,7 @@ func (p plan) judgeOperations(ctx context.Context, r *Result) error {
 	guarded, release := judge.GuardMemory(search, p.Limits)
 	v := explainDirtyReads(guarded, h, property, h.Check(guarded, property, p.Limits))
 	release()
-	r.Verdict = h.Evidence.Require(property, v)
+	r.Verdict = h.Evidence.DowngradeIfVacuous(property, v)
 	if p.Certificate.Path != "" {
 		budget, release := p.certificateBudget(ctx)
 		r.proof, r.Unwritten = CertifyOperations(budget, p.spec, property, h.History, v)

@@ -59,8 +59,10 @@ func findHint(ctx context.Context, h history.History, model string, p checker.Pr
 }
 
 // withoutReadRevisions corrects a history whose reads recorded the revision of the whole store, instead of the
-// revision of their key. It returns a copy of h in which the reads have no revision. Only a check of that copy
-// can tell whether h has this mistake, so the boolean is always true.
+// revision of their key. It returns a copy of h in which the reads have no revision.
+//
+// The boolean says whether the copy is worth checking. It is always true, because there is no quicker way to
+// tell whether h has this mistake.
 func withoutReadRevisions(h history.History) (history.History, bool) {
 	h.Ops = slices.Clone(h.Ops)
 	for i := range h.Ops {

@@ -174,9 +174,11 @@ func suggestModels(h *judge.History) string {
 // only the models whose state is a single object with named parts, such as a bank with its accounts.
 var partNames = map[string]string{"store": "key", "bank": "account"}
 
-// ResolveInitial matches the --initial flags against the keys that occur in the history. For example,
-// "--initial a=1" is an error unless "a" is in `keys`, or names a part of a single object, such as an account
-// of a bank.
+// ResolveInitial returns the initial values from the --initial flags, under the keys that the history uses.
+// `keys` lists those keys. A flag such as "--initial a=1" is an error if the history has no key "a".
+//
+// Some models, such as a bank, have a single object with named parts. The flags then name those parts (the
+// accounts), and ResolveInitial combines them into one initial value.
 func ResolveInitial(m specs.Spec, initial history.Initial, keys []string) (history.Initial, error) {
 	// An operation on a store or a bank can touch several keys or accounts. It names them in its argument, and
 	// leaves its own Key field empty. Such a history has a single object, so "--initial a=1 --initial b=2"

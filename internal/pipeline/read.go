@@ -26,17 +26,16 @@ const (
 	//
 	// The threshold is for JSON Lines files. For other formats, formats.Weight estimates the equivalent size.
 	StreamAbove = 64 << 20
-	// rereadMax is the size in bytes of the largest streamed file that may be read a second time, in full.
-	// Hints (see findHint) and checks of weaker consistency models need the whole history in memory, so larger
-	// files get neither.
+	// rereadMax limits optional work on large files. Hints (see findHint) and checks of weaker consistency
+	// models need the whole history in memory, so a file that was streamed must be read again for them. They
+	// are skipped if the file is larger than rereadMax bytes.
 	//
-	// A compressed file or a CSV table holds more operations per byte than JSON Lines, so formats.Weight scales
-	// its size up before the comparison.
+	// As with StreamAbove, the size of a compressed file or a table is first converted with formats.Weight.
 	rereadMax = 8 * StreamAbove
 )
 
-// ReadOptions say how to read a history file, and whether to keep all of its operations in memory. That
-// choice never changes a verdict.
+// ReadOptions say how to read a history file. They also decide whether the history is kept in memory or
+// streamed, which affects speed and memory use, but never the verdict.
 type ReadOptions struct {
 	formats.Options
 	// Operations forces the history to be read into Input.Ops. By default, a file that holds only
@@ -166,7 +165,8 @@ func load(ctx context.Context, src source, o ReadOptions, stream bool) (*Input, 
 // the verdict, such as an unknown column. The note tells the user what to do about it.
 func adviceOnIgnoredParts(a formats.Account) (notes []string) {
 	for _, part := range a.Decisive() {
-		// A part with no remedy, such as a truncated last line, is already mentioned in a.Notes.
+		// Add a note only if there is advice to give. If the user can do nothing about the skipped text, as
+		// with a truncated last line, a.Notes mentions it already.
 		if part.Remedy != "" {
 			notes = append(notes, part.String())
 		}

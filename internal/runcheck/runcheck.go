@@ -29,8 +29,8 @@ type Halts struct {
 	// ClientsPinned is true if each request went only to the node that its operation records.
 	//
 	// If it is false, a client may have failed over. A success recorded on a killed n1 may really have come
-	// from n2, and so proves nothing about n1. In that case, Halts objects only to a write that succeeded while
-	// every node should have been down.
+	// from n2, and so proves nothing about n1. The check then reports only writes that succeeded while every
+	// node should have been down.
 	ClientsPinned bool
 }
 
@@ -76,9 +76,9 @@ func (h Halts) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) chec
 	return checker.Verdict{Property: h.Name(), Status: checker.Valid}
 }
 
-// Guard keeps the check s from blaming the store for a kill or pause that failed to stop its node. It returns a
-// wrapper around s. If a node answered a request while it should have been down, the wrapper changes an Invalid
-// verdict to Unknown.
+// Guard wraps a check that relies on kills and pauses having worked, so that it does not blame the store when
+// one of them did not. If a node answered a request while it should have been down, the wrapper changes an
+// Invalid verdict to Unknown.
 func (h Halts) Guard(s checker.Scanner) checker.Scanner { return guarded{s, h} }
 
 type guarded struct {

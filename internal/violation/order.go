@@ -14,20 +14,14 @@ func Sort(verdicts []checker.Verdict, faults []history.Span) {
 	slices.SortStableFunc(verdicts, func(a, b checker.Verdict) int { return Compare(a, b, faults) })
 }
 
-// Compare orders verdicts so that the most informative violation comes first. `faults` lists all faults of
-// the run.
+// Compare orders verdicts so that the most informative violation comes first. `faults` lists all faults of the
+// run.
 //
-// A violation's proof (checker.Core) is a set of operations that cannot be linearized. Its culprit is the
-// operation whose completion made the history invalid. Verdicts fall into five classes, in this order:
+// A violation that happened without any fault ranks highest. The others rank by how directly a fault was
+// involved; the constants of the type `class` list the steps.
 //
-//  1. The violation happened before the first fault began, so no fault caused it.
-//  2. A fault is known to have hit the culprit's node.
-//  3. A fault hit, or may have hit, any node in the proof.
-//  4. Any other verdict with a proof.
-//  5. A verdict without a proof.
-//
-// Within a class, staler reads come first: missing a 5 s old write outranks missing a 1 s old write. If there
-// is still a tie, the violation that happened earlier comes first.
+// Among equals, staler reads come first: missing a 5 s old write outranks missing a 1 s old write. If there is
+// still a tie, the violation that happened earlier comes first.
 func Compare(a, b checker.Verdict, faults []history.Span) int {
 	x, y := rankOf(a, faults), rankOf(b, faults)
 	return cmp.Or(
@@ -50,11 +44,11 @@ func needsNoFault(v checker.Verdict, faults []history.Span) bool {
 type class int
 
 const (
-	withoutFault class = iota // the violation happened before the first fault
-	culpritHit                // a fault hit the culprit's node
-	proofHit                  // a fault may have hit a node in the proof
-	unrelated                 // any other verdict with a proof
-	withoutProof              // the verdict has no proof
+	withoutFault class = iota // the violation happened before the first fault began
+	culpritHit                // a fault hit the node of the operation that made the history invalid
+	proofHit                  // a fault may have hit the node of any operation that shows the violation
+	unrelated                 // no fault hit those nodes
+	withoutProof              // the verdict does not say which operations show a violation
 )
 
 type rank struct {

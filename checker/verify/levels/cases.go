@@ -124,14 +124,14 @@ func (v *verifier) checkCycle(steps []certificate.Step) error {
 // Beginning is the index of an imaginary transaction that precedes all others and wrote the initial values.
 const Beginning = -1
 
-// Steps gives access to the verifier's rules for a single edge (step) of a dependency cycle, so that package
-// isolation can build certificates that the verifier will accept.
+// Steps lets package isolation ask the verifier which edges it would accept in a dependency cycle, so that the
+// certificates it builds are sure to verify.
 //
-// It returns a function that reports whether a step follows from the history h at the given isolation level. If
-// the step does follow, the function also returns the transactions that the step leads from and to.
+// It returns a function that checks one edge (a certificate.Step) against the history h and the given isolation
+// level. If the edge is justified, the function returns the two transactions that it connects, and true.
 //
-// `assumed` holds orders that a step may take for granted. If assumed[{A, B}] is positive, transaction A
-// precedes transaction B.
+// A proof by cases may assume that transaction A precedes transaction B. The caller declares this by making
+// assumed[{A, B}] positive.
 func Steps(h *txn.History, level string, assumed map[[2]int32]int) func(certificate.Step) (from, to int32, ok bool) {
 	v := newVerifier(context.Background(), h, levelOf(h, level))
 	v.indexReads()
@@ -204,7 +204,7 @@ func (v *verifier) checkDependency(s certificate.Step) (from, to int32, ok bool)
 			return from, to, false
 		}
 		n := int(uint32(s.To) - v.Txns[reader].First)
-		ok = v.mustSeeMatch(reader, n, 0, func(other int32) bool { return other == from })
+		ok = v.mustSeeAny(reader, n, 0, func(other int32) bool { return other == from })
 	}
 	return from, to, ok
 }

@@ -56,8 +56,8 @@ type verifier struct {
 	ctx         context.Context
 	startedAt   []int32          // by transaction: the position of its start in the order, from 1, or 0
 	sessionPrev []int32          // by transaction: the last unaborted one before it in its session, or -1
-	visited     []int32          // by transaction: the last call of mustSeeMatch that visited it
-	calls       int32            // counts the calls of mustSeeMatch
+	visited     []int32          // by transaction: the last call of mustSeeAny that visited it
+	calls       int32            // counts the calls of mustSeeAny
 	assumed     map[[2]int32]int // the orders of transaction pairs that the current case assumes
 
 	// The remaining fields are needed only to check the proof of a violation. indexReads fills them in.

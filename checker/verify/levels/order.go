@@ -162,12 +162,14 @@ func (s *replay) explains(i int32, n int, op txn.Op) bool {
 	}
 	// The read is fine if its version is still current. A stale read is fine too, unless the level requires
 	// this transaction to see a newer write to the key.
-	return since == notReplaced || !s.mustSeeMatch(i, n, since, func(w int32) bool { return s.writes(w, k) })
+	return since == notReplaced || !s.mustSeeAny(i, n, since, func(w int32) bool { return s.writes(w, k) })
 }
 
-// commit applies the writes of transaction i. It returns false in any of these cases:
+// commit replays the commit of transaction i, by applying its writes. `now` is the current position in the
+// certificate's order. commit returns false if the transaction may not commit at this position, which means
+// that the certificate is wrong. There are three such cases:
 //
-//   - A transaction that must follow i has already started.
+//   - Session order or real time requires i to precede a transaction that has already started.
 //   - Another transaction has written one of i's keys since i started.
 //   - Reads show one of i's appends at a different position in the list.
 func (s *replay) commit(i, now int32) bool {

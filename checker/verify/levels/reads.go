@@ -33,8 +33,8 @@ func (v *verifier) isForbiddenRead(at int32) bool {
 	for _, earlierOp := range slices.Backward(v.OpsOf(i)[:uint32(at)-v.Txns[i].First]) {
 		switch write := earlierOp.Kind() == txn.Write; {
 		case earlierOp.Key() != op.Key(), write && v.Lists:
-			// This earlier operation of the transaction cannot contradict the read here, because it is on
-			// another key or is an append to a list.
+			// Skip operations on other keys, and appends to a list. Neither can contradict the read here.
+			continue
 		case earlierOp.Version != op.Version && write:
 			return true // the read misses its transaction's own write
 		case earlierOp.Version != op.Version && v.visibility > seesEarlierSources:
@@ -123,19 +123,20 @@ func (v *verifier) isForbiddenListRead(reader int32, r txn.Op) bool {
 	return false
 }
 
-// mustSeeMatch goes through the transactions whose writes the isolation level requires transaction i to see,
-// and reports whether `match` returns true for at least one of them. At some levels that set grows as
-// transaction i reads, so n says which of its operations is being checked.
+// An isolation level requires a read to see the writes of certain other transactions, such as the earlier ones
+// of its session. mustSeeAny reports whether `match` returns true for any of those transactions. The read is
+// operation number n of transaction i.
 //
-// Transactions that start before position `since` in the certificate's order are ignored.
-func (v *verifier) mustSeeMatch(i int32, n int, since int32, match func(int32) bool) bool {
+// Transactions that start before position startedSince in the certificate's order are ignored.
+func (v *verifier) mustSeeAny(i int32, n int, startedSince int32, match func(int32) bool) bool {
 	var todo []int32
 	v.calls++
 	v.visited[i] = v.calls
 	visit := func(other int32) {
-		// Stopping at `since` keeps the search short, provided that the certificate's order is close to the
-		// order in which the transactions completed.
-		if other >= 0 && v.visited[other] != v.calls && v.startedAt[other] >= since {
+		// Do not look further back than the caller asked. Otherwise each read could walk through the whole
+		// history. This bound is tight if the certificate lists the transactions roughly in order of
+		// completion.
+		if other >= 0 && v.visited[other] != v.calls && v.startedAt[other] >= startedSince {
 			v.visited[other] = v.calls
 			todo = append(todo, other)
 		}
