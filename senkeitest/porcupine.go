@@ -116,14 +116,8 @@ func AssertLinearizable[E porcupine.Operation | porcupine.Event](
 	return result.Verdict
 }
 
-// withHints returns the model with its hints, and with defaults for missing Describe functions.
+// withHints returns the model with its hints.
 func withHints(model porcupine.Model, hints []Hint) blackbox.Model {
-	if model.DescribeOperation == nil {
-		model.DescribeOperation = describeOperation
-	}
-	if model.DescribeState == nil {
-		model.DescribeState = describeState
-	}
 	m := blackbox.Model{Model: model}
 	for _, h := range hints {
 		if h.addTo != nil {

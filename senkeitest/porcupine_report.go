@@ -48,17 +48,6 @@ func describeViolation(t testing.TB, m *blackbox.Model, v *blackbox.Violation) s
 
 func isPartitioned(m *blackbox.Model) bool { return m.Partition != nil || m.PartitionEvent != nil }
 
-// describeOperation is the default DescribeOperation. Unlike Porcupine's, it names the fields of a struct.
-func describeOperation(input, output any) string { return fmt.Sprintf("%+v -> %+v", input, output) }
-
-// describeState is the default DescribeState. String states are quoted, so that an empty one shows up as "".
-func describeState(state any) string {
-	if s, ok := state.(string); ok {
-		return strconv.Quote(s)
-	}
-	return fmt.Sprintf("%+v", state)
-}
-
 // historyOf converts the Porcupine operations in v to a history.History, so that the report can draw them.
 // The operations have no function or key, because only the model knows what they mean. The value of each is the
 // model's description of it, which the report uses as its label.

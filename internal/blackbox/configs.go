@@ -15,6 +15,7 @@ import "slices"
 type bitset []uint64
 
 func (b bitset) has(slot int32) bool { return b[slot>>6]&(1<<(slot&63)) != 0 }
+func (b bitset) bit(slot int32) int  { return int(b[slot>>6] >> (slot & 63) & 1) }
 func (b bitset) set(slot int32)      { b[slot>>6] |= 1 << (slot & 63) }
 func (b bitset) clear(slot int32)    { b[slot>>6] &^= 1 << (slot & 63) }
 

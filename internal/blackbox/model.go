@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"reflect"
+	"strconv"
 	"unsafe"
 
 	"github.com/anishathalye/porcupine"
@@ -147,14 +148,14 @@ func hashComparable(state any) uint64 {
 	return maphash.Comparable(hashSeed, state)
 }
 
-// OperationText describes an operation. It uses the model's DescribeOperation if that is set, and Porcupine's
-// default format otherwise. It appends a description of the operation's metadata, if there is any.
+// OperationText describes an operation. It uses the model's DescribeOperation if that is set, and otherwise
+// prints the input and the output. It appends a description of the operation's metadata, if there is any.
 func (m *Model) OperationText(op porcupine.Operation) string {
 	var text, metadata string
 	if m.DescribeOperation != nil {
 		text = m.DescribeOperation(op.Input, op.Output)
 	} else {
-		text = fmt.Sprintf("%v -> %v", op.Input, op.Output)
+		text = fmt.Sprintf("%+v -> %+v", op.Input, op.Output)
 	}
 	switch {
 	case op.Metadata == nil:
@@ -169,17 +170,25 @@ func (m *Model) OperationText(op porcupine.Operation) string {
 	return text + " (" + metadata + ")"
 }
 
-// StateText describes a state with the model's DescribeState. Like Porcupine, it falls back to fmt.Sprint.
+// StateText describes a state. It uses the model's DescribeState if that is set and does not panic.
 func (m *Model) StateText(state any) (text string) {
 	if m.DescribeState == nil {
-		return fmt.Sprint(state)
+		return defaultStateText(state)
 	}
 	defer func() {
 		if recover() != nil { // as in callEqual
-			text = fmt.Sprint(state)
+			text = defaultStateText(state)
 		}
 	}()
 	return m.DescribeState(state)
+}
+
+// defaultStateText formats a state of any type. It quotes a string, so that an empty one remains visible.
+func defaultStateText(state any) string {
+	if s, ok := state.(string); ok {
+		return strconv.Quote(s)
+	}
+	return fmt.Sprintf("%+v", state)
 }
 
 // isPlain reports whether == is a safe test of equality for v. It is safe if it cannot panic, and if values

@@ -2,7 +2,6 @@ package blackbox
 
 import (
 	"context"
-	"sync"
 
 	"github.com/anishathalye/porcupine"
 )
@@ -22,28 +21,10 @@ type partition struct {
 	err    error
 }
 
-// partitionPool holds the memory of finished checks. Allocation would otherwise dominate the check of a short
-// partition.
-var partitionPool = sync.Pool{New: func() any { return new(partition) }}
-
-// pooledMax keeps large partitions out of partitionPool. A partition is not reused if it has room for more
-// than this many operations, configurations or trail entries.
-const pooledMax = 1 << 18
-
 func newPartition(ops []porcupine.Operation) *partition {
-	p := partitionPool.Get().(*partition)
+	p := takeIdle()
 	p.ops, p.turns, p.mayGuess, p.panicked, p.ended = ops, 0, true, false, false
 	return p
-}
-
-// recycle offers the memory of p to later checks. The caller must not use p again.
-func (p *partition) recycle() {
-	if max(len(p.ops), len(p.search.configs.pages)<<pageBits, cap(p.search.trail)) > pooledMax {
-		return
-	}
-	p.search.reset()
-	p.ops, p.timeline.ops, p.result, p.err = nil, nil, Result{}, nil
-	partitionPool.Put(p)
 }
 
 const (

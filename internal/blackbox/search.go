@@ -2,7 +2,6 @@ package blackbox
 
 import (
 	"context"
-	"fmt"
 	"slices"
 )
 
@@ -33,6 +32,8 @@ type search struct {
 	hidden         bitset   // scratch for search.apply: the operations that the overwrite has just settled
 	current, child marks    // in an expansion: the marks of the parent and of a successor
 	successors     []successor
+	selected       []int32 // the result of search.openExcept
+	everySlot      bitset  // has all bits set
 
 	legal   bool  // whether a configuration has passed the last level
 	found   int32 // the last trail entry of that configuration
@@ -70,9 +71,14 @@ func (s *search) start(ctx context.Context, m *Model, t *timeline, how strategy)
 	s.levels, s.hideable = slices.Grow(s.levels, n), slices.Grow(s.hideable, n*w)
 	s.configs.marksSize = 2 * w
 	s.openLists = slices.Grow(s.openLists, min(t.openTotal, 32*n)) // the total may be quadratic
-	s.scratch = zeroed(s.scratch, 7*w)
+	s.scratch = zeroed(s.scratch, 8*w)
 	s.lenient, s.optional, s.hidden = s.scratch[:w], s.scratch[w:2*w], s.scratch[2*w:3*w]
-	s.current, s.child = s.scratch[3*w:5*w], s.scratch[5*w:]
+	s.current, s.child = s.scratch[3*w:5*w], s.scratch[5*w:7*w]
+	s.everySlot = s.scratch[7*w:]
+	for i := range s.everySlot {
+		s.everySlot[i] = ^uint64(0)
+	}
+	s.selected = zeroed(s.selected, 64*w)
 	for _, ret := range t.returns[how.lenientFrom:] {
 		s.lenient.set(t.info[ret.op].slot)
 	}
@@ -94,7 +100,7 @@ func (s *search) reset() {
 	clear(s.successors[:cap(s.successors)])
 	*s = search{
 		levels: s.levels[:0], hideable: s.hideable[:0], openLists: s.openLists[:0],
-		configs: s.configs, trail: s.trail[:0], scratch: s.scratch, successors: s.successors,
+		configs: s.configs, trail: s.trail[:0], scratch: s.scratch, successors: s.successors, selected: s.selected,
 	}
 }
 
@@ -158,6 +164,28 @@ func (s *search) hideableAt(at int32) bitset { return s.hideable[int(at)*s.words
 func (s *search) openAt(at int32) [2][]int32 {
 	l := &s.levels[at]
 	return [2][]int32{s.openLists[l.openFrom:l.openTo], s.tail[:l.tailCalled]}
+}
+
+// openExcept returns the operations that are open at the given level, apart from the one that returns there.
+// It leaves out each read-only operation whose slot is in skipReads, and each other operation whose slot is
+// in skipOthers. The result is valid until the next call.
+func (s *search) openExcept(at int32, skipReads, skipOthers bitset) []int32 {
+	returning := s.returns[at].op
+	skip := [...]bitset{anyEffect: skipOthers, readOnly: skipReads, overwrites: skipOthers}
+	selected, n := s.selected, 0
+	for _, list := range s.openAt(at) {
+		for _, op := range list {
+			if op == returning {
+				continue
+			}
+			// The processor cannot predict which operations are skipped. To avoid a branch, store every
+			// operation, and let the next one overwrite it if it is skipped.
+			info := &s.info[op]
+			selected[n] = op
+			n += 1 - skip[info.effect].bit(info.slot)
+		}
+	}
+	return selected[:n]
 }
 
 // run expands at most the given number of configurations, and reports whether the search has ended. A search
@@ -226,15 +254,13 @@ func (s *search) advance(at, id int32) {
 func (s *search) settleReads(at int32, c *config, m marks) {
 	settled := m.settled()
 	c.triedReads = true
-	for _, list := range s.openAt(at) {
-		for _, op := range list {
-			// An operation that has ever changed a state is probably no read. Leave it to search.branch.
-			if info := &s.info[op]; info.level == at || info.mutates || settled.has(info.slot) {
-				continue
-			}
-			if outcome, _ := s.step(c.state, op); outcome == unchanged {
-				s.observe(c, m, op)
-			}
+	for _, op := range s.openExcept(at, settled, settled) {
+		// An operation that has ever changed a state is probably no read. Leave it to search.branch.
+		if s.info[op].mutates {
+			continue
+		}
+		if outcome, _ := s.step(c.state, op); outcome == unchanged {
+			s.observe(c, m, op)
 		}
 	}
 }
@@ -247,25 +273,21 @@ func (s *search) branch(at, id int32) {
 	c, m := s.configs.at(id), s.configs.marksOf(id)
 	used, settled := m.used(), m.settled()
 	s.successors = s.successors[:0]
-	for _, list := range s.openAt(at) {
-		for _, op := range list {
-			info := &s.info[op]
-			if info.level == at || used.has(info.slot) {
-				continue
-			}
-			if info.effect == readOnly && (c.triedReads || settled.has(info.slot)) {
-				continue // it is settled, or the state has refused it
-			}
-			if s.optional.has(info.slot) && s.hasUnusedTwin(used, op) {
-				continue
-			}
-			outcome, next := s.step(c.state, op)
-			if outcome == changed {
-				s.successors = append(s.successors, successor{op, next})
-			} else if outcome == unchanged && !settled.has(info.slot) {
-				s.observe(c, m, op)
-				c.applied = false
-			}
+	skipReads := settled
+	if c.triedReads { // each read is either settled or illegal in this state
+		skipReads = s.everySlot
+	}
+	for _, op := range s.openExcept(at, skipReads, used) {
+		slot := s.info[op].slot
+		if s.optional.has(slot) && s.hasUnusedTwin(used, op) {
+			continue
+		}
+		outcome, next := s.step(c.state, op)
+		if outcome == changed {
+			s.successors = append(s.successors, successor{op, next})
+		} else if outcome == unchanged && !settled.has(slot) {
+			s.observe(c, m, op)
+			c.applied = false
 		}
 	}
 	c.stage = expanded
@@ -414,63 +436,4 @@ func (s *search) pass(at int32, c *config, m marks) {
 		s.addLevel(c.state)
 		c.detours = 0 // no other configuration has come this far
 	}
-}
-
-// outcome is the effect of an operation on one state.
-type outcome uint8
-
-const (
-	refused outcome = iota
-	unchanged
-	changed
-)
-
-// step applies op to a state, and checks the result against the hints.
-func (s *search) step(state any, op int32) (outcome, any) {
-	info := &s.info[op]
-	ok, next := s.model.step(s.ctx, state, &s.ops[op])
-	if info.effect == overwrites {
-		s.checkOverwrite(state, op, ok, next)
-	}
-	if !ok {
-		s.optional.clear(info.slot)
-		return refused, nil
-	}
-	if s.model.equal(state, next) {
-		return unchanged, next
-	}
-	if info.effect == readOnly {
-		s.wrongHint(op, "is said to only read, but changes %s to %s", state, next)
-	}
-	info.mutates = true
-	return changed, next
-}
-
-// checkOverwrite verifies the hint that op overwrites the state, given the result of one step (`ok` and
-// `next`). The model must have allowed op, and must have returned the same state as when the search first
-// tried op. Otherwise the search ends with ErrWrongHint.
-func (s *search) checkOverwrite(state any, op int32, ok bool, next any) {
-	first := &s.overwrote[op]
-	switch {
-	case s.ctx.Err() != nil:
-	case !ok:
-		s.wrongHint(op, "is said to overwrite any state, but %s refuses it", state)
-	case !first.known:
-		*first = result{state: next, known: true}
-	case !s.model.equal(first.state, next):
-		s.wrongHint(op, "is said to overwrite any state, but leaves both %s and %s", first.state, next)
-	}
-}
-
-// wrongHint ends the search with an error that wraps ErrWrongHint. The message describes op, and continues
-// with `format`, which must have one %s for each of the given states.
-func (s *search) wrongHint(op int32, format string, states ...any) {
-	if s.err != nil {
-		return
-	}
-	texts := make([]any, len(states))
-	for i, state := range states {
-		texts[i] = s.model.StateText(state)
-	}
-	s.err = fmt.Errorf("%w: %s %s", ErrWrongHint, s.model.OperationText(s.ops[op]), fmt.Sprintf(format, texts...))
 }

@@ -77,13 +77,30 @@ func (t *timeline) index(m *Model, ops []porcupine.Operation) error {
 		t.info[i].effect = m.effect(op)
 	}
 	sortByTime(t.calls)
-	for i, call := range t.calls {
-		t.returns[i] = event{ops[call.op].Return, call.op}
-	}
-	sortByTime(t.returns)
+	t.sortReturns()
 	t.assignLevels()
 	t.assignSlots()
 	return nil
+}
+
+// sortReturns fills t.returns. Operations that return at the same time stay in the order of their calls.
+func (t *timeline) sortReturns() {
+	// Returns come in nearly the same order as calls, except for operations that timed out. Put those last
+	// from the start, so that sortByTime need not move every other event past them.
+	lastCall := t.calls[len(t.calls)-1].time
+	early, late := 0, len(t.returns)
+	for _, call := range t.calls {
+		ret := event{t.ops[call.op].Return, call.op}
+		if ret.time < lastCall {
+			t.returns[early] = ret
+			early++
+		} else {
+			late--
+			t.returns[late] = ret
+		}
+	}
+	slices.Reverse(t.returns[late:])
+	sortByTime(t.returns)
 }
 
 // sortByTime sorts events stably. Histories are nearly sorted, so it starts as an insertion sort,
