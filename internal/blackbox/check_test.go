@@ -55,7 +55,7 @@ func isWrite(input, _ any) bool { return input.(request).verb == 'w' }
 
 var number = porcupine.Model{Init: func() any { return 0 }, Step: stepNumber}
 
-// boxed is number with a slice as its state.
+// boxed is the `number` model with a slice as its state.
 var boxed = porcupine.Model{
 	Init: func() any { return []int{0} },
 	Step: func(state, input, output any) (bool, any) {
@@ -65,7 +65,7 @@ var boxed = porcupine.Model{
 	Equal: func(a, b any) bool { return slices.Equal(a.([]int), b.([]int)) },
 }
 
-// lossy is number, except that a write that timed out may be lost.
+// lossy is the `number` model, except that a write that timed out may be lost.
 var lossy = (&porcupine.NondeterministicModel{
 	Init: func() []any { return []any{0} },
 	Step: func(state, input, output any) (states []any) {
@@ -80,8 +80,8 @@ var lossy = (&porcupine.NondeterministicModel{
 	Hash: func(state any) uint64 { return uint64(state.(int)) },
 }).ToModel()
 
-// randomHistory executes n requests in sequence and widens their intervals, often to tie with others.
-// About wrong outputs are then replaced at random.
+// randomHistory executes n requests in sequence, and then widens their intervals so that they overlap, often
+// with equal times. It replaces some outputs with random values; `wrong` is roughly how many.
 func randomHistory(r *rand.Rand, n, width, timeoutPercent int, wrong float64) []porcupine.Operation {
 	verbs := []string{"rw", "rwc", "rrwwcat", "rat", "rwa", "rrwmgt"}[r.IntN(6)]
 	ops, state := make([]porcupine.Operation, n), 0
@@ -164,12 +164,12 @@ func TestRandomHistoriesGetPorcupinesVerdict(t *testing.T) {
 		if err != nil || got.Verdict != want {
 			t.Fatalf("seed %d: got %s, %v; want %s for %v", seed, got.Verdict, err, want, ops)
 		}
-		guessed, _ := checkWithGuesses(t, ours, ops, options)
-		require.Equal(t, want, guessed.Verdict, "seed %d, with guesses", seed)
+		inferred, _ := checkWithInference(t, ours, ops, options)
+		require.Equal(t, want, inferred.Verdict, "seed %d, with inference", seed)
 		verdicts[want]++
 		if options.Explain && want == porcupine.Illegal {
 			requireExplains(t, ours, got.Violation)
-			requireExplains(t, ours, guessed.Violation)
+			requireExplains(t, ours, inferred.Violation)
 		}
 	}
 	t.Log(verdicts)
@@ -196,7 +196,8 @@ func requireExplains(t *testing.T, m Model, v *Violation) {
 	require.Contains(t, v.States, v.State)
 }
 
-// Histories of this size make the search work at both ends, and fill its tables.
+// Histories of this size make the search alternate between depth-first and breadth-first, and fill its hash
+// tables.
 func TestLongerHistoriesGetPorcupinesVerdict(t *testing.T) {
 	illegal := 0
 	for seed := range uint64(max(30, *histories/500)) {
@@ -226,7 +227,7 @@ func countSteps(m porcupine.Model) (Model, *int) {
 
 func TestTimeoutsDoNotMakeTheSearchExponential(t *testing.T) {
 	var ops []porcupine.Operation
-	for i := range 100 { // more than one word of slots
+	for i := range 100 { // more operations than fit in one word of a bitset
 		write := request{verb: 'w', a: 10 + i}
 		ops = append(ops, porcupine.Operation{Input: write, Output: timedOut, Call: int64(i), Return: math.MaxInt64})
 	}
@@ -243,7 +244,7 @@ func TestTimeoutsDoNotMakeTheSearchExponential(t *testing.T) {
 	}
 }
 
-func TestAConfigurationTriesARefusedReadOnlyOnce(t *testing.T) {
+func TestACandidateTriesARefusedReadOnlyOnce(t *testing.T) {
 	type attempt struct{ state, output any }
 	attempts := map[attempt]int{}
 	m := Model{Model: number, ReadOnly: isRead}
@@ -264,8 +265,9 @@ func TestAConfigurationTriesARefusedReadOnlyOnce(t *testing.T) {
 	require.Equal(t, map[attempt]int{{0, 2}: 1, {1, 2}: 1}, attempts)
 }
 
-// Without a hash, all subsets of the adds share one loose key.
-func TestManyIncomparableConfigurationsAreAllKept(t *testing.T) {
+// The model has no Hash function and all the adds time out, so every subset of the adds gets the same coarse
+// hash key. The search must fall back to exact keys without losing a subset.
+func TestManyIncomparableCandidatesAreAllKept(t *testing.T) {
 	sum := Model{Model: porcupine.Model{
 		Init:  func() any { return 0 },
 		Equal: func(a, b any) bool { return a == b },
@@ -295,11 +297,11 @@ func TestMemoryIsLinearInTheHistory(t *testing.T) {
 		s       search
 	)
 	require.NoError(t, indexed.index(m, ops))
-	s.start(t.Context(), m, &indexed, strategy{lenientFrom: n + 1})
+	s.start(t.Context(), m, &indexed, strategy{assumeTimeoutsFrom: n + 1})
 	require.True(t, s.run(math.MaxInt))
-	require.EqualValues(t, n, s.deepest())
+	require.EqualValues(t, n, s.furthestReturn())
 	require.Equal(t, 1, s.words)
-	require.Less(t, int(s.configs.size), 10*n)
+	require.Less(t, int(s.candidates.size), 10*n)
 }
 
 func TestStatesThatCannotBeComparedNeedNoEqual(t *testing.T) {
@@ -356,7 +358,8 @@ func TestAMalformedHistoryIsAnError(t *testing.T) {
 	require.ErrorContains(t, err, "needs Init")
 }
 
-// blocking has one partition per operation. It refuses the input false, and blocks on true.
+// blocking returns a model that puts each operation in a partition of its own. It refuses the input false at
+// once. On the input true, it calls `blocked` and waits until the check is cancelled.
 func blocking(blocked func()) Model {
 	return Model{Model: porcupine.Model{
 		Partition: func(ops []porcupine.Operation) [][]porcupine.Operation {

@@ -2,44 +2,57 @@
 // box: it can call the step function, but does not know what the operations mean. Start at [CheckOperations]
 // or [CheckEvents].
 //
-// The search linearizes just in time (Lowe, "Testing for linearizability", 2017). It walks through the
-// history from return to return, and places an operation only when a return requires it. Take a register that
-// holds 0:
+// # The search
+//
+// The search walks through the history from one return to the next. It linearizes an operation only when a
+// return forces it to (Lowe, "Testing for linearizability", 2017). Take a register that holds 0:
 //
 //	A: |-------- write(1) --------|
 //	B:    |------------ read = 0 ------------|
 //	C:       |-- read = 1 --|
 //
-// C returns first. The model refuses C in state 0, so the search tries the other open operations. B is legal
-// in state 0. A changes the state to 1, and then C is legal. The order is B, A, C.
+// C returns first, so the search tries C first. The model refuses it, because the state is 0. Something else
+// must have happened before C, so the search tries the other open operations, which are those that have been
+// called but have not returned. B is legal and leaves the state at 0. A changes the state to 1, and now C is
+// legal. When A and B return, they are already linearized. The result is B, A, C.
 //
-// # Terms
+// Usually several operations could come next, so the search keeps many candidate linearizations. A
+// [candidate] does not need to list its operations. It holds only the model state, and two bits for each open
+// operation. Its size thus depends on the concurrency, not on the length of the history.
 //
-//   - Level: the point just before a return. Above, level 0 is just before C returns.
-//   - Settled: an operation is settled once it has a place in the order. Only then can the search pass its
-//     return.
-//   - Used: an operation is used once it has changed the state. It cannot be applied again. Above, A ends up
-//     used and settled, while B and C are only settled.
-//   - Configuration: one possible situation at a level. It holds a model state, and the bits "used" and
-//     "settled" for each open operation. Its size depends on the concurrency, not on the history's length.
+// # Why there are two bits
 //
-// The search can settle B at once, without knowing that B is a read. B is not used, so the search can still
-// apply it later if it would change another state. That is why reads cause no branching.
+// The first bit, "linearized", says that the operation has a position in the linearization, so that it may
+// return. The second, "changedState", says that the operation changed the state at that position. Above, A
+// gets both bits, while B and C get only the first.
+//
+// An operation that left the state unchanged has no influence on any other, so the search is free to move it
+// later. Suppose that B were write(0). It would also be legal at the start and leave the state at 0. If a
+// later read needed that write to come after A, the search would simply run B again at that point.
+//
+// So there is never a reason to hold back an operation that leaves the state unchanged. The search linearizes
+// it at once, without having to know whether it is a read. Only changes of the state create alternatives.
 //
 // # Shortcuts
 //
-// These rules shrink the search without changing the verdict:
+// Redundant candidates are dropped. If two candidates have the same state at the same return, and one can
+// continue in every way that the other can, the search keeps only that one. See [opSets.compare].
 //
-//   - With the ReadOnly hint, a legal read leaves no choice. The search usually passes its return without
-//     storing a configuration; see [search.arrive].
-//   - A configuration is dropped if another one dominates it. The other one must have an equal state, a
-//     subset of the used operations, and a superset of the settled operations.
-//   - Porcupine's users record a timeout as a return after the last call. Operations that return so late are
-//     at first "optional": the test for dominance ignores whether they are settled. See [partition.conclude].
-//   - Optional operations with the same input and output are tried only in the order of their calls.
-//   - Applying write(2) also settles an open write(1), which could have happened just before it, unseen.
-//     If the model has no Overwrites hint, a stalled search guesses which operations are writes, and then
-//     verifies the order that it finds. See guess.go.
+// Reads need no bookkeeping. If the model's ReadOnly hint says that the returning operation is a read, and
+// the read is legal, there is nothing to choose. The search usually moves on without storing a candidate.
 //
-// The [frontier] picks the next configuration to expand. The [scheduler] picks the next partition to work on.
+// A write erases other writes. When the search runs write(2), it also counts an open write(1) as linearized,
+// because write(1) could have happened just before without being seen. The model's Overwrites hint says which
+// operations are writes. Without the hint, a slow search infers that, and verifies its result (see infer.go).
+//
+// Operations that timed out can go last. Porcupine's users give such an operation a return time at the end of
+// the history, and their models allow it in every state. So the search assumes that any operation that
+// returns after the last call can wait until the end, and avoids trying every subset of them. If the
+// assumption may have caused a failure, [partitionCheck.conclude] repeats the search without it.
+//
+// # Scheduling
+//
+// A model can split a history into independent partitions, such as one per key. Each gets a [partitionCheck],
+// and the [scheduler] decides which of those runs next. Within one search, the [frontier] decides which
+// candidate to extend next.
 package blackbox

@@ -1,127 +1,131 @@
 package blackbox
 
-// frontier decides which configuration a search expands next. The choice affects only speed and memory, never
-// the verdict.
+// frontier decides which candidate linearization the search extends next. The choice affects only speed and
+// memory, never the verdict.
 //
-// Configurations wait in numbered queues. A configuration at level 100 normally waits in queue 100. The
-// search takes work from both ends:
+// There is one queue for each return of the history. A candidate that has got as far as return 100 normally
+// waits in queue 100. The search takes work from both ends:
 //
-//   - From the highest queue with work (the top), it runs depth-first. This finds most legal orders quickly.
-//   - From the lowest (the bottom), it runs breadth-first. This drops dominated configurations before it
-//     spends time on them, and frees each finished level.
+//   - Taking from the highest queue is a depth-first search. It finds most linearizations quickly.
+//   - Taking from the lowest queue is a breadth-first search. It drops redundant candidates before any time
+//     is spent on them, and frees the memory of the returns that it has finished.
 //
-// Both ends store their configurations in the same levels, so neither repeats the other's work.
-//
-// Operations mostly take effect in the order of their returns. Applying one sooner is a "detour". A
-// configuration with detours waits in a lower queue, where the depth-first search reaches it later. So the
-// search tries one detour in many places before it tries many detours in one place.
+// The two share their candidates, so neither repeats the other's work.
 type frontier struct {
-	bottom, top int32 // no queue outside these levels has work
-	queued      int   // configurations in all queues
-	stalled     int   // expansions since the deepest level was reached
-	atBottom    bool  // whether the current expansion is at the bottom
+	lowestQueue, highestQueue int32 // all queues outside this range are empty
+	queued                    int   // the number of candidates in all queues
+	sinceProgress             int   // candidates dequeued since the search last got further in the history
+	isBreadthFirst            bool  // whether the candidate being extended came from the lowest queue
 }
 
 const (
-	// Each detour delays a configuration: it waits in the queue detourPenalty levels lower (see frontier). At
-	// most detoursMax detours count.
-	detourPenalty = 12
-	detoursMax    = 64
-	// patience is how many configurations the depth-first search may expand without reaching a new level.
-	// After that, it must take turns with the breadth-first search (see frontier).
-	patience = 1 << 10
-	// batch is how many configurations the depth-first or the breadth-first search expands in a row when the
-	// two take turns. Switching less often improves memory locality.
-	batch = 1 << 7
-	// These constants share the turns between depth-first and breadth-first search. The split depends on how
-	// many configurations the bottom level has:
-	//   - Up to 64 (narrowLevel): breadth-first makes steady progress, so it gets 15 of every 16 turns.
-	//   - Up to 512 (wideLevel): each gets half.
-	//   - More: breadth-first gets only 1 of every 32 turns.
-	narrowLevel = 1 << 6
-	narrowShare = 16
-	wideLevel   = 1 << 9
-	wideShare   = 32
+	// reorderingPenalty makes the depth-first search put off unlikely linearizations. Operations mostly take
+	// effect in the order of their returns. Each time a candidate linearization departs from that order, it
+	// is queued as if it were this many returns further back in the history. The depth-first search prefers
+	// the candidates that are furthest along, so it tries one reordering in many places before it tries many
+	// in one place.
+	reorderingPenalty = 12
+	// reorderingsMax is the most reorderings for which one candidate linearization is penalized.
+	reorderingsMax = 64
+	// depthFirstLimit is how many candidate linearizations the depth-first search may try without getting
+	// further in the history. After that, it must alternate with the breadth-first search.
+	depthFirstLimit = 1 << 10
+	// batchSize is how many candidate linearizations the depth-first or the breadth-first search tries in a
+	// row when the two alternate. Switching less often improves memory locality.
+	batchSize = 1 << 7
+	// These constants divide the time between depth-first and breadth-first search. Breadth-first search must
+	// extend every candidate linearization at one return before it moves to the next return, so it pays off
+	// only if there are few of them:
+	//   - With up to 64 candidates, it gets 15 of every 16 batches of work.
+	//   - With up to 512, it gets half.
+	//   - With more, it gets only 1 of every 32.
+	fewCandidates       = 1 << 6
+	fewCandidatesCycle  = 16
+	manyCandidates      = 1 << 9
+	manyCandidatesCycle = 32
 )
 
-// enqueue schedules a configuration for expansion. Detours may lower its priority; see frontier.
+// enqueue queues a candidate linearization so that the search will extend it. During depth-first search, a
+// candidate that departs from the order of the returns goes into a lower queue, where it waits longer.
 func (s *search) enqueue(id int32) {
-	c := s.configs.at(id)
-	at := c.level
-	if !s.atBottom {
-		detours := int32(c.detours)
-		if c.stage == toBranch {
-			detours++
+	c := s.candidates.at(id)
+	at := c.nextReturn
+	if !s.isBreadthFirst {
+		reorderings := int32(c.reorderings)
+		if c.stage == otherOpsNext { // its next extension will be a reordering too
+			reorderings++
 		}
-		at = max(s.bottom, at-detourPenalty*detours)
+		at = max(s.lowestQueue, at-reorderingPenalty*reorderings)
 	}
-	l := &s.levels[at]
-	c.next = none
-	if l.head == none {
-		l.head = id
+	point := &s.points[at]
+	c.nextInQueue = none
+	if point.queueHead == none {
+		point.queueHead = id
 	} else {
-		s.configs.at(l.last).next = id
+		s.candidates.at(point.queueTail).nextInQueue = id
 	}
-	l.last = id
-	s.top = max(s.top, at)
+	point.queueTail = id
+	s.highestQueue = max(s.highestQueue, at)
 	s.queued++
 }
 
-// dequeue removes and returns the configuration to expand next. At least one configuration must be queued.
+// dequeue removes and returns the candidate linearization to extend next. At least one must be queued.
 func (s *search) dequeue() int32 {
-	s.stalled++
-	s.atBottom = s.stalled > patience && s.isBottomsTurn()
-	if !s.atBottom {
-		for s.levels[s.top].head == none {
-			s.top--
+	s.sinceProgress++
+	s.isBreadthFirst = s.sinceProgress > depthFirstLimit && s.isBreadthFirstsTurn()
+	if !s.isBreadthFirst {
+		for s.points[s.highestQueue].queueHead == none {
+			s.highestQueue--
 		}
-		return s.pop(s.top)
+		return s.pop(s.highestQueue)
 	}
 	for {
-		s.raiseBottom()
-		id := s.pop(s.bottom)
-		if s.configs.at(id).level == s.bottom {
+		s.freeFinishedReturns()
+		id := s.pop(s.lowestQueue)
+		if s.candidates.at(id).nextReturn == s.lowestQueue {
 			return id
 		}
-		s.enqueue(id) // at its own level
+		s.enqueue(id) // it was only here as a penalty, so move it to the queue of its own return
 	}
 }
 
-// pop removes and returns the oldest configuration in the queue of level `at`. That queue must not be empty.
+// pop removes and returns the oldest candidate in queue number `at`. That queue must not be empty.
 func (s *search) pop(at int32) int32 {
-	l := &s.levels[at]
-	id := l.head
-	l.head = s.configs.at(id).next
+	point := &s.points[at]
+	id := point.queueHead
+	point.queueHead = s.candidates.at(id).nextInQueue
 	s.queued--
 	return id
 }
 
-// isBottomsTurn reports whether the next configuration should come from the lowest queue (breadth-first
-// search) rather than from the highest (depth-first search).
-func (s *search) isBottomsTurn() bool {
-	l, batches := &s.levels[s.bottom], s.stalled/batch
+// isBreadthFirstsTurn reports whether the next candidate linearization should come from the lowest queue
+// (breadth-first search) rather than from the highest (depth-first search).
+func (s *search) isBreadthFirstsTurn() bool {
+	point, batches := &s.points[s.lowestQueue], s.sinceProgress/batchSize
 	switch {
-	case l.count <= narrowLevel:
-		return batches%narrowShare != 0
-	case l.count <= wideLevel || l.tailCalled > 0:
-		// Once an operation has probably timed out (see timeline.tail), give the breadth-first search half of
-		// the turns even on a wide level. It then tends to find better configurations, so that the
-		// depth-first search can drop its own.
+	case point.count <= fewCandidates:
+		return batches%fewCandidatesCycle != 0
+	case point.count <= manyCandidates || point.lateOpsCalled > 0:
+		// Breadth-first search also gets half of the time, however many candidates there are, once an
+		// operation that probably timed out is open. It tends to reach each state with fewer such operations.
+		// Its candidates then make those of the depth-first search redundant, which saves the work of
+		// extending them.
 		return batches%2 == 0
 	default:
-		return batches%wideShare == 0
+		return batches%manyCandidatesCycle == 0
 	}
 }
 
-// raiseBottom moves s.bottom up to the lowest queue that has work, and frees the levels below it. Some queue
-// must have work.
+// freeFinishedReturns moves s.lowestQueue up to the first queue that is not empty, and frees the candidate
+// linearizations that are stored at earlier returns. Some queue must have work.
 //
-// Freeing is safe because a configuration never waits in a queue above its own level, and never moves back a
-// level. If queues 0 to 4 are empty, levels 0 to 4 are finished.
-func (s *search) raiseBottom() {
-	for ; s.levels[s.bottom].head == none; s.bottom++ {
-		l := &s.levels[s.bottom]
-		s.eachConfig(l, s.configs.release)
-		l.first, l.buckets = none, nil
+// Stored candidates are kept only to be compared with new ones. Suppose that queues 0 to 4 are empty. A
+// candidate at return n waits in queue n or lower, so all waiting candidates are at return 5 or later.
+// Candidates only move forward, so no new one can appear at returns 0 to 4.
+func (s *search) freeFinishedReturns() {
+	for ; s.points[s.lowestQueue].queueHead == none; s.lowestQueue++ {
+		point := &s.points[s.lowestQueue]
+		s.eachCandidate(point, s.candidates.release)
+		point.first, point.buckets = none, nil
 	}
 }

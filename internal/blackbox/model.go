@@ -35,23 +35,23 @@ func (m *Model) validate() error {
 	return nil
 }
 
-// effect reports what the model's hints say about op: that it only reads, that it overwrites the state, or
-// nothing (anyEffect).
-func (m *Model) effect(op *porcupine.Operation) effect {
+// hintFor reports what the model's hints say about op: that it only reads, that it overwrites the state, or
+// nothing.
+func (m *Model) hintFor(op *porcupine.Operation) hint {
 	switch {
 	case m.ReadOnly != nil && m.ReadOnly(op.Input, op.Output):
-		return readOnly
+		return readOnlyHint
 	case m.Overwrites != nil && m.Overwrites(op.Input, op.Output):
-		return overwrites
+		return overwritesHint
 	default:
-		return anyEffect
+		return noHint
 	}
 }
 
 // step applies an operation to a state. If ctx has ended, `ok` may be false because the step was cancelled,
 // even though the model allows the operation.
 func (m *Model) step(ctx context.Context, state any, op *porcupine.Operation) (ok bool, next any) {
-	state = clipSlices(state)
+	state = withoutSpareCapacity(state)
 	if m.StepContext == nil {
 		return m.Step(state, op.Input, op.Output)
 	}
@@ -59,7 +59,7 @@ func (m *Model) step(ctx context.Context, state any, op *porcupine.Operation) (o
 	return ok && ctx.Err() == nil, next
 }
 
-// refusingOnPanic returns a copy of m that refuses each step on which m panics.
+// refusingOnPanic returns a copy of m that treats a step as illegal if m panics on it.
 func (m *Model) refusingOnPanic() *Model {
 	tolerant := *m
 	tolerant.StepContext = func(ctx context.Context, state, input, output any) (bool, any) {
@@ -88,7 +88,8 @@ func (m *Model) equal(a, b any) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-// callEqual calls m.Equal, and returns false if that panics. A wrong "false" only costs time.
+// callEqual calls m.Equal, and returns false if that panics. Treating equal states as different is safe: it
+// only makes the search repeat some work.
 //
 // A model written for Porcupine can panic on its initial state, which is often nil. Porcupine never passes
 // that state to Equal, Hash or DescribeState, but we do.
@@ -139,12 +140,12 @@ func (m *Model) hash(state any) uint64 {
 }
 
 func (m *Model) callHash(state any) uint64 {
-	defer func() { _ = recover() }() // as in callEqual; the hash is then 0
+	defer func() { _ = recover() }() // Hash may panic on the initial state; the hash is then 0
 	return m.Hash(state)
 }
 
 func hashComparable(state any) uint64 {
-	defer func() { _ = recover() }() // as in compare; the hash is then 0
+	defer func() { _ = recover() }() // an interface field may hold a slice; the hash is then 0
 	return maphash.Comparable(hashSeed, state)
 }
 
@@ -176,7 +177,7 @@ func (m *Model) StateText(state any) (text string) {
 		return defaultStateText(state)
 	}
 	defer func() {
-		if recover() != nil { // as in callEqual
+		if recover() != nil { // DescribeState may not expect the initial state
 			text = defaultStateText(state)
 		}
 	}()

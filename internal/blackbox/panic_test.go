@@ -40,8 +40,9 @@ func TestAPanicIsNotAViolation(t *testing.T) {
 	})
 }
 
-// The maximum is taken for a write that hides the write of 3. No real order has the state 2 at the read.
-func TestAModelMayPanicAfterAWrongGuess(t *testing.T) {
+// The search wrongly infers that max(state, 2) is a write, which could erase write(3). It therefore runs the
+// read on the state 2, which no real order produces, and the model panics.
+func TestAModelMayPanicAfterAWrongInference(t *testing.T) {
 	fragile := number
 	fragile.Step = func(state, input, output any) (bool, any) {
 		if state != 3 && isRead(input, output) {
@@ -56,7 +57,7 @@ func TestAModelMayPanicAfterAWrongGuess(t *testing.T) {
 			{Input: request{verb: 'w', a: 3}, Output: 0, Call: 3, Return: 5},
 			{Input: request{verb: 'r'}, Output: found, Call: 6, Return: 7},
 		}
-		got, _ := checkWithGuesses(t, Model{Model: fragile}, ops, Options{})
+		got, _ := checkWithInference(t, Model{Model: fragile}, ops, Options{})
 		require.Equal(t, want, got.Verdict)
 	}
 }

@@ -8,33 +8,33 @@ import (
 // idleBytesMax limits the memory that finished checks leave behind for later ones.
 const idleBytesMax = 16 << 20
 
-// idle holds the buffers of finished partitions. Allocating fresh ones takes about a third of the time of a
-// typical check.
+// idle holds finished checks, so that later checks can reuse their buffers. Allocating fresh buffers takes
+// about a third of the time of a typical check.
 //
 // A sync.Pool would rarely help here. A test usually allocates so much between two checks that the garbage
 // collector empties the pool.
 var idle struct {
-	mu         sync.Mutex
-	partitions []*partition
-	bytes      int
+	mu     sync.Mutex
+	checks []*partitionCheck
+	bytes  int
 }
 
-// takeIdle returns a partition with buffers to reuse, or a new one.
-func takeIdle() *partition {
+// takeIdle returns a finished check whose buffers can be reused, or a new one if there is none.
+func takeIdle() *partitionCheck {
 	idle.mu.Lock()
 	defer idle.mu.Unlock()
-	last := len(idle.partitions) - 1
+	last := len(idle.checks) - 1
 	if last < 0 {
-		return new(partition)
+		return new(partitionCheck)
 	}
-	p := idle.partitions[last]
-	idle.partitions[last], idle.partitions = nil, idle.partitions[:last]
+	p := idle.checks[last]
+	idle.checks[last], idle.checks = nil, idle.checks[:last]
 	idle.bytes -= p.bufferBytes()
 	return p
 }
 
 // recycle offers the buffers of p to later checks. The caller must not use p again.
-func (p *partition) recycle() {
+func (p *partitionCheck) recycle() {
 	size := p.bufferBytes()
 	if size > idleBytesMax {
 		return
@@ -45,20 +45,20 @@ func (p *partition) recycle() {
 	idle.mu.Lock()
 	defer idle.mu.Unlock()
 	if idle.bytes+size <= idleBytesMax {
-		idle.partitions = append(idle.partitions, p)
+		idle.checks = append(idle.checks, p)
 		idle.bytes += size
 	}
 }
 
-// bufferBytes returns the memory that p would hold on to while it is idle.
-func (p *partition) bufferBytes() int {
+// bufferBytes returns the memory that p would hold on to while it waits to be reused.
+func (p *partitionCheck) bufferBytes() int {
 	t, s := &p.timeline, &p.search
 	size := int(unsafe.Sizeof(*p))
-	size += bytesOf(t.info) + bytesOf(t.calls) + bytesOf(t.returns) + bytesOf(t.tail)
-	size += bytesOf(s.levels) + bytesOf(s.hideable) + bytesOf(s.openLists) + bytesOf(s.trail)
+	size += bytesOf(t.info) + bytesOf(t.calls) + bytesOf(t.returns) + bytesOf(t.lateOps)
+	size += bytesOf(s.points) + bytesOf(s.alwaysLegal) + bytesOf(s.openLists) + bytesOf(s.orderTree)
 	size += bytesOf(s.scratch) + bytesOf(s.successors) + bytesOf(s.selected)
-	for _, page := range s.configs.pages {
-		size += bytesOf(page.configs[:]) + bytesOf(page.marks)
+	for _, page := range s.candidates.pages {
+		size += bytesOf(page.candidates[:]) + bytesOf(page.opSets)
 	}
 	return size
 }

@@ -8,12 +8,12 @@ import (
 
 func TestIdleBuffersStayWithinTheirLimit(t *testing.T) {
 	for range 20 {
-		p := new(partition)
-		p.search.trail = make([]trailEntry, idleBytesMax/64)
+		p := new(partitionCheck)
+		p.search.orderTree = make([]orderNode, idleBytesMax/64)
 		p.recycle()
 	}
 	held := 0
-	for len(idle.partitions) > 0 {
+	for len(idle.checks) > 0 {
 		held += takeIdle().bufferBytes()
 	}
 	require.Positive(t, held)

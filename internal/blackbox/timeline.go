@@ -16,13 +16,14 @@ const (
 	notComputed = int32(-2)
 )
 
-// An effect classifies an operation according to the user's hints.
-type effect uint8
+// A hint is what the user has promised about an operation, through Model.ReadOnly or Model.Overwrites: that
+// it never changes the state, that it replaces the whole state, or nothing.
+type hint uint8
 
 const (
-	anyEffect effect = iota
-	readOnly
-	overwrites
+	noHint hint = iota
+	readOnlyHint
+	overwritesHint
 )
 
 // timeline is the history of one partition, indexed for the search. Operations are identified by
@@ -30,14 +31,18 @@ const (
 type timeline struct {
 	ops     []porcupine.Operation
 	info    []opInfo
-	calls   []event // in order of call
-	returns []event // in order of return; the index is the level
-	// `tail` holds the operations that are still open after the last call. They probably timed out, because
-	// Porcupine's users give a timeout an end time after all other events. Their levels start at tailLevel.
-	tail      []int32 // in order of call
-	tailLevel int32
-	words     int // length of a bitset with one bit per slot
-	openTotal int // the sum, over all levels, of the open operations outside the tail
+	calls   []event // sorted by time
+	returns []event // sorted by time
+	// lateOps holds the operations that return after the history's last call, in order of call. Most of them
+	// probably timed out, because Porcupine's users give such an operation a return time after all other
+	// events.
+	lateOps []int32
+	// firstLateReturn is the index in `returns` of the first return after the history's last call.
+	firstLateReturn int32
+	// words is the length of a bitset that has one bit for each opInfo.slot.
+	words int
+	// openTotal is the number of open operations, summed over all returns. It does not count lateOps.
+	openTotal int
 }
 
 // event is the call or the return of an operation.
@@ -48,15 +53,15 @@ type event struct {
 
 // opInfo is what the search knows about an operation.
 type opInfo struct {
-	// slot is the operation's bit position in the bitsets of a configuration. A slot is reused after its
-	// operation has returned, except that each operation in timeline.tail has a slot of its own.
-	slot       int32
-	firstLevel int32 // the first level at which the operation is open
-	level      int32 // the level of its return
-	twin       int32 // cached by timeline.twin
-	effect     effect
-	mutates    bool // whether it has been seen to change a state
-	hides      bool // whether the current search treats it as overwriting the state
+	// slot is the bit that represents this operation in a set of open operations. Operations that do not
+	// overlap in time can share a slot, which keeps the sets small.
+	slot              int32
+	returnsBeforeCall int32 // how many operations returned before this one was called
+	returnIndex       int32 // the index of its return in timeline.returns
+	previousIdentical int32 // caches the result of timeline.previousIdentical
+	hint              hint
+	seenToChangeState bool // whether it has changed any state on which it was run
+	isOverwrite       bool // whether the current search treats it as replacing the whole state
 }
 
 // index fills t with the given operations, and builds the tables that the search needs. It reuses t's memory.
@@ -66,19 +71,20 @@ type opInfo struct {
 func (t *timeline) index(m *Model, ops []porcupine.Operation) error {
 	n := len(ops)
 	*t = timeline{
-		ops: ops, info: zeroed(t.info, n), calls: zeroed(t.calls, n), returns: zeroed(t.returns, n), tail: t.tail[:0],
+		ops: ops, info: zeroed(t.info, n), calls: zeroed(t.calls, n), returns: zeroed(t.returns, n),
+		lateOps: t.lateOps[:0],
 	}
 	for i := range ops {
 		op := &ops[i]
 		if op.Return < op.Call {
 			return fmt.Errorf("%s returns at %d, before its call at %d", m.OperationText(*op), op.Return, op.Call)
 		}
-		t.calls[i], t.info[i].twin = event{op.Call, int32(i)}, notComputed
-		t.info[i].effect = m.effect(op)
+		t.calls[i], t.info[i].previousIdentical = event{op.Call, int32(i)}, notComputed
+		t.info[i].hint = m.hintFor(op)
 	}
 	sortByTime(t.calls)
 	t.sortReturns()
-	t.assignLevels()
+	t.assignReturnIndices()
 	t.assignSlots()
 	return nil
 }
@@ -121,39 +127,41 @@ func sortByTime(events []event) {
 	}
 }
 
-// assignLevels sets the range of levels in which each operation is open. An operation that is called just
-// before the third return and ends with the sixth gets firstLevel 2 and level 5. It also sets t.tailLevel.
-func (t *timeline) assignLevels() {
+// assignReturnIndices works out where each operation's call and return fall among the returns of the history.
+// An operation is open at t.returns[i] if returnsBeforeCall <= i <= returnIndex. It also sets
+// t.firstLateReturn.
+func (t *timeline) assignReturnIndices() {
 	called := 0
-	for level, ret := range t.returns {
-		t.info[ret.op].level = int32(level)
+	for at, ret := range t.returns {
+		t.info[ret.op].returnIndex = int32(at)
 		for ; called < len(t.calls) && t.calls[called].time <= ret.time; called++ {
-			t.info[t.calls[called].op].firstLevel = int32(level)
-			t.tailLevel = int32(level)
+			t.info[t.calls[called].op].returnsBeforeCall = int32(at)
+			t.firstLateReturn = int32(at)
 		}
 	}
 }
 
-// assignSlots gives each operation a position in the search's bitsets, and fills in t.tail.
+// assignSlots chooses the bit that represents each operation in the search's bitsets, and fills in t.lateOps.
 //
-// When an operation returns, its position can be reused. The operations in t.tail are an exception: each gets
-// a position of its own. The size of a bitset thus depends on the concurrency and on len(t.tail), not on the
-// length of the history.
+// When an operation returns, a later one can reuse its bit. The size of a bitset thus depends on the
+// concurrency and on the number of timeouts, not on the length of the history.
 func (t *timeline) assignSlots() {
 	free := make([]int32, 0, 16)
 	slots, returned := int32(0), int32(0)
 	for _, call := range t.calls {
 		op := call.op
 		info := &t.info[op]
-		for ; returned < info.firstLevel; returned++ {
+		for ; returned < info.returnsBeforeCall; returned++ {
 			free = append(free, t.info[t.returns[returned].op].slot)
 		}
-		if t.inTail(op) {
-			t.tail = append(t.tail, op)
+		if t.returnsLate(op) {
+			t.lateOps = append(t.lateOps, op)
 		} else {
-			t.openTotal += int(info.level-info.firstLevel) + 1
+			t.openTotal += int(info.returnIndex-info.returnsBeforeCall) + 1
 		}
-		if t.inTail(op) || len(free) == 0 {
+		// An operation that returns after the last call needs a bit that no earlier operation has used,
+		// because search.assumedTimedOut has that bit set from the start of the search.
+		if t.returnsLate(op) || len(free) == 0 {
 			info.slot = slots
 			slots++
 			continue
@@ -163,28 +171,29 @@ func (t *timeline) assignSlots() {
 	t.words = int(slots+63) / 64
 }
 
-func (t *timeline) inTail(op int32) bool { return t.info[op].level >= t.tailLevel }
+// returnsLate reports whether op returns after the history's last call.
+func (t *timeline) returnsLate(op int32) bool { return t.info[op].returnIndex >= t.firstLateReturn }
 
-// twin returns the last operation before op in t.tail that has the same input and output as op. It returns
-// `none` if there is no such operation, or if op's input or output cannot safely be compared with == (see
-// isPlain).
-func (t *timeline) twin(op int32) int32 {
+// previousIdentical returns the last operation before op in t.lateOps that has the same input and output as
+// op. It returns `none` if there is no such operation, or if op's input or output cannot safely be compared
+// with ==.
+func (t *timeline) previousIdentical(op int32) int32 {
 	info := &t.info[op]
-	if info.twin != notComputed {
-		return info.twin
+	if info.previousIdentical != notComputed {
+		return info.previousIdentical
 	}
-	info.twin = none
+	info.previousIdentical = none
 	input, output := t.ops[op].Input, t.ops[op].Output
 	if !isPlain(reflect.ValueOf(input)) || !isPlain(reflect.ValueOf(output)) {
 		return none
 	}
-	for _, other := range slices.Backward(t.tail[:slices.Index(t.tail, op)]) {
+	for _, other := range slices.Backward(t.lateOps[:slices.Index(t.lateOps, op)]) {
 		if input == t.ops[other].Input && output == t.ops[other].Output {
-			info.twin = other
+			info.previousIdentical = other
 			break
 		}
 	}
-	return info.twin
+	return info.previousIdentical
 }
 
 // pairEvents matches calls with returns by their Id. The time of an event is its index.

@@ -7,7 +7,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Violation explains why a partition is not linearizable. Its integers are indices into Ops.
+// Violation explains why a history is not linearizable. If the model splits the history into partitions, such
+// as one per key, it covers only the partition that failed. Its integers are indices into Ops.
 type Violation struct {
 	// Ops holds all operations of the partition, in order of call. Their Call and Return times are
 	// renumbered: each is the position of that event among the partition's events. No two times are therefore
@@ -25,63 +26,46 @@ type Violation struct {
 	State string
 }
 
-// trailEntry is one step of an order that the search has tried. previous is the index in search.trail of the
-// step before it, or none. Orders share their common prefixes, so the entries form a tree.
-type trailEntry struct{ op, previous int32 }
-
 // violation builds the explanation for a search that found no linearization. The search must have recorded
-// the orders that it tried, and must not have relied on guesses (see guess.go).
+// the sequences of operations that it tried. It must not have relied on inferring which operations are
+// writes, because a wrong inference can carry it past the first violation.
 func (s *search) violation() *Violation {
 	v := &Violation{Ops: make([]porcupine.Operation, len(s.ops))}
 	index := make([]int, len(s.ops)) // each operation's index in v.Ops
 	for i, call := range s.calls {
 		op := call.op
 		index[op], v.Ops[i] = i, s.ops[op]
-		v.Ops[i].Call = int64(i) + int64(s.info[op].firstLevel)
+		v.Ops[i].Call = int64(i) + int64(s.info[op].returnsBeforeCall)
 	}
 	called := 0
-	for level, ret := range s.returns {
-		for called < len(s.calls) && int(s.info[s.calls[called].op].firstLevel) <= level {
+	for at, ret := range s.returns {
+		for called < len(s.calls) && int(s.info[s.calls[called].op].returnsBeforeCall) <= at {
 			called++
 		}
-		v.Ops[index[ret.op]].Return = int64(level + called)
+		v.Ops[index[ret.op]].Return = int64(at + called)
 	}
-	v.Culprit = index[s.returns[s.deepest()].op]
+	v.Culprit = index[s.returns[s.furthestReturn()].op]
 
-	// Collect the states at the point where the search got stuck. Take v.Order from the configuration that
-	// has applied the fewest open operations. Break ties by the state's text, so that the choice does not
-	// depend on the order of the hash table.
+	// Collect the states of all candidate linearizations at the return where the search got stuck, and choose
+	// one candidate to show as v.Order. The simplest to follow is the one in which the fewest unfinished
+	// operations have changed the state. Break ties by the state's text, so that the choice does not depend
+	// on the order of the hash table.
 	shown, fewest := none, 0
-	s.eachConfig(&s.levels[s.deepest()], func(id int32) {
-		state, used := s.model.StateText(s.configs.at(id).state), 0
-		for _, word := range s.configs.marksOf(id).used() {
-			used += bits.OnesCount64(word)
+	s.eachCandidate(&s.points[s.furthestReturn()], func(id int32) {
+		state, changes := s.model.StateText(s.candidates.at(id).state), 0
+		for _, word := range s.candidates.opSetsOf(id).changedState() {
+			changes += bits.OnesCount64(word)
 		}
 		v.States = append(v.States, state)
-		if shown == none || used < fewest || used == fewest && state < v.State {
-			shown, fewest, v.State = id, used, state
+		if shown == none || changes < fewest || changes == fewest && state < v.State {
+			shown, fewest, v.State = id, changes, state
 		}
 	})
 	slices.Sort(v.States)
 	v.States = slices.Compact(v.States)
 
-	for _, op := range s.order(s.configs.at(shown).trail) {
+	for _, op := range s.recordedOrder(s.candidates.at(shown).lastNode) {
 		v.Order = append(v.Order, index[op])
 	}
 	return v
-}
-
-// order returns the operations of a recorded order, given the index in s.trail of its last entry.
-//
-// An operation can be recorded twice: first at a point where it had no visible effect, and again where it
-// changed the state. Only the later position is kept.
-func (s *search) order(last int32) []int32 {
-	order, placed := make([]int32, 0, len(s.ops)), make([]bool, len(s.ops))
-	for at := last; at != none; at = s.trail[at].previous {
-		if op := s.trail[at].op; !placed[op] {
-			placed[op], order = true, append(order, op)
-		}
-	}
-	slices.Reverse(order)
-	return order
 }

@@ -8,34 +8,36 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// checkWithGuesses checks one partition, and guesses from the start instead of waiting for the search to stall. It also
-// reports whether the check had to abandon its guesses.
-func checkWithGuesses(t *testing.T, m Model, ops []porcupine.Operation, o Options) (r Result, abandoned bool) {
-	p := newPartition(ops)
+// checkWithInference checks a history, and infers which operations are writes from the start, instead of
+// waiting until the search is slow. It also reports whether the check had to abandon inference and search
+// again.
+func checkWithInference(t *testing.T, m Model, ops []porcupine.Operation, o Options) (r Result, abandoned bool) {
+	p := newPartitionCheck(ops)
 	defer p.recycle()
 	require.NoError(t, p.timeline.index(&m, ops))
-	p.turns, p.mayGuess = 1, false
-	// A long search stops recording its orders. Some of these searches never begin to.
+	p.turns, p.mayStartInferring = 1, false
+	// A long search stops recording the sequences that it tries. To cover that case, some of these searches
+	// record nothing.
 	records := o.Explain || len(ops)%5 != 0
 	p.search.start(t.Context(), &m, &p.timeline,
-		strategy{lenientFrom: p.timeline.tailLevel, guesses: true, recordsOrders: records})
+		strategy{assumeTimeoutsFrom: p.timeline.firstLateReturn, infersOverwrites: true, recordsOrders: records})
 	for !p.ended {
 		p.takeTurn(t.Context(), &m, o)
 	}
 	require.NoError(t, p.err)
-	return p.result, !p.search.guesses
+	return p.result, !p.search.infersOverwrites
 }
 
-// A maximum with 2 looks like a write as long as the state is below 3. It does not hide the write of 3, though, which
-// must come before the first read.
-func TestAWrongGuessDoesNotMakeAHistoryLegal(t *testing.T) {
+// The operation max(state, 2) looks like write(2) on the states 0 and 1. If it really were a write, it could
+// erase the concurrent write(3), and the read of 2 would be legal. In fact the state is 3 in either order.
+func TestAWrongInferenceDoesNotMakeAHistoryLegal(t *testing.T) {
 	ops := []porcupine.Operation{
 		{Input: request{verb: 'w', a: 1}, Output: 0, Call: 0, Return: 1},
 		{Input: request{verb: 'm', a: 2}, Output: 0, Call: 2, Return: 4},
 		{Input: request{verb: 'w', a: 3}, Output: 0, Call: 3, Return: 5},
 		{Input: request{verb: 'r'}, Output: 2, Call: 6, Return: 7},
 	}
-	got, abandoned := checkWithGuesses(t, Model{Model: number}, ops, Options{})
+	got, abandoned := checkWithInference(t, Model{Model: number}, ops, Options{})
 	require.Equal(t, porcupine.Illegal, got.Verdict)
 	require.True(t, abandoned)
 }
@@ -52,7 +54,7 @@ func TestAModelMayPanicOnAProbe(t *testing.T) {
 		{Input: request{verb: 'w', a: 1}, Output: 0, Call: 0, Return: 1},
 		{Input: request{verb: 'r'}, Output: 1, Call: 2, Return: 3},
 	}
-	got, _ := checkWithGuesses(t, Model{Model: fragile}, ops, Options{})
+	got, _ := checkWithInference(t, Model{Model: fragile}, ops, Options{})
 	require.Equal(t, porcupine.Ok, got.Verdict)
 }
 
@@ -69,9 +71,10 @@ func TestConcurrentWritesNeedNoHint(t *testing.T) {
 	require.Less(t, *steps, 100_000)
 }
 
-// The one order that the read accepts has a single detour, five levels before the read. Every other order of the twelve
-// appends gives a different state.
-func TestOneDetourIsTriedBeforeAllPermutations(t *testing.T) {
+// The read accepts only one order, in which the append of "z" jumps ahead of five operations that return
+// sooner. Every other order of the twelve appends gives a different state, so trying them all would take too
+// long.
+func TestOneReorderingIsTriedBeforeAllPermutations(t *testing.T) {
 	m, steps := countSteps(porcupine.Model{
 		Init: func() any { return "" },
 		Step: func(state, input, output any) (bool, any) {
@@ -79,7 +82,7 @@ func TestOneDetourIsTriedBeforeAllPermutations(t *testing.T) {
 		},
 	})
 	ops := []porcupine.Operation{{Input: "", Output: "zabcde", Call: 20, Return: 21}}
-	for i := range int64(50) { // levels for the detours to wait in
+	for i := range int64(50) { // earlier returns, so that there are lower queues for penalized candidates
 		ops = append(ops, porcupine.Operation{Input: "", Output: "", Call: 2*i - 100, Return: 2*i - 99})
 	}
 	for i, letter := range "abcde" {
