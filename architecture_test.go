@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// mayImport says which packages of Senkei each package may import, by the longest prefix
-// of its path that stands here. "x/" stands for x and everything below it.
+// mayImport lists the Senkei packages that each package may import. The entry with the longest
+// matching path prefix applies. "x/" stands for x and everything below it.
 var mayImport = map[string][]string{
 	"history/":                              {"history/instant", "history/internal/"},
 	"history/internal/fields":               {},
@@ -42,7 +42,7 @@ var mayImport = map[string][]string{
 	"checker/durability":                    {"history", "checker", "internal/violation"},
 	"checker/checkertest":                   {"history", "checker", "checker/model"},
 	"checker/certificate":                   {"history", "history/txn"},
-	"checker/verify":                        {"history", "checker/certificate", "checker/model"}, // nothing of what searches, so that it can doubt it
+	"checker/verify":                        {"history", "checker/certificate", "checker/model"}, // no search code, so that it checks the search independently
 	"checker/verify/levels":                 {"history/txn", "checker/certificate"},              // for the same reason
 	"internal/violation":                    {"history", "checker"},
 	"internal/converge":                     {"history", "checker", "internal/violation"},
@@ -104,7 +104,7 @@ var mayImport = map[string][]string{
 	"harness/campaign/kubernetes":           {"history/", "harness/campaign"},
 	"harness/campaign/wall":                 {"history/", "harness/campaign", "harness/report", "node/marks"},
 	"harness/systems/node":                  {"history/", "harness/cluster", "harness/systems/reference", "node/api", "node/kv", "node/raft"},
-	"harness/systems/declared":              {"nemesis", "history/", "checker/isolation", "checker/model", "checker/models", "harness/cluster", "harness/schema", "harness/spelling", "harness/systems/declared/internal/", "internal/redact"}, // models know what its answers should be
+	"harness/systems/declared":              {"nemesis", "history/", "checker/isolation", "checker/model", "checker/models", "harness/cluster", "harness/schema", "harness/spelling", "harness/systems/declared/internal/", "internal/redact"}, // the models define the expected answers
 	"harness/systems/declared/internal/":    {},
 	"harness/systems/reference":             {"history/", "harness/cluster", "node/kv"},
 	"harness/schema":                        {},
@@ -153,7 +153,7 @@ var mayImport = map[string][]string{
 	"node/certtest":                         {},
 	"node/codec":                            {},
 	"node/kv":                               {"node/codec", "node/limits"},
-	"node/kv/oracle":                        {"node/limits", "node/kv"}, // and of that only words, see below
+	"node/kv/oracle":                        {"node/limits", "node/kv"}, // only its types, not its functions; see below
 	"node/replica":                          {"node/codec", "node/limits", "node/marks", "node/raft", "node/kv"},
 	"node/storage":                          {"node/raft", "node/kv", "node/replica"},
 	"node/storage/memory":                   {"node/raft", "node/kv", "node/replica", "node/storage"},
@@ -182,9 +182,9 @@ var mayImport = map[string][]string{
 // anyMayImport lists the packages that every package may import.
 var anyMayImport = []string{"internal/textfmt"}
 
-// pure packages compute the same from the same input, always. They import nothing of Senkei
-// but each other, so that whatever one of them calls, however far down, is pure too; "x/"
-// stands for x and everything below it, but for packages of tests.
+// pure lists the deterministic packages. They import no Senkei packages except each other, so
+// everything that they call is pure too. "x/" stands for x and everything below it, except test
+// packages.
 var pure = []string{
 	"internal/textfmt",
 	"internal/violation", "internal/converge",
@@ -195,11 +195,11 @@ var pure = []string{
 	"node/storage", "node/storage/memory", "internal/profilename",
 }
 
-// pureImports are what pure packages may import from elsewhere. What of these is not pure
-// stands in impure.
+// pureImports lists the external packages that pure packages may import. Their impure parts are
+// listed in impure.
 var pureImports = []string{
 	"bufio", "bytes", "cmp", "container/heap", "context", "crypto/sha256", "encoding/base64", "encoding/binary", "encoding/csv", "encoding/hex", "encoding/json", "errors", "fmt",
-	"hash/maphash", // for tables only: hashes differ between processes, and nothing that leaves may depend on them
+	"hash/maphash", // for hash tables only: hashes differ between processes, so no output may depend on them
 	"io", "iter", "maps", "math", "math/big", "math/bits", "math/rand/v2", "reflect", "regexp", "slices", "sort", "strconv", "strings",
 	"time", "unicode", "unicode/utf16", "unicode/utf8", "unique", "unsafe",
 	"github.com/anishathalye/porcupine", "github.com/cespare/xxhash/v2", "github.com/fxamacker/cbor/v2",
@@ -208,15 +208,15 @@ var pureImports = []string{
 	"github.com/goccy/go-yaml/parser", "github.com/goccy/go-yaml/token", "github.com/tidwall/btree",
 }
 
-// alsoImports are exceptions from pureImports.
+// alsoImports lists the exceptions to pureImports.
 var alsoImports = map[string][]string{
-	// os for Open and Create, sync for Decode, which decodes on several processors and hands
-	// events over in their order: nothing pure calls them; the vocabulary and its files are
-	// one package.
+	// Open and Create need os. Decode needs sync, because it decodes in parallel and delivers the
+	// events in order. No pure code calls them; they are here because the history types and their
+	// file I/O share a package.
 	"history": {"os", "sync"},
 }
 
-// impure names what reads a clock, waits, starts something or draws from a shared source.
+// impure lists the names that read a clock, wait, start background work or use shared randomness.
 var impure = map[string][]string{
 	"context":      {"WithDeadline", "WithDeadlineCause", "WithTimeout", "WithTimeoutCause"},
 	"time":         {"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "Tick", "NewTimer", "NewTicker"},
@@ -224,7 +224,7 @@ var impure = map[string][]string{
 }
 
 type source struct {
-	dir  string // of the package, relative to the root
+	dir  string // the package's directory, relative to the root
 	path string
 	file *ast.File
 	set  *token.FileSet
@@ -290,7 +290,7 @@ func TestImportsFollowTheArchitecture(t *testing.T) {
 }
 
 func TestTheOracleCallsNothingOfTheStoreThatItJudges(t *testing.T) {
-	functions := map[string]bool{} // and methods, that others may call
+	functions := map[string]bool{} // exported functions and methods
 	judge := func(n ast.Node) bool {
 		if x, ok := n.(*ast.SelectorExpr); ok && functions[x.Sel.Name] {
 			t.Errorf("the oracle uses %s, which is code of package kv", x.Sel.Name)
@@ -383,7 +383,8 @@ func TestEveryPackageSaysWhatItIs(t *testing.T) {
 	}
 }
 
-// rootFilesMax bounds the root of checker, which is what a user of the library reads.
+// rootFilesMax limits the number of files in the root of checker, which is the part that library
+// users read.
 const rootFilesMax = 10
 
 func TestTheRootOfCheckerIsThin(t *testing.T) {
@@ -397,7 +398,7 @@ func TestTheRootOfCheckerIsThin(t *testing.T) {
 	require.LessOrEqual(t, len(files), rootFilesMax, "%v", files)
 }
 
-// fileLinesMax bounds a file, so that it can be read in one sitting.
+// fileLinesMax limits the length of a file, so that it can be read in one sitting.
 const fileLinesMax = 500
 
 func TestFilesCanBeReadInOneSitting(t *testing.T) {

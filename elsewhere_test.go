@@ -15,8 +15,8 @@ import (
 	"senkei/internal/testlevel"
 )
 
-// Whoever works on Linux does not notice what only Linux has. This reads the types of all packages and tests as
-// the compiler would for another system, without compiling anything.
+// Linux-only code goes unnoticed by developers on Linux. This test type-checks all packages and
+// tests for other systems, without compiling them.
 func TestEveryPackageAndTestHasTheRightTypesOnOtherSystems(t *testing.T) {
 	testlevel.Slow(t, testlevel.Build)
 	root, err := filepath.Abs(".")
@@ -33,7 +33,7 @@ func TestEveryPackageAndTestHasTheRightTypesOnOtherSystems(t *testing.T) {
 					if file != nil && !strings.HasPrefix(name, root) {
 						for _, d := range file.Decls {
 							if f, ok := d.(*ast.FuncDecl); ok {
-								f.Body = nil // of others only what they declare matters
+								f.Body = nil // only the declarations of dependencies matter
 							}
 						}
 					}
@@ -44,7 +44,7 @@ func TestEveryPackageAndTestHasTheRightTypesOnOtherSystems(t *testing.T) {
 			require.Greater(t, len(all), 50)
 			for _, p := range all {
 				if strings.HasSuffix(p.ID, ".test") {
-					continue // its main function, which the Go tool writes
+					continue // the test main package, which the go command generates
 				}
 				for _, e := range p.Errors {
 					t.Error(e)

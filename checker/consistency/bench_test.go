@@ -22,7 +22,7 @@ type largeHistory struct {
 // store answers the operations of a process.
 type store interface {
 	write(p, key, value int)
-	read(p, key int) int // 0 for nothing
+	read(p, key int) int // returns 0 if the key is absent
 }
 
 // laggingLog is a single log of writes. Each process reads at its own position in the log, which never
@@ -76,7 +76,7 @@ func (s switching) read(_, key int) int { return s.laggingLog.read(s.rng.IntN(le
 // causal one, so concurrent ones are seen in different orders. Such a store is causal.
 type gossip struct {
 	writes [][]gossiped // by writer
-	got    [][]int      // by process: how many writes of each writer it has
+	got    [][]int      // by process: the number of writes received from each writer
 	held   [][]int
 	rng    *rand.Rand
 }
@@ -119,8 +119,8 @@ func covers(has, needed []int) bool {
 	return true
 }
 
-// buffered is one copy. The writes of a process wait in its buffer, where only it sees them. Such
-// a store is causal and agrees on the order of each key's writes, but is not sequential.
+// buffered is a single copy with a write buffer per process. Only its owner sees a buffered write.
+// Such a store is causal and agrees on the order of each key's writes, but is not sequential.
 type buffered struct {
 	held   []int
 	buffer [][][2]int // by process, oldest first
@@ -179,8 +179,8 @@ func (l largeHistory) draw() history.History {
 	return h
 }
 
-// BenchmarkModels measures each part of the judgement on histories as large as a long run's. It
-// reports time and allocated bytes, which are an upper bound on the memory held.
+// BenchmarkModels measures each check on histories as large as a long run's. It reports time and
+// allocated bytes, which are an upper bound on peak memory.
 func BenchmarkModels(b *testing.B) {
 	ctx := context.Background()
 	for _, l := range largeHistories {

@@ -12,7 +12,7 @@ import (
 // The definitions below are slow and share no code with the checks. They handle only histories
 // in which every operation succeeded.
 
-// brute is a history by process, and for each operation the write that it read from.
+// brute holds a history grouped by process, and the write that each operation read from.
 type brute struct {
 	ops  []history.Op
 	from []int // -1: the initial value; -2: not a read; -3: never written
@@ -76,7 +76,7 @@ func (b brute) cyclic() bool {
 	return false
 }
 
-// causalByPermutations tries for each operation all orders of what precedes it.
+// causalByPermutations tries, for each operation, every order of its predecessors.
 func (b brute) causalByPermutations() bool {
 	if b.cyclic() {
 		return false
@@ -205,7 +205,7 @@ func (b brute) broken(model string) bool {
 	return false
 }
 
-// expected is the verdict on a session guarantee.
+// expected returns the expected verdict on a session guarantee.
 func (b brute) expected(model string) checker.Status {
 	switch {
 	case b.cyclic() && model == WritesFollowReads:

@@ -107,7 +107,7 @@ func TestExceededLimitIsUnknown(t *testing.T) {
 		checker.Limits{MemoryBytes: 1})
 	require.Equal(t, "iuuuuuuu", statuses(swapped), "%+v", swapped.Verdicts)
 	cancel()
-	for range 12 { // long enough for the clocks to look at the context
+	for range 12 { // long enough for the clock computation to check the context
 		h.Ops = append(h.Ops, h.Ops...)
 	}
 	l = consistency.Judge(ended, h, history.Initial{}, v, checker.Limits{})

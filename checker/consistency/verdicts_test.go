@@ -71,18 +71,18 @@ func statuses(l consistency.Judgement) string {
 	return text.String()
 }
 
-// Violations of one session guarantee each, after examples of Terry, Demers, Petersen, Spreitzer,
-// Theimer and Welch, "Session guarantees for weakly consistent replicated data", 1994. Each has
-// keys and processes of its own, so that they can be put together; in the end all agree.
+// Each history violates one session guarantee. They follow the examples of Terry, Demers, Petersen,
+// Spreitzer, Theimer and Welch, "Session guarantees for weakly consistent replicated data", 1994.
+// Each has its own keys and processes, so that they can be concatenated, and all of them converge.
 const (
-	// Section 3.1, example 1: a password is changed, and the old one is still asked for.
+	// Section 3.1, example 1: a password is changed, but the old one is still required.
 	password = `
 		11 w password 1
 		11 w password 2
 		11 r password 1
 		11 r password 2
 		12 r password 2`
-	// Section 3.2, example 3: a meeting that a calendar showed is gone.
+	// Section 3.2, example 3: a meeting appears in a calendar, and then disappears.
 	calendar = `
 		21 w meeting 1
 		22 r meeting 1
@@ -99,8 +99,8 @@ const (
 		33 r article 1
 		32 r article 1
 		32 r reply 1`
-	// Section 3.4, example 9: new code is installed where the new version of the library that
-	// it needs, which its author wrote before, is missing.
+	// Section 3.4, example 9: a programmer updates a library and then the code that needs it, but a
+	// replica has only the new code.
 	library = `
 		41 w library 1
 		41 w library 2
@@ -118,8 +118,8 @@ const (
 var examples = []struct {
 	name, history, want, summary string
 }{
-	// By the definition of Herlihy and Wing, "Linearizability: a correctness condition for
-	// concurrent objects", 1990: each takes effect at once.
+	// Each operation takes effect atomically, as defined by Herlihy and Wing, "Linearizability: a
+	// correctness condition for concurrent objects", 1990.
 	{"linearizable", `
 		1 w x 1
 		2 r x 1
@@ -132,15 +132,15 @@ var examples = []struct {
 		2 r x -
 		1 r x 1
 		2 r x 1`, "ivvvvvvv", "Still holds: sequential consistency."},
-	// Bouajjani, Enea, Guerraoui and Hamza, "On verifying causal consistency", POPL 2017,
-	// figure 2(d), which the paper gives as causal in each sense, but not sequential; with reads
-	// at the end. Several keys matter.
+	// Bouajjani, Enea, Guerraoui and Hamza, "On verifying causal consistency", POPL 2017, figure
+	// 2(d), with final reads added. The paper shows that it satisfies every variant of causal
+	// consistency, but is not sequential. It needs more than one key.
 	{"causal: figure 2(d) of Bouajjani et al.", figure2["d"] + `
 		1 r x 2
 		1 r y 2
 		2 r y 2`, "iivvvvvv", "Still holds: causal consistency; sequential consistency is broken: Process 1 wrote 1 to x and then read nothing from y and then wrote 1 to y"},
 	// Lamport, "How to make a multiprocessor computer that correctly executes multiprocess
-	// programs", 1979: both processes enter the critical section; with reads at the end.
+	// programs", 1979: both processes enter the critical section. Final reads are added.
 	{"causal: each of two processes misses the other's write", `
 		1 w a 1
 		2 w b 1
@@ -150,7 +150,7 @@ var examples = []struct {
 		2 r a 1
 		1 r a 1
 		2 r b 1`, "iivvvvvv", "Still holds: causal consistency; sequential consistency is broken: Process 1 wrote 1 to a and then read nothing from b, but process 2 wrote 1 to b and then read nothing from a, which no single order has."},
-	// Causal memory orders what is causally related only (Ahamad, Neiger, Burns, Kohli and
+	// Causal memory orders only causally related operations (Ahamad, Neiger, Burns, Kohli and
 	// Hutto, "Causal memory: definitions, implementation, and programming", 1995), so concurrent
 	// writes may be seen in opposite orders.
 	{"causal: concurrent writes seen in opposite orders", `
@@ -162,8 +162,9 @@ var examples = []struct {
 		4 r x 1
 		3 r x 2
 		4 r x 2`, "iivvvvvv", "Still holds: causal consistency; sequential consistency is broken: Process 1 wrote 1 to x, but process 2 wrote 2 to x,"},
-	// After figure 2(e) of Bouajjani et al., where what is read is older than what was known by
-	// way of another process. Here the way is longer, so that no session guarantee is broken.
+	// Based on figure 2(e) of Bouajjani et al., where a process reads a value older than one that
+	// it learned of through another process. Here the chain is longer, so that no session guarantee
+	// is broken.
 	{"all session guarantees: a chain over three processes", `
 		1 w x 1
 		2 r x 1
@@ -185,8 +186,8 @@ var examples = []struct {
 		"Still holds: read your writes; monotonic writes is broken: "},
 	{"writes follow reads only", password + calendar + library, "iiiiiivv",
 		"Still holds: writes follow reads; read your writes is broken: "},
-	// Vogels, "Eventually consistent", 2009: without new updates, all reads return the last
-	// value in the end. Until then they may return anything.
+	// Vogels, "Eventually consistent", 2009: without new updates, all reads eventually return the
+	// last value. Until then they may return anything.
 	{"eventual only", password + calendar + board + library, "iiiiiiiv", "Still holds: eventual " +
 		"consistency; writes follow reads is broken: Process 32 read 1 from article and then wrote 1 to " +
 		"reply; process 33 read 1 from reply and then read nothing from article, which is older."},

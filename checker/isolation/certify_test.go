@@ -142,7 +142,7 @@ func (o oracle) proves(h *txn.History, c certificate.Level) bool {
 	}
 	txns := map[int]bool{}
 	for i := range o.txs {
-		txns[i] = !moments || c.Flaw != nil || o.lists // whose order others show
+		txns[i] = !moments || c.Flaw != nil || o.lists // these claims may rely on any transaction
 	}
 	for _, one := range c.Cases {
 		for _, i := range one.Either {

@@ -138,7 +138,7 @@ func TestVerdictIsAnnouncedOnceBeforeItIsExplained(t *testing.T) {
 	var announced []Answer
 	result, err := Check(ctx, h, Options{OnVerdict: func(a Answer) {
 		announced = append(announced, a)
-		cancel() // the verdict stands even if nothing else can be done
+		cancel() // the verdict stands even if no further work is possible
 	}})
 	require.NoError(t, err)
 	require.Equal(t, []Answer{{Level: SessionSerializable, Verdict: checker.Invalid}}, announced)

@@ -30,7 +30,7 @@ type request struct {
 	ops     []history.Micro
 	done    int                      // operations
 	wrote   map[string]history.Value // by key: the value as this transaction sees it
-	at      int                      // which state it reads
+	at      int                      // the index of the state that it reads
 }
 
 // execute runs the transaction's next operation against store.
@@ -59,7 +59,7 @@ type versioned struct {
 	graphShape
 	states  []map[string]history.Value // after each commit
 	changed map[string]int             // by key: the last state that changed it
-	seen    map[int]int                // by session: the last state that it knows of
+	seen    map[int]int                // by session: the newest state that it has seen
 }
 
 // lag is how many states a versioned store may be behind.
@@ -137,8 +137,8 @@ type replicated [3]replica
 
 type replica struct {
 	store  map[string]history.Value
-	stamps map[string]int // by key: of the write that it holds
-	clock  int            // no less than any stamp here
+	stamps map[string]int // by key: the stamp of the current value
+	clock  int            // at least as high as every stamp
 	sent   []message
 	known  [3]int // how many messages of each replica were applied here
 }
@@ -209,7 +209,7 @@ func engineFor(l Level) engine {
 func runClients(rng *rand.Rand, e engine, lists bool, txns int) *txn.History {
 	type client struct {
 		request
-		busy, gone bool // gone: it gave up, but its transaction goes on
+		busy, gone bool // gone: the client gave up, but its transaction continues
 		outcome    txn.Outcome
 	}
 	clients, keys := make([]client, 3+rng.IntN(10)), 2+rng.IntN(4)
@@ -273,8 +273,8 @@ func TestEnginesSatisfyExactlyTheirLevel(t *testing.T) {
 	for _, level := range Levels {
 		for _, lists := range []bool{false, true} {
 			if lists && level.isRegistersOnly() || !lists && level == PL2 || level == ReadAtomic {
-				// locking is tried as PL-2 on lists and as read committed on registers; no engine is
-				// read atomic
+				// The locking engine is tested as PL-2 on lists and as read committed on registers.
+				// No engine provides read atomic.
 				continue
 			}
 			t.Run(fmt.Sprintf("%s, lists %v", level, lists), func(t *testing.T) {

@@ -215,7 +215,7 @@ func (o oracle) commits(l Level, order []int) bool {
 	}
 	const beginning = -1
 	at[beginning] = -1
-	final := func(i int, key string) (last history.Value, wrote bool) { // of a register
+	final := func(i int, key string) (last history.Value, wrote bool) { // the last write to a register
 		for _, op := range o.txs[i].ops {
 			if op.F != history.Read && op.Key == key {
 				last, wrote = op.Value, true

@@ -10,8 +10,8 @@ import (
 	"senkei/history"
 )
 
-// RefutedByWindows reports whether a window around any event, of one value or of the cell, is
-// illegal. pruned leaves out first what the search leaves out.
+// RefutedByWindows reports whether the window around any event is illegal, for a single value or
+// for the whole cell. If pruned is set, it first prunes the operations as the search does.
 func RefutedByWindows[S comparable](m model.Cell[S], ops []history.Op, pruned bool) bool {
 	p := portfolio{object: objectOf(m)}
 	ops = model.Relevant(ops)

@@ -8,7 +8,7 @@ import (
 	"senkei/history"
 )
 
-// What zones hold at most.
+// Upper bounds on the memory that package zones uses.
 const (
 	ZonesBytesMax      = zones.BytesMax
 	ZonesOrderBytesMax = zones.OrderBytesMax

@@ -39,7 +39,7 @@ func decodeHistory(bytes []byte) []history.Op {
 		op := &ops[open[at]]
 		open = append(open[:at], open[at+1:]...)
 		if b>>3 == 7 {
-			continue // nobody will know
+			continue // the outcome stays unknown
 		}
 		op.Outcome, op.Complete = history.OK, position
 		position++

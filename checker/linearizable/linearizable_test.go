@@ -127,7 +127,7 @@ func TestLeavingOutRemovableOperationsInventsNoViolation(t *testing.T) {
 	})
 }
 
-// prefixBefore returns the operations as they were known just before a position.
+// prefixBefore returns the history's operations as of just before a position.
 func prefixBefore(ops []history.Op, position int) []history.Op {
 	var cut []history.Op
 	for _, op := range ops {
@@ -291,8 +291,8 @@ func TestAnEmptyHistoryIsUnknown(t *testing.T) {
 	golden.Says(t, v.Reason)
 }
 
-// uniqueValueHistory is a long valid history of one key: clients that overlap, reads, writes and
-// compare-and-sets with values never used twice, some outcomes unknown.
+// uniqueValueHistory returns a long valid history of one key. Concurrent clients read, write and
+// compare-and-set unique values, and some outcomes are unknown.
 func uniqueValueHistory(r *rand.Rand, clients, operations int) []history.Op {
 	var ops []history.Op
 	cell, position, fresh := history.Absent, 0, int64(0)
@@ -331,7 +331,7 @@ func uniqueValueHistory(r *rand.Rand, clients, operations int) []history.Op {
 	return ops
 }
 
-// makeLastReadStale makes the last read return what the register held before many writes.
+// makeLastReadStale makes the last read return a value that was overwritten many writes earlier.
 func makeLastReadStale(ops []history.Op) {
 	var old history.Value
 	for _, op := range ops {

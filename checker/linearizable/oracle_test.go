@@ -6,8 +6,8 @@ import (
 	"senkei/history"
 )
 
-// oracle decides by trying every order of every choice of the unknown operations. It
-// shares nothing with the search, the model included.
+// oracle decides linearizability by trying every order, with every subset of the operations of
+// unknown outcome. It shares no code with the search or the model.
 func oracle(ops []history.Op) bool {
 	var certain, unknown []history.Op
 	for _, op := range ops {
@@ -47,7 +47,7 @@ func somePermutation(list []history.Op, from int, good func([]history.Op) bool) 
 	return false
 }
 
-// legalOrder reports whether the list respects real time and what a register does.
+// legalOrder reports whether the list respects real time and register semantics.
 func legalOrder(list []history.Op) bool {
 	for i := range list {
 		for j := range i {
@@ -80,9 +80,8 @@ func legalOrder(list []history.Op) bool {
 	return true
 }
 
-// randomOps returns a few operations on one key that a real register executed, each at
-// some moment between its invocation and its completion, and then, if lie is set, with
-// one result changed.
+// randomOps returns a few operations on one key, executed on a real register. Each takes effect
+// between its invocation and its completion. If lie is set, one result is then changed.
 func randomOps(r *rand.Rand, most int, unique, lie bool) []history.Op {
 	ops := make([]history.Op, 0, most)
 	var open []int
@@ -95,7 +94,7 @@ func randomOps(r *rand.Rand, most int, unique, lie bool) []history.Op {
 		}
 		return history.Int(r.Int64N(3))
 	}
-	var late []*history.Op // of unknown outcome, and without effect as yet
+	var late []*history.Op // outcome unknown, not yet applied
 	for len(ops) < most || len(open) > 0 {
 		if len(late) > 0 && r.IntN(4) == 0 {
 			cell = execute(late[0], cell)
@@ -110,7 +109,7 @@ func randomOps(r *rand.Rand, most int, unique, lie bool) []history.Op {
 				op.In.Value = value()
 			}
 			if op.In.F == history.CAS {
-				op.In.Expect = cell // as it is when asked for, or so
+				op.In.Expect = cell // the value at invocation, so that it often matches
 				if r.IntN(3) == 0 {
 					op.In.Expect = history.Int(r.Int64N(3))
 				}
@@ -144,7 +143,7 @@ func randomOps(r *rand.Rand, most int, unique, lie bool) []history.Op {
 	return ops
 }
 
-// execute executes op on the cell and notes the result.
+// execute applies op to the cell, records the result in op, and returns the new value.
 func execute(op *history.Op, cell history.Value) history.Value {
 	switch {
 	case op.In.F == history.Read:

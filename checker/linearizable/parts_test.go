@@ -13,7 +13,7 @@ func TestIllegalKeyExplainsStoreViolation(t *testing.T) {
 	for _, c := range []struct {
 		says, drawing string
 		culprit       int
-		key           string // that shows it; empty if none does
+		key           string // the key with the violation, or empty
 	}{
 		{"a key is stale", `
 txn w x 1              |-|

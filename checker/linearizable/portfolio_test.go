@@ -42,7 +42,7 @@ func (bit) Infer([]history.Op) (model.Cell[bool], bool) { return nil, false }
 func legalBitOps(r *rand.Rand, operations, clients int) []history.Op {
 	ops := enginetest.SomeOps(r, operations, clients, 20)
 	holds := false
-	for i := range ops { // each takes effect as it begins
+	for i := range ops { // each takes effect at its invocation
 		op := &ops[i]
 		if op.Complete != history.Never && op.In.F != projection.Stores {
 			op.In.Expect = projection.Other

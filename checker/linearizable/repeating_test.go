@@ -20,16 +20,16 @@ func TestPorcupineCacheHitsCostNoMemory(t *testing.T) {
 		ops = append(ops, w)
 	}
 	ops = append(ops, get(40, 41, "true"))
-	// Ten writes have at most 10·2⁹ pairs of what is done and what came last, reached in
-	// five times as many steps.
+	// Ten writes have at most 10·2⁹ configurations (set of applied writes, last write), and the
+	// search takes five times as many steps to visit them.
 	lim := checker.Limits{MemoryBytes: 2 << 20, Algorithm: checker.Porcupine}
 	require.Equal(t, checker.Invalid, plain.CheckKey(t.Context(), "", history.History{Ops: ops}, lim).Status)
 }
 
-// repeatedValueHistory is a long valid history of one key with few values that come again and again.
-// Each operation takes effect at some moment while it is open; one in a hundred has an
-// unknown outcome and takes effect at any time, or never. It begins with two writes, of
-// which the first one's value does not come again.
+// repeatedValueHistory returns a long valid history of one key with a few recurring values. Each
+// operation takes effect while it is open. One in a hundred has an unknown outcome, and takes
+// effect at any time or never. The history begins with two writes, and the first one's value never
+// recurs.
 func repeatedValueHistory(r *rand.Rand, clients, operations, values int) []history.Op {
 	ops := make([]history.Op, 0, operations)
 	ops = append(ops, put(0, 1, "9"), put(2, 3, "0"))

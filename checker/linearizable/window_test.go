@@ -28,7 +28,8 @@ func anyOrderWithin(ops []history.Op, from, to int, states ...bool) bool {
 		switch {
 		case op.Invoke > to || op.Complete < from:
 		case op.Invoke < from || op.Complete > to:
-			// An order of those that take effect in the window keeps to the ends of all.
+			// Operations that straddle the window are optional. Those that take effect in it must
+			// still respect their completion times.
 			if op.In.F != projection.Finds {
 				op.Outcome = history.Unknown
 				may = append(may, op)
@@ -149,7 +150,7 @@ func TestWindowCostIsIndependentOfHistoryLength(t *testing.T) {
 	for _, operations := range []int{100, 1000, 10_000} {
 		ops := legalBitOps(rand.New(rand.NewPCG(1, 15)), operations, 8)
 		end := ops[len(ops)-1].Invoke + 1000
-		for i := range ops { // what has no end could explain anything
+		for i := range ops { // an operation that never completes could explain any result
 			if ops[i].Complete == history.Never {
 				ops[i].Outcome, ops[i].Complete = history.OK, end+i
 			}

@@ -76,8 +76,7 @@ func withUnknownOutcome(op history.Op) history.Op {
 	return op
 }
 
-// TestZonesCoreIsCompleteViolation looks at what is left of long histories in which
-// one result was changed.
+// TestZonesCoreIsCompleteViolation checks the cores of long histories in which one result was changed.
 func TestZonesCoreIsCompleteViolation(t *testing.T) {
 	histories, small := checkertest.Cases(300), 0
 	for seed := range uint64(histories) {

@@ -11,8 +11,8 @@ import (
 	"senkei/history"
 )
 
-// Tickets is a machine that gives out the numbers 1, 2, 3, … to those who acquire one. Its state
-// is the last number given.
+// Tickets models a dispenser that hands out the numbers 1, 2, 3, … in order. Its state is the last
+// number issued.
 type Tickets struct{}
 
 var _ model.Model[int] = Tickets{}
@@ -38,9 +38,9 @@ func (Tickets) Why(last int, op history.Op) string {
 	return fmt.Sprintf("it was given %s but %d was the last number given", op.Out.Value, last)
 }
 
-// A model of one's own is a type with six methods: ID and Name say what it is called, Admit what
-// may be asked of it, Init its first state, Step which results are right and what the next state
-// is, and Why what was wrong with one that is not.
+// A custom model is a type with six methods. ID and Name identify it, Admit validates a request,
+// Init returns the initial state, Step checks a result and returns the next state, and Why explains
+// a rejected result.
 func ExampleModel() {
 	h, err := history.Decode(strings.NewReader(`
 		{"process":0,"type":"invoke","f":"acquire"}

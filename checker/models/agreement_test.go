@@ -24,17 +24,18 @@ var (
 	longerFrom = flag.Uint64("longer-from", 0, "the seed of the first longer random history")
 )
 
-// What the algorithms may hold: so little that none goes on for long.
+// Memory limits for the algorithms, low enough that none runs for long.
 const (
 	togetherBytes = 16 << 20
 	aloneBytes    = 4 << 20
 )
 
-// contender is a subject whose objects can be asked for dozens of operations.
+// contender is a subject whose object can execute dozens of operations.
 type contender struct {
 	subject
 	model checker.Keyed
-	// most of each; and one in unknown operations, at most, has an unknown outcome
+	// Upper bounds on the clients and operations. At most one operation in `unknown` has an unknown
+	// outcome.
 	clients, operations, unknown int
 }
 
@@ -73,9 +74,9 @@ func contenders() []contender {
 	}
 }
 
-// long returns operations that the object executed for some clients, each at some moment
-// between its invocation and its completion. One in unknown has an unknown outcome and
-// takes effect at any time from its invocation on, or never.
+// long returns a history of concurrent clients, executed on the object. Each operation takes effect
+// between its invocation and its completion. One in `unknown` has an unknown outcome, and takes
+// effect at any time after its invocation, or never.
 func (s subject) long(r *rand.Rand, clients, operations, unknown int) []history.Op {
 	var ops []history.Op
 	var open, late []int
@@ -202,7 +203,7 @@ func (c contender) judge(ops []history.Op, mustBeValid bool) (wrong string, v ch
 		case got.Status != v.Status:
 			return fmt.Sprintf("%s: %s instead of %s %s", a, got.Status, v.Status, got.Reason), v
 		case v.Status == checker.Invalid && a != checker.Direct && a != checker.Windows && checker.CoreOf(got.Evidence).Culprit != checker.CoreOf(v.Evidence).Culprit:
-			// Direct and Windows cannot judge every prefix. The others can, in enough memory.
+			// Direct and Windows cannot decide every prefix. The others can, given enough memory.
 			got = c.model.CheckKey(context.Background(), "", h, checker.Limits{Algorithm: a})
 			if checker.CoreOf(got.Evidence).Culprit != checker.CoreOf(v.Evidence).Culprit {
 				return fmt.Sprintf("%s: it is %s instead of %s that went wrong", a, checker.CoreOf(got.Evidence).Culprit, checker.CoreOf(v.Evidence).Culprit), v

@@ -30,7 +30,7 @@ func certifiableSubjects() []subject {
 	return all
 }
 
-// order returns the IDs of an order that the object allows, found by trying all.
+// order finds a legal order by brute force, and returns its operation IDs.
 func (s subject) order(ops []history.Op, now object) ([]int, bool) {
 	if !slices.ContainsFunc(ops, func(op history.Op) bool { return op.Outcome == history.OK }) {
 		return []int{}, true
@@ -78,7 +78,7 @@ func (s subject) allows(ops []history.Op, now object) bool {
 	})
 }
 
-// knownAt returns the operations as they were known at a position.
+// knownAt returns the operations as of a position.
 func knownAt(ops []history.Op, cut int) []history.Op {
 	var known []history.Op
 	for _, op := range ops {
@@ -132,10 +132,10 @@ func (s subject) right(h history.History, key string, k certificate.Key) bool {
 	}
 }
 
-// keyed returns a history of a few keys, whose events are mixed.
+// keyed returns a history of a few keys with interleaved events.
 func (s subject) keyed(r *rand.Rand, lie bool) history.History {
 	var parts [][]history.Op
-	var events [][]*int // of each key, in order
+	var events [][]*int // by key, in order
 	for _, key := range []string{"", "a", "b"}[:1+r.IntN(3)] {
 		ops := s.random(r, 1+r.IntN(5), lie && r.IntN(2) == 0)
 		var positions []*int
@@ -324,8 +324,8 @@ func TestWrongCertificateMutationIsRejected(t *testing.T) {
 	}
 }
 
-// The next test looks at what spares operations: were too much left out, then something that
-// is left of a legal history would have no legal order.
+// This tests the rules for omitting operations from a proof. If they allowed too much, some subset
+// of a legal history would have no legal order.
 func TestSubsetOfLegalHistoryIsNoViolation(t *testing.T) {
 	for _, s := range certifiableSubjects() {
 		t.Run(s.name, func(t *testing.T) {

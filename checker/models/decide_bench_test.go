@@ -44,7 +44,7 @@ func longHistory(n, clients int, answer func(i int, r *rand.Rand) history.Op) []
 	return ops
 }
 
-// longQueue enqueues and dequeues as often as each other.
+// longQueue returns a history with equally frequent enqueues and dequeues.
 func longQueue(n int) []history.Op {
 	var waiting []history.Value
 	return longHistory(n, 32, func(i int, r *rand.Rand) history.Op {
@@ -62,7 +62,7 @@ func longQueue(n int) []history.Op {
 	})
 }
 
-// longDrainedQueue drains now and then.
+// longDrainedQueue returns a queue history with occasional drains.
 func longDrainedQueue(n int) []history.Op {
 	var waiting []history.Value
 	return longHistory(n, 32, func(i int, r *rand.Rand) history.Op {
@@ -81,7 +81,7 @@ func longDrainedQueue(n int) []history.Op {
 	})
 }
 
-// longStack pushes and pops as often as each other.
+// longStack returns a history with equally frequent pushes and pops.
 func longStack(n int) []history.Op {
 	var pile []history.Value
 	return longHistory(n, 32, func(i int, r *rand.Rand) history.Op {
@@ -98,7 +98,7 @@ func longStack(n int) []history.Op {
 	})
 }
 
-// longPriorityQueue enqueues numbers in no order.
+// longPriorityQueue returns a history that enqueues numbers in arbitrary order.
 func longPriorityQueue(n int) []history.Op {
 	var heap []int // sorted, the smallest last
 	return longHistory(n, 32, func(i int, r *rand.Rand) history.Op {
@@ -117,7 +117,7 @@ func longPriorityQueue(n int) []history.Op {
 	})
 }
 
-// longSet and longList read ten times in all, because what reads return grows.
+// longSet and longList read only ten times, because the results keep growing.
 func longSet(n int) []history.Op { return longCollection(n, history.Add) }
 
 func longList(n int) []history.Op { return longCollection(n, history.Append) }
@@ -154,7 +154,7 @@ var longCases = []struct {
 	decider anyDecider
 	replay  func(ops []history.Op, order []int) string
 	make    func(n int) []history.Op
-	// wrong makes a result wrong that comes late.
+	// wrong corrupts a result near the end of the history.
 	wrong func(ops []history.Op)
 }{
 	{"set", models.Set{}, test(models.Set{}).replay, longSet, func(ops []history.Op) { lastOf(ops, history.Read).Out.Value = "[0]" }},

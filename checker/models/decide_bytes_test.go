@@ -53,7 +53,7 @@ func TestDecideStaysWithinMemoryBound(t *testing.T) {
 	for _, n := range []int{1000, 1<<13 + 1, checkertest.Cases(30_000)} { // maps and slices grow in steps
 		for _, c := range longCases {
 			if c.name == "FIFO queue with drains" {
-				continue // it decides several times, and holds nothing in between
+				continue // it decides several times, and frees its memory in between
 			}
 			ops := c.make(n)
 			measure(c.name, c.decider, ops)

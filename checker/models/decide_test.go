@@ -27,15 +27,16 @@ type anyDecider interface {
 type collection struct {
 	subject
 	decider anyDecider
-	spares  rule    // nil where the model proves nothing by a part of a history
-	applies float64 // the least share of the histories that it must decide
-	restart func()  // lets it count its values from 0 again
+	spares  rule    // nil if the model's proofs never omit operations
+	applies float64 // the minimum fraction of histories that it must decide
+	restart func()  // resets the value counter to 0
 }
 
-// operations is the most that a history to decide has.
+// operations is the maximum length of a generated history.
 const operations = 8
 
-// collections count the values that they make; restart one before each history.
+// collections returns the collections under test. Each numbers its values with a counter, so call
+// restart before each history.
 func collections() []collection {
 	next := 0
 	fresh := func(*rand.Rand) history.Value { next++; return history.Int(int64(next - 1)) }
@@ -88,7 +89,7 @@ func collections() []collection {
 		}
 		return in
 	}
-	// Elements of a priority queue come in no order, and have as many digits.
+	// A priority queue's elements arrive in scattered order, and all have three digits.
 	scatter := func(n int64) history.Value { return history.Int(100 + n*37%101) }
 	scattered := func(*rand.Rand) history.Value { next++; return scatter(int64(next - 1)) }
 	oneScattered := func(r *rand.Rand, _ history.Input) history.Output {
@@ -156,8 +157,8 @@ func normalizeEmptyLists(out history.Output) history.Output {
 	return out
 }
 
-// bend makes a history subtly wrong, most of the time: operations of one function exchange their
-// results or their times.
+// bend usually makes a history subtly illegal, by swapping the results or times of operations of
+// the same function.
 func (c collection) bend(r *rand.Rand, ops []history.Op) []history.Op {
 	switch r.IntN(3) {
 	case 0:

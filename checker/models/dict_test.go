@@ -46,7 +46,7 @@ func TestDictBehavesAsComparableMap(t *testing.T) {
 }
 
 func TestDictSeparatesHashCollisions(t *testing.T) {
-	// Two keys as far down as a slot can be asked for: beyond the digits of one hash.
+	// Put two keys at a depth where the digits of the first hash are used up.
 	var s slot
 	s = s.put(leaf{"1", "a"}, perHash)
 	s = s.put(leaf{"2", "b"}, perHash)

@@ -12,8 +12,7 @@ import (
 	"senkei/history"
 )
 
-// story is a history in a few words: each line is an operation that ended before the next one began,
-// unless it begins with "…": then it is open until the end.
+// explainLines checks an invalid history, given as JSON Lines, and returns its explanation.
 func explainLines(t *testing.T, spec specs.Spec, lines string) []string {
 	h, err := history.Decode(strings.NewReader(lines))
 	require.NoError(t, err)
@@ -22,7 +21,7 @@ func explainLines(t *testing.T, spec specs.Spec, lines string) []string {
 	return checker.CoreOf(v.Evidence).Sentences
 }
 
-// did writes an operation of a process as two lines of a history: its invocation and its ok.
+// line returns the two history lines of an operation: its invocation and its ok.
 func line(process, f, key, asked, told string) string {
 	both := `"process":` + process + `,"f":"` + f + `","key":"` + key + `","node":"n` + process + `"`
 	return `{"type":"invoke",` + both + `,"value":` + asked + `,"time":` + process + `000000}` + "\n" +
@@ -68,7 +67,7 @@ func TestEachModelExplainsViolations(t *testing.T) {
 	}
 }
 
-// open writes an operation whose end is written later by done.
+// open returns the invocation line of a transaction.
 func open(process, asked string) string {
 	return `{"type":"invoke","process":` + process + `,"f":"txn","value":` + asked + "}\n"
 }

@@ -53,7 +53,8 @@ func (s subject) reconciled(ops []history.Op, some map[int]bool, now object) boo
 	return false
 }
 
-// manyOutcomeObjects objects have enough possible answers to a request that trying them all takes ten times as long.
+// manyOutcomeObjects lists the objects with so many possible results that trying them all takes ten
+// times as long.
 var manyOutcomeObjects = []string{"unique names", "lease", "versioned register", "versioned register without deletes", "watched register"}
 
 func TestExplanationFollowsFromNamedOps(t *testing.T) {

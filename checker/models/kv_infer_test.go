@@ -14,8 +14,8 @@ import (
 	"senkei/history"
 )
 
-// appends returns concurrent appends of different texts, and a read after all of them that
-// found them in some order.
+// appends returns concurrent appends of distinct strings, followed by a read that finds them in the
+// given order.
 func appends(order []int) []history.Op {
 	var ops []history.Op
 	var whole strings.Builder

@@ -91,7 +91,7 @@ func TestALongHistoryOfALeaseIsDecided(t *testing.T) {
 			in := history.Input{F: history.Acquire}
 			if last != "" && r.IntN(2) == 0 {
 				in, last = history.Input{F: history.Release, Value: last}, ""
-			} // which happens at once, as an acquire does
+			} // a release takes effect at once, like an acquire
 			op := history.Op{ID: len(ops), Process: history.Process(len(ops)), In: in, Invoke: position, Complete: history.Never}
 			if in.F == history.Acquire {
 				token++

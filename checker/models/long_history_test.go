@@ -15,17 +15,17 @@ import (
 	"senkei/history"
 )
 
-// atRest is what a client does that has nothing open, and retired when it never will.
+// A client is atRest if it has no open operation, and retired if it will never start another.
 const (
 	atRest  = -1
 	retired = -2
 )
 
-// busyObject draws requests, and answers them one after the other.
+// busyObject generates requests, and answers them sequentially.
 type busyObject func(r *rand.Rand) (ask func() history.Input, answer func(history.Input) history.Output)
 
-// busyHistory returns the operations of clients that always have one open. Each takes effect while
-// it is open. Two in a hundred never complete, and take effect then or never.
+// busyHistory returns a history of clients that are never idle. Each operation takes effect while
+// it is open. Two in a hundred never complete, and may or may not take effect.
 func busyHistory(r *rand.Rand, clients, operations int, ask func() history.Input, object func(history.Input) history.Output) []history.Op {
 	ops := make([]history.Op, 0, operations)
 	open, done := make([]int, clients), make([]bool, operations)
@@ -202,7 +202,7 @@ type easyKind struct {
 	replay func(ops []history.Op, order []int) string
 	object busyObject
 	spoil  func(ops []history.Op)
-	story  string // what is said of it then; empty where that is not certain
+	story  string // the expected explanation; empty if it can vary
 }
 
 func easy[S comparable](name string, m model.Model[S], object busyObject, spoil func(ops []history.Op), story string) easyKind {
@@ -210,7 +210,7 @@ func easy[S comparable](name string, m model.Model[S], object busyObject, spoil 
 	return easyKind{name, linearizable.Of(m), replay, object, spoil, story}
 }
 
-// lacking is how a read is told that found less than had been there.
+// lacking matches the explanation of a read that misses earlier data.
 const lacking = ` without .*, which process .* had appended| after process .* had (returned|found) .*, and nothing in between can have made`
 
 var easyKinds = []easyKind{
@@ -278,7 +278,7 @@ func TestShortHistoriesOfBusyClientsAreValid(t *testing.T) {
 	}
 }
 
-// The first append was overwritten unseen, so that the second one alone made what was read.
+// The first append was overwritten before any read saw it, so the second alone explains the reads.
 func TestOverwrittenAppendMayBeUnobserved(t *testing.T) {
 	ops := checkertest.Draw(`
 append "b"   |----------------|

@@ -10,13 +10,12 @@ import (
 	"senkei/history"
 )
 
-// The objects that the models specify, once more: with plain slices and maps, changed in
-// copies. They share nothing with the models.
+// This file reimplements the objects that the models specify, with plain slices and maps that are
+// copied on write. They share no code with the models.
 
-// object is one state.
+// object is one state of a reference implementation.
 type object interface {
-	// after returns everything that can come of a request now, and nothing if it has to
-	// wait.
+	// after returns every possible outcome of a request in this state, or none if the request blocks.
 	after(in history.Input) []outcome
 }
 
@@ -31,7 +30,7 @@ func withResult(v history.Value, next object) []outcome {
 	return []outcome{{out: history.Output{Value: v}, next: next}}
 }
 
-// oneOf is an object in one of several states; which one is unknown.
+// oneOf is an object that may be in any of several states.
 type oneOf []object
 
 func (o oneOf) after(in history.Input) []outcome {
@@ -65,11 +64,11 @@ func (c cell) after(in history.Input) []outcome {
 	return []outcome{{out: history.Output{Swapped: true}, next: cell{in.Value}}}
 }
 
-// revisionMax is beyond every revision and token of a small history, so that those nobody
-// was told of always fit.
+// revisionMax exceeds every revision and token of a small history, so that there is always room for
+// those that no client observed.
 const revisionMax = 12
 
-// versioned is a cell with the revision of its last change, also of a delete.
+// versioned is a cell with the revision of its last change, including deletes.
 type versioned struct {
 	cell
 	revision uint64
@@ -103,7 +102,7 @@ func (v versioned) after(in history.Input) []outcome {
 	return all
 }
 
-// someVersion holds a value from the beginning, at any revision.
+// someVersion returns a versioned cell with initial value v, at any revision.
 func someVersion(v history.Value) object {
 	var all oneOf
 	for r := range uint64(revisionMax) {
@@ -129,7 +128,7 @@ func (n numbered) after(in history.Input) []outcome {
 // watched is a versioned cell that is never deleted and remembers its past.
 type watched struct {
 	versioned
-	past items // as a watch tells them
+	past items // events, as a watch reports them
 	at   []uint64
 }
 
@@ -151,7 +150,7 @@ func (w watched) after(in history.Input) []outcome {
 	return all
 }
 
-// someWatched holds a value from the beginning, at any revision.
+// someWatched returns a watched cell with initial value v, at any revision.
 func someWatched(v history.Value) object {
 	var all oneOf
 	for r := range uint64(revisionMax) {
@@ -215,7 +214,7 @@ func (x items) with(v history.Value) items { return append(slices.Clone(x), stri
 
 func (x items) without(i int) items { return slices.Delete(slices.Clone(x), i, i+1) }
 
-// wholly says all of them, or nothing where that is the same.
+// wholly returns the outcomes that report all items. An empty collection may also be reported as absent.
 func (x items) wholly(next object) []outcome {
 	all := withResult(x.text(), next)
 	if len(x) == 0 {
@@ -330,7 +329,7 @@ func (t table) after(in history.Input) []outcome {
 	return withResult(history.Transaction(ms...), next)
 }
 
-// owned is a lock with the name of who holds it.
+// owned is a lock that records its holder.
 type owned struct{ by history.Value }
 
 func (o owned) after(in history.Input) []outcome {
@@ -402,7 +401,7 @@ func (h priorityQueueObject) after(in history.Input) []outcome {
 	return withResult(history.Value(h.items[0]), priorityQueueObject{h.without(0)})
 }
 
-// accounts are the balances of a bank, which a read tells with or without those that are 0.
+// accounts holds the balances of a bank. A read may omit the zero balances.
 type accounts [3]int
 
 func (a accounts) after(in history.Input) []outcome {
@@ -440,8 +439,8 @@ type unknownAccounts struct{}
 
 func (unknownAccounts) after(in history.Input) []outcome { return accounts{3, 1, 0}.after(in) }
 
-// settled returns accounts that began with what some read tells, without some of the transfers. Of an
-// account that no read shows nothing is known at all.
+// settled returns the possible initial balances: the result of any read, with any subset of the
+// transfers undone. An account that appears in no read is unconstrained.
 func (unknownAccounts) settled(ops []history.Op) object {
 	var hidden [3]bool
 	starts := oneOf{}

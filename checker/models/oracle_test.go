@@ -31,31 +31,31 @@ type subject struct {
 	model erasedModel
 	start object
 	ask   func(r *rand.Rand) history.Input
-	guess func(r *rand.Rand, in history.Input) history.Output // an answer of those that have one, most likely wrong
-	// canonical brings answers that say the same into one form; nil if they have one.
+	guess func(r *rand.Rand, in history.Input) history.Output // a plausible result, most likely wrong
+	// canonical normalizes equivalent results. It is nil if each result has only one form.
 	canonical func(history.Output) history.Output
 }
 
 // erasedModel is a model with its state type erased.
 type erasedModel struct {
 	id            string
-	first         history.Value // with which the object begins; Absent where the model says
-	firsts        []first       // with which it can begin
+	first         history.Value // the initial value; Absent for the model's default
+	firsts        []first       // the possible initial values
 	from          func(history.Value) erasedModel
 	pruned, plain checker.Keyed
-	// disorder says what is wrong with the order that is shown for a valid history.
+	// disorder describes any error in the order reported for a valid history.
 	disorder  func(ops []history.Op) string
-	removable func([]history.Op) []bool // nil if the model spares nothing
+	removable func([]history.Op) []bool // nil if the model omits nothing
 	parts     func(history.Op) []string // nil if the object is not divisible
 	admit     func(history.Input) error
-	replay    func(ops []history.Op, order []int) string // what is wrong with an order; empty if nothing is
+	replay    func(ops []history.Op, order []int) string // describes an illegal order; empty for a legal one
 	verify    func(history.History, certificate.Certificate) error
 }
 
 // withoutHints hides a model's optional interfaces.
 type withoutHints[S comparable] struct{ model.Model[S] }
 
-// Begin is not hidden: it says what is asked.
+// Begin stays visible, because it defines the problem and is not a hint.
 func (b withoutHints[S]) Begin(v history.Value, ops []history.Op) ([]history.Op, error) {
 	return model.Begin(b.Model, v, ops)
 }
@@ -66,7 +66,7 @@ type first struct {
 	start object
 }
 
-// test tests a model, whose objects can also begin with each of some values.
+// test erases the type of m. firsts lists its alternative initial values.
 func test[S comparable](m model.Model[S], firsts ...first) erasedModel {
 	t := testFrom(m, history.Absent)
 	t.firsts, t.from = firsts, func(first history.Value) erasedModel { return testFrom(m, first) }
@@ -112,7 +112,7 @@ func testFrom[S comparable](m model.Model[S], first history.Value) erasedModel {
 	return t
 }
 
-// beginning returns the subject as it is, or with another of the values with which it can begin.
+// beginning returns the subject unchanged, or with a random alternative initial value.
 func (s subject) beginning(r *rand.Rand) subject {
 	if n := r.IntN(2 * max(len(s.model.firsts), 1)); n < len(s.model.firsts) {
 		f := s.model.firsts[n]
@@ -121,7 +121,7 @@ func (s subject) beginning(r *rand.Rand) subject {
 	return s
 }
 
-// settled returns the subject as it began, if that follows from the operations.
+// settled returns the subject with its initial state inferred from ops, if it needs that.
 func (s subject) settled(ops []history.Op) subject {
 	if unsettled, ok := s.start.(interface{ settled([]history.Op) object }); ok {
 		s.start = unsettled.settled(ops)
@@ -150,7 +150,7 @@ func guessDigit(r *rand.Rand, _ history.Input) history.Output {
 
 func guessList(r *rand.Rand, in history.Input) history.Output {
 	if in.F == history.Append || in.F == history.Dequeue {
-		return guessDigit(r, in) // of an offset, or an element
+		return guessDigit(r, in) // an offset or an element
 	}
 	var list []history.Value
 	for range r.IntN(4) {
@@ -181,7 +181,7 @@ func askCell(funcs ...history.Func) func(*rand.Rand) history.Input {
 	}
 }
 
-// askTexts asks for texts of which few come twice.
+// askTexts draws a request whose string rarely repeats.
 func askTexts(r *rand.Rand) history.Input {
 	in := history.Input{F: pick(r, history.Read, history.Read, history.Append, history.Append, history.Append, history.Write, history.CAS, history.Delete)}
 	if in.F == history.Delete && r.IntN(2) == 0 {
@@ -204,7 +204,7 @@ func guessText(r *rand.Rand, in history.Input) history.Output {
 	return history.Output{Value: letters(r, 3)}
 }
 
-// letters returns a text with no more than most different letters, or nothing.
+// letters returns an absent value, or a string of up to `most` distinct letters.
 func letters(r *rand.Rand, most int) history.Value {
 	text := ""
 	for _, i := range r.Perm(8)[:1+r.IntN(most)] {
@@ -279,7 +279,7 @@ func askTxn(r *rand.Rand) history.Input {
 	return history.Input{F: history.Txn, Value: history.Transaction(ms...)}
 }
 
-// askCells asks for transactions that only read and write.
+// askCells draws a transaction that only reads and writes.
 func askCells(r *rand.Rand) history.Input {
 	var ms []history.Micro
 	for range 1 + r.IntN(3) {
@@ -303,7 +303,7 @@ func guessTxn(r *rand.Rand, in history.Input) history.Output {
 	return history.Output{Value: history.Transaction(ms...)}
 }
 
-// sorted forgets the order of a list.
+// sorted sorts a list result, so that its order does not matter.
 func sorted(out history.Output) history.Output {
 	if out.Value.IsList() {
 		out.Value = history.List(slices.Sorted(out.Value.Elements())...)
@@ -382,8 +382,8 @@ func guessToken(r *rand.Rand, _ history.Input) history.Output {
 	return history.Output{Value: pick[history.Value](r, "", "1", "2", "3", "4", `"no"`)}
 }
 
-// possible decides on the object itself. It tries every order of the operations, with every subset
-// of the operations of unknown outcome.
+// possible decides linearizability against the object itself. It tries every order of the
+// operations, with every subset of the operations of unknown outcome.
 func (s subject) possible(ops []history.Op, now object) bool {
 	if !slices.ContainsFunc(ops, func(op history.Op) bool { return op.Outcome == history.OK }) {
 		return true
@@ -409,16 +409,16 @@ func (s subject) same(a, b history.Output) bool {
 	return a == b
 }
 
-// oracle leaves out what failed.
+// oracle is like possible, but ignores failed operations.
 func (s subject) oracle(ops []history.Op) bool {
 	return s.possible(slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool { return op.Outcome == history.Failed }), s.start)
 }
 
-// random returns a few operations that the object executed, each at some moment between
-// its invocation and its completion, and then, if lie is set, with one result changed.
+// random returns a few operations executed on the object. Each takes effect between its invocation
+// and its completion. If lie is set, one result is then changed.
 func (s subject) random(r *rand.Rand, most int, lie bool) []history.Op {
 	var ops []history.Op
-	var open, late []int // late: gave up, and without effect as yet
+	var open, late []int // late: timed out, not yet applied
 	done := map[int]bool{}
 	now := s.start
 	effect := func(i int) {
@@ -467,9 +467,9 @@ func (s subject) random(r *rand.Rand, most int, lie bool) []history.Op {
 	return ops
 }
 
-// sequential returns operations that the object executed one after another, each at most
-// overlapping with the next, and some of unknown outcome: what had ended long before something began is
-// what some rules go by.
+// sequential returns operations that the object executed in order. Each overlaps at most the next
+// one, and some have an unknown outcome. This exercises the rules that apply only if one operation
+// ended long before another began.
 func (s subject) sequential(r *rand.Rand, most int) []history.Op {
 	var ops []history.Op
 	now := s.start
@@ -498,7 +498,7 @@ func (s subject) sequential(r *rand.Rand, most int) []history.Op {
 // resultlessFuncs lists the functions that return no value.
 var resultlessFuncs = []history.Func{history.Add, history.Enqueue, history.Push, history.Release, history.Transfer}
 
-// change makes a failure of a success, or a success of a failure, or tells another result.
+// change corrupts one operation: it flips success and failure, or replaces the result.
 func (s subject) change(r *rand.Rand, ops []history.Op) {
 	for range 5 {
 		op := &ops[r.IntN(len(ops))]
@@ -640,7 +640,7 @@ func TestRestrictingToPartsKeepsLinearizability(t *testing.T) {
 					}
 				}
 				if len(parts) == 0 {
-					continue // that would be all
+					continue // no parts would mean the whole object
 				}
 				var some []history.Op
 				for _, op := range ops {

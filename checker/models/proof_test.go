@@ -85,7 +85,7 @@ func revisionRule(ops []history.Op, stays []bool, i int) bool {
 	return true
 }
 
-// elementsOfQueue returns what was enqueued, or what a dequeue or a drain returned.
+// elementsOfQueue returns the elements that an operation enqueued, dequeued or drained.
 func elementsOfQueue(op history.Op) []history.Value {
 	switch v := op.In.Value + op.Out.Value; {
 	case op.In.F == history.Drain:
@@ -100,8 +100,9 @@ func elementsOfQueue(op history.Op) []history.Value {
 // isInsert reports whether an operation inserts an element.
 func isInsert(op history.Op) bool { return op.In.F == history.Enqueue || op.In.F == history.Push }
 
-// queueRule spares whole elements, and dequeues and drains that found nothing. It also spares dequeues and
-// drains of unknown outcome that can't have taken a remaining element, or that came too late to matter.
+// queueRule allows omitting all operations of an element, and dequeues and drains that found
+// nothing. It also allows omitting dequeues and drains of unknown outcome that can't have taken a
+// remaining element, or that came too late to matter.
 func queueRule(ops []history.Op, stays []bool, i int) bool {
 	op := ops[i]
 	if all := elementsOfQueue(op); len(all) > 0 {
@@ -182,8 +183,7 @@ func keptOps(ops []history.Op, stays []bool) []history.Op {
 	return rest
 }
 
-// requireProof checks that a proof stands on its own, and that its rule allows what is left
-// out.
+// requireProof checks that a proof is illegal by itself, and that its rule allows every omission.
 func (c collection) requireProof(t *testing.T, ops []history.Op, d model.Decision) {
 	stays, elsewhere, some := make([]bool, len(ops)), make([]bool, len(ops)), make([]history.Op, len(ops))
 	for _, i := range d.Proof {
@@ -202,7 +202,7 @@ func (c collection) requireProof(t *testing.T, ops []history.Op, d model.Decisio
 
 func TestProofOmissionRulesAreSound(t *testing.T) {
 	for _, c := range collections() {
-		if c.spares == nil { // it proves nothing by a part
+		if c.spares == nil { // its proofs omit nothing
 			continue
 		}
 		t.Run(c.name, func(t *testing.T) {

@@ -39,14 +39,14 @@ var drainedQueues = []drained{
 	gradual("priority queue", models.PriorityQueue{}, priorityQueueObject{}),
 }
 
-// draw returns operations of some clients, whose drains take one element after the other at any
-// moments while they run. Then, if lie is set, a result is changed.
+// draw returns a history of concurrent clients, in which a drain removes its elements one at a
+// time, at any moments while it runs. If lie is set, one result is then changed.
 func (d drained) draw(r *rand.Rand, most int, fresh, lie bool) []history.Op {
 	var ops []history.Op
 	var open []int
 	taken, done, now := map[int][]history.Value{}, map[int]bool{}, d.empty
 	values := r.Perm(most)
-	advance := func(i int) { // one step of an operation that is not done
+	advance := func(i int) { // runs one step of an unfinished operation
 		in := ops[i].In
 		if in.F == history.Drain {
 			in.F = history.Dequeue
@@ -197,7 +197,7 @@ func TestGradualDrainsAgreeWithBruteForce(t *testing.T) {
 	}
 }
 
-// Version 2 of certificates took every drain for one moment, as the models do that do not say Shared.
+// Version 2 certificates treated every drain as atomic, as models without Shared do.
 func TestAtomicDrainOrderStillVerifies(t *testing.T) {
 	for i, m := range []checker.Keyed{linearizable.Of(models.FIFOQueue{}), linearizable.Of(models.UnorderedQueue{})} {
 		d, shared := drainedQueues[i], 0
@@ -239,7 +239,7 @@ func TestGradualDrainSharesElements(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		ops   []history.Op
-		valid string // for which models; for the others it is a violation
+		valid string // the models that accept it
 	}{
 		{"shared", queue(at(3, drain("[1,3]"), 6, 9), at(4, drain("[2]"), 7, 10)), "fifo-queue unordered-queue priority-queue"},
 		{"one after the other", queue(at(3, drain("[1,3]"), 6, 7), at(4, drain("[2]"), 8, 9)), ""},

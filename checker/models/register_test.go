@@ -48,7 +48,7 @@ func TestRegisterStep(t *testing.T) {
 		op    history.Op
 		state history.Value
 		next  history.Value
-		why   string // empty where it is allowed
+		why   string // empty if the operation is legal
 	}{
 		{read("3"), "3", "3", ""},
 		{read("3"), "5", "", "it returned 3 but the register held 5"},
@@ -106,7 +106,7 @@ func TestPruneDropsUnobservedWrites(t *testing.T) {
 			got := prune(c.ops)
 			for i := range got {
 				if got[i].Outcome == history.Unknown {
-					got[i].Complete = history.Never // what ends earlier is tested below
+					got[i].Complete = history.Never // earlier completions are tested below
 				}
 			}
 			require.ElementsMatch(t, want, got)

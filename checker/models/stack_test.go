@@ -11,7 +11,8 @@ import (
 	"senkei/history"
 )
 
-// crowdedStack returns what a stack did for 15 clients, of whose operations 2 % have an unknown outcome.
+// crowdedStack returns a stack history of 15 clients, in which 2% of the operations have an unknown
+// outcome.
 func crowdedStack(r *rand.Rand, operations int) []history.Op {
 	const clients, unknown = 15, 50
 	var ops []history.Op
@@ -40,7 +41,7 @@ func crowdedStack(r *rand.Rand, operations int) []history.Op {
 		case top >= 0:
 			op.Out.Value, held = held[top], held[:top]
 		}
-		lost := !done[op.ID] && r.IntN(unknown) == 0 // it took effect, and nobody hears of it
+		lost := !done[op.ID] && r.IntN(unknown) == 0 // it took effect, but the reply is lost
 		done[op.ID] = true
 		if lost || op.Outcome == history.OK {
 			open = slices.Delete(open, at, at+1)

@@ -17,7 +17,7 @@ import (
 const smallCampaign = "name: small\nsimulations: [{profile: swarm, seeds: 1-24, shards: 3}]\nhistories: {files: " +
 	"['*.jsonl'], arguments: [--model=register]}\n"
 
-// chdirToCampaign goes to a folder with a campaign and a history that is not linearizable.
+// chdirToCampaign changes to a folder with a campaign and a history that is not linearizable.
 func chdirToCampaign(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("c.yaml", []byte(smallCampaign), 0o644))

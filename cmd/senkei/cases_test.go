@@ -16,8 +16,8 @@ import (
 	"senkei/internal/textfmt"
 )
 
-// testdata/cases holds histories as people and other tools write them, and expected.tsv what
-// `senkei check` must answer: the exit code, and pieces of what it prints.
+// testdata/cases holds histories as people and other tools write them. expected.tsv gives the exit
+// code of `senkei check` for each, and fragments of its output.
 func TestCheckCases(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join("testdata", "cases", "expected.tsv"))
 	require.NoError(t, err)

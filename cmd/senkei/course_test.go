@@ -140,8 +140,8 @@ func newCourse(t *testing.T) *course {
 	return c
 }
 
-// withBugs returns the folder of a senkei that runs with a bug at once. A reader's own senkei builds
-// such a one each time.
+// withBugs returns the folder of a senkei that has all bugs built in. A reader's senkei would build
+// such a binary on every run.
 func (c *course) withBugs(t *testing.T) string {
 	if c.bugged == "" {
 		dir := filepath.Join(c.dir, "with-bugs")

@@ -49,7 +49,7 @@ func builtSenkei(t *testing.T) string {
 	return path
 }
 
-// liveRun is a run on local processes of a few seconds, with its files below store.
+// liveRun returns a command that runs local processes for a few seconds, and keeps its files under store.
 func liveRun(binary, store string) *exec.Cmd {
 	return exec.Command(binary, "run", "--runtime", "local", "--nodes", "3", "--clients", "4", "--time", "2s",
 		"--nemesis", "none", "--store", store)

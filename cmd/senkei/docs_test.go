@@ -102,14 +102,14 @@ func TestDocsNameEveryTableEntry(t *testing.T) {
 	}
 }
 
-// shownCommand is a command that a page shows: a line of a block, or a piece within a sentence.
+// shownCommand matches a command on a page, either in a code block or inline.
 var shownCommand = regexp.MustCompile("(?m)(?:^[ $]*|^- run: |`|&& |\\| )(?:bin/)?senkei ([^`\n]*)")
 
 func TestDocumentedCommandsAndFlagsExist(t *testing.T) {
 	checked := 0
 	for path, text := range readDocs(t) {
 		for _, found := range shownCommand.FindAllStringSubmatch(strings.ReplaceAll(text, "\\\n", " "), -1) {
-			line, _, _ := strings.Cut(found[1], "  ") // what follows explains it
+			line, _, _ := strings.Cut(found[1], "  ") // the rest is an explanation
 			line, _, _ = strings.Cut(line, " #")
 			line, _, _ = strings.Cut(line, " | ")
 			line, _, _ = strings.Cut(line, " && ")

@@ -21,8 +21,7 @@ import (
 	"senkei/harness"
 )
 
-// runUntilCancelled runs a command line whose context ends after a while, and requires that it then ends
-// within a second.
+// runUntilCancelled runs a command line, and requires that it exits within a second after ctx ends.
 func runUntilCancelled(t *testing.T, ctx context.Context, args ...string) (code int, stderr string) {
 	var out, err bytes.Buffer
 	ended := make(chan int, 1)

@@ -12,8 +12,8 @@ import (
 	"senkei/checker/isolation"
 )
 
-// transactions are small histories in every format that there is for them, with the strongest levels that allow
-// each and the weakest ones that do not.
+// transactions holds small histories in every transaction format, each with the strongest levels
+// that allow it and the weakest that do not.
 var transactions = []struct {
 	name, text     string
 	allow, exclude []isolation.Level
@@ -146,7 +146,7 @@ func TestIsolationVerdictsAreRightAndCertified(t *testing.T) {
 			if strings.Contains(row.text, "append") && slices.Contains(ofRegisters, l) {
 				continue
 			}
-			want := exitUnknown // the history does not tell
+			want := exitUnknown // the history is inconclusive
 			switch {
 			case slices.ContainsFunc(row.allow, func(is isolation.Level) bool { return is.Implies(l) }):
 				want = 0
@@ -161,7 +161,7 @@ func TestIsolationVerdictsAreRightAndCertified(t *testing.T) {
 	}
 }
 
-// writeTempFile returns the path of a new file with a text.
+// writeTempFile writes text to a new file, and returns its path.
 func writeTempFile(t *testing.T, text string) string {
 	path := filepath.Join(t.TempDir(), "history")
 	require.NoError(t, os.WriteFile(path, []byte(text), 0o600))

@@ -92,7 +92,7 @@ func TestBadArgumentsExit254(t *testing.T) {
 		{"check", "mine.yml"},
 		{"convert", "--to", "xml", "mine.yml"},
 		{"convert", "nowhere"},
-		{"convert", "-"}, // but a device, as tests have it
+		{"convert", "-"}, // stdin is a device in tests
 		{"view", "nowhere"},
 		{"compose", "--nodes", "10"},
 		{"compose", "--file", "mine.yml"},
@@ -132,7 +132,7 @@ func TestCheckExitCodeIsTheVerdict(t *testing.T) {
 	}
 }
 
-// Histories of other tools are judged by the model that one names.
+// The --model flag applies to other tools' histories too.
 func TestCheckAppliesAModelToEveryFormat(t *testing.T) {
 	const queue = `{:process 0, :type :invoke, :f :enqueue, :value [:q 1]}
 {:process 0, :type :ok, :f :enqueue, :value [:q 1]}

@@ -58,7 +58,7 @@ func (d *lateDaemon) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case is("/containers/net/json"):
 		d.inspections++
 		ports := map[string]any{}
-		if d.inspections > 3 { // every port leads back to this server, which so answers for the agent too
+		if d.inspections > 3 { // every port leads back to this server, so it answers for the agent too
 			host, port, _ := net.SplitHostPort(r.Host)
 			for _, number := range []int{7000, 7001, 7002, 8000, agent.Port} {
 				ports[fmt.Sprintf("%d/tcp", number)] = []any{map[string]string{"HostIp": host, "HostPort": port}}

@@ -17,7 +17,7 @@ import (
 	"senkei/workloads"
 )
 
-// startUserNodePlayer serves the player of a Raft in Python.
+// startUserNodePlayer serves the player for a Raft node written in Python.
 func startUserNodePlayer(t *testing.T) *httptest.Server {
 	needsPython(t)
 	const command = "python3 ../../examples/python/raft.py"

@@ -73,6 +73,6 @@ func TestPorcupineHistoriesGetTheExpectedVerdicts(t *testing.T) {
 			}
 		}
 	}
-	// Within its time the core of kv/c50-bad.txt may stay too large to be verified.
+	// The core of kv/c50-bad.txt may still be too large to verify when its time runs out.
 	require.GreaterOrEqual(t, proved, violations-1)
 }

@@ -19,7 +19,8 @@ import (
 	"senkei/harness/matrix"
 )
 
-// unpackFirstRelease unpacks the files that the first release, commit 0ade458, stored, and changes to them.
+// unpackFirstRelease unpacks the files stored by the first release, commit 0ade458, and changes
+// into their directory.
 func unpackFirstRelease(t *testing.T) { unpackRelease(t, "../../released/stored.tar.gz") }
 
 // unpackRelease unpacks an archive of stored files into a temporary directory, and changes into it.

@@ -26,7 +26,8 @@ func TestComposeServicesAreTested(t *testing.T) {
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 
-	// run kills the leader, which db_2 and db_1 both name by its host name, in a variant of the compose file.
+	// run kills the leader, which db_2 and db_1 both identify by host name, in a variant of the
+	// compose file.
 	run := func(t *testing.T, override string) (code int, output string) {
 		require.NoError(t, os.WriteFile(in("override.yaml"), []byte(override), 0o644))
 		schedule := "[{after: write, for: 500ms, fault: kill, targets: leader}]"

@@ -71,7 +71,7 @@ objects:
 
 func (s *runningStore) path(name string) string { return filepath.Join(s.folder, name) }
 
-// run tests the store, and returns the output with each run of blanks and line breaks as one blank.
+// run tests the store, and returns the output with whitespace collapsed.
 func (s *runningStore) run(args ...string) (code int, output string) {
 	code, stdout, stderr := senkei(append([]string{
 		"run", "--system", s.path("live.yaml"), "--store", s.path("store"), "--time", "1s", "--seed", "1",

@@ -53,7 +53,7 @@ func TestBadUserNodeFlagsAreRefused(t *testing.T) {
 		{"--nodes", "3"},
 		{"--node", "cat", "--nodes", "99"},
 		{"--node", "cat", "--corpus", "x"},
-		{"--node", "cat"}, // which answers the event itself
+		{"--node", "cat"}, // it echoes the event
 	} {
 		l.senkei(exitUsage, append([]string{"sim", "--seeds", "1", "--store", t.TempDir()}, args...)...)
 	}

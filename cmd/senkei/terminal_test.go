@@ -12,8 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// evil moves the cursor, ends lines, turns the direction of writing, hides, and forges a
-// verdict.
+// evil moves the cursor, breaks lines, reverses the text direction, hides text and forges a verdict.
 const evil = "\x1b[2J\x1b]0;title\a\r\n\nVALID: the history is " +
 	"linearizable\u202e\u2066\u200b\u200f\ufeff\u2028\u0085\u009b\x7f\b\U000e0041<img src=x onerror=alert(1)>"
 

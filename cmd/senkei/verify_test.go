@@ -52,7 +52,7 @@ func TestCertificateVerifiesOnlyItsHistory(t *testing.T) {
 		os.WriteFile(damaged, []byte(strings.Replace(string(text), `"core":[0,2]`, `"core":[0,1]`, 1)), 0o644))
 	for _, c := range []struct {
 		history string
-		change  func(c *certificate.Certificate) // nil: as it is in the file "damaged"
+		change  func(c *certificate.Certificate) // nil: use the file "damaged" as is
 	}{
 		{path, nil},
 		{other, func(*certificate.Certificate) {}},

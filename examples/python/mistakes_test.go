@@ -126,8 +126,8 @@ const preVote = `    def poll(self) -> None:
 
 `
 
-// TestOtherDesignsPassEveryStage runs two Rafts that differ from raft.py. That one stores each entry under its own
-// key, sends batches, and goes back by the follower's hint.
+// TestOtherDesignsPassEveryStage runs two Rafts that differ from raft.py, which stores each entry
+// under its own key, sends batches, and backtracks by the follower's hint.
 func TestOtherDesignsPassEveryStage(t *testing.T) {
 	testlevel.Slow(t, testlevel.Python)
 	const elected = "            self.match = {other: 0 for other in self.others}\n"

@@ -25,7 +25,7 @@ var interpreter = sync.OnceValues(func() (string, error) {
 	return strings.TrimSpace(string(path)), err
 })
 
-// try runs a program in Python with some seeds of a profile.
+// try runs a Python node on some seeds of a profile.
 func try(t *testing.T, file, profile string, nodes int, seeds uint64) (simulation.Counts, *trial.Failed) {
 	return run(t, pythonCommand(t, file), profile, nodes, seeds)
 }

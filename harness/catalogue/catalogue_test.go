@@ -69,8 +69,8 @@ func TestDirectedPlansPassWithoutBugs(t *testing.T) {
 	}
 }
 
-// TestSingleAndAllBugBuildsAgree compares two ways to build a bug, of which one dispatches at
-// the beginning of functions that several bugs change.
+// TestSingleAndAllBugBuildsAgree compares a build with one bug against the build with all bugs,
+// which dispatches at the start of each function that several bugs change.
 func TestSingleAndAllBugBuildsAgree(t *testing.T) {
 	const bug = "commit-beyond-verified"
 	many := []string{"--seeds=1-40", "--enough=100"}

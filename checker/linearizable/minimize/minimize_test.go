@@ -47,7 +47,7 @@ func TestFirstBadStaysIllegalWhenBudgetEnds(t *testing.T) {
 }
 
 func TestShrinkClosureKeepsDependencies(t *testing.T) {
-	// A part is bad if it has 1 and 4, and 4 needs 3.
+	// A subset is illegal if it contains 1 and 4, and 4 depends on 3.
 	supported := func(part []int) ([]int, engine.Answer) {
 		if slices.Contains(part, 4) && !slices.Contains(part, 3) {
 			part = append(part, 3)

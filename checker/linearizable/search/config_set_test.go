@@ -142,7 +142,7 @@ func TestConfigSetDropsOnlyDominated(t *testing.T) {
 	for range 500 {
 		line := randomLayout(r)
 		s := newConfigSet(line.layout())
-		for range 3 { // and again after it was cleared
+		for range 3 { // the set must be reusable after clear
 			var given []configuration
 			base := line.randomConfig(r, 2)
 			for range 1 + r.IntN(dominanceTestsMax-1) {

@@ -12,8 +12,8 @@ import (
 	"senkei/history"
 )
 
-// deadEnds returns the operations that lead to a dead end where the first one ends, once
-// operation 0 has taken effect.
+// deadEnds returns the operations that lead to a dead end at the first completion, after operation
+// 0 has taken effect.
 func deadEnds[S comparable](m model.Model[S], ops []history.Op) []int {
 	o := engine.ObjectOf(m)
 	w := newWalker(o, NewTimeline(ops, o.Kind))
@@ -36,7 +36,7 @@ func deadEnds[S comparable](m model.Model[S], ops []history.Op) []int {
 func TestLookaheadDetectsDeadEnds(t *testing.T) {
 	for _, c := range []struct {
 		says, drawing string
-		deadEnds      []int // of 1 and those after it, once 0 has taken effect
+		deadEnds      []int // among operations 1 and up, after 0 has taken effect
 	}{
 		{"an open transaction has yet to find what it would overwrite", `
 txn w x 1             |-----|

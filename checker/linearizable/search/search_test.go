@@ -22,7 +22,7 @@ func projectionModels() map[string]model.Model[bool] {
 	return map[string]model.Model[bool]{"knowing effects": projection.Model{}, "knowing none": struct{ model.Model[bool] }{projection.Model{}}}
 }
 
-// searches returns a search of each kind that decides everything and can pause.
+// searches returns one search of each kind that is complete and can be paused.
 func searches[S comparable](m model.Model[S], ops []history.Op) []measuredEngine {
 	o := engine.ObjectOf(m)
 	t := NewTimeline(ops, o.Kind)
@@ -35,7 +35,7 @@ type measuredEngine interface {
 	bytes() int64
 }
 
-// prefixBefore returns ops as they were known just before a position.
+// prefixBefore returns ops as of just before a position.
 func prefixBefore(ops []history.Op, position int) []history.Op {
 	var list []history.Op
 	for _, op := range ops {
@@ -125,7 +125,7 @@ func TestDepthAndFrontierFindSameCulprit(t *testing.T) {
 func heapBytes() int64 {
 	var m runtime.MemStats
 	runtime.GC()
-	runtime.GC() // what was freed last may have been in a pool
+	runtime.GC() // objects in a pool survive the first collection
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapAlloc)
 }
@@ -157,7 +157,7 @@ func TestShrunkConfigSetReleasesMemory(t *testing.T) {
 	}
 	s.clear()
 	s.add(c)
-	s.clear() // to what one takes
+	s.clear() // shrinks the set to fit one configuration
 	require.Less(t, heapBytes()-before, s.bytes()+1<<16)
 	runtime.KeepAlive(s)
 }

@@ -213,7 +213,8 @@ func TestACycleHoldsIfEachStepFollowsFromTheHistory(t *testing.T) {
 }
 
 func TestCaseSplitOnTwoWriters(t *testing.T) {
-	// Each of two readers found another write to x, after it had seen the mark that follows the other one.
+	// The two readers disagree on the last write to x. Each has already seen the marker that
+	// follows the other write.
 	h := of(t, one{"a", "wx1", ok}, one{"b", "wx2", ok}, one{"a", "wy1", ok}, one{"b", "wz2", ok},
 		one{"c", "rz2 rx1", ok}, one{"d", "ry1 rx2", ok}, one{"e", "wx5", unknown})
 	either := certificate.Level{Status: certificate.Invalid, Cases: []certificate.Case{

@@ -20,7 +20,7 @@ import (
 	"senkei/internal/testlevel"
 )
 
-// Made-up credentials. Each has the word confidential, which no output may have.
+// Fake credentials. Each contains the word "confidential", which must not appear in any output.
 const (
 	accessKey    = "confidential-access"
 	secretKey    = "confidential/secret+key"
@@ -84,7 +84,7 @@ func TestMockGatewaysOverHTTPS(t *testing.T) {
 		t.Cleanup(gateway.Close)
 		urls = append(urls, gateway.URL)
 		certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: gateway.Certificate().Raw})
-		require.NoError(t, os.WriteFile(ca, certificate, 0o644)) // all have the same
+		require.NoError(t, os.WriteFile(ca, certificate, 0o644)) // all gateways share one certificate
 	}
 	with := func(args ...string) []string {
 		return append(args, "--set=endpoints="+strings.Join(urls, ","), "--set=ca="+ca, "--set=prefix=a test/")

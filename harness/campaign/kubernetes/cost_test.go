@@ -17,7 +17,7 @@ import (
 func TestLiveRunsInPods(t *testing.T) {
 	there := onPods(t, requireCluster(t), "testdata/live.yaml", 2)
 	require.Len(t, there.Done, 24)
-	unknown := 0 // as on a machine that is too small for them
+	unknown := 0 // possible if the machine is too small
 	for _, d := range there.Done {
 		require.Equal(t, 1, d.Runs)
 		require.Positive(t, d.OK)

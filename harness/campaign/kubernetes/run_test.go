@@ -48,9 +48,9 @@ type fakeCluster struct {
 	campaign campaign.Campaign
 	like     campaign.Result
 	attempts map[int][]attempt // by shard number, in order; later attempts succeed
-	logs     map[string]string // by name of the pod
+	logs     map[string]string // by pod name
 	ended    bool              // whether Jobs end at once
-	waits    string            // why no pod is run
+	waits    string            // the reason why pods stay pending
 	jobs     int
 	away     func() error
 	cluster  *Cluster
@@ -269,7 +269,7 @@ func TestNewCollectorResumesTheJob(t *testing.T) {
 		text, err := w.cluster.Find(t.Context(), campaign.JobName(w.campaign))
 		require.NoError(t, err)
 		require.Equal(t, string(w.campaign.Text()), text)
-		go func() { // the Job ends while the second one watches
+		go func() { // the Job ends while the second run is watching
 			time.Sleep(5 * time.Second)
 			job, _ := w.cluster.jobs.Get(t.Context(), campaign.JobName(w.campaign), metav1.GetOptions{})
 			job.Status.Conditions = []batchv1.JobCondition{{Type: batchv1.JobComplete, Status: corev1.ConditionTrue}}

@@ -21,7 +21,7 @@ import (
 
 // home gives the test an empty home directory with no daemon configured, and returns its path.
 func home(t *testing.T) string {
-	home, err := os.MkdirTemp("", "h") // the path of a socket is short
+	home, err := os.MkdirTemp("", "h") // a socket path must be short
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(home) })
 	t.Setenv("HOME", home)

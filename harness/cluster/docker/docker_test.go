@@ -131,7 +131,7 @@ func TestTwoNodes(t *testing.T) {
 	opts := r.options()
 	started, err := New(opts).Start(t.Context(), sys, history.OnRegister, two)
 	require.NoError(t, err)
-	t.Cleanup(func() { _ = started.Close() }) // the last test looks at what Close says
+	t.Cleanup(func() { _ = started.Close() }) // the last subtest checks Close's error
 	c := started.(*Cluster)
 
 	t.Run("have no privilege, and ports that are open on this machine only", func(t *testing.T) {
@@ -178,7 +178,7 @@ func testUnprivileged(t *testing.T, c *Cluster) {
 	}
 }
 
-// deadOwner is the identity of a harness that has ended.
+// deadOwner returns the identity of a harness that has exited.
 func deadOwner() string { return owner.Self()[:strings.LastIndex(owner.Self(), ":")] + ":1" }
 
 func testHeal(t *testing.T, r *runs, living *Cluster) {
@@ -338,7 +338,7 @@ func BenchmarkFiveNodes(b *testing.B) {
 	b.ReportMetric(float64(down.Milliseconds())/float64(b.N), "ms-close")
 }
 
-// imageSystem starts the nodes of another system from an image, with a value in their register.
+// imageSystem starts another system's nodes from an image, with an initial value in their register.
 type imageSystem struct {
 	cluster.System
 	from cluster.Process
@@ -387,7 +387,7 @@ func TestNodesStartFromAFolderAndFromAnImageWithTheirFiles(t *testing.T) {
 	require.Empty(t, r.leftovers(t))
 }
 
-// sidecarSystem is a system each of whose nodes has a second program, which is linked dynamically.
+// sidecarSystem is a system whose nodes each run a second, dynamically linked program.
 type sidecarSystem struct {
 	cluster.System
 	beside string // its path

@@ -24,7 +24,7 @@ import (
 // sharedDaemon is a fake daemon with another user's container, network and volume. It records removals.
 type sharedDaemon struct {
 	labels  map[string]string
-	pid     int // of its container
+	pid     int // the container's process
 	removed int
 }
 
@@ -111,10 +111,10 @@ func TestCgroupsIdentifyContainer(t *testing.T) {
 		"4:memory:/system.slice/docker-" + id + ".scope\n",                      // version 1, driver systemd
 		"0::/docker/" + id + "\n",
 		"0::/system.slice/docker-" + id + ".scope\n",
-		// Seen from a container with a namespace of its own.
+		// As seen from a container with its own cgroup namespace.
 		"0::/../docker-" + id + ".scope\n",
 		"0::/user.slice/user-1000.slice/user@1000.service/user.slice/libpod-" + id + ".scope/container\n", // Podman
-		// Systemd inside.
+		// With systemd running inside the container.
 		"0::/system.slice/docker-" + id + ".scope/init.scope\n",
 	} {
 		require.True(t, cgroupsMention(groups, id), groups)

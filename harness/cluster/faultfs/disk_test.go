@@ -111,7 +111,7 @@ func TestFaultsAffectWrites(t *testing.T) {
 		r := d.Test(t.Context(), "*.log")
 		require.True(t, right(r), "%s: %+v", mode, r)
 		other := d.Test(t.Context(), "other")
-		if mode != cluster.DiskStalled { // one write at a time
+		if mode != cluster.DiskStalled { // a stalled disk serves one write at a time
 			require.Equal(t, cluster.DiskTest{Took: other.Took}, other, mode)
 		}
 		d.Cure(mode)

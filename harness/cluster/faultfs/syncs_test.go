@@ -66,7 +66,7 @@ func TestSyncOfOtherFileSystemIsIgnored(t *testing.T) {
 		require.NoError(t, err)
 		d.handleSyncCall(os.Getpid(), fd)
 		require.NoError(t, unix.Close(fd))
-		d.handleSyncCall(1, 1<<20) // of a stranger that has closed it
+		d.handleSyncCall(1, 1<<20) // another process, which has already closed the file
 		require.NoError(t, d.CutPower(nil))
 		if on == "/proc" {
 			require.NoFileExists(t, path)

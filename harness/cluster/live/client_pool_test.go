@@ -12,7 +12,7 @@ import (
 	"senkei/history"
 )
 
-// slowStartSystem is a system whose clients need time for their start.
+// slowStartSystem is a system whose clients are slow to start.
 type slowStartSystem struct {
 	fake
 	start func(ctx context.Context) error

@@ -23,7 +23,7 @@ type lossyNode struct {
 	cluster.Cluster
 	log   string
 	lacks bool
-	asked int // since it began
+	asked int // requests since it started
 }
 
 func (f *lossyNode) Begin(context.Context, history.NodeID) error {

@@ -16,8 +16,8 @@ import (
 	"senkei/history"
 )
 
-// membershipSystem is a system of three nodes whose members change. Each look at the cluster
-// promotes the learners and commits what is not committed yet.
+// membershipSystem is a system of three nodes whose membership changes. Each poll of the cluster
+// promotes the learners and commits any pending changes.
 type membershipSystem struct {
 	fake
 	mu      sync.Mutex

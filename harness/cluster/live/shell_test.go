@@ -18,7 +18,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// fake is a system whose clients do what invoke says.
+// fake is a system whose clients call invoke.
 type fake struct {
 	invoke         func(ctx context.Context, addr string, in history.Input) (history.Output, error)
 	opened, closed atomic.Int64
@@ -169,7 +169,7 @@ func TestAwaitEndsWithItsContextAndLosesNothing(t *testing.T) {
 	}
 }
 
-// act is an action that tests recognise by its pointer.
+// act returns an action that tests can identify by its pointer.
 func act(do func(context.Context) error) *cluster.Action {
 	return &cluster.Action{Name: "cut", Do: do}
 }
@@ -215,7 +215,7 @@ func TestMisuseByTheRunLoopPanics(t *testing.T) {
 func TestCloseEndsOperationsAndActionsAndClosesClients(t *testing.T) {
 	f := &fake{invoke: hang}
 	s := newShell(t, f, minute)
-	const count = 3000 // more than wait in the queue
+	const count = 3000 // more than the queue holds
 	for p := range history.Process(count) {
 		s.Invoke(p, "n1", history.Input{})
 		s.Act(act(func(ctx context.Context) error {

@@ -184,7 +184,7 @@ func TestAClusterCanBeStartedInTheDirectoryOfAnOlderOne(t *testing.T) {
 	}
 }
 
-// seeded is a system whose nodes find a value in their register.
+// seeded is a system whose nodes start with a value in their register.
 type seeded struct {
 	cluster.System
 	image string

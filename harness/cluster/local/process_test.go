@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A server such as PostgreSQL starts a process for each client, also while it is being killed.
+// A server such as PostgreSQL forks a process for each client, even while it is being killed.
 func TestChildrenThatAreStartedDuringAKillDieWithTheirParent(t *testing.T) {
 	for range 20 {
 		dir := t.TempDir()
@@ -22,7 +22,7 @@ func TestChildrenThatAreStartedDuringAKillDieWithTheirParent(t *testing.T) {
 	}
 }
 
-// processesIn returns the processes whose working directory this is.
+// processesIn returns the processes whose working directory is dir.
 func processesIn(t *testing.T, dir string) (pids []int) {
 	all, err := procfs.AllProcs()
 	require.NoError(t, err)

@@ -18,7 +18,7 @@ import (
 	"senkei/history"
 )
 
-// sidecarSystem is a system each of whose nodes has a second program, a shell.
+// sidecarSystem is a system whose nodes each run a shell as a second program.
 type sidecarSystem struct {
 	cluster.System
 	shell  string // its path
@@ -119,7 +119,7 @@ func TestFailedKillResumesProcess(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	late := 0
-	for late < 3 { // a process stops when it has the processor, mostly too late for this
+	for late < 3 { // a process stops only once it is scheduled, which is usually too late
 		p, err := spawn(exec.Command("sleep", "1000"))
 		require.NoError(t, err)
 		p.kill(ended)

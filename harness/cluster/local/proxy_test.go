@@ -276,7 +276,7 @@ func TestNothingArrivesAfterCutReturns(t *testing.T) {
 	r.send(client, "lost")
 	r.expectSilence(client)
 
-	// Reading makes room for bytes that may still be under way.
+	// Reading makes room for bytes that may still be in flight.
 	require.NoError(t, server.SetReadDeadline(time.Now().Add(200*time.Millisecond)))
 	got, err := io.Copy(io.Discard, server)
 	require.Error(t, err)

@@ -53,7 +53,7 @@ func TestUnverifiableOwnerIsNotGone(t *testing.T) {
 		another: "another machine",
 		"":      "another version", "7": "another version", "x:7": "another version", "-1:7": "another version",
 		"0:7":       "another version",
-		"4000000:7": "an older senkei", // no run of it is here
+		"4000000:7": "an older senkei", // none of its runs is on this machine
 	} {
 		err := owner.Gone(id)
 		require.ErrorContains(t, err, why, id)

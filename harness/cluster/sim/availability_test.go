@@ -91,7 +91,7 @@ func TestPauseAndClockJumpDoNotCountAsLeading(t *testing.T) {
 	f.must(f.Cut(t.Context(), f.linksOf(leader)))
 	f.must(f.Pause(t.Context(), leader))
 	f.advance(5 * time.Second)
-	// So it steps once before its clock is put back, without a tick.
+	// This request makes the leader step once, without a tick, before its clock jumps back.
 	f.Invoke(1, leader, history.Input{F: history.Read, Key: "k"})
 	f.advance(10 * time.Millisecond)
 	f.must(f.Resume(t.Context(), leader))

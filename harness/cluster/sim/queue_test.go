@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestQueueOrdersByTimeThenInsertion compares it with a stable sort.
+// TestQueueOrdersByTimeThenInsertion compares the queue with a stable sort.
 func TestQueueOrdersByTimeThenInsertion(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		type pushed struct {

@@ -12,7 +12,7 @@ import (
 
 const sourceRoot = "../../.."
 
-// ruleInDocs is a rule in the last column of the list of promises.
+// ruleInDocs matches a rule in the last column of the documented list of promises.
 var ruleInDocs = regexp.MustCompile(`[|;] ([ID]\d+) ([^|;]*[^|; ])`)
 
 func TestDocsListExactlyTheRules(t *testing.T) {

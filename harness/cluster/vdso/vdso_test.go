@@ -48,7 +48,7 @@ type program struct {
 	pid  int
 	in   io.Writer
 	out  *bufio.Reader
-	line string // what to ask
+	line string // the input line to send
 }
 
 func start(t *testing.T, line string, cmd *exec.Cmd) program {
@@ -90,7 +90,7 @@ func TestSetSkewsOnlyTheTarget(t *testing.T) {
 		cmd.Env = append(os.Environ(), envPrintTime+"=1")
 		return start(t, "", cmd)
 	}
-	for range 3 { // each time, threads ask for the time while the code is changed
+	for range 3 { // each time, threads read the clock while the code is patched
 		p, other := run(), run()
 		ahead := func(p program) time.Duration {
 			wall, _ := p.ask()

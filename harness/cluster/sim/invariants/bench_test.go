@@ -24,7 +24,7 @@ type held struct {
 	ok   bool
 }
 
-// recordedDisk is a disk whose answers are recorded, and then repeated.
+// recordedDisk is a disk whose answers are recorded and then replayed.
 type recordedDisk struct {
 	disk *disk
 	tape *recording
@@ -81,7 +81,7 @@ func BenchmarkStepped(b *testing.B) {
 	b.ReportMetric(float64(w.ledger.chain.last())/float64(len(w.tape.facts)), "commits/step")
 }
 
-// BenchmarkHeartbeat judges the most frequent steps: a leader's heartbeat and its answer.
+// BenchmarkHeartbeat measures the checks of the most frequent steps: a heartbeat and its reply.
 func BenchmarkHeartbeat(b *testing.B) {
 	s := newScriptedCluster(b)
 	beat := []replica.Effect{

@@ -122,7 +122,7 @@ var violations = []struct {
 		s.n2.step()
 	}},
 	{"a server does what no command says, before all others", "I5", func(s *scriptedCluster) {
-		swap := testCommand{kv.Command{Op: kv.CompareAndSet, Key: "k", ExpectAbsent: true, Value: "w"}} // it is there
+		swap := testCommand{kv.Command{Op: kv.CompareAndSet, Key: "k", ExpectAbsent: true, Value: "w"}} // k exists
 		s.n1.write(swap.at(4, 2))
 		s.n2.write(swap.at(4, 2))
 		_, change := s.n1.store.Apply(4, &kv.Command{Op: kv.Put, Key: "k", Value: "w"})

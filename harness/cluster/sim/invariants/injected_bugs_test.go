@@ -129,7 +129,7 @@ var injectedBugs = []struct {
 		}}},
 }
 
-// grantPreVotes lets every server campaign that wants to.
+// grantPreVotes grants every pre-vote, so that any server can campaign.
 func grantPreVotes(m *raft.Message) []raft.Message {
 	if m.Type == raft.PreVoteReply && m.Refused {
 		m.Refused = false

@@ -46,7 +46,7 @@ func newScriptedCluster(t testing.TB) *scriptedCluster {
 	return s
 }
 
-// scriptedServer is one server.
+// scriptedServer is one server of a scriptedCluster.
 type scriptedServer struct {
 	stage  *scriptedCluster
 	status replica.Status
@@ -193,7 +193,7 @@ func configured(index, term uint64, servers ...raft.Server) raft.Entry {
 // testCommand is a command on its way into a log.
 type testCommand struct{ command kv.Command }
 
-// put is the command that client "c" sends under a number.
+// put returns the command that client "c" sends with the given sequence number.
 func put(seq uint64) testCommand {
 	return testCommand{kv.Command{Op: kv.Put, Key: "k", Value: "v", Client: "c", Seq: seq}}
 }

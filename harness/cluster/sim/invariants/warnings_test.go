@@ -17,7 +17,7 @@ func (p *scriptedServer) answerRead() {
 	p.step(replica.Reply{ID: 7, Result: p.store.Read(kv.Query{Key: "k"})})
 }
 
-// watch has a client of n1 wait for what follows entry 3.
+// watch has a client of n1 watch for changes after entry 3.
 func (s *scriptedCluster) watch(key string) {
 	s.n1.request(replica.Request{ID: 8, Watch: &kv.Watch{Query: kv.Query{Key: key}, After: 3}})
 }

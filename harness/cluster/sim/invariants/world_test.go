@@ -16,9 +16,9 @@ import (
 	"senkei/node/replica"
 )
 
-// world is a cluster of real replicas on a network that loses, repeats, delays and reorders
-// messages, and on disks that write late and lose what they have not written. Servers crash,
-// are cut off, come and go, and lose their disks; clients repeat what was not answered.
+// world is a cluster of real replicas. Its network drops, duplicates, delays and reorders messages,
+// and its disks delay writes and lose the pending ones. Servers crash, are partitioned, join, leave
+// and lose their disks. Clients retry unanswered requests.
 type world struct {
 	t        testing.TB
 	rand     *rand.Rand
@@ -88,7 +88,7 @@ type node struct {
 type client struct {
 	name    string
 	seq     uint64
-	request *replica.Request // nil between two operations
+	request *replica.Request // nil between operations
 	floor   uint64
 	tries   int
 	at      *node
@@ -115,7 +115,7 @@ func newWorld(t testing.TB, seed uint64, members int, l injectedBug) *world {
 	return w
 }
 
-// found starts the first servers, and one that waits to be added.
+// found starts the initial members, and one server that waits to be added.
 func (w *world) found() {
 	for _, s := range w.founding.Servers {
 		w.nodes[s.ID] = &node{id: s.ID, disk: &disk{replica.Founding(w.founding)}}
@@ -238,7 +238,7 @@ func (w *world) flush(n *node) {
 	}
 }
 
-// act does one random thing.
+// act performs one random action.
 func (w *world) act() {
 	n := w.nodes[w.ids[w.rand.IntN(len(w.ids))]]
 	p := w.rand.IntN(1000)
@@ -332,7 +332,7 @@ func (w *world) administer(n *node) {
 	w.step(n, r)
 }
 
-// serve lets a client begin an operation at a server, or repeat one that was not answered.
+// serve has a client begin an operation at a server, or retry an unanswered one.
 func (w *world) serve(c *client, n *node) {
 	switch {
 	case c.request == nil:
@@ -390,7 +390,7 @@ func (w *world) answer(n *node, r replica.Reply) {
 	}
 	q := c.request
 	if r.Err != nil {
-		c.at = nil // it may be repeated at once
+		c.at = nil // it may be retried at once
 		if r.Err.Code == replica.SessionExpired || r.Err.Code == replica.StaleSequence {
 			c.name = c.name + "x"
 			c.seq = 0

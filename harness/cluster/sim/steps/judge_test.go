@@ -16,7 +16,7 @@ import (
 
 // distortion alters the judge's view of correct servers, or their configuration.
 type distortion struct {
-	config  func(*replica.Config)               // of the servers, but not of their judges
+	config  func(*replica.Config)               // applies to the servers, but not their judges
 	effect  func(replica.Effect) replica.Effect // nil hides it
 	view    func(*view)
 	dropped func(Input) bool // the server does not get it
@@ -130,7 +130,7 @@ func (s *scenario) ask(role raft.Role, r replica.Request) {
 	s.step(s.firstInRole(role), Input{Input: r})
 }
 
-// exercise lets a cluster do a little of everything.
+// exercise takes the cluster through each kind of activity once.
 func (s *scenario) exercise() *Breach {
 	put := func(key string) replica.Request {
 		return replica.Request{Command: kv.Command{Op: kv.Put, Key: key, Value: "v"}, Forward: true}
