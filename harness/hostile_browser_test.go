@@ -21,10 +21,10 @@ import (
 	"senkei/workloads"
 )
 
-// attack runs a script and asks for a file wherever it is taken for HTML.
+// attack runs a script and requests a file if it is ever rendered as HTML.
 const attack = `</script></style><img src="http://senkei.invalid/x" onerror="window.hacked=1"><script>window.hacked=2</script><svg onload="window.hacked=3">'"` + "\u202e\x1b"
 
-// hostileRun is a run in which every text is attack, and which holds a stale read.
+// hostileRun returns a run with a stale read, in which every string is attack.
 func hostileRun(t *testing.T) Dir {
 	dir, err := NewDir(t.TempDir(), "hostile", time.Unix(0, 0))
 	require.NoError(t, err)
@@ -101,8 +101,8 @@ func TestPagesEscapeUntrustedText(t *testing.T) {
 		drawn, err := chromedp.Run(tab, chromedp.Evaluate[int](count))
 		require.NoError(t, err)
 		require.Greater(t, drawn, 3, file)
-		// The pointer passes over everything that may show a tooltip, and a while passes, in
-		// which a picture would have failed to load.
+		// Hover over everything that may show a tooltip, and wait long enough for an injected image
+		// to fail to load.
 		hacked, err := chromedp.Run(tab, chromedp.Evaluate[string](`(() => {
 			for (const e of document.querySelectorAll("*")) if (!e.closest("a")) for (const type of ["mouseenter", "mouseover", "mousemove", "click"])
 				e.dispatchEvent(new MouseEvent(type, {bubbles: type !== "mouseenter", clientX: 200, clientY: 200}));

@@ -29,7 +29,7 @@ func TestStaleProbeIsIgnored(t *testing.T) {
 	f := newFake()
 	f.looks = 600 * time.Millisecond
 	f.meddle = func(now time.Duration) {
-		if now > 1900*time.Millisecond && now < 2200*time.Millisecond { // when n1 is looked at that was killed at 1 s
+		if now > 1900*time.Millisecond && now < 2200*time.Millisecond { // while n1, killed at 1 s, is being inspected
 			delete(f.down, "n1")
 		}
 	}
@@ -62,7 +62,7 @@ func TestExternalNodeChangesAreReported(t *testing.T) {
 
 func TestMissedStepsAreReported(t *testing.T) {
 	f := newFake()
-	f.silent = true // so that nobody knows a leader
+	f.silent = true // so that no leader is known
 	one := nemesis.Step{At: time.Second, For: time.Second, Fault: nemesis.Kill{Targets: nemesis.Targets{Spec: nemesis.One}}}
 	r, _ := simulate(t, context.Background(), f, nemesis.Schedule{one, killLeader(3*time.Second, time.Second), killLeader(9*time.Second, time.Second)})
 	require.Equal(t, map[string]int{"kill": 1}, r.Faults)

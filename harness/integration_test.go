@@ -56,7 +56,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// testOf describes a run of the register workload.
+// testOf returns a test of the register workload.
 func testOf(name string, nodes int, d time.Duration, kinds ...string) harness.Test {
 	t := harness.Test{
 		Name: name, System: "node", Runtime: "local", Workload: "register", Nemesis: kinds,
@@ -69,12 +69,12 @@ func testOf(name string, nodes int, d time.Duration, kinds ...string) harness.Te
 	return t
 }
 
-// run runs a test and judges what it left.
+// run runs a test and checks its recorded history.
 func run(t testing.TB, test harness.Test, bug string, s nemesis.Schedule) harness.Result {
 	return runUntil(t, context.Background(), test, bug, s, nil)
 }
 
-// runUntil does the same until ctx ends.
+// runUntil is like run, but stops when ctx ends.
 func runUntil(t testing.TB, ctx context.Context, test harness.Test, bug string, s nemesis.Schedule, progress func(harness.Snapshot)) harness.Result {
 	dir, err := harness.NewDir(t.TempDir(), test.Name, test.Started)
 	require.NoError(t, err)
@@ -151,8 +151,8 @@ func TestAnInterruptedRunIsUnknownAndKeepsItsHistory(t *testing.T) {
 	require.Greater(t, r.Counts.OK, 100)
 }
 
-// BenchmarkRunLoop drives a three-node cluster as fast as it answers. Operations a second
-// are those invoked, recorded and completed.
+// BenchmarkRunLoop drives a three-node cluster as fast as it answers. An operation counts once it
+// has been invoked, recorded and completed.
 func BenchmarkRunLoop(b *testing.B) {
 	for b.Loop() {
 		test := testOf("bench", 3, 8*time.Second)

@@ -22,7 +22,7 @@ import (
 	"senkei/workloads"
 )
 
-// TestManualContainerChangesAreDetected carries out testdata/meddle.sh.
+// TestManualContainerChangesAreDetected runs testdata/meddle.sh during a test.
 func TestManualContainerChangesAreDetected(t *testing.T) {
 	testlevel.Slow(t, testlevel.Containers)
 	if err := docker.Available(t.Context()); err != nil {
@@ -90,7 +90,7 @@ func TestManualContainerChangesAreDetected(t *testing.T) {
 	for _, how := range []string{"restart", "empty", "disconnect"} {
 		meddle(how)
 		var from time.Duration
-		until(func(s harness.Snapshot) bool { // for some looks
+		until(func(s harness.Snapshot) bool { // wait for a few inspections
 			if from == 0 {
 				from = s.Elapsed
 			}

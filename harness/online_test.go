@@ -16,7 +16,7 @@ import (
 	"senkei/workloads"
 )
 
-// detachableFake is a fake that can be left running. From forgetsAt on, its reads find nothing.
+// detachableFake is a fake that can be left running. After forgetsAt, its reads find nothing.
 type detachableFake struct {
 	*fake
 	forgetsAt    time.Duration
@@ -44,7 +44,7 @@ func (k *detachableFake) Close() error {
 	return nil
 }
 
-// forever is longer than a test may take, on a simulated clock too.
+// forever is longer than any test may take, even on a simulated clock.
 const forever = 24 * time.Hour
 
 // drive runs the register workload, watched by check if that is not nil.

@@ -17,7 +17,7 @@ func TestKeepsNothingMayLoseDataOnlyInOutage(t *testing.T) {
 	all := nemesis.Step{At: 2 * time.Second, For: time.Second, Fault: nemesis.Kill{Targets: nemesis.Targets{Spec: nemesis.All}}}
 	for _, c := range []struct {
 		says, crash, verdict string
-		forgets              int // how many nodes are down when the data is gone
+		forgets              int // the data is lost once this many nodes are down
 		schedule             nemesis.Schedule
 	}{
 		{"it keeps its promise", KeepsNothing, "valid", 3, nemesis.Schedule{all}},

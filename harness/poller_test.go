@@ -19,7 +19,7 @@ func TestSyntheticTermsCountLeaders(t *testing.T) {
 	var turns syntheticTerms
 	for _, poll := range []struct {
 		says    string
-		leaders [3]history.NodeID // whom n1, n2 and n3 name
+		leaders [3]history.NodeID // the leader according to n1, n2 and n3
 		want    [3]uint64
 	}{
 		{"nobody leads yet", [3]history.NodeID{"", "", ""}, [3]uint64{0, 0, 0}},

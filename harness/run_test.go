@@ -33,18 +33,18 @@ type fake struct {
 	values map[string]history.Value
 	down   map[history.NodeID]bool
 
-	killing, restarting error                   // what Kill and Restart answer
-	kills, restarts     int                     // how often that is answered before nil; 0 is always
-	silent              bool                    // no node answers its status
-	tired               time.Duration           // from when on an answer takes a second; 0 is never
-	meddle              func(now time.Duration) // what somebody else does, each time that a node is looked at
-	lives               map[history.NodeID]int  // how often others have restarted a node
-	place               string                  // of all nodes
-	forgets             int                     // how many nodes are down when what the store holds is gone; 0 is never
+	killing, restarting error                   // the errors that Kill and Restart return
+	kills, restarts     int                     // how many calls fail; 0 means all
+	silent              bool                    // no node answers status requests
+	tired               time.Duration           // from this time on, replies take a second; 0 means never
+	meddle              func(now time.Duration) // outside interference, called on each inspection
+	lives               map[history.NodeID]int  // by node: the number of external restarts
+	place               string                  // the Place that every node reports
+	forgets             int                     // data is lost once this many nodes are down; 0 means never
 	closing             error
-	dies, dead          bool          // once restarted, every node answers and refuses everything
-	refusal             error         // with which; nil is cluster.ErrNoEffect
-	looks               time.Duration // how long it takes to tell what was seen of a fault
+	dies, dead          bool          // after a restart, every node responds but refuses all requests
+	refusal             error         // the error of a refusal; nil means cluster.ErrNoEffect
+	looks               time.Duration // how long it takes to inspect a fault
 	looking             sync.Mutex
 }
 
@@ -147,7 +147,7 @@ func (f *fake) Restart(_ context.Context, nodes ...history.NodeID) error {
 }
 
 func (f *fake) Inspect(_ context.Context, n history.NodeID) (cluster.Condition, error) {
-	f.looking.Lock() // several nodes are looked at side by side
+	f.looking.Lock() // nodes are inspected concurrently
 	defer f.looking.Unlock()
 	f.meddle(f.now)
 	if f.down[n] {
@@ -463,7 +463,7 @@ func TestStepsBeginAfterEventsAndAreRepeated(t *testing.T) {
 }
 
 func TestCollidingFaultsAreNotLost(t *testing.T) {
-	// Each restart takes until the machine is asked eight times, so that the pause of n2 is due while n2 is still down.
+	// Each restart fails eight times, so the second fault is due while n2 is still down.
 	f := newFake()
 	f.restarting, f.restarts = errors.New("it does not serve yet"), 8
 	named := func(at time.Duration, n history.NodeID) nemesis.Step {
@@ -475,7 +475,7 @@ func TestCollidingFaultsAreNotLost(t *testing.T) {
 	require.Len(t, h.Faults, 2)
 }
 
-// pausableFake nodes can be paused as well.
+// pausableFake is a fake whose nodes can also be paused.
 type pausableFake struct {
 	*fake
 	asleep map[history.NodeID]bool
@@ -510,7 +510,7 @@ func (d *pausableFake) Inspect(ctx context.Context, n history.NodeID) (cluster.C
 }
 
 func TestRunIsExtendedForLateFault(t *testing.T) {
-	// The node is down for 50 seconds, and the pause that was due after eight waits for it.
+	// The node is down for 50 seconds, so the pause that is due after eight seconds must wait.
 	d := &pausableFake{newFake(), map[history.NodeID]bool{}}
 	d.restarting, d.restarts = errors.New("it does not serve yet"), 50
 	n2 := nemesis.Targets{Names: []history.NodeID{"n2"}}

@@ -16,12 +16,12 @@ import (
 	"senkei/workloads"
 )
 
-// script records a run in which one operation follows the other.
+// script records a run of sequential operations.
 type script struct {
 	*history.Recorder
 	t    *testing.T
 	now  time.Duration
-	node history.NodeID // that is asked
+	node history.NodeID // the node that receives the requests
 }
 
 func (s *script) do(p history.Process, in history.Input, out history.Output, outcome history.Outcome) {
@@ -31,7 +31,7 @@ func (s *script) do(p history.Process, in history.Input, out history.Output, out
 	require.NoError(s.t, err)
 }
 
-// kill records that n1 is killed, and is started again once meanwhile has returned.
+// kill records that n1 is killed, calls meanwhile, and records the restart.
 func (s *script) kill(meanwhile func()) {
 	s.now += 2 * time.Millisecond
 	require.NoError(s.t, s.Inject(1, "kill", "kill n1", "kill n1", nil, s.now))

@@ -15,11 +15,11 @@ import (
 	"senkei/workloads"
 )
 
-// slowClientFake is a cluster whose clients need time for their start.
+// slowClientFake is a cluster whose clients are slow to start.
 type slowClientFake struct {
 	*fake
 	t       *testing.T
-	started map[history.NodeID]int // that no process has yet
+	started map[history.NodeID]int // started clients not yet assigned to a process
 	known   map[history.Process]bool
 	open    int
 	broken  error
@@ -30,7 +30,7 @@ func (l *slowClientFake) Start(context.Context, cluster.System, history.Object, 
 }
 
 func (l *slowClientFake) StartClient(_ context.Context, n history.NodeID) (bool, error) {
-	l.looking.Lock() // the first are started side by side
+	l.looking.Lock() // the initial clients start concurrently
 	defer l.looking.Unlock()
 	l.started[n]++
 	return false, l.broken
@@ -57,7 +57,7 @@ func (l *slowClientFake) Await(ctx context.Context, until time.Duration) (cluste
 
 func TestProcessWaitsForItsClient(t *testing.T) {
 	f := newFake()
-	f.refusal = errors.New("no answer") // of a node that is down, so that another process takes its place
+	f.refusal = errors.New("no answer") // a node that is down times out, so the process is replaced
 	l := &slowClientFake{fake: f, t: t, started: map[history.NodeID]int{}, known: map[history.Process]bool{}}
 	test := Test{Name: "lazy", Nodes: f.Nodes(), Clients: 6, Keys: 1, OpsPerKey: 100, Rate: 200, Time: Duration(5 * time.Second), Seed: 1, Nemesis: []string{"kill"}}
 	dir, err := NewDir(t.TempDir(), test.Name, time.Now())

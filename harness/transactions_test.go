@@ -57,7 +57,8 @@ func TestRolledBackTransactionReadIsTolerated(t *testing.T) {
 		{KeepsAcknowledged, rolledBackRead(), checker.Valid},
 		{KeepsAcknowledged, onlyPaused, checker.Invalid},
 		{KeepsAcknowledged, killedEarlier, checker.Invalid},
-		{KeepsAcknowledged, rolledBackRead(appendTo("y", "1")), checker.Invalid}, // acknowledged, and on disk behind what it read
+		// Its acknowledged write is logged after the one that it read.
+		{KeepsAcknowledged, rolledBackRead(appendTo("y", "1")), checker.Invalid},
 	} {
 		p := Test{Crash: row.crash}.adaptWorkload(workloads.TxnAppend()).Property
 		require.Equal(t, row.want, p.Check(t.Context(), row.history, checker.Limits{}).Status, "%+v", row)
@@ -66,7 +67,7 @@ func TestRolledBackTransactionReadIsTolerated(t *testing.T) {
 
 func TestTransactionsAreJudgedByTheLevelAskedFor(t *testing.T) {
 	h := rolledBackRead()
-	h.Ops = h.Ops[:3] // of which the last one reads what is still open
+	h.Ops = h.Ops[:3] // the last one reads an open transaction's write
 	for level, name := range map[isolation.Level]string{"": "strict serializability", isolation.SnapshotIsolation: "snapshot isolation"} {
 		v := Test{Level: level}.adaptWorkload(workloads.TxnAppend()).Property.Check(t.Context(), h, checker.Limits{})
 		require.Equal(t, checker.Valid, v.Status)

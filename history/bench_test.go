@@ -12,7 +12,7 @@ import (
 	"senkei/history"
 )
 
-// registerHistoryJSON are a register history of n operations of 32 clients in JSON Lines.
+// registerHistoryJSON returns a register history of n operations by 32 clients, in JSON Lines.
 func registerHistoryJSON(n int) []byte {
 	var b bytes.Buffer
 	for i := range n {

@@ -23,7 +23,7 @@ func TestKeyEmbeddedInValue(t *testing.T) {
 	require.Equal(t, "compare-and-set of a from 1 to 2", h.Ops[1].String())
 	require.Equal(t, "read of a = 2", h.Ops[2].String())
 
-	// A read that does not ask for a key is one of the only object.
+	// A read without a key refers to the only object.
 	h, err = history.Decode(strings.NewReader(write + `{"process":1,"type":"invoke","f":"read"}
 {"process":1,"type":"ok","f":"read","value":{"key":"a","value":2}}`))
 	require.NoError(t, err)

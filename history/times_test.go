@@ -16,8 +16,8 @@ import (
 	"senkei/history/instant"
 )
 
-// timedHistory writes a write of 1, a write of 2 and a read, whose six events have these times, each in
-// JSON or empty for none.
+// timedHistory returns a write of 1, a write of 2 and a read. times gives the JSON time of each of
+// the six events, or "" for none.
 func timedHistory(times ...string) string {
 	var text strings.Builder
 	for i, event := range []string{
@@ -33,7 +33,7 @@ func timedHistory(times ...string) string {
 	return text.String()
 }
 
-// timeFormats write a time, in nanoseconds since some hour, as loggers do.
+// timeFormats format a time, given in nanoseconds since the start of an hour, as various loggers do.
 var timeFormats = map[string]func(ns int64) string{
 	"seconds":            func(ns int64) string { return fmt.Sprintf("%d.%09d", 1_700_000_000+ns/1e9, ns%1e9) },
 	"seconds since then": func(ns int64) string { return fmt.Sprintf("%d.%09d", ns/1e9, ns%1e9) },

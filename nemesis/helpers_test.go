@@ -30,7 +30,7 @@ type recordingCluster struct {
 	cluster.Cluster
 	calls []string
 	err   error
-	ahead time.Duration // of the clocks
+	ahead time.Duration // clock offset
 }
 
 func (r *recordingCluster) note(what string, on any) error {

@@ -273,7 +273,7 @@ func TestPlanForSingleNode(t *testing.T) {
 	require.NotEmpty(t, s)
 }
 
-// reread passes the schedule through its file.
+// reread returns the schedule after a round trip through its file format.
 func reread(t *testing.T, s Schedule) Schedule {
 	back, err := ReadSchedule(strings.NewReader(formatSchedule(t, s)), Kinds())
 	require.NoError(t, err)

@@ -13,7 +13,7 @@ import (
 
 func flagArtifacts(value string) error { return flag.Set("test.artifacts", value) }
 
-// BenchmarkRecord measures one operation, begun and ended, on every processor at once.
+// BenchmarkRecord measures recording one operation, on all processors in parallel.
 func BenchmarkRecord(b *testing.B) {
 	r := senkeitest.New(&fake{TB: b}, register)
 	in, out := read, found(1)
@@ -27,8 +27,8 @@ func BenchmarkRecord(b *testing.B) {
 	})
 }
 
-// BenchmarkMutexAppend is the usual way: two events appended to one slice under a mutex, even
-// without a time.
+// BenchmarkMutexAppend measures the usual approach for comparison: two events, without timestamps,
+// appended to a shared slice under a mutex.
 func BenchmarkMutexAppend(b *testing.B) {
 	type event struct {
 		client int

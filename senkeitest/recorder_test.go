@@ -57,7 +57,7 @@ func TestRecordedIntervalsCoverRealOnes(t *testing.T) {
 	running.Wait()
 	h := r.History()
 	require.Len(t, h.Ops, clients*each)
-	ticket := make([]int, 2*clients*each) // of what ended at a position
+	ticket := make([]int, 2*clients*each) // by position of the completion
 	for _, op := range h.Ops {
 		n, err := strconv.Atoi(string(op.Out.Value))
 		require.NoError(t, err)
@@ -82,7 +82,7 @@ func TestAProcessHasOneOperationAtATime(t *testing.T) {
 	c := r.Client()
 	c.Node = "n1"
 	first := c.Begin(write(1))
-	second := c.Begin(write(2)) // while the first goes on
+	second := c.Begin(write(2)) // while the first is open
 	second.OK(history.Output{})
 	c.Begin(read).Fail(errors.New("refused"))
 	first.Unknown(errors.New("timeout"))
@@ -191,7 +191,7 @@ func TestValues(t *testing.T) {
 	require.Panics(t, func() { senkeitest.Value(func() {}) })
 }
 
-// staleRead is a violation in three operations.
+// staleRead records a violation of three operations.
 func staleRead(r *senkeitest.Recorder) {
 	c := r.Client()
 	c.Begin(write(1)).OK(history.Output{})
@@ -212,7 +212,7 @@ func TestAFailureLeavesHistoryAndReport(t *testing.T) {
 	require.Contains(t, string(page), t.Name())
 
 	path := pathIn(said, "History")
-	if flag.Lookup("test.artifacts").Value.String() == "false" { // else the folder is go test's
+	if flag.Lookup("test.artifacts").Value.String() == "false" { // otherwise go test chooses the folder
 		require.Contains(t, path, "senkei-TestAFailureLeavesHistoryAndReport-")
 	}
 	h, err := history.ReadFile(path)

@@ -248,7 +248,7 @@ func (tx *snapshotTxn) Get(key string) any    { return tx.before[key] }
 func (tx *snapshotTxn) Set(key string, v any) { tx.written[key] = v }
 
 func (tx *snapshotTxn) Commit() error {
-	time.Sleep(time.Millisecond) // as a disk would take
+	time.Sleep(time.Millisecond) // simulates disk latency
 	tx.store.mu.Lock()
 	defer tx.store.mu.Unlock()
 	for key := range tx.written {
@@ -287,7 +287,7 @@ func TestTransactions(t *testing.T) { useTransactions(t, isolation.SnapshotIsola
 
 func TestSnapshotIsolationIsNotSerializable(t *testing.T) {
 	broken := &fake{TB: t}
-	synctest.Test(t, func(t *testing.T) { // where all clients begin before one of them commits
+	synctest.Test(t, func(t *testing.T) { // all clients begin before any commits
 		useTransactions(broken, isolation.Serializable)
 		broken.end()
 	})

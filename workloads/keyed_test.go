@@ -24,7 +24,7 @@ func TestEveryNodeReadsAndWritesEveryKey(t *testing.T) {
 		require.Greater(t, len(keys), o.Keys)
 		for key := range keys {
 			if n := numberOf(key); n > len(keys)-2*o.Keys {
-				continue // it was begun late
+				continue // it started late
 			}
 			for node := range o.Nodes {
 				for _, f := range []history.Func{history.Read, history.Write} {

@@ -21,7 +21,7 @@ type simulation struct {
 	exhausted bool
 	rng       *rand.Rand
 	clients   []Client
-	open      []history.Op // by slot; Invoke is -1 for those that are free
+	open      []history.Op // by slot; Invoke is -1 in a free slot
 	registers map[string]history.Value
 	ops       []history.Op // in the order of their invocation
 	slots     []int        // of ops
@@ -153,7 +153,7 @@ func (s *simulation) complete(g Generator, slot int) {
 	g.Done(op)
 }
 
-// spend lets a phase last for d from now.
+// spend makes the next phase last for d.
 func (s *simulation) spend(d time.Duration) *simulation {
 	s.until = s.now + d
 	return s

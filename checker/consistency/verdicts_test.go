@@ -15,10 +15,10 @@ import (
 	"senkei/history"
 )
 
-// parse reads a history, one line for each event or finished operation:
+// parse reads a history of sequential operations, one per line:
 //
-//	1 w x 5       process 1 writes 5 to x, from here to here
-//	1 r x 5       process 1 reads 5 from x; - is nothing
+//	1 w x 5       process 1 writes 5 to x
+//	1 r x 5       process 1 reads 5 from x; "-" means absent
 //	1 cas x 5 6   process 1 replaces 5 by 6
 //	1 no x 5 6 7  the same, refused because it found 7
 //

@@ -53,8 +53,8 @@ func newScene(says statusFunc, ops ...history.Op) scene {
 	return s
 }
 
-// judge judges one expectation, such as "commits: none", of the step with the fault, or, with
-// "logs", of one without.
+// judge checks one expectation, such as "commits: none". It applies to the step with the fault,
+// except that "logs" applies to a step without one.
 func (s scene) judge(what string) checker.Verdict {
 	of, is, _ := strings.Cut(what, ": ")
 	step := nemesis.Step{At: 4 * time.Second, For: 6 * time.Second, Expect: nemesis.Expectations{{Of: nemesis.Observable(of), Is: is}}}
@@ -64,7 +64,7 @@ func (s scene) judge(what string) checker.Verdict {
 	return scan(Property{Expected: Of(nemesis.Schedule{step}), Observations: s.observations, Periods: s.periods, Applied: s.applied}, s.history)
 }
 
-// write is a client's write, acknowledged unless it is said to have failed.
+// write returns a client's write with the given outcome.
 func write(from, to float64, outcome history.Outcome) history.Op {
 	return history.Op{
 		In: history.Input{F: history.Write, Key: "x", Value: "1"}, Outcome: outcome,
@@ -79,7 +79,7 @@ func unparsedWrite(from, to float64) history.Op {
 	return op
 }
 
-// growing is a cluster that n1 leads in term 1 and whose log grows by one a second.
+// growing describes a cluster that n1 leads in term 1, and whose log grows by one entry a second.
 func growing(n history.NodeID, at float64) cluster.Status {
 	index := uint64(at) + 10
 	return cluster.Status{

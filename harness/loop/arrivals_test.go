@@ -19,7 +19,7 @@ import (
 type pausedCluster struct {
 	cluster.Cluster
 	now  time.Duration
-	open []answer // by their end, but answers from the pause come late
+	open []answer // in order of completion, except those delayed by the pause
 }
 
 type answer struct {

@@ -77,7 +77,7 @@ type testMatrix struct {
 	dir  string
 	m    Matrix
 	ran  []string // faults
-	told []bool   // whether each was run before
+	told []bool   // whether each result came from an earlier run
 }
 
 func (tr *testMatrix) run(t *testing.T) []Outcome {
@@ -120,7 +120,7 @@ func TestRunResumesAndRetriesFailures(t *testing.T) {
 
 func TestParallelRunKeepsOrder(t *testing.T) {
 	var together sync.WaitGroup
-	together.Add(3) // who runs waits for two others: were there fewer at a time, none would end
+	together.Add(3) // each run waits for two others, so less parallelism would deadlock
 	told := 0
 	m := Matrix{Name: "m", Seeds: "1-3"}
 	all, err := Run(t.Context(), m, Options{

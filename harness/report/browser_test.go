@@ -1,4 +1,4 @@
-// The race detector finds nothing in what a browser runs, and need not compile what drives one.
+// The race detector cannot observe code in a browser, so race builds skip the browser driver.
 
 //go:build !race
 
@@ -42,7 +42,7 @@ func eval[T any](p *tab, expression string) T {
 	return browsertest.Eval[T](p.Tab, expression)
 }
 
-// command sends a command of the protocol.
+// command sends a DevTools protocol command.
 func command[P, R any](p *tab, c cdp.Command[P, R], params P) {
 	p.t.Helper()
 	browsertest.Command(p.Tab, c, params)
@@ -59,7 +59,7 @@ func inked(id string) string {
 	})()`, id)
 }
 
-// centre scrolls to an element and returns where its middle is in the window.
+// centre scrolls to an element and returns the window coordinates of its centre.
 func (p *tab) centre(id string) (x, y float64) {
 	p.t.Helper()
 	p.Do(chromedp.ScrollIntoView("#" + id))
@@ -74,14 +74,14 @@ func (p *tab) drawn() string {
 	return eval[string](p, rangeText)
 }
 
-// changed waits until the visible range is another and returns it.
+// changed waits until the visible range differs from `from`, and returns it.
 func (p *tab) changed(from string) string {
 	p.t.Helper()
 	p.Until(fmt.Sprintf(`%s !== %q`, rangeText, from))
 	return eval[string](p, rangeText)
 }
 
-// shows waits for a visible range.
+// shows waits until the visible range is text.
 func (p *tab) shows(text string) {
 	p.t.Helper()
 	p.Until(fmt.Sprintf(`%s === %q`, rangeText, text))
@@ -211,7 +211,7 @@ func showsItAmongManyClients(t *testing.T, browser context.Context) {
 		p.Do(chromedp.Click("#jump"))
 		p.changed(whole)
 		p.Until(`/^[1-5] of 5\d\d clients$/.test(document.getElementById("shown").textContent)`)
-		// The first row of the canvas that has the colour of the violation across more than its dashed line.
+		// Find the first canvas row with more pixels in the violation's colour than the dashed line has.
 		p.Until(`(() => {
 			const c = document.getElementById("ops"), box = c.getBoundingClientRect(), p = c.getContext("2d").getImageData(0, 0, c.width, c.height);
 			for (let y = 0; y < p.height; y++) {
@@ -259,7 +259,7 @@ func keepsItsAddress(t *testing.T, browser context.Context) {
 func exportsTheViolation(t *testing.T, browser context.Context) {
 	p := open(t, browser, staleRead())
 	p.drawn()
-	// The browser of a test has no folder for downloads and no clipboard.
+	// The test browser has no download folder and no clipboard.
 	p.Do(chromedp.Evaluate[chromedp.Void](`
 		globalThis.saved = globalThis.copied = "";
 		URL.createObjectURL = (picture) => { picture.text().then((text) => { saved = text; }); return "data:,"; };

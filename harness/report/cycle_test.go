@@ -14,8 +14,8 @@ import (
 	"senkei/history"
 )
 
-// cycleReport returns a report about transactions of which each read what the next one wrote later. Each began before the one
-// before it had ended, unless they are apart.
+// cycleReport returns a report on a cycle of transactions, each of which read a later write of the
+// next one. Consecutive transactions overlap unless apart is set.
 func cycleReport(transactions int, apart bool) Report {
 	var h history.History
 	core := &checker.Core{Sentences: []string{"None of them can come first."}}
@@ -81,7 +81,7 @@ func rendered(t *testing.T, r Report) string {
 	return string(page)
 }
 
-// wellFormed requires that a drawing can be saved as a file of its own.
+// wellFormed requires that a drawing is valid as a standalone file.
 func wellFormed(t *testing.T, drawing string) {
 	for d := xml.NewDecoder(strings.NewReader(drawing)); ; {
 		if _, err := d.Token(); err == io.EOF {

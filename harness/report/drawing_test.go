@@ -197,7 +197,7 @@ func TestALargeCoreIsDrawnInPart(t *testing.T) {
 func TestLaterAnsweredOperationIsOpen(t *testing.T) {
 	r := staleRead()
 	core := slices.Clone(checker.CoreOf(r.Verdict.Evidence).Ops)
-	cut := &core[0] // the history says ok; the prefix ends before
+	cut := &core[0] // ok in the history, but still open in the prefix
 	cut.Outcome, cut.Complete = history.Unknown, history.Never
 	checker.CoreOf(r.Verdict.Evidence).Ops = core
 	d := newViolationView(checker.CoreOf(r.Verdict.Evidence), r, newClock(r.History, r.Duration))

@@ -14,18 +14,18 @@ import (
 	"senkei/history"
 )
 
-// scenario describes a made-up run.
+// scenario describes a synthetic run.
 type scenario struct {
 	clients, nodes, keys, ops int
 	length                    time.Duration
-	faults                    []history.Span // with times only
+	faults                    []history.Span // only the times are set
 	leaders                   []history.LeaderChange
 }
 
 const giveUp = time.Second
 
-// play makes up a history: clients that work one operation after the other, slowed
-// down and cut off by the faults. The same scenario always gives the same history.
+// play generates a history of sequential clients that the faults slow down and cut off. It is
+// deterministic for a given scenario.
 func play(s scenario, extra ...history.Op) history.History {
 	rng := rand.New(rand.NewPCG(7, 7))
 	h := history.History{Faults: slices.Clone(s.faults), Leaders: slices.Clone(s.leaders)}
@@ -103,7 +103,7 @@ func finish(op *history.Op, s scenario, rng *rand.Rand, pace time.Duration, next
 	}
 }
 
-// number gives every event its position, in the order of the times.
+// number assigns each event its position, in time order.
 func number(h *history.History) {
 	type moment struct {
 		t   time.Duration
@@ -144,7 +144,7 @@ func leader(node string, term uint64, at float64) history.LeaderChange {
 	return history.LeaderChange{Node: history.NodeID(node), Term: term, Time: seconds(at)}
 }
 
-// faultsEvery makes one fault of changing kind every few seconds, and the leaders that follow.
+// faultsEvery returns a fault every few seconds, of varying kinds, and the resulting leaders.
 func faultsEvery(length float64) (faults []history.Span, leaders []history.LeaderChange) {
 	leaders = append(leaders, leader("n3", 2, 0.2))
 	texts := map[string]string{"partition": "n1, n2 cut off from n3, n4, n5", "kill": "kill n2", "pause": "pause n4"}
@@ -158,8 +158,7 @@ func faultsEvery(length float64) (faults []history.Span, leaders []history.Leade
 	return faults, leaders
 }
 
-// staleRead is a run of 30 s in which a leader that was cut off answers a read from
-// what it held before.
+// staleRead returns a run of 30 s in which a partitioned leader answers a read from stale state.
 func staleRead() Report {
 	faults, leaders := faultsEvery(30)
 	faults = append(faults, fault("partition", "n3 cut off from n1, n2, n4, n5", 17.42, 19.93))
@@ -224,7 +223,7 @@ var validRun = sync.OnceValue(func() Report {
 	return r
 })
 
-// undecidedRun is a run of 10 s whose check ran out of time.
+// undecidedRun returns a run of 10 s whose check timed out.
 func undecidedRun() Report {
 	faults, leaders := faultsEvery(10)
 	h := play(scenario{clients: 5, nodes: 3, keys: 4, ops: 3_000, length: 10 * time.Second, faults: faults, leaders: leaders})
@@ -236,7 +235,7 @@ func undecidedRun() Report {
 	return r
 }
 
-// byHand is a history without times, processes or nodes that anybody assigned.
+// byHand returns a report on a handwritten history, without times or nodes.
 func byHand() Report {
 	op := func(id int, p history.Process, f history.Func, value, found string, from, to int) history.Op {
 		return history.Op{ID: id, Process: p, Outcome: history.OK, Invoke: from, Complete: to,
@@ -265,7 +264,7 @@ func about(name string, h history.History, length time.Duration) Report {
 	}
 }
 
-// clientsOf counts the clients of a made-up history, whose first operations start in the first second.
+// clientsOf counts the clients of a synthetic history. Each starts its first operation in the first second.
 func clientsOf(h history.History) int {
 	seen := map[history.Process]bool{}
 	for _, op := range h.Ops {

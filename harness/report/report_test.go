@@ -22,8 +22,7 @@ import (
 	"senkei/internal/testlevel"
 )
 
-// samples are the pages that the tests look at. With -artifacts they are kept, so
-// that a person can look at them too.
+// samples holds the pages under test. With -artifacts they are saved for manual inspection.
 var samples = map[string]func() Report{
 	"stale read": staleRead, "valid": validRun, "unknown": undecidedRun, "by hand": byHand, "hostile": hostile,
 	"empty":          func() Report { return Report{} },
@@ -33,7 +32,7 @@ var samples = map[string]func() Report{
 // attack is text that would do harm if it became markup, script or style.
 const attack = "</script></style></title><script>alert(1)</script><img src=http://evil.example/x onerror=alert(1)>\"'><svg onload=alert(1)>{{.}}`${1}\u2028\u202e\x00\xff"
 
-// hostile is a run all of whose texts are attacks.
+// hostile returns a run in which every string is an attack.
 func hostile() Report {
 	r := staleRead()
 	r.Name, r.System, r.Runtime, r.Workload, r.Bug, r.Replay = attack, attack, attack, attack, attack, attack
@@ -116,7 +115,7 @@ func elements(t *testing.T, text []byte, f func(n *html.Node)) {
 	}
 }
 
-// content is the text inside an element.
+// content returns the text inside an element.
 func content(n *html.Node) string {
 	var b strings.Builder
 	for d := range n.Descendants() {

@@ -44,8 +44,8 @@ const (
 	traceSays  = `document.getElementById("lamport").getAttribute("aria-label")`
 )
 
-// What the style sheet selects too is given as chromedp.CSS: a plain string would be found
-// in its text.
+// Selectors that also occur in the style sheet are passed as chromedp.CSS, because a search for a
+// plain string would match the style sheet's text.
 
 // openTrace shows a report and waits for its diagram.
 func openTrace(t *testing.T, browser context.Context, r Report) *tab {
@@ -55,13 +55,13 @@ func openTrace(t *testing.T, browser context.Context, r Report) *tab {
 	return p
 }
 
-// says waits for what the diagram says of itself.
+// says waits until the diagram's description contains text.
 func (p *tab) says(text string) {
 	p.t.Helper()
 	p.Until(fmt.Sprintf(`%s.includes(%q)`, traceSays, text))
 }
 
-// pointed moves the pointer over all of the diagram and returns the titles of what it met.
+// pointed moves the pointer across the whole diagram, and returns the titles of the tooltips that appear.
 func (p *tab) pointed() []string {
 	p.t.Helper()
 	return eval[[]string](p, `(() => {

@@ -16,7 +16,7 @@ type tracer struct {
 	trace   Trace
 	clients int
 	nodes   []history.NodeID
-	cut     map[[2]int]string // links that lose what they are given, and why
+	cut     map[[2]int]string // links that drop messages, with the reason
 	hops    int
 }
 
@@ -28,10 +28,10 @@ func newTracer(clients, nodes int) *tracer {
 	return s
 }
 
-// node is the row of node n, which counts from 1.
+// node returns the row of node n, counting nodes from 1.
 func (s *tracer) node(n int) int { return s.clients + n - 1 }
 
-// on is the node of a row, or nothing where that is a client's.
+// on returns the node of a row, or "" for a client's row.
 func (s *tracer) on(row int) history.NodeID {
 	if row < s.clients {
 		return ""
@@ -39,7 +39,7 @@ func (s *tracer) on(row int) history.NodeID {
 	return s.nodes[row-s.clients]
 }
 
-// rows has a row for each node and client.
+// rows maps each node and client to its row.
 func (s *tracer) rows() map[party]int {
 	rows := map[party]int{}
 	for row := range s.clients + len(s.nodes) {
@@ -75,7 +75,7 @@ func (s *tracer) moment(at float64, row int, kind, text string) {
 	s.trace.Moments = append(s.trace.Moments, history.TraceEvent{From: s.on(row), To: s.on(row), At: ms(at), Kind: kind, Text: text})
 }
 
-// append lets a leader replicate and returns when the first of its followers has answered.
+// append records a round of replication, and returns the time of the first follower's reply.
 func (s *tracer) append(at float64, leader int, followers []int, text, says string) float64 {
 	first := at + 1000
 	for _, f := range followers {
@@ -86,7 +86,8 @@ func (s *tracer) append(at float64, leader int, followers []int, text, says stri
 	return first
 }
 
-// call records a client's request, which the node answers at some time, and returns its operation.
+// call records a client's request and its reply, and returns the operation. answer maps the
+// request's arrival time to the time of the reply.
 func (s *tracer) call(at float64, client, node int, in history.Input, out history.Output, answer func(heard float64) float64) history.Op {
 	op := history.Op{Process: history.Process(client), Node: s.on(node), In: in, Out: out, Outcome: history.OK, Start: ms(at)}
 	asks := fmt.Sprintf("write %s to %s", in.Value, in.Key)
@@ -99,7 +100,7 @@ func (s *tracer) call(at float64, client, node int, in history.Input, out histor
 	return op
 }
 
-// committing lets a leader that has heard of a write replicate and commit it.
+// committing returns an answer function for call, in which the leader replicates and commits a write.
 func (s *tracer) committing(leader int, followers []int, index, term int) (answer func(heard float64) float64) {
 	return func(heard float64) float64 {
 		text := fmt.Sprintf("entries %d/%d to %d/%d after %d/%d, commit %d (term %d)", index, term, index, term, index-1, term, index-1, term)
@@ -109,8 +110,8 @@ func (s *tracer) committing(leader int, followers []int, index, term int) (answe
 	}
 }
 
-// leaderCutOff is the story of bug 18 as a shrunk plan tells it: n1 leads and is cut off,
-// n2 is elected and acknowledges a write, and n1 answers a read from its memory.
+// leaderCutOff returns the shrunk run of bug 18: the leader n1 is partitioned, n2 is elected and
+// acknowledges a write, and n1 answers a read from its stale state.
 func leaderCutOff() Report {
 	s := newTracer(3, 3)
 	n1, n2, n3 := s.node(1), s.node(2), s.node(3)

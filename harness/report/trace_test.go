@@ -18,13 +18,13 @@ import (
 	"senkei/internal/textfmt"
 )
 
-// diagramOf makes the diagram of a report as its page does.
+// diagramOf builds a report's diagram as its page does.
 func diagramOf(r Report) *diagram {
 	c := newClock(r.History, r.Duration)
 	return newDiagram(r, c, newEvidenceView(r, c).marked)
 }
 
-// events returns what a trace shows with every row drawn.
+// events returns the trace's events, with all rows shown.
 func (s *tracer) events() []traceEvent { return traceEventsOf(&s.trace, s.rows(), nil) }
 
 func TestDiagramNeedsTrace(t *testing.T) {
@@ -285,7 +285,7 @@ func TestLargeTraceKeepsNewestEvents(t *testing.T) {
 	})
 }
 
-// pad makes times comparable as texts.
+// pad zero-pads a time, so that times sort as strings.
 func pad(at string) string { return strings.Repeat("0", 20-len(at)) + at }
 
 func TestARunWithoutOperationsIsDrawnInSeconds(t *testing.T) {

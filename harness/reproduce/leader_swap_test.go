@@ -38,7 +38,7 @@ func TestReplaySwapsLeaders(t *testing.T) {
 		hit  []history.NodeID
 		asks history.NodeID
 	}{
-		{[]history.NodeID{"n1"}, "n1"}, // nobody led then
+		{[]history.NodeID{"n1"}, "n1"}, // there was no leader then
 		{[]history.NodeID{"n1", "n3"}, "n3"},
 		{[]history.NodeID{"n1", "n2"}, "n1"},
 	} {

@@ -13,7 +13,8 @@ import (
 	"senkei/history"
 )
 
-// tenFaults is a run of ten faults and six clients on two keys, with a violation on x after the seventh fault.
+// tenFaults returns a run of ten faults and six clients on two keys, with a violation on x after
+// the seventh fault.
 func tenFaults() Recorded {
 	r := Recorded{Test: harness.Test{Clients: 6, Time: harness.Duration(20 * time.Second)}}
 	for i := range 10 {

@@ -134,7 +134,7 @@ func TestUnjudgedRunShowsCounts(t *testing.T) {
 	}
 	require.Contains(t, state(owner.Self()), "<h2>Running</h2>")
 	ended, _, _ := strings.Cut(owner.Self(), ":")
-	page := state(ended + ":1") // another process had the number then
+	page := state(ended + ":1") // same PID, but another start time
 	for _, part := range []string{"interrupted", "Operations recorded: 1", "senkei check " + dir + "/d", "1 kill"} {
 		require.Contains(t, page, part)
 	}

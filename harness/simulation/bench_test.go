@@ -9,7 +9,7 @@ import (
 	"senkei/workloads"
 )
 
-// BenchmarkRun is one run of a profile: planned, carried out and judged.
+// BenchmarkRun measures one run of a profile, including planning and checking.
 func BenchmarkRun(b *testing.B) {
 	for _, name := range []string{"swarm", "standard"} {
 		b.Run(name, func(b *testing.B) {

@@ -115,8 +115,6 @@ func TestImpossibleFaultIsSkippedAndCounted(t *testing.T) {
 	require.Len(t, o.Applied, 1)
 }
 
-// TestStopAtFirstEndsTheRunEarly breaks the assumption behind leases: one clock runs ten
-// times slower than the others.
 func TestFaultWaitsForNodeStatus(t *testing.T) {
 	for _, event := range []nemesis.Event{nemesis.NewLeader, nemesis.Uncommitted, nemesis.CaughtUp} {
 		p := planOf(t, 1, "standard")
@@ -133,6 +131,7 @@ func TestFaultWaitsForNodeStatus(t *testing.T) {
 	}
 }
 
+// The test breaks the assumption behind leases: one clock runs ten times slower than the others.
 func TestStopAtFirstEndsTheRunEarly(t *testing.T) {
 	for seed := range uint64(200) {
 		p := planOf(t, seed, "lease")
@@ -203,8 +202,8 @@ func TestADamagedPlanIsRefused(t *testing.T) {
 	}
 }
 
-// TestRegressionPlansPass replays the shrunk plans of bugs that were found in our own
-// node, and in the simulator. Each file says in its name what was wrong.
+// TestRegressionPlansPass replays the shrunk plans of bugs that were found in the reference node
+// and in the simulator. Each file is named after its bug.
 func TestRegressionPlansPass(t *testing.T) {
 	files, err := filepath.Glob("testdata/regressions/*.json")
 	require.NoError(t, err)

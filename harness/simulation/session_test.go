@@ -33,7 +33,7 @@ func TestSessionMatchesRunAtAnyPace(t *testing.T) {
 	}
 }
 
-// TestSessionAdditionsAreInItsPlan acts while time passes: writes, kills, cuts a link, heals.
+// TestSessionAdditionsAreInItsPlan writes, kills, cuts a link and heals while the session runs.
 func TestSessionAdditionsAreInItsPlan(t *testing.T) {
 	p := Sandbox(5, false)
 	p.Safety, p.Liveness = 8*time.Second, recoveryTimeLimit

@@ -29,10 +29,10 @@ func TestEncodeRoundTrip(t *testing.T) {
 		}
 		var text strings.Builder
 		require.NoError(t, edn.Encode(&text, h))
-		// Without keys, two logs are one. Begun keeps the reader from numbering its entries anew.
+		// Without keys, two logs merge into one. Begun keeps the reader from renumbering its entries.
 		again, err := edn.Decode(strings.NewReader(text.String()), edn.Options{Options: history.Options{Begun: true}})
 		require.NoError(t, err, text.String())
-		h.Notes, again.Notes = nil, nil // such as that a recorded fault could not be injected
+		h.Notes, again.Notes = nil, nil // for example, that a recorded fault could not be injected
 		require.Equal(t, h, again, text.String())
 	})
 }
@@ -363,7 +363,7 @@ func TestInformationalFieldsMayHoldClojureCode(t *testing.T) {
 	} {
 		event := `{:process 0, :type :invoke, :f :write, :value 1, :debug ` + code + `}` + "\n"
 		var text strings.Builder
-		for i := range 3000 { // many pieces, each of which has to end between two events
+		for i := range 3000 { // many chunks, each of which must end between events
 			text.WriteString(strings.Replace(event, "0", fmt.Sprint(i), 1))
 		}
 		h, err := edn.Decode(strings.NewReader(text.String()), edn.Options{})

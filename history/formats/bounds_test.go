@@ -32,7 +32,7 @@ func TestADeviceIsRefusedAndAPipeIsRead(t *testing.T) {
 	require.Error(t, err)
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	require.NoError(t, syscall.Mkfifo(pipe, 0o600))
-	go func() { _ = os.WriteFile(pipe, []byte(texts["jsonl"][0]), 0o600) }() // ends as it is read
+	go func() { _ = os.WriteFile(pipe, []byte(texts["jsonl"][0]), 0o600) }() // finishes once the pipe is read
 	h, err := formats.All().ReadFile(pipe, formats.Options{})
 	require.NoError(t, err)
 	require.Len(t, h.Ops, 1)

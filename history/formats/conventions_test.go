@@ -11,7 +11,7 @@ import (
 	"senkei/history/formats"
 )
 
-// events writes events of Jepsen's, each as "process type f value".
+// events returns Jepsen events for lines of the form "process type f value".
 func events(lines string) string {
 	var text strings.Builder
 	for line := range strings.Lines(strings.TrimSpace(lines)) {

@@ -1,4 +1,4 @@
-// The race detector takes memory of its own.
+// The race detector would distort the memory measurements.
 
 //go:build !race
 

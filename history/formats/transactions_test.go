@@ -50,7 +50,8 @@ func TestUnusualTransactionsUseGeneralReader(t *testing.T) {
 	require.NoError(t, err)
 	for _, written := range []*strings.Replacer{
 		strings.NewReplacer(`"x"`, `"\u0078"`),
-		strings.NewReplacer(`["append"`, `[":append"`, `["r"`, `[":r"`, `"type":"`, `"type":":`), // keywords of Clojure as text
+		// Clojure keywords as strings.
+		strings.NewReplacer(`["append"`, `[":append"`, `["r"`, `[":r"`, `"type":"`, `"type":":`),
 	} {
 		got, err := transactions(t, []byte(written.Replace(twoTransactions)))
 		require.NoError(t, err)

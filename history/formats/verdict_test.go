@@ -378,7 +378,7 @@ func tableOf(t *rapid.T, h history.History) string {
 	return text.String()
 }
 
-// objectsOf writes a history as objects of JSON.
+// objectsOf writes a history as JSON objects.
 func objectsOf(t *rapid.T, h history.History) string {
 	columns := columnsOf(t, h)
 	var rows []string

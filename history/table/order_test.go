@@ -12,7 +12,7 @@ import (
 	"senkei/history/table"
 )
 
-// timed is an operation whose times are its value: client 1 from 3 to 5 writes 10305.
+// timed decodes the client and times from an operation's value: client 1 writes 10305 from 3 to 5.
 func timed(op history.Op) (client, start, end int) {
 	var n int
 	fmt.Sscan(string(op.In.Value), &n)
@@ -55,6 +55,6 @@ func TestOrderFollowsTimes(t *testing.T) {
 
 func TestAClientDoesOneThingAfterTheOther(t *testing.T) {
 	h := read(t, "client,op,key,value,start,end\n0,put,a,1,10,20\n0,get,a,1,20,30\n1,put,a,2,15,20\n1,get,b,,20,20\n", table.Options{})
-	require.Less(t, h.Ops[0].Complete, h.Ops[3].Invoke) // of client 0
+	require.Less(t, h.Ops[0].Complete, h.Ops[3].Invoke) // client 0's operations
 	require.Equal(t, "0 write of 1 to a\n1 write of 2 to a\n0 read of a = 1\n1 read of b = nothing", describeOps(h))
 }

@@ -12,8 +12,7 @@ import (
 	"senkei/history/table"
 )
 
-// TestOutcomeComesFromAnyColumn has a second write that may not have
-// happened, so reading the first write's value is no violation.
+// The second write may not have happened, so reading the first write's value is not a violation.
 func TestOutcomeComesFromAnyColumn(t *testing.T) {
 	for _, columns := range []string{
 		"http_status,exception|200,|503,", "HTTP Status,exception|200,|503,", "http_code|200|503", "status,exception|200,|503,",

@@ -12,8 +12,7 @@ import (
 	"senkei/history/table"
 )
 
-// TestPlaceholdersAreNotData has valid tables that would look invalid if a placeholder
-// were taken for data, or a column were overlooked.
+// These valid tables would look invalid if a placeholder were taken for data, or a column were overlooked.
 func TestPlaceholdersAreNotData(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
 		"an end of 0":          {"client,op,value,start,end\n0,write,1,1,2\n0,write,2,3,0\n", "0 write of 1\n0 write of 2 (outcome unknown)"},

@@ -86,8 +86,7 @@ func TestNumberTurnedIntoDateIsReported(t *testing.T) {
 	}
 }
 
-// TestStartAndDurationUnitsMayDiffer has a client whose two writes come first, and
-// beginnings without a unit.
+// One client writes twice, and then another reads. The start times have no unit.
 func TestStartAndDurationUnitsMayDiffer(t *testing.T) {
 	const rows = "client,op,key,value,start,%s,result\n0,put,a,1,%s,50,ok\n0,put,a,2,%s,50,ok\n1,get,a,,%s,50,1\n"
 	for _, c := range []struct {
@@ -121,7 +120,7 @@ func TestObjectsWithUnknownStartUnitAreRejected(t *testing.T) {
 	require.ErrorContains(t, err, "--time-unit")
 }
 
-// TestTimestampMayBeEndTime has a client that goes on at once, as in a loop.
+// Client 0 starts each operation as soon as the previous one ends, as in a loop.
 func TestTimestampMayBeEndTime(t *testing.T) {
 	const text = "%s,latency_ms,client,op,value,result\n1700000000.100,100,0,put,1,ok\n1700000000.150,50,0,put,2,ok\n1700000000.190,20,1,get,,1\n"
 	_, err := Decode(strings.NewReader(fmt.Sprintf(text, "timestamp")), Options{})

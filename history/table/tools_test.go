@@ -171,7 +171,7 @@ func TestUnclearColumnGetsPlaceholder(t *testing.T) {
 	require.NotContains(t, err.Error(), "start=wert")
 }
 
-// TestWithoutAHeaderTheFlagIsRight reads each table once more as the error says.
+// TestWithoutAHeaderTheFlagIsRight rereads each table with the flag that the error suggests.
 func TestWithoutAHeaderTheFlagIsRight(t *testing.T) {
 	var said golden.Sentences
 	for _, text := range []string{

@@ -261,7 +261,7 @@ func TestBuilderMatchesOracle(t *testing.T) {
 		told := txntest.Describe(got)
 		slices.Sort(told[len(told)-len(got.Flaws):])
 		flaws += len(got.Flaws)
-		if got.Lists != lists { // nobody wrote, and no read found anything
+		if got.Lists != lists { // no writes, and all reads were empty
 			continue
 		}
 		require.Equal(t, oracle(events, lists), told, seed)

@@ -16,7 +16,7 @@ func TestStuckStagesShareOneMargin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stuck := make(chan bool)
 		defer close(stuck)
-		began := time.Now() // of the bubble's fake clock
+		began := time.Now() // on the bubble's fake clock
 		ctx, cancel := WithTimeLimit(t.Context(), time.Second)
 		defer cancel()
 		for range 5 {

@@ -15,8 +15,7 @@ import (
 	"senkei/history"
 )
 
-// leakyModel is a model whose steps hold ever more memory, or tell that they were begun and do
-// not return.
+// leakyModel is a model whose steps either allocate ever more memory, or call begun and block.
 type leakyModel struct {
 	allocates bool
 	begun     func()
@@ -58,7 +57,8 @@ func TestModelAllocationsCountAgainstBudget(t *testing.T) {
 		v = Hold(history.History{Ops: sequentialOps("k")}).Check(t.Context(), linearizable.Of(leakyModel{allocates: true}), lim)
 	})
 	require.Equal(t, checker.Unknown, v.Status)
-	golden.Says(t, pastTheEnds.ReplaceAllString(v.Reason, "past the ends of some")) // when memory is read, nobody knows exactly
+	// The count depends on when memory is sampled.
+	golden.Says(t, pastTheEnds.ReplaceAllString(v.Reason, "past the ends of some"))
 }
 
 var pastTheEnds = regexp.MustCompile(`past the ends of \d+`)
@@ -72,7 +72,7 @@ func TestStuckModelIsUnknown(t *testing.T) {
 	golden.Says(t, v.Reason)
 }
 
-// whole is a property that is not judged key by key, and does not return before until.
+// whole is a property that is not checked by key. It blocks on until.
 type whole struct {
 	begun func()
 	until chan struct{}

@@ -20,10 +20,10 @@ import (
 	"senkei/node/replica"
 )
 
-// fakeStore answers every request alike and remembers them.
+// fakeStore gives every request the same answer, and records the requests.
 type fakeStore struct {
 	result  kv.Result
-	reply   replica.Reply // where result is zero
+	reply   replica.Reply // used if result is zero
 	failure *replica.Error
 	status  replica.Status
 	stopped bool

@@ -13,7 +13,7 @@ import (
 	"senkei/node/kv"
 )
 
-// serveTLS serves the handler over TLS and returns its address and how to trust it.
+// serveTLS serves the handler over TLS, and returns its address and a client configuration that trusts it.
 func serveTLS(t *testing.T, h *Handler) (addr string, trust *tls.Config, server *httptest.Server) {
 	server = httptest.NewUnstartedServer(nil)
 	server.Config = NewServer(h, slog.New(slog.DiscardHandler))

@@ -11,7 +11,7 @@ import (
 	"senkei/node/replica"
 )
 
-// fullTxn has everything that a transaction can have.
+// fullTxn is a transaction that uses every feature.
 var fullTxn = &kv.Txn{
 	Compares: []kv.Compare{
 		ValueIs("x", "1"), ValueIsNot("x", "2"), ValueBelow("x", "3"), ValueAbove("x", ""),

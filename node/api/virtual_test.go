@@ -239,7 +239,7 @@ func TestWatchLimitIgnoresRefusedWatches(t *testing.T) {
 	})
 }
 
-// change is an event whose key and value together have the given length.
+// change returns an event whose key and value together have the given length.
 func change(bytes int) kv.Event {
 	return kv.Event{Key: "k", Value: strings.Repeat("v", bytes-1), Revision: 8}
 }
@@ -276,7 +276,7 @@ func TestWatchRequeriesAfterWaitingForQuota(t *testing.T) {
 				p.backlog.quota.TryAcquire(limits.BacklogBytesMax - room)
 				stuck := p.get("/watch")
 				p.nextRequest().sendEvents(8, change(room))
-				time.Sleep(10*time.Second + 1) // in which nobody needs the room
+				time.Sleep(10*time.Second + 1) // no other watch needs the quota meanwhile
 				conn := p.get("/watch")
 				p.nextRequest().sendEvents(8, change(2*unit))
 				time.Sleep(time.Second - 2)

@@ -55,7 +55,7 @@ func TestLineBuffersOnePieceAndAbortsOnlyMidway(t *testing.T) {
 	}
 }
 
-// busyStore has a new value of a megabyte for every watch, at once.
+// busyStore answers every watch immediately with a new one-megabyte value.
 type busyStore struct{ fakeStore }
 
 func (*busyStore) Do(_ context.Context, r replica.Request) replica.Reply {
@@ -153,7 +153,7 @@ func TestClientWatchEndsOnCancelOrError(t *testing.T) {
 				cancel()
 			}
 		}
-		server.Close() // which waits until the client has hung up
+		server.Close() // blocks until the client has hung up
 		cancel()
 		require.Len(t, got, 1, "%v", last)
 		require.Equal(t, Changes{Revision: 8, Events: []Event{Event(change(100 << 10))}}, got[0])

@@ -68,7 +68,7 @@ func TestTheSourcesContainNoTraceOfABug(t *testing.T) {
 	}
 }
 
-// sources returns the text of the node's Go files, this package's aside.
+// sources returns the text of the node's Go files, except those of this package.
 func sources(t *testing.T) map[string]string {
 	files := map[string]string{}
 	for _, top := range []string{"node", "cmd/senkei-node"} {

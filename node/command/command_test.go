@@ -170,8 +170,8 @@ func TestFlagsBecomeAConfiguration(t *testing.T) {
 	require.Empty(t, behind.server.Bootstrap.Servers)
 }
 
-// start runs a node; stop ends it as a signal would and returns its exit code, after
-// which the log may be read.
+// start runs a node. stop ends it as a signal would, and returns its exit code. The log may be read
+// only after stop.
 func start(t *testing.T, args []string) (log *bytes.Buffer, stop func() int) {
 	ctx, cancel := context.WithCancel(t.Context())
 	log = &bytes.Buffer{}

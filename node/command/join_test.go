@@ -21,14 +21,14 @@ import (
 	"senkei/node/raft"
 )
 
-// adderFunc is a member of a pretended cluster.
+// adderFunc is a member of a fake cluster.
 type adderFunc func(ctx context.Context, id raft.ID, addr string) error
 
 func (a adderFunc) AddMember(ctx context.Context, id raft.ID, addr string) error {
 	return a(ctx, id, addr)
 }
 
-// joinerOf asks the members; joined tells it when to stop.
+// joinerOf returns a joiner that contacts the members until joined is set, and its log.
 func joinerOf(joined *atomic.Bool, members ...adderFunc) (joiner, *bytes.Buffer) {
 	var log bytes.Buffer
 	j := joiner{

@@ -10,7 +10,7 @@ import (
 	"senkei/node/raft"
 )
 
-// runExplorer runs an exploration of a core that tests may break from outside.
+// runExplorer explores the Raft core, with faults injected by the hooks.
 func runExplorer(t *testing.T, o Options, d faultHooks) Result {
 	require.NoError(t, o.validate())
 	return newExplorer(o, d).run(context.Background())
@@ -42,11 +42,11 @@ func TestExplorationStopsWhenExhausted(t *testing.T) {
 	require.Equal(t, Progress{Depth: 14, States: 336, Transitions: 1253}, r.Progress)
 }
 
-// Ways to break the core from outside. Each is a bug that stores have had.
+// Hooks that break the core from outside. Each imitates a bug that real stores have had.
 var (
 	// The vote is kept in memory only.
 	forgetsVotes = faultHooks{restart: func(d *raft.Disk) { d.Hard.Vote = raft.None }}
-	// An Append counts as following the log whatever the term of the entry before it.
+	// An Append is accepted regardless of the term of the preceding entry.
 	ignoresTermBefore = faultHooks{deliver: func(s *server, m raft.Message) raft.Message {
 		if i := int(m.Index); m.Type == raft.Append && i > 0 && i <= len(s.log) {
 			m.LogTerm = s.log[i-1].Term
@@ -72,7 +72,7 @@ var (
 		}
 		return m
 	}}
-	// The state survives a crash, the log that explains it does not.
+	// The state survives a crash, but the log that produced it does not.
 	losesTheLog = faultHooks{restart: func(d *raft.Disk) {
 		if d.Applied > 0 {
 			d.Entries = nil

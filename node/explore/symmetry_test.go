@@ -11,8 +11,8 @@ import (
 	"senkei/node/raft"
 )
 
-// Every state that is reached without symmetry must be a renaming of one that is reached with
-// it, and every renaming of one that is reached with it must be reached without.
+// Every state reached without symmetry reduction must be a renaming of one reached with it.
+// Conversely, every renaming of a state reached with it must be reached without.
 func TestSymmetryLosesNoState(t *testing.T) {
 	for _, o := range []Options{
 		{Depth: 6, Nodes: 3, Terms: 2, Entries: 2},
@@ -41,8 +41,8 @@ func TestSymmetryLosesNoState(t *testing.T) {
 	}
 }
 
-// walk follows random actions that change something, seldom crashes and time-outs, and calls
-// each with every one.
+// walk takes random actions that change the state, and calls each for every transition. Crashes and
+// timeouts are rare.
 func walk(x *explorer, seed uint64, actions int, each func(from clusterState, m move, to clusterState)) {
 	random := rand.New(rand.NewPCG(seed, 1))
 	w := x.initialState()

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// BenchmarkApply measures what one write costs a store of 100,000 keys.
+// BenchmarkApply measures one write to a store of 100,000 keys.
 func BenchmarkApply(b *testing.B) {
 	keys := make([]string, 100_000)
 	store := New(10_000)
@@ -38,7 +38,7 @@ func BenchmarkApply(b *testing.B) {
 	}
 }
 
-// BenchmarkCommandEncoding measures what a command costs on its way into and out of the log.
+// BenchmarkCommandEncoding measures encoding a command for the log and decoding it.
 func BenchmarkCommandEncoding(b *testing.B) {
 	c := Command{Op: Put, Key: "key-0000001", Value: "a value of some length", Client: "ABCDEFGHIJKLMNOPQRSTUVWXYZ", Seq: 7}
 	b.ReportAllocs()

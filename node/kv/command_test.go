@@ -15,7 +15,7 @@ func TestValidateNamesWhatIsWrong(t *testing.T) {
 	longKey, longValue := strings.Repeat("k", limits.KeyBytesMax+1), strings.Repeat("v", limits.ValueBytesMax+1)
 	for name, c := range map[string]struct {
 		command Command
-		want    string // part of the error; empty where there must be none
+		want    string // a substring of the error; empty for success
 	}{
 		"a put": {Command{Op: Put, Key: "k", Value: "v"}, ""},
 		"the largest command": {Command{

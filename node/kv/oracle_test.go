@@ -20,7 +20,7 @@ func TestTheStoreDoesWhatTheOracleSays(t *testing.T) {
 		}
 		store, want := kv.New(b.Sessions), oracle.New(b)
 		store.Bound(b)
-		var earlier []kv.Result // what a query found after each entry
+		var earlier []kv.Result // the query's result after each entry
 		everything := kv.Prefix("")
 		for index := range rapid.Uint64Range(0, 60).Draw(t, "length") {
 			var command *kv.Command

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Few keys and values, so that commands meet often.
+// There are few keys and values, so that commands often collide.
 var (
 	someKeys   = rapid.SampledFrom([]string{"a", "b", "c"})
 	someValues = rapid.SampledFrom([]string{"", "0", "-1", "9223372036854775807", "9223372036854775808"})
@@ -93,7 +93,7 @@ func drawTxn(t *rapid.T) *Txn {
 		}
 		return drawWrite(t, rapid.SampledFrom([]Op{Put, Delete, Append, Increment}).Draw(t, "op"))
 	})
-	// nil rather than empty, as decoding leaves it.
+	// Use nil for an empty slice, as the decoder does.
 	some := func(ops []TxnOp) []TxnOp { return append([]TxnOp(nil), ops...) }
 	return &Txn{
 		Compares: append([]Compare(nil), rapid.SliceOfN(compare, 0, 2).Draw(t, "compares")...),

@@ -25,8 +25,8 @@ func chunks(t require.TestingT, s *Snapshot) (all [][]byte) {
 	}
 }
 
-// assemble puts the chunks together, and begins anew from what a disk would have kept after
-// some of them.
+// assemble builds a store from the chunks. Before the chunk with index restart, it simulates a
+// restart and resumes from the disk.
 func assemble(t require.TestingT, chunks [][]byte, restart int, applied uint64, limit int) *Store {
 	var disk State
 	a := NewAssembly(disk)
@@ -46,7 +46,7 @@ func assemble(t require.TestingT, chunks [][]byte, restart int, applied uint64, 
 	return s
 }
 
-// multiChunkStore returns a store of several chunks, some of whose records fill one alone.
+// multiChunkStore returns a store that spans several chunks. Some records fill a whole chunk.
 func multiChunkStore(t require.TestingT, limit int) *Store {
 	s := New(limit)
 	for i := range 40 {
@@ -86,7 +86,7 @@ func TestSnapshotIsUnaffectedByLaterWrites(t *testing.T) {
 		require.Equal(t, state, restored.State())
 		require.Equal(t, Restore(state, limit).Hash(), restored.Hash())
 
-		// What is restored goes on as the state would have.
+		// The restored store must behave like the original.
 		twin := Restore(state, limit)
 		for i := range 10 {
 			c := DrawCommand(t)
@@ -265,7 +265,7 @@ func TestChunksThatDoNotFitTogetherAreRefused(t *testing.T) {
 	}
 }
 
-// FuzzDecodeChunk gives the bytes a right checksum, so that they reach the decoder.
+// FuzzDecodeChunk adds a valid checksum to the input, so that it reaches the decoder.
 func FuzzDecodeChunk(f *testing.F) {
 	s := New(2)
 	f.Add(chunks(f, s.Snapshot(limits.ChunkBytesMax))[0][checksumBytes:])

@@ -10,7 +10,7 @@ import (
 	"senkei/node/limits"
 )
 
-// step is one entry applied, and the result it must have.
+// step is an entry to apply, and its expected result.
 type step struct {
 	command *Command
 	want    Result
@@ -196,7 +196,7 @@ func TestSessionsSurviveARestart(t *testing.T) {
 func TestSessionsTogetherAreBoundedInBytes(t *testing.T) {
 	s := New(limits.SessionsMax)
 	s.Apply(1, &Command{Op: Put, Key: "k", Value: strings.Repeat("v", limits.ValueBytesMax)})
-	// A refused compare-and-set keeps what the key holds.
+	// The session of a refused compare-and-set retains the key's value.
 	sessions := limits.SessionBytesMax / limits.ValueBytesMax
 	for i := range sessions + 2 {
 		_, change := s.Apply(uint64(i+2), &Command{Op: CompareAndSet, Key: "k", Client: fmt.Sprint(i), Seq: 1})

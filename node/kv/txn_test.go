@@ -17,7 +17,7 @@ func TestATransactionIsCheckedBeforeItIsProposed(t *testing.T) {
 	then := func(ops ...TxnOp) Txn { return Txn{Then: ops} }
 	for name, c := range map[string]struct {
 		txn  Txn
-		want string // part of the error; empty where there must be none
+		want string // a substring of the error; empty for success
 	}{
 		"a compare alone":               {with(exists), ""},
 		"operations alone":              {then(put), ""},
@@ -77,7 +77,7 @@ func transaction(t Txn) *Command { return &Command{Op: Transact, Txn: &t} }
 func TestEachCompareLooksAtItsTarget(t *testing.T) {
 	for name, c := range map[string]struct {
 		compare Compare
-		want    string // of the relations = ≠ < >, those that hold
+		want    string // which of the relations = ≠ < > hold
 	}{
 		"a value that is equal":        {Compare{Key: "k", Target: Value, Value: "b"}, "="},
 		"a value that is less":         {Compare{Key: "k", Target: Value, Value: "c"}, "≠<"},

@@ -9,7 +9,6 @@ import (
 	"senkei/node/limits"
 )
 
-// applyCommands applies commands to a store, one after the other.
 func applyCommands(s *Store, commands ...Command) {
 	for _, c := range commands {
 		s.Apply(s.Applied()+1, &c)

@@ -62,14 +62,14 @@ type wrongSolution struct {
 	says                                []string // what the finding must say; the first is the rule
 }
 
-// differs is the finding of a solution that the scripts leave to the simulator.
+// differs is the finding for a solution whose mistake only the simulator can detect.
 var differs = []string{"", "real code  ", "your code  "}
 
 const choice = "SENKEI_LAB_WRONG"
 
 func (w wrongSolution) id() string { return w.lab + "/" + w.name }
 
-// graft puts the wrong bodies into a file, each before the real one and under its condition.
+// graft inserts the wrong bodies into a file, each guarded by its condition and ahead of the real body.
 func graft(t *testing.T, path string, source []byte, all []wrongSolution) []byte {
 	found, err := parseFunctions(path, source)
 	require.NoError(t, err)

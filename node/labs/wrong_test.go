@@ -68,7 +68,7 @@ var wrongSolutions = []wrongSolution{
 		[]string{"Its copy counts when it is durable"}},
 	{"replication", "steps back by one", "node/raft/progress.go", "progress.refused",
 		"p.next = max(hint, p.match) + 1", "p.next = max(p.next-1, p.match+1)",
-		nil}, // correct: Figure 2 does it so
+		nil}, // correct: it follows Figure 2
 	{"replication", "hints at the start of the conflicting term", replication, "Raft.handleAppend",
 		"r.log.conflict(m.Index, m.LogTerm)", "r.log.conflict(m.Index-1, m.LogTerm)\n" +
 			"if t, ok := r.log.term(m.Index); ok { reply.Index, reply.LogTerm = r.log.conflict(m.Index, t-1) }",

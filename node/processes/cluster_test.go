@@ -16,21 +16,21 @@ import (
 )
 
 const (
-	// waitMax bounds every wait. A machine that is busy with other things can need it.
+	// waitMax bounds every wait. It is long because the machine may be busy.
 	waitMax = 60 * time.Second
-	// pollInterval is how long a wait pauses between two looks.
+	// pollInterval is the pause between two polls.
 	pollInterval = 20 * time.Millisecond
 )
 
-// cluster is the nodes that are members, or are about to be.
+// cluster is the set of current and prospective members.
 type cluster struct {
 	t     *testing.T
 	dir   string
-	made  int // nodes, so that each gets a new name
+	made  int // nodes created so far, for unique names
 	nodes []*node
 }
 
-// newCluster makes a cluster of count nodes, which do not run yet. Each gets args too.
+// newCluster creates a cluster of count nodes without starting them. args are extra flags for every node.
 func newCluster(t *testing.T, count int, args ...string) *cluster {
 	c := &cluster{t: t, dir: t.TempDir()}
 	var peers []string
@@ -44,7 +44,7 @@ func newCluster(t *testing.T, count int, args ...string) *cluster {
 	return c
 }
 
-// add makes one node more.
+// add creates another node without starting it.
 func (c *cluster) add(args ...string) *node {
 	c.made++
 	n := newNode(c.t, raft.ID(fmt.Sprintf("n%d", c.made)), c.dir)
@@ -53,7 +53,7 @@ func (c *cluster) add(args ...string) *node {
 	return n
 }
 
-// start starts the nodes that do not run and waits until all agree.
+// start starts the stopped nodes, and waits until all nodes agree.
 func (c *cluster) start() *cluster {
 	c.t.Helper()
 	for _, n := range c.nodes {
@@ -65,7 +65,6 @@ func (c *cluster) start() *cluster {
 	return c
 }
 
-// node returns the node with an ID.
 func (c *cluster) node(id raft.ID) *node {
 	c.t.Helper()
 	i := slices.IndexFunc(c.nodes, func(n *node) bool { return n.id == id })
@@ -73,7 +72,7 @@ func (c *cluster) node(id raft.ID) *node {
 	return c.nodes[i]
 }
 
-// others returns the nodes without one.
+// others returns all nodes except the given one.
 func (c *cluster) others(without *node) []*node {
 	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return n == without })
 }
@@ -97,8 +96,8 @@ func await(t *testing.T, check func() error) {
 	}
 }
 
-// awaitLeader waits until a node of these says that it leads and the others say so too, and
-// returns it with its status.
+// awaitLeader waits until the given nodes agree that one of them leads, and returns the leader and
+// its status.
 func (c *cluster) awaitLeader(nodes ...*node) (leader *node, status api.Status) {
 	c.t.Helper()
 	await(c.t, func() error {
@@ -126,8 +125,8 @@ func (c *cluster) awaitLeader(nodes ...*node) (leader *node, status api.Status) 
 	return leader, status
 }
 
-// awaitAgreement waits until all nodes follow one leader and hold the same state, which
-// they can only while nobody writes. It returns that leader.
+// awaitAgreement waits until all nodes follow one leader and hold the same state, and returns the
+// leader. No writes may be in progress.
 func (c *cluster) awaitAgreement() (leader *node) {
 	c.t.Helper()
 	await(c.t, func() error {
@@ -152,7 +151,7 @@ func (c *cluster) awaitAgreement() (leader *node) {
 	return leader
 }
 
-// awaitCaughtUp waits until a node has applied what another has applied now.
+// awaitCaughtUp waits until n has applied every entry that `with` has applied so far.
 func (c *cluster) awaitCaughtUp(n, with *node) {
 	c.t.Helper()
 	var goal api.Status

@@ -52,8 +52,8 @@ func TestFullDiskStopsNodeUntilSpaceIsFreed(t *testing.T) {
 	}
 }
 
-// mount puts a file system of its own, in memory, on a directory, and returns what changes
-// its size. It must be called before newCluster, so that it is undone after the nodes are.
+// mount mounts a tmpfs on dir, and returns a function that resizes it. It must be called before
+// newCluster, so that the cleanup unmounts it after the nodes have stopped.
 func mount(t *testing.T, dir, size string) (resize func(size string)) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can mount a small disk to fill")
@@ -78,8 +78,7 @@ func (c *cluster) lead(n *node) {
 	c.awaitAgreement()
 }
 
-// fill writes large values until a node has ended, and returns the keys of those that were
-// acknowledged.
+// fill writes large values until n exits, and returns the keys of the acknowledged writes.
 func (c *cluster) fill(n *node) (keys []string) {
 	c.t.Helper()
 	const (

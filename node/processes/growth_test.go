@@ -47,8 +47,8 @@ func (c *cluster) join() *node {
 	return n
 }
 
-// awaitVoters waits until these nodes know that the cluster's members are its nodes, each
-// of which votes.
+// awaitVoters waits until the given nodes report that the members are exactly c's nodes, and that
+// all are voters.
 func (c *cluster) awaitVoters(nodes ...*node) {
 	c.t.Helper()
 	want := map[raft.ID]bool{}
@@ -73,8 +73,8 @@ func (c *cluster) awaitVoters(nodes ...*node) {
 	})
 }
 
-// remove takes a member out of the cluster, and stops it once the others can do without.
-// The writers turn to these before: a node that is no member any more can only say so.
+// remove removes a member from the cluster, and stops it once the others make progress without it.
+// The writers first move to the remaining nodes, because a removed node refuses every request.
 func (c *cluster) remove(n *node, load *load) {
 	c.t.Helper()
 	rest := c.others(n)

@@ -24,13 +24,13 @@ type load struct {
 	c       *cluster
 	writers []*writer
 	running errgroup.Group
-	stopped chan struct{} // closed when the writers are to finish
+	stopped chan struct{} // closed to stop the writers
 
 	mu           sync.Mutex
-	homes        []*node // that the writers may ask
+	homes        []*node // the nodes that the writers may use
 	acknowledged int
-	last         time.Time     // of an acknowledgement
-	gap          time.Duration // the longest between two
+	last         time.Time     // the time of the last acknowledgement
+	gap          time.Duration // the longest time between acknowledgements
 }
 
 // writer alternates between two kinds of writes: it appends tokens to keys of its own, and
@@ -41,14 +41,14 @@ type writer struct {
 	home   *node
 	client *api.Client // of home
 
-	tokens outcomes // of appends, by token
-	sums   []int64  // that increments were answered with
-	// refused and doubtful count increments that failed.
+	tokens outcomes // the outcomes of appends, by token
+	sums   []int64  // the results of increments
+	// refused counts the increments that definitely failed, and doubtful those of unknown outcome.
 	refused, doubtful int
-	codes             map[api.Code]int // of all that failed
+	codes             map[api.Code]int // failures by code
 }
 
-// outcomes says of each write how it ended.
+// outcomes groups writes by their outcome.
 type outcomes struct{ acknowledged, refused, doubtful []int }
 
 const (
@@ -60,7 +60,7 @@ const (
 	writerRetries = 10
 )
 
-// load starts writers. The first asks the first node first, the second the second.
+// load starts the writers. Writer i initially uses node i.
 func (c *cluster) load(writers int) *load {
 	l := &load{c: c, stopped: make(chan struct{}), homes: slices.Clone(c.nodes), last: time.Now()}
 	for i := range writers {
@@ -85,7 +85,7 @@ func (l *load) stop() error {
 	return l.running.Wait()
 }
 
-// ask says which nodes the writers may ask from now on.
+// ask restricts the writers to the given nodes.
 func (l *load) ask(nodes ...*node) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -100,7 +100,7 @@ func (l *load) acknowledge() {
 	l.last = time.Now()
 }
 
-// awaitProgress waits until so many further writes are acknowledged.
+// awaitProgress waits until the given number of further writes are acknowledged.
 func (l *load) awaitProgress(writes int) {
 	l.c.t.Helper()
 	count := func() int {
@@ -123,7 +123,7 @@ func (w *writer) switchNode(to int) {
 	w.home = w.load.homes[to%len(w.load.homes)]
 	w.load.mu.Unlock()
 	if w.client != nil {
-		_ = w.client.Close() // nothing is under way
+		_ = w.client.Close() // no request is in flight
 	}
 	w.client = w.home.connect(writerRetries)
 }
@@ -203,8 +203,9 @@ func (w *writer) increment() error {
 	return err
 }
 
-// verify stops the load and checks the outcomes against the cluster's data. Acknowledged writes must
-// appear exactly once and in order, refused ones never, and those in doubt at most once.
+// verify stops the load and checks the outcomes against the cluster's data. Acknowledged writes
+// must appear exactly once and in order, refused ones never, and those of unknown outcome at most
+// once.
 func (l *load) verify() {
 	t := l.c.t
 	t.Helper()
@@ -254,13 +255,13 @@ func (w *writer) verifyTokens(t *testing.T, client *api.Client) {
 	for _, token := range w.tokens.doubtful {
 		require.LessOrEqual(t, times[token], 1, "token %d of writer %d is in doubt", token, w.id)
 	}
-	// A write in doubt can take effect late, after its successors.
+	// A write of unknown outcome can take effect late, after its successors.
 	inOrder := slices.DeleteFunc(found, func(token int) bool { return slices.Contains(w.tokens.doubtful, token) })
 	slices.SortStableFunc(inOrder, func(a, b int) int { return a/tokensPerKey - b/tokensPerKey })
 	require.Equal(t, w.tokens.acknowledged, inOrder, "the tokens of writer %d in their order", w.id)
 }
 
-// verifySums checks the shared number. Each increment that took place gave a sum of its own.
+// verifySums checks the shared counter. Each applied increment must have returned a distinct sum.
 func (l *load) verifySums(client *api.Client) {
 	t := l.c.t
 	t.Helper()

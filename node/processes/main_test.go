@@ -16,13 +16,13 @@ import (
 func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m, goleak.Cleanup(func(code int) {
 		if built != "" {
-			_ = os.RemoveAll(filepath.Dir(built)) // what stays is for the system to tidy up
+			_ = os.RemoveAll(filepath.Dir(built)) // best effort: it is a temporary directory
 		}
 		os.Exit(code)
 	}))
 }
 
-// built is where binary has put the node.
+// built is the path of the node binary, once binary has built it.
 var built string
 
 // binary builds the node, once, and returns its path.

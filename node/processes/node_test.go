@@ -25,15 +25,15 @@ type node struct {
 	t            *testing.T
 	id           raft.ID
 	peer, client string   // host:port
-	data, log    string   // a directory; a file that takes what the node says
-	args         []string // beyond those that follow from the above
-	binary       string   // its executable; empty for that of this version
+	data, log    string   // the data directory and the log file
+	args         []string // extra flags
+	binary       string   // the executable; empty for the current version
 	access       api.Options
 	cmd          *exec.Cmd
 	exited       chan struct{} // closed when the process has exited and was reaped
 }
 
-// newNode makes a node without starting it. Its data lie below dir.
+// newNode creates a node without starting it. Its data directory is under dir.
 func newNode(t *testing.T, id raft.ID, dir string) *node {
 	testlevel.Slow(t, testlevel.Process)
 	addrs := freeAddrs(t, 2)
@@ -45,13 +45,13 @@ func newNode(t *testing.T, id raft.ID, dir string) *node {
 	return n
 }
 
-// freeAddrs returns addresses that nobody listened on a moment ago.
+// freeAddrs returns addresses that were free a moment ago.
 func freeAddrs(t *testing.T, count int) []string {
 	var addrs []string
 	for range count {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		require.NoError(t, err)
-		defer l.Close() // together in the end, so that no two are the same
+		defer l.Close() // keep all open until the end, so that the ports differ
 		addrs = append(addrs, l.Addr().String())
 	}
 	return addrs
@@ -75,7 +75,7 @@ func (n *node) start() {
 	require.NoError(n.t, n.cmd.Start())
 	n.exited = make(chan struct{})
 	go func(cmd *exec.Cmd, exited chan<- struct{}) { // ends with the process, which kill waits for
-		_ = cmd.Wait() // exitCode tells how it ended
+		_ = cmd.Wait() // exitCode reports the result
 		close(exited)
 	}(n.cmd, n.exited)
 }
@@ -85,7 +85,7 @@ func (n *node) kill() {
 	if n.cmd == nil {
 		return
 	}
-	_ = n.cmd.Process.Kill() // an error means that it is gone
+	_ = n.cmd.Process.Kill() // an error means that it has already exited
 	<-n.exited
 }
 
@@ -139,7 +139,7 @@ func (n *node) connect(retries int) *api.Client {
 	return api.NewClient(n.client, options)
 }
 
-// status asks the node how it is; one that has exited ends the test.
+// status returns the node's status. It fails the test if the node has exited.
 func (n *node) status() (api.Status, error) {
 	select {
 	case <-n.exited:

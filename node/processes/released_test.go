@@ -11,8 +11,9 @@ import (
 	"senkei/node/api"
 )
 
-// TestANodeOpensWhatTheFirstReleaseStored starts a node on a directory that a node of commit 0ade458 left: 40 puts by a
-// client with a session over seven keys, a counter, and a key with a lease of a day.
+// TestANodeOpensWhatTheFirstReleaseStored starts a node on a data directory written by commit
+// 0ade458. It holds 40 puts to seven keys by a client with a session, a counter, and a key with a
+// one-day lease.
 func TestANodeOpensWhatTheFirstReleaseStored(t *testing.T) {
 	n := newNode(t, "n1", t.TempDir())
 	require.NoError(t, os.CopyFS(n.data, os.DirFS("../../released/node-data")))

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// gapMax is far more than an election takes, and far less than a cluster that hangs.
+// gapMax is far longer than an election, so only a hung cluster exceeds it.
 const gapMax = 10 * time.Second
 
 func TestARollingRestartOfFiveNodesLosesNoWriteAndRepeatsNone(t *testing.T) {

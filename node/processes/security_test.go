@@ -63,7 +63,7 @@ func TestImpostorNodeIsRefused(t *testing.T) {
 		says string
 		id   raft.ID
 		by   *authority
-		want string // in the log of the others
+		want string // expected in the other nodes' logs
 	}{
 		{"a certificate for another name", "n9", a, "certificate is valid for n9, not n3"},
 		{"a certificate of another CA", "n3", other, "certificate signed by unknown authority"},
@@ -76,7 +76,7 @@ func TestImpostorNodeIsRefused(t *testing.T) {
 			honest := c.nodes[2]
 			c.nodes = c.nodes[:2]
 
-			// It listens where the others dial n3, and is there before they are.
+			// The impostor listens on n3's peer address, and starts before the others.
 			liar := newNode(t, impostor.id, t.TempDir())
 			liar.peer, liar.args = honest.peer, []string{"--join", honest.client}
 			impostor.by.secure(liar, liar.id)
@@ -119,10 +119,10 @@ func TestANodeDoesNotStartWithTheCertificateOfAnother(t *testing.T) {
 
 const token = "a-token-that-nobody-guesses"
 
-// authority also hands out the token of clients, in a file.
+// authority is a certificate authority that also writes the client token to a file.
 type authority struct{ *certtest.Authority }
 
-// secure gives a node a certificate for the name, and those who ask it what they need.
+// secure gives a node a certificate for name, and gives its clients the matching credentials.
 func (a *authority) secure(n *node, name raft.ID) {
 	a.SignNode(string(name))
 	cert, key := a.File(string(name)+".pem"), a.File(string(name)+".key")
@@ -137,7 +137,7 @@ func newAuthority(t *testing.T) *authority {
 	return a
 }
 
-// trusted is how a client speaks to nodes with certificates of this authority.
+// trusted returns a client configuration that trusts this authority.
 func (a *authority) trusted() *tls.Config {
 	return &tls.Config{RootCAs: a.Pool()}
 }

@@ -55,7 +55,7 @@ func TestAClusterIsUpgradedNodeByNodeUnderLoad(t *testing.T) {
 				c.awaitCaughtUp(n, c.others(n)[0])
 				load.awaitProgress(100)
 			}
-			await(t, func() error { // servers tell each other when they connect
+			await(t, func() error { // servers announce their versions when they connect
 				if code := putNote(t, c.nodes[0]); code != "" {
 					return &api.Error{Code: code}
 				}
@@ -89,7 +89,7 @@ func current(t *testing.T) string {
 	return path
 }
 
-// buildFirstRelease builds the node of the first release from the history, if that is here.
+// buildFirstRelease builds the first release's node from the Git history, if that is available.
 func buildFirstRelease(t *testing.T) string {
 	if exec.CommandContext(t.Context(), "git", "cat-file", "-e", firstRelease+"^{commit}").Run() != nil {
 		t.Skipf("the history does not reach back to %s", firstRelease)

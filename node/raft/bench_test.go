@@ -6,8 +6,8 @@ import (
 	"senkei/node/marks"
 )
 
-// BenchmarkReplicate measures a command's way from Propose at the leader until all three
-// servers have applied it, without and with marks.
+// BenchmarkReplicate measures a command from Propose at the leader until all three servers have
+// applied it, with and without coverage marks.
 func BenchmarkReplicate(b *testing.B) {
 	b.Run("unmarked", func(b *testing.B) { benchmarkReplicate(b, nil) })
 	b.Run("marked", func(b *testing.B) { benchmarkReplicate(b, new(marks.Counts)) })

@@ -17,36 +17,36 @@ import (
 
 var printSteps = goflag.Bool("print-steps", false, "print the trace of each step of a script, for senkei lab")
 
-// TestInteractions plays the scripts of testdata. Every line down to "----" is a command,
-// what follows is the trace of all servers; "go test -run TestInteractions -rewrite"
-// records it anew. The commands:
+// TestInteractions runs the scripts in testdata. Each line before "----" is a command, and the
+// rest is the expected trace of all servers. "go test -run TestInteractions -rewrite" updates
+// the traces. The commands are:
 //
 //	cluster N margin=4 lease
-//	                        start n1 … nN with empty disks on a whole network; with a margin
-//	                        they compact their logs, with the word they have leases
+//	                        start n1 … nN with empty disks, fully connected; margin enables
+//	                        log compaction, and lease enables leases
 //	disk n1 term=2 vote=n3 log=1,1,2 commit=1
 //	                        restart n1 with this disk; the log is given by its terms
-//	timeout n1              wait until n1's election timer runs out
-//	elect n1                timeout n1, and deliver quietly what makes it the leader
-//	lead n1                 have n1 elected and everybody know what it committed, without a trace
-//	time 20ms n1 n2         let time pass; only the servers named notice
-//	run 200ms LINKS         let time pass for all and deliver all, quietly but on these links
-//	propose n1 x bytes=9    offer a command to n1, padded to a size if given
-//	read n1 7 lease         ask n1 to confirm the read 7, by its lease if the word is there
+//	timeout n1              wait until n1's election timer expires
+//	elect n1                timeout n1, and quietly deliver the messages that elect it
+//	lead n1                 elect n1 and spread its commit index, without a trace
+//	time 20ms n1 n2         advance the clock, and tick only the named servers
+//	run 200ms LINKS         run all servers and deliver all messages; trace only these links
+//	propose n1 x bytes=9    propose a command to n1, optionally padded to a size
+//	read n1 7 lease         ask n1 to confirm read 7, optionally by its lease
 //	newcomer n4             start a server that belongs to no cluster yet
 //	add n1 n4, remove n1 n4 ask n1 to change the configuration
-//	transfer n1 n2          ask n1 to hand its leadership to n2, or to anyone if only n1 is named
-//	deliver LINKS nth=2     deliver what is under way, in order and with all that follows
-//	                        from it on these links; with nth only that message
-//	drop LINKS nth=2        lose what is under way
-//	repeat LINKS nth=2      put a second copy of one message at the end of what is under way
-//	cut LINKS, heal         lose whatever is sent on these links, or on none again
-//	slow n1, persist n1     let n1's writes wait, make the oldest of them durable
-//	crash n1, restart n1    lose what is not durable, start from what is
-//	status n1 n2            how these servers, or all of them, stand
+//	transfer n1 n2          ask n1 to transfer leadership to n2, or to anyone if n2 is omitted
+//	deliver LINKS nth=2     deliver the messages in flight on these links, in order, including
+//	                        those sent in response; nth selects a single message
+//	drop LINKS nth=2        drop messages in flight
+//	repeat LINKS nth=2      queue a duplicate of one message behind all those in flight
+//	cut LINKS, heal         drop every message sent on these links; restore all links
+//	slow n1, persist n1     hold back n1's writes; make the oldest one durable
+//	crash n1, restart n1    discard n1's volatile state; start n1 from its disk
+//	status n1 n2            print the state of these servers, or of all
 //
-// LINKS are of the form n1->n2, n1->*, *->n1, n1 (both ways) or all. The word quietly at the
-// end of a line leaves only its turning points in the trace.
+// LINKS have the form n1->n2, n1->*, *->n1, n1 (both directions) or all. If a line ends with
+// "quietly", only its key events appear in the trace.
 func TestInteractions(t *testing.T) {
 	paths, err := filepath.Glob("testdata/*.txt")
 	require.NoError(t, err)
@@ -58,14 +58,14 @@ func TestInteractions(t *testing.T) {
 	}
 }
 
-// play plays one script, compares the trace with the recorded one, and returns what was hit.
+// play runs one script, compares the trace with the recorded one, and returns the coverage marks hit.
 func play(t *testing.T, path string) (hit marks.Counts) {
 	var s *stage
 	datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 		if d.Cmd == "cluster" {
 			s = newStage(t, &hit)
 		}
-		defer func() { // also if a command fails
+		defer func() { // even if a command fails
 			if trace := s.takeTrace(); *printSteps {
 				fmt.Printf("<step>\n%s</step>\n", trace)
 			}
@@ -153,7 +153,7 @@ func (s *stage) command(cmd string, a arguments) {
 	}
 }
 
-// arguments are those of one line.
+// arguments holds the arguments of one script line.
 type arguments struct {
 	t     *testing.T
 	line  string

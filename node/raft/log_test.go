@@ -13,16 +13,16 @@ import (
 type logModel struct {
 	log *raftLog
 
-	entries         []Entry // what the log must hold, and what it held before its base
+	entries         []Entry // the expected entries, including compacted ones
 	base            uint64
 	commit, applied uint64
 	used            map[uint64]bool // terms
 	writes          [][]Entry       // handed out to be made durable, oldest first
-	disk            []Entry         // what is durable; it follows the log with a delay
+	disk            []Entry         // the durable entries, which lag behind the log
 	lent            []lentEntries
 }
 
-// lentEntries are entries that the log handed out, and how they looked then.
+// lentEntries holds a slice that the log returned, and a copy made at that time.
 type lentEntries struct{ now, then []Entry }
 
 func TestLogAgreesWithAPlainList(t *testing.T) {
@@ -49,7 +49,7 @@ func TestLogAgreesWithAPlainList(t *testing.T) {
 
 func (m *logModel) last() uint64 { return uint64(len(m.entries)) }
 
-// term returns the term of an entry that there is, or 0 for index 0.
+// term returns the term of an existing entry, or 0 for index 0.
 func (m *logModel) term(index uint64) uint64 {
 	if index == 0 {
 		return 0
@@ -57,13 +57,13 @@ func (m *logModel) term(index uint64) uint64 {
 	return m.entries[index-1].Term
 }
 
-// entry is the same on all servers for the same index and term (§5.3, Log Matching).
+// entry returns the same entry for the same index and term, as on real servers (§5.3, Log Matching).
 func entry(index, term uint64) Entry {
 	return Entry{Index: index, Term: term, Data: fmt.Appendf(nil, "%d/%d", index, term)}
 }
 
-// fresh returns a term that no entry had so far: an index and a term belong to one entry,
-// and its log up to there, from then on.
+// fresh returns an unused term, so that an index and a term always identify one entry and the log
+// that precedes it.
 func (m *logModel) fresh(t *rapid.T, atLeast uint64) uint64 {
 	term := atLeast + rapid.Uint64Range(0, 3).Draw(t, "later")
 	for m.used[term] {
@@ -122,7 +122,7 @@ func (m *logModel) takeUnstable(t *rapid.T) {
 	sameEntries(t, m.entries[m.base:], m.written()[m.base:], "what is written is not the log")
 }
 
-// written returns what the disk will hold after all writes.
+// written returns the disk's contents after all pending writes.
 func (m *logModel) written() []Entry {
 	disk := m.disk
 	for _, w := range m.writes {
@@ -168,7 +168,7 @@ func (m *logModel) takeCommitted(t *rapid.T) {
 	}
 }
 
-// restart loses what is not on the disk.
+// restart discards the entries that are not durable.
 func (m *logModel) restart(*rapid.T) {
 	m.entries = slices.Clone(m.disk)
 	m.writes, m.commit = nil, m.applied
@@ -182,8 +182,8 @@ func (m *logModel) compact(t *rapid.T) {
 	require.Equal(t, SnapshotMeta{Index: index, Term: m.term(index)}, meta)
 }
 
-// install takes the place of the log up to some entry that is not committed here, one of
-// this log or one of another.
+// install installs a snapshot that ends beyond the commit index. Its last entry may or may not
+// match this log.
 func (m *logModel) install(t *rapid.T) {
 	if len(m.writes) > 0 {
 		t.Skip("writes are under way")
@@ -229,7 +229,7 @@ func (m *logModel) conflict(t *rapid.T) {
 		want--
 	}
 	if want < m.base {
-		// It knows no terms there.
+		// The terms of compacted entries are unknown.
 		gotIndex, _ := m.log.conflict(index, term)
 		require.Equal(t, min(index, m.base-1), gotIndex)
 		return
@@ -256,7 +256,7 @@ func (m *logModel) lend(entries []Entry) {
 	m.lent = append(m.lent, lentEntries{now: entries, then: slices.Clone(entries)})
 }
 
-// check holds after every step.
+// check verifies the invariants after every step.
 func (m *logModel) check(t *rapid.T) {
 	l := m.log
 	require.Equal(t, len(m.entries), int(l.lastIndex()))

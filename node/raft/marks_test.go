@@ -9,8 +9,7 @@ import (
 	"senkei/node/marks/markstest"
 )
 
-// scripted names, for each mark that random disorder seldom or never leads to, a script that
-// does.
+// scripted maps each mark that random runs seldom or never hit to a script that does.
 var scripted = map[marks.Mark]string{
 	marks.VoteReplyStale:       "election_stale_vote",
 	marks.LongerLogRefused:     "election_up_to_date_log",
@@ -26,7 +25,7 @@ var scripted = map[marks.Mark]string{
 	marks.LastVoterKept:        "cluster_of_one",
 }
 
-// requireAllButScripted checks that random disorder led to every other mark.
+// requireAllButScripted checks that the random runs hit every mark that is not in scripted.
 func requireAllButScripted(t *testing.T, hit *marks.Counts) {
 	for _, m := range markstest.In(t, ".") {
 		if scripted[m] == "" {

@@ -49,7 +49,7 @@ func TestTheFirstAnswerOfAServerStands(t *testing.T) {
 	require.Equal(t, 1, refused)
 }
 
-// configurationOf draws servers of which some are learners.
+// configurationOf draws a configuration of voters and learners.
 func configurationOf(t *rapid.T) Configuration {
 	var servers []Server
 	for i := range rapid.IntRange(0, 9).Draw(t, "servers") {
@@ -126,7 +126,7 @@ func TestMajoritiesBeforeAndAfterAChangeOverlap(t *testing.T) {
 			}
 		}
 		if before.Voters() > 0 && after.Voters() > 0 {
-			// The smallest majorities together are more than all voters of either.
+			// Any two majorities must overlap: their sizes add up to more than the union of the voters.
 			require.Greater(t, quorum(before.Voters())+quorum(after.Voters()), len(either))
 			require.GreaterOrEqual(t, both, len(either)-1)
 		}

@@ -12,8 +12,8 @@ import (
 	"senkei/node/marks"
 )
 
-// world is a cluster on a network that loses, repeats, delays and reorders messages and
-// on disks that lose what was not yet made durable. Its members change.
+// world is a cluster whose membership changes. Its network drops, duplicates, delays and reorders
+// messages, and its disks lose the writes that are not yet durable.
 type world struct {
 	t       *testing.T
 	rand    *rand.Rand
@@ -22,13 +22,13 @@ type world struct {
 	mail    []Message
 	now     time.Duration
 	lossy   bool
-	pace    int // how fast time goes beside the messages, in ms
+	pace    int // exclusive upper bound on a clock step, in ms
 	margin  uint64
 	lease   bool
 
 	leaders   map[uint64]ID     // by term: election safety
 	committed []Entry           // the canonical chain
-	reads     map[uint64]uint64 // by ID: how much was committed anywhere when the read was asked for
+	reads     map[uint64]uint64 // by ID: the highest commit index of any server when the read began
 	nextRead  uint64
 	counts    counts
 	marks     marks.Counts
@@ -65,7 +65,7 @@ func (w *world) start(id ID) {
 	w.servers[id].start(w.t, boot{id: id, seed: w.rand.Uint64(), now: w.now, margin: w.margin, lease: w.lease, marks: &w.marks})
 }
 
-// settle collects what a server has ready; its writes stay volatile until flush.
+// settle processes a server's Ready. Its writes stay volatile until flush.
 func (w *world) settle(id ID) {
 	s := w.servers[id]
 	rd := s.raft.Ready()
@@ -97,7 +97,7 @@ func (w *world) settle(id ID) {
 	w.checkLeader(id)
 }
 
-// checked is how much of a server's state was compared with the chain before.
+// checked returns how many of a server's applied entries were already compared with the chain.
 func (w *world) checked(s *server, rd Ready) int {
 	if rd.Install != nil {
 		return 0
@@ -167,7 +167,7 @@ func (w *world) step() {
 		}
 		w.settle(id)
 	case p < 990 && w.lossy:
-		w.start(id) // crash: what was not durable is gone
+		w.start(id) // a crash, which loses the volatile state
 	}
 }
 
@@ -186,7 +186,7 @@ func (w *world) deliver() {
 	w.settle(m.To)
 }
 
-// change asks for some change of the configuration, which only a leader grants.
+// change proposes a random configuration change, which only a leader accepts.
 func (w *world) change(r *Raft) {
 	other := Server{ID: w.ids[w.rand.IntN(len(w.ids))]}
 	kind := AddServer
@@ -223,7 +223,7 @@ func TestSafetyUnderRandomFaults(t *testing.T) {
 	requireAllButScripted(t, &hit)
 }
 
-// leader returns who leads the latest term.
+// leader returns the leader of the latest term.
 func (w *world) leader(t *testing.T) ID {
 	leader, term := None, uint64(0)
 	for _, id := range w.ids {

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// rules are those of the paper and the thesis, each with the scripts of testdata that show it
-// kept. Figure 2 is the paper's summary of the algorithm.
+// rules lists the rules of the paper and the thesis, each with the scripts in testdata that test
+// it. Figure 2 is the paper's summary of the algorithm.
 var rules = []struct{ source, rule, scripts string }{
 	{"Figure 2, AppendEntries 1", "refuse a leader of an old term", "replication_old_answer election_higher_term"},
 	{"Figure 2, AppendEntries 2", "refuse entries after one that the log does not have", "replication_lost_message replication_probing"},

@@ -11,18 +11,18 @@ import (
 	"senkei/node/marks"
 )
 
-// server is one Raft with its disk. What it writes is volatile until flush, so that a
-// test decides what a crash leaves. Its state machine is the list of what was applied.
+// server is one Raft with its disk. Its writes are volatile until flush, so that a test controls
+// which survive a crash. Its state machine is the list of applied entries.
 type server struct {
 	raft     *Raft   // nil while the server is down
-	state    []Entry // of the state machine; state[i].Index == i+1
-	incoming []Entry // the part of a snapshot that has come
+	state    []Entry // the state machine; state[i].Index == i+1
+	incoming []Entry // the part of a snapshot received so far
 	deferred []Ready // written, not yet durable
 
 	disk disk
 }
 
-// disk is what survives a crash.
+// disk holds the state that survives a crash.
 type disk struct {
 	hard   HardState
 	base   SnapshotMeta
@@ -48,7 +48,6 @@ type boot struct {
 	marks  *marks.Counts
 }
 
-// start starts the server from its disk.
 func (s *server) start(t testing.TB, b boot) {
 	cfg := Config{
 		ID: b.id, Seed: b.seed, SnapshotMargin: max(b.margin, 1),
@@ -74,15 +73,15 @@ func (s *server) start(t testing.TB, b boot) {
 	s.state, s.incoming = slices.Clone(s.disk.state), slices.Clone(s.disk.chunks)
 }
 
-// found begins a cluster: its first configuration stands before the log.
+// found bootstraps a cluster. The initial configuration precedes the log.
 func (s *server) found(servers ...Server) {
 	s.disk = disk{base: SnapshotMeta{Configuration: NewConfiguration(servers...)}}
 }
 
-// chunkEntries is how many entries a chunk of a snapshot has.
+// chunkEntries is the number of entries in a snapshot chunk.
 const chunkEntries = 2
 
-// fill puts the state into the messages that carry a piece of it.
+// fill copies the state into the messages that carry snapshot chunks.
 func (s *server) fill(messages []Message) {
 	for i := range messages {
 		if m := &messages[i]; m.Type == Snapshot {
@@ -94,7 +93,7 @@ func (s *server) fill(messages []Message) {
 	}
 }
 
-// take gives a Ready to the state machine, and keeps what waits for the disk.
+// take applies a Ready to the state machine, and queues its writes until flush.
 func (s *server) take(t testing.TB, rd Ready) {
 	s.fill(rd.Messages)
 	for _, c := range rd.Chunks {

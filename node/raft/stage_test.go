@@ -13,19 +13,18 @@ import (
 	"senkei/node/marks"
 )
 
-// stage is where a script is played: servers, the messages under way, one clock, and the
-// trace of what happens.
+// stage is the environment of a script: the servers, the messages in flight, one clock and the trace.
 type stage struct {
 	t       *testing.T
 	ids     []ID
 	servers map[ID]*server
 	slow    map[ID]bool // writes wait for the script
-	margin  uint64      // of entries that compaction leaves; 0 compacts nothing
+	margin  uint64      // entries that compaction keeps; 0 disables compaction
 	lease   bool
 	marks   *marks.Counts
-	commit  map[ID]uint64 // as last told
-	mail    []Message     // under way, in the order sent
-	cut     []string      // links that lose everything
+	commit  map[ID]uint64 // as last traced
+	mail    []Message     // in flight, in the order sent
+	cut     []string      // links that drop every message
 	now     time.Duration
 
 	trace  strings.Builder
@@ -89,7 +88,7 @@ func (s *stage) disk(id ID, a arguments) {
 	s.boot(id)
 }
 
-// pass lets time pass; only the servers named act on it.
+// pass advances the clock. Only the named servers get a tick.
 func (s *stage) pass(d time.Duration, ids ...ID) {
 	s.now += d
 	for _, id := range s.ids {
@@ -107,8 +106,7 @@ func (s *stage) timeout(id ID) {
 	s.pass(max(0, s.up(id).raft.electionAt-s.now), id)
 }
 
-// elect has a server ask for pre-votes and then for votes. What it sends once it leads is
-// under way afterwards.
+// elect takes a server through the pre-vote and the vote. Its first messages as leader stay in flight.
 func (s *stage) elect(id ID) {
 	s.quiet = true
 	s.timeout(id)
@@ -180,8 +178,8 @@ func (s *stage) read(id ID, read uint64, lease bool) {
 	s.settle(id)
 }
 
-// find returns the position of the nth message under way on these links, or -1; 0 stands
-// for the first.
+// find returns the position of the nth message in flight on these links, or -1. An nth of 0 means
+// the first.
 func (s *stage) find(links []string, nth int) int {
 	for i, m := range s.mail {
 		if matches(links, m) {
@@ -203,8 +201,8 @@ func matches(links []string, m Message) bool {
 	})
 }
 
-// take removes and returns the messages that deliver and drop mean, one after the other,
-// also those that come up meanwhile.
+// take removes the messages that deliver or drop selects, and passes each to handle. This includes
+// messages that are sent meanwhile.
 func (s *stage) take(links []string, nth int, handle func(Message)) {
 	for handled := 0; ; handled++ {
 		require.Less(s.t, handled, 1000, "messages never cease on %v", links)
@@ -259,8 +257,8 @@ func (s *stage) send(messages []Message) {
 	}
 }
 
-// settle does what a server asks for, in the order that Ready prescribes, until it asks
-// for nothing more. What a slow disk holds back stays for persist.
+// settle processes a server's Ready values, in the prescribed order, until there are none left. A
+// slow disk's writes wait for the persist command.
 func (s *stage) settle(id ID) {
 	sv := s.servers[id]
 	for {

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// The trace of a script writes an entry as index/term:command, the command of a no-op as
-// a dash. What happens in answer to a message stands indented under it.
+// A script's trace shows an entry as index/term:command, with a dash for a no-op. The effects of a
+// message are indented under it.
 
 func (s *stage) tell(format string, args ...any) {
 	if !s.quiet {
@@ -72,8 +72,8 @@ func (s *stage) tellProgress(id ID, commit uint64, rd Ready) {
 	}
 }
 
-// status tells of each server its role, term, vote and log, with a bar after the last
-// entry known to be committed; of one that is down, what its disk holds.
+// status traces each server's role, term, vote and log, with a bar after the last entry known to be
+// committed. For a server that is down, it traces the disk's contents.
 func (s *stage) status(ids []ID) {
 	if len(ids) == 0 {
 		ids = s.ids
@@ -143,7 +143,7 @@ func describeRound(m Message) string {
 	return fmt.Sprintf(" round %d", m.Round)
 }
 
-// describeWrite names what must become durable, and is empty where nothing must.
+// describeWrite describes the writes of a Ready, or returns "" if there are none.
 func describeWrite(rd Ready) string {
 	var parts []string
 	if h := rd.Hard; h != nil {

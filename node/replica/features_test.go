@@ -13,7 +13,7 @@ import (
 	"senkei/node/raft"
 )
 
-// settle runs until all replicas that are not cut off have applied the same.
+// settle runs until all connected replicas have applied the same entries.
 func (c *cluster) settle() {
 	for range 500 {
 		c.run(10 * time.Millisecond)
@@ -104,8 +104,8 @@ func TestLeaseReadIsLocalUntilExpiry(t *testing.T) {
 	require.Equal(t, "v0", c.ok(r).Value)
 	require.True(t, c.replicas[leader].Status().Lease)
 
-	// The leader is paused, the others go on without it. What it then reads first is its
-	// clock.
+	// The leader is paused while the others continue. When it resumes, it must read its clock
+	// before it serves the read.
 	c.now += 2 * time.Second
 	r = c.request(leader, lease)
 	require.NotContains(t, c.replies, r)
@@ -205,7 +205,7 @@ func TestAServerJoinsGetsTheStateAndBecomesAVoter(t *testing.T) {
 	require.True(t, c.replicas["n2"].Status().Configuration.Voter("n2"))
 	require.Equal(t, uint64(1), c.replicas["n2"].Status().SnapshotsInstalled)
 
-	// A change can be asked of a follower too.
+	// A follower accepts a change too.
 	remove := passedOn(Request{Change: &raft.Change{Kind: raft.RemoveServer, Server: raft.Server{ID: "n1"}}})
 	id = c.request("n2", remove)
 	c.run(time.Second)

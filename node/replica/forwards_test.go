@@ -41,7 +41,7 @@ func TestAForwardThatWasRefusedIsNotTakenLater(t *testing.T) {
 	}
 	f := Forward{Nonce: 2, First: 1, Term: 2, Command: &kv.Command{Op: kv.Put, Key: "k", Value: "late"}}
 	c.step(third, Received{From: follower, Data: encode(envelope{Forward: &f})})
-	c.run(20 * time.Millisecond) // it does not lead, says so, and the sender asks another
+	c.run(20 * time.Millisecond) // it replies that it is not the leader, and the sender tries another
 	c.request(leader, Request{Transfer: &Transfer{To: third}})
 	c.run(time.Second)
 	require.Equal(t, raft.Leader, c.replicas[third].Status().Role)

@@ -83,7 +83,7 @@ func (c *cluster) inSession(leader raft.ID, seqs ...uint64) {
 	}
 }
 
-// parked gives a request to a replica that knows no leader.
+// parked sends a request to a replica that knows no leader.
 func (c *cluster) parked(id raft.ID) {
 	for _, id := range c.ids {
 		c.cutOff[id] = true
@@ -92,8 +92,7 @@ func (c *cluster) parked(id raft.ID) {
 	c.request(id, passedOn(put("k", "v")))
 }
 
-// cutOffWith gives a request to a leader that hears nobody any more, and waits until it has
-// noticed.
+// cutOffWith sends a request to a partitioned leader, and waits until the leader notices the partition.
 func (c *cluster) cutOffWith(leader raft.ID, req Request) {
 	c.cutOff[leader] = true
 	c.request(leader, req)

@@ -14,8 +14,8 @@ import (
 	"senkei/node/raft"
 )
 
-// cluster drives replicas on a perfect network, except for who is cut off, and on disks
-// that are durable at once, except for who is stalled.
+// cluster drives replicas on a perfect network with instant disks, except for the replicas that are
+// cut off or stalled.
 type cluster struct {
 	t        *testing.T
 	ids      []raft.ID
@@ -27,7 +27,7 @@ type cluster struct {
 	cutOff   map[raft.ID]bool
 	stalled  map[raft.ID][]Persist
 	nextID   uint64
-	config   Config // what the replicas have in common
+	config   Config // shared by all replicas
 	sent     []letter
 }
 
@@ -179,12 +179,12 @@ func (c *cluster) leader() raft.ID {
 
 func (c *cluster) follower() raft.ID { return c.otherThan(c.leader()) }
 
-// otherThan returns a replica that is not this one.
+// otherThan returns any replica except the given one.
 func (c *cluster) otherThan(leader raft.ID) raft.ID {
 	return c.ids[slices.IndexFunc(c.ids, func(id raft.ID) bool { return id != leader })]
 }
 
-// request sends a request and returns its number; the reply comes with run.
+// request sends a request and returns its ID. The reply arrives during run.
 func (c *cluster) request(id raft.ID, req Request) uint64 {
 	c.nextID++
 	req.ID = c.nextID
@@ -300,7 +300,7 @@ func TestForwardWithoutLeaderFailsDefinitely(t *testing.T) {
 	for _, id := range c.ids {
 		c.cutOff[id] = true
 	}
-	c.run(700 * time.Millisecond) // the leader is given up
+	c.run(700 * time.Millisecond) // the followers give up on the leader
 	req := put("k", "v")
 	req.Forward = true
 	w := c.request(follower, req)
@@ -317,7 +317,7 @@ func TestARestartedReplicaContinuesFromItsDisk(t *testing.T) {
 	c.run(100 * time.Millisecond)
 	c.ok(w)
 	for _, id := range c.ids {
-		// What was applied but not durable may be lost; the log brings it back.
+		// Applied state that is not durable may be lost. Replaying the log restores it.
 		c.disks[id].State = kv.State{Applied: c.disks[id].Base.Index}
 		c.restart(id)
 	}
@@ -368,7 +368,7 @@ func TestRestartedReplicaHonoursLease(t *testing.T) {
 	c := newClusterWith(t, 3, Config{Lease: 200 * time.Millisecond})
 	leader, follower := c.leader(), c.follower()
 	c.run(time.Second)
-	c.restart(follower) // the leader's lease may rest on it
+	c.restart(follower) // the leader's lease may depend on it
 	was := c.replicas[follower].Status()
 	vote := raft.Message{Type: raft.Vote, From: leader, To: follower, Term: was.Term + 1, Index: was.LastIndex, LogTerm: was.Term}
 	c.step(follower, Received{From: leader, Data: encode(envelope{Raft: &vote})})

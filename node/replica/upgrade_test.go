@@ -9,8 +9,9 @@ import (
 	"senkei/node/kv"
 )
 
-// TestNewCommandsWaitForUpgrade upgrades a cluster of three server by server: a key with a lease is
-// refused, for certain, until the last server can read one. Ordinary writes go on all the time.
+// TestNewCommandsWaitForUpgrade upgrades a cluster of three, one server at a time. A put with a
+// lease must fail definitely until the last server understands leases. Ordinary writes succeed
+// throughout.
 func TestNewCommandsWaitForUpgrade(t *testing.T) {
 	c := newCluster(t, 3)
 	leader := c.leader()
@@ -25,7 +26,7 @@ func TestNewCommandsWaitForUpgrade(t *testing.T) {
 	}
 
 	tell(kv.BeforeLeases)
-	for _, id := range c.ids { // of the leader, and passed on to it
+	for _, id := range c.ids { // sent to the leader directly, or forwarded
 		ask := lock
 		ask.Forward = true
 		refused := c.request(id, ask)

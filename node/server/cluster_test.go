@@ -21,30 +21,30 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// waitMax bounds every wait; a test that needs it all fails.
+// waitMax bounds every wait. A test fails if it is reached.
 const waitMax = 20 * time.Second
 
-// node is one server of a test, with what survives its stop.
+// node is a server under test, with the state that survives a stop.
 type node struct {
 	id      raft.ID
 	storage storage.Store
-	disks   *Disks // of those that have one
+	disks   *Disks // nil unless the disks have names
 	peers   string // addresses, fixed by the first start
 	clients string
 	trace   bytes.Buffer // may be read once it is stopped
 	server  *Server
 	stop    func() error // nil while it is stopped
-	ended   chan error   // takes what Run returned
+	ended   chan error   // receives the result of Run
 }
 
 // cluster is a set of servers in this process that talk over TCP.
 type cluster struct {
 	t     *testing.T
 	nodes []*node
-	// founders is how many of the nodes the cluster begins with; the others wait to be added.
+	// founders is the number of initial members. The other nodes wait to be added.
 	founders int
 	margin   uint64
-	open     func() *Disks // for each node; nil for disks without names
+	open     func() *Disks // called for each node; nil for unnamed disks
 }
 
 func startCluster(t *testing.T, storages ...storage.Store) *cluster {
@@ -123,7 +123,7 @@ func (c *cluster) run(n *node, peers, clients net.Listener) {
 
 func (c *cluster) restart(n *node) { c.run(n, listen(c.t, n.peers), listen(c.t, n.clients)) }
 
-// leader waits until a running node leads and all members that run follow it.
+// leader waits until a running node leads and all running members follow it.
 func (c *cluster) leader() *node {
 	var leader *node
 	require.Eventually(c.t, func() bool {

@@ -25,7 +25,7 @@ func openDisks(t *testing.T, dir string) *Disks {
 	return disks
 }
 
-// clusterWithDiskNames starts three servers whose disks have names, and stops one that follows after a write.
+// clusterWithDiskNames starts three servers with named disks, writes a value, and stops one follower.
 func clusterWithDiskNames(t *testing.T) (c *cluster, follower *node, before storage.Store) {
 	c = &cluster{t: t, founders: 3}
 	c.open = func() *Disks { return openDisks(t, t.TempDir()) }
@@ -142,7 +142,7 @@ func TestHandshakeDetectsDataLoss(t *testing.T) {
 	const lacks = "its log ends with 10 in term 5"
 	for says, c := range map[string]struct {
 		told      transport.Memory
-		meanwhile func(*Server) // while it waits for its status
+		meanwhile func(*Server) // runs while the server waits for its status
 		waits     time.Duration
 		forgot    string
 	}{
@@ -204,7 +204,7 @@ func TestShutdownUnblocksHandshakes(t *testing.T) {
 			s.status.Store(&replica.Status{})
 			time.AfterFunc(time.Millisecond, func() { s.dataLossErr.Store(lost); close(s.ended) })
 			began := time.Now()
-			for range 2 { // the second finds no room for what it can read
+			for range 2 { // the second call finds the generations channel full
 				err := s.checkHandshake("n2", transport.Memory{Own: "two", Term: 6, Acknowledged: 1})
 				require.Equal(t, lost != nil, err != nil)
 			}

@@ -46,7 +46,7 @@ func (s *slowStore) Close() error {
 	return nil
 }
 
-// runWithDiskWriter starts a disk on virtual time.
+// runWithDiskWriter runs do with a disk writer on virtual time.
 func runWithDiskWriter(t *testing.T, s *slowStore, do func(t *testing.T, d *diskWriter)) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDiskWriter(s, nil)
@@ -80,13 +80,13 @@ func TestDiskWriterReportsLatestToken(t *testing.T) {
 func TestQueuedWritesKeepOrder(t *testing.T) {
 	s := &slowStore{takes: 10 * time.Millisecond}
 	runWithDiskWriter(t, s, func(t *testing.T, d *diskWriter) {
-		d.write(persist(1), replica.Compact{}, persist(2)) // one write after the other
+		d.write(persist(1), replica.Compact{}, persist(2)) // three separate writes
 		time.Sleep(time.Millisecond)
 		synctest.Wait()
 		for _, e := range []replica.Effect{
 			persist(3), replica.Apply{Change: kv.Change{Applied: 1}}, persist(4), replica.Apply{Change: kv.Change{Applied: 2}},
 		} {
-			d.write(e) // which must not take the place of what is being written
+			d.write(e) // must not overwrite the batch in progress
 		}
 		time.Sleep(time.Second)
 		synctest.Wait()

@@ -113,7 +113,7 @@ func TestBootstrapNeedsBlankDiskAndConfiguration(t *testing.T) {
 	}
 }
 
-// answer reads the status and the body of an answer over HTTP.
+// answer reads the status and body of an HTTP response.
 func answer(t *testing.T, conn net.Conn) (int, string) {
 	resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	require.NoError(t, err)

@@ -52,12 +52,12 @@ func TestRoundPrefersRaftMessages(t *testing.T) {
 	require.Len(t, r.inputs, 4, "what is refused anyway need not wait")
 }
 
-// ofRaft returns a frame that the inbox takes for one of Raft's own.
+// ofRaft returns a frame that the inbox classifies as a Raft message.
 func ofRaft(bytes int) []byte { return append([]byte{1}, make([]byte, bytes-1)...) }
 
 func TestRoundBoundsRaftAndClientsSeparately(t *testing.T) {
 	for says, c := range map[string]struct {
-		bytes, sent   int // of frames of either kind
+		bytes, sent   int // for frames of either kind
 		full          bool
 		raft, clients int // taken
 	}{
@@ -102,7 +102,7 @@ func TestRoundPrefersDiskTokenAndTick(t *testing.T) {
 	})
 }
 
-// stall stops the loop for a while. It returns once the loop stands still.
+// stall blocks the loop for d. It returns once the loop is blocked.
 func (s virtualServer) stall(d time.Duration) {
 	s.store.stall.Store(int64(d))
 	for s.store.stall.Load() != 0 {
@@ -223,7 +223,7 @@ func TestRaftMessagesOvertakeClientTraffic(t *testing.T) {
 	})
 }
 
-// knownPeers returns whom a server's transport knows.
+// knownPeers returns the peers of a server's transport.
 func knownPeers(s *Server) []raft.ID { return slices.Sorted(maps.Keys(s.peers.Stats())) }
 
 func TestMemberIsDialledUntilCompactedAway(t *testing.T) {
@@ -235,7 +235,7 @@ func TestMemberIsDialledUntilCompactedAway(t *testing.T) {
 			require.Nil(t, leader.Do(t.Context(), replica.Request{Change: &raft.Change{Kind: kind, Server: server}}).Err)
 			advanceTime(time.Second)
 		}
-		change(raft.AddServer, raft.Server{ID: "n3", Addr: "n3"}) // which does not run, so that it is no guest of anybody
+		change(raft.AddServer, raft.Server{ID: "n3", Addr: "n3"}) // n3 is not running, so it never connects as a guest
 		require.NoError(t, follower.stop())
 		follower = v.start(follower.is().ID, follower.store)
 		require.Contains(t, knownPeers(follower.Server), raft.ID("n3"), "it finds the member in its log")
@@ -252,7 +252,7 @@ func TestMemberIsDialledUntilCompactedAway(t *testing.T) {
 	})
 }
 
-// receive gives a server a message as if it came from a peer, and the time to write it down.
+// receive delivers a message as if it came from a peer, and waits for the server to persist it.
 func (s virtualServer) receive(m raft.Message) {
 	m.To = s.is().ID
 	s.inbox.deliver(m.From, codec.Marshal(map[int]raft.Message{1: m}))

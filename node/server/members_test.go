@@ -15,7 +15,7 @@ import (
 	"senkei/node/replica"
 )
 
-// change asks for a change of the configuration until it is granted.
+// change retries a configuration change until it is accepted.
 func (c *cluster) change(change raft.Change) {
 	require.Eventually(c.t, func() bool {
 		reply := c.leader().server.Do(context.Background(), replica.Request{Change: &change})
@@ -23,7 +23,7 @@ func (c *cluster) change(change raft.Change) {
 	}, waitMax, time.Millisecond, "%+v", change)
 }
 
-// voters waits until a node's configuration has as many voters.
+// voters waits until a node's configuration has count voters.
 func (c *cluster) voters(n *node, count int) {
 	require.Eventually(c.t, func() bool {
 		s, _ := n.server.Status()
@@ -66,7 +66,7 @@ func TestALeaderThatIsStoppedHandsOverFirst(t *testing.T) {
 	old := c.leader()
 	before, _ := old.server.Status()
 	require.NoError(t, old.stop())
-	// Nobody had to wait until the old leader was missed: there is one in the next term.
+	// No election timeout was needed: the new leader has the very next term.
 	after, _ := c.leader().server.Status()
 	require.Equal(t, before.Term+1, after.Term)
 }

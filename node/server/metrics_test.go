@@ -15,7 +15,8 @@ import (
 	"senkei/node/transport"
 )
 
-// requireMetrics looks for whole lines, which are given without the common beginning of their names.
+// requireMetrics requires that the metrics contain these whole lines, which are given without the
+// common name prefix.
 func requireMetrics(t *testing.T, s *Server, want ...string) {
 	t.Helper()
 	w := httptest.NewRecorder()

@@ -34,7 +34,7 @@ func TestRequestWaitsForLeaderUntilTimeout(t *testing.T) {
 	})
 }
 
-// waitsAfter is a context that does something just before its owner begins to wait.
+// waitsAfter is a context that runs a hook just before its user begins to wait.
 type waitsAfter struct {
 	context.Context
 	do func()
@@ -46,7 +46,7 @@ func (c waitsAfter) Done() <-chan struct{} {
 }
 
 func TestRequestOutcomesAtShutdown(t *testing.T) {
-	for i := range 64 { // who waits for two things that have both happened takes either
+	for i := range 64 { // select chooses at random between two ready cases
 		s := &Server{requests: make(chan request, 1), ended: make(chan struct{})}
 		want := replica.Reply{Err: &replica.Error{Code: api.Stopping}}
 		got := s.do(waitsAfter{t.Context(), func() {

@@ -85,7 +85,7 @@ func TestAFollowerNamesTheLeaderAndAnswersStaleReadsItself(t *testing.T) {
 	c := startCluster(t, memories(3)...)
 	ctx := t.Context()
 	var follower *node
-	require.Eventually(t, func() bool { // an election in between is not the point here
+	require.Eventually(t, func() bool { // tolerate an election in between
 		follower = c.follower()
 		_, err := follower.client(t, api.Options{}).Put(ctx, "x", "1")
 		failure, ok := errors.AsType[*api.Error](err)
@@ -102,7 +102,7 @@ func TestAFollowerNamesTheLeaderAndAnswersStaleReadsItself(t *testing.T) {
 	}, waitMax, time.Millisecond)
 }
 
-// send asks a node once, in a session of the caller's.
+// send sends one request to a node, with the given client ID and sequence number.
 func send(t *testing.T, n *node, method, path, body, client, seq string) (string, error) {
 	r, err := http.NewRequestWithContext(t.Context(), method, "http://"+n.clients+path, strings.NewReader(body))
 	require.NoError(t, err)

@@ -17,7 +17,7 @@ import (
 func TestTraceHasOneLinePerChange(t *testing.T) {
 	for says, c := range map[string]struct {
 		change func(*replica.Status)
-		want   string // what the line says otherwise than of the status before; empty for no line
+		want   string // how the line differs from the previous status; empty for no line
 	}{
 		"the role":   {func(s *replica.Status) { s.Role = raft.Leader }, `{"role":"leader"}`},
 		"the term":   {func(s *replica.Status) { s.Term++ }, `{"term":3}`},

@@ -26,13 +26,13 @@ import (
 	"senkei/node/transport/transporttest"
 )
 
-// virtualDisk takes a while for each write, and keeps what a loss of power would leave.
+// virtualDisk delays each write, and tracks the state that would survive a power cut.
 type virtualDisk struct {
 	*memory.Store
 	left   atomic.Pointer[memory.Store]
-	slower atomic.Int64 // nanoseconds that each write takes longer
+	slower atomic.Int64 // extra nanoseconds for each write
 	failed chan error
-	rounds atomic.Int64 // of the server's loop
+	rounds atomic.Int64 // rounds of the server's loop
 	stall  atomic.Int64 // nanoseconds for which the loop stops before its next round
 }
 
@@ -74,12 +74,12 @@ const (
 type virtualCluster struct {
 	t       *testing.T
 	network transporttest.Network
-	names   []raft.ID     // of those that the cluster begins with
-	lives   uint64        // of all servers
+	names   []raft.ID     // the initial members
+	lives   uint64        // incarnations of all servers so far
 	adjust  func(*Config) // may be nil
 }
 
-// runVirtual runs a test on virtual time. It fails if a goroutine is left in the end.
+// runVirtual runs a test on virtual time. It fails if a goroutine leaks.
 func runVirtual(t *testing.T, founders int, test func(t *testing.T, v *virtualCluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		test(t, &virtualCluster{t: t, names: []raft.ID{"n1", "n2", "n3", "n4", "n5"}[:founders]})
@@ -89,7 +89,7 @@ func runVirtual(t *testing.T, founders int, test func(t *testing.T, v *virtualCl
 type virtualServer struct {
 	*Server
 	store *virtualDisk
-	stop  func() error // returns what Run did, also if that has ended by itself
+	stop  func() error // returns the result of Run, even if Run has already returned
 }
 
 func (v *virtualCluster) config(name raft.ID, disk storage.Store) Config {
@@ -110,7 +110,7 @@ func (v *virtualCluster) config(name raft.ID, disk storage.Store) Config {
 	return cfg
 }
 
-// voters is a configuration in which each server has its name for an address.
+// voters returns a configuration in which each server's address is its name.
 func voters(names ...raft.ID) raft.Configuration {
 	var servers []raft.Server
 	for _, name := range names {
@@ -131,7 +131,7 @@ func (v *virtualCluster) start(name raft.ID, disk *virtualDisk) virtualServer {
 	return virtualServer{s, disk, stop}
 }
 
-// startAll starts the founders and gives them the time to elect. The leader comes first.
+// startAll starts the initial members and waits for an election. It returns the leader first.
 func (v *virtualCluster) startAll() []virtualServer {
 	var all []virtualServer
 	for _, name := range v.names {
@@ -165,7 +165,7 @@ func (v *virtualCluster) ask(name raft.ID, request string) net.Conn {
 	return conn
 }
 
-// lines is a log that goroutines share.
+// lines is a log that is safe for concurrent use.
 type lines struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -205,8 +205,8 @@ func (s virtualServer) holds(t *testing.T, key string) bool {
 	return reply.Result.Found
 }
 
-// TestAcknowledgedWritesSurviveRestarts: clients write until the end of each life. A power cut in place of
-// the restart would lose none of it either.
+// Clients keep writing until each restart. The acknowledged writes must also survive a power cut in
+// place of the restart.
 func TestAcknowledgedWritesSurviveRestarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		v, disk := &virtualCluster{t: t, names: []raft.ID{"n1"}}, newVirtualDisk()
@@ -259,7 +259,7 @@ func TestAServerGoesOnWhenClientsLeaveBeforeTheyAreAnswered(t *testing.T) {
 	})
 }
 
-// TestServersAnswerEveryRequestInTimeAndForgetNothing: links break and servers restart, one after the other.
+// Links break and servers restart, one at a time.
 func TestServersAnswerEveryRequestInTimeAndForgetNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		v := &virtualCluster{t: t, names: []raft.ID{"n1", "n2", "n3"}}

@@ -23,7 +23,7 @@ import (
 	"senkei/node/storage/storagetest"
 )
 
-// contents is what a store holds.
+// contents is the complete state of a store.
 type contents struct {
 	disk   replica.Disk
 	extent storage.Extent
@@ -43,7 +43,7 @@ type storePair struct {
 	memory *memory.Store
 
 	mu       sync.Mutex
-	possible []contents // what a crash may leave, the oldest first; what is durable is the first
+	possible []contents // the states that a crash may leave, oldest first; the first is durable
 }
 
 func newTwins(t require.TestingT) *storePair {
@@ -53,7 +53,7 @@ func newTwins(t require.TestingT) *storePair {
 	return tw
 }
 
-// latest is what there is without a crash.
+// latest returns the contents if there is no crash.
 func (tw *storePair) latest() contents { return tw.possible[len(tw.possible)-1] }
 
 // write applies a call to both stores. A crash during the call may or may not preserve it.
@@ -75,8 +75,8 @@ func (tw *storePair) write(t require.TestingT, c call) {
 	}
 }
 
-// crash returns the disk as a power cut might leave it now, and what it may hold: exactly the
-// data that were synced and, at random, some percent of the other blocks.
+// crash returns the disk as a power cut might leave it now, and the contents that it may hold. The
+// disk keeps all synced data, and a random percentage of the other blocks.
 func (tw *storePair) crash(percent int, rng *rand.Rand) (*vfs.MemFS, []contents) {
 	tw.mu.Lock()
 	defer tw.mu.Unlock()
@@ -109,7 +109,7 @@ func (tw *storePair) requireTwin(t require.TestingT) {
 	}
 }
 
-// requireDurable compares what Memory calls durable with the disk that is.
+// requireDurable compares the memory store's durable state with want.
 func requireDurable(t require.TestingT, want replica.Disk, m *memory.Store) {
 	require.Equal(t, want.Hard, m.DurableHard())
 	first := want.Base.Index
@@ -134,13 +134,13 @@ type call struct {
 	do     func(s storage.Store) error
 }
 
-// leaves says how much of a call's work is still there after a crash.
+// leaves says how much of a call's work survives a crash.
 type leaves int
 
 const (
-	nothing leaves = iota // because it wrote nothing
-	perhaps               // all of it, or nothing
-	durable               // all of it, and of what came before
+	nothing leaves = iota // the call wrote nothing
+	perhaps               // all of it, or none
+	durable               // all of it, and all earlier calls
 )
 
 // allCalls returns every kind of call, in an order that a server might use. Large values make Pebble
@@ -186,11 +186,11 @@ func allCalls() []call {
 	}
 }
 
-// TestPowerCutLeavesPrefixOfCalls cuts the power between the calls, and within
-// them before every sync and every change of the directory. (A write alone leaves nothing.)
+// TestPowerCutLeavesPrefixOfCalls cuts the power between calls, and within each call before every
+// sync and directory change. (An unsynced write leaves nothing behind.)
 func TestPowerCutLeavesPrefixOfCalls(t *testing.T) {
 	tw := newTwins(t)
-	require.NoError(t, tw.pebble.Close()) // to be opened again under watch
+	require.NoError(t, tw.pebble.Close()) // reopened below, with hooks
 	type cut struct {
 		fs       *vfs.MemFS
 		possible []contents
@@ -252,8 +252,8 @@ func TestCompactionNeverSurvivesWithoutState(t *testing.T) {
 	require.NoError(t, tw.pebble.Close())
 }
 
-// TestPebbleHoldsWhatMemoryHolds lets both do the same at random, with restarts and power
-// cuts in between.
+// TestPebbleHoldsWhatMemoryHolds applies the same random calls to both stores, with restarts and
+// power cuts in between.
 func TestPebbleHoldsWhatMemoryHolds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		tw := newTwins(t)
@@ -317,7 +317,7 @@ func TestPebbleHoldsWhatMemoryHolds(t *testing.T) {
 	})
 }
 
-// drawChunk draws one that fits: the next of the snapshot that is staged, or the first of any.
+// drawChunk draws a valid chunk: the next one of the staged snapshot, or the first one of a new snapshot.
 func drawChunk(t *rapid.T, at storage.Extent) replica.Stage {
 	last := rapid.Bool().Draw(t, "last")
 	if at.Staging != nil && !at.Staging.Complete && rapid.Bool().Draw(t, "go on") {
@@ -326,8 +326,8 @@ func drawChunk(t *rapid.T, at storage.Extent) replica.Stage {
 	return storagetest.Chunk(storagetest.Meta(rapid.Uint64Range(at.Applied, at.Last+3).Draw(t, "snapshot"), 1), 0, last)
 }
 
-// drawBatch draws Persist effects that fit to d: new entries, replaced ones after what
-// is applied, and hard states.
+// drawBatch draws Persist effects that are valid for d: new entries, replacements of unapplied
+// entries, and hard states.
 func drawBatch(t *rapid.T, d replica.Disk) []replica.Persist {
 	var batch []replica.Persist
 	last := d.Base.Index + uint64(len(d.Entries))

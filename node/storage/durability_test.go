@@ -15,8 +15,8 @@ import (
 	"senkei/node/storage/storagetest"
 )
 
-// onBothMachines runs a test against both implementations, with what is left of one after a
-// crash of its machine.
+// onBothMachines runs a test against both implementations, and lets it inspect the state that
+// survives a crash.
 func onBothMachines(t *testing.T, crash crash, test func(t *testing.T, s storage.Store, crashed func() storage.Store)) {
 	t.Run("memory", func(t *testing.T) {
 		s := memory.New()
@@ -47,8 +47,8 @@ func onBothMachines(t *testing.T, crash crash, test func(t *testing.T, s storage
 type crash int
 
 const (
-	kill     crash = iota // the process ends, what it wrote stays
-	powerCut              // exactly what was synced stays
+	kill     crash = iota // the process dies, and its writes survive
+	powerCut              // only synced writes survive
 )
 
 func TestAKillLosesNothingThatWasPersisted(t *testing.T) {

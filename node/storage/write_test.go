@@ -18,7 +18,7 @@ import (
 	"senkei/node/storage/storagetest"
 )
 
-// recorder writes down what it is asked to do, and refuses what begins with fails.
+// recorder records its calls, and fails those that start with the prefix in fails.
 type recorder struct {
 	calls []string
 	fails string
@@ -102,7 +102,7 @@ func TestWriteAllPanicsOnOtherEffects(t *testing.T) {
 	})
 }
 
-// TestGroupedWritesEqualSingleWrites compares both on writes drawn at random.
+// TestGroupedWritesEqualSingleWrites uses random writes.
 func TestGroupedWritesEqualSingleWrites(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		single, together := memory.New(), memory.New()

@@ -25,16 +25,16 @@ import (
 	"senkei/node/transport/transporttest"
 )
 
-// world is a network on virtual time. A transport listens there at its ID.
+// world is a network on virtual time. Each transport's address is its ID.
 type world struct {
 	transporttest.Network
 	t *testing.T
 
 	mu    sync.Mutex
-	dials []time.Time // of all transports
+	dials []time.Time // the dial times of all transports
 }
 
-// inWorld runs a test on virtual time. It fails if a goroutine is left in the end.
+// inWorld runs a test on virtual time. It fails if a goroutine leaks.
 func inWorld(t *testing.T, test func(t *testing.T, w *world)) {
 	synctest.Test(t, func(t *testing.T) { test(t, &world{t: t}) })
 }
@@ -45,7 +45,7 @@ func advanceTime(d time.Duration) {
 	synctest.Wait()
 }
 
-// peersAt is a set of peers that are dialled at their IDs.
+// peersAt returns peers whose addresses are their IDs.
 func peersAt(ids ...raft.ID) map[raft.ID]string {
 	addrs := map[raft.ID]string{}
 	for _, id := range ids {
@@ -54,7 +54,7 @@ func peersAt(ids ...raft.ID) map[raft.ID]string {
 	return addrs
 }
 
-// start starts a transport, which the end of the test closes.
+// start starts a transport, and closes it when the test ends.
 func (w *world) start(cfg Config) *node { return w.startOn(w.Listen(string(cfg.ID)), cfg) }
 
 func (w *world) startOn(l net.Listener, cfg Config) *node {
@@ -80,7 +80,7 @@ func (w *world) startOn(l net.Listener, cfg Config) *node {
 	return n
 }
 
-// dialled returns when anybody dialled since the last call.
+// dialled returns the times of all dials since the last call.
 func (w *world) dialled() []time.Time {
 	synctest.Wait()
 	w.mu.Lock()
@@ -90,7 +90,7 @@ func (w *world) dialled() []time.Time {
 	return dials
 }
 
-// connect dials n1 and says hello, unless that is nil.
+// connect dials n1 and sends the handshake h, unless h is nil.
 func (w *world) connect(h *hello) net.Conn {
 	conn, err := w.Dial(w.t.Context(), "n1")
 	require.NoError(w.t, err)
@@ -106,7 +106,7 @@ func (w *world) connect(h *hello) net.Conn {
 	return conn
 }
 
-// accept takes a connection and reads its handshake.
+// accept accepts a connection and reads its handshake.
 func (w *world) accept(l net.Listener) net.Conn {
 	conn, err := l.Accept()
 	require.NoError(w.t, err)
@@ -116,7 +116,7 @@ func (w *world) accept(l net.Listener) net.Conn {
 	return conn
 }
 
-// isOpen reports whether the other end holds a connection on which it has nothing to say.
+// isOpen reports whether the other end keeps the connection open without sending anything.
 func isOpen(conn net.Conn) bool {
 	synctest.Wait()
 	_ = conn.SetReadDeadline(time.Now().Add(-1))
@@ -125,7 +125,7 @@ func isOpen(conn net.Conn) bool {
 	return errors.Is(err, os.ErrDeadlineExceeded)
 }
 
-// got returns what was delivered since the last call.
+// got returns the frames delivered since the last call.
 func (n *node) got() (frames []string) {
 	for synctest.Wait(); len(n.frames) > 0; {
 		frames = append(frames, <-n.frames)
@@ -152,7 +152,7 @@ func TestRedialBacksOffUntilSettled(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		n1 := w.start(Config{ID: "n1", Peers: peersAt("n2")})
 		advanceTime(5 * time.Second)
-		stranger := w.start(Config{ID: "n2", Cluster: "other"}) // which accepts, and closes at once
+		stranger := w.start(Config{ID: "n2", Cluster: "other"}) // it accepts, and closes at once
 		advanceTime(5 * time.Second)
 		require.NoError(t, stranger.Close())
 		requireBackoff(t, w.dialled())
@@ -180,7 +180,7 @@ func TestRemindCanRefuseEachConnection(t *testing.T) {
 			var term atomic.Uint64
 			one := Config{ID: "n1", Peers: peersAt("n2"), Remember: func(to raft.ID) Memory { return Memory{Yours: "of " + string(to), Term: term.Load()} }}
 			two := Config{ID: "n2", Remind: func(from raft.ID, m Memory) error {
-				time.Sleep(time.Millisecond) // in which frames come
+				time.Sleep(time.Millisecond) // frames arrive meanwhile
 				if m.Term == 0 {
 					return fmt.Errorf("%s knows the disk %s\xff", from, m.Yours)
 				}
@@ -470,7 +470,7 @@ func TestOldTLSAndWrongCertificatesAreRefused(t *testing.T) {
 	}
 }
 
-// counted is a connection that counts as open until its own end closes it.
+// counted is a connection that counts as open until it is closed locally.
 type counted struct {
 	net.Conn
 	closed func()
@@ -518,7 +518,7 @@ func TestAConnectionThatTheOtherEndHasClosedIsClosedHereToo(t *testing.T) {
 	}
 }
 
-// failingListener fails a number of times before it accepts, and in the end at closing.
+// failingListener fails its first few Accept calls, and its Close.
 type failingListener struct {
 	net.Listener
 	fails int

@@ -41,7 +41,7 @@ func TestReadFrameTellsAnEndFromATornFrame(t *testing.T) {
 	require.ErrorIs(t, err, errFrameTooLong)
 }
 
-// writes keeps what every call of Write was given.
+// writes records the argument of every Write call.
 type writes [][]byte
 
 func (w *writes) Write(p []byte) (int, error) {
@@ -90,7 +90,6 @@ func TestFramesAreReadAsTheyWereWritten(t *testing.T) {
 	})
 }
 
-// BenchmarkWrite measures one flush of frames over a loopback connection.
 func TestAWriterKeepsItsBufferButNotThatOfABurst(t *testing.T) {
 	w, small := frameWriter{conn: io.Discard}, make([]byte, copiedBytesMax)
 	require.NoError(t, w.write(small))
@@ -100,6 +99,7 @@ func TestAWriterKeepsItsBufferButNotThatOfABurst(t *testing.T) {
 	require.Equal(t, kept, cap(w.buffer))
 }
 
+// BenchmarkWrite measures one flush of frames over a loopback connection.
 func BenchmarkWrite(b *testing.B) {
 	for _, c := range []struct{ frames, bytes int }{{1, 200}, {100, 200}, {4, 1 << 20}} {
 		b.Run(fmt.Sprintf("%d×%dB", c.frames, c.bytes), func(b *testing.B) {

@@ -54,7 +54,7 @@ func TestEveryTextOfAHandshakeIsBounded(t *testing.T) {
 	require.NoError(t, err, "what fits the bounds fits the handshake")
 }
 
-// TestAHandshakeKeepsTheNumbersOfItsFields: servers of two versions must understand each other during an upgrade.
+// The field numbers are fixed, because two versions must understand each other during an upgrade.
 func TestAHandshakeKeepsTheNumbersOfItsFields(t *testing.T) {
 	fields := map[int]any{
 		1: "senkei-peer", 2: 2, 3: "n2", 4: "n1", 5: "clients", 6: "peers", 7: "here",

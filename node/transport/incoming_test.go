@@ -33,7 +33,7 @@ func dial(t *testing.T, n *node, data []byte) net.Conn {
 	return conn
 }
 
-// requireEnd waits until the other end has closed the connection without a word.
+// requireEnd waits until the other end closes the connection without sending anything.
 func requireEnd(t *testing.T, conn net.Conn) {
 	t.Helper()
 	require.NoError(t, conn.SetReadDeadline(time.Now().Add(waitMax)))

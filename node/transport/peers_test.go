@@ -52,7 +52,7 @@ func TestOtherPeersComeAndGoWithoutDisturbingTheTraffic(t *testing.T) {
 }
 
 func TestFramesThatWaitForAnUnchangedPeerStay(t *testing.T) {
-	const count, bytes = 20, 1 << 20 // more than the kernel takes
+	const count, bytes = 20, 1 << 20 // more than the kernel buffers
 	var frames [count][]byte
 	for i := range frames {
 		frames[i] = append(fmt.Appendf(nil, "%02d", i), make([]byte, bytes)...)
@@ -117,9 +117,9 @@ func TestAStrangerIsHeardAndAnswered(t *testing.T) {
 	require.NotZero(t, n2.Stats()["n1"].Received)
 	eventually(t, "the answer is counted", func() bool { return n2.Stats()["n1"].Sent == 1 })
 
-	n2.SetPeers(map[raft.ID]string{"n1": n1.Addr().String()}) // it has learnt who that is
+	n2.SetPeers(map[raft.ID]string{"n1": n1.Addr().String()}) // n2 learns that n1 is a member
 	reach(t, n2, n1)
-	n2.SetPeers(nil) // and that it has left
+	n2.SetPeers(nil) // and then that n1 has left
 	reach(t, n1, n2)
 	n2.Send("n1", []byte("farewell"))
 	require.Equal(t, "n2: farewell", n1.next(t))
@@ -150,7 +150,7 @@ func TestAGuestIsDialledOnlyWhileThereIsSomethingToSend(t *testing.T) {
 	require.NotContains(t, n2.log.String(), "no connection to peer", "that is no outage")
 }
 
-// stranger connects to the node with a handshake of its own and sends one frame.
+// stranger connects to the node with the given handshake, and sends one frame.
 func stranger(t *testing.T, n *node, h hello) net.Conn {
 	h.To = n.cfg.ID
 	data, err := encodeHello(h)
@@ -201,7 +201,7 @@ func TestAGivenAddressWinsOverTheOneOfTheHandshake(t *testing.T) {
 	n1.Send("n2", []byte("here"))
 	require.Equal(t, "n1: here", n2.next(t))
 
-	n1.SetPeers(map[raft.ID]string{"n2": ""}) // now only the handshake tells
+	n1.SetPeers(map[raft.ID]string{"n2": ""}) // now only the handshake gives the address
 	conn, err := elsewhere.Accept()
 	require.NoError(t, err)
 	require.NoError(t, conn.Close())
@@ -211,7 +211,7 @@ func TestSetPeersIsSafeConcurrently(t *testing.T) {
 	n2, n3 := start(t, "n2", reserve(t), nil).end(t), start(t, "n3", reserve(t), nil).end(t)
 	sets := []map[raft.ID]string{
 		{"n2": n2.Addr().String()},
-		{"n2": n3.Addr().String(), "n3": n3.Addr().String()}, // n3 refuses who looks for n2
+		{"n2": n3.Addr().String(), "n3": n3.Addr().String()}, // n3 refuses connections meant for n2
 		{"n3": unusedAddr},
 		nil,
 	}
@@ -242,5 +242,5 @@ func TestSetPeersIsSafeConcurrently(t *testing.T) {
 	require.NoError(t, n1.Close())
 	close(stop)
 	busy.Wait()
-	n1.SetPeers(sets[0]) // starts nothing any more
+	n1.SetPeers(sets[0]) // no longer starts anything
 }

@@ -16,7 +16,7 @@ import (
 	"senkei/node/raft"
 )
 
-// security is that of the server with this ID.
+// security returns the TLS settings of the server with this ID.
 func security(a *certtest.Authority, id raft.ID) *Security {
 	return &Security{Certificate: a.Sign(nil, string(id)), CAs: a.Pool()}
 }
@@ -65,7 +65,7 @@ func TestAStrangerIsAnsweredOverTLS(t *testing.T) {
 	require.Equal(t, "n2: answer", n1.next(t))
 }
 
-// dialSecured shows a certificate and says hello; what comes of it, the node decides.
+// dialSecured presents a certificate and sends a handshake, which the node may refuse.
 func dialSecured(t *testing.T, n *node, s *Security, h hello) net.Conn {
 	h.To = n.cfg.ID
 	data, err := encodeHello(h)

@@ -20,20 +20,20 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// waitMax bounds every wait; it is long because machines under test are busy.
+// waitMax bounds every wait. It is long because the machine may be busy.
 const waitMax = 20 * time.Second
 
 // unusedAddr has a port that is reserved for an obsolete service, so nothing listens there.
 const unusedAddr = "127.0.0.1:1"
 
-// node is one transport and what it was delivered and logged.
+// node is one transport, with its delivered frames and its log.
 type node struct {
 	*Transport
 	frames chan string // "from: frame"
 	log    *safeBuffer
 }
 
-// safeBuffer is a buffer that goroutines share.
+// safeBuffer is a buffer that is safe for concurrent use.
 type safeBuffer struct {
 	mu     sync.Mutex
 	buffer bytes.Buffer
@@ -57,12 +57,12 @@ func reserve(t *testing.T) net.Listener {
 	return listener
 }
 
-// start starts a transport on the listener; the test ends it.
+// start starts a transport on the listener, and closes it when the test ends.
 func start(t *testing.T, id raft.ID, listener net.Listener, peers map[raft.ID]string) *node {
 	return startAs(t, listener, Config{ID: id, Peers: peers})
 }
 
-// startAs completes the configuration and starts a transport; the test ends it.
+// startAs fills in the configuration and starts a transport, which is closed when the test ends.
 func startAs(t *testing.T, listener net.Listener, cfg Config) *node {
 	n := &node{frames: make(chan string, 100_000), log: &safeBuffer{}}
 	cfg.ClientAddr = "client-of-" + string(cfg.ID)
@@ -107,7 +107,7 @@ func eventually(t *testing.T, what string, condition func() bool) {
 	require.Eventually(t, condition, waitMax, 2*time.Millisecond, what)
 }
 
-// reach sends until the receiver has got something, and forgets that.
+// reach sends frames until one arrives, and then discards the received frames.
 func reach(t *testing.T, from, to *node) {
 	t.Helper()
 	eventually(t, "a frame arrives", func() bool {
@@ -265,7 +265,8 @@ func TestRefusalIsLoggedOnceAndBacksOff(t *testing.T) {
 	eventually(t, "n2 refuses", func() bool { return strings.Contains(stranger.log.String(), "refused") })
 	require.Never(t, func() bool {
 		return strings.Count(stranger.log.String(), "refused a connection") > 1 ||
-			strings.Count(n1.log.String(), "\n") > 5 // a busy machine can take a late refusal for a connection that was made
+			// On a busy machine, a late refusal can look like an established connection.
+			strings.Count(n1.log.String(), "\n") > 5
 	}, time.Second, 10*time.Millisecond)
 	require.Contains(t, stranger.log.String(), `server \"n1\" belongs to the cluster \"here\", but this is one of \"there\"`)
 	require.NoError(t, n1.Close())
@@ -306,7 +307,7 @@ func TestListenServesItsAddress(t *testing.T) {
 	require.NoError(t, tr.Close())
 }
 
-// frame returns data after its length.
+// frame returns data with its length prefix.
 func frame(data []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(data))), data...)
 }

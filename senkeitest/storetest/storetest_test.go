@@ -20,7 +20,7 @@ import (
 	"senkei/senkeitest/storetest"
 )
 
-// TestMain is a node of the store where Senkei starts this program as one.
+// TestMain lets the test binary act as a store node when Senkei starts it as one.
 func TestMain(m *testing.M) {
 	if addr := os.Getenv("STORE_LISTEN"); addr != "" {
 		fmt.Fprintln(os.Stderr, http.ListenAndServe(addr, &registers{held: map[string]string{}}))
@@ -45,7 +45,7 @@ func (s *registers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprint(w, s.held[r.URL.Path])
 }
 
-// store tells Senkei how a node is started and asked.
+// store tells Senkei how to start a node and send it requests.
 type store struct{ binary string }
 
 func (store) Name() string          { return "registers" }

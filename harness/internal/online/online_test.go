@@ -68,7 +68,7 @@ func TestTransactionsAreJudgedWhileSomeAreOpen(t *testing.T) {
 			_, err := r.Complete(p, history.Output{Value: history.Transaction(ms...)}, history.OK, "", time.Second)
 			require.NoError(t, err)
 		}
-		ask(0, appendTo("x", "1")) // stays open all the time, and is read
+		ask(0, appendTo("x", "1")) // stays open throughout, and is read
 		for range checkEvery {
 			ask(1, readOf("x", ""))
 			answer(1, readOf("x", "[1]"))

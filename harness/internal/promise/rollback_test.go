@@ -25,7 +25,7 @@ func TestCrashMayRollBackUnacknowledgedWrite(t *testing.T) {
 			b.Complete(p, history.Output{Value: out}, outcome, "", now)
 		}
 		do(0, history.Write, "4", "", history.OK)
-		if crashed { // the operations below stand within its time
+		if crashed { // the operations below happen during the fault
 			b.Inject(1, "kill", "kill n1", now)
 		}
 		outcome := history.Unknown

@@ -1,4 +1,4 @@
-// The race detector finds nothing in what a browser runs, and need not compile what drives one.
+// The race detector cannot observe code in a browser, so race builds skip the browser driver.
 
 //go:build !race
 

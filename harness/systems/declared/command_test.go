@@ -62,7 +62,7 @@ program: {run: [sh, client.sh]}
 ready: [{program: ready}]
 leader: {program: leader, leader: leader}
 `)
-	// It does not read before the file go exists, and says no to its first question.
+	// The client reads nothing until the file "go" exists, and fails its first request.
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "client.sh"), []byte(`echo >> starts
 until [ -e go ]; do sleep 0.01; done
 while read -r question; do

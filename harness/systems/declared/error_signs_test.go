@@ -15,7 +15,7 @@ func TestApparentErrorNeedsExplicitRule(t *testing.T) {
 	const plain, json = "status: 200", "status: 200, value: value"
 	for _, row := range []struct {
 		rule, body string
-		remedy     string // empty where the answer is a success
+		remedy     string // empty if the response is a success
 	}{
 		{plain, "ERROR: busy, try again\n", `match: "ERROR"`},
 		{plain, "-ERR busy", `match: "ERR"`},

@@ -51,11 +51,11 @@ done`, Options{}).Open(cluster.Node{ID: "n1"}, history.OnRegister)
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		if key == "lost" {
-			time.AfterFunc(50*time.Millisecond, cancel) // there is no answer that could come first
+			time.AfterFunc(50*time.Millisecond, cancel) // no answer can arrive first
 		}
 		return c.Invoke(ctx, history.Input{F: f, Key: key, Value: "1"})
 	}
-	for range 2 { // the second time with a program that was started anew
+	for range 2 { // the second time with a restarted program
 		out, err := ask(history.Read, "k")
 		require.NoError(t, err)
 		require.Equal(t, history.Output{Value: "7"}, out)
@@ -193,7 +193,7 @@ func TestIdleProgramIsReusedExceptForLocks(t *testing.T) {
 		sys := scriptSystem(t, `n=0; while read -r line; do n=$((n+1)); echo "{\"is\": \"ok\", \"value\": $n}"; done`,
 			Options{})
 		sys.d.Program.Objects[0].Name.text = string(object)
-		other := sys.Open(cluster.Node{ID: "n2"}, object) // the run goes on
+		other := sys.Open(cluster.Node{ID: "n2"}, object) // keeps the run alive
 		defer other.Close()
 		for _, value := range []string{"1", want} {
 			out, err := invoke(t, sys, cluster.Node{ID: "n1"}, object, history.Input{F: history.Read})

@@ -86,9 +86,9 @@ func TestDirectAddress(t *testing.T) {
 		"b": {"client": "10.0.0.3:1", "peer": "10.0.0.3:2380"},
 	}
 	for want, direct := range map[string]map[history.NodeID]cluster.Ports{
-		// In containers, which have addresses of their own.
+		// Containers have their own addresses.
 		"10.0.0.2:2380,10.0.0.3:2380": nil,
-		// Of local processes, which stand behind proxies.
+		// Local processes are behind proxies.
 		"127.0.0.1:2381,127.0.0.1:2382": {"a": {"peer": "127.0.0.1:2381"}, "b": {"peer": "127.0.0.1:2382"}},
 	} {
 		l := New(d, Options{}).Launch(cluster.Endpoint{

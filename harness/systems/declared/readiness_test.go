@@ -36,7 +36,7 @@ func TestSlowStartIsReportedOnce(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, sys.Ready(t.Context(), at))
 	require.NoError(t, l.Close())
-	err = sys.Ready(t.Context(), at) // a fault may have ended it
+	err = sys.Ready(t.Context(), at) // a fault may have stopped the node
 	golden.Says(t, err)
 	require.NotContains(t, err.Error(), ".Listen", "its arguments were right")
 }

@@ -128,7 +128,7 @@ func TestRedisReconnectsAfterRestart(t *testing.T) {
 	_, err := ping()
 	require.NoError(t, err)
 	kill()
-	for range 30 { // a client that thinks twice about a dead server would begin to refuse by itself
+	for range 30 { // enough for a client with a circuit breaker to stop dialling
 		_, err = ping()
 		require.Error(t, err)
 	}

@@ -185,7 +185,7 @@ func TestSQLTxnUsesRequestedIsolation(t *testing.T) {
 	require.Equal(t, history.Value(`[["r","a",1]]`), runTxnStep(t, sys, at, transaction(readOf("a"))))
 }
 
-// runConcurrentTxns lets clients read two registers and write one of them, all at the same time.
+// runConcurrentTxns has concurrent clients each read two registers and write one of them.
 func runConcurrentTxns(ctx context.Context, sys cluster.System, at cluster.Node, prefix string) history.History {
 	const clients, each, onPair = 6, 100, 25
 	b := history.NewBuilder()

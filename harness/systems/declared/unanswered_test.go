@@ -11,7 +11,7 @@ import (
 	"senkei/history"
 )
 
-// mysqlGreeting is the packet with which a server of MySQL begins.
+// mysqlGreeting is the initial handshake packet of a MySQL server.
 const mysqlGreeting = "\x45\x00\x00\x00\x0a5\x00\x01\x00\x00\x0012345678\x00\x00\x82\x2d\x02\x00\x08\x00\x15" +
 	"\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00" + "123456789012\x00mysql_native_password\x00"
 

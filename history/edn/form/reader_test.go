@@ -156,7 +156,7 @@ func FuzzReader(f *testing.F) {
 			require.ErrorAs(t, err, &wrong)
 		}
 		require.LessOrEqual(t, len(forms), len(text))
-		f, err := form.Parse("[" + strings.Repeat(text+"\n", 5000/(len(text)+1)+1) + "]") // which is long
+		f, err := form.Parse("[" + strings.Repeat(text+"\n", 5000/(len(text)+1)+1) + "]") // a long input
 		if err != nil {
 			return
 		}

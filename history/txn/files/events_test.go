@@ -105,7 +105,7 @@ func FuzzEvents(f *testing.F) {
 			whole, err = history.Decode(bytes.NewReader([]byte(text)))
 		}
 		if err != nil && (strings.Contains(err.Error(), `"f" is missing`) || strings.Contains(err.Error(), "where the end of the line should be")) {
-			return // a value without operations does not tell the function; and lines may hold several events here
+			return // an empty value hides the function, and a line may hold several events
 		}
 		if err != nil {
 			t.Fatalf("%q is read, though %v", text, err)

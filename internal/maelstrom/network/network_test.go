@@ -111,7 +111,7 @@ func TestRandomLatenciesHaveTheirMean(t *testing.T) {
 func TestACutGoesByTheRealSender(t *testing.T) {
 	var journal bytes.Buffer
 	withNetwork(t, Options{Latency: Latency{Mean: time.Second}, Journal: &journal}, func(t *testing.T, f *fixture) {
-		f.say("n0", "n1", gossip) // under way when the link is cut
+		f.say("n0", "n1", gossip) // in flight when the link is cut
 		require.NoError(t, f.Cut(t.Context(), forward))
 		f.say("c0", "n1", gossip)
 		require.NoError(t, f.Send("n1", protocol.NewMessage("n1", "n0", gossip)))
@@ -200,7 +200,7 @@ func TestUnknownNamesAreRefused(t *testing.T) {
 			require.ErrorContains(t, f.Send("n0", protocol.NewMessage(name, "n1", gossip)), "its src")
 		}
 		f.client.Close()
-		f.say("n0", "c0", gossip) // a late reply is no mistake
+		f.say("n0", "c0", gossip) // a late reply is not an error
 	})
 }
 

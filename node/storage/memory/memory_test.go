@@ -115,10 +115,10 @@ func TestDamageReturnsWithRestoredEntry(t *testing.T) {
 	require.ErrorContains(t, err, "log entry 3")
 }
 
-// BenchmarkMemory measures one entry that is persisted, and then applied, as a simulation does
-// it for every command on every server.
+// BenchmarkMemory measures persisting and applying one entry, which a simulation does for every
+// command on every server.
 func BenchmarkMemory(b *testing.B) {
-	const logMax = 1000 // entries, until the log is compacted
+	const logMax = 1000 // entries between compactions
 	m := New()
 	require.NoError(b, m.Bootstrap(replica.Founding(storagetest.Voters)))
 	batch, changes := storagetest.Persist(storagetest.Entries(1, 1, 1)), []kv.Change{storagetest.Put(1, "key", "value")}

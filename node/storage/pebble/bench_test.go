@@ -13,9 +13,9 @@ import (
 	"senkei/node/storage/storagetest"
 )
 
-// What a busy node writes in the tests and benchmarks below.
+// The write load of a busy node, for the tests and benchmarks below.
 const (
-	busyRound  = 64     // entries that are persisted, and then applied, together
+	busyRound  = 64     // entries that are persisted and applied in one batch
 	busyKeys   = 10_000 // keys that are written, in turn
 	busyMargin = 10_000 // applied entries that stay in the log
 )
@@ -23,8 +23,8 @@ const (
 // loadWriter writes to a store as a busy node does.
 type loadWriter struct {
 	s         *Store
-	clients   uint64 // that write in turn, each in a session
-	index     uint64 // of the latest entry
+	clients   uint64 // they write in turn, each in its own session
+	index     uint64 // the index of the latest entry
 	compacted uint64
 	value     string
 }
@@ -35,8 +35,8 @@ func newLoadWriter(t require.TestingT, s *Store, clients uint64) *loadWriter {
 	return &loadWriter{s: s, clients: clients, index: 1, compacted: 1, value: strings.Repeat("v", 128)}
 }
 
-// round persists and applies a round of entries. When the log is twice as long as the margin
-// it is cut back to the margin, as raft does it.
+// round persists and applies a batch of entries. When the log reaches twice the margin, it is
+// compacted to the margin, as in package raft.
 func (b *loadWriter) round(t require.TestingT) {
 	log := make([]raft.Entry, busyRound)
 	changes := make([]kv.Change, busyRound)

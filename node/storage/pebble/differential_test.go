@@ -37,7 +37,7 @@ func (d generator) session() kv.Session {
 	return kv.Session{Seq: d.between(1, 99), Index: d.between(1, 99), Result: kv.Result{Code: kv.Done, Value: d.name()}}
 }
 
-// persist draws a batch that may install what is staged, and replace the tail of the log several times.
+// persist draws a batch that may install the staged snapshot, and may replace the log's tail several times.
 func (d generator) persist(at storage.Extent) (batch []replica.Persist) {
 	for range d.between(1, 3) {
 		var p replica.Persist

@@ -25,8 +25,7 @@ import (
 	"senkei/node/storage/storagetest"
 )
 
-// brokenFS is an in-memory file system on which the operations that match fail from
-// break until mend.
+// brokenFS is an in-memory file system whose matching operations fail while it is broken.
 type brokenFS struct {
 	vfs.FS
 	broken atomic.Bool
@@ -95,7 +94,7 @@ func TestASnapshotThatMeetsABrokenDiskIsNotInstalled(t *testing.T) {
 	for name, write := range map[string]func(s storage.Store) error{
 		"a founding": func(s storage.Store) error { return s.Bootstrap(replica.Founding(storagetest.Voters)) },
 		"an install": func(s storage.Store) error { return s.Persist(storagetest.Install(meta, false)) },
-		// These do not wait for the disk, but whoever does so next learns of the failure.
+		// These calls do not wait for the disk. The next call that does must report the failure.
 		"a chunk":      func(s storage.Store) error { return awaitDisk(s, s.Stage(storagetest.Chunk(meta, 0, false))) },
 		"a compaction": func(s storage.Store) error { return awaitDisk(s, s.Compact(storagetest.Meta(2, 1))) },
 	} {
@@ -117,7 +116,7 @@ func TestASnapshotThatMeetsABrokenDiskIsNotInstalled(t *testing.T) {
 	}
 }
 
-// awaitDisk makes what was written before durable, unless that has failed.
+// awaitDisk makes the earlier writes durable, unless err is set.
 func awaitDisk(s storage.Store, err error) error {
 	if err != nil {
 		return err
@@ -125,8 +124,8 @@ func awaitDisk(s storage.Store, err error) error {
 	return s.Persist([]replica.Persist{{Hard: &raft.HardState{Term: 9}}})
 }
 
-// TestFailedUnsyncedWriteExitsWithReason runs itself once more as a
-// child, because Pebble may panic over such a failure.
+// TestFailedUnsyncedWriteExitsWithReason reruns itself in a child process, because Pebble may panic
+// on such a failure.
 func TestFailedUnsyncedWriteExitsWithReason(t *testing.T) {
 	const child = "STORAGE_TEST_CHILD"
 	if os.Getenv(child) == "" {

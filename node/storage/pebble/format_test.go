@@ -70,7 +70,7 @@ func TestADirectoryHasTheFirstFormatUntilItHoldsALease(t *testing.T) {
 	}
 }
 
-// TestTheLayoutStaysAsItIs: a change here needs a new format.
+// A change to this layout needs a new format version.
 func TestTheLayoutStaysAsItIs(t *testing.T) {
 	s := open(t, vfs.NewMem())
 	require.NoError(t, s.Persist([]replica.Persist{{

@@ -127,7 +127,7 @@ func TestLoadNamesWhatIsDamaged(t *testing.T) {
 				require.Error(t, s.Persist(storagetest.Persist(storagetest.Entries(4, 2, 1))), "nothing is written to a damaged store")
 				require.Error(t, s.Close())
 			} else {
-				_, err = Open("data", Options{FS: fs}) // the first try has given the directory back
+				_, err = Open("data", Options{FS: fs}) // the first attempt has released the directory lock
 			}
 			require.ErrorContains(t, err, c.want)
 			require.ErrorContains(t, err, "data", "the error says where")

@@ -9,12 +9,12 @@ import (
 	"senkei/node/storage"
 )
 
-// FuzzRecord reads arbitrary records: none makes the decoder panic, and what it accepts is
-// written and read again without a difference.
+// FuzzRecord checks that no record makes the decoder panic, and that every accepted record survives
+// a round trip.
 func FuzzRecord(f *testing.F) {
 	f.Fuzz(func(t *testing.T, key, value []byte) {
 		d := newDecoder()
-		d.staging = &storage.Staging{} // so that records of both generations are taken
+		d.staging = &storage.Staging{} // so that records of both generations are accepted
 		if d.add(key, value) != nil {
 			return
 		}
@@ -26,7 +26,7 @@ func FuzzRecord(f *testing.F) {
 	})
 }
 
-// reencode returns the value that the encoders give the record that d has taken.
+// reencode encodes the record that d has just decoded, and returns its value.
 func reencode(d *decoder, key, value []byte) []byte {
 	name := func() string { return string(key[9:]) }
 	state := d.disk.State

@@ -8,14 +8,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestADirectoryStaysSmallUnderLoad writes far more than there is to keep: the log is
-// compacted, and every key is written many times over.
+// TestADirectoryStaysSmallUnderLoad writes far more data than the store retains: the log is
+// compacted, and every key is overwritten many times.
 func TestADirectoryStaysSmallUnderLoad(t *testing.T) {
 	const (
 		puts           = 100_000
 		measuredEvery  = 256 // rounds
 		directoryBytes = 150 << 20
-		tableBytes     = 1500 << 10 // of what is left once Pebble has tidied up
+		tableBytes     = 1500 << 10 // the size after Pebble's compactions
 	)
 	dir := t.TempDir()
 	s, err := Open(dir, Options{})
@@ -38,7 +38,7 @@ func TestADirectoryStaysSmallUnderLoad(t *testing.T) {
 	t.Logf("at most %d kB while it was written, then %d kB of tables", most>>10, left>>10)
 }
 
-// sizeOf returns how many bytes the files of a directory hold. Files may vanish meanwhile.
+// sizeOf returns the total size of the files in a directory. Files may vanish while it runs.
 func sizeOf(t *testing.T, dir string) (sum int64) {
 	require.NoError(t, filepath.WalkDir(dir, func(_ string, entry fs.DirEntry, err error) error {
 		if err != nil {
