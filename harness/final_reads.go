@@ -20,9 +20,8 @@ const (
 	finalReadsTimeout = time.Minute
 	// perNodeReadTimeout bounds the time that readFromEachNode spends issuing reads to one node.
 	perNodeReadTimeout = 10 * time.Second
-	// finalReadsMargin extends the retries of the final reads past the deadline by which the store must
-	// recover from the faults. If no read succeeds even with this margin, the store certainly missed the
-	// deadline.
+	// The store has a deadline for recovering from the faults. If the reads at the end of the run all fail, we
+	// keep retrying them until finalReadsMargin after that deadline, to be certain that the store missed it.
 	finalReadsMargin = 2 * time.Second
 )
 
@@ -137,9 +136,10 @@ func (l *replyCounter) Done(op history.Op) {
 	l.Generator.Done(op)
 }
 
-// isHopeless reports whether retrying the final reads is pointless, because the client cannot parse the store's
-// replies. It assumes so if every reply to the final reads was unparsable, and no read of that type has
-// succeeded earlier in the run either.
+// isHopeless reports whether retrying the final reads is pointless, because the client seems unable to parse the
+// store's replies. We conclude that if both of these hold:
+//   - every reply to the final reads was unparsable;
+//   - the same kind of operation, such as a poll, never succeeded earlier in the run.
 func (l *replyCounter) isHopeless() bool { return l.unparsed > 0 && l.others == 0 }
 
 // The `issue` method makes the clients take their operations from g. The returned replyCounter counts the

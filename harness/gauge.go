@@ -44,7 +44,8 @@ func WithGauge(ctx context.Context, g *Gauge) context.Context {
 	return context.WithValue(judge.WithGauge(ctx, &g.gauge), gaugeKey{}, g)
 }
 
-// GaugeOf returns the gauge that ctx carries, or a new gauge if ctx carries none.
+// GaugeOf returns the Gauge to which a history check should report its progress. That is the one that
+// [WithGauge] attached to ctx, or a new Gauge if ctx has none.
 func GaugeOf(ctx context.Context) *Gauge {
 	if g, ok := ctx.Value(gaugeKey{}).(*Gauge); ok {
 		return g

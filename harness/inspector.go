@@ -93,7 +93,7 @@ func (w *nodeInspector) finishInspection(error) error {
 	for _, n := range w.cluster.Nodes() {
 		touched, held := w.injector.Touched(n)
 		node := w.nodes[n]
-		if change := node.compare(touched != node.touched || held); change != "" {
+		if change := node.describeChange(touched != node.touched || held); change != "" {
 			w.problem("%s %s by %v, and no fault did that", n, change, now.Round(time.Millisecond))
 			w.stopped = w.stopped || change == wasStopped
 		}
@@ -103,12 +103,11 @@ func (w *nodeInspector) finishInspection(error) error {
 
 const wasStopped = "was stopped"
 
-// The `compare` method describes how the node has changed since the previous inspection, or returns "" if
-// there is nothing to report.
+// describeChange says how the node has changed since the previous inspection, or returns "" if there is nothing
+// to report. It does not report a stop or a restart that one of our own faults may have caused.
 //
-// It ignores a stop or a restart if a fault may have caused it. That is the case if a fault hit the node
-// during this inspection (`explained` is true) or since the previous one (n.touched has changed).
-func (n *inspectedNode) compare(explained bool) string {
+// hitDuringInspection is true if a fault affected the node at any time during the current inspection.
+func (n *inspectedNode) describeChange(hitDuringInspection bool) string {
 	if n.err != nil {
 		n.failures++
 		if n.failures == failedInspectionsMax {
@@ -117,13 +116,14 @@ func (n *inspectedNode) compare(explained bool) string {
 		return ""
 	}
 	n.failures = 0
-	before, known, counted := n.previous, n.known, n.previousTouched
+	before, known := n.previous, n.known
+	hitSincePrevious := n.touched != n.previousTouched
 	n.previous, n.known, n.previousTouched = n.current, true, n.touched
 	switch {
 	case !known:
 	case n.current.Place != before.Place:
 		return fmt.Sprintf("was in another network (%s in place of %s)", n.current.Place, before.Place)
-	case explained || counted != n.touched || n.current.Lives == before.Lives:
+	case hitDuringInspection || hitSincePrevious || n.current.Lives == before.Lives:
 	case n.current.Motion == cluster.Stopped:
 		return wasStopped
 	default:

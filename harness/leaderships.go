@@ -8,15 +8,11 @@ import (
 	"senkei/history"
 )
 
-// leadershipPeriods returns the periods in which each node reported itself as the leader.
+// leadershipPeriods works out from the status polls when each node believed that it was the leader.
 //
-// A node answers a poll at some unknown time between the start and the end of the poll (Observation.Asked and
-// Observation.Told), so each period has inner and outer bounds. Suppose that a node claims to lead in polls 3 to 7. It
-// certainly led from the end of poll 3 to the start of poll 7. It may have led from the start of poll 2 to the end of
-// poll 8.
-//
-// If the node misses a poll, its period ends there. The period resumes if the node later turns out to be still leading
-// in the same term.
+// Polling does not give exact times, so each period has a certain part and an uncertain margin at both ends.
+// Suppose that a node claims to lead in polls 3 to 7. It certainly led from the end of poll 3 to the start of
+// poll 7. It may have led from as early as the start of poll 2 to as late as the end of poll 8.
 func leadershipPeriods(observations []expect.Observation) []report.Leadership {
 	type nodeState struct {
 		asked  time.Duration // start of the previous poll
@@ -37,13 +33,13 @@ func leadershipPeriods(observations []expect.Observation) []report.Leadership {
 			if n.led {
 				p.Latest = o.Told
 			}
-			// The node's period of leadership continues if it still claims to lead in the same term. If the
-			// term is unknown (0), the period continues only if the node also claimed to lead in the previous
-			// poll.
-			//
-			// The term is unknown, for example, for a deposed leader of a store that has no terms of its own
-			// (see syntheticTerms).
+			// If the node claims to lead in the same term as before, it has led all along, even if it missed
+			// some polls in between.
 			sameTerm := o.Term != 0 && o.Term == p.Term
+
+			// A node may claim to lead without a term (0). That happens to a deposed leader if the store has no
+			// terms of its own; see syntheticTerms. We then assume that it has led all along only if it also
+			// claimed to lead in the previous poll.
 			stillLeads := o.Term == 0 && n.led
 			continues = o.Leads && (sameTerm || stillLeads)
 			if continues {

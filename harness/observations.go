@@ -15,8 +15,9 @@ import (
 // evidence.jsonl holds the results of the probes that confirm faults. Their JSON names are part of the stored format of
 // a run, and must not change. See docs/compatibility.md.
 
-// observationBytesMax bounds the size of observations.jsonl. A run of many hours may reach this size. Later
-// poll results are then dropped, so the schedule's expectations cannot be decided for the rest of the run.
+// observationBytesMax bounds the size of observations.jsonl, the file that records the nodes' replies to our
+// periodic status requests. A run of many hours may reach this size, and later replies are then dropped. Checks
+// that need those replies, such as "a new leader is elected", cannot be decided for the rest of the run.
 const observationBytesMax = 1 << 30
 
 // observationLog writes poll results to observations.jsonl and counts the events they reveal.

@@ -51,9 +51,11 @@ const progressEvery = 250 * time.Millisecond
 // is used only if Test.FailFast is set.
 var errViolated = errors.New("a violation was noticed")
 
-// progress is a loop.Task that passes a Snapshot to Parts.Progress a few times a second. It also saves the
-// violations that the online checker finds during the run. If failFast is set, it ends the phase at the first
-// violation or crash.
+// progress is the task that keeps an eye on a run while it executes. It does three things:
+//
+//   - It updates the progress display a few times a second.
+//   - It saves each violation that is found during the run.
+//   - If failFast is set, it stops the run at the first violation or crash.
 type progress struct {
 	run         *run
 	dir         Dir

@@ -122,14 +122,17 @@ func expectations(kinds nemesis.Table) RunProperty {
 		if err != nil {
 			return nil, err
 		}
-		return asProperty(r.halts(applied).Guard(expect.Property{
+		return asProperty(r.haltCheck(applied).Guard(expect.Property{
 			Expected: r.Test.Expect, Observations: seen, Periods: periods, Applied: applied, Roles: r.Test.Roles,
 		}))
 	}
 }
 
 // availability checks that the store accepted writes while a majority of its nodes was healthy, and accepted
-// none without a majority; see expect.Availability. It applies only to runs that lasted their full time.
+// none without a majority; see expect.Availability.
+//
+// It skips a run that was cut short. The check examines the whole planned duration, so the missing time would
+// look like a gap in service.
 func availability(kinds nemesis.Table) RunProperty {
 	return func(r Recorded) (checker.Property, error) {
 		if r.Test.Ended.IsZero() || r.Test.endedEarly() || r.Test.Time == 0 || len(r.Test.Nodes) == 0 {
@@ -143,7 +146,7 @@ func availability(kinds nemesis.Table) RunProperty {
 		if err != nil {
 			return nil, err
 		}
-		return asProperty(r.halts(applied).Guard(expect.Availability{
+		return asProperty(r.haltCheck(applied).Guard(expect.Availability{
 			Nodes: r.Test.Nodes, Roles: r.Test.Roles, Observations: seen,
 			ClientsEnd: time.Duration(r.Test.Time),
 			Applied:    applied, Periods: periods, Within: cmp.Or(time.Duration(r.Test.Recover), recoveryTimeout),
@@ -279,9 +282,9 @@ func (r Recorded) checkNoCrashes(hadDiskFault map[history.NodeID]bool, allowed n
 	return checker.Verdict{Status: checker.Valid}
 }
 
-// halts returns a check that kill and pause faults took effect: a node must not answer any request while it
-// is down or paused. For a simulated run, the check does nothing.
-func (r Recorded) halts(applied nemesis.Schedule) runcheck.Halts {
+// haltCheck returns the check for whether killing or pausing a node really worked. The node must not have
+// answered any request while it was supposed to be down or paused. For a simulated run, the check does nothing.
+func (r Recorded) haltCheck(applied nemesis.Schedule) runcheck.Halts {
 	if r.Test.Runtime == Simulated {
 		return runcheck.Halts{}
 	}
@@ -293,7 +296,7 @@ func (r Recorded) halts(applied nemesis.Schedule) runcheck.Halts {
 func haltsHeld(kinds nemesis.Table) RunProperty {
 	return func(r Recorded) (checker.Property, error) {
 		applied, err := r.applied(kinds)
-		halts := r.halts(applied)
+		halts := r.haltCheck(applied)
 		if err != nil || len(halts.Steps()) == 0 {
 			return nil, err
 		}

@@ -9,8 +9,9 @@ import (
 	"senkei/workloads"
 )
 
-// Recorded gives a RunProperty access to the files of a run, such as its schedule and its logs. It does not
-// include the history. The history is passed later, to the checker.Property that the RunProperty returns.
+// Recorded gives access to the files of a finished run, such as its fault schedule and its logs. A [RunProperty]
+// uses it to set up a check. The history of operations is not included, because the check receives the history
+// when it runs.
 type Recorded struct {
 	Dir      Dir
 	Test     Test
@@ -56,9 +57,8 @@ func (r Recorded) applied(kinds nemesis.Table) (nemesis.Schedule, error) {
 	return r.cache.schedules[table]()
 }
 
-// periods returns the faults that the run applied, and the periods into which they divide its main phase. The
-// cluster's health is constant within a period: for example, it has no majority throughout. See
-// expect.Periods.
+// periods returns the faults that the run applied. It also divides the time in which clients ran into periods,
+// according to whether those faults left a healthy majority of the nodes. See expect.Periods.
 func (r Recorded) periods(kinds nemesis.Table) (nemesis.Schedule, []expect.Period, error) {
 	applied, err := r.applied(kinds)
 	if err != nil {

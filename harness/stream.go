@@ -14,16 +14,17 @@ import (
 // IsLong reports whether the history file at path is too long to be held in memory.
 func IsLong(path string) bool { return formats.Weight(path) > pipeline.StreamAbove }
 
-// ErrNotLong means that JudgeLong, which streams a history, cannot handle this one, for example because its
-// events are out of order. The caller should load the whole file and use JudgeHistory instead.
+// ErrNotLong is the error with which [JudgeLong] declines to stream a history file. It has nothing to do with
+// the file's length. A typical cause is that the events are out of order. The caller should load the whole file
+// and use JudgeHistory instead.
 var ErrNotLong = errors.New("the history has to be judged as a whole")
 
 // JudgeLong checks a long history file against the property p. It streams the file instead of holding it in
-// memory. Only if the history violates p may JudgeLong load it after all, to see which weaker consistency
-// models it satisfies.
+// memory. If it finds a violation, it may load the whole file afterwards, to see which weaker consistency models
+// the history satisfies.
 //
-// JudgeLong returns ErrNotLong if the file cannot be streamed, or if `admit` returns an error for one of its
-// operations. The caller should then load the whole file and use JudgeHistory.
+// Streaming is not always possible. JudgeLong returns [ErrNotLong] in that case, and also if `admit` returns an
+// error for one of the operations. The caller should then load the whole file and use JudgeHistory.
 //
 // If afterCheck is not nil, it is called after the check, typically to write a report. It receives:
 //

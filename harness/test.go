@@ -165,7 +165,8 @@ type Test struct {
 // Validate returns an error if a workload parameter is invalid.
 func (t Test) Validate() error { return t.options().Validate() }
 
-// endedEarly reports whether a real run was shorter than t.Time, as after an interrupt.
+// endedEarly reports whether the run took less time than planned, as after an interrupt. It returns false for a
+// simulated run, whose planned time is virtual and cannot be compared with the wall clock.
 func (t Test) endedEarly() bool {
 	return t.Runtime != Simulated && !t.Started.IsZero() && t.Ended.Sub(t.Started) < time.Duration(t.Time)
 }

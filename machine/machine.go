@@ -118,12 +118,15 @@ type Send struct {
 	// Kind and Text label the message in the diagram of a run. For example, Kind may be "Vote", and Text
 	// "asks for a vote in term 3". Kind also lets a partition drop just the "Vote" messages, say.
 	Kind, Text string
-	// Term is the sender's term, if the message reveals it to the receiver. Leave it 0 otherwise, as in a
-	// pre-vote request.
+	// Term is the sender's current Raft term, if the message tells the receiver that term. Leave it 0 otherwise.
+	// For example, a pre-vote request carries a term that the sender has not entered yet.
 	//
-	// Setting Term lets the simulator check Raft's rule that a node must save its term before it tells other
-	// nodes about it, and that the term never goes back. To see what was saved, the simulator boots a throwaway
-	// copy of the node from the sender's disk, and reads the copy's Status after one Tick.
+	// Setting Term lets the simulator check two rules of Raft:
+	//   - A node must save its term to disk before it tells other nodes about it.
+	//   - A node's term never decreases.
+	//
+	// To see what was saved, the simulator boots a throwaway copy of the node from the sender's disk, and reads
+	// the copy's Status after one Tick.
 	Term uint64
 	// Vote is the candidate that the sender voted for in Term, if the message reveals that vote. For example,
 	// Term 3 and Vote "n2" mean "in term 3, I voted for n2". The simulator checks the vote in the same way as
@@ -131,8 +134,9 @@ type Send struct {
 	Vote string
 }
 
-// Write writes a batch to disk atomically. Batches are written in order, so a crash can lose only the most recent
-// batches. Once a Written event has confirmed a write, the write survives every crash.
+// A Write is a node's request to change some keys on its disk, all in one atomic step. Writes reach the disk in
+// order, so a crash can lose only the most recent ones. Once the node has received the [Written] event for a
+// write, that write survives every crash.
 type Write struct {
 	ID     uint64            // echoed in Written
 	Put    map[string][]byte // keys to set

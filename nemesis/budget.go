@@ -41,8 +41,8 @@ func (v View) diskLossBudget() (int, error) {
 // maxMinority returns the size of the largest minority of the nodes.
 func maxMinority(nodes int) int { return (nodes - 1) / 2 }
 
-// bindForDiskLoss picks the nodes that will lose their disks. It fails if more than a minority of the nodes
-// would then be without a disk, or if a member is currently removed.
+// bindForDiskLoss picks the nodes that will lose their disks. It fails if at least half of the nodes would then
+// be without a disk, or if a member is currently removed.
 func (t Targets) bindForDiskLoss(v View) (Targets, error) {
 	most, err := v.diskLossBudget()
 	if err != nil {

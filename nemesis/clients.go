@@ -86,7 +86,7 @@ func (f Clients) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (str
 		})
 }
 
-// Damage lists the targets in Damage.Unasked, the field for nodes that clients cannot reach.
+// Damage implements [Fault]. It reports that clients cannot reach the target nodes.
 func (f Clients) Damage() Damage { return Damage{Unasked: f.Targets.Names} }
 
 func (f Clients) Check() error {

@@ -188,8 +188,8 @@ func (f Clock) strobe(ctx context.Context, c cluster.Cluster, what string, perio
 	return Hit(ctx, c, what, set, f.Targets)
 }
 
-// Damage lists the nodes whose clocks are skewed, so that a second clock fault will not choose them as targets.
-// Other kinds of fault may still choose them, because the nodes keep running.
+// Damage implements [Fault]. It reports that the targets' clocks are skewed, so that a second clock fault will
+// not choose the same nodes. Other kinds of fault may still choose them, because the nodes keep running.
 func (f Clock) Damage() Damage {
 	return Damage{Clocks: f.Targets.Names, Momentary: f.Jump != 0 && f.Strobe == 0}
 }

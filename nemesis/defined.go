@@ -166,11 +166,11 @@ func (f Defined) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (str
 	})
 }
 
-// Damage lists the target nodes, and says whether they are completely unresponsive (Damage.Whole). They are
-// unresponsive if the user declared that the fault silences or crashes them. The exception is a fault without a
-// heal command, which is already over when Inject returns.
+// Damage implements [Fault]. It reports that the fault affects the target nodes.
 func (f Defined) Damage() Damage {
 	d := f.definition
+	// The targets answer nothing if the user declared that the fault silences or crashes them. But a momentary
+	// fault is over when Inject returns, so it never counts as a total outage (Damage.Whole).
 	silent := d.Effect == Silences || d.Effect == Crashes
 	return Damage{Nodes: f.Targets.Names, Whole: silent && !d.Momentary, Momentary: d.Momentary}
 }

@@ -39,16 +39,15 @@ type Fault interface {
 	Damage() Damage
 }
 
-// Damage lists the nodes, clocks, disks and links that a bound fault affects. Fault.Bind consults the Damage
-// of the faults in force, so that concurrent faults do not interfere.
-//
-// A node in Damage.Nodes is off limits to all other faults. The only exception is a partition that targets
-// the nodes of an earlier step (see [SameAs]).
-//
-// A resource in any other list is off limits only to similar faults. For example, a node in Damage.Clocks
-// cannot have its clock skewed again, but it can be killed.
+// Damage lists the nodes, clocks, disks and links that one fault affects. When a new fault chooses its targets,
+// it looks at the Damage of the faults in force, so that concurrent faults do not interfere.
 type Damage struct {
-	Nodes   []history.NodeID // stopped, frozen, throttled or removed, or about to stop
+	// Nodes lists the nodes that are stopped, frozen, throttled or removed, or about to stop. No other fault may
+	// target them, except for a partition that reuses the targets of an earlier step (see [SameAs]).
+	Nodes []history.NodeID
+
+	// The entries in the following lists are off limits only to similar faults. For example, a node in Clocks
+	// cannot have its clock skewed again, but it can be killed.
 	Clocks  []history.NodeID // with skewed clocks
 	Disks   []history.NodeID // with disk faults that the node survives
 	Unasked []history.NodeID // unreachable by clients
@@ -59,11 +58,11 @@ type Damage struct {
 	// nothing. If it is false, they may still work in part.
 	Whole bool
 
-	// These two lists are subsets of Nodes. `Removed` lists the nodes that are no longer members of the
-	// cluster, and `Lost` lists the nodes that have lost the contents of their disks.
+	// `Removed` lists the nodes that are no longer members of the cluster, and `Lost` lists the nodes that have
+	// lost the contents of their disks. Both are subsets of Nodes.
 	//
-	// No store can survive too much of either. So Senkei lets only a minority of the nodes be without their
-	// disks, and never while a member is removed; see budget.go.
+	// Senkei uses these lists to avoid faults that no store could survive. Only a minority of the nodes may be
+	// without their disks, and no disk may be lost while a member is removed; see budget.go.
 	Removed, Lost []history.NodeID
 
 	// Momentary is set if the fault is over when Inject returns, as a restart is. There is then nothing to
@@ -88,9 +87,12 @@ type View struct {
 	Hit func(step int) []history.NodeID
 }
 
-// excluding returns a copy of v that puts additional nodes off limits as targets. It calls nodesToAvoid once
-// for each active fault, with that fault's Damage. For example, a clock fault passes a function that returns
-// Damage.Clocks, so that it does not pick a node whose clock is already skewed.
+// excluding returns a copy of v in which more nodes are off limits as targets. For example, a clock fault must
+// not pick a node whose clock is already skewed, so it uses:
+//
+//	v.excluding(func(d Damage) []history.NodeID { return d.Clocks })
+//
+// The callback is called once for each fault in force, and returns the nodes to avoid because of that fault.
 func (v View) excluding(nodesToAvoid func(Damage) []history.NodeID) View {
 	held := make([]Damage, 0, 2*len(v.Held))
 	for _, d := range v.Held {

@@ -55,9 +55,8 @@ func (f Flap) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string
 	}, want, want.choose("some of the packets", "all packets"))
 }
 
-// Damage reports the flapping links both as cut and as unreliable. Faults avoid links that already have their
-// kind of damage. So while the links flap, no partition will cut them, and no other fault will make them slow
-// or lossy.
+// Damage implements [Fault]. It reports the flapping links as cut, which keeps partitions away from them. It
+// also reports them as unreliable, which keeps faults such as Delay and Loss away from them.
 func (f Flap) Damage() Damage { return Damage{Shaped: f.boundLinks, Links: f.boundLinks} }
 
 func (f Flap) Check() error {

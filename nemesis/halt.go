@@ -18,8 +18,8 @@ type (
 	Kill = Halt[killed]
 	// Terminate shuts its targets down gracefully, as an operator would. Healing restarts them.
 	Terminate = Halt[terminated]
-	// Power cuts its targets' power, so their disks may also lose the tail of their unsynced
-	// writes. Healing restarts them with the surviving data.
+	// The fault Power simulates a power failure on its targets, so their disks may also lose the tail of their
+	// unsynced writes. Healing restarts them with the surviving data.
 	Power = Halt[unpowered]
 	// Pause freezes its targets, and their connections stay open. Healing thaws the targets, which go on as if no time
 	// had passed.

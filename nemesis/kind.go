@@ -82,12 +82,12 @@ func TargetsParameter(of ...Spec) Parameter {
 	}
 }
 
-// Describe creates the Kind for a new type of fault. The type parameter F is the struct that implements the
-// fault, and k holds its description, such as the summary and the example. The result is a copy of k that takes
-// its name from F, and decodes the steps of a schedule file into values of type F.
+// Describe makes a new type of fault usable in schedules. F is the struct that implements the fault, and k holds
+// its documentation, such as a summary and an example. Describe returns a copy of k that also knows the fault's
+// name, and how to parse the fault from a schedule file.
 //
-// F's yaml tags name the fields in schedule files, and its json tags name them in histories. Stored runs
-// contain both, so a built-in fault must keep its field names; see docs/compatibility.md.
+// F's yaml tags name the fields in schedule files, and its json tags name them in histories. Stored runs contain
+// both, so a built-in fault must keep its field names; see docs/compatibility.md.
 func Describe[F Fault](k Kind) Kind {
 	var zero F
 	k.zero = zero

@@ -15,9 +15,9 @@ const aimDrawsMax = 64
 //
 // It draws faults until one targets the leader, and returns false if it has found none after aimDrawsMax draws.
 func (p *planner) aimAtLeader(kind Kind) (Fault, bool) {
-	// Use a separate Draws here, because most of these faults are thrown away. The planner's own p.draws deals
-	// out the variants of a fault, such as the partition shapes, like cards from a deck, so that each one gets
-	// used. If we drew from that deck and discarded the result, that variant might never appear in the plan.
+	// The planner cycles through the variants of a fault, such as the shapes of a partition, so that each
+	// variant gets used. Most of the faults that we generate below are thrown away, which would make the planner
+	// skip their variants. So generate them with a separate cycle, and leave the planner's own position alone.
 	draws := Draws{Rand: p.draws.Rand, Nodes: p.draws.Nodes, cycles: map[string][]int{}}
 	for range aimDrawsMax {
 		fault := kind.Draw(&draws)

@@ -53,7 +53,7 @@ func (f Member) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (stri
 	return probeVoters(ctx, c, f.Targets.Names, !bool(want))
 }
 
-// Damage lists the nodes that this fault removes from the cluster's membership, so that no other fault picks
+// Damage implements [Fault]. It reports that the targets are out of the cluster, so that no other fault picks
 // them. The cluster does not depend on a removed node, so a fault on that node would test nothing.
 func (f Member) Damage() Damage {
 	return Damage{Nodes: f.Targets.Names, Removed: f.Targets.Names}

@@ -110,8 +110,8 @@ func (f Share[E]) Bind(v View) (Fault, error) {
 	return bindLinks(&f, &f.Route, f.facts().traffic(f.Percent), v)
 }
 
-// Needs implements [Fault]. The cluster must be able to test links, and to apply this fault's effect, such as
-// dropping packets.
+// Needs implements [Fault]. The cluster must be able to drop, duplicate, reorder or corrupt packets, whichever
+// this fault does. It must also be able to send test packets, so that we can confirm the fault.
 func (f Share[E]) Needs() []cluster.Capability {
 	return []cluster.Capability{f.facts().can, cluster.CanTestLinks}
 }

@@ -37,7 +37,8 @@ const (
 // drawPartition leaves out the last shape for clusters of fewer than three nodes.
 var plannedShapes = []Shape{Halves, Isolate, OneWay, Ring}
 
-// shapes lists all shapes.
+// shapes lists every way in which a Partition can split the network, including those that occur only in
+// handwritten schedules or in special scenarios.
 var shapes = append(slices.Clone(plannedShapes), Bridge, Listed)
 
 // Direction is the direction of the affected traffic, from the targets' point of view.
@@ -138,8 +139,8 @@ func (f *Partition) setDefaults() {
 	}
 }
 
-// Bind decides which links to cut. Depending on the shape, it resolves the targets to node names, or draws
-// random groups or links. It fails if another fault has already cut one of the links.
+// Bind decides which links the partition will cut. For example, it turns "isolate the leader" into "isolate n2",
+// or picks the two sides of a split at random. It fails if another fault has already cut one of the links.
 func (f Partition) Bind(v View) (Fault, error) {
 	b, err := f.bind(v)
 	if err == nil {
@@ -225,7 +226,8 @@ func (f Partition) Heal(ctx context.Context, c cluster.Cluster) error {
 	return With(c, "heal "+f.String(), func(n cluster.Network) error { return n.Mend(ctx, f.cutLinks()) })
 }
 
-// Probe sends test packets over the cut links. If Messages is set, it sends packets of each of those kinds.
+// Probe checks whether the partition is in force, by sending test packets over its links. If the partition drops
+// only some kinds of message (f.Messages), Probe tests each kind separately.
 func (f Partition) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
 	kinds := f.Messages
 	if len(kinds) == 0 {

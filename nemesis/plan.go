@@ -158,8 +158,8 @@ func newPlanner(rng *rand.Rand, p Profile) *planner {
 	// Every kind of fault should occur at least once, even in a short run. So give each kind an equal slot of
 	// the run's time, and shorten the faults and the gaps until one gap plus one fault fits into a slot.
 	//
-	// The actual lengths are random, up to 1.5 times their mean. So in a slot of 3 s, for example, a gap plus a
-	// fault may last only 2 s on average.
+	// The actual lengths are random, and reach up to 1.5 times their mean. To be sure that they fit, we limit
+	// the mean to 2/3 of the slot.
 	most := (p.Duration - pl.idleAt) / time.Duration(len(p.Kinds)) * 2 / 3
 	if wanted := pl.interval + pl.hold; wanted > most {
 		shrink := float64(most) / float64(wanted)
@@ -183,8 +183,8 @@ func (p *planner) next() (Step, error) {
 	if step.Fault.Damage().Momentary {
 		step.For = 0
 	}
-	// Sometimes overlap this fault with the previous one. Never overlap if LeaderFirst has aimed this fault
-	// at the leader, because the previous fault may have taken the leader down.
+	// Sometimes start this fault while the previous one is still in force. Don't do so if we made a point of
+	// aiming this fault at the leader, because the previous fault may have taken the leader down.
 	if last := p.last(); !aimed && last.For > 0 && p.drawOverlap() {
 		step.At = last.At + time.Duration(rng.Int64N(int64(last.For)))
 		step.At = step.At.Truncate(planRounding)

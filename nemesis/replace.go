@@ -58,9 +58,9 @@ func (f Replace) Probe(ctx context.Context, c cluster.Cluster, _ Wanted) (string
 	return probeVoters(ctx, c, f.Targets.Names, true)
 }
 
-// Damage reports which nodes the fault affects. The targets are swapped for blank servers, so they are also
-// listed as having lost their data. That holds until Inject returns, by which time the blank servers have
-// become voters.
+// Damage implements [Fault]. It reports that the targets are out of service and have lost their disks, because
+// they are being swapped for blank servers. The fault is over when Inject returns, since the blank servers have
+// become voters by then.
 func (f Replace) Damage() Damage {
 	return Damage{Nodes: f.Targets.Names, Lost: f.Targets.Names, Momentary: true}
 }

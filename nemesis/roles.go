@@ -16,8 +16,8 @@ import (
 // etcd", which selects a majority of the etcd nodes.
 func (s Spec) Of(role string) Spec { return s + " of " + Spec(role) }
 
-// cutRole is the inverse of Spec.Of: it splits "majority of etcd" into "majority" and "etcd". If s names no
-// role, it returns s and "".
+// cutRole splits a target such as "majority of etcd" into the selector "majority" and the name of a group of
+// nodes, "etcd". For a plain target such as "majority", it returns s and "". It is the inverse of Spec.Of.
 func (s Spec) cutRole() (within Spec, role string) {
 	before, role, found := strings.Cut(string(s), " of ")
 	if !found || !nodeName.MatchString(role) {
@@ -37,8 +37,9 @@ type roleError struct{ text string }
 
 func (e *roleError) Error() string { return e.text }
 
-// candidates returns the nodes from which targets may be picked. For the target "majority of etcd", s is
-// "majority" and `role` is "etcd". For a plain "majority", `role` is empty.
+// candidates returns the nodes from which a fault may pick its targets. s says how the targets are picked, such
+// as "majority" or "leader". If `role` is not empty, it restricts the choice to a named group of nodes, such as
+// "etcd".
 func (v View) candidates(s Spec, role string) ([]history.NodeID, error) {
 	if role == "" {
 		switch {
@@ -71,15 +72,17 @@ func (v View) candidates(s Spec, role string) ([]history.NodeID, error) {
 // voters returns the nodes that count toward a "minority" or a "majority".
 func (v View) voters() []history.NodeID {
 	roles := v.Roles.For(v.Nodes)
-	// A cluster may have several groups of nodes with different jobs. The voters are the first group that needs
-	// a quorum to work. If no group needs a quorum, fall back to the nodes that serve clients.
+	// In a cluster with several groups of nodes, such as proxies and etcd servers, a majority is of interest
+	// only within a group that needs a quorum. If there are several such groups, use the one that is listed
+	// first. If there is none, use the nodes that serve clients.
 	if quorums := roles.Quorums(); len(quorums) > 0 {
 		return quorums[0]
 	}
 	return roles.ClientNodes()
 }
 
-// leaderNodes returns the nodes that can become leader. If no node can, it returns the nodes that serve clients.
+// leaderNodes returns the nodes that can become leader. Callers need a node to stand in for the leader even if
+// the store has no leader. So for such a store, it returns the nodes that serve clients.
 func (v View) leaderNodes() []history.NodeID {
 	roles := v.Roles.For(v.Nodes)
 	if nodes := roles.LeaderNodes(); len(nodes) > 0 {

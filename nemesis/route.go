@@ -25,11 +25,9 @@ type Route struct {
 	// Part restricts the fault to some of the targets' links. [Half] selects the links to a random half of the
 	// other nodes. [Rest] selects the links that no other fault has made slow or lossy.
 	//
-	// The purpose is to delay all messages to a node without ever cutting the node off. A link that gets a
-	// delay of 3 s delivers nothing for the first 3 s, so the links must not all get it at once:
-	//
-	//   - At 0 s, delay Half. The other links still deliver.
-	//   - At 3 s, the first half delivers again, so it is safe to delay Rest.
+	// Use it to introduce a long delay gradually. When a link gets a delay of 3 s, it goes silent for the first
+	// 3 s. If all of a node's links did that at once, the node would be cut off rather than slow. So delay Half
+	// first, and delay Rest 3 s later, when the first half is delivering messages again.
 	Part Part `yaml:"part,omitempty" json:"part,omitempty"`
 	// Links lists the links explicitly, instead of Targets.
 	Links []Link `yaml:"links,omitempty" json:"links,omitempty"`
@@ -50,8 +48,9 @@ const (
 
 var parts = []Part{Half, Rest}
 
-// describeRouted creates the Kind of a fault that embeds a Route. It works like [Describe], but first adds
-// the route's parameters (targets, direction, part and links) in front of the fault's own.
+// describeRouted is like [Describe], but for a fault that acts on network links, such as Delay or Loss. All
+// these faults have the same parameters for selecting links (see [Route]), so describeRouted adds the
+// documentation of those parameters to k.
 func describeRouted[F Fault](k Kind) Kind {
 	k.NodesMin, k.TooFew = 2, errNoLinks.Error()
 	k.Parameters = append([]Parameter{
@@ -150,9 +149,10 @@ func (p Part) selectLinks(r Route, v View) []cluster.Link {
 
 func shapedLinks(d Damage) []cluster.Link { return d.Shaped }
 
-// bindLinks implements Fault.Bind for a fault that embeds a Route. It chooses the links that the fault will
-// affect. It also stores `shaping`, such as a delay or a loss rate, for Inject to apply to those links later. r
-// must point to the Route inside *f.
+// bindLinks implements Fault.Bind for a fault that acts on network links. It chooses the links, and remembers
+// what Inject should later do to them, such as adding a delay. Call it like this:
+//
+//	return bindLinks(&f, &f.Route, cluster.Traffic{Loss: 10}, v)
 func bindLinks[F Fault](f *F, r *Route, shaping cluster.Traffic, v View) (Fault, error) {
 	bound, err := r.bind(v)
 	*r = bound
@@ -173,8 +173,8 @@ func (r Route) Heal(ctx context.Context, c cluster.Cluster) error {
 	return With(c, "heal "+r.description, func(s cluster.Shaper) error { return s.Unshape(ctx, r.boundLinks) })
 }
 
-// Damage lists the route's links as slow or unreliable. Faults such as Delay and Loss check this list when they
-// choose their links, and refuse to share one. A partition may still cut these links.
+// Damage implements [Fault]. It reports the route's links as slow or unreliable, so that no other fault such as
+// Delay or Loss will use the same links. A partition may still cut them.
 func (r Route) Damage() Damage { return Damage{Shaped: r.boundLinks} }
 
 // Check returns an error if the route is malformed, whatever the cluster. For example, a route may not give

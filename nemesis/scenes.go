@@ -15,19 +15,19 @@ type scene struct {
 	name, summary string
 	kinds         []string // kinds of fault that the scene requires
 
-	// The `steps` function generates the scene's faults, as schedule steps. It may return up to sceneStepsMax
-	// steps.
+	// The `steps` function generates the sequence of faults, as at most sceneStepsMax schedule steps.
 	//
-	// Each step has an After field, which lists the events that trigger it. In the first step, that list must
-	// begin with startDelay. Each later step must be triggered by an earlier one.
+	// Every step must be triggered through its After field. The first step's After must begin with startDelay, a
+	// pause such as "200ms". Each later step must wait for an earlier step.
 	//
 	// Steps refer to each other by their position in the whole schedule, counted from 1. firstStep is the
 	// position that the first step will have, so OfStep(firstStep, Begins) means "when the first step begins".
 	steps func(d *Draws, startDelay Event, firstStep int) Schedule
 }
 
-// Scenes returns one [Mix] for each built-in scene. A scene is a short sequence of faults that are triggered
-// by protocol events. Each of these mixes repeats its one scene for the whole run.
+// Scenes returns the built-in fault scenarios. A scenario is a short sequence of faults that protocol events
+// trigger, such as "kill the leader, then cut off its successor". Each is returned as a [Mix] that repeats the
+// scenario for the whole run.
 func Scenes() []Mix {
 	var all []Mix
 	for _, s := range scenes {
@@ -70,9 +70,10 @@ func (m Mix) planScenes(rng *rand.Rand, p Profile) (Schedule, error) {
 		startDelay := d.drawDelay(0, 500)
 		for _, step := range next.steps(d, startDelay, len(s)+1) {
 			step.At, step.Scene = at, next.name
-			// A step that waits for events has no start time in a schedule file. So to keep the scene from
-			// starting early, make its first step wait for the scene's start time as well. For example, the
-			// list of events [200ms, write] becomes [12s, 200ms, write].
+			// This sequence of faults should not start before the time `at`. But a schedule file cannot give a
+			// step both a start time and triggers. So express the start time as one more delay in front of the
+			// first step's triggers: "wait 200ms, then for a write" becomes "wait 12s, then 200ms, then for a
+			// write".
 			isFirstStep := step.After[0] == startDelay
 			if isFirstStep {
 				step.After = slices.Insert(step.After, 0, Event(at.String()))
@@ -182,14 +183,15 @@ var scenes = []scene{
 			}
 		},
 	},
-	// This scene reproduces etcd's issue #20418. Before serving a read, an etcd leader asks its followers "do
-	// I still lead?". The bug goes like this:
+	// This scene reproduces etcd's issue #20418. Before serving a read, an etcd leader asks its followers "do I
+	// still lead?". The bug goes like this:
 	//
 	//  1. Leader A asks. The followers say yes, but their answers are delayed.
 	//  2. A's outgoing links are cut, and the followers elect B.
 	//  3. A asks again, and takes the delayed answers for fresh ones. It serves a stale read.
 	//
-	// The delay must be long enough for B to be elected, and for the clients to give up on their writes to A.
+	// The delay must be long enough for B to be elected. It must also outlast the clients' timeout, because a
+	// client that is stuck in a write to A cannot send the read in step 3.
 	{
 		name: "echo",
 		summary: "messages to the leader are late, " +
@@ -205,9 +207,9 @@ var scenes = []scene{
 					Fault: Delay{Route: half, Delay: Duration(late)}},
 				{After: Events{OfStep(firstStep, Begins), Event((late + 400*time.Millisecond).String())}, For: 2 * late,
 					Fault: Delay{Route: rest, Delay: Duration(late)}},
-				// By the time of this step, all links to the leader are delivering the followers' replies, but
-				// late. Now cut the leader's outgoing links, so that the followers elect a new leader. The
-				// replies that are still in flight will reach the old leader after the cut.
+				// The two steps above have delayed every message to the leader by several seconds. Now cut the
+				// leader's outgoing links, so that the followers elect a new leader. The old leader will not
+				// notice for a while, because it keeps receiving replies that were sent before the cut.
 				{After: Events{OfStep(firstStep+1, Begins), Event((2*late - 500*time.Millisecond).String())}, For: late,
 					Fault: Partition{Shape: OneWay, Direction: Out, Targets: leader}},
 			}

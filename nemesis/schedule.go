@@ -85,10 +85,10 @@ func (s Step) NeedsLeader(roles cluster.Roles) bool {
 	return errors.Is(err, ErrNoLeader) || slices.ContainsFunc(s.After, Event.OfNodes)
 }
 
-// Before validates the step's timing for a run that ends at the time `end`. It returns an error if the step
-// would be useless, for either of two reasons:
-//   - the fault is too short to have an effect, or
-//   - the step, or its last repetition, would not start before the run ends.
+// The Before method checks that the step makes sense in a run that ends at the time `end`. It returns an error
+// if:
+//   - the step, or its last repetition, would not start before the run ends, or
+//   - the fault is too short to have an effect.
 func (s Step) Before(end time.Duration) error {
 	if s.Fault != nil && s.For < minFaultDuration && !s.Fault.Damage().Momentary {
 		return fmt.Errorf("for: %s has no effect in %v: give it %v or more", s.Fault, s.For, minFaultDuration)

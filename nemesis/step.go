@@ -36,20 +36,18 @@ type Step struct {
 	Times int
 	Every time.Duration
 
-	// Scene is set if the step belongs to one of the scripted fault sequences that [Scenes] lists, and holds
-	// the name of that sequence. The harness uses it to treat the sequence's steps as a unit, for example to
-	// skip them all when the run is short of time.
-	//
-	// A schedule may repeat a sequence. To tell the repetitions apart, all the steps of one repetition have the
-	// same At, which is the time when that repetition starts.
+	// Scene is the name of the built-in fault scenario (see [Scenes]) that the step belongs to, or "" for a step
+	// that stands alone. Consecutive scenario steps with the same At form a unit. The harness runs such a unit
+	// as a whole, or skips it if the run is short of time.
 	Scene string
 
 	// Led is the node that was the leader when the injection started. It is set only in a run's record of the
 	// steps that it applied. A replay of that record may elect a different leader, and uses this field to
 	// redirect a fault from the original leader to the new one.
 	Led history.NodeID
-	// The time at which the injection started. It is set only in a run's record of the steps that it applied.
-	// For example, a kill that starts at 3s and takes effect at 3.2s is recorded with Begun=3s and At=3.2s.
+	// Begun is the time at which the injection started. It is not set in a planned schedule, only in the record
+	// that a run writes afterwards. For example, a kill that starts at 3s and takes effect at 3.2s is recorded
+	// with Begun=3s and At=3.2s.
 	Begun time.Duration
 
 	Fault  Fault // nil in a step that only has expectations

@@ -54,7 +54,8 @@ const (
 	LeaderAndFollower Spec = "leader-and-follower"
 )
 
-// AnySpec lists all the Spec constants. It does not include the Specs that the [SameAs] function returns.
+// AnySpec lists every keyword that can select a fault's targets, such as "leader" and "minority". References to
+// the targets of an earlier step, such as "step-2", are valid too, but are not listed.
 var AnySpec = []Spec{
 	One, Some, MinorityThird, Minority, Majority, MajorityOrMore,
 	Leader, Follower, Followers, FollowersButOne, LeaderAndFollower, All,
@@ -87,7 +88,8 @@ type Targets struct {
 	Names []history.NodeID
 }
 
-// String returns the Spec, or the names separated by commas.
+// String returns the keyword that selects the targets, such as "leader", if there is one. Otherwise it returns
+// the node names, as in "n1, n2".
 func (t Targets) String() string {
 	if t.Spec != "" {
 		return string(t.Spec)

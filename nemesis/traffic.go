@@ -110,11 +110,12 @@ func (f Traffic) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (str
 	return probeEach(f.singleEffects(), func(way Probed) (string, error) { return way.Probe(ctx, c, want) })
 }
 
-// singleEffects splits f into faults that have one effect each. Traffic.Probe probes them in the order
-// returned, and stops at the first failure.
+// singleEffects splits f into simpler faults, such as one Loss and one Delay, so that Traffic.Probe can confirm
+// each effect with test packets.
 //
-// The reliable probes come first: loss, duplication and corruption. Reordering and delay come later, because
-// other effects can hide them. A delay hides reordering, and a bandwidth limit hides delay.
+// Probe stops at the first effect that it cannot confirm, so the effects that are easiest to detect come first:
+// loss, duplication and corruption. Reordering and delay come later, because a delay can hide reordering, and a
+// bandwidth limit can hide a delay.
 func (f Traffic) singleEffects() []Probed {
 	var all []Probed
 	if f.Loss > 0 {

@@ -103,7 +103,7 @@ func (f Transfer) Probe(ctx context.Context, c cluster.Cluster, _ Wanted) (strin
 	})
 }
 
-// Damage lists no resources, and marks the fault as momentary.
+// Damage implements [Fault]. A transfer harms no node or link, and is over as soon as Inject returns.
 func (f Transfer) Damage() Damage { return Damage{Momentary: true} }
 
 func (f Transfer) Check() error {

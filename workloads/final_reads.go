@@ -59,10 +59,8 @@ func (f *finalReads) Next(v View) Next {
 	return Next{Status: Ready, Client: c, Input: a.input}
 }
 
-// Done retries a request that did not succeed, up to readAttemptsMax attempts in all.
-//
-// If the store under test is a queue, Done also drains it: whenever a dequeue returns an element, Done
-// schedules another.
+// Done is called when one of the final requests completes. If the request did not succeed, it is queued again,
+// up to readAttemptsMax attempts in all.
 func (f *finalReads) Done(op history.Op) {
 	a, ours := f.open[op.Process]
 	delete(f.open, op.Process)
@@ -71,6 +69,7 @@ func (f *finalReads) Done(op history.Op) {
 	case op.Outcome != history.OK && a.number < readAttemptsMax:
 		f.waiting = append(f.waiting, attempt{input: a.input, number: a.number + 1})
 	case op.Outcome == history.OK && op.In.F == history.Dequeue && op.Out.Value != history.Absent:
+		// The store is a queue, and may hold more elements. Keep dequeuing until it is empty.
 		f.waiting = append(f.waiting, attempt{input: a.input, number: 1})
 	}
 }

@@ -51,9 +51,9 @@ func newKeyed(o Options, fresh func() keyGenerator) *keyedPhase {
 		group := &clientGroup{}
 		for range size {
 			readShare := cmp.Or(readFraction(o.Reads), halfReads)
-			// Unless the user set Options.Reads, make some clients read-only. Do this only if the group has at
-			// least two clients per node. In a smaller group, a node's only client might be read-only, and that
-			// node would get no writes for the group's key.
+			// Unless the user set Options.Reads, make some clients read-only. Do this only if each node has at
+			// least two clients working on the same key. Otherwise a node's only client might be read-only, and
+			// that node would get no writes for the key.
 			if o.Reads == 0 && size >= 2*o.Nodes && o.isReader(len(k.groups)) {
 				readShare = allReads
 			}

@@ -72,8 +72,9 @@ func (l *lock) next(r *rand.Rand, c Client, _ readFraction) history.Input {
 		}
 		return history.Input{F: history.Release, Value: token}
 	case !l.expires && len(l.held) == 0 && l.refused >= stuckAfter:
-		// The lock seems to be stuck: acquires keep failing, although no client knows that it holds the lock.
-		// Nobody would ever release the lock, and it does not expire, so force a release.
+		// Acquires keep failing, although no client has been told that it holds the lock. Probably an acquire
+		// succeeded and its reply was lost. That holder will never release the lock, and the lock does not
+		// expire, so force a release.
 		l.refused = 0
 		return history.Input{F: history.Release}
 	default:

@@ -29,9 +29,8 @@ type Options struct {
 	// TxnLength is the maximum number of operations in a transaction, up to txnLengthMax. 0 selects
 	// the workload's default.
 	TxnLength int
-	// Without lists the kinds of operation that the store does not support, such as history.CAS. A workload
-	// leaves out such an operation if the operation is optional for that workload (see Workload.Spares). An
-	// essential operation is issued even if it is listed here.
+	// The kinds of operation that the store does not support, such as history.CAS. A workload leaves these out
+	// if it can do without them (see Workload.Spares). It still issues an operation that it cannot do without.
 	Without []history.Func
 }
 

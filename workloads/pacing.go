@@ -74,9 +74,8 @@ func withBackoff(g Generator, pause time.Duration) Generator {
 	return &backoff{Generator: g, pause: pause, slots: map[history.Process]int{}, until: map[int]time.Duration{}}
 }
 
-// Next asks the wrapped generator for a request, offering it only the clients that are not backing off. If the
-// generator has no request yet, the result's At field tells the caller when to ask again. Next moves that time
-// earlier if a client's backoff ends before then.
+// Next implements Generator. It asks the wrapped generator for a request, and offers that generator only the
+// clients that are not backing off.
 func (r *backoff) Next(v View) Next {
 	var wake time.Duration // earliest end of a backoff
 	r.ready = r.ready[:0]
@@ -98,6 +97,7 @@ func (r *backoff) Next(v View) Next {
 	case Ready:
 		r.slots[next.Client.Process] = next.Client.Slot
 	case Pending:
+		// There is no request yet. Tell the caller to ask again no later than when a client's backoff ends.
 		next.At = earliest(next.At, wake)
 	}
 	return next

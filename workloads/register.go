@@ -69,11 +69,11 @@ func newRegister(o Options) *register {
 	return r
 }
 
-// assignRoles decides which kinds of operation each client of the next group may issue, and appends the
-// result to r.roles. The group has `size` clients.
+// assignRoles handles a set of `size` clients that will work on the same key. For each of them, it decides which
+// kinds of operation the client may issue, and appends the result to r.roles.
 //
-// Normally isReader divides the clients into readers and writers. If that would leave the group without a
-// reader or without a writer, every client of the group both reads and writes.
+// Normally some clients only read, and the others only write (see isReader). If that would leave the key without
+// a reader or without a writer, all of its clients both read and write.
 func (r *register) assignRoles(o Options, size int) {
 	first, readers := len(r.roles), 0
 	for range size {

@@ -52,8 +52,8 @@ func (v *sessionRegister) next(rng *rand.Rand, c Client, readShare readFraction)
 
 func (*sessionRegister) done(history.Op) {}
 
-// randomNode wraps a Generator, and redirects each request to a random node. It chooses among the nodes of
-// the clients that it has seen so far.
+// randomNode wraps a Generator, and redirects each request to a random node. It is not given a list of nodes, so
+// it builds one as it goes, by noting which node each idle client is connected to.
 type randomNode struct {
 	Generator
 	nodes []history.NodeID

@@ -18,13 +18,13 @@ const (
 	Gone  Status = "gone"       // in an earlier result, but not in this one
 )
 
-// Remembered is a group of similar failures, together with its history. For example, it says whether the
-// failures are new, or were already known from an earlier execution of the same tests.
+// Remembered is one row in the result of [Compare]. It holds a group of similar failures, and says whether
+// earlier executions of the same tests had those failures too.
 type Remembered struct {
 	Group
 	Status Status
-	// Seen is how many of the compared results contain this group of failures. It counts over the current
-	// result and all the earlier ones.
+	// Seen is how many times the tests have produced this group of failures. For example, if the same tests ran
+	// on five nights, including the latest, and failed this way on three of them, then Seen is 3.
 	Seen int
 }
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// shardOutcomesMax limits how many outcomes we keep track of for a shard that ran more than once. Two would
-// already be enough to show that the outcomes disagree.
+// shardOutcomesMax limits how many different outcomes we remember for one piece of work (a shard) that ran more
+// than once. We need the outcomes only to notice that they disagree, so any small limit above 1 will do.
 const shardOutcomesMax = 3
 
 // Merge combines results, counting each shard once. Neither the order nor the grouping of the arguments

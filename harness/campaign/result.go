@@ -33,11 +33,11 @@ func NewResult(c Campaign, version string) Result {
 type Done struct {
 	Facts
 	Cost
-	// The Told field holds a hash of each distinct outcome that has been reported for this shard. The list is
-	// sorted, and only the first few hashes are kept.
+	// A list of hashes, one for each distinct outcome that has been reported for this shard. The list is sorted,
+	// and only the first few hashes are kept.
 	//
-	// A shard may run more than once, but a simulated shard should give the same outcome every time. So a
-	// second hash means that the simulation is nondeterministic, or that someone submitted a wrong result.
+	// A shard may run more than once, but a simulation should give the same outcome every time. So a second hash
+	// means that the simulation is nondeterministic, or that someone submitted a wrong result.
 	Told []string `json:"told,omitempty"`
 }
 
@@ -75,14 +75,14 @@ type Cost struct {
 	Began time.Time     `json:"began"`
 	Took  time.Duration `json:"took"` // wall time, nanoseconds
 	CPU   time.Duration `json:"cpu"`  // processor time of all processes, nanoseconds
-	// A fingerprint of the binaries and files that the shard tested, taken on the machine that ran it. A
-	// saved result is reused only while the fingerprint still matches.
+	// Inputs is a fingerprint of the binaries and files under test, computed on the machine that ran the tests.
+	// If those files change, the fingerprint no longer matches, and the saved result is not reused.
 	Inputs string `json:"inputs,omitempty"`
 	// A map from each finding's key (Finding.Key) to a folder that holds a saved example of the failure. The
 	// folders are on the machine that ran the shard.
 	Kept map[string]string `json:"kept,omitempty"`
-	// Why each earlier attempt to run the shard failed. The shard leaves this list empty, and the senkei
-	// process that collects the results fills it in.
+	// The error messages of earlier attempts to run this shard, if it had to be retried. Only the senkei process
+	// that collects the results knows about retries, so that process fills in the list.
 	Broken []string `json:"broken,omitempty"`
 }
 

@@ -132,9 +132,9 @@ func (s Simulation) Args() (args []string) {
 	return args
 }
 
-// The Place method returns a display name for the simulation, which tells the user where in the campaign a
-// failure was found. For example, the name is "swarm register" for a simulation with the profile "swarm" and
-// the workload "register". The name does not depend on the seeds.
+// Place returns a short label that tells the user in which simulation a failure was found. For example, a
+// simulation with the profile "swarm" and the workload "register" has the label "swarm register". The label does
+// not depend on the seeds.
 func (s Simulation) Place() string {
 	words := []string{s.Profile, cmp.Or(s.Workload, "register")}
 	if s.Bug != "" {
@@ -165,6 +165,6 @@ func ParseShare(text string) (Share, bool) {
 // String formats s as a fraction, such as "3/8", which ParseShare can parse.
 func (s Share) String() string { return fmt.Sprintf("%d/%d", s.Which, s.Of) }
 
-// Has reports whether the shard with the given number is one of those that s selects. For example, 3/8
-// selects the shards 3, 11, 19 and so on.
+// Has reports whether s selects the shard with the given number. For example, Share{Which: 3, Of: 8} selects
+// every eighth shard, starting with the third: 3, 11, 19 and so on.
 func (s Share) Has(number int) bool { return (number-1)%s.Of == s.Which-1 }

@@ -31,8 +31,8 @@ type Summary struct {
 	Canary     Canary
 }
 
-// Broken records the failed attempts to run a shard, before a retry finally completed it. Number identifies
-// the shard, and Why holds the reason for each failed attempt.
+// A Broken value describes a shard that completed only after being retried. Number identifies the shard, and Why
+// holds the error message of each failed attempt.
 type Broken struct {
 	Number int
 	Why    []string
@@ -42,10 +42,10 @@ type Broken struct {
 type Group struct {
 	Finding       // the shards' findings, combined by mergeFindings
 	Shards  []int // ascending
-	// The Rest field counts failed runs that probably show the same bug, but that we could not confirm as
-	// members of this group. They failed the same check in the same test (such as one simulation). But they
-	// were not shrunk to a small case, so we cannot tell whether the same operations and faults triggered them.
-	// Finding.Runs does not include these runs.
+	// The number of further failed runs that probably show the same bug. They are not counted in Finding.Runs.
+	//
+	// These runs failed the same check in the same test. To confirm that the trigger is the same too, we would
+	// have had to shrink each run to a small failing case, and that was not done.
 	Rest int
 	Bug  string
 	Kept string // directory of a saved example run, if any
@@ -180,10 +180,12 @@ func addToGroup(groups map[string]*Group, d Done, f Finding) {
 	g.Kept = cmp.Or(g.Kept, d.Kept[f.Key()])
 }
 
-// foldUnshrunk merges groups that probably show the same bug, and returns the remaining groups sorted by key.
+// foldUnshrunk avoids reporting one bug twice. Failures are grouped by the operations and faults that trigger
+// them, but we learn the trigger only by shrinking a run to a small case. So the runs that were not shrunk end
+// up in a group of their own, although they probably show the same bug as the runs that were.
 //
-// A group whose shape is unknown (NotShrunk) joins the first group that has a known shape and the same Finder
-// and Place. Its runs are added to that group's Rest field.
+// foldUnshrunk merges such a group into the first group of shrunk runs that failed the same check in the same
+// test, if there is one. It returns the remaining groups, sorted by key.
 func foldUnshrunk(groups map[string]*Group) (all []Group) {
 	first := map[[2]string]*Group{}
 	keys := slices.Sorted(maps.Keys(groups))

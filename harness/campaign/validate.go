@@ -34,7 +34,8 @@ const (
 	textRunes    = 400
 	namesMax     = 512
 	nameBytesMax = 200
-	// BrokenMax limits the length of Cost.Broken, the list of failed attempts to run a shard.
+	// BrokenMax is the largest number of failed attempts that a result may list for one piece of work that was
+	// retried. The list is Cost.Broken.
 	BrokenMax = 8
 	countMax  = 1 << 45 // so that the sum over all shards fits in 63 bits
 	// durationMax limits the wall time and the processor time that a shard may report, so that the sums over

@@ -14,8 +14,7 @@ import (
 	"senkei/workloads"
 )
 
-// Order is a request for [Hunt] to search for a bug. It says which bug to inject, which seeds to try, and
-// when to stop.
+// An Order holds the parameters of [Hunt]: which bug to inject, which seeds to try, and when to stop searching.
 type Order struct {
 	Bug         string        `json:"bug"`
 	First, Last uint64        // inclusive seed range; a Last of 0 runs no seeds
@@ -43,7 +42,7 @@ type Result struct {
 	Runs   int            `json:"runs"`
 	Digest uint64         `json:"digest"` // checksum of all runs; see seeds.Digest
 	Found  map[string]int `json:"found"`  // number of failed runs, by class of failure
-	// Blind counts, by kind, the failures that a black-box test would find. Such a test is blind to the
+	// The number of failures of each kind that a black-box test would have found. Such a test cannot see the
 	// nodes' internal state, so it notices only these:
 	//   - a node crashes;
 	//   - the clients' history violates consistency;
@@ -269,8 +268,8 @@ const comparedMax = 10
 // the original run's events.
 func (h *hunter) compareWithoutBug(p simulation.Plan, w workloads.Workload, hash uint64) {
 	r := &h.result
-	// Repeating a run without the bug only helps to explain why the bug went undetected. So skip the repeat if
-	// an earlier run has detected the bug, or if this run never executed the buggy code.
+	// We make this comparison in order to explain why the bug went undetected. There is nothing to explain if an
+	// earlier run has detected the bug, and nothing to compare if this run never executed the buggy code.
 	if len(r.Found) > 0 || !chosen.Reached() || r.Called > comparedMax {
 		return
 	}

@@ -10,8 +10,9 @@ import (
 // seeds.
 const mixedWorkloads = 15
 
-// Mixed generates the plan and the workload for a seed. All figures in the catalogue of bugs are measured
-// with this mix.
+// Mixed generates the test plan and the workload for a seed. It varies both from seed to seed, so that a range
+// of seeds can find many kinds of bug. The published figures on how quickly each known bug is found come from
+// these plans.
 //
 // The seed selects a profile, which is a style of random plan (see simulation.FindProfile):
 //
@@ -21,8 +22,8 @@ const mixedWorkloads = 15
 //	swarm                 1/4              varies
 //	member, disk, tight   1/8 each         varies
 //
-// Where the workload varies, two seeds in three use the register workload. The third takes one from
-// workloads.All.
+// Where the workload varies, every third seed takes its workload from workloads.All, and the other seeds use the
+// register workload.
 func Mixed(seed uint64) (simulation.Plan, workloads.Workload, error) {
 	name := [...]string{"swarm", "lease", "swarm", "member", "tight", "disk", "election", "lease"}[seed%8]
 	profile, err := simulation.FindProfile(name)

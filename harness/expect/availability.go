@@ -34,8 +34,8 @@ type Availability struct {
 	// of the polls. An unusually long gap between two polls shows that Senkei itself was stalled, and the store
 	// is not blamed for that time.
 	Observations []Observation
-	// Voters says that the nodes vote on every write, so a write needs a majority. It is then a violation to
-	// acknowledge a write while no majority can form.
+	// Set Voters to true if the store needs a majority of its nodes for every write, as Raft does. It is then a
+	// violation to acknowledge a write while no majority can form.
 	Voters bool
 	// ClientsEnd is the time at which the clients stopped starting operations, or 0 if that is not known.
 	ClientsEnd time.Duration
@@ -111,16 +111,17 @@ type serviceStats struct {
 // faultEvent is the injection or the healing of a fault. We measure how long the store takes to recover from
 // each such event.
 type faultEvent struct {
-	// Recovery is the entry that we report for this injection or healing.
-	//
-	// Its Took field holds an intermediate value until serviceStats.recoveries computes the final one. Take the
-	// writes that began after this injection or healing, and before the next one. Took is the time from
-	// effectiveAt until the first of them was acknowledged, or -1 if none was.
+	// Recovery is the entry that we report for this injection or healing. Its Took field is filled in at the
+	// end, by serviceStats.recoveries.
 	checker.Recovery
 	// effectiveAt is the time from which new writes count as evidence of recovery. For an injection, that is
 	// when a probe confirmed the fault, because an earlier write may have slipped through before the fault took
 	// hold. For a healing, it is when the healing began.
 	effectiveAt time.Duration
+
+	// firstAck is the earliest time at which the store acknowledged a write that began between this event and
+	// the next one. It is -1 if there was no such write.
+	firstAck time.Duration
 }
 
 // collectStats builds the statistics in one pass over the operations. a.Periods must not be empty.
@@ -135,11 +136,11 @@ func (a Availability) collectStats(keys iter.Seq2[string, []history.Op]) *servic
 		ended: newTimeHistogram(0, end), opened: newTimeHistogram(0, faultsEnd), closed: newTimeHistogram(0, faultsEnd),
 	}
 	for _, step := range a.Applied {
-		r := checker.Recovery{Kind: step.Fault.Kind(), Text: step.Fault.String(), At: step.Start(), Took: -1}
-		s.faultEvents = append(s.faultEvents, faultEvent{r, step.At})
+		r := checker.Recovery{Kind: step.Fault.Kind(), Text: step.Fault.String(), At: step.Start()}
+		s.faultEvents = append(s.faultEvents, faultEvent{Recovery: r, effectiveAt: step.At, firstAck: -1})
 		if step.For > 0 {
 			r.Healed, r.At = true, step.At+step.For
-			s.faultEvents = append(s.faultEvents, faultEvent{r, r.At})
+			s.faultEvents = append(s.faultEvents, faultEvent{Recovery: r, effectiveAt: r.At, firstAck: -1})
 		}
 	}
 	slices.SortStableFunc(s.faultEvents, func(a, b faultEvent) int { return cmp.Compare(a.effectiveAt, b.effectiveAt) })
@@ -201,7 +202,7 @@ func (s *serviceStats) add(op *history.Op) {
 
 // noteRecovery helps to measure how soon writes succeed again after a fault is injected or healed. op must be
 // an acknowledged write. noteRecovery finds the last injection or healing before op began. If op is the first
-// write to succeed since then, as far as we have seen, it records how long that took.
+// write to succeed since then, as far as we have seen, it records when op was acknowledged.
 func (s *serviceStats) noteRecovery(op *history.Op) {
 	m, _ := slices.BinarySearchFunc(s.faultEvents, op.Start, func(m faultEvent, at time.Duration) int {
 		if m.effectiveAt <= at {
@@ -211,8 +212,8 @@ func (s *serviceStats) noteRecovery(op *history.Op) {
 	})
 	if m > 0 {
 		r := &s.faultEvents[m-1]
-		if took := op.End - r.effectiveAt; r.Took < 0 || took < r.Took {
-			r.Took = took
+		if r.firstAck < 0 || op.End < r.firstAck {
+			r.firstAck = op.End
 		}
 	}
 }
@@ -246,25 +247,26 @@ const recoveriesMax = 2000
 // recoveries measures how long writes stalled each time that a fault was injected or healed. Either change can
 // disturb a cluster, for example by causing an election.
 func (s *serviceStats) recoveries() (all []checker.Recovery) {
-	served := time.Duration(-1) // earliest acknowledgement of a write begun after the event m, or -1
-	for _, m := range slices.Backward(s.faultEvents) {
-		// Find the moment of recovery: the first acknowledgement of any write that began after m took effect.
-		// m.Took covers only the writes that began before the next injection or healing. But we walk backwards
-		// in time, so `served` already covers all later writes. Take the earlier of the two.
-		earlier := served < 0 || m.effectiveAt+m.Took < served
-		if m.Took >= 0 && earlier {
-			served = m.effectiveAt + m.Took
+	recoveredAt := time.Duration(-1) // earliest acknowledgement of a write begun after the event, or -1
+	for _, event := range slices.Backward(s.faultEvents) {
+		// The store has recovered from a fault event as soon as it acknowledges a write that began after the
+		// event. That write may even have begun after the next event, which is why we walk backwards in time and
+		// carry recoveredAt along.
+		earlier := recoveredAt < 0 || event.firstAck < recoveredAt
+		if event.firstAck >= 0 && earlier {
+			recoveredAt = event.firstAck
 		}
 		// Report the recovery only if a healthy majority existed throughout. Otherwise the delay may not be
 		// the store's fault.
-		if served >= 0 && slices.ContainsFunc(s.periods, func(p Period) bool {
-			return p.Health == Healthy && p.From <= m.effectiveAt && served <= p.To
+		if recoveredAt >= 0 && slices.ContainsFunc(s.periods, func(p Period) bool {
+			return p.Health == Healthy && p.From <= event.effectiveAt && recoveredAt <= p.To
 		}) {
-			// Writes that were already in flight may have been acknowledged before the recovery. So report the
-			// longest time without any acknowledgement, which is the stall that clients really saw.
-			silence, _ := s.ended.gap(m.At, served)
-			m.Took = min(silence, served-m.At) // silence is rounded to bucketWidth
-			all = append(all, m.Recovery)
+			// The obvious figure to report is the time from the event to the recovery. But that can overstate
+			// the stall, because older writes that were in flight may have been acknowledged in between. So
+			// report the longest stretch of that time in which no write at all was acknowledged.
+			silence, _ := s.ended.gap(event.At, recoveredAt)
+			event.Took = min(silence, recoveredAt-event.At) // silence is rounded to bucketWidth
+			all = append(all, event.Recovery)
 		}
 	}
 	slices.Reverse(all)

@@ -33,7 +33,8 @@ type Expectation struct {
 	For   time.Duration `json:"for"` // duration of the step, in nanoseconds
 }
 
-// Of collects the conditions that the steps of a fault schedule require of the run, such as "leader: new".
+// Of returns all the expectations in a fault schedule. A user can attach expectations to any step of the
+// schedule. For example, a step that kills the leader may expect that a new leader is elected.
 func Of(s nemesis.Schedule) []Expectation {
 	var all []Expectation
 	for i, step := range s {
@@ -106,8 +107,11 @@ func (e Expectation) check(seen runData) []checker.Verdict {
 	return verdicts
 }
 
-// windows returns the intervals in which the expectation applies. For a step with a fault, these are the intervals in
-// which the fault was certainly in force. For a step without a fault, the result is the step's own interval.
+// windows returns the time intervals during which the expectation must hold.
+//
+// An expectation is attached to one step of the fault schedule. If that step injects a fault, there is one
+// interval for each time that the fault was certainly in force. Otherwise there is a single interval, with the
+// start time and duration that the user wrote in the step.
 func (e Expectation) windows(seen runData) []history.Span {
 	if !e.Fault {
 		return []history.Span{{Start: e.At, End: e.At + e.For, Text: "no fault"}}

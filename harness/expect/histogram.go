@@ -23,8 +23,8 @@ type timeHistogram struct {
 	counts []int32 // the number of events in each bucket, or `unobserved`
 }
 
-// unobserved is a sentinel value in timeHistogram.counts. It marks an interval that has no events, but in
-// which Senkei itself was stalled. The store is not blamed for such an interval.
+// unobserved replaces the count of 0 in a histogram bucket if Senkei itself was stalled at the time. An empty
+// bucket normally suggests that the store was unavailable, but in this case the store is not to blame.
 const unobserved = -1
 
 func newTimeHistogram(from, to time.Duration) timeHistogram {

@@ -23,9 +23,9 @@ func (a Availability) hits(s *serviceStats) []checker.Hit {
 	var all []checker.Hit
 	opened, over := s.opened.cumulative(), s.closed.cumulative()
 	for _, step := range a.Applied {
-		// On a busy machine, a fault may take effect only after the clients have stopped. Such a late fault
-		// tests nothing, and reporting it could turn the verdict into Unknown. So skip it if an earlier fault
-		// of the same kind has already been counted.
+		// The verdict becomes Unknown if we report a fault during which no operation ran. On a busy machine,
+		// that can happen merely because a fault took effect after the clients had stopped. If an earlier fault
+		// of the same kind has been counted, we can do without the late one, so leave it out.
 		isLate := a.ClientsEnd > 0 && step.At >= a.ClientsEnd
 		if isLate && slices.ContainsFunc(all, func(h checker.Hit) bool { return h.Kind == step.Fault.Kind() }) {
 			continue
@@ -132,13 +132,14 @@ func cutOff(d nemesis.Damage, nodes []history.NodeID) []history.NodeID {
 		}
 		// A node has two links per peer, one in each direction. It counts as isolated if more than half of them
 		// are cut or degraded.
-		//
-		// It also counts as isolated by a one-way partition, which hits exactly half. With five nodes, for
-		// example, that is 4 of the node's 8 links. But a ring partition can also cut 4 links of every node, so
-		// we require that no more than 4 links are cut in the whole cluster.
 		peers := len(nodes) - 1
+		mostLinksHit := links > peers
+
+		// A one-way partition isolates a node too, although it cuts exactly half of the node's links: 4 of 8 in
+		// a cluster of five. A ring partition can also cut 4 links of a node, without isolating it. To tell the
+		// two apart, check that no other links in the cluster are cut.
 		isolatedOneWay := links == peers && len(d.Links) <= peers
-		if links > peers || isolatedOneWay {
+		if mostLinksHit || isolatedOneWay {
 			off = append(off, n)
 		}
 	}

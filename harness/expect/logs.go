@@ -44,7 +44,9 @@ func (e Expectation) checkLogs(seen runData, span history.Span) checker.Verdict 
 		len(nodes), entries, formatTime(span.Start), formatTime(span.End), formatTime(moment), index)
 }
 
-// findContradiction describes two answers with the same applied index but different states, or returns "".
+// findContradiction looks through the nodes' replies to status polls for a sign that replicas have diverged: two
+// replies with the same applied index but different states. It describes the first such pair, or returns "" if
+// there is none.
 func findContradiction(answers []Observation) string {
 	first := map[uint64]Observation{}
 	for _, o := range answers {

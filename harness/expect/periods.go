@@ -193,8 +193,9 @@ type healthTerms struct {
 	condition     string // a clause that says that the cluster was Healthy
 }
 
-// termsFor chooses the wording of a cluster's Health to suit the store's roles. For example, it uses "With a
-// node up" instead of "With a quorum" if the store needs no quorum.
+// termsFor chooses the phrases with which a verdict says whether enough nodes were up. The right phrase depends
+// on the cluster. It is "With a quorum" for a store that needs a majority, for example, and "With a node up" for
+// a store that does not.
 func termsFor(roles cluster.Roles) healthTerms {
 	var voting []string
 	for _, r := range roles {

@@ -13,15 +13,10 @@ import (
 // succeeding during the fault.
 
 // checkRecovery checks a condition such as `recovers-within: 5s`, which a user can attach to an entry in the
-// fault schedule. Once a healthy majority of the nodes exists, the store must acknowledge a write within that
-// time.
+// fault schedule. Once a healthy majority of the nodes exists, the store has 5 s to acknowledge a write.
 //
-// The deadline applies at the start of `window`, the period in which the entry's fault was in force, and again
-// at its end. If the entry has no fault, `window` is the period that the entry itself specifies, and the
-// deadline applies only once.
-//
-// A missed deadline is a violation only if the majority was certainly healthy and the clients were still
-// running. Otherwise the verdict is Unknown.
+// `window` is the period in which the entry's fault was in force. If the entry has no fault, it is the period
+// that the entry itself specifies.
 func (e Expectation) checkRecovery(seen runData, window history.Span) checker.Verdict {
 	// Collect the moments at which the recovery deadline starts to run. The store must resume writes after the
 	// fault is injected, for example by electing a new leader. But we can demand that only if a healthy
@@ -42,6 +37,9 @@ func (e Expectation) checkRecovery(seen runData, window history.Span) checker.Ve
 		return unknown("there was no time between %s and %s when %s",
 			formatTime(window.Start), formatTime(window.End), seen.terms.condition)
 	}
+
+	// Look for a successful write within the deadline after each of these moments. A missed deadline is a
+	// violation only if the majority was certainly healthy and the clients were still running.
 	var took time.Duration
 	for _, from := range moments {
 		op, served := seen.firstWrite(from, from+e.Within())

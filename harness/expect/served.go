@@ -29,8 +29,8 @@ type Served struct {
 	// The nodes that were restarted and have not served clients since. Each node is mapped to the time of its
 	// restart.
 	Silent map[history.NodeID]time.Duration
-	// Extra sentences to add to the verdict's Reason if the store did not serve. For example, a note may say
-	// that a node exited, and quote the last lines of its log.
+	// Extra sentences for the verdict's Reason, to help explain why no operation succeeded. For example, a note
+	// may say that a node exited, and quote the last lines of its log.
 	Notes []string
 }
 

@@ -70,9 +70,11 @@ func (c *clients) startOperation(slot int) {
 	}
 }
 
-// next chooses the process for a client's next operation, and returns the updated client. `slot` is the
-// client's index. The client reuses one of its idle processes if it has any, and otherwise takes a new
-// process number.
+// next chooses the process number under which a client's next operation will appear in the history, and returns
+// the updated client. `slot` is the client's index.
+//
+// Only one operation may be open under each number. So the client reuses one of its earlier numbers if that
+// number's last operation has a known outcome, and takes a new number otherwise.
 func (c *clients) next(slot int) workloads.Client {
 	if n := len(c.idle[slot]); n > 0 {
 		c.bySlot[slot].Process, c.idle[slot] = c.idle[slot][n-1], c.idle[slot][:n-1]
@@ -83,10 +85,12 @@ func (c *clients) next(slot int) workloads.Client {
 	return c.bySlot[slot]
 }
 
-// finishOperation records that an operation has ended. p is the process number under which the operation
-// appears in the history. The client may use that number again, unless the outcome is unknown.
+// finishOperation records the end of the operation that ran under process number p. If the outcome is known, p
+// becomes available for another operation. If it is unknown, the operation could still take effect, so p is
+// never used again.
 //
-// It returns the index of the client, and whether that client now has a process number that it can reuse.
+// The result `slot` is the index of the client that issued the operation. canReuse is true if that client has
+// any process number available now.
 func (c *clients) finishOperation(p history.Process, outcome history.Outcome) (slot int, canReuse bool) {
 	c.open--
 	slot = int(p-c.first) % len(c.bySlot)

@@ -97,13 +97,14 @@ func (l *Loop) Overlap(most int) {
 	l.clients.overlap = most
 }
 
-// StartClients sets how the loop starts a replacement for a client. A client must be replaced whenever one of
-// its operations has an unknown outcome. The loop then calls by.StartClient, and waits for it to return
-// before giving that client another operation.
+// StartClients tells the loop that clients are slow to start, as an external client program is, and how to start
+// one. Pass nil if clients start instantly. The initial clients must already be running.
 //
-// Pass nil if clients start instantly. Otherwise the initial clients must already be running, and each client
-// is limited to one operation at a time, even if Loop.Overlap is called later.
-func (l *Loop) StartClients(by cluster.ClientStarter) { l.starter = by }
+// After an operation with an unknown outcome, the loop needs a fresh client. It calls starter.StartClient, and
+// gives that client no operation until the call returns.
+//
+// With a non-nil starter, each client runs one operation at a time, and Loop.Overlap has no effect.
+func (l *Loop) StartClients(starter cluster.ClientStarter) { l.starter = starter }
 
 // Issue makes the loop take its further operations from g. If g is nil, the loop issues no more operations.
 func (l *Loop) Issue(g workloads.Generator) { l.generator = g }

@@ -54,29 +54,27 @@ type scene struct {
 // sceneStats records the results of one fault scenario (a scene), over all the times that it has run. The
 // scheduler uses them to decide how soon to run that scenario again.
 type sceneStats struct {
-	plays    int
-	complete int // plays in which every fault came into force
-	took     time.Duration
-	effects  map[effect]int  // the number of plays that showed each effect
-	seen     map[effect]bool // the effects of the current play
+	plays      int
+	complete   int // plays in which every fault came into force
+	took       time.Duration
+	behaviours map[behaviour]int  // the number of plays that showed each behaviour
+	seen       map[behaviour]bool // the behaviours of the current play
 }
 
-// An effect is a behaviour of the store that was seen during a fault scenario, such as "a read succeeded on
+// A behaviour is something that the store did during a fault scenario, such as "a read succeeded on
 // the partitioned node while the partition was in force".
 //
-// The more distinct effects a scenario produces, the more the scheduler favours it.
-type effect struct {
+// The more distinct behaviours a scenario produces, the more the scheduler favours it.
+type behaviour struct {
 	activeSteps uint   // one bit per step whose fault was in force
 	event       string // a cluster event, or the type of a successful operation, such as a read
 	hit         bool   // whether the event occurred on a node that one of those faults hit
 }
 
-// add queues one step of a multi-step fault scenario (a scene). The step does not run until the scheduler
-// chooses that scenario.
-//
-// All steps of a scenario have the same planned time, s.At, and must be added one after another. So a step with
-// a different time starts a new scenario.
+// add queues a step that belongs to a scene, which is a short sequence of faults. The step does not run until
+// the scheduler chooses its scene. The steps of one scene must be added consecutively.
 func (a *sceneScheduler) add(s *step) {
+	// Each step's At field holds the planned start of its whole scene, so a different value means a new scene.
 	if n := len(a.pending); n == 0 || a.pending[n-1].at != s.At {
 		a.pending = append(a.pending, &scene{name: s.Scene, at: s.At})
 		a.times = append(a.times, s.At)
@@ -88,20 +86,22 @@ func (a *sceneScheduler) add(s *step) {
 	last.steps = append(last.steps, s)
 }
 
-// expectedNovelty estimates how much we would learn from running a fault scenario once more. The result is the
-// expected number of behaviours of the store that the scenario has not shown before. It is always above zero.
+// expectedNovelty estimates how many new behaviours we would see if we ran this sequence of faults once more. An
+// example of a behaviour is "a read succeeded on the partitioned node". The result is always above zero.
 func (e *sceneStats) expectedNovelty() float64 {
-	// If many behaviours have been seen only once, there are probably more to discover. This is the Good-Turing
-	// estimate: the next run will show about as many new behaviours as were seen exactly once, divided by the
-	// number of runs.
+	// We use the Good-Turing estimate, which says that behaviours seen only once are a sign of more to discover.
+	// For example, if 10 runs have shown 3 behaviours exactly once, then the next run should show about 3/10 of
+	// a new one.
 	once := 0
-	for _, plays := range e.effects {
+	for _, plays := range e.behaviours {
 		if plays == 1 {
 			once++
 		}
 	}
-	// Scale that estimate by the fraction of runs that managed to inject all their faults. Adding 1 and 2
-	// (Laplace smoothing) keeps both factors above zero.
+	// The result is the product of two fractions, each padded with small constants so that it cannot be zero
+	// (Laplace smoothing):
+	//   - complete/plays, the chance that a run manages to inject all its faults;
+	//   - once/plays, the expected number of new behaviours per run.
 	return float64(e.complete+1) / float64(e.plays+2) * float64(once+1) / float64(e.plays+1)
 }
 
@@ -155,9 +155,9 @@ func (inj *Injector) beginScene(now time.Duration) time.Duration {
 	a.successSurplus = 0
 	a.times = a.times[1:]
 	if a.played[a.current.name] == nil {
-		a.played[a.current.name] = &sceneStats{effects: map[effect]int{}}
+		a.played[a.current.name] = &sceneStats{behaviours: map[behaviour]int{}}
 	}
-	a.played[a.current.name].seen = map[effect]bool{}
+	a.played[a.current.name].seen = map[behaviour]bool{}
 	for _, s := range a.current.steps {
 		s.schedule(now)
 		inj.steps = append(inj.steps, s)
@@ -177,8 +177,8 @@ func (inj *Injector) finishScene(now time.Duration) bool {
 		a.lastActive = now
 		return false
 	}
-	// Any remaining steps are waiting for the events that trigger them. Give them triggerTimeout, and then
-	// drop them.
+	// Any remaining steps are waiting for an event, such as an election. The event may never come, so wait at
+	// most triggerTimeout for it, and then drop the steps.
 	waits := inj.anyStep(func(s *step) bool { return s.Scene != "" && s.stage == waiting })
 	if waits && now < a.lastActive+triggerTimeout {
 		return false
@@ -208,19 +208,21 @@ func (inj *Injector) updateSceneStats(now time.Duration) {
 		e.complete++
 	}
 	for seen := range e.seen {
-		e.effects[seen]++
+		e.behaviours[seen]++
 	}
 }
 
-// recordEffect notes a behaviour of the store that was seen during the current fault scenario, so that the
-// scheduler can favour scenarios that show varied behaviour. `event` says what happened, such as "read".
-// `node` is where it happened, or "" if there is no single node.
-func (inj *Injector) recordEffect(event string, node history.NodeID) {
+// recordBehaviour notes something that the store did during the current sequence of faults. The scheduler
+// favours the sequences that provoke many different behaviours.
+//
+// `event` says what happened, such as "read" for a successful read. `node` is where it happened, or "" if there
+// is no single node.
+func (inj *Injector) recordBehaviour(event string, node history.NodeID) {
 	a := &inj.scenes
 	if a.current == nil {
 		return
 	}
-	e := effect{event: event}
+	e := behaviour{event: event}
 	for i, s := range a.current.steps {
 		if s.stage == inForce {
 			e.activeSteps |= 1 << i
@@ -230,20 +232,21 @@ func (inj *Injector) recordEffect(event string, node history.NodeID) {
 	a.played[a.current.name].seen[e] = true
 }
 
-// Tried narrows down the kinds of fault that the run is required to have tested, given the planned `kinds`.
+// Tried takes the kinds of fault that were planned, and returns those that the run is responsible for. The run
+// can pass only if it has tested every kind in the result.
 //
-// Some schedules consist of short fault scenarios, and hold more of them than a run may have time for. If the
-// run never got to the scenario with a power cut, say, it should not be faulted for not testing power cuts. So
+// Normally that is all of them. But some schedules deliberately hold more fault sequences than may fit into the
+// run. If there was no time for the sequence with a power cut, say, that should not count against the run. So
 // for such a schedule, Tried returns only the kinds that the run attempted to inject.
 func (inj *Injector) Tried(kinds []string) []string {
 	if len(inj.scenes.played) == 0 {
-		// An ordinary schedule, which has no scenarios, is meant to run in full. So the run must have tested
-		// every kind of fault that was planned.
+		// This is an ordinary schedule, which is meant to run in full. So every planned kind of fault is
+		// required.
 		return kinds
 	}
 	if len(inj.scenes.tried) == 0 {
-		// The run attempted no fault at all. If we returned no kinds, the run could pass without having tested
-		// anything.
+		// The run attempted no fault at all. The filter below would leave no kind of fault required, and the run
+		// would pass without having tested any. Require all the planned kinds instead.
 		return kinds
 	}
 	return slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool { return !inj.scenes.tried[kind] })

@@ -63,11 +63,11 @@ func (inj *Injector) Unhealed() []string {
 	return texts
 }
 
-// HealedBut reports whether all faults are healed. It overlooks any fault whose healing failed with one of the
-// given errors.
+// HealedBut reports whether every fault has been healed, with one exception: a fault whose healing failed with
+// one of the given errors counts as healed too.
 //
-// `left` holds the nodes that are still affected by the overlooked faults. For each node, it gives the time at
-// which the injector first tried to heal the node's fault.
+// The map `left` lists the nodes that those excepted faults hit. For each node, it gives the time at which the
+// injector first tried to heal the fault.
 func (inj *Injector) HealedBut(reasons ...error) (left map[history.NodeID]time.Duration, ok bool) {
 	left = map[history.NodeID]time.Duration{}
 	for _, s := range inj.steps {

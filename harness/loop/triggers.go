@@ -25,15 +25,14 @@ func (s *step) schedule(now time.Duration) {
 	if len(s.After) == 0 {
 		s.waitStart = s.At + time.Duration(s.repetition)*s.Every
 	}
-	s.consumeDelays()
+	s.updateDueTime()
 }
 
-// consumeDelays works out when the step is due, as far as that is known yet.
-//
-// A step waits for a sequence of events and delays, such as "a new leader, then 100 ms". Delays need no
-// notification, so consumeDelays removes them from the front of the sequence, and moves s.waitStart forward
-// by their length. If an event comes next, the step has no due time until that event happens.
-func (s *step) consumeDelays() {
+// updateDueTime sets s.at to the time at which the step should start. If the step still has to wait for an
+// event, that time is not known yet, and s.at is set to `never`.
+func (s *step) updateDueTime() {
+	// s.awaited is a sequence of events and delays, such as "a new leader, then 100 ms". Remove the delays from
+	// its front and add them up, until we reach an event or the end of the sequence.
 	for ; len(s.awaited) > 0; s.awaited = s.awaited[1:] {
 		pause, timed := s.awaited[0].Pause()
 		if !timed {
@@ -48,13 +47,13 @@ func (s *step) consumeDelays() {
 // Happened notifies the steps that wait for e. Steps that become due start at the next call of Due.
 func (inj *Injector) Happened(e nemesis.Event, now time.Duration) {
 	if e.Step() == 0 && e != nemesis.Write {
-		inj.recordEffect(string(e), "")
+		inj.recordBehaviour(string(e), "")
 	}
 	for _, s := range inj.steps {
 		waitsForEvent := s.stage == waiting && len(s.awaited) > 0
 		if waitsForEvent && s.awaited[0] == e && now >= s.waitStart {
 			s.awaited, s.waitStart = s.awaited[1:], now
-			s.consumeDelays()
+			s.updateDueTime()
 		}
 	}
 }
@@ -108,7 +107,7 @@ func (s *step) reasonNotBegun() error {
 func (inj *Injector) observe(op history.Op) {
 	inj.scenes.countOutcome(op.Outcome)
 	if op.Outcome == history.OK {
-		inj.recordEffect(string(op.In.F), op.Node)
+		inj.recordBehaviour(string(op.In.F), op.Node)
 	}
 	if op.Changed() {
 		inj.Happened(nemesis.Write, op.End)

@@ -48,8 +48,9 @@ func Read(r io.Reader) (Matrix, error) { return schema.Read[Matrix](r, fileBytes
 
 var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
-// Validate checks the matrix's name, time, seeds and size. It does not check the individual combinations of
-// parameters. A mistake such as an unknown workload is reported later, by the runs that use it.
+// Validate checks the fields Name, Time and Seeds, and that the matrix does not expand to more than CellsMax
+// runs. It does not check the parameters of the individual runs. A mistake such as an unknown workload is
+// reported later, by the runs that use it.
 func (m Matrix) Validate() error {
 	if !validName.MatchString(m.Name) {
 		return fmt.Errorf("name %q: it names a folder, with at most 64 letters, digits, dots, underscores and dashes",
@@ -159,10 +160,11 @@ func (c Cell) String() string {
 
 var unsafeInFileName = regexp.MustCompile(`[^A-Za-z0-9.-]+`)
 
-// id returns the base name of the cell's files. The name ends in a hash, so that "a/b" and "a:b" stay
-// distinct although both become "a-b".
+// id returns the base name of the files that hold the results for this combination of test parameters. The name
+// ends in a hash, so that "a/b" and "a:b" stay distinct although both become "a-b".
 //
-// A resumed matrix finds its saved outcomes by this name, so the name must stay the same across versions.
+// When an interrupted set of runs is resumed, the saved results are found by this name. So the name must stay
+// the same across versions.
 func (c Cell) id() string {
 	sum := sha256.Sum256([]byte(strings.Join([]string{c.System, c.Bug, c.Workload, c.Faults, c.Runtime}, "\x00")))
 	text := unsafeInFileName.ReplaceAllString(c.String(), "-")

@@ -23,9 +23,10 @@ const (
 	Failed     Status = "failed"      // the harness failed, or the request was invalid
 )
 
-// severity orders the statuses from best to worst. The worst status decides the exit code. The status Failed
-// means that Senkei could not run the cell. That says nothing against the system under test, but it ranks
-// worst so that nobody overlooks it.
+// severity orders the statuses from best to worst. The worst status decides the exit code.
+//
+// Failed means that Senkei could not carry out a test run. That says nothing against the system under test, but
+// it ranks worst so that nobody overlooks it.
 var severity = []Status{NotOffered, Valid, Unknown, Violation, Failed}
 
 // Outcome is the result of running one cell, which is one combination of a matrix's parameters.
@@ -51,8 +52,9 @@ type Outcome struct {
 // outcomePath returns the path of a cell's saved outcome.
 func outcomePath(dir string, c Cell) string { return filepath.Join(dir, "cells", c.id()+".json") }
 
-// load returns a cell's saved outcome, and reports whether the outcome can be reused. An outcome cannot be reused if
-// the cell ran with different arguments, or if the status is Failed or NotOffered.
+// load returns the outcome that was saved when the combination of parameters c was last tested, and reports
+// whether that outcome can be reused. It cannot be reused if the test ran with different arguments, or if the
+// status is Failed or NotOffered.
 func load(dir string, c Cell, args []string) (Outcome, bool, error) {
 	text, err := os.ReadFile(outcomePath(dir, c))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -25,7 +25,7 @@ type Options struct {
 	Inputs func(ctx context.Context, args []string) string
 	// The cells to run. If Only is nil, all cells run.
 	Only []Cell
-	// Parallel is the number of cells that run at the same time. 0 means 1.
+	// Parallel is the maximum number of test runs in progress at the same time. 0 means 1.
 	Parallel int
 	// Tell reports progress. It is called once for each combination of parameters, with its outcome. The
 	// combination is number `number` out of `total`, counting from 1. `reused` is true if the outcome was

@@ -303,7 +303,7 @@ func (p *Player) activeFaults() []Fault {
 	return all
 }
 
-// latestOps returns the latest operations.
+// latestOps returns the last opsShown operations of the history, converted for display on the web page.
 func (p *Player) latestOps(h history.History) []Op {
 	all := []Op{}
 	for _, op := range h.Ops[max(0, len(h.Ops)-opsShown):] {

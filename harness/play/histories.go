@@ -9,8 +9,8 @@ import (
 	"senkei/history"
 )
 
-// A Promise is the verdict on one history under one consistency model, such as sequential consistency. On the
-// page, the user types in a history of register operations, and sees one such verdict per model.
+// A Promise value says whether a history satisfies one consistency model, such as sequential consistency. On the
+// web page, the user types in a history of register operations, and sees one such result per model.
 type Promise struct {
 	Model   string `json:"model"`
 	Meaning string `json:"meaning"`

@@ -26,7 +26,8 @@ type Saved struct {
 	Plan simulation.Plan `json:"plan"`
 }
 
-// linkBytesMax limits the decompressed size of a link.
+// A shareable URL carries a whole simulator session in compressed form. linkBytesMax limits the size of that
+// session after decompression.
 const linkBytesMax = 16 << 20
 
 // Pack encodes s as a link: JSON, compressed with DEFLATE, in URL-safe base64.

@@ -51,9 +51,12 @@ func encode(ops []history.Op, kept []int, c clock, l rows) operations {
 	return operations{Count: len(kept), Columns: numbers, Strings: texts}
 }
 
-// packColumns compresses the columns and their lookup tables for embedding in the page. It returns one base64
-// string for the concatenated columns, and one for the tables, which it first encodes as JSON.
-func packColumns(columns [][]byte, tables any) (numbers, texts string) {
+// packColumns compresses a table of data for embedding in the page. The table is stored column by column as
+// numbers, and some of those numbers are indexes into the lookup tables of strings in `tables`.
+//
+// It returns two base64 strings: one for the concatenated columns, and one for the lookup tables, encoded as
+// JSON.
+func packColumns(columns [][]byte, tables any) (packedColumns, packedTables string) {
 	encoded, err := json.Marshal(tables)
 	if err != nil {
 		panic("report: tables of strings and numbers: " + err.Error())

@@ -65,8 +65,8 @@ type explanation struct {
 	Transactions bool // set for a violation among transactions, which has no operation order to list
 }
 
-// step is one row in the explanation of a violation. The first rows list operations in a legal order, as far
-// as one exists. The other rows list operations that cannot extend that order, each with a Reason.
+// step is one row in the explanation of a violation. The explanation first lists the longest legal order of
+// operations that the checker found. It then lists the operations that could not come next, each with a Reason.
 type step struct{ Op, Who, Reason string }
 
 // Limits on the explanation of a violation. It has some sentences, a legal order of operations, and a list of

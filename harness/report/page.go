@@ -124,9 +124,10 @@ func functionLegend(ops []history.Op) []kindLegend {
 	return legend
 }
 
-// ExpectedFirst reports whether to show the verdicts on the fault schedule's expectations above the timeline.
-// They go there if any of them is not valid.
-func (p *page) ExpectedFirst() bool {
+// ShowExpectationsFirst reports whether the table of expectations should move up, above the timeline.
+// Expectations are conditions from the fault schedule, such as "a new leader is elected". The table moves up if
+// any of them was violated or could not be decided.
+func (p *page) ShowExpectationsFirst() bool {
 	return slices.ContainsFunc(p.Expected, func(row verdictRow) bool { return row.Class != checker.Valid.String() })
 }
 

@@ -50,13 +50,14 @@ func newParticipants(m *highlights, c clock, t *Trace) participants {
 	return all
 }
 
-// messageInvolvement decides how to highlight a message in the diagram. A client's request or reply is
-// highlighted like the operation that it belongs to. So the result is isCulprit if that operation exposed the
-// violation, inCore if it is another operation in the proof, and notInvolved for all other messages.
+// messageInvolvement decides how to highlight a message in the diagram. A client's request or reply gets the
+// same highlight as the operation that it belongs to, if that operation is part of the violation. Other messages
+// are not highlighted.
 func (c participants) messageInvolvement(from party, sent int64, to party, received int64) involvement {
 	most := notInvolved
-	// A client often starts an operation at the very moment that its previous operation ends. At that moment,
-	// a sent message belongs to the new operation, and a received message belongs to the old one.
+	// Find the message's operation by comparing times. There can be a tie, because a client often starts an
+	// operation at the very moment that its previous one ends. A message sent at that moment is the new
+	// operation's request, and a message received at that moment is the old operation's reply.
 	for _, r := range c[from] {
 		if sent >= r.from && sent < max(r.to, r.from+1) {
 			most = max(most, r.involved)

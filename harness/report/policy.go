@@ -22,8 +22,8 @@ func Digest(text string) string {
 	return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 }
 
-// Confine adds a content security policy, like that of a report, to a page that another program generated. The policy
-// lets only the page's first script run, and allows all styles.
+// Confine adds a content security policy to an HTML page that another program generated. The policy blocks
+// loading from the network, lets only the page's first script run, and allows all inline styles.
 func Confine(page []byte) ([]byte, error) {
 	_, rest, hasScript := bytes.Cut(page, []byte("<script>"))
 	script, _, ends := bytes.Cut(rest, []byte("</script>"))

@@ -61,8 +61,8 @@ type Report struct {
 	//
 	// A sample in History.Ops must be sorted by ID.
 	All iter.Seq2[string, []history.Op]
-	// Leaderships are the nodes' own views of when they led. If there are none, the page draws
-	// the leader changes of the History.
+	// Leaderships lists the periods in which each node believed that it was the leader. If the list is empty,
+	// the page draws History.Leaders instead.
 	Leaderships []Leadership
 	// Trace is nil if no messages were traced.
 	Trace     *Trace

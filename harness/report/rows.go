@@ -20,9 +20,11 @@ type rows struct {
 // maxRows bounds the number of rows in the timeline, and so its height.
 const maxRows = 1000
 
-// newRows gives each process in ops a row of the timeline. One client may use several processes in turn. If
-// the clients are known (`clients` > 0), all the processes of a client share a row. Otherwise each process
-// takes the first row that is free when it starts.
+// newRows decides in which row of the timeline to draw each process in ops.
+//
+// `clients` is the number of clients, or 0 if the history does not say which client ran which process. If it
+// does say, each client gets one row for all of its processes. Otherwise each process takes the first row that
+// is free when the process starts.
 func newRows(ops []history.Op, clients int, c clock) rows {
 	if clients > 0 {
 		return rowsByClient(ops)

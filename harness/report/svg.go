@@ -127,7 +127,7 @@ func (d *drawing) events() {
 		case e.arrival:
 			d.arrow(from, left[e.TraceEvent], x(e.to), at, colour)
 		case e.to < 0:
-			d.moment(e, from, at)
+			d.localEvent(e, from, at)
 		case e.Lost != "":
 			d.printf(`<path d="M%d %dh%d" stroke="%s" stroke-dasharray="3 2"/>`, from, at, 2*side, brokenColour)
 			d.text(from+3*side, at+4, anchor, brokenColour, "✗ "+says)
@@ -139,22 +139,21 @@ func (d *drawing) events() {
 	d.out.WriteString(d.texts.String())
 }
 
-// moment draws a local event, such as a crash, as a labelled dot. `from` is the dot's x coordinate, and `at`
-// is its y coordinate.
+// localEvent draws an event within one node, such as a crash, as a labelled dot at (dotX, dotY).
 //
 // A violation gets a ✗ beside its dot. Its text goes below the diagram, where there is more room.
-func (d *drawing) moment(e endpoint, from, at int) {
+func (d *drawing) localEvent(e endpoint, dotX, dotY int) {
 	colour := familyColours[otherFamily]
 	if slices.Contains([]string{"crash", "power", "pause", "fault", "violation"}, e.Kind) {
 		colour = brokenColour
 	}
-	d.printf(`<circle cx="%d" cy="%d" r="4" fill="%s"/>`, from, at, colour)
+	d.printf(`<circle cx="%d" cy="%d" r="4" fill="%s"/>`, dotX, dotY, colour)
 	if e.Kind == "violation" {
-		d.text(from+8, at+3, "start", colour, "✗")
+		d.text(dotX+8, dotY+3, "start", colour, "✗")
 		d.text(timeWidth, y(len(d.ends))+14, "start", colour, "✗ "+d.columns[e.row].name()+": "+clip(e.Text, 200))
 		return
 	}
-	d.text(from+8, at+3, "start", colour, clip(e.Text, 50))
+	d.text(dotX+8, dotY+3, "start", colour, clip(e.Text, 50))
 }
 
 // text adds a label with a white outline, drawn on top of all lines.

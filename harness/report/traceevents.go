@@ -25,11 +25,10 @@ type traceEvent struct {
 	involved involvement // the event's role in the violation
 }
 
-// Limits on the message diagram. A row belongs to one sender or receiver. A span is a period in which a node
-// is the leader, down or paused.
+// Limits on the size of the message diagram.
 const (
-	maxTraceRows = 40
-	maxSpans     = 2000
+	maxTraceRows = 40   // rows, one for each node or client
+	maxSpans     = 2000 // bars that show when a node was the leader, down or paused
 )
 
 // drawnRows returns the diagram's rows: one for each node, and one for each client that sends a request in
@@ -115,8 +114,9 @@ type span struct {
 	Text string `json:"text"`
 }
 
-// These tables say which spans a local event starts and ends. Both map the kind of an event to kinds of span.
-// For example, a "crash" event starts a "down" span, and a "restart" event ends that span.
+// The diagram draws a bar, called a span, for each period in which a node is the leader, down or paused. These
+// two tables map the kind of an event to the bars that begin or end with it. For example, a "crash" event begins
+// a "down" bar, and a "restart" event ends that bar.
 var (
 	spanOpenedBy  = map[string]string{"leader": "leader", "crash": "down", "power": "down", "pause": "paused"}
 	spansClosedBy = map[string][]string{

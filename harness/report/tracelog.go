@@ -8,7 +8,7 @@ import (
 	"senkei/internal/textfmt"
 )
 
-// logLine is one line of the event list, which shows the same traceEvents as the diagram in text form.
+// logLine is one line of the event list. That list is a text version of the message diagram.
 type logLine struct{ At, Who, Kind, Text, Arrived, Class string }
 
 // Limits on the event list, which repeats the message diagram as text. The list is plain HTML, so it needs

@@ -50,7 +50,7 @@ func newBanner(v checker.Verdict) banner {
 	return b
 }
 
-// headlineRunes is about the length of one line of the headline.
+// headlineRunes is roughly how many characters fit on one line of the headline.
 const headlineRunes = 50
 
 // splitSummary splits a verdict's summary into a short headline and the detail, so that lists of keys stay
@@ -144,7 +144,8 @@ type weakerModels struct {
 	Models    []modelRow
 }
 
-// modelRow is the verdict on one model.
+// modelRow is a table row that says whether the history satisfies one consistency model, such as causal
+// consistency.
 type modelRow struct{ Model, Meaning, Class, Reason string }
 
 // newWeakerModels builds the section that lists the verdict on each consistency model. headReason is the
@@ -172,8 +173,8 @@ func newWeakerModels(l *consistency.Judgement, headReason string) *weakerModels 
 // them and still be correct.
 const DesignProperty = "node design"
 
-// IsDesignFinding reports whether v is invalid only because of DesignProperty, with no other property
-// violated.
+// IsDesignFinding reports whether the only problem in v is that a node behaved differently from Senkei's own
+// Raft node (see [DesignProperty]). Such a difference makes v invalid, but need not be a bug.
 func IsDesignFinding(v checker.Verdict) bool {
 	differs := v.Status == checker.Invalid && v.Property == DesignProperty
 	for _, part := range v.Parts {

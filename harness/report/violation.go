@@ -317,16 +317,16 @@ func (c *violationView) Why(n int) string {
 	}
 }
 
-// Down adds an offset to a coordinate. Despite the name, the template uses it for x coordinates too.
-func (c *violationView) Down(y, by float64) float64 { return y + by }
+// Add returns a coordinate plus an offset.
+func (c *violationView) Add(coordinate, offset float64) float64 { return coordinate + offset }
 
 // A fault or a leadership is drawn as a horizontal band. The band is solid where the fault or leadership was
 // certainly in effect, and pale at the ends, where we are not sure. SolidWidth returns the width of the solid
 // part.
 func (b viewBand) SolidWidth() float64 { return max(b.W-b.Begun-b.Ending, 0) }
 
-// EndingX returns the x coordinate at which the band's pale right end begins. The pale end covers the time in
-// which the fault or the leadership may already have been over.
+// The drawing shows each fault or period of leadership as a horizontal band. The right end of the band is pale
+// if we are not sure when the period ended. EndingX returns the x coordinate at which the band turns pale.
 func (b viewBand) EndingX() float64 { return b.X + b.W - b.Ending }
 
 // ShadeHeight returns the height of the shaded rectangle that shows which operations ran during a fault or a

@@ -53,8 +53,9 @@ func (r leaderSwap) apply(n history.NodeID) history.NodeID {
 	}
 }
 
-// swappedFault is a recorded fault that is being replayed on a cluster whose leader may be a different node.
-// For example, if the original fault killed the leader n1, and n3 leads the replay, then this fault kills n3.
+// swappedFault replays a recorded fault, and adjusts its targets if the replay has elected a different leader.
+// Say the recorded fault killed n1, which was the leader then. If n3 is the leader now, the replayed fault kills
+// n3.
 type swappedFault struct {
 	nemesis.Fault
 	originalLeader history.NodeID // the leader when the fault began in the recorded run

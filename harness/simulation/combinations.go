@@ -188,8 +188,8 @@ var faultGroupGenerators = []faultGroupGenerator{
 }
 
 // drawOverlappingFaults generates all the faults of a plan, as a series of groups. The faults within a group
-// overlap in time, and each group is followed by a pause. Every group begins within the time that the plan
-// allots to faults (Plan.Safety), but the last group may end later.
+// overlap in time, and each group is followed by a pause. Groups are added until the time for injecting faults
+// is used up, so the last group may run past that time.
 func drawOverlappingFaults(rng *rand.Rand, d *draft) Faults {
 	c := &faultCombiner{rng: rng, timeout: d.Settings.ElectionTimeout, nodes: d.Nodes}
 	var all nemesis.Schedule

@@ -63,11 +63,12 @@ func readPlan(path string) (Plan, error) {
 	return f.Plan, err
 }
 
-// [Corpus.Among] alternates between fresh plans and mutated plans in blocks of corpusBlockSeeds seeds.
+// corpusBlockSeeds is how many consecutive seeds [Corpus.Among] gives to fresh plans before it switches to
+// mutated plans, and vice versa.
 //
-// It cannot simply alternate after every seed. catalogue.Mixed picks the profile of a fresh plan from a list of
-// eight, by seed%8. If only even seeds got fresh plans, the profiles at odd positions would never be used. A
-// block of eight seeds covers the whole list.
+// The value is 8 because catalogue.Mixed cycles through eight styles of fresh plan, one per seed. A block of
+// eight seeds gets all of them. If we switched after every seed, the fresh plans would always skip the same
+// four.
 const corpusBlockSeeds = 8
 
 // Among mixes the corpus into a source of fresh plans. The returned Source alternates in blocks of eight seeds:
@@ -100,8 +101,9 @@ const (
 	learntOperationsMax = 160
 )
 
-// Learnt is a plan that [Corpus.Learn] proposes to add to the corpus, together with the plan's outcome. The
-// plan reaches a rare [Situation] that no plan in the corpus reaches yet.
+// A Learnt value is a test plan that is worth saving for future fuzzing, together with the plan's outcome. The
+// plan reaches rarely executed code that none of the plans saved so far reaches. [Corpus.Learn] finds such
+// plans.
 type Learnt struct {
 	Name        string // name of the situation, which the plan reaches near its end
 	Plan        Plan
@@ -115,12 +117,12 @@ type Learnt struct {
 // by a fluke, and is of no use for fuzzing.
 const planVariantsTried = 10
 
-// Learn proposes new plans for the corpus. The survey s holds the code coverage of many runs. Learn picks plans
-// from those runs that reached rarely executed code (see [Survey.Rare]), unless the corpus already reaches that
-// code.
+// Learn proposes new plans for the corpus. It looks in s, the code coverage of many runs, for code that was
+// rarely executed (see [Survey.Rare]). If no plan in the corpus reaches a piece of that code yet, Learn proposes
+// the plan of a run that did.
 //
 // A Survey remembers only the seed of each run, so Learn needs planForSeed to rebuild the run's plan. Pass the
-// same Source that generated the plans for those runs.
+// same Source that generated the surveyed runs.
 func (c Corpus) Learn(s *Survey, planForSeed Source) (all []Learnt, err error) {
 	known := Reached{}
 	for _, p := range c {
@@ -161,7 +163,8 @@ func mostRobustPlan(stats Sight, planForSeed Source) (best Learnt, err error) {
 		if err != nil {
 			return Learnt{}, err
 		}
-		// Cut the plan off just after it reaches the rare code, so that its variants run quickly.
+		// We will run many mutated copies of this plan, so make it short. Cut it off soon after visit.At, the
+		// time at which it reached the code that we are interested in.
 		l := Learnt{Name: stats.Situation.String(), Plan: p.truncateAfter(visit.At), reached: Reached{}}
 		if len(l.Plan.Operations) > learntOperationsMax {
 			continue
@@ -188,15 +191,15 @@ func mostRobustPlan(stats Sight, planForSeed Source) (best Learnt, err error) {
 // can observe what happens next. trailingOperationsMax limits their number.
 const trailingOperationsMax = 20
 
-// truncateAfter returns a shorter copy of the plan. The copy is unchanged up to the time `at`. Its safety
-// phase (Plan.Safety) ends at most two election timeouts after `at`.
+// truncateAfter returns a shorter copy of the plan. The copy is unchanged up to the time `at`, and stops
+// starting operations and faults at most two election timeouts later.
 func (p Plan) truncateAfter(at time.Duration) Plan {
 	end := min(p.Safety, at+2*p.Settings.ElectionTimeout)
 	before, _ := slices.BinarySearchFunc(p.Operations, at, func(op Operation, at time.Duration) int {
 		return cmp.Compare(op.At, at)
 	})
-	// Keep a few of the operations that start after `at`. Move them earlier where necessary, so that they all
-	// start between `at` and the plan's new end.
+	// If something went wrong at the time `at`, we need clients to notice. So keep a few of the later
+	// operations, and move them earlier where necessary, so that they start before the plan's new end.
 	p.Operations = slices.Clone(p.Operations[:min(len(p.Operations), before+trailingOperationsMax)])
 	p.Faults, p.Interventions = slices.Clone(p.Faults), slices.Clone(p.Interventions)
 	for i, after := 0, p.Operations[before:]; i < len(after); i++ {

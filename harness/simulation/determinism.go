@@ -33,8 +33,8 @@ func (d Difference) String() string {
 	return text
 }
 
-// Repeats runs a plan twice on a user's nodes and compares the nodes' answers. It returns the first difference between
-// the two runs, or nil if there is none.
+// Repeats checks that a user's node is deterministic. It runs the plan twice, and compares how the nodes answer
+// each event. It returns the first difference between the two runs, or nil if there is none.
 func Repeats(p Plan, w workloads.Workload, o Options) *Difference {
 	t := &transcript{}
 	o.Node = t.wrap(o.Node)
@@ -86,8 +86,9 @@ func (n *recordingNode) Step(now time.Duration, e machine.Event) machine.Answer 
 	return a
 }
 
-// ReportsAtStart reports whether the wrapped node's first status includes its term and its vote. An
-// in-process node always includes both. An external program may omit them.
+// ReportsAtStart tells the simulator whether the node reveals its Raft term, and whether it reveals its vote,
+// right after booting. The simulator needs those values to check that they were saved to disk. A node written in
+// Go always reveals both, while an external program may omit them.
 func (n *recordingNode) ReportsAtStart() (term, vote bool) {
 	if program, ok := n.Node.(interface{ ReportsAtStart() (term, vote bool) }); ok {
 		return program.ReportsAtStart()

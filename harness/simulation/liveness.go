@@ -9,8 +9,8 @@ import (
 	"senkei/internal/textfmt"
 )
 
-// This file implements the liveness phase, which follows the phase with faults. It ends the faults of a
-// majority of the nodes, and requires that majority to recover without the other nodes.
+// This file implements the last phase of a simulated run, which checks liveness. In this phase we heal a
+// majority of the nodes, and require them to recover without the help of the others.
 //
 // To avoid false alarms, a failure to recover may be reported only if Raft guarantees that the majority can
 // recover.
@@ -41,9 +41,9 @@ func (r *runner) runLivenessPhase() (stuck string) {
 // Usually the nodes recover anyway. So if they manage to agree on a leader, they get the usual check,
 // awaitRecovery. If they do not, the run is counted in Counts.Unsettled and does not fail.
 func (r *runner) awaitUncertainRecovery(majority []history.NodeID) (stuck string) {
-	// Do not move this to the end of the run. Saved failure.json files hold the hash as of this point, and
-	// their replays must match it. Hashing early loses nothing: the simulation is deterministic, so the
-	// events so far decide the rest.
+	// For this kind of run, the hash that identifies the run is taken here, before we wait for recovery. Saved
+	// failure.json files contain hashes that were taken at this moment, so moving this line would make their
+	// replays mismatch. The early hash is as good as a later one, because the simulation is deterministic.
 	r.hash = r.world.Hash()
 	r.poll(r.world.Now()+r.plan.Liveness, func() bool { return r.hasConverged(majority) })
 	// Agreeing on a leader is not enough. To serve requests, the healed nodes must be a majority of the member

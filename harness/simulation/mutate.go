@@ -123,7 +123,8 @@ func repeatFault(m *mutant) {
 	}
 }
 
-// moveOperations picks a window of one election timeout, and shifts all operations in that window earlier or later.
+// moveOperations changes the timing of some operations relative to the faults. It picks a period near the end of
+// the plan, one election timeout long, and shifts all operations in that period earlier or later.
 func moveOperations(m *mutant) {
 	from := m.timeNearEnd()
 	by := m.timeNear(from) - from

@@ -130,7 +130,8 @@ const (
 	operationsMax = 100_000
 	timeMax       = time.Hour
 
-	// SafetyMax is the maximum of Plan.Safety.
+	// SafetyMax is the longest time for which a plan may run operations and inject faults. It is the upper limit
+	// of Plan.Safety.
 	SafetyMax = timeMax
 )
 

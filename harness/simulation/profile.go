@@ -272,8 +272,8 @@ func drawElectionProfile(rng *rand.Rand, d *draft) {
 		n.LateKind = pick(rng, "Vote", "VoteReply", "VoteReply", "Append", "AppendReply", "Snapshot")
 	}
 	s.Disk.SyncMax = pick(rng, s.Disk.SyncMax, s.ElectionTimeout/5)
-	// Fire election timers at random, so that a server may campaign again while votes for it are still in
-	// flight.
+	// Fire election timers at random. A candidate may then start a new election while votes from its previous
+	// term are still in flight.
 	for at := s.ElectionTimeout; at < d.Safety; at += s.ElectionTimeout * time.Duration(1+rng.IntN(30)) / 10 {
 		d.Interventions = append(d.Interventions, Intervention{At: at, Do: TimeOut, Node: pick(rng, d.Nodes...)})
 	}

@@ -55,10 +55,11 @@ type Outcome struct {
 	// Class is the kind of failure, such as "linearizability", "I3 leader completeness",
 	// "liveness", "panic" or "unknown". It is empty if the run passed.
 	Class string `json:"class,omitempty"`
-	// Blind is the kind of failure that a black-box test would report, being blind to the nodes' internal
-	// state. That is a crash, an invalid history or a failure to recover. It is empty if there was none of
-	// these. For example, if a node broke an internal invariant but the clients noticed nothing, then Class
-	// names the invariant and Blind is empty.
+	// The kind of failure that a black-box test would have reported: a crash, an invalid history or a failure to
+	// recover. It is empty if the run had none of these.
+	//
+	// For example, if a node broke an internal invariant but the clients noticed nothing, then Class names the
+	// invariant, and this field is empty.
 	Blind string `json:"blind,omitempty"`
 	// Finding describes what went wrong, such as a broken invariant, a panic or a failure to recover. It is
 	// nil if the run passed. It is also nil if the only problem is an invalid history, which Verdict
@@ -361,10 +362,8 @@ func (r *runner) buildOutcome(stuck string) Outcome {
 	case stuck != "":
 		o.Blind = ClassLiveness
 	}
-	// A run may have several problems, but o.Class and o.Finding report only the most severe one. Start from
-	// the failure that is visible from outside the nodes, if any. The cases below are in order of severity, and
-	// a case that has an o.Finding takes the class from there instead.
-	o.Class = o.Blind
+	// A run may have several problems, but we report only the most severe one. The cases below are in order of
+	// severity.
 	switch {
 	case o.Finding != nil: // the simulator has already found a serious problem, such as a broken invariant
 	case o.Blind == ClassLiveness:
@@ -377,6 +376,7 @@ func (r *runner) buildOutcome(stuck string) Outcome {
 	case o.Verdict.Status == checker.Unknown && len(o.History.Ops) > 0:
 		o.Finding = &sim.Finding{Class: ClassUnknown, At: r.world.Now(), Text: o.Verdict.Reason}
 	}
+	o.Class = o.Blind // the failure that is visible from outside the nodes, if any
 	if o.Finding != nil {
 		o.Class = o.Finding.Class
 	}

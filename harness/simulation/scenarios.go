@@ -111,12 +111,13 @@ func cutPowerDuringSync(rng *rand.Rand, d *draft) {
 	d.Settings.Disk.SyncMin, d.Settings.Disk.SyncMax = 40*ms, 40*ms
 	d.Settings.Client.OpTimeout = 300 * ms
 	for at := 3 * time.Second; at < 16*time.Second; at += 3 * time.Second {
-		// Send a burst of requests just before the power cut, timed so that the followers are in the middle of
-		// their 40 ms sync when they lose power.
+		// Send a burst of requests just before the power cut, so that the followers lose power in the middle of
+		// their 40 ms sync. The right timing depends on how the user's leader works:
 		//
-		// If the leader replicates new entries at once, a burst 30 ms before the cut does that. If the leader
-		// first syncs the entries itself, a burst 65 ms before the cut does: 40 ms for the leader, and 25 ms
-		// for the followers. We don't know which kind of leader the user has written, so pick at random.
+		//   - A leader that replicates at once: a burst 30 ms before the cut leaves the followers about 30 ms.
+		//   - A leader that first spends 40 ms on its own sync: a burst 65 ms before the cut leaves them 25 ms.
+		//
+		// We don't know which kind of leader we have, so pick at random.
 		d.burstTimes = append(d.burstTimes, at-pick(rng, 30*ms, 65*ms, 65*ms))
 		d.addFault(at-300*ms, 400*ms, nemesis.Kill{Targets: nemesis.Targets{Spec: nemesis.Follower}})
 		d.addFault(at, 2000*ms, isolate(leader))

@@ -107,11 +107,12 @@ func (s *Session) Intervene(i Intervention) {
 	s.runner.interventions.pending = append(s.runner.interventions.pending, i)
 }
 
-// Plan returns the session's plan, including all additions. The caller must not modify it.
+// Plan returns the session's plan, including the operations, faults and interventions that have been added since
+// the session began. The caller must not modify it.
 func (s *Session) Plan() Plan { return s.plan }
 
-// Operate adds an operation. The operation's time must not be before the current time, or before any operation that is
-// already in the plan.
+// Operate adds a client operation to the session's plan, to be started at op.At. That time must not be before
+// the current time, or before any operation that is already in the plan.
 func (s *Session) Operate(op Operation) {
 	s.plan.Operations = append(slices.Clip(s.plan.Operations), op)
 	s.runner.operations.pending = append(s.runner.operations.pending, op)

@@ -66,8 +66,8 @@ func Shrink(ctx context.Context, p Plan, w workloads.Workload, o Options) (Shrun
 		return Shrunk{Plan: p, Outcome: first, Runs: 1}, false
 	}
 	s := &shrinker{ctx: ctx, workload: w, options: o, best: p, outcome: first, runs: 1}
-	// A fault may name its target by a role, such as "the leader". Try to pin each fault to the nodes and
-	// times that it actually had in the first run.
+	// A fault may target "the leader", and shrinking the plan can change which node that is. To keep the faults
+	// steady, try replacing them with the record of the first run, which has fixed node names and times.
 	s.try(func(p *Plan) { p.Faults = Faults(first.Applied) })
 	for _, luck := range []int{0, 3, 10} {
 		s.extraSeeds = luck
@@ -162,7 +162,8 @@ func (s *shrinker) try(change func(*Plan)) bool {
 	return false
 }
 
-// stopReason returns the reason why no more runs may be spent, or "".
+// stopReason returns the reason why shrinking has to stop now, such as a timeout. It returns "" if shrinking can
+// go on.
 func (s *shrinker) stopReason() Stop {
 	switch err := s.ctx.Err(); {
 	case errors.Is(err, context.DeadlineExceeded):
@@ -183,8 +184,8 @@ func (s *shrinker) failsAlike(o Outcome) bool {
 	return o.Class == s.outcome.Class && seen
 }
 
-// bisectEnd uses binary search to find the shortest safety phase (Plan.Safety) with which the plan still
-// fails.
+// bisectEnd cuts off as much of the end of the plan as it can. It uses binary search to find the earliest time
+// at which operations and faults can stop, with the plan still failing.
 func (s *shrinker) bisectEnd() {
 	low, high := time.Duration(0), s.best.Safety
 	for high-low > s.best.Safety/50+time.Millisecond {
@@ -227,9 +228,9 @@ func (s *shrinker) removeNoise() {
 		func(t *Settings) { t.Network.Reorder = 0 },
 		func(t *Settings) { t.Network.Late, t.Network.LateBy, t.Network.LateKind = 0, 0, "" },
 		func(t *Settings) { t.Network.CutsSpare = false },
-		// We have just tried to turn off duplication and reordering. If one of them is still on, the run
-		// probably does not fail without it. In that case, try making it frequent, because a regular event is
-		// easier to follow in a trace than a rare one. A rate that is already 0 stays 0.
+		// If duplication or reordering is still on after the attempts above, then the failure probably needs it.
+		// In that case try making it frequent, because a regular event is easier to follow in a trace than a
+		// rare one. A rate that is already 0 stays 0.
 		func(t *Settings) { t.Network.Duplicate = min(1, t.Network.Duplicate) * 10_000 },
 		func(t *Settings) { t.Network.Reorder = min(1, t.Network.Reorder) * 5000 },
 		func(t *Settings) { t.Network.Jitter = 0 },
@@ -244,8 +245,8 @@ func (s *shrinker) removeNoise() {
 	} {
 		s.try(func(p *Plan) { quieter(&p.Settings) })
 	}
-	// Every attempt costs a whole run, even if it changes nothing. The following settings are already off in
-	// most plans, so check before spending a run on them.
+	// Try to turn off four more settings. Each try costs a whole run, and these settings are off in most plans
+	// anyway, so we try only those that are on.
 	if s.best.Settings.Network.Echo > 0 {
 		s.try(func(p *Plan) { p.Settings.Network.Echo = 0 })
 	}

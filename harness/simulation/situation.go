@@ -32,8 +32,8 @@ func (s Situation) isSingleBranch() bool {
 	return first == second
 }
 
-// String returns the name of the situation's coverage mark. For a pair of marks, it joins both names with a
-// plus sign, as in "log-truncated+vote-refused-log".
+// String returns the name of the code branch that s stands for, such as "log-truncated". If s stands for a pair
+// of branches, it joins their names with a plus sign, as in "log-truncated+vote-refused-log".
 func (s Situation) String() string {
 	first, second := s.branches()
 	if s.isSingleBranch() {
@@ -42,9 +42,11 @@ func (s Situation) String() string {
 	return first.String() + "+" + second.String()
 }
 
-// Reached is the code coverage of one run. For each branch of the node's code that ran, and each pair of
-// branches that ran close together, it holds the time when that first happened. Only the part of the run in
-// which faults are injected counts, not the recovery afterwards.
+// Reached is the code coverage of one run. Each key is a branch of the node's code that ran, or a pair of
+// branches that ran within half an election timeout of each other. The value is the time at which the run first
+// reached that branch or pair.
+//
+// Only the part of the run in which faults are injected counts, not the recovery afterwards.
 type Reached map[Situation]time.Duration
 
 // coverageSampler records which branches of the node's code execute during a run, and when each one first does.
@@ -79,8 +81,9 @@ func (w *coverageSampler) Due(now time.Duration) (time.Duration, error) {
 			hit = append(hit, m)
 		}
 	}
-	// Record each branch, and each pair of branches that ran close together. Say the previous sample found C,
-	// and A and B have run since. Then we record A, B, and the pairs (A, B), (A, C) and (B, C).
+	// `hit` lists the code branches that have run since we last read the coverage counters, and w.latest lists
+	// those from the interval before. Record each new branch, and pair it with every other branch in both lists.
+	// For example, if `hit` is [A, B] and w.latest is [C], we record A, B, (A, B), (A, C) and (B, C).
 	for i, a := range hit {
 		for _, b := range hit[i:] {
 			w.record(newSituation(a, b), now)

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// Survey collects code coverage over many runs, so that [Corpus.Learn] can find the runs that reached rare
-// code. For each branch of the node's code, it counts the runs that executed the branch, and remembers the few
-// that did so earliest. It does the same for pairs of branches that ran close together (see [Situation]).
+// Survey collects code coverage over many runs, so that [Corpus.Learn] can find the runs that reached rarely
+// executed code. For each unit of coverage (a [Situation]), it counts the runs that reached it. It also
+// remembers the few runs that needed the least virtual time to get there.
 //
 // Runs can be added in any order. The zero value is an empty survey.
 type Survey struct {
@@ -17,8 +17,8 @@ type Survey struct {
 	sights map[Situation]Sight
 }
 
-// Sight holds the coverage statistics for one branch of the node's code, or one pair of branches. It says how
-// many runs reached that code, and which runs reached it soonest.
+// A Sight holds the statistics for one unit of code coverage, such as a branch of the node's code. It says how
+// many runs reached that code, and which of them needed the least virtual time to get there.
 type Sight struct {
 	Situation Situation
 	Runs      int     // number of runs that reached it
@@ -29,7 +29,7 @@ type Sight struct {
 // code, only this many are remembered: the ones that got there earliest.
 const earliestRunsMax = 4
 
-// Visit identifies a run by its seed, and says when that run first reached a given piece of the node's code.
+// A Visit records that the run with the given Seed first reached some piece of the node's code at the time At.
 type Visit struct {
 	Seed uint64
 	At   time.Duration

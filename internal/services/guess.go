@@ -10,7 +10,8 @@ import (
 // This file guesses which services of a compose file are replicas of one store, mainly from their names. To
 // override the guess, the user names the nodes of the store under test in Choice.Nodes.
 
-// A Group is a set of services that look like replicas of one program.
+// A Group is a set of services in a compose file that we guess to be replicas of one program. The guess is based
+// on similar names, such as db1 and db2, or failing that, on a shared image.
 type Group struct {
 	Name     string // the common part of their names, such as "etcd"
 	Services []*Service

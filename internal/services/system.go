@@ -141,11 +141,12 @@ func nodeIDs(services []*Service) []history.NodeID {
 	return ids
 }
 
-// numberPorts returns the ports of the service s, with their numbers. `described` lists the ports that the
-// system declares, with the client port first. `chosen` is the value of --compose-port, or 0.
+// numberPorts decides which port numbers to use for the service s. `described` lists the ports from the store's
+// YAML file, with the client port first. Their numbers may be 0, which means unspecified.
 //
-// The client port is always returned, and it is an error if no number can be found for it. Any other port is
-// dropped if it was declared without a number.
+// The client port gets the first number that is available from these sources: `chosen` (the value of
+// --compose-port), the YAML file, or the service's first port in the compose file. It is an error if there is
+// none. The other ports are returned only if the YAML file gives their numbers.
 func numberPorts(s *Service, described []cluster.Port, chosen int) ([]cluster.Port, error) {
 	client := described[0]
 	// --compose-port overrides the declared number. If neither is set, use the service's first port.
@@ -176,7 +177,8 @@ func (l *Layout) Helpers() []*Service {
 	})
 }
 
-// Describe returns lines that tell a user how the project was understood.
+// Describe returns lines that tell the user how Senkei will use the services of the compose file: which of them
+// are nodes, on which ports, and which are merely started alongside.
 func (l *Layout) Describe() []string {
 	var nodes []string
 	for _, n := range l.Roles[0].Nodes {

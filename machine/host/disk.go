@@ -43,13 +43,16 @@ type batch struct {
 	Put    map[string][]byte `json:"put,omitempty"`
 }
 
-// openDisk compacts the file at path, or creates the file if it does not exist. It returns the disk, and the keys and
-// values that are stored on it.
+// openDisk opens the file that holds a node's data, and creates the file if it does not exist. It returns the
+// disk, and the keys and values that are stored on it.
 func openDisk(path string) (*disk, map[string][]byte, error) {
 	held, err := readDisk(path)
 	if err != nil {
 		return nil, nil, err
 	}
+
+	// The file is append-only, so compact it now to keep it from growing forever. Write the current contents to
+	// a new file, and rename that file into place.
 	fresh := filepath.Join(filepath.Dir(path), ".senkei-host-compacting")
 	file, err := os.Create(fresh)
 	if err != nil {

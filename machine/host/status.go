@@ -69,9 +69,7 @@ func (v *reportedState) update(s *machine.Status) {
 
 func digest(sum uint64) string { return fmt.Sprintf("%016x", sum) }
 
-// body returns the answer to GET /status. Its State field is the digest of the log up to the commit index. It
-// covers only reported entries: if the commit index is 9 but the reported log ends at 7, the digest ends at
-// 7.
+// body returns the answer to GET /status.
 func (v *reportedState) body() statusBody {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -80,6 +78,8 @@ func (v *reportedState) body() statusBody {
 	if len(v.sums) > 0 {
 		entries := uint64(len(v.sums)) - 1
 		b.Last = v.base + entries
+		// Take the digest of the log up to the commit index, or as far as we know the log. If the commit index
+		// is 9 but the node has reported only 7 entries, the digest covers those 7.
 		b.State = digest(v.sums[min(max(s.Commit, v.base)-v.base, entries)])
 	} else if s.Commit == 0 {
 		b.State = digest(0) // a node that has just started has committed nothing

@@ -44,9 +44,9 @@ type action struct {
 
 	Status *status `json:"status"`
 
-	// The simulator checks that a node has saved its term and its vote before it sends a message that depends
-	// on them. For that check, node.perform stamps each outgoing message with the term and the vote from the
-	// program's latest status. These two fields are not part of the JSON.
+	// For an outgoing message, `term` and `vote` are the Raft term and vote that the program had last reported
+	// when it sent the message. The simulator checks that both were saved to disk by then. They are not part of
+	// the JSON; node.perform fills them in.
 	term uint64
 	vote string
 }
@@ -130,8 +130,8 @@ func (a action) validate() error {
 // A reply that omits both "refused" and "unknown" is a success.
 func (a action) validateOutcome() error {
 	refused, unknown := a.Refused.Value != "", a.Unknown.Value != ""
-	// Allow "refused": "" next to a real outcome, such as a value. A program that marshals a struct sends
-	// every field, even the empty ones.
+	// A program that marshals a struct sends every field, even the empty ones. So an empty `refused` or
+	// `unknown` field is acceptable, as long as the reply also has a real outcome, such as a value.
 	hasResult := a.Value.Present || a.Swapped.Present
 	hasReasonField := a.Refused.Present || a.Unknown.Present
 	hasOutcome := refused || unknown || hasResult

@@ -67,9 +67,10 @@ func encodeLine(event any) []byte {
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
 	if err := e.Encode(event); err != nil {
-		// Encoding fails only if the event holds a message or disk contents that are not JSON. An external
-		// program produces only JSON, so such bytes must have come from a node written in Go. There is no way
-		// to pass them to the program, so this node fails.
+		// Encoding fails only if the event holds a message or disk contents that are not JSON. That cannot
+		// happen if all nodes are external programs, which produce only JSON. But in a cluster that also has
+		// nodes written in Go, those nodes can produce any bytes. We have no way to pass such bytes to the
+		// program, so this node fails.
 		panic(machine.Failure("the program's disk or message is not JSON: " + err.Error()))
 	}
 	return b.Bytes()

@@ -11,8 +11,9 @@ func setProcessGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{CreationFlags: syscall.CREATE_NEW_PROCESS_GROUP}
 }
 
-// killGroup kills cmd's process, which may have exited already.
-func killGroup(cmd *exec.Cmd) { _ = cmd.Process.Kill() }
+// killProgram kills cmd's process, which may have exited already. On Windows, it does not kill the process's
+// children.
+func killProgram(cmd *exec.Cmd) { _ = cmd.Process.Kill() }
 
 // killTagged does nothing: only Linux shows the environment of other processes.
 func killTagged(string) {}

@@ -18,27 +18,29 @@ const (
 
 var eventSeed = maphash.MakeSeed()
 
-// A lease gives one node exclusive use of a process from the Host's pool. It ends when the node is discarded
-// or the process fails. If the process crashes or does not answer in time, the lease's methods panic with a
+// A processLease gives one node exclusive use of a process from the Host's pool. It ends when the node is discarded
+// or the process fails. If the process crashes or does not answer in time, its methods panic with a
 // machine.Failure.
 //
-// A lease implements programConn.
-type lease struct {
+// A processLease implements programConn.
+type processLease struct {
 	host    *Host
 	process *process     // nil after a failure or a release
 	events  maphash.Hash // hash of all events sent so far
 }
 
-func newLease(h *Host, p *process) *lease {
-	l := &lease{host: h, process: p}
+func newProcessLease(h *Host, p *process) *processLease {
+	l := &processLease{host: h, process: p}
 	l.events.SetSeed(eventSeed)
 	return l
 }
 
-// The ask method implements programConn. If the program has hung on the same sequence of events before, the
-// call fails at once instead of waiting for the timeout again; see Host.hangs.
-func (l *lease) ask(event []byte) []byte {
+// ask sends one event to the node's process, and returns the process's answer. It panics with a machine.Failure
+// if the process exits or does not answer in time.
+func (l *processLease) ask(event []byte) []byte {
 	h, p := l.host, l.process
+	// If the program has hung on this same sequence of events before, fail at once instead of waiting for the
+	// timeout again.
 	_, _ = l.events.Write(event) // never fails
 	h.mu.Lock()
 	hang, known := h.hangs[l.events.Sum64()]
@@ -79,11 +81,11 @@ func (h *Host) warnSlow(event []byte) {
 	})
 }
 
-func (l *lease) fail(event []byte, problem string) { panic(l.failure(event, problem)) }
+func (l *processLease) fail(event []byte, problem string) { panic(l.failure(event, problem)) }
 
 // failure stops the process and returns a Failure for the user. The text states the problem, and quotes the event and
 // the last lines of the program's standard error.
-func (l *lease) failure(event []byte, problem string) machine.Failure {
+func (l *processLease) failure(event []byte, problem string) machine.Failure {
 	h, p := l.host, l.process
 	l.process = nil
 	p.stop(failGrace)
@@ -97,7 +99,7 @@ func (l *lease) failure(event []byte, problem string) machine.Failure {
 	return machine.Failure(text)
 }
 
-func (l *lease) release() {
+func (l *processLease) release() {
 	if l.process == nil {
 		return
 	}

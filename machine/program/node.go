@@ -71,12 +71,12 @@ func startNode(program programConn, s machine.Start) *node {
 	return n
 }
 
-// ReportsAtStart reports whether the program's answer to the start event included a term, and whether it
-// included a vote.
+// ReportsAtStart tells the simulator whether the program revealed its Raft term, and whether it revealed its
+// vote, right after booting.
 //
-// The simulator checks that a node's term and vote are durable by starting a copy of the node from its disk,
-// and reading the copy's first status. That check works only for values that the program reports at start.
-// The simulator calls this method to learn which values it can check.
+// The simulator needs to know this for its durability check. To find out which term and vote a node has saved,
+// it boots a copy of the node from the node's disk, and looks at what the copy reports. A value that the program
+// does not report at that moment cannot be checked.
 func (n *node) ReportsAtStart() (term, vote bool) { return n.startTerm, n.startVote }
 
 // CheckMessage returns an error if the message is not valid JSON. A message must be JSON because it is

@@ -119,7 +119,7 @@ func (p *process) supervise(errs *os.File, log io.Writer) {
 	var copying sync.WaitGroup
 	copying.Go(func() { _, _ = io.Copy(log, errs) })
 	_ = p.cmd.Wait() // ProcessState has the result
-	killGroup(p.cmd)
+	killProgram(p.cmd)
 	killTagged(p.tag)
 	survivors := time.AfterFunc(pipeGrace, func() { closeAll(p.stdin, p.stdout, errs) })
 	copying.Wait()
@@ -130,7 +130,7 @@ func (p *process) supervise(errs *os.File, log io.Writer) {
 // kill kills the process, and unblocks any pending call to the `exchange` method.
 func (p *process) kill() {
 	p.killed.Store(true)
-	killGroup(p.cmd)
+	killProgram(p.cmd)
 	closeAll(p.stdin, p.stdout) // a descendant outside the group may hold the pipes open
 }
 

@@ -26,8 +26,8 @@ const (
 // Host runs one program for any number of nodes, using a pool of processes. When a node is discarded, its process is
 // reused for another node, so a restart adds no start-up cost. The methods of a Host are safe for concurrent use.
 type Host struct {
-	// An optional writer that receives a copy of the standard error of all processes. Whether or not it is
-	// set, a machine.Failure quotes the last lines of standard error.
+	// Everything that the processes write to standard error is copied to this writer, if it is not nil. A
+	// machine.Failure quotes the last lines of standard error in either case.
 	Said io.Writer
 	// Slow, if not nil, warns the user that the program has taken more than a second to answer. It is called
 	// at most once, long before the program times out.
@@ -118,7 +118,7 @@ func (h *Host) Try() (err error) {
 // Node creates a node that runs the program. Use it as the machine.New function. If the program crashes,
 // hangs or breaks the protocol, then Node or the node's Step method panics with a machine.Failure.
 func (h *Host) Node(s machine.Start) machine.Node {
-	return startNode(newLease(h, h.acquireProcess()), s)
+	return startNode(newProcessLease(h, h.acquireProcess()), s)
 }
 
 // acquireProcess returns the process that has been idle the longest, or starts a new one if none is idle.

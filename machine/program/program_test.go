@@ -141,7 +141,7 @@ func TestAProgramDoesNotSeeACtrlC(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("has no groups to compare")
 	}
-	n := scriptedHost(t, "[]").Node(machine.Start{}).(*node).program.(*lease)
+	n := scriptedHost(t, "[]").Node(machine.Start{}).(*node).program.(*processLease)
 	group, err := exec.Command("ps", "-o", "pgid=", "-p", strconv.Itoa(n.process.cmd.Process.Pid)).Output()
 	require.NoError(t, err)
 	require.Equal(t, strconv.Itoa(n.process.cmd.Process.Pid), strings.TrimSpace(string(group)),

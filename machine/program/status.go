@@ -49,17 +49,19 @@ func (e *entry) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// merge applies the partial status s to `known`, the node's current status, and puts the result in a.Status.
-//
-// A program may report its status several times in response to one event, so a.Status may already hold log
-// entries from an earlier report. The entries in s are combined with those. For example, if a.Status has
-// entries 3 to 5, and s has a new entry 5, then a.Status ends up with 3, 4 and the new 5.
+// merge handles one status report from the program. A report may list only the fields that have changed, so
+// merge first updates `known`, which holds the latest value of each field. It then passes the complete status on
+// to the simulator, in a.Status.
 func (s *status) merge(known *machine.Status, a *machine.Answer) {
 	known.Leader, known.Vote = s.Leader.Or(known.Leader), s.Vote.Or(known.Vote)
 	known.Term, known.Commit = s.Term.Or(known.Term), s.Commit.Or(known.Commit)
 	if s.Members != nil {
 		known.Members = s.Members
 	}
+
+	// A program may report its status several times in response to one event, so a.Status may already hold log
+	// entries from an earlier report. Combine the new entries with those. For example, if a.Status has entries 3
+	// to 5, and s has a new entry 5, then the result has 3, 4 and the new 5.
 	next := *known
 	if a.Status != nil {
 		next.First, next.Log = a.Status.First, a.Status.Log

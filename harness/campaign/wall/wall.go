@@ -193,14 +193,15 @@ func (f finding) Pill() (p struct{ Text, Class string }) {
 	return p
 }
 
-// detection records how quickly a campaign finds one deliberately injected bug, across all executions of the
-// campaign.
+// detection is a row in the dashboard's table of deliberately injected bugs. It shows how quickly the tests find
+// one such bug, both in their latest execution and in earlier ones.
 type detection struct {
 	Bug, Place string
 	// LatestRuns is the number of seeds that the campaign had to run to find the bug, the last time that it
 	// looked for the bug. It is 0 if the campaign missed the bug that time.
 	LatestRuns int
-	// FewestRuns and MostRuns are the best and the worst case, among the executions that found the bug.
+	// FewestRuns and MostRuns are the smallest and the largest number of seeds that it has ever taken to find
+	// the bug. The times when the bug was missed do not count.
 	FewestRuns, MostRuns int
 	CPU                  time.Duration // processor time to find the bug in the latest result
 	Missed, Times        int           // number of results that missed the bug, and that looked for it

@@ -35,8 +35,8 @@ type Collector struct {
 	polling sync.WaitGroup
 }
 
-// nodeFile tracks the file to which one node writes the results of its assertions, using the Antithesis SDK.
-// `path` locates the file on the node, and `copy` locates our copy in the run directory.
+// Each node uses the Antithesis SDK to write the results of its assertions to a file. nodeFile tracks one such
+// file. `path` locates the file on the node, and `copy` locates our copy in the run directory.
 type nodeFile struct {
 	node       history.NodeID
 	path, copy string

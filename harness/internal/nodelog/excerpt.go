@@ -67,8 +67,8 @@ func parseTimestamp(line string, run Interval) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// Before returns each node's last timestamped log lines up to the given time. Each line is prefixed with the
-// node's name.
+// Before returns what the nodes logged just before the time `until`: up to excerptLines lines per node, each
+// prefixed with the node's name. It skips lines that have no timestamp.
 func Before(dir rundir.Dir, nodes []history.NodeID, run Interval, until time.Time) []string {
 	var all []string
 	for _, n := range nodes {

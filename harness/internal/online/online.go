@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// queueMax bounds the number of snapshots that wait to be checked. While the queue is full, new snapshots
-	// are dropped.
+	// queueMax is the maximum number of history checks that can wait for their turn. While the queue is full,
+	// further checks are skipped.
 	queueMax = 64
 	// heldOpsMax bounds the memory of a Checker, by limiting the number of operations that it holds. There
 	// are two separate budgets of this size: one for Checker.keys, and one for the snapshots that wait to be
@@ -93,13 +93,13 @@ type snapshot struct {
 	open []history.Op
 }
 
-// The history method converts the snapshot to a History, sorted by Op.Invoke.
-//
-// It includes open transactions, because others may have read their writes. The checker must be free to order
-// them anywhere. So each gets its own process, which removes process order, and is invoked at the very start,
-// which removes real-time order.
+// The history method converts the snapshot to a History, sorted by Op.Invoke. It includes the transactions that
+// are still open, because other transactions may already have read their writes.
 func (s snapshot) history() history.History {
 	var all []history.Op
+	// The checker must be free to order an open transaction anywhere. Give each one a process of its own, so
+	// that no process order constrains it. Also move its invocation to the start of the history, so that no
+	// real-time order constrains it.
 	for i, op := range s.open {
 		op.Process, op.Invoke = history.Process(math.MaxInt32-i), i
 		all = append(all, op)

@@ -52,16 +52,18 @@ func FindOutages(applied nemesis.Schedule, nodes []history.NodeID) []Outage {
 	return all
 }
 
-// perPeriod adapts a property for a store that may lose its data in an outage. It splits a key's history at
-// the outages, and checks each period separately. Within a period, a write from an earlier period may be
-// either visible or lost.
-type perPeriod struct {
+// perPeriodProperty wraps a property, such as linearizability, so that it tolerates data loss at the times when
+// all nodes were down. It splits a key's history at those times, and checks each period separately. Within a
+// period, a write from an earlier period may be either visible or lost.
+type perPeriodProperty struct {
 	checker.Keyed
 	outages []Outage
 }
 
 // CheckKey implements checker.Keyed.
-func (a perPeriod) CheckKey(ctx context.Context, key string, h history.History, lim checker.Limits) checker.Verdict {
+func (a perPeriodProperty) CheckKey(
+	ctx context.Context, key string, h history.History, lim checker.Limits,
+) checker.Verdict {
 	lim.Orders = false // no single order covers the whole history
 	var parts []checker.Verdict
 	for i := range len(a.outages) + 1 {
@@ -90,9 +92,10 @@ func opsOfPeriod(ops []history.Op, outages []Outage, period int) []history.Op {
 			continue
 		}
 		endsInside := op.Complete == history.Never || op.End < ends
-		// We are checking the time between two outages, from `began` to `ends`. An operation that does not lie
-		// wholly within that time may have had its effect erased by an outage. If it may have written, keep it
-		// but make its outcome unknown. Otherwise drop it.
+		// An outage can erase data, so we can rely only on operations that lie wholly between the two outages,
+		// from `began` to `ends`. Of the other operations, we drop the reads and the failures. We keep the
+		// writes but mark their outcome as unknown, so that the checker accepts both finding them and missing
+		// them.
 		if op.Start <= began || !endsInside {
 			if op.Looked() || op.Outcome == history.Failed {
 				continue
@@ -120,7 +123,7 @@ func (c Checker) lookupSinceOutage() judge.Lookup {
 //
 // It first checks the whole history. Data lost in an outage can make that check fail, although the store's
 // promise permits the loss. So each key that fails is checked again, with its history split at the outages
-// (see perPeriod).
+// (see perPeriodProperty).
 func (c Checker) checkWithOutages(ctx context.Context, p checker.Property, lim checker.Limits) checker.Verdict {
 	verdict := c.Check(ctx, p, lim)
 	if verdict.Status != checker.Invalid {
@@ -136,7 +139,8 @@ func (c Checker) checkWithOutages(ctx context.Context, p checker.Property, lim c
 	if c.MayReadStale() {
 		keyed = consistency.StaleReads(keyed)
 	}
-	verdict = c.recheck(ctx, perPeriod{keyed, c.Outages}, verdict, lim, c.Lookup(), func(string) bool { return true })
+	everyKey := func(string) bool { return true }
+	verdict = c.recheck(ctx, perPeriodProperty{keyed, c.Outages}, verdict, lim, c.Lookup(), everyKey)
 	if verdict.Status == checker.Valid {
 		verdict.Summary = "the store kept its promise: it lost changes only when all nodes were down"
 	}

@@ -8,13 +8,12 @@
 //   - An outage of all nodes loses writes.
 //   - A read is stale.
 //
-// The history is first checked against the strict property. The keys that fail are then checked again, this
-// time tolerating the permitted anomalies. If we cannot tell whether a permitted anomaly caused a failure, the
+// The history is first checked against the strict property. The keys that fail are then checked again, this time
+// tolerating the permitted anomalies. If we cannot tell whether a permitted anomaly caused a failure, the
 // verdict is Unknown.
 //
-// Transactions span keys, so they are checked only once, as a whole. If the store permits rollbacks, we first
-// remove the read-only transactions that saw an unacknowledged write that a crash may have undone. See
-// [Transactions].
+// Transactions span keys, so they cannot be checked again key by key. For them, [Transactions] tolerates
+// rollbacks in the first and only check.
 package promise
 
 import (
@@ -73,15 +72,16 @@ type Checker struct {
 // CheckProperty checks the history against the workload's property p, such as linearizability. Data that was
 // lost in a crash is not a violation if the store's guarantees permit that loss.
 //
-// It returns two verdicts, which can differ only for a store that permits stale reads. `strict` counts a stale
-// read as a violation, and `lenient` does not. The exception is a run with c.Outages, for which both results
-// hold the lenient verdict.
+// It returns two verdicts, which are normally the same. If the store permits stale reads, then `lenient`
+// tolerates such reads, while `strict` still counts them as violations.
 //
 // For a store that promises a weaker consistency model than p, see [Checker.ApplyModel].
 func (c Checker) CheckProperty(
 	ctx context.Context, p checker.Property, lim checker.Limits,
 ) (strict, lenient checker.Verdict) {
 	if len(c.Outages) > 0 {
+		// All nodes were down at some point, which allows this store to lose its data. The check for that case
+		// tolerates all permitted anomalies at once, so there is no separate strict verdict.
 		strict = c.checkWithOutages(ctx, p, lim)
 		return strict, strict
 	}
@@ -144,10 +144,12 @@ func (c Checker) ApplyModel(verdict checker.Verdict, weaker *consistency.Judgeme
 	return v
 }
 
-// TolerateLag revises a verdict from [Checker.CheckDurability] for a store whose replicas may lag. In such a
-// store, a write that the final read did not find is not necessarily lost. So an Invalid key becomes Valid if
-// the store's consistency model explains what the read found, or Unknown if another replica may still have the
-// write.
+// TolerateLag avoids reporting lost writes that are merely late. If a store's replicas may lag, then a write
+// that the final read did not find is not necessarily lost.
+//
+// It takes a verdict from [Checker.CheckDurability], and revises each Invalid key as follows:
+//   - The key becomes Valid if the store's consistency model allows the value that the read found.
+//   - Otherwise it becomes Unknown if another replica may still have the write.
 func (c Checker) TolerateLag(lost checker.Verdict) checker.Verdict {
 	if lost.Status != checker.Invalid || !c.MayLag() {
 		return lost
@@ -157,9 +159,8 @@ func (c Checker) TolerateLag(lost checker.Verdict) checker.Verdict {
 	for i, part := range parts {
 		core := checker.CoreOf(part.Evidence)
 		if part.Status != checker.Invalid || core == nil || core.Culprit.IsGone() {
-			// Leave this key's verdict as it is, because lag cannot explain it. Either there is no violation to
-			// explain, or a node replied that the data no longer exists. A replica that merely lags would not
-			// say that.
+			// This key has no violation to excuse, or else a node replied that the data no longer exists. A
+			// replica that merely lags would never say that, so the verdict stands.
 			continue
 		}
 		ops, err := operations(part.Key)

@@ -53,8 +53,11 @@ func (c Checker) tolerateRollbacks(
 	})
 }
 
-// lookupWithoutRolledBack returns a Lookup that hides the reads of any unacknowledged write that a crash may
-// have rolled back.
+// lookupWithoutRolledBack returns a function that fetches a key's operations, leaving out the reads that would
+// make a permitted rollback look like a violation.
+//
+// Say a write of 5 is never acknowledged, a client reads 5, and then the node crashes. The store is allowed to
+// forget the 5, so the read that returned it is left out.
 func (c Checker) lookupWithoutRolledBack() judge.Lookup {
 	operations := c.Lookup()
 	crashes := crashesAmong(c.Faults, c.Defined)

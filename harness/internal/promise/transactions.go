@@ -23,12 +23,11 @@ func (p Transactions) Check(ctx context.Context, h history.History, lim checker.
 	return p.check(ctx, h, lim, func(position int) bool { return crashedAfter(crashes, position) })
 }
 
-// CheckAssumingCrashes is like Check, but for a history that does not list its faults, so that we cannot tell
-// when nodes crashed.
+// CheckAssumingCrashes is like Check, but for a history that does not record when nodes crashed. To avoid false
+// alarms, it assumes that a crash followed every transaction.
 //
-// That matters only if p.MayRollBack is set, which allows a crash to undo an unacknowledged write. To avoid
-// false alarms, we then assume that any such write may have been undone, and ignore every read-only transaction
-// that saw one.
+// The assumption has an effect only if p.MayRollBack is set. Any unacknowledged write may then have been undone,
+// so the check ignores the read-only transactions that saw such a write.
 func (p Transactions) CheckAssumingCrashes(ctx context.Context, h history.History, lim checker.Limits) checker.Verdict {
 	return p.check(ctx, h, lim, func(int) bool { return true })
 }

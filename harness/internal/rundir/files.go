@@ -24,7 +24,7 @@ func (d Dir) CreateHistory(compress bool) (*history.Recorder, error) {
 	return history.Create(d.History())
 }
 
-// WriteSchedule saves the faults as they were applied.
+// WriteSchedule saves the record of the faults that the run injected, with their actual times and targets.
 func (d Dir) WriteSchedule(s nemesis.Schedule) error {
 	return output.WriteFile(d.Schedule(), func(w io.Writer) error { return nemesis.WriteSchedule(w, s) })
 }

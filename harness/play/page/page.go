@@ -55,7 +55,7 @@ type page struct {
 	style, script string
 }
 
-// assemble returns the player as one self-contained HTML file.
+// assemble builds the web page of the interactive simulator, as one self-contained HTML file.
 func assemble(program program, catalogue []Bug, histories []History) ([]byte, error) {
 	code, err := pack(program.code)
 	if err != nil {
@@ -115,9 +115,9 @@ func pack(code []byte) (string, error) {
 	return base64.StdEncoding.EncodeToString(out.Bytes()), nil
 }
 
-// The function Asking builds the interactive simulator's web page for a user's own node implementation. The
-// usual page runs the simulator in the browser, as WebAssembly, but a browser cannot run the user's program. So
-// this page asks its HTTP server to carry out each action. `command` is how that server starts the node.
+// Asking returns a variant of the interactive simulator's web page that asks its HTTP server to carry out each
+// action. The usual page runs the simulator in the browser, as WebAssembly, but a browser cannot run a user's
+// own node program. `command` is how the server starts that program.
 func Asking(command string) ([]byte, error) { return assemble(program{node: command}, nil, nil) }
 
 // Policy returns the page's Content-Security-Policy. It allows only the page's own style, script and

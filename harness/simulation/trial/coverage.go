@@ -13,9 +13,11 @@ import (
 // This file tells a user which of Raft's rules went unchecked. A rule can be checked only if the user's node reports
 // the status fields that the rule needs, so a trial records which fields the node ever reported.
 
-// features is a bit set of things that have been seen in the runs of a user's node. Examples are "the node
-// reported its term" and "a run had membership changes". We use it to list the rules of Raft that were relevant
-// to the runs, but could not be checked because the node reported too little.
+// Some rules of Raft can be checked only if the user's node reports certain parts of its state. To tell the user
+// which rules went unchecked, we keep track of what we have seen in the runs.
+//
+// features is the bit set that holds these facts. Examples are "the node reported its term" and "a run had
+// membership changes".
 type features = uint32
 
 const (

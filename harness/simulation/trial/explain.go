@@ -24,9 +24,9 @@ const (
 	shortPlanSteps  = 12 // a plan with at most this many operations and faults is short enough
 )
 
-// storyMax is the number of sentences after which Tell cuts off the description of a plan. A plan that was
-// not fully shrunk can be much longer than that.
-const storyMax = 20
+// planSentencesMax limits how many sentences a failure report spends on listing the plan's operations and
+// faults. A plan that was not fully shrunk could need many more.
+const planSentencesMax = 20
 
 // Shrink searches for a smaller plan that fails like f. A nondeterministic failure is not shrunk.
 func (t *Trial) Shrink(ctx context.Context, f *Failed) simulation.Shrunk {
@@ -95,7 +95,7 @@ func Tell(f *Failed, s simulation.Shrunk) string {
 	}
 	story := simulation.Story(s.Plan)
 	for i, sentence := range story {
-		if i == storyMax && len(story) > storyMax+1 {
+		if i == planSentencesMax && len(story) > planSentencesMax+1 {
 			fmt.Fprintf(&b, "  And %d more.\n", len(story)-i)
 			break
 		}

@@ -128,8 +128,7 @@ func Faults(c simulation.Counts) (sum int) {
 	return sum
 }
 
-// The function Did summarizes what the runs did in one line, such as "80 operations, 75 of them answered, under
-// 6 faults".
+// Did returns a one-line summary of the counts, such as "80 operations, 75 of them answered, under 6 faults".
 func Did(c simulation.Counts) string {
 	return fmt.Sprintf("%d operations, %d of them answered, under %d faults", c.Operations, c.OK, Faults(c))
 }

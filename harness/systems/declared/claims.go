@@ -99,8 +99,9 @@ func (s *System) askClaim(ctx context.Context, at cluster.Node) (bool, error) {
 	return err == nil, err
 }
 
-// statusByClaims asks a node whether it leads, and returns its status. The answer is only yes or no, so for a
-// follower, Status.Leader comes from what the other nodes said earlier.
+// statusByClaims returns a node's status, for a store whose nodes can only answer the yes-or-no question "are
+// you the leader?". A node that says no cannot name the leader. In that case, Status.Leader is the node that
+// most recently started to say yes.
 func (s *System) statusByClaims(ctx context.Context, at cluster.Node) (cluster.Status, error) {
 	leads, err := s.askClaim(ctx, at)
 	if err != nil {

@@ -36,8 +36,8 @@ const noAnswerPrefix = "no answer: "
 // no rule for classifying that response. It is one of the values of Exchange.Why.
 const reasonNoRule = "no rule names the answer"
 
-// client performs operations for one process of the history, by sending the description's requests. It is
-// bound to one node and to one kind of object, such as registers.
+// client performs operations by sending the requests that the user has defined in the store's YAML file. It
+// serves one process of the history, and is bound to one node and to one kind of object, such as registers.
 type client struct {
 	s      *System
 	at     cluster.Node
@@ -112,12 +112,10 @@ func (c *client) runOperation(
 	return c.txnControlFailure(op.questions()[len(op.questions())-1], "commit", at, in, a, endErr)
 }
 
-// txnControlFailure returns the result of an operation whose SQL BEGIN or COMMIT did not succeed. `word` is
-// "begin" or "commit", and `a` and `err` are the results of sending that statement.
+// txnControlFailure decides the outcome of an operation whose SQL BEGIN or COMMIT did not succeed. `word` is
+// "begin" or "commit". `a` is the server's response, or err says why there was none.
 //
-// The user's YAML has no rules for classifying the response to BEGIN or COMMIT. So this function borrows the
-// rules of q, which is one of the statements inside the transaction. The caller passes the first statement for
-// BEGIN, and the last one for COMMIT.
+// q must be one of the statements inside the transaction.
 func (c *client) txnControlFailure(
 	q *Question, word string, at cluster.Node, in history.Input, a response, err error,
 ) (history.Output, error) {
@@ -126,6 +124,7 @@ func (c *client) txnControlFailure(
 		c.s.trace(unansweredExchange(at, in, r, err))
 		return history.Output{}, err
 	}
+	// The user's YAML has no rules for classifying the response to BEGIN or COMMIT, so use the rules of q.
 	rule := c.s.d.matchingRule(q, a, c.s.templateData(at, in))
 	c.s.trace(answeredExchange(at, in, r, a, rule, nil))
 	if rule == nil {

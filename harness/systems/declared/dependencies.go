@@ -73,9 +73,10 @@ func (d *Description) protoFiles() []string {
 	return names
 }
 
-// The Beside method reads a file that lies beside the store's YAML file, so that a run can store a copy with
-// its results. `name` is one of the relative paths that [Description.Needs] returns. It is an error if the file
-// holds a private key or a secret, since those must not be stored.
+// Beside returns the contents of a file that the store's YAML file depends on, so that a copy can be saved with
+// a run's results. `name` is one of the relative paths that [Description.Needs] returns.
+//
+// It returns an error if the file holds a private key or a secret, since those must not be saved.
 func (d *Description) Beside(name string) ([]byte, error) {
 	text, err := os.ReadFile(d.path(name))
 	if bytes.Contains(text, []byte("PRIVATE KEY-----")) || d.redact(string(text)) != string(text) {

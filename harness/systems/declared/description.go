@@ -194,9 +194,10 @@ func (d *Description) Promised() string {
 	return promised
 }
 
-// AsksOwnNode reports whether each client is certain to send its requests only to its assigned node, which is
-// the node that the history records. It returns false if clients send their requests to the leader. It also
-// returns false if a client program sends the requests, since the program may contact any node.
+// AsksOwnNode reports whether every operation is certain to go only to the node that its client is assigned to.
+// That is the node that the history records. The result is false in two cases:
+//   - The YAML file tells Senkei to send every request to the leader.
+//   - The user supplies an external program to send the requests. That program may contact any node.
 func (d *Description) AsksOwnNode() bool { return d.Program == nil && d.Clients.Of.text != "leader" }
 
 // Sentence returns the system's name, guarantee and note as one sentence for reports.

@@ -28,8 +28,9 @@ type Endpoints struct {
 	nodes []endpoint
 }
 
-// endpoint is one running node. Its addresses are keyed by port name. An address that the description gives
-// without a port name has the key "", and is the address that clients connect to.
+// endpoint holds the name and the addresses of a node that is already running. The addresses are keyed by port
+// name, such as "client" or "peer". If the user gave just one address without a port name, its key is "", and it
+// is the address for clients.
 type endpoint struct {
 	name      Word
 	addresses Ordered[address]
@@ -158,8 +159,9 @@ func (d *Description) nodesAreProvided() bool { return d.Endpoints.line > 0 || d
 
 // IsRunning reports whether d describes a cluster that is already running, so that Senkei starts no nodes.
 func (d *Description) IsRunning() bool {
-	// The endpoints section gives the addresses of nodes that someone else has started. Even an empty section
-	// implies such a cluster, unless a processes or compose section tells Senkei how to start the nodes itself.
+	// The cluster is already running if the YAML file lists the nodes' addresses in its endpoints section. An
+	// empty endpoints section counts too, provided that no processes or compose section tells Senkei how to
+	// start the nodes.
 	return len(d.Endpoints.nodes) > 0 || d.Endpoints.line > 0 && len(d.Processes) == 0 && d.Compose == nil
 }
 
@@ -188,8 +190,10 @@ func (d *Description) endpointNames() []history.NodeID {
 	return names
 }
 
-// completeNodes fills in the node count and the port names where the YAML file may leave them out. It returns
-// an error if there are too many endpoints, or if the ports are missing and have no default.
+// completeNodes fills in defaults for the number of nodes and the names of their ports. For a cluster that is
+// already running, both follow from the addresses that the YAML file lists.
+//
+// It returns an error if the file lists too many running nodes, or if the ports are missing and have no default.
 func (d *Description) completeNodes() error {
 	if len(d.Endpoints.nodes) > maxEndpoints {
 		return d.Endpoints.errorf("endpoints: %d nodes are more than %d", len(d.Endpoints.nodes), maxEndpoints)

@@ -59,12 +59,13 @@ func errorSignInText(message string) string {
 // r is the rule that matched the response. If the response looks like an error message that r did not expect,
 // rejectApparentError returns an error, which makes the operation's outcome unknown.
 func (r *Rule) rejectApparentError(a response) error {
-	// We are looking for errors that the user has overlooked. A refused compare-and-set normally comes with an
-	// error message, and so does an HTTP status of 300 or above, so the user already expects one there.
+	// Accept the response if the user obviously expects an error message in it. That is the case for a refused
+	// compare-and-set, and for an HTTP status of 300 or above.
 	if r.Is.text == "refused" || a.status >= 300 {
 		return nil
 	}
-	// If the rule has conditions on the body, then the user has already said which bodies it applies to.
+	// Also accept the response if the rule tests the body. The user has then chosen which bodies the rule
+	// matches, so it cannot have matched an error message by oversight.
 	if r.inspectsContent() {
 		return nil
 	}

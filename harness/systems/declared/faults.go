@@ -57,7 +57,8 @@ func (t target) Port(port string) (string, error) {
 	return number, err
 }
 
-// sampleTarget returns a made-up node with every port, for validating templates.
+// sampleTarget returns a made-up node on which to try out command templates. The node has an address for every
+// port name in the YAML file, so that any valid template can be filled in.
 func (d *Description) sampleTarget(number int) target {
 	t := target{ID: fmt.Sprint("n", number), Number: number, Others: []string{"a", "b"}, Folder: d.folder}
 	t.ports = cluster.Ports{}

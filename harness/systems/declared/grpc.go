@@ -43,10 +43,10 @@ func (d *Description) loadProto() (err error) {
 	return nil
 }
 
-// checkTransport returns an error if the question q cannot be sent with the description's TLS and gRPC
-// settings. r is a sample request that was made from q. There are two checks:
-//   - If q's port uses TLS, then q's protocol must support TLS.
-//   - If q is a gRPC call and the description lists .proto files, then those files must define the method.
+// checkTransport checks that a request from the user's YAML file fits the file's TLS and gRPC settings. q is the
+// request's template, and r is a sample request that was made from q. There are two checks:
+//   - If the request's port uses TLS, then its protocol must support TLS.
+//   - If the request is a gRPC call and the user has listed .proto files, then those files must define the method.
 func (d *Description) checkTransport(q *Question, r request) error {
 	isPlainText := slices.Contains([]string{"redis", "nats", "postgres", "mysql"}, r.protocol)
 	if isPlainText && d.isEncrypted(d.port(q)) {

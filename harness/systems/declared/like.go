@@ -13,13 +13,14 @@ import (
 // description inherits every field that it omits from the built-in description of etcd. The built-in
 // description is then called the base.
 
-// knownTree returns the YAML tree of the named built-in description, and the defaults of its variables.
-func knownTree(like Word) (ast.Node, variables, error) {
-	if !slices.Contains(KnownNames(), like.text) {
-		return nil, nil, like.errorf("like: %q is not a known store; choose one of %s", like,
+// parseBuiltIn parses one of the YAML files that come with Senkei, such as the one for the name "etcd". It
+// returns the syntax tree, and the default values of the file's variables.
+func parseBuiltIn(name Word) (ast.Node, variables, error) {
+	if !slices.Contains(KnownNames(), name.text) {
+		return nil, nil, name.errorf("like: %q is not a known store; choose one of %s", name,
 			strings.Join(KnownNames(), ", "))
 	}
-	text, err := Source(like.text)
+	text, err := Source(name.text)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -85,7 +86,7 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 		if err := like.UnmarshalYAML(n); err != nil {
 			return err
 		}
-		if baseBody, vars, err = knownTree(like); err != nil {
+		if baseBody, vars, err = parseBuiltIn(like); err != nil {
 			return err
 		}
 	}
@@ -103,16 +104,16 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 	if err != nil {
 		return err
 	}
-	d.borrow(base)
+	d.inherit(base)
 	return nil
 }
 
-// borrow fills in the fields that d omits with those of the base.
+// inherit fills in the fields that d omits with those of the base.
 //
 // Most top-level fields are inherited whole or not at all. The sections "promise", "times", "clients" and
 // "objects" are instead inherited entry by entry. For example, d can set times.hold and still inherit
 // times.recover.
-func (d *Description) borrow(base *Description) {
+func (d *Description) inherit(base *Description) {
 	if !reflect.ValueOf(d.Promise).IsZero() {
 		base.Promise.Note = Word{} // the base's note is about the base's promise, which d overrides
 	}

@@ -28,7 +28,7 @@ type programRequest struct {
 	Key    string         `json:"key"`
 	Value  history.Value  `json:"value"`
 	Expect history.Value  `json:"expect"` // for a cas
-	// Isolation is the isolation level that a transaction should request. It is omitted if the description
+	// Isolation is the isolation level that a transaction should request. It is omitted if the store's YAML file
 	// lists no isolation levels.
 	Isolation string `json:"isolation,omitempty"`
 }

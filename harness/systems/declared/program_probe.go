@@ -10,10 +10,12 @@ import (
 	"senkei/history"
 )
 
-// This file asks a client program about the state of a node, such as whether the node is ready. A
-// description's "ready", "form" and "leader" sections can send their questions to the program in this way,
-// instead of directly to the store. Each node gets its own instance of the program for this purpose, separate
-// from the instances that perform operations.
+// A user can supply an external program that talks to the store on Senkei's behalf. This file asks that program
+// about the state of a node, such as whether the node is ready or who its leader is. The "ready", "form" and
+// "leader" sections of the store's YAML file can all use the program in this way.
+//
+// Each node gets its own instance of the program for this purpose, separate from the instances that perform
+// operations.
 
 // probeIdleTimeout is how long Senkei keeps a client program running after its last status request, such as "is
 // the node ready?". The program is then killed, because a System has no Close method and nothing else would
@@ -37,10 +39,11 @@ type programProbe struct {
 	idle *time.Timer     // kills p once it is idle; nil before the first question
 }
 
-// askProgram asks the client program a question about the given node. f names the question, such as "leader".
+// askProgram asks the user's client program about the state of a node. f says what we want to know, such as
+// "leader".
 //
-// The program answers with a JSON object. Unless that object says "is": "ok", it is treated as an error
-// response from the store.
+// The program answers with a JSON object, such as `{"is": "ok"}`. If the field `is` has any other value, the
+// answer counts as an error response from the store.
 func (s *System) askProgram(ctx context.Context, at cluster.Node, f string) (response, error) {
 	stored, _ := s.probes.LoadOrStore(at.ID, &programProbe{turn: make(chan struct{}, 1)})
 	probe := stored.(*programProbe)

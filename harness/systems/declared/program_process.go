@@ -51,7 +51,8 @@ func (s *System) startProgram(at cluster.Node) (*programProcess, error) {
 	return p, p.start()
 }
 
-// programCommand builds the command for the description's client program.
+// programCommand builds the command that starts the user's client program, as the store's YAML file specifies
+// it.
 func (s *System) programCommand(at cluster.Node) (*exec.Cmd, error) {
 	scope := standing{e: cluster.Endpoint{ID: at.ID, Nodes: []history.NodeID{at.ID}}, folder: s.d.folder}
 	words, err := fillAll(s.d.Program.Run, scope)

@@ -31,7 +31,8 @@ const (
 // ReadFile reads the description in a file. Paths in it are relative to the file's folder.
 func ReadFile(path string) (*Description, error) { return ReadFileWith(path, nil) }
 
-// ReadFileWith is like ReadFile, but takes a map that overrides the default values of the description's variables.
+// ReadFileWith is like ReadFile, but overrides some of the variables in the YAML file's "vars" section. `set`
+// maps variable names to their new values.
 func ReadFileWith(path string, set map[string]string) (*Description, error) {
 	folder, err := filepath.Abs(filepath.Dir(path))
 	if err != nil {
@@ -44,8 +45,9 @@ func ReadFileWith(path string, set map[string]string) (*Description, error) {
 	return ReadWith(text, path, folder, set)
 }
 
-// Read parses and validates a description. The name argument is the file name for error messages, and relative paths
-// are resolved against folder. An error gives the line and column of the problem, and says how to fix it.
+// Read parses and validates the YAML text that describes a store to Senkei. `name` is the file name for error
+// messages, and relative paths are resolved against `folder`. An error gives the line and column of the problem,
+// and says how to fix it.
 func Read(text []byte, name, folder string) (*Description, error) {
 	return ReadWith(text, name, folder, nil)
 }

@@ -44,9 +44,11 @@ func (w *readinessReporter) recordSuccess(n history.NodeID) {
 	w.wasReady[n] = true
 }
 
-// recordFailure handles a failed readiness check of a node, and returns err with a more helpful message. If
-// the node has never been ready, the failure may also be reported to the user (see noteWait). p is the
-// position of the check in the description file.
+// recordFailure handles a failed readiness check of a node, and returns err with a more helpful message. p is
+// the position of the check in the store's YAML file.
+//
+// If the node has never been ready, and the check keeps failing for longer than w.delay, recordFailure also
+// tells the user why Senkei is still waiting.
 func (w *readinessReporter) recordFailure(at cluster.Node, p position, err error) error {
 	w.mu.Lock()
 	wasReady := w.wasReady[at.ID]

@@ -195,8 +195,9 @@ func (r *Rule) matches(a response, scope any) bool {
 	if !r.Status.matchesResponse(a) {
 		return false
 	}
-	// An error response, such as a Redis or SQL error, matches only a rule that asks for one: either with a
-	// pattern in r.Error, or by naming a gRPC status. HTTP responses never count as errors here.
+	// A rule that was written for normal responses must not match an error, such as a Redis or SQL error. So an
+	// error matches only if the rule has an error pattern (r.Error) or names a gRPC status. HTTP has no separate
+	// error responses, only status codes, so isError is always false for HTTP.
 	wantsError, isError := r.Error.Regexp != nil, a.serverError != ""
 	namesCode := a.code != "" && len(r.Status) > 0
 	if wantsError && !isError || isError && !wantsError && !namesCode {

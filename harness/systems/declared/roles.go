@@ -35,8 +35,8 @@ const maxNodes = 9
 // roleName matches a valid role name. A role name followed by a number must be a valid host name.
 var roleName = regexp.MustCompile(`^[a-z][a-z0-9-]{0,30}$`)
 
-// resolveRoles validates the roles and fills in their omitted fields. It also copies the ports and processes of the
-// role that serves clients to the top level, so that the code for operations need not know about roles.
+// resolveRoles validates the "roles" section, which divides the nodes into groups, and fills in its omitted
+// fields.
 func (d *Description) resolveRoles() error {
 	if len(d.Roles) == 0 {
 		for _, role := range []Word{d.Clients.Role, d.leaderRole()} {
@@ -79,6 +79,9 @@ func (d *Description) resolveRoles() error {
 		return d.Clients.Of.errorf("clients ask the role %s, but the leader is of the role %s: write own, or "+
 			"give both the same role", d.Clients.Role, d.Leader.Role)
 	}
+
+	// Operations go only to the nodes that serve clients. Copy those nodes' ports and processes into d itself,
+	// so that the code for operations need not know about roles.
 	served, _ := d.Roles.get(d.Clients.Role.text)
 	d.Ports, d.Processes = served.Ports, served.Processes
 	return d.checkNodeNames()
@@ -93,14 +96,14 @@ func (d *Description) leaderRole() Word {
 	return d.Leader.Role
 }
 
-// resolve fills in the role's omitted fields. It first copies them from the built-in description that the
-// role inherits from (r.Like), if any, and then applies defaults. It returns an error if the role is still
-// incomplete or invalid.
+// resolve completes and validates the settings for one group of nodes. If the user wrote something like "like:
+// etcd", the omitted fields are first copied from Senkei's built-in YAML file for etcd. Fields that are still
+// missing get defaults. It is an error if a field without a default is missing.
 func (r *Role) resolve(name Word, s *secrets) error {
 	if !roleName.MatchString(name.text) {
 		return name.errorf("%q is not a valid role name: use lowercase letters, digits and hyphens", name)
 	}
-	if err := r.borrow(s); err != nil {
+	if err := r.inherit(s); err != nil {
 		return err
 	}
 	if r.Count == 0 {
@@ -122,9 +125,10 @@ func (r *Role) resolve(name Word, s *secrets) error {
 	return nil
 }
 
-// borrow fills in the fields that the role omits. It copies them from the built-in description named in
-// r.Like. It also adds the role's secret variables to s.
-func (r *Role) borrow(s *secrets) error {
+// inherit implements a setting such as "like: etcd" for a group of nodes. It copies each field that the user has
+// omitted from Senkei's built-in YAML file for that store. If that file takes values from the environment, such
+// as a password, they are added to s so that they get masked.
+func (r *Role) inherit(s *secrets) error {
 	if r.Like.text == "" {
 		if len(r.Vars) > 0 {
 			return r.Vars[0].Name.errorf("a role's vars are values for the store that it is like: add like, or " +
@@ -132,7 +136,7 @@ func (r *Role) borrow(s *secrets) error {
 		}
 		return nil
 	}
-	body, vars, err := knownTree(r.Like)
+	body, vars, err := parseBuiltIn(r.Like)
 	if err != nil {
 		return err
 	}
@@ -185,17 +189,17 @@ func (d *Description) checkNodeNames() error {
 }
 
 // Roles returns the store's groups of nodes, such as its database servers and its coordinators. They come from
-// the roles section of the store's YAML file. If there is no such section, the result is normally nil, and the
-// harness treats all nodes alike.
+// the roles section of the store's YAML file.
 //
-// A cluster that is already running, or a store that needs no majority, always gets a single group with no
-// name.
+// If there is no such section, all nodes are alike. The result is then nil, or a single unnamed group if that is
+// needed to report the nodes' names, or to say that the store needs no majority.
 func (s *System) Roles() cluster.Roles { return s.d.clusterRoles() }
 
 func (d *Description) clusterRoles() cluster.Roles {
 	hasQuorum := !d.Quorum.isSet() || d.Quorum.isTrue()
-	// The harness learns the names of running nodes, and whether a majority is needed, only from the roles. So
-	// these two cases need a role even if the YAML file defines none.
+	// The result is also our only way to tell the harness two other things: the names of the nodes, if someone
+	// else started them, and that the store works without a majority. If either applies, return one group of all
+	// nodes, even though the YAML file defines no groups.
 	if d.IsRunning() || !hasQuorum {
 		return cluster.Roles{{Nodes: d.endpointNames(), Clients: true, Leader: d.Leader != nil, Quorum: hasQuorum}}
 	}
@@ -241,8 +245,9 @@ func (d *Description) forRole(role Entry[Role]) *Description {
 	return &view
 }
 
-// perRole returns the result of forRole for each role. The role that serves clients comes last. If there are no roles,
-// the only element is d itself.
+// perRole returns one copy of d for each group of nodes (each role), with that group's ports, processes and
+// readiness checks filled in. The group that serves clients comes last. If the nodes are not divided into
+// groups, the only element is d itself.
 func (d *Description) perRole() []*Description {
 	if len(d.Roles) == 0 {
 		return []*Description{d}

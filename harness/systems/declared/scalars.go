@@ -15,8 +15,9 @@ import (
 	"senkei/harness/systems/declared/internal/grpc"
 )
 
-// This file defines the types that the fields of a description are decoded into. Each value keeps its position in the
-// YAML file, so that an error found after decoding can still point to a line.
+// This file defines the types of the basic values in a store's YAML file, such as strings, durations and regular
+// expressions. Each value keeps its position in the file, so that an error found after decoding can still point
+// to a line.
 
 // position is a position in the source file. Lines and columns start at 1.
 type position struct {

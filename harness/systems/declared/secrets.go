@@ -14,8 +14,9 @@ import (
 	"senkei/internal/redact"
 )
 
-// This file handles secrets. A secret is a variable of a description whose value comes from the environment, such as a
-// password. A secret must never appear in Senkei's output or in the files that a run stores.
+// This file handles secrets, such as passwords. A store's YAML file can take a variable's value from the
+// environment, and every such value is treated as a secret. A secret must never appear in Senkei's output or in
+// the files that a run saves.
 
 // secretPrefix marks a value that is to be read from the environment. For example, "env:PGPASSWORD" stands for
 // the value of $PGPASSWORD.
@@ -29,22 +30,21 @@ var secretReference = regexp.MustCompile(`^` + secretPrefix + `([A-Za-z_][A-Za-z
 // of the other fields without masking them, so a secret there would leak.
 var fieldsForSecrets = []string{"clients", "form", "leader", "objects", "processes", "program", "ready", "roles"}
 
-// secrets holds the values that a description's variables took from the environment, such as passwords.
+// secrets holds the values, such as passwords, that a store's YAML file takes from environment variables.
 //
-// The embedded Redactor masks these values. It is applied to all text that leaves the package, including
-// errors, traces and the output of client programs.
+// The embedded Redactor masks these values. It is applied to all text that leaves the package, including errors,
+// traces and the output of client programs.
 type secrets struct {
 	*redact.Redactor
 	values  map[string]string // secret values, keyed by the name of the environment variable
 	missing []error           // one for each required environment variable that is empty
 }
 
-// resolve replaces each value of the form env:NAME in vars with the value of that environment variable. It
-// adds these values to the secrets that s already holds.
+// resolve replaces each value of the form env:NAME in vars with the value of that environment variable, and
+// remembers the value as a secret.
 //
-// `trees` are parsed YAML documents: the description, and the built-in description that it inherits from (see
-// like.go). Nil trees are ignored. It is an error if a tree uses a secret in a field that fieldsForSecrets
-// does not list.
+// It also checks that the parsed YAML files in `trees` do not leak these secrets, by using one in a field that
+// is saved without masking. Nil trees are ignored.
 func (s *secrets) resolve(vars variables, trees ...ast.Node) error {
 	if s.values == nil {
 		s.values = map[string]string{}
@@ -98,8 +98,9 @@ func checkSecretUses(name string, body ast.Node) error {
 	return nil
 }
 
-// CheckSecrets returns an error if a secret that the description requires is not set in the environment. Read
-// does not check this, so that a description can be listed without its secrets.
+// CheckSecrets returns an error if the store's YAML file needs an environment variable, such as a password, that
+// is not set. The [Read] function skips this check, so that a user can inspect the file without having the
+// secrets.
 func (d *Description) CheckSecrets() error { return errors.Join(d.secrets.missing...) }
 
 // Redact masks the description's secrets in a text, such as the output of a fault's command.

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// stream says how to read a streaming HTTP response, such as a watch, and when to stop. It is the result of
-// filling in the templates of a description's [Stream].
+// stream says how to read one streaming HTTP response, such as a watch, and when to stop. The user writes these
+// settings as templates (see [Stream]), and this type holds their expanded values for a single request.
 type stream struct {
 	items string      // the path of a list in each JSON value
 	until [][2]string // (path, value) pairs that identify the last wanted item

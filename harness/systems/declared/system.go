@@ -141,7 +141,8 @@ func (s *System) Times() cluster.Times {
 func (s *System) Functions(o history.Object) []history.Func { return s.d.Functions(o) }
 
 // Functions returns the kinds of operation, such as read and write, that the store supports on objects of type
-// o. It includes those that the YAML defines as requests, and those that it leaves to a client program.
+// o. An operation is supported if the YAML file either spells out its requests, or says that the user's client
+// program can perform it.
 func (d *Description) Functions(o history.Object) []history.Func {
 	var all []history.Func
 	if d.Program != nil {

@@ -13,8 +13,9 @@ import (
 // This file defines the data that templates can refer to, as in {{.ID}} or {{.Key}}. The exported fields and methods of
 // these types are part of the description format, so they must not be renamed.
 
-// The `standing` type is the data for the templates that launch a node. It provides the node's name, its
-// peers and their addresses. Users see the name of this type in template errors.
+// This type is the data for the templates that launch a node, such as the node's command-line arguments. It
+// provides the node's name, its peers and their addresses. Renaming the type would change the template errors
+// that users see.
 type standing struct {
 	e      cluster.Endpoint // with roles, Nodes lists only those of this node's role
 	folder string
@@ -101,7 +102,8 @@ func (s standing) Direct(port string, node ...string) (string, error) {
 	return s.Addr(port, of)
 }
 
-// Addr returns the advertised host:port of a node's named port.
+// Addr implements {{.Addr}} in the templates that launch a node. It returns the host:port at which peers reach
+// one port of the given node. For example, {{.Addr "peer" "n1"}} may give "n1:2380".
 func (s standing) Addr(port, node string) (string, error) {
 	ports, ok := s.e.Peers[history.NodeID(node)]
 	if !ok {
@@ -200,8 +202,8 @@ func (a asking) with(taken map[string]string) asking {
 	return a
 }
 
-// TellsAddresses reports whether the description gives its nodes their real addresses, by using {{.Direct}}
-// in the template of a process.
+// TellsAddresses reports whether the store's YAML file uses {{.Direct}} to launch its nodes, which tells them
+// the real addresses of their peers.
 //
 // This matters when the nodes run as local processes. Senkei then injects network faults through proxies, and
 // traffic to a real address bypasses them.

@@ -140,9 +140,9 @@ func (d *Description) tlsConfig(port, address string) *tls.Config {
 	return config
 }
 
-// nodeFiles issues a certificate for the node that e describes. The certificate is valid for both server and
-// client use. nodeFiles returns the TLS files to put in the node's data directory, keyed by relative path. It
-// returns nil if the description does not generate certificates.
+// nodeFiles issues a certificate for the node e.ID, valid for both server and client use. It returns the TLS
+// files to put in the node's data directory, keyed by relative path. It returns nil unless the user has asked
+// Senkei to generate certificates.
 func (s *tlsSetup) nodeFiles(e cluster.Endpoint) (map[string]string, error) {
 	if s.authority == nil {
 		return nil, nil

@@ -134,8 +134,9 @@ func (c *client) runRedisTxn(
 		if err == nil && a.text != want && want != "" {
 			l.close() // discards the transaction
 			if err = errors.New(summarize(a)); a.serverError == "" {
-				// The server sent an unexpected reply, but not an error. It may have executed the command
-				// instead of queueing it, so the outcome is unknown.
+				// Between MULTI and EXEC, Redis should only queue each command and reply QUEUED. This reply is
+				// neither the expected one nor an error, so the server may have executed the command at once.
+				// The outcome is therefore unknown.
 				err = unclearf(a, "it should answer %s", want)
 			}
 		}

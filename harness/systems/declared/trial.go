@@ -27,9 +27,8 @@ const (
 	// unresponsive node.
 	healthyTimeout = 10 * time.Second
 	silentTimeout  = time.Second
-	// settleTimeout is how long the trial waits for the nodes to elect a leader or to start responding. A
-	// description can override it by setting a recovery time. settleInterval is how often the trial polls
-	// during that wait.
+	// settleTimeout is how long to wait for the nodes to elect a leader or to start responding, unless the
+	// store's YAML file sets its own recovery time. settleInterval is how often to poll during that wait.
 	settleTimeout  = 30 * time.Second
 	settleInterval = 250 * time.Millisecond
 )
@@ -57,7 +56,8 @@ type Trial struct {
 	stopped    bool // the client program failed to start
 }
 
-// triedObject is an object in the store, such as a register, on which the trial has run test operations.
+// triedObject is an object in the store, such as a register, that we have used to try out the operations in the
+// user's YAML file.
 type triedObject struct {
 	script     // the operations
 	oracle     // a model of the object, which knows the state that the operations should have left
@@ -327,10 +327,11 @@ func (t *Trial) checkOperation(
 	case op.Outcome == history.Failed && in.F.Tells():
 		blame(" on a healthy node counts as fail: add a rule for the answer (%v)", err)
 	case op.Outcome == history.Failed && expectsAbsent && o.changes(in):
-		// This compare-and-set should have succeeded: it expected an empty register, and the register was
-		// empty. But the failure need not be a mistake in the user's YAML, because some stores have no way to
-		// express "write only if absent". So only log a note. If the YAML has instead classified a success as a
-		// failure, the next read will expose that.
+		// This compare-and-set expected an empty register, and the register was empty, so it should have
+		// succeeded. However, some stores have no way to express "write only if absent", so we log a note rather
+		// than report a mistake.
+		//
+		// If the write did happen and was wrongly classified as a failure, the next read will show that.
 		t.logf("    NOTE: the store cannot compare with absent, or the request is wrong: a run counts such a " +
 			"compare-and-set as fail")
 	case op.Outcome == history.Failed && o.changes(in):

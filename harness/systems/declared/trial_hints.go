@@ -26,9 +26,9 @@ func (t *Trial) repeatsLastProblem() bool {
 	return e.Answer == t.lastProblem.Answer && e.Why == t.lastProblem.Why
 }
 
-// lastExchange formats the latest operation's final request and its response for a message, as " (asked ...,
-// answered ...)". It returns "" if the operation sent nothing.
-func (t *Trial) lastExchange() string {
+// quoteFinalExchange returns a suffix for an error message, of the form " (asked ..., answered ...)". The suffix
+// quotes the last request of the latest operation, and the response. It is "" if the operation sent nothing.
+func (t *Trial) quoteFinalExchange() string {
 	if len(t.exchanges) == 0 {
 		return ""
 	}
@@ -46,17 +46,17 @@ func (t *Trial) unknownOutcomeHint(f history.Func, err error) string {
 	switch {
 	case len(t.answers) == 1 && t.answers[last.Answer] > 1 && strings.HasPrefix(last.Answer, "404 "):
 		return "every request so far got this answer, so the path may be wrong: compare http with what the " +
-			"store serves" + t.lastExchange()
+			"store serves" + t.quoteFinalExchange()
 	case hasReason && t.d.Program == nil && canBeAbsent(f):
-		return last.Why + ", with is: absent if it means that nothing was there" + t.lastExchange()
+		return last.Why + ", with is: absent if it means that nothing was there" + t.quoteFinalExchange()
 	case hasReason:
-		return last.Why + t.lastExchange()
+		return last.Why + t.quoteFinalExchange()
 	case t.d.Program != nil && strings.HasPrefix(last.Answer, noAnswerPrefix):
-		return "the client program does not answer: does it flush each line that it prints?" + t.lastExchange()
+		return "the client program does not answer: does it flush each line that it prints?" + t.quoteFinalExchange()
 	case t.d.Program != nil:
-		return "the client program says so" + t.lastExchange()
+		return "the client program says so" + t.quoteFinalExchange()
 	default:
-		return "add a rule for the answer" + t.lastExchange()
+		return "add a rule for the answer" + t.quoteFinalExchange()
 	}
 }
 
@@ -66,14 +66,14 @@ func (t *Trial) wrongResultHint(op history.Op) string {
 	switch {
 	case op.In.F == history.CAS:
 		return ": fix the conditions that tell a swap from a refusal, and the value that a refusal found" +
-			t.lastExchange()
+			t.quoteFinalExchange()
 	case op.In.F.Tells() && op.Out.Value == history.Absent:
-		return t.lastExchange() + ". Either it reads a different location than was written, such as a wrong " +
+		return t.quoteFinalExchange() + ". Either it reads a different location than was written, such as a wrong " +
 			"path; or the store answers from a cache or a copy that is behind; or the rule for this answer is wrong"
 	case op.In.F.Tells():
 		return ": fix value, or as (text, if the store keeps the value's JSON as a text); if the value is an " +
-			"older one, the store answers from a cache or a copy that is behind" + t.lastExchange()
+			"older one, the store answers from a cache or a copy that is behind" + t.quoteFinalExchange()
 	default:
-		return ": fix the conditions of its rules" + t.lastExchange()
+		return ": fix the conditions of its rules" + t.quoteFinalExchange()
 	}
 }

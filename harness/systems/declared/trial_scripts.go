@@ -6,9 +6,9 @@ import (
 	"senkei/history"
 )
 
-// This file holds the scripts of a trial. A trial tests a description against a running store (see trial.go). A script
-// is a fixed sequence of operations on one object. The operations run one at a time, so a model of the object, called
-// the oracle, can tell whether each result is right.
+// To find mistakes in the YAML file that describes a store, we run fixed sequences of operations against the
+// store (see trial.go). This file holds those sequences. The operations run one at a time, so a simple model of
+// a register, a set and so on can tell whether each result is right.
 
 // oracle tracks the expected state of an object under sequential operations.
 type oracle interface {
@@ -70,8 +70,9 @@ type script struct {
 	steps     []scriptStep
 }
 
-// scriptStep is one operation of a script. If its Value is tokenPlaceholder or revisionPlaceholder, the trial
-// substitutes the lock token or the revision that an earlier step returned.
+// scriptStep is one operation in a fixed sequence of test operations. Some operations need a lock token or a
+// revision that an earlier one returned. Their Value is tokenPlaceholder or revisionPlaceholder, and is replaced
+// when they run.
 type scriptStep struct {
 	history.Input
 	secondClient bool // run the step on a second client
@@ -114,8 +115,8 @@ func appendTo(key string, v history.Value) history.Micro {
 	return history.Micro{F: history.Append, Key: key, Value: v}
 }
 
-// lockScript returns the script for a lock. Not all locks are reentrant, so the script never makes the holder
-// acquire the lock again.
+// lockScript returns the sequence of operations with which we try out a lock. Not all locks are reentrant, so
+// the holder never tries to acquire the lock again.
 func lockScript(token history.Value) []scriptStep {
 	return []scriptStep{
 		step(history.Release), step(history.Acquire), onSecondClient(step(history.Acquire)),

@@ -10,11 +10,13 @@ import (
 	"senkei/history"
 )
 
-// This file checks that a description never treats a timeout as a definite failure. It checks in two ways: by
-// running operations against a paused or killed node, and by inspecting the description's rules.
+// A request that timed out may still take effect, so the user's YAML file must not classify a timeout as a
+// definite failure. This file looks for that mistake in two ways: by running operations against a paused or
+// killed node, and by inspecting the YAML file's rules for classifying responses.
 
-// invokeAll invokes every supported function once on an unresponsive node, and passes each result to
-// `verify`. Each invocation uses a new client, and a key that the trial's normal scripts do not use.
+// invokeAll sends one operation of every supported kind (read, write and so on) to a node that we have paused or
+// killed, and passes each result to `verify`. Each operation uses a new client. It also uses a separate key, so
+// that it cannot disturb the data of the other checks.
 func (t *Trial) invokeAll(ctx context.Context, verify func(history.Object, history.Func, error)) {
 	done := map[string]bool{}
 	for _, s := range scripts {
@@ -43,14 +45,14 @@ func (t *Trial) invokeAll(ctx context.Context, verify func(history.Object, histo
 func (t *Trial) checkPaused(o history.Object, f history.Func, err error) {
 	switch cluster.OutcomeOf(err) {
 	case history.Failed:
-		// The operation was classified as a definite failure. That is usually wrong, because a paused node may
-		// still execute the request once it resumes.
+		// We sent this operation to a paused node, and it was classified as a definite failure. That is usually
+		// a mistake, because the node may still execute the request once it resumes. There are two exceptions.
 		//
-		// It is right, though, for a transaction that is sent one statement at a time, because the client never
-		// got as far as the commit.
+		// The first is a transaction that is sent one statement at a time. It cannot take effect, because the
+		// client never got as far as the commit.
 		isStepwiseTxn := o == history.OnStore && t.d.Program == nil
-		// A definite failure is also right if the client never sent the request. That can happen when the
-		// paused node stalls the handshake of a new connection.
+		// The second exception is a request that was never sent, and so certainly had no effect. That can happen
+		// when the paused node stalls the handshake of a new connection.
 		wasNotSent := len(t.exchanges) == 0 || strings.HasPrefix(t.finalExchange().Answer, noAnswerPrefix)
 		if !wasNotSent && !isStepwiseTxn {
 			t.reportProblem("%s %s: a time-out counts as fail, but it may still happen: it has to be info", o, f)
@@ -123,8 +125,8 @@ func (r *Rule) ambiguousFailure(http bool) string {
 	return ""
 }
 
-// ambiguousCode returns a gRPC status that the rule r matches by name, and that leaves open whether the call
-// took effect, such as UNAVAILABLE. It returns "" if there is none.
+// Some gRPC statuses, such as UNAVAILABLE, leave open whether the call took effect. If the rule r mentions and
+// matches one of these, ambiguousCode returns that status. Otherwise it returns "".
 //
 // It also returns "" if r requires a specific error message as well as the status, because that message may
 // prove that the call had no effect.

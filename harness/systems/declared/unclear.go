@@ -11,9 +11,9 @@ import (
 	"senkei/history"
 )
 
-// This file tells apart two reasons why an operation's outcome is unknown: the store was unavailable, or it
-// sent a response that cannot be interpreted. The latter is called an unclear response. It may be caused by a
-// mistake in the description, so it must not count as an outage of the store.
+// This file tells apart two reasons why an operation's outcome is unknown: the store was unavailable, or it sent
+// a response that we cannot interpret. The second may be caused by a mistake in the YAML file that describes the
+// store, so it must not count as an outage of the store.
 
 // unclearError is the error for a response that cannot be interpreted.
 type unclearError struct {
@@ -27,9 +27,9 @@ func unclearf(a response, format string, args ...any) error {
 	return &unclearError{fmt.Sprintf(format, args...), summarize(a), a.serverError != "" || a.status >= 500}
 }
 
-// classifyError prepares an operation's error for the harness, by deciding whether the error is evidence that
-// the store is down. A response that the client cannot understand is no such evidence, because the user's YAML
-// may be at fault, so that error is wrapped in cluster.ErrMayServe.
+// classifyError decides whether an operation's error is evidence that the store is down. If the store did
+// respond, and we merely could not understand the response, then the user's YAML may be at fault. In that case
+// classifyError wraps the error in cluster.ErrMayServe.
 //
 // Call classifyError after every operation, even if err is nil, because earlier successes affect the decision.
 func (s *System) classifyError(o history.Object, f history.Func, err error) error {

@@ -4,6 +4,7 @@ import "os"
 
 // hasUnreadData always returns false on Windows.
 //
-// On other systems, Senkei uses it to wait until a new client program reads its input. On Windows that wait
-// ends at once, so the program's start-up time counts toward its first operation.
+// On other systems, Senkei uses it to tell when a client program has finished starting and begun to read its
+// input. On Windows, Senkei sends the first operation without waiting, so that operation's latency includes the
+// program's start-up time.
 func hasUnreadData(*os.File) bool { return false }

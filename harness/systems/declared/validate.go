@@ -216,7 +216,7 @@ func (d *Description) checkOperation(f Word, op *Operation) error {
 		if err := d.checkQuestion(q, taken); err != nil {
 			return withPosition(err, f.position)
 		}
-		if err := d.checkVerdicts(f, q, i < len(steps)-1); err != nil {
+		if err := d.checkClassifications(f, q, i < len(steps)-1); err != nil {
 			return err
 		}
 		maps.Copy(taken, q.captureDefaults())
@@ -224,9 +224,11 @@ func (d *Description) checkOperation(f Word, op *Operation) error {
 	return d.checkSuccess(f, steps)
 }
 
-// checkQuestion validates the protocol, ports, templates and rules of the request q. `taken` lists the
-// variables that earlier steps of the operation capture. If it has the key "id", then q's templates may use
-// {{.Taken.id}}.
+// checkQuestion validates one request in the user's YAML file: its protocol, ports and templates, and its rules
+// for classifying the response.
+//
+// If the request is a later step of an operation, it can use values from the responses to earlier steps, as in
+// {{.Taken.id}}. The keys of `taken` are the names of those values.
 func (d *Description) checkQuestion(q *Question, taken map[string]string) error {
 	protocol := q.protocol()
 	if protocol == "" {

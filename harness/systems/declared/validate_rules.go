@@ -25,12 +25,12 @@ func hasVerdict(rules []Rule, words ...string) bool {
 	return slices.ContainsFunc(rules, func(r Rule) bool { return slices.Contains(words, r.Is.text) })
 }
 
-// checkVerdicts checks that the user has classified the responses to the request q in a way that makes sense. f
+// checkClassifications checks that the user has classified the responses to the request q in a way that makes sense. f
 // is the type of the operation that q belongs to, such as "read" or "write". For example, a response can mean
 // "absent" for a read, but not for a write.
 //
 // An operation may consist of several requests. `hasNextStep` is true if another request follows q.
-func (d *Description) checkVerdicts(f Word, q *Question, hasNextStep bool) error {
+func (d *Description) checkClassifications(f Word, q *Question, hasNextStep bool) error {
 	for _, r := range q.Answers {
 		if r.Is.text == "absent" && !canBeAbsent(history.Func(f.text)) {
 			return r.Is.errorf("a %s returns no value that could be absent: write ok if it happened, or fail if it "+
@@ -38,7 +38,7 @@ func (d *Description) checkVerdicts(f Word, q *Question, hasNextStep bool) error
 		}
 	}
 	for _, r := range d.rulesFor(q) {
-		if err := r.checkVerdict(f, hasNextStep); err != nil {
+		if err := r.checkClassification(f, hasNextStep); err != nil {
 			return err
 		}
 	}
@@ -48,10 +48,12 @@ func (d *Description) checkVerdicts(f Word, q *Question, hasNextStep bool) error
 	return nil
 }
 
-// checkVerdict returns an error if r classifies a response in a way that is impossible for an operation of type
-// f. For example, only a compare-and-set can be "refused". `hasNextStep` is true if the operation has another
-// request after the one that r applies to.
-func (r *Rule) checkVerdict(f Word, hasNextStep bool) error {
+// checkClassification validates r, one of the user's rules for classifying a response. It returns an error if
+// the rule's result is impossible for an operation of type f. For example, only a compare-and-set can be
+// "refused".
+//
+// `hasNextStep` is true if the operation has another request after the one that r applies to.
+func (r *Rule) checkClassification(f Word, hasNextStep bool) error {
 	if r.Each.text != "" && r.As.text != "" {
 		return r.As.errorf("each already builds the value: omit as")
 	}

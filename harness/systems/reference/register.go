@@ -80,7 +80,8 @@ func add(in history.Input) (Step, error) {
 	return commandStep(kv.Command{Op: kv.Increment, Key: in.Key, Delta: n}, emptyOutput), nil
 }
 
-// generate returns a unique ID by incrementing a counter.
+// generate returns the request that generates a unique ID. The request increments a counter, and the counter's
+// new value is the ID.
 func generate(in history.Input) Step {
 	return commandStep(kv.Command{Op: kv.Increment, Key: in.Key, Delta: 1}, func(r kv.Result) (history.Output, error) {
 		return history.Output{Value: history.Value(r.Value)}, nil

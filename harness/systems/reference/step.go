@@ -17,9 +17,9 @@ type Step struct {
 	Query   *kv.Query  // the request, if not nil
 	Watch   *kv.Watch  // the request, if not nil
 	Command kv.Command // the request, if Query and Watch are nil
-	// Looks marks a step that only looks at the store and changes nothing, like the read in a
-	// read-modify-write. If such a step fails or times out, the operation has definitely had no effect, because
-	// it has not written anything yet.
+	// The Looks field is true for a read-only request that comes before the operation has written anything, like
+	// the read in a read-modify-write. If such a request fails or times out, the operation has definitely had no
+	// effect.
 	Looks bool
 	after continuation
 }
@@ -27,12 +27,13 @@ type Step struct {
 // continuation takes the result of a step, and returns either the next step or the operation's outcome. See Step.After.
 type continuation func(r kv.Result) (next *Step, out history.Output, err error)
 
-// After takes the store's result for the request s, and returns the operation's next request. If the operation
-// is over, `next` is nil, and `out` and `err` hold the operation's output and error.
+// The After method advances the operation once the store has answered the request s with the result r. It
+// returns the operation's next request. If the operation is over, `next` is nil, and `out` and `err` hold the
+// operation's output and error.
 //
-// An error that wraps cluster.ErrNoEffect is an ordinary failure, such as trying to acquire a lock that is
-// held. The only other possible error is that the result makes no sense, because it holds a value that no
-// operation could have written.
+// An error that wraps cluster.ErrNoEffect is an ordinary failure, such as trying to acquire a lock that is held.
+// The only other possible error is that the result makes no sense, because it holds a value that no operation
+// could have written.
 func (s Step) After(r kv.Result) (next *Step, out history.Output, err error) { return s.after(r) }
 
 // Failure converts err, the error of the step's request, to the error of the whole operation. The caller sets

@@ -9,9 +9,9 @@ import (
 	"senkei/node/kv"
 )
 
-// This file builds the steps for the two objects that span several keys: the transactional store and the
-// bank. A Step is one request to the reference store. The `objects` map in step.go connects each operation to
-// a function in this file.
+// This file handles the operations that span several keys: transactions, and the transfers and reads of the bank
+// workload. It translates each of them into requests to Senkei's own key-value store. The `objects` map in
+// step.go says which function handles which operation.
 
 // transact returns a step that sends all of a transaction's reads, writes and appends as a single kv.Txn with
 // no conditions.

@@ -9,8 +9,8 @@ import (
 	"senkei/node/kv"
 )
 
-// watch returns the first step of a watch operation. `in.Value` is a revision, and the operation's output
-// lists the register's changes after that revision.
+// watch returns the first of the requests that make up a watch operation. `in.Value` is a revision, and the
+// operation's output lists the register's changes after that revision.
 //
 // The operation first reads the register to learn its current revision. It then collects changes until it
 // reaches the current revision. The output therefore includes every write that was acknowledged before the
