@@ -206,8 +206,8 @@ func (a *Assembler) apply(line int, e *Event) error {
 
 // assignProcess sets e.Process if the event has a client name instead of a number.
 //
-// It also handles a file of transactions that does not identify its clients at all. We recognize such a file by
-// its first client event, and return an error if a later event does have a client name or a process number.
+// A file of transactions may not identify its clients at all. If its first client event has neither a name nor
+// a number, assignProcess sets History.Anonymous, and returns an error for any later client event that has one.
 func (a *Assembler) assignProcess(e *Event) error {
 	if e.isFromHarness() {
 		return nil

@@ -43,8 +43,9 @@ func (a *Assembler) parseInput(e *Event) (in Input, err error) {
 	return in, err
 }
 
-// reconstructInvocation makes up an invocation for the completion e. It reuses e's value as the argument, if
-// the function takes one. Op.UnmarshalJSON needs this because an Op's JSON form has no invocation event.
+// reconstructInvocation makes up an invocation for the completion e. If the operation takes an argument, as a
+// write does, e's value serves as that argument. Op.UnmarshalJSON needs this because an Op's JSON form has no
+// invocation event.
 func (a *Assembler) reconstructInvocation(e *Event) *Event {
 	if a.signature.request == formNone {
 		return &Event{Process: e.Process, Client: e.Client, F: e.F, Key: e.Key}

@@ -123,8 +123,8 @@ func (d *decoder) takeKeyAliases() []byte {
 // uses the first such field, and removes it from d.unknown. f is the event's function.
 func (d *decoder) takeResultAlias(f string) Value {
 	for i, field := range d.unknown {
-		// The result of an append is taken as the new entry's offset in the log. We accept an offset only from a
-		// field that is named exactly "result", so for an append, skip fields such as "output".
+		// Never use an alias for an append. An append's result is interpreted as the new entry's offset in the
+		// log, and a field such as "output" may well hold something else.
 		if !fields.IsResult(field.Name) || d.ignores(field) || guessFunc(f) == Append {
 			continue
 		}

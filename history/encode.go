@@ -86,11 +86,12 @@ func (h History) positionedEvents() []Event {
 	return events
 }
 
-// unpositionedInfoEvents returns the "info" events whose Index is unknown. An "info" event records that a
-// client gave up on an operation. An Op keeps that event's time and error, but not its Index.
+// unpositionedInfoEvents returns the "info" events that we cannot put back in their original place. An "info"
+// event records that a client gave up on an operation. An Op keeps that event's time and error, but its
+// position in the history is lost, except for some transactions (see EndOf).
 //
-// The caller can write these events last. Their order does not matter, because an abandoned operation may
-// take effect at any time after its invocation.
+// The caller can write these events last. Their order does not matter, because an abandoned operation may take
+// effect at any time after its invocation.
 func (h History) unpositionedInfoEvents() []Event {
 	var events []Event
 	for i, op := range h.Ops {

@@ -42,9 +42,9 @@ type Event struct {
 	Text     string // human-readable description of the fault
 	Error    string
 	Txn      string // id of the transaction, if the operation is one of its statements
-	// Understood suppresses the warning about an unknown kind of fault. The Assembler skips a nemesis event that
-	// has neither a Fault nor a Phase, and normally warns the user about it. A file parser sets Understood if it
-	// recognizes the event's kind, such as "kill", so that no warning is needed.
+	// Understood is set by a file parser that has recognized a nemesis event, such as a "kill". It matters only
+	// if the parser leaves the fields Fault and Phase empty. The Assembler skips such an event, and unless
+	// Understood is set, it also warns the user about an unknown kind of fault.
 	Understood bool
 
 	stamp *stamp // the parsed time, if Time cannot represent it

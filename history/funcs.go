@@ -36,8 +36,9 @@ const (
 // Looks reports whether f is a read-only function: Read, Poll or Watch.
 func (f Func) Looks() bool { return f == Read || f == Poll || f == Watch }
 
-// Tells reports whether a successful operation of this kind must return a result, even if the result is null. It
-// is true for a read. It is false for a write, which returns nothing, and for an append, whose result is optional.
+// Tells means "returns a result". It reports whether a successful operation of this kind must have a result,
+// even if that is null. It is true for a read. It is false for a write, which returns nothing, and for an
+// append, whose result is optional.
 func (f Func) Tells() bool { return signatures[f].resultRequired }
 
 // valueForm is the expected type of an argument or a result.
@@ -91,8 +92,8 @@ var signatures = map[Func]signature{
 // Funcs returns all supported functions in alphabetical order.
 func Funcs() []Func { return slices.Sorted(maps.Keys(signatures)) }
 
-// Asks reports whether operations of this kind take an argument. For example, a write takes the value to be
-// written, but a read takes nothing.
+// Asks means "takes an argument". It is true for a write, which takes the value to be written, and false for a
+// read.
 func (f Func) Asks() bool { return signatures[f].request != formNone }
 
 // Answers reports whether operations of this kind return a result, and where an ok event stores it. If isSeparate

@@ -39,15 +39,16 @@ type Origin struct {
 	End int
 }
 
-// EndOf returns the position in the history of the event that ends h.Ops[i], or Never if that is unknown. This
-// is Op.Complete, except for a transaction of unknown outcome. For such a transaction, EndOf returns the
-// position of its "info" event, if h.Origins records one.
+// EndOf returns the position of the event that ended the operation h.Ops[i]. Normally that is Op.Complete,
+// which is Never if the outcome is unknown.
+//
+// Transactions are an exception. If a client gave up on one, EndOf returns the position of the "info" event
+// that says so, provided that h.Origins records it.
 func (h History) EndOf(i int) int {
 	op := &h.Ops[i]
-	// A transaction of unknown outcome never completes, but the file may have an "info" event where its client
-	// gave up. We need that event's position because transactions are numbered in the order in which they end, and
-	// saved certificates (the evidence for a verdict) refer to those numbers. If converting a history moved the
-	// event, the numbers would change, and a certificate would refer to the wrong transactions.
+	// We keep the position of a transaction's "info" event so that converting a history to another format does
+	// not move the event. Moving it would break saved certificates (the evidence for a verdict), because they
+	// number the transactions in the order of their final "ok", "fail" or "info" events.
 	if op.Complete == Never && op.In.F == Txn && len(h.Origins) == len(h.Ops) {
 		return h.Origins[i].End
 	}
@@ -55,7 +56,8 @@ func (h History) EndOf(i int) int {
 }
 
 // CutOffForGood is the Span.Kind of a fault that isolates one node during the last phase of a simulated run.
-// The remaining nodes are healed, and must hold every acknowledged change without the isolated node's help.
+// All other faults are healed. The run then tests that no acknowledged write was stored only on the isolated
+// node.
 const CutOffForGood = "cut-off"
 
 // Span is one fault, from the start of its injection to the start of its healing.
@@ -113,16 +115,17 @@ func (h History) During(from, to int) []Span {
 	return spans
 }
 
-// extendBackTo returns a copy of the fault s that also covers the time that it took to inject the fault.
+// extendBackTo moves the start of the fault s back to the moment when the harness started to inject it, and
+// returns the result. Injecting takes time, so a history may have two events for it: "begin" when it starts,
+// and "inject" when it is confirmed.
 //
-// A history may have a "begin" event when the injection starts, and an "inject" event when the fault is confirmed.
-// The caller builds s from the "inject" event, and `begun` from the earlier "begin" event. The result starts where
-// `begun` does. If there was no "begin" event, pass the zero Span to get s back unchanged.
-func (s Span) extendBackTo(begun Span) Span {
-	hasBeginEvent := begun.To == Never // in the zero Span, To is 0
+// s must come from the "inject" event, and `injecting` from the "begin" event. If there was no "begin" event,
+// pass the zero Span to get s back unchanged.
+func (s Span) extendBackTo(injecting Span) Span {
+	hasBeginEvent := injecting.To == Never // in the zero Span, To is 0
 	if hasBeginEvent {
 		s.Seen, s.SeenAt = s.From, s.Start
-		s.From, s.Start = begun.From, begun.Start
+		s.From, s.Start = injecting.From, injecting.Start
 	}
 	return s
 }

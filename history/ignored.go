@@ -191,9 +191,8 @@ func (a *Assembler) ignoreField(line int, e *Event, field Field) {
 	}
 	known.count++
 	known.varies = known.varies || field.Text != known.first
-	// An unknown field that holds data could change the verdict, but one that holds null normally cannot. The
-	// exception is in a "fail" event. There, the unknown field could be the value that a failed compare-and-set
-	// found, and null would mean that the register was empty.
+	// Decide whether ignoring this field could change the verdict. It could if the field holds data. In a
+	// "fail" event, even null is data: it may say that a compare-and-set failed because the register was empty.
 	known.mayBeEvidence = known.mayBeEvidence || !field.isNull() || e.Type == typeFail
 }
 
@@ -205,9 +204,9 @@ func (l *ignoredLog) entries() []Ignored {
 		all = append(all, *part)
 	}
 	for name, f := range l.fields {
-		// A field with the same value in every client event, such as "version": 1, is probably just a label, so
-		// ignoring it cannot change the verdict. We make no such assumption if the field's name suggests a
-		// result, a success flag or an error.
+		// We assume that a field is a harmless label if it has the same value in every client event, as
+		// "version": 1 would. We do not assume that if the field's name suggests a result, a success flag or an
+		// error.
 		isEvidence := fields.IsResult(name) || fields.IsSuccessFlag(name) || fields.IsErrorDetail(name)
 		isConstant := !f.varies && f.count == l.clientEvents && !isEvidence
 		all = append(all, Ignored{

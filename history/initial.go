@@ -21,8 +21,9 @@ func (i Initial) Of(key string) Value {
 // key's initial value before all other operations begin. A checker can then assume that all registers start
 // empty.
 func (i Initial) Written(h History) History {
-	// Do not change which operations we add, or their order. A certificate in format version 2 refers to the
-	// operations that we return, so "senkei verify" must be able to rebuild exactly the same ones.
+	// Do not change which operations we add, or their order. Users have saved proofs of verdicts (certificates,
+	// in format version 2) that refer to these operations by ID, so "senkei verify" must be able to rebuild
+	// exactly the same ones.
 	writer, ops := Process(0), []Op(nil)
 	for _, op := range h.Ops {
 		writer = max(writer, op.Process+1)

@@ -178,9 +178,9 @@ func (u *batchSplitter) split(a *Assembler, request, response *Event) (parts []b
 		// operation at a time. So only the first of them gets the client's own process number. Each of the others
 		// borrows an unused number from the pool u.spare.
 		isFirst := len(parts) == 0
-		// An "info" event (unknown outcome) retires its process number for good. If we changed an "ok" to "info"
-		// above, the client knows nothing of that, and will go on using its number. So this operation must run
-		// under a number from u.spare, even if it is the first.
+		// Above, we turned a send without an offset from "ok" into "info" (unknown outcome). A process must not
+		// be used again after an "info" event, but the real client saw "ok", and goes on using its process
+		// number. So such a send always borrows a spare number.
 		becameInfo := p.completion.Type != response.Type
 		p.borrowed = !isFirst || becameInfo
 		if p.borrowed {
@@ -250,17 +250,19 @@ func (u *batchSplitter) rank(log string, offset int64) int64 {
 	return int64(at)
 }
 
-// pollStart infers the offset from which a poll started reading, given the first offset that it returned. Both
-// offsets are in the new, gapless numbering (see batchSplitter.rank).
+// pollStart infers where in the log a poll started reading. firstRank is the position of the first entry that
+// the poll returned. Positions count the log's observed offsets from 0 (see batchSplitter.rank), so if the
+// history mentions the Kafka offsets 10, 20 and 30, their positions are 0, 1 and 2.
 //
-// Say this poll's first entry is at offset 5, and the other polls returned only the offsets 0 to 2. Nobody ever
-// received 3 and 4, although consumers must not skip entries. Like Jepsen, we blame this poll for the gap:
-// pollStart returns 3, so the checker sees a poll that started at 3 and missed two entries.
-func (u *batchSplitter) pollStart(log string, place int64) int64 {
-	for place > 0 && !u.polled[log][u.offsets[log][place-1]] {
-		place--
+// Say that firstRank is 5, and other polls returned only the entries 0 to 2. Entries 3 and 4 were sent but
+// never received, although consumers must not skip entries. Like Jepsen, we blame this poll: pollStart returns
+// 3, so the checker sees a poll that started at 3 and missed two entries.
+func (u *batchSplitter) pollStart(log string, firstRank int64) int64 {
+	start := firstRank
+	for start > 0 && !u.polled[log][u.offsets[log][start-1]] {
+		start--
 	}
-	return place
+	return start
 }
 
 // parseSend parses one element of a Kafka batch:

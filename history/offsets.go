@@ -38,18 +38,20 @@ type logSummary struct {
 	first         int             // index of the append with the lowest offset
 	last          int             // index of the append with the highest offset
 
-	// hasTrustedOffsets is set if the highest offset that an append returned appears to be genuine. Say three
-	// appends returned 100, 101 and 102. We want to conclude that this store's offsets start at 100, but not on
-	// the basis of a wrong answer from a buggy store. Either of these is enough evidence:
-	//   - A poll found the entry at that highest offset.
-	//   - Offsets grew over time, as they should: the append with the lowest offset finished before the append
-	//     with the highest began.
+	// hasTrustedOffsets is set if we believe the offsets that the appends returned. If three appends returned
+	// 100, 101 and 102, the store may simply number its entries from 100, or it may be giving wrong answers. We
+	// believe it if either of these holds:
+	//   - A poll found the entry at the highest of those offsets, 102.
+	//   - Offsets grew over time, as they should: the append that got 100 finished before the append that got
+	//     102 began.
 	hasTrustedOffsets bool
 	// skipsOffsets is set if a poll shows that the store leaves gaps between offsets. For example, appends
-	// returned the offsets 0, 2 and 4, and a poll from 0 returned those three entries with nothing between them.
+	// returned the offsets 0, 2 and 4, and a poll from 0 returned those three entries with nothing between
+	// them.
 	//
-	// One poll must have at least two entries whose offsets are higher than their places in the poll suggest, like
-	// 2 and 4 here. A single such entry may be a bug in the store.
+	// Without gaps, that poll's entries would have had the offsets 0, 1 and 2, so two of the offsets are too
+	// high. We set skipsOffsets only if one poll has at least two such entries, because a single one may be a
+	// bug in the store.
 	skipsOffsets bool
 }
 
@@ -111,9 +113,11 @@ func (op *Op) reportsOffset() bool {
 	return op.Outcome == OK && op.In.F == Poll
 }
 
-// compareWithPolls uses the polls to find out how the store numbers this log's entries. If polls find entries at
-// the offsets that the appends returned, those offsets can be trusted (l.hasTrustedOffsets). If entries come
-// earlier in a poll than their offsets suggest, the store leaves gaps (l.skipsOffsets).
+// compareWithPolls uses the polls to find out how the store numbers this log's entries, and sets
+// l.hasTrustedOffsets and l.skipsOffsets.
+//
+// Say that a poll from offset 0 returned [a, b, c]. If the append of c returned 2, the poll confirms that
+// offset. If the appends of b and c returned 2 and 4, the store leaves gaps between its offsets.
 func (l *logSummary) compareWithPolls(ops []Op) {
 	l.hasTrustedOffsets = ops[l.first].Complete < ops[l.last].Invoke
 	for _, i := range l.ops {
@@ -148,12 +152,12 @@ func (h History) Counted() History {
 	return h
 }
 
-// logBounds detects logs whose offsets do not run 0, 1, 2 and so on, while a history is being streamed (see
-// Options.Each). For each log's key, it holds the number of appends and the highest offset. An offset that is too
-// high for the number of appends shows that the log has gaps or starts above 0.
+// The checker needs each log's offsets to run 0, 1, 2 and so on, so the Assembler renumbers logs that have gaps
+// or start higher. It cannot do that when streaming (see Options.Each), because the operations have already
+// been handed over. logBounds detects such logs, so that the Assembler can return ErrNotStreamed instead.
 //
-// Such a log may need renumbering, but streamed operations can no longer be changed. So the Assembler returns
-// ErrNotStreamed at the end of the file.
+// For each log's key, it holds the number of appends and the highest offset. For example, 3 appends and an
+// offset of 7 show that the log may need renumbering.
 type logBounds map[string]logBound
 
 type logBound struct {
@@ -223,8 +227,8 @@ func (a *Assembler) renumberLogs() {
 	lowest, hasTrustedOffsets, skipsOffsets := int64(Never), false, false
 	for _, l := range logs {
 		lowest = min(lowest, l.lowest)
-		// With the usual numbering, n appends get the offsets 0 to n-1. A log that stays in that range tells us
-		// nothing. Only a log with a higher offset can show that the store skips offsets or starts above 0.
+		// Look for evidence that the store skips offsets or starts above 0. Only a log with an unusually high
+		// offset can provide it: with the usual numbering, n appends get the offsets 0 to n-1.
 		if l.highest >= int64(l.appends) {
 			hasTrustedOffsets = hasTrustedOffsets || l.hasTrustedOffsets
 			skipsOffsets = skipsOffsets || l.skipsOffsets
@@ -279,9 +283,9 @@ func (l *logSummary) renumberByRank(ops []Op) {
 	for _, i := range l.ops {
 		op := &ops[i]
 		lacksOffset := op.In.F == Append && op.Outcome == OK && op.Out.Value == Absent
-		// We have just numbered the entries with known offsets 0, 1, 2 and so on. If we never learned this
-		// entry's offset, no number is left free for it, and the checker would think that a successful append
-		// was lost. So we change the append's outcome to Unknown.
+		// The renumbering above gave consecutive numbers to all entries whose offset we know. That leaves no
+		// room for an entry whose offset we never learned, so the checker would think that its append was lost.
+		// To avoid that, change the append's outcome to Unknown.
 		if _, isKnown := offsets[op.In.Value]; lacksOffset && !isKnown {
 			op.Outcome, op.Complete = Unknown, Never
 			op.Err = "nothing tells its offset"

@@ -94,11 +94,11 @@ const Never = math.MaxInt
 type Op struct {
 	ID      int // index in History.Ops
 	Process Process
-	// Client says who performed the operation, in cases where Process does not. It holds the client's name from
-	// the history file, such as "alice", and is normally empty if the file only numbers its clients.
+	// Client is the client's name in the history file, such as "alice". It is normally empty if that name is
+	// just the number in Process.
 	//
-	// A numbered client gets a new Process if it continues after an operation of unknown outcome. From then on,
-	// Client holds the original number, such as "3".
+	// The two can differ even in a file that numbers its clients. If client 3 continues after an operation of
+	// unknown outcome, it is given a new Process, and Client is then "3".
 	Client  string
 	Node    NodeID // the node that the client contacted; empty if unknown
 	In      Input
@@ -127,12 +127,14 @@ func (o Op) IsGone() bool { return o.Outcome == Failed && strings.Contains(o.Err
 // Ended reports whether the history shows that the client stopped waiting for the operation, either because it got
 // a response or because it gave up.
 func (o Op) Ended() bool {
-	// An operation without a response has an End after its Start only if the history says when the client gave up.
+	// If there was no response, the timestamps show whether the client gave up. o.End is the time at which it
+	// did, and equals o.Start if the history does not record that.
 	return o.Complete != Never || o.End > o.Start
 }
 
-// Looked reports whether the operation only observed the object: it is a read, a poll, a watch or a refused
-// compare-and-set. A transaction never counts, even if it only reads.
+// Looked reports whether the operation was read-only. That covers reads, polls and watches, and also a
+// compare-and-set that found an unexpected value and so wrote nothing. A transaction never counts, even if it
+// only reads.
 func (o Op) Looked() bool {
 	refused := o.In.F == CAS && o.Outcome == OK && !o.Out.Swapped
 	return refused || o.In.F.Looks()

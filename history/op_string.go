@@ -101,9 +101,9 @@ func (o Op) String() string {
 	return text
 }
 
-// Done returns the value to show when describing what the operation did. For a successful transaction, that is
-// Out.Value, which lists the transaction's steps together with the results of its reads. For any other operation,
-// it is the argument, In.Value.
+// Done returns the value to display for the operation, as in "what was done". Normally that is the argument,
+// In.Value. For a successful transaction it is Out.Value, which lists the transaction's steps together with the
+// results of its reads.
 func (o Op) Done() Value {
 	if o.In.F == Txn && o.Outcome == OK {
 		return o.Out.Value

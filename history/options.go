@@ -18,12 +18,12 @@ type Options struct {
 	Paired bool
 	// Functions maps a file's function names to Funcs, such as "put" to Write.
 	Functions map[string]Func
-	// Begun declares that the store was not empty when the history started, because the user gave initial values.
-	// The reader is then more cautious in two ways:
-	//   - In a table such as a CSV file, a read that returns "" may have found an initial value. So the reader
-	//     does not treat "" as "not found".
-	//   - A log may already hold entries, so its offsets may rightly start above 0. The reader renumbers them
-	//     only if Gaps is set.
+	// Set Begun if the store already held data when the history started, that is, if the user gave initial
+	// values. It changes how the file is parsed in two ways:
+	//   - In a table such as a CSV file, a result of "" is no longer taken to mean "not found", because "" may
+	//     be an initial value.
+	//   - A log whose offsets start above 0 is renumbered only if Gaps is set, because the log may already have
+	//     held entries.
 	Begun bool
 	// Gaps declares that the offsets of a log may start at any number and may skip numbers. The reader then
 	// renumbers the offsets consecutively from 0.

@@ -64,8 +64,8 @@ func (a *Assembler) extractPairKey(line int, e *Event) error {
 
 // The rest of this file handles embedded keys, as in {"key": key, "value": value}.
 
-// Named splits a map that holds both a key and a request or result. It returns the key, and returns the
-// request or result as `rest`:
+// Named unpacks a map that names the key of its operation, such as {"key": "a", "value": 1}. It returns that
+// key, and the remaining data as `rest`:
 //
 //	{"key": k, "value": x}                 rest is x
 //	{"key": k}                             rest is Absent
@@ -111,8 +111,9 @@ func (e *Event) provesEmbeddedKeys(functions map[string]Func) bool {
 	return known && needsNoArgument && holdsOnlyKey
 }
 
-// extractEmbeddedKey splits a value such as {"key": "a", "value": 1} into e.Key and e.Value. It does nothing
-// if e already has a key, or if the value has another form, as when a completion omits the key.
+// extractEmbeddedKey splits a value such as {"key": "a", "value": 1} into e.Key and e.Value. It does nothing if
+// e already has a key, or if the value is not such a map. For example, a completion may hold just the result,
+// 1.
 func (e *Event) extractEmbeddedKey() {
 	if key, rest, ok := e.Value.Named(); ok && e.Key == "" {
 		e.Key, e.Value = key, orJSONNull(rest)

@@ -54,11 +54,11 @@ func fillsInVersion(request, response Value) bool {
 	return gainsVersion && keepsValue
 }
 
-// Numbered reports whether the file's values come with version numbers, as in Jepsen's etcd test. It judges by the
-// events passed to Preview, and returns:
-//   - true, false for values of the form [version value];
-//   - true, true for values of the form [key [version value]];
-//   - false, false for values without a version.
+// Numbered reports whether each value in the file is paired with a version number, as in Jepsen's etcd test. It
+// judges by the events passed to Preview.
+//
+// `found` is true if the values have the form [version value] or [key [version value]]. `keyed` is true only
+// for the second form.
 func (a *Assembler) Numbered() (found, keyed bool) {
 	return a.versions.layout != plainValues, a.versions.layout == keyedVersions
 }

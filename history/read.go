@@ -12,9 +12,9 @@ type LineError struct {
 	Path string // empty if the input is not a named file
 	Line int    // 1-based; 0 for the file as a whole
 	Text string // one sentence, of the form "problem; remedy"
-	// Ordered is set if the invalid event has an "index" field, which gives its intended order in the history.
-	// The event may then be invalid only because the file's lines are shuffled, so it is worth reading the file
-	// again with Options.Order set to ByIndex.
+	// Ordered is a hint that sorting may fix the error. It is set if the invalid event has an "index" field,
+	// which gives the event's intended position. The file's lines may just be shuffled, so it is worth reading
+	// the file again with Options.Order set to ByIndex.
 	Ordered bool
 }
 

@@ -134,10 +134,10 @@ func (r *Recorder) Inject(id int, kind, text string, value any, err error, now t
 	return r.recordFault(id, kind, text, value, phaseInject, err, now)
 }
 
-// Heal records that the harness has started to heal the fault with the given id. From then on, the fault cannot be
-// assumed to be in force.
+// Heal records a "heal" event for the fault with the given id. It does not heal anything itself. Call it with a
+// nil err just before you start to heal the fault, because from then on the fault may no longer be in force.
 //
-// If the healing fails, call Heal again with the error as err. For the first call, err is nil.
+// If the healing then fails, record that with a second call, and pass the error as err.
 func (r *Recorder) Heal(id int, kind, text string, value any, err error, now time.Duration) error {
 	return r.recordFault(id, kind, text, value, phaseHeal, err, now)
 }

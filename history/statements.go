@@ -186,7 +186,8 @@ func (a *Assembler) mergeGroup(g *statementGroup) (Op, Origin, error) {
 		// If the transaction aborted, keep all its statements, even failed ones. Should someone read one of the
 		// aborted writes, the checker can then name the writer.
 		isAborted := outcome == Failed
-		// If the transaction may or may not have committed, keep the statements that may or may not have run.
+		// If the transaction's outcome is unknown, also keep its statements of unknown outcome. Their writes
+		// may have taken effect, so other transactions may have read them.
 		bothUnknown := outcome == Unknown && statement.Outcome == Unknown
 		if statement.Outcome == OK || isAborted || bothUnknown {
 			micros = append(micros, effect...)
@@ -248,7 +249,8 @@ func (a *Assembler) outcomeOf(g *statementGroup) Outcome {
 		// The commit succeeded, and we know which writes it covered.
 		return OK
 	case control != fields.Commit && g.explicit && a.statements.controls[fields.Commit]:
-		// The file logs commits, but has none for this transaction, so we cannot assume that it committed.
+		// Other transactions in this file end with an explicit commit, but this one does not, so we cannot
+		// assume that it committed.
 		a.Ignore(Ignored{What: "the reads of transactions without a commit", Line: a.lineOf(g.ops[0]), Decisive: true,
 			Remedy: "Their outcome is unknown; end each with a commit or a rollback."})
 		return Unknown

@@ -84,8 +84,10 @@ func (t *timeConverter) observe(e *Event) {
 	t.needsConversion = !t.scale.Plain()
 }
 
-// convert changes e.Time to nanoseconds since the run began. It returns the absolute time, which for a date
-// is nanoseconds since 1970. An unreadable time gives 0 for both.
+// convert sets e.Time to the nanoseconds since the run began.
+//
+// It returns the same moment in nanoseconds on the file's own clock, which for a date counts from 1970. If the
+// time is unreadable, convert sets e.Time to 0 and returns 0.
 func (t *timeConverter) convert(e *Event, line int) int64 {
 	isNanoseconds := e.stamp == nil && !t.needsConversion
 	if isNanoseconds || !e.isTimed() {

@@ -200,8 +200,8 @@ func (a *Assembler) renameMicros(v Value) Value {
 	return v
 }
 
-// findReadWithoutValue returns the first read in v that omits its value, and whether there is such a read. Only a
-// request may omit the value of a read.
+// findReadWithoutValue searches the transaction v for a read that has no value, such as ["r", "x"], and returns
+// the first one. Such a read is allowed in a transaction's invocation, but not in its result.
 func (v Value) findReadWithoutValue() (Value, bool) {
 	for item := range v.Elements() {
 		if parts := slices.Collect(item.Elements()); len(parts) == 2 && isRead(parts[0]) {

@@ -32,7 +32,8 @@ func (a *Assembler) handleUnterminatedLine() {
 	a.Note("Line %d has no line end, so its last value may be cut off. It was read as it stands.", a.unterminatedLine)
 }
 
-// mayBeTruncated reports whether the result v may be a prefix of a longer value that the store could have returned.
+// mayBeTruncated is for the last result in a file that a crash may have cut short. It reports whether v could
+// be what is left of a longer result, as 12 could be of 123.
 func (a *Assembler) mayBeTruncated(v Value) bool {
 	if v == Absent || v.IsList() || v.IsMap() {
 		return false
@@ -40,13 +41,14 @@ func (a *Assembler) mayBeTruncated(v Value) bool {
 	prefix := strings.TrimSuffix(string(v), `"`)
 	for i := range a.h.Ops {
 		op := &a.h.Ops[i]
-		// With these operations, the store makes up values of its own, such as sums, offsets or tokens. We cannot
-		// list those values, so we must assume that v could be the first part of one.
+		// After one of these operations, the store can return values that no client wrote, such as sums,
+		// offsets or tokens. We cannot list those values, so any result may be a truncated one.
 		switch op.In.F {
 		case Add, Append, Acquire, Generate:
 			return true
 		}
-		// Any other value must have come from a client. "12" may be a truncated "123" if some client wrote "123".
+		// Otherwise the store returns only values that clients wrote. So the result 12 can be truncated only if
+		// some client wrote a value such as 123.
 		if op.In.Value != v && strings.HasPrefix(string(op.In.Value), prefix) {
 			return true
 		}

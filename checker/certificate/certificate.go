@@ -21,12 +21,12 @@ type Certificate struct {
 	AtOnce bool
 }
 
-// Excused decides whether a failed verification may be due to the certificate's old format, rather than to a
-// wrong proof. err is the result of verifying one key.
+// Excused rewrites a verification error that an outdated certificate format could have caused, so that the user
+// hears "old version" rather than "wrong proof". err is the result of verifying one key. Excused returns either
+// an error that wraps ErrVersion, or err unchanged.
 //
-// The formats differ for a queue on which a drain (an operation that takes all elements) overlapped a dequeue
-// or another drain. Set drainOverlaps for such a key. If it is set and c has the old format, Excused replaces a
-// non-nil err with an error that wraps ErrVersion. In every other case it returns err unchanged.
+// Only queues are affected. Set drainOverlaps if a drain (an operation that takes all elements) on this key
+// overlapped a dequeue or another drain.
 func (c Certificate) Excused(err error, drainOverlaps bool) error {
 	// Format version 2 treated a drain as one atomic step, whereas the current rules let other operations take
 	// elements in the middle of a drain. That difference matters only if such an operation overlaps a drain.
@@ -89,8 +89,8 @@ func Undecided(key, reason string) Key {
 
 // validate checks that the key has exactly the fields that its status calls for.
 func (k Key) validate() error {
-	// Only a valid key can have an order. A valid key may also lack one: if no operation took effect, the order
-	// is empty, and the JSON encoding leaves the field out.
+	// k.Order lists the operations in linearization order, so only the verdict Valid may come with one. It can
+	// still be missing: if no operation took effect, the list is empty, and the JSON encoding omits it.
 	orderFits := k.Order == nil || k.Status == Valid
 	violationFits := (k.Violation != nil) == (k.Status == Invalid)
 	reasonFits := (k.Reason != "") == (k.Status == Unknown)

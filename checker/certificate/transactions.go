@@ -86,15 +86,15 @@ const (
 	ReadWrite  Kind = "rw"      // From read a version older than To's write
 	InSession  Kind = "session" // To came later in the session of From
 	InTime     Kind = "time"    // From had committed when To began
-	// A `Known` step says that a reader knew of one write to a key, yet returned another, which must therefore
-	// be the newer one. For example:
+	// The kind `Known` orders two writes by using a read as evidence. For example:
 	//
 	//	T1: write x = 1
 	//	T2: write x = 2
-	//	T3: read x = 2, although the isolation level requires T3 to see T1's writes
+	//	T3: read x = 2
 	//
-	// This proves that T1 precedes T2. The step records only the evidence: `From` is T1's write, and `To` is
-	// T3's read. The verifier finds T2 by looking up who wrote the 2.
+	// Suppose that the isolation level requires T3 to see T1's writes, perhaps because the two ran in one
+	// session. T3 may then return 2 only if that value is newer than T1's, so T1 precedes T2. Step.From is T1's
+	// write, and Step.To is T3's read. The verifier finds T2 by looking up who wrote the 2.
 	//
 	// If T3 had read the initial state of x, T1 would have to precede the initial state. That is impossible, so
 	// such a step proves a violation all by itself.

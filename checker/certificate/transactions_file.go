@@ -32,7 +32,8 @@ const (
 // transactionsHead is the first line of a certificate about isolation levels. It reuses the header of a
 // linearizability certificate, and adds the initial values of the keys.
 type transactionsHead struct {
-	// head.Keys counts the lines that follow the header. Here, each of those is an isolation level, not a key.
+	// This kind of certificate has one line for each isolation level, and reuses the field head.Keys to store
+	// the number of levels.
 	head
 	Initial     history.Value            `json:"initial,omitempty"`
 	InitialKeys map[string]history.Value `json:"initial_keys,omitempty"`

@@ -22,10 +22,12 @@ import (
 // forbiddenCycle returns a refutation that consists of one cycle that the isolation level l forbids, or nil if
 // it finds no such cycle. The cycle may rely on the write orders in r.assumed.
 func (r *record) forbiddenCycle(ctx context.Context, l Level) *Refutation {
-	// Search twice. The first search makes no assumption about updates, so its cycles show exactly which
-	// anomaly occurred. The second search assumes that updates are atomic: when a transaction reads a key and
-	// then writes it, no other write falls in between. Snapshot isolation and stronger levels promise this, so
-	// the second search can find more cycles.
+	// Search twice. The first search uses only facts that hold at every isolation level. We prefer its cycles,
+	// because they leave no doubt about which anomaly occurred.
+	//
+	// The second search also assumes that updates are atomic: when a transaction reads a key and then writes
+	// it, no other write falls in between. Snapshot isolation and stronger levels promise this. The assumption
+	// adds edges, so the second search can find more cycles.
 	for n, r := range []*record{r.withoutAtomicUpdates(), r} {
 		assumesAtomicUpdates := n == 1
 		found, _ := r.findCycles(ctx)
@@ -33,10 +35,10 @@ func (r *record) forbiddenCycle(ctx context.Context, l Level) *Refutation {
 			if !l.forbidsCycle(c) {
 				continue
 			}
-			// A cycle that assumes atomic updates has two possible causes. Either the store really produced
-			// this cycle, or one of the updates was not atomic. The latter is a lost update, which counts as
-			// G-single and is milder than G0 or G1c. We cannot tell which happened, so report the milder
-			// anomaly.
+			// The second search assumed that no write falls between a transaction's read of a key and its
+			// write. If the store broke that rule, then the cycle may not be real, and the true anomaly is a
+			// lost update (G-single). We cannot tell which happened, so report G-single, which is milder than
+			// G0 or G1c.
 			kind, by := c.Anomaly.split()
 			isG0OrG1c := cycleClasses[kind].name == G0 || cycleClasses[kind].name == G1c
 			if assumesAtomicUpdates && isG0OrG1c {
@@ -52,12 +54,13 @@ func (r *record) forbiddenCycle(ctx context.Context, l Level) *Refutation {
 	return nil
 }
 
-// refuteByCases explains why the history violates the isolation level l. It returns a cycle that l forbids, or
-// else a case analysis on the order of writes, in which every case ends in such a cycle. It returns nil if it
-// finds neither, which does not mean that the level holds.
+// refuteByCases explains why the history violates the isolation level l. The explanation is a dependency cycle
+// that l forbids, if there is one. Otherwise it is an argument such as "if T1 wrote x first, there is this
+// cycle, and if T2 did, there is that one". A nil result means that no explanation was found, not that the
+// level holds.
 //
-// Deducing the order of some writes may allow further deductions, so refuteByCases calls itself, at most
-// `depth` levels deep. It never guesses an order, so it never backtracks.
+// refuteByCases works in rounds, and `depth` limits their number. Each round rules out the write orders that
+// lead directly to a cycle, and the next round builds on that. No round is ever undone.
 func (r *record) refuteByCases(ctx context.Context, l Level, depth int) *Refutation {
 	const (
 		writesMax = 400     // limits the quadratic work of trying every pair
@@ -105,9 +108,10 @@ func (r *record) refuteByCases(ctx context.Context, l Level, depth int) *Refutat
 		with.assumed = append(with.assumed, [2]keyVersion{f.impossible[1].last, f.impossible[0].first})
 	}
 	explanation := with.refuteByCases(ctx, l, depth-1)
-	// The recursive call took the forced orders for granted, but the user needs to be shown why they hold. So
-	// for each forced order "B before A" that the explanation uses, put a case in front of the explanation: "if
-	// A came before B, there is this cycle".
+	// The recursive call assumed, for example, that write B came before write A. We know that this is true,
+	// because the loop above found a cycle for "A before B". But the user has not seen that cycle. So if the
+	// explanation uses the assumption, turn it into two cases: "A before B" with its cycle, and "B before A"
+	// with the explanation so far.
 	for _, f := range slices.Backward(forced) {
 		if explanation != nil && explanation.dependsOn(f.impossible[1].last, f.impossible[0].first) {
 			explanation = r.newCaseSplit(f.impossible, f.then, explanation)
@@ -116,14 +120,14 @@ func (r *record) refuteByCases(ctx context.Context, l Level, depth int) *Refutat
 	return explanation
 }
 
-// dependsOn reports whether the refutation f, or any case nested in it, relies on version s of a key being
-// older than version `next`.
-func (f *Refutation) dependsOn(s, next keyVersion) bool {
+// dependsOn reports whether any part of the explanation f relies on a certain order of two writes to a key:
+// first `older`, and then `newer`.
+func (f *Refutation) dependsOn(older, newer keyVersion) bool {
 	if f.Cycle != nil {
-		return slices.Contains(f.writeOrders, [2]keyVersion{s, next})
+		return slices.Contains(f.writeOrders, [2]keyVersion{older, newer})
 	}
-	return slices.Contains(f.writeOrders, [2]keyVersion{s, next}) || f.Either[0].Then.dependsOn(s, next) ||
-		f.Either[1].Then.dependsOn(s, next)
+	return slices.Contains(f.writeOrders, [2]keyVersion{older, newer}) || f.Either[0].Then.dependsOn(older, newer) ||
+		f.Either[1].Then.dependsOn(older, newer)
 }
 
 // newCaseSplit builds an explanation with two cases, one for each order of the writes p[0] and p[1]. ifFirst
@@ -147,8 +151,9 @@ func (r *record) newCaseSplit(p [2]writeSequence, ifFirst, ifSecond *Refutation)
 	if shown.Cycle != nil {
 		shown.Cycle.Anomaly = both.mildestCycle().Anomaly
 	}
-	// We leave out the case that is obviously impossible. Its cycle may still rest on write orders that our
-	// callers assumed, so pass those on. The callers then know that the explanation has to justify them.
+	// We show only one of the two cases, because the other is obviously impossible. But "obviously" may depend
+	// on an order of writes that an outer call of refuteByCases assumed, and that call justifies only the
+	// orders listed in writeOrders. So copy the omitted case's list to the case that we show.
 	shown.writeOrders = append(shown.writeOrders, obvious.writeOrders...)
 	return shown
 }
@@ -183,19 +188,19 @@ func (f *Refutation) mildestCycle() Cycle {
 	if otherKind > kind {
 		a, kind = b, otherKind
 	}
-	// If either case relies on session order or real time, so does the violation as a whole. Its name then
-	// needs the suffix "-process" or "-realtime".
+	// The anomaly's name gets the suffix "-process" or "-realtime" if the violation relies on session order or
+	// on real time. The violation needs both cycles, a and b, so one such cycle is enough for the suffix.
 	a.Anomaly = cycleClasses[kind].name + suffixes[max(by, otherBy)]
 	return a
 }
 
-// unorderedSequences returns the pairs of writes to the same key whose order is unknown, because neither the
-// reads nor r.assumed determine it. Writes that must directly follow each other are treated as one
-// writeSequence.
+// unorderedSequences returns the open questions about the order of writes. Each is a pair of runs of
+// consecutive writes to one key, where we do not know which run came first. It leaves out a pair whose order
+// the current case of the explanation has already assumed (r.assumed).
 func (r *record) unorderedSequences() (pairs [][2]writeSequence) {
-	// Start at r.firstUnordered, because the writes with lower numbers already have a known order. A write that
-	// is known to come right after another (hasPredecessor) is in the middle of a sequence, so skip it. Each of
-	// the remaining writes begins a sequence.
+	// Visit the first write of each run of consecutive writes. Writes below r.firstUnordered are skipped,
+	// because reads have already shown their order. A write with hasPredecessor set is skipped because it
+	// continues a run that an earlier write began.
 	for a := r.firstUnordered; a < len(r.writer); a++ {
 		for b := a + 1; b < len(r.writer); b++ {
 			if r.key[a] != r.key[b] || r.hasPredecessor[a] || r.hasPredecessor[b] {
@@ -217,8 +222,8 @@ func (r *record) unorderedSequences() (pairs [][2]writeSequence) {
 func (r *record) assume(before, after writeSequence, open [][2]writeSequence) *record {
 	with := *r
 	with.assumed = slices.Clone(r.assumed)
-	// Ordering two writes also orders their transactions: if T1 wrote x before T2 did, then T1 also wrote y
-	// before T2 did. So record the same order for every key that these two transactions both wrote.
+	// Two transactions must write all of their common keys in the same order. Say that T1 and T2 both wrote x
+	// and y. If we assume that T1 wrote x first, then we must assume that T1 wrote y first too.
 	for _, p := range open {
 		for _, p := range [][2]writeSequence{p, {p[1], p[0]}} {
 			if r.writer[p[0].last] == r.writer[before.last] && r.writer[p[1].first] == r.writer[after.first] {

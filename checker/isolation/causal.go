@@ -32,32 +32,32 @@ type vectorClocks struct {
 	// writers. If firstChain[i] is 5, then every writer in chains 0 to 4 causally precedes transaction i, and
 	// past[i] begins with the entry for chain 5.
 	firstChain []int32
-	// past[i] is the vector clock of transaction i. It has an entry for each chain, a series of writers in
-	// which each causally precedes the next. An entry of 3 means that the first 3 writers of that chain precede
-	// i, or are i itself.
+	// past[i] is the vector clock of transaction i. Where an ordinary vector clock has an entry per session,
+	// this one has an entry per chain of causally ordered writers. An entry of 3 means that the chain's first 3
+	// writers are in the causal past of i. If i is a writer in a chain, it counts itself.
 	//
 	// The slice begins at chain number firstChain[i]. Entries beyond its end count as 0.
 	past [][]int32
-	// unchained[i] lists, in ascending order, the writers that causally precede transaction i but that the
-	// vector clocks do not track. These are the writers that few transactions follow; see trackedSuccessorsMin.
-	unchained map[int32][]int32
+	// To keep the vector clocks short, we leave out writers that have only a few causal successors.
+	// untrackedWriters[i] makes up for that: it lists each such writer in the causal past of transaction i, in
+	// ascending order.
+	untrackedWriters map[int32][]int32
 }
 
 // These constants keep the vector clocks short. A clock has one entry for each chain of causally ordered
 // writers, so the aim is to have few chains.
 const (
-	// trackedSuccessorsMin decides which writers the vector clocks track: those that at least this many
-	// transactions causally follow. For any other writer, it is cheaper to give each of its few successors an
-	// explicit note of it, in vectorClocks.unchained.
+	// A writer is tracked in the vector clocks only if it has at least trackedSuccessorsMin causal successors.
+	// With fewer, it is cheaper to list the writer separately for each successor, in
+	// vectorClocks.untrackedWriters.
 	trackedSuccessorsMin = 64
-	// initialOpenChainsMax keeps the vector clocks from growing with the length of the history. A clock has an
-	// entry for each chain of causally ordered writers, and can drop an entry only after its chain has been
-	// closed to new writers. newClocks considers closing the chains once more than this many are open. The
-	// limit doubles if the history turns out to need more.
+	// initialOpenChainsMax is a soft limit on the length of a vector clock, which has one entry for each chain
+	// of causally ordered writers. When there are more chains than this, newClocks either retires them all and
+	// starts new ones, or doubles the limit.
 	initialOpenChainsMax = 32
-	// writersPerChain tells whether a history really needs as many vector clock entries as it has. Each entry
-	// covers a chain of causally ordered writers. If newClocks reaches its limit on chains while they average
-	// fewer writers than this, the history has many concurrent writers, and newClocks doubles the limit.
+	// When the vector clocks outgrow their length limit, newClocks must decide whether to raise it. It does so
+	// if the entries cover, on average, fewer than writersPerChain writers each. Entries that are added so
+	// quickly are a sign that the history really has many concurrent writers.
 	writersPerChain = 64
 )
 
@@ -81,11 +81,11 @@ func countSuccessors(order []int32, into *adjacency) []uint8 {
 func (r *record) newClocks(ctx context.Context, order []int32, into *adjacency) *vectorClocks {
 	n := len(order)
 	c := &vectorClocks{
-		chain:      make([]int32, n),
-		rank:       make([]int32, n),
-		firstChain: make([]int32, n),
-		past:       make([][]int32, n),
-		unchained:  map[int32][]int32{},
+		chain:            make([]int32, n),
+		rank:             make([]int32, n),
+		firstChain:       make([]int32, n),
+		past:             make([][]int32, n),
+		untrackedWriters: map[int32][]int32{},
 	}
 	successors := countSuccessors(order, into)
 	writes := func(i int32) bool {
@@ -94,7 +94,7 @@ func (r *record) newClocks(ctx context.Context, order []int32, into *adjacency) 
 	var (
 		lengths       []int32 // by chain: its length
 		slab          []int32 // unused memory for clocks
-		firstOpen     int32   // the first chain that still accepts writers; earlier chains are closed
+		firstOpen     int32   // the first chain that still accepts writers; earlier chains are retired
 		writers       int     // the number of writers in the open chains
 		openChainsMax = initialOpenChainsMax
 	)
@@ -113,39 +113,40 @@ func (r *record) newClocks(ctx context.Context, order []int32, into *adjacency) 
 		}
 		past := slab[: size : size+1]
 		slab = slab[size+1:]
-		var unchained []int32
+		var untrackedWriters []int32
 		for _, before := range into.of(i) {
 			if skip := int(first - c.firstChain[before]); skip < len(c.past[before]) {
 				for l, n := range c.past[before][skip:] {
 					past[l] = max(past[l], n)
 				}
 			}
-			unchained = append(unchained, c.unchained[before]...)
+			untrackedWriters = append(untrackedWriters, c.untrackedWriters[before]...)
 			if successors[before] < trackedSuccessorsMin && writes(before) {
-				unchained = append(unchained, before)
+				untrackedWriters = append(untrackedWriters, before)
 			}
 		}
-		if len(unchained) > 0 {
-			slices.Sort(unchained)
-			c.unchained[i] = slices.Compact(unchained)
+		if len(untrackedWriters) > 0 {
+			slices.Sort(untrackedWriters)
+			c.untrackedWriters[i] = slices.Compact(untrackedWriters)
 		}
-		// Shorten the vector clock `past` if possible. It has an entry for each chain of causally ordered
-		// writers, and the chains below firstOpen accept no more writers. If transaction i follows every writer
-		// in those chains, their entries can never change again, so drop them.
+		// Try to shorten the vector clock `past`. Each entry counts writers in one chain (a series of causally
+		// ordered writers). The chains below firstOpen are retired, so their lengths are final. If `past`
+		// already counts every writer in them, we can drop those entries: countInPast treats a missing leading
+		// entry as "all writers of that chain".
 		if closed := firstOpen - first; closed > 0 && slices.Equal(past[:closed], lengths[first:firstOpen]) {
 			first, past = firstOpen, past[closed:]
 		}
 		c.firstChain[i], c.past[i] = first, past
-		// Only writers need to be tracked in the vector clocks. Leave out a writer with few causal successors
-		// too. Tracking it would put it at the end of a chain of writers, which only one of its successors
-		// could then extend. That chain would probably never grow again, and would waste an entry in every
-		// later clock.
+		// The vector clocks track only writers, and only those with many causal successors. Here is why. A
+		// writer can take over another writer's clock entry only if it is a causal successor of that writer. So
+		// if we gave an entry to a writer with few successors, probably nobody would take it over, and it would
+		// waste space in every later clock.
 		if successors[i] < trackedSuccessorsMin || !writes(i) {
 			continue
 		}
-		// Add transaction i to a chain of writers, in which each must causally follow the one before. Pick the
-		// first chain that still accepts writers, and whose last writer precedes i. If there is none, begin a
-		// new chain.
+		// Give transaction i an entry in the vector clock. Writers can share an entry if each is in the causal
+		// past of the next, which we call a chain. So look for a chain whose last writer is in i's past,
+		// skipping the retired chains below firstOpen. If there is none, begin a new chain.
 		offset := max(0, int(firstOpen-first))
 		for offset < len(past) && past[offset] != lengths[int(first)+offset] {
 			offset++
@@ -160,24 +161,27 @@ func (r *record) newClocks(ctx context.Context, order []int32, into *adjacency) 
 		c.rank[i] = lengths[chain]
 		c.past[i] = past
 		writers++
-		// Every chain of writers costs an entry in each vector clock, and new chains keep appearing: a session
-		// that begins with a write follows nobody, so it cannot extend an existing chain. Keep their number in
-		// check.
+		// Keep the vector clocks from growing without bound. They have an entry for each chain of causally
+		// ordered writers, and new chains keep appearing. For example, if a new session begins with a write,
+		// that writer has an empty causal past, so it must start a chain of its own.
 		switch {
 		case len(lengths)-int(firstOpen) <= openChainsMax:
 		case writers < writersPerChain*openChainsMax:
-			// We reached the limit after only a few writers, so the history really needs this many chains.
+			// The vector clocks hit their length limit after only a few writers. So many writers are
+			// concurrent, and starting over would soon hit the limit again. Raise it instead.
 			openChainsMax *= 2
 		default:
-			// Stop adding writers to the existing chains, so that later vector clocks can drop their entries.
+			// Retire all current clock entries: from now on, writers get new ones. A later transaction can omit
+			// the retired entries from its clock once all of their writers are in its causal past.
 			firstOpen, writers = int32(len(lengths)), 0
 		}
 	}
 	return c
 }
 
-// countInPast returns how many writers of the given causal chain are in the causal past of transaction i. If i
-// is itself in the chain, the count includes i.
+// countInPast returns one entry of transaction i's vector clock. Each entry covers a chain, which is a series
+// of causally ordered writers, and counts how many of those writers are in i's causal past. If i is itself in
+// the chain, the count includes i.
 //
 // To save memory, a clock may drop its entry for a chain once the whole chain is in the transaction's past.
 // countInPast then returns math.MaxInt32, which stands for "all of them".
@@ -195,7 +199,7 @@ func (c *vectorClocks) countInPast(i, chain int32) int32 {
 // isInPast reports whether the writer `other` is in the causal past of transaction i, or is i itself.
 func (c *vectorClocks) isInPast(i, other int32) bool {
 	if c.chain[other] == none {
-		_, named := slices.BinarySearch(c.unchained[i], other)
+		_, named := slices.BinarySearch(c.untrackedWriters[i], other)
 		return named || i == other
 	}
 	return c.countInPast(i, c.chain[other]) >= c.rank[other]
@@ -244,14 +248,15 @@ func (r *record) causalOrderings(ctx context.Context, order []int32, into *adjac
 					orderings = append(orderings, ordering{w, source, i})
 				}
 			}
-			for _, w := range c.unchained[i] {
+			for _, w := range c.untrackedWriters[i] {
 				if writesKey(r.h, w, r.key[s]) {
 					require(w)
 				}
 			}
-			// Each writer of this key that causally precedes the reader must also precede `source`. The writers
-			// are sorted into chains, in which each precedes the next. So it is enough to find, in each chain,
-			// the last writer that precedes the reader, and to add the constraint for that one.
+			// Transaction i read this key from `source`, so every other writer of the key in i's causal past
+			// must precede `source`. We need not add a constraint for each of them. The writers are grouped
+			// into causally ordered chains, such as W1, W2, W3. If W2 is the last one in i's past, then "W2
+			// precedes source" covers W1 too. So add one constraint per chain.
 			for all := writes[from[r.key[s]]:from[r.key[s]+1]]; len(all) > 0; {
 				l := c.chain[r.writer[all[len(all)-1]]]
 				known := c.countInPast(i, l) // excluding i itself

@@ -139,12 +139,12 @@ func (s *orderSearch) learn(conflict *clause) (learned *clause, level int) {
 	return learned, level
 }
 
-// suspects returns the transactions that caused the search to fail, in ascending order. `conflict` is the
-// final conflict, which arose with no guesses in force.
+// suspects returns the transactions to blame after the search has proved that no order of the writes works.
+// They are in ascending order. `conflict` is the contradiction that ended the search, s.conflict.
 //
-// It traces the conflict back through the learned clauses to the dependency cycles from which they were
-// derived. The result holds the transactions on those cycles, and the writers whose order the cycles depend
-// on.
+// That contradiction was derived, step by step, from dependency cycles that the search ran into. suspects
+// follows the derivation back to those cycles. It returns the transactions on them, and the writers whose order
+// the cycles depend on.
 func (s *orderSearch) suspects(conflict *clause) []int32 {
 	var txns []int32
 	seenClauses, seenFacts := map[*clause]bool{}, map[int32]bool{}
@@ -181,8 +181,9 @@ func (s *orderSearch) appendTransactions(txns []int32, c *clause) []int32 {
 	cycle := s.transactions(c.cycle)
 	slices.Reverse(cycle) // shortestPath lists the nodes against the direction of the edges
 	txns = append(txns, s.r.shortcutCycle(cycle, s.graphShape.order)...)
-	// Each literal of the clause stands for an order of two sequences of writes, and that order created an edge
-	// of the cycle. To reproduce the edge, the explanation needs all the transactions that made those writes.
+	// Some edges of the cycle exist only because the search put one run of consecutive writes before another.
+	// c.literals identifies those pairs of runs. An explanation can reproduce such an edge only if it has both
+	// runs in full, so add every transaction that wrote a part of them.
 	for _, l := range c.literals {
 		for _, sequence := range s.variables[l.variable()].sequences {
 			for at := sequence.first; at != none; at = s.r.next[at] {

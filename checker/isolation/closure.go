@@ -66,10 +66,9 @@ func (c *closure) compute(into *adjacency, order []int32) {
 			columns++
 		}
 	}
-	// A node reaches its successors, and everything that they reach. The main loop below therefore merges each
-	// successor's row into the node's row, unless the node is already known to reach that successor. The
-	// nearest successor usually reaches most of the others, so list the successors in topological order to save
-	// the most merges.
+	// The main loop below computes the set of nodes that each node can reach, as the union of its successors'
+	// sets. It can skip a successor that is already in the set. The nearest successor usually reaches most of
+	// the others, so we list the successors in topological order, nearest first.
 	out := newAdjacency(len(order), func(add func(node, successor int32)) {
 		for _, n := range order {
 			for _, before := range into.of(n) {

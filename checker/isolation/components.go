@@ -7,14 +7,14 @@ import (
 
 // component is a strongly connected component of the precedence graph. Every cycle lies within one component,
 // so the search in cycle_search.go examines one component at a time.
-//
-// steps[n] holds the edges from txns[n] to other transactions of the component. began[n] counts the
-// transactions in the history that ended before txns[n] began.
 type component struct {
-	txns    []int32 // ascending
+	txns []int32 // ascending
+	// steps[n] holds the edges from txns[n] to other transactions of the component.
 	steps   [][]Step
 	byStart []int32 // indices into txns, latest start first
-	began   []int32
+	// endedBeforeStart[n] is the number of transactions in the history that ended before txns[n] began. The
+	// search derives the real-time edges from it, because they are too many to store in `steps`.
+	endedBeforeStart []int32
 }
 
 // stronglyConnectedComponents returns the strongly connected components that have more than one
@@ -93,9 +93,12 @@ func (r *record) fillComponents(all []*component, componentOf []int32) {
 		t.steps = make([][]Step, len(t.txns))
 		for at, i := range t.txns {
 			place[i] = int32(at)
-			t.byStart, t.began = append(t.byStart, int32(at)), append(t.began, r.h.Txns[i].Began)
+			t.byStart = append(t.byStart, int32(at))
+			t.endedBeforeStart = append(t.endedBeforeStart, r.h.Txns[i].Began)
 		}
-		slices.SortStableFunc(t.byStart, func(a, b int32) int { return cmp.Compare(t.began[b], t.began[a]) })
+		slices.SortStableFunc(t.byStart, func(a, b int32) int {
+			return cmp.Compare(t.endedBeforeStart[b], t.endedBeforeStart[a])
+		})
 	}
 	add := func(a, b int32, kind Kind, s, next keyVersion) {
 		if a == b || a == none || b == none {

@@ -114,8 +114,9 @@ func firstRead(h *txn.History, key int32, position int) int32 {
 	}))
 }
 
-// addWitnesses looks for reads that prove the order of the appends in c. It stores each such reader in
-// Step.Witness, and returns all of them.
+// addWitnesses finds evidence for the steps of the cycle c that claim "this append came before that one". The
+// evidence is a transaction that read the list and saw that order. addWitnesses stores it in Step.Witness, and
+// returns all such transactions.
 //
 // It finds no witnesses for a cycle of more than stepsMax steps, because such a cycle is not shown in full.
 func (r *record) addWitnesses(c *Cycle) (witnesses []int32) {

@@ -21,8 +21,8 @@ type cycleClass struct {
 	name            Anomaly
 	first           Kind
 	allowsWriteRead bool // whether WriteRead steps are allowed
-	// manyReadWrites is true if the cycle must have two or more ReadWrite steps. If it is false, the cycle has
-	// exactly one (G-single, where `first` is ReadWrite), or none at all (G0 and G1c).
+	// manyReadWrites is true for the anomalies whose cycles have two or more ReadWrite steps. It is false for
+	// G-single, which has exactly one, and for G0 and G1c, which have none.
 	manyReadWrites bool
 	// adjacentReadWrites is true if the cycle must have two ReadWrite steps in a row, as for G2-item. If it is
 	// false, the cycle must not have two in a row.
@@ -64,9 +64,9 @@ type pathState struct {
 	at int32 // the transaction at the end of the path, as an index into component.txns
 	// afterReadWrite is true if the path ends with a ReadWrite step.
 	afterReadWrite bool
-	// `satisfied` is true once the path has the ReadWrite steps that the search is looking for, such as two in
-	// a row for G2-item.
-	satisfied bool
+	// hasEnoughReadWrites is true once the dependency edges followed so far include the ReadWrite edges that
+	// the anomaly calls for. For example, G2-item calls for two in a row.
+	hasEnoughReadWrites bool
 }
 
 func (p pathState) index() int32 {
@@ -74,7 +74,7 @@ func (p pathState) index() int32 {
 	if p.afterReadWrite {
 		n++
 	}
-	if p.satisfied {
+	if p.hasEnoughReadWrites {
 		n += 2
 	}
 	return n
@@ -99,17 +99,20 @@ type cycleSearch struct {
 	later     [4]int      // for each pair of pathState flags: how many entries of byStart InTime steps have visited
 }
 
-// shortestCycle returns the component's shortest cycle of class c, or nil if it finds none. The argument `by`
-// says whether the cycle may also use edges of session order or real-time order.
+// shortestCycle returns the component's shortest cycle that shows the anomaly c, such as G1c, or nil if it
+// finds none. Besides read and write dependencies, the cycle may use the edges of extraOrder, which is session
+// order, real-time order or neither.
 //
 // If the search uses up cycleSearchBudget, or ctx ends, the result is the shortest cycle found so far.
-func (t *component) shortestCycle(ctx context.Context, r *record, c cycleClass, by orderConstraint) (best []Step) {
+func (t *component) shortestCycle(
+	ctx context.Context, r *record, c cycleClass, extraOrder orderConstraint,
+) (best []Step) {
 	if ctx.Err() != nil {
 		return nil
 	}
 	positions := 4 * len(t.txns)
-	h := cycleSearch{cycleClass: c, component: t, by: by, h: r.h, indexOf: make(map[int32]int32, len(t.txns)),
-		budget:  cycleSearchBudget,
+	h := cycleSearch{cycleClass: c, component: t, by: extraOrder, h: r.h,
+		indexOf: make(map[int32]int32, len(t.txns)), budget: cycleSearchBudget,
 		visited: make([]int32, positions), via: make([]Step, positions), parent: make([]pathState, positions)}
 	for at, i := range t.txns {
 		h.indexOf[i] = int32(at)
@@ -154,10 +157,12 @@ func (h *cycleSearch) allows(s Step) bool {
 	if h.by == anyOrder {
 		return s.Kind != InSession
 	}
-	// Some edges put append A before append B only because a read returned A, and no read ever returned B. A
-	// cycle that uses such an edge hides the read that it depends on. The same violation is easier to follow as
-	// a cycle that passes through the read, which takes a ReadWrite step. So reject these edges when looking
-	// for G0 or G1c, whose cycles have no ReadWrite step.
+	// Avoid a confusing explanation. Say that T1 appended 1, T2 appended 2, and T3 read [1]. If no read ever
+	// returned 2, we still infer the step "T1 before T2", and mark it `unread`. But a cycle with that step does
+	// not mention T3's read, which is the only evidence.
+	//
+	// The same violation is clearer as a cycle that goes through T3, by a ReadWrite step. So allow an `unread`
+	// step only when searching for an anomaly that has ReadWrite steps, and not for G0 or G1c.
 	return !s.unread || h.first == ReadWrite
 }
 
@@ -173,7 +178,7 @@ func (h *cycleSearch) expand(p pathState) bool {
 		return false
 	}
 	next, _ := h.advance(p, InTime, 0)
-	for n := &h.later[next.index()]; *n < len(h.byStart) && h.began[h.byStart[*n]] > i; *n++ {
+	for n := &h.later[next.index()]; *n < len(h.byStart) && h.endedBeforeStart[h.byStart[*n]] > i; *n++ {
 		if h.visit(p, Step{From: i, To: h.txns[h.byStart[*n]], Kind: InTime, Key: none, version: none}) {
 			return true
 		}
@@ -181,8 +186,9 @@ func (h *cycleSearch) expand(p pathState) bool {
 	return false
 }
 
-// visit extends the path that ends in state p with step s, and queues the new state if it is legal and not
-// yet visited. It reports whether the step completes a cycle that shows the anomaly being sought.
+// visit is one move of the breadth-first search: from state p, it follows the dependency edge s. It queues the
+// resulting state, unless that state was visited before or the anomaly being sought cannot have such an edge
+// here. It reports whether s completes a cycle that shows the anomaly.
 func (h *cycleSearch) visit(p pathState, s Step) bool {
 	next, ok := h.advance(p, s.Kind, h.indexOf[s.To])
 	if !ok || h.visited[next.index()] == h.round {
@@ -193,7 +199,7 @@ func (h *cycleSearch) visit(p pathState, s Step) bool {
 	h.visited[at] = h.round
 	h.via[at] = s
 	h.parent[at] = p
-	closed := next.satisfied
+	closed := next.hasEnoughReadWrites
 	if h.manyReadWrites && next.afterReadWrite { // the cycle wraps around to its first step, also a ReadWrite
 		closed = h.adjacentReadWrites
 	}
@@ -225,7 +231,7 @@ func (h *cycleSearch) buildCycle(begin pathState) []Step {
 // advance extends the path p by one step, which leads to the transaction `to`. It returns false if class c
 // does not allow this kind of step here.
 func (c cycleClass) advance(p pathState, kind Kind, to int32) (pathState, bool) {
-	next := pathState{at: to, satisfied: p.satisfied, afterReadWrite: kind == ReadWrite}
+	next := pathState{at: to, hasEnoughReadWrites: p.hasEnoughReadWrites, afterReadWrite: kind == ReadWrite}
 	switch {
 	case kind == WriteRead && !c.allowsWriteRead:
 		return next, false
@@ -234,16 +240,16 @@ func (c cycleClass) advance(p pathState, kind Kind, to int32) (pathState, bool) 
 	case !c.manyReadWrites:
 		return next, false
 	case c.adjacentReadWrites:
-		next.satisfied = p.satisfied || p.afterReadWrite
+		next.hasEnoughReadWrites = p.hasEnoughReadWrites || p.afterReadWrite
 		return next, true
 	default:
-		next.satisfied = true
+		next.hasEnoughReadWrites = true
 		return next, !p.afterReadWrite
 	}
 }
 
-// findCycles returns the shortest cycle of each anomaly. For each anomaly, it also counts the strongly connected
-// components that contain such a cycle.
+// findCycles returns one example for each kind of dependency cycle in the history, such as G1c or G-single. The
+// example is the shortest that it finds. `count` says how many strongly connected components contain each kind.
 func (r *record) findCycles(ctx context.Context) (found []Cycle, count map[Anomaly]int) {
 	s, orders := graphShape{order: bySession}, []orderConstraint{anyOrder, bySession}
 	if r.h.Timed {

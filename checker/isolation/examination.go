@@ -128,7 +128,7 @@ func (e *Examination) checkLevel(ctx context.Context, l Level, p searchMode) Ver
 	if v, ok := e.impliedVerdict(l); ok && e.r.forbiddenFlaw(l) == nil {
 		return v
 	}
-	v := e.checkTracedReads(ctx, l, p)
+	v := e.checkIgnoringAmbiguousReads(ctx, l, p)
 	isAmbiguous := v.Reason != "" && v.Reason == e.r.ambiguity
 	if isAmbiguous && !e.r.h.Lists && !e.r.h.Partial {
 		if found := newSourceSearch(ctx, e.r.h, l).run(); found.Status != checker.Unknown {
@@ -145,10 +145,12 @@ func (e *Examination) checkLevel(ctx context.Context, l Level, p searchMode) Ver
 // impliedVerdict returns the verdict on l if it follows from the verdicts that have been reached so far.
 func (e *Examination) impliedVerdict(l Level) (Verdict, bool) {
 	for _, v := range e.verdicts {
-		// If a level holds, so do the weaker ones, and they can share the order of transactions that proves it.
-		// Read uncommitted is the exception, because its order may need different transactions. Say that T1
-		// timed out, and T2 read T1's write. Stronger levels conclude that T1 committed, and put it in the
-		// order. At read uncommitted, T2's read may be dirty, so T1 must stay out of the order.
+		// If a level holds, so do the weaker ones, and the same order of transactions proves it.
+		//
+		// We make an exception for read uncommitted, whose proof lists only the transactions that are known to
+		// have committed. The proof of a stronger level may list more. If T1 timed out and T2 read T1's write,
+		// a stronger level concludes that T1 committed. Read uncommitted allows dirty reads, so it cannot
+		// conclude that.
 		holds := v.Status == checker.Valid && v.Level.Implies(l) && l != ReadUncommitted
 		violated := v.Status == checker.Invalid && l.Implies(v.Level)
 		if holds || violated {
@@ -162,9 +164,10 @@ func (e *Examination) impliedVerdict(l Level) (Verdict, bool) {
 	return Verdict{}, false
 }
 
-// checkTracedReads checks level l, ignoring any read whose writer is ambiguous, as when the same value was
-// written twice. Ignoring such a read may leave the verdict Unknown.
-func (e *Examination) checkTracedReads(ctx context.Context, l Level, p searchMode) Verdict {
+// checkIgnoringAmbiguousReads checks whether the history satisfies the isolation level l. It ignores a read if
+// we cannot tell which write the read saw, as when the same value was written twice. It can still find a
+// violation among the other reads, but if it finds none in such a history, the verdict may be Unknown.
+func (e *Examination) checkIgnoringAmbiguousReads(ctx context.Context, l Level, p searchMode) Verdict {
 	if flaw := e.r.forbiddenFlaw(l); flaw != nil {
 		return Verdict{Level: l, Status: checker.Invalid, Broken: l, Flaw: flaw}
 	}
@@ -179,9 +182,9 @@ func (e *Examination) checkTracedReads(ctx context.Context, l Level, p searchMod
 	return e.r.searchLevel(ctx, l, p)
 }
 
-// A history with at least longHistoryTxns transactions counts as long, and its dependency graph is expensive to
-// build. The checker then tries a shortcut first: if a few transactions violated another isolation level, it
-// tests whether they violate the current level too.
+// longHistoryTxns is the number of transactions from which it pays to avoid building the dependency graph. The
+// checker tests several isolation levels in turn. For a history this long, it first takes the few transactions
+// that it blamed for violating an earlier level, and tests whether they also violate the current one.
 const longHistoryTxns = 10_000
 
 // reuseViolation tries to reuse a violation that was found for another level. It takes the few transactions
@@ -257,9 +260,9 @@ func (r *record) findOrder(ctx context.Context, s graphShape, p searchMode) (ord
 	// Make up to two attempts. The first searches straight away, starting from the sequence in which the
 	// transactions completed. That guess is nearly right for most histories.
 	//
-	// The second attempt does more preparation: it prunes, that is, it rules out each choice between two writes
-	// that would close a cycle. It runs if the first attempt gave up, or found a violation that involves too
-	// many transactions for a short explanation.
+	// The second attempt prunes before it searches: if putting write A before write B would create a cycle, it
+	// fixes B before A. This attempt runs if the first one gave up, or blamed too many transactions for a short
+	// explanation.
 	for _, prunes := range []bool{false, true} {
 		start, cycle := g.into.topologicalSort(ctx)
 		if cycle != nil {

@@ -8,21 +8,27 @@ import (
 	"senkei/history/txn"
 )
 
-// This file builds the Refutation for a level that has already been found violated. It prefers the simplest
-// form: a flaw, then a single cycle, and then a case analysis on a core (see cases.go).
+// This file explains why a history violates an isolation level, after the check has found that it does. It
+// prefers the simplest explanation that it can find:
 //
-// A core is a small set of transactions that violates the level by itself. The function Part copies it into a
-// history of its own, which numbers its transactions and operations afresh. Whatever is found there must be
-// translated back to the indices of the whole history.
+//  1. One impossible read, such as a read of an aborted write.
+//  2. One dependency cycle.
+//  3. Several cycles, one for each possible order of some writes; see cases.go.
+//
+// The last kind is expensive, so we look for it only in a small set of transactions that violates the level by
+// itself, called a core. The function Part copies the core into a history of its own, with new indices. The
+// result must be translated back to the indices of the whole history.
 
-// Refutation shows why a history violates an isolation level. It takes one of these forms:
+// Refutation shows why a history violates an isolation level. Normally one of three fields holds the reason:
 //
-//   - Flaw: an anomaly that no order of the transactions can explain, such as a read of an aborted write.
-//   - Cycle: a cycle of dependencies between transactions.
-//   - Either: two cases, depending on which of two transactions wrote a key first. Both lead to a violation.
-//   - If a read returned a value that was written more than once: a case for each write that it may have seen.
+//   - The field Flaw holds an anomaly that no order of the transactions can explain, such as a read of an
+//     aborted write.
+//   - The field Cycle holds a cycle of dependencies between transactions.
+//   - The field Either holds two cases, depending on which of two transactions wrote a key first. Both lead to
+//     a violation.
 //
-// If none of these forms was found, only Core is set.
+// All three are nil if no reason was found, or if the reason depends on which of several writes of the same
+// value a read saw. [Examination.Describe] puts any Refutation into words, including these.
 type Refutation struct {
 	// Core holds the transactions that take part in the violation, as ascending indices in History.Txns.
 	Core   []int32
@@ -98,8 +104,9 @@ func (e *Examination) explainSuspects(ctx context.Context, v Verdict) Refutation
 	return e.r.explainCore(ctx, v.Broken, e.r.growSuspects(ctx, v.Broken, v.Suspects))
 }
 
-// findDirectCycle returns a refutation that consists of a single cycle that l forbids, with no case split. It
-// prefers a short cycle, but the result may be of any length. It returns nil if it finds none.
+// findDirectCycle tries to explain a violation of the isolation level l with a single dependency cycle, without
+// making any assumption about the order of writes. It prefers a short cycle, but the result may be of any
+// length. It returns nil if it finds none.
 func (e *Examination) findDirectCycle(ctx context.Context, l Level) *Refutation {
 	best := e.r.missedAppend(l)
 	if lostAppend(e.r.h, best) == none {
@@ -116,10 +123,9 @@ func (e *Examination) findDirectCycle(ctx context.Context, l Level) *Refutation 
 		return nil
 	}
 	f := e.r.explainCycle(best)
-	// At the weak isolation levels, the kinds of a cycle's edges are not enough to prove a violation. The rules
-	// also depend on details, such as what a transaction had read earlier. So double-check by running the real
-	// check on a small history, made of the transactions on the cycle and the writers of the values that they
-	// read.
+	// At the weak isolation levels, a cycle that looks forbidden may in fact be allowed, because the rules also
+	// depend on details such as what a transaction had read earlier. So confirm the violation. Take the
+	// transactions on the cycle, add those that they read from, and check the level on this small history.
 	needsCheck := l.isRegistersOnly() || l == ReadUncommitted
 	if needsCheck && !e.r.isViolatedBy(ctx, l, withSources(e.r.h, f.Core...), boundedSearch) {
 		return nil
@@ -142,8 +148,8 @@ func (r *record) explainCycle(c *Cycle) *Refutation {
 // such a cycle. The result is cached.
 func (e *Examination) findCycles(ctx context.Context) ([]Cycle, map[Anomaly]int) {
 	if e.cycleCounts == nil {
-		// The cached cycles are used for every isolation level, so they must not rely on a guarantee that only
-		// the stronger levels give, namely that a read-modify-write is atomic.
+		// All isolation levels share this cache, so compute it without assuming that a read-modify-write is
+		// atomic. The levels below snapshot isolation do not promise that.
 		e.cycleCache, e.cycleCounts = e.r.withoutAtomicUpdates().findCycles(ctx)
 	}
 	return e.cycleCache, e.cycleCounts
@@ -267,11 +273,11 @@ func translateVersions(h, part *txn.History, versions []int32) (same []int32) {
 	return same
 }
 
-// translateToWhole converts a refutation of the smaller history `part` into a refutation of the whole history
-// r.h, by rewriting its indices in place. Transaction i of `part` is transaction txns[i] of r.h.
+// translateToWhole is for an explanation f that was found in `part`, an excerpt of the history r.h. It rewrites
+// the indices in f so that they refer to r.h. Transaction i of `part` is transaction txns[i] of r.h.
 //
-// It returns the additional transactions of r.h that the explanation cites: those whose reads show the order of
-// two appends.
+// If f claims that one append came before another, translateToWhole also looks in r.h for a transaction that
+// read them in that order. It returns these transactions, so that the caller can show them too.
 func (f *Refutation) translateToWhole(r *record, part *txn.History, txns []int32) (witnesses []int32) {
 	h := r.h
 	op := func(i, n int32) int32 {

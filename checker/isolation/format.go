@@ -24,7 +24,8 @@ type Explanation struct {
 }
 
 // Precedence is one edge of the dependency cycle in an Explanation. It says why the transaction `Before` must
-// precede the transaction `After`. Both are indices into Explanation.Cast.
+// precede the transaction `After`. Both are indices into the explanation's list of transactions,
+// Explanation.Cast.
 type Precedence struct {
 	Before int    `json:"before"`
 	After  int    `json:"after"`

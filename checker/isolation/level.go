@@ -83,9 +83,11 @@ var shapes = map[Level]graphShape{
 	StrictSerializable:       {false, byTime},
 }
 
-// isRegistersOnly reports whether l is ReadCommitted, ReadAtomic or Causal. The rules of these three levels are
-// defined for registers only. For a history of lists, ReadCommitted is checked as the similar level PL2, and
-// the other two have no check of their own.
+// isRegistersOnly reports whether l is ReadCommitted, ReadAtomic or Causal, whose rules are defined for
+// registers but not for lists.
+//
+// On lists, ReadCommitted is checked as the similar level PL2. ReadAtomic and Causal are reported as Unknown,
+// unless their verdict follows from that of another level.
 func (l Level) isRegistersOnly() bool { return l == ReadCommitted || l == ReadAtomic || l == Causal }
 
 // Words returns the level's name as a noun phrase, such as "strict serializability".

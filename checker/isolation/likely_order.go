@@ -5,19 +5,19 @@ import (
 	"slices"
 )
 
-// likelyOrder guesses the order of the commits in a history that has no timestamps. The order in the file is
-// a poor guess, because such files often list one session after another.
+// likelyOrder guesses the order in which the transactions committed, to give the search a good starting point.
+// A wrong guess costs only time. The guess is for histories without timestamps, whose files often list one
+// session after another, so that the order in the file says little.
 //
-// The guess is based on reads and on session order. It uses session order even if the level ignores sessions,
-// because sessions still show when things happened. The guess only guides the search, and adds no edges.
-//
-// likelyOrder returns nil if reads and sessions form a cycle. It also returns nil if the history has
-// timestamps, because the transactions are then already in order of completion.
+// It returns nil if the history has timestamps, because the transactions are then already in order of
+// completion. It also returns nil if reads and session order contradict each other.
 func (g *graph) likelyOrder(ctx context.Context) (commits []int32) {
 	r := g.r
 	if r.h.Timed {
 		return nil
 	}
+	// Put each transaction after those that it read from, and after the earlier ones of its session. Sessions
+	// show when things happened, so we use them even if the isolation level ignores them.
 	into := newAdjacency(len(r.h.Txns), func(add func(node, before int32)) {
 		r.addSessionEdges(func(a, b int32) { add(b, a) })
 		for s, writer := range r.writer {

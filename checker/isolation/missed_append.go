@@ -26,9 +26,12 @@ func (r *record) missedAppend(l Level) *Cycle {
 	return r.missedAppendInOrder(byTime)
 }
 
-// missedAppendInOrder looks for a committed append that no read ever returned, although a later transaction
-// read the same list. `by` says whether "later" means in the same session or in real time. It returns the cycle
-// that the two transactions form, or nil if there is no such pair.
+// missedAppendInOrder looks for two transactions like these: T1 committed an append that no read ever returned,
+// and T2 read the same list afterwards. `by` defines "afterwards": later in the same session, or later in real
+// time.
+//
+// T2 ran after T1, but it missed the append, so it must also precede T1. missedAppendInOrder returns this
+// cycle, or nil if there is no such pair.
 func (r *record) missedAppendInOrder(by orderConstraint) *Cycle {
 	type scope struct{ session, key int32 }
 	first := map[scope]int32{} // the earliest committed append that no read shows, as an index in Ops
@@ -75,11 +78,11 @@ func (r *record) missedAppendInOrder(by orderConstraint) *Cycle {
 	return nil
 }
 
-// firstLaterElement returns the first element in a read of a list that was appended by a transaction that ended
-// after the transaction `writer`. It returns `none` if there is no such element.
+// firstLaterElement helps to tell whether an append by the transaction `writer` was lost, or is merely slow to
+// appear. If a read lacks that append but has a newer one, the list has moved on without it.
 //
-// This helps to tell whether an append by `writer` was lost, or is merely slow to appear. If a read lacks that
-// append but has a later one, the list has moved on without it.
+// It scans the elements that `read` returned, and returns the first whose transaction ended after `writer` did.
+// It returns `none` if there is no such element.
 func firstLaterElement(h *txn.History, read txn.Op, writer int32) int32 {
 	for _, v := range h.Orders[read.Key()][:read.Version] {
 		if h.Versions[v].Writer > writer {

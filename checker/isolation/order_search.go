@@ -7,15 +7,19 @@ import (
 )
 
 // orderSearch looks for an order of each key's writes that keeps the precedence graph acyclic. It uses
-// conflict-driven clause learning, as a SAT solver does. Writes that must directly follow each other are
-// treated as one writeSequence, so each choice is about which of two sequences comes first.
+// conflict-driven clause learning, as a SAT solver does.
 //
-// The search starts from a topological order of the graph, and repeats these steps:
+// For example, take a check of serializability in which T1 writes x = 1, T2 writes x = 2, and T3 reads x = 1.
+// The order T1, T2, T3 does not work, because T2 overwrites x before T3 has read it. Say that the search
+// guesses that T1 wrote first. Then T3 must read before T2 writes, so the search adds the edges from T1 to T2
+// and from T3 to T2, and the order becomes T1, T3, T2.
 //
-//  1. Find two writes to one key that overlap in the topological order. They overlap if the second write
-//     comes too early: before the first has committed, or before everybody has read the first value. If no
-//     writes overlap, the order is a solution. A history that is nearly in order therefore costs little.
-//  2. Guess which of the two comes first. Add the edges that follow from the guess, and update the
+// In general, the search starts from a topological order of the graph, and repeats these steps:
+//
+//  1. Find a write that comes too early in the topological order: before the previous write to its key has
+//     committed, or before everybody has read the previous value. If there is none, the order is a solution. A
+//     history that is nearly in order therefore costs little.
+//  2. Guess which of those two writes comes first. Add the edges that follow from the guess, and update the
 //     topological order to respect them.
 //  3. If the new edges close a cycle, learn a clause that rules out the choices that caused the cycle. Then
 //     undo guesses, back to the earliest point at which that clause forces a different choice. The topological
@@ -24,23 +28,20 @@ import (
 // If a cycle remains when there is no guess left to undo, the isolation level is violated. The transactions on
 // the cycles that led there are the starting point for explaining the violation.
 //
-// For example, take a check of serializability in which T1 writes x = 1, T2 writes x = 2, and T3 reads x = 1.
-// In the order T1, T2, T3, the writes overlap, because T2 overwrites x before T3 has read it. Say that the
-// search guesses that T1 wrote first. Then T3 must read before T2 writes, so the search adds the edges from T1
-// to T2 and from T3 to T2, and the order becomes T1, T3, T2.
+// Writes that must directly follow each other form one writeSequence, and the search moves them as a unit.
 type orderSearch struct {
 	*polygraph
 	ctx context.Context
 
 	variables []variable
-	// firstVariable and variableOf together map a pair of write sequences {a, b} to the SAT variable that
-	// decides their order. A sequence is identified by writeSequence.first, and a is the lower of the two.
+	// The next two fields find the SAT variable that decides which of two runs of writes, a and b, comes first.
+	// A run is identified by the version number of its first write, and a < b.
 	//
-	// Most sequences are compared with only one other, and a slice is much faster than a map. So
-	// firstVariable[a] holds one variable for a, and only additional ones go in variableOf[{a, b}].
-	firstVariable []int32
-	variableOf    map[[2]keyVersion]int32
-	watches       map[literal][]*clause // the learned clauses to visit when a literal becomes false
+	// The map variableOf[{a, b}] alone would do, but maps are slow, and most runs are compared with only one
+	// other. So fastVariableOf[a] holds one variable for a, and only additional ones go in the map.
+	fastVariableOf []int32
+	variableOf     map[[2]keyVersion]int32
+	watches        map[literal][]*clause // the learned clauses to visit when a literal becomes false
 	// Before the search begins, the `prune` method deduces the order of some writes, and creates a variable for
 	// each deduction. forced[v] records the reason for variable v. The variables that the search creates later
 	// have higher numbers, and no entry here.
@@ -101,8 +102,8 @@ func (s *orderSearch) enableRestarts() {
 	s.restartAt = conflictsPerRestartMin + s.nodes/nodesPerConflict
 }
 
-// enqueue adds key k to the search's work list. The search will then check whether any two writes to k overlap
-// in the graph's topological order, and if so, choose which comes first.
+// enqueue adds key k to the search's work list. The search will then check that, in the graph's current
+// topological order, no write to k comes before the previous value has been committed and read.
 func (s *orderSearch) enqueue(k int32) {
 	if !s.queued[k] && len(s.sequences[k]) > 1 {
 		s.queued[k] = true
@@ -145,21 +146,22 @@ func (s *orderSearch) run() (order []int32, possible bool) {
 				continue
 			}
 			s.enqueue(k)
-			// The writes in a do not entirely precede those in b, so we must choose which come first. Prefer
-			// the choice that disturbs the topological order least, and swap the names so that this choice is
-			// "a before b".
+			// As the graph is ordered now, sequence `b` starts writing before sequence `a` is done, so we must
+			// choose which goes first. Prefer the choice that disturbs the order least. From here on, `a` is
+			// the sequence that we put first.
 			bFirstCost := s.displacement(b, a)
 			if bFirstCost < aFirstCost {
 				a, b = b, a
 			}
-			// Guess that the writes in a precede those in b. There is nothing to guess if bFirstCost is 0: an
-			// earlier guess in this loop has then already moved the two apart.
+			// Guess that sequence `a` precedes sequence `b`. No guess is needed if bFirstCost is 0, which means
+			// that the graph's order already has one sequence entirely before the other. That happens if an
+			// earlier guess in this loop reordered the graph after we sorted the sequences.
 			if bFirstCost > 0 && !s.decide(s.literalOf(a, b)) {
 				return nil, false
 			}
-			// Deciding the order of two sequences of writes moves nodes around, so the two may have changed
-			// places. Sort them again, so that the next iteration continues with whichever is now later. As in
-			// bubble sort, a sequence can thus move a long way in a single pass.
+			// A guess reorders the graph, so sequences[n] may now start before sequences[n-1]. If so, swap
+			// them, so that the next iteration compares the later of the two with sequences[n+1]. As in bubble
+			// sort, one pass can thus carry a sequence a long way.
 			s.sortSequences(sequences[n-1 : n+1])
 		}
 	}
@@ -171,8 +173,8 @@ func (s *orderSearch) run() (order []int32, possible bool) {
 // transactions really committed.
 //
 // The reset is needed because each guess moves nodes in the topological order, and undoing the guess does not
-// move them back. The order would drift ever further from the real one, and new overlaps between writes would
-// appear faster than the search can resolve them.
+// move them back. The order would drift ever further from the real one, and writes would get misplaced faster
+// than the search can repair them.
 func (s *orderSearch) restart() {
 	if len(s.decisions) > 0 {
 		s.backtrack(0)
@@ -190,13 +192,13 @@ func (s *orderSearch) literalOf(a, b writeSequence) literal {
 	if a.first > b.first {
 		return s.literalOf(b, a).not()
 	}
-	if s.firstVariable == nil {
-		s.firstVariable = nones(len(s.r.writer))
+	if s.fastVariableOf == nil {
+		s.fastVariableOf = nones(len(s.r.writer))
 	}
-	v := s.firstVariable[a.first]
+	v := s.fastVariableOf[a.first]
 	if v == none {
 		v = s.newVariable(a, b)
-		s.firstVariable[a.first] = v
+		s.fastVariableOf[a.first] = v
 	}
 	if s.variables[v].sequences[1] == b {
 		return literal(2 * v)
@@ -252,10 +254,11 @@ func (s *orderSearch) decide(l literal) bool {
 	return true
 }
 
-// propagate works out the consequences of the literals that were assigned since its last call. Each literal
-// orders two sequences of writes, so propagate adds the edges for that order to the graph. A literal may also
-// leave a learned clause with only one way to be true. propagate then assigns that remaining literal, and
-// processes it in turn.
+// propagate is the unit propagation of a SAT solver. Here a literal is a choice such as "write A precedes write
+// B", and a clause is a list of such choices, of which at least one must hold.
+//
+// For each newly assigned literal, propagate adds the corresponding edges to the graph. If that literal rules
+// out all but one of a clause's choices, propagate assigns the remaining one, and processes it in turn.
 //
 // If it runs into a contradiction, it returns a clause whose literals are all false. Otherwise it returns nil.
 func (s *orderSearch) propagate() (conflict *clause) {
@@ -272,8 +275,8 @@ func (s *orderSearch) propagate() (conflict *clause) {
 	return nil
 }
 
-// addEdges adds the edges that the literal l implies. If an edge would close a cycle, addEdges stops there and returns
-// the cycle.
+// addEdges adds the graph edges that enforce l, a choice such as "write A precedes write B". If an edge would
+// close a cycle, addEdges stops there and returns the cycle.
 func (s *orderSearch) addEdges(l literal) *path {
 	sequences := s.variables[l.variable()].sequences
 	for from, to := range s.edges(sequences[l&1], sequences[l.not()&1]) {

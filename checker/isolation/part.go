@@ -73,9 +73,9 @@ func (p *partBuilder) version(v int32) int32 {
 	return p.versions[v]
 }
 
-// copyLists gives the smaller history its own History.Orders, which holds the elements of each list in the
-// order that reads revealed. An element is dropped if its writer was left out of the smaller history. An
-// element that several transactions appended (txn.Several) is always kept.
+// copyLists copies the contents of each list (History.Orders) from the whole history to the excerpt that p is
+// building. It drops an element if the transaction that appended it is not in the excerpt. An element that
+// several transactions appended (txn.Several) is always kept.
 func (p *partBuilder) copyLists() {
 	p.part.Orders = make([][]int32, len(p.wholeKeys))
 	lengths := make([][]int32, len(p.wholeKeys)) // lengths[key][n]: how many of the list's first n elements stay
@@ -89,7 +89,9 @@ func (p *partBuilder) copyLists() {
 			lengths[n] = append(lengths[n], int32(len(p.part.Orders[n])))
 		}
 	}
-	// A read of a list is stored as the number of elements that it returned, so subtract the dropped ones.
+	// A read of a list is stored as the number of elements that it returned. The loop above removed the
+	// elements whose writers are not in the excerpt, so count again: if [1, 2, 3] lost the 2, a read of 3
+	// elements becomes a read of 2.
 	for n, op := range p.part.Ops {
 		if op.Kind() == txn.Read {
 			p.part.Ops[n].Version = lengths[op.Key()][op.Version]

@@ -25,11 +25,11 @@ type polygraph struct {
 	added             []addedEdge
 	firstIn, firstOut []int32 // by node: the index in `added` of its newest edge in and out, or none
 
-	visited           []uint32 // by node: the last traversal that visited it
-	epoch             uint32
-	parent            []int32   // by node: its predecessor in the forward traversal
-	parentCause       []literal // by node: the literal that added the edge from its parent, or none
-	reached, reaching []int32   // the nodes that the forward and the backward traversal visited
+	visited                []uint32 // by node: the last traversal that visited it
+	epoch                  uint32
+	parent                 []int32   // by node: its predecessor in the forward traversal
+	parentCause            []literal // by node: the literal that added the edge from its parent, or none
+	descendants, ancestors []int32   // the nodes that the forward and the backward traversal visited
 }
 
 // A writeSequence holds one or more writes to a key that must directly follow each other. For example, if T2
@@ -127,11 +127,10 @@ func (p *polygraph) edges(a, b writeSequence) iter.Seq2[int32, int32] {
 
 // displacement estimates how much the current topological order would have to change to put the writes in `a`
 // before the writes in `b`. The result is 0 if they are in that order already.
-//
-// Otherwise, some of the edges from p.edges(a, b) point backward in the order. The result is then the greatest
-// number of positions by which such an edge points backward.
 func (p *polygraph) displacement(a, b writeSequence) (worst int32) {
 	for from, to := range p.edges(a, b) {
+		// The node `from` has to precede the node `to`. If `from` is at position 9 and `to` is at position 4,
+		// one of them has to move by 5 positions.
 		worst = max(worst, p.rank[from]-p.rank[to])
 	}
 	return worst
@@ -185,8 +184,7 @@ func (p *polygraph) insert(from, to int32, cause literal) (moved []int32, cycle 
 // two nodes are the same, it looks for a cycle through that node. The path may use the graph's own edges, and
 // the first addedCount edges of p.added.
 //
-// If there is no path, p.reached is left holding the nodes that `from` can reach and that precede `goal` in
-// p.order. The `reorder` method needs those.
+// As a side effect, it leaves the nodes that it visited in p.descendants. The `reorder` method uses them.
 func (p *polygraph) shortestPath(from, goal int32, addedCount int) *path {
 	// In an acyclic graph, a path only moves forward in topological order, so we can skip the nodes that come
 	// after the goal. If the caller is looking for a cycle, some edges must point backward, so we cannot skip
@@ -196,15 +194,15 @@ func (p *polygraph) shortestPath(from, goal int32, addedCount int) *path {
 		rankMax = math.MaxInt32
 	}
 	p.epoch++
-	p.reached = append(p.reached[:0], from)
+	p.descendants = append(p.descendants[:0], from)
 	visit := func(from, to int32, cause literal) {
 		if p.visited[to] != p.epoch && p.rank[to] <= rankMax {
 			p.visited[to], p.parent[to], p.parentCause[to] = p.epoch, from, cause
-			p.reached = append(p.reached, to)
+			p.descendants = append(p.descendants, to)
 		}
 	}
-	for n := 0; n < len(p.reached) && p.visited[goal] != p.epoch; n++ {
-		at := p.reached[n]
+	for n := 0; n < len(p.descendants) && p.visited[goal] != p.epoch; n++ {
+		at := p.descendants[n]
 		for _, to := range p.out.of(at) {
 			visit(at, to, none)
 		}
@@ -214,7 +212,7 @@ func (p *polygraph) shortestPath(from, goal int32, addedCount int) *path {
 			}
 		}
 	}
-	p.budget -= len(p.reached)
+	p.budget -= len(p.descendants)
 	if p.visited[goal] != p.epoch {
 		return nil
 	}
@@ -228,19 +226,19 @@ func (p *polygraph) shortestPath(from, goal int32, addedCount int) *path {
 	return found
 }
 
-// searchBackward collects in p.reaching the given node and all nodes that have a path to it. It ignores nodes whose
+// searchBackward collects in p.ancestors the given node and all nodes that have a path to it. It ignores nodes whose
 // rank is below rankMin.
 func (p *polygraph) searchBackward(node, rankMin int32) {
 	p.epoch++
-	p.reaching = append(p.reaching[:0], node)
+	p.ancestors = append(p.ancestors[:0], node)
 	visit := func(from int32) {
 		if p.visited[from] != p.epoch && p.rank[from] >= rankMin {
 			p.visited[from] = p.epoch
-			p.reaching = append(p.reaching, from)
+			p.ancestors = append(p.ancestors, from)
 		}
 	}
-	for n := 0; n < len(p.reaching); n++ {
-		to := p.reaching[n]
+	for n := 0; n < len(p.ancestors); n++ {
+		to := p.ancestors[n]
 		for _, from := range p.into.of(to) {
 			visit(from)
 		}
@@ -250,12 +248,14 @@ func (p *polygraph) searchBackward(node, rankMin int32) {
 	}
 }
 
-// reorder repairs the topological order by moving all nodes in p.reaching ahead of all nodes in p.reached. It
-// reuses the positions that these nodes already occupy, so no other node moves. It returns the nodes of both
-// groups.
+// reorder repairs the topological order when a new edge, from X to Y, points backward in it. The caller must
+// have collected X and its ancestors in p.ancestors, and Y and its descendants in p.descendants.
+//
+// reorder moves the first group ahead of the second. It reuses the positions that these nodes already occupy,
+// so no other node moves. It returns the nodes of both groups.
 func (p *polygraph) reorder() (moved []int32) {
-	ranks := make([]int32, 0, len(p.reaching)+len(p.reached))
-	for _, nodes := range [][]int32{p.reaching, p.reached} {
+	ranks := make([]int32, 0, len(p.ancestors)+len(p.descendants))
+	for _, nodes := range [][]int32{p.ancestors, p.descendants} {
 		from := len(ranks)
 		for _, n := range nodes {
 			ranks = append(ranks, p.rank[n])

@@ -9,13 +9,14 @@ import (
 	"senkei/history/txn"
 )
 
-// prover builds the proof that a certificate records for a violated level. The proof is either a cycle of
-// transactions or a case analysis. A case analysis splits on the order of writers, and every case ends in a
-// cycle (see certificate.Case). The history h must be small, because the prover tries every pair of
-// operations.
+// prover builds the proof that a certificate records when an isolation level is violated. The simplest proof is
+// one dependency cycle. If the order of two writers is unknown, the proof gives a cycle for "T1 before T2" and
+// another for "T2 before T1", and such cases may nest (see certificate.Case).
 //
 // Each edge of a cycle must pass checkStep, which applies the verifier's own rules. The prover may therefore
 // fail to find a proof, but never finds a wrong one.
+//
+// The history h must be small, because the prover tries every pair of operations.
 type prover struct {
 	h         *txn.History
 	level     string
@@ -30,11 +31,11 @@ type link struct {
 	step     certificate.Step
 }
 
-// prove returns a proof of the violation, or nil if it finds none. The proof may take for granted the orders of
-// transactions in p.assumed.
+// prove returns a proof of the violation, or nil if it finds none. p.assumed holds the assumptions that the
+// proof may use, each of the form "T1 precedes T2".
 //
-// If those orders already lead to a cycle, that cycle is the proof. Otherwise prove picks two transactions that
-// write the same key, and calls itself for each of their two possible orders.
+// If there is already a cycle under those assumptions, that cycle is the proof. Otherwise prove picks two
+// transactions that write the same key, and calls itself for each of their two possible orders.
 func (p *prover) prove(ctx context.Context) []certificate.Case {
 	if cycle := p.shortestCycle(ctx); cycle != nil {
 		return []certificate.Case{{Cycle: cycle}}
@@ -84,10 +85,10 @@ func (p *prover) assume(ctx context.Context, a, b int32) []certificate.Case {
 	return p.prove(ctx)
 }
 
-// unorderedWriters returns the pairs of transactions on which a proof could branch, with one case for "A before
-// B" and one for "B before A". These are the pairs that write a common key, and are not yet in p.assumed.
+// unorderedWriters returns the pairs of transactions that write a common key, and whose order the proof has not
+// assumed yet. The proof can split into two cases on any such pair: "A before B" and "B before A".
 //
-// The verifier accepts such branching only at snapshot isolation and above, so for weaker levels the result is
+// The verifier accepts such a split only at snapshot isolation and above, so for weaker levels the result is
 // nil.
 func (p *prover) unorderedWriters() (pairs [][2]int32) {
 	if _, ok := shapes[Level(p.level)]; !ok {
@@ -106,8 +107,8 @@ func (p *prover) unorderedWriters() (pairs [][2]int32) {
 	return pairs
 }
 
-// The method `links` returns all the edges between transactions that a proof may use. The certificate verifier
-// accepts each of them, given the history and the orders of transactions in p.assumed.
+// The method `links` returns all the edges between transactions that the certificate verifier would accept. An
+// edge may follow from the history alone, or from an assumption such as "T1 precedes T2" in p.assumed.
 //
 // There is at most one edge from any transaction to another. A ReadWrite edge is chosen only if no other kind
 // is available.
@@ -151,8 +152,8 @@ func (p *prover) links(ctx context.Context) (all []link) {
 	return all
 }
 
-// shortestCycle returns the shortest cycle that the level forbids under the current assumptions, or nil if there is
-// none.
+// shortestCycle returns the shortest dependency cycle that the isolation level forbids, or nil if there is
+// none. The cycle may rely on the assumptions in p.assumed, such as "T1 precedes T2".
 func (p *prover) shortestCycle(ctx context.Context) (best []certificate.Step) {
 	links, from := p.links(ctx), make([][]link, len(p.h.Txns))
 	for _, l := range links {

@@ -5,13 +5,12 @@ import (
 	"slices"
 )
 
-// This file reduces the number of guesses that the search for a write order has to make. It deduces some orders
-// in advance, which is called pruning: given two writes A and B to the same key, if putting A first would
-// create a cycle, then B must come first.
+// This file reduces the number of guesses that the search for a write order has to make. It deduces some
+// answers in advance, which is called pruning: given two writes A and B to the same key, if putting A first
+// would create a dependency cycle, then B must come first.
 //
-// Pruning only speeds up the search and simplifies explanations. It may skip pairs of writes and leave out
-// edges, because the search checks every key afterwards. But it must never settle on an order when the opposite
-// order is still possible.
+// Pruning only speeds up the search and simplifies explanations. It is allowed to miss deductions, because the
+// search checks every key afterwards. But each deduction that it makes must be certain.
 
 // These constants limit the work spent on deducing write orders before the search. A large history has too many
 // pairs of writes to compare them all, so each write is compared only with those near it.
@@ -75,20 +74,22 @@ func (s *orderSearch) prune() (suspects []int32) {
 	}
 }
 
-// pruneKey deduces what it can about the order of one key's writes. It takes the sequences of writes in pairs,
-// and if one order of a pair would create a cycle, it adds the edges for the opposite order. Each sequence is
-// paired with at most `window` later ones.
+// pruneKey deduces what it can about the order of one key's writes, and adds the resulting edges to the graph.
+// `sequences` holds those writes, grouped into runs that must stay together. Each run is compared with at most
+// `window` later ones.
 //
-// `reach` must be the transitive closure of the graph as it was when s.added had the length `edges`.
+// `reach` says which nodes had a path between them at the start of this round of pruning, and `edges` is the
+// length that s.added had then.
 //
-// If both orders of a pair would create a cycle, the isolation level is violated. pruneKey then adds the edges
-// for one order anyway, so that the graph has a cycle that shows the violation. It returns one node from each
-// such cycle.
+// If the deductions contradict each other, the graph now has cycles, and the isolation level is violated.
+// pruneKey returns a node on each cycle that it knows of.
 func (s *orderSearch) pruneKey(
 	sequences []writeSequence, window int, reach *closure, edges int,
 ) (contradicted []int32) {
-	// obstacle reports whether the writes in `a` cannot precede those in `b`, because one of the edges for that
-	// order would close a cycle. If so, it also returns the graph path that forms the rest of the cycle.
+	// obstacle reports whether it is impossible for the writes in `a` to precede those in `b`. That order needs
+	// certain edges, such as one from the last writer in `a` to the first writer in `b`. If the graph already
+	// has a path in the opposite direction, the edge would close a cycle, and obstacle returns the ends of that
+	// path.
 	obstacle := func(a, b writeSequence) (forcedOrder, bool) {
 		for from, to := range s.edges(a, b) {
 			if reach.reaches(to, from) {
@@ -117,6 +118,8 @@ func (s *orderSearch) pruneKey(
 			case isBFirst:
 				s.force(b, a, whyBFirst, reach)
 			}
+			// Neither order is possible. We have added the edges for one of them anyway, so that the graph has
+			// a cycle that shows the violation.
 			if isAFirst && isBFirst {
 				contradicted = append(contradicted, whyBFirst.from)
 			}
@@ -146,8 +149,9 @@ func (s *orderSearch) force(a, b writeSequence, why forcedOrder, reach *closure)
 // reasonOf returns the clause that forced the value of variable v. Call it only for a variable whose value was
 // deduced without any guess.
 func (s *orderSearch) reasonOf(v int32) *clause {
-	// The `prune` method deduces many values, and an explanation needs the reasons for only a few. So `prune`
-	// does not build their clauses, and we do it here on first use.
+	// The reason is missing if the `prune` method deduced this variable's value. `prune` makes many deductions,
+	// and an explanation needs only a few, so it just leaves a short note in s.forced. Build the full reason
+	// from that note on first use.
 	if s.variables[v].reason == nil {
 		why := s.forced[v]
 		cycle := s.shortestPath(why.from, why.to, why.edges)
@@ -157,12 +161,11 @@ func (s *orderSearch) reasonOf(v int32) *clause {
 	return s.variables[v].reason
 }
 
-// fewestSuspects returns a small set of transactions to blame when the deduced write orders form a cycle. Each
-// given node must lie on a cycle.
+// fewestSuspects returns a small set of transactions that is enough to show a violation, after pruning has left
+// cycles in the graph. Each of the given graph nodes must lie on a cycle.
 //
-// For each node, it takes the shortest cycle through that node, and collects the transactions that are needed
-// to show this cycle. It returns the smallest such set. It stops early once a set has at most smallCoreSize
-// transactions, or when the budget runs out.
+// It examines the shortest cycle through each node, and picks the cycle that takes the fewest transactions to
+// explain. It stops early once it has one that takes at most smallCoreSize, or when the budget runs out.
 func (s *orderSearch) fewestSuspects(nodes []int32) []int32 {
 	const traversals = 200 // the budget, in traversals of the whole graph
 	s.budget = traversals * s.nodes

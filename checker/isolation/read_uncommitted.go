@@ -44,12 +44,14 @@ func (r *record) checkReadUncommitted(ctx context.Context) Verdict {
 
 func (r *record) isCommitted(i int32) bool { return i >= 0 && r.h.Txns[i].Outcome == txn.Committed }
 
-// committedAppends yields pairs of versions of a list, where version s is known to be older than version
-// `next`. It considers only committed transactions, and skips a pair if one transaction wrote both versions.
+// committedAppends yields pairs of appends to the same list whose order is known. Each append is identified by
+// the version of the list that it created. Only committed transactions count, and a pair is skipped if one
+// transaction made both appends.
 //
-// For example, say that a read returned [1, 2], and that 3 and 4 were appended but never read. Then 1 precedes
-// 2. Both 3 and 4 follow 2, but their own order is unknown. So the pairs are (1, 2), (2, 3) and (2, 4).
-func (r *record) committedAppends(yield func(s, next keyVersion)) {
+// For example, say that a read returned [1, 2], and that 3 and 4 were appended but never read. Then the append
+// of 1 precedes that of 2. Both 3 and 4 follow 2, but their own order is unknown. So the pairs are (1, 2), (2,
+// 3) and (2, 4).
+func (r *record) committedAppends(yield func(older, newer keyVersion)) {
 	if !r.h.Lists {
 		return
 	}

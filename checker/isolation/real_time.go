@@ -32,11 +32,10 @@ func newRealTimeNodes(h *txn.History, first int32) realTimeNodes {
 
 func (m realTimeNodes) count() int { return int(m.nodesBefore[len(m.nodesBefore)-1]) }
 
-// nodeAfter returns the auxiliary graph node for a moment in real time. The moment is given as the number of
-// transactions that had completed by then, which is also how Txn.Began measures time.
+// nodeAfter returns a node of the timeline, the chain of graph nodes that represents real time. The node for
+// completions = 3, say, is the first one that lies after 3 transactions have ended.
 //
-// Only moments at which some transaction began have a node. For any other moment, the result is the next later
-// node.
+// The timeline has nodes only where transactions begin, so several arguments may give the same node.
 func (m realTimeNodes) nodeAfter(completions int32) int32 {
 	return m.first + m.nodesBefore[completions]
 }
@@ -53,9 +52,9 @@ func (m realTimeNodes) addEdges(g *graph, before func(a, b int32)) {
 			continue
 		}
 		before(m.nodeAfter(t.Began), g.start(i))
-		// Transaction i must commit before every transaction that began after i ended. One edge is enough for
-		// that: to the auxiliary node for the moment at which i ended. Transactions are numbered from 0 in
-		// order of completion, so that is the moment of i+1 completions.
+		// Transaction i must commit before every transaction that began after i ended. All of those are
+		// reachable from the next node on the timeline, so one edge to that node is enough. Transactions are
+		// numbered from 0 in the order in which they end, so when i ends, i+1 transactions have ended.
 		anyBeganLater := int(m.nodesBefore[i+1]) < m.count()
 		if t.Outcome == txn.Committed && anyBeganLater {
 			before(g.commit(i), m.nodeAfter(i+1))

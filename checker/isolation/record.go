@@ -15,8 +15,8 @@ import (
 // Not every write creates a version. If a transaction writes x = 1 and then x = 2, it leaves only one version
 // behind, x = 2. Likewise, a transaction's consecutive appends to a list form one version.
 //
-// Despite its name, txn.History.Versions lists every written value, including that x = 1. Do not index it with
-// a keyVersion.
+// A keyVersion is not an index into txn.History.Versions. That slice has an entry for every written value, so
+// it would list both x = 1 and x = 2.
 type keyVersion = int32
 
 // The constant `none` stands for a missing index, such as that of a transaction, an operation or a version.
@@ -36,9 +36,9 @@ type record struct {
 	// unknown outcome whose writes were read. Any other transaction of unknown outcome can be ignored.
 	tookEffect []bool
 
-	// firstUnordered is the number of the first version whose place in its key's write order no read shows
-	// directly. Versions are numbered so that all of these come last. The lower numbers belong to the initial
-	// states, and to the appends that some read returned.
+	// firstUnordered divides the version numbers into two ranges. For a version below it, we know exactly where
+	// it stands among its key's writes: it is an initial state, or a read of a list showed its position. From
+	// firstUnordered on, the order has to be deduced or guessed.
 	firstUnordered int
 
 	writer []int32 // by keyVersion; none for an initial state or an untraceable writer
@@ -116,9 +116,9 @@ func newRecord(h *txn.History) *record {
 	}
 	most := len(h.Keys) + len(h.Versions) // an upper bound on the number of key versions, unless values repeat
 	r.writer, r.key, r.nextInList = make([]int32, 0, most), make([]int32, 0, most), make([]keyVersion, 0, most)
-	// Versions are numbered in the order in which we add them. Add the initial states first, and then the
-	// appends that a read returned. These all have a known place in their key's write order, and other code
-	// recognizes them by a number below r.firstUnordered.
+	// Versions are numbered in the order in which we add them. Begin with those whose position among their
+	// key's writes is certain: the initial states, and the list elements that appear in some read. Other code
+	// can then test for a certain position by comparing with r.firstUnordered.
 	for k := range h.Keys {
 		r.addVersion(none, int32(k))
 	}
@@ -203,8 +203,9 @@ func (r *record) addOrderedVersions() {
 	}
 }
 
-// addUnorderedVersions creates versions for the writes whose order the reads do not show directly. These are
-// all writes to registers, and the appends whose elements were never read.
+// addUnorderedVersions adds a keyVersion for each remaining write, after addOrderedVersions has handled the
+// list elements that appear in reads. What remains is every write to a register, and every append that no read
+// shows. We do not know the order of these writes yet.
 //
 // If a transaction wrote a key several times, only its last write creates a version. A transaction that did not
 // take effect creates none.

@@ -48,9 +48,9 @@ type sourceSearch struct {
 	budget  int
 }
 
-// newSourceSearch prepares a search that decides the isolation level l for a history in which some values were
-// written more than once. A read of such a value may have seen any of those writes, so the search must try to
-// match each such read to a write. It does not modify `whole`.
+// newSourceSearch prepares to check whether the history `whole` satisfies the isolation level l, when some
+// values were written more than once. A read of such a value may have seen any of those writes, so the search
+// must try to match each such read to a write. It works on a copy of the history.
 func newSourceSearch(ctx context.Context, whole *txn.History, l Level) *sourceSearch {
 	// If T1 and T2 both wrote x = 5, the history has a single entry for that value in its table of written
 	// values, Versions. Work on a copy that has one entry for T1's write and another for T2's. The search can
@@ -130,13 +130,14 @@ func (s *sourceSearch) check() Verdict {
 	s.budget -= len(s.h.Ops) + 32
 	r := newRecord(s.h)
 	r.ambiguity = ""
-	return (&Examination{r: r}).checkTracedReads(s.ctx, s.level, boundedSearch)
+	return (&Examination{r: r}).checkIgnoringAmbiguousReads(s.ctx, s.level, boundedSearch)
 }
 
 func (s *sourceSearch) isStopped() bool { return s.budget < 0 || s.ctx.Err() != nil }
 
-// run returns the verdict on s.level. It first assumes that each ambiguous read saw the likeliest of the writes
-// of its value. If that does not satisfy the level, it tries the other ways to match reads to writes.
+// run returns the verdict on s.level. If a read's value was written several times, run first assumes that the
+// read saw the most likely write, normally the latest one before it. If that does not satisfy the level, it
+// tries the other ways to match reads to writes.
 func (s *sourceSearch) run() Verdict {
 	if s.isStopped() {
 		return Verdict{}
@@ -216,9 +217,9 @@ type sourceCase struct {
 	then         Refutation
 }
 
-// explain turns the proof p into a refutation that a person can follow. p.read returned a value that was
-// written more than once, so the refutation goes through those writes, and shows the violation that results if
-// the read saw each one.
+// explain describes the violation that the search found, in a form that a person can follow. The read p.read
+// returned a value that was written more than once, so the result has one case per write: "if the read saw T1's
+// write, this goes wrong; if it saw T2's, that goes wrong".
 //
 // To stay short, it covers at most `shown` writes, likeliest first, and only counts the rest.
 func (s *sourceSearch) explain(p *sourceProof, shown int) Refutation {
@@ -226,7 +227,7 @@ func (s *sourceSearch) explain(p *sourceProof, shown int) Refutation {
 		h := *s.h
 		h.Ops, h.Partial = slices.Clone(h.Ops), true
 		e := Examine(&h)
-		f := e.Explain(s.ctx, e.checkTracedReads(s.ctx, s.level, boundedSearch))
+		f := e.Explain(s.ctx, e.checkIgnoringAmbiguousReads(s.ctx, s.level, boundedSearch))
 		f.traced = &h
 		return f
 	}
@@ -235,7 +236,8 @@ func (s *sourceSearch) explain(p *sourceProof, shown int) Refutation {
 	f := Refutation{Core: []int32{s.h.TxnOf(p.read)}, otherSources: len(sources) - shown}
 	for n, from := range sources[:shown] {
 		undo := s.choose(p.read, from)
-		// This case may in turn depend on what another read saw. Show only the likeliest write for that read.
+		// The violation may also involve a second read whose value was written several times. To keep the
+		// explanation short, describe only the first candidate write for that read.
 		then := s.explain(p.then[n], 1)
 		undo()
 		f.sources = append(f.sources, sourceCase{p.read, from.writer, then})

@@ -38,8 +38,10 @@ type Answer struct {
 	Reason  string         `json:"reason,omitempty"` // why it is unknown
 }
 
-// Finding counts the occurrences of an anomaly. Each [Flaw] is one occurrence. Cycles are counted by strongly
-// connected component: all cycles of one anomaly within a component are one occurrence.
+// A Finding says how many times one kind of anomaly occurs in the history.
+//
+// Dependency cycles overlap a lot, so they are not counted singly: all cycles of one kind within a strongly
+// connected component count as one occurrence. For other anomalies, each [Flaw] counts as one.
 type Finding struct {
 	Anomaly Anomaly `json:"anomaly"`
 	Times   int     `json:"times"`

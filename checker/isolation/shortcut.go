@@ -30,25 +30,26 @@ func (r *record) shortcutCycle(cycle []int32, by orderConstraint) []int32 {
 // shortcutPath shortens a path of transactions, keeping both ends. For example, A, B, C, D becomes A, D if A
 // precedes D directly. `by` says which order counts: session order or real time.
 func (r *record) shortcutPath(path []int32, by orderConstraint) []int32 {
-	// Session order and real-time order can both be described by two functions: a committed transaction x
-	// precedes y if group(x) == group(y) and x < cutoff(y). This works because transactions are numbered in
-	// order of completion.
+	// To handle session order and real time with the same code, we describe each by two functions. group(y)
+	// says which transactions y can be compared with. Within that group, y follows every committed transaction
+	// whose number is below cutoff(y). (Transactions are numbered in order of completion.)
 	//
-	// In session order, a transaction follows all lower-numbered transactions of its own session.
+	// For session order, the group is y's session, and y follows all lower-numbered transactions in it.
 	group := func(i int32) int32 { return r.h.Txns[i].Session }
 	cutoff := func(i int32) int32 { return i }
 	if by == byTime {
-		// In real time, sessions do not matter. A transaction follows all that had completed when it began. For
-		// example, if its Began field is 7, it follows transactions 0 to 6.
+		// Real time orders transactions across sessions, so they all form one group. The cutoff is the number
+		// of transactions that had ended when i began: if that is 7, then i follows transactions 0 to 6.
 		group = func(int32) int32 { return 0 }
 		cutoff = func(i int32) int32 { return r.h.Txns[i].Began }
 	}
-	// List the positions on the path that are worth jumping to, so that the loop below can find the longest
-	// jump by binary search. There is one list per session, or a single list for real time.
+	// We shorten the path by jumping from a transaction x to the furthest transaction y that x is known to
+	// precede. x precedes y if they are in the same group and x < cutoff(y). To find y by binary search, build
+	// a list of candidate positions for each group, sorted by cutoff.
 	//
-	// Transaction x can jump to y if x < cutoff(y). Walk backward from the end of the path, and keep a
-	// transaction only if its cutoff is higher than any in its list so far. Otherwise, whoever could jump to it
-	// could also jump further. Each list thus ends up sorted by cutoff.
+	// A transaction is not a candidate if another one further along the path has a cutoff at least as high,
+	// because that one is always the better target. So walk the path backward, and keep each transaction that
+	// sets a new highest cutoff for its group.
 	targets := map[int32][]int{}
 	for at, i := range slices.Backward(path) {
 		all := targets[group(i)]

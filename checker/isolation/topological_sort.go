@@ -11,8 +11,8 @@ func (e *adjacency) topologicalSort(ctx context.Context) (order, cycle []int32) 
 	return e.topologicalSortNear(ctx, nil)
 }
 
-// topologicalSortNear is like topologicalSort, but keeps the result close to the order in `hint`. It visits
-// the nodes listed there first.
+// topologicalSortNear is like topologicalSort, but keeps the result close to the order in `hint`. It starts
+// with the nodes in `hint`, and then visits all other nodes.
 func (e *adjacency) topologicalSortNear(ctx context.Context, hint []int32) (order, cycle []int32) {
 	const (
 		waiting = iota

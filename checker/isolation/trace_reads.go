@@ -92,11 +92,11 @@ func (r *record) endOfSequence(s keyVersion) keyVersion {
 // withoutAtomicUpdates returns a copy of r for the levels below snapshot isolation. At those levels, a
 // read-modify-write is not atomic: another write may fall between a transaction's read and its write.
 //
-// For example, say that T1 reads the initial state of x, and then writes x. r concludes that T1's write is the
-// first write to x. The copy does not, because it trusts only the orders that reads of lists show. The two
-// differ only in the field lastKnown.
+// For example, say that T1 reads the initial state of x, and then writes x. r concludes that T1's write
+// precedes all other writes to x, but the copy does not. The two differ only in the field lastKnown.
 func (r *record) withoutAtomicUpdates() *record {
 	with := *r
+	// Recompute lastKnown from direct evidence alone, which is the order of the elements in reads of lists.
 	with.lastKnown = make([]keyVersion, len(r.lastKnown))
 	for k := range with.lastKnown {
 		end := keyVersion(k)
@@ -108,16 +108,18 @@ func (r *record) withoutAtomicUpdates() *record {
 	return &with
 }
 
-// firstDifference returns the value for Flaw.Versions when a transaction read a list twice, and got results of
-// different lengths. The first read returned `length` elements, and op is the second read.
+// firstDifference finds the list element to show when a transaction read a key twice and got different results.
+// For [1] and [1, 2, 3], that is the element 2. The first read returned `length` elements, and op is the second
+// read.
 //
-// The slice has one entry: the index in History.Versions of the first element that only the longer read has.
-// For [1] and [1, 2, 3], that is the element 2. For registers, the slice is nil.
+// The result is ready for Flaw.Versions: a slice with the element's index in History.Versions, or nil if the
+// key is not a list.
 func (r *record) firstDifference(length int32, op txn.Op) []int32 {
 	if !r.h.Lists {
 		return nil
 	}
-	// For a read of a list, op.Version is the number of elements that the read returned.
+	// A read of a list stores its length in op.Version. The reads first differ just past the end of the shorter
+	// one.
 	return []int32{r.h.Orders[op.Key()][min(length, op.Version)]}
 }
 
@@ -129,11 +131,12 @@ func (r *record) firstDifference(length int32, op txn.Op) []int32 {
 func (r *record) linkUpdate(before, after keyVersion, writer, value int32) {
 	switch {
 	case before == none, after == none, before == after:
-		// The transaction did not replace one version of the key with another. For example, it wrote the key
-		// without reading it first.
+		// There is no pair of versions to link. For example, the transaction wrote the key without reading it
+		// first, so we cannot tell which version it overwrote.
 		return
 	case r.isOrderedByReads(after):
-		// The new version is an append that some read returned, so its place in the list is already known.
+		// Some read returned the element that the transaction appended, so we already know its place in the
+		// list.
 		return
 	case r.next[before] == none:
 		r.next[before] = after
@@ -144,17 +147,17 @@ func (r *record) linkUpdate(before, after keyVersion, writer, value int32) {
 	}
 }
 
-// isOrderedByReads reports whether s is a version of a list whose place in the write order is known, because it
-// is the initial state or because some read returned its elements.
+// isOrderedByReads reports whether the keys are lists and the reads show exactly where version s stands in its
+// list. That is true of the initial state, and of any append whose element appears in a read.
 func (r *record) isOrderedByReads(s keyVersion) bool {
 	return r.h.Lists && s != none && int(s) < r.firstUnordered
 }
 
-// flawedReads returns a map with an entry for each faulty read in History.Flaws, under the read's index in
-// History.Ops. The entry is true if the read missed its own transaction's writes, and false if it is faulty in
-// another way.
+// flawedReads returns the reads in History.Flaws, which returned an impossible list, as a map keyed by index in
+// History.Ops. It also calls `report` for each of them, unless `report` is nil.
 //
-// flawedReads also calls `report` for each faulty read, unless `report` is nil.
+// To test whether a read is flawed, check whether the map has its key. The value only tells the kind of flaw:
+// true means that the read missed its own transaction's writes.
 func (r *record) flawedReads(report func(a Anomaly, i int32, op int, other int32, versions ...int32)) map[uint32]bool {
 	missesOwnWrite := make(map[uint32]bool, len(r.h.Flaws))
 	for _, f := range r.h.Flaws {
@@ -207,9 +210,11 @@ func (r *record) traceRead(reader int32, n int, op txn.Op, missedOwnWrite bool) 
 	case w == txn.Several:
 		r.noteAmbiguous(v)
 	case w == reader:
-		// The transaction read a value that it writes itself. Normally this means that the read saw a write
-		// that had not happened yet, which is the anomaly Future. The exception is a transaction that writes 1,
-		// writes 2 and then reads 1. That read is stale instead, and has already been reported.
+		// The transaction read a value that it writes itself. If that write comes after the read, the read saw
+		// the future, so we report the anomaly Future.
+		//
+		// If the write comes before the read, as in "write 1, write 2, read 1", the read is merely stale, and
+		// the caller has already reported it.
 		written := missedOwnWrite && slices.Contains(r.h.OpsOf(reader)[:n], txn.OpOf(txn.Write, op.Key(), v))
 		if !written {
 			r.addFlaw(Future, reader, n, none, v)

@@ -79,9 +79,9 @@ func (r *record) findWeakOrder(ctx context.Context, l Level) (order, cycle []int
 	return nil, append(cycle, r.orderingWitnesses(l, &into, used...)...), false
 }
 
-// orderingWitnesses returns the transactions that an explanation needs to justify the given orderings. Each
-// ordering says that one writer precedes another because of some read, so the explanation needs at least the
-// transaction that made this read.
+// orderingWitnesses returns the extra transactions that an explanation needs to justify the given orderings.
+// For example, if "T1 precedes T2" was deduced from a read by T3, the explanation needs T3. Under causal
+// consistency, it also needs the transactions through which T3 learned of T1.
 //
 // `predecessors` lists the direct causal predecessors of each transaction.
 func (r *record) orderingWitnesses(l Level, predecessors *adjacency, orderings ...ordering) (txns []int32) {
@@ -103,9 +103,9 @@ func (r *record) keepEffective(order []int32) []int32 {
 	return slices.DeleteFunc(order, func(i int32) bool { return !r.tookEffect[i] })
 }
 
-// An ordering says that one writer of a key must precede another. For example, T3 is required to see T1's write
-// of x, but reads the x that T2 wrote. T2's write must then be the newer one, which gives {before: T1, after:
-// T2, reader: T3}.
+// An ordering says that one writer of a key must precede another. For example, T1 and T2 both write x, and the
+// isolation level requires T3 to see T1's write or a newer one. If T3 reads T2's value, then T2's write must be
+// newer, which gives {before: T1, after: T2, reader: T3}.
 //
 // If T3 read the initial state of x instead, `after` is `none`. Nothing can precede the initial state, so such
 // an ordering is a violation by itself.
@@ -177,9 +177,8 @@ func (r *record) versionsRead(i int32) func(yield func(s keyVersion) bool) {
 	}
 }
 
-// seenWriters answers a question about the transaction whose reads are being checked: of the transactions that
-// it has read from, which ones wrote a given key? For example, if it read y from T1, and T1 also wrote x, then
-// T1 is listed under both x and y.
+// seenWriters tracks the writes that one transaction, the reader, must not miss. Say that the reader read y
+// from T1, and T1 also wrote x. The reader has then seen T1, so seenWriters lists T1 under both x and y.
 type seenWriters struct {
 	r     *record
 	first keyScratch // by key: the index in `all` of its linked list's head
@@ -208,12 +207,13 @@ func (s *seenWriters) add(i, source int32) {
 	}
 }
 
-// orderBefore appends the orderings that follow from one read, in which transaction i read the given key from
-// the transaction `source`.
+// appendOrderings appends to `orderings` the constraints that follow from one read, in which transaction i read
+// `key` from the transaction `source`.
 //
-// Transaction i must not miss the writes of any transaction that has been recorded with s.add. So if one of
-// those also wrote this key, its write must be older than the one that i read, and it must precede `source`.
-func (s *seenWriters) orderBefore(orderings []ordering, i, key, source int32) []ordering {
+// Say that i has also read something from T1, and T1 wrote this key too. Transaction i must not miss T1's
+// write, so the value that it got from `source` must be newer. That gives the constraint "T1 precedes source".
+// The caller must have registered each such T1 with s.add.
+func (s *seenWriters) appendOrderings(orderings []ordering, i, key, source int32) []ordering {
 	for at := *s.first.of(i, key); at != none; at = s.all[at].next {
 		if s.all[at].who != source {
 			orderings = append(orderings, ordering{s.all[at].who, source, i})
@@ -244,7 +244,7 @@ func (r *record) readCommittedOrderings(ctx context.Context) (orderings []orderi
 		writers.all = writers.all[:0]
 		for s := range r.versionsRead(i) {
 			source := r.writer[s]
-			orderings = writers.orderBefore(orderings, i, r.key[s], source)
+			orderings = writers.appendOrderings(orderings, i, r.key[s], source)
 			if source != last {
 				writers.add(i, source)
 				last = source
@@ -275,7 +275,7 @@ func (r *record) readAtomicOrderings(ctx context.Context) (orderings []ordering)
 		}
 		for s := range r.versionsRead(i) {
 			source := r.writer[s]
-			orderings = writers.orderBefore(orderings, i, r.key[s], source)
+			orderings = writers.appendOrderings(orderings, i, r.key[s], source)
 			if past, ok := own[place{t.Session, r.key[s]}]; ok && past != source {
 				orderings = append(orderings, ordering{past, source, i})
 			}

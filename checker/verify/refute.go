@@ -26,9 +26,9 @@ var (
 // context. A search that needs fewer steps therefore finishes even if the context has already ended.
 const pollInterval = 64
 
-// config is a configuration of the search: the beginning of an order. The field `done` is a bit set of the
-// operations that have been placed so far, and `state` is the model's state after them.
-type config[S comparable] struct {
+// searchState summarizes a prefix of a possible linearization. The field `done` is a bit set of the operations
+// in the prefix, and `state` is the model's state after them.
+type searchState[S comparable] struct {
 	done  string
 	state S
 }
@@ -46,8 +46,8 @@ type config[S comparable] struct {
 //   - An operation of unknown outcome is skipped if it would change nothing.
 //   - If several candidates of unknown outcome have the same input, only the first is tried.
 func refute[S comparable](ctx context.Context, m Model[S], core []history.Op) error {
-	tried := map[config[S]]bool{}
-	todo := []config[S]{{done: string(make([]byte, len(core)/8+1)), state: m.Init()}}
+	tried := map[searchState[S]]bool{}
+	todo := []searchState[S]{{done: string(make([]byte, len(core)/8+1)), state: m.Init()}}
 	for len(todo) > 0 {
 		siblings := len(todo) - 1 // where the successors of c begin in todo
 		c := todo[siblings]
@@ -84,10 +84,10 @@ func refute[S comparable](ctx context.Context, m Model[S], core []history.Op) er
 			done[i/8] |= 1 << (i % 8)
 			_, changes, known := effectOf(m.ID(), op)
 			if next == c.state && known && len(changes) == 0 {
-				todo = append(todo[:siblings], config[S]{string(done), next})
+				todo = append(todo[:siblings], searchState[S]{string(done), next})
 				break
 			}
-			todo = append(todo, config[S]{string(done), next})
+			todo = append(todo, searchState[S]{string(done), next})
 		}
 		if deadline == history.Never { // every operation that completed is placed
 			return errors.New("its core has a legal order")

@@ -16,9 +16,10 @@ import (
 // nothing, or change only values that `core` cannot have observed.
 func Removable(model string, core []history.Op) func(history.Op) bool {
 	observesAll := false
-	// staleUntil has an entry for each value that an operation in `core` observes. The entry is a position in
-	// the history. If a write of that value had ended by then, it was overwritten too early for `core` to have
-	// seen it.
+	// staleUntil tells which writes `core` may have observed. For example, staleUntil[7] = 40 means that an
+	// operation in `core` observes the value 7, but cannot have got it from a write that ended by position 40
+	// of the history. Such an early write had already been overwritten. A value that `core` never observes has
+	// no entry.
 	staleUntil := map[history.Value]int{}
 	for _, r := range core {
 		sees, _, known := effectOf(model, r)
@@ -34,19 +35,19 @@ func Removable(model string, core []history.Op) func(history.Op) bool {
 			}
 		}
 	}
-	// The predicate lets a proof leave out an operation if the operations that it keeps (`core`) observe none
-	// of the values that the operation changes. Here is why a legal order stays legal without it:
+	// An operation X is removable if no operation in `core` can have observed a value that X changes. To see
+	// that this is safe, take a legal order and delete X from it. Every result in `core` stays correct:
 	//
-	//   - Register: nobody in `core` read the written value, or it was overwritten before they did. So no result
-	//     changes. If the model numbers its revisions, the remaining writes still have increasing numbers.
-	//   - Set or list: a read after the add of x would have returned x. No read in `core` did, so the add came
-	//     after all of them, and did not affect them.
-	//   - Queue or stack: if `core` never mentions x, inserting or taking x does not affect it, because the
-	//     other elements keep their order.
-	//   - Multi-key store: nobody in `core` read what the transaction wrote or appended.
+	//   - In a register, X wrote a value that `core` never read, or read only after a later write. If the model
+	//     numbers its revisions, the remaining writes still have increasing numbers.
+	//   - In a set or a list, X added an element that no read in `core` returned. So X came after all of those
+	//     reads, and cannot have affected them.
+	//   - In a queue or a stack, X inserted or took an element that `core` never mentions. The other elements
+	//     keep their order without it.
+	//   - In a multi-key store, X wrote or appended only values that `core` never read.
 	//
-	// An operation of unknown outcome might behave differently in the shorter order. That is harmless, because
-	// such an operation need not be in the order at all.
+	// An operation of unknown outcome might behave differently once X is gone. That is harmless, because a
+	// legal order may simply omit such an operation.
 	return func(op history.Op) bool {
 		_, changes, known := effectOf(model, op)
 		return known && !slices.ContainsFunc(changes, func(v history.Value) bool {
@@ -57,23 +58,20 @@ func Removable(model string, core []history.Op) func(history.Op) bool {
 	}
 }
 
-// lastOverwriteStart finds out which writes are too old to explain a read. The read began at `position`, and
-// returned v. It cannot have seen a write of v that ended before the position that lastOverwriteStart returns.
-//
-// In this example, the second write hides the first from the read, so the result is the start of the second
-// write:
+// lastOverwriteStart returns a position in the history that limits which writes a read can have seen. The read
+// began at `position`, and returned v. Any write of v that ended before the result had been overwritten by
+// then. For example:
 //
 //	write v   |--|
 //	write 2         |--|
 //	read = v                   |--|
 //	                ^ result   ^ position
 //
-// A read of 2 in place of the second write would do as well, because it also shows that v was gone.
-// lastOverwriteStart picks the latest such operation in `core`.
-//
-// The result is -1 if there is none. It is also -1 for a model such as a set, in which a write does not replace
-// the earlier ones.
+// The result is -1 if no operation in `core` shows such an overwrite. It is always -1 for a model such as a
+// set, in which a write does not replace the earlier ones.
 func lastOverwriteStart(model string, core []history.Op, v history.Value, position int) int {
+	// Find the latest operation that ended before the read began, and that shows that earlier writes of v were
+	// gone. Another write shows that, and so does a read of a different value.
 	for _, op := range slices.Backward(core) {
 		isRefused := op.In.F == history.CAS && !op.Out.Swapped
 		foundV := (op.In.F == history.Read || isRefused) && op.Out.Value == v
@@ -90,8 +88,9 @@ var holdsSingleValue = map[string]bool{
 	"register": true, "key-value": true, "versioned-register": true,
 }
 
-// allowsRemoval holds the IDs of the models for which the proof of a violation may leave out operations. Before
-// you add a model, make sure that the reasoning inside the function Removable holds for it.
+// allowsRemoval holds the IDs of the models for which a certificate may prove a violation with only some of the
+// operations. This is sound only if deleting an unobserved write from a legal order leaves a legal order.
+// Before you add a model, check that this is true for it; the function Removable gives the argument for these.
 var allowsRemoval = map[string]bool{
 	"register": true, "key-value": true, "versioned-register": true, "store": true, "counter": true,
 	"set": true, "list": true, "fifo-queue": true, "unordered-queue": true, "log": true,
@@ -103,8 +102,8 @@ var allowsRemoval = map[string]bool{
 //   - `sees` holds the values that op observes.
 //   - `changes` holds the values that op may write, add to a collection or remove from one. It is empty if op
 //     never changes the state.
-//   - `known` is false if op may have effects that `changes` does not list. A proof must not leave out such an
-//     op.
+//   - `known` is true if `changes` covers all of op's effects. If it is false, a certificate must include op
+//     when it proves a violation, because we cannot tell that op is irrelevant.
 func effectOf(model string, op history.Op) (sees, changes []history.Value, known bool) {
 	hasRules := allowsRemoval[model]
 	succeeded := op.Outcome == history.OK
@@ -123,7 +122,8 @@ func effectOf(model string, op history.Op) (sees, changes []history.Value, known
 		for m := range cmp.Or(op.Out.Value, input).Micros() {
 			if m.F != history.Read {
 				changes = append(changes, history.List(history.Text(m.Key), m.Value))
-				// A proof must keep a write of a whole list, because a later append may need that list.
+				// If the transaction sets a key to a whole list, later appends build on that list, and
+				// `changes` cannot express this. So report the transaction's effect as not fully known.
 				known = known && !m.Value.IsList()
 				continue
 			}
@@ -135,12 +135,15 @@ func effectOf(model string, op history.Op) (sees, changes []history.Value, known
 	case f == history.Enqueue || f == history.Push:
 		return []history.Value{input}, []history.Value{input}, hasRules
 	case (f == history.Dequeue || f == history.Pop) && op.Out.Value != history.Absent:
-		// A proof must keep a dequeue of unknown outcome, because it could have taken any element.
+		// If the dequeue's outcome is unknown, it could have taken any element, so its effect is `known` only
+		// if it succeeded.
 		return []history.Value{op.Out.Value}, []history.Value{op.Out.Value}, hasRules && succeeded
 	case f == history.Dequeue || f == history.Drain || f == history.Pop:
 		return found, found, hasRules && succeeded
 	default: // the other updates; the effect of a delete, a string append or a lock is not known
-		// A proof must keep every delete, because a delete of an absent value may return any revision.
+		// A delete's effect never counts as known, so a certificate cannot leave one out. Say that two deletes
+		// run in a row. The second finds nothing, so the model accepts any revision from it. Without the first,
+		// the second would delete a value, and that same revision could be illegal.
 		isWrite := f == history.Write && hasRules
 		return nil, []history.Value{input}, isWrite || model == "set" || model == "list"
 	}

@@ -26,14 +26,14 @@ type Model[S comparable] interface {
 // is neither confirmed nor refuted.
 var ErrTooLarge = errors.New("its core has too many orders to try them all")
 
-// Certificate returns nil if c proves its claims about h. The model m must support every operation of h.
+// The function Certificate verifies the certificate c against the history h, and returns nil if all of its
+// proofs are correct. The model m must support every operation of h.
 //
-// For a linearizable key, c gives an order, which takes linear time to check. For a violation, c gives a
-// core, a small set of operations that it claims has no legal order. That takes linear time to check, plus
-// the time to try all orders of the core.
+// The proof that a key is linearizable is an order of its operations, and takes linear time to check. The proof
+// of a violation is a small set of operations, the core, that is claimed to have no legal order. Checking that
+// claim takes linear time, plus a brute-force search through the orders of the core.
 //
-// If a core has too many orders to try, Certificate returns ErrTooLarge. Any other error in c takes
-// precedence.
+// If a core has too many orders to try, Certificate returns ErrTooLarge. Any other error in c takes precedence.
 func Certificate[S comparable](m Model[S], h history.History, c certificate.Certificate) error {
 	return CertificateContext(context.Background(), m, h, c)
 }
@@ -147,21 +147,25 @@ func checkViolation[S comparable](
 			return fmt.Errorf("operation %d, %s, is missing in its core", op.ID, op)
 		}
 	}
-	// If the whole history had a legal order, we could cut that order off at v.Cut and take out the removable
-	// operations. That would leave a legal order of the blamed operations, so it is enough to show that they
-	// have none.
+	// We have just checked that the operations outside `core` make no difference: if the whole history had a
+	// legal order, deleting them would leave a legal order of `core`. So all that remains is to show that
+	// `core` has none.
 	return refute(ctx, m, model.Apart(core))
 }
 
-// narrowToProof rewrites op in place, so that it holds only the information that the proof v considers. It
-// returns false if nothing of op is left, in which case the proof ignores op.
+// narrowToProof trims op, in place, to the part of the history that the proof v is about. A proof covers the
+// history only up to the position v.Cut, and may cover only some keys. For example, if it covers just x, a
+// transaction that writes x and y becomes one that writes x.
+//
+// It returns false if nothing of op is left, in which case the proof ignores op.
 func narrowToProof(model string, op *history.Op, v certificate.Violation) (relevant bool) {
 	// Rewind op to what was known at position v.Cut. If it had not begun, it is ignored. If it was still
 	// running and succeeded later, its outcome becomes unknown.
 	//
 	// An operation that failed at any time is ignored too, because it had no effect.
 	*op, relevant = op.KnownAt(v.Cut)
-	// The proof may also be limited to the keys or elements in v.Parts. If so, strip all others from op.
+	// A proof may cover only some keys of a store, or some elements of a collection, which it lists in v.Parts.
+	// Remove from op whatever it did to the other keys or elements.
 	if relevant && divisibleModels[model] {
 		*op, relevant = op.Within(v.Parts)
 	}
@@ -174,9 +178,9 @@ func narrowToProof(model string, op *history.Op, v certificate.Violation) (relev
 // That is safe because a legal order stays legal if we erase one part, say key x, from every operation. So if
 // there is no legal order without x, there was none with x either.
 //
-// This holds even for operations of unknown outcome. Say that a transaction timed out, and did nothing because
-// x had the wrong value. With x erased, nothing would stop it from taking effect. But it timed out, so a legal
-// order can simply leave it out.
+// One case needs care. Say that a transaction T timed out, and in fact did nothing because x had the wrong
+// value. Erasing x removes the condition that stopped T. The order stays legal all the same, because T's
+// outcome is unknown, and a legal order may omit such a transaction.
 var divisibleModels = map[string]bool{
 	"store": true, "set": true, "list": true, "fifo-queue": true, "unordered-queue": true, "priority-queue": true,
 	"stack": true,

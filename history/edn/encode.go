@@ -40,9 +40,10 @@ func Encode(w io.Writer, h history.History) error {
 	return nil
 }
 
-// provesPair reports whether op's invocation is unambiguous when written as a [key value] pair. For example,
-// a read of key 5 is written as [5 nil], which can only be a pair, because a read has no argument. One such
-// operation lets Decode infer that all of the file's values are pairs; see decoder.inferLayout.
+// provesPair reports whether op shows a decoder that the file's values are [key value] pairs, and not ordinary
+// two-element lists. A write of [5 1] does not show that, because it could be writing a list. A read invoked
+// with [5 nil] does, because a read takes no argument. Decode needs only one such operation; see
+// decoder.inferLayout.
 func provesPair(op history.Op) bool {
 	isNonEmptyTxn := op.In.F == history.Txn && op.In.Value != history.List()
 	return op.In.F == history.CAS || isNonEmptyTxn || op.In.Value == history.Absent

@@ -112,8 +112,8 @@ func (p *rawEvent) takeKeyAliases() form.Form {
 // uses the first such field, and removes it from p.others.
 func (p *rawEvent) takeResultAlias() form.Form {
 	for i, field := range p.others {
-		// The result of an append is taken as the new entry's offset in the log. We accept an offset only from a
-		// field that is named exactly :result, so for an append, skip fields such as :output.
+		// Never use an alias for an append. An append's result is interpreted as the new entry's offset in the
+		// log, and a field such as :output may well hold something else.
 		if fields.IsResult(field.name) && p.F != string(history.Append) {
 			p.others = slices.Delete(p.others, i, i+1)
 			return field.value
@@ -210,11 +210,11 @@ func (d *decoder) extractKey(p *rawEvent) (v form.Form, err error) {
 	return pair[1], err
 }
 
-// observeCollectionResult remembers which kinds of operation (:f) return collections. It sets d.returnsCollection
-// for the event's :f if the result is a set, or a list whose length is not 2.
+// observeCollectionResult helps extractKey to interpret a result such as [1 2]. That normally means "key 1 has
+// the value 2". But if another :read has returned [1 2 3], then [1 2] may be just a shorter list.
 //
-// extractKey needs to know this, because a result such as [1 2] is ambiguous. It normally means "key 1 has the
-// value 2". But if another :read has returned [1 2 3], then [1 2] may be just a shorter list.
+// So if p's result is a collection that cannot be a [key value] pair, observeCollectionResult records in
+// d.returnsCollection that this kind of operation (:f) returns collections.
 func (d *decoder) observeCollectionResult(p *rawEvent) {
 	if p.Type != "ok" || p.isFromHarness() {
 		return

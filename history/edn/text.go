@@ -82,11 +82,10 @@ type textReader struct {
 	prose            lineTally // the other skipped lines
 	overlong         lineTally // invocations with text after the value
 
-	// `numbered` counts the lines with two numbers before the type, as in "12 3 :invoke :read nil".
-	//
-	// If every line has two numbers, 12 is a line number and 3 is the process. Otherwise either number could
-	// be the process.
-	numbered           lineTally
+	// twoNumberLines counts the lines with two numbers before the type, as in "12 3 :invoke :read nil". We take
+	// 3 as the process, and ignore 12 as a line number. If only some lines have the extra number, it may be
+	// something else, so we warn the user and quote this count.
+	twoNumberLines     lineTally
 	extraNumbers       int // the count in the latest client event; valid if hasClientEvent is set
 	hasClientEvent     bool
 	hasUnevenNumbering bool

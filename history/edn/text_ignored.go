@@ -46,7 +46,8 @@ func (t *textReader) reportIgnored(a *history.Assembler) {
 	}
 	if t.hasUnevenNumbering {
 		a.Ignore(history.Ignored{
-			What: "the first of two numbers before the type", Count: t.numbered.count, Line: t.numbered.first,
+			What:  "the first of two numbers before the type",
+			Count: t.twoNumberLines.count, Line: t.twoNumberLines.first,
 			Decisive: true, Remedy: "Not all lines have as many numbers there; number all lines, or none.",
 		})
 	}
@@ -88,8 +89,8 @@ func (t *textReader) resemblesOperation(line string) bool {
 	if !t.isLog {
 		return eventLike.MatchString(line)
 	}
-	// In a log, suspect any line that starts like the previous operation's line: with the same logger prefix,
-	// such as "INFO jepsen.util -", and then a number that could be a process.
+	// In a log, a line may be a damaged operation if it starts as the previous operation's line did: with the
+	// same logger prefix, such as "INFO jepsen.util -", and then a number that could be a process.
 	rest, hasPrefix := strings.CutPrefix(maskNumbers(line), maskNumbers(t.previousPrefix))
 	return hasPrefix && t.previousPrefix != "" && strings.HasPrefix(strings.TrimSpace(rest), "0")
 }
@@ -115,7 +116,7 @@ func (t *textReader) countNumbering(e textEvent) {
 	}
 	extra := countTrailingNumbers(e.prefix)
 	if extra > 0 {
-		t.numbered.add(t.lineNumber)
+		t.twoNumberLines.add(t.lineNumber)
 	}
 	if t.hasClientEvent && extra != t.extraNumbers {
 		t.hasUnevenNumbering = true

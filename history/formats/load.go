@@ -82,25 +82,28 @@ func (f *File) Operations() (history.History, error) {
 	return f.History, nil
 }
 
-// Load reads the history file at path. The file may be in any format in t, or in any format that [ForTransactions]
-// returns. Invalid content gives a *history.LineError with the path.
+// Load reads the history file at path. The file may be in any format in t, or in any format that
+// [ForTransactions] returns. Invalid content gives a *history.LineError with the path.
 //
 // # Streaming
 //
 // If Options.Each is set, Load passes the operations to that function as it reads them. If Load then returns
-// history.ErrNotStreamed, the caller must discard those operations, and load the file again without Options.Each.
-// A file whose first operation is a transaction is never streamed.
+// history.ErrNotStreamed, the caller must discard those operations, and load the file again without
+// Options.Each.
+//
+// Transactions are not streamed. If the first operation is a transaction, Load ignores Options.Each and returns
+// the whole history.
 //
 // # Pipes
 //
-// Load sometimes reads a file twice, for example when it discovers that the events need sorting. A pipe can be
-// read only once, so the caller must decide in advance. Set Options.Order if the events need sorting, or
-// Options.Each to stream them.
+// A pipe can be read only once, so nothing that needs a second reading works with one. If a regular file's
+// events turn out to need sorting, Load starts over and sorts them. For a pipe, the caller must ask for sorting
+// in advance, with Options.Order. Likewise, a pipe cannot be loaded again after history.ErrNotStreamed.
 func (t Table) Load(path string, o Options) (*File, error) {
 	if f := t.loadCompact(path, o); f != nil {
 		return f, nil
 	}
-	f, err := t.loadUnlessTransactions(path, o)
+	f, err := t.loadWithStreaming(path, o)
 	if err != nil {
 		return nil, err
 	}
@@ -116,9 +119,9 @@ func (t Table) Load(path string, o Options) (*File, error) {
 	return f, nil
 }
 
-// loadUnlessTransactions reads a file, and streams it if o.Each is set. A file whose first operation is a
-// transaction is never streamed: o.Each is ignored, and the whole history is returned.
-func (t Table) loadUnlessTransactions(path string, o Options) (*File, error) {
+// loadWithStreaming reads a file, and streams its operations to o.Each if that is set. If the first operation
+// is a transaction, it ignores o.Each and returns the whole history instead.
+func (t Table) loadWithStreaming(path string, o Options) (*File, error) {
 	o.Origins, o.Untimed = true, true
 	each, streamed := o.Each, false
 	if each == nil {

@@ -109,8 +109,9 @@ func (t Table) ReadTransactions(path string, o Options) (*txn.History, error) {
 	return f.Transactions, nil
 }
 
-// TransactionsAlone reports whether path is a regular file in a format that is made specifically for
-// transactions, such as Plume's or dbcop's. [ForTransactions] lists these formats.
+// TransactionsAlone reports whether the format of the file at path can hold nothing but transactions, as is
+// true of Plume's and dbcop's. [ForTransactions] lists these formats. The result is false if path is not a
+// regular file.
 func TransactionsAlone(path string) bool {
 	return headMatches(path, func(in *textStream) bool { return in.transactionalFormat(Options{}) != nil })
 }

@@ -178,8 +178,8 @@ func History(t *rapid.T, dir string) history.History {
 	return h
 }
 
-// Recording returns Steps that record a run with r. The Steps also call `completed` with each finished
-// operation.
+// Recording returns a set of callbacks that pass each event of a generated run to the Recorder r. They also
+// call `completed` with each finished operation.
 func Recording(t *rapid.T, r *history.Recorder, completed func(history.Op)) Steps {
 	return Steps{
 		Invoke: func(p history.Process, n history.NodeID, in history.Input, now time.Duration) {

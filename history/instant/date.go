@@ -36,8 +36,8 @@ func (c *cursor) accept(letters string) byte {
 	return letter
 }
 
-// expect consumes the next byte if it equals `letter`, and otherwise marks the cursor as failed. A `letter`
-// of 0 means that no byte is expected, and the call does nothing.
+// expect consumes the next byte if it equals `letter`, and otherwise marks the cursor as failed. If `letter` is
+// 0, expect does nothing.
 func (c *cursor) expect(letter byte) {
 	if letter != 0 && c.accept(string(letter)) == 0 {
 		c.failed = true

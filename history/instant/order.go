@@ -108,11 +108,11 @@ func (o *Order) Sort(edges []Edge) (touching int) {
 	return touching
 }
 
-// queueID returns the ID of the queue in which breakTie puts e. breakTie orders events that have the same
-// timestamp by merging several queues, so events in the same queue keep their relative order.
+// queueID helps breakTie to order the starts and ends of operations that share a timestamp. breakTie sorts them
+// into queues, and then merges the queues, keeping the order within each. queueID returns the queue for e.
 //
-// Normally each client has one queue, which keeps its operations sequential. An operation gets a queue of its own
-// if its client is unknown, or if its client runs operations in parallel.
+// Normally each client has one queue, which keeps its operations sequential. An operation gets a queue of its
+// own if its client is unknown, or if its client runs operations in parallel.
 func (o *Order) queueID(e *Edge) int {
 	if !e.Alone && !o.parallel[e.Client] {
 		return e.Client
@@ -120,9 +120,10 @@ func (o *Order) queueID(e *Edge) int {
 	return -1 - e.Op
 }
 
-// breakTie reorders, in place, the starts and ends of operations that all have the same timestamp. It delays
-// each end until after other clients' starts on the same key, so that those operations overlap. It returns the
-// number of ends that had to wait.
+// breakTie orders, in place, events that all have the same timestamp. If one client's operation ends just as
+// another client's operation on the same key starts, we cannot tell which happened first. So breakTie puts the
+// start event first, which makes the two operations overlap. It returns the number of end events that it held
+// back.
 func (o *Order) breakTie(edges []Edge) (delayed int) {
 	if !slices.ContainsFunc(edges, func(e Edge) bool { return e.Ends != edges[0].Ends }) {
 		return 0 // all begin or all end, so their order is irrelevant
@@ -155,9 +156,9 @@ func (o *Order) buildQueues(edges []Edge) {
 	clear(o.queues)
 	clear(o.pendingStarts)
 	clear(o.ownPendingStarts)
-	// All of these edges have the same timestamp, say 20. If a client has one operation at 10–20 and another at
-	// 20–30, the first must end before the second starts. So make two passes: first queue the ends of the
-	// operations that started before 20, and then queue all other edges.
+	// Each edge is the start or the end of an operation, and all have the same timestamp, say 20. If a client
+	// has one operation at 10–20 and another at 20–30, the first must end before the second starts. So make two
+	// passes: first queue the ends of the operations that started before 20, and then queue everything else.
 	for _, older := range []bool{true, false} {
 		for _, e := range edges {
 			if older != (e.Ends && e.From < e.To) {
@@ -180,9 +181,8 @@ func (o *Order) buildQueues(edges []Edge) {
 // o.placed, unless another event must come first. It reports whether it appended e. c identifies e's client, as
 // returned by queueID.
 //
-// An event that starts an operation can always be placed. An event that ends an operation must wait as long as
-// another client still has an operation to start on the same key. The timestamps do not show which of the two
-// events came first, so we make the operations overlap.
+// A start event can always be placed. An end event must come after other clients' start events with the same
+// timestamp and key. We cannot tell which really came first, so we make the operations overlap.
 func (o *Order) tryPlace(c int, e Edge) bool {
 	key := e.Key
 	switch {
@@ -196,13 +196,16 @@ func (o *Order) tryPlace(c int, e Edge) bool {
 	return true
 }
 
-// breakDeadlock is called when none of the remaining events with the same timestamp can be placed, because the
-// clients are waiting for each other. It lets one client overlap its own operations.
+// breakDeadlock resolves a contradiction between the rules for ordering events that share a timestamp. It lets
+// one client overlap its own operations.
 //
-// Say clients A and B both finish a write at time 20, and both start a read of the same key at time 20. We cannot
-// tell whether A's write finished before B's read began, so those two must overlap. The same goes for B's write
-// and A's read. Each write therefore waits for the other client's read to start, but each read is queued behind
-// its own client's write. breakDeadlock lets A's read start before A's write finishes.
+// Say that clients A and B both end a write at time 20, and both start a read of the same key at time 20. The
+// rules ask for all of these, which is impossible:
+//
+//   - A's write ends before A's read starts, and likewise for B, because a client runs one operation at a time.
+//   - A's read starts before B's write ends, and vice versa, because those operations may have overlapped.
+//
+// breakDeadlock drops the first rule for A, so that A's read starts before A's write ends.
 func (o *Order) breakDeadlock() {
 	for _, c := range o.queueIDs {
 		begins := func(e Edge) bool { return !e.Ends }

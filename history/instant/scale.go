@@ -132,8 +132,9 @@ func (s *Scale) numbersAreDates() bool {
 
 // inSeconds reports whether the file's relative times appear to be in seconds rather than nanoseconds.
 func (s *Scale) inSeconds() bool {
-	// A number such as 1.5 suggests seconds. So does 12.0, but only if all numbers are below a billion, because
-	// a program that keeps nanoseconds in a float prints 5000000000.0.
+	// A real fraction, as in 1.5, suggests seconds. A bare ".0", as in 12.0, is weaker evidence, because a
+	// program that keeps nanoseconds in a float prints 5000000000.0. So count ".0" only if all numbers in the
+	// file are below a billion.
 	return s.hasFraction || (s.hasPoint && !s.hasLargeNumber)
 }
 

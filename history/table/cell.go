@@ -39,17 +39,18 @@ func (c *cell) hasValue() bool { return !c.isNull() && !c.isEmpty() }
 // isNull reports whether the cell holds no value.
 func (c *cell) isNull() bool { return c.value == "" || c.value == "null" }
 
-// isEmpty reports whether the cell holds an empty string that may stand for null. Many programs write "" when they
-// have no value.
+// isEmpty reports whether the cell holds an empty string that may stand for null. Many programs write "" when
+// they have no value.
 //
-// It returns false if the cell's content is itself a pair of quote characters, escaped as CSV requires. A program
-// that takes the trouble to write that means a real empty string.
+// It returns false for the CSV field """""", which is the JSON text "" with CSV's escaping. Such a deliberate
+// spelling stands for a real empty string.
 func (c *cell) isEmpty() bool { return c.value == `""` && !c.isQuoted }
 
-// isBlank reports whether the cell counts as not filled in. f is the function of the cell's row.
+// isBlank reports whether the cell counts as not filled in: it has no text, or holds an empty string (see
+// isEmpty).
 //
-// A cell is blank if it has no text or holds an empty string (see isEmpty). Null also counts as blank, unless
-// f must return a result. For example, a read that returns null has a real result: it found nothing.
+// For a cell that holds null, the answer depends on f, the kind of operation in its row. For a write, null is
+// just a placeholder, so the cell is blank. For a read, null is a real result: the read found nothing.
 func (c *cell) isBlank(f history.Func) bool {
 	if c.value == "null" {
 		return !f.Tells()
@@ -199,7 +200,7 @@ func (c *cellParser) parseValue(text string) (history.Value, error) {
 	return history.Text(text), nil
 }
 
-// isNumber reports whether text is a number as a table may write it.
+// isNumber reports whether a cell's text is a number, such as 42, -1.5 or 1e+05.
 func isNumber(text string) bool {
 	if _, isWhole := parseDigits(text); isWhole {
 		return true

@@ -238,8 +238,8 @@ func (s splitter) Split(text []byte) (end, at int, err error) {
 // boundary.
 type batch struct {
 	operations []operation
-	facts
-	usage          usage
+	factLines
+	unusedCells    unusedCells
 	truncatedLine  int // line of a truncated last row; 0 for none
 	missingEndLine int // line of a last row with no line break and a blank end time; 0 for none
 	cutEnd         cutEnd
@@ -284,7 +284,7 @@ func (g *grid) newWorker(m interpreter) func(*history.Piece, *batch) {
 			case mayLackEnd && stopsAtEnd:
 				b.missingEndLine = line
 			case mayLackEnd, r.endsInValue(fields):
-				b.usage.unterminated = line
+				b.unusedCells.unterminated = line
 			default:
 				b.cutEnd = r.cutEndOf(fields, line)
 			}
@@ -292,11 +292,11 @@ func (g *grid) newWorker(m interpreter) func(*history.Piece, *batch) {
 				b.shortRows++
 				b.firstShortLine = cmp.Or(b.firstShortLine, line)
 			}
-			b.usage.record(g.layout, fields, &op)
+			b.unusedCells.record(g.layout, fields, &op)
 			b.operations = append(b.operations, op)
 			return b.err == nil
 		})
-		b.facts = r.facts
+		b.factLines = r.factLines
 		b.err = cmp.Or(b.err, syntaxErr)
 		if b.err != nil {
 			b.err = history.NewLineError(g.line+p.Line+at, "%v", b.err)

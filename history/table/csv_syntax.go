@@ -167,8 +167,9 @@ func detectSeparator(text []byte) (separator byte, width int) {
 		row, _, _ := nextRow(rest, directive[4], nil)
 		return directive[4], len(row) // Excel's separator directive
 	}
-	// A recognized header decides the separator. Counting could mislead, because the lists in the cells of a TSV file
-	// may hold more commas than the file has tabs.
+	// If tabs or semicolons split the first line into a header that we recognize, use that separator. The
+	// fallback below picks the separator that yields the most fields, which would wrongly be the comma for a
+	// TSV file with long lists such as [1,2,3] in its cells.
 	for _, c := range []byte("\t;") {
 		if row, _, _ := nextRow(first, c, nil); len(row) > 2 && new(sample).isHeader(fieldTexts(row)) {
 			return c, len(row)

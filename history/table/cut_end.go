@@ -26,13 +26,15 @@ type cutEnd struct {
 // fractionPattern matches the fraction at the end of a number or a date.
 var fractionPattern = regexp.MustCompile(`[.,]\d*$`)
 
-// cutEndOf checks whether the file may have been truncated in the middle of its last cell, if that cell is an end
-// time or a duration. If so, it returns the row's line and what we know about the uncut value. Otherwise it
-// returns the zero cutEnd. Call it only for a last row that has no newline.
+// cutEndOf examines a file's last row, which must lack a newline. A crash may have interrupted the writing of
+// such a row, and shortened an end time or a duration in its last cell, say from 1234 to 12.
+//
+// If that is possible, cutEndOf returns the row's line number and, where it can tell, an upper bound on the
+// original value. Otherwise it returns the zero cutEnd.
 func (r *rowReader) cutEndOf(row []field, line int) cutEnd {
-	// minTrustedDigits is the length from which we trust an end time that is as long as its start time. Such an
-	// end time can have been truncated only if the real one was longer than the start time, as when an operation
-	// runs from 999 to 1000. A clock with nine or more digits very rarely gains a digit.
+	// If the end time has as many digits as the start time, it is probably complete. It can have lost a digit
+	// only if the clock gained one during the operation, as from 999 to 1000. We ignore that risk for a clock
+	// with at least minTrustedDigits digits, which very rarely gains another.
 	const minTrustedDigits = 9
 	const fractionDigits = 9
 	last, start := len(row)-1, r.column[roleStart]
@@ -56,12 +58,12 @@ func (r *rowReader) cutEndOf(row []field, line int) cutEnd {
 	return cut
 }
 
-// widenCutEnd prevents a false violation when the end time or the duration of the file's last operation, p, may
-// have lost its final digits.
+// widenCutEnd prevents a false violation when the file may have been cut off in the middle of its last number.
+// That number is the end time or the duration of the operation p.
 //
 // For example, a crash may have truncated the end time 125 to 12. Then p would wrongly seem to precede an
-// operation that starts at 100. So widenCutEnd extends p until it overlaps every operation that the lost digits
-// could have reached.
+// operation that starts at 100. So widenCutEnd extends p until it overlaps every operation that it may really
+// have overlapped.
 //
 // Extending p can also hide a real violation, so any change is reported in History.Ignored.
 func (s *sequencer) widenCutEnd(p *pendingOp) {
@@ -95,8 +97,9 @@ func (s *sequencer) widenCutEnd(p *pendingOp) {
 	}
 }
 
-// widestInterval returns the longest interval that the operation p could have had, given that the file may have
-// been cut off before the last digits of p's end time or duration.
+// widestInterval returns the earliest start and the latest end that p may have had, if its end time or duration
+// lost its final digits. For example, an end time of 1.2 may have been as late as 1.299999999. An integer such
+// as 12 gives no bound, because any number of digits may be missing.
 func (s *sequencer) widestInterval(p *pendingOp) (from, to int64) {
 	if whole := p.operation; s.cutEnd.largest != (instant.Time{}) {
 		whole.end = s.cutEnd.largest

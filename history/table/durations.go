@@ -62,9 +62,10 @@ func (h *sample) checkTimestampUnit(t *table, rows []timedRow, times, durations 
 	pairs, overlapping := count(unit)
 	isClear := pairs > 0 && overlapping == 0
 	if unit == instant.Second {
-		// The timestamps have fractions, so we guessed that they are in seconds. The main alternative is that they
-		// have the same unit as the durations. Accept seconds only if they fit much better: with the alternative
-		// unit, every operation must overlap its client's next one, and with seconds, at most half may do so.
+		// The timestamps have fractions, so we guessed that they are in seconds. But they might instead have
+		// the same unit as the durations. A client runs one operation at a time, so the more of its operations
+		// overlap, the worse a unit fits. Accept seconds only if they are clearly better: the other unit makes
+		// all pairs overlap, and seconds make at most half of them overlap.
 		_, others := count(cmp.Or(durations.Unit, instant.Millisecond))
 		isClear = pairs > 0 && others == pairs && 2*overlapping <= pairs
 	}
@@ -136,9 +137,11 @@ func (h *sample) timedRows(l *layout, comma bool) (all []timedRow) {
 	return all
 }
 
-// countOverlaps looks at each pair of consecutive operations of one client. It returns the number of such pairs, and
-// the number of pairs whose operations overlap. If atEnd is set, timestamps are treated as end times. Rows without a
-// client are skipped.
+// countOverlaps measures how well the given units for times and durations fit a table. A client runs one
+// operation at a time, so with the right units, its consecutive operations should not overlap. countOverlaps
+// returns the number of consecutive pairs, and how many of those overlap. It skips rows without a client.
+//
+// Set atEnd if each row's timestamp is the end of its operation, rather than the start.
 func countOverlaps(rows []timedRow, times, durations instant.Scale, atEnd bool) (pairs, overlapping int) {
 	type span struct{ from, to int64 }
 	spans := map[string][]span{}

@@ -41,9 +41,9 @@ func (h *sample) hasEmbeddedKeys(l *layout) bool {
 	}
 	for row := range h.readRows(l) {
 		v, err := history.ParseValue([]byte(row[l.column[roleValue]]))
-		// Look for a read whose value is just {"key":"a"}, which almost certainly says which key to read. Writes
-		// are no help in detecting embedded keys, because in a write of {"key":"a","value":1}, the whole object
-		// could be the data.
+		// To tell whether the value column also holds the keys, look for a read whose value is just
+		// {"key":"a"}. That almost certainly says which key to read. A write of {"key":"a","value":1} would
+		// prove nothing, because the whole object could be the data.
 		if _, rest, ok := v.Named(); err == nil && ok && rest == history.Absent {
 			return true
 		}

@@ -173,8 +173,8 @@ func formatSeconds(d time.Duration) string {
 	return strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
 }
 
-// formatLabel returns the cell for a plain text, such as a node's name or an error message. An empty text gives an
-// empty cell.
+// formatLabel escapes a string, such as a node's name or an error message, for use as a table cell. An empty
+// string gives an empty cell.
 func formatLabel(text string) string {
 	if text == "" {
 		return ""

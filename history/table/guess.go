@@ -91,12 +91,14 @@ func (h *sample) guessRoles(l *layout) (certain bool, flag string) {
 		pick(roleResult, h.findFree(l, max(f, l.column[roleValue], l.column[roleEnd])+1, h.hasData))
 	}
 
-	// We are certain only if the guess explains the whole table, and the columns come in their usual order.
+	// We have now guessed what each column means. The rest of this function decides whether the guess is safe
+	// to use without asking the user. For that, we must have found every column that we need, no column with
+	// data may be left over, and the columns must come in their usual order.
 	lacking := l.missingRoles(h.hasArguments(l))
 	isComplete := len(lacking) == 0 && !isAmbiguous && l.has(roleValue)
-	// A guess is safe to use without asking the user only if the table has one of two common shapes. Either it has
-	// a row for each event and no key column, or it has a key column and exactly one pair of columns that could be
-	// the start and end times.
+	// We trust our guess at the columns' meanings for only two common shapes of table:
+	//   - One row per event (invoke, ok and so on), and no key column.
+	//   - A key column, and exactly one pair of columns that could be the start and end times.
 	hasUsualShape := (l.hasEventRows() && !l.has(roleKey)) || (len(pairs) == 1 && l.has(roleKey))
 	usesAllColumns := h.findFree(l, 0, h.hasData) < 0
 	certain = isComplete && hasUsualShape && usesAllColumns && slices.IsSorted(l.mainColumns())
@@ -106,9 +108,11 @@ func (h *sample) guessRoles(l *layout) (certain bool, flag string) {
 	return certain, h.formatColumnsFlag(l, given, lacking, "NUMBER")
 }
 
-// formatColumnsFlag formats a --columns flag, such as "--columns function=2,value=3,client=NUMBER". The roles
-// in `given` come first, each with its column, in column order. The roles in `lacking` follow. They have no
-// column, so each gets the placeholder, which is NUMBER in the example.
+// formatColumnsFlag formats a --columns flag to suggest to the user, such as "--columns
+// function=2,value=3,client=NUMBER".
+//
+// In this example, `given` holds function and value, whose columns we have identified. `lacking` holds client,
+// for which the user must fill in the column, and `placeholder` is NUMBER.
 func (h *sample) formatColumnsFlag(l *layout, given, lacking []role, placeholder string) string {
 	slices.SortFunc(given, func(a, b role) int { return l.column[a] - l.column[b] })
 	var parts []string
@@ -137,9 +141,9 @@ func (h *sample) isRequestColumn(l *layout, column int) bool {
 	return blank && h.hasData(column)
 }
 
-// isResultColumn reports whether a column appears to hold the operations' results. Such a column has data in some
-// rows, but none in the rows of writes and other operations that take an argument. Nulls and status words such as
-// "ok" do not count as data in those rows.
+// isResultColumn reports whether a column appears to hold the operations' results. We expect such a column to
+// have data for operations like reads, and none for operations that take an argument, like writes. A write's
+// cell may still hold null, or a status word such as "ok".
 func (h *sample) isResultColumn(l *layout, column int) bool {
 	for cell, hasArgument := range h.cellsWithArguments(l, column) {
 		if hasArgument && !isNullOrStatus(cell) {
@@ -162,7 +166,9 @@ func (h *sample) cellsWithArguments(l *layout, column int) iter.Seq2[string, boo
 	}
 }
 
-// mainColumns returns the column indexes of the main roles, in the order in which most tables have them.
+// mainColumns returns the indexes of the columns that nearly every table has, such as the client, the function
+// and the value. It lists them in their customary order, so the result is sorted if this table follows the
+// custom.
 func (l *layout) mainColumns() []int {
 	if l.hasEventRows() { // as in Jepsen's history.txt
 		return []int{l.column[roleClient], l.column[roleEventType], l.column[roleFunction], l.column[roleValue]}
@@ -195,8 +201,9 @@ func (h *sample) pickStartColumn(pairs []int) int {
 	return pairs[0]
 }
 
-// isUnmistakableTime reports whether a cell is unlikely to be anything but a time: a date, a time of day, a
-// fraction, or a number as long as a Unix time.
+// isUnmistakableTime reports whether a cell looks too much like a time to be a key, a value or a client's
+// number. Those are usually small integers, so it accepts dates, times of day, numbers with a decimal point,
+// and numbers with ten or more digits, such as Unix times.
 //
 // Callers test every cell of a column, and an unfinished operation has a blank or infinite end time. Such cells
 // must not rule the column out, so the result is true for them too.

@@ -19,9 +19,10 @@ import (
 //
 // This file also detects rows that truncation or stray quotes may have damaged.
 
-// usage counts the unused cells in a range of rows. Chunks of the file are decoded in parallel, so each chunk
-// is counted separately, and the counts are then merged in file order.
-type usage struct {
+// unusedCells counts the cells that we ignored in a range of rows, so that we can warn the user. Chunks of the
+// file are decoded in parallel, so each chunk is counted separately, and the counts are then merged in file
+// order.
+type unusedCells struct {
 	rows    int
 	columns []columnUsage // indexed by column; only columns without a role are counted
 	cells   map[unusedCellKind]occurrences
@@ -54,7 +55,7 @@ type unusedCellKind struct {
 }
 
 // record adds the unused cells of one row to the counts in u. o is the operation that was read from that row.
-func (u *usage) record(l *layout, row []field, o *operation) {
+func (u *unusedCells) record(l *layout, row []field, o *operation) {
 	if o.isFromHarness() {
 		return
 	}
@@ -85,7 +86,7 @@ func isEmptyField(f field) bool {
 	return len(f.text) == 0 || (f.kind == fieldJSON && string(f.text) == `""`)
 }
 
-func (u *usage) addCell(cell unusedCellKind, more occurrences) {
+func (u *unusedCells) addCell(cell unusedCellKind, more occurrences) {
 	if u.cells == nil {
 		u.cells = map[unusedCellKind]occurrences{}
 	}
@@ -95,7 +96,7 @@ func (u *usage) addCell(cell unusedCellKind, more occurrences) {
 }
 
 // merge adds the counts in `later` to u. `later` must cover rows that come after those of u.
-func (u *usage) merge(later *usage) {
+func (u *unusedCells) merge(later *unusedCells) {
 	u.rows += later.rows
 	u.unterminated = cmp.Or(u.unterminated, later.unterminated)
 	for i, other := range later.columns {
@@ -133,7 +134,7 @@ func (h *sample) skippedColumns(l *layout) []bool {
 // reportIgnored tells the Assembler which parts of the table we did not use, so that it can warn the user. These
 // are whole columns whose meaning we do not know, and single cells that no operation needed.
 func (t *table) reportIgnored() {
-	for i, c := range t.usage.columns {
+	for i, c := range t.unusedCells.columns {
 		if c.count == 0 {
 			continue
 		}
@@ -141,10 +142,12 @@ func (t *table) reportIgnored() {
 		if i < len(t.header) {
 			name = canonicalColumnName(t.header[i])
 		}
-		// An unused column could change the verdict, unless it carries no information. That is so if it holds only
-		// null. It is also so if every row has the same cell, unless the column's name suggests an outcome.
+		// Ignoring a column could change the verdict. We consider it harmless in two cases:
+		//   - The column holds only null.
+		//   - Every row has the same text in it, and its name does not suggest a result, a success flag or an
+		//     error.
 		isEvidence := fields.IsResult(name) || fields.IsSuccessFlag(name) || fields.IsErrorDetail(name)
-		isUniformLabel := c.count == t.usage.rows && !isEvidence
+		isUniformLabel := c.count == t.unusedCells.rows && !isEvidence
 		isConstant := !c.varies && (isUniformLabel || isNullText(c.first))
 		flag := columnFlag(t.header, i)
 		t.assembler.Ignore(history.Ignored{
@@ -155,7 +158,7 @@ func (t *table) reportIgnored() {
 				textfmt.ShellQuote(t.keyFlag()+flag), textfmt.ShellQuote(flag)),
 		})
 	}
-	for cell, at := range t.usage.cells { // the Assembler sorts them
+	for cell, at := range t.unusedCells.cells { // the Assembler sorts them
 		if slices.Contains(t.ignore, cell.role.String()) {
 			continue
 		}
@@ -165,16 +168,14 @@ func (t *table) reportIgnored() {
 			Remedy:   fmt.Sprintf("No model judges it; if it is irrelevant, pass --ignore %s.", cell.role),
 		})
 	}
-	if t.usage.unterminated > 0 {
-		t.assembler.MayBeCut(t.usage.unterminated)
+	if t.unusedCells.unterminated > 0 {
+		t.assembler.MayBeCut(t.unusedCells.unterminated)
 	}
 }
 
-// keyFlag returns the start of a --columns entry that would add another column to the key. The caller appends
-// that column's name.
-//
-// The result is "key=" if the table has no key column. If the key column is named "topic", for example, the
-// result is "key=topic+".
+// keyFlag returns "key=" if the table has no key column, or for example "key=topic+" if the key column is named
+// "topic". The caller appends the name of an unused column, to show the user how to make that column part of
+// the key with --columns.
 func (t *table) keyFlag() string {
 	if !t.has(roleKey) {
 		return "key="

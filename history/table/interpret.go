@@ -24,12 +24,12 @@ type interpreter struct {
 	hasInitialValues     bool                    // the objects' initial values are known
 	isStatusUserAssigned bool                    // --columns mentions the status role, if only as "status="
 	tokenPattern         *regexp.Regexp          // pattern of lock tokens; see sample.tokenPattern
-	facts
+	factLines
 }
 
-// `facts` records the line on which each kind of cell first appeared, or 0 if it never did. For example,
-// facts[wroteEmpty] is the first line that wrote an empty string.
-type facts [factCount]int
+// factLines records, for each fact about the table, the first line that showed it, or 0 if none did. For
+// example, factLines[wroteEmpty] is the first line that wrote an empty string.
+type factLines [factCount]int
 
 // A fact is something that a row can reveal about the whole table, such as "an empty string was written".
 type fact uint8
@@ -54,14 +54,14 @@ const (
 )
 
 // record notes that a fact was observed on a line. It keeps the earliest such line.
-func (f *facts) record(fact fact, line int) {
+func (f *factLines) record(fact fact, line int) {
 	if f[fact] == 0 || line < f[fact] {
 		f[fact] = line
 	}
 }
 
 // merge adds to f the facts that were observed in another range of rows.
-func (f *facts) merge(other facts) {
+func (f *factLines) merge(other factLines) {
 	for i, line := range other {
 		if line > 0 {
 			f.record(fact(i), line)
@@ -93,8 +93,8 @@ var contradictions = []struct {
 // `contradictions` list defines the cases.
 func (m *interpreter) checkContradictions() error {
 	for _, c := range contradictions {
-		one, other := m.facts[c.one], m.facts[c.other]
-		settled := c.unless < factCount && m.facts[c.unless] > 0
+		one, other := m.factLines[c.one], m.factLines[c.other]
+		settled := c.unless < factCount && m.factLines[c.unless] > 0
 		if c.one == wroteEmpty && m.hasInitialValues {
 			settled = true // the empty string is a value
 		}
@@ -108,12 +108,12 @@ func (m *interpreter) checkContradictions() error {
 // lacksResults reports whether the table has operations that must return a result, such as reads, but none of
 // them has one. That happens if the result column is missing.
 func (m *interpreter) lacksResults() bool {
-	return m.facts[foundBlank] > 0 && m.facts[foundAnything] == 0
+	return m.factLines[foundBlank] > 0 && m.factLines[foundAnything] == 0
 }
 
 // emptyIsNull reports whether a read of the empty string means "found nothing". It returns false if the empty
 // string may be real data: some operation wrote it, or the user gave initial values.
-func (m *interpreter) emptyIsNull() bool { return m.facts[wroteEmpty] == 0 && !m.hasInitialValues }
+func (m *interpreter) emptyIsNull() bool { return m.factLines[wroteEmpty] == 0 && !m.hasInitialValues }
 
 // resolveFunc returns the function that name stands for. The user's mapping takes precedence over the
 // built-in synonyms. An unknown name is returned as it is.
@@ -130,7 +130,8 @@ func (m *interpreter) resolveFunc(name string) history.Func {
 // Some values, such as "connection refused", "-" or 404, could be either data or a status, and one row is not
 // enough to tell. interpret only sets operation.isSuspect for them, and sequencer.resolveOutcome decides later.
 func (m *interpreter) interpret(r *row) (o operation, err error) {
-	// Many switch cases here and in the helpers overlap, so their order matters.
+	// Take care when reordering the rules below, or those in the helper functions. A row often matches several
+	// rules, and their order decides which one applies.
 	f := m.resolveFunc(r.function)
 	isLock := f == history.Acquire || f == history.Release
 	isZeroFilled := m.isZeroFilled && !f.Asks() && r.value.value == "0"
@@ -140,8 +141,8 @@ func (m *interpreter) interpret(r *row) (o operation, err error) {
 	}
 	m.applyRollback(r, f)
 	if r.status == outcomeNone && m.funcsMarkedOK[f] {
-		// This row has no status, although other operations of the same kind (other writes, say) are marked
-		// "ok" or the like. So we cannot assume that this operation succeeded.
+		// This table marks successful operations of this kind (writes, say) with "ok" or the like. This row has
+		// no such mark, so we cannot assume that its operation succeeded.
 		if m.hasStatusColumn || (r.event == "" && r.result.isBlank(f)) {
 			r.status = outcomeUnknown
 		}

@@ -100,8 +100,8 @@ func (h *sample) assign(l *layout, r role, column int) {
 	}
 }
 
-// roleOrder is the order in which roles are assigned to columns. The roles that are easiest to recognize from their
-// cells come first.
+// roleOrder is the order in which we look for the table's columns: first the column with the event type, then
+// the one with the time, and so on. The columns that are easiest to recognize from their cells come first.
 var roleOrder = []role{roleEventType, roleTime, roleFirst, roleLast, roleStart, roleEnd, roleDuration, roleFunction,
 	roleClient, roleKey, roleExpected, roleValue, roleResult,
 	roleStatus, roleError, roleNode, roleRevision}
@@ -176,10 +176,12 @@ func (h *sample) assignNamedRoles() (*layout, error) {
 	return l, nil
 }
 
-// detectConventions records in l the habits of the program that wrote the table. For example, some programs
-// write 0 for "no result", and some use URLs as keys. Call it after the columns have their roles.
+// detectConventions records in l the conventions of the program that wrote the table. For example, some
+// programs write 0 for "no result", and some use URLs as keys. Call it after the columns have their roles.
 //
-// It does not override the roles in `settled`, which the user assigned with --columns.
+// Some conventions take a value from an extra column, such as one named "new" for a compare-and-set.
+// detectConventions does not look for those if the user chose the value column with --columns, as recorded in
+// `settled`.
 func (h *sample) detectConventions(l *layout, settled map[role]bool) {
 	l.startHoldsEnd = !l.has(roleStart) && l.has(roleEnd) && l.has(roleDuration)
 	if l.startHoldsEnd {
@@ -203,7 +205,8 @@ func (h *sample) detectConventions(l *layout, settled map[role]bool) {
 // findCompositeKey sets l.keyColumns if several columns together form the key, such as a topic and a
 // partition. It sorts them by name, as the JSON reader does, so that both formats give the same key.
 func (h *sample) findCompositeKey(l *layout) {
-	// A column with a name like "key" or "k" presumably holds the whole key.
+	// Do not look for further parts of the key if the key column has a name like "key" or "k". Unlike "topic",
+	// such a name suggests that the column holds the whole key.
 	if !l.has(roleKey) || strings.HasPrefix(h.canonicalName(l.column[roleKey]), "k") {
 		return
 	}

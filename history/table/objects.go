@@ -59,9 +59,9 @@ func DecodeObjects(r io.Reader, o Options) (history.History, error) {
 		if err != nil {
 			return history.History{}, history.NewLineError(list[i].line, "%v", err)
 		}
-		t.usage.record(t.layout, fields[i], &operations[i])
+		t.unusedCells.record(t.layout, fields[i], &operations[i])
 	}
-	t.merge(row.facts)
+	t.merge(row.factLines)
 	if err := t.add(operations); err != nil {
 		return history.History{}, err
 	}
@@ -124,14 +124,15 @@ func columnsOf(first jsonObject) (ordered stringIndex) {
 }
 
 // flatten converts a JSON object to a table row, with one cell for each of the object's fields. It stores the
-// cells in `row`, which it grows as needed and returns. The receiver maps column names to their positions in the
-// row, and flatten adds any new names to it.
+// cells in `row`, which it grows as needed and returns. n maps column names to positions in the row, and
+// flatten adds any new names to n.
 //
-// A nested request or response is flattened too: {"Input":{"Key":1}} fills the column Input.Key. The recursive
-// call for that object gets the prefix "Input.". Other callers pass an empty prefix.
+// `prefix` is put in front of each column name. It is empty except in recursive calls.
 func (n *stringIndex) flatten(row []field, prefix string, object history.Value) []field {
 	for name, value := range object.Entries() {
 		text, _ := name.Text()
+		// Give the fields of a nested request or response columns of their own. For example,
+		// {"Input":{"Key":1}} fills the column Input.Key.
 		if value.IsMap() && isRequestOrResponse(text, value) {
 			row = n.flatten(row, prefix+text+".", value)
 			continue

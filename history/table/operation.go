@@ -40,8 +40,8 @@ func (o *operation) isFromHarness() bool { return harnessProcesses[o.client] != 
 // harnessEvent returns the event for a row that describes a fault or a change of leader, rather than a client's
 // operation.
 //
-// A change of leader is a single event. A fault has two, and harnessEvent returns the fault's healing if `ends`
-// is set, and its injection otherwise.
+// A fault's row stands for two events, the injection and the healing. Set `ends` to get the healing. For a
+// change of leader, `ends` is ignored.
 func (o *operation) harnessEvent(ends bool) history.Event {
 	e := history.Event{Type: "info", F: string(o.f), Value: o.argument, Node: o.node}
 	if harnessProcesses[o.client] == history.Monitor {

@@ -55,14 +55,14 @@ func (h *sample) claimNewValueColumn(l *layout) int {
 	return at
 }
 
-// hasCASWithValue reports whether some compare-and-set has its data in the regular value column. If so, the caller
-// must not look for the new value in another column.
+// hasCASWithValue reports whether some compare-and-set has data in the table's value column. Null and 0 do not
+// count as data, because programs put them in fields that they do not use.
 //
-// Null and 0 do not count as data, because programs put them in fields that they do not use. Rows that are too
-// short to reach `column` are skipped.
-func (h *sample) hasCASWithValue(l *layout, column int) bool {
+// The caller is considering another column, `candidate`, as the place for the new value of a compare-and-set,
+// and must reject it if the result is true. Rows that end before that column are skipped.
+func (h *sample) hasCASWithValue(l *layout, candidate int) bool {
 	return slices.ContainsFunc(h.rows, func(row []string) bool {
-		if max(column, l.column[roleValue], l.column[roleFunction]) >= len(row) {
+		if max(candidate, l.column[roleValue], l.column[roleFunction]) >= len(row) {
 			return false
 		}
 		isPlaceholder := isNullText(row[l.column[roleValue]]) || row[l.column[roleValue]] == "0"

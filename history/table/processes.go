@@ -108,8 +108,8 @@ func (l *processAllocator) release(client int, p history.Process) {
 	l.clients[client].idle = append(l.clients[client].idle, p)
 }
 
-// label returns the client's name, for Op.Client. It returns "" when client "3" runs as process 3, because
-// the name would add nothing.
+// label returns the value for Op.Client when l.clients[client] runs an operation as the process `as`. That is
+// the client's name in the table, or "" if the name would only repeat the process number.
 func (l *processAllocator) label(client int, as history.Process) string {
 	if c := &l.clients[client]; !c.numbered || as != c.firstProcess {
 		return c.name

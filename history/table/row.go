@@ -31,7 +31,8 @@ type row struct {
 	extra         *extraFields
 }
 
-// extraFields holds the fields that few rows have.
+// extraFields holds the parts of a row that are usually absent, such as a compare-and-set's expected value or
+// an error message. Keeping them behind a pointer makes ordinary rows smaller.
 type extraFields struct {
 	expected    cell
 	failure     string

@@ -47,8 +47,9 @@ const columnsListed = 40
 // isIgnored reports whether the user excluded a whole column with --ignore.
 func (h *sample) isIgnored(column int) bool {
 	return slices.ContainsFunc(h.ignore, func(name string) bool {
-		// Some operations need the value, result and expected columns, so --ignore never drops them. For these
-		// columns, the flag only means "do not warn about unused cells", such as a result in the row of a write.
+		// "--ignore result" must not drop the result column, because reads need it. It only silences the
+		// warning about results that we have no use for, such as one in the row of a write. The same goes for
+		// the value and expected columns.
 		isAlwaysRead := name == roleValue.String() || name == roleResult.String() || name == roleExpected.String()
 		return !isAlwaysRead && h.resolveColumn(name) == column
 	})

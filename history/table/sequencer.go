@@ -7,13 +7,13 @@ import (
 	"senkei/history/instant"
 )
 
-// sequencer splits each operation into an invocation and a completion, and passes these events to the
-// Assembler in order. The order comes from the times, or from the columns "first" and "last" if the table has
-// them. Rows may be in any order, so the sequencer normally buffers all operations until the end of the file.
+// sequencer splits each operation into an invocation and a completion, and passes these events to the Assembler
+// in order. The order comes from the times, or from the columns "first" and "last" if the table has them. Rows
+// may be in any order, so the sequencer normally buffers all operations until the end of the file.
 //
-// When streaming (Options.Each is set), it buffers only a sliding window of rows. Each flush picks a point in
-// time, called the horizon, and emits the events before it. If a later row invalidates events that were
-// already emitted, the sequencer returns history.ErrNotStreamed, and the file must be read again without
+// When streaming (Options.Each is set), it buffers only a sliding window of rows, and emits older events as it
+// goes. That can turn out to be premature, for example if a later row starts before an event that was already
+// emitted. The sequencer then returns history.ErrNotStreamed, and the file must be read again without
 // streaming.
 type sequencer struct {
 	assembler    *history.Assembler
@@ -58,10 +58,11 @@ type pendingOp struct {
 // slow operation is logged on completion.
 const windowRows = 1 << 17
 
-// buffer adds operations to s.pending, where they wait to be sorted. When streaming, the buffer holds only about
-// windowRows operations, so buffer flushes the older half whenever it is full. If emptyIsNull is set, that flush
-// reports a result of "" as null.
-func (s *sequencer) buffer(operations []operation, emptyIsNull bool) error {
+// addOperations adds operations to s.pending, where they wait to be sorted. When streaming, it also flushes the
+// older half of s.pending whenever that has grown to windowRows operations.
+//
+// emptyIsNull says whether the flushed events should report a result of "" as null.
+func (s *sequencer) addOperations(operations []operation, emptyIsNull bool) error {
 	if s.isStreaming && s.pending == nil {
 		s.pending = make([]pendingOp, 0, windowRows+len(operations)) // the window will probably fill
 	}
@@ -80,9 +81,9 @@ func (s *sequencer) buffer(operations []operation, emptyIsNull bool) error {
 	return nil
 }
 
-// observeWrite records what o writes. A read that returns "connection refused" has probably failed, but not if
-// some operation wrote that very string. So we remember every written value that looks like an error or a status,
-// and sequencer.resolveOutcome consults those values.
+// observeWrite remembers the value that o writes, if that value looks like an error or a status, such as
+// "connection refused". Later, sequencer.resolveOutcome uses these values to tell whether a read that returned
+// "connection refused" failed, or really read that string.
 func (s *sequencer) observeWrite(o *operation) {
 	// After an add or an append, reads may return values that no single operation wrote, such as sums.
 	s.hasComputedResults = s.hasComputedResults || o.f == history.Add || o.f == history.Append
@@ -94,9 +95,12 @@ func (s *sequencer) observeWrite(o *operation) {
 	}
 }
 
-// resolveOutcome decides the final outcome of o, whose result may look like an error, as "connection refused" or
-// 503 does. Such a result counts as data if some other row wrote that value. Otherwise an error message makes the
-// outcome unknown. If resolveOutcome cannot tell what the result means, it returns an error.
+// resolveOutcome decides whether a suspicious result of o, such as "connection refused" or 503, is data or a
+// sign of failure:
+//
+//   - If some operation wrote that value, it is data.
+//   - Otherwise, a message such as "connection refused" makes o's outcome unknown.
+//   - A result such as 503 or "-" may remain ambiguous. resolveOutcome then returns an error.
 func (s *sequencer) resolveOutcome(o *operation) error {
 	o.resolveNotFound()
 	hasResult, _ := o.f.Answers()
@@ -159,9 +163,8 @@ func (s *sequencer) prepareOp(p *pendingOp) error {
 // flush passes buffered events to the Assembler in order. If `all` is set, it emits every event. Otherwise it
 // holds back the recent ones, because rows that we have not read yet may belong before them.
 func (s *sequencer) flush(all, emptyIsNull bool) error {
-	// We emit only the events before the time `horizon`. If `all` is set, there is no such limit. Otherwise the
-	// loop lowers the horizon to the earliest start time in the newer half of the buffer, which holds back all of
-	// that half.
+	// We emit only the events before the time `horizon`. Unless `all` is set, we want to hold back the newer
+	// half of s.pending, so the loop sets the horizon to the earliest start time in that half.
 	horizon := int64(instant.Never)
 	for i := range s.pending {
 		p := &s.pending[i]
@@ -215,12 +218,11 @@ func (s *sequencer) flush(all, emptyIsNull bool) error {
 	return nil
 }
 
-// keepsEndPosition reports whether p must end where the table says it does, even if its outcome is unknown.
-// Normally an operation of unknown outcome stays open until the history ends.
+// keepsEndPosition reports whether p's final event must stay where the table puts it, even if p's outcome is
+// unknown. Normally such an operation is left open until the history ends.
 //
-// The exception is a transaction in a table that gives each event's position in the history. Transactions are
-// identified by the order in which they end, so moving one's end would change the numbers of all later
-// transactions. See history.History.EndOf.
+// The exception is a transaction in a table that gives each event's position. Saved certificates number the
+// transactions in the order in which they end, so moving the event would invalidate them.
 func (s *sequencer) keepsEndPosition(p *pendingOp) bool { return s.hasPositions && p.f == history.Txn }
 
 // needsFinalInfoEvent reports whether p needs an "info" event (outcome unknown) at the very end of the history.

@@ -6,10 +6,11 @@ import "slices"
 // they are in another language. It names a column only if the contents leave no doubt, because a user who
 // copies a wrong flag gets a wrong verdict.
 
-// suggestColumnsFlag returns a --columns flag to suggest to a user whose column names we did not recognize. If a
-// column's contents show what it means, as with start times, the flag names that column, and l is updated to
-// match. For the other columns that we need or expect, the flag has a placeholder for the user to fill in, as in
-// key=NAME.
+// suggestColumnsFlag returns a --columns flag to suggest to a user whose column names we did not recognize,
+// such as "--columns start=t0,end=t1,key=NAME".
+//
+// Here, the contents of t0 and t1 showed that they are the start and end times. NAME is a placeholder for the
+// user to fill in. suggestColumnsFlag also records the columns that it identifies in l.
 func (h *sample) suggestColumnsFlag(l *layout) (flag string) {
 	var given []role
 	pick := func(r role, test func(int) bool) {
@@ -45,8 +46,9 @@ func (h *sample) rolesToAskFor(l *layout) []role {
 			left++
 		}
 	}
-	// The table may have more unexplained columns than missing required roles. The extra columns probably hold
-	// something optional, such as the client or the key. Add one optional role for each, the likeliest first.
+	// Say that we still need a column for the function, but three columns are unidentified. The other two
+	// probably hold something optional, such as the client or the key. So ask about those too, the likeliest
+	// first, until there is one question for each unidentified column.
 	for _, r := range []role{roleClient, roleKey, roleResult, roleValue} {
 		isCovered := l.has(r) || (r == roleResult && l.has(roleStatus))
 		if len(lacking) < left && !isCovered && !slices.Contains(lacking, r) {

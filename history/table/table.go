@@ -64,8 +64,8 @@ func Decode(r io.Reader, o Options) (history.History, error) {
 			})
 		}
 		t.cutEnd = cmp.Or(t.cutEnd, b.cutEnd)
-		t.usage.merge(&b.usage)
-		t.merge(b.facts)
+		t.unusedCells.merge(&b.unusedCells)
+		t.merge(b.factLines)
 		return cmp.Or(t.add(b.operations), b.err)
 	})
 	if err != nil {
@@ -89,9 +89,9 @@ type table struct {
 	interpreter
 	lastFuncs map[string]history.Func // each client's latest function, in a table of events
 	sequencer
-	header []string
-	ignore []string // see history.Options
-	usage  usage
+	header      []string
+	ignore      []string // see history.Options
+	unusedCells unusedCells
 }
 
 // newTable infers the meaning of each column from the sample, and returns a table that has no rows yet.
@@ -144,7 +144,7 @@ func (h *sample) newTable(o Options) (*table, error) {
 // straight to the Assembler.
 func (t *table) add(operations []operation) error {
 	if !t.layout.hasEventRows() {
-		return t.buffer(operations, t.emptyIsNull())
+		return t.addOperations(operations, t.emptyIsNull())
 	}
 	for i := range operations {
 		t.clock.observe(&operations[i])
@@ -202,11 +202,11 @@ func (t *table) finish() (history.History, error) {
 	if err != nil {
 		return history.History{}, err
 	}
-	if line := t.facts[lostTime]; line > 0 {
+	if line := t.factLines[lostTime]; line > 0 {
 		t.assembler.Note("Some times cannot be read, the first one on line %d, and count as 0. "+
 			"The verdict rests on the columns first and last, but how long things took is wrong.", line)
 	}
-	if line := t.facts[cutKey]; line > 0 {
+	if line := t.factLines[cutKey]; line > 0 {
 		t.assembler.Note("Hosts and options of requests are no part of the keys, such as that on line %d. "+
 			"If they tell objects apart, pass --columns %s.",
 			line, textfmt.ShellQuote("key="+columnFlag(t.header, t.layout.column[roleKey])))
@@ -219,12 +219,12 @@ func (t *table) finish() (history.History, error) {
 	h, err := t.assembler.History()
 	if !t.layout.hasEventRows() {
 		for i := range h.Origins {
-			// Origin.End must not point to an event that the table does not have. For an operation of unknown
-			// outcome, the sequencer may have added an "info" event at the end of the history. Op.Complete is
-			// Never for such an operation, and equals Origin.End for any other, so use it instead.
+			// If an operation's outcome is unknown, we may have made up an "info" event for it at the end of
+			// the history. Origin.End should refer only to events from the file, so reset it to Op.Complete.
+			// That is Never for such an operation, and changes nothing for any other.
 			//
-			// If the table gives the position of each event (t.hasPositions), an "info" event can be real. We
-			// recognize the added ones by their position, which is beyond all those in the table.
+			// If the file gives the position of each event (t.hasPositions), an "info" event may be real. Reset
+			// only those that lie beyond the file's last position.
 			lastRealPosition := t.index
 			if !t.hasPositions || h.Origins[i].End > lastRealPosition {
 				h.Origins[i].End = h.Ops[i].Complete

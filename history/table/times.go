@@ -94,8 +94,8 @@ func parseDigits[T ~string | ~[]byte](text T) (n int64, ok bool) {
 // 1.23457E+13.
 func hasLostDigits(text string) bool {
 	parts := exponentPattern.FindStringSubmatch(text)
-	// The R language prints exactly 100000 as 1e+05, so make an exception for that exponent. It covers 100000 to
-	// 999999, and programs usually keep six significant digits, which is enough to print all of those exactly.
+	// Do not count a number that ends in e+05 as having lost digits. The R language prints exactly 100000 as
+	// 1e+05. And any number with that exponent has just six digits, which programs usually print in full.
 	if parts == nil || strings.HasSuffix(text, "e+05") {
 		return false
 	}

@@ -13,7 +13,8 @@ import (
 // Mistaking such a reason for a token would claim that the client got the lock.
 
 var (
-	// tokenLike matches a possible token. Tokens almost always contain a digit.
+	// tokenLike matches text that may be a lock token, such as "lease-17", which a successful acquire returns.
+	// Such tokens almost always contain a digit.
 	tokenLike = regexp.MustCompile(`^\S*\d\S*$`)
 	// codeLike matches numbers that may be status codes. failureCodePattern matches the codes that mean failure.
 	codeLike           = regexp.MustCompile(`^(?:[01]|[2-5]\d\d)$`)
@@ -47,8 +48,9 @@ func (h *sample) tokenPattern(l *layout) *regexp.Regexp {
 		// does not hold lock tokens.
 		return noToken
 	case !hasSuccessWord && all(results, isText) && len(slices.Compact(slices.Clone(results))) == len(results):
-		// Every acquire returned a different string, such as "lease-17", and none returned "ok". Status messages
-		// would repeat, so these strings must be the lock tokens.
+		// Every acquire returned a different string, such as "lease-17", and none returned "ok". These strings
+		// could be status messages or lock tokens. Only tokens are different every time, so treat them as
+		// tokens.
 		return tokenLike
 	}
 	return numberPattern
@@ -58,7 +60,9 @@ func all(cells []string, test func(string) bool) bool {
 	return !slices.ContainsFunc(cells, func(cell string) bool { return !test(cell) })
 }
 
-// interpretAcquire determines the outcome of an acquire from its result, in a table without statuses.
+// interpretAcquire works out whether an attempt to acquire a lock succeeded, when the file has no status column
+// to say so. It judges by the result cell: a lock token means success, and an error message makes the outcome
+// unknown.
 func (m *interpreter) interpretAcquire(r *row, o *operation) error {
 	switch returned := &r.result; {
 	case returned.isNull(), returned.isEmpty(), returned.isQuoted, m.isStatusUserAssigned,

@@ -55,7 +55,8 @@ func (h *sample) checkMissingKey(l *layout) error {
 	return nil
 }
 
-// mayHoldKeys reports whether a column that we do not otherwise use may hold the operations' keys.
+// mayHoldKeys reports whether an unidentified column could be the table's key column. It rules out columns
+// whose name or contents suggest something else, such as a time or a boolean flag.
 func (h *sample) mayHoldKeys(l *layout, column int) bool {
 	name := h.canonicalName(column)
 	switch {
@@ -67,9 +68,9 @@ func (h *sample) mayHoldKeys(l *layout, column int) bool {
 		if isTimeName(name) || h.all(column, h.isFunction) {
 			return false
 		}
-		// A column called "user" could hold keys, or could just repeat the client under another name. Likewise, a
-		// column called "action" could just repeat the function (read, write and so on). So the column can hold
-		// keys only if it varies among one client's rows, and also among one function's rows.
+		// A column called "user" could hold keys, or could just be another name for the client. If it is just
+		// the client, it is the same in all of one client's rows. Likewise, if a column called "action" just
+		// repeats the function, it is the same in all reads, in all writes, and so on. Rule out both cases.
 		return h.varies(column, l.column[roleClient]) && h.varies(column, l.column[roleFunction])
 	}
 	return !isCommonName(name)

@@ -12,9 +12,9 @@ import (
 type Event struct {
 	Line   int    // 1-based line in the history file; 0 if unknown
 	Client string // runs one transaction at a time; if empty, each transaction is its own session
-	// Lane is an optional session ID. By default, the Builder groups transactions into sessions by Client. If
-	// Lane is set, it groups them by Lane instead, and uses Client only for display. This lets one client have
-	// several sessions, such as one for each independent store.
+	// Lane, if set, is the ID of the transaction's session. By default, all transactions of one Client form a
+	// session. Set Lane if a client has several sessions, such as one for each independent store. Client is
+	// then used only for display.
 	Lane    string
 	Begins  bool
 	Outcome Outcome // used only in a completion
@@ -262,9 +262,9 @@ func (b *Builder) History() (*History, error) {
 	return &h, nil
 }
 
-// normalizeInitialReads sets Op.Version for reads that saw a key's initial state. A list read gets the length
-// 0, and a register read gets [Nothing]. With ZeroInitial, reading 0 from a register counts as seeing the
-// initial state, if nobody wrote 0 to it.
+// normalizeInitialReads sets Op.Version for reads that saw a key's initial state. For a register, that is
+// [Nothing]. For a list it is 0, because a read of a list stores its length in Op.Version. With ZeroInitial,
+// reading 0 from a register counts as seeing the initial state, if nobody wrote 0 to it.
 //
 // Call it after the last event, because it needs to know all the writes.
 func (b *Builder) normalizeInitialReads() {

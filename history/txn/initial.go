@@ -108,9 +108,9 @@ func (h *History) keysNamed(name string) (keys []int) {
 
 // applyInitialRegisters records each register's initial value in h.Initial, and updates the reads to match.
 //
-// In a read, the version [Nothing] means "no transaction had written this register yet". Until now, that described
-// the reads that found the register empty. If the register starts at 5, it describes the reads that returned 5
-// instead.
+// A read has the version [Nothing] if it saw the register's initial state. The Builder assumed that registers
+// start empty, so it gave that version to the reads of null. If the register really starts at 5, then the reads
+// of 5 get that version instead.
 func (h *History) applyInitialRegisters(values []history.Value, index versionIndex) {
 	for k, v := range values {
 		if v != history.Absent {
@@ -199,9 +199,9 @@ func (h *History) applyInitialLists(values []history.Value, index versionIndex) 
 	return nil
 }
 
-// versionIndex maps a key and a value to their entry in History.Versions, after the Builder and its own index
-// are gone. WithInitial uses it to look up initial values. It can also add entries, because an initial value
-// may be one that no transaction read or wrote.
+// versionIndex finds the entry in History.Versions for a given key and value. WithInitial uses it to look up
+// initial values in a finished History. It can also add entries, because an initial value may be one that no
+// transaction read or wrote.
 type versionIndex struct {
 	h        *History
 	texts    map[string]Value

@@ -39,17 +39,16 @@ type History struct {
 	// A key's order is taken from its longest read. Reads that contradict an earlier read are not considered.
 	// A version that no read returned is not in the order.
 	Orders [][]int32
-	// Flaws lists the reads that returned an impossible list, which no order of the appends can explain.
+	// Flaws lists the reads that returned an impossible list, such as one with a duplicate element.
 	//
-	// The Builder sorts its flaws by Flaw.Op, and WithInitial appends any new flaws at the end. Do not change this
-	// order: a certificate (a file with the evidence for a verdict) contains a digest that depends on it.
+	// The slice is sorted by Flaw.Op, except that flaws found by WithInitial come last. Keep it that way,
+	// because saved certificates (the evidence for a verdict) contain a hash of the slice.
 	Flaws []Flaw
 	// Initial holds, for each key, the versions that the key begins with. A register has at most one. Initial is nil if
 	// all keys begin empty; see WithInitial.
 	Initial [][]int32
-	// Partial is set if this history is an excerpt of a larger one. The excerpt keeps what the full history knew
-	// about duplicate writes. So a Version.Writer may be [Several] although only one write of that value is in the
-	// excerpt.
+	// Partial is set if this history is an excerpt of a larger one. If the larger history wrote a value twice,
+	// that value's Version.Writer is still [Several], even if the excerpt has only one of the writes.
 	Partial bool
 	// Notes are sentences for the user about input that was skipped or interpreted during reading.
 	Notes []string
@@ -75,9 +74,9 @@ type Txn struct {
 	// process. A transaction of unknown outcome ends its session, and the later transactions of that process belong to
 	// a new session.
 	Session int32
-	// Began is the number of transactions that had already ended when this one began. Those are
-	// History.Txns[:Began], and all of them that have a known outcome precede this transaction in real time. Began
-	// is 0 if History.Timed is false.
+	// Began is the transaction's start time, on a logical clock that ticks whenever a transaction ends. For
+	// example, 7 means that it began after History.Txns[:7] had ended. Those of the 7 that have a known outcome
+	// precede it in real time. Began is 0 if History.Timed is false.
 	Began   int32
 	Line    uint32  // 1-based line or event number of its completion; 0 if unknown
 	Outcome Outcome // unless the transaction committed, History.Ops holds only its writes
@@ -94,14 +93,13 @@ const (
 // Op is one operation of a transaction.
 type Op struct {
 	kindAndKey uint32 // the kind in the lowest bit, the key above
-	// Version identifies the data that was written or read.
+	// Version identifies the data that was written or read. Normally it is an index into History.Versions, or
+	// [Nothing] for a read of a register that had no value yet.
 	//
-	// For a write, an append or a read of a register, it is an index into History.Versions. It is [Nothing] if the
-	// read found that the register had no value yet.
-	//
-	// For a read of a list, it is a length. For example, 3 means that the read returned History.Orders[key][:3],
-	// followed by any appends of its own transaction. If the read contradicts History.Orders, the length covers
-	// only the part that agrees, and the read is listed in History.Flaws.
+	// Reads of lists are different. All reads of a list should return a prefix of History.Orders[key], so
+	// Version stores only the length of that prefix. The transaction's own appends are not counted. If the read
+	// contradicts History.Orders, the length covers only the part that agrees, and the read is listed in
+	// History.Flaws.
 	Version int32
 }
 
@@ -127,12 +125,13 @@ type Version struct {
 const (
 	// The constant Nobody is the Version.Writer of a value that a read returned but no transaction wrote.
 	Nobody int32 = -1
-	// The constant Several is the Version.Writer of a value that may have been written more than once. A read of
-	// such a value does not show which write it saw.
+	// The constant Several is the Version.Writer of a value that may have been written more than once. A read
+	// of such a value does not show which write it saw.
 	//
-	// Only writes that other transactions could see make a value ambiguous, so aborted writes do not. Nor does a
-	// transaction that writes 7 to a register twice, because only its last write is visible. But a transaction
-	// that appends 7 to a list twice does, because both elements are visible.
+	// We count only the writes that other transactions could see:
+	//   - An aborted write does not count.
+	//   - If one transaction writes 7 to a register twice, that counts as one write.
+	//   - If one transaction appends 7 to a list twice, that counts as two writes.
 	Several int32 = -2
 )
 
@@ -146,8 +145,8 @@ type Flaw struct {
 	// Element is the list element at which the read goes wrong, as an index into History.Versions, or -1 for
 	// none.
 	Element int32
-	// Instead is the element that the read should have returned at the position where it goes wrong. It is an
-	// index into History.Versions, or -1 for none.
+	// The field `Instead` holds the expected element: the one that the read should have returned in place of
+	// Element. It is an index into History.Versions, or -1 for none.
 	Instead int32
 }
 

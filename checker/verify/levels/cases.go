@@ -108,9 +108,10 @@ func (v *verifier) checkCycle(steps []certificate.Step) error {
 				n+1, s.Kind, s.From, s.To)
 		}
 		precedesBeginning := to == Beginning && len(steps) == 1 // impossible, so one step is proof enough
-		// A ReadWrite step from A to B says that A missed a write of B. With snapshots, that only means that A
-		// started before B committed. A second such step, from B to C, means that B started before C committed.
-		// B may have run for a long time, so the two steps together say nothing about the order of A and C.
+		// Snapshot isolation allows a cycle with two ReadWrite steps in a row, so reject such a cycle as a
+		// proof. The step from A to B only means that A started before B committed, and the step from B to C
+		// only means that B started before C committed. B may have run for a long time, so nothing follows
+		// about the order of A and C.
 		adjacentReadWrites := v.eventsPerTxn == 2 && s.Kind == certificate.ReadWrite && before.Kind == s.Kind
 		connects := from == last && !adjacentReadWrites
 		if !precedesBeginning && !connects {
@@ -124,11 +125,10 @@ func (v *verifier) checkCycle(steps []certificate.Step) error {
 // Beginning is the index of an imaginary transaction that precedes all others and wrote the initial values.
 const Beginning = -1
 
-// Steps lets package isolation ask the verifier which edges it would accept in a dependency cycle, so that the
-// certificates it builds are sure to verify.
-//
-// It returns a function that checks one edge (a certificate.Step) against the history h and the given isolation
-// level. If the edge is justified, the function returns the two transactions that it connects, and true.
+// Steps returns a function that checks one edge of a dependency cycle (a certificate.Step) against the history
+// h and the given isolation level. If the edge is justified, the function returns the edge's two transactions,
+// and true. Package isolation builds its proofs from edges that pass this check, so that the proofs are sure to
+// verify.
 //
 // A proof by cases may assume that transaction A precedes transaction B. The caller declares this by making
 // assumed[{A, B}] positive.
@@ -215,8 +215,9 @@ func (v *verifier) isAssumed(a, b int32) bool { return v.assumed[[2]int32{a, b}]
 // overwrote reports whether transaction i certainly overwrote the value that `read` returned. The caller must
 // have checked that transaction i writes the same key.
 //
-// For example, say that `read` returned x = 1, and that exactly one transaction, other than i, wrote that
-// value. If transaction i also read x = 1, then its own write of x must have come after the write of 1.
+// We can be certain if transaction i read that same value, because a transaction's write is newer than the
+// value that it read. The value must have exactly one writer, so that both reads saw the same write, and that
+// writer must not be i.
 func (v *verifier) overwrote(i int32, read txn.Op) bool {
 	writer := v.Versions[read.Version].Writer
 	return writer >= 0 && writer != i && slices.Contains(v.OpsOf(i), read)

@@ -94,9 +94,9 @@ func Digest(h *txn.History, c certificate.Transactions) error {
 	return nil
 }
 
-// The Claims function verifies the proof for each level in c. It assumes that c was made for the history h,
-// which [Digest] checks. [CertificateContext] makes both checks in turn, but a caller may also run the two
-// functions concurrently.
+// The function Claims verifies the proofs in c, one for each isolation level. It does not verify that c was
+// made for the history h, so the caller must also call [Digest]. The two calls may run concurrently. To do both
+// with one call, use [CertificateContext].
 func Claims(ctx context.Context, h *txn.History, c certificate.Transactions) error {
 	h, err := h.WithInitial(c.Initial)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"senkei/history/txn"
 )
 
-// This file checks a proof that a level holds. The proof is an order of the transactions. The verifier replays that
-// order and checks every read against the replayed state.
+// This file checks a proof that a history satisfies an isolation level. The proof is an order of the
+// transactions. The verifier replays that order and checks every read against the replayed state.
 
 // A replay holds the state of the keys while the verifier replays an order of the transactions. Times are
 // positions in that order, counted from 1.
@@ -24,13 +24,13 @@ type replay struct {
 	current   []int32 // by key: a register's version, or a list's length
 	writtenAt []int32 // by key: when it was last written
 	own       []write // by key: the latest write by any started transaction, committed or not
-	// replacedAt is used to detect stale reads at the levels weaker than snapshot isolation. For each version,
-	// it holds one of these:
+	// replacedAt[v] is the time of the commit that overwrote version v. The levels weaker than snapshot
+	// isolation use it to detect stale reads. There are two special values:
 	//
-	//   - 0, if the version has not been committed. That includes a write that its own transaction overwrote.
-	//   - notReplaced, if the version is committed and has not been overwritten. An append never overwrites
-	//     anything, so a committed version of a list keeps this value.
-	//   - Otherwise, the time of the commit that overwrote the version.
+	//   - notReplaced means that v is committed and still current. Appends overwrite nothing, so a committed
+	//     version of a list stays this way.
+	//   - 0 means that other transactions may not read v: its writer has not committed, or wrote the key again
+	//     before committing.
 	replacedAt  []int32
 	lastStarted []int32 // by session: the last transaction that started
 	maxBegan    int32   // the greatest Txn.Began among the started transactions
@@ -126,16 +126,16 @@ func (s *replay) start(i, now int32) bool {
 	for n, op := range s.OpsOf(i) {
 		if op.Kind() == txn.Write {
 			s.own[op.Key()] = write{i, op.Version}
-		} else if !s.explains(i, n, op) {
+		} else if !s.allowsRead(i, n, op) {
 			return false
 		}
 	}
 	return true
 }
 
-// The `explains` method reports whether the level allows the result of the read op, given the current state
-// of the replay. The read is operation number n of transaction i.
-func (s *replay) explains(i int32, n int, op txn.Op) bool {
+// allowsRead reports whether op, a read, returned a result that the isolation level allows at this point in the
+// certificate's order. op is operation number n of transaction i.
+func (s *replay) allowsRead(i int32, n int, op txn.Op) bool {
 	k, found := op.Key(), op.Version
 	if own := s.own[k]; !s.Lists && own.txn == i { // a list read omits its transaction's own appends
 		return own.version == found

@@ -7,8 +7,9 @@ import (
 	"senkei/history/txn"
 )
 
-// This file checks a proof that consists of a single read: a read whose result the level forbids, however the
-// transactions are ordered. It also works out which transactions a read must observe.
+// This file checks the simplest evidence that a history violates an isolation level: one read that is wrong in
+// any order of the transactions, such as a read of an aborted write. It also works out whose writes the
+// isolation level requires a read to see.
 //
 // The writer of a version is given as a transaction index. A negative value (txn.Nobody or txn.Several) means
 // that there is no single writer.
@@ -33,7 +34,8 @@ func (v *verifier) isForbiddenRead(at int32) bool {
 	for _, earlierOp := range slices.Backward(v.OpsOf(i)[:uint32(at)-v.Txns[i].First]) {
 		switch write := earlierOp.Kind() == txn.Write; {
 		case earlierOp.Key() != op.Key(), write && v.Lists:
-			// Skip operations on other keys, and appends to a list. Neither can contradict the read here.
+			// An operation on another key says nothing about this read. Nor does the transaction's own append,
+			// because a read of a list is stored without the transaction's own appends.
 			continue
 		case earlierOp.Version != op.Version && write:
 			return true // the read misses its transaction's own write
@@ -54,11 +56,11 @@ func (v *verifier) isForbiddenRead(at int32) bool {
 	return v.isUnreadable(i, w) || isIntermediate
 }
 
-// mayBeDirty reports whether a permitted dirty read could explain the flaw f. That is possible only at read
-// uncommitted, and only if two reads of a list disagree.
+// mayBeDirty reports whether f, a disagreement between two reads of a list, is excused because the isolation
+// level is read uncommitted. For any other level or kind of flaw, it returns false.
 //
-// Say that one read returned [1, 2] and another [1, 3]. The result is true if the append of 2, or of 3, may
-// have been rolled back.
+// Say that one read returned [1, 2] and another [1, 3]. Read uncommitted allows that if the append of 2, or of
+// 3, may have been rolled back between the reads.
 func (v *verifier) mayBeDirty(f txn.Flaw) bool {
 	if v.visibility != seesUncommitted || f.Kind != txn.Incompatible || f.Other < 0 {
 		return false
@@ -123,18 +125,19 @@ func (v *verifier) isForbiddenListRead(reader int32, r txn.Op) bool {
 	return false
 }
 
-// An isolation level requires a read to see the writes of certain other transactions, such as the earlier ones
-// of its session. mustSeeAny reports whether `match` returns true for any of those transactions. The read is
-// operation number n of transaction i.
+// mustSeeAny reports whether the isolation level requires a read to see some transaction for which `match`
+// returns true. For example, causal consistency requires a read to see the earlier transactions of its session.
+// The read is operation number n of transaction i.
 //
-// Transactions that start before position startedSince in the certificate's order are ignored.
+// To save time, the caller can exclude transactions that are too old to matter: mustSeeAny ignores those that
+// start before position startedSince in the certificate's order.
 func (v *verifier) mustSeeAny(i int32, n int, startedSince int32, match func(int32) bool) bool {
 	var todo []int32
 	v.calls++
 	v.visited[i] = v.calls
 	visit := func(other int32) {
-		// Do not look further back than the caller asked. Otherwise each read could walk through the whole
-		// history. This bound is tight if the certificate lists the transactions roughly in order of
+		// Skip transactions that started before startedSince, or else each read could walk through the whole
+		// history. Few transactions pass this test if the certificate lists them roughly in order of
 		// completion.
 		if other >= 0 && v.visited[other] != v.calls && v.startedAt[other] >= startedSince {
 			v.visited[other] = v.calls

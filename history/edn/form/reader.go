@@ -55,9 +55,9 @@ func Parse(text string) (Form, error) { return NewReaderOf(text, 1).Next() }
 
 // Next returns the next top-level EDN value, or io.EOF after the last one.
 //
-// The Reader reuses memory, so the result is valid only for a while. The next call of Next overwrites the result's
-// own Items slice. Collections that are nested inside the result are stored in the buffer r.Items instead, and
-// stay valid until the caller empties that buffer.
+// The Reader reuses memory. If the result is a collection, its slice of elements is valid only until the next
+// call of Next. Collections nested inside it last longer: they stay valid until the caller empties the Reader's
+// buffer, Reader.Items.
 //
 // Malformed input gives a *history.LineError, which is wrapped in a *Cut if the input is truncated. The Reader
 // must not be used after an error.

@@ -33,7 +33,8 @@ func IsIrrelevant[T ~string | []byte](name T) bool { return contains(irrelevant,
 // field casts doubt on the success.
 func IsErrorDetail[T ~string | []byte](name T) bool { return contains(errorDetails, name) }
 
-// IsTransactionID reports whether a field of this name identifies the transaction of a statement.
+// IsTransactionID reports whether a field of this name, such as "txn" or "xid", holds a transaction ID. A file
+// with one event per SQL statement uses such a field to group the statements into transactions.
 func IsTransactionID[T ~string | []byte](name T) bool { return contains(transactionIDs, name) }
 
 // Control identifies a statement that begins or ends a transaction.
@@ -47,7 +48,8 @@ const (
 	Rollback
 )
 
-// ControlOf returns the control statement that a function's name stands for, or 0.
+// ControlOf reports which transaction control statement (begin, commit or rollback) an operation's name stands
+// for. For example, "abort" gives Rollback. Any other name gives 0.
 func ControlOf(function string) Control {
 	var buffer [nameMax]byte
 	switch string(normalize(buffer[:0], function)) {

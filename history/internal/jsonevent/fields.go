@@ -44,8 +44,9 @@ var fieldNames = [NumFields]string{
 // String returns the field's JSON name, such as "process".
 func (f Field) String() string { return fieldNames[f] }
 
-// HoldsValue reports whether f holds a history.Value. In such a field, null is a value. In any other field, null means
-// the same as a missing field.
+// HoldsValue reports whether f carries the store's data, such as a write's argument or a read's result. In
+// these fields, null is meaningful: a read may have found nothing. In any other field, null is the same as
+// leaving the field out.
 func (f Field) HoldsValue() bool { return f == Value || f == Observed || f == Result }
 
 // fieldOf looks up a field by its exact name.

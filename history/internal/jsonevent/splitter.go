@@ -49,10 +49,11 @@ func (s *Splitter) Begin(text []byte) {
 // Open reports whether the events are in an array whose closing bracket has not been seen yet.
 func (s *Splitter) Open() bool { return s.array && !s.closed }
 
-// Split returns the offset at which the last complete event in text ends, or 0 if no event is complete. After
-// a result of 0, the next call must pass the same text with more input appended, and scanning resumes where
-// it stopped. If Split returns an error, the result `at` is the offset of the problem.
-func (s *Splitter) Split(text []byte) (end, at int, err error) {
+// Split finds where text can be cut between two events. `end` is the offset just past the last complete event.
+//
+// If no event is complete yet, `end` is 0. The caller must then append more input to the same text, and call
+// Split again. If the text is malformed, Split returns an error, and errOffset says where the problem is.
+func (s *Splitter) Split(text []byte) (end, errOffset int, err error) {
 	if s.lines {
 		return bytes.LastIndexByte(text, '\n') + 1, 0, nil
 	}
@@ -98,24 +99,24 @@ func CutLine(text []byte) (line, rest []byte) {
 	return bytes.TrimSpace(line), rest
 }
 
-// CutValue splits off the first JSON value of text. It skips any commas and white space before the value, and
-// returns the number of newlines among them as `blank`.
+// CutValue splits off the first JSON value of text. It skips any commas and white space before the value.
+// skippedLines is the number of newlines that it skipped.
 //
 // If the value is malformed, CutValue returns all the remaining text as the value.
-func CutValue(text []byte) (value, rest []byte, blank int) {
+func CutValue(text []byte) (value, rest []byte, skippedLines int) {
 	s := jsonscan.Scanner{Text: text}
 	c, err := s.Peek()
 	for err == nil && c == ',' {
 		s.Pos++
 		c, err = s.Peek()
 	}
-	blank = bytes.Count(text[:s.Pos], newline)
+	skippedLines = bytes.Count(text[:s.Pos], newline)
 	from := s.Pos
 	if err == nil {
 		_, err = s.Skip(0)
 	}
 	if err != nil {
-		return text[from:], nil, blank // the package-level Split function reports the error later
+		return text[from:], nil, skippedLines // the package-level Split function reports the error later
 	}
-	return text[from:s.Pos], text[s.Pos:], blank
+	return text[from:s.Pos], text[s.Pos:], skippedLines
 }

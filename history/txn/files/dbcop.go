@@ -139,8 +139,11 @@ type dbcopBatch struct {
 	err           error // the error that stopped parsing after these events, if any
 }
 
-// read parses the transactions of the piece p into b. Pieces are parsed concurrently, so we do not know which
-// session p starts in. We only count the sessions that end in p, and ReadDbcop adds up the counts.
+// read parses the transactions of the piece p into b.
+//
+// A transaction's session number is the number of sessions that ended before it in the file. Pieces are parsed
+// concurrently, so read cannot know that number. It only counts the session ends within p, and ReadDbcop later
+// adds up the counts to number the sessions.
 func (b *dbcopBatch) read(u *fastParser, p *history.Piece) {
 	*b = dbcopBatch{events: b.events[:0], ops: b.ops[:0]}
 	u.text, u.pos = p.Text, 0

@@ -37,7 +37,7 @@ func ReadEvents(r io.Reader, isEDN bool, sizeBytes int64) (*txn.History, error) 
 	if err := history.ReadPieces(r, s, worker, events.take); err != nil {
 		return nil, err
 	}
-	if err := events.readRest(s); err != nil {
+	if err := events.parseSetAside(s); err != nil {
 		return nil, errors.Join(ErrNeedsGeneralReader, err)
 	}
 	return events.finish(nil)
@@ -56,7 +56,7 @@ type eventReader struct {
 	successors   int
 
 	// `rest` collects the text that the fast parser skips: nemesis and monitor events, and a truncated last
-	// event. readRest passes this text to the general reader, which produces the usual notes for the user.
+	// event. parseSetAside passes this text to the general reader, which produces the usual notes for the user.
 	// The notes cite line numbers, so each event stays on its original line.
 	rest     []byte
 	restLine int
@@ -74,7 +74,7 @@ func (r *eventReader) take(p *history.Piece, b *batch) error {
 	}
 	r.closed = b.closed || !p.Open
 	if b.truncated != nil {
-		r.appendRest(b.truncated, b.truncatedLine)
+		r.setAside(b.truncated, b.truncatedLine)
 	}
 	return nil
 }
@@ -95,7 +95,7 @@ func (r *eventReader) add(e *event) error {
 		r.index = e.index
 	}
 	if e.isFromHarness {
-		r.appendRest(e.text, e.Line)
+		r.setAside(e.text, e.Line)
 		return nil
 	}
 	if r.clientEvents == 0 {
@@ -128,9 +128,9 @@ func (r *eventReader) add(e *event) error {
 	return r.Add(&e.Event)
 }
 
-// appendRest appends text to r.rest. It first pads r.rest with newlines, so that the text has the same line
-// number as in the file.
-func (r *eventReader) appendRest(text []byte, line int) {
+// setAside saves text that the fast parser does not handle, such as a nemesis event, for the general reader to
+// parse later. It inserts newlines first, so that the text keeps the line number that it had in the file.
+func (r *eventReader) setAside(text []byte, line int) {
 	for ; r.restLine < line; r.restLine++ {
 		r.rest = append(r.rest, '\n')
 	}
@@ -138,9 +138,10 @@ func (r *eventReader) appendRest(text []byte, line int) {
 	r.restLine += bytes.Count(text, []byte("\n"))
 }
 
-// readRest passes r.rest, the text that the fast parser set aside, to the general reader. All we want from
-// that reader is its notes for the user and its list of ignored input.
-func (r *eventReader) readRest(s *splitter) error {
+// parseSetAside runs the general reader on the text that the fast parser does not handle: events of the test
+// harness, such as faults, and a truncated last event. That text holds no transactions. We parse it only so
+// that the user gets the same notes and warnings as without the fast parser.
+func (r *eventReader) parseSetAside(s *splitter) error {
 	text := r.rest
 	if s.list {
 		text = append([]byte("["), text...)

@@ -63,9 +63,9 @@ func (u *fastParser) parseEvent(e *event) bool {
 		return false
 	}
 	if e.isFromHarness {
-		// An event of the process "nemesis" or "monitor" is normally a fault or a change of leader. In EDN,
-		// however, "monitor" can also be an ordinary client, unless the event's type is info. Only the full parser
-		// (edn.Decode) can decide that, so reject the event here.
+		// The processes "nemesis" and "monitor" normally report faults and changes of leader. But in EDN, an
+		// event from "monitor" with a type such as invoke or ok may come from an ordinary client of that name.
+		// Leave such an event to the full parser, edn.Decode.
 		mayBeClient := u.isEDN && e.Client != "nemesis" && e.typ != "info"
 		return !mayBeClient && !e.isTxn
 	}

@@ -22,7 +22,7 @@ func BeginsPlume(head string) bool {
 // w(7,41,1,3) means that transaction 3 of session 1 wrote 41 to key 7. The transaction number -1 marks
 // aborted writes. Every key starts with the value 0. sizeBytes is the size of the file, or 0 if unknown.
 func ReadPlume(r io.Reader, sizeBytes int64) (*txn.History, error) {
-	p := plumeReader{sessions: map[int64]*session{}, ended: map[txnID]bool{}}
+	p := plumeReader{sessions: map[int64]*plumeSession{}, ended: map[txnID]bool{}}
 	p.ZeroInitial, p.sizeBytes = true, sizeBytes
 	worker := func() func(*history.Piece, *plumeBatch) { return readPlumeBatch }
 	err := history.ReadPieces(r, lineSplitter{}, worker, p.take)
@@ -123,13 +123,14 @@ func hasLeadingZero(number string) bool { return len(number) > 1 && number[0] ==
 // plumeReader groups the operations of a Plume file into transactions, and adds them to the history.
 type plumeReader struct {
 	historyReader
-	sessions map[int64]*session
-	order    []*session
+	sessions map[int64]*plumeSession
+	order    []*plumeSession
 	ended    map[txnID]bool
 }
 
-// session holds a session's current transaction.
-type session struct {
+// plumeSession collects the operations of the transaction that one session is currently running. A Plume file
+// has a line for each operation, and may interleave the lines of different sessions.
+type plumeSession struct {
 	name string
 	txnID
 	line   int
@@ -145,7 +146,7 @@ func (p *plumeReader) take(piece *history.Piece, read *plumeBatch) error {
 		r := &read.rows[i]
 		s := p.sessions[r.session]
 		if s == nil {
-			s = &session{name: strconv.FormatInt(r.session, 10), txnID: r.txnID}
+			s = &plumeSession{name: strconv.FormatInt(r.session, 10), txnID: r.txnID}
 			p.sessions[r.session], p.order = s, append(p.order, s)
 		}
 		if r.number == abortedTxnNumber {
@@ -179,7 +180,7 @@ func (p *plumeReader) take(piece *history.Piece, read *plumeBatch) error {
 }
 
 // end adds the session's current transaction to the Builder.
-func (p *plumeReader) end(s *session) error {
+func (p *plumeReader) end(s *plumeSession) error {
 	if len(s.ops) == 0 {
 		return nil
 	}

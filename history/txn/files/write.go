@@ -166,8 +166,10 @@ func (n *numberedHistory) decideOutcomes() (notes []string) {
 	return notes
 }
 
-// WriteEvents writes an untimed register history as JSON or EDN, with only a completion event for each
-// transaction. Any other history gives a *history.UnwritableError.
+// WriteEvents writes h as JSON or EDN, with one completion event for each transaction and no invocations.
+//
+// That form cannot express real-time order, so h.Timed must be false. The keys must also be registers, not
+// lists. Otherwise WriteEvents returns a *history.UnwritableError.
 func WriteEvents(w io.Writer, h *txn.History, isEDN bool) error {
 	if h.Lists || h.Timed {
 		return &history.UnwritableError{Text: "only registers without times are written so"}

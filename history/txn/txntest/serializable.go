@@ -20,9 +20,9 @@ type Options struct {
 	OpsPerTxn     int
 	Keys          int // keys in use at any one time
 	AppendsPerKey int // a key is replaced by a new one after this many appends or writes
-	// UnknownShare is the fraction of transactions, from 0 to 1, whose outcome is unknown because their
-	// client timed out. About half of them still commit later. After a timeout, the client continues under a
-	// new name.
+	// UnknownShare is the fraction of transactions, from 0 to 1, whose outcome is unknown because their client
+	// timed out. About half of them still commit later. As in Jepsen, the client then continues under a new
+	// client ID, because its old transaction may still be running.
 	UnknownShare float64
 }
 
