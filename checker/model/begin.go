@@ -36,9 +36,9 @@ func Begin(m interface{ ID() string }, v history.Value, ops []history.Op) ([]his
 	return Steps(steps...), err
 }
 
-// Steps prepares setup steps, the synthetic operations that give an object its initial state, to be placed in
-// front of a history. It returns copies with negative IDs and the outcome OK. The copies run one after
-// another, and all complete before position 0.
+// Steps turns the given operations into setup steps, which can be placed in front of a history to give the object
+// its initial state. It returns copies with negative IDs and the outcome OK. The copies run one after another, and
+// all of them complete before the history's first event.
 func Steps(steps ...history.Op) []history.Op {
 	steps = slices.Clone(steps)
 	for i := range steps {

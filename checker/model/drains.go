@@ -15,11 +15,11 @@ import (
 // This file lets checkers and the verifier mark drains as non-atomic, and check each one as a sequence of
 // dequeues. The marks are stored in Input.Expect, and are for internal use only.
 
-// Reader is an optional interface for a Model that needs to preprocess a history before the check. The name
-// means "reading" as in "interpreting", and has nothing to do with read operations.
+// Reader is an optional interface for a Model that preprocesses a history before the check.
 //
-// For example, an operation that empties a queue normally counts as atomic. If two such operations overlap, the
-// queue's model may mark both of them to be checked as a series of single dequeues instead.
+// The queue models use it for drains, the operations that empty a queue. A client may implement a drain as a loop
+// of dequeues, so two concurrent drains of [1,2,3] can return [1,3] and [2]. Checked as atomic operations, those
+// drains would look like a violation. The model therefore marks them to be checked one dequeue at a time.
 type Reader interface {
 	// Read preprocesses ops and returns the history to check. ops must hold all operations on one object, sorted
 	// by Invoke.
@@ -79,12 +79,12 @@ func Plain(op history.Op) history.Op {
 	return op
 }
 
-// SharesDrains reports whether a drain, an operation that empties a queue, overlaps another drain or a dequeue.
-// An operation of unknown outcome counts as overlapping everything after its invocation.
+// SharesDrains reports whether a drain, an operation that empties a queue, overlaps another drain or a dequeue. An
+// operation of unknown outcome counts as overlapping everything after its invocation.
 //
-// Some clients implement a drain as a loop that dequeues until the queue is empty. If another client removes
-// elements during that loop, the two clients share the elements, and the drain is visibly not atomic. If nobody
-// does, the loop has the same result as one atomic step at its end, so the checker can ignore the difference.
+// This matters because some clients implement a drain as a loop of dequeues. Without such an overlap, the loop has
+// the same result as one atomic step at its end, so the checker can treat the drain as atomic. With an overlap,
+// another client may take elements in the middle of the loop.
 func SharesDrains(ops []history.Op) bool {
 	drained, taken := 0, 0 // latest completion so far: of drains, and of drains and dequeues
 	for i := range ops {
@@ -184,9 +184,10 @@ func DequeuesOf(ops []history.Op) Dequeues {
 		found := op.Out.Value
 		op.In.F, op.In.Expect = history.Dequeue, history.Absent
 		if op.Outcome == history.Unknown {
-			// The outcome of this drain is unknown, so it may have removed any of the elements that were
-			// enqueued but never returned. Give it one dequeue of unknown outcome for each such element. Those
-			// dequeues are enough to remove all such elements, so later drains of unknown outcome need none.
+			// We do not know how many dequeues this drain performed. At most, it removed all the elements that were
+			// enqueued but never returned, and `left` counts those. So split the drain into that many dequeues of
+			// unknown outcome. One drain can then account for every missing element, so later drains of unknown
+			// outcome get no dequeues.
 			dequeues[op.ID] = slices.Repeat([]history.Op{op}, max(left, 0))
 			left = 0
 			continue
@@ -243,9 +244,11 @@ func Apart(ops []history.Op) []history.Op {
 	return apart
 }
 
-// Whole undoes [Apart], which splits each non-atomic drain of a queue into single dequeues. Given some
-// operations from the split history, Whole returns the operations of the original history that they came from.
-// For example, two dequeues that came from the same drain turn back into that one drain.
+// The function Whole maps operations back to the history that they came from. It is the inverse of the function
+// [Apart], which splits each non-atomic drain of a queue into single dequeues.
+//
+// `split` holds some of the operations in Apart(original), and the result holds the matching operations in
+// `original`. For example, two dequeues that came from the same drain turn back into that one drain.
 func Whole(split, original []history.Op) []history.Op {
 	if !HasGradual(original) {
 		return split

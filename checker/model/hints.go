@@ -15,7 +15,8 @@ func HintsOf[S comparable](m Model[S]) Hints[S] {
 	return Hints[S]{}
 }
 
-// Prepared returns the model that m's Prepare hint builds for ops. If m has no such hint, it returns m itself.
+// Prepared returns a model that gives the same verdict on ops as m does, but may be faster to search. A model can
+// offer such a variant of itself through the optional function Hints.Prepare. If m does not, Prepared returns m.
 func Prepared[S comparable](m Model[S], ops []history.Op) Model[S] {
 	if prepare := HintsOf(m).Prepare; prepare != nil {
 		return prepare(ops)

@@ -47,10 +47,14 @@ type Hints[S comparable] struct {
 	// StateBytes estimates the memory that the state s points to. The estimate excludes the size of s itself, and
 	// anything that s shares with the history or with the previous state. If StateBytes is nil, the estimate is zero.
 	StateBytes func(s S) int
-	// Prepare returns an equivalent model that makes a search of ops faster. The new model may merge states
-	// that no operation in ops can distinguish. It may also refuse a step that leads to a dead end, where
-	// another operation in ops can never become legal. States of the new model must not be mixed with states
-	// of the original model.
+	// Prepare returns a variant of the model that is specialized to ops. The variant must give the same verdict,
+	// but can use its knowledge of the whole history to shorten the search:
+	//
+	//   - It may merge states that no operation in ops can tell apart.
+	//   - It may refuse a step that is bound to fail later. For example, if a read shows "a" at offset 3 of a
+	//     log, the variant may refuse to append "b" at that offset.
+	//
+	// Do not pass the states of one model to the other.
 	Prepare func(ops []history.Op) Model[S]
 	// Lookahead helps a search to detect dead ends early. For example, if 5 is written only once, every read
 	// of 5 must take effect before the 5 is overwritten. The result lists such dependencies among ops; see
@@ -109,14 +113,15 @@ type Term struct {
 // After the 5 has been overwritten, no read can return it. So the search should not overwrite the 5 while a
 // read of 5 has yet to take effect.
 //
-// Anything that exists at most once, like this 5, is called a resource. Resources are numbered from 0.
+// A Lookahead tracks only values that can never come back, like this 5, and gives them IDs that count from 0.
+// The search calls these values resources.
 type Lookahead[S comparable] struct {
-	// Needs[i] lists the values ("resources") that must still be in the state when ops[i] takes effect, each
-	// identified by its resource number. For example, a read that returned 5 needs the value 5.
+	// Needs[i] holds the IDs of the values that must still be in the state when ops[i] takes effect. For example,
+	// if ops[i] is a read that returned 5, Needs[i] holds the ID of the value 5.
 	Needs [][]int32
-	// Ends(s, op) returns the values ("resources") that would be gone for good if ops[op] took effect in state
-	// s. For example, a write ends the life of the value that it overwrites. The result uses the same resource
-	// numbers as Needs, and lists only values that are present in s.
+	// Ends(s, op) returns the IDs of the values that ops[op] would destroy for good if it took effect in state s.
+	// For example, if s holds 5 and ops[op] is a write of 6, the result holds the ID of the value 5. Only values
+	// that are present in s may be listed.
 	Ends func(s S, op int) []int32
 }
 
@@ -128,12 +133,13 @@ type Cell[S comparable] interface {
 	Model[S]
 	// Access describes how op accesses the cell if it takes effect. It must agree with Step.
 	Access(op *history.Op) Access[S]
-	// Infer returns a more precise model, which uses the results in ops to work out which values an operation
-	// observed and stored. For example, if a read returned "ab", then append("b") was really a swap from "a"
-	// to "ab". ok is false if Infer has nothing better to offer.
+	// Infer helps with operations for which Access cannot name the old and new value, such as a string append. It
+	// works those values out from the results in ops, and returns a model whose Access method does name them. For
+	// example, if a read returned "ab", then append("b") acted like a compare-and-set from "a" to "ab". ok is false
+	// if Infer cannot improve on the receiver.
 	//
-	// The new model must give the same verdict on ops as the receiver does. On any other history, even a
-	// subset of ops, it may be wrong.
+	// The new model must give the same verdict on ops as the receiver does. On any other history, even a subset of
+	// ops, it may be wrong.
 	Infer(ops []history.Op) (c Cell[S], ok bool)
 }
 
@@ -156,8 +162,8 @@ const (
 	Transforms Kind = iota
 	// An operation of kind Nothing neither observes nor changes the state. An example is a read whose result was lost.
 	Nothing
-	// An operation of kind Finds is a read. The state determines whether its result is legal, and a legal read
-	// never changes the state.
+	// Finds is the kind of a read-only operation. Such an operation is legal only in states that match its result,
+	// and it leaves the state unchanged.
 	Finds
 	// An operation of kind Stores is a blind write. It is legal in every state, and the new state does not depend on
 	// the old state.
@@ -167,12 +173,11 @@ const (
 	Swaps
 	// An operation of kind Contradicts has a result that is illegal in every state.
 	Contradicts
-	// An operation of kind Extends is a blind update, such as an append. It observes nothing, but the new
-	// state depends on the old state. Cell.Access never returns this kind.
+	// Extends is the kind of an update that builds on the old state without returning any of it, such as an append.
+	// Cell.Access never returns this kind.
 	//
-	// Model.Step must accept such an update in every state. The one exception is a model returned by
-	// Hints.Prepare, which has seen the whole history. That model may refuse an update that would make some
-	// other operation's result impossible.
+	// Model.Step must accept such an update in every state. Only a model that was built by Hints.Prepare may refuse
+	// one, and only if the update would make another operation's result impossible.
 	Extends
 )
 
@@ -195,8 +200,8 @@ type Composite[S comparable] interface {
 	Divide(ops []history.Op) []Part
 }
 
-// Part is a piece of an object that holds a single value, such as one key of a store, together with the
-// operations on that piece. If the whole history is linearizable, so is the history of every part.
+// A Part is one piece of a larger object, such as one key of a store, together with the operations on that piece.
+// Each part holds a single value. If the whole history is linearizable, so is the history of every part.
 type Part struct {
 	Name string
 	Cell Cell[history.Value]
@@ -238,16 +243,17 @@ type Decision struct {
 	// contradict each other, whatever the outcomes of all other operations. Essential is nil if Decide has not
 	// identified such operations.
 	Essential []int
-	// If the model is a [Composite], Parts may name the parts, such as keys, that the proof needs. The
-	// operations in the proof are then trimmed to those parts. If Parts is nil, the proof uses all parts.
+	// Parts narrows the proof down to some parts of a [Composite] object, such as some keys of a store. For
+	// example, if Parts is ["x"], a transaction in the proof that writes x and y is treated as if it wrote only x.
+	// If Parts is nil, the proof uses all parts.
 	Parts []string
 	// A description of the violation, or "" if Legal is set.
 	Why string
-	// Suspects is an optional hint that helps the checker find the shortest non-linearizable prefix. The
-	// checker first tests the prefix that ends when the last suspect completes.
+	// Suspects optionally holds the indexes of the operations that directly contradict each other. Unlike the field
+	// Proof, it leaves out supporting operations, such as the write whose value a read returned.
 	//
-	// The suspects are the operations in Proof that contradict each other, as indexes into ops. They exclude
-	// supporting operations, such as the write whose value a read returned.
+	// The checker uses it to find the shortest non-linearizable prefix of the history faster. Its first guess is
+	// the prefix that ends when the last of these operations completes.
 	Suspects []int
 }
 

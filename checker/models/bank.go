@@ -79,9 +79,10 @@ func (m Bank) Hints() model.Hints[BankState] {
 	}
 }
 
-// kind tells the search which operations leave the model's state unchanged (see model.Hints.Kind). Not every
-// read does, because the model learns the balances from the first read. So a read counts as read-only only if it
-// began after m.balancesKnownAfter.
+// kind tells the search which operations leave the model's state unchanged (see model.Hints.Kind).
+//
+// The first read changes the state, because the model learns the balances from it. So kind vouches only for reads
+// that began when the balances were certainly known already.
 func (m Bank) kind(op *history.Op) model.Kind {
 	if op.In.F == history.Read && m.balancesKnownAfter > 0 && op.Invoke > m.balancesKnownAfter {
 		return model.Finds
@@ -89,15 +90,15 @@ func (m Bank) kind(op *history.Op) model.Kind {
 	return model.Transforms
 }
 
-// prepare implements model.Hints.Prepare. It works out which reads the search may treat as read-only.
+// prepare implements model.Hints.Prepare. It returns a Bank that knows which reads in ops leave the state
+// unchanged, which speeds up the search.
 //
-// The first read does change the model's state, because the model learns the balances from it. Once any
-// operation that reads or sets all balances has completed, later reads have nothing left to teach. prepare
-// returns a Bank that records the earliest such completion.
+// A read changes the state only if the balances are still unknown. So prepare finds the earliest time at which an
+// operation that reads or sets all balances has completed. A read that begins after that time changes nothing.
 func (Bank) prepare(ops []history.Op) model.Model[BankState] {
 	first := history.Never
 	for i := range ops {
-		if fixesBalances(&ops[i]) {
+		if makesBalancesKnown(&ops[i]) {
 			first = min(first, ops[i].Complete)
 		}
 	}
@@ -107,9 +108,8 @@ func (Bank) prepare(ops []history.Op) model.Model[BankState] {
 	return Bank{balancesKnownAfter: first}
 }
 
-// fixesBalances reports whether op makes the balances known: it is a successful read, or a write of all
-// balances.
-func fixesBalances(op *history.Op) bool {
+// makesBalancesKnown reports whether op is a successful read, or a successful write of all balances.
+func makesBalancesKnown(op *history.Op) bool {
 	setsAll := op.In.F == history.Write && op.In.Value.IsMap()
 	fixesAll := op.In.F == history.Read || setsAll
 	return isAcked(*op) && fixesAll
@@ -210,11 +210,13 @@ func (Bank) Step(s BankState, op history.Op) (next BankState, ok bool) {
 			return s, s.equals(op.Out.Value)
 		}
 	case history.Write:
-		// This is the setup operation from Begin. A map gives the initial balances.
+		// Clients never write. This write was made up by Bank.Begin to set the initial state. If the user gave
+		// initial balances, they are in op.In.Value, as a map.
 		if op.In.Value.IsMap() {
 			return s.withBalances(op.In.Value)
 		}
-		// Otherwise the value lists the accounts that no read ever shows.
+		// The user gave no initial balances, so the model has to learn them from a read. op.In.Value lists the
+		// accounts for which that is impossible, because they appear only in transfers. Do not track them.
 		return BankState{s.dict.put(untrackedKey, op.In.Value)}, true
 	default:
 		panic(unsupportedFunc("bank", op.In))

@@ -49,6 +49,7 @@ func counterValue(v history.Value) (n int64, isNumber bool) {
 // explainSum explains a single read whose result, `found`, is impossible. It compares that result with the
 // lowest and the highest value that the counter can have had; see changeBounds.
 func explainSum(ops, essential []history.Op, read history.Op, found int64) []string {
+	// The counter's value is the amount by which it has changed since an imaginary read before the history began.
 	least, most, cited := changeBounds(ops, essential, history.Op{Invoke: -1, Complete: -1}, read)
 	claim := fmt.Sprintf("%s's read of %s%s returned %s",
 		clientName(read), objectName("counter", read), read.On(), read.Out.Value)
@@ -99,14 +100,14 @@ func explainStep(ops, essential []history.Op, before, read history.Op) []string 
 	}
 }
 
-// changeBounds returns the least and the most that the counter can have changed between two reads. To bound the
-// counter's value instead, pass a dummy first read that precedes the whole history.
+// changeBounds returns the least and the most that the counter can have changed between the reads `before` and
+// `read`. It also returns the adds that an explanation should cite as evidence for those bounds.
 //
-// The bounds go into an explanation, which may mention only the operations in `essential`. The result `cited`
-// lists the adds among those operations that the bounds rely on.
+// `essential` holds the few operations to which the checker has narrowed the violation down. Only they are cited.
 func changeBounds(ops, essential []history.Op, before, read history.Op) (least, most int64, cited []history.Op) {
-	// An add that ran entirely between the two reads certainly took effect between them. Rely on that only for
-	// the adds that the explanation may mention.
+	// An add that ran entirely between the two reads certainly took effect between them. But the explanation names
+	// only the operations in `essential`, and the user should be able to follow it from those alone. So treat only
+	// these adds as certain, and all others as optional.
 	certain := map[int]bool{}
 	for _, op := range essential {
 		if op.In.F == history.Add && precedes(before, op) && precedes(op, read) {

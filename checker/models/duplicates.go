@@ -71,12 +71,14 @@ func renameByFirstLegalGuess(
 func renameDistinct(ops []history.Op, pairs []pair) []history.Op {
 	named, matched, last := slices.Clone(ops), make([]bool, len(ops)), map[history.Value]int64{}
 	all, _ := groupByValue(ops)
-	// Reserve a block of integers for each value, with lower blocks for smaller values.
+	// Reserve a range of integers for each value, with lower ranges for smaller values.
 	for rank, t := range all {
 		last[t.element] = int64(rank) * int64(len(ops)+1)
 	}
 	name := func(v history.Value) history.Value { last[v]++; return history.Int(last[v]) }
-	// Copies of a value take the integers of its block in turn. The copies that were removed go first.
+	// Give each copy of a value the next unused integer from that value's range. For example, if the range for 7
+	// starts at 101, three copies of 7 become 101, 102 and 103. Rename the copies that were removed first, so that
+	// they get lower numbers than the copies that stay.
 	for _, p := range pairs {
 		v := name(ops[p.put].In.Value)
 		named[p.put].In.Value, named[p.take].Out.Value, matched[p.put] = v, v, true
@@ -130,13 +132,12 @@ func groupByValue(ops []history.Op) (all []valueGroup, others []int) {
 	return all, others
 }
 
-// queueGuesses lists two ways to guess which copy of a value a dequeue took. Unordered queues and priority
-// queues need such a guess, because they may return equal elements in any order. If 7 was enqueued twice, one
-// guess is that the newer 7 left first, and the other is that the older 7 did.
-//
-// matchLIFO is a simple simulation that ignores dequeues of unknown outcome. matchFIFO runs a search, which can
-// also let such a dequeue take a 7.
-var queueGuesses = []guess{matchLIFO, matchFIFO}
+// queueGuesses lists ways to guess which copy of a value a dequeue took, for example if 7 was enqueued twice.
+// Unordered queues and priority queues need such a guess, because they may return equal elements in any order.
+var queueGuesses = []guess{
+	matchLIFO, // the newest copy left first; a quick simulation that ignores dequeues of unknown outcome
+	matchFIFO, // the oldest copy left first; a search, in which those dequeues may take copies too
+}
 
 // matchLIFO matches each removal with the most recent unmatched insertion of the same value. It returns nil
 // if some removal has no match.
@@ -179,19 +180,22 @@ func matchFIFO(ops []history.Op) []pair {
 	return pairs
 }
 
-// checkIsolated checks whether the operations in the group are linearizable when the rest of the history is
+// checkIsolated checks whether the operations on t's value are linearizable when the rest of the history is
 // ignored. `others` lists the positions of extra operations to include, such as removals that found nothing.
+// `legal` is the verdict, and is meaningful only if the search finished within its budget.
 //
-// Besides the verdict, it returns the positions that it checked, and the finished search, which holds the order
-// that was found. `applies` is false if the search gave up.
-func (t valueGroup) checkIsolated(ops []history.Op, others []int) (positions []int, p *pairing, legal, applies bool) {
+// For callers that need the order that was found, it also returns the search itself, p. The search works on an
+// excerpt of the history, in which p.ops[i] is ops[positions[i]].
+func (t valueGroup) checkIsolated(
+	ops []history.Op, others []int,
+) (positions []int, p *pairing, legal, finished bool) {
 	positions = slices.Concat(t.ops, others)
 	slices.Sort(positions)
 	// With only one value, all elements are equal, so a stack or any kind of queue behaves exactly like a FIFO
 	// queue. The search for FIFO queues therefore works for all of them.
 	p = newPairing(model.Chosen(ops, positions))
-	legal, applies = p.search()
-	return positions, p, legal, applies
+	legal, finished = p.search()
+	return positions, p, legal, finished
 }
 
 // These constants limit the work that refuteSingleValue may do. One step is one look at an operation.
@@ -235,8 +239,9 @@ func (t valueGroup) refute(ops []history.Op, others []int) (proof []int, ok bool
 	if legal || !ok {
 		return nil, ok
 	}
-	// Try for a smaller counterexample. The acknowledged operations in `others` are the removals that found the
-	// collection empty. Drop them, keep only the removals of unknown outcome, and see if the violation remains.
+	// The operations are not linearizable. The removals that found the collection empty may have nothing to do with
+	// that, so check again without them, in the hope of a smaller counterexample. The removals of unknown outcome
+	// have to stay, because they may have taken a copy of the value.
 	indeterminate := slices.DeleteFunc(slices.Clone(others), func(i int) bool { return isAcked(ops[i]) })
 	if fewer, _, legal, ok := t.checkIsolated(ops, indeterminate); ok && !legal {
 		return fewer, true

@@ -37,7 +37,7 @@ func (s FencedLockState) String() string {
 func (FencedLock) ID() string   { return "fenced-lock" }
 func (FencedLock) Name() string { return "fenced lock" }
 
-// Admit accepts acquire, and release with an optional integer token.
+// Admit accepts the operations "acquire" and "release". A release may name a token, which must be an integer.
 func (FencedLock) Admit(in history.Input) error {
 	if _, ok := parseInt(in.Value, math.MaxInt64); in.F == history.Release && in.Value != history.Absent && !ok {
 		return errors.New("a token is a whole number")
@@ -78,11 +78,10 @@ func (FencedLock) acquire(s FencedLockState, op history.Op) (next FencedLockStat
 	}
 }
 
-// release reports whether a release with token v is legal in state s: the lock must be held, and v must be the
-// holder's token. If v is Absent, the client named no token, and any holder matches.
+// release reports whether a release with token v is legal in state s. The lock must be held, and v must be a token
+// that the holder can have. If v is Absent, the client named no token, and any holder matches.
 //
-// It also returns the holder's token, which the next acquire must exceed. That is usually s.Token. But if the
-// holder's acquire never returned its token, v may be the first evidence of what the token was.
+// It also returns the token that the next acquire must exceed. That is v, or s.Token if v is Absent.
 func (s FencedLockState) release(v history.Value) (token int64, fits bool) {
 	if v == history.Absent {
 		return s.Token, s.Held

@@ -74,7 +74,7 @@ func (FIFOQueue) Step(s FIFOQueueState, op history.Op) (next FIFOQueueState, ok 
 		s.tail++
 		return s, true
 	case history.Dequeue:
-		drains, inOrder := s.drains.after(op.In)
+		drains, inOrder := s.drains.recordDequeue(op.In)
 		s.drains = drains
 		// An empty queue yields Absent here, which is also what a dequeue returns when it finds nothing.
 		matches := !isAcked(op) || op.Out.Value == s.elements.at(s.head)
@@ -113,12 +113,8 @@ func (FIFOQueue) Why(s FIFOQueueState, op history.Op) string {
 	}
 }
 
-// isEmptyRemoval reports whether op is a dequeue or pop that found the collection empty. Such an operation
-// removes nothing, so a legal history stays legal without it.
-//
-// That holds even for UnorderedQueue, whose Step learns from an empty result that dequeues of unknown outcome
-// must have taken the remaining elements. If op is dropped, Step can still draw that conclusion later, when
-// another operation needs it.
+// isEmptyRemoval reports whether op is a dequeue or pop that found the collection empty. Such an operation removes
+// nothing, so a legal history stays legal without it.
 func isEmptyRemoval(op *history.Op) bool {
 	return isRemoval(*op) && isAcked(*op) && op.Out.Value == history.Absent
 }
@@ -126,9 +122,9 @@ func isEmptyRemoval(op *history.Op) bool {
 // removalKind tells the search which operations on a queue or stack are read-only (see model.Hints.Kind).
 // These are the dequeues and pops that found nothing to remove.
 func removalKind(op *history.Op) model.Kind {
-	// There is one exception. A non-atomic drain is checked as a series of dequeues, and the state records how
-	// far that series has got. So its final, empty dequeue does change the state. The dequeues of a drain can be
-	// recognized by their In.Expect field, which holds the drain's ID.
+	// A dequeue that finds nothing normally leaves the state unchanged. The exception is the last dequeue of a
+	// client that empties the queue in a loop (a non-atomic drain), because the state records how far each such
+	// loop has got. Those dequeues carry the drain's ID in In.Expect, so require that field to be unset.
 	if isEmptyRemoval(op) && op.In.Expect == history.Absent {
 		return model.Finds
 	}

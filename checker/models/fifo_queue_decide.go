@@ -34,22 +34,18 @@ func (FIFOQueue) Decide(ops []history.Op) (model.Decision, bool) {
 	return decideDequeues(ops, decidePairs)
 }
 
-// decideDistinctFIFO decides the history of a FIFO queue in which no element was enqueued twice. The second
-// result is false if it cannot reach a verdict.
+// decideDistinctFIFO decides the history of a FIFO queue in which no element was enqueued twice. The second result
+// is false if it cannot reach a verdict.
 //
-// It works out when each element can have left the queue, and checks that the elements can have entered in the
-// same order. Most elements leave through the operation that returned them. If no operation returned an element,
-// a dequeue of unknown outcome may have taken it (see assignUnreturned), or else it stays in the queue for good.
-//
-// A drain, which empties the queue, counts as a series of dequeues. For an atomic drain, they all happen in one
-// instant (see scheduleDrains).
+// It works out when each element left the queue, and checks that the timing of the enqueues allows the elements to
+// enter in that same order.
 func decideDistinctFIFO(ops []history.Op) (model.Decision, bool) {
 	return decideGradual(ops, func(ops []history.Op) (model.Decision, bool) {
 		d, applies := decideQueue(ops, true)
-		// One check remains. A non-atomic drain empties the queue by repeated dequeues, so its result must list
-		// the elements oldest first. decideQueue treats those dequeues as concurrent, and so would accept a
-		// drain that returned [2, 1] although 1 was enqueued before 2. linearizeFIFO does respect their order,
-		// and fails on such a history.
+		// A client that empties the queue with a loop of dequeues (a non-atomic drain) must get the elements oldest
+		// first. decideQueue does not check that, because it treats those dequeues as concurrent. It would accept a
+		// drain that returned [2, 1] although 1 was enqueued before 2. So try to build an actual linearization,
+		// which fails on such a history.
 		if applies && d.Legal && slices.ContainsFunc(ops, isGradualDequeue) {
 			if _, ok := linearizeFIFO(ops); !ok {
 				d = violationf(nil, "drains returned elements in an order in which these cannot have been enqueued")
@@ -59,12 +55,12 @@ func decideDistinctFIFO(ops []history.Op) (model.Decision, bool) {
 	})
 }
 
-// rankEnqueues works out the order in which the enqueues must have taken effect, in the form that
-// findInversion checks.
+// rankEnqueues works out the order in which the enqueues must have taken effect, so that the caller can check that
+// order against real time with findInversion.
 //
-// Elements enter a FIFO queue in the order in which they leave, so each enqueue is ranked by the time at
-// which its element leaves. That time is often known only to lie within the dequeue, so each enqueue gets a
-// lowest and a highest possible rank.
+// Elements enter a FIFO queue in the order in which they leave. So the sort key (rank) of an enqueue is the time at
+// which its element leaves. Usually only a range is known. If the element's dequeue ran from time 5 to time 8, the
+// enqueue may have any rank in that range.
 func (q *queueHistory) rankEnqueues(ops []history.Op, elements []queueElement) []rankedOp {
 	ranked := make([]rankedOp, len(elements))
 	for i, e := range elements {
@@ -85,10 +81,10 @@ func (q *queueHistory) rankEnqueues(ops []history.Op, elements []queueElement) [
 	return ranked
 }
 
-// nextDrainTime returns the deadline for leaving the queue, for an element that was enqueued by the given time.
-// The deadline is the next atomic drain, because a drain empties the queue.
+// nextDrainTime returns the time of the first drain that takes effect at or after the given time. A drain empties
+// the queue in one step, so an element that is in the queue at the given time cannot stay longer than that.
 //
-// The result is on the scale of q.fineTime. If no drain follows, it is anyRank, which means no deadline.
+// The result is converted with q.fineTime. If no drain follows, the result is larger than any real time.
 func (q *queueHistory) nextDrainTime(time int) int {
 	i, _ := slices.BinarySearchFunc(q.drains, time, func(d drain, at int) int { return cmp.Compare(d.after, at) })
 	if i == len(q.drains) {
@@ -109,9 +105,10 @@ func refuteOvertaking(ops []history.Op, elements []queueElement, first, second q
 		return violationForElements(ops, []history.Value{a, b}, nil, "%s was %s before %s but %s after it",
 			a, arrivalWord, b, pastParticiple[ops[first.dequeue].In.F])
 	}
-	// No dequeue returned `first`, but a dequeue of unknown outcome might have taken it. The counterexample has
-	// to rule that out, by showing that such dequeues were used up on older elements. So it includes every
-	// element that was ahead of `first` and was never returned either.
+	// No dequeue returned `first`, so the violation is that `first` never left the queue. A dequeue of unknown
+	// outcome cannot have taken it in time, but the reason may involve other elements. Say that 1 and 2 were
+	// enqueued before 3, only 3 was returned, and one dequeue timed out. That dequeue can have taken 1, but not 2
+	// as well, so the counterexample needs both. Include `first`, and every older element that was never returned.
 	values := []history.Value{b}
 	for _, e := range elements {
 		if e.dequeue == noIndex && e.entered <= first.entered {

@@ -56,9 +56,9 @@ func linearizeFIFO(ops []history.Op) (moments []moment, ok bool) {
 		if !ok {
 			return nil, false
 		}
-		// Go through the elements in queue order, and let each enqueue and dequeue take effect as early as it
-		// can: once it has begun, and the previous element's has taken effect. That is never after the
-		// operation's own end, because sortTopologically respects real time.
+		// Go through the elements in queue order, and let each operation take effect as early as it can. An enqueue
+		// has to wait for its own invocation and for the previous enqueue, and likewise for a dequeue. No operation
+		// has to wait beyond its own end, because sortTopologically chose an order that respects real time.
 		for _, i := range line {
 			s := group[i]
 			in, turn = max(in, s.enqueueStart), turn+1
@@ -73,9 +73,9 @@ func linearizeFIFO(ops []history.Op) (moments []moment, ok bool) {
 	return moments, true
 }
 
-// elementTimes bounds when one element entered a FIFO queue and when it left. The bounds are on the scale of
-// fineTimeScale, which adds substeps between the history's events, so that elements that are drained at the same
-// time still leave one after the other.
+// elementTimes holds the earliest and latest times at which one element can enter a FIFO queue and leave it. All
+// times have been converted with fineTimeScale.fineTime, which makes room for several steps between two events of
+// the history.
 type elementTimes struct {
 	enqueue, dequeue         int // positions in the history; noIndex if there was none
 	drained                  bool
@@ -94,8 +94,8 @@ func (q *queueHistory) newElementTimes(ops []history.Op, e queueElement) element
 	}
 	if s.dequeue != noIndex {
 		s.dequeueStart = max(q.fineTime(e.taken, e.substep), s.enqueueStart)
-		// An indeterminate dequeue ends at Never. Use Never-1 instead, so that its element sorts before the
-		// elements that never leave.
+		// A dequeue of unknown outcome has no end, so deadlineOf returns Never. But dequeueEnd == Never is reserved
+		// for elements that stay in the queue for good, and those must sort last. So use Never-1.
 		s.dequeueEnd = min(q.fineTime(deadlineOf(ops[s.dequeue]), 0), history.Never-1)
 	}
 	if s.drained {
@@ -110,10 +110,10 @@ func (q *queueHistory) newElementTimes(ops []history.Op, e queueElement) element
 // splitAt divides the elements at m, a moment at which the queue is empty. It returns the elements that pass
 // through the queue before m, and those that pass through after m. `elements` must be sorted by dequeueStart.
 //
-// The caller can order the two halves separately, because no element of the second half has to precede an
-// element of the first. Take a non-atomic drain that returned [1, 2], for example. Its dequeue of 1 begins
-// before its dequeue of 2, so if 2 is in the first half, 1 is there too.
+// No element in `after` has to precede an element in `before`, so the caller can order the two lists separately.
 func (q *queueHistory) splitAt(m moment, elements []elementTimes) (before, after []elementTimes) {
+	// Take the elements whose dequeues have begun by m. This respects the order of a client that empties the queue
+	// in a loop, because the dequeues of that loop begin in the order in which they must take effect.
 	n, _ := slices.BinarySearchFunc(elements, m.at+1, func(s elementTimes, at int) int {
 		return cmp.Compare(s.dequeueStart, at)
 	})
@@ -126,9 +126,10 @@ func (q *queueHistory) splitAt(m moment, elements []elementTimes) (before, after
 		switch {
 		case s.dequeueStart > q.fineTime(d.after, 0): // taken by the drain
 		case s.enqueueStart > q.fineTime(d.first, 0):
-			// The drain at m empties the queue, and returns some element that is older than s. So s cannot have
-			// left before the drain, because the older element was still ahead of it. The drain did not return s
-			// either. That leaves only one option: s both enters and leaves after the drain.
+			// The drain d, which empties the queue, returned an element that was enqueued before the element s.
+			// That older element was ahead of s until the drain, so s cannot have left before the drain. Nor was s
+			// in the queue during the drain, or the drain would have returned it. So s must both enter and leave
+			// after the drain.
 			s.enqueueStart, s.dequeueStart = m.at+1, m.at+1
 			late = append(late, s)
 			continue
@@ -156,64 +157,67 @@ func sortTopologically(group []elementTimes, follower []int32) (order []int32, o
 	byEnqueueEnd := indexesBy(group, func(s elementTimes) int { return s.enqueueEnd })
 	byDequeueEnd := indexesBy(group, func(s elementTimes) int { return s.dequeueEnd })
 	order = make([]int32, 0, len(group))
-	// met[i] counts the conditions that element i has met, and the element is ready at 2. An element that
-	// follows another one in a drain has a third condition, so its count starts at -1.
-	met := make([]int8, len(group))
+	// This is Kahn's algorithm: repeatedly output an element whose predecessors have all been output. There can be
+	// quadratically many edges, so we do not build them. Instead, we track each kind of predecessor as a whole.
+	//
+	// blockedBy[i] counts the kinds of predecessor that element i is still waiting for. Every element waits for
+	// earlier enqueues and for earlier dequeues, which makes two. An element that is listed in `follower` also
+	// waits for the element that it follows, which makes three.
+	blockedBy := slices.Repeat([]int8{2}, len(group))
 	for _, i := range follower {
 		if i != noIndex {
-			met[i]--
+			blockedBy[i]++
 		}
 	}
-	const ready = 2
-	advance := func(i int32) {
-		met[i]++
-		if met[i] == ready {
+	unblock := func(i int32) {
+		blockedBy[i]--
+		if blockedBy[i] == 0 {
 			order = append(order, i)
 		}
 	}
-	// This is Kahn's algorithm, without building the edges. An element joins `order` once it meets three
-	// conditions, one for each of the loops below that call `advance`. An element that has not joined yet is
-	// called waiting. Each cursor only moves forward, so the loop takes linear time in total.
+	// The loop below scans several sorted lists. Its cursors only move forward, so it takes linear time in total.
 	var (
-		enqueueEnding int // cursor in byEnqueueEnd: the waiting element whose enqueue ends first
-		dequeueEnding int // cursor in byDequeueEnd: the waiting element whose dequeue ends first
-		nextEnqueue   int // cursor in byEnqueueStart: the next element to test for condition 1
-		nextDequeue   int // cursor in group: the next element to test for condition 2
-		nextJoined    int // cursor in order: the next element whose follower is to meet condition 3
+		enqueueEnding int // cursor in byEnqueueEnd: the remaining element whose enqueue ends first
+		dequeueEnding int // cursor in byDequeueEnd: the remaining element whose dequeue ends first
+		nextEnqueue   int // cursor in byEnqueueStart: the next element that waits for earlier enqueues
+		nextDequeue   int // cursor in group: the next element that waits for earlier dequeues
+		nextOutput    int // cursor in order: the next element whose follower is to be unblocked
 	)
 	for len(order) < len(group) {
-		for met[byEnqueueEnd[enqueueEnding]] == ready {
+		for blockedBy[byEnqueueEnd[enqueueEnding]] == 0 {
 			enqueueEnding++
 		}
-		for met[byDequeueEnd[dequeueEnding]] == ready {
+		for blockedBy[byDequeueEnd[dequeueEnding]] == 0 {
 			dequeueEnding++
 		}
-		progress := nextEnqueue + nextDequeue + nextJoined
-		// Condition 1: no waiting element's enqueue ended before this element's enqueue began.
+		progress := nextEnqueue + nextDequeue + nextOutput
+		// Among the elements that are not yet in `order`, find the enqueue that ends first. An enqueue that began
+		// by that time has no earlier enqueue left to wait for, so unblock its element.
 		firstEnqueueEnd := group[byEnqueueEnd[enqueueEnding]].enqueueEnd
 		for nextEnqueue < len(group) && group[byEnqueueStart[nextEnqueue]].enqueueStart <= firstEnqueueEnd {
-			advance(byEnqueueStart[nextEnqueue])
+			unblock(byEnqueueStart[nextEnqueue])
 			nextEnqueue++
 		}
-		// Condition 2: no waiting element's dequeue ended before this element's dequeue began.
+		// Among the elements that are not yet in `order`, find the dequeue that ends first. A dequeue that began by
+		// that time has no earlier dequeue left to wait for, so unblock its element.
 		firstDequeueEnd := group[byDequeueEnd[dequeueEnding]].dequeueEnd
 		for ; nextDequeue < len(group) && group[nextDequeue].dequeueStart <= firstDequeueEnd; nextDequeue++ {
-			advance(int32(nextDequeue))
+			unblock(int32(nextDequeue))
 		}
-		// Condition 3: if a drain returned another element just before this one, that element has joined.
-		for ; nextJoined < len(order); nextJoined++ {
-			if i := follower[order[nextJoined]]; i != noIndex {
-				advance(i)
+		// If a client that emptied the queue got x and then y, then y has to wait for x. So for each x that was
+		// newly added to `order`, unblock its y.
+		for ; nextOutput < len(order); nextOutput++ {
+			if i := follower[order[nextOutput]]; i != noIndex {
+				unblock(i)
 			}
 		}
-		// If this round made no progress, the waiting elements must precede each other in a cycle, and no order
+		// If this round unblocked nothing, the remaining elements wait for each other in a cycle, and no order
 		// exists.
 		//
-		// Such a cycle always involves the order in which some drain returned its elements. A cycle made only of
-		// enqueue and dequeue times could be shortened to two elements, because real-time order is an interval
-		// order. One of the two would then have been enqueued earlier but dequeued later, which Decide has
-		// already ruled out.
-		if nextEnqueue+nextDequeue+nextJoined == progress {
+		// Only the constraints in `follower` can cause this. If the times of enqueues and dequeues formed a cycle
+		// by themselves, they would also form a cycle of just two elements, because real-time order is an interval
+		// order. In other words, one element would have overtaken another, and Decide has already checked for that.
+		if nextEnqueue+nextDequeue+nextOutput == progress {
 			return nil, false
 		}
 	}

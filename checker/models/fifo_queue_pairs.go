@@ -37,7 +37,7 @@ type pairing struct {
 	open         []pair          // the untried alternatives of all choice points
 	forks        []choicePoint   // choice points on the trail
 	failed       map[string]bool // dead ends, keyed by stateKey
-	first        []int           // scratch space for firstOfEach
+	first        []int           // scratch space for mostUrgentEnqueues
 	examined     int             // operations examined, counted against the budget
 	longestTrail int             // length of the longest trail that reached a dead end
 	stuck        []history.Value // the values that could have come next at that dead end
@@ -97,8 +97,9 @@ func newPairing(ops []history.Op) *pairing {
 	return p
 }
 
-// search reports whether a linearization exists. If the budget runs out first, `applies` is false.
-func (p *pairing) search() (legal, applies bool) {
+// search reports whether a linearization exists. If the budget runs out first, `finished` is false, and the answer
+// is unknown.
+func (p *pairing) search() (legal, finished bool) {
 	for p.examined < pairingStepsFixed+pairingStepsPerOp*len(p.ops) {
 		if p.take == len(p.dequeues) {
 			return true, true
@@ -126,18 +127,18 @@ func (p *pairing) search() (legal, applies bool) {
 	return false, false
 }
 
-// eligibleValues returns the distinct values that the search could try to enqueue or dequeue next. An enqueue is
-// eligible if no other remaining enqueue ended before it began, and likewise for a dequeue.
-//
-// When the search gets stuck, these are the values for which it could not match an enqueue with a dequeue.
+// eligibleValues returns the distinct values that the search could try to enqueue or dequeue next. When the search
+// gets stuck, these are the values for which it could not match an enqueue with a dequeue.
 func (p *pairing) eligibleValues() []history.Value {
+	// Once an enqueue has ended, all enqueues that begin later must follow it. So the next enqueue has to be one
+	// that began before the earliest end. The same goes for dequeues.
 	var all []history.Value
-	_, entered := p.firstToEnd(p.enqueues, p.put)
-	for i := range p.unplacedBefore(p.enqueues, p.put, entered) {
+	_, firstEnqueueEnd := p.firstToEnd(p.enqueues, p.put)
+	for i := range p.unplacedBefore(p.enqueues, p.put, firstEnqueueEnd) {
 		all = append(all, p.ops[i].In.Value)
 	}
-	_, taken := p.firstToEnd(p.dequeues, p.take)
-	for i := range p.unplacedBefore(p.dequeues, p.take, taken) {
+	_, firstDequeueEnd := p.firstToEnd(p.dequeues, p.take)
+	for i := range p.unplacedBefore(p.dequeues, p.take, firstDequeueEnd) {
 		all = append(all, p.ops[i].Out.Value)
 	}
 	slices.Sort(all)
@@ -260,34 +261,35 @@ func (p *pairing) stateKey() string {
 	return string(key)
 }
 
-// candidates returns the choices for the search's next step. Each choice is an enqueue and a dequeue of the same
-// element, or a lone dequeue that found the queue empty. The caller should try the choices from last to first,
-// which starts with the one whose enqueue or dequeue ends earliest.
+// candidates returns the choices for the search's next step. A step decides which element passes through the queue
+// next, so a choice is an enqueue and a dequeue of the same value. A choice can also be a lone dequeue that found
+// the queue empty.
 //
-// If one choice is certain to be as good as any other (see isSafeChoice), candidates returns only that
-// choice.
+// The most urgent choice comes last, and the caller should try it first. If one choice is certain to be as good as
+// any other, candidates returns only that choice.
 func (p *pairing) candidates() []pair {
-	urgent, entered := p.firstToEnd(p.enqueues, p.put)
-	_, taken := p.firstToEnd(p.dequeues, p.take)
+	urgent, firstEnqueueEnd := p.firstToEnd(p.enqueues, p.put)
+	_, firstDequeueEnd := p.firstToEnd(p.dequeues, p.take)
 	var next []pair
-	// An enqueue must wait for all enqueues and dequeues that ended before it began. Among the enqueues of
-	// one value, it is enough to try the one that ends first; isSafeChoice explains why.
-	puts := p.firstOfEach(min(entered, taken))
+	// Find the enqueues that can come next in the linearization. They must have begun before any of the remaining
+	// enqueues and dequeues ended. Enqueues of the same value are interchangeable, so keep only the most urgent one
+	// for each value.
+	puts := p.mostUrgentEnqueues(min(firstEnqueueEnd, firstDequeueEnd))
 	// A dequeue must wait for all dequeues that ended before it began, and for the earlier dequeues of its
 	// own drain.
-	for i := range p.unplacedBefore(p.dequeues, p.take, taken) {
+	for i := range p.unplacedBefore(p.dequeues, p.take, firstDequeueEnd) {
 		v := p.ops[i].Out.Value
 		if before, follows := p.before[i]; follows && !p.placed[before] {
 			continue
 		}
 		if v == history.Absent {
-			// This dequeue found the queue empty. To come next, it must take effect after all dequeues that are
-			// already in the order, but before all remaining enqueues. That is possible if no remaining enqueue
-			// ended before this dequeue and those earlier ones had begun.
+			// This dequeue found the queue empty. It can take effect once it has begun, and once all dequeues that
+			// are already in the order have begun too. The queue can still be empty at that time only if all
+			// remaining enqueues end later.
 			//
-			// An empty dequeue changes nothing, so choosing it now rules out nothing, and there is no need to
-			// try alternatives.
-			if max(p.lastTaken, p.ops[i].Invoke) < entered {
+			// If so, choose this dequeue without trying alternatives. It changes nothing, so it cannot spoil a
+			// later choice.
+			if max(p.lastTaken, p.ops[i].Invoke) < firstEnqueueEnd {
 				return []pair{{noIndex, i}}
 			}
 			continue
@@ -302,20 +304,21 @@ func (p *pairing) candidates() []pair {
 		next = append(next, pair{puts[at], i})
 	}
 	slices.SortFunc(next, func(a, b pair) int { return cmp.Compare(p.earlierEnd(b), p.earlierEnd(a)) })
-	// As a last resort, let a dequeue of unknown outcome remove an element. Give it the element whose enqueue
-	// ends first, because that enqueue has the tightest deadline. The other enqueues can still take effect
-	// later.
+	// As a last resort, assume that a dequeue of unknown outcome removed the next element. That dequeue could match
+	// any enqueue, so choose the enqueue that ends first. It is the one that blocks progress, because every enqueue
+	// that begins after its end has to wait for it.
 	indeterminateHasBegun := p.indeterminateUsed < len(p.indeterminateDequeues) &&
-		p.ops[p.indeterminateDequeues[p.indeterminateUsed]].Invoke < taken
-	if urgent != noIndex && p.ops[urgent].Invoke < taken && indeterminateHasBegun {
+		p.ops[p.indeterminateDequeues[p.indeterminateUsed]].Invoke < firstDequeueEnd
+	if urgent != noIndex && p.ops[urgent].Invoke < firstDequeueEnd && indeterminateHasBegun {
 		next = slices.Insert(next, 0, pair{urgent, p.indeterminateDequeues[p.indeterminateUsed]})
 	}
 	return next
 }
 
-// firstOfEach returns one enqueue for each value: the one that ends first. It considers only enqueues that
-// began before the given time, and that the search has not yet added to its order.
-func (p *pairing) firstOfEach(time int) []int {
+// mostUrgentEnqueues returns the enqueues that are worth trying as the search's next step. It looks at the
+// remaining enqueues that began before the given time. If several of them enqueue the same value, it returns only
+// the one that ends first, because the others can wait longer.
+func (p *pairing) mostUrgentEnqueues(time int) []int {
 	first := p.first[:0]
 	for _, list := range []struct {
 		all  []int
@@ -334,40 +337,41 @@ func (p *pairing) firstOfEach(time int) []int {
 	return first
 }
 
-// earlierEnd returns the time at which the first of the pair's two operations ends. The search tries the pairs
-// with the earliest such time first.
+// earlierEnd returns the end of the given enqueue or the end of its dequeue, whichever is earlier. The search uses
+// this time as a measure of urgency.
 func (p *pairing) earlierEnd(next pair) int {
 	return min(p.ops[next.put].Complete, p.ops[next.take].Complete)
 }
 
-// isSafeChoice reports whether the search can commit to `next`, an enqueue and its dequeue, without trying any
-// alternative. That is safe if every legal order of the remaining operations can be rearranged to start with
-// those two.
+// isSafeChoice reports whether the search can put the given enqueue and dequeue next, and never needs to backtrack
+// over that choice. That is so if any legal order of the remaining operations can be rearranged to start with these
+// two.
 //
-// The rearrangement swaps operations on equal values, which changes no result. Say that A and B both enqueue 7,
-// both have begun, and A ends before B does:
+// The idea is that operations on equal values are interchangeable, so the most urgent one may as well go first.
+// Here A and B both enqueue 7, and both have begun:
 //
 //	A: enqueue 7   |------|
 //	B: enqueue 7     |----------|
 //
-// If a legal order has B first and A later, the two can be swapped, because B is still running at any later time
-// when A is. So the search loses nothing by choosing A first. The same goes for two dequeues of 7.
+// If a legal order has B before A, we can swap the two. No result changes, and B can take A's later place because B
+// ends after A. The same goes for two dequeues of 7.
 func (p *pairing) isSafeChoice(next pair) bool {
 	put, take := p.ops[next.put], p.ops[next.take]
-	_, entered := p.firstToEnd(p.enqueues, p.put)
+	_, firstEnqueueEnd := p.firstToEnd(p.enqueues, p.put)
 	if !isAcked(put) {
 		return false
 	}
-	// Look for a remaining dequeue that found the queue empty, and that began before the operations in `next`
-	// had both ended. It might have to take effect before them, so it is not safe to put them first.
+	// If `put` and `take` go next, every remaining dequeue that found the queue empty has to follow `take`. That
+	// may be too late if some enqueue ended before `take` began, because the queue may not be empty again in time.
+	// So do not commit in that case, if such a dequeue began early enough to go first instead.
 	emptyMayIntervene := p.empty < len(p.empties) &&
 		p.ops[p.empties[p.empty]].Invoke < max(put.Complete, take.Complete)
-	if take.Invoke > entered && emptyMayIntervene {
+	if take.Invoke > firstEnqueueEnd && emptyMayIntervene {
 		return false
 	}
-	// The choice is unsafe if another remaining dequeue of the same value ends earlier, because that dequeue
-	// might need to go first. It is also unsafe if the other dequeue is one step of a non-atomic drain, because
-	// the steps of a drain have a fixed order, and cannot be postponed freely.
+	// Compare `take` with the other remaining dequeues that returned the same value. If one of them ends before
+	// `take` does, it is more urgent, and may have to go first. A dequeue may also have to go first if it belongs
+	// to a loop that empties the queue (a non-atomic drain), because the rest of that loop is waiting for it.
 	for i := range p.unplacedBefore(p.dequeues, p.take, take.Complete) {
 		other := &p.ops[i]
 		if i == next.take || other.Out.Value != take.Out.Value {
@@ -378,8 +382,8 @@ func (p *pairing) isSafeChoice(next pair) bool {
 			return false
 		}
 	}
-	// The choice is unsafe if another remaining enqueue of the same value ends earlier, because that enqueue
-	// might need to go first.
+	// Compare `put` with the other remaining enqueues of the same value. If one of them ends before `put` does, it
+	// is more urgent, and may have to go first.
 	for i := range p.unplacedBefore(p.enqueues, p.put, put.Complete) {
 		if p.ops[i].In.Value == put.In.Value && p.ops[i].Complete < put.Complete {
 			return false
@@ -430,9 +434,9 @@ func orderPairs(ops []history.Op) []int {
 // on one or two values.
 func decidePairs(ops []history.Op) (model.Decision, bool) {
 	p := newPairing(ops)
-	legal, applies := p.search()
-	if legal || !applies {
-		return model.Decision{Legal: legal}, applies
+	legal, finished := p.search()
+	if legal || !finished {
+		return model.Decision{Legal: legal}, finished
 	}
 	all, others := groupByValue(ops)
 	all = slices.DeleteFunc(all, func(t valueGroup) bool { return !slices.Contains(p.stuck, t.element) })

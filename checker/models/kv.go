@@ -42,7 +42,8 @@ func (m KV) Hints() model.Hints[history.Value] {
 
 func (KV) Init() history.Value { return history.Absent }
 
-// Step applies op to a key that holds s. An indeterminate append to a non-string has no effect.
+// Step applies op to a key that holds s. An append cannot succeed if s is not a string, for example a number. Step
+// then refuses the append if it reported success, and treats it as having had no effect if its outcome is unknown.
 func (KV) Step(s history.Value, op history.Op) (next history.Value, ok bool) {
 	switch op.In.F {
 	case history.Delete:

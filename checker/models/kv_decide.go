@@ -9,11 +9,10 @@ import (
 	"senkei/history"
 )
 
-// Decide looks for a simple violation in a history with appends: a read that contradicts one earlier
-// operation. If it finds none, it leaves the history undecided. It never declares a history legal.
+// Decide looks for a simple violation in a history with appends: a read that contradicts one earlier operation. If
+// it finds none, it leaves the history undecided. It never declares a history legal.
 //
-// For example, the read here wrongly lacks "c". The only write that can have produced "a" had ended before
-// the append began, so nothing can have removed the "c" again:
+// For example, this read should have returned "ac", because nothing overwrote the key after the append:
 //
 //	write "a"     |--|
 //	append "c"           |--|
@@ -21,8 +20,8 @@ import (
 //
 // To stay fast, Decide compares each read with at most lookBackMax earlier operations.
 //
-// A violation comes with a subset of ops as proof. That subset holds the two contradicting operations and all
-// updates, and omits the other read-only operations.
+// A violation comes with a subset of ops as proof. That subset holds the read, the operation that it contradicts,
+// and all updates.
 func (KV) Decide(ops []history.Op) (model.Decision, bool) {
 	if countFunc(ops, history.Append) == 0 {
 		return model.Decision{}, false
@@ -79,27 +78,29 @@ func (p completionIndex) findContradiction(read int) int {
 	if !sees {
 		return noIndex
 	}
-	// From the time `since` until the read, the value can only have grown by appends. So the read's result
-	// must contain every string that was appended or observed during that period.
-	since := p.stores.lastPossibleStore(r, found)
+	// Find the latest time at which the key may have been overwritten. From then until the read, the value can only
+	// have grown by appends. So the read's result must contain every string that was appended or observed during
+	// that period.
+	lastOverwritten := p.stores.lastPossibleStore(r, found)
 	before, _ := slices.BinarySearchFunc(p.ended, r.Invoke, func(i, at int) int {
 		return cmp.Compare(p.ops[i].Complete, at)
 	})
 	for _, i := range slices.Backward(p.ended[max(0, before-lookBackMax):before]) {
-		if op := p.ops[i]; op.Complete <= since {
+		if op := p.ops[i]; op.Complete <= lastOverwritten {
 			return noIndex
-		} else if op.Invoke > since && !model.IsStep(op) && !isConsistentWith(found, op) {
+		} else if op.Invoke > lastOverwritten && !model.IsStep(op) && !isConsistentWith(found, op) {
 			return i
 		}
 	}
 	return noIndex
 }
 
-// refusalCouldExplain reports whether the blame for an impossible read might lie with a compare-and-set instead.
-// A faulty store might apply a compare-and-set, yet tell the client that it was refused.
+// refusalCouldExplain is called for a read whose result looks impossible. It reports whether the read might be
+// correct after all, because the store applied a compare-and-set that it claimed to have refused. The explanation
+// of the violation must then not blame the read.
 //
 // Say that the read returned "ab", and a compare-and-set to "a" was reported as refused. If the store applied it
-// anyway, an append of "b" could then have produced "ab", and the read would be correct.
+// anyway, an append of "b" could then have produced "ab".
 func (p completionIndex) refusalCouldExplain(read history.Op) bool {
 	found, _ := observedValue(read)
 	return slices.ContainsFunc(p.ops, func(op history.Op) bool {
@@ -137,11 +138,11 @@ func isConsistentWith(found history.Value, op history.Op) bool {
 	return canGrowFrom(found, v)
 }
 
-// escapedText returns a string value as it is encoded, but without the enclosing quotes. It takes constant
-// time, because it leaves escape sequences as they are.
+// escapedText strips the enclosing quotes from v, a JSON string. isText is false if v is not a string. Escape
+// sequences are left alone, so escapedText takes constant time.
 //
-// A character is always escaped in the same way, so the results can be tested for prefixes and substrings
-// without decoding them.
+// A character is always escaped in the same way, so the results can be tested for prefixes and substrings without
+// decoding them.
 func escapedText(v history.Value) (text string, isText bool) {
 	isText = strings.HasPrefix(string(v), `"`)
 	if isText {

@@ -100,18 +100,18 @@ func pieceOffsets(ops []history.Op, text string) map[history.Value]int {
 // splitBytesMax limits the length of a text that pieceOffsets and unexplainedSuffix analyze.
 const splitBytesMax = 10_000
 
-// unexplainedSuffix finds the part of a result that came from nowhere. The operation `by` returned `text`.
-// unexplainedSuffix builds as much of that text as it can from the strings that were written or appended
-// before `by` ended, and returns the rest. If only "a" and "b" were appended, the result for "abx" is "x".
+// unexplainedSuffix finds the part of a read's result, `text`, that came from nowhere. It builds as much of the
+// text as it can from the strings that were written or appended before the read ended, and returns the rest. If
+// only "a" and "b" were appended, the result for "abx" is "x".
 //
 // It returns "" if the text is longer than splitBytesMax.
-func unexplainedSuffix(ops []history.Op, by history.Op, text string) string {
+func unexplainedSuffix(ops []history.Op, read history.Op, text string) string {
 	if len(text) > splitBytesMax {
 		return ""
 	}
 	var pieces []string
 	for _, op := range ops {
-		mayPrecede := op.Outcome != history.Failed && !precedes(by, op)
+		mayPrecede := op.Outcome != history.Failed && !precedes(read, op)
 		if piece, isText := op.In.Value.Text(); isText && piece != "" && mayPrecede {
 			pieces = append(pieces, piece)
 		}

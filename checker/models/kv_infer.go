@@ -28,11 +28,11 @@ const inferredBytesMax = 64 << 20
 // appendEffect holds the key's value before and after an append.
 type appendEffect struct{ before, after history.Value }
 
-// Infer works out which value each append extended, so that the key can be checked as a register.
+// Infer lets a key with appends be checked as a register. An append concatenates a string to the key's value, and
+// Infer works out from the reads what that value was.
 //
 // For example, one client writes "a", another appends "b", and a read returns "ab". The append then counts as a
-// compare-and-set from "a" to "ab". An append whose text nobody observed counts as a plain write of a unique
-// value.
+// compare-and-set from "a" to "ab". An append whose text nobody observed counts as a plain write of a unique value.
 //
 // Infer fails if it cannot tell which operation produced a value. It also fails unless all stored values are
 // non-empty strings.
@@ -50,17 +50,18 @@ func inferAppends(ops []history.Op) (m inferredKV, ok bool) {
 	o := newOrigins(ops)
 	m = inferredKV{effects: map[int]appendEffect{}, conflicting: map[int]bool{}}
 	for _, op := range ops {
-		// Each observed value shows what the appends that built it did. For example, a read of "ab" shows that
-		// the append of "b" changed "a" to "ab".
+		// Work backwards from each observed value to the appends that built it. For example, a read of "ab" shows
+		// that the append of "b" changed "a" to "ab".
 		if v, ok := observedValue(op); ok && !m.trace(ops, o, v) {
 			return m, false
 		}
 	}
 	for _, op := range ops {
-		// A compare-and-set of unknown outcome may have found the value that it expected, so give up if it is
-		// unclear which operation could have produced that value. But the compare-and-set may also have found
-		// something else. Unlike a read, it does not prove that the key ever held the value, so infer nothing
-		// from it.
+		// Say that a compare-and-set from "ab" timed out. It may have succeeded, so the inferred model must know
+		// which operation, if any, produces "ab". If the loop above has not settled that, Infer fails.
+		//
+		// We cannot call m.trace to settle it here. Unlike a read, this compare-and-set is no evidence that the key
+		// ever held "ab".
 		if op.In.F == history.CAS && op.Outcome == history.Unknown && !m.hasKnownOrigin(ops, o, op.In.Expect) {
 			return m, false
 		}
@@ -97,12 +98,9 @@ func (m *inferredKV) trace(ops []history.Op, o origins, v history.Value) bool {
 	return true
 }
 
-// hasKnownOrigin reports whether it is clear which operation, if any, could have produced the value v. That
-// is so in three cases:
-//
-//   - No operation can produce v.
-//   - The only operation that can is a write or a compare-and-set.
-//   - The only operation that can is an append whose effect has already been inferred.
+// hasKnownOrigin reports whether it is clear which operation, if any, produces the value v. It returns false if
+// there are several candidates. It also returns false if the only candidate is an append whose old and new values
+// have not been inferred.
 func (m inferredKV) hasKnownOrigin(ops []history.Op, o origins, v history.Value) bool {
 	n, position, _ := o.find(v)
 	if position == noIndex {

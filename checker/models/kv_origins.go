@@ -44,11 +44,12 @@ func newOrigins(ops []history.Op) origins {
 	return o
 }
 
-// find returns n, the number of operations that could have left the key holding v. These are the operations
-// that store v, and the appends of a text that v ends with.
+// find counts the operations that could have left the key holding v, and returns that count as n. For "ab", these
+// are the operations that store "ab", and the appends of "b" or "ab".
 //
-// If the only such operation is an append, find also returns the append's position and the value that it
-// extended. For v = "ab" and an append of "b", that value is "a". Otherwise the position is noIndex.
+// The other two results are set only if there is exactly one such operation, and it is an append. `position` is
+// then the append's position in the history, and `before` is the value that it extended, such as "a" for an append
+// of "b". Otherwise `position` is noIndex.
 func (o origins) find(v history.Value) (n, position int, before history.Value) {
 	n, position = o.stored[v], noIndex
 	text, isText := v.Text()

@@ -36,8 +36,9 @@ type trieNode struct{ from, to, size int }
 const (
 	// absentNode is the state in which the key is absent.
 	absentNode int32 = iota
-	// unobservedNode stands for every string that is not a prefix of any observed or expected string. Appending
-	// to such a string can never produce one of those, so there is no need to tell these strings apart.
+	// unobservedNode is the state for all strings that can never match a read or a compare-and-set, whatever is
+	// appended to them. If the only read returned "abc", then "b" and "ca" are such strings. They all behave alike,
+	// so the search need not tell them apart.
 	unobservedNode
 )
 
@@ -83,8 +84,8 @@ func (m KV) prepare(ops []history.Op) model.Model[history.Value] {
 	return t
 }
 
-// observedOrExpected returns the values that op compares with the key's value: the result of a read, or the
-// result and the expected old value of a compare-and-set.
+// observedOrExpected returns the values that op returned or expected to find. A read has one, its result. A
+// compare-and-set has two, its result and its expected old value. Other operations have none.
 func observedOrExpected(op *history.Op) []history.Value {
 	switch op.In.F {
 	case history.Read:
@@ -96,8 +97,8 @@ func observedOrExpected(op *history.Op) []history.Value {
 	}
 }
 
-// translate returns op in the form of a trieOp, in which trie nodes replace the values that op observed and
-// stored.
+// translate looks up the trie nodes for the strings that op observed and stored. Doing this once, before the
+// search, lets Step compare node IDs instead of strings.
 func (t *prefixKV) translate(op *history.Op) (access trieOp) {
 	switch op.In.F {
 	case history.Append:
@@ -118,11 +119,10 @@ func (t *prefixKV) translate(op *history.Op) (access trieOp) {
 	return access
 }
 
-// nodeOf returns the trie node for v. There are three special cases:
+// nodeOf returns the ID of the trie node for v. The trie holds the strings that operations returned or expected,
+// and their prefixes. For any other string, the result is unobservedNode.
 //
-//   - absentNode if v is Absent.
-//   - noIndex if v is not a string.
-//   - unobservedNode if v is a string that no observed string starts with.
+// It returns absentNode if v is Absent, and noIndex if v is some other non-string.
 func (t *prefixKV) nodeOf(v history.Value) int32 {
 	if v == history.Absent {
 		return absentNode
@@ -134,7 +134,9 @@ func (t *prefixKV) nodeOf(v history.Value) int32 {
 	return t.extend(absentNode, text)
 }
 
-// extend appends a piece to the string that the node `from` stands for, and returns the node of the result.
+// extend walks down the trie from the node `from`, following the characters of `piece`, and returns the node that
+// it reaches. For example, the node for "a" and the piece "bc" lead to the node for "abc". If the trie has no such
+// node, the result is unobservedNode.
 func (t *prefixKV) extend(from int32, piece string) int32 {
 	n := t.nodes[from]
 	switch from {

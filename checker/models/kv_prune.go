@@ -7,15 +7,13 @@ import (
 	"senkei/history"
 )
 
-// prune simplifies the indeterminate operations before a search (see model.Hints.Prune). If ops has no
-// deletes or appends, it defers to Register.prune.
-//
-// Otherwise it drops each indeterminate write, compare-and-set or append whose text nobody observed. Say that
-// an append of "c" timed out, and no result contains a "c". No result depends on that append, so it can go.
-//
-// If some read did return a "c", prune leaves the append as it is. It would be wrong to conclude that the append
-// took effect before that read ended, because the "c" might have come from another append.
+// prune speeds up a search by dropping updates whose outcome is unknown and whose value nobody observed (see
+// model.Hints.Prune). Say that an append of "c" timed out, and no result contains a "c". No result depends on that
+// append, so it can go. Deletes are always kept.
 func (KV) prune(ops []history.Op) []history.Op {
+	// Without deletes and appends, Register.prune can do more: if a read returned the value of a write that timed
+	// out, it concludes that the write took effect before the read ended. That is not safe for appends, because a
+	// "c" in a result might have come from another append.
 	if fitsRegister(ops) {
 		return Register{}.prune(ops)
 	}
@@ -23,9 +21,9 @@ func (KV) prune(ops []history.Op) []history.Op {
 		seen, textOnly := observedValues(ops)
 		kept := slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool {
 			_, isText := op.In.Value.Text()
-			// Appending to a number is illegal. So if the key can hold a number, a later append may be legal
-			// only because this operation replaced the number with a string. Do not drop the operation in
-			// that case, even if nobody saw its string.
+			// A write of a string can matter even if nobody read the string. Say that the key holds 5, a write of
+			// "a" times out, and an append then succeeds. Appending to a number is illegal, so the append depends
+			// on that write. Keep such writes if the key can ever hold a non-string.
 			mayEnableAppend := isText && !textOnly
 			candidate := op.In.F == history.Append || (op.In.F != history.Delete && !mayEnableAppend)
 			return op.Outcome == history.Unknown && candidate && isUnobserved(op.In, seen)
@@ -55,12 +53,11 @@ func observedValues(ops []history.Op) (seen []history.Value, textOnly bool) {
 	return seen, textOnly
 }
 
-// isUnobserved reports whether the update `in` cannot have contributed to any of the given values. That
-// depends on the update:
+// isUnobserved reports whether none of the given values shows a trace of the update `in`. These count as traces:
 //
-//   - For an append, no value may contain the appended text.
-//   - For an update that stores a string, no value may start with that string.
-//   - For an update that stores anything else, no value may equal what it stores.
+//   - For an append of "b", any value that contains "b".
+//   - For an update that stores "a", any value that starts with "a", because appends may have followed.
+//   - For an update that stores a non-string such as 5, that same value.
 func isUnobserved(in history.Input, values []history.Value) bool {
 	part, isText := in.Value.Text()
 	return !slices.ContainsFunc(values, func(v history.Value) bool {

@@ -8,25 +8,26 @@ import (
 	"senkei/history"
 )
 
-// storeIndex indexes the stores of a KV by value. A store is an operation that may have replaced the whole
-// value: a write, a compare-and-set or a delete.
+// storeIndex is an index of the operations that overwrite a key's whole value: writes, compare-and-sets and
+// deletes, but not appends. It finds such operations by the value that they wrote.
 type storeIndex struct {
-	byStem  map[string][]storeSummary // by stemOf the stored value; each list is in order of invocation
-	lengths []int                     // distinct lengths of the stems of stored texts, ascending
+	byStem  map[string][]overwriteSummary // by stemOf the stored value; each list is in order of invocation
+	lengths []int                         // distinct lengths of the stems of stored texts, ascending
 }
 
-// storeSummary describes one store together with all earlier stores of the same value.
-type storeSummary struct {
-	invoke   int // invocation of the last of these stores
-	latest   int // the latest deadline among them
-	latestID int // ID of the operation with that deadline
-	runnerUp int // the latest deadline among those with another ID, or noDeadline
+// overwriteSummary records how late a key may have been set to one particular value. The operations that write this
+// value are sorted by invocation, and the nth summary covers the first n of them.
+type overwriteSummary struct {
+	invoke   int // invocation of the last of these operations
+	latest   int // the latest end among them; history.Never if an outcome is unknown
+	latestID int // ID of the operation with that end
+	runnerUp int // the latest end among those with another ID, or noDeadline
 }
 
 const noDeadline = math.MinInt
 
-// stemOf returns the encoding of v, without the closing quote if v is a text. One text can grow from another
-// exactly if the other's stem is a prefix of its own.
+// stemOf returns the JSON encoding of v, without the closing quote if v is a string. Dropping the quote preserves
+// prefixes: the stem `"a` is a prefix of the stem `"ab`, just as the string "a" is a prefix of "ab".
 func stemOf(v history.Value) (stem string, isText bool) {
 	if _, isText := escapedText(v); isText {
 		return string(v[:len(v)-1]), true
@@ -42,11 +43,11 @@ func newStoreIndex(ops []history.Op) storeIndex {
 		}
 	}
 	slices.SortFunc(stores, func(a, b int) int { return cmp.Compare(ops[a].Invoke, ops[b].Invoke) })
-	x := storeIndex{byStem: map[string][]storeSummary{}}
+	x := storeIndex{byStem: map[string][]overwriteSummary{}}
 	for _, i := range stores {
 		stem, isText := stemOf(ops[i].In.Value)
 		summaries := x.byStem[stem]
-		last := storeSummary{latest: noDeadline, runnerUp: noDeadline}
+		last := overwriteSummary{latest: noDeadline, runnerUp: noDeadline}
 		if len(summaries) > 0 {
 			last = summaries[len(summaries)-1]
 		} else if isText {
@@ -59,8 +60,8 @@ func newStoreIndex(ops []history.Op) storeIndex {
 	return x
 }
 
-// with returns s extended by the next store, op.
-func (s storeSummary) with(op history.Op) storeSummary {
+// The `with` method returns a summary that also covers op, the next operation that writes the same value.
+func (s overwriteSummary) with(op history.Op) overwriteSummary {
 	s.invoke = op.Invoke
 	switch deadline := deadlineOf(op); {
 	case op.ID == s.latestID:
@@ -73,22 +74,21 @@ func (s storeSummary) with(op history.Op) storeSummary {
 	return s
 }
 
-// lastPossibleStore bounds when the key was last overwritten before the given read, which returned `found`.
-// Between the returned time and the read, only append operations can have changed the key.
+// lastPossibleStore returns the latest time at which the key may have been overwritten, given that `read` returned
+// `found`. Between that time and the read, only appends can have changed the key.
 //
-// Say that the read returned "ab". The last overwrite must have stored "ab" or a prefix such as "a", or have
-// deleted the key. lastPossibleStore returns the latest end of any such update, or -1 (noIndex) if there is
-// none.
+// Say that the read returned "ab". The last overwrite must have written "ab" or a prefix such as "a", or have
+// deleted the key. The result is the latest end of any such update, or -1 (noIndex) if there is none.
 func (x storeIndex) lastPossibleStore(read history.Op, found history.Value) int {
 	stem, isText := stemOf(found)
-	latest := x.latestDeadline(read, stem)
+	latest := x.latestWriteEnd(read, stem)
 	if isText {
-		latest = max(latest, x.latestDeadline(read, string(history.Absent)))
+		latest = max(latest, x.latestWriteEnd(read, string(history.Absent)))
 		for _, length := range x.lengths {
 			if length >= len(stem) {
 				break
 			}
-			latest = max(latest, x.latestDeadline(read, stem[:length]))
+			latest = max(latest, x.latestWriteEnd(read, stem[:length]))
 		}
 	}
 	if latest == noDeadline {
@@ -97,11 +97,14 @@ func (x storeIndex) lastPossibleStore(read history.Op, found history.Value) int 
 	return latest
 }
 
-// latestDeadline returns the latest deadline of the stores with this stem that began before the read ended, or
-// noDeadline. It leaves out the read itself, which may be a compare-and-set.
-func (x storeIndex) latestDeadline(read history.Op, stem string) int {
+// latestWriteEnd looks at the operations that wrote one particular value, and that began before `read` ended. It
+// returns the latest time at which one of them can have taken effect, or noDeadline if there are none. `stem`
+// identifies the value, and must come from stemOf.
+//
+// `read` may be a compare-and-set that writes the value itself. That write does not count.
+func (x storeIndex) latestWriteEnd(read history.Op, stem string) int {
 	summaries := x.byStem[stem]
-	n, _ := slices.BinarySearchFunc(summaries, read.Complete, func(s storeSummary, at int) int {
+	n, _ := slices.BinarySearchFunc(summaries, read.Complete, func(s overwriteSummary, at int) int {
 		return cmp.Compare(s.invoke, at)
 	})
 	switch {

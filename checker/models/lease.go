@@ -51,17 +51,18 @@ func (Lease) Why(s FencedLockState, op history.Op) string {
 
 var _ model.Decider[FencedLockState] = Lease{}
 
-// Decide checks the history in O(n log n) time, provided that every acknowledged acquire and release carries
-// its token.
+// Decide checks the history in O(n log n) time, provided that every acknowledged acquire and release carries its
+// token.
 //
-// Tokens increase, so they fix the order: acquire 5, release 5, acquire 7, and so on. Decide checks this
-// order against real time. This history fails, because token 5 was issued after token 7:
+// Tokens increase, so they fix the order: acquire 5, release 5, acquire 7, and so on. Decide checks this order
+// against real time. This history fails, because token 5 was issued after token 7:
 //
 //	acquire = 7   |---|
 //	acquire = 5         |---|
 //
-// A violation comes with a subset of ops as proof. For each release in that subset, the subset also has the
-// acquires that may have received the released token. Any other operation may be omitted.
+// A violation comes with a subset of ops as proof. A release of token 5 would look illegal without its acquire, so
+// if the subset has that release, it also has every acquire that may have got token 5. Any other operation may be
+// omitted.
 func (Lease) Decide(ops []history.Op) (model.Decision, bool) {
 	l, violation, applies := newTokenIndex(ops)
 	if !applies || violation != nil {
@@ -71,15 +72,16 @@ func (Lease) Decide(ops []history.Op) (model.Decision, bool) {
 	if !found {
 		return model.Decision{Legal: true}, true
 	}
+	proof := l.buildProof(ops, early.op, late.op)
 	before, after := l.tokenOf(ops, early.op), l.tokenOf(ops, late.op)
 	why := "token %d was given although %d had been given before"
 	switch {
 	case before == after:
-		return violationf(l.proof(ops, early.op, late.op), "token %d was released before it was given", after), true
+		return violationf(proof, "token %d was released before it was given", after), true
 	case ops[late.op].In.F == history.Release:
 		why = "the lease was released with token %d although %d had been given before"
 	}
-	return violationf(l.proof(ops, early.op, late.op), why, after, before), true
+	return violationf(proof, why, after, before), true
 }
 
 // Order returns a linearization in which the tokens ascend, and each acquire precedes the release of its
@@ -128,7 +130,7 @@ func newTokenIndex(ops []history.Op) (l tokenIndex, violation *model.Decision, a
 			violation = new(violationf([]int{i}, "%s is not a token that a lease can have: the first one is at least 1",
 				text))
 		case again:
-			violation = new(violationf(l.proof(ops, first, i), "token %d was %s twice", token, done))
+			violation = new(violationf(l.buildProof(ops, first, i), "token %d was %s twice", token, done))
 		}
 		by[token] = i
 	}
@@ -142,9 +144,9 @@ func newTokenIndex(ops []history.Op) (l tokenIndex, violation *model.Decision, a
 		}
 	}
 	slices.Sort(missing)
-	// A client can release the lease only with a fencing token that some acquire was given. If no acknowledged
-	// acquire returned that token, an acquire of unknown outcome must have received it. Tokens increase over
-	// time, so give the lowest such token to the acquire that began first, and so on.
+	// `missing` holds the tokens that were released, although no acquire is known to have returned them. Each must
+	// have been issued to an acquire of unknown outcome. Tokens increase over time, so match the lowest token with
+	// the acquire that began first, and so on.
 	for n, token := range missing {
 		if n == len(indeterminateAcquires) {
 			return l, new(violationf(nil, "token %d was released, but it cannot have been given to anybody",
@@ -155,8 +157,8 @@ func newTokenIndex(ops []history.Op) (l tokenIndex, violation *model.Decision, a
 	return l, nil, true
 }
 
-// tokenOf returns the token that ops[i] acquired or released. The operation must be acknowledged, or be an
-// indeterminate acquire whose token newTokenIndex has inferred from a release.
+// tokenOf returns the token that ops[i] acquired or released. If ops[i] is an acquire of unknown outcome, it
+// returned no token, so the token must already be recorded in l.inferred. Any other operation must be acknowledged.
 func (l tokenIndex) tokenOf(ops []history.Op, i int) int64 {
 	if token, handed := l.inferred[i]; handed {
 		return token
@@ -169,11 +171,10 @@ func (l tokenIndex) tokenOf(ops []history.Op, i int) int64 {
 	return token
 }
 
-// proof returns the operations that are needed to demonstrate a violation. `positions` holds the indexes in
-// ops of the operations that contradict each other, and proof adds the acquire that issued each one's token.
-// If no acknowledged acquire issued one of the tokens, the result is nil, which means "use the whole
-// history".
-func (l tokenIndex) proof(ops []history.Op, positions ...int) []int {
+// buildProof returns the subset of the history that demonstrates a violation. The subset holds the contradicting
+// operations at the given positions, plus the acquires that returned their tokens. If no acquire is known to have
+// returned one of the tokens, the result is nil, which means "use the whole history".
+func (l tokenIndex) buildProof(ops []history.Op, positions ...int) []int {
 	proof := slices.Clone(positions)
 	for _, i := range positions {
 		acquire, given := l.acquired[l.tokenOf(ops, i)]
@@ -185,11 +186,11 @@ func (l tokenIndex) proof(ops []history.Op, positions ...int) []int {
 	return proof
 }
 
-// rankByToken gives each operation a rank, its place in the order that the tokens require: acquire 5, release
-// 5, acquire 7, and so on. The returned slice itself stays in the order of ops.
+// rankByToken numbers the operations in the order that the tokens require. For example, acquire 5, release 5 and
+// acquire 7 get the ranks 0, 1 and 2. The result is sorted by invocation, not by rank.
 //
-// It includes only the operations that must have taken effect. These are the acknowledged operations, and the
-// indeterminate acquires whose tokens were inferred from a release.
+// Only operations that must have taken effect get a rank. These are the acknowledged operations, and the acquires
+// of unknown outcome whose tokens were later released.
 func (l tokenIndex) rankByToken(ops []history.Op) []rankedOp {
 	var ranked []rankedOp
 	for i, op := range ops {

@@ -95,7 +95,7 @@ func (l *listReads) inferOrder() *model.Decision {
 			return violation
 		}
 		l.indexOf[l.appends[v]] = len(l.elements)
-		l.grow(v)
+		l.addElement(v)
 	}
 	for _, i := range l.reads {
 		if v := l.ops[i].Out.Value; !l.hasPrefix(v) {
@@ -161,7 +161,8 @@ func (l *listReads) ranks() []rankedOp {
 			r.minRank = 2 * (l.indexOf[i] + 1)
 			r.maxRank = r.minRank
 		case isAcked(*op):
-			// This append succeeded, but its element is missing from every read, so it comes after all reads.
+			// This append succeeded, but no read returned its element, so the append must come after all reads.
+			// Even the longest read has only the rank 2*len(l.elements)+1, so allow any rank above that.
 			r.minRank, r.maxRank = 2*(len(l.elements)+1), anyRank
 		default:
 			continue // the append's outcome is unknown and nobody read its element, so assume that it never happened

@@ -18,9 +18,9 @@ type listPrefixes struct {
 	ends     []int
 }
 
-// grow adds v to the decoded form of the longest list. It also records where v ends in the encoded list, so
-// that sizeOf can count the elements of a prefix without decoding it.
-func (l *listPrefixes) grow(v history.Value) {
+// addElement records v as the next element of l.longest, the longest list that any read returned. It also records
+// where v ends in the text of that list, so that sizeOf can count the elements of a prefix without parsing it.
+func (l *listPrefixes) addElement(v history.Value) {
 	end := len("[") + len(v)
 	if n := len(l.ends); n > 0 {
 		end = l.ends[n-1] + len(",") + len(v)

@@ -188,8 +188,9 @@ func explainTokens(kind string, essential []history.Op) []string {
 	}
 }
 
-// explainSmallToken describes an acquire whose token is too small for the number of acquires before it. For
-// example, the third acquire cannot get token 2, even if the first two never returned their tokens.
+// explainSmallToken describes an acquire whose token is too small for the number of acquires before it. Tokens
+// start at 1 and increase. So the third acquire cannot get token 2, even if we do not know which tokens the first
+// two got.
 func explainSmallToken(lock string, essential []history.Op) []string {
 	last, others := essential[len(essential)-1], essential[:len(essential)-1]
 	if last.In.F != history.Acquire || last.Out.Value == history.Absent || !allBefore(others, last) {

@@ -9,23 +9,21 @@ import (
 	"senkei/internal/textfmt"
 )
 
-// Decide checks the history of a log, provided that no entry was appended twice. It takes O(n log n) time,
-// plus time linear in the size of the polls' results.
+// Decide checks the history of a log, provided that no entry was appended twice. It takes O(n log n) time, plus
+// time linear in the size of the polls' results. It may leave the history undecided if no result reveals the offset
+// of some acknowledged append.
 //
-// Appends and polls reveal offsets, and offsets fix the order. Appends go in offset order. A poll goes after
-// the last entry that it returned. An empty poll goes before the entry that it asked for. Decide checks this
-// order against real time.
-//
-// Here the empty poll must go before the append, but it began after the append had ended:
+// The offsets in the results dictate the order of any linearization, so Decide only has to check that order against
+// real time. Here the poll found nothing at offset 0, so it must take effect before the append. That is impossible,
+// because the poll began after the append had ended:
 //
 //	append "a" = 0   |--|
 //	poll(0) = []           |--|
 //
-// Decide may leave the history undecided if no result reveals the offset of some acknowledged append.
+// A violation comes with a subset of ops as proof. The subset omits only operations whose absence cannot make a
+// legal history look illegal:
 //
-// A violation comes with a subset of ops as proof. That subset may omit:
-//
-//   - Any poll.
+//   - Polls, because they change nothing.
 //   - Appends at higher offsets. If the proof goes up to offset 4, it can omit the append at offset 5.
 //   - Appends that began after all operations in the proof had ended.
 func (Log) Decide(ops []history.Op) (model.Decision, bool) {
@@ -52,9 +50,8 @@ func (Log) Decide(ops []history.Op) (model.Decision, bool) {
 		})
 		return l.refute(early.op, late.op), true
 	}
-	// No violation was found, but the check may have been too lenient. If nobody saw the offset of some
-	// acknowledged append, the check could not compare that offset with the results of other operations. If the
-	// offset might matter, leave the history undecided.
+	// No violation was found. That proves the history legal only if the check covered every constraint. It may have
+	// missed some if an append succeeded but its offset is unknown. In that case, leave the history undecided.
 	return model.Decision{Legal: true}, complete && !l.ambiguous
 }
 
@@ -118,8 +115,8 @@ func newLogOffsets(ops []history.Op) *logOffsets {
 	return l
 }
 
-// recordOffsets records the offsets that op, the acknowledged operation at position i, reveals. It returns a
-// violation if they contradict what is already known.
+// recordOffsets records the log offsets that appear in op's result. It returns a violation if they contradict what
+// is already known. op must be acknowledged, and i is its position in the history.
 func (l *logOffsets) recordOffsets(i int, op history.Op) *model.Decision {
 	if op.In.F == history.Append {
 		if op.Out.Value == history.Absent {
@@ -180,9 +177,10 @@ func (l *logOffsets) fillHoles() {
 	if l.ambiguous {
 		return
 	}
-	// Give the lowest hole to the append that began first, and so on. No other assignment can do better. An
-	// append of unknown outcome has no deadline, so all that can go wrong is that it began too late for its
-	// hole.
+	// Appends of unknown outcome must have written the offsets that nobody saw. Give the lowest of those offsets to
+	// the append that began first, and so on. This is the best assignment. Such an append can take effect
+	// arbitrarily late, so the only risk is that it began too late for its offset, and low offsets are needed
+	// soonest.
 	for k, offset := range holes { // there are enough appends, because l.length <= len(l.appends)
 		l.filled[indeterminate[k]], l.offsetOf[indeterminate[k]] = true, offset
 	}
@@ -215,11 +213,11 @@ func (l *logOffsets) holes() []int {
 	return holes
 }
 
-// ranks numbers the operations on a log in the order that the entries' offsets require. Lower numbers (ranks)
-// must take effect first. The append at offset n gets rank 2n+1, and polls get the even ranks in between.
-// fillHoles must have been called.
+// ranks numbers the operations on a log in the order that the entries' offsets require. Lower numbers (ranks) must
+// take effect first. The append at offset n gets rank 2n+1, so that a poll can fit between any two appends. Call
+// fillHoles first, to assign appends to the offsets that nobody saw.
 //
-// `complete` is false if some requirement could not be expressed as a rank. The ranks can then still reveal a
+// `complete` is false if the ranks allow some orders that the results rule out. The ranks can then still reveal a
 // violation, but cannot prove the history legal.
 func (l *logOffsets) ranks() (ranked []rankedOp, complete bool) {
 	complete, ranked = true, make([]rankedOp, 0, len(l.ops))
@@ -244,13 +242,18 @@ func (l *logOffsets) ranks() (ranked []rankedOp, complete bool) {
 			}
 			switch {
 			case end > offset:
+				// The poll must follow the append of the last entry that it returned.
 				r.minRank = int(2 * end)
 			case offset <= int64(l.length):
+				// The poll returned nothing, so it must precede the append at the offset that it asked for.
 				r.maxRank = int(2 * offset)
-			default: // the poll fits anywhere if the log never grew past its offset
-				// If the log did grow past it, the ranks are incomplete. Say that two appends with unknown
-				// offsets must have taken offsets 5 and 6, and poll(6) was empty. The poll must precede
-				// whichever append got offset 6, and a rank cannot express that.
+			default:
+				// This poll returned nothing, and asked for an offset beyond all known entries. If the log never
+				// reached that offset, the poll can go anywhere in the order.
+				//
+				// But the log may have reached it, through appends whose offsets are unknown. Say that two such
+				// appends took offsets 5 and 6, and poll(6) was empty. The poll must precede one of the two, and we
+				// do not know which. That constraint goes unchecked, so clear `complete`.
 				complete = complete && offset >= int64(l.length+l.ackedWithoutOffset)
 			}
 		}
@@ -259,8 +262,8 @@ func (l *logOffsets) ranks() (ranked []rankedOp, complete bool) {
 	return ranked, complete
 }
 
-// refute returns the violation for two operations whose ranks contradict real time: ops[early] ended before
-// ops[late] began, yet the offsets require the opposite order.
+// refute returns the violation for two operations that are out of order: ops[early] ended before ops[late] began,
+// yet their offsets in the log require the opposite order.
 func (l *logOffsets) refute(early, late int) model.Decision {
 	proof := []int{early, late}
 	for _, i := range []int{early, late} {
@@ -319,12 +322,12 @@ func highestOffset(op history.Op) (offset int64, reveals bool) {
 	return offset, reveals
 }
 
-// completeProof extends a few contradictory operations to a counterexample that makes sense on its own. It takes
+// completeProof turns a few operations that contradict each other into a self-contained counterexample. It takes
 // and returns positions in the history.
 //
-// Say that one of the operations is an append that got offset 3. Taken alone, that append is illegal for the
-// wrong reason, because the first append to a log gets offset 0. So completeProof adds the appends that may have
-// filled the lower offsets. The original contradiction remains when they are added.
+// Say that one of the operations is an append that got offset 3. Without the appends at offsets 0 to 2, even a
+// correct append at offset 3 would look illegal, and the counterexample would prove nothing. So completeProof adds
+// the appends that may have filled the lower offsets. Adding them does not remove the original contradiction.
 func (l *logOffsets) completeProof(positions []int) []int {
 	top, last := int64(noIndex), noIndex
 	for _, i := range positions {

@@ -30,8 +30,9 @@ func (Log) Explain(ops, essential []history.Op, _ history.Op) []string {
 	if len(essential) == 1 || !isEmptyPoll {
 		return explainDuplicate(ops, essential, "appended")
 	}
-	// An empty poll claims that the log ends before the requested offset, which earlier appends can contradict.
-	// A poll with entries makes no such claim, because a poll may return just part of the log.
+	// The last operation is a poll that returned nothing, which means that the log had not reached the requested
+	// offset. If all the other operations are appends that ended before the poll began, they show that the log was
+	// longer. (A poll that returns entries says nothing about where the log ends, because it may stop early.)
 	others := essential[:len(essential)-1]
 	if !allHaveFunc(others, history.Append) || !allBefore(others, last) {
 		return nil

@@ -91,8 +91,8 @@ func (p *lengthLog) Hints() model.Hints[LogState] {
 	}}
 }
 
-// Step applies op. It uses the state s only to count the entries, because p already knows which entry belongs
-// at each offset.
+// Step applies op. The state s tracks only the length of the log. The entries need no tracking, because Log.prepare
+// has already collected them, by offset, from the history's results.
 func (p *lengthLog) Step(s LogState, op history.Op) (next LogState, ok bool) {
 	length := s.dict.size
 	if op.In.F == history.Poll {

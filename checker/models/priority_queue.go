@@ -83,7 +83,7 @@ func (PriorityQueue) Step(s PriorityQueueState, op history.Op) (next PriorityQue
 		s.dict = s.dict.plus(op.In.Value, 1)
 		return s, true
 	case history.Dequeue:
-		drains, inOrder := s.drains.after(op.In)
+		drains, inOrder := s.drains.recordDequeue(op.In)
 		s.drains = drains
 		least := s.least()
 		matches := !isAcked(op) || op.Out.Value == least

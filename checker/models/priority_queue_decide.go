@@ -16,10 +16,9 @@ import (
 
 // Decide checks the history of a priority queue in O(n log n) time.
 //
-// An element can leave only while no smaller element is in the queue. So Decide goes from the smallest
-// element to the largest, and lets each leave as early as possible. This is optimal, because leaving early
-// can only help the larger elements. (Lee and Mathur, "Efficient decrease-and-conquer linearizability
-// monitoring", OOPSLA 2025, remove elements in the opposite order.)
+// An element can leave only while no smaller element is in the queue. So Decide goes from the smallest element to
+// the largest, and lets each leave as early as possible. This is optimal, because leaving early can only help the
+// larger elements.
 //
 // Here 2 can never leave, because 1 is in the queue throughout the dequeue of 2:
 //
@@ -27,9 +26,8 @@ import (
 //	dequeue = 2               |--|
 //	dequeue = 1                     |--|
 //
-// Decide may leave the history undecided, for example if the answer depends on which elements the
-// indeterminate dequeues took. A violation comes with a subset of ops as proof. UnorderedQueue.Decide lists
-// what that subset may omit.
+// Decide may leave the history undecided, for example if the answer depends on a dequeue of unknown outcome. A
+// violation comes with a subset of ops as proof. UnorderedQueue.Decide lists what that subset may omit.
 func (PriorityQueue) Decide(ops []history.Op) (model.Decision, bool) {
 	return decideGradual(ops, decidePriority)
 }
@@ -57,9 +55,9 @@ func decidePriority(ops []history.Op) (model.Decision, bool) {
 	}
 	l := newExitSchedule(ops, q.assignByDeadline(ops, elements))
 	d := l.decide(q)
-	// One check remains. A drain that returned [1, 2] must have removed 1 before 2, but the exit times in l were
-	// chosen without regard to that. If they get such an order wrong, other times might still work, so leave the
-	// history undecided.
+	// One check remains. A client that emptied the queue and got [1, 2] must have removed 1 before 2, but
+	// newExitSchedule ignores that constraint. If its schedule removes 2 first, a different schedule might still
+	// work, so leave the history undecided.
 	return d, d.Legal && l.keepsDrainOrder()
 }
 
@@ -95,13 +93,16 @@ func (q queueHistory) ascending(ops []history.Op) []queueElement {
 	return elements
 }
 
-// assignByDeadline guesses which elements the indeterminate dequeues took from a priority queue. It chooses
-// among the elements that no dequeue returned. `elements` must be sorted by value, smallest first.
+// assignByDeadline guesses which elements were taken from a priority queue by the dequeues of unknown outcome.
+// `elements` must be sorted by value, smallest first.
 //
-// The queue returns its smallest element first. So if 3 was enqueued and a later dequeue returned 5 or
-// nothing, 3 was gone by the end of that dequeue. That time is a deadline for 3. The indeterminate dequeues
-// take the elements with the earliest deadlines.
+// Say that 3 was enqueued and never returned, and a later dequeue returned 5. The queue returns its smallest
+// element, so 3 must have been gone by the end of that dequeue. That time is the deadline for 3, and only a dequeue
+// of unknown outcome can have met it. There may be too few of those for all elements, so the earliest deadlines go
+// first.
 func (q queueHistory) assignByDeadline(ops []history.Op, elements []queueElement) []queueElement {
+	// `ends` collects the dequeues that show the current element to be gone: those that returned nothing, and those
+	// that returned a larger element. That is why the main loop goes from the largest element down.
 	ends := newSuffixMinTree(len(ops))
 	for _, i := range q.empties {
 		ends.add(i, ops[i].Complete)
@@ -110,7 +111,7 @@ func (q queueHistory) assignByDeadline(ops []history.Op, elements []queueElement
 	for i, e := range slices.Backward(elements) {
 		if e.dequeue != noIndex {
 			ends.add(max(e.enqueue, e.dequeue), ops[e.dequeue].Complete)
-		} else if by := ends.from(firstInvokedAfter(ops, e.entered)); by != history.Never {
+		} else if by := ends.earliestEndFrom(firstInvokedAfter(ops, e.entered)); by != history.Never {
 			deadlines = append(deadlines, deadline{i, by})
 		}
 	}
@@ -147,16 +148,17 @@ func newSuffixMinTree(moments int) suffixMinTree {
 	return slices.Repeat(suffixMinTree{history.Never}, moments+1)
 }
 
-// The `add` method inserts an entry with the key `moment` and the value `position`.
-func (e suffixMinTree) add(moment, position int) {
-	for i := len(e) - 1 - moment; i < len(e); i += i & -i {
-		e[i] = min(e[i], position)
+// The `add` method records an operation's start and end, for later calls of earliestEndFrom. `start` is an index in
+// the history, and stands for the time when ops[start] began. `end` is a completion time.
+func (e suffixMinTree) add(start, end int) {
+	for i := len(e) - 1 - start; i < len(e); i += i & -i {
+		e[i] = min(e[i], end)
 	}
 }
 
-// The `from` method returns the earliest end among the operations that start at the given moment or later. It
-// returns history.Never if there are none.
-func (e suffixMinTree) from(moment int) int {
+// earliestEndFrom returns the earliest end among the operations that start at the given moment or later. It returns
+// history.Never if there are none.
+func (e suffixMinTree) earliestEndFrom(moment int) int {
 	found := history.Never
 	for i := len(e) - 1 - moment; i > 0; i -= i & -i {
 		found = min(found, e[i])
@@ -164,9 +166,9 @@ func (e suffixMinTree) from(moment int) int {
 	return found
 }
 
-// assignRelaxed pretends that the first indeterminate dequeue can take any number of elements. It gives that
-// dequeue all the elements that no other operation returned. This only makes the history easier to satisfy,
-// so a violation that remains is real.
+// assignRelaxed makes the most lenient assumption about the dequeues of unknown outcome. It pretends that the first
+// of them removed every element that no other operation returned, although a real dequeue removes at most one. If
+// the history is illegal even under this assumption, the violation is real.
 func (q queueHistory) assignRelaxed(ops []history.Op, elements []queueElement) []queueElement {
 	elements = slices.Clone(elements)
 	for i := range elements {
@@ -190,6 +192,9 @@ type exitSchedule struct {
 
 // newExitSchedule works out the earliest time at which each element can leave a priority queue. `elements` must
 // be sorted by value, smallest first, because each element has to wait for the smaller ones.
+//
+// Lee and Mathur, "Efficient decrease-and-conquer linearizability monitoring", OOPSLA 2025, solve the same
+// problem by removing elements in the opposite order.
 func newExitSchedule(ops []history.Op, elements []queueElement) exitSchedule {
 	l := exitSchedule{ops, elements, make([]int, len(elements)), newSuccessorSet(len(ops)), noIndex}
 	for i, e := range elements {
@@ -203,11 +208,9 @@ func newExitSchedule(ops []history.Op, elements []queueElement) exitSchedule {
 	return l
 }
 
-// earliestExit returns the earliest time at which e could leave the priority queue, ignoring all other elements.
-// That is when its enqueue and its dequeue have both begun.
-//
-// The time is given as an index in l.ops, where i means "when l.ops[i] began". If nothing removes e, the result
-// is len(l.ops), which stands for the end of the history.
+// earliestExit returns the index in l.ops of e's enqueue or e's dequeue, whichever began later. The element cannot
+// leave the queue before that operation begins. If nothing removes e, the result is len(l.ops), which stands for
+// the end of the history.
 func (l exitSchedule) earliestExit(e queueElement) int {
 	if taker := e.taker(); taker != noIndex {
 		return max(e.enqueue, taker)
@@ -222,12 +225,12 @@ func (l exitSchedule) earliestExit(e queueElement) int {
 func (l exitSchedule) decide(q queueHistory) model.Decision {
 	if l.stuck != noIndex {
 		e := l.elements[l.stuck]
-		return violationf(l.proof(l.stuck, l.earliestExit(e), e.dequeue),
+		return violationf(l.buildProof(l.stuck, l.earliestExit(e), e.dequeue),
 			"%s was dequeued, but there was always something smaller in the queue", l.ops[e.enqueue].In.Value)
 	}
 	for _, i := range q.empties {
 		if endedBy(l.ops, i, l.free.next(i)) {
-			return violationf(l.proof(len(l.elements), i, i),
+			return violationf(l.buildProof(len(l.elements), i, i),
 				"a dequeue returned nothing, but the queue was never empty while it ran")
 		}
 	}
@@ -238,13 +241,14 @@ func (l exitSchedule) decide(q queueHistory) model.Decision {
 // would be needed, the whole history serves as the counterexample.
 const proofElementsMax = 100
 
-// proof returns a counterexample for ops[dequeue], a dequeue whose result is impossible because some element
-// with higher priority was always in the queue. The counterexample is a list of positions in the history. It is
+// buildProof returns a counterexample for ops[dequeue], a dequeue that should have returned a smaller element than
+// it did, or that wrongly found the queue empty. The counterexample is a list of positions in the history. It is
 // nil, which means "use the whole history", if it would need more than proofElementsMax elements.
 //
-// The elements with higher priority are l.elements[:numBlockers]. proof picks enough of them to keep the queue
-// occupied from the start of ops[from] to the end of the dequeue.
-func (l exitSchedule) proof(numBlockers, from, dequeue int) []int {
+// The dequeue could not take effect before ops[from] began. From then until the dequeue ended, at least one of
+// l.elements[:numBlockers] was in the queue and blocked it. buildProof picks enough of those elements to cover that
+// period.
+func (l exitSchedule) buildProof(numBlockers, from, dequeue int) []int {
 	type need struct{ numBlockers, from, until int } // an interval to cover; `until` is noIndex for the dequeue's end
 	proof, have := []int{dequeue}, map[int]bool{}
 	needs := []need{{numBlockers, from, noIndex}}
@@ -264,8 +268,9 @@ func (l exitSchedule) proof(numBlockers, from, dequeue int) []int {
 					return nil
 				}
 				proof = append(proof, e.enqueue)
-				// If e stayed in the queue only because still smaller elements had to leave first, the
-				// counterexample needs those elements too.
+				// The element e may have been blocked in turn: its dequeue had begun, but e had to wait for smaller
+				// elements to leave. The counterexample then needs those elements too, to show why e stayed so
+				// long.
 				if begins := l.earliestExit(e); begins < l.leaves[best] {
 					needs = append(needs, need{best, begins, l.leaves[best]})
 				}
@@ -276,9 +281,8 @@ func (l exitSchedule) proof(numBlockers, from, dequeue int) []int {
 	return proofAround(l.ops, proof...)
 }
 
-// lastToLeave returns the index of the element that stays in the queue longest, among those that are certainly
-// in it when l.ops[opIndex] begins. It considers only the n smallest elements, and at least one of those must be
-// in the queue at that time.
+// lastToLeave looks at the n smallest elements, and finds those that are certainly in the queue when l.ops[opIndex]
+// begins. It returns the index of the one that leaves last, or noIndex if there is none.
 func (l exitSchedule) lastToLeave(n, opIndex int) int {
 	best := noIndex
 	for i, e := range l.elements[:n] {

@@ -63,15 +63,11 @@ type queueHistory struct {
 	fineTimeScale
 }
 
-// newQueueHistory arranges ops by element. It requires distinct elements: if one was enqueued twice, the
-// result `applies` is false and q is meaningless.
+// newQueueHistory arranges ops by element. This works only if all elements are distinct. If one was enqueued twice,
+// the last result is false, and q is meaningless.
 //
-// It returns a violation if an element was returned twice, was returned before it was enqueued, or was
-// returned but never enqueued.
-//
-// An indeterminate enqueue is ignored if no operation returned its element. This is safe, because a
-// linearization stays legal when that enqueue is deleted, along with any indeterminate dequeue that took the
-// element.
+// It returns a violation if an element was returned twice, was returned before it was enqueued, or was returned but
+// never enqueued.
 func newQueueHistory(ops []history.Op) (q queueHistory, violation *model.Decision, applies bool) {
 	q.indeterminateDrain = noIndex
 	// `out` maps each returned element to the first operation that returned it.
@@ -178,6 +174,9 @@ func (q *queueHistory) indexElements(ops []history.Op, removals map[history.Valu
 		case isAcked(op):
 			left[op.In.Value] = true
 		default:
+			// The enqueue's outcome is unknown, and no operation returned its element. Assume that it never
+			// happened. This is safe, because a legal order stays legal if we delete the enqueue, together with any
+			// dequeue of unknown outcome that took the element.
 			continue
 		}
 		q.elements = append(q.elements, e)
@@ -238,22 +237,23 @@ func proofForElements(ops []history.Op, elements []history.Value, empties []int)
 	return proof
 }
 
-// violationForElements returns a violation whose proof consists of the operations on the given elements.
+// violationForElements returns a violation whose proof consists of the operations on the given elements, plus the
+// operations at the positions in `missedBy`.
 //
-// If the violation is that a dequeue or drain missed those elements, that operation does not touch any of
-// them, but belongs in the proof too. Pass its position in `missedBy`.
+// Use `missedBy` for an operation that should have returned one of the elements but did not, such as a dequeue that
+// wrongly found the queue empty.
 func violationForElements(
 	ops []history.Op, elements []history.Value, missedBy []int, why string, args ...any,
 ) model.Decision {
 	return restrictToElements(ops, elements, violationf(proofForElements(ops, elements, missedBy), why, args...))
 }
 
-// restrictToElements hides irrelevant elements from the results of the drains in d's proof. Say that the
-// proof is about 1, and a drain returned [1, 2]. The enqueue of 2 is not in the proof, so 2 would seem to
-// come from nowhere.
+// restrictToElements hides irrelevant elements from the results of the drains in d's proof. A drain empties the
+// queue, so it may return many elements. Say that a drain returned [1, 2], and the violation concerns only element
+// 1. The enqueue of 2 is not in the proof, so 2 would seem to come from nowhere.
 //
-// It returns d with d.Parts set to `elements`, which tells the checker to ignore all other elements. If the
-// proof has no drain, it returns d unchanged.
+// It returns d with d.Parts set to `elements`, which tells the checker to ignore all other elements. If the proof
+// has no drain, it returns d unchanged.
 func restrictToElements(ops []history.Op, elements []history.Value, d model.Decision) model.Decision {
 	if slices.ContainsFunc(d.Proof, func(i int) bool { return ops[i].In.F == history.Drain }) {
 		for _, v := range elements {
@@ -275,13 +275,13 @@ func indeterminateRemovalsBefore(ops []history.Op, time int) []int {
 	return removals
 }
 
-// assignUnreturned returns a copy of q.elements in which indeterminate dequeues have taken the unreturned
-// elements. The dequeue that began first takes the element that entered first, and so on, until the dequeues
-// run out.
+// assignUnreturned decides which elements were taken by the dequeues of unknown outcome, and returns a copy of
+// q.elements that records the choice. It chooses among the elements that no operation returned. The dequeue that
+// began first takes the oldest of them, and so on, until the dequeues run out.
 //
-// No other assignment can do better. An element has to be removed only if a later result shows that it is gone,
-// for example a dequeue that finds the queue empty. A result that shows this for one element also shows it for
-// all older elements, so it is best to remove the oldest first.
+// If any choice makes the history legal, this one does. Say that 1 was enqueued before 2, and neither was returned.
+// A result that requires 2 to be gone, such as a dequeue that finds the queue empty, requires 1 to be gone too. So
+// nothing is lost by removing 1 first.
 func (q queueHistory) assignUnreturned(ops []history.Op) []queueElement {
 	elements := slices.Clone(q.elements)
 	var left []*queueElement
@@ -294,8 +294,9 @@ func (q queueHistory) assignUnreturned(ops []history.Op) []queueElement {
 	dequeues := q.indeterminateDequeues
 	for k, e := range left {
 		switch {
-		// Remove e as early as possible. Use the drain of unknown outcome, where that is allowed, unless an
-		// unused dequeue of unknown outcome began sooner.
+		// Choose the operation that removes e. There are two candidates, both of unknown outcome: the next unused
+		// dequeue, and the drain if q.drainTakesAny is set. Take whichever began first, so that e leaves as early
+		// as possible.
 		case q.drainTakesAny && (k >= len(dequeues) || q.indeterminateDrain < dequeues[k]):
 			e.assumedTaker = q.indeterminateDrain
 		case k < len(dequeues):

@@ -9,17 +9,17 @@ import (
 	"senkei/history"
 )
 
-// This file extends the queue deciders to atomic drains, which remove all elements at a single point in time.
+// This file lets the Decide methods of the queue models handle atomic drains. Such a drain removes all of the
+// queue's elements at a single point in time.
 //
-// An acknowledged drain is scheduled as early as possible. For a drain of unknown outcome, the code guesses
-// which elements it took. A guess that works proves the history legal. A guess that fails proves nothing, and
-// must never be reported as a violation.
+// If a drain succeeded, we know which elements it took, and only have to choose its linearization point. The
+// earliest possible point is always best.
+//
+// If a drain's outcome is unknown, we have to guess which elements it took. A guess that works proves the history
+// legal. A guess that fails proves nothing, and must never be reported as a violation.
 
-// A drain is an acknowledged operation that removed all elements of a queue atomically.
-//
-// scheduleDrains picks the earliest possible linearization point for each drain. That point is always just after
-// some operation's invocation. For example, a drain that returned [1] cannot take effect until both the drain
-// and the enqueue of 1 have been invoked.
+// A drain is a successful operation that removed all elements of a queue atomically. The struct records when that
+// operation takes effect, and the bounds from which scheduleDrains computes that time.
 type drain struct {
 	op       int // position in the history
 	least    int // lower bound on `after`: the latest invocation of the drain and of its elements' enqueues
@@ -47,11 +47,12 @@ func (r fineTimeScale) fineTime(time, substep int) int {
 // drainsMax limits the number of drains that Decide handles, because the cost is quadratic.
 const drainsMax = 1 << 12
 
-// scheduleDrains makes each drain take effect as early as possible. It returns an updated copy of q.elements,
-// or a violation if some drain has no possible time.
+// scheduleDrains chooses a linearization point for each drain, an operation that empties the queue. It returns an
+// updated copy of q.elements, or a violation if some drain has no possible point.
 //
-// A drain that returned [1] can take effect only when the queue holds 1 and nothing else. The earliest such
-// time is best, because other operations may need 1 to be gone. Here B must take effect before A:
+// A drain that returned [1] can take effect only when the queue holds 1 and nothing else. scheduleDrains chooses
+// the earliest such time, because other operations may need 1 to be gone. Here A found the queue empty, so A can
+// take effect only after B has removed the 1:
 //
 //	enqueue 1          |--|
 //	A: drain = []           |------|
@@ -81,12 +82,11 @@ func (q *queueHistory) scheduleDrains(ops []history.Op) (elements []queueElement
 	return elements, nil
 }
 
-// placeDrains sets the time of each drain (drain.after), and sorts q.drains by that time. It returns a
-// violation if some drain has no possible time.
+// placeDrains sets the time at which each drain takes effect (drain.after), and sorts q.drains by that time. It
+// returns a violation if some drain has no possible time.
 //
-// A drain returns everything in the queue, so it has to take effect at a time when the queue holds nothing else.
-// `held` lists the elements that can be in the way: those that leave by some other means, or never leave. It
-// must come from certainlyPresent.
+// A drain returns everything in the queue, so it cannot take effect while the queue holds an element that it did
+// not return. `held` lists the elements that no drain returned, as filtered and sorted by certainlyPresent.
 func (q *queueHistory) placeDrains(ops []history.Op, held []queueElement) *model.Decision {
 	spans, placed := mergeSpans(held), make([]drain, 0, len(q.drains))
 	put := func(d *drain, from int) *model.Decision {
@@ -96,11 +96,15 @@ func (q *queueHistory) placeDrains(ops []history.Op, held []queueElement) *model
 		}
 		return nil
 	}
+	// First place each drain by itself, at the earliest time when none of the elements in `held` has to be in the
+	// queue.
 	for i := range q.drains {
 		if violation := put(&q.drains[i], q.drains[i].least); violation != nil {
 			return violation
 		}
 	}
+	// Then order the drains among themselves. A drain must be postponed if, at its time, the queue holds an element
+	// that another drain returned.
 	for left := slices.Clone(q.drains); len(left) > 0; {
 		next := nextReadyDrain(left)
 		if next == noIndex {
@@ -146,11 +150,12 @@ func nextReadyDrain(left []drain) int {
 	})
 }
 
-// assignSubsteps puts the drained elements in order. An atomic drain removes all its elements at the same time,
-// but a FIFO check needs to know which one left first. So each element gets a tie-breaking number, its substep.
+// assignSubsteps orders the elements that were removed by drains, the operations that empty the queue in one step.
+// Those elements leave at the same time, but a FIFO check needs to know which one left first. So each element gets
+// a tie-breaking number, its substep. `elements` and q.drains are updated in place.
 //
-// If the first drain returned [a, b], then a gets substep 1 and b gets substep 2. Substep 3 marks the point at
-// which the drain is done and the queue is empty. assignSubsteps updates `elements` and q.drains in place.
+// For a drain that returned [a, b], a might get substep 1 and b substep 2. Substep 3 then marks the point at which
+// the queue is empty. The numbering continues from one drain to the next.
 func (q *queueHistory) assignSubsteps(ops []history.Op, elements []queueElement) {
 	enqueued := make(map[history.Value]int, len(elements))
 	for i, e := range elements {
@@ -174,8 +179,8 @@ func (q *queueHistory) assignSubsteps(ops []history.Op, elements []queueElement)
 	}
 }
 
-// refuteDrain returns the violation for a drain that has no moment at which it can take effect. Throughout the drain,
-// the queue held some element that the drain did not return.
+// refuteDrain returns the violation for a drain that should have returned more elements. A drain takes everything
+// in the queue, yet for as long as d ran, the queue held some element that d did not return.
 func (q *queueHistory) refuteDrain(ops []history.Op, held []queueElement, d drain) model.Decision {
 	for _, e := range held {
 		if v := ops[e.enqueue].In.Value; e.entered < ops[d.op].Invoke && ops[d.op].Complete < e.taken {
@@ -236,10 +241,11 @@ func decideQueue(ops []history.Op, inOrder bool) (model.Decision, bool) {
 	if d.Proof == nil || len(q.drains) == 0 {
 		return d, true
 	}
-	// d.Proof is a subset of the history that is meant to show the violation by itself. With drains, it might
-	// not. The subset may omit an element that forced a drain to take effect late, and an earlier drain may make
-	// the subset legal. So check the subset again. If it passes, report the violation with the whole history
-	// instead.
+	// d.Proof is a subset of the history that should be illegal by itself, but with drains it may not be. Say that
+	// a drain had to take effect late, because it had to wait for some element. If the subset omits that element,
+	// the same drain can take effect sooner, and the violation may disappear.
+	//
+	// So check the subset by itself. If it turns out to be legal, use the whole history as the proof instead.
 	some := proofOps(ops, d)
 	if q, violation, _ := newQueueHistory(some); violation == nil {
 		q.fifo = inOrder
@@ -301,11 +307,12 @@ func (q *queueHistory) guessIndeterminateDrains(ops []history.Op) []history.Op {
 	return ops
 }
 
-// guessDrainResult guesses which elements the first indeterminate drain took, and returns them as a list.
+// guessDrainResult guesses which elements were taken by the first drain of unknown outcome, and returns them as a
+// list.
 //
-// Some elements were enqueued but never returned, and the drain may be what removed them. The guess is that the
-// drain ran just in time, and took all such elements that were in the queue by then. For example, if x was never
-// returned, and the queue was next found empty at time 10, the guess is that the drain ran just before time 10.
+// Say that x was enqueued, no operation returned x, and yet a dequeue found the queue empty at time 10. The drain
+// may be what removed x. The guess is that the drain took effect as late as it could, here just before time 10. It
+// then took x, and every other element that had been enqueued by then and that no operation returned.
 func (q *queueHistory) guessDrainResult(ops []history.Op) history.Value {
 	// Find each element's deadline for leaving the queue. If a drain, or a dequeue that found nothing, began
 	// after x was enqueued, then x is gone by the end of that operation. In a FIFO queue, x is also gone once
@@ -330,7 +337,7 @@ func (q *queueHistory) guessDrainResult(ops []history.Op) history.Value {
 	}
 	until := history.Never
 	left = slices.DeleteFunc(left, func(e queueElement) bool {
-		by := ends.from(firstInvokedAfter(ops, e.entered))
+		by := ends.earliestEndFrom(firstInvokedAfter(ops, e.entered))
 		if by > ops[q.indeterminateDrain].Invoke {
 			until = min(until, by)
 		}

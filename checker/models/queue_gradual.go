@@ -42,11 +42,13 @@ func decideGradual(ops []history.Op, decide func([]history.Op) (model.Decision, 
 	slices.Sort(d.Proof)
 	slices.Sort(elements)
 	d.Proof, d.Parts = slices.Compact(d.Proof), slices.Compact(elements) // the drain returned other elements too
-	// d.Proof is a subset of the history that is meant to show the violation by itself, but trimming the drains
-	// may have removed the violation. Say that a drain returned [1, 2], and 1 was enqueued late in the drain.
-	// Then 2 was dequeued later still. In a subset without element 1, that constraint on 2 is lost.
+	// d.Proof is a subset of the history that should be illegal by itself. But it keeps only some of the queue's
+	// elements, and the violation may depend on the others.
 	//
-	// So check the subset again. Unless it still fails, report the violation with the whole history instead.
+	// Say that a client emptied the queue in a loop from time 0 to 10, and got [1, 2]. If 1 was enqueued at time 8,
+	// then 2 cannot have left before time 8. In a subset without element 1, it can leave as early as time 0.
+	//
+	// So check the subset by itself. Unless it is still illegal, use the whole history as the proof instead.
 	some, _ := expandDrains(proofOps(ops, d))
 	if alone, still := decide(some); !still || alone.Legal {
 		return model.Decision{Why: d.Why}, applies
@@ -81,17 +83,20 @@ func decideDequeues(ops []history.Op, decide func([]history.Op) (model.Decision,
 	return decideGradual(model.Gradual(ops), decide)
 }
 
-// orderDequeues returns a linearization of a history that decideDequeues found legal. It replaces each
-// operation that drains the queue with a sequence of dequeues, and calls `order` on the result.
+// orderDequeues returns a linearization of a history that decideDequeues found legal. The function `order` does the
+// work, but understands only enqueues and dequeues. So each drain, an operation that empties the queue, is first
+// split into a series of dequeues.
 //
-// A drain that is marked as non-atomic appears in the result once for each of its dequeues. An atomic drain
-// appears only once.
+// In the returned linearization, a drain that is marked as non-atomic appears once for each of its dequeues. An
+// atomic drain appears only once.
 func orderDequeues(ops []history.Op, order func([]history.Op) []int) []int {
 	list := orderGradual(model.Gradual(ops), order)
 	if model.HasGradual(ops) {
 		return list
 	}
-	// The drains are atomic. Keep only the last dequeue of each, the one that finds the queue empty.
+	// The drains in this history are atomic, and were split into dequeues only for the sake of `order`. Each now
+	// appears in `list` several times, but must appear only once. Keep its last appearance, which is the point at
+	// which the queue is empty.
 	last := map[int]int{} // by position: index of its last appearance in list
 	for k, i := range list {
 		last[i] = k
@@ -133,9 +138,9 @@ func expandDrains(ops []history.Op) (apart []history.Op, from []int) {
 	return apart, from
 }
 
-// drainSuccessors records the order in which non-atomic drains returned the elements of `group`. For each
-// element, the result holds the index in `group` of the element that the same drain returned next, or noIndex
-// if there is none.
+// drainSuccessors records the order in which elements were removed by clients that emptied the queue with a loop of
+// dequeues. If such a loop returned group[i] and then group[j], entry i of the result is j. All other entries are
+// noIndex.
 //
 // The callback `dequeue` returns the position of an element's dequeue, or noIndex.
 func drainSuccessors[E any](ops []history.Op, group []E, dequeue func(E) int) []int32 {

@@ -69,9 +69,9 @@ func (q queueHistory) emptyMoments(ops []history.Op, elements []queueElement) []
 	return moments
 }
 
-// taker returns the position of the dequeue or drain that removes e from the queue, or noIndex if e stays
-// there. Usually this is the operation that returned e. If none did, the decider may have chosen an operation
-// of unknown outcome to remove e, and taker returns that operation.
+// taker returns the position of the operation that removes e from the queue, or noIndex if e stays there. Usually
+// this is the dequeue or drain that returned e. If no operation returned e, it is the operation of unknown outcome
+// that is assumed to have taken e, if there is one.
 func (e queueElement) taker() int {
 	if e.dequeue == noIndex {
 		return e.assumedTaker
@@ -96,8 +96,8 @@ func newSuccessorSet(n int) successorSet {
 	return s
 }
 
-// next returns the smallest member that is at least i. The set's largest member serves as a sentinel that
-// ends the loop, so callers must never delete it.
+// next returns the smallest member that is at least i. Such a member must exist, so callers must never delete the
+// set's largest member.
 func (s successorSet) next(i int) int {
 	for int(s[i]) != i {
 		s[i] = s[s[i]]

@@ -5,11 +5,11 @@ import (
 	"senkei/history"
 )
 
-// Shared is an option of the queue models. It says whether concurrent clients may share out a queue's elements
-// while one of them is draining (emptying) the queue.
+// Shared is an option of the queue models. It says whether a drain, an operation that empties the queue, must be
+// atomic.
 //
-// By default they may not, because a drain takes all elements in one atomic step. Set Drains if clients drain
-// the queue by dequeuing in a loop until nothing is left.
+// By default, a drain takes all elements in one step. Set Drains if clients drain the queue by dequeuing in a loop
+// until nothing is left. Other clients may then take some of the elements while that loop runs.
 type Shared struct {
 	// Drains declares that clients may empty the queue with a loop of dequeues, so that a drain operation need
 	// not be atomic. This matters only in a history where some drain overlaps a dequeue or another drain. All
@@ -17,11 +17,11 @@ type Shared struct {
 	Drains bool
 }
 
-// Read preprocesses a history before it is checked (see model.Reader). It decides whether drains, the operations
-// that empty the queue, count as atomic.
+// Read implements model.Reader, the hook for preprocessing a history. It decides whether drains, the operations
+// that empty the queue, are checked as atomic steps or as loops of dequeues.
 //
-// If s.Drains is set, and some drain overlaps a dequeue or another drain, Read marks all drains as non-atomic.
-// Otherwise it returns ops unchanged.
+// Loops are allowed only if s.Drains is set, and they make a difference only if some drain overlaps a dequeue or
+// another drain. If both are true, Read marks all drains as loops. Otherwise it returns ops unchanged.
 func (s Shared) Read(ops []history.Op) []history.Op {
 	if s.Drains && model.SharesDrains(ops) {
 		return model.Gradual(ops)
@@ -45,10 +45,10 @@ func (t drainProgress) allow(in history.Input) bool {
 	return drain == history.Absent || t.latest.count(drain) < turn
 }
 
-// after returns a copy of t which records that the given dequeue has been applied. This matters only for a
-// dequeue that is one step of a non-atomic drain, because those steps must take effect in order. inOrder is
-// false if a later step of the same drain has already been applied.
-func (t drainProgress) after(in history.Input) (next drainProgress, inOrder bool) {
+// recordDequeue returns a copy of t that accounts for the given dequeue. If a client empties the queue with a loop
+// of dequeues, those must take effect in order. inOrder is false if a later dequeue of the same loop has already
+// been recorded. A dequeue outside such a loop leaves t unchanged.
+func (t drainProgress) recordDequeue(in history.Input) (next drainProgress, inOrder bool) {
 	drain, turn := model.TurnOf(in)
 	if drain == history.Absent {
 		return t, true

@@ -13,16 +13,17 @@ import (
 // ranked by offset. The history is then linearizable unless the ranks contradict real time. Such a contradiction is
 // called an inversion.
 
-// rankedOp is an operation with bounds on its rank. A rank is a number that says where the operation must
-// come in any linearization. Lower ranks come first, and operations of equal rank may come in any order.
+// rankedOp is an operation together with its rank, a number that says where the operation must come in any
+// linearization. Lower ranks come first, and operations of equal rank may come in any order.
+//
+// The results do not always determine an exact rank, so a rankedOp holds a range, and may take any rank in it.
 type rankedOp struct {
 	op               int // position in the history
 	invoke, complete int
 	minRank, maxRank int // inclusive bounds on the rank
 }
 
-// anyRank is an upper bound that allows every rank. An operation with this maxRank may come arbitrarily late
-// in the linearization.
+// anyRank is the value of rankedOp.maxRank for an operation that may come arbitrarily late in the linearization.
 const anyRank = history.Never
 
 // findInversion looks for two operations whose ranks contradict real time: `early` ended before `late` began,
@@ -50,11 +51,11 @@ func findInversionWithEnds(ranked []rankedOp, ends []completion) (early, late ra
 	return early, late, false
 }
 
-// cheapestInversion looks for operations that ended before the operation `late` began, yet rank higher. It
-// returns the one with the lowest cost.
+// cheapestInversion chooses the operation to blame, together with `late`, for a violation. The candidates are the
+// operations that ended before `late` began, although their results require them to take effect after it.
 //
-// findInversion returns just one such operation, although there may be many. Callers use cheapestInversion to
-// choose the one that gives the smallest proof.
+// Any candidate would prove the violation, but some need a much larger proof than others. The function `cost`
+// estimates that size, and the candidate with the lowest estimate is returned.
 func cheapestInversion(ranked []rankedOp, late rankedOp, cost func(rankedOp) int) (early rankedOp) {
 	least := math.MaxInt
 	for _, r := range ranked {
@@ -74,15 +75,16 @@ func inRankOrder(ranked []rankedOp) []int {
 	type place struct{ rank, index int }
 	ends := sortedCompletions(ranked)
 	places := make([]place, len(ranked))
-	ended, rank := 0, 0
+	ended := 0
+	highestEnded := 0 // the highest minRank among the operations that have ended so far
 	for i, op := range ranked {
 		for ; ended < len(ends) && ends[ended].complete < op.invoke; ended++ {
-			rank = max(rank, ranked[ends[ended].index].minRank)
+			highestEnded = max(highestEnded, ranked[ends[ended].index].minRank)
 		}
-		// The operations will be sorted by rank, and op must sort after all operations that ended before it
-		// began. The variable `rank` holds the highest rank among those operations, so give op at least that
-		// rank. This cannot exceed op.maxRank, or findInversion would have reported a violation.
-		places[i] = place{max(rank, op.minRank), i}
+		// Choose op's sort key. To respect real time, op must not sort before any operation that ended before op
+		// began, so the key must be at least highestEnded. That is still within op's allowed range, or
+		// findInversion would have reported a violation.
+		places[i] = place{max(highestEnded, op.minRank), i}
 	}
 	slices.SortFunc(places, func(a, b place) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.index, b.index))

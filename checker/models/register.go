@@ -103,6 +103,6 @@ func storedValue(op history.Op) (history.Value, bool) {
 	return op.In.Value, true
 }
 
-// Infer returns false. Access already describes each register operation exactly, so there is nothing to
-// infer.
+// Infer implements model.Cell, and always returns false. Its job is to work out which values an operation read and
+// wrote, but a register's operations state those values themselves.
 func (Register) Infer([]history.Op) (model.Cell[history.Value], bool) { return nil, false }

@@ -7,10 +7,12 @@ import (
 	"senkei/history"
 )
 
-// closure implements model.Hints.Closure. The returned function takes `part`, a subset of ops, and adds every
-// write that a read in the subset might have seen. (A compare-and-set can count as both a read and a write.)
-// No read loses its source, so if the result is not linearizable, neither is ops. The function returns nil if
-// the result would have more than `most` operations.
+// closure helps the checker to shrink a failing history (see model.Hints.Closure). An arbitrary subset of ops
+// proves nothing, because a correct read of 5 looks illegal without the write of 5.
+//
+// The returned function takes such a subset, `part`, and adds the writes that its reads may have seen. A
+// compare-and-set can count as both a read and a write. If the enlarged subset is still not linearizable, neither
+// is ops. The function returns nil if that subset would have more than `most` operations.
 func (Register) closure(ops []history.Op) func(part []int, most int) []int {
 	storers := map[history.Value][]int{}
 	for i, op := range ops {
@@ -36,9 +38,9 @@ func (Register) closure(ops []history.Op) func(part []int, most int) []int {
 			if !observes {
 				continue
 			}
-			// r needs the writes of v that it may have seen, but not those that an already selected operation
-			// overwrote. Say that one client writes 1, 2 and 1, and then reads 1. If the write of 2 is selected,
-			// the read cannot have seen the first write of 1, so that write can be skipped.
+			// r observed v, so add the writes of v to the subset. To keep the subset small, skip a write if the
+			// subset already shows that r cannot have seen it. Say that one client writes 1, 2 and 1, and then
+			// reads 1. If the write of 2 is in the subset, the first write of 1 is not needed.
 			since := lastOverwrite(ops, selected, v, r.Invoke)
 			for k, i := range storers[v] {
 				if ops[i].Complete < since {

@@ -69,9 +69,10 @@ func (t explanation) explainWrongRefusal() []string {
 // explainNeverStored describes an operation that observed a value which nobody had written. It also describes
 // a read that found the register absent despite an initial value.
 func (t explanation) explainNeverStored() []string {
-	// Look at all the contradicting operations, not just the culprit, whose completion made the history illegal.
-	// Say that a read returns 5 while a compare-and-set to 5 is running, and the compare-and-set is later
-	// refused. The compare-and-set is the culprit, but it is the read that saw a value which nobody stored.
+	// t.culprit is the operation whose completion made the history illegal, but the bad value may have been seen by
+	// another operation, so check t.essential too. Say that a read returns 5 while a compare-and-set to 5 is
+	// running. The history becomes illegal only when the compare-and-set is refused, yet it is the read that saw
+	// the 5.
 	for _, op := range append([]history.Op{t.culprit}, t.essential...) {
 		v, ok := observedValue(op)
 		if !ok {
@@ -95,20 +96,20 @@ func (t explanation) lacksOrigin(observer history.Op, v history.Value) bool {
 	if len(storers) == 0 {
 		return true
 	}
-	// Some operations did store v. But a compare-and-set from v to v needs v to be there already, so if they are
-	// all of that kind, v still came from nowhere.
+	// A compare-and-set from v to v stores v, but only if v is there already. So if no other kind of operation
+	// stored v, then v still came from nowhere.
 	//
-	// Give this explanation only if the checker has narrowed the violation down to the one operation that saw v.
-	// If more operations are involved, leave the violation to the other explain methods.
+	// Give this explanation only if the checker has narrowed the violation down to the one operation that saw v. If
+	// more operations are involved, leave the violation to the other explain methods.
 	introduces := func(op *history.Op) bool { return op.In.F != history.CAS || op.In.Expect != op.In.Value }
 	isWholeProof := len(t.essential) == 1 && observer.ID == t.essential[0].ID
 	return isWholeProof && !slices.ContainsFunc(storers, introduces)
 }
 
-// whyNotStored returns a clause that explains why `observer` should not have seen v. For example,
-// the only write of v may have failed, or begun too late.
+// whyNotStored returns a clause that explains why `observer` should not have seen v. For example, the only write of
+// v may have failed, or begun too late.
 //
-// If a compare-and-set to v was refused, the clause names it, because the refusal is part of the violation.
+// If a compare-and-set to v was refused, the clause names it, because the store may have applied it anyway.
 func (t explanation) whyNotStored(observer history.Op, v history.Value) string {
 	if refused := t.describeRefusals(observer, v); len(refused) > 0 {
 		return ", which nobody had stored: " + textfmt.Enumerate(refused)
@@ -222,19 +223,16 @@ func (t explanation) explainLostUpdate() []string {
 		describeObservation(last, v), last.In.Value, first.Request(), v), once)
 }
 
-// explainOldRevision describes two operations whose revisions went backwards: the first ended before the
-// second began, yet the second got the lower revision.
-//
-// Sometimes the second operation is a stale read even if revisions are ignored. The explanation then says so,
-// and does not mention revisions.
+// explainOldRevision describes two operations whose revisions went backwards: the first ended before the second
+// began, yet the second got the lower revision.
 func (t explanation) explainOldRevision() []string {
 	for _, late := range t.essential {
 		for _, early := range t.essential {
 			newer, known := valueAfter(early)
 			older, knownToo := valueAfter(late)
-			// A delete's revision is weak evidence, because deleting an absent key may return any revision. If
-			// the violation involves more than two operations, skip the delete, and try to explain the violation
-			// with the others.
+			// A delete's revision is weak evidence, because deleting an absent key may return any revision. If only
+			// two operations contradict each other, the explanation has to use both. If there are more, skip the
+			// delete, and look for a better pair.
 			if early.In.F == history.Delete && len(t.essential) > 2 {
 				continue
 			}
@@ -249,6 +247,8 @@ func (t explanation) explainOldRevision() []string {
 					late.Request(), late.Out.Revision, t.describeWitness(early, newer, at), lapse, late.In.F.Noun()),
 					"each change of a key has to get a greater revision than all before")
 			}
+			// If the timing alone shows that the older value had been overwritten, describe an ordinary stale read.
+			// That is easier to follow than an argument about revisions.
 			if t.replacedInRealTime(older, early) {
 				return t.describeOverwrite(late, older, early, nil)
 			}
@@ -260,20 +260,20 @@ func (t explanation) explainOldRevision() []string {
 	return nil
 }
 
-// replacedInRealTime reports whether the timing of the operations is enough to prove that the value `old` was
-// overwritten. `witness` is an operation that wrote or read the supposedly newer value. Here 2 replaced 1:
+// replacedInRealTime reports whether the timing of the operations alone proves that the value `old` was overwritten
+// by the value that newerOp wrote or read. Here it proves that 2 overwrote 1:
 //
 //	write 1   |--|          the only write of the old value
 //	write 2         |--|    every write of 2 begins after that
-//	read = 2          |--|  the witness
-func (t explanation) replacedInRealTime(old history.Value, witness history.Op) bool {
-	newer, _ := valueAfter(witness)
+//	read = 2          |--|  newerOp
+func (t explanation) replacedInRealTime(old history.Value, newerOp history.Op) bool {
+	newer, _ := valueAfter(newerOp)
 	if newer == old || !t.hasSingleOrigin(old) {
 		return false
 	}
 	return old == history.Absent || slices.ContainsFunc(t.ops, func(op history.Op) bool {
 		v, known := valueAfter(op)
-		return known && v == old && t.wasStoredAfter(witness, op)
+		return known && v == old && t.wasStoredAfter(newerOp, op)
 	})
 }
 
@@ -333,16 +333,18 @@ func (t explanation) wasStoredAfter(witness, other history.Op) bool {
 	return v != history.Absent
 }
 
-// isCertainlyNewer reports whether the value that `witness` wrote or read is certainly newer than the value
+// isCertainlyNewer reports whether the value that newerOp wrote or read is certainly newer than the value
 // `old`. Only then may an explanation say that `old` had been overwritten.
-func (t explanation) isCertainlyNewer(witness history.Op, old history.Value) bool {
-	// A write replaces whatever was there, and any value is newer than the initial Absent.
-	if _, stored := storedValue(witness); stored || old == history.Absent {
+func (t explanation) isCertainlyNewer(newerOp history.Op, old history.Value) bool {
+	// There are two easy cases. If newerOp is a write, its value replaced whatever was there, so it counts as
+	// newer. If `old` is Absent, the register's initial state, then every value is newer.
+	if _, stored := storedValue(newerOp); stored || old == history.Absent {
 		return true
 	}
-	// The witness only read its value. That value must have been written after every write of `old`.
+	// newerOp is a read. The value that it returned is certainly newer than `old` only if that value was written
+	// after every write of `old`, so check each of those writes.
 	for _, op := range t.ops {
-		if v, ok := storedValue(op); ok && v == old && !t.wasStoredAfter(witness, op) {
+		if v, ok := storedValue(op); ok && v == old && !t.wasStoredAfter(newerOp, op) {
 			return false
 		}
 	}
@@ -455,7 +457,8 @@ func valueAfter(op history.Op) (history.Value, bool) {
 	return observedValue(op)
 }
 
-// storers returns the operations that may have stored v, and began before the culprit ended.
+// storers returns the operations that may have stored v. It ignores operations that began after the history had
+// already become illegal, which happened when t.culprit ended.
 func (t explanation) storers(v history.Value) (all []*history.Op) {
 	for i := range t.ops { // use an index, to avoid copying each large Op
 		if op := &t.ops[i]; op.In.Value != v || op.Invoke > t.culprit.Complete {

@@ -6,13 +6,14 @@ import (
 	"senkei/history"
 )
 
-// prune simplifies indeterminate writes and compare-and-sets, without changing the verdict (see
+// prune simplifies the writes and compare-and-sets of unknown outcome, without changing the verdict (see
 // model.Hints.Prune). Say that a write of 5 timed out.
 //
-// If it is the only write of 5 and a read returned 5, the write took effect before that read ended. prune
-// makes that time the write's completion.
+// If it is the only write of 5 and a read returned 5, the write took effect before that read ended. prune makes
+// that time the write's completion.
 //
-// If no operation returned 5 or may have found it in a compare-and-set, prune drops the write.
+// If nobody can have observed the 5, prune drops the write. Reads are not the only observers: a compare-and-set
+// from 5 counts too, if it may have succeeded.
 func (Register) prune(ops []history.Op) []history.Op {
 	for {
 		observed := firstObservedTimes(ops)
@@ -87,11 +88,11 @@ func endAtFirstObserver(ops []history.Op, observed map[history.Value]int) []hist
 }
 
 // removable marks the operations that can be dropped from a history without creating a violation (see
-// model.Hints.Removable). These are the reads, the refused compare-and-sets, and all writes of values that
-// nobody observed. No other operation's result depends on them.
+// model.Hints.Removable). These are the reads, the refused compare-and-sets, and all writes of values that nobody
+// observed. No other operation's result depends on them.
 //
-// Dropping them may hide a violation, which is allowed here. So unlike Register.prune, removable includes
-// acknowledged operations.
+// Even operations that succeeded are marked. Dropping one of those may hide a violation, but this hint only
+// promises that a legal history stays legal.
 func (Register) removable(ops []history.Op) []bool {
 	observed := firstObservedTimes(ops)
 	return markIf(func(op *history.Op) bool {

@@ -45,23 +45,24 @@ func (p *presenceTree) addBelow(node, from, until int, s momentRange, n int32) {
 // element is known to be on it. Such a moment must exist.
 func (p *presenceTree) firstFree(from int) int { return p.freeBelow(1, 0, p.leaves, from, 0) }
 
-// freeBelow is the recursive step of firstFree. It searches one subtree of the segment tree for the first time,
-// at or after `begin`, when no element is known to be on the stack. It returns noIndex if there is none.
+// freeBelow is the recursive step of firstFree. It returns the earliest moment, from `begin` on, at which the stack
+// can be empty, or noIndex if there is none. It searches only the subtree of `node`, which covers the moments
+// [from, until).
 //
-// The subtree's root is `node`, and covers the times [from, until). `above` is the number of elements that were
-// recorded at the node's ancestors, and so are on the stack for that whole range.
-func (p *presenceTree) freeBelow(node, from, until, begin int, above int32) int {
-	if until <= begin || p.least[node]+above > 0 {
+// A node's counts leave out the amounts that were added at its ancestors, so the caller passes the sum of those
+// amounts in ancestorsAdded.
+func (p *presenceTree) freeBelow(node, from, until, begin int, ancestorsAdded int32) int {
+	if until <= begin || p.least[node]+ancestorsAdded > 0 {
 		return noIndex
 	}
 	if until-from == 1 {
 		return from
 	}
 	middle := (from + until) / 2
-	if found := p.freeBelow(2*node, from, middle, begin, above+p.added[node]); found != noIndex {
+	if found := p.freeBelow(2*node, from, middle, begin, ancestorsAdded+p.added[node]); found != noIndex {
 		return found
 	}
-	return p.freeBelow(2*node+1, middle, until, begin, above+p.added[node])
+	return p.freeBelow(2*node+1, middle, until, begin, ancestorsAdded+p.added[node])
 }
 
 // pushTree finds the pushes that are in progress at a given moment. It is a segment tree that is indexed by the
@@ -77,18 +78,19 @@ func newPushTree(ops int) *pushTree {
 	return &pushTree{leaves, slices.Repeat([]int32{noIndex}, 2*leaves), make([]int32, ops)}
 }
 
-// set records the push operation at position opIndex in the history, and the element that it pushed. nextOpIndex
-// marks the end of the push: it is the position of the first operation that began after the push had ended.
-//
-// To erase the record, pass noIndex for nextOpIndex.
-func (p *pushTree) set(opIndex, element, nextOpIndex int) {
+// set records that ops[opIndex] pushed the given element. The tree measures time by indexes in ops, so `end` is the
+// index of the first operation that began after the push had ended.
+func (p *pushTree) set(opIndex, element, end int) {
 	p.element[opIndex] = int32(element)
 	node := p.leaves + opIndex
-	p.last[node] = int32(nextOpIndex)
+	p.last[node] = int32(end)
 	for node /= 2; node > 0; node /= 2 {
 		p.last[node] = max(p.last[2*node], p.last[2*node+1])
 	}
 }
+
+// remove undoes set(opIndex, element, end), so that runningAt no longer yields the element.
+func (p *pushTree) remove(opIndex, element int) { p.set(opIndex, element, noIndex) }
 
 // runningAt yields the elements whose pushes were in progress when the operation at position opIndex began.
 func (p *pushTree) runningAt(opIndex int) iter.Seq[int] {

@@ -55,7 +55,7 @@ func (Set) Step(s SetState, op history.Op) (next SetState, ok bool) {
 	}
 }
 
-// equals reports whether the list holds each element once and nothing else.
+// equals reports whether `list` holds exactly the elements of the set s, in any order and without duplicates.
 func (s SetState) equals(list history.Value) bool {
 	if !list.IsList() {
 		return list == history.Absent && s.dict.size == 0

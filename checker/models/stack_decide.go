@@ -76,18 +76,18 @@ func (q queueHistory) assignIndeterminatePops(ops []history.Op) []queueElement {
 		for ; len(below) > 0 && below[0].entered < ops[e.enqueue].Invoke; below = below[1:] {
 			ends.add(below[0].dequeue, ops[below[0].dequeue].Complete)
 		}
-		if by := ends.from(firstInvokedAfter(ops, e.entered)); e.dequeue == noIndex && by != history.Never {
+		if by := ends.earliestEndFrom(firstInvokedAfter(ops, e.entered)); e.dequeue == noIndex && by != history.Never {
 			deadlines = append(deadlines, deadline{i, by})
 		}
 	}
 	return q.assignMostUrgent(ops, deadlines, q.elements)
 }
 
-// nesting computes how the elements of a stack nest, that is, which elements lie below which.
+// nesting works out which elements of a stack lie below which.
 //
-// An element is certainly on the stack from the end of its push to the start of its pop. Where such intervals
-// overlap, they merge into a longer period in which the stack is never empty. The bottom of a stack cannot
-// change until the stack is empty, so a single element must lie at the bottom for that whole period.
+// An element is certainly on the stack from the end of its push to the start of its pop. Overlapping intervals of
+// this kind add up to periods in which the stack is never empty. The bottom element cannot change during such a
+// period. So the method `nest` finds a bottom element for each period, sets it aside, and repeats with the rest.
 type nesting struct {
 	ops      []history.Op
 	elements []queueElement // sorted by the end of the push
@@ -164,9 +164,12 @@ func (p *nesting) nest() {
 	for len(groups) > 0 {
 		g := groups[len(groups)-1]
 		groups = groups[:len(groups)-1]
-		// If several elements could lie at the bottom of the stack, any of them will do. Given a legal order, we
-		// can move the chosen element's push to the start of the period and its pop to the end. The element is
-		// then out of the way of all others, so the order stays legal.
+		// g is a period in which the stack is never empty. Find an element that can lie at the bottom for all of
+		// it.
+		//
+		// If several elements qualify, any of them will do. Given a legal order, we can move the chosen element's
+		// push to the start of the period and its pop to the end. The element then lies below all others and blocks
+		// none of their pops, so the order stays legal.
 		lowest := p.findBottom(g.momentRange)
 		if lowest == noIndex {
 			p.stuck = p.coveringElements(g.first, g.until)
@@ -175,7 +178,7 @@ func (p *nesting) nest() {
 		p.blocks[lowest] = g.block
 		p.remaining.remove(lowest)
 		p.present.add(p.certain[lowest], -1)
-		p.pushes.set(p.elements[lowest].enqueue, lowest, noIndex)
+		p.pushes.remove(p.elements[lowest].enqueue, lowest)
 		part(g.first, g.momentRange, g.depth+1)
 	}
 }
@@ -200,12 +203,12 @@ func (p *nesting) findBottom(period momentRange) int {
 	return noIndex
 }
 
-// coveringElements returns the fewest elements that keep the stack non-empty from the push of
-// p.elements[first] to the moment `until`.
+// coveringElements chooses the elements to report when a period has no possible bottom element. It returns as few
+// elements as are needed to keep the stack non-empty from the push of p.elements[first] to the moment `until`.
 //
-// It is used to keep the report of a violation small. Say that the history is push 1, push 2, pop 1, pop 2, one
-// after the other. Between them, 1 and 2 keep the stack non-empty, so one of them must be the first in and the
-// last out, yet neither is. These two elements are enough to show the violation, whatever else was on the stack.
+// Those elements prove the violation by themselves. Take the sequence push 1, push 2, pop 1, pop 2. At all times
+// the stack holds 1 or 2 or both, so whichever of the two lies lower must be pushed first and popped last. But 1
+// was not popped last, and 2 was not pushed first. Other elements on the stack make no difference to that.
 func (p *nesting) coveringElements(first, until int) []int {
 	all := []int{first}
 	for at := p.certain[first].until; at < until; {
@@ -220,9 +223,9 @@ func (p *nesting) coveringElements(first, until int) []int {
 	return all
 }
 
-// decide returns the verdict on a stack's history, once nest has run. If nest got stuck, the elements cannot
-// have been pushed and popped in last-in, first-out order, and decide reports the elements involved. Otherwise,
-// it remains to check the pops that found the stack empty.
+// decide returns the verdict on a stack's history. If newNesting found elements that cannot have been pushed and
+// popped in last-in, first-out order (p.stuck), decide reports those. Otherwise it checks the pops that found the
+// stack empty.
 func (p *nesting) decide(q queueHistory, elements []queueElement) model.Decision {
 	if len(p.stuck) == 0 {
 		return q.decideEmpties(p.ops, elements)
@@ -272,12 +275,14 @@ func (m Stack) Order(ops []history.Op) []int {
 		case out.op == noIndex: // never popped, and no operation began after its push ended
 			in.at, in.kind = len(ops), passes
 		case p.certain[i].from == out.op:
-			// The pop was the very next operation to begin after the push had ended. Push and pop the element
-			// back to back, just before the pop begins.
+			// The pop was the very next operation to begin after the push had ended, so nothing has to come between
+			// the two. Make them adjacent in the linearization, at the point where the pop is invoked. The element
+			// then gets in the way of no other operation.
 			in.at, in.kind = out.op-1, passesAfter
 			out.at, out.kind = in.at, in.kind
 		default:
-			// The push and the pop overlap. Push and pop the element back to back, as soon as both have begun.
+			// The push and the pop overlap, so they can be adjacent in the linearization, where the element gets in
+			// the way of no other operation. Put both at the later of their two invocations.
 			in.at, in.kind = max(e.enqueue, out.op), passes
 			out.at, out.kind = in.at, in.kind
 		}

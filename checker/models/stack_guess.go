@@ -98,14 +98,12 @@ func matchTopmost(ops []history.Op, pushTime, popTime func(history.Op) int) []pa
 	return pairs
 }
 
-// pendingPush looks ahead for a push of the value that ops[pop] returned. matchTopmost replays the history on a
-// simulated stack, and calls pendingPush if it reaches a pop before it has seen a matching push.
+// pendingPush finds a push for ops[pop] when matchTopmost, which replays the history on a simulated stack, has no
+// matching element on that stack. It looks for a push of the same value that the replay has not applied, but that
+// began before the pop ended. It returns the position of the one that ends first, or noIndex.
 //
-// A push qualifies if it began before the pop ended, and the replay has not applied it yet. pendingPush returns
-// the position of the qualifying push that ends first, or noIndex.
-//
-// at(i) is the time at which the replay applies ops[i]. claimed[i] is true if ops[i] has already been matched
-// with another pop.
+// at(i) is the time at which the replay applies ops[i]. claimed[i] is true if ops[i] has already been matched with
+// another pop.
 func pendingPush(ops []history.Op, claimed []bool, pop int, at func(int) int) int {
 	found, until := noIndex, firstInvokedAfter(ops, ops[pop].Complete)
 	for i := max(0, until-guessMax); i < until; i++ {

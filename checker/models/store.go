@@ -78,7 +78,8 @@ func (Store) prepare(ops []history.Op) model.Model[StoreState] {
 	return Store{read}
 }
 
-// Step applies op. An indeterminate transaction that appends to a non-list has no effect.
+// Step applies op. A transaction cannot commit if it appends to a value that is not a list. Step then refuses the
+// transaction if it reported success, and treats it as aborted if its outcome is unknown.
 func (m Store) Step(s StoreState, op history.Op) (next StoreState, ok bool) {
 	next, _, ok = m.run(s, op)
 	return next, ok

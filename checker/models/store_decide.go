@@ -42,7 +42,7 @@ func (Store) DecideContext(ctx context.Context, ops []history.Op) (d model.Decis
 	v := e.Judge(ctx, isolation.StrictSerializable)[0]
 	if v.Status == checker.Invalid {
 		f := e.Explain(ctx, v)
-		return s.proof(s.lists, f), ctx.Err() == nil
+		return s.toDecision(s.lists, f), ctx.Err() == nil
 	}
 	if s.allOfKind(listKey) {
 		return model.Decision{Legal: true}, v.Status == checker.Valid
@@ -50,8 +50,8 @@ func (Store) DecideContext(ctx context.Context, ops []history.Op) (d model.Decis
 	if !s.allOfKind(registerKey) {
 		return model.Decision{}, false
 	}
-	// For registers, accept only a verdict of legal. Leave violations to the general linearizability search,
-	// which finds smaller proofs.
+	// All keys hold plain values. Run the isolation checker on them, but use its answer only if the history is
+	// legal. Leave violations to the general linearizability search, which finds smaller proofs.
 	registers := s.transactions(registerKey)
 	registers.Partial = true // if values repeat, leave the history to the linearizability search
 	v = isolation.Judge(ctx, registers, isolation.StrictSerializable)[0]
@@ -246,11 +246,12 @@ func (s storeKeys) transactions(want keyKind) *txn.History {
 	return h
 }
 
-// proof converts f, a violation from the isolation checker, into a Decision with a small proof.
+// toDecision converts f, a violation that the isolation checker found, into a Decision. It keeps only the
+// transactions and list elements that are needed to show the violation.
 //
-// Say that A appended 7 to x, and then B read x as []. The proof is just A and B, and ignores every list
-// element but 7.
-func (s storeKeys) proof(h *txn.History, f isolation.Refutation) model.Decision {
+// Say that A appended 7 to x and committed, and B later read x as [], missing the 7. The Decision then names just A
+// and B, and ignores every list element but 7.
+func (s storeKeys) toDecision(h *txn.History, f isolation.Refutation) model.Decision {
 	// Choose the list elements that matter: those that the violation names, and those that its transactions
 	// appended.
 	elements := map[int32]bool{} // the chosen elements, as indexes in h.Versions
@@ -267,10 +268,10 @@ func (s storeKeys) proof(h *txn.History, f isolation.Refutation) model.Decision 
 			}
 		}
 	}
-	// The transactions in f.Core are not enough to show the violation by themselves. Add the transactions that
-	// appended the list elements in `elements`. For each key, also add one read that is long enough to contain
-	// all those elements, to show their order.
-	minReadLength := map[int32]int32{} // by key: how long a read must be to contain those elements
+	// f.Core holds the transactions that contradict each other, but the proof needs some context too. Add the
+	// transactions that appended the chosen list elements. For each key, also add one read that returned all of
+	// that key's chosen elements, because only a read shows their order.
+	minReadLength := map[int32]int32{} // by key: how many elements such a read must return
 	for k, order := range h.Orders {
 		for place, v := range order {
 			if elements[v] {

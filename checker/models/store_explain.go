@@ -10,12 +10,8 @@ import (
 	"senkei/history/txn"
 )
 
-// Explain says why the transactions in `essential` contradict each other. The caller has found that these few
-// transactions cannot all have returned what they did, whatever the other transactions did.
-//
-// Explain looks for an isolation anomaly among them. If there is none, it widens the search to the
-// transactions whose writes they read. It tries the keys that hold lists first, and then the keys that hold
-// registers. It returns nil if neither kind of key shows an anomaly on its own.
+// Explain describes a violation as an isolation anomaly, such as a cycle of dependencies. `essential` holds a few
+// transactions whose results contradict each other. Explain returns nil if it finds no anomaly.
 func (m Store) Explain(ops, essential []history.Op, culprit history.Op) []string {
 	return m.ExplainContext(context.Background(), ops, essential, culprit)
 }
@@ -23,6 +19,7 @@ func (m Store) Explain(ops, essential []history.Op, culprit history.Op) []string
 // ExplainContext is like Explain, but may return nil once ctx has ended.
 func (Store) ExplainContext(ctx context.Context, ops, essential []history.Op, _ history.Op) []string {
 	s := newStoreKeys(ops)
+	// The isolation checker handles one kind of key at a time, so an anomaly that spans both kinds is not found.
 	for _, kind := range []keyKind{listKey, registerKey} {
 		whole := s.transactions(kind)
 		those := map[int32]bool{}
@@ -34,6 +31,8 @@ func (Store) ExplainContext(ctx context.Context, ops, essential []history.Op, _ 
 			}
 		}
 		e := isolation.Examine(whole)
+		// Look for an anomaly among the essential transactions. If there is none, add the transactions that wrote
+		// the values that they read, and look once more.
 		for range 2 {
 			suspects := slices.Sorted(maps.Keys(those))
 			if f, ok := e.ExplainAmong(ctx, isolation.StrictSerializable, suspects); ok {

@@ -24,9 +24,9 @@ var (
 
 // Divide splits the history by key, so that each key can be checked as a register of its own.
 //
-// This is only a shortcut for finding violations, so Divide need not return every key. It skips a key that does
-// not behave as a register, for example because a transaction appends to it (see isComplex), and the key whose
-// name is the empty string. The check of the whole history still covers those keys.
+// The result leaves out keys that do not behave as registers, such as keys that hold lists. It also leaves out the
+// key "". That is safe, because checking single keys is only a quick way to find violations. The check of the whole
+// history still covers every key.
 func (Store) Divide(ops []history.Op) []model.Part {
 	parts, skip := map[string][]history.Op{}, map[string]bool{}
 	for _, op := range ops {
@@ -139,9 +139,9 @@ func (k storeKey) Access(op *history.Op) model.Access[history.Value] {
 // It converts them to register operations, and defers to Register.removable.
 func (k storeKey) removable(ops []history.Op) []bool { return Register{}.removable(k.registers(ops)) }
 
-// closure returns a function that completes a subset of ops, by adding the writes that the reads in the subset
-// may have seen (see model.Hints.Closure). It converts the transactions to register operations, and defers to
-// Register.closure.
+// closure implements model.Hints.Closure. The returned function takes a subset of ops, and adds the writes that the
+// subset's reads may have seen. Register.closure does the work, after the transactions have been converted to
+// register operations.
 func (k storeKey) closure(ops []history.Op) func(part []int, most int) []int {
 	return Register{}.closure(k.registers(ops))
 }

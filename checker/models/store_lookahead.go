@@ -5,11 +5,11 @@ import (
 	"senkei/history"
 )
 
-// lookahead implements the Lookahead hint (see model.Hints). Say that x = 1 is written only once, and
-// transaction T reads it. If the search overwrites the 1 before it places T, it can never place T. The hint
-// rules out that dead end.
+// lookahead helps the search to avoid dead ends (see model.Hints.Lookahead). Say that x = 1 is written only once,
+// and transaction T reads it. Once x is overwritten, the 1 can never come back, so T has to take effect first. The
+// result lists such dependencies.
 //
-// This works only for values that no other operation can write again; see hasSingleOrigin.
+// It leaves out values that are written more than once, because those can come back.
 func (m Store) lookahead(ops []history.Op) model.Lookahead[StoreState] {
 	s := m.indexValues(ops)
 	resources := idTable[cellValue]{}
@@ -47,10 +47,10 @@ func (m Store) lookahead(ops []history.Op) model.Lookahead[StoreState] {
 func (s valueIndex) hasSingleOrigin(v cellValue) bool {
 	most := 1
 	if v.value == history.Absent {
-		// Being absent at the start already counts as one way, so there must be no write of Absent.
+		// Every key starts out absent. A write of Absent would make the key absent a second time, so allow none.
 		most = 0
 	}
-	// Counting writes is not enough if the value is a list, or if the key is ever appended to. Appends might
-	// build the same value again, so answer false in those cases.
+	// s.stored counts only writes, but appends can also recreate a value that was overwritten. So to be safe,
+	// return false if the value is a list, or if the key is ever appended to.
 	return s.stored[v] <= most && !s.lists[v.key] && !v.value.IsList()
 }

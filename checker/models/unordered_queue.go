@@ -70,7 +70,10 @@ func (UnorderedQueue) Admit(in history.Input) error {
 func (m UnorderedQueue) Hints() model.Hints[UnorderedQueueState] {
 	return model.Hints[UnorderedQueueState]{
 		StateBytes: func(s UnorderedQueueState) int { return s.counts.bytes() + s.drains.bytes() },
-		Removable:  markIf(isEmptyRemoval),
+		// A dequeue that finds the queue empty can change this model's state, because Step then writes off the
+		// remaining elements as taken by dequeues of unknown outcome. It is safe to drop all the same. Step can
+		// write those elements off later, when another operation needs them to be gone.
+		Removable: markIf(isEmptyRemoval),
 	}
 }
 
@@ -81,7 +84,7 @@ func (UnorderedQueue) Step(s UnorderedQueueState, op history.Op) (next Unordered
 	case history.Enqueue:
 		return s.add(op.In.Value, 1), true
 	case history.Dequeue:
-		drains, inOrder := s.drains.after(op.In)
+		drains, inOrder := s.drains.recordDequeue(op.In)
 		s.drains = drains
 		switch {
 		case !inOrder:
@@ -90,7 +93,7 @@ func (UnorderedQueue) Step(s UnorderedQueueState, op history.Op) (next Unordered
 			s.missing++
 			return s, true
 		case op.Out.Value == history.Absent:
-			return s.clear(s.size)
+			return s.observeEmpty()
 		case s.count(op.Out.Value) == 0:
 			return s, false
 		default:
@@ -106,12 +109,12 @@ func (UnorderedQueue) Step(s UnorderedQueueState, op history.Op) (next Unordered
 	}
 }
 
-// clear returns the state after an operation has shown that the queue has no elements left.
+// observeEmpty returns the state after an operation has found the queue empty.
 //
-// `gone` is the number of elements that the state still held at that point. Indeterminate dequeues must have
-// taken them, one each. ok is false if there were too few of those dequeues.
-func (s UnorderedQueueState) clear(gone int64) (next UnorderedQueueState, ok bool) {
-	return UnorderedQueueState{missing: s.missing - gone, drains: s.drains}, gone <= s.missing
+// If s still lists elements, they must have been removed without our knowledge, by dequeues of unknown outcome.
+// Each such dequeue accounts for one element, and ok is false if there are too few of them.
+func (s UnorderedQueueState) observeEmpty() (next UnorderedQueueState, ok bool) {
+	return UnorderedQueueState{missing: s.missing - s.size, drains: s.drains}, s.size <= s.missing
 }
 
 // drain applies a drain operation whose result is `list`. Any element of the queue that is missing from the
@@ -124,7 +127,7 @@ func (s UnorderedQueueState) drain(list history.Value) (next UnorderedQueueState
 		}
 		rest = rest.add(v, -1)
 	}
-	next, ok = rest.clear(rest.size)
+	next, ok = rest.observeEmpty()
 	if !ok || !isListOrAbsent(list) {
 		return s, false
 	}
@@ -142,19 +145,11 @@ func (UnorderedQueue) Why(s UnorderedQueueState, op history.Op) string {
 	return fmt.Sprintf("it returned %s but the queue held %s", op.Out.Value, s)
 }
 
-// Decide checks a history in O(n log n) time, without a search. For elements that were enqueued twice, see
-// decideDuplicates.
+// Decide checks a history without a search. It takes O(n log n) time if no element was enqueued twice.
 //
-// An element is certainly in the queue from the end of its enqueue to the start of its dequeue. Order does
-// not matter, so elements interact through only two kinds of operation:
-//
-//   - A dequeue that found nothing is legal if the queue can be empty at some point while it runs.
-//   - A drain is legal if the queue can hold just the drained elements at some point; see scheduleDrains.
-//
-// (Lee and Mathur, "Efficient decrease-and-conquer linearizability monitoring", OOPSLA 2025, reach the same
-// time bound in another way.)
-//
-// Here the first dequeue is illegal, because the queue holds 1 or 2 the whole time:
+// An element is certainly in the queue from the end of its enqueue to the start of its dequeue. Decide checks that
+// no dequeue or drain overlooked such elements. Here the first dequeue is illegal, because the queue holds 1 or 2
+// the whole time:
 //
 //	enqueue 1           |--|
 //	dequeue = nothing         |----------------|
@@ -162,13 +157,13 @@ func (UnorderedQueue) Why(s UnorderedQueueState, op history.Op) string {
 //	dequeue = 1                       |--|
 //	dequeue = 2                                   |--|
 //
-// A violation comes with a subset of ops as proof. The subset must not fail merely because something was left
-// out of it, as a dequeue would without its enqueue. So Decide leaves out only the following:
+// A violation comes with a subset of ops as proof. The subset omits only operations whose absence cannot make a
+// legal history look illegal:
 //
-//   - Any dequeue or drain that found the queue empty.
-//   - Any element, together with all operations on it.
-//   - All indeterminate dequeues, if acknowledged operations removed every element in the proof.
-//   - An indeterminate dequeue that began after the proof's acknowledged dequeues had ended.
+//   - A dequeue or drain that found the queue empty, because it changed nothing.
+//   - All operations on one element, because the other elements do not depend on it.
+//   - A dequeue of unknown outcome that is not needed to explain why an element is gone. That is so if every
+//     element in the proof was returned, or if the dequeue began after the proof's successful dequeues ended.
 func (UnorderedQueue) Decide(ops []history.Op) (model.Decision, bool) {
 	if d, applies := decideGradual(ops, decideUnordered); applies {
 		return d, true
@@ -178,6 +173,14 @@ func (UnorderedQueue) Decide(ops []history.Op) (model.Decision, bool) {
 	})
 }
 
+// decideUnordered decides the history of an unordered queue whose elements are distinct. Order does not matter, so
+// elements interact through only two kinds of operation:
+//
+//   - A dequeue that found nothing is legal if the queue can be empty at some point while it runs.
+//   - A drain is legal if the queue can hold just the drained elements at some point; see scheduleDrains.
+//
+// Lee and Mathur, "Efficient decrease-and-conquer linearizability monitoring", OOPSLA 2025, reach the same
+// O(n log n) time bound in another way.
 func decideUnordered(ops []history.Op) (model.Decision, bool) { return decideQueue(ops, false) }
 
 // Order returns a linearization in which each element stays in the queue as briefly as possible. That leaves

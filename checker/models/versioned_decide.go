@@ -8,39 +8,36 @@ import (
 	"senkei/history"
 )
 
-// Decide checks a history in O(n log n) time, without a search, even if values repeat. It requires that there
-// are no deletes, and that every acknowledged update and observed value carries its revision.
+// Decide checks a history in O(n log n) time, without a search, even if values repeat. It requires that there are
+// no deletes, and that every acknowledged update and observed value carries its revision.
 //
-// Revisions fix the order: reads of Absent, then the update that created revision 1, then the reads of
-// revision 1, and so on. Decide checks this order against real time. For example, if a write returns revision
-// 7, a later read must not return revision 5, even with the same value. Decide leaves the history undecided
-// if the answer depends on a revision that nobody saw.
+// Revisions fix the order: reads of Absent, then the update that created revision 1, then the reads of revision 1,
+// and so on. Decide checks this order against real time. For example, if a write returns revision 7, a later read
+// must not return revision 5, even with the same value. Decide leaves the history undecided if the answer depends
+// on a revision that nobody saw.
 //
-// A violation comes with a subset of ops as proof. Besides the operations that contradict each other, the subset
-// has the updates that may have written the values which those operations saw. Without these updates, the values
-// would seem to come from nowhere.
-//
-//   - For a read of "a" at revision 5, the update that returned revision 5. If there is none, every
-//     indeterminate update that writes "a".
-//   - For a compare-and-set from "a", every update that writes "a".
+// A violation comes with a subset of ops as proof. No value in that subset may seem to come from nowhere. So if the
+// subset has a read of "a" at revision 5, it also has the update that returned revision 5, or else every update of
+// unknown outcome that writes "a". If it has a compare-and-set from "a", it also has every update that writes "a".
 func (VersionedRegister) Decide(ops []history.Op) (model.Decision, bool) {
-	ops, lowest := withInitialRevision(ops)
+	ops, oldestOp := withInitialRevision(ops)
 	d, applies := decideRevisions(ops)
-	if lowest != noIndex && d.Proof != nil {
+	if oldestOp != noIndex && d.Proof != nil {
 		r, _, _ := newRevisions(ops)
-		d.Proof = r.prove(append(d.Proof, 0, lowest), "%s", d.Why).Proof
+		d.Proof = r.newViolation(append(d.Proof, 0, oldestOp), "%s", d.Why).Proof
 	}
 	return d, applies
 }
 
-// decideRevisions implements Decide for a history in which the initial value, if any, already has a revision.
+// decideRevisions does the main work of VersionedRegister.Decide. ops must come from withInitialRevision, which
+// gives the register's initial value a revision like that of any other write.
 func decideRevisions(ops []history.Op) (model.Decision, bool) {
 	r, violation, applies := newRevisions(ops)
 	if !applies || violation != nil {
 		return decisionOrZero(violation), applies
 	}
-	// A read may show a revision that no update returned, so an indeterminate update must have created it.
-	// All other indeterminate updates are assumed to have had no effect.
+	// If a read shows a revision that no update returned, then an update of unknown outcome must have created that
+	// revision. Choose those updates, and assume that all other updates of unknown outcome had no effect.
 	violation, applies = r.assignCreators()
 	if !applies || violation != nil {
 		return decisionOrZero(violation), applies
@@ -70,9 +67,9 @@ func (VersionedRegister) Order(ops []history.Op) []int {
 // A candidate is an indeterminate update that may have created a version.
 type candidate struct {
 	index int // the update's index in revisions.ranked
-	// after is the earliest place in the order (the lowest rank) that the update can take, because the update
-	// must follow every operation that ended before it began.
-	after int
+	// minRank is the earliest place in the linearization that the update can take, given that it must follow every
+	// operation that ended before it began.
+	minRank int
 }
 
 // updateArgs holds the arguments of an update. The field `writes` is true for a write, and false for a
@@ -84,22 +81,22 @@ type updateArgs struct {
 
 // candidates returns the indeterminate updates, grouped by their arguments and sorted by Invoke.
 func (r *revisions) candidates() map[updateArgs][]candidate {
-	all, ended, after := map[updateArgs][]candidate{}, 0, 0
+	all, ended, minRank := map[updateArgs][]candidate{}, 0, 0
 	for index := range r.ranked {
 		op := &r.ops[r.ranked[index].op]
 		for ; ended < len(r.ends) && r.ends[ended].complete < op.Invoke; ended++ {
-			after = max(after, r.ranked[r.ends[ended].index].minRank)
+			minRank = max(minRank, r.ranked[r.ends[ended].index].minRank)
 		}
 		if op.Outcome == history.Unknown {
 			args := updateArgs{op.In.Expect, op.In.Value, op.In.F == history.Write}
-			all[args] = append(all[args], candidate{index, after})
+			all[args] = append(all[args], candidate{index, minRank})
 		}
 	}
 	return all
 }
 
-// describeUncreated returns the message for a version that an operation observed, although no update can have
-// created it.
+// describeUncreated returns the message for a violation in which an operation saw the value and revision in v, but
+// no update can account for them.
 func (r *revisions) describeUncreated(v *version) string {
 	stored := 0
 	for _, op := range r.ops {
@@ -119,11 +116,8 @@ func (r *revisions) describeUncreated(v *version) string {
 // assignCreators finds, for each revision that somebody saw, the update that wrote it. Usually an acknowledged
 // update returned that revision. If none did, assignCreators picks an update of unknown outcome.
 //
-// It returns a violation if no update can have written some revision, or if a compare-and-set succeeded although
-// the previous value was not the one that it expected.
-//
-// `applies` is false if the history must be left undecided. That happens if such a violation might be explained
-// away by an extra update, whose revision nobody saw.
+// It returns a violation if no update fits some revision, or if a compare-and-set succeeded although the previous
+// value was not the one that it expected. The second result is false if the history must be left undecided.
 func (r *revisions) assignCreators() (violation *model.Decision, applies bool) {
 	unused := r.candidates()
 	stored := map[history.Value]bool{} // values of indeterminate updates
@@ -137,23 +131,23 @@ func (r *revisions) assignCreators() (violation *model.Decision, applies bool) {
 		v := &r.versions[n]
 		switch {
 		case v.creator == noIndex && !r.assignCreator(v, 2*(n+1), unused, before.value):
-			// No update can have produced v directly from the previous known value. But the register may have
-			// gone through a value that nobody saw, and a compare-and-set of unknown outcome may have changed
-			// that value to v.value. If there is such a compare-and-set, leave the history undecided.
+			// We found no update for this revision, but we tried only those that can directly follow the previous
+			// known value. Say that the register held "a" and was next seen holding "c". It may have held "b" in
+			// between, unseen, and a compare-and-set from "b" to "c" may have timed out. So if any compare-and-set
+			// of unknown outcome writes this revision's value, leave the history undecided.
 			if swapped[v.value] {
 				return nil, false
 			}
-			d := r.prove([]int{v.seen}, "%s", r.describeUncreated(v))
+			d := r.newViolation([]int{v.seen}, "%s", r.describeUncreated(v))
 			if stored[v.value] { // candidates exist, but other versions use them up or they began too late
 				d.Proof = nil
 			}
 			return &d, true
 		case r.ops[v.creator].In.F == history.CAS && r.ops[v.creator].In.Expect != before.value:
-			// A compare-and-set wrote v, but its expected value differs from the register's previous known
-			// value. That is a violation, unless an unseen update came in between.
-			//
-			// Say that revision 5 holds "a", and a compare-and-set from "b" wrote revision 9. If an update of
-			// unknown outcome could have written "b" at revision 6, 7 or 8, leave the history undecided.
+			// Say that revision 5 holds "a", and the next known revision, 9, was written by a compare-and-set from
+			// "b". That is a violation, unless "b" was written at revision 6, 7 or 8 and nobody saw it. So leave
+			// the history undecided if there is such a gap in the revisions, and an update of unknown outcome could
+			// have filled it with the expected value.
 			if expect := r.ops[v.creator].In.Expect; stored[expect] && v.revision > before.revision+1 {
 				return nil, false
 			}
@@ -167,31 +161,33 @@ func (r *revisions) assignCreators() (violation *model.Decision, applies bool) {
 	return nil, true
 }
 
-// assignCreator picks an indeterminate update as the creator of version v, and reports whether it found one.
-// The map `unused` holds the updates that are still unused.
+// assignCreator handles a revision, v, that somebody saw but that no update returned. It picks an update of unknown
+// outcome that can have written v, and reports whether it found one.
 //
-// It prefers a compare-and-set that expects `previous`, the value of the version before v. Failing that, it
-// takes a write.
+// `unused` holds the updates that have not been picked for an earlier revision. `previous` is the register's value
+// before v, and `rank` is the place in the linearization that the update must take.
 func (r *revisions) assignCreator(
 	v *version, rank int, unused map[updateArgs][]candidate, previous history.Value,
 ) bool {
-	// Prefer a compare-and-set, and save the writes for later versions. A write can follow any value, while a
-	// compare-and-set can follow only the value that it expects.
+	// Try a compare-and-set first, and then a write. A compare-and-set fits only after the value that it expects,
+	// while a write fits anywhere. So an unused write is more likely to be useful for a later revision.
 	return r.tryAssign(v, rank, unused, updateArgs{expect: previous, value: v.value}) ||
 		r.tryAssign(v, rank, unused, updateArgs{value: v.value, writes: true})
 }
 
-// tryAssign looks in `unused` for an update of unknown outcome that has the given arguments, and that can have
-// created version v. If it finds one, it records that update as v's creator, removes it from `unused`, and fixes
-// its place in the order at `rank`.
+// tryAssign tries to explain the revision v by an update of unknown outcome that has the given arguments. The
+// update would have to take the place `rank` in the linearization. tryAssign returns false if `unused` has no such
+// update that began early enough for that place.
 //
-// It returns false if there is no such update, or if the update began too late to take that place.
+// On success, it records the update as v.creator, gives it that rank, and removes it from `unused`.
 func (r *revisions) tryAssign(v *version, rank int, unused map[updateArgs][]candidate, args updateArgs) bool {
-	// Only the update that began first needs to be tried. If it began too late, so did the others. Saving it for
-	// a later version would gain nothing either: these updates have no deadline, so any other update that could
-	// create v can also create a later version.
+	// Try only the update that began first. If even that one began too late to have written v, so did the others.
+	//
+	// If it fits, there is no reason to keep it for a later revision and use a second update for v. An update of
+	// unknown outcome can take effect arbitrarily late, so that second update can write the later revision just as
+	// well.
 	all := unused[args]
-	if len(all) == 0 || all[0].after > rank {
+	if len(all) == 0 || all[0].minRank > rank {
 		return false
 	}
 	chosen := &r.ranked[all[0].index]
@@ -200,26 +196,29 @@ func (r *revisions) tryAssign(v *version, rank int, unused map[updateArgs][]cand
 	return true
 }
 
-// refute returns the violation for two operations whose ranks contradict real time: r.ops[early] ended before
-// r.ops[late] began, yet their revisions require the opposite order.
+// refute returns the violation for two operations that are out of order: r.ops[early] ended before r.ops[late]
+// began, yet the revisions that they returned require the opposite order.
 func (r *revisions) refute(early, late int) model.Decision {
 	x, y := r.ops[early], r.ops[late]
 	if r.at[late] == noIndex {
-		return r.prove([]int{early, late}, "a read found nothing although revision %d was known", x.Out.Revision)
+		return r.newViolation([]int{early, late}, "a read found nothing although revision %d was known",
+			x.Out.Revision)
 	}
-	return r.prove([]int{early, late}, "revision %d was returned after revision %d, by a later operation",
+	return r.newViolation([]int{early, late}, "revision %d was returned after revision %d, by a later operation",
 		y.Out.Revision, x.Out.Revision)
 }
 
-// prove builds a violation from the positions of some operations that contradict each other. The violation
-// includes a proof, which is a subset of the history that fails on its own. The proof consists of those
-// operations, plus the updates that may have written the values that they saw.
-func (r *revisions) prove(positions []int, why string, args ...any) model.Decision {
+// newViolation returns a Decision that reports a contradiction among the operations at the given positions.
+//
+// The Decision's proof is a subset of the history that is illegal by itself. It holds the contradicting operations.
+// For each read among them, it also holds the updates that may have written the value that was read.
+func (r *revisions) newViolation(positions []int, why string, args ...any) model.Decision {
 	type change struct {
 		revision uint64
 		value    history.Value
 	}
-	// For a read of "a" at revision 5, add the update that returned revision 5.
+	// A read would look illegal without the update that it saw. So collect the revisions that the reads in the
+	// proof returned, and add the acknowledged updates that created those revisions to the proof.
 	proof, found, made := slices.Clone(positions), map[uint64]bool{}, map[change]bool{}
 	for _, i := range positions {
 		_, onlyObserved := accessedValue(&r.ops[i])
@@ -231,7 +230,8 @@ func (r *revisions) prove(positions []int, why string, args ...any) model.Decisi
 			proof, made[change{op.Out.Revision, v}] = append(proof, i), true
 		}
 	}
-	// If no acknowledged update wrote "a" at revision 5, add every update of unknown outcome that writes "a".
+	// If no acknowledged update explains a read in the proof, an update of unknown outcome may have written the
+	// value. We cannot tell which one, so add every such update of that value to the proof.
 	guessed := map[history.Value]bool{} // observed values that no acknowledged update explains
 	for _, i := range positions {
 		v, onlyObserved := accessedValue(&r.ops[i])
@@ -258,40 +258,40 @@ func (r *revisions) prove(positions []int, why string, args ...any) model.Decisi
 }
 
 // withInitialRevision chooses a revision for the register's initial value. That value is written by ops[0], a
-// synthetic write (see model.IsStep), which has no revision of its own. The result is a copy of ops in which
-// ops[0] has one. If there is no initial value, ops is returned unchanged.
+// synthetic write (see model.IsStep), which has no revision of its own. The result is a copy of ops in which ops[0]
+// has one. If there is no initial value, ops is returned unchanged.
 //
-// The choice depends on the operation that shows the oldest revision, so the proof of a violation must include
-// that operation. `lowest` is its position, or noIndex if there is no such operation or no initial value.
-func withInitialRevision(ops []history.Op) (all []history.Op, lowest int) {
+// The second result is the position of the operation on which the choice was based, or noIndex if there is none.
+// The proof of a violation must include that operation.
+func withInitialRevision(ops []history.Op) (all []history.Op, oldestOp int) {
 	if len(ops) == 0 || !model.IsStep(ops[0]) {
 		return ops, noIndex
 	}
-	lowest = noIndex
+	// Find the operation that returned the lowest revision in the history. On a tie, prefer an update to a read.
+	oldestOp = noIndex
 	made := false // whether an update returned the lowest revision
 	for i := 1; i < len(ops); i++ {
 		r := ops[i].Out.Revision
-		higher := lowest != noIndex && r > ops[lowest].Out.Revision
+		higher := oldestOp != noIndex && r > ops[oldestOp].Out.Revision
 		if !isAcked(ops[i]) || r == 0 || higher {
 			continue
 		}
 		_, onlyObserved := accessedValue(&ops[i])
-		if lowest == noIndex || r < ops[lowest].Out.Revision || !onlyObserved {
-			lowest, made = i, !onlyObserved
+		if oldestOp == noIndex || r < ops[oldestOp].Out.Revision || !onlyObserved {
+			oldestOp, made = i, !onlyObserved
 		}
 	}
 	ops = slices.Clone(ops)
-	// By default, give the initial value the lowest possible revision, so that it precedes the revisions of all
-	// updates.
+	// ops[0] writes the initial value. Unless a read reveals its real revision (see below), give it revision 1, the
+	// lowest possible, so that it precedes all updates.
 	ops[0].Out.Revision = 1
-	// But a read may have revealed the true revision. If the oldest revision in the history was returned
-	// together with the initial value, and no update claims to have created it, take it to be the initial
-	// revision.
+	// Say that the initial value is "a", and the lowest revision in the history is 4. If a read returned "a" at
+	// revision 4, and no update returned revision 4, then take 4 to be the revision of the initial value.
 	//
-	// An update of unknown outcome might instead have written the same value again at that revision. That makes
-	// no difference, because no result can tell the two writes apart.
-	if lowest != noIndex && !made && ops[lowest].Out.Value == ops[0].In.Value {
-		ops[0].Out.Revision = ops[lowest].Out.Revision
+	// An update of unknown outcome might instead have written "a" again at revision 4. That makes no difference,
+	// because no result can tell the two writes apart.
+	if oldestOp != noIndex && !made && ops[oldestOp].Out.Value == ops[0].In.Value {
+		ops[0].Out.Revision = ops[oldestOp].Out.Revision
 	}
-	return ops, lowest
+	return ops, oldestOp
 }

@@ -20,7 +20,7 @@ var (
 	_ model.Decider[VersionedState] = VersionedRegister{}
 )
 
-// VersionedState holds a value and its revision, or a lower bound on the revision if no result has shown it.
+// VersionedState holds the register's value, and what is known about the revision of that value.
 type VersionedState struct {
 	Value history.Value
 	// Revision is the revision of the last change. If no client saw that revision, the field holds the smallest
@@ -109,9 +109,9 @@ func (VersionedRegister) Why(s VersionedState, op history.Op) string {
 
 // kind tells the search which operations leave the model's state unchanged (see model.Hints.Kind).
 //
-// A read usually does change the state, because the state includes what the model knows about the revision. For
-// example, a read that returns revision 7 turns "revision 5 or higher" into "revision 7". So a read or a refused
-// compare-and-set leaves the state unchanged for certain only if its result has no revision.
+// The state holds not only the register's value, but also what the model knows about the revision, and a read can
+// add to that knowledge. For example, a read that returns revision 7 turns "revision 5 or higher" into "revision
+// 7". So kind vouches only for reads and refused compare-and-sets that returned no revision.
 func (VersionedRegister) kind(op *history.Op) model.Kind {
 	if isReadOnly(op) && op.Out.Revision == 0 {
 		return model.Finds

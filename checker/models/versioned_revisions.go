@@ -9,11 +9,12 @@ import (
 	"senkei/history"
 )
 
-// This file reconstructs the versions of a register from the revisions that operations returned. The deciders
+// This file reconstructs the versions of a register from the revisions that operations returned. The Decide methods
 // of VersionedRegister and WatchedRegister both use it.
 //
-// It also gives each operation a rank, its place in the order (see ranks.go). Count the versions from 1. The
-// update that created version n has rank 2n, and the operations that observed that version have rank 2n+1.
+// It also gives each operation a rank, a number that says where the operation must come in a linearization (see
+// ranks.go). The update that created the first version has rank 2, and the reads of that version have rank 3. The
+// second version has the ranks 4 and 5, and so on.
 
 // A version is one entry in the register's change history, such as "it held 3 at revision 7". Each update
 // creates a new version.
@@ -29,9 +30,9 @@ type revisions struct {
 	ops      []history.Op
 	versions []version // ascending
 	at       []int32   // by position: index in versions of the version created or observed, or noIndex
-	// ranked holds each operation's rank, a number for its place in the order that the revisions require. An
-	// acknowledged operation gets its rank from the revision that it returned. An update of unknown outcome
-	// starts without a rank, and gets one if assignCreators decides that it took effect.
+	// ranked says where each operation must come in a linearization. For an acknowledged operation, that follows
+	// from the revision number in its result. An update of unknown outcome has no result, so it stays unconstrained
+	// unless assignCreators decides that it wrote a particular revision.
 	ranked []rankedOp
 	// ends caches sortedCompletions(ranked).
 	ends []completion
@@ -117,8 +118,8 @@ func (r *revisions) recordWatch(i int, numbers []uint64) (violation *model.Decis
 	return violation
 }
 
-// rankedAt builds a rankedOp for op, the operation at position i, that pins op to exactly one place (rank) in
-// the linearization.
+// rankedAt returns a rankedOp whose place in the linearization is known to be exactly `rank`. i is op's index in
+// the history.
 func rankedAt(i int, op *history.Op, rank int) rankedOp {
 	return rankedOp{op: i, invoke: op.Invoke, complete: deadlineOf(*op), minRank: rank, maxRank: rank}
 }
@@ -190,11 +191,11 @@ func (r *revisions) recordVersion(v *version, i int, value history.Value, onlyOb
 			v.creator = i
 		}
 	case value != v.value:
-		return new(r.prove([]int{i, v.seen}, "revision %d was seen with two values, %s and %s",
+		return new(r.newViolation([]int{i, v.seen}, "revision %d was seen with two values, %s and %s",
 			v.revision, v.value, value))
 	case onlyObserved:
 	case v.creator != noIndex:
-		return new(r.prove([]int{i, v.creator}, "two changes were given revision %d", v.revision))
+		return new(r.newViolation([]int{i, v.creator}, "two changes were given revision %d", v.revision))
 	default:
 		v.creator = i
 	}

@@ -133,8 +133,9 @@ func applyWatch(s WatchedState, all []boundedVersion, op history.Op) (next Watch
 	if older < 0 {
 		return s, false
 	}
-	// The events must match the newest versions. If the revision of one of those versions was known only within
-	// bounds, the event now pins it down.
+	// `all` lists every value that the register has held, oldest first. If the watch returned n events, they must
+	// match the last n entries. Each event also carries an exact revision, so narrow the entry's range of possible
+	// revisions down to that one.
 	for i, e := range events {
 		v, revision := &all[older+i], int64(e.Revision)
 		if e.Value != v.value || revision <= after {
@@ -142,15 +143,18 @@ func applyWatch(s WatchedState, all []boundedVersion, op history.Op) (next Watch
 		}
 		v.least, v.most = max(v.least, revision), min(v.most, revision)
 	}
-	// The watch did not return the older versions, so their revisions cannot exceed its starting revision.
+	// A watch returns every change whose revision is greater than `after`. So the newest change that this watch
+	// left out must have a revision of at most `after`.
 	if older > 0 {
 		all[older-1].most = min(all[older-1].most, after)
 	}
 	return narrowRevisions(all)
 }
 
-// narrowRevisions tightens the bounds on each version's revision, using the fact that revisions strictly increase. It
-// returns the versions encoded as a state, or false if some version has no possible revision left.
+// narrowRevisions takes the register's successive values, each with a range of possible revisions, and tightens
+// those ranges. Revisions strictly increase, so if one value has revision 5 or higher, the next has 6 or higher.
+//
+// It returns the list encoded as a WatchedState, or false if some range has become empty.
 func narrowRevisions(all []boundedVersion) (WatchedState, bool) {
 	for i := 1; i < len(all); i++ {
 		all[i].least = max(all[i].least, all[i-1].least+1)
@@ -218,8 +222,8 @@ func (WatchedRegister) Decide(ops []history.Op) (model.Decision, bool) {
 // Order returns the operations in revision order.
 func (WatchedRegister) Order(ops []history.Op) []int { return VersionedRegister{}.Order(ops) }
 
-// prune drops the operations of unknown outcome that no result depends on (see model.Hints.Prune). It drops
-// every such watch. It drops such an update if nobody saw the written value, that is, if the value appears
+// prune drops the operations of unknown outcome that no result depends on (see model.Hints.Prune). A watch changes
+// nothing, so it can always go. An update can go if nobody saw the written value, that is, if the value appears
 // neither in a result nor as the expected value of a compare-and-set.
 func (WatchedRegister) prune(ops []history.Op) []history.Op {
 	seen := map[history.Value]bool{}

@@ -32,8 +32,8 @@ type Spec struct {
 	Admit func(history.Input) error
 	// Property checks that each key's history is linearizable.
 	Property checker.Keyed
-	// The Beginning function returns a copy of the Spec whose objects start with the given initial values. If
-	// a value is malformed, the error describes the expected form, with an example.
+	// The Beginning function sets the initial values of the objects under test, and returns the result as a new
+	// Spec. If a value is malformed, the error describes the expected form, with an example.
 	Beginning func(initial history.Initial) (Spec, error)
 	// Verify checks a certificate independently of the checker that made it; see verify.Certificate.
 	Verify func(history.History, certificate.Certificate) error
