@@ -10,11 +10,12 @@ import "time"
 type Availability struct {
 	// Sentences is a human-readable summary.
 	Sentences []string `json:"sentences"`
-	// How well the store served updates with and without a quorum. `Healthy` covers the time during which a
-	// majority of the nodes were free of faults and connected to each other. `Lost` covers the time during
-	// which no node was connected to a majority.
+	// The `Healthy` field says how well the store served updates while it had a quorum: a majority of the nodes
+	// were free of faults and connected to each other.
 	Healthy Service `json:"healthy"`
-	Lost    Service `json:"lost"`
+	// The `Lost` field says how well the store served updates while it had no quorum: no node was connected to
+	// a majority.
+	Lost Service `json:"lost"`
 	// Hits summarizes the injected faults, grouped by the kind of fault and by the role of the targeted nodes.
 	// Unlike the other fields, it counts reads as well as updates.
 	Hits []Hit `json:"hits"`
@@ -39,7 +40,7 @@ type Service struct {
 type Hit struct {
 	Kind string `json:"kind"`
 	// Role says which nodes were hit: "leader", "followers", "majority", "all", or a supporting group such as
-	// "etcd nodes". The first two need a known leader. Without one, Role is empty instead.
+	// "etcd nodes". It is empty if it would be "leader" or "followers", but the leader was not known.
 	Role       string `json:"role,omitempty"`
 	Times      int    `json:"times"`
 	Operations int    `json:"operations"` // operations open during each fault, summed; includes reads
@@ -54,12 +55,11 @@ type Recovery struct {
 	Text   string        `json:"text"`
 	Healed bool          `json:"healed,omitempty"` // true after a healing, false after an injection
 	At     time.Duration `json:"at"`               // when the injection or healing began
-	// Took is how long updates stalled: the longest gap between acknowledgements, from At until the store had
-	// recovered.
+	// Took is the longest time for which the store acknowledged no update, between At and the store's recovery.
 	//
-	// The store counts as recovered once it acknowledges an update that was sent after the event. (For an
-	// injection, that means after the fault was confirmed.) An update that was sent earlier proves nothing,
-	// because it may have slipped through before the fault took hold. Its acknowledgement still ends a gap.
+	// The store has recovered once it acknowledges a new update: one that was sent after the fault was
+	// confirmed to be in effect, or after the healing began. An older update does not show a recovery, because
+	// it may have slipped through before the fault took hold.
 	Took time.Duration `json:"took"`
 }
 

@@ -49,9 +49,9 @@ type Core struct {
 	// Ops holds the operations that are needed to show the violation. They appear as they stood at the moment
 	// when the history became invalid, so an operation that was still running then has an unknown outcome here.
 	//
-	// Ops usually includes Culprit, the operation that completed at that moment. It may omit a Culprit that
-	// failed. For example, a read returns 1 while write(1) is running, which is fine until the write fails. The
-	// failure makes the history invalid, but the read of a value that was never stored is enough to show it.
+	// Ops usually includes Culprit, but may omit it if it is a failed operation. Say that a read returns 1
+	// while write(1) is running, and the write then fails. The write is the Culprit, because the history was
+	// valid until it failed. But Ops needs only the read, which returned a value that nobody stored.
 	Ops []history.Op `json:"core"`
 	// The operations that the explanation in Core.Sentences mentions. Some of them may be absent from
 	// Core.Ops.
@@ -59,10 +59,11 @@ type Core struct {
 	// Lines maps operation IDs to line numbers in the history file. It has the line of the invocation of each
 	// operation in Ops and Named. It is empty if the line numbers are unknown.
 	Lines map[int]int `json:"lines,omitempty"`
-	// These two fields are set only for a violation among transactions. `Cast` lists the transactions in Ops
-	// under the names that the explanation uses, such as T1. `Cycle` holds the edges of a dependency cycle
-	// among them, in order. It is empty if no cycle explains the violation.
-	Cast  []Role       `json:"cast,omitempty"`
+	// The `Cast` field gives each transaction in Ops the short name that the explanation uses for it, such as
+	// T1. It is set only for a violation among transactions.
+	Cast []Role `json:"cast,omitempty"`
+	// Cycle holds the edges of a dependency cycle among the transactions in Ops, in order. It is empty unless
+	// such a cycle explains the violation.
 	Cycle []Precedence `json:"cycle,omitempty"`
 	// First holds synthetic operations that bring the object into the state from which Ops starts. They stand
 	// in for the earlier part of the history, which is not shown. For example, if a counter had received adds
@@ -76,9 +77,11 @@ type Core struct {
 	// The reasons why the attempt in Order is stuck. Each entry is an operation that real-time order would
 	// allow next, but that the model rejects.
 	Refused []Refusal `json:"refused"`
-	// Faults lists the faults that were active around the violation. That period ends when Culprit completes.
-	// It begins when Culprit starts, or earlier if some operation in Ops had already completed by then: in that
-	// case it begins at the first such completion.
+	// Faults lists the faults that were active around the violation. For a stale read, that means from the
+	// completion of the write that it missed to the completion of the read.
+	//
+	// In general, the period ends when Culprit completes. It starts at the invocation of Culprit or at the
+	// first completion in Ops, whichever is earlier.
 	//
 	// Faults that are known to have hit only uninvolved nodes are left out.
 	Faults []history.Span `json:"faults"`

@@ -11,8 +11,9 @@ type Limits struct {
 	// Algorithm restricts the check to a single algorithm, so that one algorithm can be tested against another. The
 	// default is AllAlgorithms.
 	Algorithm Algorithm
-	// Orders requests evidence for valid keys: each Valid verdict on a key then carries an Order. This costs
-	// additional memory for each operation. Only Direct and DepthFirst can produce an Order.
+	// If the `Orders` field is set, each key that is found to be linearizable comes with a linearization as
+	// evidence (an [Order]). This costs additional memory for each operation. Only the algorithms Direct and
+	// DepthFirst can produce one.
 	Orders bool
 	// The `Spread` function lets the caller run parts of the check in parallel. The checker passes it a list
 	// of independent tasks. It must run all of them, and return when they have finished. If `Spread` is nil,
@@ -36,9 +37,9 @@ const (
 	DepthFirst Algorithm = "depth-first"
 	// The Frontier algorithm searches for a linearization breadth first.
 	Frontier Algorithm = "frontier"
-	// The Windows algorithm looks for a short stretch of the history that is illegal no matter which state it
-	// starts from. It can find a violation, but cannot prove a history valid. It applies only to models whose
-	// state is a single value, such as a register (see model.Cell).
+	// This algorithm examines short stretches of the history, called windows, and looks for one that is illegal
+	// no matter which state it starts from. It can find a violation, but cannot prove a history valid. It
+	// applies only to models whose state is a single value, such as a register (see model.Cell).
 	Windows Algorithm = "windows"
 	// The Porcupine algorithm hands the search to Porcupine, a third-party linearizability checker.
 	Porcupine Algorithm = "porcupine"

@@ -25,7 +25,7 @@ func (noEffect) Name() string { return "failed writes stay invisible" }
 
 func (n noEffect) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) Verdict {
 	for key, ops := range keys {
-		if reason := describeObservedFailure(ops, n.initial.Of(key)); reason != "" {
+		if reason := describeReadOfFailedWrite(ops, n.initial.Of(key)); reason != "" {
 			v := Verdict{
 				Property: n.Name(), Key: key, Status: Invalid, Summary: "a failed write took effect", Reason: reason,
 			}
@@ -36,9 +36,9 @@ func (n noEffect) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) V
 	return Verdict{Property: n.Name(), Status: Valid}
 }
 
-// describeObservedFailure looks for an operation that observed a value although every write of that value had
+// describeReadOfFailedWrite looks for an operation that observed a value although every write of that value had
 // failed. It describes the first such operation, or returns "" if there is none.
-func describeObservedFailure(ops []history.Op, initial history.Value) string {
+func describeReadOfFailedWrite(ops []history.Op, initial history.Value) string {
 	failed := map[history.Value]*history.Op{}
 	for i := range ops {
 		if op := &ops[i]; op.Outcome == history.Failed && writesValue(op.In) {

@@ -297,7 +297,7 @@ func haltsHeld(kinds nemesis.Table) RunProperty {
 	return func(r Recorded) (checker.Property, error) {
 		applied, err := r.applied(kinds)
 		halts := r.haltCheck(applied)
-		if err != nil || len(halts.Steps()) == 0 {
+		if err != nil || len(halts.HaltingFaults()) == 0 {
 			return nil, err
 		}
 		return asProperty(halts)

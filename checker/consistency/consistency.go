@@ -53,17 +53,15 @@ func Applies(h history.History) bool {
 // Judge checks h against each consistency model. `initial` holds the registers' initial values. Judge does not
 // check linearizability itself: the caller passes that verdict in `linearizable`.
 //
-// Each process is one session. Failed operations are ignored. So is a write of unknown outcome if nobody read
-// its value, except by the check of eventual consistency.
+// Each process is one session. Failed operations are ignored. A write of unknown outcome counts only if
+// somebody read its value. (The check of eventual consistency considers all such writes.)
 //
 // The checks work best if each value that was read was written only once to its key, counting the initial value
-// as a write:
+// as a write. Causal consistency and the session guarantees are then decided exactly, in about O(operations ×
+// processes) time. Sequential consistency is then decided by package isolation, which ignores lim.MemoryBytes.
 //
-//   - Causal consistency and the session guarantees are then decided exactly, in about
-//     O(operations × processes) time.
-//   - Sequential consistency is then decided by package isolation, which ignores lim.MemoryBytes. Otherwise
-//     it takes a bounded search, because the problem is NP-hard for several keys (Gibbons and Korach,
-//     "Testing shared memories", 1997).
+// If values repeat, sequential consistency is checked by a bounded search, because the problem is NP-hard for
+// several keys (Gibbons and Korach, "Testing shared memories", 1997).
 //
 // A check that runs out of time or memory gives the verdict Unknown. The check of eventual consistency always
 // runs to completion.
@@ -152,8 +150,9 @@ func (j Judgement) Strongest() string {
 //
 //	Still holds: causal consistency; sequential consistency is broken: ...
 //
-// It names the models of [Judgement.Strongest], and then the next stronger model that is violated, if any. It
-// leaves out linearizability's violations, which are explained elsewhere.
+// The sentence names the strongest models that the history satisfies. If a model above those is violated, it
+// goes on to explain the nearest one. It never explains a violation of linearizability, which is reported
+// elsewhere.
 func (j Judgement) Summary() string {
 	holding := j.strongestModels()
 	if len(holding) == 0 {

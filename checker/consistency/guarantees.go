@@ -57,9 +57,9 @@ func (o *causalOrder) checkSessionGuarantees(ctx context.Context) []Verdict {
 type sessionScan struct {
 	*causalOrder
 	session int
-	// newestByKey remembers the newest value that this session has read of each key, separately for each
-	// session that wrote the key. Say that another session wrote x=1 and then x=2, and this one has read both.
-	// The entry for x and that writer is then the latest read of x=2.
+	// newestByKey serves the check of monotonic reads. It has an entry for each key and each session that wrote
+	// to that key. Say that session P wrote x=1 and then x=2, and the session being checked has read both. The
+	// entry for x and P is then the latest read of x=2, because that is the newest of P's writes to x.
 	//
 	// An entry is an index in record.accesses, or `none`. The slices are indexed like causalOrder.byKey.
 	newestByKey [][]int
@@ -68,16 +68,20 @@ type sessionScan struct {
 	found          map[string]Verdict
 }
 
-// newestReads remembers the newest writes of one writer that a reader has seen. It keeps the reads of two
-// different keys, because the check of a read of x needs the newest write to some key other than x.
+// newestReads records how far one session, Q, has caught up with the writes of another session, P.
 //
-// Each field is the index of a read in record.accesses, or `none`.
+// Say that P accesses x and then writes y. Once Q has read that y, it must not read an older x. So to check Q's
+// read of x, we need the newest of P's writes that Q has read on any key other than x. Remembering reads of two
+// different keys is enough for that, because at least one of the two keys is not x.
+//
+// Each field is the index of one of Q's reads in record.accesses, or `none`.
 type newestReads struct {
 	// `newest` is the read that returned the writer's most recent write, of those seen so far. If the writer
 	// wrote y=1, x=1 and x=2, and all three were read, it is the read of x=2.
 	newest int
-	// newestOfOtherKey is like `newest`, but must be a read of a different key than that one. If the writer
-	// wrote y=1, x=1 and x=2, and all three were read, it is the read of y=1.
+	// newestOfOtherKey is the runner-up to the field `newest`, among the reads of other keys. If the writer
+	// wrote y=1, x=1 and x=2, and all three were read, then `newest` is the read of x=2, and newestOfOtherKey
+	// is the read of y=1.
 	newestOfOtherKey int
 }
 
@@ -218,12 +222,12 @@ func (w *sessionScan) recordRead(i int) {
 	}
 }
 
-// findNewerRead reports whether a session read a version of a key that is newer than the given write. If so, it
-// also returns that read. t holds the session's accesses to the key, and only the session's first prefixLen
-// operations count.
+// findNewerRead looks for a read that returned a newer version of a key than the one that `write` stored. It
+// searches t, which holds one session's accesses to that key, and stops after the session's first prefixLen
+// operations.
 //
-// Both operations are identified by their index in record.accesses. Pass the constant `initial` as the write to
-// stand for the key's initial value.
+// `write` and the result are indices into record.accesses. Pass the constant `initial` as `write` to compare
+// with the key's initial value.
 func (o *causalOrder) findNewerRead(t *keyAccesses, prefixLen, write int) (int, bool) {
 	n := countUpTo(prefixLen, t.reads)
 	if n == 0 {
@@ -251,13 +255,14 @@ func (o *causalOrder) findNewerRead(t *keyAccesses, prefixLen, write int) (int, 
 	return 0, false
 }
 
-// computePastOfReads fills in t.pastOfReads, which lets findNewerRead skip most of its scans.
+// computePastOfReads fills in t.pastOfReads, an index that tells findNewerRead at once whether any of a
+// session's reads of a key can have returned something newer than a given write.
 //
-// If a read returned something newer than a write W, then W is in the causal past of the write that the read
-// saw. So for each n, we merge the causal pasts of the writes that t.reads[:n+1] saw into one vector clock,
-// t.pastOfReads[n]. If W is not in that clock, none of these reads returned anything newer than W.
+// Each read returned the value of some write, its source. t.pastOfReads[n] is a vector clock of everything that
+// causally precedes the source of at least one of the reads t.reads[:n+1]. If a write is not covered by that
+// clock, none of those sources is newer than it.
 //
-// The clock is nil if none of the reads could be traced to a write.
+// The clock is nil if none of the reads has a known source.
 func (o *causalOrder) computePastOfReads(t *keyAccesses) {
 	t.pastOfReads = make([][]int32, len(t.reads))
 	var clock []int32

@@ -33,8 +33,8 @@ type access struct {
 	// `initial` if the operation read the key's initial value. It is unknownSource if the operation reads
 	// nothing, or if the history does not tell which write it saw.
 	source int
-	// `uncertain` is true for a write that was never acknowledged, if we cannot tell whether it took effect.
-	// Usually a read of its value would settle that. Here the value was read, but one of these applies:
+	// `uncertain` is true for an unacknowledged write if somebody read its value, but that does not prove that
+	// the write took effect. There are two such cases:
 	//
 	//   - Another write, or the initial state, could have supplied the same value.
 	//   - The only readers are compare-and-sets that may not have taken effect themselves.
@@ -52,8 +52,9 @@ type keyValue struct {
 	value history.Value
 }
 
-// writers lists, for each value ID, the writes that may have stored that value, as indices in record.accesses.
-// If a key began with the value, its list also has the sentinel `initial` (-1), because no write was needed.
+// writers says where each value may have come from. writers[id] lists the writes of the value with that ID, as
+// indices in record.accesses. If the value is the initial value of its key, the list also includes the sentinel
+// `initial` (-1).
 type writers [][]int
 
 // impossibility records an access whose result cannot occur in any order of the operations, such as a read of
@@ -64,16 +65,17 @@ type impossibility struct {
 }
 
 // record is a register history in the form that the checks in this package need. It keeps only the operations
-// that may have taken effect (the accesses), and groups them by process (the sessions). Where possible, it
-// links each read to the write whose value the read returned.
+// that may have taken effect, which we call accesses. The accesses of one process form a session. Where
+// possible, each read is linked to the write whose value it returned.
 type record struct {
 	accesses   []access
 	sessions   [][]int // by session: indices into accesses, in invocation order
 	keys       int
 	initialIDs []int // by key: the value ID of its initial value
 	writers    writers
-	// impossible lists the results that no order explains. These are reads of values that nobody wrote, and
-	// compare-and-sets that were refused although they found the expected value.
+	// impossible lists the operations whose results are wrong however the history is ordered. One kind is a
+	// read of a value that nobody wrote. The other is a compare-and-set that was refused, although the store's
+	// reply says that the current value was the expected one.
 	impossible []impossibility
 	ambiguous  string // why not every value can be traced to one write; empty if all can
 }
@@ -189,12 +191,12 @@ func writersOf(accesses []access, valueCount int, starts []int) writers {
 	return w
 }
 
-// findEffective works out which operations took effect, including those that were never acknowledged. A write
-// of unknown outcome gives itself away when somebody reads its value.
+// findEffective works out which operations took effect. An acknowledged operation did. A write of unknown
+// outcome did too if somebody read its value, and no other write could have supplied that value.
 //
-// Both results are indexed like `accesses`. certain[i] is true if operation i must have taken effect, and
-// maybe[i] is true if it only may have. If neither is true, nobody observed the operation, and the caller drops
-// it.
+// Both results are indexed like `accesses`. certain[i] is true if operation i must have taken effect. maybe[i]
+// is true if it is one of several possible sources of a value that was read. If neither is true, nobody
+// observed the operation, and the caller drops it.
 func findEffective(accesses []access, writers writers) (certain, maybe []bool) {
 	certain, maybe = make([]bool, len(accesses)), make([]bool, len(accesses))
 	// propagate follows the reads in `start` back to the writes that may have supplied their values, and marks
@@ -234,7 +236,8 @@ func findEffective(accesses []access, writers writers) (certain, maybe []bool) {
 			all = append(all, i)
 		}
 	}
-	// If a value has several possible writers, any of them may have taken effect.
+	// Follow the reads back to their writes a second time, now including the values that have several possible
+	// writers. We cannot tell which of those writers took effect, so mark them all in `maybe`.
 	propagate(maybe, all, false)
 	return certain, maybe
 }

@@ -23,7 +23,7 @@ const (
 )
 
 // stepsMax limits the work of the search, in addition to the limits on time and memory. Each call of
-// search.next counts as one step. The limit amounts to one to three seconds.
+// search.next counts as one step, and this many take between one and three seconds.
 const stepsMax = 30_000_000
 
 // search is a depth-first search for a total order of the operations that respects the order of each session
@@ -237,8 +237,8 @@ type wait struct {
 // noBlocker is the value of wait.blocker if no remaining operation could unblock wait.blocked.
 const noBlocker = -1
 
-// findWaitCycle explains a failed search. It goes back to the longest partial order that the search found, and
-// works out why no session could continue from there.
+// findWaitCycle explains a failed search. It goes back to the attempt that managed to order the most
+// operations, and works out why no session could continue from there.
 //
 // The result is usually a cycle, as in a deadlock: session A waits for an operation of B, and B waits for an
 // operation of A. If findWaitCycle meets an operation that nothing can unblock, it returns a single entry for
@@ -293,8 +293,8 @@ func (s *search) findBlocker(i int) int {
 }
 
 // encodeState returns the key under which the search's current state is cached in s.deadEnds. The state
-// consists of the value of each register, and the number of operations that each session has in the order. The
-// result is valid only until the next call.
+// consists of the value of each register, and of how many of each session's operations the search has placed so
+// far. The result is valid only until the next call.
 func (s *search) encodeState() []byte {
 	s.keyBytes = s.keyBytes[:0]
 	for _, n := range s.at {

@@ -61,9 +61,10 @@ func moveReadsFirst(ops []history.Op) []history.Op {
 		case !isReadOnly(op):
 			writes = append(writes, op)
 		case op.Outcome == history.OK:
-			// Of several reads with the same request and result, keep only the one that completes first. We are
-			// about to move the start of every read to the beginning of the history. So wherever the checker
-			// places that one read, it could place the others too.
+			// If several reads have the same request and result, checking one of them is enough. All reads are
+			// about to be given a start at the beginning of the history, so they will differ only in when they
+			// complete. Keep the one that completes first. If the register held its value by then, the later
+			// reads are satisfied too.
 			same := requestAndResult{op.In, op.Out}
 			at, met := first[same]
 			if !met {

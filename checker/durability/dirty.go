@@ -27,14 +27,14 @@ type Dirty struct {
 // initial value. It returns nil if h has any operation other than a read, write or compare-and-set.
 //
 // It looks for a value that was read and then vanished. For example, write(1) is acknowledged, write(2) times
-// out, a read returns 2, and a later read returns 1. A value v is reported if:
+// out, a read returns 2, and a later read returns 1. The value 2 is reported because all of these hold:
 //
-//   - No write of v was acknowledged.
-//   - No acknowledged compare-and-set replaced v.
-//   - After the last read of v, another read began and returned a value from before v was written.
+//   - No write of 2 was acknowledged.
+//   - No acknowledged compare-and-set replaced the 2.
+//   - After the last read of 2, another read found the register back at a value from before the 2.
 //
-// A value that was derived from an old value counts as old too. In the example, the later read might return the
-// 3 from cas(1, 3), which also shows that the 2 was gone.
+// It would make no difference if cas(1, 3) had run in between, so that the later read returned 3. That too
+// shows that the register was back at 1.
 //
 // The later read might merely be stale. Dirty.Certain is set only if the history rules that out.
 func DirtyReads(initial history.Value, h history.History) []Dirty {
@@ -58,25 +58,26 @@ func DirtyReads(initial history.Value, h history.History) []Dirty {
 	return all
 }
 
-// findOlderRead looks for a sign that the value `suspect` vanished from the register: a read that began after
-// lastRead, the last read of `suspect`, and returned an older value. It returns that read, or nil, along with
-// the origin of the older value.
+// findOlderRead looks for a sign that the write of unackedValue was rolled back: a read that began after
+// lastRead, the last read of that value, and returned an older value. It returns that read, or nil if there is
+// none. foundChain traces the older value back to the write that it came from.
 //
-// The read may just be stale, so `certain` reports whether the history rules that out. One way to rule it out
-// uses the reads after `healed`, the position in the history at which the last fault was healed.
+// `certain` is false if the read may merely have come from a lagging node. `healed` is the position at which
+// the last fault was healed, after which the nodes are expected to catch up.
 func (r *register) findOlderRead(
-	suspect history.Value, lastRead history.Op, healed int,
+	unackedValue history.Value, lastRead history.Op, healed int,
 ) (found *history.Op, foundChain casChain, certain bool) {
-	firstWrite := slices.MinFunc(r.stored[suspect], func(a, b *history.Op) int { return a.Invoke - b.Invoke }).Invoke
+	byInvoke := func(a, b *history.Op) int { return a.Invoke - b.Invoke }
+	firstWrite := slices.MinFunc(r.stored[unackedValue], byInvoke).Invoke
 	nodesWithout := map[history.NodeID]bool{}
 	for i := range r.allReads {
 		read := &r.allReads[i]
 		chain, known := r.casChainOf(read.Out.Value)
-		// Decide whether this read returned something older than the suspect value. A value that a
-		// compare-and-set stored is as old as the value that it replaced. For example, say that the register
-		// held 1, and then the suspect 2 was written. A read of the 3 from cas(1, 3) is as good as a read of 1,
-		// because the compare-and-set found 1 and not 2.
-		isOlder := known && chain.originCompleted <= firstWrite && !slices.Contains(chain.values, suspect)
+		// Decide whether this read shows the register as it was before unackedValue was written. Say that the
+		// register held 1, and unackedValue is 2. A read of 1 obviously qualifies. So does a read of the 3 from
+		// cas(1, 3), because that compare-and-set must have found 1 and not 2. So we trace the value back
+		// through any compare-and-sets, and test the age of the write at the start of that chain.
+		isOlder := known && chain.originCompleted <= firstWrite && !slices.Contains(chain.values, unackedValue)
 		if read.Invoke < lastRead.Complete || !isOlder {
 			continue
 		}
@@ -86,15 +87,16 @@ func (r *register) findOlderRead(
 		if read.Node == "" {
 			continue
 		}
-		// One node that lacks the suspect value may just be lagging. But if every node lacks it after the
-		// faults have healed and the nodes have had settleTime to catch up, the value is really gone. So
-		// collect these nodes.
+		// One node that returns an older value may just be lagging. But if every node does so, after the faults
+		// have healed and settleTime has passed, then unackedValue is really gone. Add this read's node to the
+		// nodes that have done so.
 		if read.Invoke > healed && read.Start-lastRead.End >= settleTime {
 			nodesWithout[read.Node] = true
 		}
-		// The suspect value is really gone if the node that once returned it has moved on without it. For
-		// example, n1 returns the suspect 2, then cas(1, 3) begins, and then n1 returns 3. n1 cannot be
-		// lagging, because it has applied a newer update, and yet that update found 1 and not 2.
+		// A single node can also prove the rollback, if it is the node that returned unackedValue. Say that n1
+		// returns 2, then cas(1, 3) begins, and then n1 returns 3. The 3 is not a stale value, because it was
+		// written after the read of 2. So the register really went back from 2 to 1, where the compare-and-set
+		// found it.
 		sameNodeMovedOn := read.Node == lastRead.Node && chain.lastInvoked > lastRead.Complete
 		if sameNodeMovedOn || len(nodesWithout) == len(r.nodes) {
 			return read, chain, true
@@ -179,11 +181,14 @@ func (r *register) casChainOf(v history.Value) (casChain, bool) {
 }
 
 // describe explains the dirty read to the user, in d.Sentences, and lists the three operations involved in
-// d.Named:
+// d.Named. In a typical case, they are:
 //
-//   - `write` tried to store d.Value, but was never acknowledged.
-//   - lastRead returned d.Value anyway.
-//   - olderRead then returned an older value, whose origin is given by `chain`.
+//   - `write`: write(2), which timed out.
+//   - lastRead: a read that returned 2 anyway.
+//   - olderRead: a later read that returned the earlier value 1.
+//
+// If olderRead returned a value that compare-and-sets had derived from the 1, `chain` lists the values in
+// between.
 func (d *Dirty) describe(h history.History, write, lastRead, olderRead history.Op, chain casChain) {
 	d.Named = []history.Op{write, lastRead, olderRead}
 	first := chain.values[len(chain.values)-1]

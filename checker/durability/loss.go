@@ -14,10 +14,12 @@ import (
 
 // This file finds out which acknowledged writes of a key were lost.
 //
-// The method is to check the writes and a single read against the object's property, with some writes made
-// optional. An optional write is given an unknown outcome, so the checker may leave it out. For example, a
-// client adds 1 and 2 to a set, and the last read finds only 1. That history is legal only if the add of 2 is
-// optional, which shows that this add was lost.
+// Say that a client adds 1 and 2 to a set, and the last read finds only 1. That history is illegal. But it
+// becomes legal if we pretend that the add of 2 timed out, because the checker may then leave that add out.
+// This shows that the add of 2 is the write that was lost.
+//
+// So we run the object's ordinary checker many times, on the writes and a single read. Each time, we make
+// different writes optional by giving them an unknown outcome.
 
 const (
 	// settleTime is the time allowed for an acknowledged write to become visible on every node.
@@ -115,8 +117,9 @@ func (l *lossFinder) findFinalRead() bool {
 	return len(l.acked) > 0
 }
 
-// checkWithRead checks l.property on a reduced history: the given read, and the writes that began before the
-// read completed. The writes in l.optional get an unknown outcome, so the checker may leave them out.
+// checkWithRead tests whether the given read is consistent with the writes, if we allow that those in
+// l.optional were lost. It runs the checker on a reduced history, which has only this read and the writes that
+// began before the read completed.
 func (l *lossFinder) checkWithRead(read history.Op) checker.Verdict {
 	var ops []history.Op
 	for _, op := range l.history.Ops {
@@ -125,12 +128,16 @@ func (l *lossFinder) checkWithRead(read history.Op) checker.Verdict {
 		case op.Invoke > read.Complete, op.Looked():
 			continue
 		case op.Outcome == history.Failed && !l.expected[op.In.Value]:
-			// A failed write had no effect, so drop it, as long as no compare-and-set expected its value.
+			// A failed write had no effect, so drop it. The next case handles the exception: if a
+			// compare-and-set expected this write's value, dropping the write could make the compare-and-set
+			// look wrong.
 			continue
 		case l.optional[op.ID] || op.Outcome == history.Failed:
-			// Let the checker decide whether this write took effect. That includes a failed write whose value a
-			// compare-and-set expected. If write(1) fails but cas(1, 2) succeeds, the store has a bug, but it has
-			// not lost a write. Keeping write(1) explains the 1, so that we do not report a loss.
+			// Give this write an unknown outcome, so that the checker is free to include it or leave it out.
+			//
+			// We also do that for a failed write if a compare-and-set expected its value. Say that write(1)
+			// fails, and yet cas(1, 2) succeeds. The store has a bug, but it has not lost a write. Without
+			// write(1), the history would be illegal, and we could mistake that for a loss.
 			op.Outcome = history.Unknown
 			op.Out = history.Output{}
 			op.Complete = history.Never
@@ -142,8 +149,8 @@ func (l *lossFinder) checkWithRead(read history.Op) checker.Verdict {
 	return v
 }
 
-// setOptionalWrites chooses the acknowledged writes that later calls of checkWithRead may treat as if they had
-// never taken effect. It replaces any earlier choice.
+// setOptionalWrites sets up the hypothesis that the given writes may have been lost, for checkWithRead to test.
+// It replaces any earlier hypothesis.
 func (l *lossFinder) setOptionalWrites(writes []history.Op) {
 	clear(l.optional)
 	for _, op := range writes {
@@ -182,9 +189,9 @@ func (l *lossFinder) isShownElsewhere() bool {
 	})
 }
 
-// unaskedNodes returns the nodes that might still have the write l.lost[0], because they served no late read.
-// A read is late if it began after the faults were healed, and at least settleTime after the write was
-// acknowledged.
+// unaskedNodes returns the nodes on which the missing write, l.lost[0], may still exist, because no client
+// looked for it there. A node has been asked only if it served a read that began after the faults were healed,
+// and at least settleTime after the write was acknowledged.
 func (l *lossFinder) unaskedNodes() []history.NodeID {
 	reads := append(slices.Clone(l.otherReads), l.finalRead)
 	return slices.DeleteFunc(slices.Clone(l.nodes), func(n history.NodeID) bool {

@@ -11,14 +11,15 @@ import (
 	"senkei/history"
 )
 
-// shortestBadPrefix returns the shortest non-linearizable ("bad") prefix of ops, and the operation whose
-// completion ends it. If a budget runs out, the prefix is bad but may not be the shortest.
+// shortestBadPrefix finds the point at which ops stops being linearizable. It returns the history up to that
+// point (the "bad" prefix), and the operation that completes there. If a budget runs out, the prefix is still
+// not linearizable, but a shorter one may exist.
 //
-// The candidate prefixes are given by `ends`: candidate i stops at the completion of ops[ends[i]]. `ends`
-// must be minimize.Ends(ops) or a leading part of it, and the last candidate must be bad.
+// `ends` lists the points to consider, as the indices of operations in order of completion. Pass
+// minimize.Ends(ops), or a leading part of it that reaches far enough to include a violation.
 //
-// Two hints speed up the search. `good` is the index of a candidate that is known to be linearizable, and
-// `try` is the index of the candidate to test first. To omit a hint, pass the sentinel minimize.Always.
+// `good` and `try` are optional hints, given as indices into `ends`, or -1 for no hint. The history is known to
+// be linearizable up to `good`, and `try` is the point to test first.
 func (p portfolio) shortestBadPrefix(
 	ctx context.Context, ops []history.Op, ends []int, good, try int,
 ) ([]history.Op, history.Op) {

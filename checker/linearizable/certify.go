@@ -81,8 +81,11 @@ func verifiableViolation(model string, steps, ops []history.Op, core checker.Cor
 	}
 	for {
 		some := slices.DeleteFunc(slices.Clone(known), func(op history.Op) bool { return !chosen[op.ID] })
-		// Add to the evidence every operation that package verify requires. The evidence stays
-		// non-linearizable, because the checker only omitted operations that cannot repair a violation.
+		// The verifier accepts a subset of the history as evidence only if it can tell that the omitted
+		// operations are irrelevant. Put back every operation for which it cannot tell.
+		//
+		// Doing so cannot make the subset linearizable, because the checker omitted an operation only if the
+		// violation exists both with and without it.
 		removable := verify.Removable(model, slices.Concat(steps, some))
 		added := map[history.Value]bool{}
 		for _, op := range known {
@@ -98,9 +101,9 @@ func verifiableViolation(model string, steps, ops []history.Op, core checker.Cor
 			return v
 		}
 		for _, op := range known {
-			// The evidence for the violation has just gained some operations, say an append of 3 to a list.
-			// The violation may depend on where 3 appears in the list, so also add the operations that
-			// returned 3.
+			// Say that we have just put back an append of 3 to a list. The violation may depend on where in the
+			// list the 3 ended up, and only the reads of the list show that. So also put back every operation
+			// whose result contains 3.
 			shows := func(v history.Value) bool { return added[v] }
 			chosen[op.ID] = chosen[op.ID] || slices.ContainsFunc(slices.Collect(op.Out.Value.Elements()), shows)
 		}

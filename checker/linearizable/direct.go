@@ -57,21 +57,19 @@ func (p portfolio) decideDirectly(ctx context.Context, ops []history.Op) directR
 	return p.decideByParts(ctx, ops)
 }
 
-// memoryUnits returns the size of ops for the purpose of memory estimates. Each operation counts as one unit.
-// A transaction also counts one unit per micro-operation, estimated from the length of its text.
-//
-// The count is tripled if ops has a gradual drain, an operation that empties a queue one element at a time
-// (see model.Gradual). The model's decider splits such a drain into synthetic dequeues, up to one for each
-// operation in ops, and these need memory too.
+// memoryUnits measures the size of a history, for estimating how much memory a model needs to check it. Each
+// operation counts as one unit, and so does each read or write inside a transaction.
 func memoryUnits(ops []history.Op) (n int64) {
 	const shortest = len(`["r",1,null],`)
 	for i := range ops {
 		n++
 		if ops[i].In.F == history.Txn {
-			n += int64(len(ops[i].In.Value) / shortest)
+			n += int64(len(ops[i].In.Value) / shortest) // estimated from the length of the text
 		}
 	}
 	if model.HasGradual(ops) {
+		// The history empties a queue with a drain that is not atomic (see model.Gradual). The model splits
+		// such a drain into single dequeues, up to one for each operation in ops. Leave ample room for those.
 		n *= 3
 	}
 	return n
@@ -113,9 +111,9 @@ func (p portfolio) decideByZones(ctx context.Context, ops []history.Op) directRe
 	}
 	z, inferred := p.cell.newZones(ops), false
 	if z.Foreign {
-		// The algorithm must know the register's value before and after each operation, but an operation such
-		// as an append of "b" does not show them. Deduce the values from the other operations (see
-		// Cell.Infer): if a read returned "ab", the value before the append was "a".
+		// Package zones needs to know which value each operation found in the register, and which value it left
+		// there. An operation such as append("b") reveals neither, so try to deduce both from the other
+		// operations (see Cell.Infer). If a read returned "ab", for example, the append changed "a" to "ab".
 		z, inferred = p.cell.newInferredZones(ops)
 		if !inferred {
 			return directResult{}
@@ -137,11 +135,11 @@ func (p portfolio) decideByZones(ctx context.Context, ops []history.Op) directRe
 	}}
 }
 
-// locateByZones pinpoints a violation in a register's history. z is the fast checker for registers with
-// unique values, and has found `violation` in ops.
+// locateByZones finds the operation to blame for a register's violation: the one whose completion first makes
+// the history non-linearizable. z must already have checked ops, with the result `violation`.
 //
-// The result blames the operation whose completion first makes the history non-linearizable. As evidence, it
-// lists a few operations that prove the violation, or failing that, the whole history up to that completion.
+// The finding lists a few operations that prove the violation. If z cannot single those out, it lists the whole
+// history up to the blamed operation.
 func (p portfolio) locateByZones(
 	ctx context.Context, z *zones.Zones, violation zones.Violation, ops []history.Op,
 ) finding {
@@ -160,17 +158,17 @@ func (p portfolio) locateByZones(
 	return f
 }
 
-// shortestByZones returns the position at which the shortest non-linearizable prefix of ops ends. If a budget
-// runs out, a shorter prefix may exist.
+// shortestByZones returns the position at which a register's history, ops, stops being linearizable. If a
+// budget runs out, it settles for the earliest position at which it has proved a violation so far.
 //
-// z is the fast checker for registers with unique values, and `violation` is what z found in the whole
-// history.
+// z is the checker for registers whose writes all have different values. It must already have checked ops, with
+// the result `violation`.
 func (p portfolio) shortestByZones(
 	ctx context.Context, z *zones.Zones, violation zones.Violation, ops []history.Op,
 ) int {
-	// We look for the shortest illegal prefix of the history by bisection, and a good first guess saves most
-	// of the work. Guess that the history turns illegal when the last operation involved in the known
-	// violation completes. The guess is right if the history has no other violation.
+	// We know of one violation, but the history may have an earlier one, so we bisect to find the first. A good
+	// initial guess saves most of that work. Guess that the known violation is the first, which would mean that
+	// the history turns illegal as soon as all operations of that violation have completed.
 	suggested := z.LastEnd(z.Core(violation, math.MaxInt), math.MaxInt)
 	check := func(position int) (engine.Answer, int) {
 		if ctx.Err() != nil {
@@ -179,12 +177,12 @@ func (p portfolio) shortestByZones(
 		violation, ok, applies := z.Decide(position)
 		switch {
 		case !applies:
-			// The fast checker cannot handle this prefix, because some value may have been written twice in
-			// it. Use the general search instead.
+			// z can check only histories in which no value is written twice, and this prefix may not be one of
+			// them. Use the general search instead.
 			//
-			// This can happen although the whole history has no duplicate write. Say that one client writes
-			// 5, and another client's compare-and-set to 5 is refused. If the prefix ends before the refusal,
-			// the compare-and-set might still succeed.
+			// A prefix can have that problem even though the whole history does not. Say that one client writes
+			// 5, and another client's compare-and-set to 5 is refused. In a prefix that ends before the
+			// refusal, the compare-and-set might still succeed, so 5 has two possible writers.
 			return p.search(ctx, minimize.Prefix(ops, history.Op{Complete: position}), 0).Answer, minimize.Always
 		case ok:
 			return engine.Legal, minimize.Always
@@ -235,11 +233,11 @@ func callDecider(ctx context.Context, d decider, ops []history.Op) (model.Decisi
 	return d.Decide(ops)
 }
 
-// prefixSearchSteps limits the work of pinpointing a violation, which involves checking many prefixes of the
-// history. If the model's fast algorithm cannot handle a prefix, we search that prefix for a legal order,
-// with this many steps per operation. The limit can be low, because running out only makes the explanation
-// less precise.
-const prefixSearchSteps = 1 << 4
+// prefixSearchStepsPerOp is the step limit, per operation, for searching one prefix of a history for a legal
+// order. We check many prefixes to find out where a violation first appears, and need this search for those
+// that the model's own algorithm cannot handle. The limit can be low, because running out only makes the
+// explanation less precise.
+const prefixSearchStepsPerOp = 1 << 4
 
 // locateByDecider pinpoints a violation, for a model that has its own checking algorithm, d. It finds the
 // shortest non-linearizable prefix of ops, and blames the operation whose completion ends that prefix.
@@ -262,7 +260,7 @@ func (p portfolio) locateByDecider(ctx context.Context, d decider, ops []history
 		before, applies := callDecider(ctx, d, cut)
 		a := engine.Illegal
 		if !applies {
-			before, a = model.Decision{}, p.search(ctx, cut, minimize.CoreSteps+prefixSearchSteps*len(cut)).Answer
+			before, a = model.Decision{}, p.search(ctx, cut, minimize.CoreSteps+prefixSearchStepsPerOp*len(cut)).Answer
 		} else if before.Legal {
 			a = engine.Legal
 		}

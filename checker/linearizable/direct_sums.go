@@ -12,21 +12,21 @@ import (
 	"senkei/history"
 )
 
-// This file holds the specialized check for counters and banks. The model of such an object can represent
-// each state by a single number, called its sum (see model.Sums). Every operation then either adds to that
-// number or reads it. It remains to find an order in which each read returns the total of the additions
-// before it, and linearizable/sums does that.
+// This file holds the specialized check for counters and banks. It treats such an object as a single number,
+// called its sum (see model.Sums). For a counter that is simply the value, and for a bank it is a checksum of
+// the balances. Every operation then either adds to the sum or reads it, and package linearizable/sums looks
+// for an order in which each read returns the total of the additions before it.
 //
-// Different states can have the same sum, so the model may still reject that order. The order is therefore
-// replayed on the model before it is accepted.
+// Checksums can collide, so an order that works for the sums is replayed on the real model before it is
+// accepted.
 
 // These constants limit the searches that check a counter or a bank. No search is the fastest on every
 // history, so decideBySums tries several, and moves on to the next when one runs out of steps. The limits are
 // listed in the order in which the searches run.
 const (
-	// quickRisingStepsPerOp is the step limit for the first run of Sums.DecideRising, a search for counters
-	// that never decrease. The limit is low because Sums.Arrange, which runs next, is faster if every
-	// increment has a different size.
+	// quickRisingStepsPerOp is the step limit, per operation, for the first run of Sums.DecideRising, a search
+	// for counters that never decrease. That search is slow if every increment has a different size. The low
+	// limit makes it give up early on such a history, and leave it to Sums.Arrange, which is faster there.
 	quickRisingStepsPerOp = 1 << 11
 	// arrangeStepsPerOp is the step limit for Sums.Arrange, a quick search that can find a legal order but
 	// cannot prove a violation.
@@ -34,8 +34,9 @@ const (
 	// risingStepsPerOp is the step limit for retrying Sums.DecideRising, the search for counters that never
 	// decrease, after the quick searches have failed.
 	risingStepsPerOp = 1 << 15
-	// generalStepsPerOp is the step limit for the general search, which works for any model. On a counter,
-	// that search beats the specialized Sums.Decide when many sets of increments have the same total.
+	// generalStepsPerOp is the step limit, per operation, for trying the general search, which works for any
+	// model. It gets a short try before the exhaustive Sums.Decide, because it is the faster of the two when
+	// many sets of increments have the same total.
 	generalStepsPerOp = 1 << 9
 	// exhaustiveStepsPerOp is the step limit for Sums.Decide, the exhaustive search that runs when all
 	// quicker ones have failed.
@@ -118,14 +119,15 @@ func findingFromSums(ops []history.Op, terms model.Sums, proof *sums.Proof) find
 		f.steps = nil
 		return f
 	}
-	// The proof starts in the middle of the history, so it lacks the earlier additions. That is fine if the
-	// model accepts any starting sum, which it signals with a nil terms.Step.
+	// The evidence begins in the middle of the history, with a read of, say, 7. It omits the earlier increments
+	// that brought the sum to 7. If the model does not know its initial state, it accepts a first read of any
+	// value, so the evidence is complete as it is. Such a model leaves terms.Step nil.
 	if terms.Step == nil {
 		return f
 	}
-	// The model starts from a fixed sum, so the proof has to account for the additions that completed before
-	// its first read began. To keep the proof short, merge them into one synthetic operation: add(3) and
-	// add(4) become add(7).
+	// This model knows its initial state, such as 0 for a counter. If the evidence began with a read of 7 and
+	// omitted the earlier add(3) and add(4), that read would look like the violation. So stand in for all
+	// omitted additions with one synthetic operation, here add(7).
 	var before []history.Op
 	for i, op := range ops {
 		if !terms.Terms[i].Reads && op.Outcome == history.OK && op.Complete < ops[proof.First].Invoke {

@@ -15,7 +15,10 @@
 //   - linearizable/porcupine runs the Porcupine checker, as a cross-check.
 //   - linearizable/minimize shrinks a violation, and linearizable/explain describes it.
 //
-// Throughout, a position is the index of an event in the history, and an operation's end is its completion. A
-// bad prefix is a prefix that is not linearizable, and the culprit is the operation whose completion ends the
-// shortest one.
+// These packages share a few terms:
+//
+//   - A position is the index of an event (an invocation or a completion) in the history.
+//   - The end of an operation is its completion.
+//   - A bad prefix is an initial part of the history that is not linearizable.
+//   - The culprit is the operation whose completion first makes the history non-linearizable.
 package linearizable

@@ -48,7 +48,7 @@ func (l linearizable) explain(ctx context.Context, key string, h history.History
 	}
 	essential := f.essential
 	if len(essential) == 0 {
-		essential = explain.Essential(ctx, l.Object, model.Apart(l.contradictionCandidates(h.Ops, core, *evidence)),
+		essential = explain.Essential(ctx, l.Object, model.Apart(l.historyToExplain(h.Ops, core, *evidence)),
 			model.Apart(core), l.limits.MemoryBytes)
 		essential = restrictToParts(model.Whole(essential, core), evidence.Parts)
 	}
@@ -90,22 +90,22 @@ func (l linearizable) explain(ctx context.Context, key string, h history.History
 // search only a minimized version of the history.
 const contradictionSearchOpsMax = 5000
 
-// contradictionCandidates chooses the operations to search when explaining a violation. Normally it returns
-// the whole history, ops, up to the completion of e.Culprit, which revealed the violation. If that would be
-// too costly to search, it returns `core`, the minimized version of the history.
-func (l linearizable) contradictionCandidates(ops, core []history.Op, e checker.Core) []history.Op {
+// historyToExplain returns the history in which to look for operations that contradict each other. Normally
+// that is all of ops, up to the point at which the violation appeared (the completion of e.Culprit). If that
+// history is too long to search, it returns `minimized`, a shortened history that has the same violation.
+func (l linearizable) historyToExplain(ops, minimized []history.Op, e checker.Core) []history.Op {
 	length := slices.IndexFunc(ops, func(op history.Op) bool { return op.Invoke > e.Culprit.Complete })
 	if length < 0 {
 		length = len(ops)
 	}
 	if length > contradictionSearchOpsMax {
-		return core
+		return minimized
 	}
 	known := minimize.Prefix(ops, e.Culprit)
 	// If the violation involves only some keys of a transactional store, remove the accesses to other keys.
 	//
-	// Do not filter a queue's operations by element in the same way, because the elements are not
-	// independent. A dequeue that returned 1 cannot have taken 2, and the contradiction may rest on that.
+	// The same shortcut would be wrong for the elements of a queue. Say that the violation is that 2 went
+	// missing. A dequeue that returned 1 still matters, because its result shows that it did not take the 2.
 	if len(e.Parts) > 0 && e.Culprit.In.F == history.Txn {
 		known = minimize.Within(known, e.Parts)
 	}
@@ -115,8 +115,8 @@ func (l linearizable) contradictionCandidates(ops, core []history.Op, e checker.
 // restrictToParts shortens operations for display, by hiding their accesses to anything but the given keys or
 // elements. With parts = [x], a transaction on the keys x and y shows only its accesses to x.
 //
-// An operation that does not touch x at all is shown unchanged, because the explanation needs every one of
-// ops.
+// It never drops an operation, because the explanation refers to each of them. An operation that does not touch
+// x at all is returned unchanged.
 func restrictToParts(ops []history.Op, parts []string) []history.Op {
 	shown := slices.Clone(ops)
 	for i := range shown {

@@ -72,9 +72,9 @@ type boundedModel interface {
 type cell interface {
 	// newZones prepares the fast check of ops that works if every write has a different value.
 	newZones(ops []history.Op) *zones.Zones
-	// newInferredZones is like newZones, for operations that do not say which value they replaced, such as
-	// appends. It first deduces those values from the results in ops (see model.Cell.Infer). ok is false if
-	// the model can deduce nothing.
+	// newInferredZones prepares the fast check for unique values (package zones) when ops includes operations
+	// such as appends. An append does not say which value it produced, so the model first has to deduce that
+	// from what the reads returned (see model.Cell.Infer). ok is false if the model can deduce nothing.
 	newInferredZones(ops []history.Op) (z *zones.Zones, ok bool)
 	// windowOpeners returns two functions, each of which sets up a search of a short stretch (a window) of
 	// ops. The first kind of search tracks only whether the object holds one particular value. The second

@@ -36,13 +36,13 @@ func (p portfolio) splitByPart(ops []history.Op) []model.Part {
 // isIllegalPart reports whether a short search proves that the operations on one part of an object, such as
 // one key, are not linearizable.
 func isIllegalPart(p model.Part, ctx context.Context, lim checker.Limits) bool {
-	return partChecker(p, lim).decide(ctx, p.Ops, len(p.Ops)+partSteps).Answer == engine.Illegal
+	return partChecker(p, lim).decide(ctx, p.Ops, len(p.Ops)+partBacktrackSteps).Answer == engine.Illegal
 }
 
-// partSteps keeps the separate check of one part of an object, such as one key of a store, short. The search
-// gets one model step per operation, plus this many for backtracking. A violation that involves only a few
-// operations takes little backtracking to find.
-const partSteps = 1 << 14
+// partBacktrackSteps limits the quick search that checks one key of a store, or another part of an object, on
+// its own. The search gets one model step per operation, plus this many for backtracking. That is enough for a
+// violation that involves only a few operations.
+const partBacktrackSteps = 1 << 14
 
 // decideByParts checks each part of a composite object, such as each key of a store, on its own. It answers
 // Illegal if it finds a part whose history is not linearizable, and Undecided otherwise.
@@ -58,9 +58,10 @@ func (p portfolio) decideByParts(ctx context.Context, ops []history.Op) directRe
 	}
 }
 
-// locateByParts finds the shortest non-linearizable prefix of ops, and blames the operation that completes
-// last in it. `parts` holds the separate histories of the object's parts, such as the keys of a store. The
-// history in parts[0] must be non-linearizable.
+// locateByParts finds the operation whose completion first makes ops non-linearizable. It is for objects with
+// several parts, such as a store with many keys, and `parts` holds the separate history of each part.
+//
+// The caller must already have found a violation in parts[0], which locateByParts takes on trust.
 func (p portfolio) locateByParts(ctx context.Context, ops []history.Op, parts []model.Part) (f finding) {
 	ends := minimize.Ends(ops)
 	// Check each part, such as each key of a store, on its own. illegalAt starts at the end of the history,
@@ -75,8 +76,9 @@ func (p portfolio) locateByParts(ctx context.Context, ops []history.Op, parts []
 			illegalAt = min(illegalAt, f.culprit.Complete)
 		}
 	}
-	// The whole history may turn illegal before illegalAt. A store, for example, can violate atomicity across
-	// two keys while each key still looks fine on its own. So test shorter prefixes too.
+	// illegalAt is where a single key first shows a violation, but a violation that spans several keys may come
+	// earlier. A transaction can be non-atomic across x and y, for example, while x and y each look fine alone.
+	// So test shorter prefixes of the whole history too.
 	bad := minimize.EndAt(ops, ends, illegalAt)
 	f.bad, f.culprit = p.shortestBadPrefix(ctx, ops, ends[:bad+1], minimize.Always, bad-1)
 	return p.attributeToPart(ctx, ops, f)
@@ -114,9 +116,9 @@ type culpritPart struct {
 	finding
 }
 
-// explain describes a violation of a composite object, such as a store, that shows in one part alone, such as
-// one key. It uses only the operations on that part. `culprit` is the operation to blame, as it appears in
-// the history of the whole object.
+// explain describes the violation using only the operations on this part, such as one key of a store. Those
+// operations may be fragments of larger ones, so the caller passes the operation to blame, `culprit`, in its
+// complete form.
 func (b culpritPart) explain(
 	ctx context.Context, key string, h history.History, culprit history.Op, lim checker.Limits,
 ) *checker.Core {

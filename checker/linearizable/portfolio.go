@@ -39,15 +39,16 @@ const (
 	// With full-length turns from the start, 15 of the 293 benchmark histories would take up to 3.8 times as
 	// many steps.
 	firstTurnSteps = turnSteps / 8
-	// soloExtraSteps sets the head start of the depth-first search. Before the other engines join, it gets
-	// one step per operation plus this many, which is enough to finish if it hardly backtracks.
+	// soloExtraSteps sets how long the depth-first search runs alone, before any other search is started. It
+	// runs alone for one step per operation plus soloExtraSteps. That is enough to finish a history that needs
+	// hardly any backtracking.
 	//
 	// The value is a compromise. Lowering it to 0 makes ten benchmark histories up to 2.7 times as costly.
 	// Raising it to 20,000 saves a quarter on some histories, but makes others 3.8 times as costly.
 	soloExtraSteps = 500
-	// frontierDelayRounds is how many rounds the breadth-first search (search.Frontier) sits out at the
-	// start. In a round, each other engine gets one turn. The delay gives a head start to the cheap searches
-	// of short stretches of the history (relax.NewWindows).
+	// frontierDelayRounds delays the start of the breadth-first search (search.Frontier), until the searches
+	// that are already running have had this many turns each. That gives a head start to relax.NewWindows,
+	// which finds many violations cheaply by looking at only a few operations.
 	//
 	// Without this delay, two of the 293 benchmark histories take twice as many steps. A delay of ten does no
 	// better or worse than three.
@@ -71,11 +72,11 @@ type outcome struct {
 	engine.Answer
 	// engineName names the search that answered. If no search answered, it names the search that got furthest.
 	engineName string
-	// endsPassed is the number of operation completions that the furthest search got past. endsTotal is the
-	// number of completions in the history.
+	// These fields say how much of the history was checked. The history has endsTotal completions, and some
+	// search found a legal order up to and including the first endsPassed of them.
 	endsPassed, endsTotal int
-	// stuckAt is the position of the first completion that every search failed to pass, or -1 if unknown. The
-	// history is linearizable up to just before that position.
+	// stuckAt is the position of the first completion that no search could fit into a legal order, or -1 if
+	// unknown. The history is linearizable up to just before that position.
 	stuckAt int
 	order   []int // a legal order as operation IDs, if Limits.Orders is set and one was found
 	steps   int   // total over all engines
@@ -102,7 +103,8 @@ func (p portfolio) decide(ctx context.Context, ops []history.Op, stepsMax int) o
 	return p.search(ctx, ops, stepsMax)
 }
 
-// search is like decide, but skips decideDirectly.
+// search checks ops, which are sorted by Invoke, by racing the general searches for a legal order against each
+// other. After about stepsMax steps it gives up with OutOfTime; 0 means no limit.
 func (p portfolio) search(ctx context.Context, ops []history.Op, stepsMax int) outcome {
 	memory := p.limits.MemoryBytes - search.TimelineBytes(len(ops))
 	if memory < 0 || len(ops) > engine.CountMax {
@@ -266,8 +268,10 @@ func (r *competition) outcome() outcome {
 	return out
 }
 
-// order returns a legal order, as operation IDs, or nil if a budget runs out first. The order always comes
-// from the depth-first search. If another engine won, the depth-first search is first run to its end.
+// order returns a legal order, as operation IDs, or nil if a budget runs out first.
+//
+// Only the depth-first search records its order. So if a different search was the first to prove the history
+// legal, the depth-first search has to be run to its end here.
 func (r *competition) order(ctx context.Context) []int {
 	c := r.competitors[0]
 	if c.answer == engine.Undecided {

@@ -23,7 +23,7 @@ import (
 // DefaultSettle is the default time that replicas are given to agree. See Options.Settle.
 const DefaultSettle = 5 * time.Second
 
-// Options configures a property.
+// Options configures the convergence checks [Set], [Counter] and [Log].
 type Options struct {
 	// Settle is the time that the replicas are given to agree. It counts from the end of the last update or fault.
 	Settle time.Duration

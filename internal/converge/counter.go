@@ -64,7 +64,7 @@ type counterAdds struct {
 const sumMax = math.MaxInt64 / 4
 
 // sumAdds summarizes the adds of a counter. If a delta is not an integer or a sum is too large, the counter
-// cannot be checked, and doubt says why.
+// cannot be checked. The second result then gives the reason, and is empty otherwise.
 func sumAdds(o object) (adds counterAdds, doubt string) {
 	adds = counterAdds{bounds: []Range{{}}, end: -1}
 	for i := range o.ops {
@@ -165,8 +165,10 @@ func checkLastCounterReads(o object, adds counterAdds, reads []*history.Op) find
 	return result
 }
 
-// explainSum explains a final read that matches none of the possible sums. There is no telling which add was lost or
-// repeated. The evidence therefore shows just one add, the last one that was acknowledged.
+// explainSum explains a final read that matches none of the possible sums.
+//
+// There is no telling which add was lost or repeated, and listing them all would not help. So the evidence
+// shows only the last acknowledged add, from which the user can see how much later the read came.
 func explainSum(o object, adds counterAdds, sums []Range, read *history.Op) finding {
 	n, _ := parseCount(read.Out.Value)
 	f := finding{

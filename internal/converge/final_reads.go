@@ -26,15 +26,17 @@ type instant struct {
 // endOf returns the instant at which an operation ended.
 func endOf(op *history.Op) instant {
 	if op.Outcome == history.Unknown {
-		// The operation never completed, so its only position in the sequence of events is that of its
-		// invocation. It does have an end time: the time at which the client gave up waiting.
+		// The client gave up waiting, so the history has no completion event for this operation. Use the
+		// position of its invocation instead. op.End is still valid: it is the time at which the client gave
+		// up.
 		return instant{op.Invoke, op.End}
 	}
 	return instant{op.Complete, op.End}
 }
 
-// quiescence marks the end of the last fault or update, across all keys. If a fault was never healed, the
-// `position` field is history.Never.
+// quiescence is the moment from which the replicas are left in peace to converge. By then every update, on any
+// key, has ended, and every fault has been healed. If a fault was never healed, the `position` field is
+// history.Never.
 type quiescence struct {
 	instant
 	settle    time.Duration
@@ -42,9 +44,9 @@ type quiescence struct {
 }
 
 // findQuiescence returns the instant by which all updates and faults had ended, and whether any update was
-// acknowledged. updateFunc says which operations are the updates, such as history.Add for a set.
+// acknowledged. The updates are the operations of the kind updateKind, such as history.Add for a set.
 func findQuiescence(
-	keys keyedOps, faults []history.Span, updateFunc history.Func, settle time.Duration,
+	keys keyedOps, faults []history.Span, updateKind history.Func, settle time.Duration,
 ) (q quiescence, acknowledged bool) {
 	q = quiescence{instant: instant{position: -1}, settle: settle, hadFaults: len(faults) > 0}
 	extend := func(end instant) { q.position, q.time = max(q.position, end.position), max(q.time, end.time) }
@@ -53,7 +55,7 @@ func findQuiescence(
 	}
 	for _, ops := range keys {
 		for i := range ops {
-			if op := &ops[i]; op.In.F == updateFunc && op.Outcome != history.Failed {
+			if op := &ops[i]; op.In.F == updateKind && op.Outcome != history.Failed {
 				extend(endOf(op))
 				acknowledged = acknowledged || op.Outcome == history.OK
 			}
@@ -81,9 +83,9 @@ func (q quiescence) describeWait(read *history.Op, update history.Func) string {
 	return text
 }
 
-// describeWhyInconclusive is for a read that lacks an update, but does not prove that the store lost the
-// update. It returns the reason, such as "a fault was never healed". The argument `update` is the kind of
-// operation to name in the text: add or append.
+// describeWhyInconclusive explains why we cannot report a loss, even though `read` is missing an update. It
+// returns a phrase such as "a fault was never healed". `update` is the kind of operation to name in that
+// phrase: add or append.
 func (q quiescence) describeWhyInconclusive(read *history.Op, update history.Func) string {
 	switch {
 	case q.position == history.Never:
@@ -118,8 +120,8 @@ func (o object) lastReads(reads []*history.Op) []*history.Op {
 		case isLastOnNode:
 			last = append(last, read)
 		case isLastOfClient && o.quiet.isFinal(read):
-			// A later read covers this node already. But this client's last read began after the time allowed
-			// for the replicas to agree, so it must show every update as well.
+			// This is not the last read on its node, but it is the last one by this client. It began after the
+			// replicas should have agreed, so it too must show every update, and is worth checking.
 			last = append(last, read)
 		case isLastOfClient && read.Node == "" && read.Invoke > o.quiet.position:
 			// We want the last read of every replica, but this history does not say which node answered. Each
@@ -132,10 +134,11 @@ func (o object) lastReads(reads []*history.Op) []*history.Op {
 	return last
 }
 
-// findNodeWithoutRead looks for a node that served none of the given reads. A loss on such a node would have
-// gone unnoticed. It returns a phrase that names the node in a message, such as " on n2".
+// findNodeWithoutRead looks for a node that served none of the given reads. Such a node could have lost data
+// without anybody noticing. The result `on` names the node in a form that fits into a sentence, such as " on
+// n2".
 //
-// A history without node names is treated as having one unnamed node, whose phrase is "".
+// A history without node names is treated as having one unnamed node, for which `on` is "".
 func (o object) findNodeWithoutRead(reads []*history.Op) (on string, found bool) {
 	isRead := map[history.NodeID]bool{"": true}
 	for _, read := range reads {

@@ -15,8 +15,8 @@ import (
 //
 // Offsets may have gaps, but the log must obey these rules:
 //
-//   - Each offset holds one message. A message that was appended n times occupies at most n offsets. Failed
-//     appends do not count.
+//   - Each offset holds one message.
+//   - The log has no more copies of a message than there were appends of it. Failed appends do not count.
 //   - The offsets of a client's appends on one node increase.
 //   - A poll returns messages in order from the requested offset, and misses none. It may stop early.
 //   - Once the replicas have had time to agree, a poll may be empty only if it starts past the last message.
@@ -24,9 +24,9 @@ import (
 // The verdict is Valid only if the clients polled enough to expose a lost message. Each acknowledged message
 // must appear in some poll, and every node must have been polled up to the end of the log.
 //
-// A poll has one of two forms:
-//   - Without a key, it asks for {"k":offset,…} and returns {"k":[[offset,message],…],…}.
-//   - With a key, it returns a plain list of messages. Their offsets are assumed to have no gaps.
+// A poll of one log names that log in its Key field, and returns a plain list of messages, whose offsets are
+// assumed to have no gaps. A poll of several logs leaves Key empty. It asks for {"log":offset,…} and returns
+// {"log":[[offset,message],…],…}.
 func Log(o Options) checker.Property {
 	return checker.Scanned{
 		Scanner: property{Options: o, noun: "log", update: history.Append, regroup: distributePolls, check: checkLog},
@@ -120,9 +120,9 @@ func (l *logHistory) record(e entry, op *history.Op) finding {
 	return finding{}
 }
 
-// claim describes the operation that revealed the message in slot s. An example is "process 2's append of 7 on n1 got
-// offset 3".
-func (l *logHistory) claim(s slot) string {
+// describeSlot returns a phrase that says how we know that a message is at an offset, such as "process 2's
+// append of 7 on n1 got offset 3".
+func (l *logHistory) describeSlot(s slot) string {
 	if op := s.known; op.In.F == history.Append {
 		return fmt.Sprintf("%s's append of %s%s got offset %d%s", op.Who(), show(s.value), op.On(), s.offset, l.of())
 	}
@@ -136,7 +136,7 @@ func (l *logHistory) contradiction(summary string, a, b slot) finding {
 		a, b = b, a
 	}
 	return finding{
-		summary: summary, sentence: l.claim(a) + ", but " + l.claim(b), culprit: b.known,
+		summary: summary, sentence: l.describeSlot(a) + ", but " + l.describeSlot(b), culprit: b.known,
 		others: slices.Concat([]*history.Op{a.known}, l.mayHaveAppended(a.value), l.mayHaveAppended(b.value)),
 	}
 }
@@ -164,7 +164,9 @@ func (l *logHistory) checkOrigins() finding {
 		}
 		appends := origins[s.value]
 		earlier[s.value] = append(twins, s)
-		f := finding{summary: "a poll returned a message that was not appended", culprit: s.known, sentence: l.claim(s)}
+		f := finding{
+			summary: "a poll returned a message that was not appended", culprit: s.known, sentence: l.describeSlot(s),
+		}
 		switch {
 		case len(twins) < len(appends) && appends[len(twins)].Invoke < s.known.Complete:
 			continue
@@ -205,7 +207,8 @@ func (l *logHistory) checkAppendOrder() finding {
 		if before, ok := previous[sessionOf(op)]; ok && offset < before.offset {
 			return finding{
 				summary: "the offsets of a client's appends went back", culprit: op, others: []*history.Op{before.known},
-				sentence: fmt.Sprintf("%s, but its later append of %s got offset %d", l.claim(before), show(s.value), offset),
+				sentence: fmt.Sprintf("%s, but its later append of %s got offset %d",
+					l.describeSlot(before), show(s.value), offset),
 			}
 		}
 		previous[sessionOf(op)], taken[offset] = s, s
@@ -258,7 +261,7 @@ func (l *logHistory) checkPoll(p poll) (f finding, onlyStartIsWrong bool) {
 		return finding{
 			summary: "a poll skipped a message", culprit: p.op,
 			others:   append([]*history.Op{s.known}, l.mayHaveAppended(s.value)...),
-			sentence: fmt.Sprintf("%s, but %s skipped it and returned offset %d", l.claim(*s), subject, to),
+			sentence: fmt.Sprintf("%s, but %s skipped it and returned offset %d", l.describeSlot(*s), subject, to),
 		}
 	}
 	start, _ := slices.BinarySearch(l.offsets, first)
@@ -276,9 +279,9 @@ func (l *logHistory) checkPoll(p poll) (f finding, onlyStartIsWrong bool) {
 	if asked == start {
 		return finding{}, false
 	}
-	// The poll began at a higher offset than it asked for, and so skipped some messages. Look for a skipped
-	// message that no poll ever returned. The store may have lost that message, which is more serious than a
-	// wrong starting offset.
+	// The client asked to read the log from one offset, but the reply starts at a higher one, and skips some
+	// messages. If no other read of the log returned a skipped message either, the store may have lost it. That
+	// is more serious than a wrong starting offset, so look for such a message first.
 	for _, offset := range l.offsets[asked:start] {
 		if s := l.slots[offset]; !s.polled {
 			return skip(s, first), false
@@ -287,11 +290,11 @@ func (l *logHistory) checkPoll(p poll) (f finding, onlyStartIsWrong bool) {
 	return skip(l.slots[l.offsets[asked]], first), true
 }
 
-// checkLastPolls checks that every replica ended with all of the log's messages. It looks at the last polls
-// on each replica (see object.lastReads).
+// checkLastPolls checks that every replica ended with all of the log's messages. It looks at the last polls, or
+// reads of the log, on each replica (see object.lastReads).
 //
-// An empty poll claims that there are no more messages, so it can prove a loss once the replicas have had
-// time to agree. A poll with some messages cannot, because it may have stopped early.
+// Only an empty reply can prove a loss, because it says that the log has no further messages. A reply with too
+// few messages proves nothing, because a store is allowed to return a log in pieces.
 func (l *logHistory) checkLastPolls() (result finding) {
 	byOp := map[*history.Op]poll{}
 	for _, p := range l.polls {
@@ -305,8 +308,9 @@ func (l *logHistory) checkLastPolls() (result finding) {
 			continue
 		}
 		if len(p.entries) > 0 {
-			// A last poll that stops short of the log's end leaves the verdict Unknown. Even if an earlier
-			// poll returned the remaining messages, the node may have lost them since.
+			// This is the last time that the client read the log on this node. If the reply ends before the log
+			// does, we cannot tell whether the node has the remaining messages, so the verdict is Unknown. Even
+			// if it returned them earlier, it may have lost them since.
 			if end := p.entries[len(p.entries)-1].offset; end < l.offsets[len(l.offsets)-1] {
 				stoppedEarly = fmt.Sprintf("the last poll%s%s stopped at offset %d, so a loss after it could not show",
 					l.of(), op.On(), end)
@@ -329,14 +333,14 @@ func (l *logHistory) checkLastPolls() (result finding) {
 	return result
 }
 
-// explainEmptyFinalPoll returns the violation for a lost message. The poll p came back empty after the replicas
-// had had time to agree, although s shows that the log has a message at or after the requested offset.
+// explainEmptyFinalPoll returns the violation for a lost message. p is a poll that returned nothing, although
+// it began after the replicas should have agreed. s is a message that it should have returned.
 func (l *logHistory) explainEmptyFinalPoll(p poll, s *slot) finding {
 	f := finding{
 		summary: "a message is missing at the end", culprit: p.op,
 		others: append([]*history.Op{s.known}, l.mayHaveAppended(s.value)...),
 		sentence: fmt.Sprintf("%s, but %s's final poll%s from offset %d, %s, returned nothing",
-			l.claim(*s), p.op.Who(), p.op.On(), p.from, l.quiet.describeWait(p.op, history.Append)),
+			l.describeSlot(*s), p.op.Who(), p.op.On(), p.from, l.quiet.describeWait(p.op, history.Append)),
 	}
 	if !slices.ContainsFunc(l.offsets, func(offset int64) bool { return !l.slots[offset].polled }) {
 		f.stricter = "it asks only that some poll returns each message, on any node"
@@ -352,7 +356,7 @@ func (l *logHistory) describeMissingEvidence() string {
 	for _, offset := range l.offsets {
 		s := l.slots[offset]
 		if !s.polled {
-			return l.claim(*s) + ", but no poll reached it"
+			return l.describeSlot(*s) + ", but no poll reached it"
 		}
 		polled[s.value]++
 	}

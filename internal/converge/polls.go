@@ -12,7 +12,7 @@ import (
 // key and reads several logs at once. It is split into one part for each log, so that each log can be checked
 // separately.
 
-// entry is a message of a log with its offset.
+// entry is one message in a log, and the offset at which the log holds it.
 type entry struct {
 	offset int64
 	value  history.Value
@@ -31,8 +31,9 @@ func parseOffset(v history.Value) (int64, bool) {
 	return n, err == nil
 }
 
-// logKey converts the name of a log in a multi-log poll to the log's key. The names in a JSON object are always
-// strings, so the name "7" stands for the key 7.
+// logKey returns the history's key for a log that is named in a poll of several logs. Such a poll is a JSON
+// object like {"7":0}, in which even a numeric name has to be quoted. So logKey turns the string "7" into the
+// key 7.
 func logKey(name history.Value) string {
 	if text, isText := name.Text(); isText && history.IsWhole(text) {
 		return text
@@ -47,12 +48,14 @@ func canonicalKey(key string) string { return logKey(history.KeyValue(key)) }
 // returns {"k":[[offset,message],…],…}.
 func isMultiPoll(op *history.Op) bool { return op.In.F == history.Poll && op.In.Value.IsMap() }
 
-// distributePolls regroups a history so that each log can be checked on its own. Each key of the history is one
-// log. A poll that reads logs A and B at once belongs to neither key, and is filed under the empty key.
-// distributePolls splits such a poll, and gives each log its part.
+// distributePolls regroups a history so that each log can be checked on its own.
 //
-// The input must yield the empty key first, as it does if the keys are sorted. Otherwise a log could be yielded
-// before its polls had been split off.
+// The input has the operations of each log under that log's key. But a poll that reads logs A and B at once has
+// no single key, and arrives under the empty key. distributePolls splits it into a poll of A and a poll of B,
+// and yields each with the other operations of its log.
+//
+// The empty key must come first in the input, as it does if the keys are sorted. Otherwise log A would be
+// yielded before its share of such polls was known.
 func distributePolls(keys keyedOps) keyedOps {
 	return func(yield func(string, []history.Op) bool) {
 		shared := map[string][]history.Op{}
@@ -126,7 +129,7 @@ func splitPoll(op history.Op, emit func(key string, part history.Op)) {
 	}
 }
 
-// parsePoll parses a successful poll of one log, or a part from splitPoll.
+// parsePoll parses a successful poll of one log. A poll of several logs must first be split up by splitPoll.
 func parsePoll(op *history.Op) (p poll, ok bool) {
 	p.op = op
 	if !isMultiPoll(op) {

@@ -54,8 +54,9 @@ func checkSet(o object) finding {
 	}
 	table := newElementTable(o.ops)
 	impossible := scanSetReads(o, table, reads)
-	// Only one violation is reported, so prefer a lost element to any other. It is the most serious kind. It is
-	// also the only kind that Maelstrom detects, so a user who runs both tools sees the same violation in both.
+	// We report only one violation. If the history has several kinds, prefer a lost element, which is the most
+	// serious. It is also the only kind that Maelstrom detects, so a user who runs both tools sees the same
+	// violation in both.
 	end := checkLastSetReads(o, table, reads)
 	if impossible.isViolation() && !end.isViolation() {
 		return impossible
@@ -63,9 +64,11 @@ func checkSet(o object) finding {
 	return end
 }
 
-// scanSetReads returns the first violation that replication lag cannot excuse, such as a duplicate or an
-// element that nobody added. It also records each read as proof that the elements it returned are in the set
-// (see element.firstProof).
+// scanSetReads looks for a read that is wrong however much the replicas lag, such as one that returns an
+// element twice, or an element that nobody added. It returns the first such violation.
+//
+// The same pass also updates element.firstProof, the earliest operation that shows each element to be in the
+// set.
 func scanSetReads(o object, t *elementTable, reads []*history.Op) (first finding) {
 	// These three slices are indexed like t.elements. The loop uses them because they are compact enough to
 	// fit in the processor's cache.

@@ -7,27 +7,32 @@ import (
 	"senkei/history"
 )
 
-// SetStats holds the figures that Maelstrom reports for a set. The figures follow Maelstrom's rules, under which only
-// the last read of a history decides whether an element is stable or lost. They may therefore show no loss even if the
-// Set property finds one.
+// SetStats holds the figures that Maelstrom reports for a set. By Maelstrom's rules, an element is "stable" if
+// the very last read of the history returns it, whatever the other replicas hold. So these figures may show no
+// loss even if the [Set] property finds one.
+//
+// An element counts as known to be in the set from when its add is acknowledged or a read returns it. Each list
+// of elements is in the order of the adds.
 type SetStats struct {
 	Attempts int // elements that a client tried to add
 	Stable   int // elements in the last read
-	// An element is known to be in the set once its add is acknowledged, or a read returns it.
-	//
-	//   - Lost: the element was known, but the last read lacks it.
-	//   - NeverRead: the last read lacks the element, which was not known by then.
-	//   - Stale: the last read has the element. But an earlier read lacked it, 1 ms or more after it was known.
-	//
-	// Each list is in the order of the adds.
-	Lost, NeverRead, Stale []history.Value
-	// StableLatencies covers the elements that are in the last read, and says how long reads kept missing them.
-	// The clock starts when an element is first acknowledged or read. It stops at the start of the last read
-	// that still lacked the element. The slice is nil if there are no such elements.
+	// Lost lists the elements that were known to be in the set, but are missing from the last read.
+	Lost []history.Value
+	// NeverRead lists the elements that are missing from the last read, but were not yet known to be in the set
+	// when it began. Their absence proves nothing.
+	NeverRead []history.Value
+	// Stale lists the elements that are in the last read, but that an earlier read missed although they were
+	// already known to be in the set. Delays are measured in whole milliseconds, so a shorter one does not
+	// count.
+	Stale []history.Value
+	// StableLatencies says how long the elements in the history's last read took to become visible for good.
+	// For each element, the clock starts when it is first acknowledged or read, and stops at the start of the
+	// latest read that missed it. The slice is nil if no element is stable.
 	StableLatencies []Quantile
-	// LostLatencies says how long the lost elements survived before they vanished. (Maelstrom calls this a
-	// latency.) The clock starts when an element is first acknowledged or read. It stops at the start of the
-	// last read that still returned the element. The slice is nil if no element was lost.
+	// LostLatencies, as Maelstrom calls them, are the lifetimes of the lost elements. An element that was
+	// acknowledged at 1 s and last seen by a read that began at 3 s has a lifetime of 2 s. If a read returned
+	// the element before it was acknowledged, the lifetime counts from that read. The slice is nil if no
+	// element was lost.
 	LostLatencies []Quantile
 }
 
@@ -63,11 +68,12 @@ func SetStatistics(h history.History) SetStats {
 	return stats
 }
 
-// findLastSightings returns two slices, indexed like t.elements. present[i] is the last read that has element
-// i, and absent[i] is the last read that lacks it. Either may be nil. Reads that ended before the element's
-// add began do not count.
+// findLastSightings returns two slices, indexed like t.elements. present[i] is the last read that returned
+// element i, and absent[i] is the last read that did not. Either may be nil. Reads that ended before the
+// element's add began do not count.
 //
-// As a side effect, it updates element.firstProof from the reads.
+// The same pass also updates element.firstProof, the earliest operation that shows each element to be in the
+// set.
 func findLastSightings(t *elementTable, reads []*history.Op) (present, absent []*history.Op) {
 	n := len(t.elements)
 	present, absent = make([]*history.Op, n), make([]*history.Op, n)

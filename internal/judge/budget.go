@@ -67,6 +67,10 @@ const gracePeriod = 500 * time.Millisecond
 // less, a mere scheduling delay could make healthy work look stuck.
 const marginMin = 100 * time.Millisecond
 
+// startupAllowanceMax is the most that WithTimeLimit takes off a time limit, to allow for the program's startup
+// and exit.
+const startupAllowanceMax = 100 * time.Millisecond
+
 // windDown is the extra time that work gets after its context's deadline, so that it can stop and return a
 // partial result. WithTimeLimit stores it in the context.
 type windDown struct {
@@ -76,16 +80,15 @@ type windDown struct {
 
 type windDownKey struct{}
 
-// WithTimeLimit is like context.WithTimeout, but is meant for the time limit of a whole check.
+// WithTimeLimit is like context.WithTimeout, but is meant for the time limit of a whole check. It differs in
+// two ways.
 //
-// The context ends slightly early, to leave time for the program's startup and exit. It ends early by a tenth
-// of the limit, but by no more than marginMin.
+// First, the context ends slightly early, to leave time for the program's startup and exit.
 //
-// Work that is still running then gets a margin in which to return a partial result, before [Await] abandons
-// it. The margin is a tenth of the limit, but at least marginMin. All stages of the check share this one
-// margin.
+// Second, work that is still running when the context ends gets a margin in which to return a partial result,
+// before [Await] abandons it. All stages of the check share this one margin.
 func WithTimeLimit(parent context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
-	deadline := time.Now().Add(limit - min(limit/10, marginMin))
+	deadline := time.Now().Add(limit - min(limit/10, startupAllowanceMax))
 	margin := max(limit/10, marginMin)
 	ctx := context.WithValue(parent, windDownKey{}, windDown{margin, deadline.Add(margin)})
 	return context.WithDeadline(ctx, deadline)
@@ -102,8 +105,9 @@ func WithTimeShare(ctx context.Context, percent int) (context.Context, context.C
 		deadline = deadline.Add(-left / 100 * time.Duration(100-percent))
 	}
 	if limit, ok := ctx.Value(windDownKey{}).(windDown); ok {
-		// A stage that overruns its deadline gets extra time in which to stop. Give it only half of the usual
-		// amount, so that time is left for the later stages.
+		// Work that overruns its deadline gets a margin in which to stop. This work is only one stage of the
+		// check, and others follow, such as writing the report. Give it half of the usual margin, so that time
+		// is left for them.
 		limit.margin /= 2
 		ctx = context.WithValue(ctx, windDownKey{}, windDown{limit.margin, deadline.Add(limit.margin)})
 	}

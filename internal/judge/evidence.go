@@ -29,9 +29,11 @@ type Evidence struct {
 	transactions int
 	readsTried   bool
 	observed     bool // some operation returned information about the store
-	// `sets` lets Missing notice a set that nobody read after an add, in which a lost element would go unseen.
-	// Add does not know which model will be checked, so it makes an entry for every key whose operations look
-	// like those of a set.
+	// `sets` records, by key, whether a set was read after an element was added to it. Without such a read, a
+	// lost element would go unseen, so the history proves nothing.
+	//
+	// The model is not known yet while operations are being counted, so there is an entry for every key whose
+	// operations look like those of a set.
 	sets map[string]setEvidence
 }
 
@@ -123,8 +125,9 @@ func hasRead(transaction history.Value) bool {
 
 // AddTransactions counts all transactions of h, as [Evidence.Add] would count them one by one.
 //
-// A txn.History omits the reads of transactions that did not commit, and these occasionally matter. Call
-// [Evidence.NeedsOperations] afterwards to find out whether they do.
+// It cannot see the reads of transactions that did not commit, because a txn.History omits them. So it may fail
+// to notice that every attempt to read failed. Call [Evidence.NeedsOperations] afterwards to find out whether
+// that is possible.
 func (e *Evidence) AddTransactions(h *txn.History) {
 	e.transactions += len(h.Txns)
 	isRead := func(op txn.Op) bool { return op.Kind() == txn.Read }
@@ -142,14 +145,14 @@ func (e *Evidence) AddTransactions(h *txn.History) {
 	}
 }
 
-// NeedsOperations reports whether the counts from [Evidence.AddTransactions] are too incomplete to tell whether
-// the history proves anything. If so, the caller must start over with a new Evidence, and pass each operation
-// of the full history to [Evidence.Add].
+// NeedsOperations reports whether the result of [Evidence.AddTransactions] cannot be trusted, because it
+// depends on reads that the compact txn.History omits. If so, the caller must start over with a new Evidence,
+// and pass each operation of the full history to [Evidence.Add].
 func (e *Evidence) NeedsOperations() bool {
-	// Suppose that some transactions committed, but none of them read anything. If the other transactions tried
-	// to read, then every read failed, and the history proves nothing. If they did not, the workload simply has
-	// no reads. A txn.History drops the reads of uncommitted transactions, so only the full history can tell
-	// which it was.
+	// We need the full history in just one case: some transactions committed, none of those read anything, and
+	// others did not commit. That could be a workload without reads, which is fine. It could also be a run in
+	// which every read failed, which proves nothing. The difference lies in the reads of the uncommitted
+	// transactions, and a txn.History drops those.
 	return !e.observed && e.Counts.OK > 0 && e.Counts.OK < e.Counts.Total()
 }
 

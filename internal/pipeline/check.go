@@ -67,8 +67,9 @@ type Result struct {
 	// Consistency says which weaker consistency models the history still satisfies. It is set only for a
 	// history of registers that is not linearizable; see [Input.WeakerModels].
 	Consistency *consistency.Judgement
-	// Reservation is a caveat to a Valid verdict: the parser skipped a part of the file that could have changed
-	// the verdict. It is a phrase for the user that begins with "Senkei ignored", or "" if there is no caveat.
+	// The `Reservation` field is a warning that a Valid verdict may be wrong, because the parser skipped a part
+	// of the file that could have changed it. It is a phrase for the user that begins with "Senkei ignored", or
+	// "" if there is nothing to warn about.
 	Reservation string
 	// Unwritten is the error, if any, that prevented writing the report or the certificate. Such an error
 	// does not affect the verdict.

@@ -30,8 +30,9 @@ var recordingMistakes = []recordingMistake{
 		hint: "The history is valid if log offsets may begin at any number and have gaps, as in Kafka and NATS. If your store's do, pass --gaps.",
 	},
 	{
-		models: []string{specs.VersionedRegister.ID, specs.WatchedRegister.ID}, correct: withoutReadRevisions,
-		hint: "Only the revisions of reads make this history invalid. If they are revisions of the store (etcd's header.revision) and not of the key (mod_revision), pass --model key-value, which ignores them.",
+		models:  []string{specs.VersionedRegister.ID, specs.WatchedRegister.ID},
+		correct: func(h history.History) (history.History, bool) { return withoutReadRevisions(h), true },
+		hint:    "Only the revisions of reads make this history invalid. If they are revisions of the store (etcd's header.revision) and not of the key (mod_revision), pass --model key-value, which ignores them.",
 	},
 	{
 		correct: extractKeys,
@@ -60,17 +61,14 @@ func findHint(ctx context.Context, h history.History, model string, p checker.Pr
 
 // withoutReadRevisions corrects a history whose reads recorded the revision of the whole store, instead of the
 // revision of their key. It returns a copy of h in which the reads have no revision.
-//
-// The boolean says whether the copy is worth checking. It is always true, because there is no quicker way to
-// tell whether h has this mistake.
-func withoutReadRevisions(h history.History) (history.History, bool) {
+func withoutReadRevisions(h history.History) history.History {
 	h.Ops = slices.Clone(h.Ops)
 	for i := range h.Ops {
 		if h.Ops[i].In.F == history.Read {
 			h.Ops[i].Out.Revision = 0
 		}
 	}
-	return h, true
+	return h
 }
 
 // extractKeys repairs a history whose keys were recorded inside the values, as in {"key":"a","value":1} or

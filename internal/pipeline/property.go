@@ -94,13 +94,13 @@ func modelIDs(all []specs.Spec) (ids []string) {
 // that the --initial flag specifies, if any. propertyOf returns an error if the input has an operation that the
 // property cannot check.
 func (p plan) propertyOf(in *Input) (checker.Property, error) {
-	// The ReadOptions.Admit hook vetted each operation while the input was being read, and left its error in
-	// in.refusal.
-	if wrong, ok := in.refusal.(unsupportedOpError); ok {
+	// Each operation was tested against the model while the file was being read (see ReadOptions.Admit). If one
+	// did not fit, report that now.
+	if wrong, ok := in.admitErr.(unsupportedOpError); ok {
 		return nil, usagef("%w; %s", wrong, suggestModels(in.Ops))
 	}
-	if in.refusal != nil || p.Property != nil {
-		return p.Property, in.refusal
+	if in.admitErr != nil || p.Property != nil {
+		return p.Property, in.admitErr
 	}
 	initial := p.Initial
 	if len(initial.Keys) > 0 {
@@ -180,9 +180,9 @@ var partNames = map[string]string{"store": "key", "bank": "account"}
 // Some models, such as a bank, have a single object with named parts. The flags then name those parts (the
 // accounts), and ResolveInitial combines them into one initial value.
 func ResolveInitial(m specs.Spec, initial history.Initial, keys []string) (history.Initial, error) {
-	// An operation on a store or a bank can touch several keys or accounts. It names them in its argument, and
-	// leaves its own Key field empty. Such a history has a single object, so "--initial a=1 --initial b=2"
-	// gives that object the initial state {"a":1,"b":2}.
+	// The models "store" and "bank" treat the whole database as a single object, because one operation can
+	// touch several keys or accounts. Their operations leave the Key field empty. So "--initial a=1 --initial
+	// b=2" cannot refer to two objects, and instead gives the single object the initial state {"a":1,"b":2}.
 	if part, hasParts := partNames[m.ID]; hasParts && slices.Equal(keys, []string{""}) {
 		return joinParts(initial, part)
 	}
@@ -201,8 +201,8 @@ func ResolveInitial(m specs.Spec, initial history.Initial, keys []string) (histo
 	return matched, nil
 }
 
-// joinParts merges the --initial flags into one map value. For example, a=1 and b=2 become {"a":1,"b":2}.
-// `part` is what error messages call a and b, such as "account".
+// joinParts merges the --initial flags into one map value. For example, x=1 and y=2 become {"x":1,"y":2}.
+// `part` is the noun for one entry of that map in error messages, such as "account".
 func joinParts(initial history.Initial, part string) (history.Initial, error) {
 	if initial.Every != history.Absent {
 		return initial,

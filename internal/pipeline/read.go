@@ -68,9 +68,9 @@ type Input struct {
 	file    *formats.File
 	options ReadOptions
 	whole   *history.History // caches the result of Input.Whole for a streamed history
-	// refusal is the error that ReadOptions.Admit returned for an operation, and refusedID is that operation's ID. If
-	// Admit refused several operations, these fields describe the one with the lowest ID.
-	refusal   error
+	// admitErr is the error that ReadOptions.Admit returned for an operation, and refusedID is that operation's
+	// ID. If Admit refused several operations, these fields describe the one with the lowest ID.
+	admitErr  error
 	refusedID int
 }
 
@@ -165,8 +165,8 @@ func load(ctx context.Context, src source, o ReadOptions, stream bool) (*Input, 
 // the verdict, such as an unknown column. The note tells the user what to do about it.
 func adviceOnIgnoredParts(a formats.Account) (notes []string) {
 	for _, part := range a.Decisive() {
-		// Add a note only if there is advice to give. If the user can do nothing about the skipped text, as
-		// with a truncated last line, a.Notes mentions it already.
+		// Some skipped parts have no remedy, such as a truncated last line. The parser has already reported
+		// those in a.Notes, and we have no advice to add.
 		if part.Remedy != "" {
 			notes = append(notes, part.String())
 		}
@@ -184,7 +184,7 @@ func (in *Input) hold(h history.History) {
 }
 
 // accept runs the hooks ReadOptions.Prepare and ReadOptions.Admit on an operation. It stores any error from
-// the Admit hook in in.refusal.
+// the Admit hook in in.admitErr.
 //
 // If several operations are rejected, the error for the lowest ID is kept. That is not always the first error
 // to occur, because a stream yields operations in order of completion, not in order of ID.
@@ -192,12 +192,12 @@ func (in *Input) accept(op *history.Op) {
 	if in.options.Prepare != nil {
 		in.options.Prepare(op)
 	}
-	refusedEarlier := in.refusal != nil && op.ID > in.refusedID
+	refusedEarlier := in.admitErr != nil && op.ID > in.refusedID
 	if in.options.Admit == nil || refusedEarlier {
 		return
 	}
 	if err := in.options.Admit(op); err != nil {
-		in.refusal, in.refusedID = err, op.ID
+		in.admitErr, in.refusedID = err, op.ID
 	}
 }
 

@@ -36,16 +36,16 @@ type Halts struct {
 
 func (Halts) Name() string { return "effective kills and pauses" }
 
-// Steps selects the faults for [Halts.Scan] to check: those during which the targeted nodes should not answer
-// any request, such as kills and pauses.
-func (h Halts) Steps() nemesis.Schedule {
+// HaltingFaults returns the injected faults during which the targeted nodes should not have answered any
+// request, such as kills and pauses. These are the faults that [Halts.Scan] checks.
+func (h Halts) HaltingFaults() nemesis.Schedule {
 	return slices.DeleteFunc(slices.Clone(h.Applied), func(s nemesis.Step) bool {
 		d := s.Fault.Damage()
 		if !d.Whole || len(d.Nodes) == 0 {
 			return true
 		}
-		// If clients can fail over, any running node may have answered them. An answer is then suspicious only
-		// if the fault stopped every node.
+		// Also drop a fault that left some nodes running, if clients can fail over. A running node may then
+		// have answered in place of a stopped one, so an answer would not show that the fault failed to work.
 		return !h.ClientsPinned && len(d.Nodes) < len(h.Nodes)
 	})
 }
@@ -53,7 +53,7 @@ func (h Halts) Steps() nemesis.Schedule {
 // Scan returns an Unknown verdict if a node answered a request while it should have been killed or paused.
 // Otherwise the verdict is Valid.
 func (h Halts) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) checker.Verdict {
-	steps := h.Steps()
+	steps := h.HaltingFaults()
 	for _, ops := range keys {
 		for _, s := range steps {
 			halted := s.Fault.Damage().Nodes
@@ -111,7 +111,8 @@ const (
 func (Unknowns) Name() string { return "known outcomes" }
 
 // Scan warns if many operations had an unknown outcome even before the first fault (see minUnknown for the
-// thresholds). The verdict is always Valid, and its Reason field holds the warning.
+// thresholds). That weakens the test, but is not a violation. So the verdict is always Valid, and carries the
+// warning in its Reason field.
 func (u Unknowns) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
 	firstFault := time.Duration(math.MaxInt64)
 	for _, f := range faults {

@@ -118,9 +118,9 @@ func smallerSides(text string) string {
 	return strings.Join(clauses, "; ")
 }
 
-// containsWord reports whether the text has a word that starts with the given prefix and continues with an
-// acceptable rune. The callback decides which runes are acceptable. If the prefix is at the very end of the
-// text, the callback receives utf8.RuneError.
+// containsWord reports whether some word in the text starts with `prefix`, followed by a rune that `accept`
+// approves. For example, with the prefix "n" and unicode.IsDigit, it matches "kill n2" but not "no leader". If
+// the prefix is at the very end of the text, `accept` receives utf8.RuneError.
 func containsWord(text, prefix string, accept func(next rune) bool) bool {
 	for from := 0; ; {
 		i := strings.Index(text[from:], prefix)

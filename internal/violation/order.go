@@ -17,15 +17,15 @@ func Sort(verdicts []checker.Verdict, faults []history.Span) {
 // Compare orders verdicts so that the most informative violation comes first. `faults` lists all faults of the
 // run.
 //
-// A violation that happened without any fault ranks highest. The others rank by how directly a fault was
-// involved; the constants of the type `class` list the steps.
+// A violation that happened without any fault comes first. Next come those in which a fault hit the nodes
+// involved, the more directly the earlier, and then those that no fault seems to explain. See faultRelation.
 //
 // Among equals, staler reads come first: missing a 5 s old write outranks missing a 1 s old write. If there is
 // still a tie, the violation that happened earlier comes first.
 func Compare(a, b checker.Verdict, faults []history.Span) int {
 	x, y := rankOf(a, faults), rankOf(b, faults)
 	return cmp.Or(
-		cmp.Compare(x.class, y.class),
+		cmp.Compare(x.relation, y.relation),
 		cmp.Compare(y.staleness, x.staleness),
 		cmp.Compare(x.position, y.position),
 	)
@@ -40,19 +40,20 @@ func needsNoFault(v checker.Verdict, faults []history.Span) bool {
 	return core != nil && (len(faults) == 0 || core.Culprit.Complete < faults[0].From)
 }
 
-// class says how a violation relates to the run's faults. Lower classes sort first; see [Compare].
-type class int
+// faultRelation says whether a fault may have caused a violation, for example because it hit the node that
+// served a stale read. [Compare] sorts violations by this value, lowest first.
+type faultRelation int
 
 const (
-	withoutFault class = iota // the violation happened before the first fault began
-	culpritHit                // a fault hit the node of the operation that made the history invalid
-	proofHit                  // a fault may have hit the node of any operation that shows the violation
-	unrelated                 // no fault hit those nodes
-	withoutProof              // the verdict does not say which operations show a violation
+	withoutFault faultRelation = iota // the violation happened before the first fault began
+	culpritHit                        // a fault hit the node of the operation that made the history invalid
+	proofHit                          // a fault may have hit the node of any operation that shows the violation
+	unrelated                         // no fault hit those nodes
+	withoutProof                      // the verdict does not say which operations show a violation
 )
 
 type rank struct {
-	class     class
+	relation  faultRelation
 	staleness time.Duration
 	position  int // position of the culprit's completion in the history
 }
@@ -60,31 +61,34 @@ type rank struct {
 func rankOf(v checker.Verdict, faults []history.Span) rank {
 	core := checker.CoreOf(v.Evidence)
 	if core == nil {
-		return rank{class: withoutProof}
+		return rank{relation: withoutProof}
 	}
-	r := rank{class: unrelated, position: core.Culprit.Complete}
+	r := rank{relation: unrelated, position: core.Culprit.Complete}
 	since := core.Culprit.Invoke
 	if previous, ok := predecessor(core); ok {
 		r.staleness, since = core.Culprit.Start-previous.End, previous.Complete
 	}
 	if needsNoFault(v, faults) {
-		r.class = withoutFault
+		r.relation = withoutFault
 		return r
 	}
 	nodes := Nodes(core)
 	for _, fault := range core.Faults {
 		switch {
 		case fault.To >= since && Hits(fault, core.Culprit.Node):
-			r.class = culpritHit
+			r.relation = culpritHit
 		case slices.ContainsFunc(nodes, func(n history.NodeID) bool { return MayHit(fault, n) }):
-			r.class = min(r.class, proofHit)
+			r.relation = min(r.relation, proofHit)
 		}
 	}
 	return r
 }
 
-// predecessor returns the last operation of the violation that ended before core.Culprit began. For a stale
-// read, that is the write that the read missed. The time between the two says how stale the read was.
+// predecessor returns the operation that a wrong result most likely failed to reflect. For a stale read, that
+// is the write that the read missed, and the time between the two says how stale the read was.
+//
+// core.Culprit is the operation with the wrong result. Of the operations in `core` that completed before it
+// began, predecessor picks the latest.
 func predecessor(core *checker.Core) (last history.Op, found bool) {
 	ops := core.Named
 	if len(ops) == 0 {

@@ -42,14 +42,15 @@ type Progress struct {
 	Over   bool
 }
 
-// The constant Between is the polling interval for a search's time and memory limits. An engine checks the
-// limits about once per this many search states.
+// The constant Between is the number of search states that an engine visits, roughly, between two checks of its
+// time and memory limits.
 const Between = 64
 
 // These constants keep a search from overflowing its 32-bit indices.
 const (
-	// CountMax is the most entries that any table of a search may hold. It is well below the largest 32-bit
-	// index, because a table keeps growing until the next budget check.
+	// CountMax is the limit on the number of entries in any table of a search. The limit is checked only now
+	// and then, so a table can overshoot it. It is set well below the largest 32-bit index to leave room for
+	// that.
 	CountMax = 1 << 30
 	// The constant Beyond is a sentinel for "infinitely many bytes". A table that outgrows CountMax entries
 	// reports it as its memory use, so that the search stops at its next memory check. A few of these values

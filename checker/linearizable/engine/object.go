@@ -10,9 +10,10 @@ import (
 type Object interface {
 	// Kind classifies an operation. See model.KindOf.
 	Kind(op *history.Op) model.Kind
-	// Knows reports whether the object is a register (a model.Cell) whose model knows the exact values that
-	// each of ops reads and writes. If so, a search can treat ops as plain reads, writes and
-	// compare-and-sets.
+	// Knows reports whether ops can be treated as plain reads, writes and compare-and-sets of a register. The
+	// model must be a model.Cell, and must be able to name the exact values that each operation finds and
+	// stores. It can do so for write(5), for example, but not for append("b"), whose result depends on the old
+	// value.
 	Knows(ops []history.Op) bool
 	// Prepared returns the object with its model specialized for ops. See model.Prepared.
 	Prepared(ops []history.Op) Object

@@ -18,13 +18,16 @@ type States interface {
 	Why(state int32, op history.Op) string
 	// Text formats a state for display.
 	Text(state int32) string
-	// Lookahead helps a search to avoid dead ends. If 5 is written to a register only once, for example, the
-	// search should not overwrite it while a read of 5 has yet to take effect. An irreplaceable thing like
-	// this 5 is called a resource (see [model.Lookahead]).
+	// Lookahead tells a search which moves are dead ends. Say that 5 is written to a register only once.
+	// Overwriting the 5 is then a dead end if a read of 5 has yet to take effect.
 	//
-	// needs[i] lists the resources that ops[i] requires. ends(state, i) lists those that ops[i] would destroy
-	// if it were applied to the state with the given ID. `ends` is nil if the model does not track resources.
-	Lookahead(ops []history.Op) (needs [][]int32, ends func(state int32, op int) []int32)
+	// The results refer to such irreplaceable values by ID (see [model.Lookahead]):
+	//
+	//   - needs[i] lists the values that must be present when ops[i] takes effect.
+	//   - destroys(state, i) lists the values that would be gone for good if ops[i] took effect in `state`.
+	//
+	// `destroys` is nil if the model does not provide this information.
+	Lookahead(ops []history.Op) (needs [][]int32, destroys func(state int32, op int) []int32)
 	// Bytes estimates how much memory the states take.
 	Bytes() int64
 }
@@ -82,7 +85,7 @@ func (s *Numbered[S]) Why(state int32, op history.Op) string { return s.model.Wh
 func (s *Numbered[S]) Text(state int32) string { return fmt.Sprint(s.list[state]) }
 
 // Lookahead implements [States.Lookahead].
-func (s *Numbered[S]) Lookahead(ops []history.Op) (needs [][]int32, ends func(state int32, op int) []int32) {
+func (s *Numbered[S]) Lookahead(ops []history.Op) (needs [][]int32, destroys func(state int32, op int) []int32) {
 	ahead := model.HintsOf(s.model).Lookahead
 	if ahead == nil {
 		return nil, nil

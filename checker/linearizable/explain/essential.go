@@ -16,37 +16,38 @@ const (
 	// essentialSteps limits the work of one attempt to narrow a violation down, in calls of the model's Step
 	// method. Most violations need a few hundred.
 	essentialSteps = 1 << 12
-	// opsPerStep accounts for the cost of setting up a search: scanning this many operations counts as one
-	// step.
+	// opsPerStep charges the setup of a search against the essentialSteps limit. Setting up a search of n
+	// operations costs n/opsPerStep steps.
 	opsPerStep = 16
 )
 
-// Essential picks the operations that an explanation of a violation should name. Their results contradict
-// each other, whatever the outcomes of all other operations. An example is two acquires of a lock with no
-// release between them.
+// Essential picks the few operations that an explanation of a violation should name, such as two acquires of a
+// lock with no release between them. Their results contradict each other, no matter what the other operations
+// returned.
 //
-// ops is the non-linearizable history. `minimized` is a shorter version of it that is still non-linearizable,
-// from minimize.Minimizer.Core.
+// ops is the non-linearizable history. To save time, the caller also passes the shortened version of it that
+// minimize.Minimizer.Core returned. `bytes` is the memory limit.
 //
-// The result is usually small, and is minimal unless the step budget ran out. If there is a choice, Essential
-// prefers later operations.
+// The result has no superfluous operation, unless Essential reaches its limit on work (essentialSteps). If
+// there is a choice, Essential prefers later operations.
 func Essential(ctx context.Context, o engine.Object, ops, minimized []history.Op, bytes int64) []history.Op {
-	// Look for the contradiction in the minimized history first, because it is cheap to search. Even that
-	// history has operations that merely lead up to the contradiction, such as a release before two
-	// conflicting acquires.
+	// Start with the minimized history, because it is cheap to search. It still has to be narrowed down,
+	// because it includes operations that only set the scene, such as the release that precedes two conflicting
+	// acquires.
 	t := newReducer(ctx, o, minimized, bytes)
 	essential := t.reduce()
 	if len(minimized) == len(ops) {
 		return essential
 	}
 	// The operations in `essential` contradict each other within the minimized history. But the full history
-	// may have an operation that reconciles them, such as a release between two acquires. So check them
-	// against the full history. If the check runs out of budget, assume that they pass.
+	// may have an operation that reconciles them, such as a release between two acquires. Keep them unless a
+	// search of the full history finds such a way out. A search that runs out of budget has not found one.
 	whole := newReducer(ctx, o, ops, bytes)
 	if whole.searchWithOnly(essential) != engine.Legal {
 		return essential
 	}
-	// The minimized history was misleading, so look for the contradiction in the full history.
+	// The operations that we picked do not contradict each other after all, because the minimized history
+	// lacked an operation that reconciles them. Start over with the full history.
 	return newReducer(ctx, o, ops, bytes).reduce()
 }
 
@@ -92,9 +93,9 @@ func (t *reducer) reduce() []history.Op {
 	return model.Chosen(t.ops, t.binding)
 }
 
-// tryIgnore tests whether the history stays illegal when the results of the operations at the given indices
-// are ignored. If so, it marks those operations as ignored and returns true. Otherwise it leaves them
-// unmarked.
+// tryIgnore tests whether the violation can do without some operations, given as indices into t.ops. It lets
+// those operations return anything, and searches the history again. If the history is still illegal, the
+// operations stay marked in t.ignored, and tryIgnore returns true.
 func (t *reducer) tryIgnore(some []int) bool {
 	for _, i := range some {
 		t.ignored[i] = true

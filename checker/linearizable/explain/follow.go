@@ -80,8 +80,8 @@ func (f *orderBuilder) candidates() []history.Op {
 	return some
 }
 
-// advance extends the order by one completed operation, which both real time and the model must allow next.
-// It returns false if there is no such operation.
+// advance appends one more completed operation to the order. It picks the first that can come next in real time
+// and that the model accepts in the current state. It returns false if there is no such operation.
 func (f *orderBuilder) advance() bool {
 	for _, op := range f.candidates() {
 		if _, ok := f.states.Step(f.state, &op); ok {

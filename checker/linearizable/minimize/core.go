@@ -39,9 +39,11 @@ func (m Minimizer) Core(bad []history.Op, culprit int) []history.Op {
 	r := &reduction{Minimizer: m, culprit: culprit, steps: reductionBudget(bad)}
 	for groupSize := len(bad); groupSize > 0 && !r.exhausted; {
 		smaller := r.dropGroups(bad, groupSize)
-		// The group size halves after each pass, and a pass with size 1 would normally be the final one. But
-		// dropping a read can make a write removable, if no other read returned its value. So if a pass with
-		// size 1 has dropped anything, start over with the largest size.
+		// We try to drop groupSize operations at a time, and halve that number in each round until we are down
+		// to single operations.
+		//
+		// Even then we may not be done. Once a read has been dropped, the write of its value may no longer be
+		// needed. So if the round of single operations dropped anything, start over with large groups.
 		if len(smaller) < len(bad) && groupSize == 1 {
 			groupSize = len(smaller)
 		} else {
@@ -68,9 +70,11 @@ func (m Minimizer) smallCore(bad []history.Op, culprit int) []history.Op {
 		return nil
 	}
 	closure := m.Closure(bad)
-	// expandAndCheck tests whether some operations, given as indices into `bad`, are linearizable. A read
-	// would look wrong without the write of its value, so it first expands the set with all such
-	// dependencies. It returns the expanded set, sorted, and the answer.
+	// expandAndCheck tests whether a subset of the illegal history is itself illegal. `part` holds the subset,
+	// as indices into that history.
+	//
+	// A read of 5 would look wrong merely because the write of 5 was left out, so expandAndCheck first adds the
+	// writes that the subset's reads may have seen. It returns the expanded subset, sorted, and the answer.
 	expandAndCheck := func(part []int) ([]int, engine.Answer) {
 		part = closure(part, most)
 		if part == nil {
@@ -102,9 +106,10 @@ func (m Minimizer) smallCore(bad []history.Op, culprit int) []history.Op {
 func shrinkClosure(part []int, keep int, expandAndCheck func(part []int) ([]int, engine.Answer)) []int {
 	for n := 0; n < len(part); {
 		rest := slices.Delete(slices.Clone(part), n, n+1)
-		// Removing an operation does not always shrink the subset. Without that operation, a read may have
-		// more writes that it could have seen, and all of those get added as dependencies. So accept the new
-		// subset only if it really is smaller.
+		// Removing an operation can make the subset grow. Say that a client writes 1, 2 and 1, and then reads
+		// 1. While the write of 2 is in the subset, the read can have seen only the second write of 1. Without
+		// the write of 2, expandAndCheck has to bring in the first write of 1 too. So accept the new subset
+		// only if it really is smaller.
 		smaller, a := expandAndCheck(rest)
 		if part[n] != keep && a == engine.Illegal && len(smaller) < len(part) {
 			part, n = smaller, 0
@@ -118,7 +123,8 @@ func shrinkClosure(part []int, keep int, expandAndCheck func(part []int) ([]int,
 // [Minimizer.Core] and [Minimizer.FewerParts] search many smaller versions of a history. These constants
 // limit that work, which is counted in calls of the model's Step method.
 const (
-	// CoreSteps is the fixed part of the budget, which even the shortest history gets.
+	// CoreSteps is the number of model steps that may be spent on shrinking a violation, however short the
+	// history is. A longer history gets more on top of that.
 	CoreSteps = 1 << 16
 	// searchesPerBudget makes the budget for minimizing a history grow with the history's length. The budget
 	// is enough to search the whole history about this many times, provided that the searches hardly

@@ -2,25 +2,26 @@ package minimize
 
 import "senkei/checker/linearizable/engine"
 
-// The constant Always means "no position" or "no index" in this package. It is named after its use as the end
-// of the empty prefix of a history, which is always linearizable.
+// The constant Always is a sentinel that means "no position" or "no index". Pass it to [FirstBad] in place of a
+// position that is not known.
 const Always = -1
 
-// FirstBad finds the shortest illegal prefix of a history, and returns the position at which it ends. It
-// bisects, which works because every prefix of a linearizable history is linearizable.
+// FirstBad finds the position at which a history stops being linearizable. It bisects between `good`, a
+// position up to which the history is legal, and `bad`, a position up to which it is illegal. Bisection works
+// because a history that has become illegal never turns legal again.
 //
-// The prefix that ends at `good` must be legal, and the one that ends at `bad` must be illegal. check(at)
-// decides the prefix that ends at a position between them. If `check` cannot decide, FirstBad returns the end
-// of the shortest illegal prefix found so far.
+// check(at) must say whether the history is legal up to the position `at`. If it gives any answer other than
+// Legal or Illegal, FirstBad stops and returns the earliest illegal position found so far.
 //
-// A good guess at the result saves most of the work, because two checks confirm it. Pass a guess as
-// `suggested`, or -1 for none. Along with an Illegal answer, `check` may return a new guess.
+// `suggested` is a guess at the result, or -1 for none. A correct guess ends the search after about two calls
+// of `check`. With each Illegal answer, `check` may return a new guess.
 func FirstBad(good, bad, suggested int, check func(at int) (a engine.Answer, suggested int)) int {
 	for minDistance := 0; bad-good > 1; {
-		// Try the guessed position if there is a usable one, and the midpoint otherwise.
+		// Choose the next position to test, between the last known legal position (`good`) and the first known
+		// illegal one (`bad`). Use the caller's guess if it is in that range, and the midpoint otherwise.
 		//
-		// Poor guesses could make this a linear search: bad-1, bad-2, bad-3, and so on. To prevent that, stay
-		// at least minDistance below `bad`, and double that distance after each Illegal answer.
+		// Poor guesses could turn the bisection into a linear scan: bad-1, bad-2, bad-3, and so on. To prevent
+		// that, we move down by at least minDistance, which doubles after each Illegal answer.
 		try := min(suggested, bad-max(1, minDistance))
 		if try <= good {
 			try = good + (bad-good)/2

@@ -38,9 +38,9 @@ func Visualize[S comparable](
 	lim.MemoryBytes = cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes)
 	o := engine.ObjectOf(m)
 	all := model.Relevant(h.Ops)
-	// Let the model simplify the operations of unknown outcome, as it does before a check. This affects the
-	// picture. If a write timed out but a read returned its value, the model gives the write an end, so the
-	// write is drawn as ending where that read saw it.
+	// Let the model simplify the operations of unknown outcome, as it does before a check. This changes how
+	// they are drawn. A write that timed out would otherwise extend to the end of the history. If a read
+	// returned its value, the write must have happened by then, and is drawn as ending there.
 	if prune := model.HintsOf(m).Prune; prune != nil {
 		all = prune(all)
 	}
@@ -48,7 +48,7 @@ func Visualize[S comparable](
 	drawn := min(len(all), visualOpsMax)
 	for {
 		_, info = explore(ctx, o, prefixOf(all, drawn), lim.MemoryBytes)
-		if partialOrderLength(info) <= visualStepsMax {
+		if totalLinearizationLength(info) <= visualStepsMax {
 			break
 		}
 		drawn /= 2
@@ -73,9 +73,9 @@ func prefixOf(all []history.Op, n int) []history.Op {
 	return minimize.Prefix(all[:n], history.Op{Complete: all[n].Invoke, End: all[n].Start})
 }
 
-// partialOrderLength returns the total length of all partial linearizations, which determines the size of the
-// page.
-func partialOrderLength(info porcupine.LinearizationInfo) int {
+// totalLinearizationLength adds up the lengths of the partial linearizations that Porcupine found. Porcupine's
+// HTML output contains them all, so the total predicts the size of that file.
+func totalLinearizationLength(info porcupine.LinearizationInfo) int {
 	n := 0
 	for _, partition := range info.PartialLinearizations() {
 		for _, order := range partition {

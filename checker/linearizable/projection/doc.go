@@ -1,4 +1,7 @@
-// Package projection, an implementation detail of Senkei, simplifies the history of a register, or of any
-// other object that holds a single value (a model.Cell). It reduces the state to one bit: whether the object
-// holds one chosen value. [Of] converts the operations, and [Model] is their sequential specification.
+// Package projection, an implementation detail of Senkei, makes the history of a register cheaper to search for
+// violations. To tell whether a read of 5 is stale, for example, we only need to track whether the register
+// holds 5. All other values can be treated as one.
+//
+// [Of] rewrites a history in this way, and [Model] is the sequential specification of the result. Both work for
+// any object that holds a single value (a model.Cell).
 package projection

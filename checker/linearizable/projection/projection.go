@@ -5,13 +5,12 @@ import (
 	"senkei/history"
 )
 
-// Model specifies a simplified register, whose state is a single bit: whether the real register holds one
-// chosen value. Its operations, which [Of] produces, use only two values. The constant [It] stands for the
-// chosen value, and [Other] stands for all others. If 1 is chosen, write(1) becomes write(It), and both
-// write(2) and write(3) become write(Other).
+// Model specifies a register that has only two values: the one that we are tracking, and "anything else". The
+// function [Of] rewrites an ordinary history for this model. If the tracked value is 1, then write(1) becomes
+// write([It]), and both write(2) and write(3) become write([Other]).
 //
-// If the simplified history is not linearizable, neither is the real one. The converse does not hold. With
-// only two states, a search backtracks much less than on a real history whose values keep repeating.
+// If the simplified history is not linearizable, neither is the original. The converse does not hold. With only
+// two states, a search backtracks much less than on an original history whose values keep repeating.
 type Model struct{}
 
 var (
@@ -32,8 +31,8 @@ func (Model) ID() string   { return "projection" }
 func (Model) Name() string { return "projection" }
 func (Model) Init() bool   { return false }
 
-// Step applies op to the simplified register, which remembers only whether the real register has one chosen
-// value. That single bit is the state, hasChosen. op must come from [Of].
+// Step applies op, which must come from the function [Of]. The state is a single bit, which says whether the
+// register holds the value that the caller of that function chose to track.
 func (Model) Step(hasChosen bool, op history.Op) (next, ok bool) {
 	acknowledged := op.Outcome == history.OK
 	mayMatch := hasChosen == (op.In.Expect == It)
@@ -44,13 +43,15 @@ func (Model) Step(hasChosen bool, op history.Op) (next, ok bool) {
 		return op.In.Value == It, true
 	case Swaps:
 		if !mayMatch {
-			// The real register cannot have held the expected value, so the compare-and-set had no effect.
-			// That is legal only if its outcome is unknown.
+			// The register does not hold the value that this compare-and-set expects, so nothing changes. That
+			// is legal only if the client was not told that the compare-and-set succeeded.
 			return hasChosen, !acknowledged
 		}
-		// Assume that the compare-and-set succeeds. It may really have failed, because this model cannot tell
-		// most values apart. But that never causes a false violation: an acknowledged compare-and-set did
-		// succeed, and the search is free to leave out one of unknown outcome.
+		// Let the compare-and-set succeed. That is a guess, because all untracked values look alike here:
+		// cas(2, 3) seems to match even if the register holds 4.
+		//
+		// The guess cannot cause a false violation. If the compare-and-set was acknowledged, it really did
+		// succeed. If its outcome is unknown, the search also tries the orders that leave it out.
 		return op.In.Value == It, true
 	default:
 		return hasChosen, false
@@ -74,9 +75,9 @@ func (Model) Hints() model.Hints[bool] {
 	}}
 }
 
-// Of simplifies the operations on a register for use with [Model], which tracks only whether the register
-// holds `value`. It replaces `value` with the constant [It], and all other values with [Other]. If the
-// register starts out holding `value`, the result begins with a synthetic write of that value.
+// Of rewrites a register's history for [Model], so that it distinguishes only `value` from everything else. If
+// `value` is 1, then write(1) becomes write([It]), and write(2) becomes write([Other]). If the register starts
+// out holding `value`, the result begins with a synthetic write of that value.
 //
 // Each operation must amount to a read, a write or a compare-and-set, which model.Knows(m, ops) checks.
 func Of[S comparable](m model.Cell[S], ops []history.Op, value S) []history.Op {

@@ -35,9 +35,9 @@ func ValueWindow[S comparable](m model.Cell[S], ops []history.Op, value S, from,
 	return newWindow(projection.Model{}, list, []bool{false, true}, from, to)
 }
 
-// CellWindow returns a search for a legal order of one stretch (a window) of a register's history. `from` and
-// `to` are the indices of the window's first and last events. If the search answers Illegal, the whole
-// history is illegal.
+// CellWindow sets up a search for a violation in a short stretch (a window) of a register's history. The window
+// runs from position `from` to position `to`, inclusive. If the search answers Illegal, the whole history is
+// illegal.
 //
 // ops must be sorted by Invoke. Each operation must amount to a read, a write or a compare-and-set, which
 // model.Knows(m, ops) checks.
@@ -48,10 +48,12 @@ func CellWindow[S comparable](m model.Cell[S], ops []history.Op, from, to int) *
 			switch m.Access(&op).Kind {
 			case model.Stores:
 			case model.Swaps:
-				// This compare-and-set began before the window, so it may already have taken effect, and is
-				// optional within the window. The search assumes that identical operations are
-				// interchangeable. Mark the outcome as unknown, so that this optional operation differs from
-				// a required one that begins later.
+				// This compare-and-set began before the stretch that we are searching. It may already have
+				// taken effect, so the search need not apply it.
+				//
+				// An identical compare-and-set that begins inside the stretch does have to be applied. But of
+				// two identical operations, the search tries only one. Erase this one's outcome, so that the
+				// two no longer look identical.
 				op.Outcome, op.Out = history.Unknown, history.Output{}
 			default:
 				continue // it may have taken effect before the window
@@ -74,8 +76,9 @@ func newWindow[S comparable](m model.Model[S], list []history.Op, first []S, fro
 // startStates returns the values that the register may hold at `position`, where a window starts: the initial
 // value, and any value that an earlier operation may have stored.
 //
-// To keep the list short, it omits equivalent values. If no operation in `window` reads 7 or 8, or has a
-// compare-and-set from them, then starting from 7 is the same as starting from 8, and only one is listed.
+// To keep the list short, it omits values that the operations in `window` cannot tell apart. If no read returns
+// 7 or 8, and no compare-and-set expects either, then starting from 7 is the same as starting from 8, and only
+// one of them is listed.
 func startStates[S comparable](m model.Cell[S], ops, window []history.Op, position int) []S {
 	found := map[S]bool{} // the values that the window expects; true once added to `states`
 	for i := range window {

@@ -19,13 +19,13 @@ type windows struct {
 	open    Open
 	First   int // events to either side in the first window
 	at      int // events that the leading search had reached
-	reach   int // events to either side in the current window
+	radius  int // events to either side in the current window
 	Current WindowSearch
 }
 
-// Open is the type of a constructor for window searches. A window search looks for a violation between the
-// positions `from` and `to` of a history, around the suspect operation op. The constructor may return nil to
-// decline, as the one from [ValueWindows] does if op is a write.
+// An Open function sets up a search for a violation in a short stretch of a history, from position `from` to
+// position `to`. op is the operation in that stretch that is suspected of being wrong. The function returns nil
+// if its kind of search is of no use for that operation.
 type Open func(op *history.Op, from, to int) WindowSearch
 
 // WindowSearch is a search of one short stretch of a history. Taken returns the steps that it has taken, and
@@ -40,21 +40,22 @@ type WindowSearch interface {
 // These constants set the sizes of the windows to try. A window is the stretch of history around a suspect
 // operation, and [NewWindows] extends it by 4, 16, 64, ... events to either side.
 const (
-	// First is the size of the smallest window, which costs almost nothing to search.
+	// First is the radius of the first stretch of history to search: it covers this many events on either side
+	// of the suspect operation. So small a stretch costs almost nothing to search.
 	First = 4
 	// Growth is the factor by which each window is larger than the previous one.
 	Growth = 4
-	// maxReach is the size of the largest window. Beyond this size, a window is no cheaper to search than the
-	// whole history.
-	maxReach = 1 << 12
+	// maxRadius limits a searched stretch to this many events on either side of the suspect operation. A longer
+	// stretch is no cheaper to search than the whole history.
+	maxRadius = 1 << 12
 )
 
-// NewWindows returns an engine that looks for a violation in short stretches (windows) of t. It can answer
-// Illegal, but never Legal.
+// NewWindows returns an engine that looks for a violation in short stretches (windows) of t. The engine can
+// answer Illegal, but never Legal.
 //
-// The engine can assist another search of t, whose progress is passed as `lead`. It then examines the windows
-// around the event at which that search is stuck. If `lead` is nil, it examines the windows around every
-// event.
+// It normally runs alongside a search of the whole history, and `lead` reports how far that search has got.
+// Where that search is stuck, a violation is likely, so the engine examines the windows around that event. If
+// `lead` is nil, the engine examines the windows around every event.
 func NewWindows(t *search.Timeline, lead *engine.Progress, open Open) *windows {
 	return &windows{Timeline: t, lead: lead, open: open, First: First, at: engine.Unreached}
 }
@@ -70,11 +71,12 @@ func (w *windows) Turn(ctx context.Context, steps int, bytes int64) engine.Answe
 			return engine.Silent
 		}
 		if w.at != w.lead.Events {
-			// The search that we assist has advanced since the last call, so it needs no help yet.
-			w.at, w.reach, w.Current = w.lead.Events, 0, nil
+			// This engine looks for a violation only where the search of the whole history is stuck. That
+			// search has advanced since our last turn, so note its new position and wait.
+			w.at, w.radius, w.Current = w.lead.Events, 0, nil
 			return engine.Ended(ctx)
 		}
-		if w.reach == 0 {
+		if w.radius == 0 {
 			w.openWindow(w.First)
 		}
 	}
@@ -93,21 +95,22 @@ func (w *windows) Turn(ctx context.Context, steps int, bytes int64) engine.Answe
 			return a
 		}
 		steps -= w.Current.Taken() - before
-		w.openWindow(w.reach * Growth)
+		w.openWindow(w.radius * Growth)
 	}
 	return engine.Ended(ctx)
 }
 
-// openWindow sets w.Current to a new search of the events from index w.at-reach to index w.at+reach.
+// openWindow sets w.Current to a new search of the events around w.Events[w.at], with `radius` events on either
+// side.
 //
 // It sets w.Current to nil instead if that would be no cheaper than searching the whole history. That is the
-// case if `reach` exceeds maxReach, or if the range goes all the way back to the first event.
-func (w *windows) openWindow(reach int) {
-	w.reach, w.Current = reach, nil
-	if reach <= min(w.at-1, maxReach) && w.at < len(w.Events) {
+// case if `radius` exceeds maxRadius, or if the range goes all the way back to the first event.
+func (w *windows) openWindow(radius int) {
+	w.radius, w.Current = radius, nil
+	if radius <= min(w.at-1, maxRadius) && w.at < len(w.Events) {
 		e := w.Events[w.at]
-		last := min(w.at+reach, len(w.Events)-1)
-		w.Current = w.open(&w.Ops[e.Op], w.Position(w.Events[w.at-reach]), w.Position(w.Events[last]))
+		last := min(w.at+radius, len(w.Events)-1)
+		w.Current = w.open(&w.Ops[e.Op], w.Position(w.Events[w.at-radius]), w.Position(w.Events[last]))
 	}
 }
 
@@ -126,9 +129,10 @@ func ValueWindows[S comparable](m model.Cell[S], ops []history.Op) Open {
 	}
 }
 
-// CellWindows returns a constructor of [CellWindow] searches, for use with [NewWindows]. Each of these
-// searches checks a short stretch of ops against the full register model m. [ValueWindows] is the faster but
-// less precise alternative.
+// CellWindows returns a function that calls [CellWindow] on a given stretch of ops. Pass it to [NewWindows].
+//
+// These searches track the register's exact value. They are slower than those of [ValueWindows], which track
+// only one value, but find more violations.
 func CellWindows[S comparable](m model.Cell[S], ops []history.Op) Open {
 	return func(_ *history.Op, from, to int) WindowSearch { return CellWindow(m, ops, from, to) }
 }

@@ -1,17 +1,17 @@
 package search
 
-// A configuration is the state of a search at one point in the history. It consists of the model's state and
-// the status of each open operation, that is, each operation that has been invoked but has not completed.
+// A configuration is a search state: everything that a search has to remember at one point in the history. It
+// consists of the model's state, and of which running operations have taken effect.
 //
 // It is packed into 64-bit words, which hold the following, in order:
 //
 //   - The ID of the model's state, in the low half of the first word. The search may use the high half.
-//   - The "must" mask: the open operations that still have to take effect before they complete.
-//   - The "may" mask: the open operations that the search can still choose to apply.
+//   - The "must" mask: the running operations that the search is still required to apply.
+//   - The "may" mask: the running operations that the search is still allowed to apply.
 //   - For operations that never complete, counters of how many have taken effect (see crashedClass).
 //
-// An open operation's bit number in the masks is called its slot. See walker.begin and walker.apply for when
-// the bits are set and cleared.
+// A new write is in both masks, and an applied one is in neither. The top of walker.go explains the cases in
+// between. An operation's bit number in the masks is called its slot.
 type configuration []uint64
 
 // layout says where the bit masks and counters lie in the []uint64 that encodes a search state (see the type
@@ -48,21 +48,22 @@ func has(mask []uint64, slot int32) bool { return mask[slot>>6]>>(slot&63)&1 == 
 func set(mask []uint64, slot int32)      { mask[slot>>6] |= 1 << (slot & 63) }
 func unset(mask []uint64, slot int32)    { mask[slot>>6] &^= 1 << (slot & 63) }
 
-// dominates reports whether search state `a` is at least as good as search state `b`, so that `b` need not be
-// explored. That is the case if both have the same model state, and `a` has no extra obligations and no fewer
-// choices.
+// dominates reports whether the search state `a` makes the search state `b` redundant. It does if every way to
+// finish the history from `b` also works from `a`, so that the search need not explore `b`.
 func (l layout) dominates(a, b configuration) bool {
 	if a[0] != b[0] {
 		return false
 	}
 	for i := 1; i <= l.masks; i++ {
-		// An extra obligation is a "must" bit that only `a` has. A missing choice is a "may" bit that only
-		// `b` has.
+		// For `a` to make `b` redundant, two things must hold for each running operation. If `a` is still
+		// required to apply it (its "must" bit), then so is `b`. And if `b` is still allowed to apply it (its
+		// "may" bit), then so is `a`.
 		if a[i]&^b[i] != 0 || b[i+l.masks]&^a[i+l.masks] != 0 {
 			return false
 		}
 	}
-	// Operations that never complete are choices too, so `a` must not have used up more of them than `b`.
+	// An operation that never completes can be applied at any later time, but only once. So if `a` has already
+	// applied more of some kind than `b` has, `b` has a move left that `a` lacks, and is not redundant.
 	usedA, usedB := l.used(a), l.used(b)
 	for i, guard := range l.guards {
 		// Compare all counters in the word with one subtraction. Each counter has a spare top bit, its guard,

@@ -42,8 +42,8 @@ func (s *configSet) at(n int) configuration {
 
 func (s *configSet) isDominated(n int) bool { return s.dominated[n/64]>>(n%64)&1 == 1 }
 
-// add inserts a copy of c and returns its index. If c is a duplicate or is dominated by an entry, add inserts nothing,
-// and isNew is false.
+// add inserts a copy of the search state c and returns its index. It inserts nothing, and isNew is false, if
+// the set already has c, or has a state that can do everything that c can (see layout.dominates).
 func (s *configSet) add(c configuration) (n int, isNew bool) {
 	if s.n >= len(s.exact)/2 {
 		s.grow()
@@ -92,9 +92,11 @@ func (s *configSet) find(c configuration) (at int, found bool) {
 	return at, false
 }
 
-// findLatest probes the hash table s.latest, which leads from a model state to the newest search state that
-// has it. The key, firstWord, is the word of an encoded search state that holds the model state. findLatest
-// returns the index of the key's entry, or of the free entry where the key belongs.
+// findLatest looks up firstWord in the hash table s.latest. It returns the index of the matching entry, or of
+// the free entry where firstWord belongs.
+//
+// The table finds the newest configuration that begins with a given word. That is useful because only
+// configurations with the same first word can make each other redundant.
 func (s *configSet) findLatest(firstWord uint64) int {
 	mask := len(s.latest) - 1
 	at := int(mix(firstWord)) & mask

@@ -15,35 +15,45 @@ import (
 // because it needs bits only for the operations that are still running.
 type Depth struct {
 	*walker
-	seen        *configSet // visited configurations; each has its event in the high half of word 0
-	stack       []frame
-	choices     []option // the options of all frames, concatenated
-	scratch     configuration
-	started     bool
-	deepest     int        // the furthest event that any configuration reached
-	recordsPath bool       // whether to record the path to the deepest configuration
-	bestPath    []pathStep // that path, saved when the search backtracks from it
-	isBest      bool       // whether the stack currently holds that path
+	seen         *configSet // visited configurations; each has its event in the high half of word 0
+	stack        []frame
+	frameOptions []option // the options of all frames, concatenated
+	scratch      configuration
+	started      bool
+	deepest      int        // the furthest event that any configuration reached
+	recordsPath  bool       // whether to record the path to the deepest configuration
+	bestPath     []pathStep // that path, saved when the search backtracks from it
+	isBest       bool       // whether the stack currently holds that path
 }
 
-// frame is one configuration on the search's current path, together with its options. An option is one way to
-// continue from the configuration; see nextOption.
+// frame is an entry of the depth-first search's stack. It holds a search state to which the search can
+// backtrack, and the moves (options) that are left to try from there.
 //
-// The options of all frames are stored back to back in Depth.choices. A frame's options end where those of
+// The options of all frames are stored back to back in Depth.frameOptions. A frame's options end where those of
 // the next frame start.
 type frame struct {
-	config        int32 // index in Depth.seen
-	from          int32 // index in Depth.choices of its first option
-	next          int32 // index in Depth.choices of its first untried option
-	stage         int8  // the next options to generate: see nextOption
-	offeredWanted bool  // whether stage 1 already offered the completing operation
+	config            int32 // index in Depth.seen
+	from              int32 // index in Depth.frameOptions of its first option
+	next              int32 // index in Depth.frameOptions of its first untried option
+	stage             int8  // the next options to generate: see nextOption
+	offeredCompleting bool  // whether stageApplyNow already offered the completing operation
 }
+
+// These are the values of frame.stage. When an operation is about to complete, the search generates its options
+// in this order.
+const (
+	stageSkip     = iota // let the operation complete without applying it
+	stageApplyNow        // apply the operation
+	stageTryAll          // apply any operation that could take effect next
+)
 
 // pathStep records that the search applied one operation, and at which point in the history.
 type pathStep struct {
-	// op identifies the operation, normally as an index into Timeline.Ops. Operations that never complete are
-	// grouped with identical ones, and are identified only by group: the negative value ^n means the first
-	// operation in the group Timeline.crashed[n] that has not been applied yet.
+	// op is normally the operation's index in Timeline.Ops.
+	//
+	// A negative op stands for an operation that never completes. Such operations are kept in groups of
+	// identical ones, and ^op is the group's index in Timeline.crashed. The search applies the members of a
+	// group in order, so there is no need to say which member it was.
 	op int32
 	// `at` is an index into Timeline.Events. The operation took effect just before that event.
 	at int
@@ -60,10 +70,10 @@ func (d *Depth) Reached() int { return d.deepest }
 
 // bytes estimates the memory that the search holds, excluding the timeline.
 func (d *Depth) bytes() int64 {
-	if len(d.choices) > engine.CountMax {
+	if len(d.frameOptions) > engine.CountMax {
 		return engine.Beyond
 	}
-	return d.walker.bytes() + d.seen.bytes() + int64(cap(d.stack))*16 + int64(cap(d.choices))*8
+	return d.walker.bytes() + d.seen.bytes() + int64(cap(d.stack))*16 + int64(cap(d.frameOptions))*8
 }
 
 // Turn implements engine.Engine. It continues the backtracking search for about the given number of steps.
@@ -89,7 +99,7 @@ func (d *Depth) Turn(ctx context.Context, steps int, bytes int64) engine.Answer 
 		o, ok := d.nextOption()
 		if !ok {
 			d.saveBestPath()
-			d.choices = d.choices[:d.stack[len(d.stack)-1].from]
+			d.frameOptions = d.frameOptions[:d.stack[len(d.stack)-1].from]
 			d.stack = d.stack[:len(d.stack)-1]
 			continue
 		}
@@ -113,30 +123,35 @@ func (d *Depth) nextOption() (option, bool) {
 	c := d.seen.at(int(f.config))
 	d.rewind(int(c[0] >> 32))
 	copy(d.scratch, c)
-	// The search stands at the completion of the operation `wanted`, and has to get past it. Generate the
-	// ways to do so in three stages, because the cheap early ones often suffice.
-	for wanted := d.Events[d.at].Op; int(f.next) == len(d.choices); f.stage++ {
-		switch slot := d.slot[wanted]; f.stage {
-		case 0:
-			// Move on without applying `wanted`, if it does not have to take effect.
+	// The next event is the completion of an operation that this search state has not applied, so the search
+	// has to decide how that operation takes effect. Listing all the possibilities is costly, and one of the
+	// obvious ones often works. So list them in stages, and go on to a stage only when the earlier ones have
+	// failed.
+	for completing := d.Events[d.at].Op; int(f.next) == len(d.frameOptions); f.stage++ {
+		switch slot := d.slot[completing]; f.stage {
+		case stageSkip:
+			// The operation may have taken effect without a trace, like a write that was overwritten at once.
+			// In that case, simply let it complete.
 			if !has(d.must(c), slot) {
-				d.choices = append(d.choices, option{op: applyNothing})
+				d.frameOptions = append(d.frameOptions, option{op: applyNothing})
 			}
-		case 1:
-			// Apply `wanted` right away. On a register, leave that to the next stage, which first tries any
-			// compare-and-set that needs the current value.
+		case stageApplyNow:
+			// The obvious move is to apply the completing operation now.
+			//
+			// Registers skip this stage. A write could destroy the value that a running compare-and-set
+			// expects, so it is better to try such a compare-and-set first, as the last stage does.
 			if d.isCell || !has(d.may(c), slot) {
 				break
 			}
-			if next, ok := d.try(c, wanted); ok {
-				d.choices = append(d.choices, option{wanted, next})
-				f.offeredWanted = true
+			if next, ok := d.try(c, completing); ok {
+				d.frameOptions = append(d.frameOptions, option{completing, next})
+				f.offeredCompleting = true
 			}
-		case 2:
+		case stageTryAll:
 			// Try all remaining operations that could take effect next.
-			for _, o := range d.candidates(c, wanted) {
-				if !f.offeredWanted || o.op != wanted {
-					d.choices = append(d.choices, o)
+			for _, o := range d.candidates(c, completing) {
+				if !f.offeredCompleting || o.op != completing {
+					d.frameOptions = append(d.frameOptions, o)
 				}
 			}
 		default:
@@ -144,7 +159,7 @@ func (d *Depth) nextOption() (option, bool) {
 		}
 	}
 	f.next++
-	return d.choices[f.next-1], true
+	return d.frameOptions[f.next-1], true
 }
 
 // pushNext moves the search state in d.scratch forward through the history, until there is a choice to make.
@@ -163,7 +178,7 @@ func (d *Depth) pushNext() bool {
 	if d.at > d.deepest {
 		d.deepest, d.isBest = d.at, true
 	}
-	from := int32(len(d.choices))
+	from := int32(len(d.frameOptions))
 	d.stack = append(d.stack, frame{config: int32(n), from: from, next: from})
 	return true
 }
@@ -185,7 +200,7 @@ func (d *Depth) path() []pathStep {
 		if f.next == f.from {
 			continue // nothing has been tried there
 		}
-		if o := d.choices[f.next-1].op; o != applyNothing {
+		if o := d.frameOptions[f.next-1].op; o != applyNothing {
 			list = append(list, pathStep{op: o, at: int(d.seen.at(int(f.config))[0] >> 32)})
 		}
 	}

@@ -68,8 +68,8 @@ func (f *Frontier) Turn(ctx context.Context, steps int, bytes int64) engine.Answ
 			f.classify(f.live.at(f.classified), f.slot[f.Events[f.at].Op])
 			f.classified++
 		case f.inEvent && f.extended < f.intermediate.n:
-			// Second, handle the search states that have not yet applied the completing operation. Other
-			// running operations may take effect before it, so try them in every order.
+			// Second, some search states have not yet applied the operation that is about to complete. Other
+			// running operations may take effect before that one, so try them in every order.
 			f.extend()
 		case f.inEvent:
 			// Finally, continue with the states in which the operation is allowed to complete.
@@ -90,11 +90,12 @@ func (f *Frontier) Turn(ctx context.Context, steps int, bytes int64) engine.Answ
 	}
 }
 
-// handleEvent moves all search states past e, the next event of the history, if that involves no choices.
+// handleEvent processes e, the next event of the history.
 //
-// There are choices if e completes an operation that has not taken effect in some search state. Exploring
-// them can take long, so handleEvent then just sets f.inEvent, and Frontier.Turn does the work in small
-// steps.
+// Most events are quick, and handleEvent moves all search states past them at once. The exception is the
+// completion of an operation that some search state has yet to apply, because the search then has to try many
+// orders. In that case handleEvent only sets f.inEvent, and leaves the work to Frontier.Turn, which can pause
+// between steps.
 func (f *Frontier) handleEvent(e event) {
 	f.steps += f.live.n
 	if !e.Ends {
@@ -127,17 +128,22 @@ func (f *Frontier) beginCompletion() {
 	f.inEvent, f.classified, f.extended = true, 0, 0
 }
 
-// classify files the search state c according to whether it is ready for an operation to complete. `slot`
-// identifies that operation. c can go to f.next, to f.intermediate, or to both.
+// classify decides what happens to the search state c when an operation is about to complete. `slot` identifies
+// that operation.
+//
+// If c has yet to apply the operation, c goes to f.intermediate for more work. If c can let the operation
+// complete, c goes to f.next. Both happen if applying the operation is optional.
 func (f *Frontier) classify(c configuration, slot int32) {
 	must, may := has(f.must(c), slot), has(f.may(c), slot)
 	if must || may {
-		// The operation has not taken effect in c, so queue c to have more operations applied.
+		// This search state has not applied the completing operation. Queue the state for f.extend, which will
+		// try the operations that could take effect next.
 		f.intermediate.add(c)
 	}
 	if !must {
-		// The operation has taken effect in c, or does not have to, like a write that may have been
-		// overwritten unseen. So c can move on to the next event.
+		// This search state lets the operation complete, so keep the state for the next event. Either the
+		// operation has been applied, or it could have taken effect without a trace, like a write that was
+		// overwritten at once.
 		copy(f.passed, c)
 		f.passCompletion(f.passed, slot)
 		f.next.add(f.passed)

@@ -62,8 +62,9 @@ func (a *orderBuilder) place(op int32) {
 	a.placed[op] = true
 }
 
-// replayStep applies one operation that the search chose, and appends it to the linearization. o identifies
-// the operation, as pathStep.op does.
+// replayStep applies one operation that the search chose, and appends it to the linearization. o is the
+// operation's index in a.Ops. A negative o stands for the next operation in the group a.crashed[^o], whose
+// members never complete.
 func (a *orderBuilder) replayStep(o int32) {
 	op := o
 	if o < 0 {
@@ -77,8 +78,9 @@ func (a *orderBuilder) replayStep(o int32) {
 	if a.effects[op] != overwrites {
 		here++ // an unseen operation goes after op, where it leaves the state unchanged
 	}
-	// Applying op may have relieved the search of applying other running operations, by clearing their "must"
-	// bits. Those operations still need a place in the order.
+	// Some operations take effect implicitly when the search applies op. For example, applying write(1) also
+	// takes care of a running read that returned 1. The search's path does not list such operations, but the
+	// linearization has to. They are the ones whose "must" bit has just been cleared.
 	must := a.must(a.config)
 	for i, word := range a.must(before) {
 		for word &^= must[i]; word != 0; word &= word - 1 {
@@ -88,16 +90,18 @@ func (a *orderBuilder) replayStep(o int32) {
 				// This read returned the state that op produced, so it goes right after op.
 				a.place(other)
 			default:
-				// This update can take effect here unnoticed, because op overwrites it or it changes nothing.
-				// Remember the place, and use it unless the search applies the update later.
+				// `other` is an update that nobody would notice at this point in the order: either op
+				// overwrites its effect, or it has no effect on the current state. Remember this place for it,
+				// in case the search never applies it explicitly.
 				a.insertAt[other] = here
 			}
 		}
 	}
 }
 
-// finish returns the complete linearization. It adds the updates that the search never applied because nobody
-// saw their effect, such as a write that was overwritten at once. a.insertAt says where each of them goes.
+// finish returns the complete linearization. Some updates are still missing from a.list, because the search
+// skips an update whose effect nobody saw, such as a write that was overwritten at once. finish inserts each of
+// them at the index recorded in a.insertAt.
 func (a *orderBuilder) finish() []int32 {
 	before := make([][]int32, len(a.list)+1)
 	for _, op := range a.unobserved {

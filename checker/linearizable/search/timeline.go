@@ -70,7 +70,9 @@ func NewTimeline(ops []history.Op, kind func(*history.Op) model.Kind) *Timeline 
 		Ops: ops, effects: make([]effect, len(ops)), class: make([]int32, len(ops)),
 		slot: make([]int32, len(ops)), Events: make([]event, 0, 2*len(ops)),
 	}
-	// Growing the map is slow, because its keys are large. But a long history may have only a few classes.
+	// Give identical updates, such as two writes of 1, the same class number. Preallocate the map, because its
+	// keys are large and growing it is slow. But cap the size, because even a long history may have only a few
+	// distinct updates.
 	classes := make(map[opSignature]int32, min(len(ops), 128))
 	for i := range ops {
 		op := &ops[i]

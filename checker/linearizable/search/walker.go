@@ -12,13 +12,17 @@ import (
 // This file holds the moves from one search state to the next. The depth-first and the breadth-first search
 // share them.
 //
-// A search state has two bits for each running operation. "May" means that the search can still apply the
-// operation, and "must" means that the operation cannot complete until it has taken effect. A write starts
-// with both bits set, and applying it clears both. If another write is applied first, only "must" is cleared,
-// because our write could have been overwritten before anybody saw it.
+// A search state has two bits for each running operation: whether the search must still apply it, and whether
+// the search may still apply it. A write can be in three situations:
 //
-// An optimization here may skip moves, but must never change the answer. If a legal order can be reached from
-// a search state, at least one of the remaining moves must still lead to a legal order.
+//   - Must and may. The write has been invoked, and has yet to take effect.
+//   - Neither. The search has applied the write.
+//   - May only. The search has applied a different write while this one was running. This write could have come
+//     just before that one, and left no trace, so the search can skip it. It could also come later, so the
+//     search can still apply it.
+//
+// An optimization here may skip moves, but must never change the answer. If a legal order can be reached from a
+// search state, at least one of the remaining moves must still lead to a legal order.
 
 // walker is a cursor that moves through the events of a history, in both directions. It tracks which
 // operations are running at the cursor, and works out which of them a search can apply next.
@@ -53,9 +57,9 @@ type option struct {
 	next int32 // the resulting state
 }
 
-// applyNothing is a special value of option.op. It stands for letting an operation complete without applying
-// it. The search may do that if the operation could have taken effect unnoticed, like a write that was
-// overwritten before anybody read it.
+// applyNothing is a special value of option.op, for the move that lets an operation complete without changing
+// the model's state. The move is allowed if the operation fits into the order at an earlier point where nobody
+// would have noticed it. A write, for example, fits just before a concurrent write that overwrites it.
 const applyNothing = math.MinInt32
 
 func newWalker(o engine.Object, t *Timeline) *walker {
@@ -135,9 +139,12 @@ func (w *walker) begin(c configuration, op int32) {
 		return
 	}
 	if w.effects[op] != observes {
-		// The search normally has to apply an update before it completes. One exception is an update that
-		// would not change the current state. We can pretend that it took effect right now, so applying it
-		// later is allowed but not required.
+		// An update has to take effect at some point while it is running, so normally set both "must" and
+		// "may".
+		//
+		// Leave out "must" if the update would change nothing right now, like adding 1 to a set that has 1. One
+		// valid choice is then that it took effect at this very moment, which needs no work from the search.
+		// The other is that it takes effect later, in a state where it does matter, so "may" is still set.
 		required := w.optional == nil || !w.optional[op]
 		if required && !w.isNoOp(c.state(), op) {
 			set(w.must(c), slot)
@@ -145,9 +152,9 @@ func (w *walker) begin(c configuration, op int32) {
 		set(w.may(c), slot)
 		return
 	}
-	// The search does not branch on when a read takes effect. A read changes nothing, so the first state that
-	// matches its result is as good as any. If the current state does not match, the read has to wait for one
-	// that does.
+	// A read changes nothing, so the search need not try different places for it in the order. The first state
+	// that matches its result is as good as any. If the current state does not match, mark the read as waiting
+	// for one that does.
 	if _, ok := w.step(c.state(), op); !ok {
 		set(w.must(c), slot)
 	}
@@ -163,8 +170,9 @@ func (w *walker) isNoOp(state, op int32) bool {
 	return ok && next == state
 }
 
-// passCompletion records in the search state c that an operation has completed, so that it can no longer be
-// applied. `slot` identifies the operation, which must either have taken effect or be optional.
+// passCompletion updates the search state c for the completion of the operation in `slot`. From now on, the
+// search may no longer apply that operation. The caller must make sure that c is not still required to apply
+// it.
 func (w *walker) passCompletion(c configuration, slot int32) { unset(w.may(c), slot) }
 
 // step applies op to the state with the given ID, and returns the ID of the resulting state. It caches the results.
@@ -192,12 +200,12 @@ func (w *walker) try(c configuration, op int32) (next int32, ok bool) {
 }
 
 // candidates returns the operations that could take effect next in the search state c, the most promising
-// first. `wanted` is the operation that completes at the current event. The result is valid only until the
-// next call.
-func (w *walker) candidates(c configuration, wanted int32) []option {
-	// Of several identical operations, such as two writes of 1, offer only the one that completes first. This
-	// loses no legal order: if an order uses the other write first, the two can trade places, because the
-	// other write stays open for longer. See mustAlsoTry for the one exception.
+// first. The walker must be just before the completion of an operation, which is passed as `completing`. The
+// result is valid only until the next call.
+func (w *walker) candidates(c configuration, completing int32) []option {
+	// If several running operations are identical, such as two writes of 1, the search needs to try only the
+	// one that completes first. No legal order is lost: if an order uses the other write first, the two can
+	// trade places, because the other write keeps running for longer. See mustAlsoTry for the one exception.
 	w.options = w.options[:0]
 	for i, word := range w.may(c) {
 		for ; word != 0; word &= word - 1 {
@@ -226,25 +234,32 @@ func (w *walker) candidates(c configuration, wanted int32) []option {
 			w.firstToEnd[w.class[w.occupant[i*64+bits.TrailingZeros64(word)]]] = none
 		}
 	}
-	w.prioritize(c, wanted)
+	w.prioritize(c, completing)
 	return w.options
 }
 
 // mustAlsoTry reports whether the search must try op as well as `best`, an identical operation that completes
-// earlier. Normally `best` is enough.
+// earlier. Normally `best` is enough. The exception is when the search is required to apply op, but is free to
+// skip `best`. For example:
 //
-// The exception arises when op still has to be applied, but `best` does not, because a concurrent write may
-// already have erased its effect. Say that both append "a", and the value is "x". Applying op alone gives
-// "xa". If the search applied `best` instead, op would still have to follow, giving "xaa".
+//	best  |------- append("a") -------|
+//	        |- write("x") -|
+//	op                       |--- append("a") ---|
+//
+// A read of "xa" after all three is legal: `best` came before the write and was overwritten, and op came after
+// it. To find this order, the search has to apply op alone. If it applied `best` after the write, op would
+// still have to follow, giving "xaa".
 //
 // Writes need no exception, because writing a value twice is the same as writing it once.
 func (w *walker) mustAlsoTry(c configuration, op, best int32) bool {
 	return w.effects[op] == extends && has(w.must(c), w.slot[op]) && !has(w.must(c), w.slot[best])
 }
 
-// addCrashedOptions handles the operations that never complete, for example because their client crashed. It
-// appends to w.options those that could take effect next in the search state c. Of several identical ones, it
-// offers only the first that has not been applied.
+// addCrashedOptions extends w.options with the operations that never complete, for example because their client
+// crashed. Such an operation can take effect at any time after its invocation.
+//
+// Identical operations of this kind are grouped together. One option per group is enough, so addCrashedOptions
+// considers only the first member that the search state c has not applied.
 func (w *walker) addCrashedOptions(c configuration) {
 	used := w.used(c)
 	for n := range w.crashed {
@@ -253,8 +268,11 @@ func (w *walker) addCrashedOptions(c configuration) {
 		if w.begun[n] == 0 {
 			return // classes are sorted by their first invocation
 		}
-		// Skip this group if all of its operations so far are used up. Also skip it if an identical operation
-		// that does complete is available. That one should be used first, because it has a deadline.
+		// This group holds identical operations that never complete, such as several timed-out writes of 1.
+		// There is nothing to try if the search has already applied all those that have been invoked.
+		//
+		// Also skip the group if the search could apply a write of 1 that will complete. That write has to take
+		// effect soon, whereas the timed-out ones can be saved for later.
 		if k >= w.begun[n] || w.firstToEnd[w.class[l.members[0]]] != none {
 			continue
 		}
@@ -265,8 +283,8 @@ func (w *walker) addCrashedOptions(c configuration) {
 }
 
 // prioritize sorts w.options, the operations that the search could apply next, so that the most promising
-// come first. `wanted` is the operation that completes at the current event.
-func (w *walker) prioritize(c configuration, wanted int32) {
+// come first. `completing` is the operation that completes at the current event.
+func (w *walker) prioritize(c configuration, completing int32) {
 	front := 0
 	move := func(fits func(o option) bool) {
 		for i := front; i < len(w.options); i++ {
@@ -284,20 +302,20 @@ func (w *walker) prioritize(c configuration, wanted int32) {
 		move(func(o option) bool { return o.op >= 0 && w.effects[o.op] == updates && has(w.must(c), w.slot[o.op]) })
 	}
 	move(func(o option) bool {
-		// The search has to get past the completion of `wanted`. So prefer `wanted` itself, and any operation
-		// that leads to a state in which `wanted` is legal.
-		if o.op == wanted {
+		// The search cannot advance until the operation that is about to complete has taken effect. So prefer
+		// that operation itself, and any operation that leads to a state in which the model accepts it.
+		if o.op == completing {
 			return true
 		}
-		_, ok := w.step(o.next, wanted)
+		_, ok := w.step(o.next, completing)
 		return ok
 	})
 }
 
 // apply lets the operation o.op take effect in the search state c, which it modifies in place.
 //
-// That can settle other running operations too, and apply clears their "must" bits. For example, applying
-// write(1) satisfies a running read that returned 1.
+// Other running operations may take effect along with it, so that the search no longer has to apply them. For
+// example, applying write(1) also takes care of a running read that returned 1.
 func (w *walker) apply(c configuration, o option) {
 	effect := updates
 	if o.op < 0 {
@@ -310,8 +328,8 @@ func (w *walker) apply(c configuration, o option) {
 		unset(w.must(c), w.slot[o.op])
 	}
 	must := w.must(c)
-	// Any running write or append could have taken effect just before this write, and left no trace. So those
-	// operations become optional.
+	// This operation overwrites the whole state. Any running write or append could have come just before it,
+	// and left no trace. So the search is no longer required to apply those, although it still may.
 	if effect == overwrites {
 		for i := range must {
 			must[i] &^= w.blind[i]
@@ -322,9 +340,9 @@ func (w *walker) apply(c configuration, o option) {
 	}
 	c.setState(o.next)
 	for i := range must {
-		// The model's state has just changed, so some running updates may have become no-ops, like adding 1
-		// to a set that now has 1. We can pretend that they take effect now, so the search no longer has to
-		// apply them.
+		// The model's state has just changed, so some running updates may have become no-ops, like adding 1 to
+		// a set that now has 1. Such an update could go at this point in the order without changing anything,
+		// so the search is free to skip it.
 		for word := must[i] & w.extending[i]; word != 0; word &= word - 1 {
 			slot := int32(i*64 + bits.TrailingZeros64(word))
 			if w.isNoOp(o.next, w.occupant[slot]) {
@@ -342,8 +360,9 @@ func (w *walker) apply(c configuration, o option) {
 	}
 }
 
-// advance moves c forward to the next completion of an operation that is still pending in c (see isPending). It returns
-// false if it reaches the end of the timeline.
+// advance moves the search state c through the history until the search has a decision to make. That is the
+// case just before the completion of an operation that c has yet to apply. advance returns false if it reaches
+// the end of the history first.
 func (w *walker) advance(c configuration) bool {
 	for w.at < len(w.Events) {
 		e := w.Events[w.at]
@@ -358,8 +377,8 @@ func (w *walker) advance(c configuration) bool {
 	return false
 }
 
-// isPending reports whether the search state c has yet to apply a running operation, whether it is required
-// to or merely allowed to. `slot` is the operation's bit number in c's masks.
+// isPending reports whether the search state c has yet to apply the running operation in `slot`. An operation
+// counts even if the search is free to skip it.
 func (w *walker) isPending(c configuration, slot int32) bool {
 	return has(w.must(c), slot) || has(w.may(c), slot)
 }

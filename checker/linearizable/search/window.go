@@ -23,8 +23,8 @@ func NewWindow(o engine.Object, s engine.States, list []history.Op, startStates 
 		f.pass()
 	}
 	f.live.clear()
-	// An update that began before the window may already have taken effect. So the search may apply it, but
-	// does not have to.
+	// The search starts in the middle of the history, at `from`. An update that is already running there may
+	// have taken effect earlier, so the search may apply it, but does not have to.
 	for slot, op := range f.occupant {
 		if op != none && f.effects[op] != observes {
 			set(f.may(f.scratch), int32(slot))

@@ -7,12 +7,11 @@ import (
 	"senkei/checker/linearizable/engine"
 )
 
-// This file holds the entry points [Sums.Arrange] and [Sums.Decide], which both run the search in sums.go.
-// Arrange runs only a quick search that is limited by fastBounds. Decide starts with the same quick search,
-// and then searches without limits.
+// This file holds two entry points to the search in sums.go.
 //
-// Decide may answer Illegal only if it has a proof (see refute.go), or if an exhaustive search found no
-// order.
+// [Sums.Arrange] makes a quick attempt to find a legal order, and can never prove a violation. [Sums.Decide]
+// starts with the same attempt, and then tries every possibility, so it can prove either answer. It may answer
+// Illegal only if it has a proof (see refute.go), or if an exhaustive search found no order.
 
 // fastBounds limits the first search pass. Most legal orders are found within these bounds.
 var fastBounds = bounds{maxSubsets: 16, maxUnacked: engine.CountMax}
@@ -100,8 +99,9 @@ func (s *Sums) findImpossibleRead(from int) *Proof {
 	return nil
 }
 
-// order returns a legal order, as indices into the operations given to New. It lists the operations along the
-// search path to the given search state, followed by the adds that no read observed.
+// order returns the legal order that a successful search found, as indices into the operations given to New.
+// `last` is the state in which the search ended. Acknowledged additions that no read saw go at the end of the
+// order.
 func (s *Sums) order(last *searchState) []int {
 	var path []*searchState
 	for n := last; n != nil; n = n.parent {

@@ -10,8 +10,9 @@ import (
 // [New].
 type Proof struct {
 	Culprit int // index of the read whose completion reveals the violation
-	// The index of the proof's first read, or Nowhere if the proof starts at the beginning of the history.
-	// The proof omits the adds that completed before this read began.
+	// First is the index of the read at which this Proof starts, or Nowhere if it starts at the beginning of
+	// the history. The result of that read tells us the sum at that point, so the additions that completed
+	// before the read began are not needed, and are left out of Ops.
 	First int
 	Ops   []int // indices of the proof's operations, ascending
 }
@@ -19,9 +20,9 @@ type Proof struct {
 // Nowhere marks a missing index.
 const Nowhere = -1
 
-// lookBackMax limits the search for a short counterexample. Such a counterexample runs from some earlier read
-// to the read with the impossible result. Sums.refute considers only this many reads, the most recent ones,
-// as starting points.
+// lookBackMax limits the effort to find a short proof that a read returned an impossible result. A short proof
+// takes the result of an earlier read as given, and shows that the additions since then cannot produce the
+// later result. Sums.refute goes back by at most this many reads in search of that earlier read.
 const lookBackMax = 64
 
 // refute tries to prove that the suspect read, s.reads[last], returned an impossible result. It returns nil
@@ -54,7 +55,7 @@ func (s *Sums) refute(last int32) *Proof {
 		if found.truncated {
 			break
 		}
-		p := w.toProof(last, s)
+		p := w.toProof(s.reads[last])
 		p.First, p.Ops = int(first.op), append(p.Ops, int(first.op))
 		slices.Sort(p.Ops)
 		return p
@@ -68,40 +69,40 @@ func (s *Sums) refute(last int32) *Proof {
 		var truncated bool
 		order, _, truncated = whole.searchFromEach(starts, unbounded)
 		if order == nil && complete && !truncated {
-			return whole.toProof(last, s)
+			return whole.toProof(s.reads[last])
 		}
 	}
 	s.steps = whole.steps
 	return nil
 }
 
-// toProof returns a Proof that lists all operations of w, a stretch of the history that has no legal order. s
-// is the full history, and s.reads[last] is the read with the impossible result.
-func (w *Sums) toProof(last int32, s *Sums) *Proof {
-	p := &Proof{Culprit: int(s.reads[last].op), First: Nowhere}
-	for _, r := range w.reads {
+// toProof returns a Proof that consists of all operations in s, and blames the read `culprit`. The caller must
+// have established that these operations have no legal order.
+func (s *Sums) toProof(culprit read) *Proof {
+	p := &Proof{Culprit: int(culprit.op), First: Nowhere}
+	for _, r := range s.reads {
 		p.Ops = append(p.Ops, int(r.op))
 	}
-	for _, a := range slices.Concat(w.adds, w.unacked) {
+	for _, a := range slices.Concat(s.adds, s.unacked) {
 		p.Ops = append(p.Ops, int(a.op))
 	}
 	slices.Sort(p.Ops)
 	return p
 }
 
-// excerpt returns the stretch of the history that follows the read `first`, up to the position `until`, so
-// that it can be searched on its own.
-func (s *Sums) excerpt(first read, until int) *Sums {
+// excerpt cuts out a part of the history, so that it can be searched on its own. The part starts after
+// firstRead, and ends at the position `until`.
+func (s *Sums) excerpt(firstRead read, until int) *Sums {
 	w := &Sums{ctx: s.ctx, bytes: s.bytes, monotonic: s.monotonic, steps: s.steps}
 	for _, r := range s.reads {
-		if r.begin > first.end && r.end <= until {
+		if r.begin > firstRead.end && r.end <= until {
 			w.reads = append(w.reads, r)
 		}
 	}
-	// The stretch starts from the result of the read `first`. That result already includes the additions that
-	// completed before the read began, so leave those out.
+	// A search of the excerpt takes the result of firstRead as its initial sum. That result already includes
+	// the additions that completed before the read began, so leave those out.
 	for _, a := range s.adds {
-		if a.begin < until && a.end > first.begin {
+		if a.begin < until && a.end > firstRead.begin {
 			w.adds = append(w.adds, a)
 		}
 	}
@@ -114,12 +115,12 @@ func (s *Sums) excerpt(first read, until int) *Sums {
 	return w
 }
 
-// startStates returns the states from which to search s, a stretch of history that starts just after the read
-// `first`.
+// startStates returns the initial search states for a search that begins in the middle of a history, just after
+// the read `first`. The receiver must come from Sums.excerpt for that same read.
 //
-// The sum at that point is the read's result. But we do not know which of the concurrent additions the result
-// includes, so there is one state for each subset of them. `complete` is false if there are too many subsets
-// to list.
+// Say that the read returned 10 while add(2) was running. The sum is then 10, but the add(2) may either be part
+// of the 10 or still be to come. So there is one state for each subset of the additions that overlap the read.
+// `complete` is false if there are too many subsets to list.
 func (s *Sums) startStates(first read) (all []*searchState, complete bool) {
 	var open addSet
 	for i := range s.adds {

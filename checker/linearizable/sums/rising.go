@@ -9,16 +9,19 @@ import (
 	"senkei/history"
 )
 
-// This file decides the history of a counter that only rises. It runs sweeps (see sweep.go), which go through
-// the reads from the lowest result to the highest, and choose the additions that lead from each result to the
-// next. A sweep takes shortcuts and may end without an answer, so several kinds are tried in turn.
-
-// DecideRising checks the history of a counter that starts at a known value and only rises. For any other
-// history it returns Undecided. It takes about the given number of steps, and a Legal answer comes with an
-// order.
+// This file checks the history of a counter that never decreases. The reads of such a counter must take effect
+// in ascending order of their results. If they returned 2, 5 and 9, it only remains to find additions that
+// total 2, then 3 more, and then 4 more.
 //
-// DecideRising is fastest when the adds have few distinct amounts. That is where Decide is slowest, so the
-// two complement each other.
+// A search that does so is called a sweep (see sweep.go). Sweeps take shortcuts and may end without an answer,
+// so several kinds are tried in turn.
+
+// DecideRising checks the history of a counter that starts at a known value and never decreases. If the history
+// is legal, it also returns a linearization, as indices into the operations given to New. It answers Undecided
+// for any other kind of history, or if it needs more than about `steps` steps.
+//
+// DecideRising is fastest when the adds have few distinct amounts. That is where Decide is slowest, so the two
+// complement each other.
 func (s *Sums) DecideRising(steps int) (a engine.Answer, order []int) {
 	if !s.monotonic || !s.startKnown {
 		return engine.Undecided, nil
@@ -27,20 +30,20 @@ func (s *Sums) DecideRising(steps int) (a engine.Answer, order []int) {
 	return r.Answer, r.order
 }
 
-// sweepWidths lists the searches to try, in order, on a counter that never decreases. A positive entry is the
-// width of a beam search, which is good at finding a legal order. relaxedMode selects a search that can only
-// prove a violation. The first two entries decide most histories.
-var sweepWidths = []int{1, relaxedMode, 4, 16, 64}
+// sweepsToTry lists the searches to run, in order, on a counter that never decreases. Most are beam searches of
+// the given width, which are good at finding a legal order. The entry relaxedMode is a different search, which
+// can only prove a violation. The first two entries decide most histories.
+var sweepsToTry = []int{1, relaxedMode, 4, 16, 64}
 
-// decideReads checks whether the history is linearizable if all reads but the given ones are ignored. The
-// counter must never decrease.
+// decideReads checks whether the history that consists of all additions and only the given reads is
+// linearizable. Call it only for a counter that never decreases.
 func (s *Sums) decideReads(reads []read, steps int) sweepResult {
 	readGroups := groupReads(reads)
 	if lastEnd, ok := s.checkBounds(readGroups); !ok {
 		return sweepResult{Answer: engine.Illegal, lastEnd: lastEnd}
 	}
 	s.steps = steps
-	for _, width := range sweepWidths {
+	for _, width := range sweepsToTry {
 		reserve := 0
 		if width == relaxedMode { // a relaxed sweep can grow without bound, so save steps for the later beams
 			reserve = s.steps / 3
@@ -59,11 +62,12 @@ func (s *Sums) decideReads(reads []read, steps int) sweepResult {
 type readGroup struct {
 	sum   uint64
 	reads []read // sorted by invocation
-	// lastBegin is the latest invocation among the reads that returned `sum` or less. At that point the
-	// counter is still at most `sum`. So any addition that completed before lastBegin must be part of `sum`.
+	// lastBegin is the last position at which the counter is known to be at most `sum`, because a read that
+	// began there returned `sum` or less. Every addition that completed before lastBegin is therefore part of
+	// `sum`.
 	lastBegin int
-	// firstEnd is the earliest completion among the reads that returned `sum` or more. At that point the
-	// counter is already at least `sum`. So no addition that begins after firstEnd can be part of `sum`.
+	// firstEnd is the first position at which the counter is known to be at least `sum`, because a read that
+	// completed there returned `sum` or more. No addition that begins after firstEnd can be part of `sum`.
 	firstEnd int
 }
 
@@ -121,10 +125,10 @@ func (s *Sums) checkBounds(readGroups []readGroup) (lastEnd int, ok bool) {
 	return 0, true
 }
 
-// RefuteRising finds the first read whose result is impossible, and returns a proof of that violation.
-// [Sums.DecideRising] must have found the history illegal.
+// RefuteRising explains a violation that [Sums.DecideRising] has found in a counter that never decreases. It
+// finds the first read whose result is impossible, and returns a few operations that prove it.
 //
-// It checks several prefixes of the history, and spends about the given number of steps on each.
+// To find that read, it checks several prefixes of the history. `steps` limits the work of each check.
 func (s *Sums) RefuteRising(steps int) *Proof {
 	byEnd := make([]int32, len(s.reads))
 	for i := range byEnd {
@@ -149,5 +153,5 @@ func (s *Sums) RefuteRising(steps int) *Proof {
 	if p := s.refute(culprit); p != nil {
 		return p
 	}
-	return s.excerpt(read{begin: -1, end: -1}, s.reads[culprit].end).toProof(culprit, s)
+	return s.excerpt(read{begin: -1, end: -1}, s.reads[culprit].end).toProof(s.reads[culprit])
 }

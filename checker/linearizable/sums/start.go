@@ -7,27 +7,29 @@ import (
 	"senkei/checker/linearizable/engine"
 )
 
-// This file infers the initial sum when it is unknown, as for a bank without initial balances. It works
-// backward from the results of a few reads near the start of the history. It prefers reads that overlap few
-// additions, because such a read leaves fewer candidates for the initial sum.
+// This file handles histories whose initial state is unknown, such as that of a bank without initial balances.
+// The search treats the state as one number, the sum, and needs a value to start from. We get candidates by
+// taking the result of an early read, and subtracting the updates that the read may have seen. A read that
+// overlaps few updates is best, because it leaves few candidates.
 const (
 	firstReads = 64 // how many of the first reads are considered
 	witnesses  = 12 // how many of those are used
 )
 
-// inferInitialSums works out which values the sum may have started with, judging by the first reads.
-// `complete` is false if there may be other candidates.
+// inferInitialSums lists the possible initial values of the sum, by working backward from the first reads.
 //
 // Say that a read returns 10, add(2) completed before it began, and add(3) overlaps it. Then the initial sum
 // was 8 or 5, depending on whether the read saw add(3).
+//
+// `complete` is false if there were too many possibilities to list them all.
 func (s *Sums) inferInitialSums() (starts []uint64, complete bool) {
 	first := s.reads[:min(firstReads, len(s.reads))]
 	seen := make([]*subsetSumProblem, len(first))
 	for i, r := range first {
 		seen[i] = s.problemDuring(r)
 	}
-	// Take the candidates from the read that leaves the fewest possibilities. Then use other reads to
-	// eliminate most of them.
+	// Each read allows one initial sum for each subset of the additions that overlap it. List the initial sums
+	// that the read with the fewest subsets allows. Then cross off those that other reads rule out.
 	order := make([]int, len(first))
 	for i := range order {
 		order[i] = i

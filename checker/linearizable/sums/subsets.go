@@ -27,9 +27,11 @@ type subsetSumProblem struct {
 	allowed     uint32 // bit set of the usable unacknowledged additions, for eachSubsetFromTable
 }
 
-// A group holds additions of the same amount, any of which would explain a read's result equally well. When
-// the search needs only some of them, it takes those that complete first, because the others stay available
-// to later reads for longer. Additions of unknown outcome never complete, so they are taken last.
+// A group holds the available additions of one amount, such as three add(5)s.
+//
+// If a read's result calls for only two of them, it does not matter to that read which two. So we always take
+// those that complete first, and keep the one that runs longest for later reads. Additions of unknown outcome
+// never complete, so they are taken last.
 type group struct {
 	amount         uint64
 	acked, unacked []int32
@@ -55,9 +57,9 @@ type pick struct {
 
 const none = int32(-1)
 
-// problemAt sets up a subset-sum problem: which of `adds` did a read see, if it took effect at the position
-// `time`? Additions that had completed by then are required, and those still running are optional. Additions
-// that begin later are left out.
+// problemAt sets up the subset-sum problem for a read that takes effect at the given position in the history.
+// It sorts the additions in `adds` into three kinds. The read must have seen those that had completed by then,
+// may have seen those that were still running, and cannot have seen those that began later.
 func (s *Sums) problemAt(time int, adds addSet) *subsetSumProblem {
 	c := &subsetSumProblem{}
 	for _, a := range adds.acked {
@@ -146,9 +148,9 @@ func (c *subsetSumProblem) enumerate() bool {
 	return true
 }
 
-// extendHalf adds to the list c.halves[half] all totals that become possible with the additions in
-// c.groups[at]. For example, if the list holds 0 and 1, and the group is two additions of 5, the list gains
-// 5, 10, 6 and 11.
+// extendHalf extends one of the two lists of subset totals, c.halves[half], so that it also covers the
+// additions in c.groups[at]. For example, if the list holds the totals 0 and 1, and the group has two add(5)s,
+// the list gains 5, 10, 6 and 11.
 func (c *subsetSumProblem) extendHalf(half int, at int32) {
 	g := &c.groups[at]
 	for _, p := range c.halves[half] {

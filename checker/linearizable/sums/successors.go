@@ -6,8 +6,9 @@ import (
 	"senkei/checker/linearizable/engine"
 )
 
-// successors yields the search states that can follow n. Each of them explains one more read. If the sum is 3
-// in n and a read returned 10, for example, a successor applies pending additions that total 7.
+// successors yields the search states that can follow the state n. In each of them, the sum has reached the
+// result of one more read. If n.sum is 3 and a read returned 10, for example, a successor applies pending
+// additions that total 7.
 //
 // The result is false if a search limit may have hidden some states.
 func (s *Sums) successors(n *searchState, limits bounds, yield func(*searchState)) (complete bool) {
@@ -16,7 +17,8 @@ func (s *Sums) successors(n *searchState, limits bounds, yield func(*searchState
 	for r := n.nextRead; int(r) < len(s.reads) && s.reads[r].begin < limit; r++ {
 		waiting = append(waiting, r)
 	}
-	// Choose the read to explain next, `target`. In general, take the read that completes first.
+	// Choose `target`, the read whose result the sum has to reach next. If the sum can go both up and down,
+	// take the waiting read that completes first, because it is the most urgent.
 	first := slices.IndexFunc(waiting, func(r int32) bool { return s.reads[r].end == limit })
 	if s.monotonic {
 		// The sum never decreases, so the read with the lowest result has to come next.
@@ -33,10 +35,10 @@ func (s *Sums) successors(n *searchState, limits bounds, yield func(*searchState
 		complete = true
 		all := s.subsetsTo(n, target, open, maxUnacked, limits.maxSubsets, func(subset addSet) {
 			found = true
-			// The additions in `subset` lead to the result of the read `target`. Another read could take
-			// effect along the way, after only some of them. If `subset` is add(2) and add(5), for example,
-			// another read might see just the add(2). So try the other reads too, using only those amounts.
-			part := s.withSameAmounts(open, subset, limit)
+			// Say that `subset` is add(2) and add(5), which take the sum from 0 to the 7 that `target`
+			// returned. Another waiting read may have returned 2, and would then have to go between the two
+			// additions. So also yield the states that stop short of 7, at the result of such a read.
+			part := s.addsForIntermediateRead(open, subset, limit)
 			for _, r := range waiting {
 				complete = s.subsetsTo(n, r, part, engine.CountMax, limits.maxSubsets,
 					func(some addSet) { yield(s.successor(n, some)) }) && complete
@@ -66,8 +68,8 @@ func (s *Sums) lowestRead(waiting []int32) int {
 // lists those of unknown outcome, as indices into Sums.unacked.
 type addSet struct{ acked, unacked []int32 }
 
-// availableAdds returns the additions that the search state n has not used yet, and that begin before the
-// position `limit`.
+// availableAdds returns the additions that could take effect next in the search state n. Those are the ones
+// that n has not applied yet, and that were invoked before `limit`, a position in the history.
 func (s *Sums) availableAdds(n *searchState, limit int) addSet {
 	all := addSet{acked: slices.Clone(n.skippedAdds)}
 	for a := n.nextAdd; int(a) < len(s.adds) && s.adds[a].begin < limit; a++ {
@@ -85,13 +87,16 @@ func (s *Sums) availableAdds(n *searchState, limit int) addSet {
 	return all
 }
 
-// withSameAmounts returns the additions in `all` whose amounts occur in `subset`, and also those that
-// complete by the position `limit`.
+// addsForIntermediateRead narrows `all` down to the additions that can matter to a read that takes effect in
+// the midst of the additions in `subset`.
 //
-// It narrows the search for a read that takes effect partway through `subset`. Such a read can only have seen
-// additions from `subset`, or equal ones in their place. But the read may take effect as late as `limit`, and
-// then has to see every addition that has completed, whatever its amount.
-func (s *Sums) withSameAmounts(all, subset addSet, limit int) addSet {
+// Say that `subset` is add(2) and add(5), which take the sum from 0 to 7. A read between the two returns 2 or
+// 5, so there is no point in trying add(3) for it. Any add(2) or add(5) in `all` is kept, because additions of
+// the same amount are interchangeable.
+//
+// Additions that complete by the position `limit` are kept too, whatever their amount. The read may take effect
+// as late as that, and would then have to see them.
+func (s *Sums) addsForIntermediateRead(all, subset addSet, limit int) addSet {
 	amounts := map[uint64]bool{}
 	for _, a := range subset.acked {
 		amounts[s.adds[a].amount] = true
@@ -162,9 +167,12 @@ func (s *Sums) subsetsTo(
 	return complete
 }
 
-// readPositions returns, in ascending order, the positions in the history that the search should try as a
-// read's linearization point. The first is `begin`, the earliest possible one. Delaying the read helps only
-// if it can then see one more addition, so the other positions are the invocations of `adds` after `begin`.
+// readPositions returns the points in the history at which the search should try to let a read take effect, in
+// ascending order.
+//
+// The first is `begin`, the earliest possible point. Waiting longer is useful only if it lets the read see an
+// addition that had not been invoked before. So there is one more point for each addition in `adds` that is
+// invoked after `begin`.
 func (s *Sums) readPositions(begin int, adds addSet) []int {
 	times := []int{begin}
 	for _, a := range adds.acked {

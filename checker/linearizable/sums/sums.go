@@ -131,7 +131,7 @@ type bounds struct {
 const stateBytes = 1 << 10
 
 // search looks for a legal order, starting from the given search states. It is a best-first search, which
-// always continues from the state that has accounted for the most reads.
+// always continues from the state in which the most reads have taken effect.
 func (s *Sums) search(from []*searchState, limits bounds) (found outcome) {
 	queue, seen := &stateHeap{}, map[string][][]int{}
 	put := func(n *searchState) {
@@ -171,14 +171,15 @@ func (s *Sums) search(from []*searchState, limits bounds) (found outcome) {
 // readsApplied returns how many reads have taken effect.
 func (n *searchState) readsApplied() int { return int(n.nextRead) - len(n.skippedReads) }
 
-// visitedKey describes the search state n, so that the search can skip states that are no better than one it
+// visitedKey summarizes the search state n, so that the search can skip states that are no better than one it
 // has visited.
 //
-// `key` encodes what has taken effect, but identifies the additions that were passed over only by their
-// amounts. `ends` holds the completions of those additions, sorted by amount and then by completion.
+// Say that two add(5)s are running, and have to take effect by positions 10 and 20. Two states that have each
+// applied one of them can get the same key, because both have an add(5) left. But the state that has until
+// position 20 is the better one.
 //
-// Among states with the same key, later completions are better. An add(5) that must take effect by position
-// 20 leaves the search more freedom than one that must take effect by position 10.
+// To let the caller tell which is better, `ends` holds these deadlines. It has the completion position of each
+// addition in n.skippedAdds, sorted by amount and then by position.
 func (s *Sums) visitedKey(n *searchState) (key string, ends []int) {
 	open := slices.Clone(n.skippedAdds)
 	slices.SortFunc(open, func(a, b int32) int {
@@ -259,8 +260,9 @@ func (s *Sums) applyReads(n *searchState) {
 	}
 }
 
-// firstPendingReadEnd returns the earliest completion among the reads that have yet to take effect in the
-// search state n. An operation that begins after this position has to wait for that read.
+// firstPendingReadEnd looks at the reads that have yet to take effect in the search state n, and returns the
+// position at which the first of them completes. An operation that begins after that position cannot take
+// effect until that read has.
 func (s *Sums) firstPendingReadEnd(n *searchState) int {
 	first := s.firstReadEnd[n.nextRead]
 	for _, r := range n.skippedReads {

@@ -63,22 +63,27 @@ type openAdd struct {
 // is illegal. If they allow one, that proves nothing.
 const relaxedMode = 0
 
-// beamSize scales the beam search. For each value that was read, the search remembers at most
-// beamSize*sweep.width ways for the counter to reach that value.
-const beamSize = 16
+// selectionsPerWidth converts the width of a beam search to the number of alternatives that it keeps. Many
+// different sets of additions can add up to a read's result. A search of width 1 keeps this many of them, a
+// search of width 4 keeps four times as many, and so on.
+const selectionsPerWidth = 16
 
-// These constants control how a beam search recovers when it cannot explain a value that was read. It may
-// have discarded the right candidate at a lower value, so it backs up and retries once with a wider beam.
+// A beam search keeps only some of the sets of additions that add up to each read's result. If it gets stuck at
+// one result, the reason may be that it discarded the right set a few results earlier. So it backs up and
+// retries once, keeping more sets. These constants control that retry.
 const (
-	// retryLayers is how far a failed beam search backs up, counted in distinct values that were read.
-	retryLayers = 32
+	// retryBacktrack is how far a stuck beam search backs up: by this many distinct read results.
+	retryBacktrack = 32
 	// retryWidening is the factor by which a failed beam search widens its beam for the retry.
 	retryWidening = 16
 )
 
-// A cursor records how many of the counter's additions the search has taken into account so far. It indexes
-// Sums.adds and Sums.unacked, which are sorted by invocation. As the search moves on to higher read results,
-// the cursor moves past the additions that began in time to be part of them.
+// A cursor separates the additions that the search has taken into account from those that it has yet to look
+// at. The search goes through the reads from the lowest result to the highest. Before it handles a result, it
+// moves the cursor past every addition that was invoked early enough to contribute to that result.
+//
+// nextAdd is an index into Sums.adds, and nextUnacked is an index into Sums.unacked. Both lists are sorted by
+// invocation.
 type cursor struct {
 	nextAdd, nextUnacked int
 	unackedSum           uint64 // the total of the unacknowledged additions before nextUnacked
@@ -166,7 +171,7 @@ func (s *Sums) sweep(readGroups []readGroup, width int) (r sweepResult) {
 			return r
 		default: // The beam probably dropped the right selection recently, so go back and widen it.
 			w.width, widenedUntil = retryWidening*width, i
-			w.layers = w.layers[:max(0, i-retryLayers)]
+			w.layers = w.layers[:max(0, i-retryBacktrack)]
 			i, last = len(w.layers)-1, first
 			if i >= 0 {
 				last = w.layers[i]
@@ -257,17 +262,23 @@ type cutoff struct {
 	add      openAdd // the acknowledged addition that begins at `time`, if any; it must be included
 }
 
-// cutoffs lists the moments at which the counter may have reached the value target.sum. The moment matters
-// because the value must include the additions that had completed by then, and cannot include those that had
-// not begun. To save work, cutoffs omits any moment that offers no more choices than a listed one.
+// cutoffs lists our guesses at when the counter reached the value target.sum. Each guess is a cutoff for the
+// additions: those that had completed by then must be part of the value, and those that had not begun cannot
+// be.
+//
+// There is no need to try every position in the history. A guess is left out if a listed one allows all the
+// same sets of additions.
 func (w *sweep) cutoffs(open []openAdd, target readGroup) []cutoff {
-	// One moment can stand for all moments up to target.lastBegin. Additions that complete before lastBegin
-	// are part of target.sum in any case, so a later moment in that range only makes more additions
-	// available. Take the latest, but not beyond target.firstEnd, by which a read has seen the counter at
-	// target.sum or higher.
+	// First, suppose that the counter reached target.sum early, before target.lastBegin. A read that began at
+	// lastBegin still returned no more than target.sum. So the additions that completed before lastBegin are
+	// part of the value, no matter when exactly the counter reached it. The latest time is then the best guess,
+	// because by then the most additions have begun, and we need no other.
+	//
+	// That time cannot be after target.firstEnd, when a read had already returned target.sum or more.
 	cutoffs := []cutoff{{time: min(target.lastBegin, target.firstEnd)}}
-	// The counter may also have reached target.sum between target.lastBegin and target.firstEnd. In that
-	// range, only the invocation of an addition opens up new choices, so list the moment of each invocation.
+	// Second, suppose that the counter reached target.sum later, between target.lastBegin and target.firstEnd.
+	// A later guess is worth trying only if one more addition has begun by then. So make one guess for each
+	// addition that is invoked in this range.
 	for _, a := range open {
 		if a.begin > target.lastBegin {
 			cutoffs = append(cutoffs, cutoff{time: a.begin, add: a})
@@ -294,10 +305,12 @@ func (w *sweep) countAvailable(time int) {
 	w.steps -= len(w.unackedByAmount)
 }
 
-// extend takes w.from, a set of additions that explains one value of the counter, and looks for further
-// additions that raise the counter by exactly `gap`. It records each enlarged set in w.next.
+// extend looks for ways to get from one read result to the next, which is higher by `gap`. w.from holds the
+// additions that add up to the lower result. extend finds further additions that total exactly `gap`, and
+// records each combined set in w.next.
 //
-// c says when the counter reached the higher value, which rules some additions in and others out.
+// c is our guess at when the counter reached the higher result. Additions that had completed by then must be
+// included, and those that had not begun cannot be.
 func (w *sweep) extend(open []openAdd, c cutoff, gap uint64) {
 	used := w.from.used
 	if used&c.add.bit != 0 {
@@ -310,9 +323,13 @@ func (w *sweep) extend(open []openAdd, c cutoff, gap uint64) {
 		if used&a.bit != 0 || a.begin > c.time {
 			continue
 		}
-		// An addition must be included if it completed before the deadline. So must c.add, and any addition
-		// of the same amount that completes before c.add. Among equal additions, it is always best to take
-		// the one that completes first, because the others stay available for longer.
+		// We are assuming that the counter reached its new value at the time given by c. That forces two kinds
+		// of addition to be part of the value:
+		//
+		//   - Those that completed before c.deadline.
+		//   - c.add, whose invocation is the reason for trying this time at all. If it is an add(5), then any
+		//     add(5) that completes earlier is included too. Among equal additions it is always best to use up
+		//     the first to complete, because the others stay available for longer.
 		isRequired := a.end < c.deadline || a.amount == c.add.amount && a.end <= c.add.end
 		switch {
 		case isRequired && a.amount > gap:
@@ -326,9 +343,10 @@ func (w *sweep) extend(open []openAdd, c cutoff, gap uint64) {
 	w.chooseAcked(w.candidates, used, gap)
 }
 
-// chooseAcked tries the ways to raise the counter by exactly `gap`. It goes through the subsets of
-// `candidates`, which are acknowledged additions, and calls chooseUnacked to make up the remainder with
-// unacknowledged ones. `used` is the bit set of the acknowledged additions chosen so far.
+// chooseAcked looks for sets of additions that total exactly `gap`. It goes through the subsets of
+// `candidates`, which are acknowledged additions. For each subset, it calls chooseUnacked to make up the
+// remainder with additions of unknown outcome. `used` is the bit set of the acknowledged additions chosen so
+// far.
 func (w *sweep) chooseAcked(candidates []openAdd, used, gap uint64) {
 	w.steps -= 1 + len(candidates)
 	if w.steps < 0 {
@@ -350,22 +368,25 @@ func (w *sweep) chooseAcked(candidates []openAdd, used, gap uint64) {
 	w.chooseUnacked(next, 0, gap)
 }
 
-// chooseUnacked completes `a`, a set of additions that is still `gap` short of a value that was read. It
-// looks for combinations of unacknowledged additions that total `gap`, and records each completed set in
-// w.next. It returns false if the caller should stop looking, because the limit on combinations or on steps
-// has been reached.
+// chooseUnacked uses additions of unknown outcome to make up the rest of a read's result. Say that the read
+// returned 10, and the additions chosen so far, `a`, total 7. Then `gap` is 3, and chooseUnacked might extend
+// `a` with a timed-out add(3), or with a timed-out add(2) and add(1). It records each such set in w.next.
 //
-// It tries large amounts first, to save the small ones for later. So that no combination comes up twice, a
-// recursive call uses only the amounts in w.unackedByAmount[first:].
+// It tries large amounts first, to save the small ones for later. So that no combination comes up twice, it
+// uses only the amounts in w.unackedByAmount[first:].
+//
+// It returns false if the caller should stop looking, because enough combinations have been found or the steps
+// have run out.
 func (w *sweep) chooseUnacked(a selection, first int, gap uint64) (more bool) {
 	if gap == 0 {
-		// The chosen additions now add up to the value that was read. A beam search records up to w.width
-		// such combinations. In relaxedMode it does not matter which additions were chosen, so one is enough.
+		// The chosen additions now add up to the read's result, so record them. A beam search gives up after
+		// w.width such combinations.
 		if w.combinations++; w.width != relaxedMode && w.combinations > w.width {
 			w.dropped = true
 			return false
 		}
 		w.addSelection(a)
+		// A relaxed sweep forgets which additions were chosen, so it needs only one combination.
 		return w.width != relaxedMode
 	}
 	a.count++
@@ -387,9 +408,8 @@ func (w *sweep) chooseUnacked(a selection, first int, gap uint64) (more bool) {
 	return true
 }
 
-// addSelection records in w.next that the set of additions `a` adds up to the value that the search is trying
-// to explain. If a beam search already has too many similar sets, it keeps only the best, which may not
-// include `a`.
+// addSelection records a set of additions that adds up to the current read result, by putting it in w.next. A
+// beam search limits the number of sets, so `a` may replace a worse set, or be discarded itself.
 func (w *sweep) addSelection(a selection) {
 	const keepCost = 8 // steps
 	sameAcked := w.byUsed[a.used]
@@ -399,8 +419,9 @@ func (w *sweep) addSelection(a selection) {
 		if slices.ContainsFunc(sameAcked, func(i int32) bool { return w.next[i].spent == string(w.spent) }) {
 			return
 		}
-		// Keep at most w.width sets that have the same acknowledged additions. If there is no room for `a`,
-		// discard whichever set uses up the most unacknowledged additions.
+		// Many sets can have the same acknowledged additions, and differ only in those of unknown outcome. Keep
+		// at most w.width of them. If there is no room for `a`, discard the set that uses the most additions of
+		// unknown outcome, because it leaves the fewest for later reads.
 		if len(sameAcked) == w.width {
 			w.dropped = true
 			byCount := func(i, j int32) int { return cmp.Compare(w.next[i].count, w.next[j].count) }
@@ -420,14 +441,14 @@ func (w *sweep) addSelection(a selection) {
 	w.next, w.byUsed[a.used] = append(w.next, a), append(sameAcked, at)
 }
 
-// trimToBeam keeps the search small. w.next holds sets of additions that all explain the same value, and
-// trimToBeam discards all but the beamSize*w.width most promising ones.
+// trimToBeam keeps the search small. w.next holds alternative sets of additions that all add up to the same
+// read result, and trimToBeam discards all but the most promising ones.
 //
-// A set is more promising the less it relies on unacknowledged additions, measured by their total. An
-// unacknowledged addition that is left unused can still explain any later read, whereas an acknowledged one
-// has to take effect before it completes.
+// Say that a read of 5 could be due to either an acknowledged add(5) or a timed-out add(5). It is better to use
+// the acknowledged one, which has to take effect soon anyway. The timed-out one then stays in reserve, and can
+// serve any later read. So we keep the sets whose additions of unknown outcome have the smallest total.
 func (w *sweep) trimToBeam() {
-	size := beamSize * w.width
+	size := selectionsPerWidth * w.width
 	if len(w.next) <= size {
 		return
 	}

@@ -7,8 +7,9 @@ import (
 
 // order returns a legal order of the operations, after a successful search.
 func (w *sweep) order() []int {
-	// Recover the additions that the search chose for each value that was read. Start with any set of
-	// additions that explains the highest value, and follow the parent links down to the lowest value.
+	// For each read result, w.layers holds several sets of additions that add up to it. Each set points to its
+	// parent, the set for the previous result that it was built on. Pick any set for the highest result, and
+	// follow the parents back to the lowest, to get one consistent choice for every result.
 	path := make([]selection, len(w.layers))
 	for i, at := len(w.layers)-1, int32(0); i >= 0; i-- {
 		path[i] = w.layers[i].selections[at]

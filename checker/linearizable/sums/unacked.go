@@ -17,12 +17,13 @@ type unackedSum struct {
 // subsets.
 const unackedTableMax = 20
 
-// buildUnackedTable precomputes the total of every subset of the unacknowledged additions, and stores them in
-// s.unackedTable, sorted by total. It returns false if there are more than unackedTableMax such additions.
+// buildUnackedTable precomputes the total of every subset of the additions of unknown outcome, and stores the
+// subsets in s.unackedTable, sorted by total. It returns false if there are more than unackedTableMax such
+// additions.
 //
-// For each read, the search has to find the additions that add up to its result. An unacknowledged addition
-// can take effect at any later time, so these pile up, until it is too costly to go through their
-// combinations for every read. The table is costly too, but is built only once.
+// An addition of unknown outcome can take effect at any later time, so it is a candidate for every read that
+// follows. With many such additions, going through their subsets again for each read is too slow. The table is
+// costly too, but is built only once.
 func (s *Sums) buildUnackedTable() bool {
 	if len(s.unacked) > unackedTableMax || s.unackedTable != nil {
 		return s.unackedTable != nil
@@ -45,10 +46,10 @@ func (s *Sums) buildUnackedTable() bool {
 }
 
 // leaveOutUnacked removes the additions of unknown outcome from the subset-sum problem c, to make it smaller.
-// eachSubsetFromTable will look those additions up in a precomputed table instead.
+// eachSubsetFromTable will find their subsets in Sums.unackedTable instead.
 //
-// That table covers the whole history, including additions that are not available here. So leaveOutUnacked
-// records the available ones in c.allowed.
+// That table lists the subsets of all such additions in the history, including additions that have been used
+// already or have not begun yet. So leaveOutUnacked records in c.allowed which ones this problem may use.
 func (c *subsetSumProblem) leaveOutUnacked() {
 	for i := range c.groups {
 		for _, a := range c.groups[i].unacked {
@@ -58,10 +59,11 @@ func (c *subsetSumProblem) leaveOutUnacked() {
 	}
 }
 
-// eachSubsetFromTable yields each set of additions whose total is `sum`, until yield returns false. It
-// replaces eachSubset when there are too many additions of unknown outcome to enumerate for every read. For
-// each subset of the acknowledged additions, it looks up the missing amount in s.unackedTable, which lists
-// the totals that the others can produce.
+// eachSubsetFromTable yields each set of additions whose total is `sum`, until yield returns false. It replaces
+// eachSubset when there are too many additions of unknown outcome to enumerate for every read.
+//
+// It enumerates only the subsets of the acknowledged additions. If `sum` is 10 and such a subset totals 7, it
+// looks up 3 in s.unackedTable, to find the additions of unknown outcome that make up the difference.
 func (c *subsetSumProblem) eachSubsetFromTable(s *Sums, sum uint64, yield func(subset addSet) bool) {
 	s.steps -= len(c.halves[0]) * len(c.halves[1])
 	for _, p := range c.halves[0] {

@@ -78,8 +78,9 @@ func (z *Zones) Order(position int) (Violation, bool) {
 	return Violation{}, true
 }
 
-// isHead reports whether the value v starts a chain, a sequence of values linked by compare-and-sets. That is
-// the case if v is the initial value, or was stored by a plain write that is known to have taken effect.
+// isHead reports whether the value v was not derived from another value by a compare-and-set, and so starts a
+// chain. That means that v is the initial value, or was stored by a plain write that is known to have taken
+// effect.
 func (z *Zones) isHead(v int32, position int) bool {
 	if v == initialValue {
 		return true
@@ -106,14 +107,13 @@ func firstFrom(chains []chain, position, guess int) int {
 // operations that must take effect back to back, such as a write and the reads of its value. If chain A has
 // to precede chain B, and B also has to precede A, findConflict returns a violation and false.
 func (z *Zones) findConflict() (Violation, bool) {
-	// A chain's operations, such as a write and the reads of its value, must take effect back to back. There
-	// are two kinds of chain:
+	// Two chains conflict if each must precede the other. To find such a pair quickly, we give each chain an
+	// interval of time, called its zone. Take a chain that consists of write(1) and a read of 1:
 	//
-	//   - If one of its operations completes before another begins, the chain needs the register to itself
-	//     for the whole time in between. That interval is called a forward zone, and no two of them may
-	//     overlap.
-	//   - Otherwise there is an interval during which all of its operations are running, and any instant in
-	//     it will do. That interval is called a backward zone.
+	//   - If the write completes before the read begins, the register must hold 1 for the whole time in
+	//     between. That interval is a forward zone. Two forward zones must not overlap.
+	//   - If the write and the read overlap, both can take effect at a single instant, anywhere in the overlap.
+	//     That interval is a backward zone.
 	forward := 0
 	for i, c := range z.chains {
 		if c.minEnd < c.maxStart {
@@ -130,12 +130,11 @@ func (z *Zones) findConflict() (Violation, bool) {
 	}
 	after := 0
 	for _, p := range backwardZones {
-		// The operations in p are all running from p.maxStart to p.minEnd, and need one instant in that
-		// interval to take effect. There is none if the interval lies inside a forward zone, during which
-		// other operations have the register to themselves.
+		// All operations of the chain p are running from p.maxStart to p.minEnd, and they have to take effect
+		// somewhere in that interval. That is impossible if another chain occupies the register for the entire
+		// interval, which is to say that one of the forwardZones contains it.
 		//
-		// Forward zones do not overlap, so the only one that could contain the interval is the last to begin
-		// before it.
+		// Forward zones do not overlap, so we need to test only the last one that begins before the interval.
 		after = firstFrom(forwardZones, p.maxStart, after)
 		if after > 0 && p.minEnd < forwardZones[after-1].maxStart {
 			return Violation{Kind: conflict, subject: forwardZones[after-1].head, other: p.head}, false

@@ -34,11 +34,13 @@ const (
 	// swapCycle means that compare-and-sets lead in a circle, as cas(1, 2) and cas(2, 1) do.
 	// Violation.subject is the ID of one value on the circle.
 	swapCycle
-	// disorder means that real time contradicts the order of a chain, which is a sequence of values linked by
-	// compare-and-sets. Violation.subject is the ID of the chain's first value.
+	// disorder means that the values appeared in an order that the compare-and-sets rule out. For example,
+	// cas(1, 2) puts 1 before 2, but a read of 2 completed before a read of 1 began. Violation.subject is the
+	// ID of the value from which those compare-and-sets start.
 	disorder
-	// conflict means that each of two chains must come before the other. Violation.subject and
-	// Violation.other are the IDs of their first values.
+	// conflict means that each of two writes must have come before the other. For example, write(1) and
+	// write(2) both complete, and then successive reads return 1, 2 and 1. Violation.subject and
+	// Violation.other are the IDs of the two values. Either may be the register's initial value.
 	conflict
 )
 
@@ -67,11 +69,11 @@ func (z *Zones) LastEnd(core []int32, limit int) int {
 	return last
 }
 
-// Core returns a few operations that prove a violation, including the writes of the values that they read.
-// The result is a sorted list of internal indices. Pass it to [Zones.Positions] to get indices into the
-// history.
+// Core returns a few operations that are enough to prove a violation. `violation` must come from the latest
+// call to [Zones.Decide], and `position` must be that call's argument.
 //
-// `violation` must come from the latest call to [Zones.Decide], and `position` must be that call's argument.
+// The operations are identified by z's own numbering, in ascending order. Use [Zones.Positions] to convert them
+// to indices into the history.
 func (z *Zones) Core(violation Violation, position int) []int32 {
 	p := &proof{Zones: z, position: position, in: map[int32]bool{}}
 	switch violation.Kind {
@@ -230,8 +232,8 @@ func (p *proof) storeOf(v int32) (start, end int) {
 // chain is a sequence of values linked by compare-and-sets, and a and b are the IDs of the chains' first
 // values.
 //
-// It takes up to four operations: one of chain A that completes before one of chain B begins, and such a pair
-// the other way around.
+// To show that chain A comes first, we need an operation of A that completes before an operation of B begins.
+// To show that B comes first, we need another such pair. That makes up to four operations.
 func (p *proof) addConflict(a, b int32) {
 	zoneA := p.conflictingPrefix(a, chain{minEnd: math.MaxInt, maxStart: beforeAll})
 	zoneB := p.conflictingPrefix(b, zoneA)

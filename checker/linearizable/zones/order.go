@@ -21,14 +21,14 @@ const (
 func (z *Zones) Linearization() []int {
 	chains := slices.Clone(z.chains)
 	// A chain is a group of operations that take effect back to back, such as a write and the reads of its
-	// value. Sort the chains by their earliest completion (minEnd) or their latest invocation (maxStart),
-	// whichever is smaller.
+	// value. Sort the chains by the key min(minEnd, maxStart), where minEnd is the chain's earliest completion
+	// and maxStart is its latest invocation.
 	//
-	// This respects real time. Say that chain A must precede chain B. Then B's sort key is no smaller than
-	// A's, whichever of its two times it is:
+	// This order respects real time. Say that chain A must precede chain B, because an operation of A completed
+	// before an operation of B began. Then key(A) <= key(B), because:
 	//
-	//   - B.maxStart > A.minEnd, because some operation of B began after some operation of A completed.
-	//   - B.minEnd >= A.maxStart, because otherwise B would also have to precede A, and the history would be
+	//   - key(A) <= A.minEnd < B.maxStart. This only restates that A must precede B.
+	//   - key(A) <= A.maxStart <= B.minEnd. Otherwise B would also have to precede A, and the history would be
 	//     illegal.
 	slices.SortFunc(chains, func(a, b chain) int {
 		return cmp.Compare(min(a.minEnd, a.maxStart), min(b.minEnd, b.maxStart))

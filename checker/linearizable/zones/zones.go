@@ -31,10 +31,12 @@ import (
 // earliest completion in A comes before the latest invocation in B. A legal order exists if this relation has
 // no cycle.
 //
-// It is enough to look for cycles of two chains. Suppose that A must precede B, B must precede C, and C must
-// precede A. Let A be the one with the earliest completion. Some operation of B completes before some
-// operation of C begins, and an operation of A completes even earlier. So A must precede C too, and A and C
-// form a cycle of two. The same argument works for longer cycles.
+// It is enough to look for cycles of two chains, because every longer cycle implies one. Take the cycle A → B →
+// C → A, where an arrow means "must precede", and let A be the chain with the earliest completion. Then:
+//
+//   - B → C means that B has a completion before an invocation in C.
+//   - A has an even earlier completion, so A → C holds too.
+//   - Together with C → A, that is a cycle of two.
 //
 // Gibbons and Korach call the interval between a chain's earliest completion and its latest invocation the
 // chain's zone. The zone is forward if the completion comes first, and backward otherwise. In their terms,
@@ -56,9 +58,9 @@ type Zones struct {
 	// check such a history.
 	Foreign bool
 	ops     []access // sorted by invocation
-	// resolve fills in a.observed and a.stored, by asking the model which values the operation reads and
-	// writes. If `open` is true, it ignores the operation's result, as if the operation were still in
-	// progress.
+	// resolve asks the model which value an operation reads and which it writes, and stores their IDs in
+	// a.observed and a.stored. Pass open = true to get the answer for an operation that is still running, whose
+	// result is not known yet.
 	resolve func(a *access, open bool)
 	groups  []valueGroup // by value id, from the last call to Decide
 	chains  []chain      // from the last call to Decide; forward zones first, sorted by minEnd
@@ -102,8 +104,8 @@ func (c *valueGroup) reset() {
 	*c = valueGroup{store: none, next: none, minEnd: math.MaxInt, maxStart: beforeAll}
 }
 
-// storeCountMax is where a valueGroup stops counting the writes of its value. It only matters whether there
-// is more than one, and stopping keeps the 8-bit counters from overflowing.
+// storeCountMax caps the count of how often a value was written. We only need to know whether a value was
+// written more than once, and the cap keeps the 8-bit counters in valueGroup from overflowing.
 const storeCountMax = 2
 
 const (
@@ -173,7 +175,7 @@ func New[S comparable](m model.Cell[S], ops []history.Op) *Zones {
 //
 // If Decide cannot check the history, `applies` is false and the other results mean nothing. That happens if:
 //
-//   - z.Foreign is set.
+//   - Some operation, such as an append, is not a plain read, write or compare-and-set (see z.Foreign).
 //   - Two acknowledged operations stored the same value.
 //   - A value was observed, and two operations may have stored it.
 func (z *Zones) Decide(position int) (violation Violation, legal, applies bool) {
@@ -242,9 +244,11 @@ func (z *Zones) buildGroups(position int) int32 {
 	return none
 }
 
-// propagateObserved deduces further values that the register must have held. Say that cas(1, 2) times out,
-// and a read then returns 2. The compare-and-set must have succeeded, so the register held 1, and 1 is marked
-// as observed. If 1 in turn came from cas(0, 1), then 0 is marked too, and so on.
+// propagateObserved finds the values that the register must have held although no completed operation saw them,
+// and sets valueGroup.observed for each.
+//
+// Say that cas(1, 2) times out, and a read then returns 2. The compare-and-set must have succeeded, so the
+// register held 1. If 1 in turn came from a compare-and-set, the same reasoning applies again.
 func (z *Zones) propagateObserved(position int) {
 	for v := range z.groups {
 		c := &z.groups[v]
