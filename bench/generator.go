@@ -129,11 +129,11 @@ func (e *generator) invoke(c *simulatedClient) {
 	e.open++
 }
 
-// isFixed reports whether operation n is fixed in advance instead of random.
+// isFixed reports whether operation n is scripted instead of random.
 //
-// To make a history invalid, the benchmark corrupts one result. If the same values are written again and again,
-// a corrupted read might still be legal. So such a history gets two fixed operations, a write of 1 and then a
-// read. Changing that read to return 0 is certain to be a violation.
+// To make a history invalid, the benchmark corrupts one result. But if the same few values are written again and
+// again, a corrupted read might still be legal. So such a history gets two scripted operations: a write of 1 and
+// then a read, with no write of 0 able to come between them. Making that read return 0 is then always a violation.
 func (e *generator) isFixed(n int) bool {
 	first := violationIndex(e.Operations)
 	return e.needsFixedPair && (n == first || n == first+1)
@@ -141,9 +141,9 @@ func (e *generator) isFixed(n int) bool {
 
 // mustRunAlone reports whether operation n may begin only when no other operation is open.
 //
-// Some histories contain a predetermined write and read, so that the benchmark can later make the history
-// invalid by changing the read's result (see isFixed). That works only if nothing overlaps the pair. So the
-// write, the read and the operation after them each wait for all open operations to end.
+// Some histories contain a scripted write and read, so that the benchmark can later make the history invalid by
+// changing the read's result (see isFixed). That works only if nothing overlaps the pair. So the write and the
+// read each wait for earlier operations to end. The next operation waits too, or it could overlap the read.
 func (e *generator) mustRunAlone(n int) bool { return e.isFixed(n) || e.isFixed(n-1) }
 
 // resolveLost decides the fate of e.lost[at], an operation that got no response, and removes it from e.lost.

@@ -284,8 +284,8 @@ func (l *activeKey) begin(number int, processes *int) error {
 func (l *activeKey) assignProcesses(
 	ops []history.Op, retired map[history.Process]bool, last history.Process, processes *int,
 ) {
-	// l.processes holds the process IDs that l's previous key has finished with. Reuse those first, and
-	// allocate new IDs when they run out.
+	// When a key's history ends, the next key takes its place and inherits its process IDs, in l.processes. Reuse
+	// those first, and allocate new IDs when they run out.
 	numbers := make([]int, last+1)
 	for p := range numbers {
 		if p < len(l.processes) {

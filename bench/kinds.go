@@ -30,9 +30,9 @@ type kind struct {
 	// plant corrupts a valid history so that it is certainly invalid. It looks for a suitable operation in
 	// ops[from:], and returns false if there is none. See plant.go.
 	plant func(ops []history.Op, from int) bool
-	// The benchmark makes a history invalid by corrupting one result. For some objects, a corrupted result of a
-	// random operation might still be legal. needsFixedPair is true for those. The generator then includes a
-	// predetermined write and read, at violationIndex and the next index, which no other operation overlaps.
+	// needsFixedPair makes the generator include a scripted write and read that no other operation overlaps, at
+	// violationIndex and the next index. Only one result is legal for that read, so corrupting it is sure to make
+	// the history invalid. Set the field if corrupting a random operation might leave the history valid.
 	needsFixedPair bool
 	senkei         checker.Keyed
 	// Porcupine's side of the comparison. `model` returns the Porcupine model. `translate` converts an

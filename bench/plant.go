@@ -170,7 +170,8 @@ func makeTransactionStale(ops []history.Op, at int) bool {
 	return false
 }
 
-// valueWritten returns the value of a transaction's first micro-operation of type f on key, or Absent.
+// valueWritten returns the first value that the transaction op writes to key, or Absent if there is none. f is the
+// kind of write to look for: history.Write or history.Append.
 func valueWritten(op *history.Op, f history.Func, key string) history.Value {
 	for m := range op.In.Value.Micros() {
 		if m.F == f && m.Key == key {

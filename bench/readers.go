@@ -18,7 +18,8 @@ import (
 // This file times several ways to parse a history file, so that Senkei's reader can be compared with the alternatives.
 // The readers only parse: no history is checked.
 
-// readingCommand is the hidden subcommand that reads or writes one history file.
+// readingCommand is a hidden subcommand with which the benchmark runs itself as a child process, so that it can
+// measure one parser in isolation. The same subcommand also generates the history files to parse.
 const readingCommand = "reading-trial"
 
 // The names of the history parsers that are compared, as they appear in the report.

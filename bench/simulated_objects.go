@@ -35,12 +35,12 @@ func (g *register) apply(_ *rand.Rand, in history.Input) history.Output {
 	}
 }
 
-// repeatingValueRegister simulates a register that gets random reads, writes and compare-and-sets. It uses only
-// a few distinct values, so the same value is written many times.
+// repeatingValueRegister simulates a register that gets random reads, writes and compare-and-sets. It uses only a
+// few distinct values, so the same value is written many times.
 //
-// Two of the requests are not random: a write of 1, and then a read. Nothing else can store 0 between the two,
-// so the read cannot legally return 0. To make the history invalid, plantReadOfZero changes the read's result
-// to 0.
+// Two of the requests are scripted: a write of 1, and then a read. The generator makes sure that no write of 0 can
+// take effect between the two, so the read cannot legally return 0. To make the history invalid, plantReadOfZero
+// changes the read's result to 0.
 type repeatingValueRegister struct {
 	register
 	fixedWriteIndex int // the index of the write of 1
@@ -50,9 +50,9 @@ func (p *repeatingValueRegister) request(r *rand.Rand, n int, lost bool) history
 	const values = 5
 	value := history.Int(r.Int64N(values))
 	if lost {
-		// The benchmark makes this history invalid by having one read return 0 just after a write of 1. A
-		// request that gets no response can take effect at any later time, even between those two. If it stored
-		// 0, that read would be legal after all. So never pick 0 here.
+		// A request that gets no response must never store 0, because it could take effect at any later time. The
+		// benchmark makes this history invalid by having a read return 0 just after a write of 1, and a late write
+		// of 0 would make that read legal.
 		value = history.Int(1 + r.Int64N(values-1))
 	}
 	if n == p.fixedWriteIndex {

@@ -64,9 +64,9 @@ func userModelRows() (all []row) {
 	return all
 }
 
-// userModel reports whether, in the benchmark case w, Senkei checks with a model that a user wrote for
-// Porcupine, instead of a built-in model. If so, w.Kind consists of the object's name and one of modelSuffixes,
-// and userModel returns those two parts.
+// userModel reports whether the benchmark case w gives Senkei a user's Porcupine model instead of a built-in
+// model. If so, w.Kind consists of the object's name and one of modelSuffixes, and userModel returns those two
+// parts.
 func (w row) userModel() (object, suffix string, ok bool) {
 	for _, suffix := range modelSuffixes {
 		if object, ok := strings.CutSuffix(w.Kind, suffix); ok {
@@ -320,8 +320,8 @@ func slowestTarget(all []rowResult, text string, about func(rowResult) bool) tar
 	return t
 }
 
-// meanTarget evaluates a target on Senkei's average speedup over Porcupine. It takes the geometric mean over
-// the rows that the predicate `about` selects. The target is met if this mean is `least` or more.
+// meanTarget checks a performance goal of the form "on average, Senkei is at least n times as fast as Porcupine".
+// The argument `least` is n. The average is the geometric mean over the rows for which about(row) is true.
 func meanTarget(all []rowResult, text string, about func(rowResult) bool, least float64) target {
 	text = fmt.Sprintf("%s: %v times as fast as Porcupine in the geometric mean", text, least)
 	logs, n := 0.0, 0

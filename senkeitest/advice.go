@@ -2,15 +2,16 @@ package senkeitest
 
 import "strings"
 
-// The checkers' messages advise flags of the senkei command, which the author of a test cannot pass. These
-// replacers reword the advice, so that it names something that the author can change.
+// Some of the checkers' messages suggest a flag of the senkei command, as in "raise --check-time". The author of a
+// Go test cannot pass flags, so these replacers reword the advice to name something that the author can change.
 var (
 	recorderAdvice = strings.NewReplacer(
 		"raise --check-time", "raise Recorder.Time (go test -timeout caps it)",
 		"raise --memory", "raise Recorder.Limits.MemoryBytes",
 		"unless --initial", "unless linearizable.Beginning",
 	)
-	// CheckFile has fixed limits of time and memory.
+	// checkFileAdvice rewords the messages for users of CheckFile. They cannot raise its limits on time and
+	// memory, so it suggests a shorter history instead.
 	checkFileAdvice = strings.NewReplacer(
 		"raise --check-time", "check a shorter history",
 		"raise --memory", "check a shorter history",

@@ -36,8 +36,8 @@ type modelProperty interface {
 	ModelValue() any
 }
 
-// builtinModelID returns the argument of --model with which `senkei check` judges h as p does. It returns
-// false if there is none.
+// builtinModelID finds the value of --model that makes `senkei check` equivalent to the property p, at least for
+// the history h. It returns false if there is none.
 func builtinModelID(p checker.Property, h *judge.History) (string, bool) {
 	own, ok := p.(modelProperty)
 	if !ok {
@@ -47,7 +47,8 @@ func builtinModelID(p checker.Property, h *judge.History) (string, bool) {
 	if !ok {
 		return "", false
 	}
-	// The ID is not enough, because a user's model that embeds a built-in one inherits its ID.
+	// A matching ID does not prove that p uses the built-in model, because a user's model that embeds a built-in
+	// one inherits its ID. So compare the types too.
 	used, builtin := own.ModelValue(), spec.Property.(modelProperty).ModelValue()
 	if reflect.TypeOf(used) != reflect.TypeOf(builtin) {
 		return "", false
@@ -55,8 +56,9 @@ func builtinModelID(p checker.Property, h *judge.History) (string, bool) {
 	if reflect.DeepEqual(used, builtin) {
 		return spec.ID, true
 	}
-	// The only option of a built-in model is models.Shared, which the command always sets for a queue. It
-	// affects the verdict only if a drain overlaps a dequeue or another drain.
+	// The test uses the same model as the command, but with different options. The only such option is
+	// models.Shared, which the command always sets for a queue. That option affects the verdict only if a drain
+	// overlaps a dequeue or another drain. So the command is still equivalent, unless h has such an overlap.
 	for _, ops := range h.ByKey() {
 		if model.SharesDrains(ops) {
 			return "", false

@@ -30,8 +30,10 @@ func ReadOnly(is func(input, output any) bool) Hint {
 }
 
 // Overwrites returns a hint that some operations behave like a write to a register: they are allowed in every
-// state, and they replace the whole state of their partition. The given function reports whether an operation
-// is one of them.
+// state, and the model's state afterwards does not depend on its state before. If the model has a Partition
+// function, for example to check each key separately, this refers to the state of one key.
+//
+// The given function reports whether an operation is of that kind.
 func Overwrites(is func(input, output any) bool) Hint {
 	return Hint{func(m *blackbox.Model) { m.Overwrites = either(m.Overwrites, is) }}
 }

@@ -132,9 +132,8 @@ func (f *findFlags) huntInWorkers(cmd *cobra.Command, all []bugs.Bug) ([]catalog
 
 // writeResults writes the files that --plans and --write ask for, and prints the summary.
 //
-// Each bug has a stored simulation that is known to trigger it, and a check that is supposed to catch it. If
-// any of these simulations ran without being caught by that check, writeResults returns exitInvalid as an
-// error.
+// It also decides the exit code. Each bug has a stored simulation that is known to trigger it. If such a
+// simulation ran and the expected check missed the bug, the returned error makes senkei exit with exitInvalid.
 func (f *findFlags) writeResults(out io.Writer, results []catalogue.Result) error {
 	pictures := strings.TrimSuffix(f.write, filepath.Ext(f.write)) // a folder next to the page
 	page, err := catalogue.Page(results, filepath.Base(pictures))

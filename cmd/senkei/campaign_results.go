@@ -95,8 +95,8 @@ func campaignShowCommand() *cobra.Command {
 // groupsMax limits how many groups of findings, and how many restarted shards, a summary lists.
 const groupsMax = 50
 
-// printSummary prints a summary of r. If summaries of earlier results are given, it also labels each finding
-// as new, already known, gone, or back after having been gone.
+// printSummary prints a summary of r. If summaries of earlier results are given, it also compares the findings
+// with them, and shows which are new, which were known, which have disappeared and which have come back.
 func printSummary(out io.Writer, r campaign.Result, earlier ...campaign.Summary) {
 	s := r.Summary()
 	unknown := ""
@@ -172,8 +172,8 @@ func printGroup(out io.Writer, g campaign.Remembered, compared bool) {
 // is the directory in which the failed run was saved, or "" if it was not saved.
 func printFailure(out io.Writer, text, replay, savedDir string) {
 	printLine(out, "  %s", text)
-	// For a saved simulation, the text describes the run in failure.json, so print a command that replays that
-	// file instead.
+	// If a simulation was saved, the description that we just printed is of the run in its failure.json. The
+	// command must reproduce that same run, so replace it with one that replays the file.
 	if plan := filepath.Join(savedDir, "failure.json"); savedDir != "" && !strings.HasPrefix(replay, "senkei run") {
 		replay = "senkei replay " + textfmt.ShellQuote(plan)
 	}

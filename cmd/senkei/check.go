@@ -302,8 +302,8 @@ func (j checkFlags) request(cmd *cobra.Command) (req pipeline.Request, err error
 
 // checkFile checks the history file at path, and shows the progress on standard error.
 //
-// Printing the result to a closed pipe would kill the process before any cleanup. So checkFile removes its
-// temporary files before it returns.
+// It removes its temporary files before it returns, instead of leaving that to the caller. The caller goes on to
+// print the result, and if the output is a closed pipe, that kills the process before any cleanup can run.
 func (j checkFlags) checkFile(ctx context.Context, cmd *cobra.Command, path string) (checkResult, error) {
 	req, err := j.request(cmd)
 	if err != nil {

@@ -18,8 +18,8 @@ type checkResult struct {
 	Model string           `json:"model,omitempty"`
 	Notes []string         `json:"notes,omitempty"`
 	Input *formats.Account `json:"input,omitempty"`
-	// Reservation qualifies a valid verdict. If Senkei ignored a part of the file that might have changed the
-	// verdict, this text says which part. Otherwise it is empty.
+	// Reservation is a caveat to a verdict of "valid". If Senkei ignored a part of the file that might have
+	// changed the verdict, this text says which part. Otherwise it is empty.
 	Reservation string `json:"reservation,omitempty"`
 
 	reading  string            // how the file was read; empty for a run

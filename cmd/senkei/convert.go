@@ -110,12 +110,12 @@ func (s historyFlags) encoder(
 	return func(w io.Writer) error { return format.Encode(w, h) }, nil
 }
 
-// withFirstWrites returns h, preceded by writes that set the initial values. It returns a usage error if h's
-// model has no write operation, as with a queue.
+// withFirstWrites returns h, preceded by writes that set the initial values. It returns a usage error if h's model
+// has no write operation, as with a queue.
 //
-// If h has only appends and reads, they could act on a string, which supports writes, or on a list, which does
-// not. The initial value then decides. For example, "a" means a string and is accepted, while [1] means a list
-// and gives the error.
+// The operations alone do not always tell which model h has. Appends and reads fit both a string, which can be
+// written, and a list, which cannot. In that case the type of the initial value picks the model: "a" means a
+// string and is accepted, while [1] means a list and gives the error.
 func withFirstWrites(h history.History, initial history.Initial) (history.History, error) {
 	written := initial.Written(h)
 	if specs.Register.Knows(h) {
@@ -134,9 +134,10 @@ func withFirstWrites(h history.History, initial history.Initial) (history.Histor
 	return written, nil
 }
 
-// historyWriter returns the writer for printing a converted history to `out`. On a terminal, that is `out`
-// itself, which escapes control characters. For a file or a pipe, it is the underlying writer, which leaves
-// the bytes unchanged.
+// historyWriter returns the writer to which a converted history should be printed.
+//
+// `out` is a wrapper that escapes control characters, to protect the terminal. If the output goes to a file or a
+// pipe, the history must arrive byte for byte, so historyWriter removes the wrapper.
 func historyWriter(out io.Writer) io.Writer {
 	if terminalWidth(out) > 0 {
 		return out
@@ -144,10 +145,10 @@ func historyWriter(out io.Writer) io.Writer {
 	return withoutEscaping(out)
 }
 
-// transactionEncoder returns a function that writes the transactions in h, without their start and end times.
-// `to` is the name of the output format.
+// transactionEncoder returns a function that writes the transactions in h, without their start and end times. `to`
+// is the name of the output format, and `path` is the input file's name, for error messages.
 //
-// A nil h means that the input file, at path, is not a history of transactions. That is a usage error.
+// If the input file holds something other than transactions, pass a nil h. The result is then a usage error.
 func (s historyFlags) transactionEncoder(h *txn.History, path, to string) (func(io.Writer) error, error) {
 	all := formats.ForTransactions()
 	at := slices.IndexFunc(all, func(f formats.Transactional) bool { return f.Name == to })

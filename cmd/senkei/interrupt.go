@@ -57,13 +57,11 @@ func exitOnNextSignal() {
 	}()
 }
 
-// exitIfStuck runs after the first Ctrl-C. It ends the process if the command does not stop by itself, for
-// example because it is blocked in code that ignores the context. It first waits until no nodes or child
-// processes are left to clean up, and then gives the command another exitGrace to stop.
-//
-// There are two exceptions. A worker process exits at once. `senkei run` is never forced to exit, because
-// after a Ctrl-C it goes on to check the history recorded so far.
+// exitIfStuck runs after the first Ctrl-C. It ends the process if the command does not stop by itself, for example
+// because it is blocked in code that ignores the context. It first waits until no nodes or child processes are
+// left to clean up, and then gives the command another exitGrace to stop.
 func exitIfStuck(args []string) {
+	// A child process that `senkei bugs find` started need not wait at all.
 	if slices.Contains(args, "--worker") {
 		output.Abandon()
 		os.Exit(exitUnknown) // the parent process reports the interruption
@@ -76,6 +74,7 @@ func exitIfStuck(args []string) {
 		fmt.Fprintln(os.Stderr, "\nsenkei: stopping")
 	}
 	if isRun {
+		// Never force `senkei run` to exit. After a Ctrl-C, it goes on to check the history recorded so far.
 		return
 	}
 	for idleSince := time.Now(); time.Since(idleSince) < exitGrace; time.Sleep(cleanupPollInterval) {

@@ -44,7 +44,8 @@ func (f *podFlags) options() (kubernetes.Options, error) {
 	return o, nil
 }
 
-// manifest prints a campaign file as a Kubernetes Job.
+// manifest reads a campaign file, which describes a large batch of test runs, and prints the manifest of a
+// Kubernetes Job that carries them out.
 func (f *podFlags) manifest(cmd *cobra.Command, file string) error {
 	o, err := f.options()
 	if err != nil {

@@ -57,8 +57,9 @@ func systemsCommand() *cobra.Command {
 	return listCommand("systems", short, func(_ context.Context, w io.Writer) error {
 		for _, s := range systems.All() {
 			able := slices.DeleteFunc(runtimes.For(s), func(r runtimes.Runtime) bool {
-				// Senkei only connects to this kind of system, and the user supplies the addresses later, with
-				// --set. Without addresses the check below would fail, so keep the runtime in the list.
+				// For an existing cluster, which Senkei only connects to, never filter a runtime out. The check
+				// below needs the cluster's addresses, which the user supplies only later, with --set. It would
+				// therefore wrongly reject the runtime.
 				if s.IsRunning() {
 					return false
 				}

@@ -57,9 +57,11 @@ func printLine(out io.Writer, format string, args ...any) {
 	fmt.Fprintln(out, textfmt.Escape(fmt.Sprintf(format, args...)))
 }
 
-// targetRole names a group of nodes that a fault hit, such as the leader or a majority. The `name` field is a
-// value of checker.Hit.Role, and `text` is how that value is printed.
-type targetRole struct{ name, text string }
+// targetRole is a kind of target for a fault, such as the leader or a majority.
+type targetRole struct {
+	name string // as in checker.Hit.Role
+	text string // as printed
+}
 
 // targetRoles returns the roles that faults can hit, in display order. Each role labels a line such as
 // "Faults that hit the leader". The standard roles come first, then any others in `hits`.
@@ -92,14 +94,13 @@ func verdictHeadline(r harness.Result) string {
 	return strings.ToUpper(r.Verdict)
 }
 
-// printResultWithHeadline is like printRunResult, but the caller chooses the headline, which is the verdict
-// word that starts the output.
+// printResultWithHeadline is like printRunResult, but the caller chooses the headline, which is the verdict word
+// that starts the output.
 //
-// The parameter `reading` is an optional note on how a history file was interpreted. It is appended to the
-// line that counts the operations.
-func printResultWithHeadline(out io.Writer, r harness.Result, headline, reading string) {
-	if reading != "" {
-		reading = "; " + reading
+// inputNote optionally says how a history file was interpreted. It is appended to the line that counts the operations.
+func printResultWithHeadline(out io.Writer, r harness.Result, headline, inputNote string) {
+	if inputNote != "" {
+		inputNote = "; " + inputNote
 	}
 	fmt.Fprintln(out)
 	printLine(out, "%s: %s", headline, r.Checks.Summary)
@@ -118,7 +119,7 @@ func printResultWithHeadline(out io.Writer, r harness.Result, headline, reading 
 	}
 	printLine(out, "%s: %s ok, %s failed, %s unknown%s", total,
 		textfmt.Number(r.Counts.OK), textfmt.Number(r.Counts.Failed), textfmt.Number(r.Counts.Unknown),
-		describeEvents(r)+reading)
+		describeEvents(r)+inputNote)
 	for _, part := range r.Checks.Parts {
 		if part.Status == checker.Valid && part.Reason != "" {
 			printLine(out, "%s", part.Reason)
@@ -265,11 +266,11 @@ func selectOperations(core *checker.Core) (ops []history.Op, more int) {
 	return slices.DeleteFunc(ops, func(op history.Op) bool { return !chosen[op.ID] }), more
 }
 
-// If a history is not linearizable, the output can list the weaker consistency models that it does satisfy.
-// showsConsistency reports whether to print that list.
+// showsConsistency reports whether to print the list of weaker consistency models that a non-linearizable history
+// does satisfy.
 //
-// The list is left out if it is empty and the run is valid anyway, as happens with a store that promises very
-// little. Printing "none" would seem to contradict the verdict.
+// A store that promises very little can pass its test without satisfying any of those models. The list is left out
+// in that case, because "none" would seem to contradict the verdict "valid".
 func showsConsistency(r harness.Result) bool {
 	if r.Consistency == nil {
 		return false

@@ -58,8 +58,9 @@ func (f *simFlags) runSweep(cmd *cobra.Command, all sweep.Range) error {
 	return f.printTally(cmd.OutOrStdout(), t)
 }
 
-// firstKeptRun returns the first run directory that appears in printTally's output, or "" if none does. Like
-// printTally, it looks only at the first failure of each class, and skips runs that were not saved.
+// firstKeptRun returns the directory of the first saved run that the sweep's summary mentions, or "" if there is
+// none. The summary (see printTally) groups the failures by the rule that they broke, and shows only the first of
+// each group.
 func firstKeptRun(t *sweep.Tally) harness.Dir {
 	byClass := t.FailuresByClass()
 	for _, class := range slices.SortedFunc(maps.Keys(byClass), compareClasses) {
@@ -163,11 +164,11 @@ func formatFailed(n int) string {
 
 func isDesign(class string) bool { return sim.Finding{Class: class}.IsDesign() }
 
-// formatDesignOnly returns the part after "5 failed" in a summary such as "5 failed, 3 of them only by a
-// design rule". It returns "" if no run failed in that way.
+// formatDesignOnly counts the failures that broke only a design rule. Such a failure shows that the reference node
+// differs from its design, but not that any harm was done.
 //
-// A design rule describes how the reference node is meant to behave. Breaking one shows that the node differs
-// from its design, but not that any harm was done.
+// The result is a suffix for the total number of failures, such as ", 3 of them only by a design rule". It is ""
+// if there are no such failures.
 func formatDesignOnly(failures []sweep.SeedResult) string {
 	n := 0
 	for _, l := range failures {

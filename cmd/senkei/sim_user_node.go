@@ -95,7 +95,7 @@ const interruptGrace = time.Second
 // senkei from exiting. The kill is delayed by interruptGrace, so that the current run can finish.
 //
 // The returned function cancels the kill. It returns false if the programs have already been killed.
-func (o *userNodeFlags) interruptWith(ctx context.Context) (spare func() bool) {
+func (o *userNodeFlags) interruptWith(ctx context.Context) (cancelKill func() bool) {
 	spared, killed := make(chan struct{}), make(chan bool, 1)
 	stop := context.AfterFunc(ctx, func() {
 		select {
@@ -148,8 +148,8 @@ func (f *simFlags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
 	defer f.userNode.close()
 	// A single run may take long, so Ctrl-C kills the node programs instead of waiting for them. The runs in
 	// progress then fail, and are not counted.
-	spare := context.AfterFunc(cmd.Context(), f.userNode.host.Interrupt)
-	defer spare()
+	cancelKill := context.AfterFunc(cmd.Context(), f.userNode.host.Interrupt)
+	defer cancelKill()
 	f.userNode.host.Slow = func(notice string) { printLine(cmd.ErrOrStderr(), "%s", notice) }
 	if err := f.userNode.host.Try(); err != nil && cmd.Context().Err() == nil {
 		return usage.Errorf("--node: %w", err)
@@ -176,7 +176,7 @@ func (f *simFlags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
 		},
 	}
 	counts, failed := t.Run(ctx)
-	found := failed != nil && spare() // from here on, Ctrl-C ends only the shrinking, and the failure is saved
+	found := failed != nil && cancelKill() // from here on, Ctrl-C ends only the shrinking, and the failure is saved
 	if found && failed.Err == nil {
 		progress.AddFailure(failed.Seed, failed.Class())
 	}
@@ -225,7 +225,7 @@ func (f *simFlags) reportUserNodeFailure(
 	if hung {
 		cancel() // skip shrinking, because every smaller plan would wait for the same hang
 	}
-	spare := f.userNode.interruptWith(cmd.Context())
+	cancelKill := f.userNode.interruptWith(cmd.Context())
 	fmt.Fprintf(cmd.ErrOrStderr(), "Seed %d fails. Shrinking it takes up to %v.\n", failed.Seed, userNodeShrinkTime)
 	stop := showShrinking(cmd.ErrOrStderr(), &t.Options)
 	shrunk := t.Shrink(ctx, failed)
@@ -233,7 +233,7 @@ func (f *simFlags) reportUserNodeFailure(
 	if hung && shrunk.Stopped == simulation.Interrupted {
 		shrunk.Stopped = simulation.NodeHangs
 	}
-	interrupted := !spare()
+	interrupted := !cancelKill()
 	if interrupted { // the programs were killed, so the shrinker's last run is meaningless
 		shrunk = simulation.Shrunk{
 			Plan: failed.Plan, Outcome: failed.Outcome, Runs: shrunk.Runs, Stopped: simulation.Interrupted,

@@ -4,5 +4,6 @@ package main
 
 import "os"
 
-// enableEscapes reports whether a terminal supports the erase sequence. On Unix, all do.
+// enableEscapes makes a terminal accept ANSI escape sequences, such as the one that erases a line, and reports
+// whether it succeeded. Unix terminals always accept them, so there is nothing to do.
 func enableEscapes(*os.File) bool { return true }

@@ -191,11 +191,14 @@ func onKey(key string) string {
 	return fmt.Sprintf(" on key %s", history.ShowKey(key))
 }
 
-// subVerdict picks the verdict on one property, such as linearizability, out of v, the verdict on a whole run.
+// subVerdict extracts the verdict on the named property, such as linearizability, from v. Verdicts form a tree:
 //
-// It looks in v.Parts for a verdict with that name. Only a verdict that has Parts of its own qualifies, because
-// a certificate is built from these verdicts on the individual keys. If v itself has the name, or if nothing
-// qualifies, the result is v.
+//	the whole run
+//	  one property
+//	    one key
+//
+// A certificate is built from the verdicts on the keys, so a property that has no per-key verdicts is passed over.
+// If v is already the verdict on the property, or has no suitable child, the result is v.
 func subVerdict(v checker.Verdict, name string) checker.Verdict {
 	i := slices.IndexFunc(v.Parts, func(v checker.Verdict) bool { return v.Property == name && v.Parts != nil })
 	if v.Property == name || i < 0 {

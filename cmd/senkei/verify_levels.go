@@ -14,15 +14,15 @@ import (
 	"senkei/internal/usage"
 )
 
-// verifyTransactions implements `senkei verify` for a history of transactions. It reads the certificate from
-// the reader `in`. The certificate says, for each of several isolation levels, whether that level allows h.
+// verifyTransactions implements `senkei verify` for a history of transactions. The certificate says, for each of
+// several isolation levels, whether that level allows the history.
 //
-// A nil h means that the file at path is not a history of transactions. The certificate is then rejected.
-//
-// `initial` holds the values of --initial, or is nil if that flag was not given.
-//
-// missingEvidence, if not empty, says why the history shows too little to count as valid. The result is then
-// unknown, unless some level is violated.
+//   - h is the history in the file at path. It is nil if the file holds no transactions, which rejects the
+//     certificate.
+//   - `in` supplies the certificate.
+//   - `initial` holds the values of --initial, or is nil if that flag was not given.
+//   - missingEvidence is normally empty. If the history is too thin to count as valid, it gives the reason. The
+//     result is then unknown, unless some level is violated.
 func verifyTransactions(
 	out io.Writer, path string, h *txn.History, in io.Reader, initial *history.Initial, missingEvidence string,
 ) error {
@@ -55,8 +55,8 @@ func verifyTransactions(
 	return err
 }
 
-// printLevels prints the certificate's verdict on each isolation level, and returns the exit code as an
-// error.
+// printLevels prints the certificate's verdict on each isolation level. If there are no verdicts, or any is
+// unknown, it returns an error that makes senkei exit with exitUnknown.
 func printLevels(out io.Writer, h *txn.History, all []certificate.Level) error {
 	unknown := func(l certificate.Level) bool { return l.Status == certificate.Unknown }
 	if len(all) == 0 || !slices.ContainsFunc(all, func(l certificate.Level) bool { return !unknown(l) }) {

@@ -51,12 +51,16 @@ func (f *lineWrapper) flush() {
 // backquotes, such as `senkei check FILE`, counts as one word.
 var wordPattern = regexp.MustCompile("( *)((?:`[^`]*`|[^ `]|`)+)")
 
-// wrapLine wraps a line to the given width. Continuation lines are indented two spaces more than the first
-// line.
+// wrapLine wraps a line to the given width. Continuation lines are indented two spaces more than the first line.
 //
-// A table row, whose columns are separated by two or more spaces, is treated differently: its continuation
-// lines are aligned with one of the columns. To leave room for the text, wrapLine picks the rightmost column
-// that starts within the first three fifths of the width.
+// In a table row, whose columns are separated by two or more spaces, the continuation lines are aligned with a
+// column instead:
+//
+//	kill  process  Kills a node and
+//	               restarts it later
+//
+// Normally that is the last column. But a column that starts beyond three fifths of the width would leave too
+// little room for the text, so an earlier one is used.
 func wrapLine(line string, width int) string {
 	if width == 0 || utf8.RuneCountInString(line) <= width {
 		return line

@@ -69,9 +69,11 @@ func (t *statusReporter) status() *machine.Status {
 	return &s
 }
 
-// send sends the messages of a Ready. It also labels them, so that the simulator can check them against
-// Raft's rules. A message is labelled with the sender's term. A vote request or a granted vote is also
-// labelled with the candidate that the sender voted for.
+// send sends the messages of a Ready.
+//
+// The simulator cannot decode them, so send also fills in the fields that the simulator needs to check Raft's
+// rules. Term is the sender's term. Vote is the candidate that the sender has voted for: itself in a vote request,
+// and the receiver in a reply that grants a vote.
 func (n *Node) send(ready *raft.Ready, a *machine.Answer) {
 	for _, m := range ready.Messages {
 		s := machine.Send{To: n.name(m.To), Data: marshal(&m), Kind: m.Type.String(), Term: m.Term}

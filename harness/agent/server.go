@@ -30,8 +30,8 @@ type Tester interface {
 	Expect(session uint64) error
 	// Send sends the packets of a link test to the agent at the other end of the link.
 	Send(s Send) error
-	// Heard returns the result of a test: what this agent received. The call waits for the test's packets,
-	// and then ends the test.
+	// Heard ends the link test that Expect began. It waits for the probe packets from the other agent, and reports
+	// what arrived.
 	Heard(ctx context.Context, h Hear) (cluster.LinkResult, error)
 	// Dial opens a TCP connection to another agent, and closes it. A failure to connect is reported in the
 	// result, not as an error.

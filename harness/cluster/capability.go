@@ -5,13 +5,13 @@ import (
 	"fmt"
 )
 
-// Capability names something that a cluster can do besides serving clients, such as killing a node. Each
-// fault lists the capabilities that it needs (nemesis.Fault.Needs), and each runtime lists those that it
-// offers (Runtime.Offers).
+// Capability names an optional feature of a cluster, such as the ability to kill a node. Senkei uses capabilities
+// to tell, before a run starts, whether its faults can be injected: it compares what each fault needs
+// (nemesis.Fault.Needs) with what the runtime supports (Runtime.Offers).
 //
-// A running cluster provides a capability by implementing an optional interface, which the [As] function
-// finds. The comment beside each constant below names that interface. When you add a capability, also add it
-// to the `interfaces` table in package clustertest.
+// Each capability corresponds to an optional interface, named in the comment beside its constant below. Use the
+// [As] function to get that interface from a running cluster. When you add a capability, also add it to the
+// `interfaces` table in package clustertest.
 type Capability string
 
 const (

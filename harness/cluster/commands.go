@@ -17,12 +17,13 @@ func CanRun(fault string) Capability { return Capability("the commands of the fa
 type Commander interface {
 	// InjectDefined runs the fault's inject command for all nodes at the same time.
 	InjectDefined(ctx context.Context, fault string, nodes []history.NodeID) error
-	// HealDefined undoes InjectDefined. It ignores nodes that are already healed, so it is safe to repeat.
+	// HealDefined ends a user-defined fault that InjectDefined began. It ignores nodes that are already healed, so
+	// it is safe to repeat.
 	HealDefined(ctx context.Context, fault string, nodes []history.NodeID) error
-	// ConfirmDefined reports whether the user-defined fault is active on node n.
+	// ConfirmDefined checks whether a user-defined fault is active on node n.
 	//
-	// A caller that polls need not sleep between calls: ConfirmDefined itself sleeps briefly whenever the
-	// answer is not the expected one.
+	// `expected` is the answer that the caller is waiting for. If the answer is different, ConfirmDefined sleeps
+	// briefly before it returns, so the caller can poll in a plain loop.
 	ConfirmDefined(ctx context.Context, fault string, n history.NodeID, expected bool) (inForce bool, err error)
 }
 

@@ -98,11 +98,11 @@ type Disks interface {
 type DiskSwapper interface {
 	// SwapDisks gives each node an empty disk (DiskEmpty) or an outdated copy of its own disk (DiskOld).
 	SwapDisks(ctx context.Context, with DiskTrouble, nodes ...history.NodeID) error
-	// ReturnDisks heals the fault, and waits until the nodes serve clients. It is safe to pass nodes that were
-	// never swapped.
+	// ReturnDisks ends the fault that SwapDisks began, and waits until the nodes serve clients. It is safe to pass
+	// nodes whose disks were never swapped.
 	//
-	// A node that is not serving gets its original disk back. A node that is serving keeps the substitute,
-	// because swapping again would discard whatever the node has written since.
+	// A node that could not recover on the empty or outdated disk gets its original disk back. A node that is
+	// already serving stays on the new disk, because going back would discard whatever it has written since.
 	ReturnDisks(ctx context.Context, nodes ...history.NodeID) error
 }
 
@@ -121,8 +121,8 @@ type DiskDamage struct {
 	// Swapped is true while an older copy or an empty disk stands in for the node's original disk. It stays true even
 	// if the node has written to the substitute.
 	Swapped bool
-	// Lost describes the unsynced data that the last power cut destroyed. With real nodes, it describes the
-	// damage to a test file, which the runtime wrote before the cut and synced only half of.
+	// Lost describes the unsynced data that the last power cut destroyed. With real nodes, it describes the damage
+	// to a test file. The runtime writes that file before the cut, and leaves half of it unsynced.
 	Lost string
 	// LossErr is nil if the disk shows that a power cut took effect: synced data survived, and unsynced data
 	// was lost. Otherwise it says why a cut cannot be confirmed, for example because there has been none.

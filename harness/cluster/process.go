@@ -56,8 +56,8 @@ const (
 // Condition is the state of a node's processes, as reported by the operating system.
 type Condition struct {
 	Motion Motion
-	// Lives is an opaque ID for the current run of the node's processes. It changes whenever the node restarts,
-	// even if something other than Senkei, such as a supervisor, restarted it.
+	// Lives identifies the node's current processes. It is an opaque string, not a count. Compare two values to
+	// detect a restart, even one by something other than Senkei, such as a supervisor.
 	Lives string
 	// An identifier of the node's place in the network, such as its network namespace and address. If it
 	// changes during a run, something other than Senkei has changed the node's network. It is empty if the

@@ -203,14 +203,14 @@ var ErrNoEffect = errors.New("the operation had no effect")
 // ErrGone wraps ErrNoEffect, because the failed operation itself changed nothing.
 var ErrGone = fmt.Errorf("%s: %w", history.Gone, ErrNoEffect)
 
-// A client returns these errors when an operation fails through its own fault, so that the failure is not taken
-// as evidence that the store is down.
+// A client returns these errors when the client, not the store, is to blame for an unsuccessful operation. Such an
+// operation is not taken as evidence that the store is down.
 //
 // Detect the errors with errors.Is, or with the [Marked] function for a recorded operation. Do not change their
 // text: it is stored in history files.
 var (
-	// ErrMayServe means that the store may be serving correctly, although the operation failed. The store did
-	// reply, but the client did not understand the reply.
+	// ErrMayServe means that the store replied, but the client did not understand the reply. The store may well be
+	// serving correctly, so this error does not count as an outage.
 	ErrMayServe = errors.New("the store may serve")
 	// ErrNotAsked means that the client was not ready, and sent nothing.
 	ErrNotAsked = errors.New("the store was not asked")
@@ -244,8 +244,8 @@ type LeaderView interface {
 	Status(ctx context.Context, at Node) (Status, error)
 }
 
-// A Former forms a cluster out of running nodes. A System should implement this optional interface if its nodes
-// do not find each other by themselves, but need an explicit bootstrap step.
+// Former is an optional interface for a System whose nodes do not find each other by themselves, but need an
+// explicit bootstrap step to form a cluster.
 type Former interface {
 	// Form joins the nodes into one cluster. It is called after all the nodes are ready, and before the run's
 	// clock starts. The runtime retries it until it succeeds, unless the error wraps ErrPermanent.

@@ -34,8 +34,8 @@ const (
 	Pareto  Distribution = "pareto" // mostly small, with a long tail: each doubling is half as likely
 )
 
-// Distributions lists the names that users can write in files. The first is spelled out because the constant
-// Uniform is the empty string.
+// Distributions lists the delay distributions that a user can name when describing a network fault. It has
+// "uniform" in place of the constant Uniform, because that constant is the default and so is the empty string.
 var Distributions = []Distribution{"uniform", Normal, Pareto}
 
 // Gone reports whether a flapping link is down at the given time; see Traffic.Flap. The caller may measure
@@ -127,8 +127,8 @@ type LinkTest struct {
 	Wait    time.Duration // time to wait for missing packets, up to 5 s
 	Kind    string        // kind of message to send, if the runtime distinguishes kinds
 	Over    time.Duration // period over which the packets are spread; 0 sends them all at once
-	// If Connect is true, the test opens a connection instead of sending packets. LinkResult.Heard is then 1 if the
-	// connection is accepted.
+	// If Connect is true, the LinkTester opens a connection over each link instead of sending packets. An accepted
+	// connection is reported as one received packet (LinkResult.Heard is 1).
 	Connect bool
 }
 
@@ -143,9 +143,9 @@ type LinkResult struct {
 	Delay     time.Duration // median latency of received packets, minus a healthy link's if that is known
 	Reset     bool          // the connection was refused or reset
 	Rate      int           // kbit/s between the first and last packets received; 0 if fewer than two arrived
-	// Around describes a direct connection between the two nodes that bypasses the runtime's proxies, for
-	// example "from 127.0.0.1:4001 to 127.0.0.1:4002". Network faults have no effect on such a connection. The
-	// field is empty if the runtime knows of none.
+	// The Around field is set if the two nodes have a direct connection that goes around the runtime's proxies, so
+	// that network faults have no effect on it. It describes the connection, for example "from 127.0.0.1:4001 to
+	// 127.0.0.1:4002". It is empty if the runtime knows of none.
 	Around string
 }
 

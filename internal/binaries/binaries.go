@@ -52,15 +52,15 @@ func Find(ctx context.Context, bug, runtime string, reference bool) (b Set, err 
 	return b, err
 }
 
-// provide returns the path of an executable for a Senkei command, such as senkei-node, on the given platform.
-// It uses the first of these that is available:
+// provide returns the path of an executable for a Senkei command, such as senkei-node, on the given platform. It
+// uses the first of these that is available:
 //
-//   - The command's own executable, which `make build` puts next to the running one.
+//   - The command's own executable, which `make build` puts in the same directory as this program.
 //   - A link to the senkei executable, named after the command. When senkei is started under a command's name, it
 //     acts as that command.
 //   - A new build from the source tree.
 //
-// If `bug` is not empty, provide always builds the command.
+// `bug` optionally names a deliberate bug to compile into the command. That always takes a new build.
 func (b *Set) provide(ctx context.Context, name, bug string, on Platform) (path string, err error) {
 	if path := Sibling(on.FileName(name)); path != "" && bug == "" {
 		return path, nil

@@ -39,8 +39,11 @@ func Operations(
 	return c, h, verifyCertificate(h, c)
 }
 
-// checkInitialValues returns an error if the certificate's initial values differ from `initial`. It also returns the
-// history to verify (see Operations).
+// checkInitialValues returns an error if the certificate's initial values differ from `initial`.
+//
+// Its first result is the history that the certificate refers to, which is normally h. But a certificate in format
+// version 2 expresses initial values as extra writes at the start of the history. For such a certificate, the
+// result is h with those writes added.
 func checkInitialValues(
 	h history.History, c certificate.Certificate, initial history.Initial,
 ) (history.History, error) {

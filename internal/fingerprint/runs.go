@@ -141,7 +141,8 @@ func addSources(ctx context.Context, inputs *Set) {
 	}
 }
 
-// OfShard returns the fingerprint of everything that a shard tests.
+// OfShard returns a hash of all the programs and files that s, one piece of the test campaign c, depends on. As
+// long as the hash stays the same, s tests the same thing.
 func OfShard(ctx context.Context, c campaign.Campaign, s campaign.Shard) string {
 	var inputs Set
 	inputs.AddValue("senkei", ofSelf())

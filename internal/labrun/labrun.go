@@ -102,8 +102,8 @@ func firstFailureSince(dir string, began time.Time) (string, error) {
 	return "", nil
 }
 
-// Diff writes a unified diff from the student's files to the real ones. It needs the diff command, whose messages go
-// to stderr.
+// Diff writes a unified diff from the student's files to the reference solution, which is Senkei's own code. It
+// needs the diff command, whose messages go to stderr.
 func Diff(ctx context.Context, w labs.Work, stdout, stderr io.Writer) error {
 	for _, f := range w.Lab.Functions {
 		diff := exec.CommandContext(ctx, "diff", "-u",

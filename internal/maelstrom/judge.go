@@ -89,8 +89,8 @@ var inapplicable = []string{
 	"known outcomes",
 }
 
-// properties returns the checks for every run, whatever the workload. First come the harness's standard
-// checks, minus those that do not apply to Maelstrom. Then come the checks of the statistics in f.
+// properties returns the checks that all Maelstrom workloads have in common. First come the harness's standard
+// checks, except for those listed in `inapplicable`. Then come the checks of the statistics in f.
 func (j judgement) properties(f figures) []harness.RunProperty {
 	var table []harness.RunProperty
 	for _, build := range harness.RunProperties() {
@@ -141,8 +141,8 @@ func (j judgement) explain(ctx context.Context, r *harness.Result, lim checker.L
 func (j judgement) warnIfMaelstromMayMiss(
 	ctx context.Context, core *checker.Core, brokenKeys []string, lim checker.Limits,
 ) string {
-	// Sets, counters and logs need no case here. Their checkers, in package converge, already say when
-	// Maelstrom might miss a violation.
+	// Add a warning for the workloads in which Maelstrom's checker is weaker than Senkei's. Sets, counters and
+	// logs need no case here, because their checkers, in package converge, add such a warning themselves.
 	switch j.workload.Name {
 	case workload.TxnRWRegister:
 		isBadRead := len(core.Cycle) == 0 && len(core.Cast) == 2 // a reader and a writer, as in G1a and G1b

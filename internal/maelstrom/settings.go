@@ -39,8 +39,8 @@ const (
 
 func pathOf(dir harness.Dir, name string) string { return filepath.Join(string(dir), name) }
 
-// record holds the data that Judge needs beyond the harness's own files. It is stored in recordFile, which is
-// written twice: before the run with only the settings, and after the run with all fields.
+// record holds the Maelstrom-specific facts about a run, which Judge needs in addition to the history. It is
+// stored in recordFile. The settings are saved before the run starts, and the other fields are added when it ends.
 type record struct {
 	Settings
 	Messages network.Stats `json:"messages"`

@@ -39,9 +39,9 @@ func (j judgement) followValue(loss converge.Loss) (spread, error) {
 	s := spread{loss: loss, isComplete: j.record.JournalIsComplete}
 	since := map[string]time.Duration{} // when each node or service first got the value
 	for _, e := range entries {
-		// The lost value is just a number, so an unrelated message may contain it by chance. To skip most such
-		// messages, accept only the client's original request, and messages from senders that had already
-		// received the value.
+		// Decide whether this message really carried the lost value. The value is just a number, so an unrelated
+		// message may contain it by chance. To rule out most of those, count a message only if it is the client's
+		// original request, or if its sender had already received the value.
 		got, hasIt := since[e.From]
 		isRequest := isClient(e.From) && len(s.carriers) == 0 && e.To == string(loss.Add.Node)
 		isRelay := hasIt && got <= e.Sent && !isClient(e.To)

@@ -13,8 +13,10 @@ import (
 	"strings"
 )
 
-// minFragment is the shortest piece of a secret that is masked, in bytes. It applies to the start of a
-// truncated secret, as in "hunt...", and to a secret's base64 form. Shorter pieces would match unrelated text.
+// minFragment is the length in bytes below which a partial match of a secret is not masked, because so short a
+// match would also occur in unrelated text. For example, with the secret "hunter2", the truncated "hunt..." is
+// masked, but "hu..." is not. Likewise, a secret's base64 form is searched for only if it is this long.
+//
 // A complete secret, plain or escaped, is masked however short it is.
 const minFragment = 4
 

@@ -27,11 +27,12 @@ type Shrunk struct {
 	Dir harness.Dir // a try of that run which found the violation; empty if no run was accepted
 }
 
-// Shrink drops faults and clients from the recorded run, as long as the violation comes back in most tries. After it
-// has tried a candidate, it calls `report` with the number of tries and the number that found a violation.
+// Shrink looks for a smaller version of the recorded run, with fewer faults and clients, that still shows the
+// violation. Real runs are not deterministic, so Shrink replays each smaller version several times, and keeps it
+// if most replays fail. It calls `report` with each version and the results of its replays.
 //
-// Once timeLimit has passed, Shrink starts no further try and returns the smallest run so far. It is an error if no
-// run was accepted by then. The result's Dir is valid even with an error, such as an interruption.
+// Once timeLimit has passed, Shrink starts no further replay, and returns the smallest failing run so far. It
+// returns an error if it has found none. The result's Dir is valid even with an error, such as an interruption.
 func (r *Replayer) Shrink(
 	ctx context.Context, timeLimit time.Duration, report func(candidate reproduce.Recorded, tried harness.Replays),
 ) (Shrunk, error) {

@@ -60,9 +60,10 @@ func (Silent) Startup(string)            {}
 func (Silent) Snapshot(harness.Snapshot) {}
 func (Silent) Finished(int64)            {}
 
-// Run executes the test t with harness.Run, and records it in dir. The caller sets the Workload and the Schedule of
-// `parts`, and Run fills in the rest. If the run fails after recording has begun, the error tells the user how to
-// judge the partial history.
+// Run carries out the test t, and records it in dir. `parts` holds the components of the test. The caller supplies
+// the workload and the fault schedule, and Run adds the system and the runtime.
+//
+// If the test fails after recording has begun, the error tells the user how to judge the partial history.
 func (l *Launcher) Run(
 	ctx context.Context, t harness.Test, parts harness.Parts, dir harness.Dir, observer Observer,
 ) error {

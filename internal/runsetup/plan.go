@@ -90,7 +90,8 @@ func (o *Options) checkInstalled(sys systems.System, runtime string) error {
 	return nil
 }
 
-// newTest returns o.Test, completed with the run's name, start time and nodes, and with the system's promises.
+// newTest returns o.Test, completed with the run's name, start time and nodes, and with the guarantees that the
+// system claims to give, such as its consistency model.
 func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 	t := o.Test
 	t.Name = sys.Name + "-" + o.Workload

@@ -31,8 +31,10 @@ type Options struct {
 	Progress  func(line string) // receives a line of text whenever the startup advances
 }
 
-// New creates the cluster.Runtime that this table row stands for. The result also supports the commands that a
-// store's YAML file may define for injecting custom faults and for printing a node's log.
+// New creates the cluster.Runtime that r describes.
+//
+// A store's YAML file may define commands of its own, to inject custom faults or to print a node's log. Unlike
+// NewPlain, New adds support for running those commands.
 func (r Runtime) New(o Options) cluster.Runtime {
 	return commands.WithFaults(commands.WithLogs(r.NewPlain(o)), o.Run)
 }

@@ -33,11 +33,12 @@ type Runner struct {
 
 	// The Before hook is called just before a plan runs, and may change the run's Options. It may be nil.
 	Before func(*Run)
-	// The After hook is called once for each seed that was started, even if Source could not make a plan for
-	// that seed. The hook must not be nil.
+	// The After hook is called once for each seed that was started, even if Source could not make a plan for that
+	// seed. The hook must not be nil.
 	//
-	// An error from the hook stops new seeds from starting, but running seeds still finish and reach the
-	// hook. Seeds start in order, so the lowest failing seed is always found, whatever the value of Jobs.
+	// To stop early, return an error from the hook. No new seeds start after that, but running seeds still finish
+	// and reach the hook. Because seeds start in order, the hook thus sees every seed below the one that made it
+	// stop, whatever the value of Jobs. So it never misses the lowest failing seed.
 	After func(*Run) error
 }
 

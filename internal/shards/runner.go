@@ -183,9 +183,8 @@ func (r *Runner) checkHistories(ctx context.Context, files []string, d *campaign
 	return nil
 }
 
-// addOutcome adds the outcome of one run to d, the shard's totals. If the verdict is a violation or is
-// unknown, it also adds f, which describes the run, to the shard's findings. It returns an error if the run
-// could not be carried out.
+// addOutcome adds the outcome of one run to the running totals in d. If the verdict is a violation or is unknown,
+// it also records f as a finding. It returns an error if the run could not be carried out.
 func addOutcome(d *campaign.Done, o matrix.Outcome, f campaign.Finding) error {
 	switch o.Status {
 	case matrix.Failed:

@@ -22,8 +22,8 @@ import (
 // stored plans.
 
 const (
-	// shrinksMax limits shrinking, the search for a smaller plan that still fails. For each class of failure,
-	// a shard shrinks at most this many plans.
+	// shrinksMax limits shrinking, the search for a smaller plan that still fails. Within one shard (a batch of
+	// seeds), at most this many plans are shrunk for each class of failure.
 	shrinksMax = 2
 	// shrinkRuns is the maximum number of simulated runs to spend on shrinking one seed. It is small, because
 	// the time is better spent on new seeds, which may find new failures.

@@ -36,8 +36,8 @@ type Executables struct {
 	Programs map[string]string
 	// Upgrades are second versions of executables. A restart fault with "version: new" switches a node to them.
 	Upgrades map[string]string
-	// Pack makes containers run the binaries that are installed on this machine. By default, containers run the
-	// store's Docker image.
+	// If Pack is true, the store's binaries on this machine are packed into the containers and run there. By
+	// default, containers run the store's Docker image.
 	Pack bool
 }
 
@@ -52,7 +52,7 @@ type Options struct {
 	Progress func(line string)
 }
 
-// New returns the system in the form that a runtime can start.
+// New builds a cluster.System from s and the options. A runtime needs that value to start the store's nodes.
 func (s System) New(o Options) cluster.System {
 	sys := s.build(s.Executables, o)
 	if s.Layout != nil {
@@ -67,7 +67,8 @@ func (s System) New(o Options) cluster.System {
 // Unconfigured is like [System.New], but uses no options and no local executables. The result is meant for
 // asking what the system supports, not for running it.
 func (s System) Unconfigured(runtime string) cluster.System {
-	// Keep the binaries from --upgrade, because the system supports upgrading a node only if it has them.
+	// Forget the user's executables, except for those from --upgrade. Without them, the result would wrongly say
+	// that nodes cannot be upgraded.
 	s.Executables = Executables{Upgrades: s.Executables.Upgrades}
 	return s.New(Options{Runtime: runtime})
 }

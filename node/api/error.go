@@ -24,7 +24,8 @@ const (
 	Unauthorized Code = "unauthorized"
 	// Stopping: the node shut down before the request was answered.
 	Stopping Code = "stopping"
-	// TooSlow: a watch was ended because its client read too slowly while other watches needed the memory.
+	// TooSlow: the server ended a watch because its client read the events too slowly. All watches share a limited
+	// buffer for unread events, and other watches were waiting for room in it.
 	TooSlow Code = "too_slow"
 	// Unsent: the client sent no byte of the request.
 	Unsent Code = "unsent"

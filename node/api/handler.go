@@ -15,7 +15,7 @@ import (
 	"senkei/node/replica"
 )
 
-// Store is the node that a Handler serves.
+// Store is the backend of a Handler: one node of the key-value store, which carries out the requests.
 type Store interface {
 	// Do assigns the request an ID, submits it, and waits for the reply or for ctx to end.
 	Do(ctx context.Context, r replica.Request) replica.Reply

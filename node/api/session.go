@@ -36,8 +36,9 @@ func (s *session) advance(err *Error) {
 		s.seq++
 	default:
 		// The session's first command, which has sequence number 1, may or may not have been applied. If it was,
-		// the store would take another command with number 1 for a retry. If it was not, the store does not know
-		// the session, and would reject number 2. No number is safe for the next command, so start a new session.
+		// the store would mistake another command with number 1 for a retry. If it was not, the store does not
+		// know the session, and would reject number 2. No number is safe for the next command, so start a new
+		// session.
 		*s = newSession()
 	}
 }

@@ -36,38 +36,39 @@ func (t Txn) Else(ops ...Op) Txn {
 	return t
 }
 
-// ValueIs holds if the key exists with this value.
+// ValueIs returns a condition that is true if the key exists with this value.
 func ValueIs(key, value string) Compare { return compareValue(key, kv.Equal, value) }
 
-// ValueIsNot holds if the key does not exist, or if its value differs from the given value.
+// ValueIsNot returns a condition that is true if the key does not exist, or if its value differs from the given value.
 func ValueIsNot(key, value string) Compare { return compareValue(key, kv.NotEqual, value) }
 
-// ValueBelow holds if the key exists and its value sorts before value, bytewise.
+// ValueBelow returns a condition that is true if the key exists and its value sorts before value, bytewise.
 func ValueBelow(key, value string) Compare { return compareValue(key, kv.Less, value) }
 
-// ValueAbove holds if the key exists and its value sorts after value, bytewise.
+// ValueAbove returns a condition that is true if the key exists and its value sorts after value, bytewise.
 func ValueAbove(key, value string) Compare { return compareValue(key, kv.Greater, value) }
 
 func compareValue(key string, relation kv.Relation, value string) Compare {
 	return Compare{Key: key, Target: kv.Value, Relation: relation, Value: value}
 }
 
-// RevisionIs holds if the key has the given revision. A key that does not exist has revision 0.
+// RevisionIs returns a condition that is true if the key has the given revision. A key that does not exist
+// has revision 0.
 func RevisionIs(key string, revision uint64) Compare {
 	return compareRevision(key, kv.Equal, revision)
 }
 
-// RevisionIsNot holds if the key's revision differs from the given revision.
+// RevisionIsNot returns a condition that is true if the key's revision differs from the given revision.
 func RevisionIsNot(key string, revision uint64) Compare {
 	return compareRevision(key, kv.NotEqual, revision)
 }
 
-// RevisionBelow holds if the key was last changed before this revision, or does not exist.
+// RevisionBelow returns a condition that is true if the key was last changed before this revision, or does not exist.
 func RevisionBelow(key string, revision uint64) Compare {
 	return compareRevision(key, kv.Less, revision)
 }
 
-// RevisionAbove holds if the key exists and was last changed after the given revision.
+// RevisionAbove returns a condition that is true if the key exists and was last changed after the given revision.
 func RevisionAbove(key string, revision uint64) Compare {
 	return compareRevision(key, kv.Greater, revision)
 }
@@ -76,10 +77,10 @@ func compareRevision(key string, relation kv.Relation, revision uint64) Compare 
 	return Compare{Key: key, Target: kv.Revision, Relation: relation, Revision: revision}
 }
 
-// Exists holds if the key exists.
+// Exists returns a condition that is true if the key exists.
 func Exists(key string) Compare { return Compare{Key: key, Target: kv.Exists, Relation: kv.Equal} }
 
-// Absent holds if the key does not exist.
+// Absent returns a condition that is true if the key does not exist.
 func Absent(key string) Compare { return Compare{Key: key, Target: kv.Exists, Relation: kv.NotEqual} }
 
 // Get reads a key.

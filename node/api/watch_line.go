@@ -61,8 +61,9 @@ type lineWriter struct {
 	timer    *time.Timer // nil if the line needed no quota
 }
 
-// newLineWriter returns a writer for one line. The writer takes ownership of the events and of the quota reserved for
-// them. It releases the quota once the events are written.
+// newLineWriter returns a writer that sends a batch of events to a watch's client, as one line of JSON. `reserved`
+// is how much of the backlog's memory quota the caller has reserved for the events. The writer takes ownership of
+// both, and releases the quota once the events are written.
 func (b *backlog) newLineWriter(events []kv.Event, reserved int64) *lineWriter {
 	l := &lineWriter{backlog: b, events: events, reserved: reserved}
 	if reserved > 0 {
@@ -131,11 +132,11 @@ func (l *lineWriter) fillBuffer(b []byte) (filled []byte, more bool) {
 	return b, !l.slow
 }
 
-// appendEvent appends the next piece of e's JSON encoding to b, and consumes what it has encoded. e must be the
-// first of l.events.
+// appendEvent appends the next piece of e's JSON encoding to b. e must be the first of l.events.
 //
-// One call encodes at most watchWriteBytes of e.Value, and cuts those bytes off e.Value. Once the whole event is
-// encoded, appendEvent removes it from l.events.
+// A large event takes several calls, because one call encodes at most watchWriteBytes of e.Value. To keep its
+// place, appendEvent cuts the encoded bytes off e.Value. Once the whole event is encoded, appendEvent removes it
+// from l.events.
 func (l *lineWriter) appendEvent(b []byte, e *kv.Event) []byte {
 	if !l.inEvent {
 		l.inEvent = true

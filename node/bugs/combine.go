@@ -184,10 +184,11 @@ func (s *source) dispatch(f *ast.FuncDecl, bug int) (string, error) {
 	return fmt.Sprintf("\nif chosen.Is(%d) {\nreturn %s\n}", bug, call), nil
 }
 
-// render returns the source code of the combined file. That file has the given imports, then the declarations
-// of s, and then the new declarations in `added`.
+// render returns a version of the source file s that has the deliberate bugs compiled in. It consists of the given
+// imports, then the declarations of s, and then the new declarations in `added`.
 //
-// `dispatches` maps a function's name to the statements to insert at the start of that function.
+// A function that some bug changes gets extra statements at its start, which call the buggy variant if that bug is
+// switched on. `dispatches` holds those statements, by function name.
 func (s *source) render(imports []string, dispatches map[string]*strings.Builder, added string) ([]byte, error) {
 	var out bytes.Buffer
 	fmt.Fprintf(&out, "package %s\n\nimport (\n%q\n%s\n)\n", s.file.Name.Name, chosenPath, strings.Join(imports, "\n"))

@@ -35,7 +35,7 @@ type input struct {
 	argument uint32 // for deliver, the message's ID; for propose, the proposal's number, from 1
 }
 
-// move is an input together with the index of its server.
+// move is one step that the search can take: it gives an input to the server with the given index.
 type move struct {
 	server uint8
 	input

@@ -165,9 +165,11 @@ func (x *explorer) canonical(w *clusterState) uint64 {
 	// Hash w once for every way of permuting the servers' names, and take the smallest hash. States that differ
 	// only in names have the same set of hashes, and so the same minimum.
 	//
-	// The collision rate of 1 search in 10,000 is derived as follows. A minimum favours low values, so the minimum
-	// of k hashes collides k²/(2k-1) times as often as one hash. For three servers, k is 6 and that factor is 3.3.
-	// Among 30 million states there are 4.5e14 pairs, and 4.5e14 × 3.3 / 2^64 is about 1/10,000.
+	// Taking a minimum favours low values, so it makes collisions likelier, by a factor of k²/(2k-1) for k hashes.
+	// The estimate in the doc comment allows for that:
+	//   - Three servers have k = 6 permutations, so the factor is 3.3.
+	//   - 30 million states make 4.5e14 pairs, each of which collides with probability 3.3 / 2^64.
+	//   - So a search has a collision with a probability of about 1 in 10,000.
 	var sums [120]uint64 // NodesMax factorial
 	x.fingerprints(w, sums[:len(x.renamings)])
 	return slices.Min(sums[:len(x.renamings)])

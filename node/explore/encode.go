@@ -34,9 +34,9 @@ func (x *explorer) appendServer(b []byte, s *server, r renaming) []byte {
 		}
 		b = appendEntries(append(b, 'E'), w.entries)
 		b = appendNumbers(b, uint64(w.applied))
-		// Sort the messages that wait for this write. Their order does not matter, because they are all sent
-		// together when the write finishes. But their original order depends on the servers' names, so
-		// without sorting, two states that differ only in names could get different encodings.
+		// Two states that differ only in the servers' names must get the same encoding. But the order of the
+		// messages that wait for this write depends on those names, so sort the messages. That loses nothing,
+		// because they are all sent together when the write finishes.
 		var waiting [][]byte
 		for _, m := range w.afterPersist {
 			waiting = append(waiting, appendMessage(nil, x.messages.items[m], r))

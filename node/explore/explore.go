@@ -66,8 +66,8 @@ type Result struct {
 	// Stopped says why the search ended early: ErrStates, ErrMemory or the context's error. It is nil if the
 	// search reached the requested depth or found a violation.
 	Stopped error
-	// The next two fields are set only if the search stopped early. The search goes level by level, and these
-	// fields say how much of the unfinished level it did. That level holds the new states at Progress.Depth.
+	// The search is breadth-first. If it stopped early, the next two fields say how far it got through the last
+	// level, that is, through the states that take Progress.Depth steps to reach. Otherwise they are zero.
 	Followed int // the states of that level whose successors were checked
 	Waiting  int // all states of that level
 }

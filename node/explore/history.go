@@ -48,8 +48,8 @@ func (x *explorer) observe(oldID uint32, m move, s *server) uint32 {
 	return x.internHistory(p)
 }
 
-// internHistory returns the ID of p in the table x.histories, which stores each distinct record of past leaders
-// and commits once. It adds p to the table if p is new.
+// internHistory returns a small ID for p, a record of past leaders and commits. Equal records get the same ID, and
+// share one copy in the table x.histories.
 func (x *explorer) internHistory(p safetyHistory) uint32 {
 	return x.histories.intern(p, x.renamings, func(b []byte, r renaming) []byte { return appendHistory(b, p, r) })
 }

@@ -134,7 +134,7 @@ func (x *explorer) checkLimits(ctx context.Context, at int) error {
 // bytes estimates the memory in use. It returns twice the size of the live data, because the garbage collector lets the
 // heap grow to that size.
 func (x *explorer) bytes() int {
-	const serverBytes, otherBytes, mapBytes = 2000, 200, 100 // rough sizes, excluding the description
+	const serverBytes, otherBytes, mapBytes = 2000, 200, 100 // rough sizes, excluding the encoding
 	live := len(x.states.blocks)*blockStates*int(unsafe.Sizeof(stateNode{})) + 8*len(x.visited.slots) +
 		x.servers.bytes + len(x.servers.items)*serverBytes +
 		x.messages.bytes + x.outboxes.bytes + x.histories.bytes +

@@ -126,12 +126,11 @@ func (x *explorer) act(s *server, in input) (e effect) {
 // wait advances the server's clock by d, and fires the timers that are then due.
 func (s *server) wait(d time.Duration) {
 	s.now += d
-	// Keep package raft from concluding that the disk hangs, as it would if a write stayed pending for several
-	// election timeouts. Any call of Persisted counts as a sign of life from the disk, and this one makes nothing
-	// durable.
+	// If a write stays pending for several election timeouts, package raft concludes that the disk hangs. Prevent
+	// that with an empty call of Persisted, which completes no write but counts as a sign of life from the disk.
 	//
-	// The search loses nothing by this. A hung disk makes a leader step down, and we already explore that for a
-	// leader that loses its quorum.
+	// The search loses nothing by ignoring hung disks. Their only effect is that a leader steps down, and the
+	// search already makes leaders step down by letting them lose their quorum.
 	s.raft.Persisted(0, 0, nil)
 	s.raft.Tick(s.now)
 }
@@ -142,9 +141,10 @@ func (x *explorer) timeOut(s *server) {
 		s.wait(electionTimeout)
 	}
 	s.wait(2 * electionTimeout)
-	// Unless Options.PreVotes is set, let s win its pre-vote at once, which saves two message deliveries. The
-	// search still reaches every possible election, because a pre-vote can only stop an election from starting
-	// (thesis §9.6). It misses only the case in which a server learns of a newer term from a refused pre-vote.
+	// Unless Options.PreVotes is set, let s win its pre-vote at once, which saves two message deliveries. This
+	// hides no election from the search, because a pre-vote can only stop an election from starting (thesis §9.6).
+	//
+	// The shortcut does hide one other behaviour: a server that learns of a newer term from a refused pre-vote.
 	for _, id := range x.names {
 		if !x.options.PreVotes && id != s.id && s.raft.Role() == raft.PreCandidate {
 			s.raft.Step(raft.Message{Type: raft.PreVoteReply, From: id, To: s.id, Term: s.raft.Term() + 1})
@@ -180,8 +180,8 @@ func (s *server) holdBack(messages []uint32) {
 	s.writes = slices.Clone(s.writes)
 	last := &s.writes[len(s.writes)-1]
 	for _, m := range messages {
-		// If an identical message is queued already, do not queue it again. Sending it once is enough, because
-		// the explorer can deliver any sent message repeatedly.
+		// If an identical message is queued already, do not queue it again. A second copy would add nothing,
+		// because the search already tries delivering each sent message more than once.
 		if !slices.ContainsFunc(s.writes, func(w write) bool { return slices.Contains(w.afterPersist, m) }) {
 			last.afterPersist = append(slices.Clip(last.afterPersist), m)
 		}

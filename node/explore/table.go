@@ -6,18 +6,18 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// table stores each distinct item once, and assigns IDs from 0 in order of first appearance. Items are compared by
-// their descriptions. A description is the item's encoding as bytes (see encode.go).
+// table stores each distinct item once, and assigns IDs from 0 in order of first appearance. Two items count as
+// the same if they encode to the same bytes (see encode.go).
 type table[T any] struct {
-	numbers map[string]uint32 // each item's ID, by description
+	numbers map[string]uint32 // each item's ID, by encoding
 	items   []T
-	// hashes lets the search recognize states that differ only in the servers' names. For each element of
-	// `items`, it holds a row with one hash per permutation of the names: the hash that the element would have
-	// if the servers were renamed in that way.
+	// hashes lets the search recognize states that differ only in the servers' names. For every item and every
+	// permutation of the names, it holds the hash that the item would have after that renaming. The hash of item i
+	// under permutation p is hashes[i*row+p].
 	hashes []uint64
 	row    int // length of one row of `hashes`
 	buffer []byte
-	bytes  int // total size of the descriptions and hashes
+	bytes  int // total size of the encodings and hashes
 }
 
 func newTable[T any](renamings int) table[T] {

@@ -82,13 +82,15 @@ type Command struct {
 	Revision uint64 `cbor:"11,keyasint,omitempty"` // used by Renew and Expire
 }
 
-// Generation is a version of the command format. A server can read the commands of its own generation and of
-// all earlier generations. Servers announce their generation in the handshake of each connection.
+// Generation is a version of the command format. A server can read the commands of its own generation and of all
+// earlier generations. Servers announce their generation in the handshake of each connection.
 //
 // A server has to stop if its log holds a command that it cannot read. During a rolling upgrade, the cluster
-// therefore refuses commands of a new generation until every server can read them. If you add an Op or a
-// field of Command, also add a Generation, and return it from Command.Needs for the commands that use your
-// addition.
+// therefore refuses commands of a new generation until every server can read them.
+//
+// If you add an Op or a field of Command:
+//  1. Add a Generation.
+//  2. Make Command.Needs return that Generation for every command that uses the new Op or field.
 type Generation uint64
 
 const (

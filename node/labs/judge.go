@@ -22,8 +22,8 @@ type Finding struct {
 	// timed out.
 	Unknown bool
 	// `Differs` is set if the student's code behaved differently from Senkei's own in one of the lab's test
-	// scripts. A correct solution may do that too, so Unknown is also set. To find out whether the solution is
-	// correct, the student should run it in the simulator.
+	// scripts. A difference is not necessarily a mistake, so the field `Unknown` above is then set too. To find
+	// out whether the solution is correct, the student should run it in the simulator.
 	Differs bool
 	Text    string // what happened, in several lines
 	See     string // the script or test package, relative to the source root; may be empty
@@ -102,10 +102,11 @@ func (w Work) runScript(ctx context.Context, program, name string) (string, *Fin
 	output, failed := w.run(ctx, program, dir, "-test.run=^TestInteractions$", "-rewrite", "-print-steps")
 	differences := compare(string(text), extractTraces(output))
 	broken := slices.IndexFunc(differences, func(d difference) bool { return d.isKnownMistake(name) })
-	// Decide whether a failure of the test script is the student's fault. It is if the student's trace matches the
-	// expected one. If the traces differ, the script may have failed only because a correct solution sends
-	// different messages than Senkei's own code. We then blame the student only for a known mistake, a timeout, or
-	// a fatal error such as a panic.
+	// If the script failed, decide whether to blame the student. A script is written for the messages that
+	// Senkei's own code sends, so it can fail on a correct solution that sends different ones.
+	//
+	// If the student's code sent exactly the expected messages, it has no such excuse, and any failure counts.
+	// Otherwise, only a known mistake, a timeout, or a fatal error such as a panic counts.
 	failureCounts := len(differences) == 0 || broken >= 0 || errors.Is(failed,
 		errTimeout) || fatalFailure.MatchString(output)
 	if f := w.toFinding(failed, output); f != nil && failureCounts {
@@ -143,11 +144,11 @@ func (d difference) describe(rule string) string {
 		fmt.Sprintf("real code  %s\nyour code  %s", cmp.Or(d.wanted, "(nothing)"), cmp.Or(d.found, "(nothing)"))
 }
 
-// The `context` method shows the student where the outputs differ. A test script is a series of steps, each with a
-// comment and some commands, and the result quotes the step in which the difference occurred.
+// The `context` method quotes the part of the test script where the difference occurred: that step's comment,
+// followed by its commands.
 //
-// `rule` is the sentence that says what the whole script checks. The caller prints that sentence separately, so a
-// step comment that only repeats it is left out.
+// The comment is left out if it is the same as `rule`, the script's one-sentence summary, because the caller
+// already prints that.
 func (d difference) context(rule string) string {
 	var text strings.Builder
 	if d.comment != "" && d.comment != rule {

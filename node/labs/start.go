@@ -98,7 +98,8 @@ func copyTree(from, to string) error {
 	})
 }
 
-// stubMarker starts the panic message of a stub.
+// stubMarker is the prefix of the panic message in a stub, the placeholder body of a function that the student has
+// yet to write.
 const stubMarker = "yet to write: "
 
 // stubFunctions replaces the bodies of the named functions with stubs, and removes the imports that become unused.

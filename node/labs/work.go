@@ -20,7 +20,8 @@ type Work struct {
 	Dir  string
 }
 
-// workInfo is the JSON metadata that a working copy keeps in lab.json (see workFile).
+// workInfo is the content of lab.json, a file in the student's copy of the source tree. It records which lab the
+// copy is for, and where it was copied from.
 type workInfo struct {
 	Lab  string `json:"lab"`
 	Root string `json:"root"`

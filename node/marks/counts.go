@@ -28,7 +28,8 @@ func (c *Counts) Add(other *Counts) {
 	}
 }
 
-// Missing returns the marks that were never hit, in order of declaration.
+// Missing returns the coverage marks whose count is zero, in order of declaration. These are the situations that
+// never occurred.
 func (c *Counts) Missing() []Mark {
 	return slices.DeleteFunc(All(), func(m Mark) bool { return c[m] > 0 })
 }

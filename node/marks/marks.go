@@ -52,7 +52,7 @@ const (
 	AppendRepeated
 	// AppendOverlapsBase: an Append starts with entries that this server has already compacted. It must skip them.
 	AppendOverlapsBase
-	// CommitLimited: a follower commits less than the leader has, as its later entries may differ from the leader's.
+	// CommitLimited: a follower stops short of the leader's commit index, because its later entries may be wrong.
 	CommitLimited
 	// OldTermNotCounted: a majority holds an entry of an older term. That alone must not commit the entry (Figure 8).
 	OldTermNotCounted
@@ -60,7 +60,7 @@ const (
 	RefusalStale
 	// ReplyOfOldTerm: a leader received a reply from an earlier term. The reply must be ignored.
 	ReplyOfOldTerm
-	// ForgottenMatch: a leader got an old term's acknowledgement of uncommitted entries. It must not count that reply.
+	// ForgottenMatch: a reply from an old term says that uncommitted entries match. The leader must not count it.
 	ForgottenMatch
 
 	// Disk writes, and the checks that make a leader step down.
@@ -104,7 +104,7 @@ const (
 	ChunkResent
 	// ChunkOutOfOrder: a snapshot chunk is a duplicate or arrived too early. The chunk must not be stored.
 	ChunkOutOfOrder
-	// LogSpared: a leader postponed compacting its log, because a follower will need the entries after its snapshot.
+	// LogSpared: a leader put off compaction, because a follower that is receiving a snapshot needs the entries next.
 	LogSpared
 
 	// Membership.

@@ -47,14 +47,15 @@ func clonePointer[T any](p *T) *T {
 	return &c
 }
 
-// AppendState appends a canonical encoding of the server's state to b. Two servers with the same Config and equal
-// encodings behave identically from now on. Server names go through the `rename` callback first, so that the
-// caller can compare states that differ only in names.
+// AppendState appends a canonical encoding of the server's state to b, so that a model checker can recognize
+// states that it has seen before. Two servers with the same Config and equal encodings behave identically from now
+// on. Server names go through the `rename` callback first, so that the caller can compare states that differ only
+// in names.
 //
-// The encoding leaves out the timers, except for the result of HeardLeaderRecently. For example, a follower that
-// has waited 1 ms for its leader has the same encoding as one that has waited 100 ms. A small step in time could
-// make only one of the two time out, so the caller must avoid such steps. A jump so long that both time out is
-// fine. The same goes for a leader's wait for its followers or its disk.
+// The encoding leaves out the timers, except for the result of HeardLeaderRecently. So two followers get the same
+// encoding even if one is much closer to its election timeout. To keep such servers equivalent, the caller must
+// advance time only in jumps that are long enough to fire the timer in both. This also applies to the timers with
+// which a leader waits for its followers and its disk.
 //
 // The encoding also leaves out the flow control windows, which matter only with thousands of entries.
 //

@@ -83,9 +83,9 @@ type progress struct {
 	// value of Raft.now. CheckQuorum counts the peer if this is within the last election timeout.
 	heardAt time.Duration
 
-	// catchUpTo and catchUpSince time a learner's progress (thesis §4.2.1). Voters do not use them.
+	// These two fields measure whether a learner is fast enough to become a voter (thesis §4.2.1).
 	//
-	// They hold the leader's last index and the time at which the leader noted it. A learner that reaches
+	// The leader sets catchUpTo to its last index, and catchUpSince to the current time. A learner that reaches
 	// this index within an election timeout is promoted. A slower learner tries again with a new target.
 	catchUpTo    uint64
 	catchUpSince time.Duration

@@ -51,7 +51,7 @@ type Request struct {
 	Forward bool
 }
 
-// Read asks for a part of the state.
+// Read is a client's request to read from the key-value store. It says what to read, and how fresh the answer must be.
 type Read struct {
 	Query       kv.Query
 	Consistency Consistency
@@ -95,8 +95,8 @@ type Transfer struct {
 // writes.
 type Persisted struct{ Token uint64 }
 
-// Knows is an input that announces the newest command format that another server can decode. Until the replica
-// gets this input for a server, it assumes kv.WithLeases, the format of Senkei's first release.
+// A Knows input tells the replica which command formats another server knows: all those up to Commands. Until the
+// replica gets this input for a server, it assumes kv.WithLeases, the format of Senkei's first release.
 type Knows struct {
 	Server   raft.ID
 	Commands kv.Generation

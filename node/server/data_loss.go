@@ -109,9 +109,9 @@ func (d *Disks) recordPeer(id raft.ID, name string) error {
 
 // handshakeFor returns the information that this server sends in its handshake when it connects to a peer.
 //
-// Most of it lets the peer detect lost disk data (see checkHandshake): the random identifier of our data
-// directory, and the identifier that we have on record for the peer's. A leader adds its term and the last log
-// index that the peer has acknowledged.
+// Most of it is what we remember about the two servers, from which the peer can detect lost disk data (see
+// checkHandshake). Every data directory has a random identifier. We send ours, and the one that the peer had when
+// we first met it. A leader adds its term and the last log index that the peer has acknowledged.
 //
 // The handshake also announces the newest command format that this server can read.
 func (s *Server) handshakeFor(peer raft.ID) transport.Memory {
@@ -186,12 +186,12 @@ func peerCommandFormat(m transport.Memory) kv.Generation {
 	case m.Commands != 0:
 		return kv.Generation(m.Commands)
 	case m.Own != "":
-		// The handshake has a disk name but no command format. Senkei's first release sent such handshakes, and
-		// that release can read commands with leases on keys.
+		// The peer announces no command format, but it does identify its data directory (m.Own). Only Senkei's
+		// first release does that, and its format is kv.WithLeases.
 		return kv.WithLeases
 	default:
-		// The handshake has neither a disk name nor a command format, so the peer is a pre-release build. Assume
-		// the oldest command format, which has no leases on keys.
+		// The peer does not even identify its data directory, so it is a pre-release build. Assume the oldest
+		// command format.
 		return kv.BeforeLeases
 	}
 }

@@ -72,9 +72,9 @@ func (r *round) add(in replica.Input, bytes int) {
 
 // addClientInput adds a client's request of the given size to this iteration of the event loop.
 func (r *round) addClientInput(in replica.Input, bytes int) {
-	// Large writes are slow to process, so each iteration stops taking requests once their sizes add up to
-	// limits.RoundBytesMax. While the leader is overloaded, a request uses none of that budget, because the leader
-	// will only refuse the write, which is quick at any size.
+	// Large writes are slow to process, so each iteration takes client requests only up to a total size of
+	// limits.RoundBytesMax. But an overloaded leader will just refuse a write, which is quick at any size. So in
+	// that case, do not count the size.
 	if r.isOverloaded {
 		bytes = 0
 	}

@@ -106,12 +106,12 @@ func (in *inbox) addRaftMessage(r *round, m receivedFrame) {
 	r.add(m.Received, len(m.Data))
 }
 
-// addClientMessage adds a peer's message about a client request, such as a forwarded write, to the inputs of
-// the current loop iteration. Call it right after taking m off the in.clients queue, whose byte count it
-// updates.
+// addClientMessage adds m to the inputs of the current loop iteration. m is a message that a peer sent on a
+// client's behalf, such as a forwarded write. The caller must have just taken m off the queue in.clients, because
+// addClientMessage subtracts m's size from that queue's total.
 //
-// It drops m if m has waited longer than `timeout`. This keeps a server that has fallen behind from spending
-// all its time on expired requests.
+// A message that has waited longer than `timeout` is dropped instead. This keeps a server that has fallen behind
+// from spending all its time on expired requests.
 func (in *inbox) addClientMessage(r *round, m receivedFrame, timeout time.Duration) {
 	in.clients.bytes.Add(-int64(len(m.Data)))
 	if time.Since(m.at) > timeout {

@@ -218,6 +218,7 @@ func (s *Server) Status() (replica.Status, bool) {
 // ClientAddr returns a server's address for clients, or "" if it is unknown.
 func (s *Server) ClientAddr(id raft.ID) string { return s.peers.ClientAddr(id) }
 
-// Refusal returns the reason that the given peer gave for refusing this node's connections, or "" if it gave
-// none. A peer gives a reason when its check for lost disk data fails (see data_loss.go).
+// Refusal returns the reason that the given peer gave for refusing this node's connections, or "" if it gave none.
+// A peer gives a reason when the handshake shows that one of the two nodes has lost data from its disk (see
+// data_loss.go).
 func (s *Server) Refusal(id raft.ID) string { return s.peers.Refusal(id) }

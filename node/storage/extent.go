@@ -72,7 +72,8 @@ func (e Extent) Persist(batch []replica.Persist) (Extent, error) {
 	return after, nil
 }
 
-// persistOne returns the store's Extent as it will be once p is written.
+// persistOne works out which range of entries the store would hold after the write p, without writing anything. It
+// returns an error if p does not fit the store's contents.
 func (e Extent) persistOne(p replica.Persist) (Extent, error) {
 	if p.Install != nil {
 		var err error
@@ -130,9 +131,10 @@ func (e Extent) Entries(entries []raft.Entry) (Extent, error) {
 	return e, nil
 }
 
-// Apply checks that the changes can be applied to the stored key-value state, and returns e with Applied
-// advanced past them. Their log indices must be e.Applied+1, e.Applied+2, and so on, and must not exceed
-// e.Last.
+// Apply works out the extent after the changes are applied to the stored key-value state. It writes nothing.
+//
+// It returns an error unless the changes come from the next log entries in order (e.Applied+1, e.Applied+2, and so
+// on), and all those entries are in the log.
 func (e Extent) Apply(changes []kv.Change) (Extent, error) {
 	after := e
 	for _, change := range changes {

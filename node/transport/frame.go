@@ -36,8 +36,8 @@ func (w *frameWriter) write(frames ...[]byte) error {
 			buffer = append(buffer, frame...)
 			continue
 		}
-		// Send a large frame without copying it: queue the bytes buffered so far, then the frame. Later
-		// appends to `buffer` leave the queued bytes intact, even if they reallocate it.
+		// Send a large frame without copying it: queue the bytes buffered so far, then the frame. It is safe to go
+		// on appending to `buffer`, because append never changes the bytes that are already in a slice.
 		parts = append(parts, buffer[begin:], frame)
 		begin = len(buffer)
 	}

@@ -35,12 +35,12 @@ type hello struct {
 	Memory     Memory  `cbor:"8,keyasint,omitzero"`
 }
 
-// Memory is what the sender of a handshake remembers about itself and the receiver. Its main purpose is to detect
-// a server that has lost its data.
+// Memory is the part of a handshake that lets servers notice lost data. It holds what the sender remembers about
+// itself and the receiver.
 //
-// Each server stores a unique name on its disk, so a wiped or replaced disk gets a new name. The sender reports
-// its own disk's name, and the name that it remembers for the receiver's disk. If the receiver knows a different
-// name for either disk, that disk's data has been lost.
+// Each server stores a unique name on its disk, so a wiped or replaced disk gets a new name. Suppose that A
+// connects to B. A sends its own disk's name, and the name that it remembers for B's disk. If B remembers a
+// different name for A's disk, then A has lost its data. If B's own disk now has a different name, then B has.
 //
 // This package only carries a Memory; package server fills it in and checks it.
 type Memory struct {

@@ -150,7 +150,7 @@ func (t *Transport) unregister(p *peer, in *inbound) {
 	t.reroute(p)
 }
 
-// countGuests returns the number of guests. t.mu must be held.
+// countGuests returns the number of peers that are not members of the cluster. t.mu must be held.
 func (t *Transport) countGuests() int {
 	n := 0
 	for _, p := range t.peers {

@@ -33,10 +33,11 @@ type Config struct {
 	// Close waits.
 	Deliver func(from raft.ID, frame []byte)
 	Logger  *slog.Logger // nil logs nothing
-	// These two optional callbacks let servers compare what they remember of each other's disks, and so notice a
-	// disk that was wiped or replaced (see [Memory]). The dialing server calls `Remember` to build the Memory for
-	// its handshake. The accepting server calls `Remind` to check that Memory, before it delivers any frame. If
-	// `Remind` returns an error, the connection is refused.
+	// These two optional callbacks let servers notice a disk that was wiped or replaced, by comparing in the
+	// handshake what they remember of each other's disks (see [Memory]):
+	//   - Remember runs on the dialing server, and returns the information to send.
+	//   - Remind runs on the accepting server, and checks that information before any frame is delivered. If it
+	//     returns an error, the connection is refused.
 	Remember func(to raft.ID) Memory
 	Remind   func(from raft.ID, m Memory) error
 }

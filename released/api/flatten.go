@@ -24,9 +24,9 @@ const flatPath = "api"
 const (
 	publicMark  = "Ω"
 	privateMark = "ω"
-	// The `flatten` function merges all of a module's packages into one, which would hide the addition or
-	// removal of a package. So it also declares a dummy constant for each importable package, named
-	// packagePrefix plus the import path. These names are never compiled, so they need not be valid
+	// packagePrefix begins the name of a dummy constant that stands for one importable package. The import path
+	// follows it. The `flatten` function merges all of a module's packages into one, so without these constants,
+	// adding or removing a package could go unnoticed. The names are never compiled, so they need not be valid
 	// identifiers.
 	packagePrefix = publicMark + "package "
 )
@@ -95,10 +95,11 @@ func importPaths(flat *types.Package) []string {
 	return paths
 }
 
-// flattener holds the state of one call of the `flatten` function.
+// flattener copies the exported declarations of all of a module's packages into one package, so that two versions
+// of the module can be compared in one go.
 //
-// The release snapshots in the repository were made by this code. If you change how it names or copies a
-// declaration, record the snapshots again.
+// The repository stores this code's output for each past release, in snapshotDir. If you change how it names or
+// copies a declaration, record those files again.
 type flattener struct {
 	flat   *types.Package
 	module []*types.Package

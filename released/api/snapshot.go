@@ -11,8 +11,9 @@ import (
 	"golang.org/x/tools/go/gcexportdata"
 )
 
-// A snapshot stores the API of one release. It is a flattened module (see flatten) in the format of package
-// gcexportdata, compressed with gzip. It has no source positions.
+// The API of each release is stored in a file, called an API snapshot. The file holds the exported declarations of
+// the whole module, merged into one package (see flatten). It is in the format of package gcexportdata, compressed
+// with gzip, and has no source positions.
 const (
 	snapshotDir    = "snapshots"
 	snapshotSuffix = ".gz"

@@ -72,8 +72,8 @@ func main() {
 	fmt.Println("\nThe plot is in amdahl.svg: dots are measured, the line is the law.")
 }
 
-// predictedSpeedup returns the speedup that Amdahl's law predicts for n goroutines, given that `alone` of the
-// pieces of work must run serially.
+// predictedSpeedup returns the speedup that Amdahl's law predicts for n goroutines. The speedup is limited by the
+// share of the work that must run serially.
 func predictedSpeedup(n int) float64 {
 	share := float64(alone) / pieces
 	return 1 / (share + (1-share)/float64(n))

@@ -97,8 +97,8 @@ func (n *Node) Answer(number int, value any, swapped bool) {
 	n.want(fields{"reply": number, "value": value, "swapped": swapped})
 }
 
-// Refuse reports that an operation has had no effect and never will. The client next tries the node named by
-// leader.
+// Refuse reports that an operation has had no effect and never will. The last argument names the node that the
+// client should try next.
 func (n *Node) Refuse(number int, why, leader string) {
 	n.want(fields{"reply": number, "refused": why, "leader": leader})
 }

@@ -1,5 +1,5 @@
-// This program measures three ways to wait for slow calls: a goroutine for each call, one blocking loop, and
-// a future.
+// This program compares how long slow calls take with three ways of waiting for them: starting a goroutine for
+// each call, making the calls one after another, and doing other work until the result is needed (a future).
 package main
 
 import (
@@ -36,7 +36,8 @@ func oneAtATime() {
 	}
 }
 
-// future starts a call, does one second of other work, and only then waits for the answer.
+// This function demonstrates a future: a result that is collected later. It starts a call, does one second of
+// other work, and only then waits for the answer.
 func future() {
 	answer := make(chan string, 1)
 	go func() { answer <- ask("a") }()

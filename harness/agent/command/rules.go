@@ -30,7 +30,8 @@ const (
 	duplicateMark = 0x5e4
 )
 
-// ruleset returns the rules of the chains "cut", "input" and "output", in that order.
+// ruleset translates r into firewall rules for nftables. It returns one list of rules for each of the agent's
+// nftables chains: "cut", "input" and "output", in that order.
 func ruleset(r agent.Rules) [3][][]expr.Any {
 	input := [][]expr.Any{
 		acceptPort(2, agent.Port),

@@ -33,7 +33,7 @@ type tester struct {
 	tests map[uint64]*session
 }
 
-// session is the receiver's state for one test.
+// session records the packets that arrive during one link test, in which another agent sends probe packets to this one.
 type session struct {
 	arrivals              []arrival
 	duplicates            int
@@ -51,8 +51,8 @@ type arrival struct {
 const (
 	headerBytes = 8 + 4 + 8
 	ipBytes     = 20 + 8 // size of the IPv4 and UDP headers
-	// maxSessions limits the number of open sessions. Without a limit, sessions whose results are never
-	// collected would pile up. At the limit, tester.Expect discards all sessions.
+	// maxSessions limits how many link tests this agent tracks at once. A test is normally forgotten when the
+	// harness fetches its result, so abandoned tests would pile up. At the limit, tester.Expect forgets them all.
 	maxSessions = 256
 )
 
@@ -114,7 +114,7 @@ func (t *tester) recordArrival(number uint64, a arrival) {
 	}
 }
 
-// Expect opens a session that records the packets of the test with the given session ID.
+// Expect prepares for a link test: it starts recording the incoming probe packets that carry the given session ID.
 func (t *tester) Expect(number uint64) error {
 	badChecksums, err := checksumErrors()
 	if err != nil {

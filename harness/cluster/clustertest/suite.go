@@ -32,8 +32,8 @@ type Subject struct {
 	// System is the store that the tests run on the runtime. It is usually the result of the [System] function,
 	// whose nodes are binaries.
 	//
-	// If the runtime cannot run binaries, supply another key-value store. The nodes of such a substitute must
-	// report their leader, because watching the leader is how the tests detect its cut links.
+	// If the runtime cannot run binaries, supply another key-value store. Its nodes must report who their leader
+	// is, because the tests then watch the leader to tell whether cutting a link had any effect.
 	System cluster.System
 	// The Leftovers function lists the resources that the tests' clusters have not released, such as
 	// processes, directories and containers. Leave it nil if the runtime creates no such resources.

@@ -12,7 +12,8 @@ import (
 	"senkei/history"
 )
 
-// ReadFile copies a file out of the container of a node's first program. The container need not be running.
+// ReadFile copies a file out of a node's container. The container need not be running. If the node runs several
+// programs, each in its own container, ReadFile uses the first.
 func (c *Cluster) ReadFile(ctx context.Context, id history.NodeID, path string, maxBytes int64) ([]byte, error) {
 	n := c.nodes[id]
 	if n == nil {

@@ -126,7 +126,7 @@ func (c *Cluster) createDataVolume(ctx context.Context, n *node) error {
 func (c *Cluster) createProgram(ctx context.Context, n *node, p cluster.Process, images versions) error {
 	prog := &program{name: string(n.id), container: c.nodeName(n), upgrade: images.new}
 	if p.Name != "" {
-		prog.name, prog.container = prog.name+" "+p.Name, c.programName(n, p.Name)
+		prog.name, prog.container = prog.name+" "+p.Name, c.programContainerName(n, p.Name)
 	}
 	n.programs = append(n.programs, prog)
 	err := c.createContainer(ctx, n, p, images.old, prog.container)

@@ -38,7 +38,8 @@ func (c *Cluster) Mend(ctx context.Context, links []cluster.Link) error {
 	return c.updateRules(ctx, "mend", links, func(r *rules, from history.NodeID) { delete(r.cut, from) })
 }
 
-// Shape makes each link's receiver delay, drop or alter the sender's packets as t specifies.
+// Shape delays, drops or alters the packets on the given links, as t specifies. The rules are applied at the
+// receiving end of each link.
 func (c *Cluster) Shape(ctx context.Context, links []cluster.Link, t cluster.Traffic) error {
 	return c.updateRules(ctx, "shape", links, func(r *rules, from history.NodeID) { r.shaped[from] = t })
 }

@@ -18,9 +18,11 @@ import (
 	"senkei/harness/cluster/owner"
 )
 
-// Heal removes the containers, networks and volumes that earlier runs left behind. The owner.Judge decides
-// which runs are over. Heal logs each removal, and returns the number of resources removed. It ignores
-// resources that lack Senkei's owner label, such as containers that the user started from a compose file.
+// Heal is the Docker part of the cleanup command, `senkei heal`. It removes the containers, networks and volumes
+// that earlier runs left behind. The owner.Judge decides which runs are over.
+//
+// Heal logs each removal, and returns the number of resources removed. It ignores resources that lack Senkei's
+// owner label, such as containers that the user started from a compose file.
 func Heal(ctx context.Context, judge *owner.Judge, log func(string)) (int, error) {
 	cli, err := connect()
 	if err != nil {

@@ -70,9 +70,9 @@ func (c *Cluster) nodeName(n *node) string   { return "senkei-" + c.run + "-" + 
 func (c *Cluster) netName(n *node) string    { return c.nodeName(n) + netSuffix }
 func (c *Cluster) volumeName(n *node) string { return c.nodeName(n) }
 
-// programName returns the container name of a named process. The name never ends in netSuffix or inactiveSuffix, so
-// it cannot clash with the node's other containers.
-func (c *Cluster) programName(n *node, process string) string {
+// programContainerName returns the name of the container that runs one of node n's processes. The result never
+// ends in netSuffix or inactiveSuffix, so it cannot clash with the node's other containers.
+func (c *Cluster) programContainerName(n *node, process string) string {
 	name := c.nodeName(n) + "-" + process
 	if strings.HasSuffix(name, netSuffix) || strings.HasSuffix(name, inactiveSuffix) {
 		return name + ".program"

@@ -155,8 +155,8 @@ func (d *Disk) handleSyncCall(caller, fd int) {
 	if !isOpen && fd >= 0 && !d.openers[caller] {
 		return // syncfs by a thread that never used this disk
 	}
-	// Mark everything as synced, except for our own test file. Disk.Mark leaves half of that file unsynced on
-	// purpose, so that the loss of this half can later prove that a power cut worked.
+	// Everything now counts as synced, except for our own test file (d.markInode). Half of that file stays
+	// unsynced on purpose, so that the loss of this half can later prove that a power cut worked.
 	mark := d.contents[d.markInode]
 	d.dropUndoRecords()
 	if mark != nil {

@@ -125,9 +125,12 @@ func (d *Disk) restoreNames() error {
 	return err
 }
 
-// moveAside frees a name in the directory `dir`, so that a rollback can restore the name's earlier target. A
-// file is simply unlinked. A subdirectory is moved into the directory `kept` instead, because the rollback may
-// have to put it back under another name. Both directories are given as file descriptors.
+// moveAside clears whatever is called `name` out of the directory `dir`, so that a rollback can put the original
+// file or directory back in its place.
+//
+// A file is simply unlinked. A subdirectory is moved into the directory `kept` instead, because it may still be
+// needed: if it got here by an unsynced rename, the rollback has to move it back to its old name. Both `dir` and
+// `kept` are file descriptors.
 func moveAside(dir int, name string, kept int) error {
 	var stat unix.Stat_t
 	if err := unix.Fstatat(dir, name, &stat, unix.AT_SYMLINK_NOFOLLOW); err != nil {

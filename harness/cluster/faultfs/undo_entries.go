@@ -21,8 +21,8 @@ type entryUndoLog struct {
 type syncedEntry struct {
 	inode uint64 // 0 if the name did not exist
 	isDir bool
-	// renamePeers lists the other entries that took part in a rename with this entry. A rename is atomic, so all these
-	// entries become durable together.
+	// renamePeers lists the directory entries at the other end of any rename to or from this name. A rename is
+	// atomic, so its old name and its new name must become durable together.
 	renamePeers []entryKey
 }
 
@@ -44,12 +44,11 @@ func inodeOf(path string) (inode uint64, isDir bool, err error) {
 	return info.Sys().(*syscall.Stat_t).Ino, info.IsDir(), nil
 }
 
-// save remembers a directory entry's inode, so that a power cut can restore the entry. Call it before changing
-// the entry. Only the first call after a sync records an inode. `at` is the entry's key, and `path` is its file
-// path.
+// save records which inode a directory entry refers to, so that a simulated power cut can undo later changes to
+// the entry. Call it before each change. `at` is the entry's key, and `path` is its file path. A power cut goes
+// back to the last sync, so only the first call after a sync records an inode.
 //
-// `others` lists entries that must become durable together with this one. For example, renaming a to b takes
-// two calls:
+// `others` lists entries that must become durable together with this one. For example, renaming a to b takes two calls:
 //
 //	save(a, pathOfA, b)
 //	save(b, pathOfB, a)
@@ -73,11 +72,11 @@ func (n *entryUndoLog) save(at entryKey, path string, others ...entryKey) error 
 	return nil
 }
 
-// preserve is called just before a file or an empty directory is deleted. If the undo log refers to the file, a
-// simulated power cut may have to bring the file back. So preserve saves such a file in the directory n.kept.
+// preserve is called just before a file or an empty directory is deleted. A simulated power cut may have to undo
+// the deletion. So if the undo log refers to the inode, preserve keeps that inode alive in the directory n.kept.
 //
-// A file is kept as a hard link. A directory cannot be linked, so it is moved instead. The result `gone` is
-// then true, and the caller has nothing left to unlink.
+// For a file, it makes a hard link. A directory cannot be linked, so it is moved instead. The result `gone` is
+// then true, and the caller has nothing left to delete.
 func (n *entryUndoLog) preserve(path string) (gone bool, err error) {
 	inode, isDir, err := inodeOf(path)
 	if err != nil || n.refs[inode] == 0 {

@@ -82,7 +82,7 @@ type observer struct {
 	view  cluster.LeaderView
 }
 
-// wrap returns an observer like o, but with c as its underlying cluster.
+// wrap returns a wrapper around c that answers status queries in the same way as o does.
 func (o observer) wrap(c cluster.Cluster) observer {
 	o.Cluster = c
 	return o

@@ -70,11 +70,10 @@ func (c *Clocks) Started(ctx context.Context, n history.NodeID) error {
 	return c.install(ctx, n, clock)
 }
 
-// The While method keeps node n's clock fault in force during the node's startup. It applies the fault, calls
-// awaitReady to wait for the node, and then applies the fault again.
+// While runs awaitReady, which waits for node n to start up, and makes sure that n's clock fault survives the startup.
 //
-// The fault must be applied again because shells and container entry points often exec the real program, and
-// exec undoes the fault.
+// It applies the fault both before and after the wait. Once would not be enough, because shells and container
+// entry points often exec the real program, and exec undoes the fault.
 func (c *Clocks) While(ctx context.Context, n history.NodeID, awaitReady func(ctx context.Context) error) error {
 	if err := c.Started(ctx, n); err != nil {
 		return err

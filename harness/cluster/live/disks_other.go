@@ -17,7 +17,8 @@ func disksAvailable() error {
 // Disks is always empty on this platform.
 type Disks map[history.NodeID]*disk
 
-// disk is a placeholder that is never instantiated.
+// disk stands in for Linux's fault-injecting disk, so that code which uses Disks compiles on every platform. It is
+// never instantiated.
 type disk struct{}
 
 func (*disk) Data() string  { panic("live: no disk") }
@@ -29,5 +30,5 @@ func NewDisks(owner.Dir, []history.NodeID) (Disks, error) { return nil, disksAva
 // Close does nothing.
 func (Disks) Close() error { return nil }
 
-// Equip returns c unchanged.
+// Equip returns c unchanged. On Linux it adds support for power cuts and disk faults, which this platform lacks.
 func (Disks) Equip(c cluster.Cluster, _ Machines) cluster.Cluster { return c }

@@ -86,8 +86,9 @@ func operationTimeout(limit time.Duration, p history.Process, f history.Func) ti
 	// Spread the timeouts between 75% and 100% of the limit, so that the clients do not all give up at once.
 	const steps = 16
 	d := limit - limit/4*time.Duration(p/2%steps)/steps
-	// During a partition, most clients are soon stuck waiting for replies, and few reads would reach the
-	// isolated node. So half of the clients give up on a read early, which frees them to send more reads.
+	// A node that a partition has isolated is the likeliest to return stale data, so we want many reads to reach
+	// it. But during a partition, most clients are soon stuck waiting for replies. So half of the clients give up
+	// on a read early, which frees them to send more reads.
 	if f.Looks() && p%2 == 1 {
 		d /= 4
 	}

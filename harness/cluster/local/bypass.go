@@ -8,16 +8,16 @@ import (
 	"senkei/history"
 )
 
-// The `bypasses` type describes direct connections between nodes, keyed by link. A direct connection avoids
-// the proxies, so network faults miss it.
+// directConnections lists the links on which two nodes are connected without a proxy in between, so that network
+// faults have no effect. Each value describes one such connection by its two addresses, for the user.
 //
 // Nodes connect directly when they tell each other their real ports instead of their proxies' ports.
-type bypasses map[cluster.Link]string
+type directConnections map[cluster.Link]string
 
 // findBypasses finds the connections between nodes that avoid the proxies. The proxies run inside the harness,
 // so a proxied connection always has the harness at one end. A connection with a node at both ends must
 // therefore be direct.
-func (c *Cluster) findBypasses() (bypasses, error) {
+func (c *Cluster) findBypasses() (directConnections, error) {
 	now, err := processes.Look()
 	if err != nil {
 		return nil, err
@@ -34,7 +34,7 @@ func (c *Cluster) findBypasses() (bypasses, error) {
 	if err != nil {
 		return nil, err
 	}
-	found := bypasses{}
+	found := directConnections{}
 	for e, holder := range holders {
 		other, known := holders[processes.Ends{From: e.To, To: e.From}]
 		if from, to := of[holder], of[other]; known && from != to {

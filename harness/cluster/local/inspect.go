@@ -18,8 +18,9 @@ import (
 
 var errNoProcess = errors.New("none of its processes runs")
 
-// cpuSamples is how many times Inspect checks whether a throttled node is stopped, in order to estimate its
-// CPU share. The checks are spread over three times throttlePeriod.
+// cpuSamples is how many samples Inspect takes to estimate a throttled node's CPU share. Throttling works by
+// stopping and resuming the node many times, so the share is the fraction of samples in which the node is not
+// stopped. The samples are spread over three times throttlePeriod.
 const cpuSamples = 50
 
 // Inspect reports the state of the node's processes and their descendants, as the kernel sees it.

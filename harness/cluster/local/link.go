@@ -35,11 +35,11 @@ func newLink() *link { return &link{relays: map[*relay]struct{}{}} }
 type connPair struct {
 	client *net.TCPConn
 	server *net.TCPConn // nil if the link was cut when the client dialled
-	// `aborted` is true if the proxy has reset one of the two sockets itself, to discard the data that was
-	// still undelivered when a link was cut.
+	// `aborted` is true if the proxy itself has reset the client or the server socket. It does that when a link is
+	// cut, to discard data that has not been delivered yet.
 	//
-	// Normally the proxy passes a reset on to the other socket. It must not do so in this case, because a real
-	// network partition sends no signal to the sender.
+	// Normally, when one socket is reset, the proxy resets the other too. It must not do so in this case, because
+	// a real network partition sends no signal to the sender.
 	aborted atomic.Bool
 }
 
@@ -85,14 +85,14 @@ func (l *link) relay(both *connPair, src, dst *net.TCPConn) *relay {
 // newBlackHole handles a connection that arrives while the link is cut. It returns a relay that discards
 // everything the client sends, and registers the relay with the link. It returns nil if the link is not cut.
 //
-// The argument has only a client socket, because the proxy does not dial the server during a cut.
-func (l *link) newBlackHole(alone *connPair) *relay {
+// conn.server is nil, because the proxy does not dial the server during a cut.
+func (l *link) newBlackHole(conn *connPair) *relay {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.cut {
 		return nil
 	}
-	p := &relay{pair: alone, src: alone.client, link: l, drop: true, lost: true}
+	p := &relay{pair: conn, src: conn.client, link: l, drop: true, lost: true}
 	p.queue = newDelayQueue(p.forward, p.forwardEnd)
 	l.relays[p] = struct{}{}
 	return p

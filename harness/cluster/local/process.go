@@ -72,11 +72,11 @@ func spawnRecorded(cmd *exec.Cmd, record func(reaper int) error) (*process, erro
 	return p, nil
 }
 
-// wait blocks until the program and its descendants have exited. It then records the exit status and closes
-// p.done.
+// wait blocks until the program and its descendants have exited. It then records the exit status and closes p.done.
 //
-// Any remaining processes are killed if the program fails, or if someone kills the helper process that it runs
-// under. That does not apply during a graceful stop, which gives them time to exit.
+// The program runs under a helper process (see package reaper). If the program fails or the helper is killed, wait
+// kills all remaining processes. The exception is a graceful stop, during which the processes get time to exit by
+// themselves.
 func (p *process) wait(tree *reaper.Tree, program processes.Process) {
 	status := tree.Wait(func() {
 		p.mu.Lock()
@@ -86,12 +86,12 @@ func (p *process) wait(tree *reaper.Tree, program processes.Process) {
 		if stopping {
 			return // the other members get their grace period
 		}
-		// Kill whatever is left. We can ignore a failed kill, because node.checkSurvivors reports any process
-		// that still listens on the node's ports.
+		// This callback runs for one of two reasons: the program has failed, or the helper process that it runs
+		// under has died. Either way, kill whatever is left. We can ignore a failed kill, because
+		// node.checkSurvivors reports any process that still listens on the node's ports.
 		//
-		// killMembers finds its targets by listing the descendants of the helper process that the program runs
-		// under. If the program is still alive here, then it is the helper that has died, and killMembers would
-		// find nothing. So kill the program and its descendants directly.
+		// If the program is alive, the reason must be a dead helper. killMembers would then find nothing, because
+		// it looks for the helper's descendants. So kill the program and its descendants directly.
 		if program.Lives() {
 			_ = killFamily(context.Background(), program.ID)
 		}
@@ -219,9 +219,11 @@ func (p *process) killMembers(ctx context.Context) error {
 	return killDescendants(ctx, p.reaper)
 }
 
-// killDescendants keeps killing a reaper's descendants until the reaper exits, which shows that none are
-// left. A single pass would not be enough, because a scan of the process table misses processes that fork or
-// change their parent during the scan.
+// killDescendants kills all descendants of `reaper`, the helper process that a program runs under. The helper
+// adopts orphaned descendants, and exits when none are left.
+//
+// killDescendants keeps killing until the helper exits. A single pass would not be enough, because a scan of the
+// process table misses processes that fork or change their parent during the scan.
 func killDescendants(ctx context.Context, reaper processes.Process) error {
 	return live.Poll(ctx, verifyTimeout, verifyInterval, func(context.Context) error {
 		if !reaper.Lives() {
@@ -267,8 +269,8 @@ func (p *process) awaitExit(ctx context.Context) error {
 // terminate stops the program and its descendants. It sends the named signal, waits for the grace period, and
 // kills any survivors. It returns once all are gone, and reports whether it had to kill any.
 //
-// Only the program and orphans, such as daemons, get the signal. This lets a server stop its own children in
-// the order that it prefers.
+// A descendant does not get the signal while its parent is still running. This lets a server stop its own children
+// in the order that it prefers. A descendant whose parent has exited, such as a daemon, does get it.
 func (p *process) terminate(ctx context.Context, signal string, grace time.Duration) (forced bool, err error) {
 	if err := p.expectExit(true); err != nil {
 		return false, err

@@ -21,11 +21,11 @@ type Judge struct {
 	spared map[string]error
 }
 
-// Condemns reports whether a run should be cleaned up. `owner` identifies the process that started the run, in
-// the form that Self returns.
+// Condemns reports whether a run should be cleaned up. `owner` identifies the process that started the run, in the
+// form that Self returns.
 //
-// A run in j.Scope is cleaned up if its owner has certainly exited. If we cannot tell whether the owner has
-// exited, j.Over decides.
+// A run is cleaned up if that process has certainly exited. If we cannot tell, the run is cleaned up only if the
+// user has declared it finished (j.Over). Runs that the j.Scope filter rejects are always left alone.
 func (j *Judge) Condemns(run, owner string) bool {
 	if !j.Scope(run) {
 		return false

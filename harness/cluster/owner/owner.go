@@ -83,18 +83,19 @@ func Gone(text string) error {
 	}
 	switch {
 	case i.machine == "":
-		return i.goneFromUnknownMachine()
+		return i.confirmExitOnUnknownMachine()
 	case i.machine != at.machine:
 		return errors.New("its senkei ran on another machine, or before this one was restarted")
 	case i.namespace == at.namespace:
-		return i.goneFromOwnNamespace()
+		return i.confirmExitInOwnNamespace()
 	}
-	return i.goneFromAnyNamespace()
+	return i.confirmExitInAnyNamespace()
 }
 
-// goneFromOwnNamespace looks for the process in the caller's own PID namespace. It returns nil if the process
-// has exited, ErrRuns if it is still running, and another error if we are not allowed to see it.
-func (i identity) goneFromOwnNamespace() error {
+// confirmExitInOwnNamespace checks that the process has exited, by looking for it in the caller's own PID
+// namespace. It returns ErrRuns if the process is still running, and another error if we are not allowed to see
+// it.
+func (i identity) confirmExitInOwnNamespace() error {
 	p := processes.Process{ID: i.pid, Began: i.began}
 	switch {
 	case isExiting(i.pid):
@@ -107,9 +108,9 @@ func (i identity) goneFromOwnNamespace() error {
 	return nil
 }
 
-// goneFromAnyNamespace searches all PID namespaces on this machine for the process. It returns nil if the
+// confirmExitInAnyNamespace searches all PID namespaces on this machine for the process. It returns nil if the
 // process has exited, ErrRuns if it is still running, and another error if the search fails.
-func (i identity) goneFromAnyNamespace() error {
+func (i identity) confirmExitInAnyNamespace() error {
 	lives, err := livesInAnyNamespace(i.pid, i.began)
 	if err != nil {
 		return fmt.Errorf("its senkei ran in another container: %w", err)
@@ -120,17 +121,16 @@ func (i identity) goneFromAnyNamespace() error {
 	return nil
 }
 
-// goneFromUnknownMachine handles the identities that Senkei's first release (commit 0ade458) recorded. They
-// hold only a PID and a start time, so the process could have run on any machine.
+// confirmExitOnUnknownMachine checks that a process has exited, when we know only its PID and start time, and not
+// which machine it ran on. Senkei's first release (commit 0ade458) recorded no more than that.
 //
-// Like Gone, it returns nil if the process has certainly exited, and otherwise an error that says why the
-// process may still be running.
-func (i identity) goneFromUnknownMachine() error {
-	if err := i.goneFromOwnNamespace(); err != nil {
+// If the process may still be running, the error says why.
+func (i identity) confirmExitOnUnknownMachine() error {
+	if err := i.confirmExitInOwnNamespace(); err != nil {
 		return err
 	}
-	// The process is not running here, but it may be running on another machine. We rule that out only if the
-	// process left a run directory on this machine.
+	// The process is not running here, but that proves nothing if it was started on another machine. So look for a
+	// run directory that it created on this machine, which shows that it did run here.
 	dirs, err := Dirs()
 	if err != nil {
 		return err
@@ -138,5 +138,5 @@ func (i identity) goneFromUnknownMachine() error {
 	if !slices.ContainsFunc(dirs, func(d Dir) bool { return d.Owner == fmt.Sprintf("%d:%d", i.pid, i.began) }) {
 		return errors.New("an older senkei started it, perhaps on another machine")
 	}
-	return i.goneFromAnyNamespace()
+	return i.confirmExitInAnyNamespace()
 }

@@ -69,11 +69,11 @@ func livesInAnyNamespace(id int, began uint64) (bool, error) {
 	return false, err
 }
 
-// isExiting reports whether the main thread of a senkei process has exited. In a Go program, that happens
-// only when the whole process is ending.
+// isExiting reports whether the main thread of a senkei process has exited. In a Go program, that happens only
+// when the whole process is ending.
 //
-// Waiting for the other threads could deadlock. One of them may be stuck on a FUSE disk that the dying
-// process itself served. It stays stuck until we clean up and unmount that disk.
+// Cleanup treats such a process as dead, because waiting for its last thread could deadlock. A thread may be stuck
+// on a FUSE disk that the dying process itself served, and it stays stuck until the cleanup unmounts that disk.
 func isExiting(pid int) bool {
 	proc, err := procfs.NewProc(pid)
 	if err != nil {

@@ -136,7 +136,8 @@ func Program(id int) string {
 	return path
 }
 
-// Socket is one end of a TCP connection. The zero value stands for a socket that has been closed.
+// Socket is one end of a TCP connection, represented by the IDs of the processes that have it open. The zero value
+// stands for a socket that has been closed.
 type Socket struct{ holders []int }
 
 // Closed reports whether no process has the socket open.

@@ -22,8 +22,9 @@ const availabilityTimeouts = 30
 
 // availabilityLimit returns how long a healthy majority may go without committing anything.
 func (w *World) availabilityLimit() time.Duration {
-	// Raft expects its election timeout to last at least ten message delays or so (paper §5.6). If the network
-	// is too slow for that, allow as much time as if the timeout were long enough.
+	// The limit is a multiple of the election timeout. But on a slow network, even a correct cluster may need many
+	// timeouts to elect a leader, because Raft expects a timeout to last at least ten message delays or so (paper
+	// §5.6). So if ten delays are longer than the timeout, base the limit on them instead.
 	messageDelay := w.network.cfg.DelayMax + w.network.cfg.Jitter
 	timeout := max(w.opts.Replica.ElectionTimeout, 10*messageDelay)
 	return availabilityTimeouts * timeout

@@ -16,8 +16,8 @@ type Disk struct {
 	// A sync takes between SyncMin and SyncMax. Writes that need no sync take no time.
 	SyncMin time.Duration `json:"sync_min"`
 	SyncMax time.Duration `json:"sync_max"`
-	// Fatal is the probability that a sync is fatal, meaning that the server crashes in the middle of it. This
-	// applies to syncing a vote or a snapshot. The unit is 0.01%, so 100 means 1%.
+	// Fatal is the probability that a server crashes in the middle of syncing a vote or a snapshot. Other syncs
+	// are not affected. The unit is 0.01%, so 100 means 1%.
 	Fatal int `json:"fatal,omitempty"`
 }
 

@@ -66,9 +66,9 @@ const noHarmSeen = "differs from the node's design; no harm seen"
 
 // Rule returns the broken rule as text for the user, such as "durable before sent (I8)".
 //
-// Some rules only check that a node behaves exactly as Senkei's own Raft implementation is designed to, and a
-// correct node may break them. For such a rule, the text begins with "differs from the node's design; no harm
-// seen", and also names the source files that hold the check.
+// Design rules get a different text. They describe the details of Senkei's own Raft implementation, so breaking
+// one is not necessarily a bug. Their text begins with "differs from the node's design; no harm seen", and names
+// the source files that hold the check.
 func (f Finding) Rule() string {
 	switch f.Class {
 	case "panic":

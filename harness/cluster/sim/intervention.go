@@ -28,8 +28,8 @@ func (e event) delivers(p Packet) bool {
 
 // removeFromQueue removes all copies of a message from the event queue, and returns them.
 func (w *World) removeFromQueue(p Packet) []event {
-	// The cluster may stall without this message. Since we took the message away, the availability check must
-	// not blame the cluster for that, so restart the check's timer.
+	// The availability check reports a cluster that commits nothing for too long. Removing a message can stall
+	// even a correct cluster, so restart that check's timer.
 	w.availability.progressedAt = w.now
 	var taken []event
 	for _, at := range w.queue.heap {

@@ -81,6 +81,6 @@ func (w *World) clocksSteadySince(since time.Duration) bool {
 	return true
 }
 
-// LeasesOver reports whether all leases on keys have ended. It always returns true if the run has no visitors
-// (see Visitors).
+// LeasesOver reports whether all leases on keys have ended. It always returns true if the run has none of the
+// extra clients that send random requests (Options.Visitors).
 func (w *World) LeasesOver() bool { return w.opts.Visitors.Count == 0 || len(w.leases.byKey) == 0 }

@@ -174,10 +174,11 @@ func (n *network) recordLoss(p packet, why string) {
 // election timeout or two.
 const tolerableLoss = 300
 
-// isReliableSince reports whether the network has been reliable since the given time. Either of two
-// conditions is enough:
-//   - No message was lost or late since then.
-//   - The configured chances of loss, reordering and lateness add up to at most tolerableLoss.
+// isReliableSince reports whether the network has been reliable enough, since the given time, to expect a server
+// to make progress. That is so if no message was lost or late in that period.
+//
+// A network that is configured to lose, reorder or delay only a few messages (at most tolerableLoss in total)
+// always counts as reliable.
 func (n *network) isReliableSince(since time.Duration) bool {
 	return n.disruptedAt < since || n.cfg.Loss+n.cfg.Reorder+n.cfg.Late <= tolerableLoss
 }

@@ -9,8 +9,8 @@ import (
 	"senkei/node/replica"
 )
 
-// operator simulates a careless administrator. It covers cases that the fault schedule misses. For example, a
-// scheduled transfer or membership change always waits for a ready leader (see World.pollLeader).
+// operator simulates a careless administrator, who sends requests at bad moments. The fault schedule never does
+// that: it waits for a ready leader before it asks for a transfer or a membership change (see World.pollLeader).
 //
 // At random times, the operator picks any server and does some of the following:
 //   - It asks for a leadership transfer.
@@ -81,8 +81,8 @@ func (o *operator) requestOddChange(s *server, d *rng) {
 	case len(o.w.slots) == 1:
 		r.Change.Server.ID = s.id
 	case s.status.Role == raft.Leader && !o.w.Changing():
-		// Ask only a leader. A follower would forward the request, which could then arrive late and re-add a
-		// member that a fault has since removed.
+		// Add an existing member again, with a new address. Only a leader is sent this request. A follower would
+		// forward it, and it could then arrive late and bring back a member that a fault has since removed.
 		member := raft.Server{ID: members[d.below(len(members))].ID, Addr: fmt.Sprintf("moved:%d", o.rounds)}
 		r = replica.Request{Change: &raft.Change{Kind: raft.AddServer, Server: member}}
 		o.report("%s is asked to give %s another address", s.id, member.ID)
@@ -90,8 +90,9 @@ func (o *operator) requestOddChange(s *server, d *rng) {
 	o.w.deliverRequest(s, o.w.wrapRequest(r), func(reply) {})
 }
 
-// downgrade makes s believe that a random peer runs an older version, which does not support leases. Within
-// three election timeouts, it tells s that the peer runs the newest version again.
+// downgrade exercises the code for rolling upgrades. It tells server s that a random peer runs an older version,
+// which does not support leases. Up to three election timeouts later, a second notice tells s that the peer runs
+// the newest version again.
 func (o *operator) downgrade(s *server, d *rng) {
 	w, life := o.w, s.epoch
 	other := w.servers[d.below(len(w.servers))].id

@@ -112,7 +112,8 @@ type reply struct {
 	redirect *slot
 }
 
-// diskStorage is the storage behind a disk, in the program's own format.
+// diskStorage holds the contents of a simulated disk. The `disk` type decides when writes happen, and diskStorage
+// stores them, in whatever format the simulated node uses.
 type diskStorage interface {
 	// write applies the writes in order. It calls `durable` with the ID of each write that has become
 	// durable.

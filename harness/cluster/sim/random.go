@@ -61,8 +61,8 @@ func mix(h, x uint64) uint64 {
 	return h ^ h>>31
 }
 
-// rng is a small pseudorandom generator, for code that needs several random numbers at once. Seed it with a
-// result of the `draw` function.
+// rng is a small pseudorandom generator. The `draw` function yields only one number for each event. Code that
+// needs more, say to decide both whether and when to crash, seeds an rng with that number.
 type rng uint64
 
 // below returns a random number in [0, n). n must be at least 1.

@@ -92,7 +92,8 @@ func (p *referenceProgram) recoveredState(s *server) (replica.Status, replica.In
 	}, replica.Inside{Vote: found.Hard.Vote, Stable: last, Entries: found.Entries}
 }
 
-// referenceIncarnation is one incarnation of a reference node.
+// referenceIncarnation is a server that runs Senkei's own Raft implementation, from one start to the next crash. A
+// restart creates a new referenceIncarnation.
 type referenceIncarnation struct {
 	program       *referenceProgram
 	server        *server
@@ -136,10 +137,13 @@ func (l *referenceIncarnation) step(now time.Duration, inputs []input) {
 	l.inputs, l.checkerInputs = l.inputs[:0], l.checkerInputs[:0]
 }
 
-// checkStep records a warning if the latest step broke a rule without doing any harm yet. An example is a vote
-// for a candidate with a stale log, or a deviation from the node's design. A warning does not stop the checks.
+// checkStep records a warning if the server's latest step broke one of the minor rules, after which checking can
+// go on. There are two kinds:
+//   - The server did something unsafe that has caused no damage so far, such as voting for a candidate with a
+//     stale log.
+//   - The server broke a design rule, that is, it did not act exactly as Senkei's Raft implementation is meant to.
 //
-// Violations that do stop the checks are handled by World.collectFinding instead.
+// Violations that stop the checks are handled by World.collectFinding instead.
 func (l *referenceIncarnation) checkStep(now time.Duration) {
 	w, ledger := l.program.w, l.program.ledger
 	if !w.isChecking() || ledger.Broken() != nil {

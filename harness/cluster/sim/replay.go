@@ -14,10 +14,11 @@ type savedMessage struct {
 	packet packet
 }
 
-// saveForReplay stores p for replay, replacing the previous message of the same kind and sender.
+// saveForReplay keeps a copy of p, so that the network can later deliver it again as a stale duplicate. The copy
+// replaces the previous message of the same kind and sender.
 func (n *network) saveForReplay(from, to *server, p packet) {
 	for i := range to.savedMessages {
-		if old := &to.savedMessages[i]; old.from == from && old.packet.replayKey() == p.replayKey() {
+		if old := &to.savedMessages[i]; old.from == from && old.packet.messageKind() == p.messageKind() {
 			old.packet = p
 			return
 		}
@@ -25,12 +26,12 @@ func (n *network) saveForReplay(from, to *server, p packet) {
 	to.savedMessages = append(to.savedMessages, savedMessage{from, p})
 }
 
-// replayKey returns a number that identifies the kind of p, a message of the reference node. The network
-// saves one message of each kind from each sender, so that it can deliver the message again later.
+// messageKind classifies p, a message of the reference node. The network saves one message of each kind from each
+// sender, so that it can deliver the message again later.
 //
-// The kind depends on the message's type, and on whether the message is a refusal. For example, a successful
-// and a refused AppendReply are of different kinds.
-func (p *packet) replayKey() int {
+// The kind depends on the message's type, and on whether the message is a refusal. For example, a successful and a
+// refused AppendReply are of different kinds.
+func (p *packet) messageKind() int {
 	switch p.rpc.(type) {
 	case *replica.Forward:
 		return -1

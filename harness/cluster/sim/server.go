@@ -28,10 +28,11 @@ type slot struct {
 	server     *server
 	clientLoss cluster.ClientLoss // client traffic that is dropped
 	// touchedAt is when the node was last disturbed, for example by the start or end of a fault. The liveness
-	// checks count only the time since then, to give the node a chance to recover.
+	// checks give the node a chance to recover, by ignoring everything before this time.
 	//
-	// World.forEachServer sets this field whenever it visits the node. As a side effect, read-only calls that
-	// use forEachServer, such as World.ReadClock and World.Answers, also restart the count.
+	// World.forEachServer updates touchedAt for every node that it visits, because faults are injected through it.
+	// Note that some read-only calls, such as World.ReadClock and World.Answers, use it too, and so also count as
+	// a disturbance.
 	touchedAt time.Duration
 	// endCrash is called on restart, to report that the node is back up. disk.maybeCrashDuringSync sets it
 	// when it crashes the node. Until then it is nil.

@@ -34,8 +34,8 @@ func (w *World) Majority(order []history.NodeID) ([]history.NodeID, bool) {
 	// Servers may disagree about the membership, so we need a quorum of every configuration that may be active.
 	all := w.program.configurations()
 	if w.Changing() {
-		// The membership may be about to change. We cannot know which nodes a future quorum will need, so pick
-		// all of them.
+		// The membership may be about to change, so we cannot know which nodes a future quorum will need. The only
+		// safe answer is all the nodes.
 		return usable, len(usable) == len(order) && w.isQuorum(usable, all)
 	}
 	for n := range usable {
@@ -46,10 +46,11 @@ func (w *World) Majority(order []history.NodeID) ([]history.NodeID, bool) {
 	return usable, false
 }
 
-// isQuorum reports whether the given nodes are a majority of each of the given configurations.
+// isQuorum reports whether the given nodes are a majority of each of the given configurations, and will remain one
+// whichever learners are promoted to voters.
 //
-// A learner may be promoted to a voter at any time, so isQuorum assumes the worst: that the learners outside
-// `nodes` will be promoted, and those in `nodes` will not.
+// So a learner in `nodes` does not count as a vote, because it may never be promoted. A learner outside `nodes`
+// counts as a vote against, because its promotion would raise the number of votes needed.
 func (w *World) isQuorum(nodes []history.NodeID, all []raft.Configuration) bool {
 	for _, c := range all {
 		have, others := 0, 0
@@ -68,19 +69,20 @@ func (w *World) isQuorum(nodes []history.NodeID, all []raft.Configuration) bool 
 	return true
 }
 
-// LeadsMajority reports whether the given nodes form a quorum, according to the current leader's list of
-// members. The leader need not be one of them. The result is false if there is no leader, or if the members may
-// be about to change (see [World.Changing]).
+// LeadsMajority reports whether the given nodes form a quorum. It consults the current leader only for the list of
+// members, so despite the name, the leader need not be one of the nodes.
+//
+// The result is false if there is no leader, or if the members may be about to change (see [World.Changing]).
 func (w *World) LeadsMajority(nodes []history.NodeID) bool {
 	leader := w.currentLeader()
 	return leader != nil && !w.Changing() && w.isQuorum(nodes, []raft.Configuration{leader.status.Configuration})
 }
 
-// Changing reports whether the cluster's members or its leader may be about to change, because the simulator
-// has asked for a membership change or a leadership transfer and has no answer yet. It is also true while a
-// write sent by [World.Write] is unanswered.
+// Changing reports whether the simulator is waiting for the answer to one of its own administrative requests: a
+// membership change, a leadership transfer, or the test write of [World.Write]. Until the answer comes, callers
+// should assume that the members or the leader may change.
 //
-// The random requests that Visitors.Operator enables do not count.
+// Requests from the simulated careless administrator (Visitors.Operator) do not count.
 func (w *World) Changing() bool {
 	return slices.ContainsFunc(w.adminRequests, func(a *adminRequest) bool { return !a.done })
 }
@@ -135,13 +137,13 @@ func (w *World) Settle(core []history.NodeID) error {
 	return w.Restart(ctx, core...)
 }
 
-// Write checks that the cluster accepts writes, since a cluster may answer reads and yet be unable to commit.
-// It asks the leader to commit an extra write that belongs to no client, and retries until the timeout. It then
-// calls `done` with the outcome.
+// Write sends a test write, to check that the cluster can commit. Reads cannot show that, because a cluster may
+// answer reads and yet be unable to commit. The test write belongs to no client. It goes to the leader, and is
+// retried until the timeout. Write then calls `done` with the outcome.
 //
-// If the servers run a user's code (Options.Node), the extra write is a request to add the leader as a member,
-// which it already is. If that code does not support membership changes (Options.Changes), Write sends nothing
-// and reports success.
+// For a user's node implementation (Options.Node), a membership change that changes nothing serves as the test
+// write: the leader is asked to add itself. If that implementation does not support membership changes
+// (Options.Changes), Write sends nothing and reports success.
 func (w *World) Write(timeout time.Duration, done func(error)) {
 	if w.opts.Node != nil && !w.opts.Changes {
 		done(nil)

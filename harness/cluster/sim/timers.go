@@ -40,8 +40,9 @@ const (
 	// diskTimeouts is how many election timeouts a leader may wait for its disk. A correct leader steps down
 	// after four, which leaves two to spare.
 	diskTimeouts = 6
-	// catchUpTimeouts is how many election timeouts a follower may go without progress. It leaves room for
-	// several retries: resending a lost snapshot chunk takes one timeout.
+	// catchUpTimeouts is how many election timeouts a lagging follower may go without progress before the
+	// simulator reports it as stuck. It leaves room for several retries: resending a lost snapshot chunk takes one
+	// timeout.
 	catchUpTimeouts = 9
 )
 
@@ -65,16 +66,18 @@ type livenessTimers struct {
 
 // timedRequest records when an open request arrived, so that we can tell when it is overdue.
 //
-// The arrival is recorded both by the server's clock and by a count of the time between its ticks. Either can
-// make the wait look longer than it really was, so the check uses whichever gives the shorter wait.
+// There are two ways to measure how long the request has waited, with one field for each. Both can overestimate
+// the wait, so the check uses whichever gives the shorter wait.
 type timedRequest struct {
 	id uint64
 	// observedAtArrival is the value that livenessTimers.observed had when the request arrived. That counter
 	// leaves out pauses of the server, but it advances only at ticks. So a wait that is measured with it starts
 	// at the last tick before the request arrived, which is a little too early.
 	observedAtArrival time.Duration
-	// clockAtArrival is the server's highest clock reading at the time when the request arrived. A wait that is
-	// measured with it starts at the right moment, but includes any time for which the server was paused.
+	// clockAtArrival is the server's clock reading when the request arrived. If a fault had set the clock back, it
+	// is the highest reading until then, because no time passes for a server until its clock catches up again.
+	//
+	// A wait that is measured from clockAtArrival is too long if the server was paused in the meantime.
 	clockAtArrival time.Duration
 }
 
@@ -163,11 +166,11 @@ func (w *World) checkRequestDeadline(s *server) {
 	}
 }
 
-// majorityRepliedAt returns when s, a leader, last heard from a majority of the voters. The time is on the
-// clock s.timers.observed.
+// majorityRepliedAt returns when s, a leader, last heard from a majority of the voters. Compare the result with
+// s.timers.observed, which measures how long s has been running, not counting pauses.
 //
-// If s is a voter, it counts itself. So with five voters, the result is the second most recent reply time
-// among the other four.
+// If s is a voter, it counts itself. So with five voters, the result is the second most recent reply time among
+// the other four.
 func (w *World) majorityRepliedAt(s *server) time.Duration {
 	var room [limits.ServersMax]time.Duration // avoids an allocation on every tick
 	times := room[:0]

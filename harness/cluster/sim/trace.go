@@ -27,8 +27,9 @@ func (t *Trace) recorded() history.Trace {
 	return t.Trace
 }
 
-// The method Turns returns a counter that grows whenever a message is sent, delivered or lost, or a server
-// has a notable event. If two calls return the same number, nothing visible happened between them.
+// Turns counts the changes to the trace so far. The count grows whenever the trace records an event, such as a
+// message being sent, delivered or lost, or a server crashing. If two calls return the same number, nothing
+// visible happened between them.
 func (t *Trace) Turns() int { return t.turns }
 
 // traceKeepEvents is how many recent events survive when one of a trace's lists is trimmed. A list is trimmed

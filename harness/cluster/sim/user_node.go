@@ -66,8 +66,8 @@ func (p *userProgram) violation() *Finding { return p.finding }
 
 // describeDivergence says how the given nodes disagree with the leader, or returns "" if they agree.
 func (p *userProgram) describeDivergence(core []history.NodeID) string {
-	// Unless the run requires the nodes to elect a leader, there is nothing to compare. Only the clients' final
-	// reads then show whether the cluster has recovered.
+	// This function compares each node with the leader. If the run does not require the nodes to elect a leader,
+	// that comparison makes no sense. Only the clients' final reads then show whether the cluster has recovered.
 	if !p.w.opts.Elect {
 		return ""
 	}
@@ -175,15 +175,14 @@ func (l *userIncarnation) statusAfterRestart(now time.Duration, m machine.Send) 
 	if status == nil || reportsVote {
 		return status
 	}
-	// This node reveals its saved term at startup, but not its saved vote, so only the term can be checked. The
-	// caller compares the returned vote with the one in the outgoing message m. Return m's own vote, so that
-	// the node is not wrongly accused of failing to save it.
+	// At startup, this node reports its saved term but not its saved vote, so we cannot check the vote. The caller
+	// expects the saved vote to equal m.Vote. Fill in m.Vote, so that this comparison always passes.
 	return &machine.Status{Term: status.Term, Vote: m.Vote}
 }
 
-// maxCompacted keeps a bogus status from exhausting memory: the checker allocates a placeholder for every
-// compacted entry. A node may claim more compacted entries than this only if some node has already reported a
-// log that long.
+// maxCompacted keeps a bogus status from exhausting memory. If a node claims to have compacted a billion entries,
+// the checker would allocate a placeholder for each. So a claim of more than maxCompacted entries is rejected,
+// unless some node's log is already known to have reached the claimed index.
 const maxCompacted = 100_000
 
 // checkStatus panics with a machine.Failure if a status is impossible, for example because it lists an unknown member.

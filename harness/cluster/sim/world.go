@@ -190,8 +190,9 @@ func (w *World) Await(ctx context.Context, until time.Duration) (cluster.Complet
 // eventsPerPoll is the most events that Await processes between two checks of its context.
 const eventsPerPoll = 1000
 
-// advance steps the servers that already have input, and then runs up to eventsPerPoll events. It stops early
-// when an operation or action completes, or when the next event is later than `until`.
+// advance runs the simulation for a short while. It first lets the servers handle any input that is already
+// waiting, and then processes up to eventsPerPoll events. It stops early if the next event is later than `until`,
+// or once there is a result to hand to the harness, such as a finished client operation.
 //
 // If a server's code panics, advance crashes that server and records a finding.
 func (w *World) advance(until time.Duration) {

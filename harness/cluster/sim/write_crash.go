@@ -9,11 +9,11 @@ import (
 	"senkei/node/replica"
 )
 
-// maybeCrashDuringSync may crash the server in the middle of a sync. It is called when a sync begins, and
-// `takes` is how long that sync will last.
+// maybeCrashDuringSync may crash the server in the middle of a sync. It is called when a sync begins, and `takes`
+// is how long that sync will last.
 //
-// Only a sync that stores a vote or a snapshot is affected, with the probability Disk.Fatal. These writes are
-// singled out because randomly timed crashes seldom hit them.
+// Only a sync that stores a vote or a snapshot is affected, because randomly timed crashes seldom hit those. The
+// option Disk.Fatal sets the probability of a crash.
 //
 // Half of the crashes are power cuts. The server restarts within an election timeout.
 func (d *disk) maybeCrashDuringSync(takes time.Duration) {

@@ -73,19 +73,16 @@ func (c Clock) Jump(by time.Duration) Clock {
 
 // installDelay is how long we expect it to take, at most, from computing a Clock to installing it with Set.
 //
-// The delay matters when a clock is slowed down. Suppose that the new clock is computed at time 0 to run at
-// half speed, and is installed 4 ms later. The old clock then shows 4 ms and the new one only 2 ms, so time
-// would jump back.
-//
-// To avoid that, [Clock.Speed] starts the new clock slightly ahead. The old clock catches up with it only after
-// installDelay has passed.
+// The old clock keeps running during that delay. If the new clock is slower, it has fallen behind by the time it
+// is installed, and the process would see time jump back. To avoid that, [Clock.Speed] gives a slower clock a head
+// start that lasts for installDelay.
 const installDelay = 5 * time.Millisecond
 
 // Speed makes the wall clock and the monotonic clock run at the given percentage of the true speed, from 1 to
 // 1000. `now` must be the current true time.
 //
-// A faster clock continues from the current reading. A slower clock gets a small head start, so that
-// installing it does not turn time back (see installDelay).
+// A faster clock continues from the current reading. A slower clock gets a small head start. Without one, it would
+// fall behind the old clock in the moments before it is installed, and time would jump back.
 func (c Clock) Speed(now Now, percent int) Clock {
 	slope := int64(percent-100) << 32 / 100
 	if slope < c.steady.slope {
@@ -111,8 +108,9 @@ type Reading struct {
 	Strobe  time.Duration // amplitude of the strobe; 0 if there is none
 }
 
-// Read returns the clock's skew at the given true time. Any back-and-forth jumping caused by [Clock.Strobe]
-// is reported in Reading.Strobe, and left out of Reading.Ahead.
+// Read reports how the clock differs from the true time, `now`. If [Clock.Strobe] makes the clock jump back and
+// forth, the size of the jump is reported separately (Reading.Strobe), and is not part of the clock's offset
+// (Reading.Ahead).
 func (c Clock) Read(now Now) Reading {
 	still := c.wall
 	still.period = 0

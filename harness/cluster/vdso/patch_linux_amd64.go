@@ -25,11 +25,12 @@ import (
 // addresses returns the entry points of the stubs in stub_linux_amd64.s.
 func addresses() (clockGettime, gettimeofday, timeOfDay uintptr)
 
-// Byte patterns in the stubs' machine code. They must match the macros in stub_linux_amd64.s.
+// We replace each of the vDSO's time functions with a short piece of assembly, called a stub. These byte patterns
+// mark two places in a stub's machine code. They must match the macros in stub_linux_amd64.s.
 //
-//   - statePlaceholder (the macro STATE) is overwritten with an address when a stub is installed. The stub
-//     reads that address to find the active clock.
-//   - endMark (the macro END) shows where a stub ends.
+//   - statePlaceholder (the macro STATE) marks where to fill in an address when the stub is installed. Through
+//     that address, the stub finds the settings of the fake clock.
+//   - endMark (the macro END) shows where the stub ends.
 var (
 	statePlaceholder = binary.LittleEndian.AppendUint64(nil, 0x5e4ce15e4ce15e4c)
 	endMark          = binary.LittleEndian.AppendUint64(nil, 0x0e4d0e4d0e4d0e4d)
@@ -39,9 +40,12 @@ const (
 	maxStubBytes = 1024
 	skewBytes    = 5 * 8
 	clockBytes   = 2 * skewBytes
-	// stateBytes is the size of the state, which is the data at the end of a patched vDSO. The state consists of the
-	// magic number, a pointer to the active clock, and two slots that each hold a clock. A new clock is written to the
-	// inactive slot, and a single write of the pointer then activates it.
+	// stateBytes is the size of the data that we store at the end of a patched vDSO. That data consists of:
+	//   - an 8-byte magic number;
+	//   - an 8-byte pointer to the clock in use, which is in one of the two slots that follow;
+	//   - two slots that each hold a clock's settings.
+	//
+	// With two slots, we can change the clock atomically: fill the unused slot, and then switch the pointer.
 	stateBytes = 16 + 2*clockBytes
 	jumpBytes  = 5
 	jumpOpcode = 0xe9 // jmp rel32
@@ -198,8 +202,10 @@ func (p *process) redirect(entries map[string][]int) error {
 	return nil
 }
 
-// functionOffsets finds the vDSO functions to replace. It maps each name to a one-element slice that holds
-// the function's offset. The caller appends the stub's offset, because process.redirect needs both.
+// functionOffsets finds the time functions that we replace, and returns each one's offset in the vDSO, by name.
+//
+// Each offset is the only element of a slice. That lets the caller append the offset of the replacement code, to
+// make the pair that process.redirect takes.
 func (p *process) functionOffsets() (map[string][]int, error) {
 	file, err := elf.NewFile(bytes.NewReader(p.image))
 	if err != nil {
@@ -260,8 +266,11 @@ func Get(pid int) (Clock, error) {
 	return c, nil
 }
 
-// Available returns nil if this process can set clocks, and otherwise an error that explains why not. As a test, it
-// overwrites eight bytes of this process's vDSO with their current value.
+// Available returns nil if this process can give other processes a fake clock, and otherwise an error that
+// explains why not.
+//
+// Faking a clock means writing to a process's vDSO, which some kernels forbid. Available tries that on its own
+// vDSO, harmlessly, by overwriting eight bytes with their current value.
 func Available() error {
 	if os.Geteuid() != 0 {
 		return errors.New("giving a process its own clock needs root")

@@ -32,8 +32,8 @@ type Options struct {
 	// OnSend, if not nil, is called when a message is sent. OnReceive, if not nil, is called when a message is
 	// delivered. Neither may call methods of the Network.
 	OnSend, OnReceive func(protocol.Message)
-	// MemoryBytes bounds the memory of the messages in flight. The same bound applies separately to the data in each
-	// service. 0 means 128 MiB.
+	// MemoryBytes bounds the memory of the messages in flight. Each of Maelstrom's built-in storage services, such
+	// as lin-kv, may also hold this much data. 0 means 128 MiB.
 	MemoryBytes int
 	// The Fail callback is called when the MemoryBytes limit is exceeded. It should end the run, because the
 	// network drops the messages that do not fit. It must not call methods of the Network.

@@ -88,5 +88,5 @@ func (e *Error) Error() string {
 	return text
 }
 
-// Fields returns the error as a body.
+// Fields returns the body of a Maelstrom message that reports the error.
 func (e *Error) Fields() Fields { return Fields{"type": "error", "code": e.Code, "text": e.Text} }

@@ -19,11 +19,11 @@ func newRWRegister(o Options) Workload {
 	return newTransactional(o, workloads.TxnRegister(), history.Write, scalar)
 }
 
-// newTransactional adapts the workload w to generate and send Maelstrom's transactions. In Maelstrom's
-// protocol, the message type and the field that holds the transaction are both named "txn".
+// newTransactional adapts the workload w to generate and send Maelstrom's transactions. In Maelstrom's protocol,
+// the message type and the field that holds the transaction are both named "txn".
 //
-// The last two arguments say how to change a key and what a read returns. Pass history.Append and `list` for
-// lists, or history.Write and `scalar` for registers.
+// The last two arguments are the operation that writes to a key, and the type of value that a read returns. Pass
+// history.Append and `list` for lists, or history.Write and `scalar` for registers.
 func newTransactional(o Options, w workloads.Workload, update history.Func, read shape) Workload {
 	w.Phases = func(workloads.Options) workloads.Phases {
 		keys := newKeyPool(o)
@@ -51,10 +51,10 @@ func newTransactional(o Options, w workloads.Workload, update history.Func, read
 	return Workload{Workload: w, Perform: perform}
 }
 
-// completedTransaction validates the transaction in a node's reply, and returns it in canonical form. The
-// reply must repeat the request, with a result filled in for each read. Each result must have the shape given
-// by `read`, such as a list.
-func completedTransaction(request, reply history.Value, read shape) (history.Value, error) {
+// completedTransaction validates the transaction in a node's reply, and returns it in canonical form. The reply
+// must repeat the request, with a result filled in for each read. resultShape says what such a result must look
+// like, for example a list.
+func completedTransaction(request, reply history.Value, resultShape shape) (history.Value, error) {
 	excerpt := func() string { return textfmt.Excerpt(reply.String()) }
 	completed, err := history.ParseTransaction([]byte(reply))
 	if err != nil {
@@ -62,14 +62,14 @@ func completedTransaction(request, reply history.Value, read shape) (history.Val
 	}
 	same := slices.EqualFunc(slices.Collect(request.Micros()), slices.Collect(completed.Micros()),
 		func(asked, done history.Micro) bool {
-			if done.F == history.Read && read.matches(done.Value) {
+			if done.F == history.Read && resultShape.matches(done.Value) {
 				done.Value = history.Absent
 			}
 			return asked == done
 		})
 	if !same {
 		return history.Absent, malformed("holds %s, which is not the request with %s for each read",
-			excerpt(), read.name)
+			excerpt(), resultShape.name)
 	}
 	return completed, nil
 }

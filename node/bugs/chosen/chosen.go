@@ -23,5 +23,6 @@ func Is(bug int) bool {
 	return true
 }
 
-// Reached reports whether the active bug's code has been reached since the last call of [Put].
+// Reached reports whether the program has run into the deliberate bug that is switched on. Each call of [Put],
+// which switches a bug on, resets the answer to false.
 func Reached() bool { return reached }

@@ -7,8 +7,9 @@ import (
 	"senkei/node/limits"
 )
 
-// Store holds the expected state after each log entry. It keeps every version of every key, but only the
-// current sessions.
+// Store is a simple model of the key-value store, against which the real one is checked. It keeps every version of
+// every key, so it can tell what a key should have held after any log entry. Of the client sessions, it keeps only
+// the current state.
 type Store struct {
 	applied  uint64
 	keys     map[string][]version

@@ -96,7 +96,7 @@ func (m *Store) Apply(changes []kv.Change) error {
 	return nil
 }
 
-// Stage stores one chunk of a snapshot, as in Pebble.
+// Stage stores one chunk of a snapshot that is being received. It behaves like the on-disk store's Stage method.
 func (m *Store) Stage(s replica.Stage) error {
 	after, err := m.extent.Stage(s)
 	if err != nil {
@@ -167,12 +167,13 @@ func (m *Store) PowerLoss(keep int) {
 // DurableHard returns the hard state that survives any power loss.
 func (m *Store) DurableHard() raft.HardState { return m.durable.disk.Hard }
 
-// DurableTerm returns the term of the durable log entry at index, or the term of the log's base if index is the base.
-// ok is false for any other index. DurableTerm ignores damage caused by Rot.
+// DurableTerm returns the term of the durable log entry at index. It also knows the term of the last entry that
+// was compacted away. ok is false for any other index. Simulated corruption (see [Store.Rot]) does not affect the
+// result.
 func (m *Store) DurableTerm(index uint64) (term uint64, ok bool) { return m.durable.term(index) }
 
-// DurableBase returns the last index that has been compacted out of the durable log. The state includes every
-// entry up to that index.
+// DurableBase returns the last index that has been compacted out of the durable log. Every entry up to that index
+// has been applied to the stored key-value state.
 func (m *Store) DurableBase() uint64 { return m.durable.disk.Base.Index }
 
 // Rot simulates bit rot in the log entry at index. Until that entry is replaced or compacted, Load fails,

@@ -104,7 +104,7 @@ func (l *Ledger) extendChain(sv *server, index uint64, e entry) {
 			l.chain.expired = index
 		}
 		c.write = l.writes.recordCommit(index, command, e.hash, result, effective)
-		l.countOutcome(sv, command, e.hash)
+		l.consumeSubmission(sv, command, e.hash)
 		if effective && command.Client != "" {
 			l.checkRefused(sv, command)
 		}

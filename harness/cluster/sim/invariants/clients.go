@@ -27,7 +27,7 @@ var freshReads = rulebook.ByID("I12")
 //
 //   - If a command succeeds, it was committed and took effect, and the reply carries its result.
 //   - If a configuration change succeeds, the configuration in the reply was committed.
-//   - If a client is told "this had no effect" each time it sends a command, the command never takes effect.
+//   - If a command and all of its retries are answered with "this had no effect", the command never takes effect.
 //     This part is checked only for commands with a sequence number, whose retries can be recognized.
 //   - A read or a watch, however stale, reflects the state at the server's applied index.
 var trueReplies = rulebook.ByID("I13")
@@ -127,8 +127,9 @@ func (w *commandIndex) recordCommit(
 }
 
 // tookEffect reports whether a server really executed w.command, instead of skipping it as a duplicate.
-// `change` is the update that the server made to its state when it applied the command's log entry. A real
-// execution always updates an item or the client's session.
+//
+// The evidence is `change`, which lists what the command's log entry did to the server's state. Executing a
+// command always updates an item or the client's session, so if neither changed, the command was skipped.
 func (w *committedCommand) tookEffect(change *kv.Change) bool {
 	if len(change.Items) > 0 {
 		return true
@@ -168,7 +169,7 @@ func (l *Ledger) checkReply(sv *server, r *replica.Reply) {
 	case r.Err != nil && r.Result.Code >= kv.TooLarge && req.Watch == nil: // the store could not execute the command
 		l.checkWrite(sv, &req.Command, &r.Result)
 	case definite && req.Command.Client == "" && req.Command.Op != 0:
-		l.countOutcome(sv, &req.Command, hashCommand(&req.Command))
+		l.consumeSubmission(sv, &req.Command, hashCommand(&req.Command))
 	case definite && req.Command.Client != "":
 		a := l.writes.attemptsOf(&req.Command)
 		a.refused++
@@ -383,21 +384,20 @@ func formatFields(v any) string {
 }
 
 // I32, no extra commits: a command that clients submitted n times is committed at most n times, even if the
-// network duplicates messages (paper §8).
+// network duplicates messages (paper §8). Commands that expire leases are exempt, because the leader proposes them
+// itself.
 //
-// A refused request must not be committed either. If clients submit a command three times, and one attempt gets
-// an error that promises "no effect", then only two commits are allowed. Refusals are counted this way only for
-// commands without a session. For the others, rule I13 (trueReplies) checks them.
-//
-// Commands that expire leases are exempt, because the leader proposes them itself.
+// A refused attempt does not count towards n. If clients submit a command three times, and one attempt gets an
+// error that promises "no effect", then only two commits are allowed. This part applies only to commands without a
+// session. Rule I13 (trueReplies) covers the refusal of a command that has a session.
 var noExtraCommits = rulebook.ByID("I32")
 
-// countOutcome matches one commit or one definite refusal of the command c with a client's request for c. Each
-// request can be matched only once. If no request is left, the server has broken the rule noExtraCommits. That
-// is recorded as a warning, and the other checks continue.
+// consumeSubmission checks the rule noExtraCommits when the command c is committed or definitely refused. `hash`
+// is the hash of the log entry that holds c.
 //
-// `hash` is the hash of the log entry that holds c.
-func (l *Ledger) countOutcome(sv *server, c *kv.Command, hash uint64) {
+// l.pending counts how often clients have submitted each command. Every commit or refusal uses up one submission,
+// so the rule is broken if the count drops below zero. That is only a warning, and the other checks continue.
+func (l *Ledger) consumeSubmission(sv *server, c *kv.Command, hash uint64) {
 	if c.Op == kv.Expire {
 		return
 	}

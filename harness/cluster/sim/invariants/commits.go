@@ -16,8 +16,10 @@ func (l *Ledger) checkNewCommit(sv *server, s *replica.Status) {
 	index := s.Commit
 	term, _ := sv.log.term(index)
 	led := sv.role == raft.Leader
-	// If a leader commits and steps down in the same step, none of these cases applies. We cannot tell which
-	// voters it counted, so we skip the majority check.
+	// Only a leader may commit a new index, and only once a majority of the voters holds the entry.
+	//
+	// One situation deliberately has no case below: a leader that commits and steps down in the same step. We
+	// cannot tell which voters that leader counted, so we skip the majority check.
 	switch {
 	case s.Role == raft.Leader && term != s.Term:
 		l.fail(majorityCommit, sv,
@@ -42,8 +44,9 @@ func (l *Ledger) checkMajority(sv *server, index, term uint64) {
 	var held, voters int
 	points := sv.log.configs
 	for i := range points {
-		// Skip this configuration if a newer configuration had already replaced it. The leader cannot have
-		// counted the old configuration's voters then.
+		// The leader cannot have counted the voters of an outdated configuration, so skip those. A configuration
+		// is outdated if the next one was already in the leader's log before this step, or is not later in the log
+		// than the entry being committed.
 		if i+1 < len(points) {
 			next := points[i+1].index
 			leaderAlreadyHadNext := next <= sv.configIndex

@@ -115,11 +115,11 @@ func (l *Ledger) recordDesignDifference(r rulebook.Rule, sv *server, format stri
 	}
 }
 
-// New returns a Ledger for a new cluster whose initial configuration is `founding`. `margin` and `bounds`
-// must be the servers' Config.SnapshotMargin and Config.Bounds.
+// New returns a Ledger for a new cluster whose initial configuration is `founding`. `margin` and `bounds` must be
+// the servers' Config.SnapshotMargin and Config.Bounds.
 //
-// Each server must first start either with a blank disk, or with the initial disk of an original member, as
-// returned by replica.Founding.
+// The Ledger has to see the cluster's whole life. So when a server starts for the first time, its disk must either
+// be blank, or be the initial disk of an original member, as returned by replica.Founding.
 func New(founding raft.Configuration, margin uint64, bounds limits.Bounds) *Ledger {
 	margin = replica.Config{SnapshotMargin: margin}.WithDefaults().SnapshotMargin
 	l := &Ledger{margin: margin, bounds: bounds.WithDefaults(), writes: newCommandIndex(), pending: map[uint64]int{}}

@@ -30,12 +30,13 @@ var appendOnly = rulebook.ByID("I21")
 // disk in the same step.
 var writeSchedule = rulebook.ByID("D45")
 
-// checkAppendOnly checks that a leader dropped no entries from its own log. `led` is the last term that the
-// server led before this step, and `end` is its last log index before this step.
-func (l *Ledger) checkAppendOnly(sv *server, s *replica.Status, led, end uint64) {
-	stayedLeader := sv.role == raft.Leader && s.Role == raft.Leader && s.Term == led
-	if stayedLeader && sv.truncatedAt <= end {
-		l.warn(appendOnly, sv, "%s, the leader of term %d, dropped entry %d of its log", sv.id, led, sv.truncatedAt)
+// checkAppendOnly checks that a leader dropped no entries from its own log in this step. The last two arguments
+// describe the server before the step: its latest term as leader, and its last log index.
+func (l *Ledger) checkAppendOnly(sv *server, s *replica.Status, leaderTerm, lastIndex uint64) {
+	stayedLeader := sv.role == raft.Leader && s.Role == raft.Leader && s.Term == leaderTerm
+	if stayedLeader && sv.truncatedAt <= lastIndex {
+		l.warn(appendOnly, sv, "%s, the leader of term %d, dropped entry %d of its log",
+			sv.id, leaderTerm, sv.truncatedAt)
 	}
 }
 
@@ -174,9 +175,9 @@ func (sv *server) drop(index uint64) {
 
 // checkAppend checks log matching for e, and appends e to the ledger's copy of the server's log.
 //
-// If `creates` is true, e may be a new entry that no log has held before. Pass false for an entry found on
-// disk at startup, because the ledger must have seen that entry when it was written.
-func (l *Ledger) checkAppend(sv *server, e *raft.Entry, creates bool) {
+// mayBeNew says whether e is allowed to be an entry that no log has held before. Pass false for an entry found on
+// disk at startup. The ledger sees every write, so an unknown entry on a disk is a violation.
+func (l *Ledger) checkAppend(sv *server, e *raft.Entry, mayBeNew bool) {
 	last, prev, sum := sv.log.last(), sv.log.lastTerm(), hashEntry(e)
 	k := l.seen.find(e.Index, e.Term)
 	switch {
@@ -185,7 +186,7 @@ func (l *Ledger) checkAppend(sv *server, e *raft.Entry, creates bool) {
 	case e.Term < prev:
 		l.fail(logMatching, sv, "%s wrote entry %d of term %d after an entry of the later term %d",
 			sv.id, e.Index, e.Term, prev)
-	case k == nil && !creates:
+	case k == nil && !mayBeNew:
 		l.fail(logMatching, sv, "%s found entry %d of term %d on its disk, but no server ever wrote it",
 			sv.id, e.Index, e.Term)
 	case k == nil:

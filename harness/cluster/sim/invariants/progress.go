@@ -25,8 +25,8 @@ var monotoneProgress = rulebook.ByID("I7")
 //   - A leader accepts no command while its uncommitted entries exceed Bounds.UncommittedBytes.
 var boundedGrowth = rulebook.ByID("D15")
 
-// maxLogGrowthFactor is a multiplier for Config.SnapshotMargin. While a snapshot is being sent, a log may
-// keep this many times the usual number of applied entries. Package raft uses the same limit.
+// maxLogGrowthFactor limits how far a leader's log may grow while the leader sends a snapshot. The log may then
+// keep up to maxLogGrowthFactor × Config.SnapshotMargin applied entries. Package raft uses the same limit.
 const maxLogGrowthFactor = 16
 
 // checkCommit checks a server's commit index after a step.
@@ -61,8 +61,8 @@ func (l *Ledger) checkApply(sv *server, c *kv.Change) {
 	}
 }
 
-// checkApplied checks that a server reports its applied index truthfully. The index in its status must be that
-// of the last log entry whose effect it has written to its state on disk.
+// checkApplied checks that a server reports its applied index truthfully. For example, a status that says "applied
+// up to entry 7" requires that the last change written to the state on disk came from entry 7.
 func (l *Ledger) checkApplied(sv *server, s *replica.Status) {
 	if s.Applied != sv.applied {
 		l.fail(monotoneProgress, sv,

@@ -59,8 +59,8 @@ func (l *Ledger) checkConfirmed(sv *server, q *openRequest) {
 			return
 		}
 	}
-	// The leader may have compacted away the configuration that it used. So also try the committed
-	// configurations, back to the one that was in effect when the read arrived.
+	// The configuration under which the leader confirmed this read may have been compacted out of its log since.
+	// So also try the committed configurations, back to the one that was in effect when the read arrived.
 	for i := len(l.chain.configs) - 1; i >= 0; i-- {
 		if l.isConfirmedBy(sv, l.chain.configs[i].configuration, q) {
 			return

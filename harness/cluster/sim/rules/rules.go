@@ -102,7 +102,7 @@ type leader struct {
 // New returns a Judge for a new run.
 func New() *Judge { return &Judge{nodes: map[string]*node{}, seen: map[entryID][]seenEntry{}} }
 
-// Broken returns the first violation, or nil. Nothing is checked after it.
+// Broken returns the first violation, or nil. Once the Judge has found a violation, it stops checking.
 func (j *Judge) Broken() *Broken { return j.broken }
 
 // Log returns the log that a node has reported since it last started.

@@ -18,8 +18,8 @@ import (
 //   - A token is the sequence number of a write. The disk reports it back when the write is durable.
 
 const (
-	// This rule says when a server may rely on a log entry. The server treats an entry as durable exactly when
-	// its disk has confirmed the write. It applies exactly the entries that are both durable and committed.
+	// A server treats a log entry as durable exactly when its disk has confirmed the write. The server applies an
+	// entry as soon as the entry is both durable and committed, and no sooner.
 	ruleWriteSchedule = "D45"
 	// Compaction leaves the last Config.SnapshotMargin applied entries in the log, for followers that lag
 	// slightly. While a snapshot is being sent, it also leaves all entries after the snapshot. Otherwise the
@@ -94,8 +94,8 @@ func (j *Judge) checkWrites() {
 	case a.SnapshotsInstalled != d.installed:
 		j.fail(ruleWriteSchedule, "reports %d installed snapshots instead of %d", a.SnapshotsInstalled, d.installed)
 	case j.leaderChanged || j.mayHaveLostLeader() || d.installed != b.SnapshotsInstalled:
-		// The server may have compacted its log twice in this step. checkCompaction can only work out the
-		// result of a single compaction, so skip it.
+		// Do not call checkCompaction. It predicts the result of a single compaction, and the server may have
+		// compacted its log twice in this step.
 	default:
 		j.checkCompaction()
 	}
@@ -163,8 +163,8 @@ func (j *Judge) checkCompaction() {
 	margin, held := j.cfg.SnapshotMargin, a.Applied-b.base.Index
 	want := b.base.Index
 	if j.logExceedsLimit() {
-		// The log takes too many bytes. The server keeps only a quarter of the applied entries, and never more
-		// than Config.SnapshotMargin of them.
+		// When the log takes too many bytes, the server has to compact more than usual. It should keep a quarter
+		// of the applied entries, or Config.SnapshotMargin of them if that is fewer.
 		want = a.Applied - min(margin, held/4)
 	} else if held >= 2*margin {
 		// Normally the server compacts once its log holds 2*Config.SnapshotMargin applied entries, and keeps
@@ -204,14 +204,10 @@ func (j *Judge) diskWait() span[time.Duration] {
 	return span[time.Duration]{j.raftClock - j.disk.waitingSince.most, j.raftClock - j.disk.waitingSince.least}
 }
 
-// updateDisk updates the Judge's model of the server's disk, ready for the next step. It also checks three
-// things:
-//
-//   - Received snapshot chunks are not too large (see checkChunk).
-//   - The server stays connected to the right peers (see checkServers).
-//   - The server holds no needless copies of its state machine. It may hold one extra copy while it sends a
-//     snapshot, and one while it receives a snapshot.
-func (j *Judge) updateDisk() {
+// updateAndCheckDisk brings the Judge's model of the server's disk up to date, ready for the next step. Along the
+// way, it checks that the server does not waste resources on oversized snapshot chunks, on connections to the
+// wrong peers, or on needless copies of its state machine.
+func (j *Judge) updateAndCheckDisk() {
 	d, b, a := &j.disk, j.before, j.after
 	if b.Stable == b.LastIndex || a.Stable == a.LastIndex {
 		d.waitingSince = exactly(j.raftClock)
@@ -230,6 +226,8 @@ func (j *Judge) updateDisk() {
 	if a.ConfigurationIndex != b.ConfigurationIndex || a.base.ConfigurationIndex != b.base.ConfigurationIndex {
 		j.checkServers()
 	}
+	// The server may hold one extra copy of its state machine while it sends a snapshot, and one while it
+	// receives a snapshot.
 	if needed := min(a.Sending, 1) + min(d.staged.Next, 1); uint64(a.Copies) > needed {
 		j.fail(ruleSizeLimits, "keeps a copy of its state for a snapshot that nobody sends any more")
 	}

@@ -164,7 +164,7 @@ func (j *Judge) predictTick(o *prediction, wait time.Duration) {
 func (j *Judge) predictMessage(o *prediction, m *raft.Message) {
 	isOrdinaryVote := m.Type == raft.Vote && !m.Transfer
 	if m.Type == raft.PreVote || isOrdinaryVote {
-		if j.mustRejectCandidate(o, m) {
+		if j.predictStickyRejection(o, m) {
 			return
 		}
 	}
@@ -209,12 +209,13 @@ func (j *Judge) predictMessage(o *prediction, m *raft.Message) {
 	}
 }
 
-// mustRejectCandidate reports whether the server must turn down the vote or pre-vote request m, because the
-// current leader may still be alive. If m is a pre-vote request, it also records that the server owes a
-// refusal. A vote request is simply ignored.
+// predictStickyRejection applies the rule of leader stickiness to m, a vote or pre-vote request: a server must
+// turn a candidate down while the current leader may still be alive. It returns true if the server must turn m
+// down. In that case, the Judge expects the server to refuse a pre-vote request, but to ignore a vote request.
 //
-// If the Judge cannot tell, mustRejectCandidate marks the prediction as uncertain and returns true.
-func (j *Judge) mustRejectCandidate(o *prediction, m *raft.Message) bool {
+// o is the Judge's prediction of the server's state after this step. If the Judge cannot tell whether the rule
+// applies, it marks o as uncertain, and the result is true as well.
+func (j *Judge) predictStickyRejection(o *prediction, m *raft.Message) bool {
 	v, leases := &j.voter, j.cfg.Lease > 0
 	heardLeader := o.leader != raft.None && j.raftClock < v.heardUntil
 	leaderAlive := o.role == raft.Leader || heardLeader
@@ -290,8 +291,9 @@ func (j *Judge) tallyVotes(o *prediction) {
 	}
 }
 
-// updateTally updates the Judge's record of the votes received, after a step with several inputs. If any
-// input was a reply to a vote or pre-vote request, the Judge marks the votes as unknown.
+// updateTally updates the Judge's record of the votes that the server has received, after a step with several
+// inputs. The Judge does not follow such a step input by input, so it cannot tell whether the server counted a
+// vote or pre-vote reply among them. If there was such a reply, the tally becomes unknown (nil).
 func (j *Judge) updateTally() {
 	asks := func(m *raft.Message) bool { return m.Type == raft.PreVote }
 	answers := func(in Input) bool {
@@ -305,8 +307,8 @@ func (j *Judge) updateTally() {
 	}
 }
 
-// recordLeaderContact records when the server last heard from a leader. After each such contact, the server
-// must refuse to vote for one election timeout, because the leader's read lease relies on it.
+// recordLeaderContact records when the server last heard from a leader. Until one election timeout has passed
+// since that moment, the server must grant no votes, because the leader's read lease relies on it.
 func (j *Judge) recordLeaderContact() {
 	v, timeout := &j.voter, j.cfg.ElectionTimeout
 	for i := range j.inputs {

@@ -91,9 +91,10 @@ func New(cfg replica.Config, found replica.Disk, node Node, status *replica.Stat
 	return j
 }
 
-// Stepped checks one step of the server, and returns the first breach, or nil. `now` is the server's clock
-// reading at the step, and `status` is the server's status after the step. The Judge must not be used after a
-// breach.
+// Stepped tells the Judge that the server has taken a step, and checks that step against the design rules. It
+// returns the first violation, or nil. The Judge must not be used after a violation.
+//
+// `now` is the server's clock reading at the step, and `status` is the server's status after the step.
 func (j *Judge) Stepped(
 	now time.Duration, inputs []Input, effects []replica.Effect, status *replica.Status,
 ) (first *Breach) {
@@ -116,8 +117,8 @@ func (j *Judge) Stepped(
 
 // stepChecks lists the checks of a step, in order. Each check relies on the earlier checks.
 var stepChecks = [...]func(*Judge){
-	(*Judge).checkWrites, (*Judge).checkElections, (*Judge).checkOwed, (*Judge).checkLeader,
-	(*Judge).checkKeyLeases, (*Judge).updateStore, (*Judge).checkRequests, (*Judge).updateDisk,
+	(*Judge).checkWrites, (*Judge).checkElections, (*Judge).checkExpectedMessages, (*Judge).checkLeader,
+	(*Judge).checkKeyLeases, (*Judge).updateStore, (*Judge).checkRequests, (*Judge).updateAndCheckDisk,
 }
 
 // begin prepares the Judge to check a new step. It reads the server's new state into j.after, advances the
@@ -164,7 +165,7 @@ type span[T cmp.Ordered] struct{ least, most T }
 
 func exactly[T cmp.Ordered](v T) span[T] { return span[T]{v, v} }
 
-// describe formats a message for the text of a breach.
+// describe formats a Raft message for use in the report of a violation.
 func describe(m *raft.Message) string {
 	kind, text := replica.Describe(replica.Send{Message: m})
 	return fmt.Sprintf("%s %q", kind, text)

@@ -25,8 +25,8 @@ const (
 	ruleLearnerPromotion = "D27"
 	// A removed leader steps down as soon as its removal is committed, and not before (thesis §4.2.2).
 	ruleStepDownAfterRemoval = "D30"
-	// When a leader is free to choose its successor, it considers the voters that it has heard from recently, and picks
-	// the voter with the longest log.
+	// If a request to transfer the leadership names no target, the leader chooses one. Among the voters that it
+	// has heard from recently, it picks the voter with the longest log.
 	ruleSuccessor = "D36"
 	// A leader steps down for only four reasons: it has lost its majority, its disk has stalled, its removal
 	// is committed, or it has seen a higher term.
@@ -93,8 +93,8 @@ func (j *Judge) checkLeader() {
 	j.checkSends()
 }
 
-// becomeLeader creates the Judge's model of a newly elected leader. A new leader optimistically assumes that
-// every peer's log is as long as its own was at the election, so the model assumes that too.
+// becomeLeader creates the Judge's model of a newly elected leader. A new leader optimistically assumes that every
+// peer already has all the entries that the leader had at the election, so the model assumes that too.
 func (j *Judge) becomeLeader() {
 	j.lead = &leadership{
 		nextHeartbeat: j.raftClock + j.cfg.HeartbeatInterval, nextQuorumCheck: j.raftClock + j.cfg.ElectionTimeout,

@@ -8,7 +8,8 @@ import (
 )
 
 // This file tracks the replies and the requests for votes that a server must send. Other checks record each
-// such message with expectMessage, and checkOwed compares them with the messages that the server really sent.
+// such message with expectMessage, and checkExpectedMessages compares them with the messages that the server
+// really sent.
 
 // A server performs no redundant I/O: every message and write is required by some rule.
 const ruleNoRedundantIO = "D44"
@@ -35,9 +36,12 @@ func (j *Judge) expectMessage(rule string, m raft.Message) {
 	j.owed = append(j.owed, o)
 }
 
-// checkOwed checks that the server sent every message that the Judge has predicted and that is now due, and no
-// others. It ignores Append, Snapshot and TimeoutNow messages, which checkLeader covers.
-func (j *Judge) checkOwed() {
+// checkExpectedMessages compares the messages that the server sent with those that the Judge expects (j.owed).
+// None may be missing, and there may be no extra ones. An expected message is not missing while it still has to
+// wait for a disk write.
+//
+// Append, Snapshot and TimeoutNow messages are left to checkLeader.
+func (j *Judge) checkExpectedMessages() {
 	due := func(o *owedMessage) bool { return o.token <= j.disk.durableToken }
 	var stray *raft.Message
 	for _, m := range j.sent {
@@ -70,9 +74,9 @@ func (j *Judge) checkOwed() {
 	if stray == nil || j.batched {
 		return
 	}
-	// An unexpected message is also fine if this step's input was the completion of a disk write. The message
-	// may be a reply from an earlier step that the Judge could not predict, and that had to wait for this
-	// write.
+	// An unexpected message is also fine if this step's input was the completion of a disk write. Suppose that an
+	// earlier step had several inputs, so that the Judge could not predict the replies. If one of those replies
+	// had to wait for this write, the server sends it only now.
 	if _, persisted := j.inputs[0].Input.(replica.Persisted); !persisted {
 		j.fail(ruleNoRedundantIO, "sent %s %s after %s", stray.To, describe(stray), j.describeInput())
 	}

@@ -59,7 +59,8 @@ type peer struct {
 	catchUpSince time.Duration
 	ready        bool // its latest catch-up round was fast enough for promotion
 
-	// `probes` is how many empty Appends the leader now owes this peer, to find out where their logs match.
+	// `probes` is how many empty Appends the Judge expects the leader to send to this peer now. The leader uses
+	// them to find out where the two logs match.
 	probes int
 	// `chunks` lists the snapshot chunks that the leader now owes this peer.
 	chunks []chunk
@@ -88,11 +89,12 @@ func (l *leadership) peer(id raft.ID) *peer {
 	return nil
 }
 
-// updatePeers updates the Judge's list of peers to match the leader's configuration. It is called after an
-// election or a membership change.
+// updatePeers updates the Judge's list of peers to match the leader's configuration, after an election or a
+// membership change.
 //
-// `index` is the log index at which the new list takes effect. Each new peer starts in the given replication
-// state, and its replication begins with the entry after that index.
+// `index` is where in the log that happened: the leader's last entry at the election, or the entry that changed
+// the members. The leader starts to send each new peer the entries after it. `state` is the initial state of each
+// new peer, such as `probing` or `replicating`.
 func (j *Judge) updatePeers(index uint64, state string) {
 	l, c := j.lead, &j.after.Configuration
 	for _, s := range c.Servers {
@@ -105,7 +107,8 @@ func (j *Judge) updatePeers(index uint64, state string) {
 	}
 	slices.SortFunc(l.peers, func(p, q *peer) int { return cmp.Compare(p.id, q.id) })
 	for _, p := range l.peers {
-		// A removed member stays in the list, because it still gets heartbeats.
+		// Do not drop a removed member from l.peers yet. The leader goes on sending it heartbeats until the
+		// removal is committed, so that the member learns of its removal. Just note which entry removed it.
 		if findMember(c, p.id) != nil {
 			p.removalIndex = 0
 		} else {
@@ -155,7 +158,7 @@ func (j *Judge) handlePeerReply(m *raft.Message, now time.Duration) {
 			if p.match >= p.chunk.snapshot {
 				l.delivered++
 			}
-			j.dropSnapshot(now)
+			j.predictSnapshotRelease(now)
 		}
 	}
 }
@@ -182,9 +185,10 @@ func (p *peer) expectChunk(c chunk, now time.Duration) {
 	p.chunks = append(p.chunks, c)
 }
 
-// dropSnapshot models the leader's release of the snapshot that it has been sending. The leader keeps the
-// snapshot only while some peer is receiving it and has replied within idleTimeouts election timeouts.
-func (j *Judge) dropSnapshot(now time.Duration) {
+// predictSnapshotRelease predicts whether the leader releases the snapshot that it has been sending, and updates
+// the Judge's model to match. The leader keeps the snapshot only while some peer is still receiving it. A peer
+// that has been silent for too long (see idleTimeouts) no longer counts.
+func (j *Judge) predictSnapshotRelease(now time.Duration) {
 	l := j.lead
 	if !slices.ContainsFunc(l.peers, func(p *peer) bool {
 		return p.isStreaming() && p.chunk.snapshot == l.snapshot && now < p.heardAt+idleTimeouts*j.cfg.ElectionTimeout
@@ -193,22 +197,23 @@ func (j *Judge) dropSnapshot(now time.Duration) {
 	}
 }
 
-// streamSnapshot predicts whether the leader sends a snapshot chunk to p. If p has not started on the current
-// snapshot, the leader sends the first chunk. If a chunk has gone unanswered for an election timeout, the
-// leader repeats it. The leader sends nothing if it has not heard from p recently.
-//
-// All peers share one snapshot. The leader takes a new snapshot only if it has none, or if it has compacted
-// its log past the current snapshot.
-func (j *Judge) streamSnapshot(p *peer) {
+// predictSnapshotChunk works out which snapshot chunk, if any, the leader has to send to p now, and adds it to the
+// chunks that the Judge expects.
+func (j *Judge) predictSnapshotChunk(p *peer) {
 	l, b := j.lead, j.before
 	switch {
 	case !j.heardRecently(p):
+		// The leader sends nothing to a silent peer.
 	case l.snapshot < max(1, b.base.Index):
+		// All peers share one snapshot. The leader has none, or has compacted its log past it, so it takes a
+		// new one and sends the first chunk.
 		l.snapshot = b.Applied
 		p.expectChunk(chunk{l.snapshot, 0}, j.raftClock)
 	case p.chunk.snapshot != l.snapshot:
+		// p has not started on the current snapshot, so it gets the first chunk.
 		p.expectChunk(chunk{l.snapshot, 0}, j.raftClock)
 	case j.raftClock >= p.sentAt+j.cfg.ElectionTimeout:
+		// The chunk has gone unanswered for too long, so the leader repeats it.
 		p.expectChunk(p.chunk, j.raftClock)
 	}
 }
@@ -226,9 +231,9 @@ func (j *Judge) checkSends() {
 		if p.next <= j.before.base.Index && !p.isStreaming() {
 			p.setState(streaming)
 			p.chunk = chunk{}
-			j.streamSnapshot(p)
+			j.predictSnapshotChunk(p)
 		} else if heartbeat && p.isStreaming() {
-			j.streamSnapshot(p)
+			j.predictSnapshotChunk(p)
 		}
 		j.checkSendsTo(p, heartbeat)
 	}
@@ -236,7 +241,7 @@ func (j *Judge) checkSends() {
 		l.peers = slices.DeleteFunc(l.peers, func(p *peer) bool {
 			return p.removalIndex > 0 && p.removalIndex <= a.Commit
 		})
-		j.dropSnapshot(j.raftClock)
+		j.predictSnapshotRelease(j.raftClock)
 	}
 	if a.Sending != l.snapshot && l.snapshot == 0 {
 		j.fail(ruleSizeLimits, "keeps the snapshot of entry %d, which nobody waits for", a.Sending)
@@ -313,8 +318,9 @@ func (j *Judge) checkChunkSent(p *peer, m *raft.Message) {
 	}
 }
 
-// checkAppend checks the fields Index, Commit and Round of an Append to p. While p is receiving a snapshot,
-// Index and Commit must be zero, because the leader does not know how much of p's log matches its own.
+// checkAppend checks the fields Index, Commit and Round of an Append that the leader sent to peer p. While p is
+// receiving a snapshot, Index and Commit must be zero, because the leader does not know how far the two logs
+// match.
 func (j *Judge) checkAppend(p *peer, m *raft.Message) {
 	index, commit := p.next-1, j.after.Commit
 	if p.isStreaming() {

@@ -14,8 +14,9 @@ const (
 	// Before a leader answers a read, it must confirm that it still leads. A majority must acknowledge a round
 	// of heartbeats that began after the read arrived (thesis §6.4).
 	ruleReadConfirmation = "D24"
-	// A leader begins a read round as soon as it is allowed to. It answers a read as soon as a majority has
-	// confirmed the read's round and the leader has applied the log up to the read index.
+	// A leader does not delay reads. When a read is waiting, the leader begins the round of heartbeats that will
+	// confirm it as soon as ruleReadBatching allows. It answers the read as soon as a majority has acknowledged
+	// that round and the leader has applied the log up to the read index.
 	ruleReadSchedule = "D37"
 	// A leader confirms its leadership with one round of heartbeats at a time, and all reads that arrive
 	// meanwhile share the next round. The next round begins when a majority has acknowledged the current one,
@@ -27,12 +28,12 @@ const (
 	ruleReadLease = "D50"
 )
 
-// readRounds is the Judge's model of a leader's read rounds, which are the exchanges that confirm its
-// leadership.
+// readRounds is the Judge's model of how a leader confirms that it still leads, before it answers reads. The
+// leader sends numbered rounds of heartbeats, and a round is confirmed once a majority has acknowledged it.
 //
-// The Judge keeps lower and upper bounds on two values: the latest round that a majority has acknowledged
-// (`confirmed`), and the end of the read lease (leaseEnd). It cannot always be exact. If the members change
-// during a step, the leader may have counted either the old ones or the new ones.
+// If the members change during a step, the leader may have counted a majority of either the old or the new
+// members. The Judge then cannot know exactly which round is confirmed, or when the read lease ends. That is why
+// the fields `confirmed` and leaseEnd are ranges.
 type readRounds struct {
 	first          uint64          // the last round begun before this term
 	startedAt      []time.Duration // start times of rounds first+1, first+2, ..., on the server's clock

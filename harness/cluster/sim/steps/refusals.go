@@ -15,9 +15,9 @@ import (
 const (
 	// A server reports Overloaded only while it has too many open requests, or too many bytes of uncommitted entries.
 	ruleOverload = "D34"
-	// A server returns an error if and only if the error's documented reason applies. Each error must be
-	// truthful about whether the request may have had an effect. The error code replica.Overloaded is covered
-	// by ruleOverload instead.
+	// The documentation of each error code (replica.Code) says in which situation a server returns it. A server
+	// must return the error in that situation, and in no other. Each error must also be truthful about whether the
+	// request may have had an effect. The code replica.Overloaded is covered by ruleOverload instead.
 	ruleErrorCodes = "D52"
 )
 
@@ -68,9 +68,9 @@ func (j *Judge) checkAdmission(q *request, a *answer) bool {
 	return true
 }
 
-// mustRefuse returns the error with which the server must refuse to start the request q, or "" if no refusal is
-// required.
-func (j *Judge) mustRefuse(q *request) replica.Code {
+// requiredRefusal returns the error code with which the server must turn down the request q, instead of beginning
+// to work on it. It returns "" if no refusal is required.
+func (j *Judge) requiredRefusal(q *request) replica.Code {
 	b, a := j.before, j.after
 	switch {
 	case j.needsUpgradedPeer(q):
@@ -115,16 +115,17 @@ func (j *Judge) needsUpgradedPeer(q *request) bool {
 		if !j.requests.lacksLeases[s.ID] || s.ID == a.ID {
 			return false
 		}
-		// The server s is too old. A leader replicates q to every member, so q always reaches s. A follower
-		// sends q to s only if it forwards q, and s is the leader.
+		// This member runs a version without leases, so find out whether the request would reach it. If we lead,
+		// it would, because a leader replicates to every member. If we follow, it would only if we forward the
+		// request and this member is the leader.
 		forwardsToIt := q.mayForward && s.ID == a.Leader
 		return a.Role == raft.Leader || forwardsToIt
 	})
 }
 
-// uncommittedBytes returns the size of the entries in the index range (after, upTo], for comparison with the
-// limit Bounds.UncommittedBytes. As a shortcut, it returns 0 if the limit is too high for a simulated run to
-// reach.
+// uncommittedBytes returns the size of the entries in the index range (after, upTo]. Use the result only for
+// comparison with the limit Bounds.UncommittedBytes: to save time, it is simply 0 in runs that could never reach
+// that limit.
 func (j *Judge) uncommittedBytes(after, upTo uint64) int {
 	// No simulated run has enough uncommitted bytes to reach the default limit, so there is no need to add them
 	// up.
@@ -172,8 +173,9 @@ func (j *Judge) checkDefinite(q *request, err *replica.Error) {
 	}
 }
 
-// isRelayed reports whether err came from the leader, and this server only passed it on. A follower never
-// passes on NotLeader: it keeps the request open instead.
+// isRelayed reports whether err is the leader's answer to the request q, which this server merely relayed to the
+// client. A NotLeader error never counts as relayed, because a follower that receives NotLeader keeps the request
+// open instead of telling the client.
 func (j *Judge) isRelayed(q *request, err *replica.Error) bool {
 	return slices.ContainsFunc(j.requests.replies, func(m *replica.PeerReply) bool {
 		if m.Err == nil || *m.Err != *err || err.Code == replica.NotLeader {
@@ -187,11 +189,12 @@ func (j *Judge) isRelayed(q *request, err *replica.Error) bool {
 // the Judge has lost track of q (stageUnknown), it gives the server the benefit of the doubt.
 func (j *Judge) isJustified(q *request, ans *answer) bool {
 	b, a, doubt := j.before, j.after, q.stage == stageUnknown
-	// The right error depends on what the request was waiting for, which q.stage records. For example, a
-	// request that runs out of time gets NoLeader if it was waiting for a leader, and Timeout otherwise.
+	// The right error depends on what the request was waiting for, which q.stage records. For example, a request
+	// that runs out of time gets NoLeader if it was waiting for a leader, and Timeout otherwise.
 	//
-	// However, q.stage is out of date if the leader's reply arrived in the same step as other inputs. The reply
-	// may have moved q on to another stage before the server answered it.
+	// But q.stage describes the start of this step. If the step had several inputs, and one of them was a message
+	// from the leader about q, then q may have reached a later stage before it failed. We cannot rely on q.stage
+	// in that case.
 	mayBeAnswered := j.batched && j.replyTo(q) != nil
 	moved := doubt || mayBeAnswered
 	inFlight := q.stage == stageProposed || q.stage == stageForwarded
@@ -213,7 +216,7 @@ func (j *Judge) isJustified(q *request, ans *answer) bool {
 		if doubt {
 			return true
 		}
-		return starts && j.mustRefuse(q) == code
+		return starts && j.requiredRefusal(q) == code
 	case replica.ChangePending:
 		if doubt || !starts {
 			return doubt
@@ -236,7 +239,7 @@ func (j *Judge) isJustified(q *request, ans *answer) bool {
 		if q.to == raft.None && j.lead != nil && !j.batched {
 			j.checkSuccessor(raft.None)
 		}
-		return doubt || q.to == raft.None || j.mustRefuse(q) == code
+		return doubt || q.to == raft.None || j.requiredRefusal(q) == code
 	case replica.TransferFailed:
 		if q.kind != kindTransfer || !j.leaderChanged || a.Leader == raft.None {
 			return false

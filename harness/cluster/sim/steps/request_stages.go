@@ -23,8 +23,8 @@ const (
 	//   - A request that was waiting for a leader starts again.
 	//   - A read that the old leader has not yet confirmed starts again.
 	ruleRequestRouting = "D31"
-	// ruleMemberChanges is the ID of the rule that a membership change must add, update or remove the named
-	// server, and return the new members.
+	// A successful membership change adds, updates or removes the server that it names. Its reply lists the new
+	// members.
 	ruleMemberChanges = "D51"
 )
 
@@ -132,7 +132,7 @@ func (j *Judge) advanceStage(q *request) {
 		}
 	}
 	if q.stage == stageQueued {
-		j.joinRound(q)
+		j.checkRoundStart(q)
 	}
 }
 
@@ -152,7 +152,7 @@ func (j *Judge) replyTo(q *request) *replica.PeerReply {
 // and again if a change of leader makes the server retry q.
 func (j *Judge) checkDispatch(q *request) {
 	a := j.after
-	if code := j.mustRefuse(q); code != "" {
+	if code := j.requiredRefusal(q); code != "" {
 		j.fail(ruleErrorCodes, "did not refuse %s as %q", q, code)
 		return
 	}
@@ -252,10 +252,10 @@ func applyChange(c raft.Configuration, change *raft.Change) []raft.Server {
 	return slices.Insert(servers, i, named)
 }
 
-// joinRound handles a read q that is waiting for the leader to begin a read round. If a round began in this
-// step, q joins that round. If the leader was allowed to begin a round but did not, joinRound reports a
-// violation.
-func (j *Judge) joinRound(q *request) {
+// checkRoundStart checks a read q that is waiting for the leader's next round of heartbeats, which will confirm
+// that the leader still leads. If a round began in this step, the Judge assigns q to that round. If the leader
+// could have begun a round but did not, that is a violation.
+func (j *Judge) checkRoundStart(q *request) {
 	b, a := j.before, j.after
 	switch {
 	case j.lead == nil, j.leaderChanged && a.Round > b.Round:
@@ -313,8 +313,8 @@ func (j *Judge) checkSuccessTiming(q *request, a *answer) {
 	}
 }
 
-// checkAnswer checks the contents of a successful answer, such as the read index given to a follower. It
-// covers only the details that package invariants cannot check.
+// checkAnswer checks the contents of a successful answer, such as the read index given to a follower. It covers
+// only the details that the safety checks in sim/invariants cannot see.
 func (j *Judge) checkAnswer(q *request, a *answer) {
 	v := j.after
 	switch {

@@ -197,11 +197,11 @@ func (j *Judge) mayHaveLostLeader() bool {
 	return j.before.Wait <= j.elapsed || slices.ContainsFunc(j.inputs, timesOut)
 }
 
-// recordRequestInput updates the Judge's record of requests with one input that the server has handled. Three
-// kinds of input matter:
+// recordRequestInput looks at one input that the server has handled, and records whatever it means for the open
+// requests. Three kinds of input matter:
 //   - a new request from a client or a peer, unless the server must ignore it as a possible duplicate;
 //   - a peer's reply to a request from this server;
-//   - a notice of which command formats a peer supports.
+//   - a notice of which command formats a peer supports, which decides whether some requests must be refused.
 func (j *Judge) recordRequestInput(in *Input) {
 	r := &j.requests
 	var q request

@@ -88,11 +88,11 @@ func (v *view) knowsCommit() bool { return v.termAt(v.Commit) == v.Term }
 // mayChange reports whether a leader may start a membership change (thesis §4.1).
 func (v *view) mayChange() bool { return v.knowsCommit() && v.ConfigurationIndex <= v.Commit }
 
-// mayCampaign reports whether the server may stand for election. It may if it is a voter in its latest
-// configuration, or in its latest committed configuration.
+// mayCampaign reports whether the server may stand for election. To do so, the server must be a voter in its
+// latest configuration, or in its latest committed configuration.
 //
-// The second case covers a server whose removal is not yet committed. Such a server may hold the only copy of
-// the entry that removes it, so the cluster may need it as leader (thesis §4.2.2).
+// The second case covers a server whose removal is not yet committed. Such a server may hold the only copy of the
+// entry that removes it, so the cluster may need it as leader (thesis §4.2.2).
 func (v *view) mayCampaign() bool {
 	committed := &v.base.Configuration
 	for _, e := range v.between(0, v.Commit) {

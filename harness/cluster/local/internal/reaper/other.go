@@ -21,8 +21,9 @@ func Start(cmd *exec.Cmd, _ func(reaper int) error) (*Tree, error) {
 	return &Tree{PID: cmd.Process.Pid, cmd: cmd}, nil
 }
 
-// Wait blocks until the program has exited, and returns a status such as "exit status 1". Unlike the Linux
-// version, it never calls the callback.
+// Wait blocks until the program has exited, and returns a status such as "exit status 1". The argument is unused.
+// On Linux, it is called to give early notice that the program has failed, while Wait is still waiting for the
+// program's descendants.
 func (t *Tree) Wait(func()) (status string) {
 	_ = t.cmd.Wait() // the status is in ProcessState
 	return t.cmd.ProcessState.String()

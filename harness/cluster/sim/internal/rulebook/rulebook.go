@@ -99,12 +99,11 @@ func ByID(id string) Rule {
 	return table[i]
 }
 
-// Succeeds reports whether r is the successor of an old rule, that is, the same rule under a new ID. `key` is
-// the old rule's ID followed by its name. A replay needs this to recognize failures that earlier releases
-// saved.
+// Succeeds reports whether r is an old rule under a new ID. A replay needs this to recognize failures that earlier
+// releases saved. The argument is the rule as it was saved: the old ID, a space and the name.
 //
-// The only IDs that have changed are those of design rules, whose prefix went from "I" to "D". For example,
-// rule D42 is the successor of the rule that was saved as I42.
+// Only design rules have changed their IDs. Their prefix went from "I" to "D", so the rule that was saved as "I42
+// role transitions" is now D42.
 func (r Rule) Succeeds(key string) bool {
 	number, isDesign := strings.CutPrefix(r.ID, "D")
 	return isDesign && strings.HasPrefix(key, "I"+number+" ")

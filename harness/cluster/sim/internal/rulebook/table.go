@@ -60,11 +60,12 @@ var table = []Rule{
 	{"I20", "every request is answered in time", Liveness, in("timers.go")},
 	{"I33", "who is behind catches up", Liveness, in("timers.go")},
 
-	// The remaining rules check that Senkei's own Raft implementation behaves exactly as designed. Each is
-	// named after the mechanism that it checks, such as "request timers".
+	// The remaining rules are design rules, whose IDs start with "D". They check that Senkei's own Raft
+	// implementation behaves exactly as designed. Each is named after the mechanism that it checks.
 	//
-	// Some numbers appear with both "I" and "D". For example, I20 guarantees that every request is answered in
-	// time, and D20 checks the timers that provide this guarantee.
+	// A design rule may share its number with one of the invariants above, whose IDs start with "I". For example,
+	// I20 guarantees that every request is answered in time, and D20 checks the timers that provide this
+	// guarantee.
 	{"D15", "size limits", Design, in("steps/disk.go", "invariants/progress.go")},
 	{"D16", "quorum checks", Design, in("steps/leader.go", "timers.go")},
 	{"D17", "stalled disk checks", Design, in("steps/leader.go", "timers.go")},
