@@ -71,6 +71,8 @@ func contenders() []contender {
 		contend(byName["list"], models.List{}).modest(),
 		contend(byName["store"], models.Store{}).modest(),
 		contend(byName["store without lists"], models.Store{}).modest(),
+		contend(byName["store with mixed keys"], models.Store{}).modest(),
+		contend(byName["key-value with empty values"], models.KV{}).modest(),
 	}
 }
 

@@ -25,7 +25,9 @@ func (KV) prune(ops []history.Op) []history.Op {
 			// "a" times out, and an append then succeeds. Appending to a number is illegal, so the append depends
 			// on that write. Keep such writes if the key can ever hold a non-string.
 			mayEnableAppend := isText && !textOnly
-			candidate := op.In.F == history.Append || (op.In.F != history.Delete && !mayEnableAppend)
+			// A delete, or a write of null, stays too, because a later append may have started from nothing.
+			deletes := op.In.Value == history.Absent
+			candidate := op.In.F == history.Append || (!deletes && !mayEnableAppend)
 			return op.Outcome == history.Unknown && candidate && isUnobserved(op.In, seen)
 		})
 		if len(kept) == len(ops) {

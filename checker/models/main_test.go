@@ -10,7 +10,7 @@ import (
 
 func TestMain(m *testing.M) {
 	flag.Parse()
-	for _, cases := range []*int{histories, longer, certificates, decided, ordered, spared} {
+	for _, cases := range []*int{histories, longer, certificates, decided, ordered, spared, shortcuts} {
 		*cases = checkertest.Cases(*cases)
 	}
 	os.Exit(m.Run())

@@ -317,7 +317,7 @@ func (t table) after(in history.Input) []outcome {
 			m.Value = v
 		case m.F == history.Write:
 			next[m.Key] = m.Value
-		case v == "":
+		case v == "" || v == "[]":
 			next[m.Key] = "[" + m.Value + "]"
 		case v[0] == '[':
 			next[m.Key] = history.Value(strings.TrimSuffix(string(v), "]")) + "," + m.Value + "]"

@@ -50,6 +50,10 @@ type erasedModel struct {
 	admit     func(history.Input) error
 	replay    func(ops []history.Op, order []int) string // describes an illegal order; empty for a legal one
 	verify    func(history.History, certificate.Certificate) error
+	prune     func([]history.Op) []history.Op // nil if the model has no such hint
+	decider   anyDecider                      // nil if the model does not decide
+	// falseDeadEnd describes a step of a legal order that the Lookahead hint rules out; empty if there is none.
+	falseDeadEnd func([]history.Op) string
 }
 
 // withoutHints hides a model's optional interfaces.
@@ -91,6 +95,9 @@ func testFrom[S comparable](m model.Model[S], first history.Value) erasedModel {
 		replay: replay,
 		verify: func(h history.History, c certificate.Certificate) error { return verify.Certificate(m, h, c) },
 	}
+	t.prune = model.HintsOf(m).Prune
+	t.decider, _ = m.(anyDecider)
+	t.falseDeadEnd = func(ops []history.Op) string { return falseDeadEnd(m, ops) }
 	if removable := model.HintsOf(m).Removable; removable != nil {
 		t.removable = func(ops []history.Op) []bool {
 			steps, _ := model.Begin(m, first, ops)
@@ -331,7 +338,7 @@ func subjects() []subject {
 		return pick[history.Value](r, "1", "2", "3")
 	}}
 	push := map[history.Func]func(*rand.Rand) history.Value{history.Push: digit}
-	return []subject{
+	return append([]subject{
 		{"register", test(models.Register{}, first{"1", cell{"1"}}, first{`"a"`, cell{`"a"`}}), cell{}, askCell(cellFuncs[:4]...), guessCell, nil},
 		{"key-value", test(models.KV{}, first{"1", cell{"1"}}, first{`"a"`, cell{`"a"`}}), cell{}, askCell(cellFuncs...), guessCell, nil},
 		{"key-value of texts", test(models.KV{}, first{`"a"`, cell{`"a"`}}, first{`"abc"`, cell{`"abc"`}}), cell{}, askTexts, guessText, nil},
@@ -357,7 +364,7 @@ func subjects() []subject {
 		{"store without lists", test(models.Store{}, first{`{"y":3}`, table{"y": "3"}}, first{"0", table{"x": "0", "y": "0"}}), table{}, askCells, guessTxn, normalizeEmptyLists},
 		{"bank", test(models.Bank{}, first{"{}", accounts{}}, first{`{"0":2,"1":1}`, accounts{2, 1, 0}}, first{"1", accounts{1, 1, 1}}), unknownAccounts{}, askBank, guessBalances, nil},
 		{"unique names", test(models.IDs{}, first{"[0,2]", names{0: true, 2: true}}), names{}, ask(nil, history.Generate), guessName, nil},
-	}
+	}, mixedSubjects()...)
 }
 
 func askBank(r *rand.Rand) history.Input {
@@ -385,11 +392,11 @@ func guessToken(r *rand.Rand, _ history.Input) history.Output {
 // possible decides linearizability against the object itself. It tries every order of the
 // operations, with every subset of the operations of unknown outcome.
 func (s subject) possible(ops []history.Op, now object) bool {
-	if !slices.ContainsFunc(ops, func(op history.Op) bool { return op.Outcome == history.OK }) {
+	if !slices.ContainsFunc(ops, mustTakeEffect) {
 		return true
 	}
 	for i, op := range ops {
-		if slices.ContainsFunc(ops, func(other history.Op) bool { return other.Outcome == history.OK && other.Complete < op.Invoke }) {
+		if mustWait(op, ops) {
 			continue
 		}
 		rest := slices.Delete(slices.Clone(ops), i, i+1)

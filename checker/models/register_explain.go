@@ -233,7 +233,8 @@ func (t explanation) explainOldRevision() []string {
 			// A delete's revision is weak evidence, because deleting an absent key may return any revision. If only
 			// two operations contradict each other, the explanation has to use both. If there are more, skip the
 			// delete, and look for a better pair.
-			if early.In.F == history.Delete && len(t.essential) > 2 {
+			hasDelete := early.In.F == history.Delete || late.In.F == history.Delete
+			if hasDelete && len(t.essential) > 2 {
 				continue
 			}
 			wentBack := late.Out.Revision != 0 && early.Out.Revision > late.Out.Revision && precedes(early, late)

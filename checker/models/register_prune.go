@@ -67,7 +67,7 @@ func firstObservedTimes(ops []history.Op) map[history.Value]int {
 //
 // `observed` is the result of firstObservedTimes.
 func endAtFirstObserver(ops []history.Op, observed map[history.Value]int) []history.Op {
-	stored := map[history.Value]int{}
+	stored := map[history.Value]int{history.Absent: 1} // the register starts absent, as if by a write
 	for _, op := range ops {
 		if v, ok := storedValue(op); ok {
 			stored[v]++

@@ -50,7 +50,7 @@ func (s valueIndex) hasSingleOrigin(v cellValue) bool {
 		// Every key starts out absent. A write of Absent would make the key absent a second time, so allow none.
 		most = 0
 	}
-	// s.stored counts only writes, but appends can also recreate a value that was overwritten. So to be safe,
-	// return false if the value is a list, or if the key is ever appended to.
+	// Counting writes is not enough if the key ever holds a list. Appends might build the same list again, and
+	// s.found does not tell a value from an equal element of a list.
 	return s.stored[v] <= most && !s.lists[v.key] && !v.value.IsList()
 }

@@ -20,7 +20,7 @@ type cellValue struct {
 type valueIndex struct {
 	found  map[cellValue]int // earliest completion of a read of the value or list element
 	stored map[cellValue]int // the number of writes of the value
-	lists  map[string]bool   // keys with appends, whose values need not come from a write
+	lists  map[string]bool   // keys that get an append, or a write of a list
 }
 
 func (m Store) indexValues(ops []history.Op) valueIndex {
@@ -33,7 +33,13 @@ func (m Store) indexValues(ops []history.Op) valueIndex {
 				s.lists[part.Key] = true
 			case part.F == history.Write:
 				s.stored[v]++
+				if part.Value.IsList() {
+					s.lists[part.Key] = true
+				}
 			case !isAcked(ops[i]):
+			case part.Value == history.List():
+				s.recordRead(v, ops[i].Complete)
+				s.recordRead(cellValue{part.Key, history.Absent}, ops[i].Complete) // the key may have been absent
 			default:
 				s.recordRead(v, ops[i].Complete)
 				for element := range part.Value.Elements() {
@@ -53,15 +59,23 @@ func (s *valueIndex) recordRead(v cellValue, end int) {
 	}
 }
 
-// allUnobserved reports whether nobody read any value that `micros` writes or appends.
-//
-// It returns false if one of the values is a list, even an unread one. Writing a list can be what makes a
-// later append legal, because an append to a number or a string fails.
+// allUnobserved reports whether no result can depend on any write or append in `micros`.
 func (s valueIndex) allUnobserved(micros []history.Micro) bool {
-	return !slices.ContainsFunc(micros, func(m history.Micro) bool {
-		_, seen := s.found[cellValue{m.Key, m.Value}]
-		return m.F != history.Read && (seen || m.Value.IsList())
-	})
+	return !slices.ContainsFunc(micros, s.mayBeObserved)
+}
+
+// mayBeObserved reports whether m is an update on which some result may depend.
+//
+// A read depends on the value that it returned, and on that value's elements. An append depends on the last
+// write of its key, even if nobody read the written value: the append extends a written list, starts a new list
+// after a delete, and fails after any other write.
+func (s valueIndex) mayBeObserved(m history.Micro) bool {
+	if m.F == history.Read {
+		return false
+	}
+	_, seen := s.found[cellValue{m.Key, m.Value}]
+	mayPrecedeAppend := m.Value == history.Absent && s.lists[m.Key]
+	return seen || m.Value.IsList() || mayPrecedeAppend
 }
 
 // firstObservedAt returns the time by which the transaction with the given micro-operations must have taken
@@ -85,16 +99,12 @@ func (s valueIndex) firstObservedAt(micros []history.Micro) int {
 // If a read returned a value that only transaction T wrote, T must have taken effect by the end of that read.
 // prune makes that time T's completion.
 //
-// If nobody read any of T's updates, prune drops T. That hides no violation, because T need not have taken
-// effect. Nor does it create one, because no read depends on T.
+// If nobody observed any of T's updates, prune drops T. That hides no violation, because T need not have taken
+// effect. Nor does it create one, because no read or append depends on T.
 func (m Store) prune(ops []history.Op) []history.Op {
 	s := m.indexValues(ops)
-	// Drop each transaction whose outcome is unknown, if nobody read its updates.
-	//
-	// An unread write can still affect a later append, which succeeds only if the key is absent or holds a list.
-	// A write of a list may be what lets an append succeed, so allUnobserved never lets us drop one. A write of
-	// a number may be what made an append of unknown outcome fail. Dropping that write is harmless, because we
-	// can assume that the append never ran.
+	// An unread write of a number may be what made an append of unknown outcome fail. Dropping that write is
+	// harmless, because we can assume that the append never ran.
 	kept := slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool {
 		return op.Outcome == history.Unknown && s.allUnobserved(m.micros(&op))
 	})
@@ -113,8 +123,8 @@ func (m Store) prune(ops []history.Op) []history.Op {
 }
 
 // removable marks the transactions that no other transaction's result depends on (see model.Hints.Removable).
-// These are the read-only transactions, and the transactions whose updates nobody read. A legal history stays
-// legal without them, which is not true of, say, a write whose value somebody read.
+// These are the read-only transactions, and the transactions whose updates nobody observed. A legal history
+// stays legal without them, which is not true of, say, a write whose value somebody read.
 func (m Store) removable(ops []history.Op) []bool {
 	s := m.indexValues(ops)
 	return markIf(func(op *history.Op) bool { return s.allUnobserved(m.micros(op)) })(ops)

@@ -46,11 +46,21 @@ func (VersionedRegister) Admit(in history.Input) error {
 	return admitOnly(in, history.Read, history.Write, history.CAS, history.Delete)
 }
 
-// Hints returns the model's hints. It reuses KV's Prune and Removable hints, which drop updates that nobody
-// observed. That is safe with revisions too. Dropping an update only leaves a gap in the revisions, and this
-// model allows gaps.
+// Hints returns the model's hints. It builds on KV's Prune and Removable hints, which drop updates that nobody
+// observed. Dropping a write is safe with revisions too. It only leaves a gap in the revisions, and this model
+// allows gaps.
 func (m VersionedRegister) Hints() model.Hints[VersionedState] {
-	return model.Hints[VersionedState]{Kind: m.kind, Prune: KV{}.prune, Removable: KV{}.removable}
+	return model.Hints[VersionedState]{Kind: m.kind, Prune: KV{}.prune, Removable: m.removable}
+}
+
+// removable is like KV.removable, but never marks a delete. A delete of an absent key may return any revision,
+// so one delete can be what makes the next one legal.
+func (VersionedRegister) removable(ops []history.Op) []bool {
+	marked := KV{}.removable(ops)
+	for i := range ops {
+		marked[i] = marked[i] && ops[i].In.F != history.Delete
+	}
+	return marked
 }
 
 // Init returns a register that has no value and is at revision 0.

@@ -13,14 +13,13 @@ import (
 // Take care when adding a rule that prunes the search. If the rule skipped the only legal order, the verifier
 // would accept a false claim.
 
-var (
-	// triedBytesMax limits the memory that the `refute` function uses to remember the sequences of operations
-	// that it has already tried.
-	triedBytesMax = 256 << 20
-	// stateBytes is the assumed size of one state of the model. The `refute` function uses it to estimate when
-	// it has reached triedBytesMax.
-	stateBytes = 200
-)
+// triedBytesMax limits the memory that the `refute` function uses to remember the sequences of operations
+// that it has already tried.
+var triedBytesMax = 256 << 20
+
+// stateBytes is the assumed size of one state of the model. The `refute` function uses it to estimate when
+// it has reached triedBytesMax.
+const stateBytes = 200
 
 // pollInterval is how many steps the brute-force search for a legal order takes between two checks of its
 // context. A search that needs fewer steps therefore finishes even if the context has already ended.

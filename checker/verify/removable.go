@@ -44,7 +44,8 @@ func Removable(model string, core []history.Op) func(history.Op) bool {
 	//     reads, and cannot have affected them.
 	//   - In a queue or a stack, X inserted or took an element that `core` never mentions. The other elements
 	//     keep their order without it.
-	//   - In a multi-key store, X wrote or appended only values that `core` never read.
+	//   - In a multi-key store, X wrote or appended only values that `core` never read. If X deleted a key,
+	//     `core` neither appended to that key nor read it as empty.
 	//
 	// An operation of unknown outcome might behave differently once X is gone. That is harmless, because a
 	// legal order may simply omit such an operation.
@@ -120,6 +121,10 @@ func effectOf(model string, op history.Op) (sees, changes []history.Value, known
 	case f == history.Txn:
 		known = hasRules
 		for m := range cmp.Or(op.Out.Value, input).Micros() {
+			// An append may have found the key absent, and so may a read of []. Both observe a delete.
+			if m.F == history.Append || m.F == history.Read && m.Value == history.List() {
+				sees = append(sees, history.List(history.Text(m.Key), history.Absent))
+			}
 			if m.F != history.Read {
 				changes = append(changes, history.List(history.Text(m.Key), m.Value))
 				// If the transaction sets a key to a whole list, later appends build on that list, and
