@@ -61,7 +61,7 @@ func exitOnNextSignal() {
 // because it is blocked in code that ignores the context. It first waits until no nodes or child processes are
 // left to clean up, and then gives the command another exitGrace to stop.
 func exitIfStuck(args []string) {
-	// A child process that `senkei bugs find` started need not wait at all.
+	// A worker, which is a child process that runs a share of the seeds or bugs, need not wait at all.
 	if slices.Contains(args, "--worker") {
 		output.Abandon()
 		os.Exit(exitUnknown) // the parent process reports the interruption

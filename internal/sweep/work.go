@@ -29,7 +29,7 @@ type SeedResult struct {
 	Counts simulation.Counts `json:"counts"`
 	// DiskFull is set if the run could not be saved because the disk was full.
 	DiskFull bool `json:"disk_full,omitempty"`
-	// Reached lists the notable situations that the simulated nodes got into during this run. The parent
+	// Reached is the run's code coverage: the branches of the node's code that it executed. The parent
 	// process uses it to decide whether the run's plan is worth keeping as a starting point for new plans. It
 	// is set only if the run passed and Config.Learns is true.
 	Reached simulation.Reached `json:"reached,omitempty"`

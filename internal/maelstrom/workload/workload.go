@@ -33,8 +33,8 @@ type Options struct {
 // convergence returns the options for the eventual-consistency checkers in package converge.
 //
 // The checkers require a read to see an update only if the update is older than their settling time. We set that
-// time to half of o.Settle, which is how long the run waits before its final reads. Suppose that the run waits 10
-// s, and a slow update finishes 1 s into the wait. At the final reads, that update is only 9 s old. A settling
+// time to half of o.Settle, which is how long the run waits before its final reads. Suppose that the run waits
+// 10 s, and a slow update finishes 1 s into the wait. At the final reads, that update is only 9 s old. A settling
 // time of 10 s would excuse a read that misses it, but one of 5 s does not.
 func (o Options) convergence() converge.Options {
 	return converge.Options{Settle: max(o.Settle/2, 1), Nodes: o.Nodes, Maelstrom: true}
