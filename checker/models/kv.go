@@ -42,8 +42,8 @@ func (m KV) Hints() model.Hints[history.Value] {
 
 func (KV) Init() history.Value { return history.Absent }
 
-// Step applies op to a key that holds s. An append cannot succeed if s is not a string, for example a number. Step
-// then refuses the append if it reported success, and treats it as having had no effect if its outcome is unknown.
+// Step applies op to a key that holds s. An append cannot succeed unless s is a string or Absent. If s is a number,
+// for example, Step refuses an append that reported success, and ignores one whose outcome is unknown.
 func (KV) Step(s history.Value, op history.Op) (next history.Value, ok bool) {
 	switch op.In.F {
 	case history.Delete:

@@ -46,7 +46,8 @@ func (Log) Explain(ops, essential []history.Op, _ history.Op) []string {
 // It returns nil unless the violation is of one of these kinds:
 //
 //   - Two different entries were seen at the same offset.
-//   - An append got an offset beyond the end of the log.
+//   - An append got an offset that is malformed, negative, or beyond the end of the log.
+//   - Two appends got the same offset.
 //   - An append got a lower offset than an earlier append.
 func explainOffsets(ops, essential []history.Op) []string {
 	last := essential[len(essential)-1]

@@ -238,7 +238,8 @@ func proofForElements(ops []history.Op, elements []history.Value, empties []int)
 }
 
 // violationForElements returns a violation whose proof consists of the operations on the given elements, plus the
-// operations at the positions in `missedBy`.
+// operations at the positions in `missedBy`. The proof also has the dequeues and drains of unknown outcome that may
+// have taken one of the elements.
 //
 // Use `missedBy` for an operation that should have returned one of the elements but did not, such as a dequeue that
 // wrongly found the queue empty.

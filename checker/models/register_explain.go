@@ -335,7 +335,8 @@ func (t explanation) wasStoredAfter(witness, other history.Op) bool {
 }
 
 // isCertainlyNewer reports whether the value that newerOp wrote or read is certainly newer than the value
-// `old`. Only then may an explanation say that `old` had been overwritten.
+// `old`. Only then may an explanation say that `old` had been overwritten. It assumes that some operation
+// observed `old` after newerOp had ended.
 func (t explanation) isCertainlyNewer(newerOp history.Op, old history.Value) bool {
 	// There are two easy cases. If newerOp is a write, its value replaced whatever was there, so it counts as
 	// newer. If `old` is Absent, the register's initial state, then every value is newer.

@@ -75,7 +75,7 @@ func matchTopmost(ops []history.Op, pushTime, popTime func(history.Op) int) []pa
 			}
 		}
 		if height < lowest {
-			// This pop returned a value that is not in `pile`, our replay of the stack. The replay only guesses
+			// We found no usable copy of the popped value in `pile`, our replay of the stack. The replay only guesses
 			// when each operation took effect, so the push of that value may be one that it has not reached yet.
 			// Look ahead for such a push, and match the pop with it.
 			pending := pendingPush(ops, claimed, i, at)

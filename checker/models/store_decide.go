@@ -22,9 +22,9 @@ import (
 // Decide reports violations only among keys that hold lists. It declares a history legal only if all keys
 // hold lists, or all keys hold plain values. It leaves other histories undecided.
 //
-// A violation comes with a subset of ops as proof. If a transaction in that subset reads a list element, the
-// transaction that appended the element is included too, so that the element does not seem to come from nowhere.
-// Other transactions may be omitted.
+// A violation comes with a subset of ops as proof, trimmed to the list elements that matter. If a transaction in
+// that subset reads one of those elements, the transaction that appended it is included too, so that the element
+// does not seem to come from nowhere. Other transactions may be omitted.
 func (m Store) Decide(ops []history.Op) (d model.Decision, applies bool) {
 	return m.DecideContext(context.Background(), ops)
 }
