@@ -31,7 +31,8 @@ type opJSON struct {
 }
 
 // MarshalJSON encodes the operation as one JSON object. The object has the fields that the operation's completion
-// event has in a history file, such as "process", "type", "f", "key" and "value". It adds these fields:
+// event has in a history file, such as "process", "type", "f", "key" and "value", but not "index" or "time". It adds
+// these fields:
 //   - "id" and "client" are Op.ID and Op.Client.
 //   - "invoke" and "complete" are the positions of the two events in the history. "complete" is null if the
 //     outcome is unknown.

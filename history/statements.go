@@ -225,8 +225,9 @@ func microsOf(op *Op) ([]Micro, error) {
 }
 
 // outcomeOf returns the outcome of the transaction that the statements in g form. A final commit or rollback
-// normally decides it. Without one, as with autocommit, the transaction has the outcome that all its statements
-// share, or Unknown if they disagree.
+// normally decides it, but a write of unknown outcome makes even a successful commit Unknown. Without a commit or
+// rollback, as with autocommit, the transaction normally has the outcome that all its statements share, or Unknown
+// if they disagree.
 func (a *Assembler) outcomeOf(g *statementGroup) Outcome {
 	var counts [Failed + 1]int
 	unknownWrite := false

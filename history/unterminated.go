@@ -47,8 +47,8 @@ func (a *Assembler) mayBeTruncated(v Value) bool {
 		case Add, Append, Acquire, Generate:
 			return true
 		}
-		// Otherwise the store returns only values that clients wrote. So the result 12 can be truncated only if
-		// some client wrote a value such as 123.
+		// Otherwise the store returns only values that clients wrote. So we suspect the result 12 if some
+		// operation's argument is a value such as 123.
 		if op.In.Value != v && strings.HasPrefix(string(op.In.Value), prefix) {
 			return true
 		}

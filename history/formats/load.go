@@ -91,8 +91,8 @@ func (f *File) Operations() (history.History, error) {
 // history.ErrNotStreamed, the caller must discard those operations, and load the file again without
 // Options.Each.
 //
-// Transactions are not streamed. If the first operation is a transaction, Load ignores Options.Each and returns
-// the whole history.
+// Transactions are not streamed. If the first operation is a transaction, Load starts over without Options.Each,
+// and returns the whole history.
 //
 // # Pipes
 //

@@ -7,10 +7,10 @@ import "slices"
 // copies a wrong flag gets a wrong verdict.
 
 // suggestColumnsFlag returns a --columns flag to suggest to a user whose column names we did not recognize,
-// such as "--columns start=t0,end=t1,key=NAME".
+// such as "--columns start=debut,end=fin,key=NAME".
 //
-// Here, the contents of t0 and t1 showed that they are the start and end times. NAME is a placeholder for the
-// user to fill in. suggestColumnsFlag also records the columns that it identifies in l.
+// Here, the contents of "debut" and "fin" showed that they are the start and end times. NAME is a placeholder for
+// the user to fill in. suggestColumnsFlag also records the columns that it identifies in l.
 func (h *sample) suggestColumnsFlag(l *layout) (flag string) {
 	var given []role
 	pick := func(r role, test func(int) bool) {
