@@ -57,8 +57,9 @@ func builtinModelID(p checker.Property, h *judge.History) (string, bool) {
 		return spec.ID, true
 	}
 	// The test uses the same model as the command, but with different options. The only such option is
-	// models.Shared, which the command always sets for a queue. That option affects the verdict only if a drain
-	// overlaps a dequeue or another drain. So the command is still equivalent, unless h has such an overlap.
+	// models.Shared, which the command sets for every queue that has it. That option affects the verdict only if
+	// a drain overlaps a dequeue or another drain. So the command is still equivalent, unless h has such an
+	// overlap.
 	for _, ops := range h.ByKey() {
 		if model.SharesDrains(ops) {
 			return "", false

@@ -40,8 +40,8 @@ const (
 	// many steps.
 	firstTurnSteps = turnSteps / 8
 	// soloExtraSteps sets how long the depth-first search runs alone, before any other search is started. It
-	// runs alone for one step per operation plus soloExtraSteps. That is enough to finish a history that needs
-	// hardly any backtracking.
+	// runs alone for one step per operation plus soloExtraSteps, all multiplied by weightDepth. That is enough
+	// to finish a history that needs hardly any backtracking.
 	//
 	// The value is a compromise. Lowering it to 0 makes ten benchmark histories up to 2.7 times as costly.
 	// Raising it to 20,000 saves a quarter on some histories, but makes others 3.8 times as costly.
@@ -173,9 +173,9 @@ func (r *competition) addCompetitor(s engine.Engine, weight int64) {
 	r.competitors = append(r.competitors, &competitor{Engine: s, weight: weight})
 }
 
-// runSolo gives the first engine a head start of at most the given number of steps, before any others are
-// added. It ends the head start early if the engine is stuck, meaning that a whole call to Turn brought it no
-// further into the history.
+// runSolo gives the first engine a head start of `steps` times its weight, before any others are added. It ends
+// the head start early if the engine is stuck, meaning that a whole call to Turn brought it no further into the
+// history.
 func (r *competition) runSolo(ctx context.Context, steps int) {
 	for before := -1; !r.isOver() && r.lead.Events > before && steps > 0; steps -= turnSteps {
 		before = r.lead.Events

@@ -2,8 +2,9 @@ package minimize
 
 import "senkei/checker/linearizable/engine"
 
-// The constant Always is a sentinel that means "no position" or "no index". Pass it to [FirstBad] in place of a
-// position that is not known.
+// The constant Always is a sentinel that means "no position" or "no index". Pass it to [FirstBad] if no guess
+// or no legal position is known. It is also the position just before the first event, up to which every history
+// is legal.
 const Always = -1
 
 // FirstBad finds the position at which a history stops being linearizable. It bisects between `good`, a
@@ -18,7 +19,8 @@ const Always = -1
 func FirstBad(good, bad, suggested int, check func(at int) (a engine.Answer, suggested int)) int {
 	for minDistance := 0; bad-good > 1; {
 		// Choose the next position to test, between the last known legal position (`good`) and the first known
-		// illegal one (`bad`). Use the caller's guess if it is in that range, and the midpoint otherwise.
+		// illegal one (`bad`). Use the caller's guess, but stay below `bad`. If that gives no position above
+		// `good`, use the midpoint.
 		//
 		// Poor guesses could turn the bisection into a linear scan: bad-1, bad-2, bad-3, and so on. To prevent
 		// that, we move down by at least minDistance, which doubles after each Illegal answer.

@@ -38,7 +38,8 @@ type WindowSearch interface {
 }
 
 // These constants set the sizes of the windows to try. A window is the stretch of history around a suspect
-// operation, and [NewWindows] extends it by 4, 16, 64, ... events to either side.
+// operation, and [NewWindows] extends it by 4, 16, 64, ... events to either side. Other callers may count
+// only completions.
 const (
 	// First is the radius of the first stretch of history to search: it covers this many events on either side
 	// of the suspect operation. So small a stretch costs almost nothing to search.

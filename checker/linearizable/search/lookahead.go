@@ -8,7 +8,7 @@ import (
 	"senkei/history"
 )
 
-// lookahead lets a search avoid dead destroys. Suppose that 5 is written to a register only once, and that some
+// lookahead lets a search avoid dead ends. Suppose that 5 is written to a register only once, and that some
 // read returns 5. Overwriting the 5 before that read has taken effect is a dead end, because the 5 can never
 // come back.
 //
@@ -20,7 +20,7 @@ type lookahead struct {
 	last     map[int32]int                     // by resource: the last invocation that needs it
 }
 
-// lookaheadBytes estimates the memory that the tables for detecting dead destroys take, per operation of the
+// lookaheadBytes estimates the memory that the tables for detecting dead ends take, per operation of the
 // history.
 const lookaheadBytes = 200
 

@@ -242,13 +242,14 @@ func (w *walker) candidates(c configuration, completing int32) []option {
 // earlier. Normally `best` is enough. The exception is when the search is required to apply op, but is free to
 // skip `best`. For example:
 //
-//	best  |------- append("a") -------|
+//	best  |------------- append("a") -------------|
 //	        |- write("x") -|
-//	op                       |--- append("a") ---|
+//	op                       |----- append("a") -----|
+//	                           |- read = "xa" -|       |- read = "xa" -|
 //
-// A read of "xa" after all three is legal: `best` came before the write and was overwritten, and op came after
-// it. To find this order, the search has to apply op alone. If it applied `best` after the write, op would
-// still have to follow, giving "xaa".
+// This history is legal: `best` came before the write and was overwritten, and op came after it. The first read
+// makes the search apply one of the appends, and it has to choose op. If it chose `best`, op would still have
+// to follow, and the second read would see "xaa".
 //
 // Writes need no exception, because writing a value twice is the same as writing it once.
 func (w *walker) mustAlsoTry(c configuration, op, best int32) bool {

@@ -51,8 +51,9 @@ type layer struct {
 	open       []openAdd // by descending amount, and then by completion
 }
 
-// openAdd is an acknowledged addition that overlaps a read, so it may or may not be part of the value that
-// was read. The search tracks both possibilities, and stores sets of such additions as bit masks.
+// openAdd is an acknowledged addition that began early enough to be part of a value that was read, but need not
+// be part of any lower one. The search tracks whether it has been used, and stores sets of such additions as
+// bit masks.
 type openAdd struct {
 	add
 	bit uint64 // its bit in selection.used
