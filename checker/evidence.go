@@ -49,7 +49,7 @@ type Core struct {
 	// Ops holds the operations that are needed to show the violation. They appear as they stood at the moment
 	// when the history became invalid, so an operation that was still running then has an unknown outcome here.
 	//
-	// Ops usually includes Culprit, but may omit it if it is a failed operation. Say that a read returns 1
+	// Ops usually includes Culprit, but may omit it if it never took effect. Say that a read returns 1
 	// while write(1) is running, and the write then fails. The write is the Culprit, because the history was
 	// valid until it failed. But Ops needs only the read, which returned a value that nobody stored.
 	Ops []history.Op `json:"core"`
@@ -77,8 +77,8 @@ type Core struct {
 	// The reasons why the attempt in Order is stuck. Each entry is an operation that real-time order would
 	// allow next, but that the model rejects.
 	Refused []Refusal `json:"refused"`
-	// Faults lists the faults that were active around the violation. For a stale read, that means from the
-	// completion of the write that it missed to the completion of the read.
+	// Faults lists the faults that were active around the violation. For a stale read, that includes the time
+	// from the completion of the write that it missed to the completion of the read.
 	//
 	// In general, the period ends when Culprit completes. It starts at the invocation of Culprit or at the
 	// first completion in Ops, whichever is earlier.

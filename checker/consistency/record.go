@@ -195,8 +195,8 @@ func writersOf(accesses []access, valueCount int, starts []int) writers {
 // outcome did too if somebody read its value, and no other write could have supplied that value.
 //
 // Both results are indexed like `accesses`. certain[i] is true if operation i must have taken effect. maybe[i]
-// is true if it is one of several possible sources of a value that was read. If neither is true, nobody
-// observed the operation, and the caller drops it.
+// is true if it is not certain, but somebody may have read its value. If neither is true, nobody observed the
+// operation, and the caller drops it.
 func findEffective(accesses []access, writers writers) (certain, maybe []bool) {
 	certain, maybe = make([]bool, len(accesses)), make([]bool, len(accesses))
 	// propagate follows the reads in `start` back to the writes that may have supplied their values, and marks

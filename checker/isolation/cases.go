@@ -22,10 +22,10 @@ import (
 // forbiddenCycle returns a refutation that consists of one cycle that the isolation level l forbids, or nil if
 // it finds no such cycle. The cycle may rely on the write orders in r.assumed.
 func (r *record) forbiddenCycle(ctx context.Context, l Level) *Refutation {
-	// Search twice. The first search uses only facts that hold at every isolation level. We prefer its cycles,
-	// because they leave no doubt about which anomaly occurred.
+	// Search twice. The first search allows another write between a transaction's read of a key and its write.
+	// We prefer its cycles, because they leave no doubt about which anomaly occurred.
 	//
-	// The second search also assumes that updates are atomic: when a transaction reads a key and then writes
+	// The second search assumes that updates are atomic: when a transaction reads a key and then writes
 	// it, no other write falls in between. Snapshot isolation and stronger levels promise this. The assumption
 	// adds edges, so the second search can find more cycles.
 	for n, r := range []*record{r.withoutAtomicUpdates(), r} {

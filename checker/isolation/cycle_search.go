@@ -159,7 +159,7 @@ func (h *cycleSearch) allows(s Step) bool {
 	}
 	// Avoid a confusing explanation. Say that T1 appended 1, T2 appended 2, and T3 read [1]. If no read ever
 	// returned 2, we still infer the step "T1 before T2", and mark it `unread`. But a cycle with that step does
-	// not mention T3's read, which is the only evidence.
+	// not go through T3, whose read is the only evidence.
 	//
 	// The same violation is clearer as a cycle that goes through T3, by a ReadWrite step. So allow an `unread`
 	// step only when searching for an anomaly that has ReadWrite steps, and not for G0 or G1c.

@@ -249,7 +249,8 @@ func (p *polygraph) searchBackward(node, rankMin int32) {
 }
 
 // reorder repairs the topological order when a new edge, from X to Y, points backward in it. The caller must
-// have collected X and its ancestors in p.ancestors, and Y and its descendants in p.descendants.
+// have collected X and its ancestors in p.ancestors, and Y and its descendants in p.descendants, taking only
+// the nodes from Y to X in the order.
 //
 // reorder moves the first group ahead of the second. It reuses the positions that these nodes already occupy,
 // so no other node moves. It returns the nodes of both groups.

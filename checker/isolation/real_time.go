@@ -6,11 +6,11 @@ import "senkei/history/txn"
 // that began afterwards. An edge for each such pair would take quadratic space. So we build a timeline of
 // auxiliary nodes instead, and attach each transaction to it with two edges.
 //
-// For example, say that T1 and T2 commit, then T3 and T4 begin, and later T5 begins:
+// For example, say that T1 and T2 commit, then T3 and T4 begin, then T3 commits, and then T5 begins:
 //
-//	commit T1 -+
-//	commit T2 -+-> node 1 ---------> node 2
-//	                 +-> start T3      +-> start T5
+//	commit T1 -+        commit T3 -+
+//	commit T2 -+-> node 1 ---------+-> node 2
+//	                 +-> start T3        +-> start T5
 //	                 +-> start T4
 //
 // Transactions share a node if no transaction completed between their beginnings.

@@ -60,8 +60,8 @@ func Removable(model string, core []history.Op) func(history.Op) bool {
 }
 
 // lastOverwriteStart returns a position in the history that limits which writes a read can have seen. The read
-// began at `position`, and returned v. Any write of v that ended before the result had been overwritten by
-// then. For example:
+// began at `position`, and returned v. Any write of v that ended before the result had been overwritten by the
+// time the read began. For example:
 //
 //	write v   |--|
 //	write 2         |--|
@@ -140,10 +140,10 @@ func effectOf(model string, op history.Op) (sees, changes []history.Value, known
 	case f == history.Enqueue || f == history.Push:
 		return []history.Value{input}, []history.Value{input}, hasRules
 	case (f == history.Dequeue || f == history.Pop) && op.Out.Value != history.Absent:
-		// If the dequeue's outcome is unknown, it could have taken any element, so its effect is `known` only
-		// if it succeeded.
 		return []history.Value{op.Out.Value}, []history.Value{op.Out.Value}, hasRules && succeeded
 	case f == history.Dequeue || f == history.Drain || f == history.Pop:
+		// If the dequeue's outcome is unknown, it could have taken any element, so its effect is `known` only
+		// if it succeeded.
 		return found, found, hasRules && succeeded
 	default: // the other updates; the effect of a delete, a string append or a lock is not known
 		// A delete's effect never counts as known, so a certificate cannot leave one out. Say that two deletes

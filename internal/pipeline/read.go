@@ -165,8 +165,8 @@ func load(ctx context.Context, src source, o ReadOptions, stream bool) (*Input, 
 // the verdict, such as an unknown column. The note tells the user what to do about it.
 func adviceOnIgnoredParts(a formats.Account) (notes []string) {
 	for _, part := range a.Decisive() {
-		// Some skipped parts have no remedy, such as a truncated last line. The parser has already reported
-		// those in a.Notes, and we have no advice to add.
+		// Some skipped parts have no remedy, such as the cut-off end of a file. The parser has already
+		// reported those in a.Notes, and we have no advice to add.
 		if part.Remedy != "" {
 			notes = append(notes, part.String())
 		}
