@@ -39,6 +39,8 @@ type Step struct {
 	// Scene is the name of the built-in fault scenario (see [Scenes]) that the step belongs to, or "" for a step
 	// that stands alone. Consecutive scenario steps with the same At form a unit. The harness runs such a unit
 	// as a whole, or skips it if the run is short of time.
+	//
+	// In a scenario's steps, At holds the planned start of the whole scenario rather than of the step.
 	Scene string
 
 	// Led is the node that was the leader when the injection started. It is set only in a run's record of the

@@ -44,7 +44,8 @@ type clientGroup struct {
 }
 
 // newKeyed divides the clients into groups. All clients in a group work on the same key. It also decides what
-// fraction of each client's operations are reads, although a workload without reads ignores that fraction.
+// fraction of each client's operations are reads. A workload without reads ignores that fraction. So does
+// Register, which uses assignRoles instead unless Options.Reads is set.
 func newKeyed(o Options, fresh func() keyGenerator) *keyedPhase {
 	k := &keyedPhase{opsPerKey: o.OpsPerKey, newGenerator: fresh, current: map[string]*clientGroup{}}
 	for _, size := range o.groupSizes() {

@@ -44,7 +44,7 @@ type Result struct {
 	Found  map[string]int `json:"found"`  // number of failed runs, by class of failure
 	// The number of failures of each kind that a black-box test would have found. Such a test cannot see the
 	// nodes' internal state, so it notices only these:
-	//   - a node crashes;
+	//   - a node crashes or floods the network;
 	//   - the clients' history violates consistency;
 	//   - a majority of the nodes does not answer after its faults are healed.
 	Blind map[string]int `json:"blind"`

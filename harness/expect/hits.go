@@ -23,7 +23,7 @@ func (a Availability) hits(s *serviceStats) []checker.Hit {
 	var all []checker.Hit
 	opened, over := s.opened.cumulative(), s.closed.cumulative()
 	for _, step := range a.Applied {
-		// The verdict becomes Unknown if we report a fault during which no operation ran. On a busy machine,
+		// The verdict may become Unknown if we report a fault during which no operation ran. On a busy machine,
 		// that can happen merely because a fault took effect after the clients had stopped. If an earlier fault
 		// of the same kind has been counted, we can do without the late one, so leave it out.
 		isLate := a.ClientsEnd > 0 && step.At >= a.ClientsEnd

@@ -24,9 +24,9 @@ var pageTemplate = sync.OnceValue(func() *template.Template {
 })
 
 var (
-	// Head is the source of the template "head", which writes the start of an HTML page, including its meta
-	// tags. All of Senkei's pages begin with this template. Its data must have a Policy field or method that
-	// gives the page's content security policy.
+	// Head is the source of the template "head", which writes the start of an HTML page, including [Mark]
+	// and the other meta tags. The report and the campaign wall begin with it. Its data must have a Policy field
+	// or method that gives the page's content security policy.
 	Head = asset("head.html")
 	// Style is the report's style sheet. Senkei's other pages use it too.
 	Style = asset("report.css")

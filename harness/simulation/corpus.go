@@ -66,9 +66,9 @@ func readPlan(path string) (Plan, error) {
 // corpusBlockSeeds is how many consecutive seeds [Corpus.Among] gives to fresh plans before it switches to
 // mutated plans, and vice versa.
 //
-// The value is 8 because catalogue.Mixed cycles through eight styles of fresh plan, one per seed. A block of
-// eight seeds gets all of them. If we switched after every seed, the fresh plans would always skip the same
-// four.
+// The value is 8 because catalogue.Mixed cycles through its styles of fresh plan once every eight seeds. A
+// block of eight seeds gets all of them. If we switched after every seed, the fresh plans would never use the
+// styles that belong to odd seeds.
 const corpusBlockSeeds = 8
 
 // Among mixes the corpus into a source of fresh plans. The returned Source alternates in blocks of eight seeds:

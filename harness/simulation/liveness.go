@@ -38,8 +38,8 @@ func (r *runner) runLivenessPhase() (stuck string) {
 // not promise recovery in that case, because a node may still use an old member list, and need votes from
 // members that are gone.
 //
-// Usually the nodes recover anyway. So if they manage to agree on a leader, they get the usual check,
-// awaitRecovery. If they do not, the run is counted in Counts.Unsettled and does not fail.
+// Usually the nodes recover anyway. So if they manage to agree on a leader, and are a majority of its members,
+// they get the usual check, awaitRecovery. Otherwise the run is counted in Counts.Unsettled and does not fail.
 func (r *runner) awaitUncertainRecovery(majority []history.NodeID) (stuck string) {
 	// For this kind of run, the hash that identifies the run is taken here, before we wait for recovery. Saved
 	// failure.json files contain hashes that were taken at this moment, so moving this line would make their

@@ -55,8 +55,8 @@ type Outcome struct {
 	// Class is the kind of failure, such as "linearizability", "I3 leader completeness",
 	// "liveness", "panic" or "unknown". It is empty if the run passed.
 	Class string `json:"class,omitempty"`
-	// The kind of failure that a black-box test would have reported: a crash, an invalid history or a failure to
-	// recover. It is empty if the run had none of these.
+	// The kind of failure that a black-box test would have reported: a crash, a flood of messages, an invalid
+	// history or a failure to recover. It is empty if the run had none of these.
 	//
 	// For example, if a node broke an internal invariant but the clients noticed nothing, then Class names the
 	// invariant, and this field is empty.
@@ -365,10 +365,10 @@ func (r *runner) buildOutcome(stuck string) Outcome {
 	// A run may have several problems, but we report only the most severe one. The cases below are in order of
 	// severity.
 	switch {
-	case o.Finding != nil: // the simulator has already found a serious problem, such as a broken invariant
+	case o.Finding != nil: // the simulator has already found a serious problem: a broken invariant or a crash
 	case o.Blind == ClassLiveness:
 		o.Finding = &sim.Finding{Class: ClassLiveness, At: r.world.Now(), Text: stuck}
-	case o.Blind != "": // a crash or an invalid history, which needs no separate Finding
+	case o.Blind != "": // an invalid history, which needs no separate Finding
 	case r.world.Slight() != nil: // a rule was broken in a minor way, which does no harm by itself
 		o.Finding = r.world.Slight()
 	case r.world.Difference() != nil: // a node merely behaved differently from Senkei's reference node

@@ -73,7 +73,8 @@ type Checker struct {
 // lost in a crash is not a violation if the store's guarantees permit that loss.
 //
 // It returns two verdicts, which are normally the same. If the store permits stale reads, then `lenient`
-// tolerates such reads, while `strict` still counts them as violations.
+// tolerates such reads, while `strict` still counts them as violations. If the run had an [Outage], both verdicts
+// are the lenient one.
 //
 // For a store that promises a weaker consistency model than p, see [Checker.ApplyModel].
 func (c Checker) CheckProperty(
