@@ -185,6 +185,49 @@ func TestSQLTxnUsesRequestedIsolation(t *testing.T) {
 	require.Equal(t, history.Value(`[["r","a",1]]`), runTxnStep(t, sys, at, transaction(readOf("a"))))
 }
 
+func TestFailedCommitUsesRulesOfLastWrite(t *testing.T) {
+	_, at := postgresServer(t)
+	l := newSQLConn("postgres", at.Ports["sql"], credentials{user: "senkei", database: "postgres"})
+	defer l.close()
+	// Make every COMMIT of a write report statement_completion_unknown.
+	for _, statement := range []string{
+		`CREATE FUNCTION doubt() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE SQLSTATE ''40003''; END'`,
+		`CREATE CONSTRAINT TRIGGER doubt AFTER INSERT ON kv INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION doubt()`,
+	} {
+		a, err := l.send(t.Context(), request{statement: statement})
+		require.NoError(t, err)
+		require.Empty(t, a.serverError)
+	}
+	// A read has no effect, so it may count any error as a failure.
+	d := read(t, `system: doubtful
+promise: {consistency: linearizable}
+ports: {sql: 0}
+processes: {server: {binary: /bin/true}}
+clients: {user: senkei, database: postgres}
+objects:
+  store:
+    read: {postgres: SELECT 1, answers: [{is: ok, value: rows.0.0}, {error: ".", is: fail}]}
+    write: {postgres: "INSERT INTO kv VALUES ('a', '1')", answers: [{is: ok}]}
+    append: {postgres: "INSERT INTO kv VALUES ('b', '1')", answers: [{is: ok}, {error: "^40003 ", is: fail}]}
+`)
+	require.Empty(t, d.unsoundFailRules())
+	for _, row := range []struct {
+		name string
+		txn  scriptStep
+		want history.Outcome
+	}{
+		{"a read comes first", transaction(readOf("a"), writeTo("a", "1")), history.Unknown},
+		{"a read comes last", transaction(writeTo("a", "1"), readOf("a")), history.Unknown},
+		{"the last write has a rule", transaction(writeTo("a", "1"), appendTo("b", "1"), readOf("a")), history.Failed},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			_, err := invoke(t, New(d, Options{}), at, history.OnStore, row.txn.Input)
+			require.ErrorContains(t, err, "40003")
+			require.Equal(t, row.want, cluster.OutcomeOf(err))
+		})
+	}
+}
+
 // runConcurrentTxns has concurrent clients each read two registers and write one of them.
 func runConcurrentTxns(ctx context.Context, sys cluster.System, at cluster.Node, prefix string) history.History {
 	const clients, each, onPair = 6, 100, 25

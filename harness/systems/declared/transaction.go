@@ -75,6 +75,19 @@ func (d *Description) checkTransactions() error {
 	return nil
 }
 
+// hasStepwiseTxns reports whether Senkei sends a transaction one micro-operation at a time. It does not if the
+// store takes the whole transaction in one request, or if a client program runs the transaction.
+func (d *Description) hasStepwiseTxns() bool {
+	if d.Program != nil {
+		if _, delegated := d.Program.Objects.get(string(history.OnStore)); delegated {
+			return false
+		}
+	}
+	store, _ := d.Objects.get(string(history.OnStore))
+	_, whole := store.get(string(history.Txn))
+	return len(store) > 0 && !whole
+}
+
 // runTxn runs a transaction's micro-operations in order and commits.
 func (c *client) runTxn(ctx context.Context, at cluster.Node, store Object, in history.Input) (history.Output, error) {
 	ms := slices.Collect(in.Value.Micros())
@@ -107,9 +120,25 @@ func (c *client) runTxn(ctx context.Context, at cluster.Node, store Object, in h
 		}
 	}
 	if a, err := l.end(ctx, true); err != nil || a.serverError != "" {
-		return c.txnControlFailure(first, "commit", at, in, a, err)
+		return c.txnControlFailure(commitQuestion(store, ms), "commit", at, in, a, err)
 	}
 	return history.Output{Value: history.Transaction(ms...)}, nil
+}
+
+// commitQuestion returns the request whose rules classify a failed COMMIT of the transaction ms. That is the
+// transaction's last write or append, or its read if it only reads.
+//
+// A read has no effect, so its rules may count any error as a definite failure, even a timeout. They must not
+// decide the outcome of a transaction that writes.
+func commitQuestion(store Object, ms []history.Micro) *Question {
+	f := history.Read
+	for _, m := range ms {
+		if m.F != history.Read {
+			f = m.F
+		}
+	}
+	operation, _ := store.get(string(f))
+	return &operation.Question
 }
 
 // markNoEffect wraps err with cluster.ErrNoEffect, which marks the operation as a definite failure.

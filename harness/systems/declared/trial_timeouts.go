@@ -50,7 +50,7 @@ func (t *Trial) checkPaused(o history.Object, f history.Func, err error) {
 		//
 		// The first is a transaction that is sent one statement at a time. It cannot take effect, because the
 		// client never got as far as the commit.
-		isStepwiseTxn := o == history.OnStore && t.d.Program == nil
+		isStepwiseTxn := o == history.OnStore && t.d.hasStepwiseTxns()
 		// The second exception is a request that was never sent, and so certainly had no effect. That can happen
 		// when the paused node stalls the handshake of a new connection.
 		wasNotSent := len(t.exchanges) == 0 || strings.HasPrefix(t.finalExchange().Answer, noAnswerPrefix)
