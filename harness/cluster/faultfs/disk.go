@@ -151,7 +151,7 @@ func (d *Disk) handleSyncCall(caller, fd int) {
 		return // syncfs of another file system
 	}
 	// If the thread has already closed fd, we cannot tell which file system it synced, and must guess. If the
-	// thread has never opened a file on this disk, we assume that it synced a different file system.
+	// thread has opened nothing on this disk since the last mount, we assume that it synced a different file system.
 	if !isOpen && fd >= 0 && !d.openers[caller] {
 		return // syncfs by a thread that never used this disk
 	}

@@ -121,8 +121,8 @@ func (w *World) nextServerID(st *slot) raft.ID {
 	}
 }
 
-// isDiskNeeded reports whether the cluster needs the disk of s, because a majority of the voters would no
-// longer have intact disks without it. During a membership change, servers may disagree about who the voters
+// isDiskNeeded reports whether the cluster needs the disk of s, because without it the voters with intact
+// disks would not be a majority. During a membership change, servers may disagree about who the voters
 // are, so it checks every Raft configuration that may be in use.
 func (w *World) isDiskNeeded(s *server) bool {
 	for _, c := range w.program.configurations() {

@@ -10,9 +10,9 @@ import (
 
 // watchStream is a long-lived connection on which the store sends us changes.
 //
-// Each watch operation in the history reads one batch of changes from the stream. If the next operation starts
-// at the revision where the previous one ended, it reuses the stream. The stream therefore stays open across
-// faults, as it would in a real client.
+// A watch operation in the history reads batches of changes from the stream until it has caught up. If the next
+// operation starts at the revision where the previous one ended, it reuses the stream. The stream therefore stays
+// open across faults, as it would in a real client.
 type watchStream struct {
 	query     kv.Query
 	lastEvent uint64 // revision of the latest event, or the starting revision

@@ -307,8 +307,9 @@ func (j *Judge) updateTally() {
 	}
 }
 
-// recordLeaderContact records when the server last heard from a leader. Until one election timeout has passed
-// since that moment, the server must grant no votes, because the leader's read lease relies on it.
+// recordLeaderContact records when the server last heard from a leader. If read leases are enabled, the server
+// must grant no votes for one election timeout after that moment, except in a leadership transfer, because the
+// leader's lease relies on it.
 func (j *Judge) recordLeaderContact() {
 	v, timeout := &j.voter, j.cfg.ElectionTimeout
 	for i := range j.inputs {

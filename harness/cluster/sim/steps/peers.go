@@ -203,7 +203,7 @@ func (j *Judge) predictSnapshotChunk(p *peer) {
 	l, b := j.lead, j.before
 	switch {
 	case !j.heardRecently(p):
-		// The leader sends nothing to a silent peer.
+		// The leader sends no chunks to a silent peer.
 	case l.snapshot < max(1, b.base.Index):
 		// All peers share one snapshot. The leader has none, or has compacted its log past it, so it takes a
 		// new one and sends the first chunk.

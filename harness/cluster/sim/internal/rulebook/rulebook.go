@@ -103,7 +103,7 @@ func ByID(id string) Rule {
 // releases saved. The argument is the rule as it was saved: the old ID, a space and the name.
 //
 // Only design rules have changed their IDs. Their prefix went from "I" to "D", so the rule that was saved as "I42
-// role transitions" is now D42.
+// elections follow the rules" is now D42. The name is ignored, because it may have changed too.
 func (r Rule) Succeeds(key string) bool {
 	number, isDesign := strings.CutPrefix(r.ID, "D")
 	return isDesign && strings.HasPrefix(key, "I"+number+" ")
