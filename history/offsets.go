@@ -45,13 +45,11 @@ type logSummary struct {
 	//   - Offsets grew over time, as they should: the append that got 100 finished before the append that got
 	//     102 began.
 	hasTrustedOffsets bool
-	// skipsOffsets is set if a poll shows that the store leaves gaps between offsets. For example, appends
-	// returned the offsets 0, 2 and 4, and a poll from 0 returned those three entries with nothing between
-	// them.
+	// skipsOffsets is set if a poll shows that the store leaves gaps between offsets. Say that appends of a, b and
+	// c returned the offsets 0, 2 and 4, and a poll from 0 returned [a, b, c]. Without gaps, b would be at offset 1
+	// and c at 2, so both got a higher offset than their place in the poll implies.
 	//
-	// Without gaps, that poll's entries would have had the offsets 0, 1 and 2, so two of the offsets are too
-	// high. We set skipsOffsets only if one poll has at least two such entries, because a single one may be a
-	// bug in the store.
+	// One poll must show at least two such entries, because a single one may be a bug in the store.
 	skipsOffsets bool
 }
 

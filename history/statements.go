@@ -150,8 +150,10 @@ func (a *Assembler) mergeStatements() error {
 	return nil
 }
 
-// checkSharedIDs adds a note to the history if several clients use the same transaction id. The user may expect
-// all statements with that id to form one transaction, but we make a separate transaction for each client.
+// checkSharedIDs adds a note to the history if several clients use the same transaction id. The user may expect all
+// statements with that id to form one transaction, but we make a separate transaction for each client.
+//
+// A history that names no clients (History.Anonymous) gets no note, because its statements are grouped by id alone.
 func (a *Assembler) checkSharedIDs() {
 	clients := map[string]string{}
 	for i := range a.h.Ops {

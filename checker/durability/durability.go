@@ -224,8 +224,8 @@ func describeFailover(leaders []history.LeaderChange, write, read history.Op) (s
 			led, l.Node, textfmt.RelativeTime(l.Time-write.End, "later"))
 		return []string{text}, write.Invoke, l.Position
 	case next > 1:
-		// The leader did not change between the write and the read, so describe the last leader change before
-		// the write. That one matters because a deposed leader may still acknowledge writes.
+		// The leader did not change between the write and the read, so describe the last leader change before the
+		// write completed. That one matters because a deposed leader may still acknowledge writes.
 		l := leaders[next-1]
 		text := fmt.Sprintf("The leader was %s, which had taken over from %s %s.",
 			l.Node, leaders[next-2].Node, textfmt.RelativeTime(write.End-l.Time, "before"))

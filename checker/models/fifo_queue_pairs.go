@@ -363,7 +363,8 @@ func (p *pairing) isSafeChoice(next pair) bool {
 	}
 	// If `put` and `take` go next, every remaining dequeue that found the queue empty has to follow `take`. That
 	// may be too late if some enqueue ended before `take` began, because the queue may not be empty again in time.
-	// So do not commit in that case, if such a dequeue began early enough to go first instead.
+	// In that case the choice is unsafe if such a dequeue might go first instead. We assume that it might if it
+	// began before the later of the ends of `put` and `take`.
 	emptyMayIntervene := p.empty < len(p.empties) &&
 		p.ops[p.empties[p.empty]].Invoke < max(put.Complete, take.Complete)
 	if take.Invoke > firstEnqueueEnd && emptyMayIntervene {

@@ -44,12 +44,12 @@ func newOrigins(ops []history.Op) origins {
 	return o
 }
 
-// find counts the operations that could have left the key holding v, and returns that count as n. For "ab", these
-// are the operations that store "ab", and the appends of "b" or "ab".
+// find returns n, the number of operations that could have left the key holding v. For "ab", it counts the
+// operations that store "ab", and the appends of "b" or "ab".
 //
-// The other two results are set only if there is exactly one such operation, and it is an append. `position` is
-// then the append's position in the history, and `before` is the value that it extended, such as "a" for an append
-// of "b". Otherwise `position` is noIndex.
+// If the only such operation is an append, find also returns its position in the history, and the value that the
+// key held before it. If "ab" can only come from an append of "b", for example, `before` is "a". In all other
+// cases, `position` is noIndex.
 func (o origins) find(v history.Value) (n, position int, before history.Value) {
 	n, position = o.stored[v], noIndex
 	text, isText := v.Text()

@@ -30,9 +30,9 @@ func (Log) Explain(ops, essential []history.Op, _ history.Op) []string {
 	if len(essential) == 1 || !isEmptyPoll {
 		return explainDuplicate(ops, essential, "appended")
 	}
-	// The last operation is a poll that returned nothing, which means that the log had not reached the requested
-	// offset. If all the other operations are appends that ended before the poll began, they show that the log was
-	// longer. (A poll that returns entries says nothing about where the log ends, because it may stop early.)
+	// The last operation is an empty poll, which claims that the log had no entry yet at the requested offset. We
+	// can explain the violation if all the other operations are appends that ended before the poll began: they show
+	// that the log was already longer.
 	others := essential[:len(essential)-1]
 	if !allHaveFunc(others, history.Append) || !allBefore(others, last) {
 		return nil

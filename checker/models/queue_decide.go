@@ -203,11 +203,12 @@ func proofAround(ops []history.Op, positions ...int) []int {
 	return proofForElements(ops, elements, empties)
 }
 
-// proofForElements builds a proof from all operations on the given elements, plus the empty dequeues at the
-// positions in `empties`.
+// proofForElements returns the positions of the operations that prove a violation involving the given elements:
 //
-// If one of the elements was never returned, an indeterminate dequeue or drain may have taken it. The proof
-// then includes those operations too, unless they began too late to matter.
+//   - The enqueues of those elements, except failed ones, and the dequeues and drains that returned them.
+//   - The dequeues at the positions in `empties`, which found the queue empty.
+//   - If one of the elements was never returned, the dequeues and drains of unknown outcome that may have taken
+//     it. These count only if they began before the last of the removals above ended.
 func proofForElements(ops []history.Op, elements []history.Value, empties []int) []int {
 	proof := slices.Clone(empties)
 	returned := make(map[history.Value]bool, len(elements)) // by element: whether an operation returned it
@@ -278,7 +279,8 @@ func indeterminateRemovalsBefore(ops []history.Op, time int) []int {
 
 // assignUnreturned decides which elements were taken by the dequeues of unknown outcome, and returns a copy of
 // q.elements that records the choice. It chooses among the elements that no operation returned. The dequeue that
-// began first takes the oldest of them, and so on, until the dequeues run out.
+// began first takes the oldest of them, and so on, until the dequeues run out. If q.drainTakesAny is set, only the
+// dequeues that began before the drain of unknown outcome get a turn, and that drain takes all the rest.
 //
 // If any choice makes the history legal, this one does. Say that 1 was enqueued before 2, and neither was returned.
 // A result that requires 2 to be gone, such as a dequeue that finds the queue empty, requires 1 to be gone too. So

@@ -31,8 +31,9 @@ type drain struct {
 // fineTimeScale subdivides the history's time. An operation that drains a queue removes all elements between
 // two events, but a FIFO check still needs to know in which order those elements left.
 //
-// Think of a fine time as a number such as 7.2, which means the second substep after time 7. If a drain
-// returns [a, b] just after time 7, then a leaves at 7.1, b leaves at 7.2, and the drain finishes at 7.3.
+// Think of a fine time as a number such as 7.2, which means substep 2 after time 7. If the first drain returns
+// [a, b] just after time 7, then a leaves at 7.1, b leaves at 7.2, and the drain finishes at 7.3. The next drain
+// does not start again at substep 1, but continues with higher substeps.
 type fineTimeScale struct{ lastSubstep int } // the highest substep, later than those of all drains
 
 // fineTime encodes a time in the history, and a substep after that time, as one integer. The results sort by
@@ -103,8 +104,9 @@ func (q *queueHistory) placeDrains(ops []history.Op, held []queueElement) *model
 			return violation
 		}
 	}
-	// Then order the drains among themselves. A drain must be postponed if, at its time, the queue holds an element
-	// that another drain returned.
+	// Then order the drains among themselves. Take a drain d that can go first. Another drain that is set to take
+	// effect before d, but after one of d's elements was certainly enqueued, would have returned that element too.
+	// So postpone that drain until d has taken effect.
 	for left := slices.Clone(q.drains); len(left) > 0; {
 		next := nextReadyDrain(left)
 		if next == noIndex {

@@ -230,9 +230,8 @@ func (t explanation) explainOldRevision() []string {
 		for _, early := range t.essential {
 			newer, known := valueAfter(early)
 			older, knownToo := valueAfter(late)
-			// A delete's revision is weak evidence, because deleting an absent key may return any revision. If only
-			// two operations contradict each other, the explanation has to use both. If there are more, skip the
-			// delete, and look for a better pair.
+			// Deleting an absent key may return any revision, so a delete's revision is weak evidence. Skip a pair
+			// that includes a delete, unless the violation consists of that pair alone.
 			hasDelete := early.In.F == history.Delete || late.In.F == history.Delete
 			if hasDelete && len(t.essential) > 2 {
 				continue

@@ -88,8 +88,8 @@ uses. If you interrupt the command, the Job continues, and the same command find
 // run runs the shards that --shard selects, on this machine or on Kubernetes. It then merges the results into
 // result.json and prints a summary.
 //
-// A shard that already has a result is skipped. A local campaign makes one exception: it reruns a shard whose
-// inputs, such as the binaries, have changed since then (see fingerprint.OfShard).
+// A shard is skipped if it has a saved result from the same campaign and the same Senkei version. On this machine,
+// the shard's inputs, such as the binaries, must be unchanged too (see fingerprint.OfShard).
 func (f *campaignFlags) run(cmd *cobra.Command, c campaign.Campaign) error {
 	share, ok := campaign.ParseShare(f.share)
 	if !ok {

@@ -80,8 +80,8 @@ func (f *campaignFlags) attach(cmd *cobra.Command, job string) error {
 	return f.run(cmd, c)
 }
 
-// runOnPods runs the selected shards as a Kubernetes Job, and returns their results. A shard that already has
-// a result in dir is not run again, and its saved result is returned.
+// runOnPods runs the selected shards as a Kubernetes Job, and returns their results. If dir has a shard's result
+// from the same campaign and the same Senkei version, that result is returned, and the shard is not run again.
 func (f *campaignFlags) runOnPods(
 	cmd *cobra.Command, c campaign.Campaign, dir shards.Dir, selected []campaign.Shard, progress *campaignProgress,
 ) (all []campaign.Result, err error) {

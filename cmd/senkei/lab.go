@@ -141,8 +141,8 @@ failure is shrunk and can be opened in the player.`,
 	return cmd
 }
 
-// printLabFinding prints why the user's solution to a lab failed: it either broke a rule or did not compile.
-// It also prints how many functions the user has yet to write. It returns the exit code as an error.
+// printLabFinding prints why the user's solution to a lab did not pass: it broke a rule, did not compile, or could
+// not be judged. It also prints how many functions the user has yet to write. It returns the exit code as an error.
 func printLabFinding(out io.Writer, w labs.Work, f labs.Finding) error {
 	heading, code := "INVALID", exitInvalid
 	if f.Unknown {

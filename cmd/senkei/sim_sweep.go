@@ -98,8 +98,8 @@ func sweepProgressText(t *sweep.Tally) string {
 	return text
 }
 
-// printTally prints the sweep's result, and returns the exit code as an error. The same seeds and the same
-// code always give the same text.
+// printTally prints the sweep's result, and returns the exit code as an error. If all seeds ran, the same seeds,
+// flags and code give the same text.
 //
 // With --corpus, printTally has a side effect: it may add plans from this sweep to the corpus. See
 // sweep.Config.Learns.

@@ -83,7 +83,8 @@ func withoutEscaping(w io.Writer) io.Writer {
 	return w
 }
 
-// terminalWidth returns the width in columns of the terminal behind w, or 0 if w is not a terminal.
+// terminalWidth returns the width in columns of the terminal behind w, or 0 if w is not a terminal that accepts
+// escape sequences.
 func terminalWidth(w io.Writer) int {
 	f, ok := withoutEscaping(w).(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) || !enableEscapes(f) {

@@ -124,8 +124,9 @@ type DiskDamage struct {
 	// Lost describes the unsynced data that the last power cut destroyed. With real nodes, it describes the damage
 	// to a test file. The runtime writes that file before the cut, and leaves half of it unsynced.
 	Lost string
-	// LossErr is nil if the disk shows that a power cut took effect: synced data survived, and unsynced data
-	// was lost. Otherwise it says why a cut cannot be confirmed, for example because there has been none.
+	// LossErr is nil if a power cut is confirmed, and otherwise says why it is not. On a real disk, the test file
+	// must have kept its synced half and lost some of the rest. A simulated disk only has to have lost power at
+	// least once.
 	LossErr error
 }
 

@@ -120,7 +120,8 @@ func role(d nemesis.Damage, roles cluster.Roles, leader history.NodeID) string {
 	}
 }
 
-// cutOff returns the nodes that the network damage d isolates from their peers.
+// cutOff returns the nodes that the network damage d isolates from their peers. Slow, lossy and reordering links
+// count too, not only cut ones.
 func cutOff(d nemesis.Damage, nodes []history.NodeID) []history.NodeID {
 	var off []history.NodeID
 	for _, n := range nodes {

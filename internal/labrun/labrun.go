@@ -55,8 +55,8 @@ func (s Solution) run(args ...string) error { return s.exec(s.senkei, s.dir, arg
 
 // Simulate runs the solution in simulated clusters, one for each of the seeds, such as "1-300".
 //
-// If the simulation fails, Simulate returns its error together with the path of the first failure.json that it
-// saved. The path is relative to the working copy. It is empty if no failure was saved.
+// If the simulation fails, Simulate returns its error together with the path of a failure.json that it saved, or ""
+// if it saved none. The path is relative to the working copy. Of several files, it returns the first by name.
 func (s Solution) Simulate(seeds string) (failure string, err error) {
 	began := time.Now()
 	simErr := s.run("sim", "--seeds", seeds, "--keep", "1", "--rules", rules)

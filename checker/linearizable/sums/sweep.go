@@ -64,9 +64,8 @@ type openAdd struct {
 // is illegal. If they allow one, that proves nothing.
 const relaxedMode = 0
 
-// selectionsPerWidth converts the width of a beam search to the number of alternatives that it keeps. Many
-// different sets of additions can add up to a read's result. A search of width 1 keeps this many of them, a
-// search of width 4 keeps four times as many, and so on.
+// selectionsPerWidth sets the size of the beam. For each read result, a beam search keeps at most
+// selectionsPerWidth × sweep.width of the sets of additions that add up to that result.
 const selectionsPerWidth = 16
 
 // A beam search keeps only some of the sets of additions that add up to each read's result. If it gets stuck at

@@ -7,9 +7,10 @@ import (
 	"senkei/history"
 )
 
-// Zones decides in O(n log n) whether the operations on a register are linearizable, provided that no value
-// was written twice (Gibbons and Korach, "Testing shared memories", SIAM Journal on Computing 26, 1997,
-// section 4, for reads and writes). The general problem is NP-complete.
+// Zones decides in O(n log n) whether the operations on a register are linearizable, provided that no value was
+// written twice (Gibbons and Korach, "Testing shared memories", SIAM Journal on Computing 26, 1997, section 4, for
+// reads and writes). The register's initial value counts as written once already. The general problem is
+// NP-complete.
 //
 // # Chains
 //
@@ -20,9 +21,9 @@ import (
 //
 // The history is therefore not linearizable in any of these cases:
 //
-//   - An operation observes a value that was never written.
-//   - Two swaps replace the same value.
-//   - Swaps link values into a ring.
+//   - An operation observes a value that was never written, and is not the initial value.
+//   - Two swaps that are known to have taken effect replace the same value.
+//   - Swaps that are known to have taken effect link values into a ring.
 //   - A chain puts operation X before operation Y, but Y ended before X began.
 //
 // # Zones

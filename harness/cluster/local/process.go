@@ -86,12 +86,13 @@ func (p *process) wait(tree *reaper.Tree, program processes.Process) {
 		if stopping {
 			return // the other members get their grace period
 		}
-		// This callback runs for one of two reasons: the program has failed, or the helper process that it runs
-		// under has died. Either way, kill whatever is left. We can ignore a failed kill, because
-		// node.checkSurvivors reports any process that still listens on the node's ports.
+		// The program has failed, or its reaper (the helper process) has died. Kill whatever is left.
 		//
-		// If the program is alive, the reason must be a dead helper. killMembers would then find nothing, because
-		// it looks for the helper's descendants. So kill the program and its descendants directly.
+		// killMembers kills the reaper's descendants, so it finds nothing once the reaper is dead. The program may
+		// then still be alive, and killFamily kills it and its descendants directly.
+		//
+		// Errors are ignored, because node.checkSurvivors reports any process that still listens on the node's
+		// ports.
 		if program.Lives() {
 			_ = killFamily(context.Background(), program.ID)
 		}

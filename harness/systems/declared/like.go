@@ -113,6 +113,12 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 // Most top-level fields are inherited whole or not at all. The sections "promise", "times", "clients" and
 // "objects" are instead inherited entry by entry. For example, d can set times.hold and still inherit
 // times.recover.
+//
+// These fields are not inherited:
+//
+//   - "system" and "about". If d omits "system", it is set to d's "like".
+//   - The note of the promise, if d sets any part of "promise".
+//   - "nodes", "ports", "processes", "ready", "quorum" and "endpoints", if d has roles.
 func (d *Description) inherit(base *Description) {
 	if !reflect.ValueOf(d.Promise).IsZero() {
 		base.Promise.Note = Word{} // the base's note is about the base's promise, which d overrides

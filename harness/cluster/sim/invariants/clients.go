@@ -392,11 +392,12 @@ func formatFields(v any) string {
 // session. Rule I13 (trueReplies) covers the refusal of a command that has a session.
 var noExtraCommits = rulebook.ByID("I32")
 
-// consumeSubmission checks the rule noExtraCommits when the command c is committed or definitely refused. `hash`
-// is the hash of the log entry that holds c.
+// consumeSubmission checks the rule noExtraCommits for the command c, whose hash (see hashCommand) is `hash`. It is
+// called when c is committed. If c has no session, it is also called when c is definitely refused.
 //
-// l.pending counts how often clients have submitted each command. Every commit or refusal uses up one submission,
-// so the rule is broken if the count drops below zero. That is only a warning, and the other checks continue.
+// l.pending counts how often clients have submitted each command. Each call uses up one submission, so the rule is
+// broken if the count drops below zero. That is only a warning, and the other checks continue. A kv.Expire command
+// is exempt, because the leader proposes it without a client.
 func (l *Ledger) consumeSubmission(sv *server, c *kv.Command, hash uint64) {
 	if c.Op == kv.Expire {
 		return

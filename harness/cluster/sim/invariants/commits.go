@@ -79,7 +79,7 @@ func (l *Ledger) countReplicas(c raft.Configuration, index, term uint64) (held, 
 }
 
 // holds reports whether the entry with this index and term is on the server's disk. If the disk was wiped, it
-// reports whether the server had acknowledged the entry before the wipe.
+// reports whether the server had acknowledged that entry, or any entry in a later term, before the wipe.
 func (sv *server) holds(index, term uint64) bool {
 	if sv.disk == nil {
 		// This server's disk has been wiped. If the server acknowledged the entry before that, the leader is

@@ -36,7 +36,7 @@ type promises struct {
 	durable        uint64 // the highest term that its disk was seen to hold
 	acked          uint64 // the highest Match sent in term ackedIn
 	ackedIn        uint64 // the latest term that it acknowledged entries in
-	ackedEntryTerm uint64 // the term of the entry at index acked, or 0 if unknown
+	ackedEntryTerm uint64 // the term of the entry at index acked, or of the log's base if it was compacted
 }
 
 // checkMessage checks that a message agrees with the sender's earlier messages and with the state on its disk.

@@ -38,7 +38,7 @@ type Ledger struct {
 	voteRequests []candidacy
 	// `permits` holds the messages that allow a server to campaign: granted pre-votes and TimeoutNow messages.
 	permits     []campaignPermit
-	pending     map[uint64]int // requests not yet committed or refused, by command hash
+	pending     map[uint64]int // unused submissions, by command hash; see consumeSubmission
 	leaders     []leadership   // in ascending order of terms
 	termCommits []termCommit   // in ascending order of terms
 	seen        entryIndex
@@ -145,8 +145,8 @@ func (l *Ledger) Difference() *Violation { return l.difference }
 // Floor returns the highest log index that has been acknowledged to any client. A linearizable read that
 // begins now must reflect at least this index.
 //
-// A reply to a write acknowledges the index of the write's entry. A reply to a linearizable read acknowledges
-// the server's applied index.
+// A reply to a write or a membership change acknowledges the index of its entry. A reply to a linearizable read
+// acknowledges the server's applied index.
 func (l *Ledger) Floor() uint64 { return l.floor }
 
 // Expired returns the index of the latest entry that expired a lease, or 0.
