@@ -31,6 +31,8 @@ const KeepsNothing = promise.KeepsNothing
 //
 // Say that A is already down, and a fault kills B, the only other node. The outage starts when that fault
 // begins, since we do not know exactly when B stopped. It ends when A or B is restarted.
+//
+// Outages are stored in a run's test.json, so the JSON names must not change (see docs/compatibility.md).
 type Outage struct {
 	From Duration `json:"from"`
 	To   Duration `json:"to"`

@@ -9,6 +9,8 @@ import (
 )
 
 // Replays counts how often a run was replayed, and how many of the replays reproduced the violation.
+//
+// It is stored in a run's replays.json, so the JSON names must not change (see docs/compatibility.md).
 type Replays struct {
 	Tries int `json:"tries"`
 	Found int `json:"found"`

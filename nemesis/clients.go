@@ -10,6 +10,10 @@ import (
 	"senkei/history"
 )
 
+// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
+// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
+// the plans of existing seeds.
+
 // Clients is a fault that cuts the clients off from the target nodes. The links between nodes stay intact.
 type Clients struct {
 	Targets Targets `yaml:"targets" json:"targets"`

@@ -10,6 +10,10 @@ import (
 	"senkei/history"
 )
 
+// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
+// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
+// the plans of existing seeds.
+
 // Clock is a fault that skews the clocks of its targets. Exactly one of Jump and Rate is set.
 type Clock struct {
 	Targets Targets `yaml:"targets" json:"targets"`
@@ -26,6 +30,8 @@ type Clock struct {
 	Rate int `yaml:"rate,omitempty" json:"rate,omitempty"`
 }
 
+// The range of clock rates and strobe periods that a schedule may ask for. Narrowing it would reject existing
+// schedules.
 const (
 	rateMax   = 1000
 	strobeMin = time.Millisecond

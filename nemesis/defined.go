@@ -15,6 +15,10 @@ import (
 // This file implements user-defined faults, called "defined faults" in this package. The user supplies a
 // command that injects the fault, and optionally commands that heal it and confirm its effect. Each command
 // runs once per target node.
+//
+// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
+// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
+// the plans of existing seeds.
 
 // Effect says what a user-defined fault does to its targets. The user declares it, because Senkei infers
 // nothing from the fault's name. Senkei relies on the Effect when it checks a run.
@@ -36,6 +40,8 @@ const (
 //
 // The commands that inject and heal the fault are deliberately kept elsewhere. That way, reading a stored run
 // can never execute them.
+//
+// Definitions are stored in a run's test.json, so the JSON names must not change (see docs/compatibility.md).
 type Definition struct {
 	Name      string `json:"name"`
 	Effect    Effect `json:"effect,omitempty"`

@@ -9,6 +9,10 @@ import (
 	"senkei/harness/cluster"
 )
 
+// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
+// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
+// the plans of existing seeds.
+
 // Delay is a fault that adds latency to links. Each packet is held back for Delay ± Jitter.
 type Delay struct {
 	Route  `yaml:",inline"`
@@ -18,6 +22,7 @@ type Delay struct {
 	Distribution cluster.Distribution `yaml:"distribution,omitempty" json:"distribution,omitempty"`
 }
 
+// The range of delays that a schedule may ask for. Narrowing it would reject existing schedules.
 const (
 	delayMin = time.Millisecond
 	delayMax = time.Minute

@@ -11,6 +11,10 @@ import (
 	"senkei/history"
 )
 
+// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
+// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
+// the plans of existing seeds.
+
 // Disk is a fault that makes its targets' disks misbehave, for example by being slow or full. The Trouble
 // field selects how.
 //

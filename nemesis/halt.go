@@ -11,6 +11,10 @@ import (
 // This file implements the faults that stop a node. They share one generic type, Halt. To add such a fault,
 // define an empty type that implements haltMethod. Then create its Kind with haltKind, and add that
 // to Kinds.
+//
+// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
+// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
+// the plans of existing seeds.
 
 // These faults stop their targets for a while.
 type (

@@ -8,6 +8,10 @@ import (
 	"senkei/history"
 )
 
+// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
+// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
+// the plans of existing seeds.
+
 // CPU is a fault that throttles its targets to a fraction of one processor.
 type CPU struct {
 	Targets Targets `yaml:"targets" json:"targets"`
@@ -21,6 +25,9 @@ type Memory struct {
 	MiB     int     `yaml:"mib" json:"mib"` // 6 to 1,000,000
 }
 
+// The limits that a schedule may ask for. cpuMax is below 100%, which a probe could not tell from no limit. memoryMin
+// is the smallest limit that Docker accepts, and memoryMax is just below the 1 TiB that the Docker runtime uses to mean
+// no limit. Narrowing a range would reject existing schedules.
 const (
 	cpuMax    = 90
 	memoryMin = 6

@@ -12,6 +12,10 @@ import (
 	"senkei/history"
 )
 
+// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
+// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
+// the plans of existing seeds.
+
 // Shape selects which links a Partition cuts.
 type Shape string
 

@@ -6,6 +6,10 @@ import (
 	"senkei/harness/cluster"
 )
 
+// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
+// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
+// the plans of existing seeds.
+
 // Replace permanently destroys its targets and their disks. It replaces each target with a blank server,
 // which keeps the target's history.NodeID but joins the cluster under a new member name. The fault is over
 // once the new servers are voters, so there is nothing to heal and the step's duration is 0.

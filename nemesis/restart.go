@@ -9,6 +9,10 @@ import (
 	"senkei/history"
 )
 
+// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
+// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
+// the plans of existing seeds.
+
 // Restart kills its targets and restarts them immediately. The fault is over once all targets serve again, so
 // there is nothing to heal and the step's duration is 0.
 type Restart struct {

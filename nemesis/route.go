@@ -12,6 +12,9 @@ import (
 	"senkei/history"
 )
 
+// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
+// docs/compatibility.md). Changing the random draw here changes which links an existing seed picks.
+
 // Route selects the links that a fault affects. It either names nodes, whose links are then affected, or lists
 // the links one by one.
 //

@@ -11,6 +11,10 @@ import (
 	"senkei/harness/cluster"
 )
 
+// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
+// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
+// the plans of existing seeds.
+
 // Traffic degrades links in several ways at once. The faults Delay, Loss and so on each apply only one of these
 // effects.
 type Traffic struct {

@@ -6,6 +6,9 @@ import (
 	"senkei/history"
 )
 
+// The random draws in this file share View.Rand with the workload. Changing their number or order changes both the
+// timing and the operations that existing seeds produce.
+
 // failureBackoff is how long a client waits after an unsuccessful operation. The wait keeps the client from hammering a
 // node that is down.
 const failureBackoff = 50 * time.Millisecond

@@ -7,6 +7,9 @@ import (
 	"senkei/history"
 )
 
+// The JSON names in this file are the format of certificate files. Certificates of earlier releases must stay readable,
+// so the names must not change (see docs/compatibility.md).
+
 // Certificate holds a verdict and its proof for each key of a history.
 type Certificate struct {
 	// Model is the ID of the sequential specification, such as "fifo-queue".

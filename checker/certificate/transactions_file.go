@@ -31,6 +31,8 @@ const (
 
 // transactionsHead is the first line of a certificate about isolation levels. It reuses the header of a
 // linearizability certificate, and adds the initial values of the keys.
+//
+// Certificates of earlier releases must stay readable, so the JSON names must not change.
 type transactionsHead struct {
 	// This kind of certificate has one line for each isolation level, and reuses the field head.Keys to store
 	// the number of levels.

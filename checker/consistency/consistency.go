@@ -26,6 +26,9 @@ const (
 )
 
 // Judgement holds one verdict for each model, strongest first.
+//
+// A Judgement is stored in result.json, so its JSON names and those of Verdict must not change (see
+// docs/compatibility.md).
 type Judgement struct {
 	Verdicts []Verdict `json:"verdicts"`
 }

@@ -13,6 +13,8 @@ import (
 
 // Explanation is a human-readable explanation of a violation, in standard database terms.
 // Examination.Describe builds it from a Refutation.
+//
+// `senkei check --json` prints explanations as part of a Report, so the JSON names in this file must not change.
 type Explanation struct {
 	Name string `json:"name"` // such as "write skew (G2-item)"
 	// The transactions involved, under the names that Sentences uses.

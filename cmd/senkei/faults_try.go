@@ -111,6 +111,8 @@ func newFaultTable(out io.Writer, system string, asJSON bool) *faultTable {
 }
 
 // faultRow is the JSON form of a row. Times are in milliseconds.
+//
+// It is the output of --json, which users' scripts read, so the JSON names must not change.
 type faultRow struct {
 	Runtime     string  `json:"runtime"`
 	System      string  `json:"system"`

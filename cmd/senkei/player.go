@@ -9,6 +9,9 @@ import (
 	"io"
 )
 
+// Only release binaries embed the page of `senkei play`. They are built with the tag "player". Other builds get
+// embeddedPage from player_none.go, so keep the two in step.
+
 //go:embed senkei-play.html.gz
 var packedPage []byte
 

@@ -39,6 +39,9 @@ type FaultSource interface {
 
 // FaultCommands holds the commands of one fault on one node. Each command is a program with its arguments, and is run
 // without a shell.
+//
+// The commands are saved as JSON in the records of unhealed faults. A later version of `senkei heal` may read those
+// records, so the JSON names must not change.
 type FaultCommands struct {
 	Dir    string   `json:"dir"` // working directory
 	Inject []string `json:"-"`

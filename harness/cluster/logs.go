@@ -8,6 +8,8 @@ import (
 
 // LogChecks specifies which log lines and failed assertions make a run fail, in addition to the usual signs
 // of a crash.
+//
+// The checks are stored in a run's test.json, so the JSON names must not change (see docs/compatibility.md).
 type LogChecks struct {
 	Fail  []string `json:"fail,omitempty"`  // regular expressions for log lines that fail the run
 	Allow []string `json:"allow,omitempty"` // regular expressions for log lines that never fail the run

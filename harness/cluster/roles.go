@@ -24,6 +24,8 @@ type RoleView interface {
 }
 
 // Role is a group of nodes that run the same programs. Faults can hit the nodes of every role.
+//
+// Roles are stored in a run's test.json, so the JSON names must not change (see docs/compatibility.md).
 type Role struct {
 	Name  string           `json:"name,omitempty"` // may be empty if it is the only role
 	Nodes []history.NodeID `json:"nodes"`

@@ -291,6 +291,9 @@ type Times struct {
 func SystemAs[T any](s System) (T, error) { return unwrapAs[T](s) }
 
 // Status is one node's view of the cluster. Fields that a system does not report stay zero.
+//
+// Statuses are stored in a run's observations.jsonl, so the JSON names of Status and Member must not change (see
+// docs/compatibility.md).
 type Status struct {
 	Node   history.NodeID `json:"node"`
 	Leader history.NodeID `json:"leader,omitempty"` // empty if unknown

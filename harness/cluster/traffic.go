@@ -10,6 +10,9 @@ import (
 // Traffic describes how a Shaper degrades a link. The fields Loss, Duplicate, Reorder and Corrupt are
 // percentages from 0 to 100. They apply to packets, or to whole messages if the runtime has no packets. To
 // add a kind of degradation, also add its Capability to Traffic.Needs.
+//
+// The harness sends a Traffic as JSON to the agent, which may come from a different build, so the JSON names must not
+// change.
 type Traffic struct {
 	Delay        time.Duration `json:"delay,omitempty"`  // added to the normal latency
 	Jitter       time.Duration `json:"jitter,omitempty"` // maximum random delay added to Delay

@@ -22,6 +22,8 @@ import (
 const Name = "expectations"
 
 // Expectation is one condition that a step of the schedule requires of the run.
+//
+// Expectations are stored in a run's test.json, so the JSON names must not change (see docs/compatibility.md).
 type Expectation struct {
 	// Step is the step's number, from 1. It is also the ID of the step's fault in the history.
 	Step int `json:"step"`

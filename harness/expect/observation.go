@@ -13,6 +13,8 @@ import (
 
 // Observation is one node's answer to a status poll, and one line of observations.jsonl. A poll queries all nodes
 // together, so the observations of one poll have the same start time (Asked) and end time (Told).
+//
+// Stored runs must stay readable, so the JSON names must not change (see docs/compatibility.md).
 type Observation struct {
 	Asked time.Duration `json:"asked"` // when the poll began, in nanoseconds since the run began
 	Told  time.Duration `json:"told"`  // when the poll ended

@@ -43,6 +43,8 @@ type Task interface {
 type opObserver interface{ observe(op history.Op) }
 
 // Counts are numbers of operations by outcome.
+//
+// They are stored in a run's result.json, so the JSON names must not change (see docs/compatibility.md).
 type Counts struct {
 	OK      int `json:"ok"`
 	Failed  int `json:"fail"`

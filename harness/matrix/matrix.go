@@ -15,6 +15,8 @@ import (
 
 // Matrix defines a set of runs: the cross product of its systems, bugs, workloads, faults, runtimes and seeds. An empty
 // list counts as a single entry with the default value of `senkei run`.
+//
+// Users write a matrix as a YAML file, so the YAML keys must not change (see docs/compatibility.md).
 type Matrix struct {
 	Name      string   `yaml:"name"`      // also names the results directory
 	Systems   []string `yaml:"systems"`   // names or description files
@@ -28,6 +30,8 @@ type Matrix struct {
 }
 
 // Cell is one combination of a matrix's parameters, and so one run.
+//
+// A Cell is saved as part of its Outcome, so its JSON names must not change.
 type Cell struct {
 	System   string `json:"system"`
 	Bug      string `json:"bug,omitempty"`

@@ -11,6 +11,8 @@ import (
 
 // A Promise value says whether a history satisfies one consistency model, such as sequential consistency. On the
 // web page, the user types in a history of register operations, and sees one such result per model.
+//
+// The page's scripts read it as JSON, so they depend on the JSON names.
 type Promise struct {
 	Model   string `json:"model"`
 	Meaning string `json:"meaning"`

@@ -9,6 +9,8 @@ import (
 )
 
 // Verdict is the checker's result for the history so far.
+//
+// The page's scripts read it and its refusals as JSON, so they depend on the JSON names.
 type Verdict struct {
 	Status string `json:"status"`
 	Text   string `json:"text"`

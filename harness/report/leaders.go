@@ -32,6 +32,8 @@ func (l Leadership) label() string {
 // leaderBand is a leader's bar in the timeline, with times in microseconds. The whole bar, [From, To], is the
 // period in which the node may have led. The part [Seen, LastSeen], in which status polls confirmed that it
 // led, is drawn solid, and the rest is pale.
+//
+// The page's scripts in the assets directory read it, so a change to the JSON names needs the same change there.
 type leaderBand struct {
 	Text     string `json:"text"`
 	Lane     int    `json:"lane"`

@@ -106,6 +106,8 @@ func traceEventsOf(t *Trace, rowOf map[party]int, involved participants) []trace
 func micros(d time.Duration) int64 { return max(d.Microseconds(), 0) }
 
 // span is a period in which a node is the leader, down or paused.
+//
+// assets/lamport.js reads it, so a change to the JSON names needs the same change there.
 type span struct {
 	Row  int    `json:"row"`
 	Kind string `json:"kind"` // "leader", "down" or "paused"

@@ -11,6 +11,9 @@ import (
 
 // An Intervention is a manual action on one message or one election timer. Only a simulation
 // allows such precise control.
+//
+// An Intervention is part of saved plans, such as failure.json, so its JSON names must not change (see
+// docs/compatibility.md).
 type Intervention struct {
 	At time.Duration `json:"at"`
 	// The action to take: Drop, Hold, Release or TimeOut.

@@ -18,6 +18,8 @@ import (
 // record says how to heal a fault that may be in force. Each record is one JSON file in the user's records directory.
 // `senkei heal` runs the commands in these files, so the directory and each file must pass checkPrivate before they are
 // trusted.
+//
+// A record outlives its run, and a later version of Senkei may read it, so the JSON names must not change.
 type record struct {
 	Run      string                `json:"run"`
 	Owner    string                `json:"owner"` // see owner.Self

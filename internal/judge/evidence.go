@@ -10,6 +10,8 @@ import (
 )
 
 // Counts holds the number of operations with each outcome.
+//
+// Callers convert it to loop.Counts for result.json, so the two structs must have the same fields in the same order.
 type Counts struct {
 	OK      int `json:"ok"`
 	Failed  int `json:"fail"`

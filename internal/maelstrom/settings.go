@@ -20,6 +20,9 @@ import (
 
 // Settings holds the parameters of a run that are specific to Maelstrom. The other parameters are in
 // harness.Test.
+//
+// Settings and record are stored in a run's maelstrom.json, so the JSON names must not change (see
+// docs/compatibility.md).
 type Settings struct {
 	Program  string           `json:"program"` // an absolute path
 	Args     []string         `json:"args,omitempty"`

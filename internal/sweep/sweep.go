@@ -38,6 +38,8 @@ func ReplayCommand(seedOrFile string, s campaign.Simulation) string {
 }
 
 // Shrunk is the output of `senkei shrink --json`.
+//
+// Users' scripts read it, so the JSON names must not change (see docs/compatibility.md).
 type Shrunk struct {
 	Failure simulation.Failure `json:"failure"`
 	Text    string             `json:"text"` // one-sentence description of the failure

@@ -20,6 +20,8 @@ import (
 //	{"compares": [{"key": "x", "value": "1"}, {"key": "y", "revision": {"greater": 5}}, {"key": "z", "exists": false}],
 //	 "then": [{"put": {"key": "x", "value": "2"}}, {"increment": {"key": "n", "by": 5}}],
 //	 "else": [{"get": {"key": "x"}}, {"range": {"prefix": "a"}}]}
+//
+// The JSON names in this file are part of the HTTP API (docs/api.md). Clients depend on them, so they must not change.
 
 type txnJSON struct {
 	Compares []compareJSON `json:"compares,omitempty"`

@@ -11,6 +11,9 @@ import (
 
 // Query asks for a part of the state: one key, or the keys of a range in ascending order
 // of their bytes.
+//
+// A Query inside a Txn is stored in the log and sent between servers, so the CBOR field numbers must not change. Take
+// care when adding a field, too: an older server cannot decode a field that it does not know.
 type Query struct {
 	// Key is the key to read, or the start of a range. A range from "" starts at the smallest key.
 	Key string `cbor:"1,keyasint,omitempty"`

@@ -22,6 +22,8 @@ type Work struct {
 
 // workInfo is the content of lab.json, a file in the student's copy of the source tree. It records which lab the
 // copy is for, and where it was copied from.
+//
+// A student's copy may have been made by an earlier release, so the JSON names must not change.
 type workInfo struct {
 	Lab  string `json:"lab"`
 	Root string `json:"root"`

@@ -6,6 +6,9 @@ import "cmp"
 // takes its default, which is the constant of the same name with the suffix Max. For example, Sessions
 // defaults to SessionsMax. All servers of a cluster must use the same bounds. If you add a field, add it to
 // forEach too.
+//
+// Bounds is part of the simulator's saved plans, such as failure.json, so its JSON names must not change (see
+// docs/compatibility.md).
 type Bounds struct {
 	ValueBytes   int `json:"value_bytes,omitempty"` // limits only the value that an append produces
 	RangeItems   int `json:"range_items,omitempty"`

@@ -12,6 +12,9 @@ import (
 	"senkei/node/limits"
 )
 
+// Configurations are stored in the log and in snapshots, and servers send each other both configurations and changes.
+// The CBOR field numbers must therefore not change.
+
 // Server is one member of a configuration.
 type Server struct {
 	ID ID `cbor:"1,keyasint"`

@@ -228,6 +228,9 @@ const (
 )
 
 // Error describes why a request failed.
+//
+// The leader sends an Error to a follower in a PeerReply, so the CBOR field numbers must not change. Take care when
+// adding a field, too: an older server cannot decode a field that it does not know.
 type Error struct {
 	Code Code `cbor:"1,keyasint"`
 	// Definite means that the operation had no effect and never will.

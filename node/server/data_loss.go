@@ -29,6 +29,8 @@ import (
 
 // Disks holds the name of each server's disk, including our own. Each data directory gets a random name, so a
 // changed name reveals a wiped or replaced disk. The names are saved in a file next to the server's storage.
+//
+// A server must open the data directories of earlier releases, so the JSON names must not change.
 type Disks struct {
 	mu     sync.Mutex
 	path   string

@@ -29,6 +29,8 @@ type Extent struct {
 }
 
 // Staging records how much of a snapshot is staged, which means received but not yet installed.
+//
+// Package pebble stores a Staging on disk, so the CBOR field numbers must not change.
 type Staging struct {
 	Meta raft.SnapshotMeta `cbor:"1,keyasint"`
 	Next uint64            `cbor:"2,keyasint"` // number of the next chunk; the first is 0

@@ -23,6 +23,8 @@ import (
 // manifest that names the other two.
 
 // imageConfig is the part of an image's configuration that the daemon needs.
+//
+// Docker's image format defines the JSON names.
 type imageConfig struct {
 	Created      time.Time `json:"created"`
 	Architecture string    `json:"architecture"`

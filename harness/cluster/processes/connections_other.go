@@ -9,6 +9,9 @@ import (
 	"github.com/shirou/gopsutil/v4/net"
 )
 
+// This file finds TCP connections through gopsutil. Keep Dialled and Connections in step with sockets.go (Linux) and
+// connections_darwin.go.
+
 // Dialled returns the socket that opened the TCP connection between two addresses.
 func Dialled(from, to netip.AddrPort) (Socket, error) {
 	var s Socket

@@ -11,7 +11,13 @@ import (
 	"senkei/node/replica"
 )
 
+// Saved failing runs replay from their seed, so changing the key or the order of a random draw in this file makes them
+// replay differently; see random.go.
+
 // Disk configures the simulated disks.
+//
+// This struct is part of saved plans, such as failure.json, so its JSON names must not change (see
+// docs/compatibility.md).
 type Disk struct {
 	// A sync takes between SyncMin and SyncMax. Writes that need no sync take no time.
 	SyncMin time.Duration `json:"sync_min"`

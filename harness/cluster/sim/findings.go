@@ -40,6 +40,8 @@ func FindRule(ruleKey string) (Rule, bool) { return rulebook.Find(ruleKey) }
 func ParseRuleClasses(text string) (RuleClass, error) { return rulebook.ParseClasses(text) }
 
 // Finding describes a violation of a rule: which rule, at which server, and when.
+//
+// A Finding is stored in failure.json, so its JSON names must not change (see docs/compatibility.md).
 type Finding struct {
 	// Class is the broken rule's key, such as "I3 leader completeness" or "panic"; see [FindRule].
 	Class  string         `json:"class"`

@@ -9,12 +9,18 @@ import (
 	"senkei/node/replica"
 )
 
+// Saved failing runs replay from their seed, so changing the key or the order of a random draw in this file makes them
+// replay differently; see random.go.
+
 // Visitors configures extra clients, called visitors, that fuzz the reference node. They exercise cases that
 // ordinary workloads never reach, such as transactions that fail halfway, empty values, and leases that
 // expire while held. They also switch servers in the middle of a watch or between retries.
 //
 // No consistency model covers these requests, so only package invariants checks their results. Visitors use
 // their own keys, which start with "~". They stop when World.Settle heals the cluster.
+//
+// This struct is part of saved plans, such as failure.json, so its JSON names must not change (see
+// docs/compatibility.md).
 type Visitors struct {
 	Count int           `json:"count"`
 	Every time.Duration `json:"every"` // the mean time from one request to the next

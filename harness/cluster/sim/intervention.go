@@ -12,6 +12,9 @@ import (
 
 // Packet identifies a message between servers, by the same fields as PacketView. If the network duplicates a message,
 // all copies have the same Packet.
+//
+// This struct is part of saved plans, such as failure.json, so its JSON names must not change (see
+// docs/compatibility.md).
 type Packet struct {
 	From   history.NodeID `json:"from"`
 	To     history.NodeID `json:"to"`

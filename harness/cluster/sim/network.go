@@ -9,6 +9,9 @@ import (
 
 // Network configures the links between servers: their delays, and the chances that a message is lost,
 // duplicated or reordered. All chances are in parts of 10,000, so 100 means 1%.
+//
+// This struct is part of saved plans, such as failure.json, so its JSON names must not change (see
+// docs/compatibility.md).
 type Network struct {
 	// Each direction of a link has a fixed delay, drawn from [DelayMin, DelayMax]. Each message gets an additional
 	// random delay of up to Jitter. Messages on one link keep their order, unless they are picked for reordering.

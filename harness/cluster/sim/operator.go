@@ -9,6 +9,9 @@ import (
 	"senkei/node/replica"
 )
 
+// Saved failing runs replay from their seed, so changing the key or the order of a random draw in this file makes them
+// replay differently; see random.go.
+
 // operator simulates a careless administrator, who sends requests at bad moments. The fault schedule never does
 // that: it waits for a ready leader before it asks for a transfer or a membership change (see World.pollLeader).
 //

@@ -16,6 +16,9 @@ import (
 //   - A server occupies a slot. It has a Raft ID, a disk and a clock.
 //   - An incarnation is one run of a server's code, from a start to the next crash.
 //   - A step is one call of that code, on all the inputs that have queued up since the previous step.
+//
+// Saved failing runs replay from their seed, so changing the key or the order of a random draw in this file makes them
+// replay differently; see random.go.
 
 // inboxMax bounds a server's inbox, as limits.ReceivedFramesMax does for a real server.
 const inboxMax = 4096

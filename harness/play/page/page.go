@@ -14,6 +14,8 @@ import (
 	"html/template"
 )
 
+// The page embeds the Bug and History values as JSON, so its scripts in the assets directory depend on the JSON names.
+
 //go:embed assets
 var assets embed.FS
 

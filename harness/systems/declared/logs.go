@@ -12,6 +12,8 @@ import (
 // Logs is the logs section of a description. It says which output of a node makes a run fail: log lines that
 // match a pattern, and failed assertions that the node reports through the Antithesis SDK. The harness does
 // the checking; this package only passes the settings on.
+//
+// Users write these YAML keys in their descriptions, so the keys must not change (see docs/compatibility.md).
 type Logs struct {
 	Fail       []Pattern `yaml:"fail" doc:"regular expressions; a line of a node's log that matches one fails the run"`
 	Allow      []Pattern `yaml:"allow" doc:"regular expressions for lines that never fail the run, even if they look like a crash"`

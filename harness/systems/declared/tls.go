@@ -15,6 +15,8 @@ import (
 )
 
 // TLS describes how HTTP and gRPC connections are encrypted. The server's certificate is always verified.
+//
+// Users write these YAML keys in their descriptions, so the keys must not change (see docs/compatibility.md).
 type TLS struct {
 	Enabled    Word   `yaml:"enabled" doc:"false turns TLS off, except for endpoints that are https URLs" words:"true false"`
 	Generate   Word   `yaml:"generate" doc:"true makes a throw-away CA and certificates. Each node finds tls/ca.pem, tls/cert.pem and tls/key.pem in its data directory" words:"true false"`

@@ -22,6 +22,8 @@ const (
 var Distributions = []Distribution{Constant, Uniform, Exponential}
 
 // Latency describes how long a message between servers takes. Messages from or to a client take no time.
+//
+// It is stored in a run's maelstrom.json, so the JSON names must not change (see docs/compatibility.md).
 type Latency struct {
 	Mean         time.Duration `json:"mean"`
 	Distribution Distribution  `json:"distribution"`

@@ -16,6 +16,9 @@ const JournalBytesMax = 64 << 20
 
 // Entry is a line of the journal. It is written when the message arrives or is lost. Times are on the clock of
 // Network.Now.
+//
+// The journal is stored as a run's messages.jsonl, and read back to explain a violation, so the JSON names must not
+// change.
 type Entry struct {
 	Sent    time.Duration   `json:"sent"`
 	Arrived time.Duration   `json:"arrived"` // meaningless if Lost

@@ -256,6 +256,9 @@ type Counts struct {
 
 // Stats counts messages in the two classes that Maelstrom uses. A message counts under Clients if its src or
 // dest is a client, and under Servers otherwise.
+//
+// Stats and its Counts are stored in a run's maelstrom.json, so the JSON names must not change (see
+// docs/compatibility.md).
 type Stats struct {
 	Clients Counts `json:"clients"`
 	Servers Counts `json:"servers"`

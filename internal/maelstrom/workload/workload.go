@@ -20,6 +20,8 @@ import (
 )
 
 // Options are the settings that workloads use.
+//
+// They are stored in a run's maelstrom.json, so the JSON names must not change (see docs/compatibility.md).
 type Options struct {
 	Nodes        []history.NodeID `json:"nodes"`
 	Rate         float64          `json:"rate"`   // requests a second, from all clients together; 0 sends none
