@@ -32,9 +32,6 @@ type Snapshot struct {
 
 // Violation identifies a key whose history was found invalid while the run was in progress. It is
 // only an early warning: the verdict comes from Judge.
-//
-// Programs that import this package may encode a Violation, so its JSON names must not change (see
-// docs/compatibility.md).
 type Violation struct {
 	Key string `json:"key"`
 	// The time, on the cluster's clock, at which the operation that exposed the violation ended.

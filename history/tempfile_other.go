@@ -7,9 +7,6 @@ import (
 	"os"
 )
 
-// This file creates temporary files on systems that can remove an open file. Keep it in step with tempfile_windows.go,
-// the version for Windows.
-
 // createTempFile creates a temporary file in dir that disappears when it is closed or the process exits.
 func createTempFile(dir string) (*os.File, error) {
 	f, err := os.CreateTemp(dir, "senkei-history-")

@@ -5,9 +5,6 @@ import (
 	"os"
 )
 
-// This file creates temporary files on Windows. Keep it in step with tempfile_other.go, the version for systems that
-// can remove an open file.
-
 // deleteOnClose is FILE_FLAG_DELETE_ON_CLOSE, which os.OpenFile passes through. Windows cannot
 // remove an open file.
 const deleteOnClose = 0x04000000

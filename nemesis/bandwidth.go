@@ -8,9 +8,7 @@ import (
 	"senkei/harness/cluster"
 )
 
-// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
-// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
-// the plans of existing seeds.
+// Users' schedules and stored runs use the field names in this file's tags, so those names must not change.
 
 // Bandwidth limits the throughput of links. As in a router, excess packets are queued for up to a
 // second and then dropped.
@@ -19,7 +17,7 @@ type Bandwidth struct {
 	Kbps  int `yaml:"kbps" json:"kbps"` // kbit/s per link, 8 to 10,000,000
 }
 
-// The range of bandwidths that a schedule may ask for. Narrowing it would reject existing schedules.
+// The range of bandwidths that a schedule may ask for.
 const (
 	kbpsMin = 8
 	kbpsMax = 10_000_000

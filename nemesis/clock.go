@@ -10,9 +10,7 @@ import (
 	"senkei/history"
 )
 
-// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
-// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
-// the plans of existing seeds.
+// Users' schedules and stored runs use the field names in this file's tags, so those names must not change.
 
 // Clock is a fault that skews the clocks of its targets. Exactly one of Jump and Rate is set.
 type Clock struct {
@@ -30,8 +28,7 @@ type Clock struct {
 	Rate int `yaml:"rate,omitempty" json:"rate,omitempty"`
 }
 
-// The range of clock rates and strobe periods that a schedule may ask for. Narrowing it would reject existing
-// schedules.
+// The highest clock rate, in percent, and the range of strobe periods that a schedule may ask for.
 const (
 	rateMax   = 1000
 	strobeMin = time.Millisecond

@@ -16,9 +16,7 @@ import (
 // command that injects the fault, and optionally commands that heal it and confirm its effect. Each command
 // runs once per target node.
 //
-// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
-// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
-// the plans of existing seeds.
+// Users' schedules and stored runs use the field names in this file's tags, so those names must not change.
 
 // Effect says what a user-defined fault does to its targets. The user declares it, because Senkei infers
 // nothing from the fault's name. Senkei relies on the Effect when it checks a run.

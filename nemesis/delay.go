@@ -9,9 +9,7 @@ import (
 	"senkei/harness/cluster"
 )
 
-// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
-// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
-// the plans of existing seeds.
+// Users' schedules and stored runs use the field names in this file's tags, so those names must not change.
 
 // Delay is a fault that adds latency to links. Each packet is held back for Delay ± Jitter.
 type Delay struct {
@@ -22,7 +20,7 @@ type Delay struct {
 	Distribution cluster.Distribution `yaml:"distribution,omitempty" json:"distribution,omitempty"`
 }
 
-// The range of delays that a schedule may ask for. Narrowing it would reject existing schedules.
+// The range of delays that a schedule may ask for.
 const (
 	delayMin = time.Millisecond
 	delayMax = time.Minute

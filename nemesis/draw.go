@@ -8,8 +8,8 @@ import (
 // Draws is the source of randomness for Kind.Draw. The targets that its methods return are symbolic, such as the leader
 // or a minority. The planner resolves them to node names.
 //
-// All faults of a plan draw from one generator. Changing the number, order or ranges of the draws in these methods
-// therefore changes the plans of existing seeds.
+// All faults of a plan draw from one generator. Changing the number, order or ranges of the draws, here or in any
+// Kind.Draw, therefore changes the plans of existing seeds.
 type Draws struct {
 	Rand  *rand.Rand
 	Nodes int // number of nodes that count towards a majority; see View.voters

@@ -8,9 +8,7 @@ import (
 	"senkei/harness/cluster"
 )
 
-// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
-// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
-// the plans of existing seeds.
+// Users' schedules and stored runs use the field names in this file's tags, so those names must not change.
 
 // Flap repeatedly cuts and restores links.
 type Flap struct {
@@ -18,7 +16,7 @@ type Flap struct {
 	Period Duration `yaml:"period" json:"period"` // duration of each cut, and of the gap between cuts
 }
 
-// The range of periods that a schedule may ask for. Narrowing it would reject existing schedules.
+// The range of periods that a schedule may ask for.
 const (
 	flapMin = 20 * time.Millisecond
 	flapMax = 2 * time.Second

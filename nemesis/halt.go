@@ -12,9 +12,7 @@ import (
 // define an empty type that implements haltMethod. Then create its Kind with haltKind, and add that
 // to Kinds.
 //
-// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
-// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
-// the plans of existing seeds.
+// Users' schedules and stored runs use the field names in this file's tags, so those names must not change.
 
 // These faults stop their targets for a while.
 type (

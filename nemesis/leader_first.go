@@ -5,9 +5,6 @@ import (
 	"slices"
 )
 
-// Random plans depend on the draws in this file: changing their number, order or ranges changes the plans of existing
-// seeds.
-
 // aimDrawsMax is how many random faults aimAtLeader tries before it gives up. Each try has about a 1/3 chance
 // of hitting the leader. In practice, only a kind of fault without targets reaches the limit.
 const aimDrawsMax = 64

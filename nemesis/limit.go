@@ -8,9 +8,7 @@ import (
 	"senkei/history"
 )
 
-// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
-// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
-// the plans of existing seeds.
+// Users' schedules and stored runs use the field names in this file's tags, so those names must not change.
 
 // CPU is a fault that throttles its targets to a fraction of one processor.
 type CPU struct {
@@ -25,9 +23,8 @@ type Memory struct {
 	MiB     int     `yaml:"mib" json:"mib"` // 6 to 1,000,000
 }
 
-// The limits that a schedule may ask for. cpuMax is below 100%, which a probe could not tell from no limit. memoryMin
-// is the smallest limit that Docker accepts, and memoryMax is just below the 1 TiB that the Docker runtime uses to mean
-// no limit. Narrowing a range would reject existing schedules.
+// The limits that a schedule may ask for, in percent of a processor and in MiB. memoryMin is the smallest limit that
+// Docker accepts. memoryMax is just below 1 TiB, which the Docker runtime uses to mean no limit.
 const (
 	cpuMax    = 90
 	memoryMin = 6

@@ -7,9 +7,7 @@ import (
 	"senkei/harness/cluster"
 )
 
-// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
-// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
-// the plans of existing seeds.
+// Users' schedules and stored runs use the field names in this file's tags, so those names must not change.
 
 // Member is a fault that removes its targets from the cluster's membership, one at a time. The targets' processes keep
 // running. Healing adds the targets back and waits until they are voters.

@@ -8,8 +8,6 @@ import (
 )
 
 // This file picks random groups or links for a partition whose schedule step does not list them.
-//
-// Changing the random draws here changes the partitions that existing seeds produce.
 
 // bindGroups returns the sides of a partition. If the schedule lists them in `groups`, it validates and sorts
 // them. Otherwise it splits the nodes at random into a minority and the rest.

@@ -6,9 +6,7 @@ import (
 	"senkei/harness/cluster"
 )
 
-// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
-// docs/compatibility.md). Random plans depend on the draws in this file: changing their number, order or ranges changes
-// the plans of existing seeds.
+// Users' schedules and stored runs use the field names in this file's tags, so those names must not change.
 
 // Replace permanently destroys its targets and their disks. It replaces each target with a blank server,
 // which keeps the target's history.NodeID but joins the cluster under a new member name. The fault is over

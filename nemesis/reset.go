@@ -6,9 +6,6 @@ import (
 	"senkei/harness/cluster"
 )
 
-// Random plans depend on the draws in this file: changing their number, order or ranges changes the plans of existing
-// seeds.
-
 // Reset resets the connections on some links and refuses new ones. Unlike in a partition, the
 // sender gets an error immediately.
 type Reset struct {

@@ -12,8 +12,7 @@ import (
 	"senkei/history"
 )
 
-// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
-// docs/compatibility.md). Changing the random draw here changes which links an existing seed picks.
+// Users' schedules and stored runs use the field names in this file's tags, so those names must not change.
 
 // Route selects the links that a fault affects. It either names nodes, whose links are then affected, or lists
 // the links one by one.

@@ -9,9 +9,6 @@ import (
 	"senkei/harness/cluster"
 )
 
-// Random plans depend on the draws in this file: changing their number, order or ranges changes the plans of existing
-// seeds.
-
 // A scene is a short sequence of faults that aims at one moment of the protocol, such as an election. To add
 // a scene, append it to the `scenes` list.
 type scene struct {

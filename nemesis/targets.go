@@ -217,8 +217,6 @@ func requireFree(v View, names []history.NodeID) ([]history.NodeID, error) {
 }
 
 // draw randomly picks the nodes that s describes. It picks only free nodes; see freeNodes.
-//
-// Changing the number or the order of the draws from v.Rand changes which nodes existing seeds pick.
 func (s Spec) draw(v View) ([]history.NodeID, error) {
 	nodes, free := len(v.Nodes), v.freeNodes()
 	least, most := 1, 1

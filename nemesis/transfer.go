@@ -10,8 +10,7 @@ import (
 	"senkei/history"
 )
 
-// Users' schedules and stored runs contain the YAML names in this file, so the names must not change (see
-// docs/compatibility.md). Changing the random draw here changes which node an existing seed picks.
+// Users' schedules and stored runs use the field names in this file's tags, so those names must not change.
 
 // Transfer moves the leadership to another node while the cluster is under load. The fault is over once that
 // node leads, so there is nothing to heal and the step's duration is 0.

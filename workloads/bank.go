@@ -8,9 +8,6 @@ import (
 	"senkei/history"
 )
 
-// Changing the number, order or ranges of the random draws in this file changes the operations that existing seeds
-// produce.
-
 // accounts is the number of accounts in a bank, and transferMax the largest amount transferred.
 const (
 	accounts    = 5

@@ -7,9 +7,6 @@ import (
 	"senkei/history"
 )
 
-// Changing the number, order or ranges of the random draws in this file changes the operations that existing seeds
-// produce.
-
 // addendMax is the largest increment.
 const addendMax = 5
 

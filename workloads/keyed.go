@@ -9,9 +9,6 @@ import (
 	"senkei/history"
 )
 
-// Changing the number, order or ranges of the random draws in this file changes the operations that existing seeds
-// produce.
-
 // keyGenerator generates the operations on one key.
 type keyGenerator interface {
 	// next returns client c's next request. readShare is the probability that the request is a read. A workload

@@ -8,9 +8,6 @@ import (
 	"senkei/history"
 )
 
-// Changing the number, order or ranges of the random draws in this file changes the operations that existing seeds
-// produce.
-
 // Lock returns a workload, modeled on Jepsen's lock tests, in which clients acquire and release locks.
 //
 // A lock can get stuck: if an acquire succeeds but its reply is lost, the holder does not know that it must

@@ -8,9 +8,6 @@ import (
 	"senkei/history"
 )
 
-// Changing the number, order or ranges of the random draws in this file changes the operations that existing seeds
-// produce.
-
 // Log returns a workload, modeled on Jepsen's Kafka test, in which clients append entries to logs
 // and poll from an offset. An append returns its offset. No entry is appended twice in a run.
 func Log() Workload {

@@ -6,8 +6,8 @@ import (
 	"senkei/history"
 )
 
-// The random draws in this file share View.Rand with the workload. Changing their number or order changes both the
-// timing and the operations that existing seeds produce.
+// Pacing and the workload share one random generator, View.Rand. An extra draw in this file therefore changes the
+// operations that a seed produces, and not only their timing.
 
 // failureBackoff is how long a client waits after an unsuccessful operation. The wait keeps the client from hammering a
 // node that is down.

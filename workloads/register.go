@@ -12,9 +12,6 @@ import (
 	"senkei/history"
 )
 
-// Changing the number, order or ranges of the random draws in this file changes the operations that existing seeds
-// produce.
-
 // Register returns a workload, modeled on Jepsen's linearizable-register, in which clients read, write and
 // compare-and-set single keys.
 //

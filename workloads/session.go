@@ -9,9 +9,6 @@ import (
 	"senkei/history"
 )
 
-// Changing the number, order or ranges of the random draws in this file changes the operations that existing seeds
-// produce.
-
 // Session returns a workload in which clients read and write registers through a random node each time, as if
 // behind a load balancer. The history is checked against the session guarantees, such as read-your-writes.
 func Session() Workload {

@@ -10,9 +10,6 @@ import (
 	"senkei/history"
 )
 
-// Changing the number, order or ranges of the random draws in this file changes the operations that existing seeds
-// produce.
-
 const (
 	// transactionLength is the default for Options.TxnLength.
 	transactionLength = 4

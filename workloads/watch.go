@@ -7,9 +7,6 @@ import (
 	"senkei/history"
 )
 
-// Changing the number, order or ranges of the random draws in this file changes the operations that existing seeds
-// produce.
-
 // VersionedRegister is like Register, but also checks the revisions that the store reports.
 func VersionedRegister() Workload {
 	w := Register()

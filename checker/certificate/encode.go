@@ -25,7 +25,7 @@ const Mark = `{"senkei_certificate":`
 // Do not rename this type, because its name appears in error messages. It is embedded in transactionsHead,
 // and the JSON decoder names the embedded type when it reports a bad field.
 //
-// Nor may its JSON names change: certificates of earlier releases must stay readable.
+// The JSON names must not change either, because certificates of earlier releases must stay readable.
 type head struct {
 	Version int    `json:"senkei_certificate"`
 	Model   string `json:"model"`

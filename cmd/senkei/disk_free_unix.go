@@ -4,8 +4,6 @@ package main
 
 import "golang.org/x/sys/unix"
 
-// This file measures free disk space on Unix. Keep it in step with disk_free_windows.go, the version for Windows.
-
 // freeBytes returns the bytes available on dir's file system, or 0 if that is unknown.
 func freeBytes(dir string) uint64 {
 	var s unix.Statfs_t

@@ -2,8 +2,6 @@ package main
 
 import "golang.org/x/sys/windows"
 
-// This file measures free disk space on Windows. Keep it in step with disk_free_unix.go, the version for Unix.
-
 // freeBytes returns the bytes available on dir's file system, or 0 if that is unknown.
 func freeBytes(dir string) uint64 {
 	path, err := windows.UTF16PtrFromString(dir)

@@ -10,7 +10,7 @@ import (
 )
 
 // Only release binaries, which are built with the tag "player", include the man page generator. Other builds get
-// packagingCommands from player_none.go, so keep the two in step.
+// packagingCommands from player_none.go.
 
 // packagingCommands returns the commands that are needed only to build release packages, such as the command that
 // writes the man pages.

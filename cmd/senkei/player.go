@@ -9,8 +9,8 @@ import (
 	"io"
 )
 
-// Only release binaries embed the page of `senkei play`. They are built with the tag "player". Other builds get
-// embeddedPage from player_none.go, so keep the two in step.
+// Only release binaries, which are built with the tag "player", embed the page of `senkei play`. Other builds get
+// embeddedPage from player_none.go.
 
 //go:embed senkei-play.html.gz
 var packedPage []byte

@@ -4,8 +4,6 @@ package main
 
 import "github.com/spf13/cobra"
 
-// This file stands in for player.go and manual.go. Keep the signatures in step.
-
 // embeddedPage returns nil, because this build does not embed the page of `senkei play`. The page takes a
 // minute to build, so only release binaries embed it. They are built with the tag "player".
 func embeddedPage() ([]byte, error) { return nil, nil }

@@ -4,8 +4,6 @@ package main
 
 import "os"
 
-// This file prepares the terminal on Unix. Keep it in step with terminal_windows.go, the version for Windows.
-
 // enableEscapes makes a terminal accept ANSI escape sequences, such as the one that erases a line, and reports
 // whether it succeeded. Unix terminals always accept them, so there is nothing to do.
 func enableEscapes(*os.File) bool { return true }

@@ -6,8 +6,6 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// This file prepares the terminal on Windows. Keep it in step with terminal_unix.go, the version for Unix.
-
 // enableEscapes enables ANSI sequences on a console and reports success. Old consoles lack them.
 func enableEscapes(terminal *os.File) bool {
 	console := windows.Handle(terminal.Fd())

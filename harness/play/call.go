@@ -16,8 +16,6 @@ type Caller struct {
 }
 
 // callResult is the result of a call: a value or an error.
-//
-// The page's scripts read it as JSON, so they depend on the JSON names.
 type callResult struct {
 	Error string `json:"error,omitempty"`
 	Value any    `json:"value,omitempty"`

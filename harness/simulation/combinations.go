@@ -12,9 +12,6 @@ import (
 // This file defines combinations: groups of faults that overlap in time. Some bugs show only when two or three faults
 // hit the leader, or the leader and one follower, within a fraction of an election timeout. Faults that are planned one
 // after another never coincide like that.
-//
-// Changing the number, order or ranges of the random draws in this file changes the plans of existing seeds. Saved
-// failures are not affected, because they store the whole plan.
 
 // A faultGroupGenerator is a function that generates one group of overlapping faults. The first fault starts at
 // the given time.

@@ -11,9 +11,6 @@ import (
 	"senkei/workloads"
 )
 
-// Changing the number, order or ranges of the random draws in this file changes the plans of existing seeds. Saved
-// failures are not affected, because they store the whole plan.
-
 // drawOperations generates a plan's operations and its final reads. It generates about count operations, all
 // of which start before end.
 //

@@ -123,6 +123,9 @@ func FindProfile(name string) (Profile, error) {
 }
 
 // MakePlan generates a random plan. The same seed, profile and workload always give the same plan.
+//
+// A change to the random draws behind MakePlan changes the plans of existing seeds. Saved failures are not
+// affected, because they store the whole plan.
 func MakePlan(seed uint64, profile Profile, w workloads.Workload) (Plan, error) {
 	rng := rand.New(rand.NewPCG(seed, 4))
 	d := standardDraft(seed, profile, w)

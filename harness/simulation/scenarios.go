@@ -10,9 +10,6 @@ import (
 // Senkei comes with a course that guides a user through implementing Raft in stages. This file holds the
 // scripted fault scenarios that test the user's node at each stage. To use a new scenario, pass it to
 // applyScenario in one of the profiles that Stages returns.
-//
-// Changing the number, order or ranges of the random draws in this file changes the plans of existing seeds. Saved
-// failures are not affected, because they store the whole plan.
 
 // A scenario scripts a plan's faults to expose one typical mistake in Raft implementations, which random
 // faults would seldom expose.

@@ -5,9 +5,6 @@ import (
 	"time"
 )
 
-// Changing the number, order or ranges of the random draws in this file changes the plans of existing seeds. Saved
-// failures are not affected, because they store the whole plan.
-
 // Stages returns the profiles for Senkei's course, in which a user implements Raft step by step. There is one
 // profile for each stage, in course order. Their plans are small, so that even a node written in a slow
 // language gets through many seeds quickly.

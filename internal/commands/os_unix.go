@@ -10,9 +10,6 @@ import (
 	"syscall"
 )
 
-// This file holds the system-specific code for commands and records on Unix. Keep it in step with os_windows.go, the
-// version for Windows.
-
 // isolate gives cmd a process group of its own. A Ctrl-C then does not interrupt the command halfway, and a timeout can
 // kill the command's children too.
 func isolate(cmd *exec.Cmd) {

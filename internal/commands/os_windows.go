@@ -6,9 +6,6 @@ import (
 	"syscall"
 )
 
-// This file holds the system-specific code for commands and records on Windows. Keep it in step with os_unix.go, the
-// version for Unix.
-
 // isolate gives cmd a process group of its own, so that a Ctrl-C does not interrupt it halfway.
 func isolate(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{CreationFlags: syscall.CREATE_NEW_PROCESS_GROUP}

@@ -2,5 +2,5 @@
 
 package testlevel
 
-// raceEnabled reports whether the binary was built with -race. race.go defines it for such builds.
+// raceEnabled reports whether the binary was built with -race.
 const raceEnabled = false

@@ -2,5 +2,5 @@
 
 package testlevel
 
-// raceEnabled reports whether the binary was built with -race. norace.go defines it for other builds.
+// raceEnabled reports whether the binary was built with -race.
 const raceEnabled = true

@@ -7,8 +7,6 @@ import (
 	"os/exec"
 )
 
-// This file interrupts a child process on Unix. Keep it in step with interrupt_windows.go, the version for Windows.
-
 // Interruptible arranges for the command to receive SIGINT instead of SIGKILL when its context ends, so that the
 // program can clean up.
 func Interruptible(command *exec.Cmd) {

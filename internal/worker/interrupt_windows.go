@@ -7,8 +7,6 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// This file interrupts a child process on Windows. Keep it in step with interrupt_unix.go, the version for Unix.
-
 // Interruptible arranges for the command to be interrupted when its context ends, so that the program can
 // clean up. Windows can send an interrupt only to a whole process group, so the command gets a group of its
 // own. As a result, a Ctrl-C at the terminal does not reach the command directly.

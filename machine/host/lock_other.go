@@ -4,8 +4,6 @@ package host
 
 import "os"
 
-// This file stands in for lock_unix.go on other systems. Keep the declarations that the two files share in step.
-
 // lockDir only opens the directory, and takes no lock.
 //
 // On Windows, two nodes cannot share a directory even without a lock. A starting node replaces its disk file

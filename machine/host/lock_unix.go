@@ -9,9 +9,6 @@ import (
 	"syscall"
 )
 
-// This file is for the systems that have syscall.Flock. Other systems build lock_other.go instead, so keep the
-// declarations that the two files share in step.
-
 // lockDir takes an exclusive lock on a node's directory, held until the file is closed or the process exits.
 func lockDir(dir string) (*os.File, error) {
 	folder, err := os.Open(dir)

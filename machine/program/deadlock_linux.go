@@ -10,9 +10,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This file reads /proc, which shows the system call in which a process is blocked. Other systems build
-// deadlock_other.go instead, so keep the declarations that the two files share in step.
-
 // awaitsNextEvent reports whether the program is waiting for the next event without having answered the current one.
 // That is so if the program has read the whole event, has written nothing more, and is blocked reading its input again.
 // Such a program can never answer.

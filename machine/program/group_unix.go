@@ -7,8 +7,6 @@ import (
 	"syscall"
 )
 
-// This file starts and kills programs on Unix. Keep it in step with group_windows.go, the version for Windows.
-
 // setProcessGroup configures cmd to start in its own process group, so that the program does not receive a Ctrl-C from
 // the terminal. An exit caused by Ctrl-C would look like a failure of the program.
 func setProcessGroup(cmd *exec.Cmd) {

@@ -5,9 +5,6 @@ import (
 	"syscall"
 )
 
-// This file starts and kills programs on Windows. Keep it in step with the versions for Unix: group_unix.go, and
-// killTagged in parent_linux.go and parent_other.go.
-
 // setProcessGroup configures cmd to start in its own process group, so that the program does not receive a Ctrl-C from
 // the terminal. An exit caused by Ctrl-C would look like a failure of the program.
 func setProcessGroup(cmd *exec.Cmd) {

@@ -7,8 +7,7 @@ import (
 	"syscall"
 )
 
-// This file uses Linux's parent-death signal and /proc. Keep its signatures in step with the stubs: parent_other.go for
-// other Unix systems, and killTagged in group_windows.go.
+// Other Unix systems get stubs of these functions from parent_other.go. Windows gets killTagged from group_windows.go.
 
 // endWithParent makes the kernel kill the program when the calling process exits. Most programs exit when their input
 // closes, but a program that is stuck in a loop does not.

@@ -4,8 +4,6 @@ package program
 
 import "syscall"
 
-// This file stands in for parent_linux.go on other Unix systems. Keep the signatures in step.
-
 // endWithParent does nothing: it is implemented only on Linux.
 func endWithParent(*syscall.SysProcAttr) {}
 

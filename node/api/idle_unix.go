@@ -9,8 +9,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This file defines isSocketIdle on Unix. Keep it in step with idle_windows.go, the version for Windows.
-
 // isSocketIdle reports whether a socket is open and has nothing to read.
 func isSocketIdle(raw syscall.RawConn) bool {
 	var peeked error

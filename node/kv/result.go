@@ -65,9 +65,8 @@ func (c Code) String() string {
 
 // Result is the answer to a command, a read or a watch.
 //
-// A Result is sent between servers, and stored on disk and in snapshots as part of a Session. The CBOR field numbers
-// and the values of Code must therefore not change. Take care when adding a field, too: an older server cannot decode a
-// field that it does not know.
+// A Result is sent between servers, and stored on disk and in snapshots as part of a Session, so the CBOR field numbers
+// must not change. Take care when adding a field, too: an older server cannot decode a field that it does not know.
 type Result struct {
 	Code Code `cbor:"1,keyasint"`
 	// Value depends on the operation. After a read, or a CompareAndSet whose comparison failed, it is the

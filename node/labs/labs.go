@@ -18,8 +18,7 @@ var names = []string{"election", "replication", "storage", "snapshots", "members
 // Lab is an exercise in which a student writes one part of the node. It is loaded from NAME.yaml in this
 // directory. To add a lab, write that file and add NAME to the `names` list.
 //
-// The YAML files are decoded strictly, so a key that is renamed here, or in a part of Lab, must be renamed in every
-// lab's file.
+// Unknown YAML keys are errors. If you rename a key of Lab, File, Test or Text, rename it in every lab's file too.
 type Lab struct {
 	Name      string `yaml:"-"`
 	Hours     string `yaml:"hours"` // expected effort for a reader of the paper, such as "3 to 5"

@@ -6,9 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This file is built only on Linux, because TCP_USER_TIMEOUT is a Linux socket option. The constant userTimeout in
-// outgoing.go says why connections need it. Other systems get a stub from socket_other.go, which must keep the same
-// signature.
+// The comment on userTimeout, in outgoing.go, says why connections need TCP_USER_TIMEOUT.
 
 // setUserTimeout sets TCP_USER_TIMEOUT (tcp(7)) on a socket that is about to connect.
 func setUserTimeout(_, _ string, c syscall.RawConn) error {

@@ -11,8 +11,8 @@ import (
 
 // stored is a node's copy of a register. The zero value represents a register that was never written.
 //
-// Its JSON form is both a line of the node's data file and the body of a message between nodes, so a renamed field
-// would make existing data unreadable.
+// Its JSON form is both a line of the node's data file and the body of a message between nodes. After a change to a
+// JSON name, that field of existing data would silently read as zero.
 type stored struct {
 	Key     string `json:"key,omitempty"` // set when the copy is stored
 	Counter uint64 `json:"counter"`       // a higher counter is newer

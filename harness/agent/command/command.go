@@ -23,8 +23,6 @@ import (
 	"senkei/harness/agent"
 )
 
-// The agent runs only in Linux containers. On other systems, other.go replaces the whole package with a stub of Main.
-
 // Main runs the agent and returns the process's exit code. The agent serves its HTTP control port until it
 // receives SIGTERM or SIGINT.
 //

@@ -15,8 +15,6 @@ import (
 	"senkei/harness/agent"
 )
 
-// The agent runs only in Linux containers. On other systems, other.go replaces the whole package with a stub of Main.
-
 // kernel implements agent.Kernel with its own nftables table. It cuts a link by dropping the link's packets. It
 // degrades a link by queueing the packets for the shaper, which delays, drops or duplicates them in user space.
 //

@@ -20,8 +20,6 @@ import (
 //
 // Each expression must be written in exactly the form in which Linux reports it, because `kernel.Check` reads
 // the expressions back from Linux and compares them with the originals.
-//
-// The agent runs only in Linux containers. On other systems, other.go replaces the whole package with a stub of Main.
 
 const cutChain = "cut"
 

@@ -17,8 +17,6 @@ import (
 	"senkei/harness/cluster"
 )
 
-// The agent runs only in Linux containers. On other systems, other.go replaces the whole package with a stub of Main.
-
 // shaper delays, drops, reorders, duplicates and corrupts incoming packets. It does the job of Linux's netem
 // in user space, because some kernels lack netem.
 //

@@ -21,8 +21,6 @@ import (
 	"senkei/harness/cluster"
 )
 
-// The agent runs only in Linux containers. On other systems, other.go replaces the whole package with a stub of Main.
-
 // tester sends and receives the UDP packets of link tests.
 //
 // A packet begins with three big-endian numbers: the test's session ID (8 bytes), a sequence number (4 bytes)

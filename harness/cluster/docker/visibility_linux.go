@@ -13,9 +13,6 @@ import (
 
 // This file checks whether this process can see the processes in containers. Clock faults need that, because they write
 // into the memory of a node's processes.
-//
-// Only on Linux can containers share a kernel with this process. Other systems build visibility_other.go instead, so
-// keep the declarations that the two files share in step.
 
 // checkProcessVisibility returns an error if the containers' processes are invisible from here, for example
 // because the daemon runs on another machine.

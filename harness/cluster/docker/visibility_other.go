@@ -9,8 +9,6 @@ import (
 	"github.com/docker/docker/client"
 )
 
-// This file stands in for visibility_linux.go on other systems. Keep the declarations that the two files share in step.
-
 // checkProcessVisibility always fails outside Linux. There, Docker runs containers in a virtual machine,
 // which hides their processes from us.
 func checkProcessVisibility(context.Context, *client.Client) error {

@@ -18,8 +18,6 @@ import (
 // This file damages data at rest, in two ways:
 //   - Disk.Rot flips a bit, and Disk.Mend flips it back.
 //   - Disk.PutBack replaces the program's data with an older copy, or with an empty directory.
-//
-// This package needs Linux, and has no version for other systems. There, package live uses its disks_other.go instead.
 
 // bitFlip records one corrupted bit.
 type bitFlip struct {

@@ -21,8 +21,6 @@ import (
 	"senkei/harness/cluster/owner"
 )
 
-// This package needs Linux, and has no version for other systems. There, package live uses its disks_other.go instead.
-
 // Subdirectories of a disk's directory. The files are stored in liveDir, and the program sees them through the FUSE
 // mount at mountDir.
 const (

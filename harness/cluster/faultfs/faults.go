@@ -24,8 +24,6 @@ import (
 //
 // Each affected FUSE operation in node.go and file.go begins by calling beforeWrite, beforeUpdate or
 // beforeSync. These calls can block, so the operation must not yet hold Disk.mu.
-//
-// This package needs Linux, and has no version for other systems. There, package live uses its disks_other.go instead.
 
 // SlowSync is how much longer each sync of a slow disk takes.
 const SlowSync = 100 * time.Millisecond

@@ -10,8 +10,6 @@ import (
 	"github.com/hanwen/go-fuse/v2/fs"
 )
 
-// This package needs Linux, and has no version for other systems. There, package live uses its disks_other.go instead.
-
 // file is an open file on a Disk. Its methods that modify data first apply the active faults, and then save
 // the old contents in an undo record, from which a power cut restores them.
 type file struct {

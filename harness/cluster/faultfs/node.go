@@ -16,8 +16,6 @@ import (
 //
 // Before an operation changes anything, it must lock Disk.mu and save the old state in an undo record.
 // Otherwise a power cut could not roll the change back.
-//
-// This package needs Linux, and has no version for other systems. There, package live uses its disks_other.go instead.
 
 // node is a file or directory of the FUSE file system, not a cluster node. Any operation that this type does
 // not override is passed to the backing file system.

@@ -12,8 +12,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This package needs Linux, and has no version for other systems. There, package live uses its disks_other.go instead.
-
 // CutPower simulates a power failure, by rolling back unsynced changes. The program must already have been
 // killed.
 //

@@ -19,8 +19,6 @@ import (
 
 // This file verifies that disk faults are in effect. It does so with probe files, which it writes through the same
 // mount as the program's files, but in a separate directory.
-//
-// This package needs Linux, and has no version for other systems. There, package live uses its disks_other.go instead.
 
 // probeTimeout is how long a probe write may take before it is reported as hanging.
 const probeTimeout = 500 * time.Millisecond

@@ -22,8 +22,6 @@ import (
 // Linux passes fsync, fdatasync and msync to a FUSE file system, but it does not pass sync and syncfs (FUSE_SYNCFS is
 // for virtiofs). If a disk knew nothing of sync and syncfs, a power cut would lose data that the program had properly
 // synced. This file therefore detects those two calls through the kernel's system call tracing.
-//
-// This package needs Linux, and has no version for other systems. There, package live uses its disks_other.go instead.
 
 // A syncWatcher reports calls of sync(2) and syncfs(2) by any process. It uses the kernel's tracing file
 // system, tracefs.

@@ -10,8 +10,6 @@ import (
 	"os"
 )
 
-// This package needs Linux, and has no version for other systems. There, package live uses its disks_other.go instead.
-
 // undoRecord holds what is needed to roll a file back to its last sync: the file's size at that sync, and the old
 // contents of each block that has changed since.
 type undoRecord struct {

@@ -9,8 +9,6 @@ import (
 	"syscall"
 )
 
-// This package needs Linux, and has no version for other systems. There, package live uses its disks_other.go instead.
-
 // entryUndoLog holds what is needed to roll directories back to their last sync. For example, if "a" was
 // inode 7 at the last sync and has since been deleted, the log records "a" → 7.
 type entryUndoLog struct {

@@ -10,8 +10,6 @@ import (
 	"senkei/history"
 )
 
-// This file stands in for disks_linux.go on other systems. Keep the declarations that the two files share in step.
-
 func disksAvailable() error {
 	return errors.New("disks for fault injection are available only on Linux")
 }

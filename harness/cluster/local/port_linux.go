@@ -9,9 +9,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This way to reserve a port relies on Linux's rules for SO_REUSEADDR. Other systems build port_other.go instead, so
-// keep the declarations that the two files share in step.
-
 // port is a TCP port of 127.0.0.1 that is reserved for one node, even while the node is dead. Without the
 // reservation, a client that dials the dead node could reach an unrelated process. The client could even
 // connect to itself, if the kernel happened to pick the same number as its source port.

@@ -8,8 +8,6 @@ import (
 	"net"
 )
 
-// This file stands in for port_linux.go on other systems. Keep the declarations that the two files share in step.
-
 // port is a TCP port of 127.0.0.1 for one node. It must stay free while the node is down, so that the node
 // can restart on it. On Linux we can reserve the port (see port_linux.go). Here we rely on two conventions:
 //   - The port number is below 32768, so the kernel does not hand it out as an ephemeral port.

@@ -2,9 +2,6 @@ package local
 
 import "golang.org/x/sys/unix"
 
-// Systems differ in how they report a socket's send queue. Keep this file in step with queued_linux.go and
-// queued_other.go.
-
 // sendQueueBytes returns the number of unacknowledged bytes in a socket's send queue.
 func sendQueueBytes(fd uintptr) (int, error) {
 	return unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_NWRITE)

@@ -12,8 +12,6 @@ import (
 	"senkei/harness/cluster/processes"
 )
 
-// This file handles named signals on Unix. Keep it in step with signal_windows.go, the version for Windows.
-
 // signalByName sends a signal such as "SIGINT" to p, unless p has exited.
 func signalByName(p processes.Process, name string) error {
 	signal := unix.SignalNum(name)

@@ -9,8 +9,6 @@ import (
 	"github.com/shirou/gopsutil/v4/host"
 )
 
-// This file stands in for scope_linux.go on other systems. Keep the declarations that the two files share in step.
-
 // currentScope identifies this machine by its host ID.
 //
 // On Linux, a process's start time counts from boot, so a boot ID is needed to make it unique. Other systems

@@ -7,9 +7,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Senkei mounts its fault-injecting disks only on Linux. Other systems build unmount_other.go instead, so keep the
-// declarations that the two files share in step.
-
 // Unmount aborts pending requests to the file system at path and unmounts it, even if it is busy. It
 // returns nil if nothing is mounted there.
 func Unmount(path string) error {

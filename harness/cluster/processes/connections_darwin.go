@@ -10,8 +10,7 @@ import (
 	"github.com/ebitengine/purego"
 )
 
-// This file finds TCP connections on macOS, through libproc. Keep Dialled and Connections in step with sockets.go
-// (Linux) and connections_other.go.
+// This file finds TCP connections on macOS, through libproc. The version for Linux is in sockets.go.
 
 var loadLibproc = sync.OnceValues(func() (l libproc, err error) {
 	library, err := purego.Dlopen("/usr/lib/libSystem.B.dylib", purego.RTLD_LAZY|purego.RTLD_GLOBAL)

@@ -9,7 +9,7 @@ import (
 	"github.com/shirou/gopsutil/v4/net"
 )
 
-// This file finds TCP connections through gopsutil. Keep Dialled and Connections in step with sockets.go (Linux) and
+// This file finds TCP connections through gopsutil. Linux and macOS have their own versions, in sockets.go and
 // connections_darwin.go.
 
 // Dialled returns the socket that opened the TCP connection between two addresses.

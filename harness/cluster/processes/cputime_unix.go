@@ -7,8 +7,6 @@ import (
 	"time"
 )
 
-// This file measures CPU time on Unix. Keep it in step with cputime_windows.go, the version for Windows.
-
 // Used returns the CPU time that this process has used.
 func Used() time.Duration { return cpuTime(syscall.RUSAGE_SELF) }
 

@@ -5,8 +5,6 @@ import (
 	"time"
 )
 
-// This file measures CPU time on Windows. Keep it in step with cputime_unix.go, the version for Unix.
-
 // Used returns the CPU time that this process has used.
 func Used() time.Duration {
 	self, err := syscall.GetCurrentProcess()

@@ -2,9 +2,6 @@ package processes
 
 import "golang.org/x/sys/unix"
 
-// macOS and Windows can list all processes at once, so each has its own snapshot function. Keep this file in step with
-// snapshot_windows.go and snapshot_other.go.
-
 // snapshot lists the living processes with one system call.
 func snapshot() ([]entry, error) {
 	all, err := unix.SysctlKinfoProcSlice("kern.proc.all")

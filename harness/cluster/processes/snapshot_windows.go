@@ -8,9 +8,6 @@ import (
 	win "golang.org/x/sys/windows"
 )
 
-// macOS and Windows can list all processes at once, so each has its own snapshot function. Keep this file in step with
-// snapshot_darwin.go and snapshot_other.go.
-
 // snapshot lists the living processes from a single Toolhelp snapshot. gopsutil would take a separate snapshot to find
 // the parent of each process.
 func snapshot() ([]entry, error) {

@@ -18,8 +18,8 @@ import (
 // node opened a connection. A socket is identified by its inode, which appears both in the kernel's socket
 // tables and among a process's open files.
 //
-// Other systems get Socket from other.go, and Dialled and Connections from connections_darwin.go or
-// connections_other.go. Keep them in step.
+// Other systems, and builds with the tag "portable", get Socket from other.go, and Dialled and Connections from
+// connections_darwin.go or connections_other.go.
 
 // Socket is one end of a TCP connection. The zero value stands for a socket that has been closed.
 type Socket struct{ inode uint64 }

@@ -5,8 +5,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This file gives other.go the state of a process on macOS. Keep it in step with state_other.go.
-
 // These are the values of SSTOP and SZOMB in macOS's header sys/proc.h.
 const stopped, zombie = 4, 5
 

@@ -4,9 +4,6 @@ package processes
 
 import "github.com/shirou/gopsutil/v4/process"
 
-// This file gives other.go the state of a process, through gopsutil. Keep it in step with state_darwin.go, the version
-// for macOS.
-
 // state returns a process's state, or "" if the system reports none, as on Windows.
 func state(p *process.Process) string {
 	all, err := p.Status()

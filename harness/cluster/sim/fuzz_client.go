@@ -9,8 +9,7 @@ import (
 	"senkei/node/replica"
 )
 
-// Saved failing runs replay from their seed, so changing the key or the order of a random draw in this file makes them
-// replay differently; see random.go.
+// Saved failures must replay exactly, and they depend on the random draws in this file; see random.go.
 
 // Visitors configures extra clients, called visitors, that fuzz the reference node. They exercise cases that
 // ordinary workloads never reach, such as transactions that fail halfway, empty values, and leases that

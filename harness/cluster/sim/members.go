@@ -16,8 +16,7 @@ import (
 // This file simulates an administrator who removes, adds and replaces servers, and transfers the leadership. These
 // operations take virtual time, so they must run in a task; see World.Do.
 //
-// Saved failing runs replay from their seed, so changing the key or the order of a random draw in this file makes them
-// replay differently; see random.go.
+// Saved failures must replay exactly, and they depend on the random draws in this file; see random.go.
 
 const (
 	// pollInterval is the polling interval during a membership change or transfer.

@@ -9,8 +9,7 @@ import (
 	"senkei/node/replica"
 )
 
-// Saved failing runs replay from their seed, so changing the key or the order of a random draw in this file makes them
-// replay differently; see random.go.
+// Saved failures must replay exactly, and they depend on the random draws in this file; see random.go.
 
 // operator simulates a careless administrator, who sends requests at bad moments. The fault schedule never does
 // that: it waits for a ready leader before it asks for a transfer or a membership change (see World.pollLeader).

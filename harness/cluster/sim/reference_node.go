@@ -17,8 +17,7 @@ import (
 // This file connects the reference node to the simulator. It implements the interfaces of program.go on top of package
 // replica, and passes each step to the checks in packages invariants and steps.
 //
-// Each incarnation's seed is drawn from the run's seed. Changing the key of that draw makes saved failing runs replay
-// differently; see random.go.
+// Each incarnation's seed is drawn from the run's seed. Saved failures depend on that draw; see random.go.
 
 // referenceProgram is the program that runs Senkei's own node. Its invariants.Ledger checks every step of every server.
 type referenceProgram struct {

@@ -8,8 +8,7 @@ import "senkei/node/replica"
 // random delays seldom hit that moment. The network therefore keeps the latest message of each kind from each
 // sender, and delivers some of them again at exactly such a moment.
 //
-// Saved failing runs replay from their seed, so changing the key or the order of a random draw in this file makes them
-// replay differently; see random.go.
+// Saved failures must replay exactly, and they depend on the random draws in this file; see random.go.
 
 // savedMessage is a delivered message that is kept for replay.
 type savedMessage struct {

@@ -17,8 +17,7 @@ import (
 //   - An incarnation is one run of a server's code, from a start to the next crash.
 //   - A step is one call of that code, on all the inputs that have queued up since the previous step.
 //
-// Saved failing runs replay from their seed, so changing the key or the order of a random draw in this file makes them
-// replay differently; see random.go.
+// Saved failures must replay exactly, and they depend on the random draws in this file; see random.go.
 
 // inboxMax bounds a server's inbox, as limits.ReceivedFramesMax does for a real server.
 const inboxMax = 4096

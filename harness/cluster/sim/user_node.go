@@ -18,8 +18,7 @@ import (
 // This file connects a user's node, which implements the interface of package machine, to the simulator. It implements
 // the interfaces of program.go, and passes the node's reports to the checks in package rules.
 //
-// Each incarnation's seed is drawn from the run's seed. Changing the key of that draw makes saved failing runs replay
-// differently; see random.go.
+// Each incarnation's seed is drawn from the run's seed. Saved failures depend on that draw; see random.go.
 
 // userProgram is the program that runs a user's node. The simulator sees only the status that the node reports.
 type userProgram struct {

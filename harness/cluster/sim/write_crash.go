@@ -9,8 +9,7 @@ import (
 	"senkei/node/replica"
 )
 
-// Saved failing runs replay from their seed, so changing the key or the order of a random draw in this file makes them
-// replay differently; see random.go.
+// Saved failures must replay exactly, and they depend on the random draws in this file; see random.go.
 
 // maybeCrashDuringSync may crash the server in the middle of a sync. It is called when a sync begins, and `takes`
 // is how long that sync will last.

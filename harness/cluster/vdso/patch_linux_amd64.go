@@ -21,9 +21,6 @@ import (
 // This file patches the vDSO of a running process; the package comment shows the layout. A stub is the assembly code
 // that replaces one of the vDSO's time functions. The process keeps running during every write, so the order of the
 // writes matters. Code and data must be written first, and the jumps and pointers that refer to them last.
-//
-// The stubs are written for Linux on x86-64. Other systems build patch_other.go instead, so keep the declarations that
-// the two files share in step.
 
 // addresses returns the entry points of the stubs in stub_linux_amd64.s.
 func addresses() (clockGettime, gettimeofday, timeOfDay uintptr)

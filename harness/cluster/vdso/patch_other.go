@@ -4,9 +4,6 @@ package vdso
 
 import "errors"
 
-// This file stands in for patch_linux_amd64.go on other systems. Keep the declarations that the two files share in
-// step.
-
 var errUnsupportedPlatform = errors.New("processes can be given clocks of their own only on Linux on x86-64")
 
 // Set always fails on this platform.

@@ -9,8 +9,6 @@ import (
 	"path/filepath"
 )
 
-// This file creates links to run directories on Unix. Keep it in step with link_windows.go, the version for Windows.
-
 // linkType is the fs.FileMode type of a link such as store/latest. On Unix, that is a symbolic link.
 const linkType = fs.ModeSymlink
 

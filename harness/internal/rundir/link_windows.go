@@ -9,8 +9,6 @@ import (
 	"path/filepath"
 )
 
-// This file creates links to run directories on Windows. Keep it in step with link_unix.go, the version for Unix.
-
 // linkType is the fs.FileMode type of a link such as store/latest. On Windows, that is a directory junction,
 // which Go reports as an irregular file.
 const linkType = fs.ModeIrregular

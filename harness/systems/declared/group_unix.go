@@ -7,9 +7,6 @@ import (
 	"syscall"
 )
 
-// This file kills a command with its descendants on Unix. Keep it in step with group_windows.go, the version for
-// Windows.
-
 // setProcessGroup makes cmd the leader of a new process group. It must be called before cmd starts.
 func setProcessGroup(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} }
 

@@ -5,8 +5,6 @@ import (
 	"strconv"
 )
 
-// This file kills a command with its descendants on Windows. Keep it in step with group_unix.go, the version for Unix.
-
 // setProcessGroup does nothing: on Windows, killGroup finds descendants through their parent process.
 func setProcessGroup(*exec.Cmd) {}
 

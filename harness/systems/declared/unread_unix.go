@@ -8,8 +8,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This file defines hasUnreadData on Unix. Keep it in step with unread_windows.go, the version for Windows.
-
 // hasUnreadData reports whether the pipe whose read end is r holds unread data.
 func hasUnreadData(r *os.File) bool {
 	conn, err := r.SyscallConn()

@@ -2,8 +2,6 @@ package declared
 
 import "os"
 
-// This file defines hasUnreadData on Windows. Keep it in step with unread_unix.go, the version for Unix.
-
 // hasUnreadData always returns false on Windows.
 //
 // On other systems, Senkei uses it to tell when a client program has finished starting and begun to read its

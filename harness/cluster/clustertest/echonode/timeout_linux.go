@@ -6,9 +6,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TCP_USER_TIMEOUT is a Linux socket option. Other systems build timeout_other.go instead, so keep the declarations
-// that the two files share in step.
-
 // setUserTimeout makes a connection fail if sent data stays unacknowledged for 500 ms.
 //
 // Without the timeout, a connection would survive a partition, and then stay silent until TCP's next

@@ -21,9 +21,6 @@ import (
 // In the harness, [Start] creates the reaper by executing the harness's own binary again, with processName as
 // argv[0]. In the new process, this package's init function sees that name and calls `reap`, so the binary's
 // main function never runs. The two processes exchange gob messages over two pipes.
-//
-// Only Linux has the reaper. Other systems build other.go instead, so keep the declarations that the two files share in
-// step.
 
 // processName is the reaper's argv[0].
 const processName = "senkei-reaper"

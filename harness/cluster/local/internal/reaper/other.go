@@ -4,8 +4,6 @@ package reaper
 
 import "os/exec"
 
-// This file stands in for linux.go on other systems. Keep the declarations that the two files share in step.
-
 // Tree is a running program and its descendants.
 type Tree struct {
 	PID    int // of the program

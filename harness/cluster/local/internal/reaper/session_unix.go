@@ -4,9 +4,6 @@ package reaper
 
 import "syscall"
 
-// This file detaches a process from the terminal on Unix. Keep it in step with session_windows.go, the version for
-// Windows.
-
 // ownSession returns attributes that start a process in a new session, which shields it from terminal signals
 // such as Ctrl-C.
 //
