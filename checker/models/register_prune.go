@@ -25,15 +25,16 @@ func (Register) prune(ops []history.Op) []history.Op {
 		// If the history is legal with the write, it stays legal without it, because no result depends on the
 		// written value. The write may have been what stopped a compare-and-set of unknown outcome from
 		// succeeding, but that compare-and-set can be assumed never to have run.
-		kept := slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool {
+		isDispensable := func(op history.Op) bool {
 			v, ok := storedValue(op)
 			_, needed := observed[v]
 			return op.Outcome == history.Unknown && ok && !needed
-		})
-		if len(kept) == len(ops) {
-			return endAtFirstObserver(kept, observed)
 		}
-		ops = kept // a dropped compare-and-set may have been the last observer of another value
+		if !slices.ContainsFunc(ops, isDispensable) {
+			return endAtFirstObserver(ops, observed)
+		}
+		// Repeat, because a dropped compare-and-set may have been the last observer of another value.
+		ops = slices.DeleteFunc(slices.Clone(ops), isDispensable)
 	}
 }
 
@@ -59,7 +60,8 @@ func firstObservedTimes(ops []history.Op) map[history.Value]int {
 	return observed
 }
 
-// endAtFirstObserver gives deadlines to indeterminate writes, by setting their Complete field in place.
+// endAtFirstObserver gives deadlines to indeterminate writes, by setting their Complete field. It returns a
+// changed copy of ops, or ops itself if no write gets a deadline.
 //
 // Say that the only write of 5 timed out, and a read of 5 ended at time 10. The write must have taken effect by
 // 10, so that becomes its deadline. If there are several writes of 5, none gets a deadline, because the read may
@@ -73,6 +75,7 @@ func endAtFirstObserver(ops []history.Op, observed map[history.Value]int) []hist
 			stored[v]++
 		}
 	}
+	isCopy := false
 	for i, op := range ops {
 		v, ok := storedValue(op)
 		if !ok || op.Outcome != history.Unknown || stored[v] != 1 {
@@ -80,9 +83,14 @@ func endAtFirstObserver(ops []history.Op, observed map[history.Value]int) []hist
 		}
 		// The write must have taken effect by the end of the first operation that saw v. If that operation
 		// ended before the write began, leave the violation for the search to report.
-		if end, seen := observed[v]; seen && end > op.Invoke {
-			ops[i].Complete = end
+		end, seen := observed[v]
+		if !seen || end <= op.Invoke {
+			continue
 		}
+		if !isCopy {
+			ops, isCopy = slices.Clone(ops), true
+		}
+		ops[i].Complete = end
 	}
 	return ops
 }
