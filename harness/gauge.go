@@ -6,6 +6,9 @@ import (
 	"senkei/internal/judge"
 )
 
+// Package internal/judge does the checking, but other modules cannot import it. This file gives them its progress
+// gauge and its handling of time limits. It only forwards, and its exported names must not change.
+
 // Gauge measures how far the check of a history has progressed. It is safe for concurrent use.
 type Gauge struct{ gauge judge.Gauge }
 

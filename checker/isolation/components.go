@@ -84,9 +84,14 @@ func (g *graph) stronglyConnectedComponents() []*component {
 	return found
 }
 
-// fillComponents prepares strongly connected components for the cycle search. On entry, each component in `all`
-// has only its list of transactions, and fillComponents sets the remaining fields. componentOf[i] is the index
-// in `all` of the component that contains transaction i, or the constant `none`.
+// fillComponents lists the dependencies within each strongly connected component, for the cycle search.
+//
+// The precedence graph does not remember why one transaction precedes another, but the explanation of a cycle
+// must say so. fillComponents therefore derives the dependencies from the record again, each with its kind and
+// key. A new kind of edge in the graph must be added here too, or the search will miss the cycles that use it.
+//
+// On entry, each component in `all` has only its list of transactions. componentOf[i] is the index in `all` of
+// the component that contains transaction i, or the constant `none`.
 func (r *record) fillComponents(all []*component, componentOf []int32) {
 	place := map[int32]int32{}
 	for _, t := range all {
@@ -115,6 +120,7 @@ func (r *record) fillComponents(all []*component, componentOf []int32) {
 		isUnread := kind == WriteWrite && r.isOrderedByReads(s) && !r.isOrderedByReads(next)
 		*steps = append(*steps, Step{From: a, To: b, Kind: kind, Key: key, version: s, next: next, unread: isUnread})
 	}
+	// between adds the dependencies that follow if version s of a key comes before version `next`.
 	between := func(s, next keyVersion) {
 		add(r.writer[s], r.writer[next], WriteWrite, s, next)
 		for _, reader := range r.readersOf(s) {
