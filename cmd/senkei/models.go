@@ -16,10 +16,6 @@ import (
 	"senkei/workloads"
 )
 
-func modelNames(all []specs.Spec) string {
-	return textfmt.JoinNames(all, func(m specs.Spec) string { return m.ID })
-}
-
 // modelOf returns the model against which a workload's history is checked.
 func modelOf(w workloads.Workload) (specs.Spec, error) {
 	k, ok := w.Property.(checker.Keyed)
