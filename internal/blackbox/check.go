@@ -68,7 +68,6 @@ func checkPartitions(parent context.Context, m *Model, parts [][]porcupine.Opera
 	} else {
 		s.spareWorkers = min(len(parts), runtime.GOMAXPROCS(0)) - 1
 	}
-	s.work()
-	s.workers.Wait()
+	s.run()
 	return s.result, s.err
 }

@@ -54,5 +54,6 @@
 //
 // A model can split a history into independent partitions, such as one per key. Each gets a [partitionCheck],
 // and the [scheduler] decides which of those runs next. Within one search, the [frontier] decides which
-// candidate to extend next.
+// candidate to extend next. A check that is stuck also lets Porcupine try for a while; see
+// [partitionCheck.fallBack].
 package blackbox

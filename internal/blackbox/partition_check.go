@@ -14,6 +14,7 @@ type partitionCheck struct {
 	timeline          timeline
 	search            search
 	turns             int  // how often the scheduler has run this check
+	fallbackAfter     int  // the value of search.steps at which to try Porcupine; see fallBack
 	mayStartInferring bool // whether the check may still switch to strategy.infersOverwrites
 	panicked          bool // whether the model has panicked; see recoverOnce
 
@@ -25,6 +26,7 @@ type partitionCheck struct {
 func newPartitionCheck(ops []porcupine.Operation) *partitionCheck {
 	p := takeIdle()
 	p.ops, p.turns, p.mayStartInferring, p.panicked, p.ended = ops, 0, true, false, false
+	p.search.steps, p.fallbackAfter = 0, stuckBase+len(ops)*stuckPerOp
 	return p
 }
 
@@ -72,6 +74,8 @@ func (p *partitionCheck) takeTurn(ctx context.Context, m *Model, o Options) {
 		p.conclude(m, o)
 	case max(int(s.candidates.size), len(s.orderTree)) > candidatesMax:
 		p.end(porcupine.Unknown, nil)
+	case s.steps >= p.fallbackAfter:
+		p.fallBack(ctx, m)
 	case p.mayStartInferring && s.sinceProgress > inferAfter && s.seesOverwrite():
 		p.mayStartInferring = false
 		p.restart(strategy{assumeTimeoutsFrom: s.assumeTimeoutsFrom, infersOverwrites: true, recordsOrders: true})

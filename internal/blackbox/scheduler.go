@@ -39,6 +39,15 @@ func (s *scheduler) addWorkers(n int) {
 	}
 }
 
+// run works on the calling goroutine until the checks have ended, and waits for the other workers. If the model
+// panics on this goroutine, run stops those workers before it lets the panic reach the caller.
+func (s *scheduler) run() {
+	defer s.workers.Wait()
+	defer s.cancel()
+	s.work()
+	s.workers.Wait()
+}
+
 // work is the loop of one worker goroutine. It repeatedly takes an unfinished check from the scheduler and
 // runs it for a short while. It returns when no check is waiting.
 func (s *scheduler) work() {

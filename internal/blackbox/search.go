@@ -57,6 +57,9 @@ type search struct {
 	selected              []int32     // backs the result of openExcept
 	everySlot             bitset      // has all bits set
 
+	// steps counts the calls of search.step. Restarting the search does not reset it.
+	steps int
+
 	// `succeeded` is set once the search has linearized the whole history.
 	succeeded bool
 	// solution is the index in orderTree of the last operation of the linearization that was found.
@@ -127,7 +130,7 @@ func (s *search) reset() {
 	*s = search{
 		points: s.points[:0], alwaysLegal: s.alwaysLegal[:0], openLists: s.openLists[:0],
 		candidates: s.candidates, orderTree: s.orderTree[:0],
-		scratch: s.scratch, successors: s.successors, selected: s.selected,
+		scratch: s.scratch, successors: s.successors, selected: s.selected, steps: s.steps,
 	}
 }
 

@@ -14,6 +14,7 @@ const (
 // step runs op on a state, and returns the outcome and the new state. If the result contradicts one of the
 // model's hints, step also sets s.err.
 func (s *search) step(state any, op int32) (outcome, any) {
+	s.steps++
 	info := &s.info[op]
 	ok, next := s.model.step(s.ctx, state, &s.ops[op])
 	if info.hint == overwritesHint {
