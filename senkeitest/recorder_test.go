@@ -113,6 +113,11 @@ func TestAProcessHasOneOperationAtATime(t *testing.T) {
 // missing from it.
 func TestCheckWhileOperationsGoOn(t *testing.T) {
 	r := senkeitest.New(t, register)
+	// A history proves nothing until a write and a read have succeeded, and the first check may come before
+	// any of the goroutines has got that far.
+	first := r.Client()
+	first.Write("y", "1", func() error { return nil })
+	first.Read("y", func() (history.Value, error) { return "1", nil })
 	var cell atomic.Int64
 	var stop atomic.Bool
 	var running sync.WaitGroup
@@ -134,9 +139,9 @@ func TestCheckWhileOperationsGoOn(t *testing.T) {
 		})
 	}
 	for range 5 {
-		for len(r.History().Ops) == 0 {
+		for len(r.History().Ops) == 2 {
 		}
-		require.NotEqual(t, checker.Invalid, r.Check().Status)
+		require.Equal(t, checker.Valid, r.Check().Status)
 	}
 	stop.Store(true)
 	running.Wait()
