@@ -26,7 +26,7 @@ func (KV) prune(ops []history.Op) []history.Op {
 			// on that write. Keep such writes if the key can ever hold a non-string.
 			mayEnableAppend := isText && !textOnly
 			// A delete, or a write of null, stays too, because a later append may have started from nothing.
-			deletes := op.In.Value == history.Absent
+			deletes := op.In.F == history.Delete || op.In.Value == history.Absent
 			candidate := op.In.F == history.Append || (!deletes && !mayEnableAppend)
 			return op.Outcome == history.Unknown && candidate && isUnobserved(op.In, seen)
 		})
