@@ -211,7 +211,7 @@ func TestAFailureLeavesHistoryAndReport(t *testing.T) {
 	said := f.end()
 	require.Len(t, f.said, 1)
 	text := strings.ReplaceAll(said, filepath.Dir(pathIn(said, "Report")), "FOLDER")
-	golden.Says(t, regexp.MustCompile(`\d+ [nµm]?s before`).ReplaceAllString(text, "40 ns before"))
+	golden.Says(t, regexp.MustCompile(`[\d.]+ [nµm]?s before`).ReplaceAllString(text, "40 ns before"))
 	page, err := os.ReadFile(pathIn(said, "Report"))
 	require.NoError(t, err)
 	require.Contains(t, string(page), t.Name())
