@@ -159,7 +159,7 @@ func checkViolation[S comparable](
 //
 // It returns false if nothing of op is left, in which case the proof ignores op.
 func narrowToProof(model string, op *history.Op, v certificate.Violation) (relevant bool) {
-	// Rewind op to what was known at position v.Cut. If it had not begun, it is ignored. If it was still
+	// Restore op to its state at position v.Cut. If it had not begun, it is ignored. If it was still
 	// running and succeeded later, its outcome becomes unknown.
 	//
 	// An operation that failed at any time is ignored too, because it had no effect.

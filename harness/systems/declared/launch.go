@@ -26,8 +26,8 @@ type Options struct {
 	// The Said field is the path of a log file that collects the stderr of the client programs. The file is
 	// created on the first write. If the path is empty, no file is written.
 	Said string
-	// Waits, if not nil, is told what Senkei is waiting for during a slow start-up. It receives progress
-	// messages for the user, such as why a node is still not ready.
+	// Waits, if not nil, receives progress messages for the user during a slow start-up, such as the reason
+	// why a node is still not ready.
 	Waits func(text string)
 }
 

@@ -9,7 +9,7 @@
 //   - [Ledger.Requested] records a client's request.
 //   - [Ledger.Stepped] or [Ledger.SteppedWithLog] checks a server's step.
 //
-// Three methods report what the checks have found:
+// Three methods report the results of the checks:
 //
 //   - [Ledger.Broken] returns the first serious violation, which ends the checking.
 //   - [Ledger.Slight] returns the first violation that has done no harm yet.
