@@ -50,6 +50,7 @@ var mayImport = map[string][]string{
 	"internal/dev/defects/":                 {"history", "workloads", "harness/cluster", "internal/dev/defects"},
 	"internal/check/converge":               {"history", "checker", "internal/check/violation", "internal/check/observed"},
 	"internal/base/textfmt":                 {},
+	"internal/base/cmdline":                 {},
 	"internal/base/output":                  {},
 	"internal/check/blackbox":               {},
 	"internal/check/modelreport":            {"internal/check/blackbox"},
@@ -197,14 +198,15 @@ var mayImport = map[string][]string{
 
 // anyMayImport lists the packages that every package may import.
 var anyMayImport = []string{
-	"internal/base/child", "internal/base/redact", "internal/base/textfmt", "internal/base/yamltokens",
+	"internal/base/child", "internal/base/cmdline", "internal/base/redact",
+	"internal/base/textfmt", "internal/base/yamltokens",
 }
 
 // pure lists the deterministic packages. They import no Senkei packages except each other, so
 // everything that they call is pure too. "x/" stands for x and everything below it, except test
 // packages.
 var pure = []string{
-	"internal/base/textfmt", "internal/base/yamltokens",
+	"internal/base/cmdline", "internal/base/textfmt", "internal/base/yamltokens",
 	"internal/check/violation", "internal/check/converge", "internal/check/observed", "internal/check/replicas",
 	"internal/maelstrom/protocol", "internal/maelstrom/service", "internal/maelstrom/workload",
 	"history", "history/instant", "history/internal/", "history/edn/", "history/porcupinelog", "history/table", "history/txn/", "checker/", "workloads", "nemesis", "machine",
