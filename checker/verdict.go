@@ -69,6 +69,10 @@ const (
 	NoAnswer Kind = "no-answer"
 	// Measurement means that the verdict is always Valid, and that its Reason only states figures.
 	Measurement Kind = "measurement"
+	// Interrupted means that a run was cancelled, and that its harness had no other problem.
+	Interrupted Kind = "interrupted"
+	// NotUnderstood means that too many of the store's answers matched no rule. Another run would end alike.
+	NotUnderstood Kind = "not-understood"
 )
 
 // Verdict is the result of checking one property, or several such results combined by Merge.

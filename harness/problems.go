@@ -98,7 +98,7 @@ func (t Test) summarizeProblems() string {
 // problemNotes returns the run's problems, each statement on a line, unless the reason of its verdict v lists them
 // whole.
 func (t Test) problemNotes(v checker.Verdict) (notes []string) {
-	if v.Kind == runHadProblems && len(t.allProblems()) <= reasonBytesMax {
+	if v.Kind == checker.Interrupted || v.Kind == runHadProblems && len(t.allProblems()) <= reasonBytesMax {
 		return nil
 	}
 	for _, problem := range t.Problems {

@@ -114,6 +114,8 @@ func harnessHealth(r Recorded) (checker.Property, error) {
 			return checker.Verdict{
 				Summary: checker.NothingProved, Reason: "the run was cut short, so only its beginning is recorded",
 			}
+		case t.Interrupted && len(t.Problems) == 1:
+			return checker.Verdict{Kind: checker.Interrupted, Summary: checker.NothingProved, Reason: t.Problems[0]}
 		case len(t.Problems) > 0:
 			return checker.Verdict{
 				Kind: runHadProblems, Summary: checker.NothingProved, Reason: t.summarizeProblems(),

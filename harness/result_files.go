@@ -19,7 +19,7 @@ import (
 	"senkei/internal/check/pipeline"
 )
 
-// This file writes the outputs of Judge: result.json, the report and the timeline.
+// This file writes the outputs of Judge: result.json, the bug report, the report and the timeline.
 
 // writeFiles writes result.json, the timeline and the report, and sets r.Report.
 //
@@ -30,6 +30,7 @@ func (j *runJudge) writeFiles(ctx context.Context, h *judge.History, r *Result, 
 	if err := WriteJSON(d.files().Result(), r); err != nil {
 		return err
 	}
+	d.writeBugReport(ctx, *r)
 	if j.workload.Timeline != nil {
 		share, stop := judge.WithTimeShare(ctx, 30)
 		defer stop()
@@ -49,6 +50,24 @@ func (j *runJudge) writeFiles(ctx context.Context, h *judge.History, r *Result, 
 		r.Report = d.Report()
 	}
 	return err
+}
+
+// writeBugReport writes bug-report.md if r is invalid, and removes that of an earlier verdict. A failure is ignored,
+// because the text can be made again from result.json.
+func (d Dir) writeBugReport(ctx context.Context, r Result) {
+	_ = os.Remove(d.BugReport())
+	if r.Checks.Status != checker.Invalid {
+		return
+	}
+	share, stop := judge.WithTimeShare(ctx, 30)
+	defer stop()
+	_ = writePage(share, d.BugReport(), func(w io.Writer) error {
+		text, err := r.Markdown(d)
+		if err == nil {
+			_, err = io.WriteString(w, text)
+		}
+		return err
+	})
 }
 
 // writePage renders a page within the budget, and writes it to path. If the budget runs out, it removes the

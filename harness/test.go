@@ -166,6 +166,8 @@ type Test struct {
 	// Problems lists the failures of the harness or of a node that the history does not record. A run with
 	// problems is never judged valid, but it can still show a violation.
 	Problems []string `json:"problems,omitempty"`
+	// Interrupted is set if the run was cancelled. One of the Problems says so too.
+	Interrupted bool `json:"interrupted,omitempty"`
 	// Unsupported is set if the run ended because a node did something that cannot be simulated. The verdict is then
 	// unknown, whatever the history shows.
 	Unsupported string `json:"unsupported,omitempty"`

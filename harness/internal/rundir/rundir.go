@@ -108,6 +108,9 @@ func (d Dir) Replays() string { return d.join("replays.json") }
 // Report returns the path of the HTML report.
 func (d Dir) Report() string { return d.join("report.html") }
 
+// BugReport returns the path of the Markdown text that describes the violation of an invalid run.
+func (d Dir) BugReport() string { return d.join("bug-report.md") }
+
 // Timeline returns the path of the page that shows one key's operations in Porcupine's visualizer.
 func (d Dir) Timeline() string { return d.join("timeline.html") }
 

@@ -237,6 +237,9 @@ func (e *Evidence) DowngradeIfVacuous(p checker.Property, v checker.Verdict) che
 	}
 	if reason, remedy := evidence.Missing(model); reason != "" && v.Status != checker.Invalid {
 		v.Status, v.Summary, v.Reason, v.Remedy = checker.Unknown, checker.NothingProved, reason, remedy
+		if remedy == checker.MoreRules {
+			v.Kind = checker.NotUnderstood
+		}
 	}
 	return v
 }
