@@ -18,6 +18,7 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/sweep"
 	"senkei/internal/run/binaries"
+	"senkei/internal/run/runsetup"
 	"senkei/internal/virtual/search"
 	"senkei/workloads"
 )
@@ -125,4 +126,29 @@ func (f *simFlags) shrink(
 		fmt.Fprintf(out, "  %s\n", s)
 	}
 	return checkAndPrintRun(cmd, dir, f.limits)
+}
+
+// shrinkFound shrinks the violation that a hunt found in dir, within the time that the hunt has left. The violation
+// stands whether or not a smaller run is found, so errors are only printed.
+func shrinkFound(
+	cmd *cobra.Command, out io.Writer, dir harness.Dir, setup runsetup.Options, store string, limits checkLimits,
+	left time.Duration,
+) {
+	if left < 20*time.Second {
+		return
+	}
+	defer cmd.SetOut(cmd.OutOrStdout())
+	cmd.SetOut(out)
+	var err error
+	if setup.Runtime != harness.Virtual {
+		err = shrinkLive(cmd, string(dir), filepath.Join(string(dir), "shrink"), min(left, 45*time.Second), limits)
+	} else if s, found, openErr := search.Open(cmd.Context(), dir, searchOptions(store, limits)); openErr != nil {
+		err = openErr
+	} else {
+		defer s.Close()
+		_, err = shrinkAndPrint(cmd.Context(), out, &search.Shrinker{Search: s}, found, left)
+	}
+	if err != nil {
+		printLine(out, "The run was not shrunk: %v", err)
+	}
 }
