@@ -5,7 +5,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/internal/rundir"
-	"senkei/internal/base/textfmt"
+	"senkei/internal/base/cmdline"
 )
 
 // Replays counts how often a run was replayed, and how many of the replays reproduced the violation.
@@ -51,12 +51,12 @@ func (d Dir) AddReplays(more Replays) error {
 // This is the likeliest way to reproduce a violation. Reusing the seed would not be enough, because the
 // timing of real nodes differs from run to run.
 func (d Dir) replayCommand(t Test, v checker.Verdict) string {
-	if t.Runtime == Virtual && v.Status != checker.Valid {
-		return "senkei replay " + textfmt.ShellQuote(string(d))
-	}
-	replayable := t.Runtime != Simulated && t.Runtime != Maelstrom
-	if !replayable || v.Status != checker.Invalid || checker.CoreOf(v.Evidence) == nil {
+	repeatsExactly := t.Runtime == Simulated && t.Replay != ""
+	if t.Runtime == Maelstrom || repeatsExactly {
 		return ""
 	}
-	return "senkei run --replay " + textfmt.ShellQuote(string(d)) + " --tries 10"
+	if v.Status == checker.Invalid || v.Status == checker.Unknown && t.Runtime == Virtual {
+		return cmdline.Senkei("replay", d).String()
+	}
+	return ""
 }

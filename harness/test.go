@@ -90,6 +90,9 @@ type Test struct {
 	Recover  Duration `json:"recover,omitzero"`
 	Seed     uint64   `json:"seed"`
 	Replay   string   `json:"replay"` // the command that repeats the run
+	// WorkDir is the absolute path of the folder in which the run was started. A replay needs it to find the store's
+	// files in another checkout. It is empty in files written by older versions.
+	WorkDir string `json:"work_dir,omitempty"`
 	// Files holds the contents of the files that the Replay command needs, such as the schedule. The keys are the
 	// files' paths.
 	Files map[string]string `json:"files,omitempty"`

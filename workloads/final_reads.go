@@ -1,6 +1,10 @@
 package workloads
 
-import "senkei/history"
+import (
+	"slices"
+
+	"senkei/history"
+)
 
 // readAttemptsMax limits the attempts at each final read.
 const readAttemptsMax = 5
@@ -72,4 +76,20 @@ func (f *finalReads) Done(op history.Op) {
 		// The store is a queue, and may hold more elements. Keep dequeuing until it is empty.
 		f.waiting = append(f.waiting, attempt{input: a.input, number: 1})
 	}
+}
+
+// keysOf returns the keys that the requests touch, sorted.
+func keysOf(requests []history.Input) []string {
+	var keys []string
+	for _, in := range requests {
+		if in.F != history.Txn {
+			keys = append(keys, in.Key)
+			continue
+		}
+		for m := range in.Value.Micros() {
+			keys = append(keys, m.Key)
+		}
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
 }

@@ -144,9 +144,10 @@ func (k *keyedPhase) keys() []string {
 // phase sends the request final, usually a read, once for each key that the main phase used.
 func (k *keyedPhase) withFinalPhase(o Options, final history.Input) Phases {
 	return Phases{
-		Main:    Timed(k, o),
-		Final:   func() Generator { return finalRequests(k.keys(), final) },
-		Retired: k.isRetired,
+		Main:       Timed(k, o),
+		Final:      func() Generator { return finalRequests(k.keys(), final) },
+		FinalAfter: func(issued []history.Input) Generator { return finalRequests(keysOf(issued), final) },
+		Retired:    k.isRetired,
 	}
 }
 

@@ -43,9 +43,12 @@ func lockWorkload(name, summary string, o history.Object, p checker.Property) Wo
 			k := newKeyed(options, func() keyGenerator {
 				return &lock{held: map[history.Process]history.Value{}, expires: o == history.OnLease}
 			})
-			return Phases{Main: Timed(k, options), Final: func() Generator {
-				return finalRequests(nil, history.Input{})
-			}, Retired: k.isRetired}
+			return Phases{
+				Main:       Timed(k, options),
+				Final:      func() Generator { return finalInputs(nil) },
+				FinalAfter: func([]history.Input) Generator { return finalInputs(nil) },
+				Retired:    k.isRetired,
+			}
 		},
 	}
 }

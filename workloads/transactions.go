@@ -30,7 +30,11 @@ func transactional(name, summary string, draw func(t *transactions, rng *rand.Ra
 		Functions: []history.Func{history.Txn},
 		Phases: func(o Options) Phases {
 			t := newTransactions(o, draw)
-			return Phases{Main: Timed(t, o), Final: t.readAll}
+			return Phases{
+				Main:       Timed(t, o),
+				Final:      t.readAll,
+				FinalAfter: func(issued []history.Input) Generator { return readInTransactions(keysOf(issued)) },
+			}
 		},
 	}
 	return w.At(isolation.StrictSerializable)
@@ -91,9 +95,18 @@ func (*transactions) Done(history.Op) {}
 
 // readAll returns the final phase, which reads every key that was used.
 func (t *transactions) readAll() Generator {
-	var reads []history.Micro
+	var keys []string
 	for n := range t.keysUsed {
-		reads = append(reads, history.Micro{F: history.Read, Key: keyName(n + 1)})
+		keys = append(keys, keyName(n+1))
+	}
+	return readInTransactions(keys)
+}
+
+// readInTransactions returns a final phase that reads the keys, a few in each transaction.
+func readInTransactions(keys []string) Generator {
+	var reads []history.Micro
+	for _, key := range keys {
+		reads = append(reads, history.Micro{F: history.Read, Key: key})
 	}
 	var all []history.Input
 	for some := range slices.Chunk(reads, keysPerFinalRead) {

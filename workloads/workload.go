@@ -36,6 +36,8 @@ type Phases struct {
 	// Final creates the phase that reads back the run's writes. It is called after Main has
 	// stopped and the faults are healed.
 	Final func() Generator
+	// FinalAfter is like Final, for a replay that issued the given requests in place of Main. It may be nil.
+	FinalAfter func(issued []history.Input) Generator
 	// Retired reports whether the main phase is finished with key, so that checking the key can begin. Only
 	// the final phase issues further operations on a retired key. Retired is nil if the workload cannot tell.
 	Retired func(key string) bool

@@ -20,7 +20,6 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/run/cleanup"
 	"senkei/internal/run/hunt"
-	"senkei/internal/run/reproducer"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
@@ -117,7 +116,7 @@ func (f *huntFlags) run(cmd *cobra.Command) error {
 	}
 	if outcome.Status == checker.Invalid {
 		f.printViolation(ctx, out, sys, outcome, began)
-		f.shrink(cmd, out, outcome.Run, time.Until(began.Add(time.Duration(f.Time))))
+		shrinkFound(cmd, out, outcome.Run, f.Options, f.store, f.limits, time.Until(began.Add(time.Duration(f.Time))))
 	} else {
 		var text strings.Builder
 		printAttacks(io.MultiWriter(out, &text), outcome)
@@ -166,37 +165,6 @@ func (f *huntFlags) writeBugReport(out io.Writer, o hunt.Outcome) error {
 	}
 	printLine(out, "Text for a bug report: %s", path)
 	return nil
-}
-
-// A hunt shrinks its violation for at most huntShrinkTimeMax, because the user is waiting for the verdict's exit code.
-// With less than huntShrinkTimeMin left, not even one smaller run could be confirmed.
-const huntShrinkTimeMin, huntShrinkTimeMax = 20 * time.Second, 45 * time.Second
-
-// shrink looks for a smaller run with the violation of the run in dir. The violation stands whether or not it finds
-// one, so errors are only printed.
-func (f *huntFlags) shrink(cmd *cobra.Command, out io.Writer, dir harness.Dir, left time.Duration) {
-	if left < huntShrinkTimeMin {
-		return
-	}
-	within := min(left, huntShrinkTimeMax)
-	ctx, cancel := context.WithTimeout(cmd.Context(), within)
-	defer cancel()
-	options := replayOptions(filepath.Join(string(dir), "shrink"), f.limits)
-	options.Overrides.Pack, options.Overrides.ComposeAllow = f.Pack, f.ComposeAllow
-	r, err := reproducer.Open(ctx, dir, options)
-	if err != nil {
-		return // a crash, or a store that stopped serving, has no operations to reduce
-	}
-	defer r.Close()
-	printLine(out, "Shrinking for at most %v; Ctrl-C skips that.", within.Round(time.Second))
-	shrunk, _ := r.Shrink(ctx, within, printShrinkTry(out)) // the result's Dir is valid even with an error
-	if shrunk.Dir == "" {
-		printLine(out, "No smaller run failed in that time. To go on: senkei shrink %s", textfmt.ShellQuote(string(dir)))
-		return
-	}
-	if err := printShrunk(out, r, shrunk); err != nil {
-		printLine(out, "The smaller run is in %s, but its script was not written: %v", shrunk.Dir, err)
-	}
 }
 
 // printAttacks prints what became of each attack, and the verdict of a hunt that found no violation.

@@ -2,111 +2,76 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
-	"time"
+	"runtime"
 
 	"github.com/spf13/cobra"
 
+	"senkei/checker"
 	"senkei/harness"
-	"senkei/harness/reproduce"
-	"senkei/internal/base/usage"
+	"senkei/harness/simulation"
+	"senkei/internal/base/cmdline"
+	"senkei/internal/batch/sweep"
+	"senkei/internal/run/recording"
 	"senkei/internal/run/reproducer"
 )
 
-// This file implements "senkei run --replay", and "senkei shrink" for a run directory. Both repeat a run on real
-// nodes, with package reproducer. For simulated runs, see replay.go and shrink.go.
+// This file replays and shrinks a run on real nodes. Package reproducer does the work.
 
-func replayOptions(store string, limits checkLimits) reproducer.Options {
-	return reproducer.Options{Store: store, Version: version, CheckTime: limits.time, Limits: limits.checker()}
+// openReplayer returns the replayer of run, which the caller must close.
+func (f *replayFlags) openReplayer(run *recording.Run) (*reproducer.Replayer, error) {
+	judge := searchOptions(f.store, f.limits).Judge
+	return reproducer.Open(run, reproducer.Options{Store: f.store, Version: version, Judge: judge, Progress: f.progress})
 }
 
-// replayLive implements "senkei run --replay".
-func (f *runFlags) replayLive(cmd *cobra.Command) error {
-	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	if err := usage.CheckRange("--tries", f.tries, 1, 10_000); err != nil {
-		return err
-	}
-	options := replayOptions(f.store, f.limits)
-	options.Overrides = f.Options
-	options.OverrideRuntime, options.OverrideSystem = cmd.Flags().Changed("runtime"), cmd.Flags().Changed("system")
-	original := reproducer.ResolveLinks(f.replayDir)
-	r, err := reproducer.Open(ctx, original, options)
+func (f *replayFlags) replayLive(cmd *cobra.Command, run *recording.Run) error {
+	r, err := f.openReplayer(run)
 	if err != nil {
 		return err
 	}
 	defer r.Close()
-	fmt.Fprintf(out, "Repeating on %s: %v\n", r.Recorded.Test.Runtime, r.Recorded)
-	reproduced := 0
-	for n := range f.tries {
-		found, dir, err := r.Try(ctx, r.Recorded)
-		if ctx.Err() != nil {
-			fmt.Fprintf(out, "Interrupted after %d of %d tries; the violation came back in %d.\n",
-				n, f.tries, reproduced)
-			return exitStatus(exitUnknown)
-		}
-		if err != nil {
+	tries, err := r.Replay(cmd.Context(), f.tries)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(f.out, tries)
+	if f.json {
+		err = harness.EncodeJSON(asCode(cmd.OutOrStdout()), struct {
+			Verdict checker.Status `json:"verdict"`
+			reproducer.Tries
+		}{tries.Status(), tries})
+	}
+	return cmp.Or(err, exitWith(tries.Status().ExitCode()))
+}
+
+func (f *replayFlags) shrinkLive(ctx context.Context, stdout io.Writer, run *recording.Run) error {
+	r, err := f.openReplayer(run)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	s, err := r.Shrink(ctx, cmp.Or(f.within, shrinkLiveTime), f.shrinkRuns)
+	if err != nil {
+		return err
+	}
+	summary := sweep.Shrunk{Text: s.Text, Dir: string(s.Dir), Runs: s.Runs, Stopped: s.Stopped}
+	if err := f.printShrunk(stdout, summary, s.Run.Faults); err != nil {
+		return err
+	}
+	switch {
+	case s.Dir == "" && s.Stopped == "":
+		printLine(asCode(f.out), "%s To see how often the whole run fails: %s", s.ExplainNone(), cmdline.Senkei("replay", run.Dir))
+	case s.Dir == "":
+		printLine(asCode(f.out), "%s To go on: %s", s.ExplainNone(), cmdline.Senkei("shrink", run.Dir))
+	case s.Stopped != simulation.Interrupted:
+		if err := r.Bundle(s); err != nil {
 			return err
 		}
-		text := "no violation"
-		if found {
-			reproduced++
-			text = "the violation came back"
-		}
-		fmt.Fprintf(out, "  %d: %s  %s\n", n+1, text, dir)
+		printLine(asCode(f.out), "To try it on another %s/%s machine, copy that folder and run its reproduce.sh.",
+			runtime.GOOS, runtime.GOARCH)
+		return nil
 	}
-	tried := harness.Replays{Tries: f.tries, Found: reproduced}
-	fmt.Fprintln(out, tried)
-	if err := original.AddReplays(tried); err != nil {
-		fmt.Fprintln(cmd.ErrOrStderr(), "note: this count was not saved with the run:", err)
-	}
-	if reproduced > 0 {
-		return exitStatus(exitInvalid)
-	}
-	return nil
-}
-
-// shrinkLiveTime is the default time limit of "senkei shrink" for a run against real nodes.
-const shrinkLiveTime = 30 * time.Minute
-
-// shrinkLive implements "senkei shrink" for a run against real nodes.
-func shrinkLive(cmd *cobra.Command, run, store string, timeLimit time.Duration, limits checkLimits) error {
-	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	r, err := reproducer.Open(ctx, harness.Dir(run), replayOptions(store, limits))
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	fmt.Fprintf(out, "From %v\n", r.Recorded)
-	shrunk, err := r.Shrink(ctx, timeLimit, printShrinkTry(out))
-	if ctx.Err() != nil {
-		fmt.Fprintf(out, "Interrupted; the smallest run that failed so far: %s\n", cmp.Or(shrunk.Dir, harness.Dir(run)))
-		return exitStatus(exitUnknown)
-	}
-	if err != nil {
-		return err
-	}
-	return printShrunk(out, r, shrunk)
-}
-
-// printShrinkTry returns a callback for Replayer.Shrink that prints each smaller run, and how it fared.
-func printShrinkTry(out io.Writer) func(reproduce.Recorded, harness.Replays) {
-	return func(candidate reproduce.Recorded, tried harness.Replays) {
-		fmt.Fprintf(out, "  %v: a violation in %d of %d tries\n", candidate, tried.Found, tried.Tries)
-	}
-}
-
-// printShrunk adds the script that reproduces a shrunk run to its directory, and prints the run's faults.
-func printShrunk(out io.Writer, r *reproducer.Replayer, shrunk reproducer.Shrunk) error {
-	if err := r.Bundle(shrunk); err != nil {
-		return err
-	}
-	fmt.Fprintf(out, "To %v:\n", shrunk.Run)
-	for _, step := range shrunk.Run.Faults {
-		fmt.Fprintf(out, "  %v: %s, for %v\n",
-			step.At.Round(time.Millisecond), step.Fault, step.For.Round(time.Millisecond))
-	}
-	fmt.Fprintf(out, "To reproduce it on any machine, run %s/reproduce.sh. The same folder has the faults, "+
-		"the history, a report and a compose file.\n", shrunk.Dir)
-	return nil
+	return exitStatus(exitUnknown)
 }

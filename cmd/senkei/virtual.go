@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,13 +15,14 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
-	"senkei/internal/run/reproducer"
+	"senkei/internal/batch/sweep"
+	"senkei/internal/run/binaries"
+	"senkei/internal/run/recording"
 	"senkei/internal/run/systems"
 	"senkei/internal/virtual/search"
 )
 
-// This file implements "senkei replay" and "senkei shrink" for a simulated run of a Go store. The searches for such
-// runs are in virtual_sim.go and virtual_hunt.go. Package search does the work.
+// This file replays and shrinks a run of the harness on virtual time. Package search does the work.
 
 // searchOptions returns the options of a search on all cores.
 func searchOptions(store string, limits checkLimits) search.Options {
@@ -46,97 +48,81 @@ func refuseFlags(flags *pflag.FlagSet, why string, names ...string) error {
 	return nil
 }
 
-// openVirtualRun builds the store of the run in the directory path. The caller must close the search.
-func (f *simFlags) openVirtualRun(cmd *cobra.Command, path string) (*search.Search, *search.Run, error) {
-	err := refuseFlags(cmd.Flags(), "does not apply to this run, whose directory holds all its settings",
-		"profile", "workload", "bug", "blind", "rules", "node", "nodes", "json")
-	if err = errors.Join(err, f.limits.validate()); err != nil {
-		return nil, nil, err
+// withSearch builds the store of run, and passes it to use. If the nodes run in this process, and this binary lacks
+// their bug, another one runs cmd.
+func (f *replayFlags) withSearch(
+	cmd *cobra.Command, run *recording.Run, use func(*cobra.Command, *search.Search, *search.Run) error,
+) error {
+	if run.Test.Runtime == harness.Simulated && !binaries.ActivateBug(run.Test.Bug) {
+		return rerunWithBug(cmd, run.Test.Bug, cmd.Flags().Args()...)
 	}
-	s, recorded, err := search.Open(cmd.Context(), reproducer.ResolveLinks(path), searchOptions(f.store, f.limits))
-	if err == nil && !s.IsBuildOf(recorded) {
+	sys, err := run.ResolveSystem(cmd.Context(), f.progress)
+	if err != nil {
+		return err
+	}
+	s, recorded, err := search.Open(cmd.Context(), run.Dir, run.Setup.System, sys, searchOptions(f.store, f.limits))
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	if !s.IsBuildOf(recorded) {
 		printLine(cmd.ErrOrStderr(), "The store, Senkei or Go has changed since this run, so it may take another course.")
 	}
-	return s, recorded, err
+	return use(cmd, s, recorded)
 }
 
-// replayVirtual repeats the run in the directory path. If stacksAt is positive, it prints the goroutines' stacks at that
-// time instead of a verdict.
-func (f *simFlags) replayVirtual(cmd *cobra.Command, path string, stacksAt time.Duration) error {
-	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	s, recorded, err := f.openVirtualRun(cmd, path)
+// replaySimulated repeats a run. With --stacks-at, it prints the goroutines' stacks instead of a verdict.
+func (f *replayFlags) replaySimulated(cmd *cobra.Command, s *search.Search, recorded *search.Run) error {
+	if f.stacksAt > 0 {
+		stacks, err := s.Stacks(cmd.Context(), recorded, f.stacksAt)
+		fmt.Fprint(asCode(f.out), stacks)
+		return err
+	}
+	again, err := s.Replay(cmd.Context(), recorded)
 	if err != nil {
 		return err
 	}
-	defer s.Close()
-	if stacksAt > 0 {
-		stacks, err := s.Stacks(ctx, recorded, stacksAt)
-		fmt.Fprint(asCode(out), stacks)
-		return err
+	switch recorded.Record.Digest {
+	case "": // the recorded run was interrupted
+	case again.Record.Digest:
+		printLine(f.out, "The run repeated exactly: digest %s", again.Record.Digest)
+	default:
+		printLine(f.out, "The run took another course: digest %s, recorded was %s", again.Record.Digest, recorded.Record.Digest)
 	}
-	again, err := s.Replay(ctx, recorded)
-	if err != nil {
-		return err
-	}
-	if again.Record.Digest == recorded.Record.Digest {
-		printLine(out, "The run repeated exactly: digest %s", again.Record.Digest)
-	} else {
-		printLine(out, "The run took another course: digest %s, recorded was %s", again.Record.Digest, recorded.Record.Digest)
-	}
-	return checkResult{Result: again.Result}.print(out, false)
+	return checkResult{Result: again.Result}.print(cmd.OutOrStdout(), f.json)
 }
 
-// shrinkVirtualTime is the default time limit of "senkei shrink" for a simulated run of a Go store.
-const shrinkVirtualTime = 5 * time.Minute
-
-// shrinkVirtual implements "senkei shrink" for the run in the directory path.
-func (f *simFlags) shrinkVirtual(cmd *cobra.Command, path string, within time.Duration) error {
-	if !cmd.Flags().Changed("time") {
-		within = shrinkVirtualTime
-	}
-	s, recorded, err := f.openVirtualRun(cmd, path)
-	if err != nil {
+func (f *replayFlags) shrinkSimulated(cmd *cobra.Command, s *search.Search, recorded *search.Run) error {
+	small, err := f.shrinkFaults(cmd, s, recorded)
+	if err != nil || f.json {
 		return err
 	}
-	defer s.Close()
-	small, err := shrinkAndPrint(cmd.Context(), cmd.OutOrStdout(), &search.Shrinker{Search: s, RunsMax: f.shrinkRuns}, recorded, within)
-	if err != nil {
-		return err
-	}
-	return checkResult{Result: small.Result}.print(cmd.OutOrStdout(), false)
+	return checkResult{Result: small.Result}.print(f.out, false)
 }
 
-// shrinkAndPrint shrinks a run for at most the given time. It keeps the result, and prints its faults.
-func shrinkAndPrint(
-	ctx context.Context, out io.Writer, k *search.Shrinker, recorded *search.Run, within time.Duration,
-) (*search.Run, error) {
-	printLine(out, "Shrinking %s for at most %v; Ctrl-C ends that.",
+// shrinkFaults shrinks a run, keeps the result, and prints its faults.
+func (f *replayFlags) shrinkFaults(cmd *cobra.Command, s *search.Search, recorded *search.Run) (*search.Run, error) {
+	within := cmp.Or(f.within, shrinkSimulatedTime)
+	printLine(f.out, "Shrinking %s for at most %v; Ctrl-C ends that.",
 		textfmt.Count(len(recorded.Schedule), "planned fault"), within.Round(time.Second))
+	k := &search.Shrinker{Search: s, RunsMax: f.shrinkRuns}
 	k.Report = func(r *search.Run) {
-		printLine(out, "  %s on seed %d, after %s", textfmt.Count(len(r.Schedule), "fault"), r.Test.Seed,
+		printLine(f.out, "  %s on seed %d, after %s", textfmt.Count(len(r.Schedule), "fault"), r.Test.Seed,
 			textfmt.Count(k.Runs, "run"))
 	}
-	limited, cancel := context.WithTimeout(ctx, within)
+	ctx, cancel := context.WithTimeout(cmd.Context(), within)
 	defer cancel()
-	small, shrinkErr := k.Shrink(limited, recorded)
-	if small == nil {
-		return nil, shrinkErr
+	small, err := k.Shrink(ctx, recorded)
+	if err != nil {
+		return nil, err
 	}
-	if err := k.Search.Keep(context.WithoutCancel(ctx), small); err != nil {
+	if err := s.Keep(context.WithoutCancel(ctx), small); err != nil {
 		return nil, err
 	}
 	applied, err := small.Dir.Schedule(systems.FaultKinds())
 	if err != nil {
 		return nil, err
 	}
-	printLine(out, "Shrunk to %s in %s:", textfmt.Count(len(applied), "fault"), textfmt.Count(k.Runs, "run"))
-	for _, step := range applied.Sorted() {
-		printLine(out, "  %v: %s, for %v", step.At.Round(time.Millisecond), step.Fault, step.For.Round(time.Millisecond))
-	}
-	quoted := textfmt.ShellQuote(string(small.Dir))
-	printLine(asCode(out), "Replay:    senkei replay %s", quoted)
-	if shrinkErr != nil {
-		printLine(asCode(out), "Continue:  senkei shrink %s", quoted)
-	}
-	return small, nil
+	summary := sweep.Shrunk{Text: small.Result.Checks.Summary, Dir: string(small.Dir), Runs: k.Runs, Stopped: k.Stopped}
+	return small, f.printShrunk(cmd.OutOrStdout(), summary, applied)
 }

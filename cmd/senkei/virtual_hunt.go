@@ -69,12 +69,7 @@ func (f *huntFlags) huntVirtual(cmd *cobra.Command, out io.Writer, sys systems.S
 		return f.finish(cmd, outcome)
 	}
 	f.printViolation(ctx, out, sys, outcome, began)
-	if left := time.Until(end); left >= huntShrinkTimeMin {
-		// The violation stands whether or not a smaller run is found, so an error is only printed.
-		if _, err := shrinkAndPrint(ctx, out, &search.Shrinker{Search: s}, found, left); err != nil {
-			printLine(out, "The run was not shrunk: %v", err)
-		}
-	}
+	shrinkFound(cmd, out, found.Dir, f.Options, f.store, f.limits, time.Until(end))
 	return f.finish(cmd, outcome)
 }
 

@@ -136,7 +136,7 @@ func (r Report) exactReplay() string {
 // instructions start from an empty folder. If the run had an injected bug, they start from a clone of
 // Senkei's repository, because the bug must be compiled into the node.
 func (r Report) reproduction() string {
-	if r.Replay == "" {
+	if r.Replay == "" && r.Again == "" {
 		return ""
 	}
 	var out strings.Builder
@@ -147,8 +147,24 @@ func (r Report) reproduction() string {
 		folder = "a clone of Senkei's repository"
 		fmt.Fprintf(&out, "\nThe bug %s was put into Senkei's own node on purpose. To build such a node, you need Go and %s.\n", escapeMarkdown(r.Bug), folder)
 	}
+	isSimulated := r.Runtime == "virtual"
+	needsSources := r.System != "node" && (isSimulated || slices.Contains(r.Programs, "go"))
+	if needsSources {
+		folder = "the store's checkout"
+		out.WriteString("\nThe run builds Go code, so work in a checkout of the store's source, at the commit that was tested.\n")
+	}
+	if isSimulated {
+		out.WriteString("\nThe simulation needs Linux on x86-64, Go 1.26, and Senkei's source: " +
+			"set `SENKEI_SOURCE` to a clone of its repository.\n")
+	}
+	if r.Replay == "" { // a shrunk run can be repeated only from its directory
+		return out.String()
+	}
 	command := r.Replay
 	local := func(path string) string {
+		if needsSources && path == r.System {
+			return path // the description names its packages relative to its own folder
+		}
 		if !strings.Contains(command, path) {
 			return path // the store's description file refers to it by this relative path
 		}

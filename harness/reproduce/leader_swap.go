@@ -22,10 +22,11 @@ import (
 // reused, so call Again once for each replay.
 func (r Recorded) Again(w workloads.Workload) (workloads.Workload, nemesis.Schedule) {
 	swap := &leaderSwap{}
-	w.Phases = func(workloads.Options) workloads.Phases {
+	original := w.Phases
+	w.Phases = func(o workloads.Options) workloads.Phases {
 		return workloads.Phases{
 			Main:  swappedGenerator{simulation.Again(r.Operations, r.Test.Clients), swap},
-			Final: func() workloads.Generator { return simulation.AskAll(r.Final, r.Test.Clients) },
+			Final: func() workloads.Generator { return r.finalReads(original(o)) },
 		}
 	}
 	var faults nemesis.Schedule
@@ -37,7 +38,27 @@ func (r Recorded) Again(w workloads.Workload) (workloads.Workload, nemesis.Sched
 		}
 		faults = append(faults, step)
 	}
+	for _, e := range r.Test.Expect {
+		if e.Fault {
+			faults[e.Step-1].Expect = append(faults[e.Step-1].Expect, e.Expectation)
+		} else {
+			faults = append(faults, nemesis.Step{At: e.At, For: e.For, Expect: nemesis.Expectations{e.Expectation}})
+		}
+	}
 	return w, faults
+}
+
+// finalReads returns the final phase of a replay. The workload makes it anew if it can, because a run that stopped at
+// its violation has recorded none.
+func (r Recorded) finalReads(original workloads.Phases) workloads.Generator {
+	if original.FinalAfter == nil {
+		return simulation.AskAll(r.Final, r.Test.Clients)
+	}
+	issued := make([]history.Input, len(r.Operations))
+	for i, op := range r.Operations {
+		issued[i] = op.Input
+	}
+	return original.FinalAfter(issued)
 }
 
 // leaderSwap exchanges the names of two nodes: the leader of the original run and the current leader of the

@@ -1,13 +1,16 @@
 package reproduce
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"time"
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/expect"
 	"senkei/harness/simulation"
 	"senkei/history"
 	"senkei/history/formats"
@@ -21,49 +24,64 @@ type Recorded struct {
 	Test       harness.Test
 	Operations []simulation.Operation // all operations before the final reads, sorted by At
 	Final      []history.Input        // the final reads
-	Faults     nemesis.Schedule       // with targets given by node name
+	Faults     nemesis.Schedule       // at the times when their injection began, with targets given by node name
 	Violation  Violation
 }
 
-// Violation says where the original run went wrong: on which key, at what time, and for which clients.
+// Violation says where the original run went wrong: on which key, at what time, and for which clients. If no
+// operation shows a violation, as after a crash, it holds only the time at which the main phase ended.
 type Violation struct {
 	Key     string
 	At      time.Duration // end time of the operation that fits no legal order
 	Clients []int         // the clients whose operations are in the proof
 }
 
-// Read loads the run in dir, which must have been checked. It returns an error unless the verdict contains
-// the proof of a violation (a checker.Core).
+// Read loads the run in dir, whatever its verdict.
 func Read(dir harness.Dir) (Recorded, error) {
 	t, err := dir.ReadTest()
 	if err != nil {
 		return Recorded{}, err
 	}
 	result, err := dir.ReadResult()
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return Recorded{}, err
-	}
-	core := checker.CoreOf(result.Checks.Evidence)
-	if core == nil {
-		return Recorded{}, fmt.Errorf("%s has no violation that could be reproduced", dir)
 	}
 	h, err := formats.All().ReadFile(dir.History(), formats.Options{Format: "jsonl"})
 	if err != nil {
 		return Recorded{}, err
 	}
-	faults, err := dir.Schedule(nemesis.Kinds())
-	if err != nil {
+	applied, err := dir.Schedule(nemesis.Kinds())
+	switch {
+	case err != nil:
 		return Recorded{}, err
+	case t.Ended.IsZero() && len(applied) < len(h.Faults):
+		return Recorded{}, errors.New("the run was cut short before it saved its faults")
+	case t.Clients < 1:
+		return Recorded{}, errors.New("the run has no clients")
 	}
-	r := Recorded{Test: replayParameters(t), Violation: Violation{Key: core.Key, At: core.Culprit.End}}
+	r := newRecorded(t, h, applied, checker.CoreOf(result.Checks.Evidence))
+	if len(r.Operations) == 0 {
+		return Recorded{}, errors.New("the run has no operations")
+	}
+	return r, nil
+}
+
+// newRecorded converts the records of a run. core may be nil.
+func newRecorded(t harness.Test, h history.History, applied nemesis.Schedule, core *checker.Core) Recorded {
+	end := mainPhaseEnd(t, h.Ops, applied)
+	r := Recorded{Test: replayParameters(t), Violation: Violation{At: end}}
+	r.Test.Time = harness.Duration(end)
 	client := func(op history.Op) int { return int(op.Process) % t.Clients }
-	for _, op := range append(core.Ops, core.Culprit) {
-		if !slices.Contains(r.Violation.Clients, client(op)) {
-			r.Violation.Clients = append(r.Violation.Clients, client(op))
+	if core != nil {
+		r.Violation = Violation{Key: core.Key, At: core.Culprit.End}
+		for _, op := range append(core.Ops, core.Culprit) {
+			if !slices.Contains(r.Violation.Clients, client(op)) {
+				r.Violation.Clients = append(r.Violation.Clients, client(op))
+			}
 		}
 	}
 	for _, op := range h.Ops {
-		if op.Start < time.Duration(t.Time) {
+		if op.Start < end {
 			r.Operations = append(r.Operations, simulation.Operation{
 				At: op.Start, Client: client(op), Node: op.Node, Input: op.In,
 			})
@@ -71,11 +89,49 @@ func Read(dir harness.Dir) (Recorded, error) {
 			r.Final = append(r.Final, op.In)
 		}
 	}
-	if len(r.Operations) == 0 {
-		return Recorded{}, errors.New("the run has no operations")
+	slices.SortStableFunc(applied, func(a, b nemesis.Step) int { return cmp.Compare(a.Start(), b.Start()) })
+	r.Test.Expect = renumberExpectations(t.Expect, h.Faults, applied)
+	for _, step := range applied {
+		// A recorded At is when the fault was confirmed. Injecting it then would make each replay of a replay later.
+		step.At = step.Start()
+		step.Begun = 0
+		r.Faults = append(r.Faults, step)
 	}
-	r.Faults = faults
-	return r, nil
+	return r
+}
+
+// mainPhaseEnd returns the length of a replay's main phase. Test.Time is only the plan: a run may have gone on for an
+// overdue fault, or stopped at a violation long before.
+func mainPhaseEnd(t harness.Test, ops []history.Op, applied nemesis.Schedule) time.Duration {
+	var lastFault, lastOp time.Duration
+	for _, step := range applied {
+		lastFault = max(lastFault, step.At+step.For)
+	}
+	for _, op := range ops {
+		lastOp = max(lastOp, op.Start)
+	}
+	return max(lastFault, min(time.Duration(t.Time), lastOp+coolDown))
+}
+
+// renumberExpectations moves expectations from the steps of the planned schedule to those of the applied one, which
+// has a step for each repetition of a fault.
+func renumberExpectations(
+	planned []expect.Expectation, spans []history.Span, applied nemesis.Schedule,
+) []expect.Expectation {
+	var all []expect.Expectation
+	for _, e := range planned {
+		if !e.Fault {
+			all = append(all, e)
+			continue
+		}
+		for i, step := range applied {
+			isStep := func(s history.Span) bool { return s.ID == e.Step && s.Certain().Start == step.At }
+			if slices.ContainsFunc(spans, isStep) {
+				all = append(all, expect.Expectation{Step: i + 1, Expectation: e.Expectation, Fault: true})
+			}
+		}
+	}
+	return all
 }
 
 // replayParameters returns the parameters of t that a replay needs, without the outcome of the original run.
@@ -87,6 +143,7 @@ func replayParameters(t harness.Test) harness.Test {
 		OpTimeout: t.OpTimeout, Recover: t.Recover, Seed: t.Seed, NodeArgs: t.NodeArgs, Binaries: t.Binaries,
 		Upgrades: t.Upgrades, Set: t.Set, Roles: t.Roles, AsksLeader: t.AsksLeader, Verbatim: true,
 		Compose: t.Compose, ComposeNodes: t.ComposeNodes, ComposePort: t.ComposePort, ComposeData: t.ComposeData,
+		Helpers: t.Helpers,
 		// Check a replay against the same guarantees as the original run. With stricter guarantees, a weakly
 		// consistent store could fail every replay for an unrelated reason, and that would look like a
 		// successful reproduction.

@@ -39,6 +39,7 @@ var keepCounts = []int{1, 2, 3, 5, 8}
 // callback should replay the candidate several times. If the callback returns an error, Shrink returns that
 // error with the smallest run so far.
 func Shrink(r Recorded, fails func(Recorded) (bool, error)) (Recorded, error) {
+	r.Test.Expect = nil // a correct store need not meet them under fewer faults
 	s := &shrinker{best: r, fails: fails}
 	s.trySmallest(Recorded.keepLastFaults)
 	s.try(s.best.keepViolatedKey())

@@ -31,6 +31,7 @@ func RunTraced(p simulation.Plan, w workloads.Workload, options simulation.Optio
 	r := TracedRun{Outcome: o, Record: record.Of(p, o, trace)}
 	r.Record.Test.Ended = time.Now().UTC() // mark the run as finished
 	r.Record.Test.Started = r.Record.Test.Ended
+	r.Record.Test.WorkDir, _ = os.Getwd() // a replay can do without it
 	return r
 }
 

@@ -49,10 +49,10 @@ func ReplayCommand(seedOrFile string, s campaign.Simulation) string {
 //
 // Users' scripts read it, so the JSON names must not change (see docs/compatibility.md).
 type Shrunk struct {
-	Failure simulation.Failure `json:"failure"`
-	Text    string             `json:"text"` // one-sentence description of the failure
-	Dir     string             `json:"dir"`  // where the run is saved
-	Runs    int                `json:"runs"` // runs spent on shrinking
+	Failure simulation.Failure `json:"failure,omitzero"` // only for a plan
+	Text    string             `json:"text"`             // one-sentence description of the failure
+	Dir     string             `json:"dir"`              // where the run is saved
+	Runs    int                `json:"runs"`             // runs spent on shrinking
 	// Stopped says why shrinking ended early, such as "ran out of time".
 	Stopped simulation.Stop `json:"stopped,omitempty"`
 }

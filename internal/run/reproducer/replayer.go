@@ -6,18 +6,20 @@
 package reproducer
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"time"
 
-	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
 	"senkei/harness/reproduce"
-	"senkei/internal/base/textfmt"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
+	"senkei/internal/run/recording"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/workloads"
@@ -25,107 +27,65 @@ import (
 
 // Options are the settings of a [Replayer].
 type Options struct {
-	// Overrides changes the settings of the recorded run:
-	//
-	//   - Binaries, Set and Upgrades are added to the recorded ones, and take precedence over them.
-	//   - If Compose is not empty, the compose settings replace the recorded ones.
-	//   - Runtime and System apply only if OverrideRuntime and OverrideSystem are set.
-	//   - Pack and ComposeAllow always apply, because a run does not record them.
-	//
-	// The other fields are ignored.
-	Overrides                       runsetup.Options
-	OverrideRuntime, OverrideSystem bool
-
-	Store     string         // directory in which each try is saved as a new run
-	Version   string         // version of senkei, which is saved with each try
-	CheckTime time.Duration  // time limit for judging one try
-	Limits    checker.Limits // other limits for judging one try
+	Store   string // directory in which each try is saved as a new run
+	Version string // version of senkei, which is saved with each try
+	// Judge judges the try in dir.
+	Judge func(ctx context.Context, dir harness.Dir) (harness.Result, error)
+	// Progress receives a line on the store that is started, and one on each try or smaller run.
+	Progress func(line string)
 }
 
 // Replayer repeats one recorded run, or smaller versions of it.
 type Replayer struct {
-	// Recorded is the run to repeat, with the overrides applied.
+	// Recorded is the run to repeat.
 	Recorded reproduce.Recorded
 
-	dir      harness.Dir // of the original run
+	original *recording.Run
+	violated []string // the properties that the original violated
 	options  Options
 	workload workloads.Workload
-	launcher *runsetup.Launcher
+	launcher *runsetup.Launcher // set by prepare, which must precede the first try
 }
 
-// Open reads the run in dir, and finds or builds the executables that are needed to repeat it. The caller must close
-// the replayer.
-func Open(ctx context.Context, dir harness.Dir, o Options) (*Replayer, error) {
-	t, err := dir.ReadTest()
+// Open reads the operations and the faults of a run. The caller must close the replayer.
+func Open(original *recording.Run, o Options) (*Replayer, error) {
+	w, err := usage.FindWorkload(original.Test.Workload)
 	if err != nil {
-		return nil, usage.Wrap(err)
+		return nil, err
 	}
-	setup := o.mergeWith(t)
-	if setup.Runtime == harness.Simulated {
-		return nil, usage.Errorf("%s is a simulated run; to repeat it, run %s", dir, t.Replay)
+	recorded, err := reproduce.Read(original.Dir)
+	if err != nil {
+		return nil, usage.Errorf("%s cannot be replayed: %w\nTo run the test again: %s", original.Dir, err, original.Test.Replay)
 	}
-	if setup.Runtime == harness.Virtual {
-		return nil, usage.Errorf("only a simulated run can be repeated in a simulation, with senkei replay; " +
-			"to repeat operations on real nodes, choose --runtime local or docker")
+	result, _ := original.Dir.ReadResult() // a run that was never judged has no known violation
+	return &Replayer{Recorded: recorded, original: original, violated: violations(result.Checks), options: o, workload: w}, nil
+}
+
+// prepare finds or builds the store's executables, unless it has done so before.
+func (r *Replayer) prepare(ctx context.Context) error {
+	if r.launcher != nil {
+		return nil
 	}
-	if t.Runtime == harness.Maelstrom {
-		return nil, usage.Errorf("%s is a run of Maelstrom nodes; to repeat it, run %s", dir, t.Replay)
-	}
-	if isBundledIn(dir) {
+	setup := &r.original.Setup
+	if isBundledIn(r.original.Dir) {
 		setup.Bug = "" // the bundled node already has the bug
 	}
-	sys, err := setup.ResolveSystem(ctx)
+	sys, err := r.original.ResolveSystem(ctx, r.options.Progress)
 	if err != nil {
-		return nil, err
-	}
-	w, err := usage.FindWorkload(t.Workload)
-	if err != nil {
-		return nil, err
+		return err
 	}
 	rt, _, err := runtimes.Choose(ctx, sys, setup.Runtime)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	recorded, err := reproduce.Read(dir)
-	if err != nil {
-		return nil, usage.Wrap(err)
+	if err := r.Recorded.Faults.Offered(rt.Offers(sys)); err != nil {
+		return usage.Errorf("on %s, %w", rt.Name, err)
 	}
-	recorded.Test.Runtime = rt.Name
-	recorded.Test.System = setup.System
-	recorded.Test.Binaries = setup.Binaries
-	recorded.Test.Set = setup.Set
-	recorded.Test.Upgrades = setup.Upgrades
-	if err := recorded.Faults.Offered(rt.Offers(sys)); err != nil {
-		return nil, usage.Errorf("on %s, %w", rt.Name, err)
+	if err := cmp.Or(sys.CheckSupports(r.workload), rt.CheckAvailable(ctx)); err != nil {
+		return err
 	}
-	if err := rt.CheckAvailable(ctx); err != nil {
-		return nil, err
-	}
-	launcher, err := setup.NewLauncher(ctx, sys, rt)
-	if err != nil {
-		return nil, err
-	}
-	return &Replayer{Recorded: recorded, dir: dir, options: o, workload: w, launcher: launcher}, nil
-}
-
-// mergeWith returns the settings of the recorded test t, changed by o.Overrides.
-func (o Options) mergeWith(t harness.Test) runsetup.Options {
-	merged := o.Overrides
-	if !o.OverrideRuntime {
-		merged.Runtime = t.Runtime
-	}
-	if !o.OverrideSystem {
-		merged.System = t.System
-	}
-	merged.Bug, merged.NodeArgs, merged.Isolation = t.Bug, t.NodeArgs, t.Isolation
-	merged.Binaries = append(t.Binaries, merged.Binaries...) // later entries take precedence
-	merged.Set = append(t.Set, merged.Set...)
-	merged.Upgrades = append(t.Upgrades, merged.Upgrades...)
-	if len(merged.Compose) == 0 {
-		merged.Compose, merged.ComposeNodes = t.Compose, t.ComposeNodes
-		merged.ComposePort, merged.ComposeData = t.ComposePort, t.ComposeData
-	}
-	return merged
+	r.launcher, err = setup.NewLauncher(ctx, sys, rt)
+	return err
 }
 
 // isBundledIn reports whether this executable is in dir/bin. reproduce.Bundle puts a copy of senkei there, so
@@ -137,47 +97,75 @@ func isBundledIn(dir harness.Dir) bool {
 	return errors.Join(err1, err2, err3) == nil && os.SameFile(own, beside)
 }
 
-// ResolveLinks returns the directory that a link such as store/latest points to. Any other path is returned as
-// it is.
-//
-// Call it before replaying a run. Each replay is saved as a new run, so store/latest then no longer points to
-// the original.
-func ResolveLinks(path string) harness.Dir {
-	if real, err := filepath.EvalSymlinks(path); err == nil {
-		path = real
+// Close removes the executables that were built for the replayer.
+func (r *Replayer) Close() error {
+	if r.launcher == nil {
+		return nil
 	}
-	if target, err := os.Readlink(path); err == nil && filepath.IsAbs(target) {
-		path = target // a Windows junction, which EvalSymlinks does not follow
-	}
-	return harness.Dir(path)
+	return r.launcher.Close()
 }
 
-// Close removes the executables that were built for the replayer.
-func (r *Replayer) Close() error { return r.launcher.Close() }
+// Replay repeats the run the given number of times, or until ctx ends. It adds the counts to those of the original.
+func (r *Replayer) Replay(ctx context.Context, times int) (Tries, error) {
+	all := Tries{hadViolation: len(r.violated) > 0}
+	if err := r.prepare(ctx); err != nil {
+		return all, err
+	}
+	r.options.Progress(fmt.Sprintf("Repeating on %s: %v", r.launcher.Runtime.Name, r.Recorded))
+	for n := range times {
+		try, err := r.try(ctx, r.Recorded)
+		if ctx.Err() != nil {
+			all.Interrupted = true
+			break
+		}
+		if err != nil {
+			return all, err
+		}
+		all.Tries = append(all.Tries, try)
+		r.options.Progress(fmt.Sprintf("  %d: %s  %s", n+1, try.describe(all.hadViolation), try.Dir))
+	}
+	if all.hadViolation {
+		if err := r.original.Dir.AddReplays(all.counts()); err != nil {
+			r.options.Progress(fmt.Sprintf("This count was not saved with the run: %v", err))
+		}
+	}
+	return all, nil
+}
 
-// Try replays a run once, in a new directory, and reports whether it found a violation. The run is r.Recorded, or a
-// smaller version of it.
-func (r *Replayer) Try(ctx context.Context, run reproduce.Recorded) (found bool, dir harness.Dir, err error) {
+// try replays a run once, in a new directory. The run is r.Recorded, or a smaller version of it.
+func (r *Replayer) try(ctx context.Context, run reproduce.Recorded) (Try, error) {
+	t := r.newTest(run)
+	dir, err := harness.NewDir(r.options.Store, t.Name+"-again", t.Started)
+	if err != nil {
+		return Try{}, err
+	}
+	t.Replay = cmdline.Senkei("replay", dir).String()
+	parts := harness.Parts{}
+	parts.Workload, parts.Schedule = run.Again(r.workload)
+	if err := cmp.Or(r.launcher.Run(ctx, t, parts, dir, runsetup.Silent{}), ctx.Err()); err != nil {
+		return Try{}, err
+	}
+	result, err := r.options.Judge(ctx, dir)
+	if errors.Is(err, harness.ErrCheckTimeout) && ctx.Err() == nil {
+		return Try{Dir: dir, Reason: err.Error()}, nil
+	}
+	return newTry(dir, result.Checks, r.violated), err
+}
+
+// newTest returns the settings of a try of run.
+func (r *Replayer) newTest(run reproduce.Recorded) harness.Test {
+	setup := &r.original.Setup
 	t := run.Test
 	t.Version = r.options.Version
 	t.Started = time.Now().UTC()
 	t.Nemesis = run.Faults.Kinds()
 	t.Owner = owner.Self()
-	dir, err = harness.NewDir(r.options.Store, t.Name+"-again", t.Started)
-	if err != nil {
-		return false, dir, err
-	}
-	t.Replay = "senkei run --replay " + textfmt.ShellQuote(string(dir))
-	parts := harness.Parts{}
-	parts.Workload, parts.Schedule = run.Again(r.workload)
-	if err := r.launcher.Run(ctx, t, parts, dir, runsetup.Silent{}); err != nil {
-		return false, dir, err
-	}
-	if ctx.Err() != nil {
-		return false, dir, ctx.Err()
-	}
-	checkCtx, cancel := context.WithTimeout(ctx, r.options.CheckTime)
-	defer cancel()
-	result, err := harness.Judge(checkCtx, dir, r.workload, harness.RunProperties(), r.options.Limits)
-	return result.Checks.Status == checker.Invalid, dir, err
+	t.Runtime = setup.Runtime
+	t.System = setup.System
+	t.Set = setup.Set
+	t.Binaries, t.Upgrades = setup.Binaries, setup.Upgrades
+	t.Compose, t.ComposeNodes = setup.Compose, setup.ComposeNodes
+	t.ComposePort, t.ComposeData = setup.ComposePort, setup.ComposeData
+	setup.RecordInputs(&t, r.launcher.System)
+	return t
 }

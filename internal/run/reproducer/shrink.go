@@ -7,10 +7,15 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"slices"
 	"time"
 
 	"senkei/harness"
+	"senkei/harness/expect"
 	"senkei/harness/reproduce"
+	"senkei/harness/simulation"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/base/usage"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/systems"
 )
@@ -19,58 +24,116 @@ import (
 // shrinkFailuresNeeded of those tries.
 const shrinkTriesMax, shrinkFailuresNeeded = 5, 3
 
-var errOutOfTime = errors.New("the time is over")
+var errLimit = errors.New("shrinking reached its limit")
 
 // Shrunk is the smallest run that shrinking has accepted.
 type Shrunk struct {
-	Run reproduce.Recorded
-	Dir harness.Dir // a try of that run which found the violation; empty if no run was accepted
+	Run     reproduce.Recorded
+	Dir     harness.Dir     // a try of that run which found the violation; empty if no run was accepted
+	Text    string          // that try's violation
+	Runs    int             // the number of tries
+	Decided int             // the number of smaller runs that got all the tries that they needed
+	Stopped simulation.Stop // why shrinking ended early, if it did
+}
+
+// ExplainNone says why no run was accepted.
+func (s Shrunk) ExplainNone() string {
+	switch {
+	case s.Decided > 0:
+		return fmt.Sprintf("Of %s, none failed in %d of %d tries.", textfmt.Count(s.Decided, "smaller run"),
+			shrinkFailuresNeeded, shrinkTriesMax)
+	case s.Stopped == simulation.OutOfTime:
+		return fmt.Sprintf("The time is too short to try a smaller run %d times.", shrinkFailuresNeeded)
+	case s.Stopped != "":
+		return fmt.Sprintf("Shrinking %s before a smaller run had all its tries.", s.Stopped)
+	}
+	return "The run has no fault, key or client to drop."
 }
 
 // Shrink looks for a smaller version of the recorded run, with fewer faults and clients, that still shows the
 // violation. Real runs are not deterministic, so Shrink replays each smaller version several times, and keeps it
-// if most replays fail. It calls report with each version and the results of its replays.
+// if most replays fail.
 //
-// Once timeLimit has passed, Shrink starts no further replay, and returns the smallest failing run so far. It
-// returns an error if it has found none. The result's Dir is valid even with an error, such as an interruption.
-func (r *Replayer) Shrink(
-	ctx context.Context, timeLimit time.Duration, report func(candidate reproduce.Recorded, tried harness.Replays),
-) (Shrunk, error) {
-	began := time.Now()
-	var smallestDir harness.Dir
-	fails := func(candidate reproduce.Recorded) (bool, error) {
-		var failed harness.Dir
-		found, tries := 0, 0
-		// Keep trying until the violation has appeared shrinkFailuresNeeded times, or until too few tries are
-		// left for that to happen.
-		for ; found < shrinkFailuresNeeded && tries-found <= shrinkTriesMax-shrinkFailuresNeeded; tries++ {
-			if time.Since(began) > timeLimit {
-				return false, errOutOfTime
-			}
-			violated, dir, err := r.Try(ctx, candidate)
-			if err != nil {
-				return false, err
-			}
-			if violated {
-				found, failed = found+1, dir
-			}
+// It stops when ctx ends, after runsMax tries unless that is 0, or as soon as the next version could not be confirmed
+// within timeLimit. It then returns the smallest failing run so far.
+func (r *Replayer) Shrink(ctx context.Context, timeLimit time.Duration, runsMax int) (Shrunk, error) {
+	switch {
+	case len(r.violated) == 0:
+		return Shrunk{}, usage.Errorf("%s shows no violation, so there is nothing to shrink", r.original.Dir)
+	case slices.Equal(r.violated, []string{expect.Name}):
+		return Shrunk{}, usage.Errorf("%s missed an expectation of its schedule, which need not hold under fewer faults; "+
+			"shorten the schedule yourself", r.original.Dir)
+	}
+	r.options.Progress(fmt.Sprintf("Shrinking %v, for at most %v; Ctrl-C ends that.", r.Recorded, timeLimit.Round(time.Second)))
+	t := r.original.Test
+	s := &shrinker{Replayer: r, deadline: time.Now().Add(timeLimit), runsMax: runsMax}
+	if !t.Began.IsZero() && !t.Ended.IsZero() {
+		s.overhead = max(0, t.Ended.Sub(t.Began)-time.Duration(r.Recorded.Test.Time))
+	}
+	small, err := reproduce.Shrink(r.Recorded, func(candidate reproduce.Recorded) (bool, error) {
+		return s.fails(ctx, candidate)
+	})
+	s.best.Run = small
+	if s.best.Dir != "" {
+		_ = s.best.Dir.MarkLatest(r.options.Store) // the user is also shown the run's own path
+	}
+	switch {
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		s.best.Stopped = simulation.OutOfTime
+	case ctx.Err() != nil:
+		s.best.Stopped = simulation.Interrupted
+	case !errors.Is(err, errLimit):
+		return s.best, err
+	}
+	return s.best, nil
+}
+
+// shrinker holds the state of one call to [Replayer.Shrink].
+type shrinker struct {
+	*Replayer
+	deadline time.Time
+	runsMax  int
+	overhead time.Duration // the time that the latest run took beyond its main phase
+	best     Shrunk
+}
+
+// fails tries a candidate until the violation has appeared shrinkFailuresNeeded times, or until too few tries are left
+// for that to happen.
+func (s *shrinker) fails(ctx context.Context, candidate reproduce.Recorded) (bool, error) {
+	length := time.Duration(candidate.Test.Time)
+	var last Try
+	found, tries := 0, 0
+	for ; found < shrinkFailuresNeeded && tries-found <= shrinkTriesMax-shrinkFailuresNeeded; tries++ {
+		switch needed := time.Duration(shrinkFailuresNeeded-found) * (length + s.overhead); {
+		case s.runsMax > 0 && s.best.Runs == s.runsMax:
+			s.best.Stopped = simulation.OutOfRuns
+			return false, errLimit
+		case time.Until(s.deadline) < needed:
+			s.best.Stopped = simulation.OutOfTime
+			return false, errLimit
 		}
-		report(candidate, harness.Replays{Tries: tries, Found: found})
-		if found == shrinkFailuresNeeded {
-			smallestDir = failed
+		err := s.prepare(ctx)
+		if err != nil {
+			return false, err
 		}
-		return found == shrinkFailuresNeeded, nil
+		began := time.Now()
+		if last, err = s.try(ctx, candidate); err != nil {
+			return false, err
+		}
+		s.overhead = time.Since(began) - length
+		s.best.Runs++
+		if last.CameBack {
+			found++
+		}
 	}
-	small, err := reproduce.Shrink(r.Recorded, fails)
-	shrunk := Shrunk{Run: small, Dir: smallestDir}
-	if err != nil && !errors.Is(err, errOutOfTime) {
-		return shrunk, err
+	s.best.Decided++
+	s.options.Progress(fmt.Sprintf("  %v: a violation in %d of %d tries", candidate, found, tries))
+	if found < shrinkFailuresNeeded {
+		return false, nil
 	}
-	if smallestDir == "" {
-		return shrunk, fmt.Errorf("no smaller run failed in %d of %d tries; to see how often the whole run fails, "+
-			"use `senkei run --replay %s`", shrinkFailuresNeeded, shrinkTriesMax, r.dir)
-	}
-	return shrunk, nil
+	s.best.Dir = last.Dir
+	s.best.Text = last.Reason
+	return true, nil
 }
 
 // Bundle adds executables and scripts to s.Dir, so that the shrunk run can be reproduced on another machine.
@@ -89,7 +152,7 @@ func (r *Replayer) Bundle(s Shrunk) error {
 	}
 	if sys.IsReference() {
 		parts.Binaries, parts.Nodes = append(parts.Binaries, bins.Node), len(s.Run.Test.Nodes)
-	} else if name := r.Recorded.Test.System; systems.IsDescriptionFile(name) {
+	} else if name := r.original.Setup.System; systems.IsDescriptionFile(name) {
 		parts.System = name
 	}
 	return reproduce.Bundle(s.Dir, parts)

@@ -2,6 +2,7 @@ package runsetup
 
 import (
 	"os"
+	"slices"
 	"unicode/utf8"
 
 	"senkei/harness"
@@ -12,6 +13,7 @@ import (
 // contents of the input files, and the names of the programs that must be installed.
 func (o *Options) RecordInputs(t *harness.Test, sys systems.System) {
 	t.Files = o.inputFiles()
+	t.WorkDir, _ = os.Getwd() // a replay can do without it
 	if sys.IsReference() {
 		return
 	}
@@ -20,6 +22,9 @@ func (o *Options) RecordInputs(t *harness.Test, sys systems.System) {
 	nodesFromPath := t.Runtime == "local" && len(sys.Executables.Programs) == 0
 	programs, files := sys.Description.Needs(nodesFromPath)
 	t.Programs = programs
+	if len(sys.PackagesToBuild(t.Runtime)) > 0 && !slices.Contains(programs, "go") {
+		t.Programs = append(t.Programs, "go")
+	}
 	for _, name := range files {
 		if text, err := sys.Description.Beside(name); err == nil && len(text) <= replayFileMax && utf8.Valid(text) {
 			t.Files[name] = string(text)

@@ -10,6 +10,7 @@ import (
 	"log"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"senkei/harness"
@@ -30,15 +31,21 @@ func main() {
 	}
 	out := json.NewEncoder(os.Stdout)
 	var next time.Duration
+	ctx, interrupt := context.WithCancel(context.Background())
+	stopFile := filepath.Join(os.Args[3], job.StopFile)
 	progress := func(s harness.Snapshot) {
+		if _, err := os.Stat(stopFile); err == nil {
+			interrupt()
+		}
 		if s.Elapsed >= next {
 			next = s.Elapsed + snapshotInterval
 			_ = out.Encode(job.Message{Snapshot: &s}) // if nobody reads, the last message fails too
 		}
 	}
-	outcome, err := run(harness.Dir(os.Args[1]), os.Args[2], os.Args[3], progress)
+	outcome, err := run(ctx, harness.Dir(os.Args[1]), os.Args[2], os.Args[3], progress)
 	if err != nil {
 		outcome.Err = err.Error()
+		outcome.DiskFull = errors.Is(err, harness.ErrDiskFull) || errors.Is(err, syscall.ENOSPC)
 	}
 	if err := out.Encode(job.Message{Outcome: &outcome}); err != nil {
 		log.Fatal(err)
@@ -46,7 +53,9 @@ func main() {
 }
 
 // run carries out the job on the standard input, and records it in dir.
-func run(dir harness.Dir, programs, scratch string, progress func(harness.Snapshot)) (job.Outcome, error) {
+func run(
+	ctx context.Context, dir harness.Dir, programs, scratch string, progress func(harness.Snapshot),
+) (job.Outcome, error) {
 	var j job.Job
 	if err := json.NewDecoder(os.Stdin).Decode(&j); err != nil {
 		return job.Outcome{}, fmt.Errorf("read the job: %w", err)
@@ -57,7 +66,7 @@ func run(dir harness.Dir, programs, scratch string, progress func(harness.Snapsh
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return job.Outcome{}, err
 	}
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	rt := &runtime{job: j, scratch: scratch, disks: live.WantDisks(schedule.Needs()), endRun: cancel}
 	defer systems.CountUnsolicitedResponses()()

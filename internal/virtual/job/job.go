@@ -35,6 +35,7 @@ type Step struct {
 func New(t harness.Test, s nemesis.Schedule) (Job, error) {
 	t.Name, t.Replay, t.Version, t.Owner = "", "", "", ""
 	t.Started, t.Files, t.Programs = time.Time{}, nil, nil
+	t.WorkDir = ""
 	j := Job{Test: t}
 	for _, step := range s {
 		var text strings.Builder
@@ -68,6 +69,10 @@ func (j Job) Schedule() (nemesis.Schedule, error) {
 	return s, nil
 }
 
+// StopFile is the name of the file that asks the driver to end its run early, by appearing in the scratch directory. A
+// signal cannot do that, because only simulated ones reach the driver's code.
+const StopFile = "stop"
+
 // Message is one line of the driver's output. Exactly one field is set.
 type Message struct {
 	Snapshot *harness.Snapshot `json:"snapshot,omitempty"`
@@ -82,6 +87,8 @@ type Outcome struct {
 	Unsupported string `json:"unsupported,omitempty"`
 	// Err says why the run failed, as an error of harness.Run does.
 	Err string `json:"error,omitempty"`
+	// DiskFull is set if Err is due to a full disk of this machine.
+	DiskFull bool `json:"disk_full,omitempty"`
 	// Stacks answers Job.StacksAt. It is empty if the run ended before that time.
 	Stacks string `json:"stacks,omitempty"`
 }

@@ -44,18 +44,32 @@ func NewBuild(ctx context.Context, sys systems.System, bug string) (*Build, erro
 	if err != nil {
 		return nil, err
 	}
-	dir, err := owner.TempDir("build")
+	b, err := NewEmptyBuild()
 	if err != nil {
 		return nil, err
 	}
-	b := &Build{dir: dir}
 	if err := b.build(ctx, root, sys, bug); err != nil {
-		if _, refused := errors.AsType[*overlay.Refusal](err); refused {
+		if ctx.Err() != nil {
+			err = fmt.Errorf("the build was interrupted: %w", ctx.Err())
+		} else if _, refused := errors.AsType[*overlay.Refusal](err); refused {
 			err = usage.Wrap(err)
 		}
 		return nil, errors.Join(err, b.Close())
 	}
 	return b, nil
+}
+
+// buildName is the name of a build's temporary directory; see [owner.TempDir].
+const buildName = "build"
+
+// removeAbandonedBuilds removes the builds of senkei processes that were killed. A failure only leaves them there.
+func removeAbandonedBuilds() {
+	dirs, _ := owner.Dirs()
+	for _, dir := range dirs {
+		if dir.Run == buildName && !dir.Kept() && owner.Gone(dir.Owner) == nil {
+			_ = dir.Remove()
+		}
+	}
 }
 
 func (b *Build) build(ctx context.Context, root string, sys systems.System, bug string) error {

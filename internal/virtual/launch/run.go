@@ -12,6 +12,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
+	"syscall"
 	"time"
 
 	"senkei/harness"
@@ -44,22 +46,20 @@ func ReadRecord(dir harness.Dir) (Record, error) { return readJSON[Record](dir.S
 func (b *Build) Run(
 	ctx context.Context, t harness.Test, s nemesis.Schedule, dir harness.Dir, progress func(harness.Snapshot),
 ) (Record, error) {
-	j, err := job.New(t, s)
+	j, err := newJob(t, s)
 	if err != nil {
 		return Record{}, err
 	}
-	if systems.IsDescriptionFile(t.System) {
-		if j.Test.System, err = filepath.Abs(t.System); err != nil {
-			return Record{}, err
-		}
-	}
-	j.Test.Nemesis = s.Kinds()
 	outcome, err := b.drive(ctx, j, dir, progress)
 	if err != nil && ctx.Err() == nil {
 		return Record{}, err
 	}
 	ended, err := completeTest(t, outcome.Outcome, dir)
 	switch {
+	case outcome.DiskFull && strings.HasPrefix(string(dir), b.dir.Path):
+		return Record{}, fmt.Errorf("record the run in %s: %w; make room, or set TMPDIR", os.TempDir(), syscall.ENOSPC)
+	case outcome.DiskFull:
+		return Record{}, fmt.Errorf("%w (%s)", harness.ErrDiskFull, dir)
 	case outcome.Unsupported != "" && ended.Began.IsZero():
 		return Record{}, usage.Errorf("%s cannot be simulated: %s", t.System, outcome.Unsupported)
 	case outcome.Err != "" && outcome.Unsupported == "":
@@ -70,15 +70,29 @@ func (b *Build) Run(
 		return Record{}, err
 	}
 	record := Record{Job: j, Build: b.ID, CPU: outcome.cpu}
-	if outcome.Digest != "" {
-		hash := sha256.New()
-		fmt.Fprintln(hash, outcome.Digest)
-		if err := copyFile(hash, dir.History()); err != nil {
+	if ctx.Err() == nil {
+		if record.Digest, err = digest(outcome.Digest, dir); err != nil {
 			return Record{}, err
 		}
-		record.Digest = hex.EncodeToString(hash.Sum(nil)[:8])
 	}
 	return record, harness.WriteJSON(dir.Simulation(), record)
+}
+
+func newJob(t harness.Test, s nemesis.Schedule) (job.Job, error) {
+	t.Nemesis = s.Kinds()
+	j, err := job.New(t, s)
+	if err == nil && systems.IsDescriptionFile(t.System) {
+		j.Test.System, err = filepath.Abs(t.System)
+	}
+	return j, err
+}
+
+// digest returns the Record.Digest of the run in dir. traffic is the digest of the bytes that were sent.
+func digest(traffic string, dir harness.Dir) (string, error) {
+	hash := sha256.New()
+	fmt.Fprintln(hash, traffic)
+	err := copyFile(hash, dir.History())
+	return hex.EncodeToString(hash.Sum(nil)[:8]), err
 }
 
 // completeTest adds to the driver's test.json the fields of t that job.New left out, and returns the result.
@@ -89,6 +103,7 @@ func completeTest(t harness.Test, outcome job.Outcome, dir harness.Dir) (harness
 	}
 	ended.Name, ended.System, ended.Replay, ended.Version, ended.Owner = t.Name, t.System, t.Replay, t.Version, t.Owner
 	ended.Started, ended.Files, ended.Programs = t.Started, t.Files, t.Programs
+	ended.WorkDir = t.WorkDir
 	ended.Unsupported = outcome.Unsupported
 	if !ended.Ended.IsZero() {
 		ended.Ended = time.Now().UTC()
@@ -96,8 +111,12 @@ func completeTest(t harness.Test, outcome job.Outcome, dir harness.Dir) (harness
 	return ended, dir.WriteTest(ended)
 }
 
-// Stacks repeats the run of j until the given time on its clock, and returns the stacks of the nodes' goroutines.
-func (b *Build) Stacks(ctx context.Context, j job.Job, at time.Duration) (string, error) {
+// Stacks repeats a run until the given time on its clock, and returns the stacks of the nodes' goroutines.
+func (b *Build) Stacks(ctx context.Context, t harness.Test, s nemesis.Schedule, at time.Duration) (string, error) {
+	j, err := newJob(t, s)
+	if err != nil {
+		return "", err
+	}
 	dir, err := b.TempRun()
 	if err != nil {
 		return "", err
@@ -134,6 +153,9 @@ type driven struct {
 
 // drive runs the driver on j, which records the run in dir.
 func (b *Build) drive(ctx context.Context, j job.Job, dir harness.Dir, progress func(harness.Snapshot)) (driven, error) {
+	if j.Test.Runtime == harness.Simulated {
+		return driven{}, runStateMachines(ctx, j, dir)
+	}
 	input, err := json.Marshal(j)
 	if err != nil {
 		return driven{}, err
@@ -150,7 +172,7 @@ func (b *Build) drive(ctx context.Context, j job.Job, dir harness.Dir, progress 
 	// The driver needs the environment for the description's secrets. But the user's settings for Go's runtime
 	// could change the course of the run.
 	command.Env = append(os.Environ(), "GOGC=300", "GOMEMLIMIT=off", "GODEBUG=", "GOMAXPROCS=1")
-	go func() { stdout.CloseWithError(child.RunWorker(ctx, command)) }()
+	go func() { stdout.CloseWithError(runDriver(ctx, command, scratch)) }()
 	var outcome *job.Outcome
 	decoder := json.NewDecoder(messages)
 	for err == nil {
@@ -168,4 +190,21 @@ func (b *Build) drive(ctx context.Context, j job.Job, dir harness.Dir, progress 
 		return driven{}, errors.Join(ctx.Err(), fmt.Errorf("the driver of the simulation failed: %w\n%s", err, &stderr))
 	}
 	return driven{*outcome, command.ProcessState.UserTime() + command.ProcessState.SystemTime()}, nil
+}
+
+// stopGrace is how long an interrupted driver may take to write the logs and the schedule of its run.
+const stopGrace = 5 * time.Second
+
+// runDriver runs the driver to its end. If ctx ends first, it asks the driver to stop, and ends it after stopGrace.
+func runDriver(ctx context.Context, command *exec.Cmd, scratch string) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	running, end := context.WithCancel(context.WithoutCancel(ctx))
+	defer end()
+	defer context.AfterFunc(ctx, func() {
+		_ = os.WriteFile(filepath.Join(scratch, job.StopFile), nil, 0o644) // if this fails, the timer ends the driver
+		time.AfterFunc(stopGrace, end)
+	})()
+	return child.RunWorker(running, command)
 }

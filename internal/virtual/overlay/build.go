@@ -20,6 +20,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"syscall"
 
 	"senkei/internal/virtual/abi"
 )
@@ -59,16 +60,16 @@ func Build(ctx context.Context, t Target) error {
 	if err != nil {
 		return err
 	}
-	scratch, err := os.MkdirTemp("", "senkei-overlay-")
+	output, err := filepath.Abs(t.Output)
+	if err != nil {
+		return err
+	}
+	scratch, err := os.MkdirTemp(filepath.Dir(output), "overlay-") // if Senkei is killed, it goes with the output
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(scratch)
 	index, err := writeOverlay(scratch, files, t.Replace)
-	if err != nil {
-		return err
-	}
-	output, err := filepath.Abs(t.Output)
 	if err != nil {
 		return err
 	}
@@ -79,7 +80,7 @@ func Build(ctx context.Context, t Target) error {
 	if err == nil {
 		return nil
 	}
-	if file := findCgo(ctx, t); file != "" {
+	if file := findCgo(ctx, t); file != "" && !errors.Is(err, syscall.ENOSPC) {
 		return refuse("%s cannot be simulated, because it does not build without cgo, which %s uses; "+
 			"C code would run outside the simulation\n%v", t.Package, file, err)
 	}
@@ -171,6 +172,9 @@ func runGo(ctx context.Context, dir string, env []string, args ...string) ([]byt
 	cmd.Stderr = &complaints
 	text, err := cmd.Output()
 	if err != nil {
+		if strings.Contains(complaints.String(), syscall.ENOSPC.Error()) {
+			err = syscall.ENOSPC
+		}
 		return text, fmt.Errorf("go %s: %w\n%s", args[0], err, bytes.TrimSpace(complaints.Bytes()))
 	}
 	return text, nil

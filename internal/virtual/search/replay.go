@@ -2,12 +2,15 @@ package search
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"time"
 
 	"senkei/harness"
 	"senkei/internal/base/usage"
+	"senkei/internal/run/systems"
 	"senkei/internal/virtual/launch"
 )
 
@@ -23,11 +26,14 @@ func IsRun(path string) bool {
 
 // read returns the run in dir, without its result.
 func read(dir harness.Dir) (*Run, error) {
-	record, err := launch.ReadRecord(dir)
+	ended, err := dir.ReadTest()
 	if err != nil {
 		return nil, err
 	}
-	ended, err := dir.ReadTest()
+	record, err := launch.ReadRecord(dir)
+	if errors.Is(err, fs.ErrNotExist) && ended.Runtime == harness.Simulated {
+		record, err = launch.DeriveRecord(dir, ended)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -40,15 +46,21 @@ func read(dir harness.Dir) (*Run, error) {
 	return &Run{Test: t, Schedule: faults, Dir: dir, Record: record}, nil
 }
 
-// Open reads the run in dir, and builds its store from the sources as they are now. The caller must close the search.
-func Open(ctx context.Context, dir harness.Dir, o Options) (*Search, *Run, error) {
+// Open reads the run in dir, and builds sys to repeat it. name is the value of --system that names sys. The caller must
+// close the search.
+func Open(ctx context.Context, dir harness.Dir, name string, sys systems.System, o Options) (*Search, *Run, error) {
 	recorded, err := read(dir)
 	if err != nil {
 		return nil, nil, usage.Wrap(err)
 	}
-	sys, err := resolve(ctx, recorded.Test)
-	if err != nil {
+	recorded.Test.System = name
+	if recorded.Test.WorkDir, err = os.Getwd(); err != nil {
 		return nil, nil, err
+	}
+	if recorded.Test.Runtime == harness.Simulated {
+		build, err := launch.NewEmptyBuild()
+		o.Jobs = 1 // the runs share this process
+		return &Search{Options: o, system: sys, build: build}, recorded, err
 	}
 	s, err := New(ctx, sys, recorded.Test.Bug, o)
 	return s, recorded, err
@@ -65,7 +77,7 @@ func (s *Search) Replay(ctx context.Context, recorded *Run) (*Run, error) {
 
 // Stacks repeats a run until the given time on its clock, and returns the stacks of all goroutines of all nodes.
 func (s *Search) Stacks(ctx context.Context, recorded *Run, at time.Duration) (string, error) {
-	return s.build.Stacks(ctx, recorded.Record.Job, at)
+	return s.build.Stacks(ctx, recorded.Test, recorded.Schedule, at)
 }
 
 // IsBuildOf reports whether the search runs the executables that the recorded run did.

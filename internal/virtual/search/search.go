@@ -14,7 +14,6 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
-	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
 	"senkei/internal/virtual/launch"
 	"senkei/nemesis"
@@ -134,10 +133,4 @@ func (s *Search) keep(ctx context.Context, r *Run, confirm bool) error {
 	}
 	r.Result = result
 	return err
-}
-
-// resolve returns the store of a recorded test.
-func resolve(ctx context.Context, t harness.Test) (systems.System, error) {
-	setup := runsetup.Options{Test: t}
-	return setup.ResolveSystem(ctx)
 }

@@ -9,6 +9,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster/live"
+	"senkei/harness/simulation"
 	"senkei/internal/base/usage"
 	"senkei/nemesis"
 )
@@ -35,25 +36,29 @@ const (
 	leadTime, tailTime = 2 * time.Second, 5 * time.Second
 )
 
-// ErrShrinkLimit means that shrinking used up its runs or its time, so the result may not be the smallest.
-var ErrShrinkLimit = errors.New("shrinking reached its limit")
+var errOutOfRuns = errors.New("shrinking reached its limit of runs")
 
 // Shrinker looks for a run with fewer faults that violates the same property.
 type Shrinker struct {
 	Search  *Search
-	RunsMax int        // 0 is no limit
-	Report  func(*Run) // is called with each smaller run that fails
-	Runs    int        // counts the runs so far
+	RunsMax int             // 0 is no limit
+	Report  func(*Run)      // is called with each smaller run that fails
+	Runs    int             // counts the runs so far
+	Stopped simulation.Stop // why shrinking ended early, if it did
 
 	best     *Run
 	violated string
 }
 
 // Shrink returns the smallest failing run that it finds, in a temporary directory; see [Search.Keep]. If ctx ends or
-// the runs are used up, it returns the smallest so far with ErrShrinkLimit. With any other error, the run is nil.
+// the runs are used up, it returns the smallest so far and sets k.Stopped.
 func (k *Shrinker) Shrink(ctx context.Context, recorded *Run) (*Run, error) {
 	var err error
-	if k.best, err = k.Search.try(ctx, recorded.Test, recorded.Schedule); err != nil {
+	k.best, err = k.Search.try(ctx, recorded.Test, recorded.Schedule)
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return nil, usage.Errorf("the time is too short to repeat the run once; raise --time")
+	}
+	if err != nil {
 		return nil, err
 	}
 	if k.violated = k.best.Violated(); k.violated == "" {
@@ -64,8 +69,12 @@ func (k *Shrinker) Shrink(ctx context.Context, recorded *Run) (*Run, error) {
 		progress, err = k.dropFaults(ctx)
 	}
 	switch {
-	case ctx.Err() != nil || errors.Is(err, ErrShrinkLimit):
-		return k.best, ErrShrinkLimit
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		k.Stopped = simulation.OutOfTime
+	case ctx.Err() != nil:
+		k.Stopped = simulation.Interrupted
+	case errors.Is(err, errOutOfRuns):
+		k.Stopped = simulation.OutOfRuns
 	case err != nil:
 		return nil, err
 	}
@@ -154,7 +163,7 @@ func (k *Shrinker) tryAll(ctx context.Context, candidates []candidate) (failed b
 			batch = batch[:min(len(batch), k.RunsMax-k.Runs)]
 		}
 		if len(batch) == 0 {
-			return false, ErrShrinkLimit
+			return false, errOutOfRuns
 		}
 		runs, err := live.Gather(batch, func(c candidate) (*Run, error) {
 			t, faults := c.plan(k.best.Test)
@@ -165,7 +174,8 @@ func (k *Shrinker) tryAll(ctx context.Context, candidates []candidate) (failed b
 				k.Runs++
 			}
 			if r != nil && !failed && r.Violated() == k.violated {
-				failed, r, k.best = true, k.best, r
+				failed = true
+				k.best, r = r, k.best
 				k.Report(k.best)
 			}
 			if r != nil {

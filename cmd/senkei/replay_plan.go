@@ -1,0 +1,201 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"senkei/harness"
+	"senkei/harness/campaign"
+	"senkei/harness/cluster/sim"
+	"senkei/harness/simulation"
+	"senkei/internal/base/cmdline"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/base/usage"
+	"senkei/internal/batch/sweep"
+	"senkei/internal/run/binaries"
+	"senkei/internal/run/recording"
+	"senkei/workloads"
+)
+
+// This file replays and shrinks a "plan": the settings, the operations and the faults of a simulation of state
+// machines. The plan comes from a seed, or from the failure.json of a failed run.
+
+// withPlan loads the plan of run, and passes it to use. If this binary lacks the plan's bug, another one runs cmd.
+func (f *replayFlags) withPlan(
+	cmd *cobra.Command, run *recording.Run, use func(*cobra.Command, simulation.Failure, workloads.Workload) error,
+) error {
+	given, w, err := f.loadFailure(run)
+	if err != nil {
+		return err
+	}
+	if !binaries.ActivateBug(given.Bug) {
+		return rerunWithBug(cmd, given.Bug, cmd.Flags().Args()...)
+	}
+	defer f.userNode.close()
+	if run.Dir != "" {
+		printLine(cmd.ErrOrStderr(), "Store: %s", cmp.Or(given.Node, "the reference node of this senkei"))
+	}
+	return use(cmd, given, w)
+}
+
+// loadFailure returns the plan of run, and its workload. The plan of a seed has no recorded outcome.
+func (f *replayFlags) loadFailure(run *recording.Run) (simulation.Failure, workloads.Workload, error) {
+	what := run.Plan
+	profile, w, err := f.resolve()
+	if err != nil {
+		return simulation.Failure{}, w, err
+	}
+	if seed, err := strconv.ParseUint(what, 10, 63); err == nil {
+		p, err := simulation.MakePlan(seed, profile, w)
+		return simulation.Failure{
+			Plan: p, Bug: f.Bug, Node: f.userNode.command,
+			Replay: sweep.ReplayCommand(what, f.Simulation) + f.rulesArg() + f.userNode.args(),
+		}, w, err
+	}
+	failure, err := usage.ReadFile(what, "a failure.json or a seed", simulation.ReadFailure)
+	if err != nil {
+		return failure, w, err
+	}
+	if f.Bug != "" {
+		failure.Bug = f.Bug
+	}
+	failure.Replay = sweep.ReplayCommand(what, campaign.Simulation{Bug: f.Bug, Blind: f.Blind}) + f.rulesArg() +
+		f.userNode.args()
+	if f.userNode.command == "" {
+		if failure.Node, err = run.NodeCommand(failure.Node); err != nil {
+			return failure, w, err
+		}
+	}
+	if err := f.userNode.adoptCommand(&failure); err != nil {
+		return failure, w, err
+	}
+	if f.rules == 0 { // without --rules, check the rules that the file names
+		f.Blind, f.rules = f.Blind || failure.Blind, failure.Rules
+	}
+	w, err = usage.FindWorkload(failure.Plan.Workload)
+	return failure, w, err
+}
+
+func (f *replayFlags) replayPlan(cmd *cobra.Command, given simulation.Failure, w workloads.Workload) error {
+	f.userNode.forwardStderr(cmd.ErrOrStderr())
+	r := sweep.RunTraced(given.Plan, w, f.options())
+	printReplayComparison(f.out, given, r.Outcome)
+	dir, err := harness.NewDir(f.store, "sim-"+given.Plan.Workload, time.Now())
+	if err != nil {
+		return err
+	}
+	r.Record.Test.Name = "sim-" + given.Plan.Workload
+	r.Record.Test.Bug = given.Bug
+	r.Record.Test.Version = version
+	r.Record.Test.Replay, r.Record.Test.System = given.Replay, cmp.Or(given.Node, r.Record.Test.System)
+	if err := r.Record.Write(dir); err != nil {
+		return err
+	}
+	name := recording.FailureFile
+	if r.Outcome.Class == "" {
+		name = recording.PlanFile
+	}
+	failure := f.newFailure(given, given.Plan, r.Outcome)
+	failure.Replay = given.Replay
+	if err := harness.WriteJSON(filepath.Join(string(dir), name), failure); err != nil {
+		return err
+	}
+	result, err := judgeAfterRun(cmd, dir, f.limits)
+	if err != nil {
+		return err
+	}
+	return result.print(cmd.OutOrStdout(), f.json)
+}
+
+// newFailure returns the record of a plan that ran on the nodes of given.
+func (f *replayFlags) newFailure(given simulation.Failure, p simulation.Plan, o simulation.Outcome) simulation.Failure {
+	failure := simulation.NewFailure(p, o, given.Bug, version)
+	failure.Blind = f.Blind
+	failure.Rules = f.rules
+	failure.Node = given.Node
+	return failure
+}
+
+// printReplayComparison prints whether the replay matches the recorded outcome.
+func printReplayComparison(out io.Writer, given simulation.Failure, o simulation.Outcome) {
+	now := simulation.FormatHash(o.Hash)
+	then, found := cmp.Or(ruleOf(given.Class), "no finding"), cmp.Or(ruleOf(o.Class), "no finding")
+	if rule, _ := sim.FindRule(o.Class); rule.Succeeds(given.Class) {
+		then = found
+	}
+	switch {
+	case given.Hash == "":
+	case given.Hash == now && then == found:
+		fmt.Fprintf(out, "The run repeated exactly: %s, hash %s\n", found, now)
+	case then == found:
+		fmt.Fprintf(out, "The result is the same: %s. But the run took another course (hash %s, recorded was %s): "+
+			"the node has changed since.\n", found, now, given.Hash)
+	case given.Hash == now:
+		fmt.Fprintf(out, "The run repeated exactly (hash %s), but was judged by other rules. Recorded: %s. Now: %s\n",
+			now, then, found)
+	default:
+		fmt.Fprintf(out, "The result differs. Recorded: %s with hash %s, by %s on %s. Now: %s with hash %s\n",
+			then, given.Hash, cmp.Or(given.Version, "an unknown version"), given.Go, found, now)
+	}
+}
+
+// showShrinking writes the shrinker's progress to errs until the returned function is called. It sets
+// options.ShrinkProgress to receive that progress.
+func showShrinking(errs io.Writer, options *simulation.Options) (stop func()) {
+	var text atomic.Value
+	text.Store("Shrinking: running the whole plan")
+	options.ShrinkProgress = func(s simulation.Shrunk) { text.Store(s.Progress()) }
+	return newStatusLine(errs).follow(5*time.Second, func() string { return text.Load().(string) })
+}
+
+// shrinkPlan minimizes a failed simulation: it searches for a smaller plan that still fails in the same way. It
+// saves the smaller plan in a run directory, and prints its steps.
+func (f *replayFlags) shrinkPlan(cmd *cobra.Command, given simulation.Failure, w workloads.Workload) error {
+	ctx, cancel := context.WithTimeout(cmd.Context(), cmp.Or(f.within, shrinkPlanTime))
+	defer cancel()
+	began := time.Now()
+	options := f.options()
+	options.ShrinkRuns = f.shrinkRuns
+	stop := showShrinking(cmd.ErrOrStderr(), &options)
+	small, fails := simulation.Shrink(ctx, given.Plan, w, options)
+	stop()
+	out := cmd.OutOrStdout()
+	if !fails {
+		return usage.Wrap(errors.New("this plan does not fail, so there is nothing to shrink"))
+	}
+	f.Profile = given.Plan.Profile
+	f.Bug = given.Bug
+	dir, err := f.config().Save(cmd.Context(), f.config().RunName(given.Plan.Seed)+"-shrunk", small.Plan, w)
+	if err != nil {
+		return err
+	}
+	if f.json {
+		failure := f.newFailure(given, small.Plan, small.Outcome)
+		return harness.EncodeJSON(asCode(out), sweep.Shrunk{
+			Failure: failure, Text: small.Outcome.Text(), Dir: string(dir), Runs: small.Runs, Stopped: small.Stopped,
+		})
+	}
+	f.markLatest(cmd, dir)
+	fmt.Fprintf(out, "%s: from %s and %s to %d and %d, in %s and %.1f s\n",
+		ruleOf(small.Outcome.Class),
+		textfmt.Count(len(given.Plan.Operations), "operation"), textfmt.Count(len(given.Plan.Faults), "fault"),
+		len(small.Plan.Operations), len(small.Plan.Faults), textfmt.Count(small.Runs, "run"),
+		time.Since(began).Seconds())
+	if small.Stopped != "" {
+		printLine(out, "%s", small.Caveat())
+		printLine(asCode(out), "Continue:  %s", cmdline.Senkei("shrink", filepath.Join(string(dir), recording.FailureFile)))
+	}
+	for _, s := range simulation.Story(small.Plan) {
+		fmt.Fprintf(out, "  %s\n", s)
+	}
+	return checkAndPrintRun(cmd, dir, f.limits)
+}

@@ -1,0 +1,139 @@
+// Package recording opens a recorded run of any kind, for the commands that replay or shrink it. It tells how the run
+// can be repeated, and finds the store's files in the current checkout. Start at [Open].
+package recording
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"senkei/harness"
+	"senkei/internal/base/usage"
+	"senkei/internal/run/runsetup"
+	"senkei/internal/run/systems"
+)
+
+// Kind says how a run is repeated.
+type Kind uint8
+
+const (
+	// Live is a run on real nodes, also one of a hunt, a matrix, a campaign or storetest. Package reproducer repeats
+	// its operations and faults.
+	Live Kind = iota
+	// Planned is a plan for the simulator of state machines, or its seed. Package simulation runs it.
+	Planned
+	// Simulated is a run of the harness on virtual time. Its settings and its seed decide its course, and package
+	// search repeats it.
+	Simulated
+)
+
+// The names of a plan in its run's directory, if the run failed and if it did not.
+const (
+	FailureFile = "failure.json"
+	PlanFile    = "plan.json"
+)
+
+// Run is a recorded run.
+type Run struct {
+	Kind Kind
+	// Dir is the run's directory, without links: each replay moves store/latest. For a plan's file it is the folder
+	// around it, and for a seed it is empty.
+	Dir  harness.Dir
+	Plan string // the path or the seed of a Planned run
+	// Test is as recorded. It is zero for a plan without a run.
+	Test harness.Test
+	// Setup names the store on which to repeat the run, with paths that hold in the working directory.
+	Setup runsetup.Options
+	// Warning is set if that store is not in the current checkout.
+	Warning string
+}
+
+// Open opens the run that "what" names: a directory, a file in it, a plan or a seed. Its errors are usage errors.
+//
+// given holds the user's changes to the recorded settings. Its System, Runtime and compose settings replace the
+// recorded ones, unless they are empty. Its Binaries, Upgrades and Set take precedence, name by name. Pack and
+// ComposeAllow always apply, because a run does not record them.
+func Open(what string, given runsetup.Options) (*Run, error) {
+	r, err := identify(what)
+	if err != nil {
+		return nil, usage.Wrap(err)
+	}
+	switch simulate := isSimulation(given.Runtime); {
+	case r.Test.Runtime == harness.Maelstrom:
+		return nil, usage.Errorf("%s is a run of Maelstrom nodes, whose messages cannot be replayed; "+
+			"to run the test again: %s", r.Dir, r.Test.Replay)
+	case simulate && r.Kind == Live:
+		return nil, usage.Errorf("only a simulated run can be repeated in a simulation; " +
+			"to repeat operations on real nodes, choose --runtime local or docker")
+	case simulate:
+		given.Runtime = ""
+	case given.Runtime != "":
+		r.Kind = Live
+	}
+	hasPrograms := r.Kind == Live || r.Test.Runtime == harness.Virtual
+	if !hasPrograms && given.System != "" && given.System != systems.Reference {
+		return nil, usage.Errorf("--system does not apply to %s, whose nodes are state machines; "+
+			"a plan takes another program with --node", what)
+	}
+	if r.Kind == Planned {
+		return r, nil
+	}
+	return r, r.chooseStore(given)
+}
+
+func isSimulation(runtime string) bool {
+	return runtime == harness.Simulated || runtime == harness.Virtual
+}
+
+// identify returns the run that "what" names, without its Setup.
+func identify(what string) (*Run, error) {
+	if _, err := strconv.ParseUint(what, 10, 63); err == nil && !isFile(filepath.Join(what, "test.json")) {
+		return &Run{Kind: Planned, Plan: what}, nil
+	}
+	info, err := os.Stat(what)
+	if err != nil {
+		return nil, fmt.Errorf("%w; name the directory of a run, a failure.json or a seed", err)
+	}
+	r := &Run{Dir: resolveLinks(what)}
+	if !info.IsDir() {
+		r.Dir = resolveLinks(filepath.Dir(what))
+		if name := filepath.Base(what); !slices.Contains(runFiles, name) || !isFile(r.path("test.json")) {
+			r.Plan = r.path(name)
+		}
+	}
+	for _, name := range []string{FailureFile, PlanFile} {
+		if r.Plan == "" && isFile(r.path(name)) {
+			r.Plan = r.path(name)
+		}
+	}
+	r.Test, err = r.Dir.ReadTest()
+	switch {
+	case r.Plan != "":
+		r.Kind = Planned
+	case err != nil:
+		return nil, err
+	case r.Test.Runtime == harness.Simulated && r.Test.OpsPerKey == 0: // the run of a plan has no workload settings
+		return nil, fmt.Errorf("%s was saved without its plan; to run it again: %s", r.Dir, r.Test.Replay)
+	case isSimulation(r.Test.Runtime):
+		r.Kind = Simulated
+	}
+	return r, nil
+}
+
+// runFiles are the files that stand for the run around them. Any other file is taken for a plan.
+var runFiles = []string{"test.json", "result.json", "simulation.json", "history.jsonl", "report.html", "bug-report.md"}
+
+func (r *Run) path(name string) string { return filepath.Join(string(r.Dir), name) }
+
+// resolveLinks returns the directory that a link such as store/latest points to. Any other path is returned as it is.
+func resolveLinks(path string) harness.Dir {
+	if real, err := filepath.EvalSymlinks(path); err == nil {
+		path = real
+	}
+	if target, err := os.Readlink(path); err == nil && filepath.IsAbs(target) {
+		path = target // a Windows junction, which EvalSymlinks does not follow
+	}
+	return harness.Dir(path)
+}

@@ -1,0 +1,215 @@
+package recording
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"senkei/harness"
+	"senkei/internal/base/usage"
+	"senkei/internal/run/binaries"
+	"senkei/internal/run/runsetup"
+	"senkei/internal/run/runtimes"
+	"senkei/internal/run/systems"
+)
+
+// This file chooses the store on which a run is repeated, and tells the user which one it is.
+
+// storeFile is a recorded path, with the flag that replaces it.
+type storeFile struct {
+	flag   string
+	path   string
+	accept func(path string) bool
+	use    func(path string) // puts the file's present path into Run.Setup
+}
+
+// chooseStore sets r.Setup from the recorded settings and the given ones; see [Open].
+func (r *Run) chooseStore(given runsetup.Options) error {
+	t := r.Test
+	r.Setup = runsetup.Options{Pack: given.Pack, ComposeAllow: given.ComposeAllow, Test: harness.Test{
+		System: cmp.Or(given.System, t.System), Runtime: cmp.Or(given.Runtime, t.Runtime),
+		Bug: t.Bug, NodeArgs: t.NodeArgs, Isolation: t.Isolation, Set: slices.Concat(t.Set, given.Set),
+		Binaries: slices.Clone(given.Binaries), Upgrades: slices.Clone(given.Upgrades),
+	}}
+	s := &r.Setup
+	var files []storeFile
+	if given.System == "" && systems.IsDescriptionFile(t.System) {
+		files = append(files, storeFile{"--system FILE", t.System, r.describesStore, func(p string) { s.System = p }})
+	}
+	compose := given.Test
+	if len(given.Compose) == 0 {
+		compose = t
+		for i, path := range t.Compose {
+			files = append(files, storeFile{"--compose FILE", path, exists, func(p string) { s.Compose[i] = p }})
+		}
+	}
+	s.Compose, s.ComposeNodes = slices.Clone(compose.Compose), compose.ComposeNodes
+	s.ComposePort, s.ComposeData = compose.ComposePort, compose.ComposeData
+	files = append(files, programFiles("--binary", t.Binaries, &s.Binaries)...)
+	files = append(files, programFiles("--upgrade", t.Upgrades, &s.Upgrades)...)
+	return r.relocate(files, given.System != "")
+}
+
+// programFiles returns the recorded programs, each written as NAME=PATH, whose names are not among the chosen ones.
+func programFiles(flag string, recorded []string, chosen *[]string) []storeFile {
+	var files []storeFile
+	for i, named := range recorded {
+		name, path, _ := strings.Cut(named, "=")
+		hasName := func(other string) bool { return strings.HasPrefix(other, name+"=") }
+		if slices.ContainsFunc(*chosen, hasName) || slices.ContainsFunc(recorded[i+1:], hasName) {
+			continue
+		}
+		use := func(p string) { *chosen = append(*chosen, name+"="+p) }
+		files = append(files, storeFile{flag + " " + name + "=PATH", path, isFile, use})
+	}
+	return files
+}
+
+// describesStore reports whether path may be the run's description. Many stores call theirs system.yaml. A malformed
+// file counts, so that the user sees its error, and not a replay of another checkout.
+func (r *Run) describesStore(path string) bool {
+	if !isFile(path) {
+		return false
+	}
+	sys, err := systems.Find(path)
+	return err != nil || strings.HasPrefix(r.Test.Name, sys.Name+"-")
+}
+
+// relocate finds the files. The first one that belonged to the run's checkout decides for all, so that a replay never
+// mixes two checkouts. If the user has named a description, only the current checkout counts.
+func (r *Run) relocate(files []storeFile, hasDescription bool) error {
+	l, err := r.newLocator()
+	if err != nil {
+		return err
+	}
+	if hasDescription {
+		l.aroundRun = nil
+	}
+	inCheckout := func(f storeFile) bool {
+		return f.path == r.Test.System || !filepath.IsAbs(f.path) || contains(l.oldWorkDir, f.path)
+	}
+	var m move
+	if i := slices.IndexFunc(files, inCheckout); i >= 0 {
+		first := files[i]
+		m, _ = l.find(first.path, first.accept)
+		path := l.apply(m, first.path)
+		if m == (move{}) && !filepath.IsAbs(path) && exists(path) {
+			return usage.Errorf("%s describes another store than this run's; name the description with %s", path, first.flag)
+		}
+		if filepath.IsAbs(path) && !contains(l.current[len(l.current)-1], path) && l.workDir != l.oldWorkDir {
+			r.Warning = fmt.Sprintf("The current folder lacks this run's store, so %s is used. To choose another, pass %s.",
+				path, first.flag)
+		}
+	}
+	for _, f := range files {
+		path := l.apply(m, f.path)
+		if !exists(path) {
+			return usage.Errorf("this run needs %s, which is not there; go to the checkout that has it, or pass %s",
+				path, f.flag)
+		}
+		f.use(path)
+	}
+	return nil
+}
+
+var (
+	commandWord = regexp.MustCompile(`(?:"[^"]*"|'[^']*'|\S)+`)
+	// programPath matches the words of a command that surely name a file.
+	programPath = regexp.MustCompile(`^\.\.?/|^[^-].*\.(py|js|ts|rb|sh|go|jar)$`)
+)
+
+// NodeCommand returns the recorded command of a plan's nodes, with the paths that its files have now.
+func (r *Run) NodeCommand(recorded string) (string, error) {
+	l, err := r.newLocator()
+	command := commandWord.ReplaceAllStringFunc(recorded, func(word string) string {
+		path := strings.Trim(word, `"'`)
+		isProgram := programPath.MatchString(path)
+		isInstalled := filepath.IsAbs(path) && !contains(l.oldWorkDir, path)
+		mayBeProgram := strings.Contains(path, "/") && !isInstalled
+		if isHere := !filepath.IsAbs(path) && exists(path); isHere || !isProgram && !mayBeProgram {
+			return word
+		}
+		if m, found := l.find(path, exists); found {
+			return `"` + l.apply(m, path) + `"`
+		}
+		if isProgram && path == word && !exists(path) { // a quoted word may be a script for a shell
+			err = usage.Errorf("this run's nodes need %s, which is not there; go to the checkout that has it, "+
+				"or pass --node COMMAND", path)
+		}
+		return word
+	})
+	return command, err
+}
+
+// ResolveSystem returns the store of r.Setup. It passes to report the lines that say what a replay builds and starts.
+func (r *Run) ResolveSystem(ctx context.Context, report func(line string)) (systems.System, error) {
+	if r.Warning != "" {
+		report(r.Warning)
+	}
+	sys, err := r.Setup.ResolveSystem(ctx)
+	if err != nil {
+		return sys, fmt.Errorf("%w\nTo repeat the run on another description, pass --system FILE", err)
+	}
+	rt, _, err := runtimes.Choose(ctx, sys, r.Setup.Runtime)
+	if err == nil {
+		err = rt.CheckSupports(sys)
+	}
+	if err != nil {
+		return sys, err
+	}
+	r.Setup.Runtime = rt.Name
+	if sys.IsReference() {
+		report(r.describeReference(ctx))
+		return sys, nil
+	}
+	for _, line := range r.describe(sys) {
+		report(line)
+	}
+	return sys, nil
+}
+
+func (r *Run) describeReference(ctx context.Context) string {
+	if r.Setup.Runtime == harness.Virtual || r.Setup.Bug != "" && r.Kind == Live {
+		if root, err := binaries.SourceRoot(ctx); err == nil {
+			return "Building the reference node from " + root
+		}
+	}
+	return "Store: the reference node of this senkei"
+}
+
+func (r *Run) describe(sys systems.System) []string {
+	origin := "which Senkei knows"
+	if systems.IsDescriptionFile(r.Setup.System) {
+		origin = "described in " + absolute(r.Setup.System)
+	}
+	lines := []string{fmt.Sprintf("Store: %s, %s", sys.Name, origin)}
+	packages := sys.PackagesToBuild(r.Setup.Runtime)
+	if r.Setup.Runtime == harness.Virtual {
+		packages = sys.Description.Packages()
+	}
+	for _, p := range packages {
+		source := absolute(p.Dir)
+		if p.Path != "." {
+			source = p.Path + " in " + source
+		}
+		lines = append(lines, fmt.Sprintf("Building %s from %s", p.Process, source))
+	}
+	for _, name := range slices.Sorted(maps.Keys(sys.Executables.Programs)) {
+		lines = append(lines, fmt.Sprintf("Starting %s from %s", name, sys.Executables.Programs[name]))
+	}
+	for _, file := range r.Setup.Compose {
+		lines = append(lines, "Starting the services of "+absolute(file))
+	}
+	return lines
+}
+
+// absolute returns the absolute form of path, if it has one.
+func absolute(path string) string {
+	whole, _ := filepath.Abs(path)
+	return cmp.Or(whole, path)
+}
