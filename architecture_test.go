@@ -51,6 +51,7 @@ var mayImport = map[string][]string{
 	"internal/check/converge":               {"history", "checker", "internal/check/violation", "internal/check/observed"},
 	"internal/base/textfmt":                 {},
 	"internal/base/cmdline":                 {},
+	"internal/base/diskspace":               {},
 	"internal/base/output":                  {},
 	"internal/check/blackbox":               {},
 	"internal/check/modelreport":            {"internal/check/blackbox"},
@@ -140,6 +141,7 @@ var mayImport = map[string][]string{
 	"harness/loop":                          {"history/", "workloads", "nemesis", "harness/cluster"},
 	"harness/internal/rundir":               {"history/", "nemesis", "harness/expect", "harness/report", "internal/base/output"},
 	"harness/internal/assertions":           {"history", "checker", "harness/cluster", "harness/internal/rundir"},
+	"harness/internal/recovery":             {"history", "checker", "harness/cluster"},
 	"harness/internal/nodelog":              {"history", "harness/internal/rundir"},
 	"harness/internal/promise":              {"history", "checker", "checker/consistency", "checker/durability", "nemesis", "internal/check/judge", "internal/check/violation", "internal/check/converge", "internal/check/observed", "checker/specs"},
 	"harness/internal/online":               {"history", "checker", "harness/loop", "harness/internal/promise"},
@@ -200,7 +202,7 @@ var mayImport = map[string][]string{
 // anyMayImport lists the packages that every package may import.
 var anyMayImport = []string{
 	"internal/base/child", "internal/base/cmdline", "internal/base/redact",
-	"internal/base/textfmt", "internal/base/yamltokens",
+	"internal/base/diskspace", "internal/base/textfmt", "internal/base/yamltokens",
 }
 
 // pure lists the deterministic packages. They import no Senkei packages except each other, so

@@ -3,6 +3,7 @@ package harness
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,7 +14,8 @@ import (
 	"senkei/nemesis"
 )
 
-func TestCrashIsAViolationUnlessDiskFault(t *testing.T) {
+func TestCrashIsAViolationUnlessExcused(t *testing.T) {
+	n2 := nemesis.Targets{Names: []history.NodeID{"n2"}}
 	disk := nemesis.Schedule{{At: time.Second, For: time.Second, Fault: nemesis.Disk{Targets: nemesis.Targets{Names: []history.NodeID{"n2"}}, Trouble: "full"}}}
 	for _, c := range []struct {
 		log     string
@@ -24,6 +26,12 @@ func TestCrashIsAViolationUnlessDiskFault(t *testing.T) {
 		{"level=INFO msg=\"no panic: all is well\"\n", nil, checker.Valid, ""},
 		{"started\npanic: index out of range [3]\n\ngoroutine 1 [running]:\n", nil, checker.Invalid, `n2 crashed: it logged "panic: index out of range [3]" in line 2 of n2.log.`},
 		{"panic: no space left\n", disk, checker.Valid, ""},
+		{"panic: write log: no space left on device\n", nil, checker.Valid, ""},
+		{"panic: bind: address already in use\n", nil, checker.Valid, ""},
+		{"panic: time went back\n", nemesis.Schedule{{Fault: nemesis.Clock{Targets: n2, Jump: -nemesis.Duration(time.Second)}}}, checker.Valid, ""},
+		{"panic: slow\n", nemesis.Schedule{{Fault: nemesis.Disk{Targets: n2, Trouble: "slow"}, For: time.Second}}, checker.Invalid, "slow"},
+		{strings.Repeat("x", 3<<20) + "\npanic: late\n", nil, checker.Invalid, "line 2 of n2.log"},
+		{"12:00:00 http: panic serving 127.0.0.1:9: nil map\n", nil, checker.Valid, "Warning: a request handler panicked"},
 		{"fatal error: runtime: out of memory\n", nil, checker.Valid, ""},
 		{"server: log.c:7: cut: Assertion `at < end' failed.\n", nil, checker.Invalid, "line 1 of n2.log"},
 		{"senkei-node: the disk of this server is not what it was, says server \"n1\": it had another disk before\n", nil, checker.Valid, ""},

@@ -46,7 +46,7 @@ func (r *run) runFinalReads(ctx context.Context, recoveryDeadline time.Duration)
 			until = recoveryDeadline
 		}
 		over := func() bool { return r.loop.Exhausted() || last == before && r.loop.Counts().OK > before }
-		if err := r.drive(ctx, "final reads", until, over); err != nil {
+		if err := r.drive(ctx, phaseFinalReads, until, over); err != nil {
 			return err
 		}
 	}
@@ -55,7 +55,7 @@ func (r *run) runFinalReads(ctx context.Context, recoveryDeadline time.Duration)
 	for r.loop.Counts().OK == before && r.cluster.Now() < recoveryDeadline && !reads.isHopeless() {
 		asked := r.loop.Counts().Total()
 		reads = r.issue(r.phases.Final())
-		if err := r.drive(ctx, "final reads", recoveryDeadline, r.loop.Exhausted); err != nil {
+		if err := r.drive(ctx, phaseFinalReads, recoveryDeadline, r.loop.Exhausted); err != nil {
 			return err
 		}
 		if r.loop.Counts().Total() == asked { // the workload has no final reads
@@ -70,7 +70,7 @@ func (r *run) runFinalReads(ctx context.Context, recoveryDeadline time.Duration)
 			checker.Cause(reads.last))
 	}
 	r.loop.Issue(nil)
-	return r.drive(ctx, "final reads", r.cluster.Now()+finalReadsTimeout, func() bool { return r.loop.Open() == 0 })
+	return r.drive(ctx, phaseFinalReads, r.cluster.Now()+finalReadsTimeout, func() bool { return r.loop.Open() == 0 })
 }
 
 // awaitService resumes the main phase until an operation succeeds, or until the deadline. In a workload without final
@@ -81,7 +81,7 @@ func (r *run) awaitService(ctx context.Context, deadline time.Duration) error {
 	}
 	before := r.loop.Counts().OK
 	r.issue(r.phases.Main)
-	return r.drive(ctx, "final reads", deadline, func() bool { return r.loop.Counts().OK > before || r.loop.Exhausted() })
+	return r.drive(ctx, phaseFinalReads, deadline, func() bool { return r.loop.Counts().OK > before || r.loop.Exhausted() })
 }
 
 // readFromEachNode repeats the final reads on each node. This shows whether a missing write is missing from
@@ -97,14 +97,14 @@ func (r *run) readFromEachNode(ctx context.Context) error {
 	for _, n := range nodes[:min(len(nodes), r.test.Clients)] {
 		asked := r.loop.Counts().Total()
 		r.loop.Issue(nodeGenerator{r.phases.Final(), n})
-		if err := r.drive(ctx, "final reads", r.cluster.Now()+perNodeReadTimeout, r.loop.Exhausted); err != nil {
+		if err := r.drive(ctx, phaseFinalReads, r.cluster.Now()+perNodeReadTimeout, r.loop.Exhausted); err != nil {
 			return err
 		}
 		if r.loop.Exhausted() && r.loop.Open() == 0 && r.loop.Counts().Total() == asked {
 			return nil // the workload has nothing left to read, on this node or any other
 		}
 		r.loop.Issue(nil)
-		if err := r.drive(ctx, "final reads", r.cluster.Now()+finalReadsTimeout,
+		if err := r.drive(ctx, phaseFinalReads, r.cluster.Now()+finalReadsTimeout,
 			func() bool { return r.loop.Open() == 0 }); err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/internal/recovery"
 	"senkei/harness/loop"
 	"senkei/history"
 )
@@ -20,12 +21,14 @@ const (
 	failedInspectionsMax = 3
 	// stoppedInspectionsMin is the number of inspections in a row that must find a node stopped for good.
 	stoppedInspectionsMin = 3
+	// exitedInspectionsMin is the number of inspections in a row that must find a program of a node gone.
+	exitedInspectionsMin = 2
 )
 
 // probeInterval returns the interval between probes of an active fault. On virtual time, nothing but Senkei can end a
 // fault, so the probes at its injection and healing are enough.
 func (t Test) probeInterval() time.Duration {
-	if t.Runtime == Virtual {
+	if t.onVirtualTime() {
 		return 48 * time.Hour // longer than any run
 	}
 	return inspectInterval
@@ -41,11 +44,17 @@ type nodeInspector struct {
 	inspector cluster.Inspector
 	injector  *loop.Injector
 	problem   func(format string, args ...any)
+	isSilent  func(history.NodeID) bool
 
 	inspecting bool
 	next       time.Duration
 	nodes      map[history.NodeID]*inspectedNode
 	stopped    bool // some node was found stopped, and no fault had stopped it
+	downtimes  []recovery.Downtime
+
+	rounds         int  // completed inspections
+	urgentUntil    int  // until this many are completed, there is no pause between them
+	expectsChanges bool // the run itself restarts nodes
 }
 
 // inspectedNode holds the inspection state of one node.
@@ -59,16 +68,20 @@ type inspectedNode struct {
 	previousTouched int // the touched field at the time of the previous inspection
 	failures        int // consecutive failed inspections
 	stops           int // consecutive inspections that found the node stopped
+	exits           int // consecutive inspections that found a program gone, although no fault was at work on the node
+	downtime        int // the position of its current entry in downtimes, from 1; 0 if it is up
 }
 
-// newNodeInspector returns a nodeInspector, or nil if c is not a cluster.Inspector.
-func newNodeInspector(c cluster.Cluster, k *loop.Injector, problem func(format string, args ...any)) *nodeInspector {
+// newNodeInspector returns a nodeInspector, or nil if the cluster is not a cluster.Inspector.
+func newNodeInspector(r *run) *nodeInspector {
+	c := r.cluster
 	inspector, err := cluster.As[cluster.Inspector](c)
 	if err != nil {
 		return nil
 	}
 	w := &nodeInspector{
-		cluster: c, inspector: inspector, injector: k, problem: problem, nodes: map[history.NodeID]*inspectedNode{},
+		cluster: c, inspector: inspector, injector: r.injector, problem: r.noteProblem, isSilent: r.poller.mayBeSilent,
+		nodes: map[history.NodeID]*inspectedNode{},
 	}
 	for _, n := range c.Nodes() {
 		w.nodes[n] = &inspectedNode{}
@@ -79,7 +92,7 @@ func newNodeInspector(c cluster.Cluster, k *loop.Injector, problem func(format s
 // Due implements loop.Task. It starts an inspection of the nodes if it is time for one, and returns when it
 // should be called again.
 func (i *nodeInspector) Due(now time.Duration) (time.Duration, error) {
-	if !i.inspecting && now >= i.next {
+	if !i.inspecting && (now >= i.next || i.rounds < i.urgentUntil) {
 		i.inspecting = true
 		for n, node := range i.nodes {
 			node.touched, _ = i.injector.Touched(n)
@@ -103,6 +116,7 @@ func (i *nodeInspector) inspect(ctx context.Context) error {
 func (i *nodeInspector) finishInspection(error) error {
 	now := i.cluster.Now()
 	i.inspecting, i.next = false, now+inspectInterval
+	i.rounds++
 	for _, n := range i.cluster.Nodes() {
 		touched, held := i.injector.Touched(n)
 		node := i.nodes[n]
@@ -110,12 +124,44 @@ func (i *nodeInspector) finishInspection(error) error {
 		if node.err != nil || node.current.Motion != cluster.Stopped {
 			node.stops = 0
 		}
-		if change := node.describeChange(touched != node.touched || held); change != "" {
+		isGone := node.err == nil && (node.current.Motion == cluster.Stopped || node.current.Motion == cluster.Mixed)
+		faultAtWork := touched != node.touched || held && !i.injector.Idle()
+		node.exits++
+		if !isGone || faultAtWork {
+			node.exits = 0
+		}
+		i.trackDowntime(n, now)
+		if change := node.describeChange(touched != node.touched || held || i.expectsChanges); change != "" {
 			i.problem("%s %s by %v, and no fault did that", n, change, now.Round(time.Millisecond))
 			i.stopped = i.stopped || change == wasStopped
 		}
 	}
 	return nil
+}
+
+// trackDowntime extends or begins a downtime of node n if it has exited, or if its restart is taking long.
+func (i *nodeInspector) trackDowntime(n history.NodeID, now time.Duration) {
+	node := i.nodes[n]
+	since, restarting, _ := i.injector.Restarting(n)
+	if !restarting {
+		since = now
+	}
+	isStarting := now-since >= inspectInterval && i.isSilent(n)
+	if node.exits == 0 && !isStarting || i.expectsChanges {
+		node.downtime = 0
+		return
+	}
+	if node.downtime == 0 {
+		i.downtimes = append(i.downtimes, recovery.Downtime{Node: n, From: since})
+		node.downtime = len(i.downtimes)
+	}
+	i.downtimes[node.downtime-1].To = now + inspectInterval
+}
+
+// hasExited reports whether a program of node n is gone, and no fault is going to restart it.
+func (i *nodeInspector) hasExited(n history.NodeID) bool {
+	touched, _ := i.injector.Touched(n)
+	return i.nodes[n].exits >= exitedInspectionsMin && touched == i.nodes[n].previousTouched
 }
 
 // haveExited reports whether all of the given nodes have been stopped for a while, and no fault is going to restart

@@ -126,7 +126,15 @@ func (j *runJudge) check(
 		unknown := checker.Verdict{Property: "simulation", Summary: checker.NothingProved, Reason: t.Unsupported}
 		return checker.Merge("run", unknown), unknown, nil
 	}
+	if t.FullDisk != "" {
+		unknown := unproved("this machine's disk was full: %s", t.FullDisk)
+		unknown.Property = "disk space"
+		return checker.Merge("run", unknown), unknown, nil
+	}
 	h.Evidence.MayHardlyServe, h.Evidence.StartUp = t.Runtime == Simulated, time.Duration(t.StartUp)
+	for _, d := range t.Recovery.Downtimes {
+		h.Evidence.Restarts = append(h.Evidence.Restarts, history.Span{Start: d.From, End: d.To})
+	}
 	promised := t.promiseChecker(h, p)
 	property, allowed := promised.CheckProperty(ctx, p, lim)
 	object := property
@@ -165,6 +173,12 @@ func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim ch
 		v := h.Check(ctx, p, lim)
 		all = append(all, v)
 		j.result.Expectations = append(j.result.Expectations, v.Parts...)
+	}
+	if reason, remedy := h.Evidence.Missing(""); remedy == checker.MoreRules {
+		all = append(all, checker.Verdict{
+			Property: "rules for answers", Kind: checker.NotUnderstood, Summary: checker.NothingProved,
+			Reason: reason, Remedy: remedy,
+		})
 	}
 	if j.Checks == nil {
 		return all

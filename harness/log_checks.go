@@ -74,7 +74,7 @@ func noForbiddenLines(kinds nemesis.Table) RunProperty {
 			return nil, err
 		}
 		return asProperty(metadataProperty{"node logs", func() checker.Verdict {
-			return r.checkLines(forbidden, allowed, diskFaultTargets(applied))
+			return r.checkLines(forbidden, allowed, excusedNodes(applied))
 		}})
 	}
 }
@@ -82,10 +82,9 @@ func noForbiddenLines(kinds nemesis.Table) RunProperty {
 // checkLines searches the nodes' logs for forbidden lines. A line is forbidden if it matches a pattern in
 // forbidden, unless it also matches one in allowed.
 //
-// Such a line makes the verdict Invalid. If the node had a disk fault, the verdict is only Unknown, because
-// stopping with an error is a correct response to a disk fault.
+// Such a line makes the verdict Invalid. If the node is excused (see excusedNodes), the verdict is only Unknown.
 func (r Recorded) checkLines(
-	forbidden, allowed nodelog.Patterns, hadDiskFault map[history.NodeID]bool,
+	forbidden, allowed nodelog.Patterns, excused map[history.NodeID]bool,
 ) checker.Verdict {
 	verdict := checker.Verdict{Status: checker.Valid}
 	for _, n := range r.Test.Nodes {
@@ -94,10 +93,10 @@ func (r Recorded) checkLines(
 			verdict = checker.Verdict{
 				Summary: checker.NothingProved, Reason: fmt.Sprintf("the log of %s was not read: %v", n, err),
 			}
-		case line != "" && hadDiskFault[n]:
+		case line != "" && excused[n]:
 			verdict = checker.Verdict{
 				Summary: checker.NothingProved,
-				Reason:  fmt.Sprintf("%s logged %s, but its disk fault may explain that", n, line),
+				Reason:  fmt.Sprintf("%s logged %s, but a fault that it need not survive may explain that", n, line),
 			}
 		case line != "":
 			return checker.Verdict{
@@ -109,12 +108,12 @@ func (r Recorded) checkLines(
 	return verdict
 }
 
-// diskFaultTargets returns the nodes that a disk fault hit.
-func diskFaultTargets(applied nemesis.Schedule) map[history.NodeID]bool {
+// excusedNodes returns the nodes that may stop with an error, because a fault that is not [nemesis.Survivable] hit them.
+func excusedNodes(applied nemesis.Schedule) map[history.NodeID]bool {
 	hit := map[history.NodeID]bool{}
 	for _, s := range applied {
-		if f, ok := s.Fault.(nemesis.Disk); ok {
-			for _, n := range f.Targets.Names {
+		if !nemesis.Survivable(s.Fault) {
+			for _, n := range nemesis.HitBy(s.Fault) {
 				hit[n] = true
 			}
 		}

@@ -14,13 +14,17 @@ import (
 )
 
 // This file takes a run through its phases: a wait for the store's first success; the main phase, in which clients run
-// under faults; the healing of all faults; a wait for the store to recover; and the final reads. On real nodes, each
-// phase ends as soon as it can show nothing more.
+// under faults; the healing of all faults; a wait for the store to recover; the final reads; and the tests of
+// package recovery. On real nodes, each phase ends as soon as it can show nothing more.
 
 const phaseDriving = "driving"
 
 // unparsedTimeout is how long the first phase lasts at least, if none of the store's answers can be understood.
 const unparsedTimeout = 2 * time.Second
+
+// degradedTimeout replaces the time to recover if a node is down. The run cannot pass then, but the other nodes may
+// still show a lost write.
+const degradedTimeout = 5 * time.Second
 
 // runPhases runs the workload under faults, heals the faults, waits for the store to recover, and does the final reads.
 func (r *run) runPhases(ctx context.Context, p Parts) error {
@@ -63,7 +67,7 @@ const surgeRate = 1000
 
 // surge returns the factor by which a burst raises Test.Rate. A real store is never given more than the user asked for.
 func (t Test) surge() float64 {
-	if t.Runtime != Virtual || t.Rate == 0 {
+	if !t.onVirtualTime() || t.Rate == 0 {
 		return 1
 	}
 	return max(1, surgeRate/t.Rate)
@@ -99,6 +103,7 @@ func (r *run) runMainPhase(ctx context.Context, s nemesis.Schedule) (calmSince t
 		r.injector.Add(step)
 	}
 	r.takeDiskCalls() // forget the calls of the first start, which never come again
+	lostANode := func() bool { return r.injector.LostANode() || r.progress.failFast && len(r.downNodes()) > 0 }
 	nothingToLearn := func() bool {
 		if !r.test.followsStore() {
 			return false
@@ -106,12 +111,12 @@ func (r *run) runMainPhase(ctx context.Context, s nemesis.Schedule) (calmSince t
 		if since, stalled := r.injector.Stalled(); stalled {
 			calmSince = since
 		}
-		return calmSince > 0 || r.injector.PlayedOut() || r.injector.LostANode() || r.nodesHaveExited()
+		return calmSince > 0 || r.injector.PlayedOut() || lostANode() || r.nodesHaveExited()
 	}
 	if err := r.drive(ctx, phaseDriving, time.Duration(r.test.Time), nothingToLearn); err != nil {
 		return 0, err
 	}
-	if r.injector.LostANode() && r.progress.failFast && r.progress.runtimeLogsShowCrash() {
+	if lostANode() && r.progress.failFast && r.progress.runtimeLogsShowCrash() {
 		return 0, errViolated
 	}
 	if now := Duration(r.cluster.Now()); now < r.test.Time {
@@ -137,19 +142,22 @@ func delayed(s nemesis.Schedule, by time.Duration) nemesis.Schedule {
 	return s
 }
 
-// recoverAndRead waits for the store to recover from faults that were over at the time "healed", and does the final
-// reads.
+// recoverAndRead waits for the store to recover from faults that were over at the time "healed", does the final
+// reads, and tests whether the recovery is complete.
 func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 	r.recordHealing(healed)
 	within := r.test.recoveryTime()
 	deadline := healed + within
 	recovered := func() bool { return r.poller.hasRecovered(healed) }
-	if err := r.drive(ctx, phaseRecovering, deadline, func() bool { return recovered() || r.nodesHaveExited() }); err != nil {
+	over := func() bool { return recovered() || r.nodesHaveExited() || len(r.downNodes()) > 0 }
+	if err := r.drive(ctx, phaseRecovering, deadline, over); err != nil {
 		return err
 	}
 	switch r.test.Exited = r.nodesHaveExited(); {
 	case r.test.Exited:
 		deadline = r.cluster.Now()
+	case len(r.downNodes()) > 0:
+		deadline = min(deadline, r.cluster.Now()+degradedTimeout)
 	case !recovered():
 		r.noteProblem("%s within %v after the last fault was healed", r.poller.describeNoRecovery(), within)
 	}
@@ -160,15 +168,24 @@ func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 	if err := r.runFinalReads(ctx, max(deadline, r.cluster.Now())+margin); err != nil {
 		return err
 	}
-	if r.loop.Counts().OK > before { // if no final read succeeded, reads from each node would fail too
-		if err := r.readReplicas(ctx, deadline); err != nil {
+	serves := r.loop.Counts().OK > before
+	if serves { // if no final read succeeded, reads from each node would fail too
+		if err := r.readReplicas(ctx, healed+within); err != nil {
 			return err
 		}
 	}
 	if err := r.compareReplicas(ctx); err != nil {
 		return err
 	}
-	return r.awaitConvergence(ctx)
+	if err := r.awaitConvergence(ctx); err != nil {
+		return err
+	}
+	if serves {
+		if err := r.probeWrites(ctx, deadline); err != nil {
+			return err
+		}
+	}
+	return r.checkNodesStayUp(ctx)
 }
 
 // nodesHaveExited reports whether every node that serves clients has exited, and will not be restarted.
@@ -204,7 +221,7 @@ func (r *run) recordHealing(now time.Duration) {
 	r.test.Healed = Duration(now)
 	r.test.Silent = map[history.NodeID]Duration{}
 	for n, since := range left {
-		if r.poller.status == nil || slices.Contains(r.poller.silent, string(n)) {
+		if r.poller.mayBeSilent(n) {
 			r.test.Silent[n] = Duration(since)
 		}
 	}

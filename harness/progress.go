@@ -47,6 +47,7 @@ type Violation struct {
 const (
 	phaseHealing    = "healing"
 	phaseRecovering = "recovering"
+	phaseFinalReads = "final reads"
 )
 
 // progressEvery is how often the progress display is given a new Snapshot.
@@ -56,11 +57,12 @@ const progressEvery = 250 * time.Millisecond
 // is used only if Test.FailFast is set.
 var errViolated = errors.New("a violation was noticed")
 
-// progress is the task that keeps an eye on a run while it executes. It does three things:
+// progress is the task that keeps an eye on a run while it executes. It does four things:
 //
 //   - It updates the progress display a few times a second.
 //   - It saves each violation that is found during the run.
 //   - If failFast is set, it stops the run at the first violation or crash.
+//   - It watches the machine, for stalls and for a full disk.
 type progress struct {
 	run         *run
 	dir         Dir
@@ -69,6 +71,7 @@ type progress struct {
 	phase       string
 	began       time.Duration // start of the phase
 	next        time.Duration
+	stalled     time.Duration            // by how much the updates were late, in all
 	violations  int                      // violations found so far
 	nextLogScan time.Duration            // time of the next log scan
 	logOffsets  map[history.NodeID]int64 // offset at which each node's log scan resumes
@@ -79,13 +82,14 @@ const logScanInterval = 2 * time.Second
 
 // hasCrashed reports whether a server has crashed on its own. Either of two signs is enough:
 //
-//   - The inspector found the server stopped, and no fault had stopped it.
+//   - The inspector found the server stopped, and no fault had stopped it. This counts only if the cluster is to
+//     be kept as it is. Otherwise the run goes on to find out whether the server can start again.
 //   - The server's log has a fatal line.
 //
-// The logs can be scanned only if the runtime writes them to the run directory. Once a disk fault has been applied, the
-// logs are ignored, because aborting is a correct response to a disk fault.
+// The logs can be scanned only if the runtime writes them to the run directory. They are ignored after a fault
+// that a store need not survive.
 func (p *progress) hasCrashed(now time.Duration) bool {
-	if w := p.run.inspector; w != nil && w.stopped {
+	if w := p.run.inspector; w != nil && w.stopped && !p.run.test.Discard {
 		return true
 	}
 	if now < p.nextLogScan {
@@ -112,7 +116,7 @@ func (p *progress) runtimeLogsShowCrash() bool {
 // logsShowCrash searches the nodes' logs in dir for a fatal line. It begins at the given offsets, and advances them.
 func (p *progress) logsShowCrash(dir Dir, offsets map[history.NodeID]int64) bool {
 	allowed, err := nodelog.Compile(p.run.test.Logs.Allow)
-	if err != nil || len(diskFaultTargets(p.run.injector.Applied())) > 0 {
+	if err != nil || len(excusedNodes(p.run.injector.Attempted())) > 0 {
 		return false
 	}
 	return slices.ContainsFunc(p.run.test.Nodes, func(n history.NodeID) bool {
@@ -162,7 +166,11 @@ func (p *progress) Due(now time.Duration) (time.Duration, error) {
 		}
 	}
 	if now >= p.next || len(noticed) > 0 {
+		p.stalled += max(0, now-p.next-progressEvery)
 		p.next = now + progressEvery
+		if !p.run.test.onVirtualTime() { // there, the check at the end comes soon enough
+			p.run.checkFreeSpace()
+		}
 		p.show(Snapshot{
 			Phase: p.phase, Elapsed: now, Counts: p.run.loop.Counts(),
 			Faults: p.run.injector.InForce(), Led: p.run.poller.leaders, Leader: p.run.poller.leader,
@@ -170,6 +178,9 @@ func (p *progress) Due(now time.Duration) (time.Duration, error) {
 			Healing: p.run.injector.Healing(), HealErrors: p.run.injector.Unhealed(),
 			Awaits: p.describeWait(now), Violations: p.violations, Noticed: noticed,
 		})
+	}
+	if p.run.test.FullDisk != "" {
+		return 0, ErrDiskFull
 	}
 	if p.failFast && (p.violations > 0 || p.hasCrashed(now) || p.run.replicasHaveDiverged()) {
 		return 0, errViolated

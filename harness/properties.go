@@ -3,7 +3,6 @@ package harness
 import (
 	"fmt"
 	"iter"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -74,9 +73,11 @@ func standardChecks(own []nemesis.Kind) []standardCheck {
 		{generalCheck, failuresHadNoEffect},
 		{generalCheck, invariants},
 		{watchCheck, noCrashes(kinds)},
+		{watchCheck, nodesStayUp},
 		{generalCheck, expectations(kinds)},
 		{quorumCheck, availability(kinds)},
 		{quorumCheck, servedAfterHealing},
+		{quorumCheck, writesAfterHealing},
 		{generalCheck, repliesParsed},
 		{quorumCheck, partitionsHeld(kinds)},
 		{generalCheck, haltsHeld(kinds)},
@@ -101,6 +102,11 @@ func (p metadataProperty) Scan(iter.Seq2[string, []history.Op], []history.Span) 
 	v := p.check()
 	v.Property = p.name
 	return v
+}
+
+// unproved returns an Unknown verdict with the given reason.
+func unproved(format string, args ...any) checker.Verdict {
+	return checker.Verdict{Summary: checker.NothingProved, Reason: fmt.Sprintf(format, args...)}
 }
 
 func asProperty(s checker.Scanner) (checker.Property, error) { return checker.Scanned{Scanner: s}, nil }
@@ -202,10 +208,11 @@ func availability(kinds nemesis.Table) RunProperty {
 		if r.Test.Ended.IsZero() || r.Test.endedEarly() || r.Test.Time == 0 || len(r.Test.Nodes) == 0 {
 			return nil, nil
 		}
-		applied, periods, err := r.periods(kinds)
+		applied, err := r.applied(kinds)
 		if err != nil {
 			return nil, err
 		}
+		periods := expect.PeriodsOfRoles(r.Test.withDowntimes(applied), r.Test.roles(), time.Duration(r.Test.Time))
 		seen, err := r.pollsShowingStalls()
 		if err != nil {
 			return nil, err
@@ -237,46 +244,6 @@ func partitionsHeld(kinds nemesis.Table) RunProperty {
 			InContainers: r.Test.Runtime == "docker",
 		})
 	}
-}
-
-// servedAfterHealing checks that clients were served again after the faults were healed.
-func servedAfterHealing(r Recorded) (checker.Property, error) {
-	if r.Test.Ended.IsZero() || r.Test.endedEarly() {
-		return nil, nil
-	}
-	seen, err := r.pollsShowingStalls()
-	if err != nil {
-		return nil, err
-	}
-	notes := r.Test.Problems
-	silent := map[history.NodeID]time.Duration{}
-	for n, since := range r.Test.Silent {
-		silent[n] = time.Duration(since)
-	}
-	if exited := summarizeExits(r.Test); exited != "" {
-		notes = []string{exited} // a summary is enough here; the report lists every problem
-	} else if len(silent) > 0 {
-		notes = nodelog.LastLines(r.Dir.files(), slices.Sorted(maps.Keys(silent)))
-	}
-	return asProperty(expect.Served{
-		Healed: time.Duration(r.Test.Healed), Within: r.Test.recoveryTime(),
-		Exited: r.Test.Exited, Silent: silent, Observations: seen, Notes: notes, Doubt: r.Test.doubtAboutSilence(),
-	})
-}
-
-// doubtAboutSilence returns a sentence that says why the store need not be to blame if it stops serving, or "".
-func (t Test) doubtAboutSilence() string {
-	confirmed := false
-	for _, d := range t.Defined {
-		if !d.Confirmed && !d.Momentary {
-			return fmt.Sprintf("The fault %s may never have been healed: add confirm to its definition", d.Name)
-		}
-		confirmed = confirmed || d.Confirmed
-	}
-	if t.Runtime == endpoints && !confirmed {
-		return "Senkei did not start the nodes, so the way to them may be broken: check the endpoints"
-	}
-	return ""
 }
 
 // repliesParsed checks that Senkei could parse the store's replies.
@@ -324,8 +291,8 @@ func invariants(r Recorded) (checker.Property, error) {
 	}})
 }
 
-// noCrashes checks that no server crashed with a failed assertion or a panic. Servers that were
-// targets of a disk fault are exempt.
+// noCrashes checks that no server crashed with a failed assertion or a panic. Some are exempt; see
+// excusedNodes. A panic that a server recovered from gets a warning.
 func noCrashes(kinds nemesis.Table) RunProperty {
 	return func(r Recorded) (checker.Property, error) {
 		if r.Test.Runtime == Simulated { // the simulator detects crashes itself
@@ -340,14 +307,14 @@ func noCrashes(kinds nemesis.Table) RunProperty {
 			return nil, err
 		}
 		return asProperty(metadataProperty{"no server crashed", func() checker.Verdict {
-			return r.checkNoCrashes(diskFaultTargets(applied), allowed)
+			return r.checkNoCrashes(excusedNodes(applied), allowed)
 		}})
 	}
 }
 
-func (r Recorded) checkNoCrashes(hadDiskFault map[history.NodeID]bool, allowed nodelog.Patterns) checker.Verdict {
+func (r Recorded) checkNoCrashes(excused map[history.NodeID]bool, allowed nodelog.Patterns) checker.Verdict {
 	for _, n := range r.Test.Nodes {
-		if hadDiskFault[n] {
+		if excused[n] {
 			continue
 		}
 		fatalLine, _, err := nodelog.FindFatal(r.Dir.files(), n, 0, allowed...)
@@ -362,6 +329,9 @@ func (r Recorded) checkNoCrashes(hadDiskFault map[history.NodeID]bool, allowed n
 				Reason: fmt.Sprintf("%s crashed: it logged %s.", n, fatalLine),
 			}
 		}
+	}
+	if found := nodelog.HandlerPanic.Find(r.Dir.files(), r.Test.Nodes, allowed); found != "" {
+		return checker.Verdict{Status: checker.Valid, Reason: "Warning: a request handler panicked: " + found + "."}
 	}
 	return checker.Verdict{Status: checker.Valid}
 }

@@ -46,7 +46,7 @@ func (r Recorded) observations() ([]expect.Observation, error) {
 
 // pollsShowingStalls returns the polls whose gaps show when Senkei itself was stalled. On virtual time it never is.
 func (r Recorded) pollsShowingStalls() ([]expect.Observation, error) {
-	if r.Test.Runtime == Virtual {
+	if r.Test.onVirtualTime() {
 		return nil, nil
 	}
 	return r.observations()

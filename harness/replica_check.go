@@ -8,6 +8,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/internal/rundir"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 	"senkei/internal/check/replicas"
 	"senkei/nemesis"
 )
@@ -58,6 +59,11 @@ func (p replicaProperty) Scan(_ iter.Seq2[string, []history.Op], faults []histor
 	if v.Kind == replicas.Stuck && p.faultMayLast() {
 		v = p.comparison.Verdict(faults, replicas.Doubt{Why: "the effect of a fault may have lasted"})
 	}
+	if unsettled := p.test.Recovery.Unsettled; v.Status == checker.Valid && len(unsettled) > 0 {
+		v = unproved("the replicas were not seen to agree after the last fault: %s. If the nodes are well, test the "+
+			"description's replicas with `senkei system check`, or raise times.recover",
+			textfmt.JoinClauses(unsettled, reasonProblemsMax))
+	}
 	v.Property = p.Name()
 	return v
 }
@@ -66,12 +72,8 @@ func (p replicaProperty) Scan(_ iter.Seq2[string, []history.Op], faults []histor
 // after a disk error, and a user's own fault may do anything, such as removing a member.
 func (p replicaProperty) faultMayLast() bool {
 	unconfirmed := func(d nemesis.Definition) bool { return !d.Confirmed || d.Momentary }
-	diskError := func(s nemesis.Step) bool {
-		f, ok := s.Fault.(nemesis.Disk)
-		return ok && f.Trouble != cluster.DiskSlow && f.Trouble != cluster.DiskStalled
-	}
 	return p.test.Healed == 0 || slices.ContainsFunc(p.test.Defined, unconfirmed) ||
-		slices.ContainsFunc(p.applied, diskError)
+		len(excusedNodes(p.applied)) > 0 || len(p.test.Recovery.Down) > 0
 }
 
 // doubt returns the earliest reason why correct replicas may differ.

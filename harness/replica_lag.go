@@ -2,6 +2,8 @@ package harness
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -24,9 +26,16 @@ type lagWatcher struct {
 	property   checker.Property // the workload's
 	keepsReads bool
 	ops        []history.Op
+	latest     map[string]map[history.NodeID]history.Value // the latest final read of each key on each node
 }
 
 func (w *lagWatcher) add(op history.Op) {
+	if w.keepsReads && op.In.F == history.Read && op.Outcome == history.OK {
+		if w.latest[op.In.Key] == nil {
+			w.latest[op.In.Key] = map[history.NodeID]history.Value{}
+		}
+		w.latest[op.In.Key][op.Node] = op.Out.Value
+	}
 	isRead := op.In.ReadOnly() || op.Looked()
 	if len(w.ops) < lagOpsMax && op.Outcome != history.Failed && (w.keepsReads || !isRead) {
 		w.ops = append(w.ops, op)
@@ -34,18 +43,55 @@ func (w *lagWatcher) add(op history.Op) {
 }
 
 // readReplicas repeats the final reads on each node. If the replicas may lag and have not caught up, it gives them
-// until the deadline, and reads them once more.
+// until the deadline, and reads them once more. Replicas that still differ then get a warning.
 func (r *run) readReplicas(ctx context.Context, deadline time.Duration) error {
 	if err := r.readFromEachNode(ctx); err != nil {
 		return err
 	}
-	if r.lag == nil || r.hasCaughtUp(ctx) {
+	if r.lag == nil {
 		return nil
 	}
-	if err := r.drive(ctx, phaseRecovering, deadline, func() bool { return false }); err != nil {
+	if !r.hasCaughtUp(ctx) {
+		if err := r.rereadAt(ctx, deadline); err != nil {
+			return err
+		}
+	}
+	if !r.test.mustRecover() {
+		return nil
+	}
+	for pause := time.Second; r.lag.describeDifference() != "" && r.cluster.Now() < deadline; pause *= 4 {
+		if err := r.rereadAt(ctx, min(r.cluster.Now()+pause, deadline)); err != nil {
+			return err
+		}
+	}
+	if difference := r.lag.describeDifference(); difference != "" {
+		r.test.Notes = append(r.test.Notes, fmt.Sprintf("Warning: a replica may be stuck: %s, %v after the last fault.",
+			difference, r.test.recoveryTime()))
+	}
+	return nil
+}
+
+func (r *run) rereadAt(ctx context.Context, at time.Duration) error {
+	if err := r.wait(ctx, phaseRecovering, at); err != nil {
 		return err
 	}
 	return r.readFromEachNode(ctx)
+}
+
+// describeDifference names two nodes whose latest final reads of one key differ, or returns "".
+func (w *lagWatcher) describeDifference() string {
+	for _, key := range slices.Sorted(maps.Keys(w.latest)) {
+		values := w.latest[key]
+		nodes := slices.Sorted(maps.Keys(values))
+		for _, n := range nodes[1:] {
+			a, b := values[nodes[0]], values[n]
+			mayBeReordered := a.IsList() && len(a) == len(b) // as the elements of a set may be
+			if a != b && !mayBeReordered {
+				return fmt.Sprintf("%s and %s still returned different values of %s", nodes[0], n, key)
+			}
+		}
+	}
+	return ""
 }
 
 func (r *run) hasCaughtUp(ctx context.Context) bool {

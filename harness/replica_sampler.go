@@ -2,6 +2,8 @@ package harness
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -44,6 +46,9 @@ type replicaSampler struct {
 	pause    time.Duration
 	pauseMin time.Duration
 	refused  bool // no node reported its state in the latest final round
+	answered bool // some node has reported its state
+	stopped  bool
+	latest   []replicaAnswer // of the latest round
 }
 
 // newReplicaSampler returns the sampler for a run, or nil if the run compares no replicas.
@@ -56,7 +61,7 @@ func newReplicaSampler(t Test, c cluster.Cluster, dir Dir) *replicaSampler {
 		cluster: c, reader: reader, path: dir.files().Replicas(), comparison: t.newComparison(),
 		pause: sampleEvery, pauseMin: sampleEvery,
 	}
-	if t.Runtime == Virtual {
+	if t.onVirtualTime() {
 		s.pauseMin = virtualSampleEvery
 	}
 	return s
@@ -78,7 +83,7 @@ type replicaAnswer struct {
 
 // Due implements loop.Task.
 func (s *replicaSampler) Due(now time.Duration) (time.Duration, error) {
-	if s.sampling {
+	if s.sampling || s.stopped {
 		return now + sampleEvery, nil
 	}
 	if now < s.next {
@@ -118,6 +123,10 @@ func (s *replicaSampler) askAll(ctx context.Context) []replicaAnswer {
 // record stores the samples of a round, and schedules the next round.
 func (s *replicaSampler) record(answers []replicaAnswer, final bool) error {
 	now := s.cluster.Now()
+	if s.stopped {
+		return nil
+	}
+	s.latest = answers
 	var samples []replicas.Sample
 	pause := 2 * s.pause // back off while no node answers
 	for _, a := range answers {
@@ -130,6 +139,7 @@ func (s *replicaSampler) record(answers []replicaAnswer, final bool) error {
 		sample := replicas.Sample{At: now, Node: a.node, Index: a.state.Index, Hash: a.state.Hash, Final: final}
 		samples = append(samples, sample)
 		s.comparison.Add(sample)
+		s.answered = true
 	}
 	s.pause = min(max(pause, s.pauseMin), samplePauseMax)
 	s.sampling, s.next, s.refused = false, now+s.pause, final && len(samples) == 0
@@ -140,7 +150,7 @@ func (s *replicaSampler) record(answers []replicaAnswer, final bool) error {
 }
 
 // compareReplicas samples the replicas after the final reads, until each has agreed with another one. If one is behind
-// or differs, it waits for as long as it takes to prove a violation.
+// or differs, it waits for as long as it takes to prove a violation. It records the nodes that did not agree in time.
 func (r *run) compareReplicas(ctx context.Context) error {
 	s := r.sampler
 	if s == nil {
@@ -148,15 +158,45 @@ func (r *run) compareReplicas(ctx context.Context) error {
 	}
 	c, began := s.comparison, r.cluster.Now()
 	s.final, s.next, s.pauseMin = true, began, sampleEvery
+	defer func() { s.stopped = true }()
 	compared := func() bool { return c.Complete() || c.Violated() || s.refused }
 	if err := r.drive(ctx, phaseComparing, began+convergenceTimeout, compared); err != nil {
 		return err
 	}
-	if r.test.Runtime == Virtual && len(c.Nodes) > 1 && !s.refused && !c.Violated() {
+	if r.test.onVirtualTime() && len(c.Nodes) > 1 && !s.refused && !c.Violated() {
 		if err := r.writeLastEntries(ctx); err != nil {
 			return err
 		}
 	}
-	decided := func() bool { return !c.Suspect() || c.Violated() }
-	return r.drive(ctx, phaseComparing, r.cluster.Now()+2*c.Within+samplePauseMax, decided)
+	decided := func() bool {
+		if c.Violated() || len(r.downNodes()) > 0 { // the others may be unable to catch up without that node
+			return true
+		}
+		timeout := c.Within
+		if !s.answered { // the request is probably wrong
+			timeout = convergenceTimeout
+		}
+		return !c.Suspect() && len(s.latest) > 0 && (len(s.unsettled()) == 0 || r.isOverdue(began+timeout))
+	}
+	if err := r.drive(ctx, phaseComparing, r.cluster.Now()+2*c.Within+samplePauseMax, decided); err != nil {
+		return err
+	}
+	if len(r.downNodes()) == 0 {
+		r.test.Recovery.Unsettled = s.unsettled()
+	}
+	return nil
+}
+
+// unsettled describes each replica that should agree with the others, and does not.
+func (s *replicaSampler) unsettled() (clauses []string) {
+	for _, a := range s.latest {
+		switch {
+		case !s.comparison.Unsettled(a.node) || errors.Is(a.err, errors.ErrUnsupported):
+		case a.err != nil:
+			clauses = append(clauses, fmt.Sprintf("%s did not report its state (%v)", a.node, a.err))
+		default:
+			clauses = append(clauses, fmt.Sprintf("%s was still at index %d", a.node, a.state.Index))
+		}
+	}
+	return clauses
 }

@@ -32,7 +32,7 @@ func (r *run) writeLastEntries(ctx context.Context) error {
 		if err := r.drive(ctx, phaseComparing, r.cluster.Now()+finalReadsTimeout, r.loop.Exhausted); err != nil {
 			return err
 		}
-		if err := r.drive(ctx, phaseComparing, r.cluster.Now()+lastEntryPause, func() bool { return false }); err != nil {
+		if err := r.wait(ctx, phaseComparing, r.cluster.Now()+lastEntryPause); err != nil {
 			return err
 		}
 	}

@@ -125,9 +125,34 @@ func TestAReplicaGetsItsTimeToCatchUp(t *testing.T) {
 	require.Equal(t, replicas.Stuck, r.Checks.Kind, r.Reason)
 }
 
-func TestAReplicaThatWasNotComparedIsNoted(t *testing.T) {
-	silent := func(time.Duration, *cluster.ReplicaState) error { return errors.New("no answer") }
-	_, r := (&replicatedStore{fake: newFake(), n3: silent}).run(t, nil)
+func TestAReplicaMustAgreeInTime(t *testing.T) {
+	silentUntil := func(until time.Duration) func(time.Duration, *cluster.ReplicaState) error {
+		return func(now time.Duration, _ *cluster.ReplicaState) error {
+			if now < until {
+				return errors.New("no answer")
+			}
+			return nil
+		}
+	}
+	startsOver := func(now time.Duration, s *cluster.ReplicaState) error {
+		*s = stateAt(now % time.Second)
+		return nil
+	}
+	_, r := (&replicatedStore{fake: newFake(), n3: silentUntil(12 * time.Second)}).run(t, nil)
+	require.Equal(t, "valid", r.Verdict, r.Reason)
+
+	_, r = (&replicatedStore{fake: newFake(), n3: silentUntil(time.Hour)}).run(t, nil)
+	require.Equal(t, "unknown", r.Verdict)
+	require.Contains(t, r.Reason, "n3 did not report its state (no answer)")
+
+	_, r = (&replicatedStore{fake: newFake(), n3: startsOver}).run(t, nil)
+	require.Equal(t, "unknown", r.Verdict)
+	require.Contains(t, r.Reason, "n3 was still at index")
+}
+
+func TestAReplicaThatCannotBeComparedIsNoted(t *testing.T) {
+	declines := func(time.Duration, *cluster.ReplicaState) error { return errors.ErrUnsupported }
+	_, r := (&replicatedStore{fake: newFake(), n3: declines}).run(t, nil)
 	require.Equal(t, "valid", r.Verdict, r.Reason)
 	require.NotContains(t, r.Checks.Summary, "replicas")
 	require.Contains(t, r.Notes, "The state of n3 was not compared with another replica after the final reads.")

@@ -175,7 +175,7 @@ func (d Dir) storeVersion(t Test) string {
 // core.Culprit, the operation that exposed the violation. It returns nil if core is nil or the run has no
 // wall-clock times.
 func (d Dir) logExcerpt(t Test, core *checker.Core) []string {
-	if t.Runtime == Virtual && core != nil {
+	if t.onVirtualTime() && core != nil {
 		return nodelog.Merged(d.files(), core.Culprit.End)
 	}
 	if core == nil || t.Began.IsZero() {

@@ -265,6 +265,9 @@ func TestHangingAfterRestartIsInvalid(t *testing.T) {
 	for _, cause := range []error{cluster.ErrExited, cluster.ErrSilent} {
 		f := newFake()
 		f.silent, f.dies, f.restarting = true, true, fmt.Errorf("no answer%.0w", cause)
+		if cause == cluster.ErrExited {
+			f.closing = cluster.ExitError{Node: "n1", Text: "n1 exited on its own: exit status 1"}
+		}
 		kill := nemesis.Kill{Targets: nemesis.Targets{Names: []history.NodeID{"n1", "n2"}}}
 		r, _ := simulate(t, context.Background(), f, nemesis.Schedule{{At: 3 * time.Second, For: 2 * time.Second, Fault: kill}})
 		require.Equal(t, "invalid", r.Verdict, r.Reason)

@@ -136,7 +136,7 @@ func TestARunEndsAtANodeThatPanicsAtEveryStart(t *testing.T) {
 func TestARunEndsWhenAllNodesHaveExited(t *testing.T) {
 	s := &sluggishStore{fake: newFake(), exitsAt: 2 * time.Second}
 	_, r, _ := runSluggish(t, s, time.Hour, nil)
-	require.Equal(t, "invalid", r.Verdict, r.Reason)
+	require.Equal(t, "unknown", r.Verdict, "they start again")
 	require.Less(t, s.now, 15*time.Second)
 }
 

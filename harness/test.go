@@ -9,6 +9,7 @@ import (
 	"senkei/checker/isolation"
 	"senkei/harness/cluster"
 	"senkei/harness/expect"
+	"senkei/harness/internal/recovery"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -159,6 +160,11 @@ type Test struct {
 	Silent map[history.NodeID]Duration `json:"silent,omitempty"`
 	// Exited is set if every node that serves clients had exited for good when the final reads began.
 	Exited bool `json:"exited,omitempty"`
+	// Recovery records how the store came back from the faults.
+	Recovery recovery.Record `json:"recovery,omitzero"`
+	// FullDisk says how it showed that this machine's disk was full under the nodes. If it is set, the verdict is
+	// unknown, whatever the history shows.
+	FullDisk string `json:"full_disk,omitempty"`
 	// Played lists the scenes that were played to their end, with every fault in force.
 	Played []string `json:"played,omitempty"`
 	// DiskCalls counts the nodes' disk calls after the first success, if the nodes had Senkei's disks.
@@ -199,18 +205,26 @@ func (t Test) Validate() error { return t.options().Validate() }
 // endedEarly reports whether the run took less time than planned, as after an interrupt. It returns false for a
 // simulated run, whose planned time is virtual and cannot be compared with the wall clock.
 func (t Test) endedEarly() bool {
-	return t.Runtime != Simulated && t.Runtime != Virtual && !t.Started.IsZero() && t.Ended.Sub(t.Started) < time.Duration(t.Time)
+	return t.Runtime != Simulated && !t.onVirtualTime() && !t.Started.IsZero() && t.Ended.Sub(t.Started) < time.Duration(t.Time)
 }
+
+// onVirtualTime reports whether real programs run on a virtual clock. Waiting is then free, every request costs CPU
+// time, and nothing outside the run can stall or disturb it.
+func (t Test) onVirtualTime() bool { return t.Runtime == Virtual }
+
+// mustRecover reports whether the rule of package recovery applies. The simulator of plans and Maelstrom's workloads
+// have their own rules for liveness.
+func (t Test) mustRecover() bool { return t.Runtime != Simulated && t.Runtime != Maelstrom }
 
 // followsStore reports whether the store sets the tempo of the run, and the clients adapt to the faults.
 func (t Test) followsStore() bool {
-	return t.Runtime != Simulated && t.Runtime != Maelstrom && !t.Verbatim
+	return t.mustRecover() && !t.Verbatim
 }
 
 // owesNoKindOfFault reports whether the run is a test even if some of its faults do not happen, or meet no operation.
 // The faults of the profile "mixed" compete for their targets, and other seeds make up for those that lose.
 func (t Test) owesNoKindOfFault() bool {
-	return t.Runtime == Virtual && t.Profile == nemesis.MixedProfile
+	return t.onVirtualTime() && t.Profile == nemesis.MixedProfile
 }
 
 // recoveryTime returns how long the store may take to serve once no fault is in force.

@@ -17,8 +17,8 @@ import (
 // MixedProfile is the name of the mix that a Go store gets on virtual time if the user chooses no faults.
 const MixedProfile = "mixed"
 
-// mixedKinds lists the faults that every store is expected to survive. Of the disk faults, only slow and stalled disks
-// are drawn.
+// mixedKinds lists the kinds that are shuffled for each schedule. Only [Survivable] faults are then drawn from them, so
+// never a wrong clock. Changing the list changes the schedule of every seed.
 var mixedKinds = []string{
 	"kill", "pause", "partition", "delay", "reset", "clock", "disk", "power", "terminate", "member", "transfer", "stall",
 }
@@ -90,21 +90,29 @@ func drawKinds(rng *rand.Rand, p Profile) Table {
 		return !slices.Contains(mixedKinds, k.Name()) || k.isDefined() || p.lacks(k) != nil
 	})
 	var kinds Table
-	for _, i := range rng.Perm(len(possible))[:min(len(possible), 1+rng.IntN(3))] {
-		kinds = append(kinds, possible[i])
+	for _, i := range rng.Perm(len(possible)) {
+		if hasSurvivableFaults(possible[i]) {
+			kinds = append(kinds, possible[i])
+		}
 	}
+	kinds = kinds[:min(len(kinds), 1+rng.IntN(3))]
 	if stall, err := possible.Named(stallKind.Name()); err == nil && rng.IntN(2) == 0 {
 		kinds = append(kinds, slices.Repeat(Table{stall}, len(kinds))...)
 	}
 	return kinds
 }
 
-// drawSurvivable draws a fault of kind k that loses no durable data, and that can find its targets on p's cluster.
+func hasSurvivableFaults(k Kind) bool {
+	_, isDisk := k.zero.(Disk) // it depends on the trouble
+	return isDisk || Survivable(k.zero)
+}
+
+// drawSurvivable draws a [Survivable] fault of kind k that can find its targets on p's cluster.
 func drawSurvivable(d *Draws, p Profile, k Kind) Fault {
 	knowsLeader := p.Offers == nil || p.Offers.Lacks(cluster.CanTellStatus) == nil
 	for {
 		f := k.Draw(d)
-		if disk, ok := f.(Disk); ok && disk.Trouble != cluster.DiskSlow && disk.Trouble != cluster.DiskStalled {
+		if !Survivable(f) {
 			continue
 		}
 		if knowsLeader {

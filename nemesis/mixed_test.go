@@ -24,11 +24,12 @@ func planMixedFor(t *testing.T, seed uint64, offers cluster.Offers, nodes ...his
 	return s
 }
 
-func TestMixedProfileReachesEveryKindAndSceneAndLosesNoDisk(t *testing.T) {
+func TestMixedProfileReachesEverySceneAndOnlySurvivableFaults(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(200) {
 		for _, step := range planMixedFor(t, seed, nil, "n1", "n2", "n3") {
 			require.NoError(t, step.Fault.Check())
+			require.True(t, Survivable(step.Fault), step.Fault)
 			seen[step.Fault.Kind()], seen[step.Scene] = true, true
 			seen["burst"] = seen["burst"] || step.Scene == "" && step.Load == Burst
 			if disk, ok := step.Fault.(Disk); ok {
@@ -37,7 +38,7 @@ func TestMixedProfileReachesEveryKindAndSceneAndLosesNoDisk(t *testing.T) {
 		}
 	}
 	for _, kind := range append(mixedKinds, "crash", "burst") {
-		require.True(t, seen[kind], kind)
+		require.Equal(t, kind != "clock", seen[kind], kind)
 	}
 	for _, s := range scenes {
 		require.True(t, seen[s.name], s.name)

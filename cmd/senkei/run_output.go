@@ -10,6 +10,7 @@ import (
 
 	"senkei/harness"
 	"senkei/history"
+	"senkei/internal/base/diskspace"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/systems"
 )
@@ -35,7 +36,7 @@ func printRunHeader(out io.Writer, t harness.Test, why string, dir harness.Dir) 
 	}
 	fmt.Fprintf(out, "Recording to %s\n", dir)
 	if t.Runtime != harness.Simulated && t.Runtime != harness.Virtual {
-		fmt.Fprintln(out, describeDiskUse(t, freeBytes(string(dir))))
+		fmt.Fprintln(out, describeDiskUse(t, diskspace.Free(string(dir))))
 	}
 }
 

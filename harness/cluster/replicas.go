@@ -17,6 +17,8 @@ type ReplicaState struct {
 type ReplicaView interface {
 	// HasReplicaState reports whether ReplicaState can be called.
 	HasReplicaState() bool
+	// ReplicaState returns an error that wraps errors.ErrUnsupported if the node is well, but its state cannot be
+	// compared.
 	ReplicaState(ctx context.Context, at Node) (ReplicaState, error)
 }
 

@@ -71,6 +71,12 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 		v.Status, v.Summary = checker.Unknown, checker.NothingProved
 		v.Reason = fmt.Sprintf("no write succeeded for %s from %s on, although %s",
 			formatDelay(e.Healthy.Silence), formatTime(e.Healthy.Since), termsFor(a.Roles.For(a.Nodes)).condition)
+	case a.ClientsEnd >= starvedRunMin && 100*e.Lost.Time > starvedPercent*a.ClientsEnd:
+		v.Status, v.Summary = checker.Unknown, checker.NothingProved
+		v.Remedy = checker.MoreService
+		v.Reason = fmt.Sprintf("the faults let the store serve for only %s of %s",
+			formatTime(a.ClientsEnd-e.Lost.Time), formatTime(a.ClientsEnd))
+		e.Sentences = append([]string{textfmt.Sentence(v.Reason)}, e.Sentences...)
 	default:
 		unmet := describeUntested(e.Hits)
 		if len(unmet) > 0 && (!a.OneFaultSuffices || len(unmet) == len(e.Hits)) {
@@ -79,6 +85,13 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 	}
 	return v
 }
+
+// A run of at least starvedRunMin proves too little if the cluster was [Lost] for more than starvedPercent of it. A
+// shorter run may be meant to test one outage.
+const (
+	starvedRunMin  = 30 * time.Second
+	starvedPercent = 90
+)
 
 // pollIntervalMax is the longest normal interval between two status polls.
 const pollIntervalMax = 600 * time.Millisecond

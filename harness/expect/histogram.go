@@ -51,9 +51,9 @@ func (t timeHistogram) markUnobserved(from, to time.Duration) {
 // any time in which Senkei itself was stalled (see markUnobserved).
 func (t timeHistogram) gap(from, to time.Duration) (longest, since time.Duration) {
 	last, blind := from, time.Duration(0)
-	for i := int((from - t.from) / bucketWidth); i < len(t.counts); i++ {
+	for i := int((from - t.from) / bucketWidth); i <= len(t.counts); i++ { // one more, to close the last gap
 		at := min(t.from+time.Duration(i)*bucketWidth, to)
-		if t.counts[i] <= 0 && at < to {
+		if i < len(t.counts) && t.counts[i] <= 0 && at < to {
 			if t.counts[i] == unobserved {
 				blind += bucketWidth
 			}

@@ -86,6 +86,10 @@ func (s Served) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span
 		v.Status, v.Summary = checker.Invalid, "the store never recovered, although every fault had ended"
 		undone := fmt.Sprintf("Every fault had ended by %s, and all %d operations after that failed",
 			formatTime(s.Healed), t.asked)
+		if len(faults) == 0 {
+			v.Summary = "the store stopped serving, without any fault"
+			undone = fmt.Sprintf("All %d operations after %s failed", t.asked, formatTime(s.Healed))
+		}
 		if len(s.Silent) > 0 {
 			v.Summary = "the store never recovered, although its nodes were restarted"
 			undone = fmt.Sprintf("%s. All %d operations after %s failed",

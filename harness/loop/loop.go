@@ -126,6 +126,16 @@ func (l *Loop) OnRedirect(note func(history.Process, history.NodeID)) { l.redire
 // OnComplete sets a callback that gets each operation after its completion has been recorded.
 func (l *Loop) OnComplete(note func(history.Op)) { l.completed = note }
 
+// Divert sends all further operations to r instead of the loop's recorder, and drops the callbacks. It panics if an
+// operation is open.
+func (l *Loop) Divert(r Recorder) {
+	if l.Open() > 0 {
+		panic("loop: the recorder is replaced while operations are open")
+	}
+	l.recorder = r
+	l.redirect, l.completed = nil, nil
+}
+
 // Counts returns the numbers of completed operations.
 func (l *Loop) Counts() Counts { return l.counts }
 

@@ -45,10 +45,14 @@ func (s *step) injectAndConfirm(ctx context.Context, c cluster.Cluster) (saw str
 // healAndConfirm heals the fault and confirms that the fault is gone. A momentary fault, which is over as soon as it
 // has been injected, needs no confirmation.
 func (s *step) healAndConfirm(ctx context.Context, c cluster.Cluster) (saw string, err error) {
-	if err := s.fault.Heal(ctx, c); err != nil || s.fault.Damage().Momentary {
-		return "", err
+	err = s.fault.Heal(ctx, c)
+	if err == nil && !s.fault.Damage().Momentary {
+		saw, err = nemesis.Confirm(ctx, c, s.fault, nemesis.Healed)
 	}
-	return nemesis.Confirm(ctx, c, s.fault, nemesis.Healed)
+	if err != nil && exitExplains(ctx, c, s.fault, err) {
+		err = fmt.Errorf("%w%.0w", err, cluster.ErrExited)
+	}
+	return saw, err
 }
 
 // A probe can fail without showing whether its fault is still in force. If that goes on for

@@ -23,6 +23,10 @@ func (inj *Injector) Applied() nemesis.Schedule {
 	return s.Sorted()
 }
 
+// Attempted returns every fault whose injection began, without durations. Unlike [Injector.Applied], it includes the
+// injections that failed, which may have done damage too.
+func (inj *Injector) Attempted() nemesis.Schedule { return inj.attempted }
+
 func (s *step) inForceUntil(now time.Duration) nemesis.Step {
 	applied := nemesis.Step{At: s.from, Fault: s.fault, Load: s.Load, Led: s.Led, Guess: s.Guess, Begun: s.Begun}
 	if !s.fault.Damage().Momentary {

@@ -128,7 +128,11 @@ func (c *Cluster) stop(ctx context.Context) error {
 		n := c.nodes[id]
 		for _, p := range n.programs {
 			_, err := c.state(ctx, p)
-			failed = append(append(failed, p.crashes...), err)
+			for _, crash := range p.crashes {
+				crash.Node = id
+				failed = append(failed, crash)
+			}
+			failed = append(failed, err)
 		}
 		failed = append(failed, c.checkNetContainer(ctx, n))
 	}

@@ -49,11 +49,14 @@ type program struct {
 	mayExit       atomic.Bool // may exit on its own
 	memoryLimited atomic.Bool // under a memory limit, so an OOM kill is expected
 	mu            sync.Mutex
-	crashes       []error // one error per unexpected exit
+	crashes       []cluster.ExitError // the unexpected exits, without their Node
 }
 
 // each calls the given function for every program of the node, concurrently.
 func (n *node) each(do func(*program) error) error { return live.SideBySide(n.programs, do) }
+
+// killedExitCode is the exit code of a container that SIGKILL ended.
+const killedExitCode = 128 + 9
 
 // state returns the state of the program's container. As a side effect, it records an unexpected exit of the
 // program in p.crashes.
@@ -70,7 +73,10 @@ func (c *Cluster) state(ctx context.Context, p *program) (*container.State, erro
 	expectedOOM := info.State.OOMKilled && p.memoryLimited.Load()
 	excused := p.mayExit.Load() || expectedOOM
 	if !info.State.Running && !p.down.Swap(true) && !excused {
-		p.crashes = append(p.crashes, fmt.Errorf("%s %s", p.name, c.describeExit(ctx, p, info.State)))
+		p.crashes = append(p.crashes, cluster.ExitError{
+			Text:   p.name + " " + c.describeExit(ctx, p, info.State),
+			Killed: info.State.OOMKilled || info.State.ExitCode == killedExitCode,
+		})
 	}
 	return info.State, nil
 }
@@ -107,7 +113,7 @@ func (c *Cluster) describeExit(ctx context.Context, p *program, s *container.Sta
 	if s.Error != "" {
 		how += ", " + s.Error
 	}
-	return how + "; its last log line: " + c.lastLines(ctx, p, 1)
+	return how + "; its last log line: " + live.ExitLine(func(count int) string { return c.lastLines(ctx, p, count) })
 }
 
 // lastLines returns the end of the program's log for an error message, with secrets masked.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -116,6 +117,23 @@ func FormatLogTail(lines string) string {
 		return "it logged nothing"
 	}
 	return "its last log lines:\n  | " + strings.ReplaceAll(lines, "\n", "\n  | ")
+}
+
+// ExitLine returns the log line that best explains an exit: the last one, unless the log ends in a Go stack trace. Then
+// it is the message above the trace. lastLines returns the end of the log.
+func ExitLine(lastLines func(count int) string) string {
+	const traceLinesMax = 200
+	lines := strings.Split(lastLines(traceLinesMax), "\n")
+	last := lines[len(lines)-1]
+	if !strings.HasPrefix(last, "\t") {
+		return last
+	}
+	for _, line := range slices.Backward(lines) {
+		if strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ") {
+			return line
+		}
+	}
+	return last
 }
 
 // Serves waits until a node passes the system's readiness check. A timeout error includes the tail of the

@@ -84,7 +84,9 @@ func (c *Cluster) crashErrors() error {
 	var err error
 	for _, id := range c.ids {
 		for _, crash := range c.nodes[id].allCrashes() {
-			err = errors.Join(err, fmt.Errorf("%s %s", id, crash))
+			crash.Node = id
+			crash.Text = fmt.Sprintf("%s %s", id, crash.Text)
+			err = errors.Join(err, crash)
 		}
 	}
 	return err

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/live"
 	"senkei/internal/base/redact"
 )
 
@@ -33,7 +34,7 @@ type program struct {
 	upgraded bool                    // the next start runs the new version
 	current  *process                // nil before the first start
 	latest   atomic.Pointer[process] // the newest incarnation, for readers that do not hold the node's lock
-	crashes  []string                // unexpected exits of earlier incarnations
+	crashes  []cluster.ExitError     // unexpected exits of earlier incarnations
 	mayExit  bool                    // may exit on its own
 }
 
@@ -104,9 +105,12 @@ func (p *program) runningProcess() (*process, error) {
 	return nil, errors.New(why)
 }
 
+// killedStatus is how package os describes a process that SIGKILL ended.
+const killedStatus = "signal: killed"
+
 // allCrashes returns a description of each crash of the program. A crash is an exit that the harness neither
 // caused nor allowed.
-func (p *program) allCrashes() []string {
+func (p *program) allCrashes() []cluster.ExitError {
 	if p.current == nil {
 		return p.crashes
 	}
@@ -114,8 +118,10 @@ func (p *program) allCrashes() []string {
 	if !crashed {
 		return p.crashes
 	}
-	return append(p.crashes, p.withName(fmt.Sprintf("exited on its own: %s; its last line: %s",
-		status, p.lastLines(1))))
+	return append(p.crashes, cluster.ExitError{
+		Text:   p.withName(fmt.Sprintf("exited on its own: %s; its last line: %s", status, live.ExitLine(p.lastLines))),
+		Killed: status == killedStatus,
+	})
 }
 
 // withName prefixes a message with the program's name, if it has one.

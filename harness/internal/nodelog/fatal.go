@@ -1,7 +1,6 @@
 package nodelog
 
 import (
-	"bufio"
 	"errors"
 	"io/fs"
 	"regexp"
@@ -11,8 +10,8 @@ import (
 )
 
 // fatal matches the log lines that a program writes when it aborts after a failed internal check. It covers
-// Go, C's assert, Rust's main thread, Redis and PostgreSQL. Some out-of-memory errors happen to match too, so
-// FindFatal filters those out.
+// Go, C's assert, Rust's main thread, Redis and PostgreSQL. FindFatal leaves out the lines that
+// blame the machine; see [Shortage].
 //
 // It also matches two exit messages of Senkei's own node:
 //
@@ -23,7 +22,8 @@ import (
 // that message is no evidence of a bug.
 var fatal = regexp.MustCompile(`^panic: |^fatal error: |Assertion .+ failed|^thread 'main' .*panicked at |REDIS BUG REPORT START|\bPANIC:  |^TRAP: |^senkei-node: (the disk of this server is not what it was, says server .*: it had acknowledged entry |load: storage in .*: log entry )`)
 
-var outOfMemory = regexp.MustCompile(`(?i)out of memory|cannot allocate memory`)
+// fatalHints holds a part of each alternative of fatal. They rule out most lines a hundred times faster than it does.
+var fatalHints = Phrases{"panic", "fatal error: ", "Assertion ", "REDIS BUG", "PANIC: ", "TRAP: ", "senkei-node: "}
 
 // FindFatal returns a description of the first line in a node's log that reports a crash, or "" if there is
 // none. It ignores lines that match a pattern in allowed.
@@ -36,16 +36,25 @@ var outOfMemory = regexp.MustCompile(`(?i)out of memory|cannot allocate memory`)
 func FindFatal(
 	dir rundir.Dir, n history.NodeID, from int64, allowed ...*regexp.Regexp,
 ) (description string, last int64, err error) {
+	return findLine(dir, n, from, func(line string) bool {
+		return fatalHints.In(line) && fatal.MatchString(line) && !Shortage.In(line) && !Patterns(allowed).match(line)
+	})
+}
+
+// findLine is like [FindFatal], for the first line that is wanted. A missing log has no lines.
+func findLine(
+	dir rundir.Dir, n history.NodeID, from int64, wanted func(line string) bool,
+) (description string, last int64, err error) {
 	last, number := from, 0
 	err = eachLineAt(dir, n, from, func(text string, offset int64) bool {
 		number++
 		last = offset
-		if fatal.MatchString(text) && !outOfMemory.MatchString(text) && !Patterns(allowed).match(text) {
+		if wanted(text) {
 			description = describeLine(dir, n, text, number)
 		}
 		return description == ""
 	})
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, bufio.ErrTooLong) { // the log is missing or is not text
+	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
 	return description, last, err

@@ -1,11 +1,12 @@
 // Package nodelog extracts facts from the logs that nodes leave in a run directory: crashes, the version of the
 // store, and the lines that precede a violation.
 //
-// Logs come from other people's programs, so they may be huge, binary or missing. Every scan is bounded.
+// Logs come from other people's programs, so they may be huge, binary or missing. Every scan takes bounded memory.
 package nodelog
 
 import (
 	"bufio"
+	"errors"
 	"io"
 	"os"
 	"strings"
@@ -16,7 +17,7 @@ import (
 )
 
 const (
-	logBytesMax     = 256 << 20 // how much of each node's log is scanned
+	logBytesMax     = 256 << 20 // how much of each node's log is matched against regular expressions
 	logLineBytesMax = 1 << 20
 	quotedRunesMax  = 200
 )
@@ -28,28 +29,38 @@ func quote(dir rundir.Dir, line string) string {
 }
 
 // eachLine calls "do" for each line of a node's log, until "do" returns false. It starts reading at the byte
-// offset "from".
+// offset "from", and stops at logBytesMax.
 func eachLine(dir rundir.Dir, n history.NodeID, from int64, do func(line string) bool) error {
-	return eachLineAt(dir, n, from, func(line string, _ int64) bool { return do(line) })
+	return eachLineAt(dir, n, from, func(line string, offset int64) bool { return offset < logBytesMax && do(line) })
 }
 
-// eachLineAt is like eachLine, but also passes the byte offset at which the line starts.
+// eachLineAt is like eachLine, but reads to the end of the log, and also passes the byte offset at which the line
+// starts. Of a line that is longer than logLineBytesMax, it passes the beginning.
 func eachLineAt(dir rundir.Dir, n history.NodeID, from int64, do func(line string, offset int64) bool) error {
 	file, err := os.Open(dir.NodeLog(n))
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	lines := bufio.NewScanner(io.NewSectionReader(file, from, logBytesMax-from))
-	lines.Buffer(nil, logLineBytesMax)
-	next := from
-	lines.Split(func(data []byte, atEOF bool) (int, []byte, error) {
-		advance, line, err := bufio.ScanLines(data, atEOF)
-		next += int64(advance) // includes the line ending, which may be one byte or two
-		return advance, line, err
-	})
-	for offset := from; lines.Scan() && do(lines.Text(), offset); {
-		offset = next
+	info, err := file.Stat()
+	if err != nil {
+		return err
 	}
-	return lines.Err()
+	size := max(0, info.Size()-from) // the node may still be writing
+	log := bufio.NewReaderSize(io.NewSectionReader(file, from, size), int(min(size+1, logLineBytesMax)))
+	offset := from
+	for startsLine := true; ; {
+		chunk, err := log.ReadSlice('\n')
+		if startsLine && len(chunk) > 0 && !do(strings.TrimRight(string(chunk), "\r\n"), offset) {
+			return nil
+		}
+		offset += int64(len(chunk))
+		startsLine = err == nil
+		switch {
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil && !errors.Is(err, bufio.ErrBufferFull):
+			return err
+		}
+	}
 }

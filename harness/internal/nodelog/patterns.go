@@ -35,8 +35,10 @@ func (p Patterns) match(line string) bool {
 // returns "" if there is no such line, and an error if it could not search the whole log.
 func Find(dir rundir.Dir, n history.NodeID, wanted, allowed Patterns) (description string, err error) {
 	number := 0
+	truncated := false
 	err = eachLine(dir, n, 0, func(text string) bool {
 		number++
+		truncated = truncated || len(text) >= logLineBytesMax
 		if wanted.match(text) && !allowed.match(text) {
 			description = describeLine(dir, n, text, number)
 		}
@@ -44,6 +46,9 @@ func Find(dir rundir.Dir, n history.NodeID, wanted, allowed Patterns) (descripti
 	})
 	if description != "" || err != nil {
 		return description, err
+	}
+	if truncated {
+		return "", fmt.Errorf("only the first %d MiB of a line are searched", logLineBytesMax>>20)
 	}
 	info, err := os.Stat(dir.NodeLog(n))
 	if err == nil && info.Size() > logBytesMax {

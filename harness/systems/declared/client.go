@@ -160,7 +160,7 @@ func (c *client) txnControlFailure(
 	rule := c.s.d.matchingRule(q, a, c.s.templateData(at, in))
 	c.s.trace(answeredExchange(at, in, r, a, rule, nil))
 	if rule == nil {
-		return history.Output{}, unclearf(a, reasonNoRule)
+		return history.Output{}, noRuleError(a)
 	}
 	if rule.Is.text == "ok" || rule.Is.text == "absent" || rule.Is.text == "refused" {
 		return history.Output{}, errors.New(summarize(a))
@@ -363,7 +363,7 @@ func (r *Rule) output(a response, in history.Input) (history.Output, error) {
 		return history.Output{}, unclearf(a, "the answer is ambiguous, as %v", a.ambiguity)
 	}
 	if r == nil {
-		return history.Output{}, unclearf(a, reasonNoRule)
+		return history.Output{}, noRuleError(a)
 	}
 	switch r.Is.text {
 	case "fail":

@@ -83,8 +83,8 @@ func (r *Rule) rejectApparentError(a response) error {
 		return err
 	}
 	// Also accept the response if the rule tests the body. The user has then chosen which bodies the rule
-	// matches, so it cannot have matched an error message by oversight.
-	if r.inspectsContent() {
+	// matches, so it cannot have matched an error message by oversight. With "as: any", every body is a value.
+	if r.inspectsContent() || r.As.text == "any" {
 		return nil
 	}
 	if sign := errorSign(a.doc); sign != "" {

@@ -68,8 +68,11 @@ func (s *System) parseReplicaState(a response, scope asking) (state cluster.Repl
 	if len(how.Answers) > 0 {
 		rule = firstMatch(how.Answers, a, scope)
 	}
+	declined := rule != nil && rule.Is.text != "" && rule.Is.text != "ok"
 	switch {
-	case rule != nil && rule.Is.text != "" && rule.Is.text != "ok":
+	case declined && !a.isOutage():
+		return state, fmt.Errorf("%w: %s%.0w", errNotComparable, summarize(a), errors.ErrUnsupported)
+	case declined:
 		return state, fmt.Errorf("%w: %s", errNotComparable, summarize(a))
 	case rule == nil || a.serverError != "" || a.status >= 300:
 		return state, fmt.Errorf("it answered %s", summarize(a))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"senkei/harness/cluster"
@@ -19,8 +20,9 @@ import (
 // unclearError is the error for a response that cannot be interpreted.
 type unclearError struct {
 	why, answer   string
-	isServerError bool // the server itself marks the answer as an error
-	isOutage      bool // the status says that the store is unavailable, whatever the request was
+	rule          string // one that would match the answer, if none did
+	isServerError bool   // the server itself marks the answer as an error
+	isOutage      bool   // the status says that the store is unavailable, whatever the request was
 }
 
 func (u *unclearError) Error() string { return u.why + ": " + u.answer }
@@ -33,8 +35,23 @@ func unclearf(a response, format string, args ...any) error {
 		why:           fmt.Sprintf(format, args...),
 		answer:        summarize(a),
 		isServerError: a.serverError != "" || a.status >= 500,
-		isOutage:      (http.StatusBadGateway <= a.status && a.status <= http.StatusGatewayTimeout) || a.code == "UNAVAILABLE",
+		isOutage:      a.isOutage(),
 	}
+}
+
+// isOutage reports whether the status says that the store is unavailable.
+func (a response) isOutage() bool {
+	return http.StatusBadGateway <= a.status && a.status <= http.StatusGatewayTimeout || a.code == "UNAVAILABLE"
+}
+
+// noRuleError returns the error for a response that no rule matches, with a rule that would.
+func noRuleError(a response) error {
+	conditions, _ := conditionsOf(a)
+	// A secret would not be masked once it is escaped.
+	conditions = slices.DeleteFunc(conditions, func(c string) bool { return strings.Contains(c, `\`) })
+	err := unclearf(a, reasonNoRule).(*unclearError)
+	err.rule = "{" + strings.Join(append(conditions, "is: info"), ", ") + "}"
+	return err
 }
 
 // classifyError decides whether an operation's error is evidence that the store is down. If the store did
@@ -59,6 +76,9 @@ func (s *System) classifyError(o history.Object, f history.Func, err error) erro
 	// user's YAML has the request right, and the store is to blame.
 	if _, worked := s.succeeded.Load(operation); ok && why.isServerError && worked {
 		return err
+	}
+	if ok && why.rule != "" {
+		err = fmt.Errorf("%w (if it leaves the outcome open, end the answers with %s)", err, why.rule)
 	}
 	return mayServeError{err}
 }

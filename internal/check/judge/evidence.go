@@ -35,6 +35,8 @@ type Evidence struct {
 	// StartUp is the time, in whole seconds, in which a run waited for the store to serve. The failures and unclear
 	// answers of that time weaken nothing.
 	StartUp time.Duration
+	// Restarts holds the times in which a node was down although its fault had ended. Only Start and End are set.
+	Restarts []history.Span
 
 	succeeded    int
 	transactions int
@@ -189,7 +191,7 @@ func (e *Evidence) Missing(model string) (reason string, remedy checker.Remedy) 
 	if !e.observed {
 		return "no read succeeded, so no violation could show", checker.MoreReads
 	}
-	if reason := e.service.describeThin(e.StartUp, e.faults); reason != "" && !e.MayHardlyServe {
+	if reason := e.service.describeThin(e.StartUp, e.faults, e.Restarts); reason != "" && !e.MayHardlyServe {
 		return reason, checker.MoreService
 	}
 	return "", ""
@@ -236,6 +238,10 @@ func (e *Evidence) DowngradeIfVacuous(p checker.Property, v checker.Verdict) che
 		evidence.observed = true // a user's own property may forbid a write, as that of a bounded queue does
 	}
 	if reason, remedy := evidence.Missing(model); reason != "" && v.Status != checker.Invalid {
+		namesCause := v.Status == checker.Unknown && v.Kind != "" && v.Kind != checker.Interrupted
+		if namesCause && remedy == checker.MoreService { // such as a node that exited
+			return v
+		}
 		v.Status, v.Summary, v.Reason, v.Remedy = checker.Unknown, checker.NothingProved, reason, remedy
 		if remedy == checker.MoreRules {
 			v.Kind = checker.NotUnderstood

@@ -1,11 +1,13 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
+	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )
@@ -76,7 +78,8 @@ type service struct {
 	updates  tally
 	bySecond tallies[time.Duration] // by the second in which the request ended
 	byNode   tallies[history.NodeID]
-	replies  tallies[funcSecond] // here, unserved counts only the unclear replies
+	replies  tallies[funcSecond]         // here, unserved counts only the unclear replies
+	unclear  map[history.Func]history.Op // the last unclear reply to each function
 }
 
 // funcSecond selects the requests of one function that ended in one second.
@@ -89,6 +92,12 @@ func (s *service) add(op *history.Op) {
 	served, second := op.Outcome == history.OK, op.End.Truncate(time.Second)
 	if served || op.EndedWith(history.ReplyUnclear) {
 		s.replies.of(funcSecond{op.In.F, second}).add(served)
+	}
+	if op.EndedWith(history.ReplyUnclear) && op.Invoke >= s.unclear[op.In.F].Invoke {
+		if s.unclear == nil {
+			s.unclear = map[history.Func]history.Op{}
+		}
+		s.unclear[op.In.F] = *op
 	}
 	if mayBeRefusal(op) {
 		return
@@ -133,8 +142,12 @@ func (s *service) describeUnclear(start time.Duration) string {
 	}
 	for _, f := range slices.Sorted(maps.Keys(byFunc)) {
 		if t := byFunc[f]; isOftenUnclear(t) {
-			return fmt.Sprintf("%s of %s answers to %s were not understood, and may hide a violation",
+			text := fmt.Sprintf("%s of %s answers to %s were not understood, and may hide a violation",
 				textfmt.Number(t.unserved), textfmt.Number(t.total()), f)
+			if op := s.unclear[f]; op.Err != "" {
+				text += "; " + checker.Cause(op)
+			}
+			return text
 		}
 	}
 	return ""
@@ -144,9 +157,15 @@ func isOftenUnclear(replies tally) bool {
 	return replies.unserved >= unclearMin && 100*replies.unserved >= unclearPercent*replies.total()
 }
 
-// describeThin says how the store hardly served, or returns "" if it served enough.
-func (s *service) describeThin(start time.Duration, faults []history.Span) string {
+// describeThin says how the store hardly served, or returns "" if it served enough. Nodes that are starting
+// cannot be expected to serve.
+func (s *service) describeThin(start time.Duration, faults, restarts []history.Span) string {
 	all := s.requestsSince(start)
+	if all.served >= thinRequestsMin { // enough to judge the time between the restarts
+		all.unserved -= s.unservedDuring(restarts)
+	}
+	faults = slices.Concat(faults, restarts)
+	slices.SortStableFunc(faults, func(a, b history.Span) int { return cmp.Compare(a.Start, b.Start) })
 	if all.total() >= thinRequestsMin && all.served < thinAnswersMax && 100*all.served < thinPercent*all.total() {
 		return fmt.Sprintf("the store hardly served: only %s of %s operations succeeded",
 			textfmt.Number(all.served), textfmt.Number(all.total()))
@@ -160,6 +179,16 @@ func (s *service) describeThin(start time.Duration, faults []history.Span) strin
 			textfmt.Number(requests), textfmt.Duration(from), textfmt.Duration(to))
 	}
 	return ""
+}
+
+// unservedDuring counts the requests that did not succeed in the seconds that begin within one of the spans.
+func (s *service) unservedDuring(spans []history.Span) (count int) {
+	for second, t := range s.bySecond.all {
+		if slices.ContainsFunc(spans, func(span history.Span) bool { return span.Start <= second && second < span.End }) {
+			count += t.unserved
+		}
+	}
+	return count
 }
 
 // dominantSilence returns the stretch without a success that covers more than half of the history, and the

@@ -191,11 +191,23 @@ func (c *Comparison) Complete() bool {
 
 // Suspect reports whether the latest samples become a violation if they stay as they are.
 func (c *Comparison) Suspect() bool {
-	_, _, found := c.anyPair(func(a, b *replica) bool {
-		_, passed := b.passed(a.latest.Index)
-		return passed || differ(a, b)
-	})
+	_, _, found := c.anyPair(trailsOrDiffers)
 	return found
+}
+
+// Unsettled reports whether node n has not answered after the final reads, is well behind another node, or differs
+// from one.
+func (c *Comparison) Unsettled(n history.NodeID) bool {
+	r := c.replicas[n]
+	if r == nil || !r.latest.Final {
+		return true
+	}
+	return slices.ContainsFunc(c.finals(), func(other *replica) bool { return other != r && trailsOrDiffers(r, other) })
+}
+
+func trailsOrDiffers(a, b *replica) bool {
+	_, passed := b.passed(a.latest.Index)
+	return passed || differ(a, b)
 }
 
 // uncompared returns the nodes that have not agreed with another one after the final reads.

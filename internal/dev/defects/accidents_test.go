@@ -243,7 +243,7 @@ func TestOddCharactersInAPrefix(t *testing.T) {
 }
 
 func TestCorruptObjectIsAViolation(t *testing.T) {
-	for _, content := range []string{"", "\x00\xff[1"} {
+	for _, content := range []string{"", "\x00\xff[1", "not a value"} {
 		for _, w := range s3Workloads() {
 			t.Run(fmt.Sprintf("%q/%s", content, w.Name), func(t *testing.T) {
 				t.Parallel()
@@ -289,5 +289,26 @@ func TestBypassedPartitionDoesNotCount(t *testing.T) {
 			require.Equal(t, checker.Unknown, got.Status)
 			require.Contains(t, got.Reason, "had no effect")
 		})
+	}
+}
+
+func TestEveryWorkloadNeedsAWriteAfterTheFaults(t *testing.T) {
+	const crash = RunTime - 500*time.Millisecond
+	for _, w := range workloads.All() {
+		for until, want := range map[time.Duration]checker.Status{RunTime + time.Second: checker.Valid, time.Hour: checker.Invalid} {
+			t.Run(fmt.Sprintf("%s/read-only until %v", w.Name, until), func(t *testing.T) {
+				t.Parallel()
+				s := NewStore(None)
+				c := newCluster(s)
+				c.serve = func(r Request) (history.Output, error) {
+					if crash < r.At && r.At < until && !r.ReadOnly() {
+						return history.Output{}, errUnreachable
+					}
+					return s.Do(r)
+				}
+				got := c.run(t, harness.Test{}, w, kill(crash, nodes...)).Checks
+				require.Equal(t, want, got.Status, got.Reason)
+			})
+		}
 	}
 }

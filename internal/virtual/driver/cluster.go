@@ -57,7 +57,7 @@ func (c *simulatedCluster) Close() error {
 	for _, id := range c.ids {
 		c.nodes[id].stop()
 		for _, crash := range c.nodes[id].crashes {
-			failures = append(failures, fmt.Errorf("%s %s", id, crash))
+			failures = append(failures, cluster.ExitError{Node: id, Text: fmt.Sprintf("%s %s", id, crash)})
 		}
 	}
 	return errors.Join(append(failures, c.world.Close())...)

@@ -106,7 +106,7 @@ func (n *node) startPrograms() error {
 func (n *node) watch(p *program, process *world.Process) {
 	<-process.Done()
 	if p.current == process && !p.stopping && !n.mayExit {
-		n.crashes = append(n.crashes, p.exitStatus("exited on its own")+"; its last line: "+n.lastLines(1))
+		n.crashes = append(n.crashes, p.exitStatus("exited on its own")+"; its last line: "+live.ExitLine(n.lastLines))
 	}
 }
 

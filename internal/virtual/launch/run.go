@@ -57,9 +57,10 @@ func (b *Build) Run(
 	ended, err := completeTest(t, outcome.Outcome, dir)
 	switch {
 	case outcome.DiskFull && strings.HasPrefix(string(dir), b.dir.Path):
-		return Record{}, fmt.Errorf("record the run in %s: %w; make room, or set TMPDIR", os.TempDir(), syscall.ENOSPC)
+		return Record{}, fmt.Errorf("record the run in %s: %w; make room, or set TMPDIR%.0w",
+			os.TempDir(), syscall.ENOSPC, harness.ErrDiskFull)
 	case outcome.DiskFull:
-		return Record{}, fmt.Errorf("%w (%s)", harness.ErrDiskFull, dir)
+		return Record{}, fmt.Errorf("%s%.0w", outcome.Err, harness.ErrDiskFull)
 	case outcome.Unsupported != "" && ended.Began.IsZero():
 		return Record{}, usage.Errorf("%s cannot be simulated: %s", t.System, outcome.Unsupported)
 	case outcome.Err != "" && outcome.Unsupported == "":

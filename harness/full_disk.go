@@ -1,0 +1,53 @@
+package harness
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"senkei/harness/cluster"
+	"senkei/harness/internal/nodelog"
+	"senkei/internal/base/diskspace"
+	"senkei/nemesis"
+)
+
+// This file notices that this machine's disk has filled up under the nodes. Nothing that they do then is held against
+// the store.
+
+// ErrDiskFull means that a run failed because a disk of this machine was full: that of the run's directory, or that of
+// the nodes' data. The cluster has been removed.
+var ErrDiskFull = errors.New("the disk is full, so the run was ended")
+
+// hostsNodes reports whether the nodes keep their data on this machine.
+func (t Test) hostsNodes() bool { return t.mustRecover() && t.Runtime != endpoints }
+
+// checkFreeSpace sets Test.FullDisk if the temporary directory, which holds the nodes' data, is full.
+func (r *run) checkFreeSpace() {
+	if r.test.hostsNodes() && diskspace.IsFull(os.TempDir()) {
+		r.test.FullDisk = fmt.Sprintf("no space was left in %s; set TMPDIR to a larger disk", os.TempDir())
+	}
+}
+
+// checkLogsForFullDisk sets Test.FullDisk if a node has complained of a full disk, and no fault can have filled one.
+// The free space may not show it: the node may have asked for much at once, or keep its data elsewhere.
+func (r *run) checkLogsForFullDisk(dir Dir) {
+	mayFillDisk := func(s nemesis.Step) bool {
+		disk, _ := s.Fault.(nemesis.Disk)
+		_, isDefined := s.Fault.(nemesis.Defined)
+		return isDefined || disk.Trouble == cluster.DiskFull
+	}
+	if r.test.FullDisk != "" || !r.test.hostsNodes() || slices.ContainsFunc(r.injector.Attempted(), mayFillDisk) {
+		return
+	}
+	allowed, _ := nodelog.Compile(r.test.Logs.Allow) // Judge reports a bad pattern
+	r.test.FullDisk = nodelog.FullDisk.Find(dir.files(), r.test.Nodes, allowed)
+}
+
+// markFullDisk makes the error of a cluster's start wrap ErrDiskFull if it quotes a complaint of a full disk.
+func markFullDisk(err error) error {
+	if nodelog.FullDisk.In(err.Error()) {
+		return fmt.Errorf("%w: %w", ErrDiskFull, err)
+	}
+	return err
+}

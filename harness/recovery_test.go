@@ -1,0 +1,239 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+	"senkei/harness/cluster"
+	"senkei/harness/internal/recovery"
+	"senkei/history"
+	"senkei/nemesis"
+	"senkei/workloads"
+)
+
+// fragileStore is a fake cluster whose node n1 has trouble. Times that are 0 mean never.
+type fragileStore struct {
+	*pausableFake
+	single        bool
+	exitsAt       time.Duration
+	exitsUntil    time.Duration // until then, it exits before it is ready
+	hangsUntil    time.Duration
+	lifetime      time.Duration // after each restart
+	readOnlyUntil time.Duration // from the first restart on
+	stuck         bool          // n2 finds no key
+	killed        bool          // see cluster.ExitError
+	log           string
+	interruptAt   time.Duration
+
+	restarted bool
+}
+
+func (s *fragileStore) Start(context.Context, cluster.System, history.Object, []history.NodeID) (cluster.Cluster, error) {
+	return s, nil
+}
+
+func (s *fragileStore) Nodes() []history.NodeID {
+	if s.single {
+		return []history.NodeID{"n1"}
+	}
+	return s.fake.Nodes()
+}
+
+func (s *fragileStore) exit() {
+	s.down["n1"] = true
+	s.exitsAt = 0
+	s.closing = errors.Join(s.closing, cluster.ExitError{Node: "n1", Text: "n1 exited on its own", Killed: s.killed})
+}
+
+func (s *fragileStore) hangs(n history.NodeID) bool {
+	return n == "n1" && s.restarted && s.now < s.hangsUntil
+}
+
+func (s *fragileStore) Await(ctx context.Context, until time.Duration) (cluster.Completion, bool) {
+	if s.exitsAt > 0 && s.now >= s.exitsAt {
+		s.exit()
+	}
+	return s.fake.Await(ctx, until)
+}
+
+func (s *fragileStore) Restart(context.Context, ...history.NodeID) error {
+	s.restarted = true
+	clear(s.down)
+	switch {
+	case s.now < s.exitsUntil:
+		s.exit()
+		return cluster.ErrExited
+	case s.hangs("n1"):
+		return cluster.ErrSilent
+	case s.lifetime > 0:
+		s.exitsAt = s.now + s.lifetime
+	}
+	return nil
+}
+
+func (s *fragileStore) Status(ctx context.Context, n history.NodeID) (cluster.Status, error) {
+	if s.hangs(n) {
+		return cluster.Status{}, errors.New("no answer")
+	}
+	return s.fake.Status(ctx, n)
+}
+
+func (s *fragileStore) Invoke(p history.Process, n history.NodeID, in history.Input) {
+	s.dead = s.hangs(n) || s.restarted && s.now < s.readOnlyUntil && !in.ReadOnly()
+	if s.stuck && n == "n2" && in.ReadOnly() {
+		in.Key = "none"
+	}
+	s.fake.Invoke(p, n, in)
+}
+
+func (s *fragileStore) Log(_ context.Context, _ history.NodeID, w io.Writer) error {
+	_, err := io.WriteString(w, s.log)
+	return err
+}
+
+// run returns the result of a run with one fault, from 2 s to 3 s, and the error of Run.
+func (s *fragileStore) run(t *testing.T, test Test, f nemesis.Fault) (Dir, Result, error) {
+	s.pausableFake = &pausableFake{newFake(), map[history.NodeID]bool{}}
+	test.Nodes = s.Nodes()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	parts := Parts{
+		Runtime: s, Workload: workloads.Register(), Schedule: nemesis.Schedule{{At: 2 * time.Second, For: time.Second, Fault: f}},
+		Progress: func(now Snapshot) {
+			if s.interruptAt > 0 && now.Elapsed >= s.interruptAt {
+				cancel()
+			}
+		},
+	}
+	parts.Workload.Timeline = nil // to save time
+	dir, err := NewDir(t.TempDir(), "fragile", time.Now())
+	require.NoError(t, err)
+	runErr := Run(ctx, test, parts, dir)
+	r, err := Judge(t.Context(), dir, parts.Workload, RunProperties(), checker.Limits{})
+	require.NoError(t, err)
+	return dir, r, runErr
+}
+
+var (
+	fragileTest = Test{Clients: 3, Keys: 1, OpsPerKey: 100, Rate: 60, Time: Duration(3205 * time.Millisecond), Seed: 1}
+	fragileNode = nemesis.Targets{Names: []history.NodeID{"n1"}}
+	killFragile = nemesis.Kill{Targets: fragileNode}
+)
+
+func hasPart(r Result, status checker.Status, kind checker.Kind) bool {
+	return slices.ContainsFunc(r.Checks.Parts, func(v checker.Verdict) bool { return v.Status == status && v.Kind == kind })
+}
+
+func TestRuleForRecovery(t *testing.T) {
+	const s, ever = time.Second, time.Hour
+	const valid, invalid, unknown = checker.Valid, checker.Invalid, checker.Unknown
+	for name, c := range map[string]struct {
+		store  fragileStore
+		status checker.Status
+		kind   checker.Kind
+	}{
+		"correct":                   {fragileStore{}, valid, ""},
+		"exits before a kill":       {fragileStore{exitsAt: 1900 * time.Millisecond}, unknown, recovery.Exited},
+		"exits after a kill":        {fragileStore{exitsAt: 3100 * time.Millisecond}, unknown, recovery.Exited},
+		"waits for a stale lock":    {fragileStore{exitsUntil: 20 * s}, unknown, recovery.Exited},
+		"never restarts":            {fragileStore{exitsUntil: ever}, invalid, recovery.NoRestart},
+		"opens its port first":      {fragileStore{lifetime: s}, invalid, recovery.NoRestart},
+		"finds its port taken":      {fragileStore{exitsUntil: ever, log: "panic: address already in use"}, unknown, recovery.NoRestart},
+		"is killed by the kernel":   {fragileStore{exitsUntil: ever, killed: true}, unknown, recovery.NoRestart},
+		"starts slowly":             {fragileStore{hangsUntil: 90 * s}, valid, ""},
+		"hangs at its restart":      {fragileStore{hangsUntil: ever}, invalid, recovery.NoRestart},
+		"read-only for a while":     {fragileStore{readOnlyUntil: 55 * s}, valid, ""},
+		"read-only for good":        {fragileStore{readOnlyUntil: ever}, invalid, recovery.ReadOnly},
+		"interrupted":               {fragileStore{interruptAt: s}, unknown, checker.Interrupted},
+		"interrupted after an exit": {fragileStore{exitsAt: s / 2, interruptAt: s}, unknown, recovery.Exited},
+		"interrupted in a restart":  {fragileStore{hangsUntil: ever, interruptAt: 30 * s}, unknown, recovery.Exited},
+		"interrupted, read-only":    {fragileStore{readOnlyUntil: ever, interruptAt: 50 * s}, unknown, runHadProblems},
+	} {
+		for _, variant := range []string{"three nodes", "one node", "fail fast"} {
+			t.Run(name+"/"+variant, func(t *testing.T) {
+				store, test := c.store, fragileTest
+				store.single = variant == "one node"
+				test.FailFast = variant == "fail fast"
+				test.Discard = true
+				dir, r, err := store.run(t, test, killFragile)
+				require.NoError(t, err)
+				require.Equal(t, c.status, r.Checks.Status, r.Reason)
+				require.True(t, hasPart(r, c.status, c.kind), r.Reason)
+				if c.status == invalid {
+					require.FileExists(t, dir.BugReport())
+				} else {
+					require.NoFileExists(t, dir.BugReport())
+				}
+				if store.hangsUntil == 0 {
+					require.Less(t, store.now, recoveryTimeout+10*s)
+				}
+			})
+		}
+	}
+}
+
+func TestAnUnsurvivableFaultExcusesAFailedRecovery(t *testing.T) {
+	for _, store := range []fragileStore{{exitsUntil: time.Hour, single: true}, {readOnlyUntil: time.Hour}} {
+		dir, _, _ := store.run(t, fragileTest, killFragile)
+		test, err := dir.ReadTest()
+		require.NoError(t, err)
+		test.Recovery.Unsurvivable = "clock of n1"
+		require.NoError(t, dir.WriteTest(test))
+		r, err := Judge(t.Context(), dir, workloads.Register(), RunProperties(), checker.Limits{})
+		require.NoError(t, err)
+		require.Equal(t, "unknown", r.Verdict, r.Reason)
+		require.NoFileExists(t, dir.BugReport())
+	}
+}
+
+func TestPausingACrashedNodeDoesNotStallTheRun(t *testing.T) {
+	s := fragileStore{exitsAt: time.Second}
+	_, r, err := s.run(t, fragileTest, nemesis.Pause{Targets: fragileNode})
+	require.NoError(t, err)
+	require.True(t, hasPart(r, checker.Unknown, recovery.Exited), r.Reason)
+	require.Less(t, s.now, 20*time.Second)
+}
+
+func TestAFullDiskIsNoViolation(t *testing.T) {
+	s := fragileStore{exitsUntil: time.Hour, log: "write: no space left on device\npanic: cannot go on\n"}
+	_, r, err := s.run(t, fragileTest, killFragile)
+	require.ErrorIs(t, err, ErrDiskFull)
+	require.Equal(t, "unknown", r.Verdict, r.Reason)
+}
+
+func TestSlowRestartsAreNeitherThinServiceNorTimeWithAQuorum(t *testing.T) {
+	test := fragileTest
+	test.Time = Duration(40 * time.Second)
+	_, r, err := (&fragileStore{single: true, hangsUntil: 39 * time.Second}).run(t, test, killFragile)
+	require.NoError(t, err)
+	require.Equal(t, "valid", r.Verdict, r.Reason)
+	for _, part := range r.Checks.Parts {
+		if a, ok := part.Evidence.(*checker.Availability); ok {
+			require.Less(t, a.Healthy.Time, 5*time.Second)
+		}
+	}
+}
+
+func TestAStoreThatFaultsKeptDownProvesLittle(t *testing.T) {
+	kill := nemesis.Step{At: time.Second, For: 38 * time.Second, Fault: nemesis.Kill{Targets: nemesis.Targets{Spec: nemesis.All}}}
+	_, r, _ := runSluggish(t, &sluggishStore{fake: newFake()}, 40*time.Second, nemesis.Schedule{kill})
+	require.Equal(t, checker.MoreService, r.Checks.Remedy, r.Reason)
+}
+
+func TestAReplicaThatStaysStaleGetsAWarning(t *testing.T) {
+	test := fragileTest
+	test.StaleReads = true
+	for _, stuck := range []bool{false, true} {
+		_, r, err := (&fragileStore{stuck: stuck}).run(t, test, killFragile)
+		require.NoError(t, err)
+		require.Equal(t, stuck, strings.Contains(strings.Join(r.Notes, " "), "a replica may be stuck"), r.Notes)
+	}
+}

@@ -1,0 +1,17 @@
+// Package diskspace measures the free space of file systems.
+package diskspace
+
+// fullBytes is the free space below which a file system counts as full. A write that fails may leave a few blocks.
+const fullBytes = 128 << 10
+
+// Free returns the bytes available on dir's file system, or 0 if that is unknown.
+func Free(dir string) uint64 {
+	bytes, _ := free(dir)
+	return bytes
+}
+
+// IsFull reports whether dir's file system is known to be full.
+func IsFull(dir string) bool {
+	bytes, known := free(dir)
+	return known && bytes < fullBytes
+}
