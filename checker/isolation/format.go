@@ -205,7 +205,14 @@ func (fo formatter) describeSources(f Refutation) (name string, sentences []stri
 	return name, sentences
 }
 
-func (fo formatter) key(k int32) string { return history.ShowKey(fo.h.Keys[k]) }
+// key names a key. A number is called "key 3", to tell it from the values around it.
+func (fo formatter) key(k int32) string {
+	name := history.ShowKey(fo.h.Keys[k])
+	if history.IsWhole(name) {
+		return "key " + name
+	}
+	return name
+}
 
 func (fo formatter) formatOrigin(i int32) string {
 	who := fo.h.Sessions[fo.h.Txns[i].Session]

@@ -54,6 +54,7 @@ func (fo formatter) formatRead(i int32, n int) string {
 	}
 	others := slices.Concat(fo.initial(op.Key()), fo.h.Orders[op.Key()][:op.Version])
 	all, own := slices.Clone(others), writtenVersions(ops[:n], op.Key())
+	hasAppended := len(own) > 0
 	for _, f := range fo.h.Flaws {
 		switch {
 		case int(f.Op) != int(fo.h.Txns[i].First)+n:
@@ -62,7 +63,9 @@ func (fo formatter) formatRead(i int32, n int) string {
 			if f.Other == none { // the read lacks an element that the list started with
 				all = all[:slices.Index(all, f.Instead)]
 			}
-			if f.Element != none {
+			if f.IsLast && !hasAppended {
+				all = append(all, f.Element)
+			} else if f.Element != none {
 				all = append(all, f.Element, unknownElements)
 				own = nil
 			}

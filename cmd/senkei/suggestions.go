@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -29,7 +30,11 @@ func flagError(cmd *cobra.Command, err error) error {
 	}
 	var names []string
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
-	if meant := spelling.Nearest(unknown.GetSpecifiedName(), names); meant != "" {
+	name := unknown.GetSpecifiedName()
+	if strings.HasPrefix(name, "consistency-model") { // as elle-cli calls it
+		name = "level"
+	}
+	if meant := spelling.Nearest(name, names); meant != "" {
 		return usage.Errorf("%w; did you mean --%s?", err, meant)
 	}
 	return usage.Wrap(err)

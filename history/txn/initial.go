@@ -184,6 +184,7 @@ func (h *History) applyInitialLists(values []history.Value, index versionIndex) 
 			f := Flaw{Kind: Incompatible, Op: int32(n), Other: -1, Element: -1, Instead: first[shown]}
 			if shown < op.Version {
 				f.Element = h.Orders[op.Key()][shown]
+				f.IsLast = shown == op.Version-1
 			}
 			h.Flaws = append(h.Flaws, f)
 		}

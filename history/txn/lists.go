@@ -149,7 +149,7 @@ func (b *Builder) recordIncompatible(key int32, elements string) int32 {
 	}
 	b.recordFlaw(Flaw{
 		Kind: Incompatible, Other: l.longestReadOp, Element: b.internVersion(key, b.internValue(read[common])),
-		Instead: b.internVersion(key, b.internValue(longest[common])),
+		Instead: b.internVersion(key, b.internValue(longest[common])), IsLast: common == len(read)-1,
 	})
 	return int32(common)
 }

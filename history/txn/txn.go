@@ -148,6 +148,8 @@ type Flaw struct {
 	// The field Instead holds the expected element: the one that the read should have returned in place of
 	// Element. It is an index into History.Versions, or -1 for none.
 	Instead int32
+	// IsLast is set if an Incompatible read is known to end with Element, apart from its own appends.
+	IsLast bool
 }
 
 // FlawKind classifies a Flaw.

@@ -24,6 +24,8 @@ func Escape(text string) string {
 			b.WriteRune(r)
 		case r == '\n':
 			b.WriteString(`\n`)
+		case r == '\t':
+			b.WriteString(`\t`)
 		case high == utf8.RuneError:
 			fmt.Fprintf(&b, `\u%04x`, r)
 		default:
