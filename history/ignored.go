@@ -27,6 +27,10 @@ type Ignored struct {
 	// Decisive is set if the ignored input might have changed the verdict, had it been used. A verdict of
 	// "valid" then covers only the rest of the file.
 	Decisive bool `json:"decisive"`
+	// MayBeKey is set for a field that may name the objects, so that even a violation is in doubt.
+	MayBeKey bool `json:"-"`
+	// IsEmptyPoll is set for polls that were left out because they returned nothing.
+	IsEmptyPoll bool `json:"-"`
 	// Remedy is a sentence of advice for the user. It says how to make Senkei use the ignored input, or how
 	// to declare it irrelevant.
 	Remedy string `json:"remedy,omitempty"`
@@ -244,6 +248,7 @@ func (l *ignoredLog) entries() []Ignored {
 		all = append(all, Ignored{
 			What: fmt.Sprintf(`the field "%s"`, printable(name)), Count: f.Count, Line: f.Line,
 			Decisive: f.IsDecisive(l.clientEvents),
+			MayBeKey: f.MayBeKey(l.invocations),
 			Remedy:   remedy + "if it is irrelevant, pass --ignore " + textfmt.ShellQuote(printable(name)) + ".",
 		})
 	}

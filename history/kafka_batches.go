@@ -107,6 +107,11 @@ func (a *Assembler) splitKafkaBatches() error {
 			if err != nil {
 				return NewLineError(e.line, "%v", err)
 			}
+			isPoll := func(p batchPart) bool { return Func(p.invocation.F) == Poll }
+			hasPolls := len(slices.Collect(e.Value.Elements())) > len(split)
+			if !slices.ContainsFunc(split, isPoll) && hasPolls { // such polls name neither a log nor an offset
+				a.Ignore(Ignored{What: "polls that returned nothing", Line: e.line, IsEmptyPoll: true})
+			}
 			parts[i] = split
 			for _, p := range split {
 				u.output = append(u.output, bufferedEvent{Event: p.invocation, line: e.line, at: e.at})

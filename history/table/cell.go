@@ -33,6 +33,12 @@ func (c *cell) keyValue() history.Value {
 // isData reports whether the cell holds a value other than null, "", a status word or an error.
 func (c *cell) isData() bool { return c.hasValue() && c.outcome == outcomeNone && !c.isError() }
 
+// isRejection reports whether the cell holds the status "rejected". Some programs mean that the operation had no
+// effect, and others, like JavaScript's promises, mean any error.
+func (c *cell) isRejection() bool {
+	return c.outcome == outcomeUnknown && normalizeWord(c.text) == "rejected"
+}
+
 // hasValue reports whether the cell holds a value other than null and "".
 func (c *cell) hasValue() bool { return !c.isNull() && !c.isEmpty() }
 

@@ -112,6 +112,9 @@ func (g *grid) confirm(t *table, rows [][]field, o Options) bool {
 	if err != nil || g.sample.checkTimestamps(whole, g.decimalComma) != nil {
 		return false
 	}
+	if !reflect.DeepEqual(t.swaps, whole.swaps) || t.opcodeNote != whole.opcodeNote {
+		return false
+	}
 	cells := cellParser{decimalComma: g.decimalComma}
 	streamed, right := rowReader{t.interpreter, cells}, rowReader{whole.interpreter, cells}
 	return !slices.ContainsFunc(rows, func(row []field) bool {

@@ -32,13 +32,12 @@ func (s *sample) foundHoldsValues(l *layout) bool {
 
 // parseFound returns outcomeOK or outcomeNotFound for a cell of the roleFound column, and outcomeNone for a blank one.
 func (l *layout) parseFound(text string) (outcome, error) {
-	isTrue := text == "1" || booleanWords[normalizeWord(text)] == outcomeOK
 	switch {
 	case isNullText(text):
 		return outcomeNone, nil
 	case !isFlag(text):
 		return outcomeNone, fmt.Errorf("%q does not say whether the key was found; write true or false", clip(text))
-	case isTrue == slices.Contains(notFoundNames, canonicalColumnName(l.names[roleFound])):
+	case isTrue(text) == slices.Contains(notFoundNames, canonicalColumnName(l.names[roleFound])):
 		return outcomeNotFound, nil
 	}
 	return outcomeOK, nil
@@ -59,6 +58,9 @@ func (r *row) applyFound(f history.Func) {
 // contradictsFound reports whether the row's found flag says something that its operation does not. A false is
 // the zero value of a function that has no use for the flag, but it may mean that a compare-and-set was refused.
 func (l *layout) contradictsFound(r *row, f history.Func) bool {
+	if l.has(roleSwapped) && (f == history.CAS || !f.Tells() && l.column[roleFound] == l.column[roleSwapped]) {
+		return false // see table.applySwapFlag
+	}
 	if r.found != outcomeNone && !f.Tells() {
 		zero, _ := l.parseFound("false")
 		return r.found != zero || (r.found == outcomeNotFound && f == history.CAS && r.status == outcomeNone)

@@ -219,11 +219,6 @@ func (s *sample) findClientColumn(l *layout) (column int, isAmbiguous bool) {
 	return -1, true
 }
 
-// assignment returns the --columns entry that gives role r to a column, such as key=name, quoted for a shell.
-func (s *sample) assignment(r role, column int) string {
-	return textfmt.ShellQuote(r.String() + "=" + columnFlag(s.names, column))
-}
-
 // findFree returns the first column that has no role yet and satisfies test, or -1 if there is none. The
 // search begins at column "from".
 func (s *sample) findFree(l *layout, from int, test func(int) bool) int {

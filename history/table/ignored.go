@@ -8,7 +8,6 @@ import (
 
 	"senkei/history"
 	"senkei/history/internal/fields"
-	"senkei/internal/base/textfmt"
 )
 
 // This file finds the cells of a table that no operation uses, and reports them in History.Ignored. A cell
@@ -56,6 +55,12 @@ func (t *table) recordUnused(o *operation) {
 		})
 	}
 	o.spare = nil
+	if o.isRejected && o.outcome == outcomeUnknown && !o.f.Looks() {
+		t.assembler.Ignore(history.Ignored{
+			What: `the outcome "rejected"`, Line: o.line, Decisive: true,
+			Remedy: "Write fail if such an operation certainly had no effect, or info if it may have had one.",
+		})
+	}
 	for r := role(0); o.unused>>r != 0; r++ {
 		if o.unused>>r&1 != 0 && !slices.Contains(t.ignore, r.String()) {
 			what, remedy := t.describeUnused(r, o.f)
@@ -66,14 +71,22 @@ func (t *table) recordUnused(o *operation) {
 
 // describeUnused describes the cells of role r that operations of the function f have no use for.
 func (t *table) describeUnused(r role, f history.Func) (what, remedy string) {
+	if r == roleFound && f == history.CAS {
+		return "the found in rows of cas", "If false means that the cas was refused, also pass " +
+			columnsFlag(t.header, roleFound, t.column[r]) + " " + columnsFlag(t.header, roleSwapped, t.column[r]) +
+			"; if it is irrelevant, pass --ignore found."
+	}
 	if r != roleStatus {
 		return "the " + r.String() + " in rows of " + string(f),
 			"No model judges it; if it is irrelevant, pass --ignore " + r.String() + "."
 	}
-	flag := textfmt.ShellQuote(columnFlag(t.header, t.column[t.outcomeRole()])) // see interpreter.mayDenyFinding
+	column := t.column[t.outcomeRole()] // see interpreter.mayDenyFinding and interpreter.mayDenySwap
+	choice := "the key was absent, pass " + columnsFlag(t.header, roleFound, column)
+	if f == history.CAS {
+		choice = "the cas was refused, pass " + columnsFlag(t.header, roleSwapped, column)
+	}
 	return "rows of " + string(f) + " with false in the column " + t.names[t.outcomeRole()],
-		"If false means that the key was absent, pass --columns found=" + flag +
-			"; if it means an error, pass --columns status=" + flag + "."
+		"If false means that " + choice + "; if it means an error, pass " + columnsFlag(t.header, roleStatus, column) + "."
 }
 
 // skippedColumns returns true for each column that needs no "unused column" warning. These are the columns that
@@ -84,26 +97,47 @@ func (s *sample) skippedColumns(l *layout) []bool {
 		name, _ := cutUnit(cellAt(s.names, i))
 		isRowNumber := i == 0 && s.names != nil && name == "" // as pandas and R write it
 		isServer := fields.KindOf(name) == fields.Server && (l.has(roleKey) || !s.some(i, fields.LooksLikeKey))
-		skipped[i] = l.taken[i] || s.isExcluded(i) || isRowNumber || isServer || fields.IsIrrelevant(name)
+		skipped[i] = l.taken[i] || s.isExcluded(l, i) || isRowNumber || isServer || fields.IsIrrelevant(name)
 	}
 	return skipped
 }
 
+// keyCandidates returns the unused columns that may be a part of the key. A column whose cells never repeat is none:
+// it would give each operation an object of its own, and so hide every violation. The result is nil if the user
+// declared that there is no key.
+func (s *sample) keyCandidates(l *layout) map[int]bool {
+	if s.isDisabled(roleKey) {
+		return nil
+	}
+	requests := sample{rows: slices.DeleteFunc(slices.Clone(s.rows), func(row []string) bool {
+		isAnswer := l.hasEventRows() && !isInvocation(l.cell(row, roleEventType))
+		return isAnswer || harnessProcesses[l.cell(row, roleClient)] != 0
+	})}
+	candidates := map[int]bool{}
+	for i, isSkipped := range l.skipped {
+		if !isSkipped && requests.isAlwaysSet(i) && !requests.all(i, isNullOrBoolean) {
+			candidates[i] = requests.countDistinct(i) < len(requests.rows)
+		}
+	}
+	return candidates
+}
+
 // reportUnusedColumns tells the Assembler about the columns whose meaning we do not know.
 func (t *table) reportUnusedColumns() {
-	keyFlag := "key="
-	if t.has(roleKey) { // the column may be a further part of the key
-		keyFlag += columnFlag(t.header, t.column[roleKey]) + "+"
-	}
 	for i, c := range t.unusedColumns { // the Assembler sorts them
 		if c.IsBookkeeping(t.operations) {
 			continue
 		}
-		flag := columnFlag(t.header, i)
+		remedy := "If it holds the result, the status or the txn, give it that role with --columns"
+		mayBeKey := t.keyCandidates != nil && !t.has(roleKey) && c.MayBeKey(t.operations)
+		if mayBeKey || t.keyCandidates[i] {
+			remedy = "If it tells objects apart, pass " + columnsFlag(t.header, roleKey, append(t.allKeyColumns(), i)...) +
+				"; if it holds the result, the status or the txn, give it that role"
+		}
 		t.assembler.Ignore(history.Ignored{
 			What: "the column " + columnName(t.header, i), Count: c.Count, Line: c.Line, Decisive: c.IsDecisive(t.clientRows),
-			Remedy: fmt.Sprintf("If it holds the key, the result, the status or the txn, pass --columns with that role, "+
-				"as in %s; if it is irrelevant, pass --ignore %s.", textfmt.ShellQuote(keyFlag+flag), textfmt.ShellQuote(flag)),
+			MayBeKey: mayBeKey,
+			Remedy:   remedy + "; if it is irrelevant, pass " + ignoreFlag(t.header, i) + ".",
 		})
 	}
 }

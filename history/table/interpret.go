@@ -220,7 +220,7 @@ func (i *interpreter) unusedRoles(r *row, o *operation) (roles uint32) {
 	if i.contradictsFound(r, o.f) {
 		roles |= 1 << roleFound
 	}
-	if i.mayDenyFinding(r, o) {
+	if i.mayDenyFinding(r, o) || i.mayDenySwap(r, o) {
 		roles |= 1 << roleStatus
 	}
 	returned := &r.result
@@ -306,6 +306,7 @@ func (i *interpreter) interpretUpdate(r *row, o *operation) error {
 		}
 	case returned.isNull(), returned.isEmpty(), i.isZeroFilled && returned.value == "0":
 	case o.f == history.Delete && isNumber(returned.text): // the number of deleted keys
+	case o.f == history.CAS && i.has(roleSwapped) && returned.isData(): // unusedRoles reports it
 	case returned.outcome != outcomeNone:
 		o.outcome = r.resultOutcome()
 	case returned.isError():

@@ -194,7 +194,7 @@ func (f *rowFinder) selectRows() (string, error) {
 	var found []string
 	for _, path := range all {
 		var c stringIndex
-		c.flatten(nil, "", f.lists[path][0].value)
+		c.flatten(nil, "", f.lists[path][0].value, nil)
 		if h := (sample{names: c.list, columns: f.columns}); h.isHeader(c.list) {
 			found = append(found, path)
 		}

@@ -25,8 +25,9 @@ type layout struct {
 	// keyColumns lists the columns that together form the key, such as a topic and a partition. It is nil
 	// unless the key spans several columns.
 	keyColumns        []int
-	extraErrorColumns []int // error columns other than the first
-	transferColumns   []int // columns with the parts of a transfer; see sample.claimTransferColumns
+	extraErrorColumns []int        // error columns other than the first
+	successFlags      map[int]bool // columns in which false, not true, shows an error
+	transferColumns   []int        // columns with the parts of a transfer; see sample.claimTransferColumns
 	// funcsMarkedOK holds each kind of operation, such as write, for which some row has a status like "ok". A
 	// blank status normally means success. But if the table says "ok" for some writes and nothing for others, the
 	// blank ones may not have succeeded, so we treat their outcome as unknown.
@@ -41,6 +42,8 @@ type layout struct {
 	hasURLKeys, hasManyHosts bool
 	startHoldsEnd            bool // the start column holds end times
 
+	swaps                swapConventions
+	isStatusFlag         bool           // the status column holds true and false, or 1 and 0
 	hasStatusColumn      bool           // outcomes have a separate column
 	isStatusUserAssigned bool           // --columns mentions the status role, if only as "status="
 	resultsAreData       bool           // reads may return words such as "open"; see sample.writesStatusWords
@@ -52,6 +55,22 @@ type layout struct {
 }
 
 func (l *layout) has(r role) bool { return l.column[r] >= 0 }
+
+// allKeyColumns returns a new list of the columns that form the key.
+func (l *layout) allKeyColumns() []int {
+	if l.keyColumns == nil && l.has(roleKey) {
+		return []int{l.column[roleKey]}
+	}
+	return slices.Clone(l.keyColumns)
+}
+
+// errorColumns returns a new list of all error columns.
+func (l *layout) errorColumns() []int {
+	if !l.has(roleError) {
+		return nil
+	}
+	return append([]int{l.column[roleError]}, l.extraErrorColumns...)
+}
 
 // hasEventRows reports whether a row is one event instead of one operation.
 func (l *layout) hasEventRows() bool { return l.has(roleEventType) }
@@ -109,7 +128,7 @@ func (s *sample) assign(l *layout, r role, column int) {
 // roleOrder is the order in which we look for the table's columns: first the column with the event type, then
 // the one with the time, and so on. The columns that are easiest to recognize from their cells come first.
 var roleOrder = []role{roleEventType, roleTime, roleFirst, roleLast, roleStart, roleEnd, roleDuration, roleFunction,
-	roleClient, roleKey, roleExpected, roleValue, roleFound, roleResult,
+	roleClient, roleKey, roleExpected, roleValue, roleFound, roleSwapped, roleResult,
 	roleStatus, roleError, roleNode, roleRevision}
 
 // assignNamedRoles returns a new layout. It first assigns the roles that Options.Columns gives, and then
@@ -130,7 +149,7 @@ func (s *sample) assignNamedRoles() (*layout, error) {
 			continue // the role is explicitly disabled
 		}
 		parts := []string{column}
-		if r == roleKey && s.resolveColumn(column) < 0 {
+		if (r == roleKey || r == roleError) && s.resolveColumn(column) < 0 {
 			parts = strings.Split(column, "+")
 		}
 		for _, part := range parts {
@@ -139,13 +158,16 @@ func (s *sample) assignNamedRoles() (*layout, error) {
 				return l, history.NewLineError(0, "--columns: the table has no column %q; it has %s",
 					part, s.describeColumns())
 			}
-			for _, other := range []role{roleError, roleFound} { // in these, false does not mean a failure
-				if r == roleStatus && s.hasNameOf(other, at) && s.all(at, isNullOrBoolean) {
-					r = other
-				}
+			if r == roleStatus {
+				r = s.roleOfStatusColumn(at)
+			}
+			if r == roleError && l.has(roleError) {
+				l.extraErrorColumns = append(l.extraErrorColumns, at)
+				l.taken[at] = true
+				continue
 			}
 			s.assign(l, r, at)
-			if len(parts) > 1 {
+			if r == roleKey && len(parts) > 1 {
 				l.keyColumns = append(l.keyColumns, at)
 			}
 		}
@@ -156,7 +178,7 @@ func (s *sample) assignNamedRoles() (*layout, error) {
 		}
 	}
 	for _, r := range roleOrder {
-		if at := s.findByName(r, l); at >= 0 && !s.isUserAssigned(r) && l.usesRole(r) {
+		if at := s.findByName(r, l); at >= 0 && !l.has(r) && !s.isUserAssigned(r) && l.usesRole(r) {
 			s.assign(l, r, at)
 		}
 	}
@@ -186,6 +208,23 @@ func (s *sample) assignNamedRoles() (*layout, error) {
 	return l, nil
 }
 
+// roleOfStatusColumn returns the role of a column that --columns calls the status. That is another role if the
+// column is a flag whose name shows that false is no failure.
+func (s *sample) roleOfStatusColumn(column int) role {
+	name := s.canonicalName(column)
+	switch {
+	case !s.all(column, isFlag):
+		return roleStatus
+	case s.hasNameOf(roleError, column), isDoubtFlagName(name):
+		return roleError
+	case s.hasNameOf(roleFound, column):
+		return roleFound
+	case s.hasNameOf(roleSwapped, column), isSwapFlagName(name):
+		return roleSwapped
+	}
+	return roleStatus
+}
+
 // detectConventions records in l the conventions of the program that wrote the table. For example, some
 // programs write 0 for "no result", and some use URLs as keys. Call it after the columns have their roles.
 func (s *sample) detectConventions(l *layout) {
@@ -197,6 +236,15 @@ func (s *sample) detectConventions(l *layout) {
 	}
 	l.hasStatusColumn = l.hasPositions() || s.hasData(l.column[roleStatus])
 	l.isStatusUserAssigned = s.isUserAssigned(roleStatus)
+	l.successFlags = map[int]bool{}
+	for i := range s.names {
+		l.successFlags[i] = isSuccessFlagName(s.canonicalName(i)) || isSwapFlagName(s.canonicalName(i))
+	}
+	// In a column such as "code", 0 may well mean success.
+	status := l.column[roleStatus]
+	isDeclaredFlag := l.isStatusUserAssigned && s.all(status, isFlag) && !s.hasNameOf(roleStatus, status)
+	l.isStatusFlag = l.successFlags[status] || (isDeclaredFlag && !s.readsDataWhere(l, status, isFalse))
+	l.swaps = s.detectSwapConventions(l)
 	l.resultsAreData = l.isStatusUserAssigned && s.writesStatusWords(l)
 	l.tokenPattern = s.tokenPattern(l)
 	l.funcsMarkedOK = s.funcsMarkedOK(l)

@@ -29,10 +29,11 @@ func DecodeObjects(r io.Reader, o Options) (history.History, error) {
 		return history.History{}, err
 	}
 	list := f.lists[path]
-	c := columnsOf(list[0])
+	envelopes := findEnvelopes(list)
+	c := columnsOf(list[0], envelopes)
 	fields := make([][]field, len(list))
 	for i, object := range list {
-		fields[i] = c.flatten(make([]field, 0, len(c.list)), "", object.value)
+		fields[i] = c.flatten(make([]field, 0, len(c.list)), "", object.value, envelopes)
 	}
 	h := sample{names: c.list, columns: o.Columns, functions: o.Functions, ignore: o.Ignore}
 	var later *sampler
@@ -105,9 +106,9 @@ func BeginsObjects(text string) bool {
 
 // columnsOf returns a column name for each field of a JSON object, in the file's order. For example,
 // {"op":"read","in":{"key":"x"}} gives op and in.key.
-func columnsOf(first jsonObject) (ordered stringIndex) {
+func columnsOf(first jsonObject, envelopes map[string]bool) (ordered stringIndex) {
 	var all stringIndex
-	all.flatten(nil, "", first.value)
+	all.flatten(nil, "", first.value, envelopes)
 	var walk func(under string, text json.RawMessage)
 	walk = func(under string, text json.RawMessage) {
 		d := json.NewDecoder(bytes.NewReader(text))
@@ -132,14 +133,15 @@ func columnsOf(first jsonObject) (ordered stringIndex) {
 // cells in row, which it grows as needed and returns. s maps column names to positions in the row, and
 // flatten adds any new names to s.
 //
-// prefix is put in front of each column name. It is empty except in recursive calls.
-func (s *stringIndex) flatten(row []field, prefix string, object history.Value) []field {
+// prefix is put in front of each column name. It is empty except in recursive calls. For envelopes, see
+// findEnvelopes.
+func (s *stringIndex) flatten(row []field, prefix string, object history.Value, envelopes map[string]bool) []field {
 	for name, value := range object.Entries() {
 		text, _ := name.Text()
 		// Give the fields of a nested request or response columns of their own. For example,
 		// {"Input":{"Key":1}} fills the column Input.Key.
-		if value.IsMap() && isRequestOrResponse(text, value) {
-			row = s.flatten(row, prefix+text+".", value)
+		if value.IsMap() && (isRequestOrResponse(text, value) || envelopes[text] && isEmptyOrHasFlag(value)) {
+			row = s.flatten(row, prefix+text+".", value, nil)
 			continue
 		}
 		i := s.number(prefix + text)
@@ -163,15 +165,44 @@ var (
 // isRequestOrResponse reports whether a nested object is a request or a response rather than a value.
 func isRequestOrResponse(name string, object history.Value) bool {
 	name = foldName(name)
-	if !slices.Contains(requestNames, name) && !slices.Contains(responseNames, name) {
+	isResponse := slices.Contains(responseNames, name)
+	if !isResponse && !slices.Contains(requestNames, name) {
 		return false
 	}
-	for inner := range object.Entries() {
-		if text, _ := inner.Text(); isCommonName(foldName(text)) {
+	for inner, value := range object.Entries() {
+		text, _ := inner.Text()
+		text = foldName(text)
+		isAnswer := isResponse && isBool(string(value)) && (isSuccessFlagName(text) || isSwapFlagName(text))
+		if isAnswer || isCommonName(text) {
 			return true
 		}
 	}
 	return false
+}
+
+// findEnvelopes returns the names of the fields that hold a request or a response in some row. In other rows, such a
+// field may hold one without any familiar name, such as {} or {"won":false}.
+func findEnvelopes(rows []jsonObject) map[string]bool {
+	envelopes := map[string]bool{}
+	for _, row := range rows {
+		for name, value := range row.value.Entries() {
+			if value.IsMap() {
+				text, _ := name.Text()
+				envelopes[text] = envelopes[text] || isRequestOrResponse(text, value)
+			}
+		}
+	}
+	return envelopes
+}
+
+// isEmptyOrHasFlag tells a short request or response from data, such as the balances of a bank.
+func isEmptyOrHasFlag(object history.Value) bool {
+	for _, value := range object.Entries() {
+		if isBool(string(value)) {
+			return true
+		}
+	}
+	return object == "{}"
 }
 
 // canonicalColumnName normalizes a possibly nested column name: Input.Key is "key", and Output.Value is "result".

@@ -68,7 +68,7 @@ func (o *operation) invocation() history.Event {
 // becomes null.
 func (o *operation) completion(emptyIsNull bool) history.Event {
 	e := history.Event{
-		Type: cmp.Or(o.eventType, eventTypeOfOutcome[o.outcome]), F: string(o.f), Key: o.key, Node: o.node,
+		Type: cmp.Or(eventTypeOfOutcome[o.outcome], o.eventType), F: string(o.f), Key: o.key, Node: o.node,
 	}
 	if o.extra != nil {
 		e.Revision, e.Error, e.Txn = o.extra.revision, o.extra.failure, o.extra.transaction

@@ -22,17 +22,16 @@ func (l *layout) parseStatus(c *cell) (outcome, error) {
 	if c.outcome != outcomeNone || !c.hasValue() {
 		return c.outcome, nil
 	}
-	isFlagColumn := isSuccessFlagName(canonicalColumnName(l.names[roleStatus]))
-	if isFlagColumn && booleanWords[text] != outcomeNone { // t and f, as PostgreSQL writes them
+	if l.isStatusFlag && booleanWords[text] != outcomeNone { // t and f, as PostgreSQL writes them
 		return booleanWords[text], nil
 	}
 	if code, err := strconv.Atoi(text); err == nil {
 		switch {
-		case code == 1 && isFlagColumn, 200 <= code && code < 300:
+		case code == 1 && l.isStatusFlag, 200 <= code && code < 300:
 			return outcomeOK, nil
 		case code == 404:
 			return outcomeNotFound, nil
-		case code == 0 && isFlagColumn, 400 <= code && code < 600:
+		case code == 0 && l.isStatusFlag, 400 <= code && code < 600:
 			return outcomeUnknown, nil
 		}
 	}
@@ -60,12 +59,12 @@ var noErrorPattern = regexp.MustCompile(`^(?:[-0.]*|no[ _-]?errors?|""|\[\]|\{\}
 
 // parseErrorCell interprets a non-blank cell of an error column. It returns outcomeNone if the cell shows no
 // error, as with a log level or a word for success.
-func (l *layout) parseErrorCell(text string) outcome {
+func (l *layout) parseErrorCell(column int, text string) outcome {
 	word := normalizeWord(text)
 	truth := booleanWords[word]
 	// In a column named "error", true means an error. In a column named "success", false does. The user can
 	// pick either one as the error column with --columns.
-	isSuccessFlag := isSuccessFlagName(canonicalColumnName(l.names[roleError]))
+	isSuccessFlag := l.successFlags[column]
 	showsError := truth == outcomeOK
 	if isSuccessFlag {
 		showsError = truth == outcomeUnknown || word == "0"
@@ -89,8 +88,14 @@ func (l *layout) parseErrorCell(text string) outcome {
 //
 // If the status says success but the cell shows an error, the outcome becomes unknown. The exception is a
 // table that Encode wrote, whose status column is always trusted.
-func (l *layout) applyErrorCell(text string, to *row) {
-	outcome := l.parseErrorCell(text)
+func (l *layout) applyErrorCell(column int, text string, to *row) {
+	if isNullText(text) {
+		return
+	}
+	if to.extra == nil {
+		to.extra = &extraFields{}
+	}
+	outcome := l.parseErrorCell(column, text)
 	if outcome == outcomeNone {
 		return
 	}
@@ -111,8 +116,8 @@ func (l *layout) isSuccessfulRow(row []string) bool {
 	if isNullText(ends) || noEndPattern.MatchString(ends) || l.isError(l.cell(row, l.outcomeRole())) {
 		return false
 	}
-	return !slices.ContainsFunc(append([]int{l.column[roleError]}, l.extraErrorColumns...), func(column int) bool {
-		return !isNullText(cellAt(row, column)) && l.parseErrorCell(row[column]) != outcomeNone
+	return !slices.ContainsFunc(l.errorColumns(), func(column int) bool {
+		return !isNullText(cellAt(row, column)) && l.parseErrorCell(column, row[column]) != outcomeNone
 	})
 }
 

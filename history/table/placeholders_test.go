@@ -29,7 +29,7 @@ func TestRareFieldIsNotIgnored(t *testing.T) {
 	for _, c := range []struct{ others, field, role string }{
 		{"", `"committed":false`, "status=committed"},
 		{"", `"exists":false`, "status=exists"},
-		{`,"status":"ok"`, `"status":"ok","swapped":false`, "error=swapped"},
+		{`,"status":"ok"`, `"status":"ok","applied":false`, "error=applied"},
 	} {
 		text := strings.NewReplacer("%[1]s", c.others, "2%s", "2"+c.others, "%s", c.field).Replace(rows)
 		_, err := table.DecodeObjects(strings.NewReader(text), table.Options{})

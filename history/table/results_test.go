@@ -91,7 +91,7 @@ func TestURLKeysDropHostAndOptions(t *testing.T) {
 }
 
 func TestAffectedRowCountGivesOutcome(t *testing.T) {
-	for _, name := range []string{"rows_affected", "modifiedCount", "swapped"} {
+	for _, name := range []string{"rows_affected", "modifiedCount", "applied"} {
 		text := "client,op,key,value,start,end," + name + "\n0,write,a,1,1,2,1\n0,cas,a,\"[5,2]\",3,4,0\n"
 		_, err := table.Decode(strings.NewReader(text), table.Options{})
 		golden.Says(t, err)

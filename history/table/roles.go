@@ -33,10 +33,11 @@ const (
 	roleDuration
 	roleNode
 	roleRevision
-	roleFirst // position of the invocation in the history
-	roleLast  // position of the completion
-	roleTxnID // the transaction's id, if each row is one statement
-	roleFound // whether a read found its key
+	roleFirst   // position of the invocation in the history
+	roleLast    // position of the completion
+	roleTxnID   // the transaction's id, if each row is one statement
+	roleFound   // whether a read found its key
+	roleSwapped // whether a compare-and-set stored its value
 	roleCount
 	roleNone = roleCount
 )
@@ -45,7 +46,7 @@ const (
 // column headers. They must not change, because users' commands and files depend on them.
 var roleNames = [roleCount]string{
 	"client", "function", "key", "value", "expected", "start", "end", "result", "status", "error",
-	"type", "time", "duration", "node", "revision", "first", "last", "txn", "found",
+	"type", "time", "duration", "node", "revision", "first", "last", "txn", "found", "swapped",
 }
 
 func (r role) String() string { return roleNames[r] }
@@ -80,9 +81,11 @@ var commonNames = [roleCount][]string{
 	roleExpected: strings.Fields("expected expectedvalue expect old oldvalue compare comparevalue"),
 	roleStart: strings.Fields(`start starttime startedat started startts startat starttimestamp begin begintime beginat began tbegin tstart t0
 		call calltime calledat called invoke invoketime invokedat invoked invocation invocationtime inv tinv
+		begints callts invokets invocationts requestts calltimestamp invoketimestamp invokeat
 		request requesttime requestedat req sent sentat sendtime issued issuedat submitted submittedat time timestamp ts`),
 	roleEnd: strings.Fields(`end endtime endedat ended endts endat endtimestamp finish finishtime finishedat finished stop stoptime stopped tend t1
 		complete completetime completedat completed completion completiontime return returntime returnedat returned ret tret
+		finishts completets completionts returnts responsets returntimestamp completetimestamp returnat
 		response respondedat resp res tres done donetime doneat received receivedat receivetime ack acktime ackedat acknowledged ok`),
 	roleResult: strings.Fields(`result results output outputs out return returned returnvalue returnedvalue ret retval rval
 		response resp res reply answer observed read readvalue valueread found got outputvalue resultvalue`),
@@ -98,6 +101,7 @@ var commonNames = [roleCount][]string{
 	roleFirst:     strings.Fields("first"),
 	roleLast:      strings.Fields("last"),
 	roleFound:     strings.Fields("found isfound keyfound notfound isnotfound"),
+	roleSwapped:   strings.Fields("swapped"),
 }
 
 // notFoundNames lists the names of a roleFound column in which true means that the key was absent.
@@ -117,6 +121,9 @@ var endNamesByStart = map[string][]string{
 
 // isBookkeepingName reports whether name suggests a column that holds neither keys nor outcomes.
 func isBookkeepingName(name string) bool {
+	if name == "id" { // as often the key as a row's number
+		return false
+	}
 	return slices.Contains([]string{"num", "i", "n"}, name) || fields.KindOf(name) != fields.Unknown
 }
 

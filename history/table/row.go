@@ -34,6 +34,8 @@ type plainFields struct {
 	client      string
 	key         string // see history.KeyOf; empty for none
 	hasEnd      bool   // the row has an end time, a duration or an end position
+	swapped     swapFlag
+	isRejected  bool // the status or the result is the word "rejected"
 	start, end  instant.Time
 	first, last int // positions of its two events in the history, from 1; 0 for none
 	node        history.NodeID
@@ -82,7 +84,7 @@ func (r *rowReader) read(fields []field, line int) (operation, error) {
 	}
 	for _, at := range r.extraErrorColumns {
 		if at < len(fields) {
-			_ = r.parseExtraField(roleError, fields[at], &to) // any text is valid as an error
+			r.applyErrorCell(at, r.cells.text(fields[at]), &to)
 		}
 	}
 	if err := cmp.Or(r.readNewValue(fields, &to), r.readTransfer(fields, &to)); err != nil {
@@ -140,12 +142,14 @@ func (r *rowReader) parseField(as role, f field, to *row) (err error) {
 		to.value, err = r.cells.parse(f)
 	case roleResult:
 		to.result, err = r.cells.parse(f)
+		to.isRejected = to.result.isRejection()
 	case roleStatus:
 		if err == nil {
 			to.status, err = r.parseStatus(&c)
 		}
 		to.wasPresent = c.outcome == outcomeNone && slices.Contains(presenceWords, normalizeWord(c.text))
 		if to.status == outcomeUnknown {
+			to.isRejected = c.isRejection()
 			word := normalizeWord(c.text)
 			to.isFalse, to.rolledBack = isFlag(word), slices.Contains(rollbackWords, word)
 			if to.rolledBack && !slices.Contains(abortWords, word) {
@@ -154,6 +158,10 @@ func (r *rowReader) parseField(as role, f field, to *row) (err error) {
 		}
 	case roleFound:
 		to.found, err = r.parseFound(r.cells.text(f))
+	case roleSwapped:
+		to.swapped, err = parseSwapFlag(r.cells.text(f))
+	case roleError:
+		r.applyErrorCell(r.column[roleError], r.cells.text(f), to)
 	case roleEventType:
 		to.eventType = eventTypeWords[normalizeWord(r.cells.text(f))]
 		if to.eventType == "" {
@@ -196,8 +204,6 @@ func (r *rowReader) parseExtraField(as role, f field, to *row) (err error) {
 		to.extra.revision, err = strconv.ParseUint(word, 10, 64)
 	case roleTxnID:
 		to.extra.transaction = word
-	case roleError:
-		r.applyErrorCell(word, to)
 	}
 	return err
 }

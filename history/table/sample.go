@@ -47,12 +47,14 @@ const columnsListed = 40
 // isIgnored reports whether the user excluded a whole column with --ignore.
 func (s *sample) isIgnored(column int) bool {
 	return slices.ContainsFunc(s.ignore, func(name string) bool {
-		// "--ignore result" must not drop the result column, because reads need it. It only silences the
-		// warning about results that we have no use for, such as one in the row of a write. The same goes for
-		// the value and expected columns.
-		isAlwaysRead := name == roleValue.String() || name == roleResult.String() || name == roleExpected.String()
-		return !isAlwaysRead && s.resolveColumn(name) == column
+		return !isAlwaysRead(name) && s.resolveColumn(name) == column
 	})
+}
+
+// isAlwaysRead reports whether "--ignore name" keeps the column of that name. Reads need the result column, so
+// "--ignore result" only silences the warning about results that we have no use for, such as that of a write.
+func isAlwaysRead(name string) bool {
+	return name == roleValue.String() || name == roleResult.String() || name == roleExpected.String()
 }
 
 // cellAt returns a cell of a row. It returns "" if the column is -1, or the row ends before it.
@@ -71,6 +73,17 @@ func (s *sample) rowsOf(l *layout, funcs ...history.Func) [][]string {
 	return slices.DeleteFunc(slices.Clone(s.rows), func(row []string) bool {
 		return !slices.Contains(funcs, s.function(l.cell(row, roleFunction)))
 	})
+}
+
+// funcsWith returns the functions of the rows whose cell in a column passes test.
+func (s *sample) funcsWith(l *layout, column int, test func(string) bool) map[history.Func]bool {
+	funcs := map[history.Func]bool{}
+	for _, row := range s.rows {
+		if test(cellAt(row, column)) {
+			funcs[s.function(l.cell(row, roleFunction))] = true
+		}
+	}
+	return funcs
 }
 
 // all reports whether every non-blank cell of a column passes test.
@@ -105,12 +118,12 @@ func (s *sample) fitsRole(r role, column int) bool {
 		isNamedTime := isUnambiguousTimeName(r, canonicalColumnName(cellAt(s.names, column)))
 		return s.all(column, isTime) || (isNamedTime && s.some(column, isTime))
 	case roleFunction:
-		return s.some(column, func(cell string) bool { return !isTime(cell) }) || s.all(column, isOpcode)
+		return s.some(column, func(cell string) bool { return !isTime(cell) }) || s.all(column, s.isFunction)
 	case roleEventType:
 		return s.all(column, isEvent) && s.some(column, isInvocation)
 	case roleError: // a "timeout" column may instead hold the clients' time limit
 		return s.canonicalName(column) != "timeout" || s.all(column, isFlag)
-	case roleFound:
+	case roleFound, roleSwapped:
 		return s.all(column, isFlag)
 	default:
 		return true

@@ -82,6 +82,8 @@ type table struct {
 	ignore        []string // see history.Options
 	clientRows    int      // rows that are not from the harness
 	unusedColumns map[int]*fields.Usage
+	keyCandidates map[int]bool // see sample.keyCandidates
+	opcodeNote    string       // see sample.checkOpcodes
 }
 
 // newTable infers the meaning of each column from the sample, and returns a table that has no rows yet.
@@ -90,11 +92,17 @@ func (s *sample) newTable(o Options) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
+	opcodeNote, err := s.checkOpcodes(l)
+	if err != nil {
+		return nil, err
+	}
 	l.skipped = s.skippedColumns(l)
 	t := &table{
 		header: s.names, ignore: o.Ignore, lastFuncs: map[string]history.Func{},
 		interpreter:   interpreter{layout: l, functions: o.Functions, hasInitialValues: o.Begun},
 		unusedColumns: map[int]*fields.Usage{},
+		keyCandidates: s.keyCandidates(l),
+		opcodeNote:    opcodeNote,
 	}
 	t.clock = newClock(l, o.Unit)
 	if t.clock.hasDurations && t.clock.end.Unit == instant.Detect && s.some(l.column[roleDuration], isNumber) {
@@ -117,6 +125,9 @@ func (s *sample) newTable(o Options) (*table, error) {
 	if note != "" {
 		t.assembler.Note("%s", note)
 	}
+	if opcodeNote != "" {
+		t.assembler.Note("%s", opcodeNote)
+	}
 	return t, nil
 }
 
@@ -126,6 +137,7 @@ func (s *sample) newTable(o Options) (*table, error) {
 func (t *table) add(operations []operation) error {
 	for i := range operations {
 		t.recordUnused(&operations[i])
+		t.applySwapFlag(&operations[i])
 		t.clock.observe(&operations[i])
 		t.observeWrite(&operations[i])
 	}
@@ -136,6 +148,7 @@ func (t *table) add(operations []operation) error {
 		o := &operations[i]
 		if o.f == "" && o.eventType != "invoke" { // many logs omit the function in a completion
 			o.f = t.lastFuncs[o.client]
+			t.applySwapFlag(o)
 		}
 		t.lastFuncs[o.client] = o.f
 		if err := t.resolveOutcome(o); err != nil {

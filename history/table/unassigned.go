@@ -14,8 +14,21 @@ import (
 
 // checkUnassigned returns an error if an unassigned column may affect the verdict.
 func (s *sample) checkUnassigned(l *layout) error {
-	return cmp.Or(s.checkHiddenOutcomes(l, s.looksLikeOutcomes), s.checkMissingKey(l), s.checkDuplicateRoles(l),
-		s.checkHiddenOutcomes(l, s.isPartlyBlank), s.checkUnknownStatusWords(l))
+	return cmp.Or(s.checkStatusOfSwaps(l), s.checkHiddenOutcomes(l, s.looksLikeOutcomes), s.checkMissingKey(l),
+		s.checkDuplicateRoles(l), s.checkHiddenOutcomes(l, s.isPartlyBlank), s.checkUnknownStatusWords(l),
+		s.checkHiddenOutcomes(l, func(column int, cells []string) bool { return s.isNumericFlag(l, column, cells) }))
+}
+
+// isNumericFlag reports whether a column of 0 and 1 behaves like a flag for outcomes, and unlike the number of a shard:
+// it varies for one key and one function, but all reads that returned data agree on it.
+func (s *sample) isNumericFlag(l *layout, column int, cells []string) bool {
+	name := s.canonicalName(column)
+	if isCommonName(name) || isBookkeepingName(name) || name == "id" || s.isDisabled(roleKey) || !s.all(column, isFlag) {
+		return false
+	}
+	hasBoth := slices.Contains(cells, "0") && slices.Contains(cells, "1")
+	varies := hasBoth && s.varies(column, l.column[roleKey]) && s.varies(column, l.column[roleFunction])
+	return varies && s.readsDataWhere(l, column, isTrue) != s.readsDataWhere(l, column, isFalse)
 }
 
 // checkUnknownStatusWords guards against a status column that went undetected because its words are unfamiliar.
@@ -32,7 +45,7 @@ func (s *sample) checkUnknownStatusWords(l *layout) error {
 			continue
 		}
 		if n := s.countDistinct(i); 1 < n && n < len(s.rows) && !s.some(i, isTime) {
-			return s.hiddenOutcomeError(roleStatus, i)
+			return s.hiddenOutcomeError(l, i)
 		}
 	}
 	return nil
@@ -47,8 +60,8 @@ func (s *sample) checkMissingKey(l *layout) error {
 	for i := range s.names {
 		if n := s.countDistinct(i); n > 1 && n < len(s.rows) && s.mayHoldKeys(l, i) {
 			return history.NewLineError(0, "the column %s may name the object that an operation is about; "+
-				"pass --columns %s if it does, or --columns key= if there is one object",
-				columnName(s.names, i), s.assignment(roleKey, i))
+				"pass %s if it does, or --columns key= if there is one object",
+				columnName(s.names, i), columnsFlag(s.names, roleKey, i))
 		}
 	}
 	return nil
@@ -100,10 +113,14 @@ func (s *sample) checkDuplicateRoles(l *layout) error {
 			continue
 		}
 		for i := range s.names {
-			if !l.taken[i] && s.hasNameOf(r, i) && s.countDistinct(i) > 1 {
+			if !l.taken[i] && s.hasNameOf(r, i) && s.countDistinct(i) > 1 && !s.all(i, isNullText) {
+				likelier := l.column[r]
+				if s.all(likelier, isNullOrStatus) { // the next refusal asks about these outcomes
+					likelier = i
+				}
 				return history.NewLineError(0,
-					"the columns %s and %s may both hold the %s; pass --columns %s, or name the other one",
-					columnName(s.names, l.column[r]), columnName(s.names, i), r, s.assignment(r, l.column[r]))
+					"the columns %s and %s may both hold the %s; pass %s, or name the other one",
+					columnName(s.names, l.column[r]), columnName(s.names, i), r, columnsFlag(s.names, r, likelier))
 			}
 		}
 	}
@@ -125,13 +142,12 @@ func (s *sample) countDistinct(column int) int {
 // The mayHoldOutcomes callback decides for each column. It gets only the cells of the rows that seem
 // successful.
 func (s *sample) checkHiddenOutcomes(l *layout, mayHoldOutcomes func(column int, cells []string) bool) error {
-	isStatusDisabled := !l.has(roleStatus) && s.isUserAssigned(roleStatus)
-	if s.isUserAssigned(roleError) || isStatusDisabled {
+	if s.isDisabled(roleError) || s.isDisabled(roleStatus) {
 		return nil
 	}
 	successful := slices.DeleteFunc(slices.Clone(s.rows), func(row []string) bool { return !l.isSuccessfulRow(row) })
 	for i := range s.width() {
-		if l.taken[i] || s.isExcluded(i) {
+		if l.taken[i] || s.isExcluded(l, i) {
 			continue
 		}
 		cells := make([]string, 0, len(successful))
@@ -139,36 +155,36 @@ func (s *sample) checkHiddenOutcomes(l *layout, mayHoldOutcomes func(column int,
 			cells = append(cells, cellAt(row, i))
 		}
 		if mayHoldOutcomes(i, cells) {
-			r := roleStatus
-			if l.has(roleStatus) || !s.all(i, isStatus) {
-				r = roleError // in this role, any text is an error
-			}
-			return s.hiddenOutcomeError(r, i)
+			return s.hiddenOutcomeError(l, i)
 		}
 	}
 	return nil
 }
 
-// hiddenOutcomeError returns the error for an unassigned column that may have role r, the status or the error.
-func (s *sample) hiddenOutcomeError(r role, column int) error {
-	found := ""
-	if s.all(column, isFlag) && !fields.IsSuccessFlag(s.canonicalName(column)) {
-		found = "--columns " + s.assignment(roleFound, column) + " if it tells whether the key was found, "
-	}
-	return history.NewLineError(0, "the column %s may tell how an operation ended; pass --columns %s if it "+
-		"does, %sor --columns %s= if it does not", columnName(s.names, column), s.assignment(r, column), found, r)
-}
-
 // isExcluded reports whether the --columns flag rules out a column. That is the case if the column's name
 // suggests a role that the flag has already assigned. For example, "--columns status=code" rules out a column
 // named "outcome", which would otherwise be a candidate for the status role.
-func (s *sample) isExcluded(column int) bool {
+//
+// A column of values, results or errors is not ruled out if it fills a gap in the assigned one.
+func (s *sample) isExcluded(l *layout, column int) bool {
 	for r := range roleCount {
-		if s.isUserAssigned(r) && s.hasNameOf(r, column) {
-			return true
+		if !s.isUserAssigned(r) || !s.hasNameOf(r, column) {
+			continue
 		}
+		fillsGap := func(row []string) bool {
+			assigned := l.cell(row, r)
+			return (isZeroText(assigned) || isFalse(assigned)) && !isZeroText(cellAt(row, column))
+		}
+		mayBeSplit := l.has(r) && (r == roleValue || r == roleResult || r == roleError)
+		return !mayBeSplit || !slices.ContainsFunc(s.rows, fillsGap)
 	}
 	return false
+}
+
+// isDisabled reports whether --columns declares that no column has role r.
+func (s *sample) isDisabled(r role) bool {
+	column, isGiven := s.columns[r.String()]
+	return isGiven && column == ""
 }
 
 // isUserAssigned reports whether --columns mentions role r, even with an empty value.
@@ -182,11 +198,14 @@ func (s *sample) isUserAssigned(r role) bool {
 }
 
 // looksLikeOutcomes reports whether the cells of a column look like outcomes. That is so in three cases:
-//   - The column's name suggests a success flag, and some cell is 0.
+//   - The column's name suggests a flag for outcomes, and some cell denies success.
 //   - Some cell resembles an error.
 //   - The cells vary, and they are all HTTP status codes or all booleans.
 func (s *sample) looksLikeOutcomes(column int, cells []string) bool {
-	if isSuccessFlagName(s.canonicalName(column)) && slices.Contains(cells, "0") {
+	switch name := s.canonicalName(column); {
+	case isSuccessFlagName(name) && slices.Contains(cells, "0"),
+		(fields.IsSuccessFlag(name) || isSwapFlagName(name)) && slices.ContainsFunc(cells, isFalse),
+		isDoubtFlagName(name) && all(cells, isFlag) && slices.ContainsFunc(cells, isTrue):
 		return true
 	}
 	codes, flags := 0, 0
@@ -209,8 +228,12 @@ func (s *sample) looksLikeOutcomes(column int, cells []string) bool {
 // blank on success. A column whose name suggests another purpose, such as "key" or "comment", never counts.
 func (s *sample) isPartlyBlank(column int, cells []string) bool {
 	name := s.canonicalName(column)
+	if s.isUserAssigned(roleError) && !all(cells, isFlag) && !s.hasNameOf(roleError, column) {
+		return false // the user has said where the error texts are
+	}
+	hasRefusals := s.hasNameOf(roleResult, column) && all(cells, isNullOrBoolean) && slices.ContainsFunc(cells, isFalse)
 	suggestsOutcome := s.hasNameOf(roleStatus, column) || s.hasNameOf(roleError, column) ||
-		s.hasNameOf(roleEventType, column)
+		s.hasNameOf(roleEventType, column) || hasRefusals
 	suggestsOther := isBookkeepingName(name) || (isCommonName(name) && !suggestsOutcome)
 	return !suggestsOther && slices.ContainsFunc(cells, isNullText) && !all(cells, isNullText)
 }

@@ -94,12 +94,6 @@ var knownFuncs = history.Funcs()
 
 func isKnownFunc(f history.Func) bool { return slices.Contains(knownFuncs, f) }
 
-// opcodes maps numeric operation codes to functions. These are the codes of the key-value store in
-// Porcupine's tests, and of the university courses that use that store.
-var opcodes = map[string]history.Func{"0": history.Read, "1": history.Write, "2": history.Append}
-
-func isOpcode(cell string) bool { return opcodes[cell] != "" }
-
 // wordMap builds a lookup map from comma-separated lists of words.
 func wordMap[M comparable](lists map[M]string) map[string]M {
 	table := map[string]M{}
@@ -130,6 +124,15 @@ func foldWidth(text string) string {
 }
 
 func isNullText(cell string) bool { return cell == "" || nullWords[normalizeWord(cell)] }
+
+// isZeroText reports whether a cell may be the zero value of an unused field.
+func isZeroText(cell string) bool { return isNullText(cell) || cell == `""` || cell == "0" }
+
+func isTrue(cell string) bool { return cell == "1" || booleanWords[normalizeWord(cell)] == outcomeOK }
+
+func isFalse(cell string) bool {
+	return cell == "0" || booleanWords[normalizeWord(cell)] == outcomeUnknown
+}
 
 func isEvent(cell string) bool { return eventTypeWords[normalizeWord(cell)] != "" }
 

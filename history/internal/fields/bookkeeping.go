@@ -33,7 +33,7 @@ var kinds = func() map[string]Kind {
 			comment comments note notes level logger debug stacktrace trace
 			size bytes final isolation pollms seektobeginning rebalancelog unnamed0`,
 		Server:    `node nodeid nodename server serverid host hostname replica endpoint`,
-		RowNumber: `index idx no nr number row line`,
+		RowNumber: `id index idx no nr number row line`,
 		Sequence:  `seq sequence`,
 		Label:     `run runid seed test testname workload`,
 	} {
@@ -79,6 +79,8 @@ type Usage struct {
 	// isMisnumbered is set, which means that a value repeats or is not a number.
 	numbers       map[numberBlock]uint64
 	isMisnumbered bool
+	texts         map[string]bool // the first values in requests, for a RowNumber
+	repeats       bool            // one of texts occurred again
 }
 
 // numberBlock identifies 64 consecutive numbers of a client.
@@ -111,8 +113,22 @@ func (u *Usage) Add(o Occurrence) {
 		return
 	}
 	u.inRequests = true
+	if u.kind == RowNumber && !u.repeats {
+		u.addText(o.Text)
+	}
 	if (u.kind == RowNumber || u.kind == Sequence) && !u.isMisnumbered {
 		u.addNumber(o)
+	}
+}
+
+func (u *Usage) addText(text string) {
+	const textsMax = 4096
+	if u.texts == nil {
+		u.texts = map[string]bool{}
+	}
+	u.repeats = u.texts[text]
+	if len(u.texts) < textsMax {
+		u.texts[strings.Clone(text)] = true
 	}
 }
 
@@ -143,6 +159,12 @@ func (u *Usage) IsBookkeeping(operations int) bool {
 		return !u.varies
 	}
 	return u.kind == Irrelevant
+}
+
+// MayBeKey reports whether a field such as "row", which every operation has, repeats its values. It may then name
+// the objects.
+func (u *Usage) MayBeKey(operations int) bool {
+	return u.kind == RowNumber && u.repeats && u.varies && u.Count >= operations
 }
 
 // IsDecisive reports whether the field could change the verdict of a file with the given number of client events

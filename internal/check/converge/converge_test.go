@@ -191,7 +191,7 @@ func TestLogVerdicts(t *testing.T) {
 			undecided, "the last poll of key 7 on n0 stopped at offset 10, so a loss after it could not show"},
 		{"an answer may leave out logs", sent().do(0, history.Input{F: history.Append, Key: "k", Value: "1"}, "0", acked).
 			wait().do(0, history.Input{F: history.Poll, Value: `{"7":0,"k":0}`}, `{"k":[[0,1]]}`, acked), undecided,
-			`process 0's append of "a" on n0 got offset 10 of key 7, but no poll reached it`},
+			`process 0's append of "a" on n0 got offset 10 of key 7, but no poll returned any entry of that log`},
 		{"a node is not polled", sent().wait().poll(1, "0", all), undecided,
 			"no poll of key 7 on n0 reached offset 30, so no loss could show there"},
 		{"no offset", newScript().send(0, `"a"`, "", acked).poll(0, "0", "[]"), undecided,

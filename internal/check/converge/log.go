@@ -379,6 +379,9 @@ func (l *logHistory) describeMissingEvidence() string {
 	polled := map[history.Value]int{}
 	for _, offset := range l.offsets {
 		s := l.slots[offset]
+		if !s.polled && !slices.ContainsFunc(l.offsets, func(at int64) bool { return l.slots[at].polled }) {
+			return l.describeSlot(*s) + ", but no poll returned any entry of that log"
+		}
 		if !s.polled {
 			return l.describeSlot(*s) + ", but no poll reached it"
 		}

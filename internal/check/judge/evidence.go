@@ -41,7 +41,10 @@ type Evidence struct {
 	succeeded    int
 	transactions int
 	readsTried   bool
-	observed     bool // some operation returned information about the store
+	observed     bool  // some operation returned information about the store
+	lookups      tally // reads, polls and other operations whose purpose is their result
+	pollsTried   bool
+	delivered    bool // some poll returned an entry
 	service      service
 	faults       []history.Span
 	// sets records, by key, whether a set was read after an element was added to it. Without such a read, a
@@ -82,6 +85,13 @@ func (e *Evidence) Add(op *history.Op) {
 	e.service.add(op)
 	if op.Outcome == history.OK {
 		e.trackSet(op)
+	}
+	if op.In.F.Tells() && !mayBeRefusal(op) {
+		e.lookups.add(op.Outcome == history.OK)
+	}
+	if op.In.F == history.Poll && !e.delivered {
+		e.pollsTried = true
+		e.delivered = op.Outcome == history.OK && op.Out.Value != history.Absent && op.Out.Value != history.List()
 	}
 	if !e.observed {
 		e.observed = observes(op)
@@ -188,8 +198,13 @@ func (e *Evidence) Missing(model string) (reason string, remedy checker.Remedy) 
 	if reason := e.describeUnreadSets(); reason != "" && model == setModel {
 		return reason, checker.MoreReads
 	}
-	if !e.observed {
+	// The answers to updates make up for reads only if none were tried.
+	allReadsFailed := e.lookups.served == 0 && e.lookups.unserved > 0 && !e.MayHardlyServe
+	if !e.observed || allReadsFailed {
 		return "no read succeeded, so no violation could show", checker.MoreReads
+	}
+	if model == specs.Log.ID && e.pollsTried && !e.delivered {
+		return "no poll returned an entry, so no loss could show", checker.MoreReads
 	}
 	if reason := e.service.describeThin(e.StartUp, e.faults, e.Restarts); reason != "" && !e.MayHardlyServe {
 		return reason, checker.MoreService
@@ -198,11 +213,16 @@ func (e *Evidence) Missing(model string) (reason string, remedy checker.Remedy) 
 }
 
 // Warnings returns the weaknesses of the history that do not change its verdict.
-func (e *Evidence) Warnings() []string {
+func (e *Evidence) Warnings() (warnings []string) {
 	if text := e.service.describeIdleNodes(); text != "" {
-		return []string{text}
+		warnings = append(warnings, text)
 	}
-	return nil
+	// A short history may be meant to show that a failed write stays invisible. A longer one is Unknown.
+	updates := e.service.updates
+	if e.observed && updates.served == 0 && 0 < updates.unserved && updates.unserved < silenceRequestsMin {
+		warnings = append(warnings, "Warning: no update was acknowledged, so no lost update could show.")
+	}
+	return warnings
 }
 
 func (e *Evidence) describeUnreadSets() string {

@@ -8,6 +8,7 @@ package judge
 import (
 	"context"
 	"iter"
+	"slices"
 	"time"
 
 	"senkei/checker"
@@ -48,6 +49,7 @@ type Lookup func(key string) ([]history.Op, error)
 // Hold wraps a history that is already in memory. For a history that is too long for that, use [Spill].
 func Hold(whole history.History) *History {
 	h := &History{History: whole, index: memoryIndex{whole.Groups()}, gone: map[string]bool{}}
+	h.Evidence.pollsTried = slices.ContainsFunc(whole.Ignored, func(part history.Ignored) bool { return part.IsEmptyPoll })
 	for i := range whole.Ops {
 		h.count(&whole.Ops[i])
 	}

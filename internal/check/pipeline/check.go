@@ -285,7 +285,9 @@ func (p plan) judgeOperations(ctx context.Context, r *Result) error {
 	guarded, release := judge.GuardMemory(search, p.Limits)
 	v := explainDirtyReads(guarded, h, property, h.Check(guarded, property, p.Limits))
 	release()
+	v = r.doubtIfKeyIgnored(v)
 	r.Verdict = h.Evidence.DowngradeIfVacuous(property, v)
+	p.reportRevisions(search, r)
 	p.certify(ctx, r, property, v)
 	if v.Status != checker.Invalid {
 		return nil

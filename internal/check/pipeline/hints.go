@@ -33,7 +33,7 @@ var recordingMistakes = []recordingMistake{
 	{
 		models:  []string{specs.VersionedRegister.ID, specs.WatchedRegister.ID},
 		correct: func(h history.History) (history.History, bool) { return withoutReadRevisions(h), true },
-		hint:    "Only the revisions of reads make this history invalid. If they are revisions of the store (etcd's header.revision) and not of the key (mod_revision), pass --model key-value, which ignores them.",
+		hint:    "Only the revisions of reads make this history invalid. If they are revisions of the store (etcd's header.revision) and not of the key (mod_revision), pass --model key-value --ignore revision.",
 	},
 	{
 		correct: extractKeys,

@@ -72,6 +72,7 @@ type Input struct {
 	// ID. If Admit refused several operations, these fields describe the one with the lowest ID.
 	admitErr  error
 	refusedID int
+	revisions int // number of operations that returned a revision
 }
 
 // Read opens and reads the history at path, which may be a pipe or Stdin. The caller must close the result.
@@ -191,6 +192,9 @@ func (in *Input) hold(h history.History) {
 func (in *Input) accept(op *history.Op) {
 	if in.options.Prepare != nil {
 		in.options.Prepare(op)
+	}
+	if op.Out.Revision != 0 {
+		in.revisions++
 	}
 	refusedEarlier := in.admitErr != nil && op.ID > in.refusedID
 	if in.options.Admit == nil || refusedEarlier {
