@@ -43,7 +43,7 @@ func (c coverage) Scan(keys iter.Seq2[string, []history.Op], faults []history.Sp
 	if len(missing) == 0 {
 		return Verdict{Property: c.Name(), Status: Valid}
 	}
-	v := Verdict{Property: c.Name(), Summary: NothingProved, Reason: strings.Join(missing, "; ")}
+	v := Verdict{Property: c.Name(), Kind: ThinEvidence, Summary: NothingProved, Reason: strings.Join(missing, "; ")}
 	if seen.lacksOverlap() {
 		v.Remedy = MoreOverlap
 	}

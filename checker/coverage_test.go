@@ -64,7 +64,7 @@ func TestCoverageGapIsUnknown(t *testing.T) {
 			v := checker.Coverage([]history.Func{history.Read, history.CAS}, []string{"pause"}).
 				Check(t.Context(), history.History{Ops: c.ops, Faults: c.faults}, checker.Limits{})
 			if c.name == "empty" || c.want != "" {
-				want := checker.Verdict{Property: "coverage", Summary: checker.NothingProved, Reason: c.want}
+				want := checker.Verdict{Property: "coverage", Kind: checker.ThinEvidence, Summary: checker.NothingProved, Reason: c.want}
 				if strings.Contains(c.want, "overlapped") {
 					want.Remedy = checker.MoreOverlap
 				}

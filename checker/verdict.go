@@ -67,6 +67,8 @@ const (
 	DesignDiffers Kind = "design"
 	// NoAnswer means that the one algorithm that Limits.Algorithm allows cannot decide the history.
 	NoAnswer Kind = "no-answer"
+	// ThinEvidence means that the verdict is unknown only because too little succeeded, overlapped or met a fault.
+	ThinEvidence Kind = "thin-evidence"
 	// Measurement means that the verdict is always Valid, and that its Reason only states figures.
 	Measurement Kind = "measurement"
 	// Interrupted means that a run was cancelled, and that its harness had no other problem.

@@ -1,7 +1,7 @@
 package main
 
 import (
-	"fmt"
+	"cmp"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -28,8 +28,8 @@ func campaignCommand() *cobra.Command {
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(
-		campaignRunCommand(), campaignManifestCommand(), campaignAttachCommand(), campaignShardCommand(),
-		campaignMergeCommand(), campaignShowCommand(), campaignWallCommand(), campaignPrepareCommand(),
+		withJUnit(campaignRunCommand()), campaignManifestCommand(), campaignAttachCommand(), campaignShardCommand(),
+		withJUnit(campaignMergeCommand()), campaignShowCommand(), campaignWallCommand(), campaignPrepareCommand(),
 	)
 	return cmd
 }
@@ -52,7 +52,7 @@ func campaignRunCommand() *cobra.Command {
 		Long: `Run the shards of a campaign one after the other. Their results are kept in a folder, so the same
 command continues after an interruption. With --shard 3/8 only every eighth shard runs, starting
 with the third: eight machines can share a campaign this way, and senkei campaign merge combines
-their results. The exit code is that of the worst shard: 1 if something was found, 2 if something
+their results. The exit code is 1 if something was found, 2 if something
 is unknown or the canary was not found.
 
 With --on kubernetes the pods of a Job run the shards, in the cluster and the namespace that kubectl
@@ -108,35 +108,32 @@ func (f *campaignFlags) run(cmd *cobra.Command, c campaign.Campaign) error {
 	if f.on == onKubernetes {
 		work = f.runOnPods
 	}
-	all, err := work(cmd, c, dir, selected, progress)
+	all, failure := work(cmd, c, dir, selected, progress)
 	progress.stop()
-	if err != nil && cmd.Context().Err() != nil {
-		fmt.Fprintf(cmd.OutOrStdout(), "Interrupted after %d of %d shards. To continue, repeat the command.\n",
-			len(all), len(selected))
-		if f.on == onKubernetes {
-			printLine(cmd.OutOrStdout(), "The Job continues. To end it: kubectl delete job %s", campaign.JobName(c))
-		}
-		return exitStatus(exitUnknown)
+	out := cmd.OutOrStdout()
+	interrupted := failure != nil && cmd.Context().Err() != nil
+	if interrupted && f.on == onKubernetes {
+		printLine(out, "The Job continues. To end it: kubectl delete job %s", campaign.JobName(c))
 	}
-	if err != nil {
-		return err
+	if failure != nil && !interrupted && len(all) == 0 {
+		return failure
 	}
 	merged, err := campaign.Merge(append(all, campaign.NewResult(c, version))...)
 	if err != nil {
 		return err
 	}
-	if err := dir.Write("result.json", merged); err != nil {
-		return err
+	t := merged.Tally(len(selected) - len(merged.Done))
+	if failure == nil {
+		failure = dir.Write("result.json", merged)
 	}
-	printSummary(cmd.OutOrStdout(), merged)
-	printLine(cmd.OutOrStdout(), "Result: %s", filepath.Join(string(dir), "result.json"))
-	if err := worstVerdict(merged); err != nil {
-		return err
+	if failure == nil {
+		defer printLine(out, "Result: %s", filepath.Join(string(dir), "result.json"))
 	}
-	if len(merged.Done) < len(selected) {
-		return exitStatus(exitUnknown)
+	if interrupted {
+		t.AddGap("the campaign was interrupted. To continue, repeat the command.")
+		failure = nil
 	}
-	return nil
+	return cmp.Or(t.Abort(failure), reportCampaign(cmd, merged, t))
 }
 
 // runLocally runs the shards on this machine, and returns the result of each.
@@ -159,17 +156,4 @@ func (f *campaignFlags) runLocally(
 		}
 	}
 	return runner.Run(cmd.Context(), selected)
-}
-
-// worstVerdict returns the worst exit code among r's completed shards, as an exitStatus error. A shard that
-// found a failure counts as worse than one that reached no verdict. The result is nil if all shards were
-// valid.
-func worstVerdict(r campaign.Result) error {
-	worst := campaign.ExitValid
-	for _, d := range r.Done {
-		if code := d.ExitCode(); worst != campaign.ExitFinding && code != campaign.ExitValid {
-			worst = code
-		}
-	}
-	return exitWith(worst)
 }

@@ -108,5 +108,5 @@ func (f *campaignFlags) runShard(cmd *cobra.Command, c campaign.Campaign, number
 	if err := campaign.WriteFrame(withoutEscaping(cmd.OutOrStdout()), done[0]); err != nil {
 		return err
 	}
-	return worstVerdict(done[0])
+	return exitWith(done[0].Tally(0).ExitCode())
 }

@@ -21,7 +21,7 @@ type campaignProgress struct {
 	done         int
 	runs         int
 	findings     int
-	currentSweep *sweep.Tally
+	currentSweep *sweep.Totals
 	pods         int // running pods; 0 for a local campaign
 	stop         func()
 }
@@ -32,7 +32,7 @@ func newCampaignProgress(out io.Writer, shards int) *campaignProgress {
 	return m
 }
 
-func (p *campaignProgress) followSweep(t *sweep.Tally) {
+func (p *campaignProgress) followSweep(t *sweep.Totals) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.currentSweep = t

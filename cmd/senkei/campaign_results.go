@@ -15,6 +15,7 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/campaignrunner"
+	"senkei/internal/batch/tally"
 	"senkei/internal/run/binaries"
 	"senkei/internal/virtual/search"
 	"senkei/node/bugs"
@@ -57,8 +58,7 @@ something is unknown or missing, or the canary was not found.`,
 			if err := campaignrunner.WriteCorpus(corpus, whole); err != nil {
 				return err
 			}
-			printSummary(cmd.OutOrStdout(), whole)
-			return exitWith(whole.Summary().ExitCode())
+			return reportCampaign(cmd, whole, whole.Tally(whole.Shards-len(whole.Done)))
 		},
 	}
 	cmd.Flags().StringVarP(&out, "output", "o", "", "write the combined result to this file")
@@ -87,10 +87,20 @@ func campaignShowCommand() *cobra.Command {
 				earlier = append(earlier, r.Summary())
 			}
 			campaign.ByTime(earlier)
-			printSummary(cmd.OutOrStdout(), now, earlier...)
-			return exitWith(now.Summary().ExitCode())
+			return reportCampaign(cmd, now, now.Tally(now.Shards-len(now.Done)), earlier...)
 		},
 	}
+}
+
+// reportCampaign prints the result r, whose tally is t, and returns the exit code as an error.
+func reportCampaign(cmd *cobra.Command, r campaign.Result, t *tally.Tally, earlier ...campaign.Summary) (verdict error) {
+	var report strings.Builder
+	for _, out := range []io.Writer{cmd.OutOrStdout(), &report} {
+		printSummary(out, r, t.Total(), earlier...)
+		verdict = printTally(out, t)
+	}
+	recordJUnit(cmd.Context(), t.Case("campaign", r.Campaign, report.String()))
+	return verdict
 }
 
 // groupsMax limits how many groups of findings, and how many restarted shards, a summary lists.
@@ -98,14 +108,9 @@ const groupsMax = 50
 
 // printSummary prints a summary of r. If summaries of earlier results are given, it also compares the findings
 // with them, and shows which are new, which were known, which have disappeared and which have come back.
-func printSummary(out io.Writer, r campaign.Result, earlier ...campaign.Summary) {
+func printSummary(out io.Writer, r campaign.Result, runs tally.Counts, earlier ...campaign.Summary) {
 	s := r.Summary()
-	unknown := ""
-	if s.Unknown > 0 {
-		unknown = fmt.Sprintf(", %s unknown", textfmt.Number(s.Unknown))
-	}
-	printLine(out, "Campaign %s: %d of %d shards, %s: %s%s",
-		r.Campaign, s.Done, s.Shards, textfmt.Count(s.Runs, "run"), formatFailed(s.Failed), unknown)
+	printLine(out, "Campaign %s: %d of %d shards, %s: %s", r.Campaign, s.Done, s.Shards, textfmt.Count(s.Runs, "run"), runs)
 	printLine(out, "%s, %s succeeded; %v of processor time; digest %016x",
 		textfmt.Count(s.Operations, "operation"), textfmt.Number(s.OK), s.CPU.Round(time.Millisecond), s.Digest)
 	printLine(out, "Faults: %s", formatFaultCounts(s.Faults))
@@ -117,7 +122,7 @@ func printSummary(out io.Writer, r campaign.Result, earlier ...campaign.Summary)
 	}
 	for _, p := range s.Parts {
 		text := fmt.Sprintf("  %s: %s, %s, digest %016x",
-			p.Name, textfmt.Count(p.Runs, "run"), formatFailed(p.Failed), p.Digest)
+			p.Name, textfmt.Count(p.Runs, "run"), tally.Counts{Violated: p.Failed}, p.Digest)
 		if p.Bug != "" && p.KillRuns > 0 {
 			text += fmt.Sprintf("; found after %s and %.2f s of processor time",
 				textfmt.Count(p.KillRuns, "run"), p.KillCPU.Seconds())

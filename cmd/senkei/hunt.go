@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"path/filepath"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +15,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/internal/base/junit"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/cleanup"
@@ -48,7 +48,7 @@ func huntCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	addSystemFlags(flags, &f.Options)
-	flags.DurationVar((*time.Duration)(&f.Time), "time", 5*time.Minute, "how long the whole hunt may take")
+	flags.DurationVar((*time.Duration)(&f.Time), "time", 5*time.Minute, "how long to hunt; the last run is played to its end")
 	flags.StringVar(&f.Runtime, "runtime", runtimes.Auto, "where the nodes run: auto, docker, local, or sim for Go programs")
 	flags.IntVar(&f.NodeCount, "nodes", 3, "how many nodes, 1 to 9 (default: what the description says, and also 1)")
 	flags.StringVar(&f.Workload, "workload", "", "use only the workload `NAME` (default: all that the store supports)")
@@ -66,6 +66,9 @@ func huntCommand() *cobra.Command {
 
 // resolve completes and validates the flags, and returns the store under test.
 func (f *huntFlags) resolve(cmd *cobra.Command) (systems.System, error) {
+	if f.Runtime == harness.Simulated { // a hunt simulates whole programs, also those of the reference store
+		f.Runtime = harness.Virtual
+	}
 	sys, err := f.ResolveSystem(cmd.Context())
 	if err != nil {
 		return sys, err
@@ -78,7 +81,11 @@ func (f *huntFlags) resolve(cmd *cobra.Command) (systems.System, error) {
 	if !cmd.Flags().Changed("seed") {
 		f.Seed = rand.Uint64N(1_000_000)
 	}
-	return sys, cmp.Or(usage.CheckRange("--time", time.Duration(f.Time), hunt.BudgetMin, 24*time.Hour), f.Check(sys),
+	budgetMin := hunt.BudgetMin
+	if f.Runtime == harness.Virtual {
+		budgetMin = time.Second
+	}
+	return sys, cmp.Or(usage.CheckRange("--time", time.Duration(f.Time), budgetMin, 24*time.Hour), f.Check(sys),
 		f.limits.validate())
 }
 
@@ -91,83 +98,68 @@ func (f *huntFlags) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if f.Runtime == harness.Virtual {
-		return f.huntVirtual(cmd, out, sys)
-	}
-	if err := cleanup.RemoveCrashed(ctx, out); err != nil {
-		return err
-	}
-	printLine(out, "Senkei: hunting in %s for at most %v, seed %d", sys.Name, time.Duration(f.Time), f.Seed)
+	printLine(out, "Senkei: hunting in %s for %v, seed %d", sys.Name, time.Duration(f.Time), f.Seed)
 	printServices(out, sys)
 	h := hunt.Hunt{
 		Setup: f.Options, System: sys, Store: f.store, Command: storeCommandLine(cmd, "run"),
-		Resizable: !cmd.Flags().Changed("nodes") && len(sys.Roles().Nodes()) == 0,
-		Judge: func(dir harness.Dir, within time.Duration) (harness.Result, error) {
-			limits := f.limits
-			limits.time = min(limits.time, within)
-			result, err := judgeAfterRun(cmd, dir, limits)
+		Resizable: isResizable(sys, cmd.Flags().Changed("nodes")),
+		Judge: func(_ context.Context, dir harness.Dir) (harness.Result, error) {
+			result, err := judgeAfterRun(cmd, dir, f.limits)
 			return result.Result, err
 		},
 		Progress: func(line string) { printLine(out, "%4.0f s  %s", time.Since(began).Seconds(), line) },
 	}
-	outcome, err := h.Run(ctx)
-	if err != nil {
+	if f.Runtime == harness.Virtual {
+		h.Judge = searchOptions(f.store, f.limits).Judge
+		printBuilding(out, sys)
+	} else if err := cleanup.RemoveCrashed(ctx, out); err != nil {
 		return err
 	}
-	if outcome.Status == checker.Invalid {
-		f.printViolation(ctx, out, sys, outcome, began)
-		shrinkFound(cmd, out, outcome.Run, f.Options, f.store, f.limits, time.Until(began.Add(time.Duration(f.Time))))
-	} else {
-		var text strings.Builder
-		printAttacks(io.MultiWriter(out, &text), outcome)
-		test := junit.FromVerdict(sys.Name, "hunt", checker.Verdict{Status: outcome.Status, Summary: outcome.Summary}, 0)
-		test.Details = strings.Split(strings.TrimSpace(text.String()), "\n")
-		recordJUnit(ctx, test)
+	outcome, failure := h.Run(ctx)
+	if outcome.Tally == nil {
+		return failure
 	}
-	return f.finish(cmd, outcome)
-}
-
-// printViolation prints the violation of a hunt that began at the given time, and writes its bug report.
-func (f *huntFlags) printViolation(
-	ctx context.Context, out io.Writer, sys systems.System, o hunt.Outcome, began time.Time,
-) {
-	result := checkResult{Result: *o.Result}
-	result.describe(out)
-	recordJUnit(ctx, result.junitCase(sys.Name, "hunt"))
-	printLine(out, "Found after %.0f s.", time.Since(began).Seconds())
-	if err := f.writeBugReport(out, o); err != nil {
-		printLine(out, "The text for a bug report was not written: %v", err) // the violation stands
+	var report strings.Builder
+	for _, w := range []io.Writer{out, &report} {
+		printHunt(w, outcome, time.Since(began))
 	}
-}
-
-// finish prints the outcome as JSON, if that was asked for, and returns the exit code as an error.
-func (f *huntFlags) finish(cmd *cobra.Command, outcome hunt.Outcome) error {
+	test := outcome.Tally.Case(sys.Name, "hunt", report.String())
+	test.Message = outcome.Summary
+	recordJUnit(ctx, test)
+	if outcome.Status == checker.Invalid && outcome.Run != "" {
+		shrinkFound(cmd, out, outcome.Run, f.Options, f.store, f.limits, h.TimeLeft())
+	}
 	if f.json {
-		if err := harness.EncodeJSON(asCode(cmd.OutOrStdout()), outcome); err != nil {
-			return err
+		failure = cmp.Or(failure, harness.EncodeJSON(asCode(cmd.OutOrStdout()), outcome))
+	}
+	return cmp.Or(failure, exitWith(outcome.Tally.ExitCode()))
+}
+
+// isResizable reports whether a search may also try a single node of the store.
+func isResizable(sys systems.System, nodesGiven bool) bool {
+	return !nodesGiven && len(sys.Roles().Nodes()) == 0
+}
+
+// printHunt prints the outcome of a hunt that took the given time.
+func printHunt(out io.Writer, o hunt.Outcome, took time.Duration) {
+	if o.Status == checker.Invalid {
+		printWarnings(out, o.Tally)
+		checkResult{Result: *o.Result}.describe(out)
+		if _, err := os.Stat(o.Run.BugReport()); err == nil && o.Run != "" {
+			printLine(out, "Text for a bug report: %s", o.Run.BugReport())
 		}
+		printLine(out, "Found after %.0f s and %s.", took.Seconds(), o.Coverage())
+		return
 	}
-	return exitWith(outcome.Status.ExitCode())
+	printAttacks(out, o)
+	printWarnings(out, o.Tally)
+	if o.Run != "" {
+		printLine(out, "The undecided run: %s", o.Run)
+	}
+	printLine(out, "%s: %s", strings.ToUpper(o.Status.String()), o.Summary)
 }
 
-// writeBugReport writes the violation as Markdown into the directory of its run.
-func (f *huntFlags) writeBugReport(out io.Writer, o hunt.Outcome) error {
-	text, err := o.Result.Markdown(o.Run)
-	if err != nil {
-		return err
-	}
-	path := filepath.Join(string(o.Run), "bug-report.md")
-	if err := harness.WriteFile(path, func(w io.Writer) error {
-		_, err := io.WriteString(w, text)
-		return err
-	}); err != nil {
-		return err
-	}
-	printLine(out, "Text for a bug report: %s", path)
-	return nil
-}
-
-// printAttacks prints what became of each attack, and the verdict of a hunt that found no violation.
+// printAttacks prints what became of each attack.
 func printAttacks(out io.Writer, o hunt.Outcome) {
 	for _, status := range []hunt.Status{hunt.Played, hunt.Undecided, hunt.NotReached, hunt.Impossible} {
 		var groups []string // the attacks of a group have the same workload, size and reason
@@ -199,10 +191,6 @@ func printAttacks(out io.Writer, o hunt.Outcome) {
 		}
 	}
 	fmt.Fprintln(out)
-	printLine(out, "%s: %s", strings.ToUpper(o.Status.String()), o.Summary)
-	if o.Run != "" {
-		printLine(out, "The undecided run: %s", o.Run)
-	}
 }
 
 // storeFlags are the flags that name a store and where it runs.
@@ -212,18 +200,16 @@ var storeFlags = []string{
 }
 
 // storeCommandLine returns the command line of another senkei command, for the store that cmd's flags name.
-func storeCommandLine(cmd *cobra.Command, command string) string {
-	return "senkei " + command + quotedFlags(cmd, storeFlags...)
+func storeCommandLine(cmd *cobra.Command, command string) cmdline.Command {
+	return cmdline.Senkei(command).Args(givenFlags(cmd, storeFlags...)...)
 }
 
-// quotedFlags returns those of the named flags that cmd was given, for a shell. Each begins with a space.
-func quotedFlags(cmd *cobra.Command, names ...string) (line string) {
-	for _, word := range commandLine(cmd) {
-		if name, _, _ := strings.Cut(word, "="); slices.Contains(names, name) {
-			line += " " + textfmt.ShellQuote(word)
-		}
-	}
-	return line
+// givenFlags returns those of the named flags that cmd was given, with their values.
+func givenFlags(cmd *cobra.Command, names ...string) []string {
+	return slices.DeleteFunc(commandLine(cmd), func(word string) bool {
+		name, _, _ := strings.Cut(word, "=")
+		return !slices.Contains(names, name)
+	})
 }
 
 // printUntried prints one line on what the valid run in dir did not try, with the command that tries it.
@@ -233,8 +219,8 @@ func printUntried(cmd *cobra.Command, dir harness.Dir) error {
 		return err
 	}
 	if t.Runtime == harness.Virtual {
-		printLine(asCode(cmd.OutOrStdout()), "This was one seed. To try a hundred: senkei sim %s%s",
-			textfmt.ShellQuote("--system="+t.System), quotedFlags(cmd, "--set", "--node-arg", "--bug"))
+		printLine(asCode(cmd.OutOrStdout()), "This was one seed. To try a hundred: %s",
+			cmdline.Senkei("sim").Flag("system", t.System).Args(givenFlags(cmd, "--set", "--node-arg", "--bug")...))
 		return nil
 	}
 	var untried []string
@@ -250,7 +236,7 @@ func printUntried(cmd *cobra.Command, dir harness.Dir) error {
 	}
 	command := storeCommandLine(cmd, "hunt")
 	if cmd.Flags().Changed("runtime") {
-		command += " --runtime=" + t.Runtime
+		command = command.Flag("runtime", t.Runtime)
 	}
 	printLine(asCode(cmd.OutOrStdout()), "Not tried: %s. To try more: %s",
 		textfmt.Enumerate(append(untried, "other workloads")), command)

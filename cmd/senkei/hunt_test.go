@@ -25,7 +25,7 @@ func quarry(t *testing.T, bug string) []string {
 	require.NoError(t, err, "%s", out)
 	return []string{
 		"--system", source + "/quarry.yaml", "--binary", "quarry=" + filepath.Join(dir, "quarry"), "--set", "bug=" + bug,
-		"--runtime", "local", "--store", filepath.Join(dir, "store"),
+		"--runtime", "local", "--seed", "1", "--store", filepath.Join(dir, "store"),
 	}
 }
 

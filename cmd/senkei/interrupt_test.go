@@ -113,8 +113,7 @@ func TestInterruptedSweepPrintsItsTally(t *testing.T) {
 	var out, errs bytes.Buffer
 	code := execute(ctx, []string{"sim", "--seeds", "1-1000000", "--store", t.TempDir()}, &out, &errs)
 	require.Equal(t, exitUnknown, code, errs.String())
-	first, _, _ := strings.Cut(out.String(), "\n")
-	golden.Says(t, regexp.MustCompile(`after \d+`).ReplaceAllString(first, "after some"))
+	require.Regexp(t, `\nUNKNOWN: interrupted after \d+ of 1000000 runs\n$`, out.String())
 }
 
 func TestInterruptDoesNotWaitForUserNodes(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -17,11 +16,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"senkei/harness"
-	"senkei/harness/simulation"
 	"senkei/internal/base/junit"
-	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/sweep"
+	"senkei/internal/batch/tally"
 	"senkei/internal/run/systems"
 )
 
@@ -213,47 +211,27 @@ func (f *runFlags) junitName() string {
 	return name
 }
 
-// junitCase returns one test case for "senkei sim". class is the kind of failure that the case reports, or
-// "" for a passing case. text describes the outcome, and its first line becomes the case's summary.
-func (f *simFlags) junitCase(class, text string) junit.Case {
-	lines := strings.Split(strings.TrimSpace(text), "\n")
-	c := junit.Case{
-		Class:   cmp.Or(f.userNode.command, systems.Reference),
-		Name:    fmt.Sprintf("%s, profile %s", f.Workload, f.Profile),
-		Message: lines[0], Details: lines,
-	}
-	switch class {
-	case "":
-		c.Status = junit.Passed
-	case simulation.ClassUnknown:
-		c.Status, c.Type = junit.Errored, "unknown"
-	default:
-		c.Status, c.Type = junit.Failed, "violation"
-	}
+// junitCase returns a test case for the verdict of "senkei sim", with report and the warnings as its details.
+func (f *simFlags) junitCase(t *tally.Tally, report string) junit.Case {
+	name := fmt.Sprintf("%s, profile %s", f.Workload, f.Profile)
+	c := t.Case(cmp.Or(f.userNode.command, f.System, systems.Reference), name, report)
+	c.Details = append(c.Details, t.WarningLines()...)
 	return c
 }
 
-// junitCases converts t, the results of simulating a range of seeds, to JUnit test cases. There is one case
-// for each kind of failure. If no seed failed, there is a single case for all seeds.
-func (f *simFlags) junitCases(t *sweep.Tally) []junit.Case {
-	byClass := t.FailuresByClass()
-	var cases []junit.Case
-	for _, class := range slices.Sorted(maps.Keys(byClass)) {
-		failures := byClass[class]
-		seeds := joinFirstNames(failures, func(l sweep.SeedResult) string { return fmt.Sprint(l.Seed) })
-		c := f.junitCase(class, fmt.Sprintf("%s: %d of %s failed; seeds: %s\n%s\nReproduce: %s",
-			ruleOf(class), len(failures), textfmt.Count(t.Runs, "run"), seeds,
-			failures[0].Text, f.replayInstructions(failures[0])))
-		c.Name += ": " + ruleOf(class)
+// junitCases returns a test case for each group of a sweep's failures, or a single case if there are none.
+func (f *simFlags) junitCases(t *tally.Tally, groups []sweep.Group) (cases []junit.Case) {
+	if len(groups) == 0 {
+		return []junit.Case{f.junitCase(t, t.Verdict().Summary)}
+	}
+	for _, g := range groups {
+		var report strings.Builder
+		f.printFailureGroup(&report, g)
+		c := f.junitCase(t, report.String())
+		c.Name += ": " + ruleOf(g[0].Class)
+		c.Message = describeGroup(g)
+		t.Grade(&c, "", g[0].Outcome())
 		cases = append(cases, c)
 	}
-	switch {
-	case len(cases) > 0:
-		return cases
-	case t.Interrupted:
-		text := fmt.Sprintf("interrupted after %d of %d runs", t.Runs, t.Planned)
-		return []junit.Case{f.junitCase(simulation.ClassUnknown, text)}
-	default:
-		return []junit.Case{f.junitCase("", textfmt.Count(t.Runs, "run")+", none failed")}
-	}
+	return cases
 }

@@ -2,11 +2,13 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -40,7 +42,7 @@ func matrixCommand() *cobra.Command {
 FILE is YAML. It has the lists systems, bugs, workloads, faults (for each run: kinds joined by commas, a
 profile, or none), runtimes and arguments (flags of every run), and the fields name, seeds and time. Flags
 override FILE. If you repeat the command, it runs only what is missing or failed.
-The exit code is that of the worst run: 255 if one failed, else 1, 2 or 0.`,
+The exit code is 255 if Senkei failed in a run, or 253 if the disk was full; else 1, 2 or 0.`,
 		Args: usageArgs(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, args) },
 	}
@@ -86,12 +88,13 @@ func (f *matrixFlags) run(cmd *cobra.Command, args []string) error {
 	options.Dir = filepath.Join(f.store, m.Name)
 	options.Tell = func(number, of int, o matrix.Outcome, done bool) { printCell(out, number, of, o, done) }
 	all, err := matrix.Run(ctx, m, options)
-	if err != nil && ctx.Err() != nil {
-		fmt.Fprintf(out, "\nInterrupted after %s. To continue, repeat the command.\n", textfmt.Count(len(all), "run"))
-		return exitStatus(exitUnknown)
-	}
+	t := matrix.Tally(all)
 	if err != nil {
-		return err
+		if ctx.Err() != nil {
+			t.AddGap("interrupted after %s. To continue, repeat the command.", textfmt.Count(len(all), "run"))
+			err = nil
+		}
+		return cmp.Or(t.Abort(err), printTally(out, t))
 	}
 	fmt.Fprintln(out)
 	if err := matrix.Summarize(out, all); err != nil {
@@ -101,7 +104,16 @@ func (f *matrixFlags) run(cmd *cobra.Command, args []string) error {
 	if err := page.Write(ctx, func(w io.Writer) error { return matrix.WritePage(w, m.Name, all) }); err != nil {
 		return err
 	}
-	return exitWith(exitCodes[matrix.Worst(all)])
+	verdict := printTally(out, t)
+	switch err := campaignrunner.RunError(all...); {
+	case errors.Is(err, syscall.ENOSPC):
+		return exitStatus(exitDiskFull)
+	case err != nil:
+		return exitStatus(exitFailed)
+	case matrix.Worst(all) == matrix.NotOffered:
+		return exitStatus(exitUsage)
+	}
+	return verdict
 }
 
 // read loads the matrix file, if any, and overrides its fields with the flags.
@@ -158,10 +170,4 @@ func printCell(out io.Writer, number, of int, o matrix.Outcome, done bool) {
 	if o.Run != "" && o.Status != matrix.Valid {
 		printLine(out, "  %s", o.Run)
 	}
-}
-
-// exitCodes maps the status of a run to an exit code. "senkei matrix" exits with the code of its worst run.
-var exitCodes = map[matrix.Status]int{
-	matrix.Valid: 0, matrix.Violation: exitInvalid, matrix.Unknown: exitUnknown, matrix.NotOffered: exitUsage,
-	matrix.Failed: exitFailed,
 }

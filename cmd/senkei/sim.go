@@ -16,6 +16,7 @@ import (
 	"senkei/harness/campaign"
 	"senkei/harness/cluster/sim"
 	"senkei/harness/simulation"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/sweep"
 	"senkei/internal/run/runsetup"
@@ -40,7 +41,7 @@ type simFlags struct {
 	limits      checkLimits
 	userNode    userNodeFlags
 	virtual     runsetup.Options // the further settings of --system
-	virtualArgs string           // the same as flags, for a replay command
+	virtualArgs []string         // the same as flags, for a replay command
 }
 
 func simCommand() *cobra.Command {
@@ -179,8 +180,10 @@ func parseSeeds(text string) (sweep.Range, error) {
 // there is one.
 func (f *simFlags) replayInstructions(first sweep.SeedResult) string {
 	switch {
+	case f.System != "" && first.Dir != "":
+		return cmdline.Senkei("replay", first.Dir).String()
 	case f.System != "":
-		return f.virtualReplayCommand(first)
+		return cmdline.Senkei("sim").Flag("seeds", first.Seed).Args(f.Args()...).Args(f.virtualArgs...).String()
 	case f.corpus == "":
 		return sweep.ReplayCommand(fmt.Sprint(first.Seed), f.Simulation) + f.rulesArg()
 	case first.Dir != "":

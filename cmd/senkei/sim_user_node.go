@@ -18,9 +18,9 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/sweep"
+	"senkei/internal/batch/tally"
 	"senkei/machine"
 	"senkei/machine/program"
-	"senkei/workloads"
 )
 
 // This file implements "senkei sim --node", which simulates a user's node program in place of the reference
@@ -164,40 +164,42 @@ func (f *simFlags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
 	}
 	fmt.Fprintf(errs, "Senkei: seeds %d to %d%s, of the profile %s, workload %s, on nodes that run %s\n",
 		all.First, all.Last, asMany, f.Profile, f.Workload, f.userNode.command)
-	progress := &sweep.Tally{Began: time.Now(), Planned: all.Count()}
-	stop := newStatusLine(errs).follow(10*time.Second, func() string { return sweepProgressText(progress) })
+	totals, stop := followSweep(errs, all)
 	t := &trial.Trial{
 		Options: f.options(), Workload: w, Profiles: []simulation.Profile{profile}, First: all.First, Last: all.Last,
 		Jobs: f.jobs,
 		Ran: func() {
 			if cmd.Context().Err() == nil {
-				progress.CountRun()
+				totals.Add(sweep.SeedResult{})
 			}
 		},
 	}
 	counts, failed := t.Run(ctx)
 	found := failed != nil && cancelKill() // from here on, Ctrl-C ends only the shrinking, and the failure is saved
+	if failed != nil && !found {
+		totals.Tally.AddGap("a run was cut short")
+	}
 	if found && failed.Err == nil {
-		progress.AddFailure(failed.Seed, failed.Class())
+		totals.Fail(failed.Class())
 	}
 	stop()
-	out := cmd.OutOrStdout()
 	if found {
-		return f.reportUserNodeFailure(cmd, t, failed, w)
+		err := f.reportUserNodeFailure(cmd, t, failed, &totals.Tally)
+		return cmp.Or(err, exitWith(totals.Tally.ExitCode()))
 	}
-	incomplete := failed != nil || progress.Runs < progress.Planned
-	if cmd.Context().Err() != nil && incomplete {
-		fmt.Fprintf(out, "Interrupted after %d of %d runs.\n", progress.Runs, progress.Planned)
-		return exitStatus(exitUnknown)
-	}
-	fmt.Fprintf(out, "%d runs of the profile %s without a finding: %s\n", progress.Runs, f.Profile, trial.Did(counts))
-	if progress.Runs < progress.Planned {
+	out := cmd.OutOrStdout()
+	totals.Counts = counts
+	_ = totals.Finish(cmd.Context(), nil) // it returns only the error that it is given
+	runs := totals.Tally.Total().Runs
+	summary := fmt.Sprintf("%d runs of the profile %s without a finding: %s", runs, f.Profile, trial.Did(counts))
+	recordJUnit(ctx, f.junitCase(&totals.Tally, summary))
+	fmt.Fprintln(out, summary)
+	if runs < totals.Planned && cmd.Context().Err() == nil {
 		fmt.Fprintf(out, "Time ran out after seed %d. To run more, choose them: --seeds %d-%d\n",
-			all.First+uint64(progress.Runs)-1, all.First+uint64(progress.Runs), all.Last)
+			all.First+uint64(runs)-1, all.First+uint64(runs), all.Last)
 	}
-	if counts.Operations > 0 && counts.OK == 0 {
-		fmt.Fprintln(out, "No operation was ever carried out, so nothing is proved. Does the node reply to requests?")
-		return exitStatus(exitUnknown)
+	if err := printTally(out, &totals.Tally); err != nil {
+		return err
 	}
 	if profile.Judged != "" {
 		fmt.Fprintf(out, "Judged: %s\n", profile.Judged)
@@ -213,7 +215,7 @@ func (f *simFlags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
 
 // reportUserNodeFailure shrinks a failure, saves it and reports it.
 func (f *simFlags) reportUserNodeFailure(
-	cmd *cobra.Command, t *trial.Trial, failed *trial.Failed, w workloads.Workload,
+	cmd *cobra.Command, t *trial.Trial, failed *trial.Failed, all *tally.Tally,
 ) error {
 	ctx, cancel := context.WithTimeout(cmd.Context(), userNodeShrinkTime)
 	defer cancel()
@@ -244,21 +246,18 @@ func (f *simFlags) reportUserNodeFailure(
 	if f.Blind {
 		bySeed += " --blind"
 	}
-	testCase := f.junitCase(failed.Class(), trial.Tell(failed, shrunk))
+	testCase := f.junitCase(all, trial.Tell(failed, shrunk))
+	testCase.Message = testCase.Details[0]
 	testCase.Details = append(testCase.Details, bySeed)
 	recordJUnit(cmd.Context(), testCase)
 	for line := range strings.Lines(trial.Tell(failed, shrunk)) {
 		printLine(out, "%s", strings.TrimSuffix(line, "\n"))
 	}
-	status := exitStatus(exitInvalid)
-	if failed.Class() == simulation.ClassUnknown {
-		status = exitUnknown
-	}
 	if failed.Difference != nil || interrupted {
 		printLine(asCode(out), "%s", bySeed)
-		return status
+		return nil
 	}
-	dir, err := f.config().Save(cmd.Context(), f.config().RunName(failed.Seed), shrunk.Plan, w)
+	dir, err := f.config().Save(cmd.Context(), f.config().RunName(failed.Seed), shrunk.Plan, t.Workload)
 	switch {
 	case errors.Is(err, syscall.ENOSPC):
 		printLine(out, "The disk is full, so this run was not kept.")
@@ -271,5 +270,5 @@ func (f *simFlags) reportUserNodeFailure(
 			textfmt.ShellQuote(filepath.Join(string(dir), "failure.json")))
 		printReportPath(out, dir)
 	}
-	return status
+	return nil
 }

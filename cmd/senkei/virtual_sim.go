@@ -2,21 +2,13 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
-	"maps"
-	"slices"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"senkei/checker"
 	"senkei/harness"
-	"senkei/harness/simulation"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/sweep"
@@ -30,9 +22,6 @@ import (
 
 // defaultVirtualSeeds is the default of --seeds with --system, where a seed takes seconds and not milliseconds.
 const defaultVirtualSeeds = "1-100"
-
-// errFirstFailure ends a sweep at a violation.
-var errFirstFailure = errors.New("a seed failed")
 
 // addVirtualFlags adds the flags that only a Go store has.
 func (f *simFlags) addVirtualFlags(cmd *cobra.Command) {
@@ -72,7 +61,7 @@ func (f *simFlags) planVirtualSweep(cmd *cobra.Command) (systems.System, search.
 		return sys, search.Sweep{}, err
 	}
 	w := search.Sweep{
-		Setup: setup, Resizable: f.userNode.nodes == 0 && len(sys.Roles().Nodes()) == 0,
+		Setup: setup, Resizable: isResizable(sys, f.userNode.nodes > 0),
 		Command: storeCommandLine(cmd, "run"), First: seeds.First, Last: seeds.Last,
 	}
 	return sys, w, w.Validate(cmd.Context(), sys)
@@ -104,11 +93,12 @@ func (f *simFlags) runVirtualSweep(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	f.virtualArgs = quotedFlags(cmd, "--set", "--node-arg", "--time", "--rate", "--nodes")
+	f.virtualArgs = givenFlags(cmd, "--set", "--node-arg", "--time", "--rate", "--nodes")
 	options := searchOptions(f.store, f.limits)
 	options.Jobs = f.jobs
 	if f.worker >= 0 {
-		w.First, w.Stride, options.Jobs = w.First+uint64(f.worker), uint64(f.jobs), 1
+		w.Offset, w.Stride = uint64(f.worker), uint64(f.jobs)
+		options.Jobs = 1
 	}
 	printBuilding(errs, sys)
 	s, err := search.New(ctx, sys, f.Bug, options)
@@ -118,128 +108,15 @@ func (f *simFlags) runVirtualSweep(cmd *cobra.Command) error {
 	defer s.Close()
 	if f.worker >= 0 {
 		out := json.NewEncoder(cmd.OutOrStdout())
-		return s.Sweep(ctx, w, f.reportVirtualRuns(ctx, s, func(r sweep.SeedResult) error { return out.Encode(r) }))
+		return f.config().WorkVirtual(ctx, s, w, func(r sweep.SeedResult) error { return out.Encode(r) })
 	}
 	fmt.Fprintf(errs, "Senkei: seeds %d to %d of %s, profile %s, workload %s, %s\n",
 		w.First, w.Last, sys.Name, f.Profile, f.Workload, textfmt.Count(f.jobs, "job"))
-	t := &sweep.Tally{Began: time.Now(), Planned: sweep.Range{First: w.First, Last: w.Last}.Count()}
-	stop := newStatusLine(errs).follow(10*time.Second, func() string { return sweepProgressText(t) })
-	err = s.Sweep(ctx, w, f.reportVirtualRuns(ctx, s, func(r sweep.SeedResult) error {
+	t, stop := followSweep(errs, sweep.Range{First: w.First, Last: w.Last})
+	err = f.config().WorkVirtual(ctx, s, w, func(r sweep.SeedResult) error {
 		t.Add(r)
 		return nil
-	}))
+	})
 	stop()
-	t.Interrupted = ctx.Err() != nil
-	if err != nil && !t.Interrupted && !errors.Is(err, errFirstFailure) {
-		return err
-	}
-	starved := excuseStarvedRuns(t)
-	recordJUnit(ctx, f.junitCases(t)...)
-	if dir := firstKeptRun(t); dir != "" {
-		f.markLatest(cmd, dir)
-	}
-	return f.printVirtualTally(cmd.OutOrStdout(), t, starved)
-}
-
-// excuseStarvedRuns removes the starved runs from the failures of t, unless there are too many. It returns how many it
-// has removed.
-func excuseStarvedRuns(t *sweep.Tally) int {
-	others := slices.DeleteFunc(slices.Clone(t.Failures), func(r sweep.SeedResult) bool { return r.Starved })
-	starved := len(t.Failures) - len(others)
-	if search.TooManyStarved(starved, t.Runs) {
-		return 0
-	}
-	t.Failures = others
-	return starved
-}
-
-// reportVirtualRuns returns a function that passes a run's result to add. It keeps the first few failures of each
-// class, and so replays them.
-func (f *simFlags) reportVirtualRuns(
-	ctx context.Context, s *search.Search, add func(sweep.SeedResult) error,
-) func(*search.Run) error {
-	kept := map[string]int{}
-	return func(r *search.Run) error {
-		result := seedResultOf(r)
-		if result.Class != "" && !result.Starved && kept[result.Class] < f.keepMax {
-			kept[result.Class]++
-			if err := s.Keep(ctx, r); err != nil {
-				return err
-			}
-			result = seedResultOf(r)
-			result.Dir = string(r.Dir)
-		}
-		if err := add(result); err != nil {
-			return err
-		}
-		if f.stopAtFirst && r.Violated() != "" {
-			return errFirstFailure
-		}
-		return nil
-	}
-}
-
-func seedResultOf(r *search.Run) sweep.SeedResult {
-	verdict := r.Result.Checks
-	result := sweep.SeedResult{Seed: r.Test.Seed, Class: r.Violated(), Counts: simulation.Counts{
-		Operations: r.Result.Counts.Total(), OK: r.Result.Counts.OK, Leaders: r.Result.Leaders, Faults: r.Result.Faults,
-	}}
-	result.Hash, _ = strconv.ParseUint(r.Record.Digest, 16, 64) // a finished run has a digest
-	if verdict.Status == checker.Unknown {
-		result.Class, result.Starved = simulation.ClassUnknown, r.Starved()
-	}
-	if result.Class != "" {
-		result.Text = textfmt.Sentence(verdict.Summary)
-		if because := verdict.Because(); len(because) > 0 {
-			result.Text += " " + textfmt.Sentence(textfmt.Shorten(because[0], sentenceRunes))
-		}
-		if slices.Contains(r.Result.Notes, search.ReplayDiffered) {
-			result.Text += " " + search.ReplayDiffered
-		}
-	}
-	return result
-}
-
-// printVirtualTally prints the sweep's result, and returns the exit code as an error.
-func (f *simFlags) printVirtualTally(out io.Writer, t *sweep.Tally, starved int) error {
-	byClass := t.FailuresByClass()
-	undecided := len(byClass[simulation.ClassUnknown])
-	if t.Interrupted {
-		fmt.Fprintf(out, "Interrupted after %d of %d runs.\n", t.Runs, t.Planned)
-	}
-	summary := formatFailed(len(t.Failures) - undecided)
-	if undecided > 0 {
-		summary += fmt.Sprintf(", %s undecided", textfmt.Number(undecided))
-	}
-	if starved > 0 {
-		summary += fmt.Sprintf("; in %s, the faults left the store too little time to serve", textfmt.Number(starved))
-	}
-	printLine(out, "%s of the profile %s: %s", textfmt.Count(t.Runs, "run"), f.Profile, summary)
-	printLine(out, "%s, %s succeeded; digest %016x", textfmt.Count(t.Counts.Operations, "operation"),
-		textfmt.Number(t.Counts.OK), t.Digest)
-	printLine(out, "Faults: %s", formatFaultCounts(t.Counts.Faults))
-	for _, class := range slices.Sorted(maps.Keys(byClass)) {
-		failures := byClass[class]
-		seeds := joinFirstNames(failures, func(r sweep.SeedResult) string { return fmt.Sprint(r.Seed) })
-		fmt.Fprintf(out, "\n%s: %s; seeds: %s\n", class, textfmt.Count(len(failures), "run"), seeds)
-		isKept := func(r sweep.SeedResult) bool { return r.Dir != "" }
-		shown := failures[max(0, slices.IndexFunc(failures, isKept))]
-		printLine(out, "  Seed %d: %s", shown.Seed, shown.Text)
-		printLine(asCode(out), "  Reproduce: %s", f.replayInstructions(shown))
-	}
-	switch {
-	case len(t.Failures) > undecided:
-		return exitStatus(exitInvalid)
-	case undecided > 0 || t.Interrupted:
-		return exitStatus(exitUnknown)
-	}
-	return nil
-}
-
-// virtualReplayCommand returns the command that repeats a seed of a Go store.
-func (f *simFlags) virtualReplayCommand(r sweep.SeedResult) string {
-	if r.Dir != "" {
-		return "senkei replay " + textfmt.ShellQuote(r.Dir)
-	}
-	return sweep.ReplayCommand(fmt.Sprint(r.Seed), f.Simulation) + f.virtualArgs
+	return f.reportSweep(cmd, t, err)
 }

@@ -11,8 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
-	"senkei/harness/simulation"
-	"senkei/internal/batch/sweep"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/virtual/search"
 )
@@ -154,15 +152,4 @@ func TestOnlyGoProgramsAreSimulated(t *testing.T) {
 		require.Equal(t, 254, code, stderr)
 		require.Contains(t, stderr, want)
 	}
-}
-
-func TestAFewStarvedRunsDoNotLeaveASweepUndecided(t *testing.T) {
-	starved := sweep.SeedResult{Class: simulation.ClassUnknown, Starved: true}
-	other := sweep.SeedResult{Class: simulation.ClassUnknown}
-	few := &sweep.Tally{Runs: 4, Failures: []sweep.SeedResult{starved, other}}
-	require.Equal(t, 1, excuseStarvedRuns(few))
-	require.Equal(t, []sweep.SeedResult{other}, few.Failures)
-	many := &sweep.Tally{Runs: 4, Failures: []sweep.SeedResult{starved, starved}}
-	require.Zero(t, excuseStarvedRuns(many))
-	require.Len(t, many.Failures, 2)
 }

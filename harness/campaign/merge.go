@@ -76,7 +76,8 @@ func isWorse(a, b Done) bool {
 	// Break ties by comparing everything else too, so that the choice between two outcomes never depends on
 	// which of them came first.
 	return cmp.Or(
-		cmp.Compare(a.Failed, b.Failed), cmp.Compare(a.Unknown, b.Unknown), cmp.Compare(a.Runs, b.Runs),
+		cmp.Compare(a.Failed, b.Failed), cmp.Compare(a.Unknown-a.Starved, b.Unknown-b.Starved),
+		cmp.Compare(a.Unknown, b.Unknown), cmp.Compare(a.Runs, b.Runs),
 		bytes.Compare(encode(a.Facts), encode(b.Facts)), bytes.Compare(encode(a.Cost), encode(b.Cost)),
 	) > 0
 }

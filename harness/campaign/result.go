@@ -68,6 +68,18 @@ type Facts struct {
 	// package marks). Marks that were never reached are left out.
 	Marks    map[string]uint64 `json:"marks,omitempty"`
 	Findings []Finding         `json:"findings,omitempty"` // one per group, sorted by key
+
+	// Starved counts those of the Unknown runs that showed nothing wrong, but in which too little succeeded.
+	Starved int `json:"starved,omitempty"`
+	// Combinations breaks Runs and Starved down by matrix.Cell.Combination, in a shard of real runs. Only the seeds
+	// of one combination can make up for each other, and they may be spread over many shards.
+	Combinations map[string]SeedCounts `json:"combinations,omitempty"`
+}
+
+// SeedCounts counts a shard's runs of one combination.
+type SeedCounts struct {
+	Runs    int `json:"runs"`
+	Starved int `json:"starved,omitempty"`
 }
 
 // Cost is the part of a shard's outcome that may differ each time the shard runs, such as its timings.
@@ -84,6 +96,8 @@ type Cost struct {
 	// The error messages of earlier attempts to run this shard, if it had to be retried. Only the senkei process
 	// that collects the results knows about retries, so that process fills in the list.
 	Broken []string `json:"broken,omitempty"`
+	// Warnings holds the notes of the runs that passed or starved, each with its number of runs.
+	Warnings map[string]int `json:"warnings,omitempty"`
 }
 
 // Finding describes a group of similar failures. They failed the same check, in the same part of the campaign
@@ -132,18 +146,7 @@ const (
 // The canary shard is a self-test that must find an injected bug. It exits with ExitValid if it finds the
 // bug, and with ExitUnknown otherwise.
 func (f Facts) ExitCode() int {
-	switch {
-	case f.Canary && f.Failed == 0:
-		return ExitUnknown
-	case f.Canary:
-		return ExitValid
-	case f.Failed > 0:
-		return ExitFinding
-	case f.Unknown > 0:
-		return ExitUnknown
-	default:
-		return ExitValid
-	}
+	return Result{Done: []Done{{Facts: f}}}.Tally(0).ExitCode()
 }
 
 // digest returns a short hash of the facts. Merge compares these hashes to detect conflicting reports for a shard.

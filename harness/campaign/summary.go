@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"senkei/internal/batch/tally"
 )
 
 // Summary holds the totals over all shards of a Result. Result.Summary computes it.
@@ -19,7 +21,7 @@ type Summary struct {
 	CPU        time.Duration
 	Runs       int // this count and those below exclude the canary's shard
 	Failed     int
-	Unknown    int
+	Unknown    int // without the starved runs that other seeds make up for
 	Digest     uint64
 	Operations int
 	OK         int
@@ -109,6 +111,12 @@ func (r Result) Summary() Summary {
 	for ; next <= r.Shards; next++ {
 		s.Missing = append(s.Missing, next)
 	}
+	t := r.Tally(0)
+	for series, c := range t.Series() {
+		if t.Tolerates(series, tally.Starved) {
+			s.Unknown -= c.Starved
+		}
+	}
 	s.Groups = foldUnshrunk(groups)
 	for _, name := range order {
 		s.Parts = append(s.Parts, *parts[name])
@@ -125,7 +133,7 @@ func (s *Summary) add(d Done) {
 	if s.Began.IsZero() || d.Began.Before(s.Began) {
 		s.Began = d.Began
 	}
-	if len(d.Told) > 1 && !d.Live {
+	if d.isDisputed() {
 		s.Disputed = append(s.Disputed, d.Number)
 	}
 	if len(d.Broken) > 0 {
@@ -253,12 +261,8 @@ func Gather(findings []Finding) []Finding {
 //   - ExitUnknown if a shard is missing or has conflicting results.
 //   - ExitValid otherwise.
 func (s Summary) ExitCode() int {
-	switch {
-	case s.Failed > 0:
-		return ExitFinding
-	case s.Canary == Missed || s.Unknown > 0 || len(s.Missing)+len(s.Disputed) > 0:
-		return ExitUnknown
-	default:
-		return ExitValid
-	}
+	var t tally.Tally
+	t.AddCounts("", tally.Counts{Runs: s.Runs, Violated: s.Failed, Undecided: s.Unknown})
+	addGaps(&t, s.Canary == Missed, len(s.Missing), len(s.Disputed))
+	return t.ExitCode()
 }

@@ -30,10 +30,12 @@ const (
 	FindingsMax     = 16
 	findingSeedsMax = 8
 	// PlanBytesMax is the maximum size of Finding.Plan. A larger plan is left out of the finding.
-	PlanBytesMax = 12 << 10
-	textRunes    = 400
-	namesMax     = 512
-	nameBytesMax = 200
+	PlanBytesMax    = 12 << 10
+	textRunes       = 400
+	namesMax        = 512
+	warningsMax     = 16
+	combinationsMax = 256
+	nameBytesMax    = 200
 	// BrokenMax is the largest number of failed attempts that a result may list for one piece of work that was
 	// retried. The list is Cost.Broken.
 	BrokenMax = 8
@@ -153,6 +155,30 @@ func (d Done) validate() error {
 			return errors.New("its findings are not in order, each once")
 		}
 	}
+	return d.validateTally()
+}
+
+// validateTally checks the starved runs, the combinations and the warnings.
+func (d Done) validateTally() error {
+	if len(d.Combinations) > combinationsMax || len(d.Warnings) > warningsMax {
+		return errors.New("it has too many combinations or warnings")
+	}
+	rest := SeedCounts{Runs: d.Runs, Starved: d.Starved}
+	for name, c := range d.Combinations {
+		if !fitsName(name) || c.Starved < 0 || c.Starved > c.Runs || c.Runs > rest.Runs {
+			return errors.New("its combinations are out of range")
+		}
+		rest.Runs -= c.Runs
+		rest.Starved -= c.Starved
+	}
+	if d.Starved < 0 || d.Starved > d.Unknown || rest.Starved < 0 {
+		return errors.New("its counts contradict each other")
+	}
+	for text, runs := range d.Warnings {
+		if utf8.RuneCountInString(text) > textRunes+1 || runs < 0 || runs > countMax {
+			return errors.New("its warnings are out of range")
+		}
+	}
 	return nil
 }
 
@@ -172,12 +198,15 @@ func (f Finding) validate() error {
 func fitsName(name string) bool { return len(name) <= nameBytesMax }
 
 // Bounded returns a copy of f that fits the size limits of a result. It truncates long texts and the list of
-// seeds, and drops a plan that is too large.
+// seeds, and drops a plan or a command that is too large.
 func (f Finding) Bounded() Finding {
 	f.Finder = truncateName(f.Finder)
 	f.Shape = truncateName(f.Shape)
 	f.Place = truncateName(f.Place)
-	f.Text, f.Replay = textfmt.Shorten(f.Text, textRunes), textfmt.Shorten(f.Replay, textRunes)
+	f.Text = textfmt.Shorten(f.Text, textRunes)
+	if utf8.RuneCountInString(f.Replay) > textRunes {
+		f.Replay = "" // a shortened command would do something else
+	}
 	f.Seeds = f.Seeds[:min(len(f.Seeds), findingSeedsMax)]
 	if len(f.Plan) > PlanBytesMax {
 		f.Plan = nil

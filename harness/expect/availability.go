@@ -81,6 +81,7 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 		unmet := describeUntested(e.Hits)
 		if len(unmet) > 0 && (!a.OneFaultSuffices || len(unmet) == len(e.Hits)) {
 			v.Status, v.Summary, v.Reason = checker.Unknown, checker.NothingProved, strings.Join(unmet, "; ")
+			v.Kind = checker.ThinEvidence
 		}
 	}
 	return v

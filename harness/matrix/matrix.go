@@ -153,13 +153,22 @@ func (m Matrix) Args(c Cell) []string {
 
 // String returns the cell's display name.
 func (c Cell) String() string {
+	seed := fmt.Sprintf("seed %d", c.Seed)
+	if combination := c.Combination(); combination != "" {
+		return combination + " " + seed
+	}
+	return seed
+}
+
+// Combination returns the display name without the seed. It is empty if every parameter has its default.
+func (c Cell) Combination() string {
 	var words []string
 	for _, word := range []string{c.System, c.Bug, c.Workload, c.Faults, c.Runtime} {
 		if word != "" {
 			words = append(words, word)
 		}
 	}
-	return strings.Join(append(words, fmt.Sprintf("seed %d", c.Seed)), " ")
+	return strings.Join(words, " ")
 }
 
 var unsafeInFileName = regexp.MustCompile(`[^A-Za-z0-9.-]+`)

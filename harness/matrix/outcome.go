@@ -47,6 +47,11 @@ type Outcome struct {
 	Took       harness.Duration `json:"took"`             // including setup and teardown
 	Lasted     harness.Duration `json:"lasted"`           // the run alone; with --fail-fast, up to the first violation
 	Run        string           `json:"run,omitempty"`    // the run's directory
+	// Starved is set if the status is Unknown only because too little succeeded. Other seeds can make up for that.
+	Starved bool `json:"starved,omitempty"`
+	// DiskFull is set if the status is Failed because this machine's disk was full.
+	DiskFull bool     `json:"disk_full,omitempty"`
+	Notes    []string `json:"notes,omitempty"` // see harness.Result.Notes
 }
 
 // outcomePath returns the path of a cell's saved outcome.
@@ -67,8 +72,7 @@ func load(dir string, c Cell, args []string) (Outcome, bool, error) {
 	if err := json.Unmarshal(text, &o); err != nil {
 		return Outcome{}, false, fmt.Errorf("%s: %w; remove it to run the cell again", outcomePath(dir, c), err)
 	}
-	known := slices.Contains(severity, o.Status)
-	hasVerdict := known && o.Status != Failed && o.Status != NotOffered
+	_, hasVerdict := o.verdict()
 	return o, hasVerdict && slices.Equal(o.Args, args), nil
 }
 

@@ -1,6 +1,7 @@
 package matrix
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -43,7 +44,8 @@ type Options struct {
 // Run can resume an interrupted matrix. If an earlier call saved a verdict for a cell with the same arguments
 // and inputs, Run returns that outcome without running the cell again.
 //
-// If ctx ends, Run discards the cells that are under way and returns ctx's error.
+// If ctx ends, Run discards the cells that are under way, unless they have found a violation, and returns
+// ctx's error.
 func Run(ctx context.Context, m Matrix, o Options) ([]Outcome, error) {
 	cells := o.Only
 	if cells == nil {
@@ -56,14 +58,14 @@ func Run(ctx context.Context, m Matrix, o Options) ([]Outcome, error) {
 	for i, c := range cells {
 		running.Go(func() error {
 			outcome, reused, err := o.loadOrRun(ctx, c, m.Args(c))
-			if err != nil {
+			if outcome.Status == "" {
 				return err
 			}
 			mu.Lock()
 			defer mu.Unlock()
 			all[i] = outcome
 			o.Tell(i+1, len(cells), outcome, reused)
-			return nil
+			return cmp.Or(err, ctx.Err()) // the outcome counts even if it was not saved
 		})
 	}
 	err := running.Wait()
@@ -87,7 +89,7 @@ func (o Options) loadOrRun(ctx context.Context, c Cell, args []string) (outcome 
 	}
 	outcome = o.execute(ctx, c, args)
 	outcome.Inputs = inputs
-	if err := ctx.Err(); err != nil {
+	if err := ctx.Err(); err != nil && outcome.Status != Violation {
 		return Outcome{}, false, err
 	}
 	return outcome, false, save(o.Dir, outcome)

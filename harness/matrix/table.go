@@ -82,18 +82,6 @@ func countByStatus(all []Outcome) string {
 	return cmp.Or(strings.Join(parts, ", "), "-")
 }
 
-// Worst returns the status that decides the matrix's exit code. From worst to best, the order is Failed, Violation,
-// Unknown and Valid. The result is NotOffered only if every cell has that status.
-func Worst(all []Outcome) Status {
-	worst := NotOffered
-	for _, o := range all {
-		if slices.Index(severity, o.Status) > slices.Index(severity, worst) {
-			worst = o.Status
-		}
-	}
-	return worst
-}
-
 // Summarize writes the outcomes as a table. There is a row for each combination of system, runtime and fault set, and a
 // column for each workload. Each entry counts the seeds by status.
 func Summarize(w io.Writer, all []Outcome) error {

@@ -13,15 +13,16 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"senkei/harness/campaign"
 	"senkei/harness/cluster/processes"
 	"senkei/harness/matrix"
 	"senkei/harness/simulation"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/sweep"
+	"senkei/internal/batch/tally"
 	"senkei/internal/run/binaries"
 	"senkei/workloads"
 )
@@ -40,7 +41,7 @@ type Runner struct {
 	// Fingerprint identifies the binaries and files that a shard tests.
 	Fingerprint func(context.Context, campaign.Campaign, campaign.Shard) string
 
-	OnSweep  func(*sweep.Tally)    // called when a seed sweep starts, to follow its progress
+	OnSweep  func(*sweep.Totals)   // called when a seed sweep starts, to follow its progress
 	OnResult func(campaign.Result) // called for each shard, whether it ran now or earlier
 
 	withBugs       string // path of a senkei with all bugs; set on first use
@@ -48,7 +49,7 @@ type Runner struct {
 }
 
 // Run runs the shards in order, and returns their results. If it fails, it returns the results so far along
-// with the error.
+// with the error. They include the unfinished shard if it has a finding, but that result is not saved.
 //
 // A shard is not run again if it has a saved result, and the binaries and files that it tests have not
 // changed (see Runner.Fingerprint).
@@ -58,6 +59,9 @@ func (r *Runner) Run(ctx context.Context, shards []campaign.Shard) (results []ca
 	for _, s := range shards {
 		result, err := r.loadOrRun(ctx, s)
 		if err != nil {
+			if len(result.Done) > 0 && len(result.Done[0].Findings) > 0 {
+				results = append(results, result)
+			}
 			return results, err
 		}
 		r.OnResult(result)
@@ -74,8 +78,11 @@ func (r *Runner) loadOrRun(ctx context.Context, s campaign.Shard) (campaign.Resu
 	result, err := r.Dir.Read(name, campaign.NewResult(r.Campaign, r.Version))
 	inputs := r.Fingerprint(ctx, r.Campaign, s)
 	outdated := err == nil && slices.ContainsFunc(result.Done, func(d campaign.Done) bool { return d.Inputs != inputs })
-	if !outdated && !errors.Is(err, fs.ErrNotExist) {
-		return result, err
+	if err == nil && !outdated {
+		return result, nil
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return campaign.Result{}, err
 	}
 	result, err = r.runShard(ctx, s)
 	if err != nil {
@@ -104,18 +111,15 @@ func (r *Runner) runShard(ctx context.Context, s campaign.Shard) (campaign.Resul
 		err = r.runPlans(ctx, s.Plans, &d)
 	}
 	result := campaign.NewResult(r.Campaign, r.Version)
-	if err == nil {
-		err = ctx.Err()
-	}
-	if err != nil {
-		return result, fmt.Errorf("shard %d, %s: %w", s.Number, s.Part, err)
-	}
 	d.Findings = campaign.Gather(d.Findings)
 	if d.CPU == 0 {
 		d.CPU = processes.UsedByChildren() - children
 	}
 	d.Took = time.Since(began)
 	result.Done = []campaign.Done{d}
+	if err := cmp.Or(err, ctx.Err()); err != nil {
+		return result, fmt.Errorf("shard %d, %s: %w", s.Number, s.Part, err)
+	}
 	return result, nil
 }
 
@@ -147,73 +151,71 @@ func (r *Runner) runLive(ctx context.Context, cells []matrix.Cell, d *campaign.D
 	o.Only = cells
 	o.Tell = func(int, int, matrix.Outcome, bool) {}
 	all, err := matrix.Run(ctx, r.Campaign.Runs.Matrix, o)
-	if err != nil {
-		return err
-	}
-	for _, outcome := range all {
-		place := outcome.Cell
-		place.Seed = 0
-		f := campaign.Finding{
-			Finder: cmp.Or(outcome.Violated, string(outcome.Status)), Shape: "live",
-			Place: strings.TrimSuffix(place.String(), " seed 0"),
-			Text:  outcome.Reason, Replay: "senkei run " + strings.Join(outcome.Args, " "),
-			Seeds: []uint64{outcome.Cell.Seed},
+	return cmp.Or(err, addOutcomes(d, all, func(o matrix.Outcome) campaign.Finding {
+		return campaign.Finding{
+			Shape: "live", Place: cmp.Or(o.Cell.Combination(), d.Part), Seeds: []uint64{o.Cell.Seed},
+			Replay: cmdline.Senkei("run").Args(o.Args...).String(),
 		}
-		if err := addOutcome(d, outcome, f); err != nil {
-			return err
-		}
-	}
-	return nil
+	}))
 }
 
 // checkHistories runs "senkei check" on each file, and adds the outcomes to d.
 func (r *Runner) checkHistories(ctx context.Context, files []string, d *campaign.Done) error {
+	flags := r.Campaign.Histories.Arguments
+	var all []matrix.Outcome
 	for _, file := range files {
-		args := append([]string{"check", file}, r.Campaign.Histories.Arguments...)
-		outcome := Execute(ctx, append(slices.Clone(args), "--json"))
-		f := campaign.Finding{
-			Finder: cmp.Or(outcome.Violated, string(outcome.Status)), Shape: "history", Place: file,
-			Text:   outcome.Reason,
-			Replay: "senkei " + strings.Join(args, " "),
+		o := Execute(ctx, slices.Concat([]string{"check", "--json"}, flags, []string{"--", file}))
+		if ctx.Err() != nil {
+			break
 		}
-		if err := addOutcome(d, outcome, f); err != nil {
-			return err
-		}
+		o.Args = []string{file}
+		o.Starved = false // no history makes up for another
+		all = append(all, o)
 	}
-	return nil
+	return addOutcomes(d, all, func(o matrix.Outcome) campaign.Finding {
+		file := o.Args[0]
+		return campaign.Finding{Shape: "history", Place: file, Replay: cmdline.Senkei("check", file).Args(flags...).String()}
+	})
 }
 
-// addOutcome adds the outcome of one run to the running totals in d. If the verdict is a violation or is unknown,
-// it also records f as a finding. It returns an error if the run could not be carried out.
-func addOutcome(d *campaign.Done, o matrix.Outcome, f campaign.Finding) error {
-	switch o.Status {
-	case matrix.Failed:
-		return fmt.Errorf("%s: %s", f.Replay, o.Reason)
-	case matrix.NotOffered:
-		return usage.Errorf("%s: %s", f.Replay, o.Reason)
+// addOutcomes records the outcomes of a shard's runs in d. locate returns the fields of a finding that tell which run
+// it is. The error is that of the first run that could not be carried out.
+func addOutcomes(d *campaign.Done, all []matrix.Outcome, locate func(matrix.Outcome) campaign.Finding) (err error) {
+	t := matrix.Tally(all)
+	d.SetTally(t)
+	for i, o := range all {
+		d.Operations += o.Operations
+		d.OK += o.OK
+		for kind, n := range o.Faults {
+			d.Faults[kind] += n
+		}
+		f := locate(o)
+		f.Finder = cmp.Or(o.Violated, string(o.Status))
+		f.Text = o.Reason
+		switch {
+		case o.Status == matrix.Failed:
+			err = cmp.Or(err, fmt.Errorf("%s: %w", f.Replay, RunError(o)))
+		case o.Status == matrix.NotOffered:
+			err = cmp.Or(err, usage.Errorf("%s: %s", f.Replay, o.Reason))
+		case o.Starved:
+			if !t.Tolerates(o.Cell.Combination(), tally.Starved) {
+				f.Finder = sweep.ClassStarved
+				addFinding(d, i+1, false, f, o.Run)
+			}
+		case o.Status != matrix.Valid:
+			addFinding(d, i+1, o.Status == matrix.Violation, f, o.Run)
+		}
 	}
-	d.Runs++
-	d.Operations += o.Operations
-	d.OK += o.OK
-	for kind, n := range o.Faults {
-		d.Faults[kind] += n
-	}
-	if o.Status != matrix.Valid {
-		addFinding(d, d.Runs, o.Status == matrix.Unknown, f, o.Run)
-	}
-	return nil
+	return err
 }
 
 // addFinding records the finding f in d. The remaining arguments describe the run that produced it:
 //
 //   - number is the run's position in the shard, counted from 1.
-//   - unknown is true if the run was undecided, and false if it found a violation.
+//   - violated is true if the run found a violation, and false if its verdict is unknown.
 //   - dir is the directory in which the run was saved, or "".
-func addFinding(d *campaign.Done, number int, unknown bool, f campaign.Finding, dir string) {
-	if unknown {
-		d.Unknown++
-	} else {
-		d.Failed++
+func addFinding(d *campaign.Done, number int, violated bool, f campaign.Finding, dir string) {
+	if violated {
 		d.First = cmp.Or(d.First, number)
 	}
 	f.Runs = 1

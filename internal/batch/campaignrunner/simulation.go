@@ -13,6 +13,7 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/seeds"
 	"senkei/internal/batch/sweep"
+	"senkei/internal/batch/tally"
 	"senkei/internal/batch/worker"
 	"senkei/internal/run/binaries"
 	"senkei/node/marks"
@@ -44,12 +45,10 @@ func (r *Runner) runSweep(ctx context.Context, s campaign.Simulation, d *campaig
 		return err
 	}
 	first, last := s.Range()
-	t := &sweep.Tally{Began: d.Began, Planned: int(last-first) + 1}
+	t := &sweep.Totals{Began: d.Began, Planned: int(last-first) + 1}
 	r.OnSweep(t)
 	args := slices.Concat([]string{"sim", "--seeds=" + s.Seeds}, keep, s.Args())
-	if err := t.RunWorkers(ctx, path, args, min(r.Jobs, t.Planned)); err != nil {
-		return err
-	}
+	err = t.RunWorkers(ctx, path, args, min(r.Jobs, t.Planned)) // the runs so far count even after an error
 	copyTotals(d, t)
 	d.Bug = s.Bug
 	shrinks := shrinksMax
@@ -57,7 +56,7 @@ func (r *Runner) runSweep(ctx context.Context, s campaign.Simulation, d *campaig
 		shrinks = 1 // one example is enough, because the injected bug is the known cause
 	}
 	times := map[string]int{}
-	for _, failure := range t.SortedFailures() {
+	for _, failure := range t.Failures() {
 		f := campaign.Finding{
 			Finder: failure.Class, Shape: campaign.NotShrunk, Place: s.Place(), Text: failure.Text,
 			Seeds:  []uint64{failure.Seed},
@@ -65,15 +64,13 @@ func (r *Runner) runSweep(ctx context.Context, s campaign.Simulation, d *campaig
 		}
 		times[failure.Class]++
 		dir := failure.Dir
-		if s.System == "" && failure.Class != simulation.ClassUnknown && times[failure.Class] <= shrinks {
+		violated := failure.Outcome() == tally.Violated
+		if err == nil && s.System == "" && violated && times[failure.Class] <= shrinks {
 			dir, err = r.shrink(ctx, path, s, failure.Seed, &f)
-			if err != nil {
-				return err
-			}
 		}
-		addFinding(d, int(failure.Seed-first)+1, failure.Class == simulation.ClassUnknown, f, dir)
+		addFinding(d, int(failure.Seed-first)+1, violated, f, dir)
 	}
-	return nil
+	return err
 }
 
 // shrink searches for a smaller plan that fails like the given seed. The search runs in a subprocess, using
@@ -103,7 +100,7 @@ func (r *Runner) shrink(
 // from 1.
 func (r *Runner) runPlans(ctx context.Context, plans []string, d *campaign.Done) error {
 	began := processes.Used()
-	t := &sweep.Tally{}
+	t := &sweep.Totals{}
 	var current simulation.Failure // needs no lock, because the runner uses a single goroutine
 	load := func(position uint64) (p simulation.Plan, w workloads.Workload, err error) {
 		current, err = simulation.ReadFailure(strings.NewReader(plans[position-1]))
@@ -133,7 +130,7 @@ func (r *Runner) runPlans(ctx context.Context, plans []string, d *campaign.Done)
 		f := campaign.Finding{
 			Finder: o.Class, Shape: simulation.Shape(run.Plan), Place: "plans", Text: o.Text(), Plan: plan,
 		}
-		addFinding(d, int(run.Seed), o.Class == simulation.ClassUnknown, f, "")
+		addFinding(d, int(run.Seed), o.Class != simulation.ClassUnknown, f, "")
 		return nil
 	}
 	runner := seeds.Runner{
@@ -143,17 +140,15 @@ func (r *Runner) runPlans(ctx context.Context, plans []string, d *campaign.Done)
 			run.Options.Marks = &t.Marks
 		},
 	}
-	if err := runner.Run(ctx); err != nil {
-		return err
-	}
+	err := runner.Run(ctx)
 	t.CPU = processes.Used() - began
 	copyTotals(d, t)
-	return nil
+	return err
 }
 
-// copyTotals copies the tally's totals into a shard's result.
-func copyTotals(d *campaign.Done, t *sweep.Tally) {
-	d.Runs = t.Runs
+// copyTotals copies a sweep's totals into a shard's result.
+func copyTotals(d *campaign.Done, t *sweep.Totals) {
+	d.SetTally(&t.Tally)
 	d.Digest = t.Digest
 	d.CPU = t.CPU
 	d.Marks = map[string]uint64{}

@@ -2,13 +2,14 @@ package campaignrunner
 
 import (
 	"context"
+	"errors"
 	"os"
-	"slices"
+	"syscall"
 
-	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/campaign"
 	"senkei/harness/matrix"
+	"senkei/internal/batch/tally"
 	"senkei/internal/batch/worker"
 )
 
@@ -25,23 +26,26 @@ func Execute(ctx context.Context, args []string) matrix.Outcome {
 		if code == campaign.ExitUsage {
 			status = matrix.NotOffered
 		}
-		return matrix.Outcome{Status: status, Reason: err.Error()}
+		return matrix.Outcome{Status: status, Reason: err.Error(), DiskFull: errors.Is(err, syscall.ENOSPC)}
 	}
-	o := matrix.Outcome{
-		Status: statuses[code], Operations: result.Counts.Total(), OK: result.Counts.OK, Faults: result.Faults,
-		Lasted: result.Duration,
+	return matrix.Outcome{
+		Status: statuses[code], Reason: tally.Reason(result.Checks), Notes: result.Notes,
+		Violated: tally.ViolatedProperty(result.Checks), Starved: tally.OutcomeOf(result.Checks) == tally.Starved,
+		Operations: result.Counts.Total(), OK: result.Counts.OK, Faults: result.Faults, Lasted: result.Duration,
 	}
-	if o.Status != matrix.Valid {
-		o.Reason = result.Checks.Summary
-		if because := result.Checks.Because(); len(because) > 0 {
-			o.Reason += ": " + because[0]
+}
+
+// RunError returns the error of the first run that Senkei failed to carry out, or nil if there is none.
+func RunError(all ...matrix.Outcome) error {
+	for _, o := range all {
+		switch {
+		case o.DiskFull:
+			return worker.DiskFullError(o.Reason)
+		case o.Status == matrix.Failed:
+			return errors.New(o.Reason)
 		}
-		isInvalid := func(v checker.Verdict) bool { return v.Status == checker.Invalid }
-		if i := slices.IndexFunc(result.Checks.Parts, isInvalid); i >= 0 {
-			o.Violated = result.Checks.Parts[i].Property
-		}
 	}
-	return o
+	return nil
 }
 
 // statuses maps the exit code of a run to its status.

@@ -63,32 +63,39 @@ var ErrStop = errors.New("skip the remaining seeds")
 // If ctx ends, Run lets the seeds in progress finish, but starts no more. The first seed that is skipped
 // counts as having failed with ctx's error.
 func (r Runner) Run(ctx context.Context) error {
-	q := &queue{next: r.First, last: r.Last, stride: max(r.Stride, 1), empty: r.First > r.Last}
+	return Each(ctx, r.First, r.Last, r.Stride, r.Jobs, r.runSeed)
+}
+
+// Each calls run for the seeds first, first+stride and so on, up to last. It is the loop of [Runner.Run], for callers
+// that simulate something other than plans, and it treats its arguments, errors and ctx in the same way.
+func Each(ctx context.Context, first, last, stride uint64, jobs int, run func(seed uint64) error) error {
+	q := &queue{next: first, last: last, stride: max(stride, 1), empty: first > last}
 	work := func() {
 		for seed, ok := q.pop(); ok; seed, ok = q.pop() {
-			if err := r.runSeed(ctx, seed); err != nil {
+			err := ctx.Err()
+			if err == nil {
+				err = run(seed)
+			}
+			if err != nil {
 				q.fail(seed, err)
 			}
 		}
 	}
-	if r.Jobs == 0 {
+	if jobs == 0 {
 		work()
 	}
-	var jobs sync.WaitGroup
-	for range r.Jobs {
-		jobs.Go(work)
+	var running sync.WaitGroup
+	for range jobs {
+		running.Go(work)
 	}
-	jobs.Wait()
+	running.Wait()
 	if errors.Is(q.err, ErrStop) {
 		return nil
 	}
 	return q.err
 }
 
-func (r Runner) runSeed(ctx context.Context, seed uint64) error {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
+func (r Runner) runSeed(seed uint64) error {
 	run := &Run{Seed: seed, Options: r.Options}
 	run.Plan, run.Workload, run.Err = r.Source(seed)
 	if run.Err == nil {

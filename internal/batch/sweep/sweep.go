@@ -1,6 +1,6 @@
 // Package sweep runs a seed sweep in worker processes. A sweep simulates one cluster for each seed of a range.
 //
-// The parent process calls Tally.RunWorkers. Each worker is a "senkei sim --worker" process that calls Config.Work.
+// The parent process calls Totals.RunWorkers. Each worker is a "senkei sim --worker" process that calls Config.Work.
 // With n workers, each one runs every n-th seed, and prints a SeedResult for each of its seeds. The tally's counts and
 // digest depend only on the seeds and the code. They do not depend on the number of workers or the order of their
 // results.

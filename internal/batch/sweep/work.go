@@ -13,13 +13,14 @@ import (
 	"senkei/harness/simulation"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/seeds"
+	"senkei/internal/batch/tally"
 	"senkei/internal/batch/worker"
 	"senkei/internal/run/binaries"
 	"senkei/node/marks"
 )
 
 // SeedResult is the result of one seed. A "senkei sim" worker prints it as a line of JSON, and the parent process
-// passes it to Tally.Add.
+// passes it to Totals.Add.
 type SeedResult struct {
 	Seed   uint64            `json:"seed"`
 	Class  string            `json:"class,omitempty"`
@@ -27,8 +28,7 @@ type SeedResult struct {
 	Dir    string            `json:"dir,omitempty"`  // where the run is saved
 	Hash   uint64            `json:"hash"`
 	Counts simulation.Counts `json:"counts"`
-	// Starved is set if a Go store's run is undecided only because the faults kept the store from serving.
-	Starved bool `json:"starved,omitempty"`
+	Notes  []string          `json:"notes,omitempty"` // see harness.Result.Notes
 	// DiskFull is set if the run could not be saved because the disk was full.
 	DiskFull bool `json:"disk_full,omitempty"`
 	// Reached is the run's code coverage: the branches of the node's code that it executed. The parent
@@ -39,9 +39,30 @@ type SeedResult struct {
 	Ended *WorkerTotals `json:"ended,omitempty"`
 }
 
+// ClassStarved is the class of a run whose outcome is [tally.Starved].
+const ClassStarved = "too little service"
+
+// Outcome returns the run's contribution to the sweep's verdict.
+func (r SeedResult) Outcome() tally.Outcome {
+	switch r.Class {
+	case "":
+		return tally.Passed
+	case ClassStarved:
+		return tally.Starved
+	case simulation.ClassUnknown:
+		return tally.Undecided
+	default:
+		return tally.Violated
+	}
+}
+
 // NewSeedResult summarizes the outcome of a seed.
 func NewSeedResult(seed uint64, o simulation.Outcome) SeedResult {
-	return SeedResult{Seed: seed, Class: o.Class, Text: o.Text(), Hash: o.Hash, Counts: o.Counts}
+	r := SeedResult{Seed: seed, Class: o.Class, Text: o.Text(), Hash: o.Hash, Counts: o.Counts}
+	if o.Counts.Unsettled > 0 {
+		r.Notes = []string{"Liveness was not judged, because too many disks were lost while the members changed."}
+	}
+	return r
 }
 
 // WorkerTotals is the last report of a worker.
@@ -90,7 +111,7 @@ func (c Config) Work(ctx context.Context, out io.Writer, all Range, index, jobs 
 			return err
 		}
 		// The parent ends all workers at the first failure, but by then this one could have saved another run.
-		if c.StopAtFirst && result.Class != "" {
+		if c.StopAtFirst && result.Outcome() == tally.Violated {
 			return seeds.ErrStop
 		}
 		return nil

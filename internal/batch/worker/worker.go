@@ -14,15 +14,17 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
+	"syscall"
 
 	"senkei/internal/base/child"
 )
 
 // The exit codes of senkei that matter to the parent of a worker.
 const (
-	exitValid   = 0
-	exitUnknown = 2 // the highest code that is a verdict
-	exitFailed  = 255
+	exitValid    = 0
+	exitUnknown  = 2 // the highest code that is a verdict
+	exitDiskFull = 253
+	exitFailed   = 255
 )
 
 // Run runs the senkei binary at the given path as a worker, and passes each result to onResult as it arrives.
@@ -61,8 +63,19 @@ func Run[T any](ctx context.Context, path string, args []string, onResult func(T
 	if strings.Contains(stderr.String(), "\ngoroutine ") {
 		_, _ = os.Stderr.Write(stderr.Bytes()) // show the stack trace, which errorMessage omits
 	}
-	return code, errors.New(errorMessage(stderr.String(), cmp.Or(waitErr, err)))
+	message := errorMessage(stderr.String(), cmp.Or(waitErr, err))
+	if code == exitDiskFull {
+		return code, DiskFullError(message)
+	}
+	return code, errors.New(message)
 }
+
+// DiskFullError is the message of a worker that found the disk full. It matches [syscall.ENOSPC], so that the parent
+// exits with the same code.
+type DiskFullError string
+
+func (e DiskFullError) Error() string { return string(e) }
+func (DiskFullError) Unwrap() error   { return syscall.ENOSPC }
 
 // errorMessage extracts a worker's error message from its stderr, falling back to err.
 func errorMessage(stderr string, err error) string {

@@ -263,6 +263,7 @@ func (e *Evidence) DowngradeIfVacuous(p checker.Property, v checker.Verdict) che
 			return v
 		}
 		v.Status, v.Summary, v.Reason, v.Remedy = checker.Unknown, checker.NothingProved, reason, remedy
+		v.Kind = checker.ThinEvidence
 		if remedy == checker.MoreRules {
 			v.Kind = checker.NotUnderstood
 		}

@@ -5,8 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/batch/tally"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -29,6 +31,7 @@ type Attack struct {
 	calls   int            // how often the nodes made the crash point's call
 	kind    string         // set if the attack is one of the description's own kinds of fault
 	tries   int
+	starved int  // tries in which the store served too little
 	retried bool // a try did not count, so that the attack came again at once
 }
 
@@ -41,6 +44,22 @@ const (
 	Undecided  Status = "undecided"
 	Impossible Status = "impossible here"
 )
+
+func (a *Attack) wasPlayed() bool { return a.Status == Played }
+
+// record updates the attack's status after a try, in a run with the outcome o and the verdict v. completed says
+// whether all its faults came into force.
+func (a *Attack) record(o tally.Outcome, completed bool, v checker.Verdict) {
+	if o == tally.Starved {
+		a.starved++
+	}
+	switch decided := o == tally.Passed || o == tally.Violated; {
+	case decided && completed:
+		a.Status, a.Reason = Played, ""
+	case !decided && a.Status == NotReached:
+		a.Status, a.Reason = Undecided, tally.Reason(v)
+	}
+}
 
 // stage ranks the attacks. Those of one stage, workload and cluster size share a run.
 type stage uint8
@@ -208,7 +227,34 @@ func crashAttacks(learned *Attack, calls []cluster.DiskCallCount) []*Attack {
 	for _, a := range first[:min(limit, len(first))] {
 		a.stage = early
 	}
-	return append(first, second...)
+	return withRunningStore(append(first, second...))
+}
+
+// withRunningStore adds a twin without the restart for each crash point that restarts the nodes first. A store may
+// trim its log harmlessly at each start, and truncate it again later to compact it. The restart would always meet the
+// first call.
+//
+// A twin comes first if its call is likely to be part of ordinary work. Otherwise it may wait in vain, and comes last.
+func withRunningStore(points []*Attack) []*Attack {
+	var all, last []*Attack
+	for _, a := range points {
+		if a.crash.Down == restartDown {
+			twin := *a
+			twin.Name += ", without a restart"
+			twin.crash = new(*a.crash)
+			twin.crash.Down = 0
+			if crashRank(a) > 0 {
+				twin.stage = otherCrashPoints
+			}
+			if a.calls >= recurringCalls {
+				all = append(all, &twin)
+			} else {
+				last = append(last, &twin)
+			}
+		}
+		all = append(all, a)
+	}
+	return append(all, last...)
 }
 
 // truncatesLeftovers reports whether c truncates files that the nodes more often create. Such a call only reuses a
@@ -275,11 +321,10 @@ func (a *Attack) appendCrashScene(s nemesis.Schedule, at time.Duration) nemesis.
 			after = step.After
 			add(step.Fault, step.For)
 		}
-	case a.Nodes >= 3 && changesNames && a.calls >= recurringCalls:
+	case a.Nodes >= 3 && changesNames && a.calls >= recurringCalls && a.crash.Down == 0:
 		add(nemesis.Kill{Targets: one.Targets}, bystanderHold)
 		bystander := len(s)
 		after = nemesis.Events{nemesis.OfStep(bystander, nemesis.Holds)}
-		one.Down = 0 // after an absence, the call would be part of a catch-up
 		add(one, crashHold)
 		after = nemesis.Events{nemesis.OfStep(bystander, nemesis.Ends)}
 		add(nemesis.Kill{Targets: nemesis.Targets{Spec: nemesis.Leader}}, failoverHold)

@@ -5,15 +5,15 @@ package hunt
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
-	"senkei/checker"
 	"senkei/harness"
-	"senkei/internal/base/textfmt"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
+	"senkei/internal/batch/tally"
 	"senkei/internal/run/runsetup"
+	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
 	"senkei/workloads"
 )
@@ -28,98 +28,90 @@ type Hunt struct {
 	Resizable bool
 	Store     string // the folder for the runs
 	// Command is the "senkei run" command line that names the store. A run's replay command extends it.
-	Command string
-	// Judge judges the run in dir, within the given time.
-	Judge func(dir harness.Dir, within time.Duration) (harness.Result, error)
+	Command cmdline.Command
+	// Judge judges the run in dir.
+	Judge func(ctx context.Context, dir harness.Dir) (harness.Result, error)
 	// Progress receives a line of text at the start and at the end of each run, and while a store does not serve.
 	Progress func(line string)
 
+	attacks []*Attack
+	began   time.Time // of the budget
+	tally   tally.Tally
+	// examples holds the first run of each outcome.
+	examples map[tally.Outcome]example
+	// longestRun is the longest time that a run has taken, with its start and its checks.
+	longestRun time.Duration
+
+	// The other fields are only for real nodes.
 	launcher *runsetup.Launcher
-	attacks  []*Attack
-	runs     int
-	// first is the first run. It shows how long the store takes to start, and how fast it is.
-	first *run
+	runs     []*run // in the order in which they began
 	// sideBySide is set if several clusters of the store cannot meet, and crowded if one has failed to start beside
 	// another.
 	sideBySide, crowded bool
-	// suspect is an unknown run that showed a sign of a violation. No later run makes up for it.
-	suspect *run
-	// undecided holds the latest run of each undecided attack.
-	undecided map[*Attack]*run
-}
-
-// Outcome is the result of a hunt.
-type Outcome struct {
-	Status  checker.Status `json:"status"`
-	Summary string         `json:"summary"`
-	Attacks []*Attack      `json:"attacks"`
-	// Run is the run that found the violation, or else an undecided run that keeps the hunt from being valid.
-	// It is empty if there is neither.
-	Run    harness.Dir     `json:"run,omitempty"`
-	Result *harness.Result `json:"result,omitempty"`
 }
 
 const (
 	// reserve is the part of the budget in which no scene begins. It is for healing, final reads and judging.
-	reserve = 15 * time.Second
-	// judgeTimeMin is the part of the reserve that is kept for judging.
-	judgeTimeMin = 3 * time.Second
-	// judgeGrace is the time that a run's checks get in any case. On a busy machine they may exceed the budget, which
-	// is better than to miss a violation that has been recorded.
-	judgeGrace = 20 * time.Second
+	reserve = 10 * time.Second
 	// runTimeMin is the shortest main phase that is worth a new cluster.
 	runTimeMin = 5 * time.Second
-	// BudgetMin is the smallest budget that allows a run.
+	// BudgetMin is the smallest budget that allows a run on real nodes.
 	BudgetMin = 30 * time.Second
 	// attacksPerRunMax bounds a run's length, because some violations show only when it is judged.
 	attacksPerRunMax = 8
 )
 
-// Run plays attacks until one finds a violation, the budget is used up, or ctx ends. An error means that the hunt
-// could not be carried out, and says nothing about the store.
+// Run plays attacks until one finds a violation, the budget is used up, or ctx ends. Building the store does not count
+// towards the budget. Nor does the budget cut a run short: a store that is slow to recover may be about to fail.
+//
+// An error means that the hunt could not be carried on. The outcome then has the runs so far, if there are any.
 func (h *Hunt) Run(ctx context.Context) (Outcome, error) {
-	end := time.Now().Add(time.Duration(h.Setup.Time))
-	if err := h.prepare(ctx); err != nil {
-		return Outcome{}, err
-	}
-	defer h.launcher.Close()
-	playCtx, cancel := context.WithDeadline(ctx, end.Add(-judgeTimeMin))
-	defer cancel()
-	found, err := h.playAll(playCtx, end.Add(-reserve))
+	runtime, err := h.prepare(ctx)
 	if err != nil {
 		return Outcome{}, err
 	}
-	if found != nil {
-		if err := found.dir.MarkLatest(h.Store); err != nil { // another run may have begun since
-			h.Progress(err.Error())
-		}
-		return Outcome{checker.Invalid, found.result.Checks.Summary, h.attacks, found.dir, &found.result}, nil
+	if runtime.Name == harness.Virtual {
+		err = h.playSeeds(ctx)
+	} else {
+		err = h.playLive(ctx, runtime)
+	}
+	switch {
+	case ctx.Err() != nil:
+		h.tally.AddGap("the hunt was interrupted")
+		err = nil
+	case err != nil && h.tally.Total().Runs == 0:
+		return Outcome{}, err
+	case err != nil:
+		err = h.tally.Abort(err)
+	default:
+		h.addGaps(time.Since(h.began))
 	}
 	o := h.conclude()
-	if ctx.Err() != nil {
-		o.Status, o.Summary = checker.Unknown, "the hunt was interrupted"
+	if o.Run != "" {
+		if err := o.Run.MarkLatest(h.Store); err != nil { // another run may have begun since
+			h.Progress(err.Error())
+		}
 	}
-	return o, nil
+	return o, err
 }
 
+// TimeLeft returns the part of the budget that has not been used.
+func (h *Hunt) TimeLeft() time.Duration { return time.Duration(h.Setup.Time) - time.Since(h.began) }
+
 // prepare chooses the runtime, lists the attacks, and marks those that are impossible.
-func (h *Hunt) prepare(ctx context.Context) error {
+func (h *Hunt) prepare(ctx context.Context) (runtimes.Runtime, error) {
 	supported, err := h.supportedWorkloads()
 	if err != nil {
-		return err
+		return runtimes.Runtime{}, err
 	}
 	setup := h.Setup
 	setup.Workload = supported[0].Name
 	plan, err := setup.Plan(ctx, h.System)
 	if err != nil {
-		return err
-	}
-	if plan.Runtime.Name == harness.Simulated {
-		return usage.Errorf("--runtime %s: a hunt needs real nodes; to search simulated ones, use senkei sim",
-			plan.Runtime.Name)
+		return runtimes.Runtime{}, err
 	}
 	if err := plan.Runtime.CheckAvailable(ctx); err != nil {
-		return err
+		return runtimes.Runtime{}, err
 	}
 	h.Setup.Runtime = plan.Runtime.Name
 	// Local processes of an unknown store may have fixed ports or paths, through which two clusters would meet. So may
@@ -131,8 +123,12 @@ func (h *Hunt) prepare(ctx context.Context) error {
 			ownKinds = append(ownKinds, d.Name)
 		}
 	}
-	h.undecided = map[*Attack]*run{}
-	h.attacks = listAttacks(supported, h.Setup.NodeCount, h.Resizable, ownKinds)
+	if plan.Runtime.Name == harness.Virtual {
+		// The seeds choose the workloads and the sizes, so each scene is one attack.
+		h.attacks = listAttacks(supported[:1], h.Setup.NodeCount, false, nil)
+	} else {
+		h.attacks = listAttacks(supported, h.Setup.NodeCount, h.Resizable, ownKinds)
+	}
 	for _, a := range h.attacks {
 		t := plan.Test
 		t.Nodes = h.System.Nodes(a.Nodes)
@@ -141,11 +137,10 @@ func (h *Hunt) prepare(ctx context.Context) error {
 		}
 	}
 	if len(h.nextAttacks()) == 0 {
-		return usage.Errorf("no attack is possible here: %s. For a cluster that Senkei did not start, "+
+		return runtimes.Runtime{}, usage.Errorf("no attack is possible here: %s. For a cluster that Senkei did not start, "+
 			"add faults to its description", h.attacks[0].Reason)
 	}
-	h.launcher, err = h.Setup.NewLauncher(ctx, h.System, plan.Runtime)
-	return err
+	return plan.Runtime, nil
 }
 
 // supportedWorkloads returns the workloads of the hunt. There is at least one.
@@ -167,37 +162,12 @@ func (h *Hunt) nextAttacks() []*Attack {
 	if len(possible) == 0 {
 		return nil
 	}
+	if owed := h.owedAttacks(); len(owed) > 0 {
+		possible = owed
+	}
 	first := slices.MinFunc(possible, func(a, b *Attack) int {
 		return cmp.Or(cmp.Compare(a.turn(), b.turn()), cmp.Compare(a.tries, b.tries), cmp.Compare(a.stage, b.stage))
 	})
 	next := slices.DeleteFunc(possible, func(a *Attack) bool { return a.tries > first.tries || !a.sharesRunWith(first) })
 	return next[:min(len(next), attacksPerRunMax)]
-}
-
-// conclude returns the outcome of a hunt that found no violation.
-func (h *Hunt) conclude() Outcome {
-	o := Outcome{Status: checker.Unknown, Attacks: h.attacks}
-	if r := h.suspect; r != nil {
-		o.Summary = "no violation was proved, but a run was undecided: " + r.reason()
-		o.Run, o.Result = r.dir, &r.result
-		return o
-	}
-	played := 0
-	for _, a := range h.attacks {
-		switch a.Status {
-		case Played:
-			played++
-		case Undecided:
-			o.Summary = fmt.Sprintf("no violation was found, but a run was undecided: %s", a.Reason)
-			o.Run, o.Result = h.undecided[a].dir, &h.undecided[a].result
-			return o
-		}
-	}
-	if played == 0 {
-		o.Summary = "no run ended in time; give the hunt more --time"
-		return o
-	}
-	o.Status = checker.Valid
-	o.Summary = fmt.Sprintf("%s in %s found no violation", textfmt.Count(played, "attack"), textfmt.Count(h.runs, "run"))
-	return o
 }

@@ -11,6 +11,7 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/run/runsetup"
+	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
 )
 
@@ -26,14 +27,19 @@ const (
 	silenceNoteInterval = 20 * time.Second
 )
 
-// playAll plays runs until one is invalid, and returns that run. It returns nil if ctx ends first, or if nothing is left
-// to play. No scene begins after the time "last".
-func (h *Hunt) playAll(ctx context.Context, last time.Time) (*run, error) {
+// playLive plays runs on real nodes, until one is invalid, the time is over, ctx ends, or nothing is left to play.
+func (h *Hunt) playLive(ctx context.Context, runtime runtimes.Runtime) (err error) {
+	h.launcher, err = h.Setup.NewLauncher(ctx, h.System, runtime)
+	if err != nil {
+		return err
+	}
+	defer h.launcher.Close()
+	h.began = time.Now()
 	// Each run swaps the standard logger's output and restores it, but runs end in any order.
 	defer systems.CountUnsolicitedResponses()()
 	var launches sync.WaitGroup
 	defer launches.Wait()
-	ctx, cancel := context.WithCancel(ctx)
+	running, cancel := context.WithCancel(ctx)
 	defer cancel()
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -47,12 +53,13 @@ func (h *Hunt) playAll(ctx context.Context, last time.Time) (*run, error) {
 	var playing []*run
 	finished := make(chan *run, lanesMax)
 	for {
-		for ctx.Err() == nil && len(playing) < h.lanes() {
-			attacks, left := h.nextAttacks(), time.Until(last)-h.startTime()
-			if len(attacks) == 0 || h.runs > 0 && left < runTimeMin {
+		for running.Err() == nil && len(playing) < h.lanes() {
+			attacks := h.nextAttacks()
+			limit := h.mainPhaseLimit()
+			if len(attacks) == 0 || limit < runTimeMin {
 				break
 			}
-			r, err := h.begin(ctx, attacks, max(left, runTimeMin))
+			r, err := h.begin(ctx, attacks, limit)
 			if err != nil {
 				fail(err)
 				break
@@ -62,13 +69,13 @@ func (h *Hunt) playAll(ctx context.Context, last time.Time) (*run, error) {
 				other.hadCompany = other.hadCompany || len(playing) > 1
 			}
 			launches.Go(func() {
-				r.err = r.launch(ctx, h.launcher)
-				r.endedAt = time.Now()
+				r.err = r.launch(running, h.launcher)
+				r.stopped = running.Err() != nil
 				finished <- r
 			})
 		}
 		if len(playing) == 0 {
-			return nil, failure
+			return failure
 		}
 		select {
 		case <-tick.C:
@@ -79,13 +86,20 @@ func (h *Hunt) playAll(ctx context.Context, last time.Time) (*run, error) {
 				fail(err)
 			}
 			if r.result.Checks.Status == checker.Invalid {
-				return r, nil
+				return failure
 			}
-			if r == h.first && r.service.read().servedAt.IsZero() {
+			if r.number == 1 && !r.hasServed() || isMisunderstood(r.result.Checks) {
 				cancel() // the description or the store is broken, and another run would show the same
 			}
 		}
 	}
+}
+
+// mainPhaseLimit returns for how long the next run may begin scenes. No run gets more than a third of the budget, or
+// else a minute, so that a slow one leaves time for other attacks.
+func (h *Hunt) mainPhaseLimit() time.Duration {
+	share := max(time.Duration(h.Setup.Time)/3, time.Minute)
+	return min(h.TimeLeft()-reserve-h.startTime(), share)
 }
 
 // lanes returns how many runs may be played at a time. The first run is alone until it has measured the store.
@@ -96,20 +110,23 @@ func (h *Hunt) lanes() int {
 	return lanesMax
 }
 
-// startTime returns how long the first run took until an operation succeeded, or 0 if none has.
+// startTime returns how long the latest run that has served took until an operation succeeded, or 0 if none has. The
+// first start is often much slower than the others.
 func (h *Hunt) startTime() time.Duration {
-	if h.first == nil {
-		return 0
+	for _, r := range slices.Backward(h.runs) {
+		if r.hasServed() {
+			return r.service.read().startTime
+		}
 	}
-	return h.first.service.read().startTime
+	return 0
 }
 
 // throughput returns the highest number of operations that succeeded within a second of the first run.
 func (h *Hunt) throughput() float64 {
-	if h.first == nil {
+	if len(h.runs) == 0 {
 		return 0
 	}
-	return h.first.service.read().bestRate
+	return h.runs[0].service.read().bestRate
 }
 
 // noteSilence tells the user about the runs in which no operation has succeeded for a while.

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"senkei/checker"
@@ -17,6 +18,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/batch/tally"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
@@ -37,8 +39,6 @@ const (
 	lockRate, lockKeys = 30, 5
 	// ownFaultTime is the length of a run for each of the description's own kinds of fault.
 	ownFaultTime = 15 * time.Second
-	// stallTime is how long a store must have been silent at the end of an unknown run, to leave the hunt undecided.
-	stallTime = 30 * time.Second
 	// registerOpsPerKey is the number of operations on a register. Only the loss of a key's last write is certain to
 	// show, so there must be many keys.
 	registerOpsPerKey = 30
@@ -50,9 +50,9 @@ const (
 	replayTail = 5 * time.Second
 	// causeRunesMax bounds the reason why a run did not count.
 	causeRunesMax = 200
-	// variantStartMargin is added to three times [Hunt.startTime], to give the time in which a cluster of another
-	// size or on other disks must serve.
-	variantStartMargin = 25 * time.Second
+	// singleNodeStartMargin is added to three times [Hunt.startTime], to give the time in which a single node must
+	// serve if the description has several.
+	singleNodeStartMargin = 25 * time.Second
 )
 
 var errNoService = errors.New("the store did not serve")
@@ -63,23 +63,25 @@ type run struct {
 	attacks []*Attack
 	plan    *runsetup.Plan
 	dir     harness.Dir
-	// startLimit is set if the cluster is a variant that the user did not describe: it has another size or other disks.
-	// A variant may never serve, so it gets only this long to do so.
+	// unproven is set if the cluster is a variant that the user did not describe, and that has not served yet. A variant
+	// has another size or other disks.
+	unproven bool
+	// startLimit, if set, is how long the cluster gets to serve. A single node may wait for its peers for ever.
 	startLimit time.Duration
 	service    *serviceWatch
 
 	hadCompany     bool // another run was played at the same time
 	silenceNotedAt time.Time
 
-	err     error // of the launch
-	endedAt time.Time
-	test    harness.Test
-	result  harness.Result
+	err      error // of the launch
+	stopped  bool  // the hunt ended the launch, for a reason outside this run
+	finished bool
+	test     harness.Test
+	result   harness.Result
 }
 
 // begin returns a run that plays attacks, which must be able to share one. No scene begins after the time limit.
 func (h *Hunt) begin(ctx context.Context, attacks []*Attack, limit time.Duration) (*run, error) {
-	h.runs++
 	plan, err := h.plan(ctx, attacks, limit)
 	if err != nil {
 		return nil, err
@@ -87,16 +89,17 @@ func (h *Hunt) begin(ctx context.Context, attacks []*Attack, limit time.Duration
 	for _, a := range attacks {
 		a.tries++
 	}
-	r := &run{number: h.runs, attacks: attacks, plan: plan, service: &serviceWatch{began: time.Now()}}
+	r := &run{number: len(h.runs) + 1, attacks: attacks, plan: plan, service: &serviceWatch{began: time.Now()}}
 	r.dir, err = harness.NewDir(h.Store, plan.Test.Name, plan.Test.Started)
 	if err != nil {
 		return nil, err
 	}
-	if h.first == nil {
-		h.first = r
-	} else if r.usesDisks() || attacks[0].Nodes != h.Setup.NodeCount {
-		r.startLimit = 3*h.startTime() + variantStartMargin
+	isSingle := attacks[0].Nodes != h.Setup.NodeCount
+	r.unproven = r.number > 1 && (isSingle || r.usesDisks()) && !slices.ContainsFunc(h.runs, r.isProvenBy)
+	if r.unproven && isSingle {
+		r.startLimit = 3*h.startTime() + singleNodeStartMargin
 	}
+	h.runs = append(h.runs, r)
 	names := textfmt.JoinNames(attacks, func(a *Attack) string { return a.Name })
 	if attacks[0].crash != nil {
 		names = textfmt.Count(len(attacks), "crash point")
@@ -108,13 +111,20 @@ func (h *Hunt) begin(ctx context.Context, attacks []*Attack, limit time.Duration
 
 func (r *run) usesDisks() bool { return slices.ContainsFunc(r.attacks, (*Attack).needsDisks) }
 
+func (r *run) hasServed() bool { return !r.service.read().servedAt.IsZero() }
+
+// isProvenBy reports whether the other run has served on the same variant of the cluster.
+func (r *run) isProvenBy(other *run) bool {
+	return other.hasServed() && other.usesDisks() == r.usesDisks() && other.attacks[0].Nodes == r.attacks[0].Nodes
+}
+
 // launch carries out the run.
 func (r *run) launch(ctx context.Context, launcher *runsetup.Launcher) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	if r.startLimit > 0 {
 		giveUp := time.AfterFunc(r.startLimit, func() {
-			if r.service.read().servedAt.IsZero() {
+			if !r.hasServed() {
 				cancel(errNoService)
 			}
 		})
@@ -130,61 +140,63 @@ func (r *run) launch(ctx context.Context, launcher *runsetup.Launcher) error {
 
 // finish judges a run whose launch has returned, and records what became of its attacks.
 func (h *Hunt) finish(ctx context.Context, r *run) (err error) {
-	servedAt := r.service.read().servedAt
-	didNotStart := servedAt.IsZero() && r != h.first && ctx.Err() == nil
-	switch {
-	case didNotStart && r.hadCompany:
-		// The clusters may want the same subnet, or more memory than there is.
-		h.Progress(fmt.Sprintf("run %d: the store did not serve beside another cluster, so runs now take turns", r.number))
-		h.crowded = true
-		r.tryAgain()
-		return nil
-	case didNotStart && r.startLimit > 0:
-		h.crowded = false // the variant was to blame
-		h.ruleOutVariant(r, cmp.Or(r.err, errNoService))
-		return nil
-	case r.err != nil && ctx.Err() != nil:
-		return nil // the time was over before the cluster was up
-	case r.err != nil:
-		return r.err
+	r.finished = true
+	if !r.hasServed() && (r.err != nil || r.unproven) {
+		return h.finishUnstarted(r)
 	}
-	if r.test, err = h.recordReplay(r.dir); err != nil {
-		return err
+	r.test, err = h.recordReplay(r.dir)
+	failure := cmp.Or(r.err, err)
+	r.result, err = h.Judge(ctx, r.dir) // even after a failure, because the history may hold a violation
+	if err != nil && r.result.Checks.Status != checker.Invalid {
+		r.result.Checks = checker.Verdict{Summary: checker.NothingProved, Reason: err.Error()}
 	}
-	cutShort := ctx.Err() != nil && (r != h.first || !servedAt.IsZero())
-	deadline, _ := ctx.Deadline()
-	if r.result, err = h.Judge(r.dir, max(time.Until(deadline)+judgeTimeMin, judgeGrace)); err != nil {
-		cutShort = cutShort || time.Now().After(deadline)
-		r.result.Checks.Reason = err.Error()
-	}
-	h.noteSuspicion(r)
-	if cutShort && r.result.Checks.Status == checker.Unknown && h.suspect != r {
-		return nil // the end of the budget says nothing against the store
-	}
+	h.longestRun = max(h.longestRun, time.Since(r.service.began))
 	h.Progress(fmt.Sprintf("run %d: %s, %s: %s", r.number, r.result.Checks.Status,
 		textfmt.Count(r.result.Counts.Total(), "operation"), r.dir))
 	if r.result.Checks.Status == checker.Unknown {
-		h.Progress(fmt.Sprintf("run %d: %s", r.number, shortLine(r.reason())))
+		h.Progress(fmt.Sprintf("run %d: %s", r.number, shortLine(tally.Reason(r.result.Checks))))
 	}
 	h.record(r)
-	if r.usesDisks() {
-		h.learnCrashPoints(r)
+	return failure
+}
+
+// finishUnstarted handles a run whose cluster did not come up.
+func (h *Hunt) finishUnstarted(r *run) error {
+	switch {
+	case r.stopped:
+	case r.number == 1, errors.Is(r.err, harness.ErrDiskFull), errors.Is(r.err, syscall.ENOSPC):
+		return r.err
+	case !r.unproven && errors.Is(r.err, cluster.ErrExited):
+		// The same cluster has started before, so the description is not to blame.
+		r.result.Checks = checker.Verdict{Summary: checker.NothingProved, Reason: shortLine(r.err.Error())}
+		h.Progress(fmt.Sprintf("run %d: %s", r.number, r.result.Checks.Reason))
+		h.crowded = h.crowded || r.hadCompany
+		h.record(r)
+	case r.hadCompany:
+		// The clusters may want the same subnet, or more memory than there is.
+		h.Progress(fmt.Sprintf("run %d: the store did not serve beside another cluster, so runs now take turns", r.number))
+		if !r.unproven {
+			h.tally.AddWarning(tally.Warning{Text: "A cluster did not start beside another: " + shortLine(r.err.Error())})
+		}
+		h.crowded = true
+		r.tryAgain()
+	case r.unproven:
+		h.crowded = false // the variant was to blame
+		h.ruleOutVariant(r, cmp.Or(r.err, errNoService))
+	default:
+		return r.err
 	}
 	return nil
 }
 
-// noteSuspicion makes r the hunt's suspect if it is unknown, and the store had stopped serving or a violation was
-// noticed.
-func (h *Hunt) noteSuspicion(r *run) {
-	s := r.service.read()
-	stalled := !s.servedAt.IsZero() && r.endedAt.Sub(s.servedAt) >= stallTime
-	if r.result.Checks.Status == checker.Unknown && (stalled || s.violated) {
-		h.suspect = r
+// outcome classifies the run.
+func (r *run) outcome() tally.Outcome {
+	o := tally.OutcomeOf(r.result.Checks)
+	if o == tally.Starved && r.service.read().violated {
+		return tally.Undecided
 	}
+	return o
 }
-
-// reason says why the run has its verdict.
-func (r *run) reason() string { return cmp.Or(r.result.Checks.Reason, r.result.Checks.Summary) }
 
 // tryAgain gives the run's attacks their turn back.
 func (r *run) tryAgain() {
@@ -197,7 +209,7 @@ func (r *run) tryAgain() {
 func (h *Hunt) plan(ctx context.Context, attacks []*Attack, limit time.Duration) (*runsetup.Plan, error) {
 	first, setup := attacks[0], h.Setup
 	setup.Workload, setup.NodeCount = first.Workload, first.Nodes
-	setup.Seed += uint64(h.runs - 1)
+	setup.Seed += uint64(len(h.runs))
 	setup.FailFast, setup.Discard = true, true
 	setup.Time = harness.Duration(limit.Round(time.Second))
 	if first.object == history.OnRegister {
@@ -251,7 +263,7 @@ func (h *Hunt) schedule(t harness.Test, rt runtimes.Runtime, attacks []*Attack) 
 	}
 	// The guess at the leader may be wrong, so these scenes are played as often as there are nodes.
 	// The first run stays short.
-	if offers.Lacks(cluster.CanTellStatus) != nil && attacks[0].stage <= pacedOpening && h.runs > 1 {
+	if offers.Lacks(cluster.CanTellStatus) != nil && attacks[0].stage <= pacedOpening && len(h.runs) > 0 {
 		aimed := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 			return name != "hermit" && name != "napper"
 		})
@@ -304,10 +316,9 @@ func (h *Hunt) recordReplay(dir harness.Dir) (harness.Test, error) {
 		t.Files = map[string]string{}
 	}
 	t.Files[schedule] = text.String()
-	t.Replay = fmt.Sprintf("%s --runtime=%s --workload=%s --nodes=%d --rate=%g --reads=%g --keys=%d --ops-per-key=%d %s --time=%v",
-		h.Command, t.Runtime, t.Workload, len(t.Nodes), t.Rate, t.Reads, t.Keys, t.OpsPerKey,
-		textfmt.ShellQuote("--schedule="+schedule),
-		(end + replayTail).Round(time.Second))
+	t.Replay = h.Command.Flag("runtime", t.Runtime).Flag("workload", t.Workload).Flag("nodes", len(t.Nodes)).
+		Flag("rate", t.Rate).Flag("reads", t.Reads).Flag("keys", t.Keys).Flag("ops-per-key", t.OpsPerKey).
+		Flag("schedule", schedule).Flag("time", (end + replayTail).Round(time.Second)).String()
 	return t, dir.WriteTest(t)
 }
 
@@ -336,25 +347,30 @@ func (h *Hunt) ruleOut(r *run, matches func(*Attack) bool, reason string) {
 	}
 }
 
-// record updates the status of the attacks that r was to play.
+// record counts r, and updates the status of the attacks that it was to play.
 func (h *Hunt) record(r *run) {
-	verdict := r.result.Checks
+	outcome := r.outcome()
+	if outcome == tally.Starved && r.stopped {
+		return
+	}
+	if outcome == tally.Starved && r.unproven && len(r.test.DiskCalls) == 0 {
+		// The disk faults hit nothing, which says nothing about the run's other attacks.
+		h.ruleOut(r, (*Attack).needsDisks, "the nodes write nothing to their data folder")
+		r.tryAgain()
+		return
+	}
+	h.count(outcome, r.dir, r.result)
 	for _, a := range r.attacks {
-		played := slices.Contains(r.test.Played, a.Name) || a.kind != ""
-		switch {
-		case verdict.Status == checker.Unknown && a.Status == NotReached:
-			a.Status, a.Reason = Undecided, r.reason()
-		case verdict.Status != checker.Unknown && played:
-			a.Status, a.Reason = Played, ""
-		}
-		if a.Status == Undecided && verdict.Status == checker.Unknown {
-			h.undecided[a] = r
-		}
-		// A store that stumbles once must not leave the hunt undecided, nor make the openings wait for their next turn.
+		a.record(outcome, slices.Contains(r.test.Played, a.Name) || a.kind != "", r.result.Checks)
+		// A store that stumbles once must not make the openings wait for their next turn.
 		isOwed := a.Status == Undecided || a.Status != Played && a.stage <= lockWorkload
 		if isOwed && !a.retried {
-			a.tries, a.retried = a.tries-1, true
+			a.tries--
+			a.retried = true
 		}
+	}
+	if outcome != tally.Violated {
+		h.learnCrashPoints(r)
 	}
 }
 
@@ -362,17 +378,7 @@ func (h *Hunt) record(r *run) {
 func (h *Hunt) learnCrashPoints(r *run) {
 	first := r.attacks[0]
 	learned := slices.ContainsFunc(h.attacks, func(a *Attack) bool { return a.crash != nil && a.Nodes == first.Nodes })
-	if learned || r.result.Checks.Status == checker.Invalid {
-		return
+	if !learned {
+		h.attacks = append(h.attacks, crashAttacks(first, r.test.DiskCalls)...)
 	}
-	if len(r.test.DiskCalls) == 0 {
-		h.ruleOut(r, (*Attack).needsDisks, "the nodes write nothing to their data folder")
-		for _, a := range h.attacks {
-			if a.sharesRunWith(first) && a.Status == Undecided { // only because the disks were unused
-				a.Status, a.Reason, a.tries = NotReached, "", 0
-			}
-		}
-		return
-	}
-	h.attacks = append(h.attacks, crashAttacks(first, r.test.DiskCalls)...)
 }

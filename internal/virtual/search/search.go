@@ -8,12 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"time"
 
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
+	"senkei/internal/batch/tally"
 	"senkei/internal/run/systems"
 	"senkei/internal/virtual/launch"
 	"senkei/nemesis"
@@ -57,28 +57,7 @@ type Run struct {
 }
 
 // Violated returns the name of the first property that the run violated, or "" if it violated none.
-func (r *Run) Violated() string {
-	if r.Result.Checks.Status != checker.Invalid {
-		return ""
-	}
-	for _, part := range r.Result.Checks.Parts {
-		if part.Status == checker.Invalid {
-			return part.Property
-		}
-	}
-	return r.Result.Checks.Property
-}
-
-// Starved reports whether the run is undecided only because its faults left the store too little time to serve.
-func (r *Run) Starved() bool {
-	v := r.Result.Checks
-	hasOtherDoubt := func(part checker.Verdict) bool { return part.Status != checker.Valid && part.Remedy != v.Remedy }
-	return v.Status == checker.Unknown && v.Remedy == checker.MoreService && !slices.ContainsFunc(v.Parts, hasOtherDoubt)
-}
-
-// TooManyStarved reports whether a sweep is undecided because of its [Run.Starved] runs. Up to a quarter hide nothing,
-// because the other seeds give the evidence.
-func TooManyStarved(starved, runs int) bool { return 4*starved > runs }
+func (r *Run) Violated() string { return tally.ViolatedProperty(r.Result.Checks) }
 
 // discard removes the run's files. They are temporary, so Search.Close removes whatever remains.
 func (r *Run) discard() { _ = os.RemoveAll(string(r.Dir)) }
@@ -118,6 +97,7 @@ func (s *Search) keep(ctx context.Context, r *Run, confirm bool) error {
 		return err
 	}
 	if err := os.CopyFS(string(dir), os.DirFS(string(r.Dir))); err != nil {
+		_ = os.RemoveAll(string(dir)) // half a run would only mislead
 		return fmt.Errorf("keep the run: %w", err)
 	}
 	r.discard()
@@ -128,9 +108,12 @@ func (s *Search) keep(ctx context.Context, r *Run, confirm bool) error {
 		}
 	}
 	result, err := s.Judge(ctx, dir) // again, because the report names its directory
+	// The first verdict stands if this one ran out of time.
 	if errors.Is(err, harness.ErrCheckTimeout) {
 		return nil
 	}
-	r.Result = result
+	if err == nil && result.Checks.Status == r.Result.Checks.Status {
+		r.Result = result
+	}
 	return err
 }

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"senkei/harness"
+	"senkei/internal/base/cmdline"
+	"senkei/internal/batch/seeds"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
 )
@@ -25,9 +25,12 @@ type Sweep struct {
 	// OtherWorkloads share a quarter of the seeds.
 	OtherWorkloads []string
 	// Command is the "senkei run" command line that names the store. A run's replay command extends it.
-	Command string
-	// The seeds are First, First+Stride and so on, up to Last. A Stride of 0 means 1.
-	First, Last, Stride uint64
+	Command cmdline.Command
+	// The seeds are First+Offset, First+Offset+Stride and so on, up to Last. A Stride of 0 means 1. After the
+	// largest seed comes 0.
+	First, Last, Offset, Stride uint64
+	// Openings names scenes. The first seeds play one each, on the described cluster and with the main workload.
+	Openings []string
 }
 
 // rates are the operations per second that a seed draws from. A run's cost grows with its rate, so most are low. The
@@ -55,28 +58,25 @@ func (w Sweep) Validate(ctx context.Context, sys systems.System) error {
 // Sweep runs the seeds of w, and passes each run to report as it ends. The calls of report do not overlap. The run's files
 // are removed when report returns, unless it has called [Search.Keep].
 //
-// Sweep stops at the first error, also of report.
+// After an error, no seed begins, but those under way are still reported. To stop in that way without an error,
+// report returns [seeds.ErrStop].
 func (s *Search) Sweep(ctx context.Context, w Sweep, report func(*Run) error) error {
-	group, running := errgroup.WithContext(ctx)
-	group.SetLimit(s.Jobs)
 	var reporting sync.Mutex
-	for seed := w.First; seed <= w.Last && running.Err() == nil; seed += max(w.Stride, 1) {
-		group.Go(func() error {
-			r, err := s.runSeed(running, w, seed)
-			if err != nil {
-				return fmt.Errorf("seed %d: %w", seed, err)
-			}
-			temporary := *r
-			defer temporary.discard()
-			reporting.Lock()
-			defer reporting.Unlock()
-			if running.Err() != nil {
-				return nil
-			}
-			return report(r)
-		})
-	}
-	return cmp.Or(group.Wait(), ctx.Err())
+	var failure error // seeds.Each would drop it if a lower seed stops the sweep
+	err := seeds.Each(ctx, w.Offset, w.Last-w.First, w.Stride, s.Jobs, func(offset uint64) error {
+		seed := w.First + offset
+		r, err := s.runSeed(ctx, w, seed)
+		reporting.Lock()
+		defer reporting.Unlock()
+		if err != nil {
+			failure = cmp.Or(failure, fmt.Errorf("seed %d: %w", seed, err))
+			return failure
+		}
+		temporary := *r
+		defer temporary.discard()
+		return report(r)
+	})
+	return cmp.Or(err, failure)
 }
 
 // runSeed draws the open settings of w from the seed, and carries out the run.
@@ -86,6 +86,10 @@ func (s *Search) runSeed(ctx context.Context, w Sweep, seed uint64) (*Run, error
 	setup.Seed = seed
 	setup.Rate = cmp.Or(setup.Rate, rates[rng.IntN(len(rates))])
 	setup.Time = cmp.Or(setup.Time, harness.Duration(lengths[rng.IntN(len(lengths))]))
+	if offset := seed - w.First; offset < uint64(len(w.Openings)) {
+		setup.Profile = w.Openings[offset]
+		return s.runSetup(ctx, setup, w.Command)
+	}
 	single := rng.IntN(singleNodeOneIn) == 0 && w.Resizable
 	if len(w.OtherWorkloads) > 0 && rng.IntN(4) == 0 {
 		setup.Workload = w.OtherWorkloads[rng.IntN(len(w.OtherWorkloads))]
@@ -94,21 +98,24 @@ func (s *Search) runSeed(ctx context.Context, w Sweep, seed uint64) (*Run, error
 		alone := setup
 		alone.NodeCount = 1
 		// The user has not described this cluster, so it may well not work. The seed then gets the described one.
-		if r, err := s.runSetup(ctx, alone, w.Command); err == nil && r.Result.Counts.OK > 0 {
-			return r, nil
+		if r, err := s.runSetup(ctx, alone, w.Command); err == nil {
+			if r.Result.Counts.OK > 0 {
+				return r, nil
+			}
+			r.discard()
 		}
 	}
 	return s.runSetup(ctx, setup, w.Command)
 }
 
-func (s *Search) runSetup(ctx context.Context, setup runsetup.Options, command string) (*Run, error) {
+func (s *Search) runSetup(ctx context.Context, setup runsetup.Options, command cmdline.Command) (*Run, error) {
 	plan, err := setup.Plan(ctx, s.system)
 	if err != nil {
 		return nil, err
 	}
 	t := plan.Test
 	setup.RecordInputs(&t, s.system)
-	t.Replay = fmt.Sprintf("%s --runtime=%s --profile=%s --workload=%s --nodes=%d --rate=%g --time=%v --seed=%d",
-		command, t.Runtime, t.Profile, t.Workload, len(t.Nodes), t.Rate, time.Duration(t.Time), t.Seed)
+	t.Replay = command.Flag("runtime", t.Runtime).Flag("profile", t.Profile).Flag("workload", t.Workload).
+		Flag("nodes", len(t.Nodes)).Flag("rate", t.Rate).Flag("time", time.Duration(t.Time)).Flag("seed", t.Seed).String()
 	return s.try(ctx, t, plan.Schedule)
 }

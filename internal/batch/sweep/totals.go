@@ -1,0 +1,163 @@
+package sweep
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"senkei/harness/cluster/sim"
+	"senkei/harness/simulation"
+	"senkei/internal/batch/seeds"
+	"senkei/internal/batch/tally"
+	"senkei/internal/batch/worker"
+	"senkei/node/marks"
+)
+
+// Totals accumulates the results of a sweep. Add, Fail and Progress may be called concurrently. The fields and the other
+// methods may be used only before and after the sweep.
+type Totals struct {
+	Began       time.Time
+	Planned     int    // number of seeds
+	OnViolation func() // called for each run that found one; may be nil
+
+	mu        sync.Mutex
+	Tally     tally.Tally // of a single series, with the name ""
+	notPassed []SeedResult
+	Digest    uint64 // order-independent digest of all run hashes
+	Counts    simulation.Counts
+	Marks     marks.Counts
+	Survey    simulation.Survey
+	CPU       time.Duration // processor time used by the workers that have ended
+}
+
+// RunWorkers starts the given number of worker processes, and adds their results to t. Each worker runs the senkei
+// binary at path with args, followed by the --jobs and --worker flags. RunWorkers returns when all workers have ended.
+// If a worker fails, the others are stopped.
+func (t *Totals) RunWorkers(ctx context.Context, path string, args []string, jobs int) error {
+	workers, ctx := errgroup.WithContext(ctx)
+	for index := range jobs {
+		workerArgs := append(slices.Clone(args), "--jobs", fmt.Sprint(jobs), "--worker", fmt.Sprint(index))
+		workers.Go(func() error {
+			code, err := worker.Run(ctx, path, workerArgs, t.Add)
+			if err == nil && code != 0 {
+				err = errors.New("it ended before its time")
+			}
+			if err != nil {
+				return fmt.Errorf("worker %d: %w", index, err)
+			}
+			return nil
+		})
+	}
+	return workers.Wait()
+}
+
+// Add records one line of a worker's output, which is either the result of a seed or the worker's final totals.
+func (t *Totals) Add(result SeedResult) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if result.Ended != nil {
+		t.CPU += result.Ended.CPU
+		t.Marks.Add(result.Ended.Marks)
+		return
+	}
+	outcome := result.Outcome()
+	t.Tally.Add("", outcome, result.Notes...)
+	t.Digest += seeds.Digest(result.Seed, result.Hash)
+	t.Counts.Add(result.Counts)
+	if result.Reached != nil {
+		t.Survey.Take(result.Seed, result.Reached)
+	}
+	if outcome != tally.Passed {
+		t.notPassed = append(t.notPassed, result)
+	}
+	if outcome == tally.Violated && t.OnViolation != nil {
+		t.OnViolation()
+	}
+}
+
+// Fail gives its class to a failed run that was added without one, because that was not yet known.
+func (t *Totals) Fail(class string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	c := tally.Counts{Violated: 1}
+	if class == simulation.ClassUnknown {
+		c = tally.Counts{Undecided: 1}
+	}
+	t.Tally.AddCounts("", c)
+}
+
+// Progress returns the totals so far.
+func (t *Totals) Progress() (runs, violations int, cpu time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	total := t.Tally.Total()
+	return total.Runs, total.Violated, t.CPU
+}
+
+// Finish records how the sweep ended: by an interrupt of ctx, with err, or normally. It returns the error that the
+// command should fail with; see [tally.Tally.Abort].
+func (t *Totals) Finish(ctx context.Context, err error) error {
+	if runs := t.Tally.Total().Runs; ctx.Err() != nil && runs < t.Planned {
+		t.Tally.AddGap("interrupted after %d of %d runs", runs, t.Planned)
+	}
+	if t.Counts.Operations > 0 && t.Counts.OK == 0 {
+		t.Tally.AddGap("no operation was ever carried out. Does the node reply to requests?")
+	}
+	if ctx.Err() != nil {
+		return nil // the runs failed only because they were stopped
+	}
+	return t.Tally.Abort(err)
+}
+
+// Failures returns the runs that keep the sweep from being valid, in the order of their seeds.
+func (t *Totals) Failures() []SeedResult {
+	failures := slices.DeleteFunc(slices.Clone(t.notPassed), func(r SeedResult) bool {
+		return t.Tally.Tolerates("", r.Outcome())
+	})
+	slices.SortFunc(failures, func(a, b SeedResult) int { return cmp.Compare(a.Seed, b.Seed) })
+	return failures
+}
+
+// A Group holds the failures of one class, in the order of their seeds. It is not empty.
+type Group []SeedResult
+
+// Example returns the first run of g that was saved, or else its first run.
+func (g Group) Example() SeedResult {
+	isSaved := func(r SeedResult) bool { return r.Dir != "" }
+	return g[max(0, slices.IndexFunc(g, isSaved))]
+}
+
+// Groups groups [Totals.Failures] by class, the gravest first.
+func (t *Totals) Groups() []Group {
+	byClass := map[string]Group{}
+	for _, failure := range t.Failures() {
+		byClass[failure.Class] = append(byClass[failure.Class], failure)
+	}
+	return slices.SortedFunc(maps.Values(byClass), func(a, b Group) int {
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a[0].Class, b[0].Class))
+	})
+}
+
+// IsDesign reports whether the runs broke only a design rule. They show that the reference node differs from its
+// design, but not that any harm was done.
+func (g Group) IsDesign() bool { return sim.Finding{Class: g[0].Class}.IsDesign() }
+
+func (g Group) rank() int {
+	switch outcome := g[0].Outcome(); {
+	case outcome == tally.Starved:
+		return 3
+	case outcome == tally.Undecided:
+		return 2
+	case g.IsDesign():
+		return 1
+	default:
+		return 0
+	}
+}

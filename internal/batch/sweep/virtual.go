@@ -1,0 +1,74 @@
+package sweep
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"syscall"
+
+	"senkei/harness/simulation"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/batch/seeds"
+	"senkei/internal/batch/tally"
+	"senkei/internal/virtual/search"
+)
+
+// WorkVirtual runs the seeds of a Go store, and passes each result to add. It saves the first c.KeepMax failures of
+// each class.
+func (c Config) WorkVirtual(ctx context.Context, s *search.Search, w search.Sweep, add func(SeedResult) error) error {
+	saved := map[string]int{}
+	return s.Sweep(ctx, w, func(r *search.Run) error {
+		result := virtualResult(r)
+		var saveErr error
+		if result.Class != "" && result.Class != ClassStarved && saved[result.Class] < c.KeepMax {
+			saved[result.Class]++
+			saveErr = saveVirtual(ctx, s, r, &result)
+		}
+		// The run counts even if it could not be saved.
+		if err := cmp.Or(add(result), saveErr); err != nil {
+			return err
+		}
+		if c.StopAtFirst && result.Outcome() == tally.Violated {
+			return seeds.ErrStop
+		}
+		return nil
+	})
+}
+
+// saveVirtual keeps r in the store, and records in result what came of that.
+func saveVirtual(ctx context.Context, s *search.Search, r *search.Run, result *SeedResult) error {
+	switch err := s.Keep(ctx, r); {
+	case errors.Is(err, syscall.ENOSPC): // not fatal, because the seed is enough to replay the run
+		result.DiskFull = true
+	case err != nil:
+		return fmt.Errorf("keep seed %d: %w", result.Seed, err)
+	default:
+		result.Dir = string(r.Dir)
+	}
+	if slices.Contains(r.Result.Notes, search.ReplayDiffered) {
+		result.Text += " " + search.ReplayDiffered
+	}
+	return nil
+}
+
+func virtualResult(r *search.Run) SeedResult {
+	result := SeedResult{Seed: r.Test.Seed, Notes: r.Result.Notes, Counts: simulation.Counts{
+		Operations: r.Result.Counts.Total(), OK: r.Result.Counts.OK, Leaders: r.Result.Leaders, Faults: r.Result.Faults,
+	}}
+	result.Hash, _ = strconv.ParseUint(r.Record.Digest, 16, 64) // a finished run has a digest
+	switch tally.OutcomeOf(r.Result.Checks) {
+	case tally.Passed:
+		return result
+	case tally.Violated:
+		result.Class = r.Violated()
+	case tally.Starved:
+		result.Class = ClassStarved
+	default:
+		result.Class = simulation.ClassUnknown
+	}
+	result.Text = textfmt.Sentence(tally.Reason(r.Result.Checks))
+	return result
+}

@@ -1,0 +1,75 @@
+package tally
+
+import (
+	"slices"
+
+	"senkei/checker"
+	"senkei/internal/base/textfmt"
+)
+
+// Outcome is a run's contribution to the verdict on many runs.
+type Outcome uint8
+
+const (
+	// Undecided means that the run may hide a violation, for example because a node exited. No other run makes up
+	// for it.
+	Undecided Outcome = iota
+	// Starved means that the run showed nothing wrong, but proves nothing, because too little succeeded in it.
+	Starved
+	Passed
+	Violated
+)
+
+// OutcomeOf classifies the verdict of one run.
+func OutcomeOf(v checker.Verdict) Outcome {
+	switch v.Status {
+	case checker.Valid:
+		return Passed
+	case checker.Invalid:
+		return Violated
+	}
+	if isDoubt(v) || slices.ContainsFunc(v.Parts, isDoubt) {
+		return Undecided
+	}
+	return Starved
+}
+
+// isDoubt reports whether a check is unknown for another reason than a lack of evidence. Only the harmless kinds
+// are listed, so that a new check is never excused by accident.
+func isDoubt(v checker.Verdict) bool {
+	return v.Status == checker.Unknown && v.Kind != checker.ThinEvidence && v.Kind != checker.Interrupted
+}
+
+// ViolatedProperty returns the name of the first property that v finds violated, or "" if there is none.
+func ViolatedProperty(v checker.Verdict) string {
+	if v.Status != checker.Invalid {
+		return ""
+	}
+	for _, part := range v.Parts {
+		if part.Status == checker.Invalid {
+			return part.Property
+		}
+	}
+	return v.Property
+}
+
+// reasonRunesMax bounds the explanation that [Reason] quotes.
+const reasonRunesMax = 600
+
+// Reason says in one line why a run is not valid. It returns "" if it is. A doubt comes before a lack of evidence,
+// which is often only its consequence.
+func Reason(v checker.Verdict) string {
+	switch v.Status {
+	case checker.Valid:
+		return ""
+	case checker.Invalid:
+		if because := v.Because(); len(because) > 0 {
+			return v.Summary + ": " + textfmt.Shorten(because[0], reasonRunesMax)
+		}
+		return v.Summary
+	}
+	if i := slices.IndexFunc(v.Parts, isDoubt); i >= 0 {
+		v = v.Parts[i]
+	}
+	return textfmt.Shorten(v.Reason, reasonRunesMax)
+}

@@ -1,0 +1,70 @@
+package hunt
+
+import (
+	"fmt"
+	"slices"
+
+	"senkei/internal/batch/tally"
+)
+
+// A family is a fault that a hunt must have played on the described cluster to be valid, if it is possible there.
+// Without a power cut, for example, a store that never syncs would pass.
+type family struct {
+	name string
+	// attacks names the attacks that play the fault: scenes, and a description's own kinds of fault.
+	attacks []string
+}
+
+var families = []family{
+	{"a partition", []string{"hermit", "diaspora", "exile", "partition"}},
+	{"a pause", []string{"stampede", "napper", "sleeper", "lottery", "pause"}},
+	{"a kill of all nodes", []string{"relapse", "kill"}},
+	{"a power cut", []string{"aftershock", "outage", "power"}},
+}
+
+// members returns the possible attacks of a family, in the order of the hunt's list.
+func (h *Hunt) members(f family) []*Attack {
+	return slices.DeleteFunc(slices.Clone(h.attacks), func(a *Attack) bool {
+		return a.Status == Impossible || a.Nodes != h.Setup.NodeCount || !slices.Contains(f.attacks, a.Name)
+	})
+}
+
+// missingFamilies returns the families that are possible, and have not been played.
+func (h *Hunt) missingFamilies() []family {
+	return slices.DeleteFunc(slices.Clone(families), func(f family) bool {
+		members := h.members(f)
+		return len(members) == 0 || slices.ContainsFunc(members, (*Attack).wasPlayed)
+	})
+}
+
+// owedAttacks returns attacks that go ahead of their turn, because their family is still missing after the openings.
+// Each does so only for its first try, because it may be waiting for a moment that never comes.
+func (h *Hunt) owedAttacks() (owed []*Attack) {
+	isOpeningDue := func(a *Attack) bool { return a.stage <= diskOpening && a.tries == 0 && a.Status != Impossible }
+	if slices.ContainsFunc(h.attacks, isOpeningDue) {
+		return nil
+	}
+	for _, f := range h.missingFamilies() {
+		members := h.members(f)
+		untried := slices.IndexFunc(members, func(a *Attack) bool { return a.tries == 0 })
+		if untried >= 0 && !slices.ContainsFunc(members, h.isPlaying) {
+			owed = append(owed, members[untried])
+		}
+	}
+	return owed
+}
+
+func (h *Hunt) isPlaying(a *Attack) bool {
+	return slices.ContainsFunc(h.runs, func(r *run) bool { return !r.finished && slices.Contains(r.attacks, a) })
+}
+
+// warnOfImpossibleFamilies adds a warning for each family that the verdict does not cover.
+func (h *Hunt) warnOfImpossibleFamilies() {
+	for _, f := range families {
+		i := slices.IndexFunc(h.attacks, func(a *Attack) bool { return slices.Contains(f.attacks, a.Name) })
+		if i >= 0 && len(h.members(f)) == 0 {
+			text := fmt.Sprintf("%s is impossible here, and was not tested (%s).", f.name, h.attacks[i].Reason)
+			h.tally.AddWarning(tally.Warning{Text: text})
+		}
+	}
+}

@@ -1,0 +1,93 @@
+package hunt
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+)
+
+var (
+	passed  = checker.Verdict{Status: checker.Valid}
+	starved = checker.Verdict{Kind: checker.ThinEvidence, Reason: "the store hardly served"}
+	exited  = checker.Verdict{Reason: "n1 exited on its own"}
+)
+
+// nextRun returns the hunt's next run, as if it had played all its attacks and got the verdict v.
+func nextRun(h *Hunt, v checker.Verdict) *run {
+	r := &run{attacks: h.nextAttacks(), service: &serviceWatch{}}
+	r.test.Played = names(r.attacks)
+	r.result.Checks = v
+	for _, a := range r.attacks {
+		a.tries++
+	}
+	return r
+}
+
+// endWith plays a run for each verdict, and ends the hunt after a minute.
+func endWith(h *Hunt, verdicts ...checker.Verdict) Outcome {
+	for _, v := range verdicts {
+		h.record(nextRun(h, v))
+	}
+	h.addGaps(time.Minute)
+	return h.conclude()
+}
+
+func TestAHuntIsValidOnlyAfterEveryFamily(t *testing.T) {
+	h := newHunt()
+	h.longestRun = 20 * time.Second
+	o := endWith(h, passed)
+	require.Equal(t, checker.Unknown, o.Status)
+	require.Regexp(t, `^3 of \d+ attacks .* a kill of all nodes and a power cut, and needs about --time 3m`, o.Summary)
+	require.Equal(t, checker.Unknown, endWith(newHunt(), passed, passed).Status)
+	require.Equal(t, checker.Valid, endWith(newHunt(), passed, passed, passed).Status)
+}
+
+func TestAnImpossibleFamilyIsAWarning(t *testing.T) {
+	h := newHunt()
+	h.ruleOut(&run{}, (*Attack).needsDisks, "needs root")
+	o := endWith(h, passed, passed)
+	require.Equal(t, checker.Valid, o.Status)
+	require.Equal(t, []string{"Warning: a power cut is impossible here, and was not tested (needs root)."}, o.Warnings)
+}
+
+func TestAMissingFamilyGoesAheadOfItsTurn(t *testing.T) {
+	h := newHunt()
+	h.ruleOut(&run{}, func(a *Attack) bool { return slices.Contains([]string{"stampede", "napper", "sleeper"}, a.Name) }, "")
+	endWith(h, passed, passed, passed)
+	require.Equal(t, []string{"lottery"}, names(h.nextAttacks()))
+}
+
+func TestARetryMakesUpOnlyForAStarvedRun(t *testing.T) {
+	require.Equal(t, checker.Valid, endWith(newHunt(), starved, passed, passed, passed).Status)
+	o := endWith(newHunt(), exited, passed, passed, passed)
+	require.Equal(t, checker.Unknown, o.Status)
+	require.Contains(t, o.Summary, exited.Reason)
+	require.NotContains(t, o.Summary, "--time")
+}
+
+func TestAnAttackThatAlwaysStarvesKeepsTheHuntUnknown(t *testing.T) {
+	verdicts := append(slices.Repeat([]checker.Verdict{passed}, 6), starved, starved)
+	o := endWith(newHunt(), verdicts...)
+	require.Equal(t, checker.Unknown, o.Status)
+	require.Contains(t, o.Summary, "every try of")
+}
+
+func TestAStoppedRunStillShowsAnExit(t *testing.T) {
+	h := newHunt()
+	r := nextRun(h, exited)
+	r.stopped = true
+	h.record(r)
+	require.Equal(t, checker.Unknown, endWith(h, passed, passed, passed).Status)
+}
+
+func TestAStarvedRunWithASignOfAViolationKeepsTheHuntUnknown(t *testing.T) {
+	h := newHunt()
+	r := nextRun(h, starved)
+	r.service.service.violated = true
+	h.record(r)
+	require.Equal(t, checker.Unknown, endWith(h, passed, passed, passed).Status)
+}

@@ -1,0 +1,88 @@
+package hunt
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"slices"
+	"time"
+
+	"senkei/internal/base/textfmt"
+	"senkei/internal/batch/seeds"
+	"senkei/internal/batch/tally"
+	"senkei/internal/virtual/search"
+	"senkei/nemesis"
+)
+
+// This file hunts on virtual time. A run is cheap there, so after one attack of each family, the hunt runs seeds of the
+// profile "mixed" on all cores, and only notes which attacks they have played.
+
+// playSeeds runs seeds until one is invalid or the time is over. It plays the openings in any case.
+func (h *Hunt) playSeeds(ctx context.Context) error {
+	w, err := h.planSweep(ctx)
+	if err != nil {
+		return err
+	}
+	options := search.Options{Store: h.Store, Jobs: runtime.NumCPU(), Version: h.Setup.Version, Judge: h.Judge}
+	s, err := search.New(ctx, h.System, h.Setup.Bug, options)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	h.began = time.Now()
+	return s.Sweep(ctx, w, func(r *search.Run) error {
+		if err := h.recordSeed(ctx, s, r); err != nil {
+			return err
+		}
+		isOver := h.TimeLeft() <= 0 && h.tally.Total().Runs >= len(w.Openings)
+		if isOver || r.Violated() != "" || isMisunderstood(r.Result.Checks) {
+			return seeds.ErrStop
+		}
+		return nil
+	})
+}
+
+func (h *Hunt) planSweep(ctx context.Context) (search.Sweep, error) {
+	w := search.Sweep{
+		Setup: h.Setup, Command: h.Command, Resizable: h.Resizable,
+		First: h.Setup.Seed, Last: h.Setup.Seed - 1, // all seeds
+	}
+	w.Setup.Profile = nemesis.MixedProfile
+	w.Setup.Time, w.Setup.Rate = 0, 0 // each seed draws its own
+	supported, err := h.supportedWorkloads()
+	if err != nil {
+		return w, err
+	}
+	w.Setup.Workload = supported[0].Name
+	for _, other := range supported[1:] {
+		w.OtherWorkloads = append(w.OtherWorkloads, other.Name)
+	}
+	for _, f := range h.missingFamilies() {
+		w.Openings = append(w.Openings, h.members(f)[0].Name)
+	}
+	return w, w.Validate(ctx, h.System)
+}
+
+// recordSeed counts a run, and keeps it if it is the first with its outcome. It counts even if it cannot be kept.
+func (h *Hunt) recordSeed(ctx context.Context, s *search.Search, r *search.Run) error {
+	h.Progress(fmt.Sprintf("seed %d, %s on %s: %s, %s", r.Test.Seed, r.Test.Workload,
+		textfmt.Count(len(r.Test.Nodes), "node"), r.Result.Checks.Status, textfmt.Count(r.Result.Counts.Total(), "operation")))
+	h.longestRun = max(h.longestRun, time.Since(r.Test.Started))
+	outcome := tally.OutcomeOf(r.Result.Checks)
+	recorded, err := r.Dir.ReadTest()
+	for _, a := range h.attacks {
+		if a.Nodes == len(recorded.Nodes) && slices.Contains(recorded.Played, a.Name) {
+			a.record(outcome, true, r.Result.Checks)
+		}
+	}
+	if err == nil && h.needsExample(outcome) {
+		err = s.Keep(ctx, r)
+	}
+	if err != nil { // the files are temporary
+		r.Dir = ""
+		r.Result.Report = ""
+		r.Result.Replay = r.Test.Replay
+	}
+	h.count(outcome, r.Dir, r.Result)
+	return err
+}
