@@ -1,11 +1,18 @@
 package reproduce
 
 import (
+	"math/rand/v2"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
+	"senkei/harness/expect"
+	"senkei/history"
+	"senkei/nemesis"
+	"senkei/workloads"
 )
 
 func TestReplayIsJudgedByTheSamePromise(t *testing.T) {
@@ -17,4 +24,48 @@ func TestReplayIsJudgedByTheSamePromise(t *testing.T) {
 	run.Problems = []string{"n1 crashed"}
 	promise.Verbatim = true
 	require.Equal(t, promise, replayParameters(run))
+}
+
+// stoppedRun returns a run of a hunt that stopped at a violation after 3 s, long before its planned end.
+func stoppedRun(in history.Input, expected ...expect.Expectation) Recorded {
+	step := kill(1400*time.Millisecond, "", "n1")
+	step.Begun = time.Second
+	h := history.History{
+		Ops:    []history.Op{{In: in, Start: 3 * time.Second}},
+		Faults: []history.Span{{ID: 4, Start: step.At, End: step.At + step.For}},
+	}
+	test := harness.Test{Clients: 1, Time: harness.Duration(time.Hour), Expect: expected}
+	return newRecorded(test, h, nemesis.Schedule{step}, nil)
+}
+
+func TestReplayKeepsTheRecordedTimes(t *testing.T) {
+	r := stoppedRun(history.Input{F: history.Read, Key: "k7"})
+	require.Equal(t, nemesis.Schedule{kill(time.Second, "", "n1")}, r.Faults)
+	require.Equal(t, harness.Duration(3*time.Second+coolDown), r.Test.Time)
+}
+
+func TestReplayKeepsTheExpectationsOfItsFaults(t *testing.T) {
+	wanted := nemesis.Expectation{Of: nemesis.ExpectCommits}
+	r := stoppedRun(history.Input{}, expect.Expectation{Step: 4, Fault: true, Expectation: wanted})
+	_, faults := r.Again(workloads.Register())
+	require.Equal(t, nemesis.Expectations{wanted}, faults[0].Expect)
+}
+
+func TestReplayOfAStoppedRunHasFinalReadsThatBackOff(t *testing.T) {
+	for _, w := range workloads.All() {
+		if slices.Contains(w.Functions, history.Acquire) {
+			continue // a lock cannot be read
+		}
+		in := history.Input{F: w.Functions[0], Key: "k7"}
+		if in.F == history.Txn {
+			in = history.Input{F: history.Txn, Value: history.Transaction(history.Micro{F: history.Read, Key: "k7"})}
+		}
+		again, _ := stoppedRun(in).Again(w)
+		final := again.Phases(workloads.Options{Clients: 1, Nodes: 1, Keys: 1, OpsPerKey: 1}).Final()
+		view := workloads.View{Free: []workloads.Client{{}}, Rand: rand.New(rand.NewPCG(1, 1))}
+		read := final.Next(view).Input
+		require.Contains(t, read.Key+string(read.Value), "k7", w.Name)
+		final.Done(history.Op{In: read, Outcome: history.Failed})
+		require.Equal(t, workloads.Pending, final.Next(view).Status, w.Name)
+	}
 }

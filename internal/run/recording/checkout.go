@@ -65,7 +65,7 @@ func (l locator) find(path string, accept func(string) bool) (_ move, found bool
 	return beside, isBeside
 }
 
-// search looks for the recorded path in each of the folders.
+// search looks for the recorded path in each of the folders, and returns the first match.
 func (l locator) search(folders []string, path string, accept func(string) bool) (_ move, found bool) {
 	origins := ancestors(filepath.Dir(l.original(path)))
 	slices.Reverse(origins)
@@ -75,11 +75,19 @@ func (l locator) search(folders []string, path string, accept func(string) bool)
 	for _, to := range folders {
 		for _, from := range origins {
 			if rest, err := filepath.Rel(from, l.original(path)); err == nil && accept(filepath.Join(to, rest)) {
-				return move{from, to}, true
+				return widen(move{from, to}), true
 			}
 		}
 	}
 	return move{}, false
+}
+
+// widen returns the move of the whole checkout: if /ci/kv/test is now /src/test, then /ci/kv is /src.
+func widen(m move) move {
+	for !isRoot(m.from) && filepath.Base(m.from) == filepath.Base(m.to) && len(checkoutFolders(m.to)) > 1 {
+		m = move{filepath.Dir(m.from), filepath.Dir(m.to)}
+	}
+	return m
 }
 
 // apply returns the place of the recorded path after the move. A path outside the moved folder stays, such as that of

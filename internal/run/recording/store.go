@@ -80,8 +80,7 @@ func (r *Run) describesStore(path string) bool {
 	return err != nil || strings.HasPrefix(r.Test.Name, sys.Name+"-")
 }
 
-// relocate finds the files. The first one that belonged to the run's checkout decides for all, so that a replay never
-// mixes two checkouts. If the user has named a description, only the current checkout counts.
+// relocate finds the files. If the user has named a description, only the current checkout counts.
 func (r *Run) relocate(files []storeFile, hasDescription bool) error {
 	l, err := r.newLocator()
 	if err != nil {
@@ -90,31 +89,39 @@ func (r *Run) relocate(files []storeFile, hasDescription bool) error {
 	if hasDescription {
 		l.aroundRun = nil
 	}
-	inCheckout := func(f storeFile) bool {
-		return f.path == r.Test.System || !filepath.IsAbs(f.path) || contains(l.oldWorkDir, f.path)
-	}
-	var m move
-	if i := slices.IndexFunc(files, inCheckout); i >= 0 {
-		first := files[i]
-		m, _ = l.find(first.path, first.accept)
-		path := l.apply(m, first.path)
-		if m == (move{}) && !filepath.IsAbs(path) && exists(path) {
-			return usage.Errorf("%s describes another store than this run's; name the description with %s", path, first.flag)
-		}
-		if filepath.IsAbs(path) && !contains(l.current[len(l.current)-1], path) && l.workDir != l.oldWorkDir {
-			r.Warning = fmt.Sprintf("The current folder lacks this run's store, so %s is used. To choose another, pass %s.",
-				path, first.flag)
-		}
-	}
-	for _, f := range files {
+	m := l.findCheckout(files, r.Test.System)
+	for i, f := range files {
 		path := l.apply(m, f.path)
-		if !exists(path) {
+		isElsewhere := filepath.IsAbs(path) && !contains(l.current[len(l.current)-1], path)
+		switch {
+		case !exists(path):
 			return usage.Errorf("this run needs %s, which is not there; go to the checkout that has it, or pass %s",
+				path, f.flag)
+		case m == move{} && !f.accept(path):
+			return usage.Errorf("%s belongs to another store than this run's; pass %s", path, f.flag)
+		case i == 0 && isElsewhere && l.workDir != l.oldWorkDir:
+			r.Warning = fmt.Sprintf("This uses %s, which is outside the current checkout. To choose another, pass %s.",
 				path, f.flag)
 		}
 		f.use(path)
 	}
 	return nil
+}
+
+// findCheckout returns the move of the first file that belonged to the run's checkout. It holds for all files, so that
+// a replay never mixes two checkouts.
+func (l locator) findCheckout(files []storeFile, description string) (m move) {
+	for _, f := range files {
+		wasInside := !filepath.IsAbs(f.path) || contains(l.oldWorkDir, f.path)
+		if !wasInside && f.path != description {
+			continue
+		}
+		m, _ = l.find(f.path, f.accept)
+		if wasInside || m.from != m.to { // otherwise the checkouts may share the description
+			break
+		}
+	}
+	return m
 }
 
 var (

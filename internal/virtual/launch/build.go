@@ -126,12 +126,11 @@ func readJSON[T any](path string) (T, error) {
 // buildCached starts from the previous executable of the same package, which it keeps in the user's cache directory.
 // Only Go decides whether that file is still good, and a failure of the cache only costs time.
 func buildCached(ctx context.Context, t overlay.Target) error {
-	cache, err1 := os.UserCacheDir()
-	dir, err2 := filepath.Abs(t.Dir)
-	if err1 != nil || err2 != nil {
+	cache, err := os.UserCacheDir()
+	if err != nil {
 		return overlay.Build(ctx, t)
 	}
-	key := sha256.Sum256([]byte(dir + "\x00" + t.Package))
+	key := sha256.Sum256([]byte(filepath.Base(t.Output) + "\x00" + t.Package)) // one entry for all checkouts
 	cached := filepath.Join(cache, "senkei", "simulation", hex.EncodeToString(key[:8]))
 	if binaries.LinkOrCopy(cached, t.Output) != nil {
 		_ = os.Remove(t.Output) // it may be half a copy

@@ -1,0 +1,136 @@
+package recording
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/harness"
+	"senkei/internal/run/runsetup"
+	"senkei/internal/run/systems"
+)
+
+const description = `system: %s
+promise: {consistency: linearizable}
+ports: {http: 0}
+processes: {kv: {package: ., args: ['{{.Listen "http"}}']}}
+ready: [{tcp: http}]
+objects:
+  register:
+    read: {http: "GET /{{.Key}}", answers: [{status: 200, is: ok, value: .}, {status: 404, is: absent}]}
+    write: {http: "PUT /{{.Key}}", body: "{{.Value}}", answers: [{status: 200, is: ok}]}
+`
+
+// tree makes a folder with the checkouts "old" and "new" of one store, the checkout "unbuilt" without its executable,
+// another store, and an empty folder. It returns a function that gives the absolute form of a path in that folder.
+func tree(t *testing.T) func(string) string {
+	root, err := filepath.EvalSymlinks(t.TempDir())
+	require.NoError(t, err)
+	in := func(path string) string { return filepath.Join(root, path) }
+	write := func(path, text string) {
+		require.NoError(t, os.MkdirAll(filepath.Dir(in(path)), 0o755))
+		require.NoError(t, os.WriteFile(in(path), []byte(text), 0o644))
+	}
+	for folder, store := range map[string]string{"old": "kv", "new": "kv", "unbuilt": "kv", "other": "queue"} {
+		write(folder+"/.git", "")
+		write(folder+"/test/system.yaml", fmt.Sprintf(description, store))
+	}
+	for _, path := range []string{"old/bin/kv", "new/bin/kv", "other/bin/kv", "usr/bin/kv", "new/node.py", "empty/.git"} {
+		write(path, "")
+	}
+	_, err = systems.Find(in("old/test/system.yaml"))
+	require.NoError(t, err)
+	return in
+}
+
+func saveRun(t *testing.T, dir string, test harness.Test) string {
+	require.NoError(t, os.MkdirAll(dir, 0o755))
+	test.Name = "kv-register"
+	require.NoError(t, harness.Dir(dir).WriteTest(test))
+	return dir
+}
+
+func TestARunFindsItsStoreInTheCurrentCheckout(t *testing.T) {
+	in := tree(t)
+	recordings := map[string]harness.Test{
+		"relative":     {WorkDir: in("old"), System: "test/system.yaml", Binaries: []string{"kv=bin/kv"}},
+		"absolute":     {WorkDir: in("old"), System: in("old/test/system.yaml"), Binaries: []string{"kv=" + in("old/bin/kv")}},
+		"subfolder":    {WorkDir: in("old/test"), System: "system.yaml", Binaries: []string{"kv=../bin/kv"}},
+		"gone":         {WorkDir: in("ci"), System: in("ci/test/system.yaml"), Binaries: []string{"kv=bin/kv"}},
+		"old relative": {System: "test/system.yaml", Binaries: []string{"kv=bin/kv"}},
+		"old absolute": {System: in("old/test/system.yaml"), Binaries: []string{"kv=" + in("old/bin/kv")}},
+	}
+	for _, c := range []struct {
+		workDir, run, want string
+		warns              bool
+	}{
+		{"new", "new", "new", false},
+		{"new", "old", "new", false},
+		{"new", "empty", "new", false},
+		{"new/bin", "old", "new", false},
+		{"new/test", "old", "new", false},
+		{"old", "new", "old", false},
+		{".", "new", "new", false},
+		{"empty", "new", "new", true},
+		{"other", "new", "new", true},
+	} {
+		t.Chdir(in(c.workDir))
+		for name, test := range recordings {
+			r, err := Open(saveRun(t, in(c.run+"/store/run"), test), runsetup.Options{})
+			require.NoError(t, err, "%s %v", name, c)
+			require.Equal(t, in(c.want+"/test/system.yaml"), absolute(r.Setup.System), "%s %v", name, c)
+			require.Equal(t, in(c.want+"/bin/kv"), absolute(strings.TrimPrefix(r.Setup.Binaries[0], "kv=")), "%s %v", name, c)
+			require.Equal(t, c.warns, r.Warning != "", "%s %v", name, c)
+		}
+	}
+}
+
+func TestAMissingFileNamesItsFlag(t *testing.T) {
+	in := tree(t)
+	run := saveRun(t, in("empty/run"), harness.Test{WorkDir: in("ci"), System: "test/system.yaml", Binaries: []string{"kv=bin/kv"}})
+	given := runsetup.Options{Test: harness.Test{System: in("new/test/system.yaml"), Binaries: []string{"kv=" + in("usr/bin/kv")}}}
+	for workDir, flag := range map[string]string{"empty": "--system", "other": "--system", "unbuilt": "--binary kv="} {
+		t.Chdir(in(workDir))
+		_, err := Open(run, runsetup.Options{})
+		require.ErrorContains(t, err, flag)
+		r, err := Open(run, given)
+		require.NoError(t, err)
+		require.Equal(t, given.Test, r.Setup.Test)
+	}
+}
+
+func TestAnInstalledProgramStaysWhereItIs(t *testing.T) {
+	in := tree(t)
+	t.Chdir(in("new"))
+	for _, system := range []string{"etcd", "test/system.yaml"} {
+		test := harness.Test{WorkDir: in("old"), System: system, Binaries: []string{"kv=" + in("usr/bin/kv")}}
+		r, err := Open(saveRun(t, "run", test), runsetup.Options{})
+		require.NoError(t, err)
+		require.Equal(t, test.Binaries, r.Setup.Binaries)
+	}
+}
+
+func TestAPlanFindsTheProgramOfItsNodes(t *testing.T) {
+	in := tree(t)
+	t.Chdir(in("empty"))
+	r := Run{Dir: harness.Dir(in("new/store/run"))}
+	command, err := r.NodeCommand("python3 node.py --loss 0.5")
+	require.NoError(t, err)
+	require.Equal(t, `python3 "`+in("new/node.py")+`" --loss 0.5`, command)
+	_, err = r.NodeCommand("python3 gone.py")
+	require.ErrorContains(t, err, "--node")
+}
+
+func TestAProgramMovesWithoutASharedDescription(t *testing.T) {
+	in := tree(t)
+	t.Chdir(in("other"))
+	test := harness.Test{WorkDir: in("old"), System: in("unbuilt/test/system.yaml"), Binaries: []string{"kv=bin/kv"}}
+	r, err := Open(saveRun(t, "run", test), runsetup.Options{})
+	require.NoError(t, err)
+	require.Equal(t, test.System, r.Setup.System)
+	require.Equal(t, []string{"kv=" + filepath.FromSlash("./bin/kv")}, r.Setup.Binaries)
+}

@@ -1,0 +1,23 @@
+package reproducer
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/harness"
+	"senkei/harness/simulation"
+	"senkei/internal/run/recording"
+)
+
+func TestShrinkingStartsNoRunThatItCannotConfirm(t *testing.T) {
+	r := Replayer{original: &recording.Run{}, violated: []string{"durability"}, options: Options{Progress: func(string) {}}}
+	r.Recorded.Test.Time = harness.Duration(20 * time.Second)
+	r.Recorded.Violation.At = 20 * time.Second
+	r.Recorded.Operations = []simulation.Operation{{Client: 0}, {Client: 1}}
+	s, err := r.Shrink(t.Context(), 45*time.Second, 0)
+	require.NoError(t, err)
+	require.Zero(t, s.Runs)
+	require.Contains(t, s.ExplainNone(), "The time is too short")
+}

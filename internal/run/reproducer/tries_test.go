@@ -1,0 +1,34 @@
+package reproducer
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+)
+
+func TestTriesPassOnlyIfOneWasValidAndNoneInvalid(t *testing.T) {
+	try := func(property string, s checker.Status) Try {
+		return newTry("", checker.Merge("run", checker.Verdict{Property: property, Status: s}), []string{"durability"})
+	}
+	valid, unknown := try("durability", checker.Valid), try("durability", checker.Unknown)
+	same, other := try("durability", checker.Invalid), try("crashes", checker.Invalid)
+	for _, c := range []struct {
+		tries       []Try
+		interrupted bool
+		want        checker.Status
+		says        string
+	}{
+		{[]Try{valid, unknown}, false, checker.Valid, "in 0 of 2 tries. 1 stayed undecided."},
+		{[]Try{unknown}, false, checker.Unknown, "no try was valid"},
+		{[]Try{valid, same}, false, checker.Invalid, "came back in 1 of 2"},
+		{[]Try{valid, other}, false, checker.Invalid, "in 0 of 2 tries. 1 found another violation."},
+		{[]Try{valid}, true, checker.Unknown, "interrupted"},
+		{[]Try{same}, true, checker.Invalid, "interrupted"},
+	} {
+		all := Tries{Tries: c.tries, Interrupted: c.interrupted, hadViolation: true}
+		require.Equal(t, c.want, all.Status(), c.says)
+		require.Contains(t, all.String(), c.says)
+	}
+}
