@@ -26,7 +26,7 @@ func nodesStayUp(r Recorded) (checker.Property, error) {
 	if len(record.Exits) == 0 && len(record.Down) == 0 {
 		return nil, nil
 	}
-	return asProperty(metadataProperty{"nodes stay up", func() checker.Verdict {
+	return asProperty(metadataProperty{"node recovery", func() checker.Verdict {
 		v := record.NodesVerdict(r.doubtAboutStarts())
 		if v.Kind == recovery.NoRestart && len(record.Exits) == 0 { // an exit quotes the log by itself
 			for _, line := range nodelog.LastLines(r.Dir.files(), []history.NodeID{record.Down[0].Node}) {

@@ -120,7 +120,11 @@ func (r *run) tryStarts(ctx context.Context, killer cluster.Killer, trials []*st
 	if err := r.drive(ctx, phaseRestarting, r.cluster.Now()+suspectUptimeMin, allFailed); err != nil {
 		return err
 	}
+	peerReturned := slices.ContainsFunc(trials, isUp)
 	for _, t := range trials {
+		if peerReturned { // t may have been waiting for it
+			t.failingSince, t.runningSince = began, began
+		}
 		r.updateTrial(t)
 	}
 	return nil
