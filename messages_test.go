@@ -15,13 +15,12 @@ import (
 // mayReadText lists the functions that may compare or search a message, with the reason. A key is a file, or a
 // file and a function.
 var mayReadText = map[string]string{
-	"internal/check/violation/stored_texts.go":     "files that record no targets",
-	"harness/report/verdict.go: IsDesignFinding":   "results that record no kinds",
-	"harness/cluster/system.go: Marked":            "a caller's own sentinel errors",
-	"harness/report/svg.go: isSignificant":         "which lines of a stored trace a picture leaves out",
-	"harness/report/trace.go: familyOf":            "the kinds of messages in a stored trace",
-	"harness/problems.go: summarizeExits":          "which of a run's stored problems an explanation quotes",
-	"cmd/senkei/campaign_results.go: printFailure": "a command line",
+	"internal/check/violation/stored_texts.go":   "files that record no targets",
+	"harness/report/verdict.go: IsDesignFinding": "results that record no kinds",
+	"harness/cluster/system.go: Marked":          "a caller's own sentinel errors",
+	"harness/report/svg.go: isSignificant":       "which lines of a stored trace a picture leaves out",
+	"harness/report/trace.go: familyOf":          "the kinds of messages in a stored trace",
+	"harness/problems.go: summarizeExits":        "which of a run's stored problems an explanation quotes",
 
 	// These compare two texts from the same source, which a rewording changes alike.
 	"checker/keys.go: BrokenKeys":                     "finds the parts that belong to the same check",

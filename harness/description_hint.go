@@ -7,7 +7,7 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
-	"senkei/internal/base/textfmt"
+	"senkei/internal/base/cmdline"
 )
 
 // descriptionHint returns a note that advises checking the user's description, or nothing. A mistake in a description
@@ -17,8 +17,8 @@ func (t Test) descriptionHint(v checker.Verdict, faults []history.Span) []string
 	if !isFile || t.Promise == "" || !isViolatedWithoutFaults(v, faults) {
 		return nil
 	}
-	return []string{fmt.Sprintf("No fault was needed for this, so the description may be wrong. To test it, run: "+
-		"senkei system check %s", textfmt.ShellQuote(t.System))}
+	return []string{fmt.Sprintf("No fault was needed for this, so the description may be wrong. To test it, run: %s",
+		cmdline.Senkei("system check", t.System))}
 }
 
 // isViolatedWithoutFaults reports whether v, or a part of it, blames an operation that ended before all faults.

@@ -10,6 +10,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/internal/rundir"
+	"senkei/internal/base/cmdline"
 	"senkei/nemesis"
 )
 
@@ -78,8 +79,8 @@ func (d Dir) ReadResult() (Result, error) {
 		err = fmt.Errorf("%s: it holds no verdict", d.files().Result())
 	}
 	if err != nil {
-		return Result{}, fmt.Errorf("this is not the result of a run: %w; write it again with `senkei check %s`",
-			err, d)
+		return Result{}, fmt.Errorf("this is not the result of a run: %w; write it again with `%s`",
+			err, cmdline.Senkei("check", d))
 	}
 	return r, nil
 }

@@ -13,6 +13,7 @@ import (
 	"senkei/harness/internal/nodelog"
 	"senkei/harness/report"
 	"senkei/history"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/judge"
@@ -103,7 +104,7 @@ func (j *runJudge) drawReport(w io.Writer, h *judge.History, r Result) error {
 func buildReport(dir Dir, t Test, h *judge.History, r Result) report.Report {
 	var attached []string
 	if plan := dir.planPath(); t.Runtime == Simulated && plan != "" {
-		t.Replay = "senkei replay " + textfmt.ShellQuote(plan)
+		t.Replay = cmdline.Senkei("replay", plan).String()
 		if text, err := os.ReadFile(plan); err == nil && len(text) <= quotedMax {
 			t.Files = map[string]string{plan: string(text)}
 		} else {

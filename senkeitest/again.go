@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
-	"strings"
 
 	"senkei/checker"
 	"senkei/checker/isolation"
 	"senkei/checker/model"
 	"senkei/checker/specs"
 	"senkei/history"
-	"senkei/internal/base/textfmt"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/check/judge"
 )
 
@@ -19,12 +18,12 @@ import (
 // offers a "senkei check" command only if that command can check the same property.
 func howToCheckAgain(p checker.Property, h *judge.History, path string) string {
 	const function = "senkeitest.CheckFile"
-	command := function + ", or senkei check " + textfmt.ShellQuote(path)
+	command := cmdline.Senkei("check", path)
 	if level, ok := isolation.LevelOf(p); ok {
-		return command + " --level " + string(level)
+		return function + ", or " + command.Flag("level", string(level)).String()
 	}
 	if id, ok := builtinModelID(p, h); ok {
-		return command + " --model " + id + initialFlags(checker.InitialOf(p), h.Keys())
+		return function + ", or " + withInitial(command.Flag("model", id), checker.InitialOf(p), h.Keys()).String()
 	}
 	return function
 }
@@ -67,18 +66,17 @@ func builtinModelID(p checker.Property, h *judge.History) (string, bool) {
 	return spec.ID, true
 }
 
-// initialFlags returns the --initial flags that tell "senkei check" each key's starting value. A history file
-// does not record those values. Each flag is preceded by a space.
-func initialFlags(initial history.Initial, usedKeys []string) string {
-	var b strings.Builder
+// withInitial adds the --initial flags that tell "senkei check" each key's starting value. A history file
+// does not record those values.
+func withInitial(c cmdline.Command, initial history.Initial, usedKeys []string) cmdline.Command {
 	if initial.Every != history.Absent {
-		b.WriteString(" --initial " + textfmt.ShellQuote(string(initial.Every)))
+		c = c.Flag("initial", string(initial.Every))
 	}
 	// The command rejects a key that the history does not have.
 	for _, key := range slices.Compact(slices.Sorted(slices.Values(usedKeys))) {
 		if value, ok := initial.Keys[key]; ok {
-			b.WriteString(" --initial " + textfmt.ShellQuote(key+"="+string(cmp.Or(value, "null"))))
+			c = c.Flag("initial", key+"="+string(cmp.Or(value, "null")))
 		}
 	}
-	return b.String()
+	return c
 }

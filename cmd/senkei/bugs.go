@@ -11,6 +11,7 @@ import (
 
 	"senkei/harness/catalogue"
 	"senkei/harness/simulation"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/binaries"
 	"senkei/node/bugs"
@@ -66,7 +67,7 @@ func bugsShowCommand() *cobra.Command {
 			for _, sentence := range simulation.Story(plan.Plan) {
 				fmt.Fprintf(out, "  %s\n", sentence)
 			}
-			fmt.Fprintf(out, "\nReproduce: senkei replay node/bugs/%s.json --bug %s\n", bug.Name, bug.Name)
+			fmt.Fprintf(out, "\nReproduce: %s\n", replayBugCommand(bug.Name))
 			return nil
 		},
 	}
@@ -84,4 +85,9 @@ func selectBugs(names []string) ([]bugs.Bug, error) {
 		}
 	}
 	return slices.DeleteFunc(all, func(b bugs.Bug) bool { return !slices.Contains(names, b.Name) }), nil
+}
+
+// replayBugCommand returns the command that shows a known bug, in the root of the repository.
+func replayBugCommand(name string) cmdline.Command {
+	return cmdline.Senkei("replay", "node/bugs/"+name+".json").Flag("bug", name)
 }

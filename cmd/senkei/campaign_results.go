@@ -12,12 +12,12 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/campaign"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/campaignrunner"
 	"senkei/internal/batch/tally"
 	"senkei/internal/run/binaries"
-	"senkei/internal/virtual/search"
 	"senkei/node/bugs"
 	"senkei/node/marks"
 )
@@ -178,12 +178,8 @@ func printGroup(out io.Writer, g campaign.Remembered, compared bool) {
 // is the directory in which the failed run was saved, or "" if it was not saved.
 func printFailure(out io.Writer, text, replay, savedDir string) {
 	printLine(out, "  %s", text)
-	// If a simulation was saved, the description that we just printed is of the run in its failure.json. The
-	// command must reproduce that same run, so replace it with one that replays the file.
-	if plan := filepath.Join(savedDir, "failure.json"); savedDir != "" && search.IsRun(savedDir) {
-		replay = "senkei replay " + textfmt.ShellQuote(savedDir)
-	} else if savedDir != "" && !strings.HasPrefix(replay, "senkei run") {
-		replay = "senkei replay " + textfmt.ShellQuote(plan)
+	if savedDir != "" { // the text describes the saved run, which may have been shrunk
+		replay = cmdline.Senkei("replay", savedDir).String()
 	}
 	if replay != "" {
 		printLine(asCode(out), "  Reproduce: %s", replay)

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/harness/cluster/owner"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/cleanup"
 )
@@ -58,10 +59,10 @@ func printSparedRuns(out io.Writer, spared []owner.Spared) {
 	for _, s := range spared {
 		printLine(out, "Left alone: run %s: %v", s.Run, s.Why)
 		if !errors.Is(s.Why, owner.ErrRuns) {
-			doubtful = append(doubtful, textfmt.ShellQuote(s.Run))
+			doubtful = append(doubtful, s.Run)
 		}
 	}
 	if len(doubtful) > 0 {
-		printLine(out, "To remove them anyway, if you no longer need them: senkei heal %s", strings.Join(doubtful, " "))
+		printLine(out, "To remove them anyway, if you no longer need them: %s", cmdline.Senkei("heal").Args(doubtful...))
 	}
 }

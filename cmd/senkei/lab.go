@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/labrunner"
@@ -54,8 +55,8 @@ func labStartCommand() *cobra.Command {
 				return usage.Wrap(err)
 			}
 			sheet, err := w.Sheet()
-			fmt.Fprintf(cmd.OutOrStdout(), "%s\nTo judge your code, run `senkei lab check %s`. "+
-				"There are three hints: `senkei lab hint %s 1`.\n", sheet, args[1], args[1])
+			fmt.Fprintf(cmd.OutOrStdout(), "%s\nTo judge your code, run `%s`. There are three hints: `%s`.\n",
+				sheet, cmdline.Senkei("lab check", args[1]), cmdline.Senkei("lab hint", args[1], 1))
 			return err
 		},
 	}
@@ -221,7 +222,7 @@ func runLabClusters(cmd *cobra.Command, w labs.Work, seeds string, nodes bool) e
 	}
 	fmt.Fprintf(out, "\nVALID: your code follows every rule of the lab, and its clusters survived. "+
 		"(Coverage marks that you left out are never reached.)\n"+
-		"Compare with the real code: senkei lab solve %s\n", w.Dir)
+		"Compare with the real code: %s\n", cmdline.Senkei("lab solve", w.Dir))
 	return nil
 }
 
@@ -233,6 +234,6 @@ func shrinkLabFailure(out io.Writer, w labs.Work, solution labrunner.Solution, f
 	if err != nil && !errors.As(err, new(exitStatus)) {
 		return err
 	}
-	fmt.Fprintf(out, "\nWatch it with your own code: cd %s && bin/senkei play %s\n", w.Dir, smaller)
+	fmt.Fprintf(out, "\nWatch it with your own code: cd %s && bin/%s\n", textfmt.ShellQuote(w.Dir), cmdline.Senkei("play", smaller))
 	return nil
 }

@@ -19,6 +19,7 @@ import (
 	"senkei/checker/isolation"
 	"senkei/harness"
 	"senkei/history"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/maelstrom"
@@ -298,7 +299,7 @@ func strongestLevel(names []string) (isolation.Level, error) {
 // commandLine returns the shell command that repeats this run, including its seed. args holds the arguments
 // of the node program.
 func (f *maelstromFlags) commandLine(cmd *cobra.Command, args []string) string {
-	words := []string{"senkei", "maelstrom", "test"}
+	var words []string
 	cmd.Flags().Visit(func(flag *pflag.Flag) {
 		list, isList := flag.Value.(pflag.SliceValue)
 		switch {
@@ -315,8 +316,5 @@ func (f *maelstromFlags) commandLine(cmd *cobra.Command, args []string) string {
 	if len(args) > 0 {
 		words = append(append(words, "--"), args...)
 	}
-	for i, word := range words {
-		words[i] = textfmt.ShellQuote(word)
-	}
-	return strings.Join(words, " ")
+	return cmdline.Senkei("maelstrom test").Args(words...).String()
 }

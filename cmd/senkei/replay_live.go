@@ -37,13 +37,14 @@ func (f *replayFlags) replayLive(cmd *cobra.Command, run *recording.Run) error {
 		return err
 	}
 	fmt.Fprintln(f.out, tries)
+	status := tries.Verdict().Status
 	if f.json {
 		err = harness.EncodeJSON(asCode(cmd.OutOrStdout()), struct {
 			Verdict checker.Status `json:"verdict"`
 			reproducer.Tries
-		}{tries.Status(), tries})
+		}{status, tries})
 	}
-	return cmp.Or(err, exitWith(tries.Status().ExitCode()))
+	return cmp.Or(err, exitWith(status.ExitCode()))
 }
 
 func (f *replayFlags) shrinkLive(ctx context.Context, stdout io.Writer, run *recording.Run) error {

@@ -58,7 +58,7 @@ func (f *replayFlags) loadFailure(run *recording.Run) (simulation.Failure, workl
 		p, err := simulation.MakePlan(seed, profile, w)
 		return simulation.Failure{
 			Plan: p, Bug: f.Bug, Node: f.userNode.command,
-			Replay: sweep.ReplayCommand(what, f.Simulation) + f.rulesArg() + f.userNode.args(),
+			Replay: f.withNodeFlags(sweep.ReplayCommand(what, f.Simulation)).String(),
 		}, w, err
 	}
 	failure, err := usage.ReadFile(what, "a failure.json or a seed", simulation.ReadFailure)
@@ -68,8 +68,7 @@ func (f *replayFlags) loadFailure(run *recording.Run) (simulation.Failure, workl
 	if f.Bug != "" {
 		failure.Bug = f.Bug
 	}
-	failure.Replay = sweep.ReplayCommand(what, campaign.Simulation{Bug: f.Bug, Blind: f.Blind}) + f.rulesArg() +
-		f.userNode.args()
+	failure.Replay = f.withNodeFlags(sweep.ReplayCommand(what, campaign.Simulation{Bug: f.Bug, Blind: f.Blind})).String()
 	if f.userNode.command == "" {
 		if failure.Node, err = run.NodeCommand(failure.Node); err != nil {
 			return failure, w, err

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"senkei/harness/catalogue"
-	"senkei/internal/base/textfmt"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
@@ -111,13 +111,13 @@ func (f *runFlags) applyBugDefaults(flags *pflag.FlagSet) error {
 // replayCommandLine returns the command that repeats this run. On real nodes, the same seed gives the same
 // fault schedule, but the operations interleave differently.
 func replayCommandLine(cmd *cobra.Command) string {
-	command := "senkei"
+	command := cmdline.Senkei("")
 	for _, word := range commandLine(cmd) {
 		if name, _, _ := strings.Cut(word, "="); !slices.Contains([]string{
 			"--store", "--json", "--discard", "--check-time", "--memory",
 		}, name) {
-			command += " " + textfmt.ShellQuote(word)
+			command = command.Args(word)
 		}
 	}
-	return command
+	return command.String()
 }

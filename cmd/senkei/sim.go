@@ -185,9 +185,9 @@ func (f *simFlags) replayInstructions(first sweep.SeedResult) string {
 	case f.System != "":
 		return cmdline.Senkei("sim").Flag("seeds", first.Seed).Args(f.Args()...).Args(f.virtualArgs...).String()
 	case f.corpus == "":
-		return sweep.ReplayCommand(fmt.Sprint(first.Seed), f.Simulation) + f.rulesArg()
+		return f.withNodeFlags(sweep.ReplayCommand(fmt.Sprint(first.Seed), f.Simulation)).String()
 	case first.Dir != "":
-		return sweep.ReplayCommand(filepath.Join(first.Dir, "failure.json"), campaign.Simulation{})
+		return sweep.ReplayCommand(filepath.Join(first.Dir, "failure.json"), campaign.Simulation{}).String()
 	default:
 		return "the same seeds with a larger --keep, and " + f.corpus + " as it was"
 	}
@@ -204,15 +204,6 @@ func (r rulesFlag) Set(text string) error {
 	classes, err := sim.ParseRuleClasses(text)
 	*r.classes |= classes
 	return err
-}
-
-// rulesArg returns the --rules flag for a replay command, such as " --rules safety". It returns "" if --rules
-// was not given.
-func (f *simFlags) rulesArg() string {
-	if f.rules == 0 {
-		return ""
-	}
-	return " --rules " + f.rules.String()
 }
 
 // options returns the options that all runs share.

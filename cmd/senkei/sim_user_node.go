@@ -15,7 +15,7 @@ import (
 
 	"senkei/harness/simulation"
 	"senkei/harness/simulation/trial"
-	"senkei/internal/base/textfmt"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/sweep"
 	"senkei/internal/batch/tally"
@@ -118,15 +118,18 @@ func (u *userNodeFlags) close() {
 	}
 }
 
-// args returns the --node and --nodes flags for a replay command, with a leading space.
-func (u *userNodeFlags) args() (text string) {
-	if u.command != "" {
-		text = " --node " + textfmt.ShellQuote(u.command)
+// withNodeFlags adds --rules, --node and --nodes to a command that repeats a plan.
+func (f *simFlags) withNodeFlags(c cmdline.Command) cmdline.Command {
+	if f.userNode.command != "" {
+		c = c.Flag("node", f.userNode.command)
 	}
-	if u.nodes > 0 {
-		text += fmt.Sprintf(" --nodes %d", u.nodes)
+	if f.userNode.nodes > 0 {
+		c = c.Flag("nodes", f.userNode.nodes)
 	}
-	return text
+	if f.rules != 0 {
+		c = c.Flag("rules", f.rules)
+	}
+	return c
 }
 
 // userNodeShrinkTime bounds the time spent shrinking a failure.
@@ -241,33 +244,31 @@ func (f *simFlags) reportUserNodeFailure(
 			Plan: failed.Plan, Outcome: failed.Outcome, Runs: shrunk.Runs, Stopped: simulation.Interrupted,
 		}
 	}
-	bySeed := fmt.Sprintf("Reproduce: senkei sim --seeds %d --profile %s --workload %s%s%s",
-		failed.Seed, f.Profile, f.Workload, f.userNode.args(), f.rulesArg())
+	bySeed := f.withNodeFlags(cmdline.Senkei("sim").Flag("seeds", failed.Seed).Flag("profile", f.Profile).Flag("workload", f.Workload))
 	if f.Blind {
-		bySeed += " --blind"
+		bySeed = bySeed.Flag("blind", true)
 	}
 	testCase := f.junitCase(all, trial.Tell(failed, shrunk))
 	testCase.Message = testCase.Details[0]
-	testCase.Details = append(testCase.Details, bySeed)
+	testCase.Details = append(testCase.Details, "Reproduce: "+bySeed.String())
 	recordJUnit(cmd.Context(), testCase)
 	for line := range strings.Lines(trial.Tell(failed, shrunk)) {
 		printLine(out, "%s", strings.TrimSuffix(line, "\n"))
 	}
 	if failed.Difference != nil || interrupted {
-		printLine(asCode(out), "%s", bySeed)
+		printLine(asCode(out), "Reproduce: %s", bySeed)
 		return nil
 	}
 	dir, err := f.config().Save(cmd.Context(), f.config().RunName(failed.Seed), shrunk.Plan, t.Workload)
 	switch {
 	case errors.Is(err, syscall.ENOSPC):
 		printLine(out, "The disk is full, so this run was not kept.")
-		printLine(asCode(out), "%s", bySeed)
+		printLine(asCode(out), "Reproduce: %s", bySeed)
 	case err != nil && !errors.Is(err, context.Canceled):
 		return err
 	default:
 		f.markLatest(cmd, dir)
-		printLine(asCode(out), "Reproduce: senkei replay %s",
-			textfmt.ShellQuote(filepath.Join(string(dir), "failure.json")))
+		printLine(asCode(out), "Reproduce: %s", cmdline.Senkei("replay", filepath.Join(string(dir), "failure.json")))
 		printReportPath(out, dir)
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/harness/systems/declared"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
@@ -119,7 +120,7 @@ func writeFirstDescription(cmd *cobra.Command, path string, f systemNewFlags) er
 	if err := output.WriteFile(path, func(w io.Writer) error { return scaffold.Write(w, in) }); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Wrote %s. Change the lines marked EDIT, then run: senkei system check %s\n",
-		textfmt.Escape(path), word)
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Wrote %s. Change the lines marked EDIT, then run: %s\n",
+		textfmt.Escape(path), cmdline.Senkei("system check", path))
 	return err
 }

@@ -14,6 +14,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/report"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
 )
 
@@ -59,7 +60,7 @@ directory. Most flags say how to read and judge a file.`,
 				return nil
 			}
 			if result.Report == "" {
-				return usage.Errorf("%s has no report; write one with `senkei check %s`", path, path)
+				return usage.Errorf("%s has no report; write one with `%s`", path, cmdline.Senkei("check", path))
 			}
 			opener := map[string][]string{
 				"darwin": {"open"}, "windows": {"rundll32", "url.dll,FileProtocolHandler"},
@@ -104,7 +105,7 @@ func (f *checkFlags) loadResult(cmd *cobra.Command, path string) (checkResult, h
 		if _, noRun := dir.ReadTest(); errors.Is(noRun, fs.ErrNotExist) {
 			return result, dir, usage.Errorf("there is no run in %s; start one with `senkei run`", dir)
 		}
-		return result, dir, usage.Errorf("%s has not been judged; do so with `senkei check %s`", dir, dir)
+		return result, dir, usage.Errorf("%s has not been judged; do so with `%s`", dir, cmdline.Senkei("check", dir))
 	}
 	if err != nil {
 		return result, dir, usage.Wrap(err)

@@ -8,6 +8,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/simulation"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/batch/seeds"
 	"senkei/node/bugs"
 	"senkei/node/bugs/chosen"
@@ -297,7 +298,7 @@ func (h *hunter) shrink(p simulation.Plan, w workloads.Workload) {
 		return
 	}
 	failure := simulation.NewFailure(small.Plan, small.Outcome, h.Bug, "")
-	failure.Replay = "senkei replay node/bugs/" + h.Bug + ".json"
+	failure.Replay = cmdline.Senkei("replay", "node/bugs/"+h.Bug+".json").String()
 	r := &h.result
 	r.Plan = &failure
 	r.New = true

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 )
 
@@ -166,7 +167,8 @@ func (s *Store) serveRun(w http.ResponseWriter, r *http.Request, run Run) {
 	if run.Result.Verdict == "" && !p.Going {
 		all := false
 		run.Result, all = s.countHistory(r.Context(), run)
-		p.Part, p.Judge = !all, "senkei check "+path.Join(s.root.Name(), run.Path)
+		p.Part = !all
+		p.Judge = cmdline.Senkei("check", path.Join(s.root.Name(), run.Path)).String()
 	}
 	files, err := s.Files(run)
 	if err != nil {

@@ -10,6 +10,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+
+	"senkei/internal/base/cmdline"
 )
 
 // Work is a student's working copy for one lab: a copy of the source tree, in which the student fills in the
@@ -37,7 +39,7 @@ func Open(dir string) (Work, error) {
 	}
 	text, err := os.ReadFile(filepath.Join(dir, workFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return Work{}, fmt.Errorf("%s is no working copy: `senkei lab start LAB %s` makes one", dir, dir)
+		return Work{}, fmt.Errorf("%s is no working copy: `%s` makes one", dir, cmdline.Senkei("lab start", "LAB", dir))
 	}
 	var name workInfo
 	if err == nil {

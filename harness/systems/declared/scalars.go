@@ -12,6 +12,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
 
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/grpc"
 )
 
@@ -48,7 +49,7 @@ func (p *position) setOrigin(origin string) {
 // where names the line for a message, as in "line 7".
 func (p position) where() string {
 	if p.origin != "" {
-		return fmt.Sprintf("line %d of senkei system show %s", p.line, p.origin)
+		return fmt.Sprintf("line %d of %s", p.line, cmdline.Senkei("system show", p.origin))
 	}
 	return fmt.Sprintf("line %d", p.line)
 }

@@ -60,7 +60,7 @@ func (r *Runner) runSweep(ctx context.Context, s campaign.Simulation, d *campaig
 		f := campaign.Finding{
 			Finder: failure.Class, Shape: campaign.NotShrunk, Place: s.Place(), Text: failure.Text,
 			Seeds:  []uint64{failure.Seed},
-			Replay: sweep.ReplayCommand(fmt.Sprint(failure.Seed), s),
+			Replay: sweep.ReplayCommand(fmt.Sprint(failure.Seed), s).String(),
 		}
 		times[failure.Class]++
 		dir := failure.Dir

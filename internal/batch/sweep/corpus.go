@@ -10,6 +10,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/simulation"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
 	"senkei/workloads"
 )
@@ -73,7 +74,7 @@ func (c Config) Learn(s *simulation.Survey) (before, added int, err error) {
 	for _, l := range all {
 		path := filepath.Join(c.Corpus, l.Name+".json")
 		failure := simulation.NewFailure(l.Plan, l.Outcome, "", c.Version)
-		failure.Replay = "senkei replay " + path
+		failure.Replay = cmdline.Senkei("replay", path).String()
 		// Write compact JSON: a plan has hundreds of operations and is not meant to be read.
 		if err := harness.WriteFile(path, func(w io.Writer) error {
 			return json.NewEncoder(w).Encode(failure)

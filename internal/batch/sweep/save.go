@@ -14,6 +14,7 @@ import (
 	"senkei/harness/cluster/sim"
 	"senkei/harness/simulation"
 	"senkei/harness/simulation/record"
+	"senkei/internal/base/cmdline"
 	"senkei/workloads"
 )
 
@@ -60,7 +61,7 @@ func (c Config) Save(ctx context.Context, name string, p simulation.Plan, w work
 		return dir, err
 	}
 	path := filepath.Join(string(dir), "failure.json")
-	failure.Replay = "senkei replay " + path
+	failure.Replay = cmdline.Senkei("replay", path).String()
 	run.Record.Test.Name = "sim-" + filepath.Base(string(dir))
 	run.Record.Test.Bug = c.Bug
 	run.Record.Test.Replay = failure.Replay

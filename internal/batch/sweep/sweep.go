@@ -7,11 +7,9 @@
 package sweep
 
 import (
-	"strings"
-
 	"senkei/harness/campaign"
 	"senkei/harness/simulation"
-	"senkei/internal/base/textfmt"
+	"senkei/internal/base/cmdline"
 )
 
 // Config holds the settings that all runs of a sweep share. Its Profile and Workload fields must hold known
@@ -34,15 +32,11 @@ type Range struct{ First, Last uint64 }
 func (r Range) Count() int { return int(r.Last-r.First) + 1 }
 
 // ReplayCommand returns the command that replays a seed or a file.
-func ReplayCommand(seedOrFile string, s campaign.Simulation) string {
+func ReplayCommand(seedOrFile string, s campaign.Simulation) cmdline.Command {
 	if s.System != "" {
-		words := []string{"senkei sim --seeds", seedOrFile}
-		for _, arg := range s.Args() {
-			words = append(words, textfmt.ShellQuote(arg))
-		}
-		return strings.Join(words, " ")
+		return cmdline.Senkei("sim").Flag("seeds", seedOrFile).Args(s.Args()...)
 	}
-	return strings.Join(append([]string{"senkei replay", seedOrFile}, s.Args()...), " ")
+	return cmdline.Senkei("replay", seedOrFile).Args(s.Args()...)
 }
 
 // Shrunk is the output of "senkei shrink --json".

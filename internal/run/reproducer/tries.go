@@ -8,6 +8,7 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/batch/tally"
 )
 
 // Try is the outcome of one replay. Its JSON is part of the output of "senkei replay --json".
@@ -17,12 +18,14 @@ type Try struct {
 	Reason string         `json:"reason,omitempty"`
 	// CameBack is set if the try violated a property that the original run did.
 	CameBack bool `json:"came_back"`
+
+	outcome tally.Outcome
 }
 
 func newTry(dir harness.Dir, v checker.Verdict, violatedBefore []string) Try {
-	try := Try{Dir: dir, Status: v.Status, Reason: v.Summary}
+	try := Try{Dir: dir, Status: v.Status, Reason: v.Summary, outcome: tally.OutcomeOf(v)}
 	if v.Status == checker.Unknown {
-		try.Reason = v.Reason
+		try.Reason = tally.Reason(v)
 	}
 	try.CameBack = slices.ContainsFunc(violations(v), func(name string) bool { return slices.Contains(violatedBefore, name) })
 	return try
@@ -71,15 +74,16 @@ type Tries struct {
 	hadViolation bool // the original run did
 }
 
-// Status is Invalid if any try showed any violation. Otherwise it is Valid if all tries were made, and one was valid.
-func (all Tries) Status() checker.Status {
-	switch {
-	case all.count(checker.Invalid) > 0:
-		return checker.Invalid
-	case all.count(checker.Valid) > 0 && !all.Interrupted:
-		return checker.Valid
+// Verdict returns the verdict on all tries, by the rules of package tally.
+func (all Tries) Verdict() checker.Verdict {
+	var t tally.Tally
+	for _, try := range all.Tries {
+		t.Add("the replay", try.outcome)
 	}
-	return checker.Unknown
+	if all.Interrupted {
+		t.AddGap("the replay was interrupted")
+	}
+	return t.Verdict()
 }
 
 func (all Tries) count(s checker.Status) (n int) {
@@ -110,14 +114,8 @@ func (all Tries) String() string {
 	} else if others > 0 {
 		text += fmt.Sprintf(" %d found another violation.", others)
 	}
-	if undecided := all.count(checker.Unknown); undecided > 0 {
-		text += fmt.Sprintf(" %d stayed undecided.", undecided)
-	}
-	switch {
-	case all.Interrupted:
-		text += " The replay was interrupted."
-	case all.Status() == checker.Unknown:
-		text += "\nUNKNOWN: no try was valid, so nothing is proved either way"
+	if v := all.Verdict(); v.Status == checker.Unknown {
+		text += "\nUNKNOWN: " + v.Reason
 	}
 	return text
 }

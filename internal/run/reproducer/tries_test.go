@@ -8,7 +8,7 @@ import (
 	"senkei/checker"
 )
 
-func TestTriesPassOnlyIfOneWasValidAndNoneInvalid(t *testing.T) {
+func TestTriesTellTheViolationFromOthersAndFromDoubt(t *testing.T) {
 	try := func(property string, s checker.Status) Try {
 		return newTry("", checker.Merge("run", checker.Verdict{Property: property, Status: s}), []string{"durability"})
 	}
@@ -20,15 +20,16 @@ func TestTriesPassOnlyIfOneWasValidAndNoneInvalid(t *testing.T) {
 		want        checker.Status
 		says        string
 	}{
-		{[]Try{valid, unknown}, false, checker.Valid, "in 0 of 2 tries. 1 stayed undecided."},
-		{[]Try{unknown}, false, checker.Unknown, "no try was valid"},
+		{[]Try{valid, unknown}, false, checker.Unknown, "UNKNOWN"},
+		{[]Try{valid, valid}, false, checker.Valid, "in 0 of 2 tries."},
+		{[]Try{unknown}, false, checker.Unknown, "UNKNOWN"},
 		{[]Try{valid, same}, false, checker.Invalid, "came back in 1 of 2"},
 		{[]Try{valid, other}, false, checker.Invalid, "in 0 of 2 tries. 1 found another violation."},
 		{[]Try{valid}, true, checker.Unknown, "interrupted"},
-		{[]Try{same}, true, checker.Invalid, "interrupted"},
+		{[]Try{same}, true, checker.Invalid, "1 of 1"},
 	} {
 		all := Tries{Tries: c.tries, Interrupted: c.interrupted, hadViolation: true}
-		require.Equal(t, c.want, all.Status(), c.says)
+		require.Equal(t, c.want, all.Verdict().Status, c.says)
 		require.Contains(t, all.String(), c.says)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
@@ -107,7 +108,7 @@ func (l *Launcher) Run(
 	err := harness.Run(ctx, t, parts, dir)
 	observer.Finished(stopCounting())
 	if err != nil && began {
-		return fmt.Errorf("%w\nThe history so far is in %s; to judge it, run `senkei check %s`", err, dir, dir)
+		return fmt.Errorf("%w\nThe history so far is in %s; to judge it, run `%s`", err, dir, cmdline.Senkei("check", dir))
 	}
 	return err
 }

@@ -13,7 +13,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/owner"
-	"senkei/internal/base/textfmt"
+	"senkei/internal/base/cmdline"
 )
 
 // record says how to heal a fault that may be in force. Each record is one JSON file in the user's records directory.
@@ -174,8 +174,8 @@ func Heal(ctx context.Context, judge *owner.Judge, log func(string)) (healed int
 		case judge.Over && ctx.Err() == nil:
 			failure = errors.Join(fmt.Errorf("%w; it is now forgotten, so heal it by hand", failure), r.remove())
 		default:
-			failure = fmt.Errorf("%w; to try once more and then forget it, run `senkei heal %s`",
-				failure, textfmt.ShellQuote(r.Run))
+			failure = fmt.Errorf("%w; to try once more and then forget it, run `%s`",
+				failure, cmdline.Senkei("heal", r.Run))
 		}
 		if failure != nil {
 			err = errors.Join(err, fmt.Errorf("heal %s of run %s: %w", r.Fault, r.Run, failure))

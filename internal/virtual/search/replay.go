@@ -18,12 +18,6 @@ import (
 const ReplayDiffered = "A replay of this run differed, so it may not come back. The store depends on something that " +
 	"is not simulated, such as the order of a map whose keys are pointers. What was recorded did happen."
 
-// IsRun reports whether path is the directory of a simulated run of a Go store.
-func IsRun(path string) bool {
-	_, err := os.Stat(harness.Dir(path).Simulation())
-	return err == nil
-}
-
 // read returns the run in dir, without its result.
 func read(dir harness.Dir) (*Run, error) {
 	ended, err := dir.ReadTest()
