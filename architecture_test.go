@@ -127,6 +127,7 @@ var mayImport = map[string][]string{
 	"internal/check/runcheck":               {"history", "checker", "nemesis", "harness/cluster"},
 	"internal/run/fingerprint":              {"harness/campaign", "harness/cluster/docker", "harness/matrix", "harness/systems/declared", "internal/run/binaries", "internal/compose/composefile", "internal/compose/services", "internal/run/systems"},
 	"internal/dev/democheck":                {"checker", "history", "internal/check/violation"},
+	"internal/dev/agreement":                {},
 	"internal/dev/testrun":                  {},
 	"internal/virtual/abi":                  {},
 	"internal/virtual/overlay":              {"internal/virtual/abi"},

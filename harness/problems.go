@@ -70,6 +70,9 @@ func dedupeLines(text string, nodes []history.NodeID) string {
 	return strings.Join(lines, "\n")
 }
 
+// healthProperty names the check of Test.Problems.
+const healthProperty = "harness health"
+
 // runHadProblems is the kind of the verdict whose reason lists Test.Problems.
 const runHadProblems checker.Kind = "run-problems"
 
@@ -98,7 +101,8 @@ func (t Test) summarizeProblems() string {
 // problemNotes returns the run's problems, each statement on a line, unless the reason of its verdict v lists them
 // whole.
 func (t Test) problemNotes(v checker.Verdict) (notes []string) {
-	if v.Kind == checker.Interrupted || v.Kind == runHadProblems && len(t.allProblems()) <= reasonBytesMax {
+	isFromHealthCheck := len(v.Parts) > 0 && v.Parts[0].Property == healthProperty
+	if isFromHealthCheck && v.Kind != "" && len(t.allProblems()) <= reasonBytesMax {
 		return nil
 	}
 	for _, problem := range t.Problems {

@@ -114,7 +114,7 @@ func asProperty(s checker.Scanner) (checker.Property, error) { return checker.Sc
 // harnessHealth returns a property that is Valid if the run finished and Test.Problems is empty, and Unknown
 // if not.
 func harnessHealth(r Recorded) (checker.Property, error) {
-	return asProperty(metadataProperty{"harness health", func() checker.Verdict {
+	return asProperty(metadataProperty{healthProperty, func() checker.Verdict {
 		switch t := r.Test; {
 		case t.Ended.IsZero():
 			return checker.Verdict{
@@ -122,6 +122,8 @@ func harnessHealth(r Recorded) (checker.Property, error) {
 			}
 		case t.Interrupted && len(t.Problems) == 1:
 			return checker.Verdict{Kind: checker.Interrupted, Summary: checker.NothingProved, Reason: t.Problems[0]}
+		case len(t.Problems) > 0 && len(t.Problems) == len(t.DisksUnused):
+			return checker.Verdict{Kind: checker.ThinEvidence, Summary: checker.NothingProved, Reason: t.summarizeProblems()}
 		case len(t.Problems) > 0:
 			return checker.Verdict{
 				Kind: runHadProblems, Summary: checker.NothingProved, Reason: t.summarizeProblems(),

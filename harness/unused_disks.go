@@ -23,6 +23,7 @@ func (r *run) noteUnusedDisks() {
 		steps := slices.DeleteFunc(slices.Clone(applied), func(s nemesis.Step) bool { return s.Fault.Kind() != kind })
 		hitData := func(s nemesis.Step) bool { return mayHaveHitData(disks, s.Fault) }
 		if len(steps) > 0 && !slices.ContainsFunc(steps, hitData) {
+			r.test.DisksUnused = append(r.test.DisksUnused, kind)
 			r.noteProblem("the %s fault had no effect: the nodes never wrote to the files that it hit (%s). "+
 				"Make the store keep its data in {{.Data}}, or name its data folder with --compose-data", kind, steps[0].Fault)
 		}

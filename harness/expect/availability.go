@@ -55,11 +55,6 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 		e.Sentences = append(e.Sentences,
 			"No fault hit the leader. To test a failover, run longer, or use a schedule with `targets: leader`.")
 	}
-	if stalled > time.Second {
-		e.Sentences = append(e.Sentences,
-			fmt.Sprintf("This machine was overloaded: Senkei itself stood still for %s. These figures leave that time out.",
-				formatTime(stalled)))
-	}
 	v := checker.Verdict{Property: a.Name(), Status: checker.Valid, Evidence: e}
 	switch {
 	case e.Lost.Acknowledged > 0 && a.Voters:
@@ -73,6 +68,7 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 			formatDelay(e.Healthy.Silence), formatTime(e.Healthy.Since), termsFor(a.Roles.For(a.Nodes)).condition)
 	case a.ClientsEnd >= starvedRunMin && 100*e.Lost.Time > starvedPercent*a.ClientsEnd:
 		v.Status, v.Summary = checker.Unknown, checker.NothingProved
+		v.Kind = checker.ThinEvidence
 		v.Remedy = checker.MoreService
 		v.Reason = fmt.Sprintf("the faults let the store serve for only %s of %s",
 			formatTime(a.ClientsEnd-e.Lost.Time), formatTime(a.ClientsEnd))
@@ -82,6 +78,15 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 		if len(unmet) > 0 && (!a.OneFaultSuffices || len(unmet) == len(e.Hits)) {
 			v.Status, v.Summary, v.Reason = checker.Unknown, checker.NothingProved, strings.Join(unmet, "; ")
 			v.Kind = checker.ThinEvidence
+		}
+	}
+	if stalled > time.Second {
+		overload := fmt.Sprintf("This machine was overloaded: Senkei itself stood still for %s. "+
+			"The figures on availability leave that time out.", formatTime(stalled))
+		if v.Status == checker.Valid {
+			v.Reason = overload // a note of the result, which summaries of many runs repeat
+		} else {
+			e.Sentences = append(e.Sentences, overload)
 		}
 	}
 	return v

@@ -117,7 +117,7 @@ func TestHarnessStallIsNotDowntime(t *testing.T) {
 	p.Observations = append(p.Observations[:4], p.Observations[20:]...) // none from 2 s to 10 s
 	v := scan(p, ops)
 	require.Equal(t, checker.Valid, v.Status, v.Reason)
-	golden.Says(t, v.Because())
+	golden.Says(t, append(v.Because(), v.Reason))
 }
 
 func TestALateFaultLeavesEarlierOnesOfItsKindTested(t *testing.T) {

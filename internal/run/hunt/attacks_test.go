@@ -3,6 +3,7 @@ package hunt
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -34,6 +36,15 @@ func TestEverySceneIsAnAttackOnTheMainWorkload(t *testing.T) {
 		scenes = append(scenes, s.Name)
 	}
 	require.ElementsMatch(t, scenes, names(listAttacks([]workloads.Workload{workloads.Register()}, 3, false, nil)))
+}
+
+func TestACorrectStoreMustSurviveEveryAttack(t *testing.T) {
+	cluster := nemesis.Profile{Nodes: []history.NodeID{"n1", "n2", "n3"}, Kinds: nemesis.Kinds()}
+	schedule, err := nemesis.Script(rand.New(rand.NewPCG(1, 1)), cluster, names(newHunt().attacks)...)
+	require.NoError(t, err)
+	for _, step := range schedule {
+		require.True(t, nemesis.Survivable(step.Fault), "%s: %s", step.Scene, step.Fault)
+	}
 }
 
 func TestEveryAttackIsTriedBeforeOneThatNeedsNoLuckIsRepeated(t *testing.T) {

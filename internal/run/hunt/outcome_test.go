@@ -48,7 +48,7 @@ func TestAHuntIsValidOnlyAfterEveryFamily(t *testing.T) {
 
 func TestAnImpossibleFamilyIsAWarning(t *testing.T) {
 	h := newHunt()
-	h.ruleOut(&run{}, (*Attack).needsDisks, "needs root")
+	h.ruleOut((*Attack).needsDisks, "needs root")
 	o := endWith(h, passed, passed)
 	require.Equal(t, checker.Valid, o.Status)
 	require.Equal(t, []string{"Warning: a power cut is impossible here, and was not tested (needs root)."}, o.Warnings)
@@ -56,7 +56,7 @@ func TestAnImpossibleFamilyIsAWarning(t *testing.T) {
 
 func TestAMissingFamilyGoesAheadOfItsTurn(t *testing.T) {
 	h := newHunt()
-	h.ruleOut(&run{}, func(a *Attack) bool { return slices.Contains([]string{"stampede", "napper", "sleeper"}, a.Name) }, "")
+	h.ruleOut(func(a *Attack) bool { return slices.Contains([]string{"stampede", "napper", "sleeper"}, a.Name) }, "")
 	endWith(h, passed, passed, passed)
 	require.Equal(t, []string{"lottery"}, names(h.nextAttacks()))
 }

@@ -326,9 +326,9 @@ func (h *Hunt) recordReplay(dir harness.Dir) (harness.Test, error) {
 func (h *Hunt) ruleOutVariant(failed *run, why error) {
 	cause, nodes := shortLine(why.Error()), failed.attacks[0].Nodes
 	if nodes == h.Setup.NodeCount {
-		h.ruleOut(failed, (*Attack).needsDisks, "on Senkei's disks: "+cause)
+		h.ruleOut((*Attack).needsDisks, "on Senkei's disks: "+cause)
 	} else {
-		h.ruleOut(failed, func(a *Attack) bool { return a.Nodes == nodes }, "with a single node: "+cause)
+		h.ruleOut(func(a *Attack) bool { return a.Nodes == nodes }, "with a single node: "+cause)
 	}
 }
 
@@ -337,9 +337,9 @@ func shortLine(reason string) string {
 	return textfmt.Shorten(strings.Join(strings.Fields(reason), " "), causeRunesMax)
 }
 
-// ruleOut marks the attacks that match as impossible, unless they have been played. r is the run that showed it.
-func (h *Hunt) ruleOut(r *run, matches func(*Attack) bool, reason string) {
-	h.Progress(fmt.Sprintf("run %d: %s", r.number, reason))
+// ruleOut marks the attacks that match as impossible, unless they have been played.
+func (h *Hunt) ruleOut(matches func(*Attack) bool, reason string) {
+	h.Progress("some attacks are impossible: " + reason)
 	for _, a := range h.attacks {
 		if matches(a) && a.Status != Played && a.Status != Impossible {
 			a.Status, a.Reason = Impossible, reason
@@ -353,9 +353,9 @@ func (h *Hunt) record(r *run) {
 	if outcome == tally.Starved && r.stopped {
 		return
 	}
-	if outcome == tally.Starved && r.unproven && len(r.test.DiskCalls) == 0 {
+	if outcome == tally.Starved && hasUnusedDisks(r.test) {
 		// The disk faults hit nothing, which says nothing about the run's other attacks.
-		h.ruleOut(r, (*Attack).needsDisks, "the nodes write nothing to their data folder")
+		h.ruleOut((*Attack).needsDisks, unusedDisksReason)
 		r.tryAgain()
 		return
 	}
@@ -373,6 +373,11 @@ func (h *Hunt) record(r *run) {
 		h.learnCrashPoints(r)
 	}
 }
+
+const unusedDisksReason = "the nodes write nothing to their data folder"
+
+// hasUnusedDisks reports whether the recorded run t showed that no fault of a disk can affect the store.
+func hasUnusedDisks(t harness.Test) bool { return len(t.DisksUnused) > 0 && len(t.DiskCalls) == 0 }
 
 // learnCrashPoints adds the crash points for the disk calls of r, unless an earlier run on as many nodes has.
 func (h *Hunt) learnCrashPoints(r *run) {

@@ -70,6 +70,10 @@ func (h *Hunt) recordSeed(ctx context.Context, s *search.Search, r *search.Run) 
 	h.longestRun = max(h.longestRun, time.Since(r.Test.Started))
 	outcome := tally.OutcomeOf(r.Result.Checks)
 	recorded, err := r.Dir.ReadTest()
+	if outcome == tally.Starved && hasUnusedDisks(recorded) {
+		h.ruleOut((*Attack).needsDisks, unusedDisksReason)
+		return nil
+	}
 	for _, a := range h.attacks {
 		if a.Nodes == len(recorded.Nodes) && slices.Contains(recorded.Played, a.Name) {
 			a.record(outcome, true, r.Result.Checks)
