@@ -167,7 +167,8 @@ func (p WriteProbe) Verdict(doubt string) checker.Verdict {
 		return checker.Verdict{Status: checker.Valid}
 	case p.Succeeded:
 		return checker.Verdict{
-			Summary: checker.NothingProved, Reason: "no write succeeded before the final reads", Remedy: checker.MoreService,
+			Kind: checker.ThinEvidence, Summary: checker.NothingProved,
+			Reason: "no write succeeded before the final reads", Remedy: checker.MoreService,
 		}
 	case p.LastWrite == 0:
 		return checker.Verdict{

@@ -258,7 +258,8 @@ func (e *Evidence) DowngradeIfVacuous(p checker.Property, v checker.Verdict) che
 		evidence.observed = true // a user's own property may forbid a write, as that of a bounded queue does
 	}
 	if reason, remedy := evidence.Missing(model); reason != "" && v.Status != checker.Invalid {
-		namesCause := v.Status == checker.Unknown && v.Kind != "" && v.Kind != checker.Interrupted
+		isHarmless := v.Kind == checker.Interrupted || v.Kind == checker.ThinEvidence
+		namesCause := v.Status == checker.Unknown && v.Kind != "" && !isHarmless
 		if namesCause && remedy == checker.MoreService { // such as a node that exited
 			return v
 		}
