@@ -55,9 +55,10 @@ func saveVirtual(ctx context.Context, s *search.Search, r *search.Run, result *S
 }
 
 func virtualResult(r *search.Run) SeedResult {
-	result := SeedResult{Seed: r.Test.Seed, Notes: r.Result.Notes, Counts: simulation.Counts{
+	result := SeedResult{Seed: r.Test.Seed, Counts: simulation.Counts{
 		Operations: r.Result.Counts.Total(), OK: r.Result.Counts.OK, Leaders: r.Result.Leaders, Faults: r.Result.Faults,
 	}}
+	result.Notes = tally.Notes(r.Result.Checks, r.Result.Notes)
 	result.Hash, _ = strconv.ParseUint(r.Record.Digest, 16, 64) // a finished run has a digest
 	switch tally.OutcomeOf(r.Result.Checks) {
 	case tally.Passed:

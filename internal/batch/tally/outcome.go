@@ -73,3 +73,12 @@ func Reason(v checker.Verdict) string {
 	}
 	return textfmt.Shorten(v.Reason, reasonRunesMax)
 }
+
+// Notes returns the notes with which to add a run that has the verdict v: its own, and the reason if it starved. Such a
+// run may get no other mention.
+func Notes(v checker.Verdict, own []string) []string {
+	if OutcomeOf(v) != Starved {
+		return own
+	}
+	return append(slices.Clip(own), textfmt.Sentence(Reason(v)))
+}

@@ -31,7 +31,6 @@ type Attack struct {
 	calls   int            // how often the nodes made the crash point's call
 	kind    string         // set if the attack is one of the description's own kinds of fault
 	tries   int
-	starved int  // tries in which the store served too little
 	retried bool // a try did not count, so that the attack came again at once
 }
 
@@ -50,9 +49,6 @@ func (a *Attack) wasPlayed() bool { return a.Status == Played }
 // record updates the attack's status after a try, in a run with the outcome o and the verdict v. completed says
 // whether all its faults came into force.
 func (a *Attack) record(o tally.Outcome, completed bool, v checker.Verdict) {
-	if o == tally.Starved {
-		a.starved++
-	}
 	switch decided := o == tally.Passed || o == tally.Violated; {
 	case decided && completed:
 		a.Status, a.Reason = Played, ""

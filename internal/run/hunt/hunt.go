@@ -37,6 +37,8 @@ type Hunt struct {
 	attacks []*Attack
 	began   time.Time // of the budget
 	tally   tally.Tally
+	// subjects counts the runs again, with a series for each attack or, on virtual time, for each workload.
+	subjects tally.Tally
 	// examples holds the first run of each outcome.
 	examples map[tally.Outcome]example
 	// longestRun is the longest time that a run has taken, with its start and its checks.

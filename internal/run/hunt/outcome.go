@@ -2,6 +2,7 @@ package hunt
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -44,7 +45,7 @@ type example struct {
 
 // count adds a run to the tally.
 func (h *Hunt) count(o tally.Outcome, dir harness.Dir, result harness.Result) {
-	h.tally.Add("", o, result.Notes...)
+	h.tally.Add("", o, tally.Notes(result.Checks, result.Notes)...)
 	if h.examples == nil {
 		h.examples = map[tally.Outcome]example{}
 	}
@@ -70,14 +71,15 @@ func isMisunderstood(v checker.Verdict) bool {
 // addGaps tells the tally about the required attacks that were not played in the time that the hunt took.
 func (h *Hunt) addGaps(took time.Duration) {
 	h.warnOfImpossibleFamilies()
-	if h.tally.Total().Undecided > 0 {
-		return // more time would not help
-	}
-	for _, a := range h.attacks {
-		if a.Status == Undecided && a.starved >= 2 {
-			h.tally.AddGap("every try of %s on the workload %s served too little", a.Name, a.Workload)
-			break
+	subjects := h.subjects.Series()
+	// A fruitless attack or workload may be too small a share of the runs for the tally to notice.
+	for _, name := range slices.Sorted(maps.Keys(subjects)) {
+		if c := subjects[name]; c.Starved >= 2 && c.Starved == c.Runs && h.tally.Tolerates("", tally.Starved) {
+			h.tally.AddGap("every try of %s served too little", name)
 		}
+	}
+	if total := h.tally.Total(); total.Undecided > 0 || total.Starved >= 2 && total.Starved == total.Runs {
+		return // more time would not help
 	}
 	var missing []string
 	for _, f := range h.missingFamilies() {

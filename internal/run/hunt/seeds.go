@@ -87,6 +87,7 @@ func (h *Hunt) recordSeed(ctx context.Context, s *search.Search, r *search.Run) 
 		r.Result.Report = ""
 		r.Result.Replay = r.Test.Replay
 	}
+	h.subjects.Add("the workload "+r.Test.Workload, outcome)
 	h.count(outcome, r.Dir, r.Result)
 	return err
 }

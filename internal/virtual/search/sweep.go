@@ -41,6 +41,12 @@ var rates = []float64{20, 20, 20, 50, 50, 50, 100, 200}
 // only when a run ends, and short runs have more ends. Long ones have long logs.
 var lengths = []time.Duration{15 * time.Second, 15 * time.Second, 30 * time.Second, time.Minute}
 
+// An opening is cheap, but leaves even a slow store the time to recover from its scene.
+const (
+	openingRate = 20
+	openingTime = 30 * time.Second
+)
+
 // singleNodeOneIn says how many seeds there are for each one with a single node.
 const singleNodeOneIn = 6
 
@@ -88,6 +94,7 @@ func (s *Search) runSeed(ctx context.Context, w Sweep, seed uint64) (*Run, error
 	setup.Time = cmp.Or(setup.Time, harness.Duration(lengths[rng.IntN(len(lengths))]))
 	if offset := seed - w.First; offset < uint64(len(w.Openings)) {
 		setup.Profile = w.Openings[offset]
+		setup.Rate, setup.Time = openingRate, harness.Duration(openingTime)
 		return s.runSetup(ctx, setup, w.Command)
 	}
 	single := rng.IntN(singleNodeOneIn) == 0 && w.Resizable

@@ -1,0 +1,162 @@
+//go:build linux && amd64 && !portable
+
+package agreement
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
+
+	"senkei/internal/dev/testlevel"
+	"senkei/senkeitest/storetest"
+)
+
+const valid, invalid, unknown, diskFull = 0, 1, 2, 253
+
+// A failure is a row of the table. Every command must end with its exit code, and name its cause.
+type failure struct {
+	name  string // see testdata/pair
+	code  int
+	cause string // a regular expression
+}
+
+var failures = []failure{
+	{"none", valid, ""},
+	{"violation", invalid, "(?i)acknowledged write|not linearizable"},
+	{"never-restarts", invalid, "n2.*unknown format"},
+	{"read-only", invalid, "never accepted another write"},
+	{"exits-once", unknown, "n2.*an invariant is broken"},
+	{"deadlocked-replica", unknown, "n2 did not report its state"},
+	{"starved", unknown, "hardly served"},
+	{"full-host-disk", diskFull, "disk is full|no space left"},
+}
+
+// A command is a column of the table.
+type command struct {
+	name, args string
+	simulated  bool
+}
+
+const runFlags = "--system=pair.yaml --runtime=local --seed=1 --profile=relapse --time=8s"
+
+var (
+	liveHunt = command{"live hunt", "hunt --system=pair.yaml --runtime=local --seed=1 --nodes=2 --workload=register --time=2m", false}
+	liveRuns = []command{
+		{"run", "run " + runFlags, false},
+		{"storetest", "-test.run=^TestStore$ -test.v -- --store=store " + runFlags, false},
+		{"matrix", "matrix --systems=pair.yaml --runtimes=local --faults=relapse --time=8s", false},
+	}
+	simulations = []command{
+		{"sim", "sim --system=pair.yaml --profile=relapse --seeds=4-5", true},
+		{"simulated hunt", "hunt --system=pair.yaml --runtime=sim --seed=1 --nodes=2 --workload=register --time=1s", true},
+		{"campaign", "campaign run campaign.yaml", true},
+	}
+)
+
+const campaign = "{name: pair, simulations: [{system: pair.yaml, profile: relapse, seeds: 4-5, shards: 2}]}"
+
+func TestEveryCommandAgreesOnEveryFailure(t *testing.T) {
+	testlevel.Slow(t, testlevel.Build)
+	senkei := filepath.Join(t.TempDir(), "senkei")
+	out, err := exec.Command("go", "build", "-o", senkei, "senkei/cmd/senkei").CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	play := func(c command, f failure) {
+		t.Run(c.name+"/"+f.name, func(t *testing.T) { playCell(t, senkei, c, f) })
+	}
+	// Real nodes mostly wait, so their rows run at once. Simulations would take the processors from them.
+	var rows sync.WaitGroup
+	for _, f := range failures {
+		rows.Go(func() { play(liveHunt, f) })
+		rows.Go(func() {
+			for _, c := range liveRuns {
+				play(c, f)
+			}
+		})
+	}
+	rows.Wait()
+	for _, f := range failures {
+		for _, c := range simulations {
+			play(c, f)
+		}
+	}
+}
+
+func playCell(t *testing.T, senkei string, c command, f failure) {
+	cmd := exec.Command(senkei, append(strings.Fields(c.args), "--junit=junit.xml")...)
+	if c.name == "storetest" {
+		self, err := os.Executable()
+		require.NoError(t, err)
+		cmd = exec.Command(self, strings.Fields(c.args)...)
+	}
+	source, err := filepath.Abs("../../..")
+	require.NoError(t, err)
+	cmd.Dir = writeProject(t, c, f)
+	cmd.Env = append(cmd.Environ(), "SENKEI_SOURCE="+source)
+	if f.code == diskFull {
+		cmd.Env = append(cmd.Env, "TMPDIR="+mountSmallDisk(t), "GOTMPDIR="+t.TempDir())
+	}
+	out, _ := cmd.CombinedOutput()
+	code := cmd.ProcessState.ExitCode()
+	if c.name == "storetest" {
+		require.Equal(t, f.code == valid, code == 0, "%s", out)
+		if f.code != diskFull {
+			require.Contains(t, string(out), fmt.Sprintf("exit code %d\n", f.code))
+		}
+	} else {
+		require.Equal(t, f.code, code, "%s", out)
+		junit, err := os.ReadFile(filepath.Join(cmd.Dir, "junit.xml"))
+		require.NoError(t, err)
+		require.Equal(t, f.code == invalid, strings.Contains(string(junit), "<failure"), "%s", junit)
+		require.Equal(t, f.code >= unknown, strings.Contains(string(junit), "<error"), "%s", junit)
+	}
+	require.Regexp(t, f.cause, string(out))
+	if f.code == invalid {
+		reports, _ := exec.Command("find", cmd.Dir, "-name", "bug-report.md").Output()
+		require.NotEmpty(t, reports, "%s", out)
+	}
+}
+
+// TestStore is the user's test in the column "storetest". It is a process of its own, so that it can fail.
+func TestStore(t *testing.T) {
+	if flag.NArg() > 0 {
+		t.Logf("exit code %d", storetest.RunFlags(t, nil, flag.Args()...).ExitCode)
+	}
+}
+
+// writeProject returns a new folder with the store's module, its description and a campaign.
+func writeProject(t *testing.T, c command, f failure) string {
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata/pair")))
+	description, err := os.ReadFile(filepath.Join(dir, "pair.yaml"))
+	require.NoError(t, err)
+	marks := dir // so a node exits once in a whole hunt, and the retry passes
+	if c.simulated {
+		marks = "{{.Data}}"
+	}
+	for name, text := range map[string]string{
+		"pair.yaml":     strings.NewReplacer("FAILURE", f.name, "MARKS", marks).Replace(string(description)),
+		"go.mod":        "module pair\n\ngo 1.26\n",
+		"campaign.yaml": campaign,
+	} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
+	}
+	return dir
+}
+
+// mountSmallDisk returns a folder that has room for the executables of a simulation, and for little more.
+func mountSmallDisk(t *testing.T) string {
+	dir := t.TempDir()
+	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, "size=128m"); err != nil {
+		t.Skipf("no small disk can be mounted here: %v", err)
+	}
+	t.Cleanup(func() { require.NoError(t, unix.Unmount(dir, unix.MNT_DETACH)) })
+	return dir
+}
