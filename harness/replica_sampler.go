@@ -178,13 +178,12 @@ func (r *run) compareReplicas(ctx context.Context) error {
 		}
 		return !c.Suspect() && len(s.latest) > 0 && (len(s.unsettled()) == 0 || r.isOverdue(began+timeout))
 	}
-	if err := r.drive(ctx, phaseComparing, r.cluster.Now()+2*c.Within+samplePauseMax, decided); err != nil {
-		return err
-	}
-	if len(r.downNodes()) == 0 {
+	err := r.drive(ctx, phaseComparing, r.cluster.Now()+2*c.Within+samplePauseMax, decided)
+	hadTime := err == nil || r.isOverdue(began+c.Within/2) // an interruption must not hide a long wait
+	if hadTime && len(r.downNodes()) == 0 {
 		r.test.Recovery.Unsettled = s.unsettled()
 	}
-	return nil
+	return err
 }
 
 // unsettled describes each replica that should agree with the others, and does not.

@@ -150,6 +150,26 @@ func TestAReplicaMustAgreeInTime(t *testing.T) {
 	require.Contains(t, r.Reason, "n3 was still at index")
 }
 
+func TestAnInterruptionHidesNoSilentReplica(t *testing.T) {
+	for at, want := range map[time.Duration]int{10 * time.Second: 0, 50 * time.Second: 1} {
+		ctx, cancel := context.WithCancel(t.Context())
+		s := &replicatedStore{fake: newFake(), n3: func(now time.Duration, _ *cluster.ReplicaState) error {
+			if now > at {
+				cancel()
+			}
+			return errors.New("no answer")
+		}}
+		test := fragileTest
+		test.Nodes = s.Nodes()
+		dir := Dir(t.TempDir())
+		require.NoError(t, Run(ctx, test, Parts{Runtime: s, System: replicatedSystem{}, Workload: workloads.Register()}, dir))
+		test, err := dir.ReadTest()
+		require.NoError(t, err)
+		require.True(t, test.Interrupted)
+		require.Len(t, test.Recovery.Unsettled, want)
+	}
+}
+
 func TestAReplicaThatCannotBeComparedIsNoted(t *testing.T) {
 	declines := func(time.Duration, *cluster.ReplicaState) error { return errors.ErrUnsupported }
 	_, r := (&replicatedStore{fake: newFake(), n3: declines}).run(t, nil)

@@ -114,11 +114,17 @@ func (r *run) resumedWorkload() workloads.Generator {
 // recover. The interruption would otherwise hide a store that has stopped for good.
 func (r *run) noteStalledWrites() {
 	calmSince, _ := r.injector.Stalled()
-	waited := r.cluster.Now() - max(calmSince, r.successes.writeEnd)
-	isWriting := r.progress.phase == phaseDriving || r.progress.phase == phaseWriting
-	isUnserved := r.progress.phase == phaseFinalReads && !r.successes.anySince(calmSince)
-	if (isWriting || isUnserved) && calmSince > 0 && r.injector.Idle() && waited > r.test.recoveryTime()/2 {
-		r.noteProblem("no write had succeeded for %v, although no fault was in force", waited.Round(time.Second))
+	isWaiting := false
+	switch r.progress.phase {
+	case phaseDriving, phaseWriting:
+		isWaiting = r.injector.Idle()
+	case phaseRecovering, phaseFinalReads:
+		isWaiting = !r.successes.anySince(time.Duration(r.test.Healed))
+	}
+	since := max(calmSince, r.successes.writeEnd)
+	if isWaiting && r.successes.writeEnd > 0 && r.isOverdue(since+r.test.recoveryTime()/2) {
+		r.noteProblem("no write had succeeded for %v, although no fault was in force",
+			(r.cluster.Now() - since).Round(time.Second))
 	}
 }
 
