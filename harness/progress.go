@@ -167,7 +167,9 @@ func (p *progress) Due(now time.Duration) (time.Duration, error) {
 	}
 	if now >= p.next || len(noticed) > 0 {
 		p.stalled += max(0, now-p.next-progressEvery)
-		p.next = now + progressEvery
+		if now >= p.next { // the checker runs in real time, so its findings must not move a simulation's timers
+			p.next = now + progressEvery
+		}
 		if !p.run.test.onVirtualTime() { // there, the check at the end comes soon enough
 			p.run.checkFreeSpace()
 		}

@@ -89,6 +89,10 @@ func newRecorded(t harness.Test, h history.History, applied nemesis.Schedule, co
 			r.Final = append(r.Final, op.In)
 		}
 	}
+	if t.FailFast {
+		// The stop may have cut a later fault so short that it meets no operation, and no replay could be valid.
+		applied = slices.DeleteFunc(applied, func(s nemesis.Step) bool { return s.Start() > r.Violation.At })
+	}
 	slices.SortStableFunc(applied, func(a, b nemesis.Step) int { return cmp.Compare(a.Start(), b.Start()) })
 	r.Test.Expect = renumberExpectations(t.Expect, h.Faults, applied)
 	for _, step := range applied {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/expect"
 	"senkei/history"
@@ -68,4 +69,11 @@ func TestReplayOfAStoppedRunHasFinalReadsThatBackOff(t *testing.T) {
 		final.Done(history.Op{In: read, Outcome: history.Failed})
 		require.Equal(t, workloads.Pending, final.Next(view).Status, w.Name)
 	}
+}
+
+func TestReplayOfAStoppedRunOmitsFaultsAfterItsViolation(t *testing.T) {
+	before, after := kill(time.Second, "", "n1"), kill(4*time.Second, "", "n1")
+	core := &checker.Core{Culprit: history.Op{End: 3 * time.Second}}
+	r := newRecorded(harness.Test{Clients: 1, FailFast: true}, history.History{}, nemesis.Schedule{before, after}, core)
+	require.Equal(t, nemesis.Schedule{before}, r.Faults)
 }
