@@ -27,6 +27,7 @@ var mayReadText = map[string]string{
 	"cmd/senkei/verify.go: subVerdict":                "finds the verdict of a given check",
 	"cmd/senkei/check.go: certifyRun":                 "finds the verdict of a given check",
 	"cmd/senkei/result.go: describeOperations":        "avoids saying a thing twice",
+	"harness/problems.go: problemNotes":               "finds the verdict of a given check",
 	"checker/verdict.go: joinSummaries":               "avoids saying a thing twice",
 	"harness/report/page.go: newPage":                 "avoids saying a thing twice",
 	"harness/report/verdict.go: verdictRows":          "avoids saying a thing twice",

@@ -148,7 +148,7 @@ func coverage(kinds nemesis.Table) RunProperty {
 		left := func(f history.Func) bool { return slices.Contains(r.Test.Without, f) }
 		wasMomentary := func(kind string) bool {
 			return slices.ContainsFunc(applied, func(s nemesis.Step) bool {
-				return s.Fault.Kind() == kind && s.Fault.Damage().Momentary
+				return s.Fault.Kind() == kind && s.IsMomentary()
 			})
 		}
 		funcs := slices.DeleteFunc(slices.Clone(r.Workload.Functions), left)

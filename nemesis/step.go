@@ -306,3 +306,17 @@ func parseTime(text string) (time.Duration, error) {
 	}
 	return d, nil
 }
+
+// briefOutageMax is the longest time for which nodes can be down, and yet miss every operation of slow clients.
+const briefOutageMax = 500 * time.Millisecond
+
+// IsMomentary reports whether the step is tested by the operations that follow it, so that none need overlap it. That
+// holds for a fault that is over at once, and for a crash with a prompt restart.
+func (s Step) IsMomentary() bool {
+	switch s.Fault.(type) {
+	case Kill, Power, Crash:
+		return s.For <= briefOutageMax
+	default:
+		return s.Fault.Damage().Momentary
+	}
+}

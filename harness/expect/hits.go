@@ -42,7 +42,7 @@ func (a Availability) hits(s *serviceStats) []checker.Hit {
 		}
 		all[i].Times++
 		lasts := step.For
-		if damage.Momentary {
+		if step.IsMomentary() {
 			lasts = max(lasts, aftermath)
 		}
 		all[i].Operations += opened(step.At+lasts+bucketWidth) - over(step.At)

@@ -168,3 +168,12 @@ func TestNoGapWithoutSuccessfulWrite(t *testing.T) {
 	v := scan(p, history.History{Ops: []history.Op{write(0, 1, history.Unknown)}})
 	golden.Says(t, v.Because())
 }
+
+func TestAPromptRestartIsTestedByTheOperationsAfterIt(t *testing.T) {
+	ops := history.History{Ops: []history.Op{write(0, 0.1, history.OK), write(2.5, 2.6, history.OK)}}
+	for down, want := range map[time.Duration]checker.Status{100 * time.Millisecond: checker.Valid, time.Second: checker.Unknown} {
+		applied := nemesis.Schedule{{At: time.Second, For: down, Fault: nemesis.Kill{Targets: on("n1")}}}
+		p := Availability{Nodes: five, Applied: applied, Periods: Periods(applied, five, 3*time.Second), Within: time.Minute}
+		require.Equal(t, want, scan(p, ops).Status, down)
+	}
+}

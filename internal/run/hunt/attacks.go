@@ -188,12 +188,12 @@ const (
 )
 
 // crashAttacks returns the crash points for the disk calls that the nodes made during the attack "learned". calls has
-// the rarest first.
+// the rarest first, and restarts says how often a node was restarted meanwhile.
 //
 // Each kind of call gets two points. The first is the likelier to do harm: a kill right after the directory or a
 // file's length has changed, a kill before a write, or a power cut before a sync. The second is on the other side of
 // the call, with the other kind of crash.
-func crashAttacks(learned *Attack, calls []cluster.DiskCallCount) []*Attack {
+func crashAttacks(learned *Attack, calls []cluster.DiskCallCount, restarts int) []*Attack {
 	var first, second []*Attack
 	for _, c := range calls {
 		if truncatesLeftovers(c, calls) {
@@ -223,18 +223,18 @@ func crashAttacks(learned *Attack, calls []cluster.DiskCallCount) []*Attack {
 	for _, a := range first[:min(limit, len(first))] {
 		a.stage = early
 	}
-	return withRunningStore(append(first, second...))
+	return withRunningStore(append(first, second...), restarts)
 }
 
 // withRunningStore adds a twin without the restart for each crash point that restarts the nodes first. A store may
 // trim its log harmlessly at each start, and truncate it again later to compact it. The restart would always meet the
-// first call.
+// first call. A call that was made no more often than nodes restarted is only one of the two, and needs no twin.
 //
 // A twin comes first if its call is likely to be part of ordinary work. Otherwise it may wait in vain, and comes last.
-func withRunningStore(points []*Attack) []*Attack {
+func withRunningStore(points []*Attack, restarts int) []*Attack {
 	var all, last []*Attack
 	for _, a := range points {
-		if a.crash.Down == restartDown {
+		if a.crash.Down == restartDown && a.calls > restarts {
 			twin := *a
 			twin.Name += ", without a restart"
 			twin.crash = new(*a.crash)

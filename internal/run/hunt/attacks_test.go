@@ -96,7 +96,7 @@ func TestTheTruncationOfALeftoverFileIsNoCrashPoint(t *testing.T) {
 	attacks := crashAttacks(&Attack{Nodes: 3}, []cluster.DiskCallCount{
 		{Call: cluster.CallTruncate, Files: "log.new", Count: 1},
 		{Call: cluster.CallCreate, Files: "log.new", Count: 100},
-	})
+	}, 12)
 	require.NotEmpty(t, attacks)
 	for _, a := range attacks {
 		require.Equal(t, cluster.CallCreate, a.crash.Call)
@@ -108,11 +108,10 @@ func TestCrashPointsBeginWithRareChangesOfNames(t *testing.T) {
 		{Call: cluster.CallTruncate, Files: "log", Count: 1},
 		{Call: cluster.CallSync, Files: "meta", Count: 9},
 		{Call: cluster.CallRename, Files: "snapshot.new", Count: 400},
-	})
+	}, 12)
 	require.Equal(t, []string{
 		"kill after truncate of log", "kill after rename of snapshot.new", "power cut before sync of meta",
 		"power cut before truncate of log", "kill after sync of meta", "power cut before rename of snapshot.new",
-		"power cut before sync of meta, without a restart", "kill after sync of meta, without a restart",
 	}, names(attacks))
 	require.Equal(t, nemesis.Follower, attacks[0].crash.Targets.Spec, "only a node that caught up made the call")
 	require.Zero(t, attacks[1].crash.Down, "a frequent call needs no restart")
@@ -120,7 +119,7 @@ func TestCrashPointsBeginWithRareChangesOfNames(t *testing.T) {
 }
 
 func TestACallOfEachStartIsAlsoHitWithoutARestart(t *testing.T) {
-	attacks := crashAttacks(&Attack{Nodes: 1}, []cluster.DiskCallCount{{Call: cluster.CallTruncate, Files: "log", Count: 40}})
+	attacks := crashAttacks(&Attack{Nodes: 1}, []cluster.DiskCallCount{{Call: cluster.CallTruncate, Files: "log", Count: 40}}, 4)
 	require.Equal(t, []string{"kill after truncate of log, without a restart", "kill after truncate of log"}, names(attacks))
 	require.Zero(t, attacks[0].crash.Down)
 	require.Equal(t, restartDown, attacks[1].crash.Down)

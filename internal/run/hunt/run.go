@@ -384,7 +384,16 @@ func hasUnusedDisks(t harness.Test) bool { return len(t.DisksUnused) > 0 && len(
 func (h *Hunt) learnCrashPoints(r *run) {
 	first := r.attacks[0]
 	learned := slices.ContainsFunc(h.attacks, func(a *Attack) bool { return a.crash != nil && a.Nodes == first.Nodes })
-	if !learned {
-		h.attacks = append(h.attacks, crashAttacks(first, r.test.DiskCalls)...)
+	if !learned && len(r.test.DiskCalls) > 0 {
+		h.attacks = append(h.attacks, crashAttacks(first, r.test.DiskCalls, h.countRestarts(r))...)
 	}
+}
+
+// countRestarts returns how often a fault of r restarted a node. Its attacks must not pause nodes.
+func (h *Hunt) countRestarts(r *run) (restarts int) {
+	applied, _ := r.dir.Schedule(systems.FaultKinds(h.System)) // recordReplay has reported any error
+	for _, step := range applied {
+		restarts += len(step.Fault.Damage().Nodes)
+	}
+	return restarts
 }
