@@ -7,7 +7,7 @@
 // Senkei as a library, import one of these:
 //
 //   - [senkei/senkeitest] records and checks concurrent Go code in go test.
-//   - [senkei/senkeitest/storetest] tests a replicated store as a cluster of local processes.
+//   - [senkei/senkeitest/storetest] tests a replicated store as "senkei run" does.
 //   - [senkei/simtest] tests a protocol, written as a [senkei/machine.Node], in the deterministic simulator.
 //   - [senkei/history] defines operations and histories.
 //   - [senkei/checker] defines properties and verdicts. [senkei/checker/linearizable] checks a history against

@@ -22,8 +22,7 @@ import (
 	"senkei/internal/check/converge"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/pipeline"
-	"senkei/internal/maelstrom"
-	"senkei/workloads"
+	"senkei/internal/run/runner"
 )
 
 // This file implements "senkei check", which handles two kinds of input:
@@ -50,7 +49,9 @@ func (l *checkLimits) flags(cmd *cobra.Command) {
 }
 
 // defaultLimits returns the flags' default values.
-func defaultLimits() checkLimits { return checkLimits{time: time.Minute, memory: 1024} }
+func defaultLimits() checkLimits {
+	return checkLimits{time: runner.DefaultCheckTime, memory: runner.DefaultMemoryMiB}
+}
 
 // The largest values that --check-time and --memory accept: 30 days and 16 TiB.
 const (
@@ -184,19 +185,8 @@ func (f checkFlags) judgeRun(ctx context.Context, terminal io.Writer, dir harnes
 	defer cancel()
 	ctx, shown := showCheckProgress(ctx, terminal)
 	defer shown.close()
-	t, err := dir.ReadTest()
-	if err != nil {
-		return checkResult{}, err
-	}
 	o := harness.JudgeOptions{Limits: f.checker(), Certificate: harness.Output(f.certificate)}
-	var r harness.Result
-	var w workloads.Workload
-	if t.Runtime == harness.Maelstrom && f.workload == "" {
-		r, err = maelstrom.Judge(ctx, dir, o)
-	} else if w, err = usage.FindWorkload(cmp.Or(f.workload, t.Workload)); err == nil {
-		o.Properties = harness.RunProperties()
-		r, err = harness.JudgeWith(ctx, dir, w, o)
-	}
+	r, err := runner.Judge(ctx, dir, f.workload, o)
 	if r.Verdict == "" {
 		return checkResult{}, err
 	}

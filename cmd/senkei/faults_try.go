@@ -16,6 +16,7 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/prover"
+	"senkei/internal/run/runner"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
@@ -41,7 +42,7 @@ func tryFaultsCommand() *cobra.Command {
 		RunE:  func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
 	}
 	flags := cmd.Flags()
-	addSystemFlags(flags, &f.Options)
+	runner.AddSystemFlags(flags, &f.Options)
 	flags.StringSliceVar(&f.runtimes, "runtime", []string{"docker", "local", "sim"},
 		"where the nodes run, one runtime after the other: "+runtimes.Choices())
 	flags.StringSliceVar(&f.kinds, "fault", nil, "`KINDS` of faults, as senkei faults lists them (default: all)")

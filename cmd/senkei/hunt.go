@@ -20,6 +20,7 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/run/cleanup"
 	"senkei/internal/run/hunt"
+	"senkei/internal/run/runner"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
@@ -47,7 +48,7 @@ func huntCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
 	}
 	flags := cmd.Flags()
-	addSystemFlags(flags, &f.Options)
+	runner.AddSystemFlags(flags, &f.Options)
 	flags.DurationVar((*time.Duration)(&f.Time), "time", 5*time.Minute, "how long to hunt; the last run is played to its end")
 	flags.StringVar(&f.Runtime, "runtime", runtimes.Auto, "where the nodes run: auto, docker, local, or sim for Go programs")
 	flags.IntVar(&f.NodeCount, "nodes", 3, "how many nodes, 1 to 9 (default: what the description says, and also 1)")

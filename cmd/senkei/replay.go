@@ -12,6 +12,7 @@ import (
 	"senkei/harness/simulation"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/recording"
+	"senkei/internal/run/runner"
 	"senkei/internal/run/runsetup"
 )
 
@@ -58,7 +59,7 @@ func (f *replayFlags) addFlags(cmd *cobra.Command) {
 	flags.StringArrayVar(&f.given.Binaries, "binary", nil, "start a process from another executable, as `NAME=PATH`")
 	flags.StringArrayVar(&f.given.Upgrades, "upgrade", nil, "upgrade a process to another executable, as `NAME=PATH`")
 	flags.BoolVar(&f.given.Pack, "pack", false, "run this machine's binaries in containers, as senkei run --pack does")
-	addComposeFlags(flags, &f.given)
+	runner.AddComposeFlags(flags, &f.given)
 }
 
 // replay implements "senkei run --replay".

@@ -4,44 +4,23 @@ package main
 // with injected bugs, or the Kubernetes client.
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os/exec"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"senkei/internal/base/child"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/binaries"
+	"senkei/internal/run/runner"
 )
 
-// commandLine reconstructs cmd's arguments for another senkei process. It includes the flags that the user
-// gave, and any flag whose value the command has changed from the default, such as a randomly chosen --seed.
+// commandLine reconstructs cmd's arguments for another senkei process.
 func commandLine(cmd *cobra.Command, args ...string) []string {
 	words := append(strings.Fields(cmd.CommandPath())[1:], args...)
-	cmd.Flags().VisitAll(func(flag *pflag.Flag) {
-		values := []string{flag.Value.String()}
-		if !flag.Changed && values[0] == flag.DefValue {
-			return
-		}
-		if several, ok := flag.Value.(pflag.SliceValue); ok {
-			values = several.GetSlice()
-			if flag.Value.Type() == "stringSlice" {
-				values = []string{cmp.Or(strings.Join(values, ","), "none")}
-			}
-		}
-		for _, value := range values {
-			word := "--" + flag.Name
-			if value != flag.NoOptDefVal {
-				word += "=" + value
-			}
-			words = append(words, word)
-		}
-	})
-	return words
+	return append(words, runner.Args(cmd.Flags())...)
 }
 
 // rerunWithBug runs cmd again in a senkei binary whose node has the named bug. It returns a non-zero exit

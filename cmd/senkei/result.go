@@ -147,23 +147,6 @@ func printNotesOfRun(out io.Writer, notes []string) {
 	}
 }
 
-// printRunningNodes prints the addresses of the nodes left running after a run stopped at a violation.
-func printRunningNodes(out io.Writer, dir harness.Dir) error {
-	t, err := dir.ReadTest()
-	if err != nil || len(t.Kept) == 0 {
-		return err
-	}
-	printLine(out, "The run stopped at a violation. Its nodes are still there, with their faults:")
-	for _, n := range slices.Sorted(maps.Keys(t.Kept)) {
-		printLine(out, "  %s  http://%s", n, t.Kept[n])
-	}
-	if t.Runtime == "local" {
-		printLine(out, "They can no longer reach each other, because the proxies between them ended with the run.")
-	}
-	printLine(out, "Remove them with `senkei heal` once this command has ended.")
-	return nil
-}
-
 // describeEvents summarizes the faults, leader changes, snapshot installs and membership changes of a run. It
 // omits counts of zero. In a history from another tool, zero may only mean that the tool does not record such
 // events.

@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
 	"senkei/harness"
-	"senkei/history"
 	"senkei/internal/base/diskspace"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/systems"
@@ -29,10 +27,6 @@ func printRunHeader(out io.Writer, t harness.Test, why string, dir harness.Dir) 
 	}
 	if t.Judged != "" {
 		fmt.Fprintln(out, t.Judged)
-	}
-	if len(t.Without) > 0 {
-		fmt.Fprintf(out, "The description has no %s, so the workload leaves it out\n",
-			textfmt.JoinNames(t.Without, func(f history.Func) string { return string(f) }))
 	}
 	fmt.Fprintf(out, "Recording to %s\n", dir)
 	if t.Runtime != harness.Simulated && t.Runtime != harness.Virtual {
@@ -62,16 +56,6 @@ func printServices(out io.Writer, s systems.System) {
 	}
 }
 
-// printPartitionWarning warns if the test has partitions that its nodes can bypass. The local runtime partitions
-// nodes by cutting the proxies between them, which has no effect on nodes that connect to each other directly.
-func printPartitionWarning(out io.Writer, t harness.Test, sys systems.System) {
-	bypassesProxies := t.Runtime == "local" && !sys.IsReference() && sys.Description.TellsAddresses()
-	if bypassesProxies && slices.Contains(t.Nemesis, "partition") {
-		fmt.Fprintf(out, "Partitions may have no effect here: the nodes of %s can connect past the links that "+
-			"Senkei cuts. Use --runtime docker to cut all links.\n", sys.Name)
-	}
-}
-
 // runPrinter is the runsetup.Observer that prints a run's progress.
 type runPrinter struct {
 	out   io.Writer
@@ -86,10 +70,4 @@ func (p runPrinter) Startup(line string) { p.meter.printPermanent("  " + line) }
 
 func (p runPrinter) Snapshot(s harness.Snapshot) { p.meter.show(s) }
 
-func (p runPrinter) Finished(unsolicited int64) {
-	p.meter.finish()
-	if unsolicited > 0 {
-		printLine(p.out, "The store sent %d HTTP responses without a request. HTTP forbids that, "+
-			"and clients may have taken one for the answer to their next request.", unsolicited)
-	}
-}
+func (p runPrinter) Finished(int64) { p.meter.finish() }

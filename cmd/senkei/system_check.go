@@ -10,6 +10,7 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/prover"
+	"senkei/internal/run/runner"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 )
@@ -52,10 +53,10 @@ func systemCheckCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return checkSystem(cmd, o, args[0]) },
 	}
 	cmd.Flags().StringVar(&o.Runtime, "runtime", runtimes.Auto, "where the node runs: "+runtimes.Choices())
-	cmd.Flags().StringArrayVar(&o.Set, "set", nil, setUsage)
+	cmd.Flags().StringArrayVar(&o.Set, "set", nil, runner.SetUsage)
 	cmd.Flags().StringArrayVar(&o.Binaries, "binary", nil,
 		"start a process from a local executable, as `NAME=PATH`; may be given several times")
-	addComposeFlags(cmd.Flags(), &o)
+	runner.AddComposeFlags(cmd.Flags(), &o)
 	return cmd
 }
 

@@ -16,6 +16,7 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/compose/composefile"
+	"senkei/internal/run/runner"
 	"senkei/internal/run/scaffold"
 )
 
@@ -40,7 +41,7 @@ func systemNewCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&f.compose, "compose", "", "start from this compose `FILE` (default: the one beside FILE)")
-	cmd.Flags().StringArrayVar(&f.allow, "compose-allow", nil, composeAllowUsage)
+	cmd.Flags().StringArrayVar(&f.allow, "compose-allow", nil, runner.ComposeAllowUsage)
 	cmd.Flags().StringArrayVar(&f.protos, "proto", nil,
 		"draft gRPC calls from this .proto `FILE` (default: one below FILE's folder that reads keys)")
 	cmd.Flags().StringVar(&f.reflect, "reflect", "", "draft gRPC calls by asking the running server at `HOST:PORT`")

@@ -12,6 +12,7 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/sweep"
+	"senkei/internal/run/runner"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
 	"senkei/internal/virtual/search"
@@ -27,7 +28,7 @@ const defaultVirtualSeeds = "1-100"
 func (f *simFlags) addVirtualFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.System, "system", "", "simulate the Go programs of this store, unchanged: "+systems.Choices())
-	flags.StringArrayVar(&f.virtual.Set, "set", nil, setUsage)
+	flags.StringArrayVar(&f.virtual.Set, "set", nil, runner.SetUsage)
 	flags.StringArrayVar(&f.virtual.NodeArgs, "node-arg", nil,
 		"with --system node, a flag for every node; may be given several times")
 	flags.DurationVar((*time.Duration)(&f.virtual.Time), "time", 0,

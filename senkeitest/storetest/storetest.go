@@ -1,111 +1,120 @@
-// Package storetest tests a replicated store in "go test". Run starts a cluster of local processes,
-// runs a workload against it while injecting faults, and fails the test unless the clients'
-// history is proved valid.
+// Package storetest is "senkei run" as a Go function. It starts a replicated store, runs a workload against it while
+// injecting faults, and fails the test unless the verdict is valid.
 package storetest
 
 import (
 	"cmp"
-	"context"
-	"errors"
-	"fmt"
-	"math/rand/v2"
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/local"
+	"senkei/harness/systems/declared"
 	"senkei/history"
-	"senkei/nemesis"
-	"senkei/workloads"
+	"senkei/internal/check/judge"
+	"senkei/internal/run/binaries"
+	"senkei/internal/run/runner"
+	"senkei/internal/run/runsetup"
 )
 
+func init() { binaries.ModuleDir, _ = os.Getwd() } // "go test" starts in the package's directory
+
 // Defaults holds the values that Run uses for unset fields of a harness.Test. Two more defaults are fixed,
-// and cannot be changed here: ten seconds for Test.Time, and one second for Test.OpTimeout.
+// and cannot be changed here: ten seconds for Test.Time, and one second for Test.OpTimeout. A description's own
+// number of nodes and timeout take precedence.
 var Defaults = harness.Test{
 	Workload: "register", Nodes: []history.NodeID{"n1", "n2", "n3"}, Clients: 6, Keys: 1, OpsPerKey: 400,
 }
 
-// checkTimeout is the time limit for checking a history.
-const checkTimeout = time.Minute
-
-// testAdvice words the remedies for the author of a test, who cannot pass the flags of the senkei command.
+// testAdvice words the remedies for the caller of Run, who passes fields and not flags.
 var testAdvice = map[checker.Remedy]string{
 	checker.MoreOverlap: "Raise Test.Rate or Test.Clients, or lower Test.Keys.",
 	checker.MoreTime:    "Lower Test.Time.",
 	checker.MoreMemory:  "Lower Test.Time.",
 }
 
-// Run starts a local cluster of the system sys, runs the test that o describes, and returns the result. By
-// default the workload runs for ten seconds with a random seed.
+// Run starts a cluster of the system sys, runs the test that o describes, and returns the result. By default the
+// workload runs for ten seconds on local processes, without faults. The default seed is the environment variable
+// SENKEI_SEED, or else random. If sys is nil, o.System names the store, as the flag --system does.
 //
-// If the result is not valid, Run marks t as failed, keeps the run's files and logs the path of the report.
+// If the result is not valid, Run marks t as failed and keeps the run's files. It logs the path of the report, and
+// the command that repeats the run.
 func Run(t testing.TB, sys cluster.System, o harness.Test) harness.Result {
 	t.Helper()
-	result, tempDir, err := run(t.Context(), sys, withDefaults(sys, o))
-	switch {
-	case errors.Is(err, errors.ErrUnsupported):
-		t.Fatalf("the test of %s came to no result: %v\nFor another runtime, use the command senkei run.", sys.Name(), err)
-	case err != nil:
-		t.Fatalf("the test of %s came to no result: %v", sys.Name(), err)
-	case result.ExitCode == 0:
-		_ = os.RemoveAll(tempDir) // best effort: leftovers are in the temporary directory
-	default:
-		t.Errorf("%s: %s\n  %s\nReport: %s", strings.ToUpper(result.Verdict), result.Checks.Summary,
-			strings.Join(result.Checks.Explain(testAdvice), "\n  "), result.Report)
+	s := newSettings(sys)
+	s.setTest(o)
+	return s.run(t, testAdvice)
+}
+
+// RunFlags is like [Run], but takes the flags of "senkei run", and has its defaults:
+//
+//	storetest.RunFlags(t, nil, "--system=store.yaml", "--schedule=failover.yaml", "--runtime=sim", "--seed=3")
+//
+// If sys is not nil, it takes the place of --system. With --store, the files of a valid run are kept too. The flags
+// --json, --junit, --replay and --tries belong to the command only.
+func RunFlags(t testing.TB, sys cluster.System, flags ...string) harness.Result {
+	t.Helper()
+	s := newSettings(sys)
+	if err := s.parse(flags); err != nil {
+		t.Fatalf("storetest: %v", err)
+		return harness.Result{}
+	}
+	return s.run(t, nil)
+}
+
+// run carries out the run, and fails t unless its verdict is valid.
+func (s *settings) run(t testing.TB, advice map[checker.Remedy]string) harness.Result {
+	t.Helper()
+	r, err := runner.Prepare(t.Context(), s.flags, &s.Options)
+	if err != nil {
+		t.Fatalf("the test of %s came to no result: %v", s.System, err)
+		return harness.Result{}
+	}
+	again := repeatTest(t, r.Test.Seed)
+	hasCommand := s.Given == nil || declared.OriginOf(s.Given).Source != ""
+	if !hasCommand {
+		r.Test.Replay = again
+	}
+	result, err := s.execute(t, r)
+	logWarnings(t, result)
+	repeat := "Again: " + again
+	if hasCommand {
+		repeat += "\nReproduce: " + inDir(".", cmp.Or(result.Replay, r.Test.Replay))
+	}
+	if result.ExitCode != 0 {
+		t.Errorf("%s: %s\n  %s\nReport: %s\n%s", strings.ToUpper(result.Verdict), result.Checks.Summary,
+			strings.Join(result.Checks.Explain(advice), "\n  "), result.Report, repeat)
+	}
+	if err != nil {
+		t.Fatalf("the test of %s came to no result: %v\n%s", s.System, err, repeat)
 	}
 	return result
 }
 
-// withDefaults fills in the unset fields of o.
-func withDefaults(sys cluster.System, o harness.Test) harness.Test {
-	o.Workload = cmp.Or(o.Workload, Defaults.Workload)
-	o.Clients = cmp.Or(o.Clients, Defaults.Clients)
-	o.Keys = cmp.Or(o.Keys, Defaults.Keys)
-	o.OpsPerKey = cmp.Or(o.OpsPerKey, Defaults.OpsPerKey)
-	o.Time = cmp.Or(o.Time, harness.Duration(10*time.Second))
-	o.OpTimeout = cmp.Or(o.OpTimeout, harness.Duration(time.Second))
-	o.Seed = cmp.Or(o.Seed, rand.Uint64N(1_000_000))
-	if len(o.Nodes) == 0 {
-		o.Nodes = Defaults.Nodes
+// execute records and judges the run. Without --store, it keeps only the files of a failed run.
+func (s *settings) execute(t testing.TB, r *runner.Run) (harness.Result, error) {
+	store := s.store
+	if store == "" {
+		var err error
+		if store, err = os.MkdirTemp("", "senkei-storetest-"); err != nil {
+			return harness.Result{}, err
+		}
 	}
-	o.System, o.Runtime, o.Started = sys.Name(), "local", time.Now().UTC()
-	o.Name = o.System + "-" + o.Workload
-	o.Replay = fmt.Sprintf("the same test with Seed: %d", o.Seed)
-	return o
-}
-
-// run runs the test o and checks its history. It returns the result, and the temporary directory that holds
-// the run's files.
-func run(ctx context.Context, sys cluster.System, o harness.Test) (r harness.Result, tempDir string, err error) {
-	w, err := workloads.Named(o.Workload)
-	if err != nil {
-		return r, tempDir, err
-	}
-	tempDir, err = os.MkdirTemp("", "senkei-"+o.Name+"-*")
-	if err != nil {
-		return r, tempDir, err
-	}
-	dir, err := harness.NewDir(tempDir, o.Name, o.Started)
-	if err != nil {
-		return r, tempDir, err
-	}
-	runtime := local.New(local.Options{
-		Run: fmt.Sprintf("test-%d-%d", os.Getpid(), o.Seed), Dir: string(dir), OpTimeout: time.Duration(o.OpTimeout),
+	dir, result, err := r.Execute(t.Context(), store, runner.Frontend{
+		Out:      testLog{t: t},
+		Starting: func(harness.Dir) runsetup.Observer { return testLog{t: t} },
+		Judge: func(dir harness.Dir) (harness.Result, error) {
+			ctx, cancel := judge.WithTimeLimit(t.Context(), s.checkTime)
+			defer cancel()
+			limits := checker.Limits{MemoryBytes: int64(s.memoryMiB) << 20}
+			return runner.Judge(ctx, dir, "", harness.JudgeOptions{Limits: limits})
+		},
 	})
-	schedule, err := harness.Plan(o, nemesis.Kinds(), runtime.Offers(sys))
-	if err != nil {
-		return r, tempDir, err
+	passed := err == nil && result.ExitCode == 0
+	if s.store == "" && (passed || dir == "") {
+		_ = os.RemoveAll(store) // best effort: leftovers are in the temporary directory
 	}
-	if err := harness.Run(ctx, o, harness.Parts{Runtime: runtime, System: sys, Workload: w, Schedule: schedule},
-		dir); err != nil {
-		return r, tempDir, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
-	defer cancel()
-	r, err = harness.Judge(ctx, dir, w, harness.RunProperties(), checker.Limits{})
-	return r, tempDir, err
+	return result, err
 }

@@ -96,7 +96,7 @@ func TestStore(t *testing.T) {
 	require.NoError(t, err)
 	storetest.Run(t, store{binary}, harness.Test{
 		Nodes: []history.NodeID{"n1"}, Nemesis: []string{"pause"}, Workload: "session",
-		Time: harness.Duration(2 * time.Second), Rate: 200,
+		Time: harness.Duration(2 * time.Second), Rate: 200, Seed: 1,
 	})
 }
 
@@ -113,10 +113,14 @@ func TestTheGuideShowsTheTestAsItIs(t *testing.T) {
 // failureLog is a testing.TB that records a failure instead of reporting it.
 type failureLog struct {
 	testing.TB
-	text string
+	text, log string
 }
 
 func (f *failureLog) Errorf(format string, args ...any) { f.text += fmt.Sprintf(format, args...) }
+
+func (f *failureLog) Fatalf(format string, args ...any) { f.Errorf(format, args...) }
+
+func (f *failureLog) Logf(format string, args ...any) { f.log += fmt.Sprintf(format+"\n", args...) }
 
 func TestAdviceNamesFieldsOfTheTest(t *testing.T) {
 	binary, err := os.Executable()
@@ -125,7 +129,9 @@ func TestAdviceNamesFieldsOfTheTest(t *testing.T) {
 	f := &failureLog{TB: t}
 	storetest.Run(f, store{binary}, harness.Test{
 		Nodes: []history.NodeID{"n1"}, Workload: "session", Clients: 1, // so that no operations overlap
-		Time: harness.Duration(200 * time.Millisecond),
+		Time: harness.Duration(200 * time.Millisecond), Seed: 7,
 	})
 	require.Contains(t, f.text, "Raise Test.Rate or Test.Clients, or lower Test.Keys")
+	require.Contains(t, f.text, "SENKEI_SEED=7 go test -run '^TestAdviceNamesFieldsOfTheTest$'")
+	require.NotContains(t, f.text, "senkei run", "the command does not know a store that is written in Go")
 }

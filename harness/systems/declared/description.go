@@ -37,7 +37,9 @@ type Description struct {
 	Faults    Ordered[Fault]   `yaml:"faults" doc:"faults of your own by name, for --nemesis and schedules; one replaces a built-in fault of the same name"`
 	Logs      Logs             `yaml:"logs" doc:"checks on the nodes' own output that can fail a run"`
 
-	folder string // directory of the file; relative paths start here
+	folder    string            // directory of the file; relative paths start here
+	source    string            // see Origin.Source
+	overrides map[string]string // see Origin.Set
 
 	secrets secrets
 	tls     tlsSetup

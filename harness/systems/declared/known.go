@@ -47,7 +47,7 @@ func ReadKnown(name string, set map[string]string) (*Description, error) {
 	if err != nil {
 		return nil, err
 	}
-	return ReadWith(text, name, ".", set)
+	return readSource(text, name, ".", set)
 }
 
 // Source returns the YAML text of a built-in description.

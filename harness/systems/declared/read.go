@@ -42,7 +42,7 @@ func ReadFileWith(path string, set map[string]string) (*Description, error) {
 	if err != nil {
 		return nil, err
 	}
-	return ReadWith(text, path, folder, set)
+	return readSource(text, path, folder, set)
 }
 
 // Read parses and validates the YAML text that describes a store to Senkei. name is the file name for error

@@ -25,8 +25,12 @@ func Build(ctx context.Context, bug, command, path string, on Platform) error {
 	return bugs.Build(ctx, root, bug, "./cmd/"+command, path, "GOOS="+on.OS, "GOARCH="+on.Arch)
 }
 
+// ModuleDir is a directory in a module that depends on Senkei. If it is empty, the working directory is tried. Package
+// storetest sets it, because a test may leave its module.
+var ModuleDir string
+
 // SourceRoot returns the root of Senkei's source tree. Normally that is the tree that contains the working directory.
-// In a module that depends on senkei as a tool, it is the copy that the go command fetched. Failing that, it is the tree
+// In a module that depends on senkei, it is the copy that the go command fetched. Failing that, it is the tree
 // that contains this executable, as after "make build". The variable SENKEI_SOURCE overrides all of these.
 func SourceRoot(ctx context.Context) (string, error) {
 	if dir := os.Getenv("SENKEI_SOURCE"); dir != "" {
@@ -40,7 +44,9 @@ func SourceRoot(ctx context.Context) (string, error) {
 	if err == nil {
 		return root, nil
 	}
-	dir, listErr := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "senkei").Output()
+	list := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "senkei")
+	list.Dir = ModuleDir
+	dir, listErr := list.Output()
 	root = strings.TrimSpace(string(dir))
 	if listErr == nil && root != "" {
 		return root, nil

@@ -20,7 +20,7 @@ import (
 func (o *Options) composeChoice(sys systems.System) (files []string, choice services.Choice) {
 	files = o.Compose
 	choice = services.Choice{Nodes: o.ComposeNodes, Port: o.ComposePort, Data: o.ComposeData}
-	if sys.IsReference() || sys.Description.Compose == nil {
+	if sys.Description == nil || sys.Description.Compose == nil {
 		return files, choice
 	}
 	section := sys.Description.Compose
@@ -65,7 +65,7 @@ func (o *Options) loadCompose(ctx context.Context, sys systems.System) (*service
 // checkCompose returns a usage error if the system or a setting cannot be used with a compose file.
 func (o *Options) checkCompose(sys systems.System, choice services.Choice) error {
 	switch {
-	case sys.IsReference():
+	case sys.Description == nil:
 		return usage.Errorf("a compose file does not say how clients talk to the store; name a known store or a " +
 			"description with --system (senkei systems lists the former, senkei system new writes the latter)")
 	case len(sys.Description.RunningNodes()) > 0 || len(sys.Description.Roles) > 0:

@@ -14,7 +14,7 @@ import (
 func (o *Options) RecordInputs(t *harness.Test, sys systems.System) {
 	t.Files = o.inputFiles()
 	t.WorkDir, _ = os.Getwd() // a replay can do without it
-	if sys.IsReference() {
+	if sys.Description == nil {
 		return
 	}
 	// With the local runtime, the nodes run the programs that the store's YAML file names, so those must be

@@ -28,7 +28,7 @@ func resolveIsolation(t *harness.Test, sys systems.System, w workloads.Workload)
 	case sys.IsReference() && t.Isolation != "":
 		return usage.Errorf("--isolation %s: transactions of Senkei's own node are always strictly "+
 			"serializable; omit it", t.Isolation)
-	case sys.IsReference() || w.Object != history.OnStore:
+	case sys.Description == nil || w.Object != history.OnStore:
 		return nil
 	}
 	asked, promised, err := sys.Description.Isolation(t.Isolation)

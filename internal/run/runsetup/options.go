@@ -27,6 +27,14 @@ import (
 	"senkei/nemesis"
 )
 
+// Defaults that do not depend on the store.
+const (
+	DefaultClients   = 10
+	DefaultKeys      = 2
+	DefaultOpsPerKey = 400
+	DefaultOpTimeout = 2 * time.Second
+)
+
 // Options are the settings of a run, as the user gave them.
 //
 // While the run is being set up, automatic settings are replaced with the values that were chosen. For example,
@@ -40,6 +48,10 @@ type Options struct {
 	Pack         bool   // run this machine's binaries even inside containers
 	// ComposeAllow lists the host paths that compose services may mount. It is never taken from a stored run.
 	ComposeAllow []string
+	// Given is the store that a Go test passed in. If it is not nil, it replaces the store that System names.
+	Given cluster.System
+	// PreferLocal makes the runtime "auto" choose local processes, unless the store comes with its own nodes.
+	PreferLocal bool
 }
 
 // ResolveSystem returns the store under test, as chosen by --system, --set, --compose, --binary, --upgrade and
@@ -47,11 +59,11 @@ type Options struct {
 // available. If the nodes come from a compose file, it sets o.Runtime to Docker. For a store with a
 // description, the runtime "sim" means harness.Virtual.
 func (o *Options) ResolveSystem(ctx context.Context) (systems.System, error) {
-	sys, err := systems.Find(o.System, o.Set...)
+	sys, err := o.findSystem()
 	if err != nil {
 		return sys, err
 	}
-	if !sys.IsReference() {
+	if sys.Description != nil {
 		if err := sys.Description.CheckSecrets(); err != nil {
 			return sys, usage.Errorf("%s: %w", o.System, err)
 		}
@@ -70,6 +82,9 @@ func (o *Options) ResolveSystem(ctx context.Context) (systems.System, error) {
 	if !sys.HasNodes() {
 		return sys, usage.Errorf("%s does not say where the nodes come from: add processes, endpoints or compose, "+
 			"or use --compose", o.System)
+	}
+	if o.PreferLocal && sys.Layout == nil && !sys.IsRunning() {
+		o.Runtime = "local"
 	}
 	sys.Executables.Pack = o.Pack
 	sys.Executables.Programs, err = sys.ParsePrograms("--binary", o.Binaries)
@@ -120,7 +135,7 @@ const scenesTimeMin = 15 * time.Second
 // getsScenes reports whether a run without --nemesis plays the default scenes, instead of single random faults.
 func (o *Options) getsScenes(sys systems.System) bool {
 	choseFaults := o.Profile != "" || o.ScheduleFile != ""
-	hasOwnFaults := !sys.IsReference() && len(sys.Description.FaultDefinitions()) > 0
+	hasOwnFaults := sys.Description != nil && len(sys.Description.FaultDefinitions()) > 0
 	return !choseFaults && !hasOwnFaults && o.Runtime != harness.Simulated && time.Duration(o.Time) >= scenesTimeMin
 }
 
@@ -132,14 +147,17 @@ func (o *Options) applyDescription(sys systems.System, explicit Explicit) error 
 			o.NodeCount, sys.Name, textfmt.Enumerate(named))
 	case len(named) > 0:
 		o.NodeCount = len(named)
-	case !explicit.NodeCount:
-		o.NodeCount = cmp.Or(sys.Description.Nodes, 3)
+	case explicit.NodeCount:
+	case sys.Description != nil && sys.Description.Nodes > 0:
+		o.NodeCount = sys.Description.Nodes
+	default:
+		o.NodeCount = cmp.Or(len(o.Nodes), 3)
 	}
 	if timed, err := cluster.SystemAs[cluster.Timed](sys.Unconfigured("")); err == nil {
 		times := timed.Times()
-		o.Hold = harness.Duration(times.Hold)
-		o.Interval = harness.Duration(times.Interval)
-		o.Recover = harness.Duration(times.Recover)
+		o.Hold = cmp.Or(o.Hold, harness.Duration(times.Hold))
+		o.Interval = cmp.Or(o.Interval, harness.Duration(times.Interval))
+		o.Recover = cmp.Or(o.Recover, harness.Duration(times.Recover))
 		if times.OpTimeout != 0 && !explicit.OpTimeout {
 			o.OpTimeout = harness.Duration(times.OpTimeout)
 		}
@@ -189,13 +207,16 @@ func (o *Options) Check(sys systems.System) error {
 	return nil
 }
 
-// CheckNodeCount checks that --nodes is in range. It skips the check if the system declares its own nodes.
+// CheckNodeCount checks that --nodes is in range. It skips the check if the system or a Go test names the nodes.
 func (o *Options) CheckNodeCount(sys systems.System) error {
-	if len(sys.Roles().Nodes()) > 0 {
+	if len(sys.Roles().Nodes()) > 0 || o.namesNodes() {
 		return nil
 	}
 	return usage.CheckRange("--nodes", o.NodeCount, 1, 9)
 }
+
+// namesNodes reports whether o.Nodes has a name for each node.
+func (o *Options) namesNodes() bool { return len(o.Nodes) > 0 && len(o.Nodes) == o.NodeCount }
 
 // unknownFaultError returns the usage error for a value of --nemesis that is not a kind of fault. If the
 // value looks like a schedule file or a profile, the error suggests --schedule or --profile instead.

@@ -61,7 +61,11 @@ func (o *Options) Plan(ctx context.Context, sys systems.System) (*Plan, error) {
 		return nil, err
 	}
 	t := o.newTest(sys, rt.Name)
-	t.Without = sys.MissingOptionalFuncs(w)
+	for _, f := range sys.MissingOptionalFuncs(w) {
+		if !slices.Contains(t.Without, f) {
+			t.Without = append(slices.Clip(t.Without), f)
+		}
+	}
 	if err := resolveIsolation(&t, sys, w); err != nil {
 		return nil, err
 	}
@@ -78,7 +82,7 @@ func (o *Options) Plan(ctx context.Context, sys systems.System) (*Plan, error) {
 
 // checkInstalled returns a usage error if one of the system's binaries is not installed.
 func (o *Options) checkInstalled(sys systems.System, runtime string) error {
-	if sys.IsReference() || runtime == harness.Virtual {
+	if sys.Description == nil || runtime == harness.Virtual {
 		return nil
 	}
 	toBuild := sys.PackagesToBuild(runtime)
@@ -96,7 +100,7 @@ func (o *Options) checkInstalled(sys systems.System, runtime string) error {
 }
 
 // newTest returns o.Test, completed with the run's name, start time and nodes, and with the guarantees that the
-// system claims to give, such as its consistency model.
+// system claims to give, such as its consistency model. Guarantees that a Go test has set take precedence.
 func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 	t := o.Test
 	t.Name = sys.Name + "-" + o.Workload
@@ -106,15 +110,18 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 	if o.Bug != "" {
 		t.Name += "-" + o.Bug
 	}
-	t.Direct = true
+	t.Direct = t.Direct || sys.IsReference()
 	if d := sys.Description; d != nil {
-		t.Promise = d.Sentence()
-		t.Promised = d.Promise.Consistency.String()
+		t.Promise = cmp.Or(t.Promise, d.Sentence())
+		t.Promised = cmp.Or(t.Promised, d.Promise.Consistency.String())
 		t.Direct = d.AsksOwnNode()
 		t.AsksLeader = d.Program == nil && d.Clients.Of.String() == "leader"
-		t.Crash, t.StaleReads = d.Promise.Crash.String(), d.Promise.Reads.String() == "stale"
+		t.Crash = cmp.Or(t.Crash, d.Promise.Crash.String())
+		t.StaleReads = t.StaleReads || d.Promise.Reads.String() == "stale"
 	}
-	t.Nodes = sys.Nodes(o.NodeCount)
+	if len(sys.Roles().Nodes()) > 0 || !o.namesNodes() {
+		t.Nodes = sys.Nodes(o.NodeCount)
+	}
 	if sys.Layout != nil {
 		t.Helpers = helperServices(sys.Layout.Project, t.Nodes)
 	}

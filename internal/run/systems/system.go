@@ -19,13 +19,14 @@ import (
 // description. The caller may then fill in the Layout and the Executables.
 type System struct {
 	Name, Summary string
-	Description   *declared.Description // nil for the reference node
+	Description   *declared.Description // nil for the reference node, and for the result of FromGo
 	// Layout is nil unless the nodes are the services of a compose file. Those services replace the processes of
 	// the description.
 	Layout      *services.Layout
 	Executables Executables
 
-	build func(Executables, Options) cluster.System
+	isReference bool
+	build       func(Executables, Options) cluster.System
 }
 
 // Executables are the user's choices of what a system's nodes run. The maps hold absolute paths, keyed by process
@@ -79,7 +80,7 @@ func (s System) Unconfigured(runtime string) cluster.System {
 // PackagesToBuild returns the Go packages that must be built, and added to Executables.Programs, before the nodes can
 // start on a runtime with a real clock.
 func (s System) PackagesToBuild(runtime string) []declared.Package {
-	if s.IsReference() || s.Layout != nil {
+	if s.Description == nil || s.Layout != nil {
 		return nil
 	}
 	return s.Description.PackagesToBuild(declared.Options{
@@ -89,7 +90,7 @@ func (s System) PackagesToBuild(runtime string) []declared.Package {
 
 // IsReference reports whether s is the reference node. Only that node supports injected bugs, --node-arg and
 // simulation.
-func (s System) IsReference() bool { return s.Description == nil }
+func (s System) IsReference() bool { return s.isReference }
 
 // MayHoldOldData reports whether nodes that Senkei starts on the given runtime can find data from before the run. The
 // services of a compose file may mount it, and a local process may read it from any folder.
@@ -100,11 +101,10 @@ func (s System) IsRunning() bool {
 	return s.Layout == nil && s.Description != nil && s.Description.IsRunning()
 }
 
-// HasNodes reports whether Senkei knows how to start or reach the nodes of s. That is always so for the
-// reference node. Any other store needs a description that lists processes or endpoints, or a compose file
-// that provides the nodes.
+// HasNodes reports whether Senkei knows how to start or reach the nodes of s. A description must list processes or
+// endpoints, unless a compose file provides the nodes.
 func (s System) HasNodes() bool {
-	return s.IsReference() || s.Layout != nil || s.IsRunning() || len(s.Description.Programs()) > 0
+	return s.Description == nil || s.Layout != nil || s.IsRunning() || len(s.Description.Programs()) > 0
 }
 
 // Roles returns the groups of nodes that the system declares: for example, three etcd nodes and three PostgreSQL
@@ -194,6 +194,8 @@ func (s System) ParsePrograms(flag string, named []string) (map[string]string, e
 				"such as %[1]s redis=/usr/bin/redis-server", flag, one)
 		case s.IsReference() && flag == "--binary":
 			return nil, usage.Errorf("--binary %q: Senkei has the binary of its own node; omit --binary", one)
+		case s.Description == nil && flag == "--binary":
+			continue // a system that is written in Go chooses its own executables
 		case !slices.Contains(processes, process):
 			return nil, usage.Errorf("%s %q: %s has the processes %s", flag, one, s.Name, strings.Join(processes, ", "))
 		}

@@ -6,6 +6,7 @@
 package systems
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -26,7 +27,7 @@ const virtual = "virtual"
 func All() []System {
 	all := []System{referenceSystem()}
 	for _, d := range declared.Known() {
-		all = append(all, describedSystem(d))
+		all = append(all, FromDescription(d, declared.Options{}))
 	}
 	return all
 }
@@ -41,23 +42,34 @@ func Choices() string { return strings.Join(Names(), ", ") + ", or a YAML file t
 func referenceSystem() System {
 	return System{
 		Name: Reference, Summary: "Senkei's own replicated store, with any of its known bugs; linearizable",
+		isReference: true,
 		build: func(_ Executables, o Options) cluster.System {
 			return node.System{Path: o.NodeBinary, Args: o.NodeArgs, CompareReplicas: o.Runtime == virtual}
 		},
 	}
 }
 
-// describedSystem returns the system that a YAML description defines.
+// FromGo returns the system that sys implements.
+func FromGo(sys cluster.System) System {
+	return System{Name: sys.Name(), build: func(Executables, Options) cluster.System { return sys }}
+}
+
+// FromDescription returns the system that a YAML description defines. Of base, it keeps the callbacks, the log file
+// and OldData.
 //
 // The store normally runs from its container images. With the "local" runtime or with --pack, it runs from
 // binaries that are installed on this machine.
-func describedSystem(d *declared.Description) System {
+func FromDescription(d *declared.Description, base declared.Options) System {
 	return System{
 		Name: d.System.String(), Summary: d.About.String() + "; " + d.Promised(), Description: d,
 		build: func(e Executables, o Options) cluster.System {
+			if base.Waits != nil {
+				o.Progress = base.Waits
+			}
 			return declared.New(d, declared.Options{
 				Binaries: e.Programs, Processes: o.Runtime == "local" || e.Pack, Isolation: o.Isolation,
-				OldData: o.oldData, Said: o.ClientLog, Waits: o.Progress, KeepPollConnections: o.Runtime == virtual,
+				OldData: o.oldData || base.OldData, Said: cmp.Or(base.Said, o.ClientLog), Waits: o.Progress,
+				Trace: base.Trace, KeepPollConnections: o.Runtime == virtual,
 			})
 		},
 	}
@@ -86,7 +98,7 @@ func Find(name string, set ...string) (System, error) {
 	if err != nil {
 		return System{}, usage.Wrap(err)
 	}
-	return describedSystem(d), nil
+	return FromDescription(d, declared.Options{}), nil
 }
 
 // parseVars parses the NAME=VALUE pairs of --set. If a name is repeated, its last value wins.

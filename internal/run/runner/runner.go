@@ -1,0 +1,153 @@
+// Package runner is "senkei run" without its terminal. The command and package storetest both call [AddFlags],
+// [Prepare] and [Run.Execute], so the same flags give them the same run and the same verdict.
+package runner
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"senkei/checker"
+	"senkei/harness"
+	"senkei/internal/base/usage"
+	"senkei/internal/maelstrom"
+	"senkei/internal/run/binaries"
+	"senkei/internal/run/cleanup"
+	"senkei/internal/run/runsetup"
+	"senkei/internal/run/systems"
+	"senkei/internal/virtual/search"
+)
+
+// The default limits for judging a history.
+const (
+	DefaultCheckTime = time.Minute
+	DefaultMemoryMiB = 1024
+)
+
+// Run is a run that is planned, but has not started.
+type Run struct {
+	*runsetup.Plan
+	System systems.System
+
+	options *runsetup.Options
+}
+
+// ErrBugNotBuilt is the error of [Prepare] for a run that simulates the reference node in this process, with a bug that
+// this executable lacks.
+var ErrBugNotBuilt = errors.New("only the senkei command can simulate a bug with --runtime sim; choose --runtime virtual")
+
+// Prepare chooses values for the flags that the user did not set, validates all of them, and plans the run. The flags
+// must have been bound to o by [AddFlags].
+func Prepare(ctx context.Context, flags *pflag.FlagSet, o *runsetup.Options) (*Run, error) {
+	sys, err := resolve(ctx, flags, o)
+	if err != nil {
+		return nil, err
+	}
+	plan, err := o.Plan(ctx, sys)
+	if err != nil {
+		return nil, err
+	}
+	if plan.Runtime.Name == harness.Simulated && !binaries.ActivateBug(o.Bug) {
+		return nil, ErrBugNotBuilt
+	}
+	if err := plan.Runtime.CheckAvailable(ctx); err != nil {
+		return nil, err
+	}
+	plan.Test.Replay = repeatCommand(flags)
+	o.RecordInputs(&plan.Test, sys)
+	return &Run{Plan: plan, System: sys, options: o}, nil
+}
+
+// resolve returns the system under test, and completes o from its description and from the bug catalogue.
+func resolve(ctx context.Context, flags *pflag.FlagSet, o *runsetup.Options) (systems.System, error) {
+	if o.Bug != "" {
+		if err := applyBugDefaults(flags, o); err != nil {
+			return systems.System{}, err
+		}
+	}
+	sys, err := o.ResolveSystem(ctx)
+	if err != nil {
+		return sys, err
+	}
+	explicit := runsetup.Explicit{
+		NodeCount: flags.Changed("nodes"), OpTimeout: flags.Changed("op-timeout"), Nemesis: flags.Changed("nemesis"),
+		Rate: flags.Changed("rate"),
+	}
+	if err := o.ApplyDefaults(sys, explicit); err != nil {
+		return sys, err
+	}
+	if !flags.Changed("seed") {
+		if o.Seed, err = runsetup.DefaultSeed(); err != nil {
+			return sys, err
+		}
+	}
+	return sys, o.Check(sys)
+}
+
+// Frontend shows a run to the user.
+type Frontend struct {
+	Out io.Writer // receives warnings
+	// Starting is called once the executables are built. It returns the observer of the run in dir.
+	Starting func(dir harness.Dir) runsetup.Observer
+	// Judge calls the function [Judge] within the user's limits. It may be called twice.
+	Judge func(dir harness.Dir) (harness.Result, error)
+}
+
+// Execute builds the store, records the run in a new directory under store, and judges it. A violation on virtual
+// time is replayed, and the result says whether it repeated. The directory is empty if the run did not get that far.
+func (r *Run) Execute(ctx context.Context, store string, f Frontend) (harness.Dir, harness.Result, error) {
+	if r.Runtime.Name != harness.Simulated && r.Runtime.Name != harness.Virtual {
+		if err := cleanup.RemoveCrashed(ctx, f.Out); err != nil {
+			return "", harness.Result{}, err
+		}
+	}
+	launcher, err := r.options.NewLauncher(ctx, r.System, r.Runtime)
+	if err != nil {
+		return "", harness.Result{}, err
+	}
+	defer launcher.Close()
+	dir, err := harness.NewDir(store, r.Test.Name, r.Test.Started)
+	if err != nil {
+		return "", harness.Result{}, err
+	}
+	observer := f.Starting(dir)
+	r.printWarnings(f.Out)
+	parts := harness.Parts{Workload: r.Workload, Schedule: r.Schedule}
+	if err := launcher.Run(ctx, r.Test, parts, dir, responseWarner{observer, f.Out}); err != nil {
+		return dir, harness.Result{}, err
+	}
+	if err := printRunningNodes(f.Out, dir); err != nil {
+		return dir, harness.Result{}, err
+	}
+	result, err := f.Judge(dir)
+	if err != nil || launcher.Virtual == nil || result.Checks.Status != checker.Invalid {
+		return dir, result, err
+	}
+	if err := search.Confirm(ctx, launcher.Virtual, dir); err != nil {
+		return dir, result, err
+	}
+	result, err = f.Judge(dir)
+	return dir, result, err
+}
+
+// Judge checks the recorded run in dir by the named workload, or by its own if the name is empty. If only an output
+// file could not be written, it returns the result together with the error.
+func Judge(ctx context.Context, dir harness.Dir, workload string, o harness.JudgeOptions) (harness.Result, error) {
+	t, err := dir.ReadTest()
+	if err != nil {
+		return harness.Result{}, err
+	}
+	if t.Runtime == harness.Maelstrom && workload == "" {
+		return maelstrom.Judge(ctx, dir, o)
+	}
+	w, err := usage.FindWorkload(cmp.Or(workload, t.Workload))
+	if err != nil {
+		return harness.Result{}, err
+	}
+	o.Properties = harness.RunProperties()
+	return harness.JudgeWith(ctx, dir, w, o)
+}

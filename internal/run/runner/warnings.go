@@ -1,0 +1,60 @@
+package runner
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+
+	"senkei/harness"
+	"senkei/history"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/run/runsetup"
+)
+
+// printWarnings says where the run tests less than the user may expect.
+func (r *Run) printWarnings(out io.Writer) {
+	t := r.Test
+	if len(t.Without) > 0 {
+		fmt.Fprintf(out, "The description has no %s, so the workload leaves it out\n",
+			textfmt.JoinNames(t.Without, func(f history.Func) string { return string(f) }))
+	}
+	// The local runtime cuts the proxies between nodes, which has no effect on nodes that connect directly.
+	d := r.System.Description
+	bypassesProxies := t.Runtime == "local" && d != nil && d.TellsAddresses()
+	if bypassesProxies && slices.Contains(t.Nemesis, "partition") {
+		fmt.Fprintf(out, "Partitions may have no effect here: the nodes of %s can connect past the links that "+
+			"Senkei cuts. Use --runtime docker to cut all links.\n", r.System.Name)
+	}
+}
+
+// responseWarner adds a warning about unsolicited HTTP responses to an observer.
+type responseWarner struct {
+	runsetup.Observer
+	out io.Writer
+}
+
+func (w responseWarner) Finished(unsolicited int64) {
+	w.Observer.Finished(unsolicited)
+	if unsolicited > 0 {
+		fmt.Fprintf(w.out, "The store sent %d HTTP responses without a request. HTTP forbids that, "+
+			"and clients may have taken one for the answer to their next request.\n", unsolicited)
+	}
+}
+
+// printRunningNodes prints the addresses of the nodes left running after a run stopped at a violation.
+func printRunningNodes(out io.Writer, dir harness.Dir) error {
+	t, err := dir.ReadTest()
+	if err != nil || len(t.Kept) == 0 {
+		return err
+	}
+	fmt.Fprintln(out, "The run stopped at a violation. Its nodes are still there, with their faults:")
+	for _, n := range slices.Sorted(maps.Keys(t.Kept)) {
+		fmt.Fprintf(out, "  %s  http://%s\n", n, t.Kept[n])
+	}
+	if t.Runtime == "local" {
+		fmt.Fprintln(out, "They can no longer reach each other, because the proxies between them ended with the run.")
+	}
+	fmt.Fprintln(out, "Remove them with `senkei heal` once this command has ended.")
+	return nil
+}

@@ -1,0 +1,62 @@
+package storetest
+
+import (
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"senkei/harness"
+	"senkei/internal/base/cmdline"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/run/binaries"
+	"senkei/internal/run/runsetup"
+)
+
+// testLog passes a run's warnings and progress to the log of a test.
+type testLog struct {
+	runsetup.Silent
+	t testing.TB
+}
+
+func (l testLog) Write(line []byte) (int, error) {
+	l.Startup(strings.TrimSuffix(string(line), "\n"))
+	return len(line), nil
+}
+
+func (l testLog) Startup(line string) { l.t.Logf("%s", textfmt.Escape(line)) }
+
+func (l testLog) KeyPrefix(prefix string) {
+	l.t.Logf("The keys of this run begin with %s, and stay in the store", prefix)
+}
+
+// logWarnings logs the remarks that go with a verdict, even a valid one.
+func logWarnings(t testing.TB, r harness.Result) {
+	t.Helper()
+	for _, note := range r.Notes {
+		t.Logf("%s", textfmt.Escape(note))
+	}
+	for _, step := range r.Missed {
+		t.Logf("The run skipped %s", textfmt.Escape(step))
+	}
+	if r.Unwritten != "" {
+		t.Logf("The disk is full, so this verdict was not saved: %s", r.Unwritten)
+	}
+}
+
+// repeatTest returns the command that runs the test t again with the given seed.
+func repeatTest(t testing.TB, seed uint64) string {
+	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"
+	test := cmdline.Command{}.Args("go", "test", "-run", pattern)
+	return inDir(binaries.ModuleDir, fmt.Sprintf("%s=%d %s", runsetup.SeedVariable, seed, test))
+}
+
+// inDir returns a command that runs the given one in dir. A test seldom runs in the user's working directory.
+func inDir(dir, command string) string {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return command
+	}
+	return fmt.Sprintf("%s && %s", cmdline.Command{}.Args("cd", dir), command)
+}

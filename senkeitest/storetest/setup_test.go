@@ -1,0 +1,101 @@
+package storetest_test
+
+import (
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+	"senkei/harness"
+	"senkei/harness/cluster"
+	"senkei/harness/cluster/docker"
+	"senkei/harness/systems/declared"
+	"senkei/internal/dev/testlevel"
+	"senkei/senkeitest/storetest"
+)
+
+// goStore describes a store of one node that is built from a package, has variables, and lacks compare-and-set.
+const goStore = "../../cmd/senkei/testdata/gostore/gostore.yaml"
+
+func described(t *testing.T, defect string) cluster.System {
+	d, err := declared.ReadFileWith(goStore, map[string]string{"defect": defect})
+	require.NoError(t, err)
+	return declared.New(d, declared.Options{Processes: true})
+}
+
+func writeFile(t *testing.T, name, text string) string {
+	path := filepath.Join(t.TempDir(), name)
+	require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
+	return path
+}
+
+func TestADescriptionIsBuiltAndRunsWithoutCAS(t *testing.T) {
+	testlevel.Slow(t, testlevel.Build)
+	for name, asked := range map[string]string{"local": "", "docker": "docker"} {
+		t.Run(name, func(t *testing.T) {
+			if asked == "docker" && docker.Available(t.Context()) != nil {
+				t.Skip("needs Docker")
+			}
+			f := &failureLog{TB: t}
+			r := storetest.Run(f, described(t, "none"), harness.Test{
+				Runtime: asked, Time: harness.Duration(time.Second), Seed: 1,
+			})
+			require.Empty(t, f.text)
+			require.Contains(t, f.log, "has no cas")
+			require.Subset(t, strings.Fields(r.Replay),
+				[]string{"--runtime=" + name, "--nodes=1", "--set=defect=none", "--system=" + goStore})
+		})
+	}
+}
+
+func TestASimulatedPowerCutFindsAMissingSync(t *testing.T) {
+	testlevel.Slow(t, testlevel.Build)
+	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
+		t.Skip("needs Linux on x86-64")
+	}
+	schedule := writeFile(t, "power.yaml", "[{at: 2s, for: 500ms, fault: power, targets: all}]")
+	flags := []string{
+		"--runtime=sim", "--schedule", schedule, "--time=6s", "--rate=200", "--ops-per-key=10", "--seed=1",
+		"--store", t.TempDir(),
+	}
+	storetest.RunFlags(t, nil, append(flags, "--system", goStore)...)
+
+	f := &failureLog{TB: t}
+	r := storetest.RunFlags(f, described(t, "unsynced"), flags...)
+	require.Equal(t, checker.Invalid, r.Checks.Status, f.text)
+	require.Contains(t, f.text, "&& senkei ")
+	require.Contains(t, f.log, "A replay of this run was the same")
+}
+
+func TestAStoreInGoTakesASchedule(t *testing.T) {
+	testlevel.Slow(t, testlevel.Cluster)
+	binary, err := os.Executable()
+	require.NoError(t, err)
+	schedule := writeFile(t, "kill.yaml", "[{at: 1s, for: 200ms, fault: kill, targets: all}]")
+	f := &failureLog{TB: t}
+	r := storetest.RunFlags(f, store{binary}, "--runtime=local", "--nodes=1", "--schedule", schedule, "--time=3s",
+		"--rate=200", "--ops-per-key=10", "--seed=1", "--store", t.TempDir())
+	require.Equal(t, checker.Invalid, r.Checks.Status, "the store keeps nothing on its disk: %s", f.text)
+}
+
+func TestImpossibleSettingsAreRefused(t *testing.T) {
+	for flag, want := range map[string]string{
+		"--runtime=sim":    "not read from a description's file",
+		"--runtime=cloud":  "choose one of",
+		"--compose=a.yaml": "does not say how clients talk",
+		"--system=etcd":    "either a system or",
+		"--nodes=0":        "--nodes",
+		"--memory=0":       "must be positive",
+		"--colour":         "unknown flag",
+		"store.yaml":       "is not a flag",
+	} {
+		f := &failureLog{TB: t}
+		storetest.RunFlags(f, store{}, flag)
+		require.Contains(t, f.text, want, flag)
+	}
+}
