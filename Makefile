@@ -31,6 +31,8 @@ OTHER    := $(if $(filter-out linux,$(shell go env GOHOSTOS)),-linux-$(shell go 
 GOTEST    = GOGC=400 go run ./internal/dev/testrun -exec 'env GOGC=100' -vet=off -timeout 45m -count=$(COUNT) $(TESTFLAGS)
 
 export CGO_ENABLED = 0
+# Property tests draw the same cases in every run. RAPID_SEED=0 draws new ones.
+export RAPID_SEED ?= 1
 # The shell reads the path from the environment, so that it needs no quoting.
 export SCHEDULE
 

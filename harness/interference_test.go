@@ -18,6 +18,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster/docker"
 	"senkei/harness/systems/node"
+	"senkei/internal/base/testscope"
 	"senkei/internal/dev/testlevel"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -46,7 +47,7 @@ func TestManualContainerChangesAreDetected(t *testing.T) {
 	test.Runtime = "docker"
 	dir, err := harness.NewDir(t.TempDir(), test.Name, test.Started)
 	require.NoError(t, err)
-	run := "meddled-" + filepath.Base(t.TempDir()) + test.Started.Format("150405.000")
+	run := "meddled-" + testscope.Current() + test.Started.Format("150405.000")
 	cut := nemesis.Partition{Shape: nemesis.Isolate, Targets: nemesis.Targets{Names: test.Nodes[:1]}}
 	seen := make(chan harness.Snapshot, 1)
 	ended := make(chan error, 1)

@@ -14,8 +14,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/dev/orphanlock"
+	"senkei/internal/base/testscope"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/run/runsetup"
 )
 
 // crashCount returns how often a test crashes a run: SENKEI_CRASHES, or a few times.
@@ -26,6 +27,14 @@ func crashCount(t *testing.T) int {
 	}
 	t.Logf("%d crashes", n)
 	return n
+}
+
+// seededRand returns the source of a test's random choices. SENKEI_SEED changes them.
+func seededRand(t *testing.T) *rand.Rand {
+	seed, err := runsetup.DefaultSeed()
+	require.NoError(t, err)
+	t.Logf("%s=%d", runsetup.SeedVariable, seed)
+	return rand.New(rand.NewPCG(seed, 0))
 }
 
 // buildDir receives the senkei binary, if a test needs one.
@@ -83,12 +92,13 @@ func healTwice(t *testing.T, binary string) {
 
 func TestKilledRunCanBeCheckedAndHealed(t *testing.T) {
 	binary := builtSenkei(t)
-	orphanlock.Exclude(t)
+	testscope.Enter(t)
+	rng := seededRand(t)
 	for i := range crashCount(t) {
 		store := filepath.Join(t.TempDir(), fmt.Sprint(i))
 		run := liveRun(binary, store)
 		require.NoError(t, run.Start())
-		after := time.Duration(rand.Int64N(int64(4 * time.Second)))
+		after := time.Duration(rng.Int64N(int64(4 * time.Second)))
 		<-time.After(after)
 		_ = run.Process.Signal(syscall.SIGKILL) // it may have ended
 		_ = run.Wait()

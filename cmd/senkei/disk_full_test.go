@@ -5,14 +5,13 @@ package main
 import (
 	"bytes"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"senkei/internal/dev/orphanlock"
+	"senkei/internal/base/testscope"
 )
 
 func TestRunIsCheckedAfterAFullDisk(t *testing.T) {
@@ -20,9 +19,10 @@ func TestRunIsCheckedAfterAFullDisk(t *testing.T) {
 		t.Skip("only root can mount a small disk")
 	}
 	binary := builtSenkei(t)
-	orphanlock.Exclude(t)
+	testscope.Enter(t)
+	rng := seededRand(t)
 	for range crashCount(t) {
-		store, kib := t.TempDir(), 4+rand.IntN(500)
+		store, kib := t.TempDir(), 4+rng.IntN(500)
 		if err := unix.Mount("tmpfs", store, "tmpfs", 0, fmt.Sprintf("size=%dk", kib)); err != nil {
 			t.Skipf("no small disk can be mounted here: %v", err)
 		}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -33,7 +32,9 @@ healed first, with the commands that their run recorded.`,
 				Scope: func(run string) bool { return len(runs) == 0 || slices.Contains(runs, run) },
 				Over:  len(runs) > 0,
 			}
-			removed, err := healRuns(cmd.Context(), out, judge)
+			removed, err := cleanup.Heal(cmd.Context(), out, judge)
+			fmt.Fprintf(out, "%s removed\n", textfmt.Count(removed, "thing"))
+			printSparedRuns(out, judge.Spared())
 			if err == nil && len(runs) > 0 && removed+len(judge.Spared()) == 0 {
 				printLine(out, "Nothing is left under the name %s. A run's name is in those of its containers and "+
 					"temporary folders, and is not its directory. To remove what all ended runs left: senkei heal",
@@ -42,14 +43,6 @@ healed first, with the commands that their run recorded.`,
 			return err
 		},
 	}
-}
-
-// healRuns cleans up after the runs that judge condemns, and prints a summary. It returns how many things it removed.
-func healRuns(ctx context.Context, out io.Writer, judge *owner.Judge) (int, error) {
-	removed, err := cleanup.Heal(ctx, out, judge)
-	fmt.Fprintf(out, "%s removed\n", textfmt.Count(removed, "thing"))
-	printSparedRuns(out, judge.Spared())
-	return removed, err
 }
 
 // printSparedRuns lists the runs that "senkei heal" left alone, with the reasons. It also prints a command to

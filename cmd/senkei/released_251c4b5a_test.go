@@ -12,6 +12,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster/docker"
+	"senkei/internal/base/testscope"
 	"senkei/internal/dev/testlevel"
 )
 
@@ -105,6 +106,7 @@ func TestHealUndoesWhatAKilledRunOfRelease251c4b5aLeft(t *testing.T) {
 	require.NoError(t, err)
 	t.Setenv("XDG_STATE_HOME", filepath.Join(here, "state"))
 	t.Setenv("TMPDIR", filepath.Join(here, "tmp"))
+	t.Setenv(testscope.Variable, "") // a release has no scope, so heal only by name
 
 	// The record names the folder in which its commands run. Everything else stays as the release wrote it.
 	const run = "20261226-153256-3c36"
@@ -133,6 +135,8 @@ func TestHealRemovesAVolumeWithTheLabelsOfRelease251c4b5a(t *testing.T) {
 	}
 	unpackRelease(t, thirdRelease)
 	labels := readJSON[map[string]string](t, "heal/labels.json")
+	labels["senkei.run"] += "-" + testscope.Current()
+	t.Setenv(testscope.Variable, "") // a release has no scope, so heal only by name
 	create := []string{"volume", "create"}
 	for name, value := range labels {
 		create = append(create, "--label", name+"="+value)

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,13 +14,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster/docker"
-	"senkei/internal/dev/orphanlock"
+	"senkei/internal/base/testscope"
 )
 
 // leftovers lists the resources that remain of the runs of the senkei process pid. Each resource
 // is labelled with its owner, or lies in a directory that is, so concurrent runs do not interfere.
 func leftovers(t *testing.T, pid int, containers bool) []string {
 	var all []string
+	owner := fmt.Sprintf("%d@%s+", pid, testscope.Current())
 	find := func(kind, pattern, text string) {
 		paths, err := filepath.Glob(pattern)
 		require.NoError(t, err)
@@ -31,8 +31,8 @@ func leftovers(t *testing.T, pid int, containers bool) []string {
 			}
 		}
 	}
-	find("process", "/proc/[0-9]*/environ", fmt.Sprintf("SENKEI_OWNER=%d@", pid))
-	find("directory", filepath.Join(os.TempDir(), "senkei-*", ".owner"), fmt.Sprintf("%d@", pid))
+	find("process", "/proc/[0-9]*/environ", "SENKEI_OWNER="+owner)
+	find("directory", filepath.Join(os.TempDir(), "senkei-*", ".owner"), owner)
 	for _, kind := range []string{"container", "network", "volume"} {
 		if !containers {
 			break
@@ -44,7 +44,7 @@ func leftovers(t *testing.T, pid int, containers bool) []string {
 		out, err := exec.Command("docker", list...).Output()
 		require.NoError(t, err, kind)
 		for line := range strings.Lines(string(out)) {
-			if strings.HasPrefix(line, fmt.Sprintf("%d@", pid)) {
+			if strings.HasPrefix(line, owner) {
 				all = append(all, kind+" "+strings.TrimSpace(line))
 			}
 		}
@@ -96,7 +96,8 @@ func awaitKilled(run *exec.Cmd, binary string) {
 
 func TestAStormThatIsKilledHealsCompletely(t *testing.T) {
 	binary, runtimes := builtSenkei(t), []string{"local"}
-	orphanlock.Exclude(t)
+	testscope.Enter(t)
+	rng := seededRand(t)
 	if docker.Available(t.Context()) == nil {
 		runtimes = append(runtimes, "docker")
 	}
@@ -104,9 +105,9 @@ func TestAStormThatIsKilledHealsCompletely(t *testing.T) {
 		runtime := runtimes[i%len(runtimes)]
 		containers := runtime == "docker"
 		run := exec.Command(binary, "run", "--runtime", runtime, "--nodes", "3", "--clients", "4", "--time", "20s",
-			"--profile", "storm", "--store", t.TempDir())
+			"--profile", "storm", "--seed", fmt.Sprint(rng.Uint32()), "--store", t.TempDir())
 		require.NoError(t, run.Start())
-		after := time.Duration(rand.Int64N(int64(12 * time.Second)))
+		after := time.Duration(rng.Int64N(int64(12 * time.Second)))
 		<-time.After(after)
 		_ = run.Process.Signal(syscall.SIGKILL) // it may have ended
 		awaitKilled(run, binary)

@@ -105,7 +105,8 @@ func TestLeaderlessStoreIsValidUnderFaults(t *testing.T) {
 		}
 		agent := buildBinary(t, "senkei/cmd/senkei-agent")
 		check(t, "docker", func(harness.Dir) cluster.Runtime {
-			return docker.New(docker.Options{Run: "extending", AgentBinary: agent, OpTimeout: time.Second})
+			run := fmt.Sprint("extending-", os.Getpid())
+			return docker.New(docker.Options{Run: run, AgentBinary: agent, OpTimeout: time.Second})
 		})
 	})
 }

@@ -27,7 +27,6 @@ import (
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"
 	"senkei/history"
-	"senkei/internal/dev/orphanlock"
 	"senkei/internal/dev/testlevel"
 )
 
@@ -183,7 +182,6 @@ func testUnprivileged(t *testing.T, c *Cluster) {
 func deadOwner() string { return owner.Self()[:strings.LastIndex(owner.Self(), ":")] + ":1" }
 
 func testHeal(t *testing.T, r *runs, living *Cluster) {
-	orphanlock.Protect(t)
 	ofLiving := r.leftovers(t)
 	orphan := r.orphan(t, living, deadOwner())
 	ownerless := r.orphan(t, living, "")
@@ -248,6 +246,7 @@ func TestDetachedContainersStayUntilHealed(t *testing.T) {
 			return true
 		}, func(string) {})
 		require.NoError(t, err)
+		require.NoError(t, c.dir.Remove())
 		require.Empty(t, r.leftovers(t))
 	})
 	require.NoError(t, c.Pause(t.Context(), "n1"))

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
@@ -14,7 +15,8 @@ import (
 	"senkei/internal/dev/testlevel"
 )
 
-// The test logs its measurements. Its bounds are wide, because the machine may be busy.
+// A busy machine can spoil a measurement, so each is repeated until it fits. That cannot pass a missing fault: chance
+// moves the number of lost packets by about 20, and the bounds allow 250.
 func TestFaultStrengthAndScopeSurviveRestart(t *testing.T) {
 	testlevel.Slow(t, testlevel.Process)
 	r := newRuns(t)
@@ -24,9 +26,9 @@ func TestFaultStrengthAndScopeSurviveRestart(t *testing.T) {
 	t.Cleanup(func() { _ = started.Close() })
 	c := started.(*Cluster)
 	hurt, whole := cluster.Link{From: "n1", To: "n2"}, cluster.Link{From: "n3", To: "n2"}
-	measure := func(packets, bytes int, over time.Duration) (of, beside cluster.LinkResult) {
-		t.Helper()
-		results, err := c.TestLinks(t.Context(), []cluster.Link{hurt, whole}, cluster.LinkTest{
+	ctx := t.Context()
+	measure := func(t require.TestingT, packets, bytes int, over time.Duration) (of, beside cluster.LinkResult) {
+		results, err := c.TestLinks(ctx, []cluster.Link{hurt, whole}, cluster.LinkTest{
 			Packets: packets,
 			Bytes:   bytes,
 			Over:    over,
@@ -45,24 +47,22 @@ func TestFaultStrengthAndScopeSurviveRestart(t *testing.T) {
 	} {
 		require.NoError(t, c.Shape(t.Context(), []cluster.Link{hurt}, traffic))
 		for range 2 {
-			switch {
-			case traffic.Loss > 0:
-				of, beside := measure(4000, 64, 0)
-				t.Logf("loss of 10 %%: %d of %d packets lost; beside it %d",
-					of.Sent-of.Heard, of.Sent, beside.Sent-beside.Heard)
-				require.InDelta(t, 3600, of.Heard, 250)
-				require.Greater(t, beside.Heard, 3900)
-			case traffic.Delay > 0:
-				of, beside := measure(201, 64, 4*time.Second)
-				t.Logf("delay of 50 ± 10 ms: %v; beside it %v", of.Delay, beside.Delay)
-				require.Greater(t, of.Delay, 40*time.Millisecond)
-				require.Less(t, beside.Delay, of.Delay)
-			default:
-				of, beside := measure(60, 1000, 0)
-				t.Logf("bandwidth of 1 Mbit/s: %d kbit/s; beside it %d", of.Rate, beside.Rate)
-				require.InDelta(t, 1000, of.Rate, 300)
-				require.Greater(t, beside.Rate, 5000)
-			}
+			require.EventuallyWithT(t, func(t *assert.CollectT) {
+				switch {
+				case traffic.Loss > 0:
+					of, beside := measure(t, 4000, 64, time.Second) // a burst could overflow the receiver's buffer
+					require.InDelta(t, 3600, of.Heard, 250)
+					require.Greater(t, beside.Heard, 3900)
+				case traffic.Delay > 0:
+					of, beside := measure(t, 51, 64, time.Second)
+					require.Greater(t, of.Delay, traffic.Delay)
+					require.Less(t, beside.Delay, traffic.Delay/2)
+				default:
+					of, beside := measure(t, 60, 1000, 0)
+					require.InDelta(t, 1000, of.Rate, 300)
+					require.Greater(t, beside.Rate, 5000)
+				}
+			}, 2*time.Minute, 100*time.Millisecond, "%+v", traffic)
 			restart()
 		}
 		require.NoError(t, c.Unshape(t.Context(), []cluster.Link{hurt}))

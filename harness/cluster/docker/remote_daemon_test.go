@@ -19,6 +19,7 @@ import (
 	"senkei/harness/cluster/owner"
 	"senkei/harness/cluster/vdso"
 	"senkei/history"
+	"senkei/internal/base/testscope"
 	"senkei/internal/dev/testlevel"
 )
 
@@ -54,6 +55,7 @@ func (d *sharedDaemon) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestHealLeavesTheRunsOfOtherMachinesThatShareTheDaemon(t *testing.T) {
+	t.Setenv(testscope.Variable, "") // the daemon is a mock
 	folder := home(t)
 	daemon := &sharedDaemon{}
 	t.Setenv("DOCKER_HOST", listen(t, folder, "daemon", daemon))

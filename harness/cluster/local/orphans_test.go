@@ -18,7 +18,6 @@ import (
 	"senkei/harness/cluster/owner"
 	"senkei/harness/cluster/processes"
 	"senkei/history"
-	"senkei/internal/dev/orphanlock"
 )
 
 // envDoomed names a run. If it is set, the test binary acts as a harness: it starts a cluster, reports that
@@ -69,7 +68,6 @@ func (sleepers) Ready(context.Context, cluster.Node) error { return nil }
 // startDoomedHarness starts a harness and its cluster in another process.
 func startDoomedHarness(t *testing.T, run string) (harness *exec.Cmd) {
 	t.Helper()
-	orphanlock.Protect(t)
 	harness = exec.Command(os.Args[0])
 	harness.Env = append(os.Environ(), envDoomed+"="+run)
 	stdin, err := harness.StdinPipe()

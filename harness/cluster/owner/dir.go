@@ -95,7 +95,7 @@ func Dirs() ([]Dir, error) {
 		if err != nil {
 			continue // not a run directory, or another user's
 		}
-		if id, run, ok := strings.Cut(string(text), " "); ok {
+		if id, run, ok := strings.Cut(string(text), " "); ok && isVisible(id) {
 			all = append(all, Dir{path, run, id})
 		}
 	}

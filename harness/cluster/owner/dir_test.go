@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/golden"
+	"senkei/internal/base/testscope"
 )
 
 func TestTheDirectoriesOfRunsAreListedAndNoOthers(t *testing.T) {
@@ -22,7 +23,7 @@ func TestTheDirectoriesOfRunsAreListedAndNoOthers(t *testing.T) {
 }
 
 func TestUnknownOwnerIsSparedUnlessOver(t *testing.T) {
-	far := "7@another-machine.1:7"
+	far := "7@" + testscope.Current() + "+another-machine.1:7"
 	judge := &Judge{Scope: func(run string) bool { return run != "other" }}
 	require.False(t, judge.Condemns("mine", Self()))
 	require.False(t, judge.Condemns("far", far))

@@ -27,7 +27,7 @@ type Judge struct {
 // A run is cleaned up if that process has certainly exited. If we cannot tell, the run is cleaned up only if the
 // user has declared it finished (j.Over). Runs that the j.Scope filter rejects are always left alone.
 func (j *Judge) Condemns(run, owner string) bool {
-	if !j.Scope(run) {
+	if !j.Scope(run) || !isVisible(owner) {
 		return false
 	}
 	why := Gone(owner)

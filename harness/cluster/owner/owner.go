@@ -16,18 +16,20 @@ import (
 	"sync"
 
 	"senkei/harness/cluster/processes"
+	"senkei/internal/base/testscope"
 )
 
 // An identity names one process uniquely, even across machines and after its PID has been reused. Its text
 // form is PID@MACHINE.NAMESPACE:BEGAN, where BEGAN is the process's start time. The text is a valid file name
-// on Linux.
+// on Linux. In Senkei's own tests, MACHINE has the prefix SCOPE+ (see package testscope).
 //
 // We also accept the old form, PID:BEGAN. An old Senkei cannot parse the new form, and assumes that the
 // process is still running.
 type identity struct {
 	pidScope
-	pid   int
-	began uint64 // start time in the operating system's units, since PIDs are reused
+	testScope string
+	pid       int
+	began     uint64 // start time in the operating system's units, since PIDs are reused
 }
 
 // pidScope says where a PID is valid: on which machine, and in which PID namespace. The same PID means
@@ -39,22 +41,36 @@ type pidScope struct {
 }
 
 // Self returns this process's identity. It panics if the machine or namespace cannot be identified.
-var Self = sync.OnceValue(func() string {
+var Self = func() string {
+	i := thisProcess()
+	i.testScope = testscope.Current()
+	return i.String()
+}
+
+var thisProcess = sync.OnceValue(func() identity {
 	at, err := currentScope()
 	if err != nil {
 		panic(fmt.Sprintf("owner: %v", err))
 	}
 	self, _ := processes.Find(os.Getpid())
-	return identity{at, self.ID, self.Began}.String()
+	return identity{pidScope: at, pid: self.ID, began: self.Began}
 })
 
 func (i identity) String() string {
-	return fmt.Sprintf("%d@%s.%s:%d", i.pid, i.machine, i.namespace, i.began)
+	machine := i.machine
+	if i.testScope != "" {
+		machine = i.testScope + "+" + machine
+	}
+	return fmt.Sprintf("%d@%s.%s:%d", i.pid, machine, i.namespace, i.began)
 }
 
 func parseIdentity(text string) (i identity, ok bool) {
 	name, began, _ := strings.Cut(text, ":")
 	pid, at, _ := strings.Cut(name, "@")
+	if scope, rest, found := strings.Cut(at, "+"); found {
+		i.testScope = scope
+		at = rest
+	}
 	if dot := strings.LastIndex(at, "."); dot >= 0 {
 		i.machine, i.namespace = at[:dot], at[dot+1:]
 	}
@@ -62,6 +78,12 @@ func parseIdentity(text string) (i identity, ok bool) {
 	i.pid, err1 = strconv.Atoi(pid)
 	i.began, err2 = strconv.ParseUint(began, 10, 64)
 	return i, err1 == nil && err2 == nil && i.pid > 0
+}
+
+// isVisible reports whether the runs of an owner are in a test scope that this process sees.
+func isVisible(owner string) bool {
+	i, _ := parseIdentity(owner) // a malformed identity belongs to no test
+	return testscope.Sees(i.testScope)
 }
 
 // ErrRuns is the error for a senkei process that has not exited yet. Its run must not be cleaned up.

@@ -21,7 +21,7 @@ func identitySuffix(began uint64) string {
 }
 
 func TestThisProcessRuns(t *testing.T) {
-	require.Regexp(t, fmt.Sprintf(`^%d@[-0-9a-zA-Z.]+\.\d*:\d+$`, os.Getpid()), owner.Self())
+	require.Regexp(t, fmt.Sprintf(`^%d@[-+0-9a-zA-Z.]+\.\d*:\d+$`, os.Getpid()), owner.Self())
 	require.ErrorIs(t, owner.Gone(owner.Self()), owner.ErrRuns)
 }
 

@@ -18,6 +18,7 @@ import (
 	"senkei/golden"
 	"senkei/harness/cluster/owner"
 	"senkei/harness/cluster/processes"
+	"senkei/internal/base/testscope"
 )
 
 // envOther makes the test binary act as a harness in another PID namespace. It prints its identity and
@@ -62,6 +63,7 @@ func TestAHarnessInAnotherContainerIsNotTakenForDead(t *testing.T) {
 
 // Version 0ade458 did not record where a harness runs.
 func TestLegacyIdentityNeedsRunDirectory(t *testing.T) {
+	t.Setenv(testscope.Variable, "") // that version had no scopes
 	t.Setenv("TMPDIR", t.TempDir())
 	self, lives := processes.Find(os.Getpid())
 	require.True(t, lives)

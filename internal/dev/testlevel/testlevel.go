@@ -2,7 +2,11 @@
 // that "make test-all" adds.
 package testlevel
 
-import "testing"
+import (
+	"testing"
+
+	_ "senkei/internal/base/testscope" // for tests that only start a senkei, and link none of its runtimes
+)
 
 // A Reason says why a test is slow. The summary of "make test" counts skipped
 // tests by reason.

@@ -58,7 +58,7 @@ func CheckDescription(
 		system = services.System{System: system, Layout: sys.Layout}
 	}
 	runtime := rt.NewPlain(runtimes.Options{
-		Run: "check-" + time.Now().UTC().Format("20060102-150405.000"), Dir: dir, Agent: bins.Agent,
+		Run: "check-" + runtimes.NewRunName(time.Now()), Dir: dir, Agent: bins.Agent,
 		OpTimeout: time.Second,
 		Progress:  func(line string) { fmt.Fprintf(out, "  %s\n", line) },
 	})

@@ -6,7 +6,6 @@ package prover
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -55,7 +54,7 @@ func Faults(
 	})
 	defer systems.CountUnsolicitedResponses()()
 	system := sys.New(systems.Options{Runtime: rt.Name, NodeBinary: bins.Node})
-	runName := fmt.Sprintf("faults-%s-%04x", time.Now().UTC().Format("20060102-150405"), rand.Uint32N(1<<16))
+	runName := "faults-" + runtimes.NewRunName(time.Now())
 	runtime := rt.New(runtimes.Options{
 		Run: runName, Dir: dir, Agent: bins.Agent, Seed: rand.Uint64(), OpTimeout: 2 * time.Second, Disks: disks,
 		Progress: func(string) {},

@@ -3,7 +3,6 @@ package runsetup
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"path/filepath"
 	"time"
 
@@ -94,7 +93,7 @@ func (l *Launcher) Run(
 	if keys, err := cluster.SystemAs[cluster.KeyPrefixer](parts.System); err == nil && l.System.IsRunning() {
 		observer.KeyPrefix(keys.KeyPrefix())
 	}
-	runName := fmt.Sprintf("%s-%04x", t.Started.Format("20060102-150405"), rand.Uint32N(1<<16))
+	runName := runtimes.NewRunName(t.Started)
 	parts.Runtime = l.Runtime.New(runtimes.Options{
 		Run: runName, Dir: string(dir), Agent: l.Binaries.Agent, Seed: t.Seed, OpTimeout: time.Duration(t.OpTimeout),
 		Disks: live.WantDisks(parts.Schedule.Needs()), Progress: observer.Startup,

@@ -2,6 +2,8 @@ package runtimes
 
 import (
 	"context"
+	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"senkei/harness"
@@ -30,6 +32,11 @@ type Options struct {
 	OpTimeout time.Duration
 	Disks     bool              // whether to provide disks that support faults
 	Progress  func(line string) // receives a line of text whenever the startup advances
+}
+
+// NewRunName returns a value for Options.Run. Its random part tells apart runs that start in the same second.
+func NewRunName(started time.Time) string {
+	return fmt.Sprintf("%s-%04x", started.UTC().Format("20060102-150405"), rand.Uint32N(1<<16))
 }
 
 // New creates the cluster.Runtime that r describes.
