@@ -55,6 +55,7 @@ type Cluster struct {
 
 	rulesMu   sync.Mutex    // guards the rules of all nodes
 	linkTests atomic.Uint64 // number of link tests so far; provides session IDs
+	pins      atomic.Uint64 // number of images pinned so far
 	closeOnce sync.Once
 	closeErr  error // result of the first Close or Detach
 }

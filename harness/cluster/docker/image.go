@@ -2,7 +2,6 @@ package docker
 
 import (
 	"archive/tar"
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -13,14 +12,12 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
 
 	cerrdefs "github.com/containerd/errdefs"
 	"github.com/docker/docker/api/types/build"
-	"github.com/docker/docker/api/types/filters"
 	"github.com/docker/docker/api/types/image"
 	"github.com/docker/docker/client"
 
@@ -39,8 +36,6 @@ const (
 	packedImage = "senkei/packed" // images that wrap a binary
 	builtImage  = "senkei/built"  // images built from a folder
 	dockerfile  = "Dockerfile"
-	// maxOldImages is the number of older images with the same name that are kept when a new image is made.
-	maxOldImages = 5
 )
 
 // A recipe describes the contents of an image.
@@ -81,32 +76,59 @@ func (c *Cluster) imageOf(ctx context.Context, p cluster.Process, opts Options) 
 		if err != nil {
 			return "", err
 		}
-		return ensureImage(ctx, c.cli, r, opts.Progress)
+		return c.ensureImage(ctx, r, opts.Progress)
 	default:
 		r, err := packRecipe(ctx, p)
 		if err != nil {
 			return "", fmt.Errorf("pack %s: %w", p.Binary, err)
 		}
-		return ensureImage(ctx, c.cli, r, opts.Progress)
+		return c.ensureImage(ctx, r, opts.Progress)
 	}
 }
 
-// ensureImage returns the reference of the recipe's image, and creates the image if necessary.
-//
-// A Dockerfile is built every time, because the tag does not cover the images that it starts from. The daemon's cache
-// makes that quick if nothing has changed.
-func ensureImage(ctx context.Context, cli *client.Client, r recipe, progress func(string)) (string, error) {
+// ensureImage returns the ID of the recipe's image, and creates the image if necessary. No other run can remove the
+// image until the cluster is removed.
+func (c *Cluster) ensureImage(ctx context.Context, r recipe, progress func(string)) (string, error) {
 	files, err := r.digest()
 	if err != nil {
 		return "", fmt.Errorf("image %s: %w", r.name, err)
 	}
+	r.name = scopedImageName(r.name)
 	ref := r.name + ":" + r.tag(files)
+	for try := 1; ; try++ {
+		made, err := makeImage(ctx, c.cli, r, files, ref, progress)
+		if err != nil {
+			return "", err
+		}
+		id, err := c.pinImage(ctx, ref)
+		if cerrdefs.IsNotFound(err) && try < pinTries {
+			continue // another run has just removed it
+		}
+		if err != nil {
+			return "", fmt.Errorf("pin image %s: %w", ref, err)
+		}
+		if made {
+			if err := dropOldImages(ctx, c.cli, r.name, ref); err != nil {
+				return "", fmt.Errorf("remove old images %s: %w", r.name, err)
+			}
+		}
+		return id, nil
+	}
+}
+
+// makeImage creates the image ref unless the daemon has it, and reports whether it did.
+//
+// A Dockerfile is built every time, because the tag does not cover the images that it starts from. The daemon's cache
+// makes that quick if nothing has changed.
+func makeImage(
+	ctx context.Context, cli *client.Client, r recipe, files archiveDigest, ref string, progress func(string),
+) (made bool, _ error) {
 	previous, err := cli.ImageInspect(ctx, ref)
 	if err == nil && r.entry != "" {
-		return ref, nil
+		return false, nil
 	}
 	if err != nil && !cerrdefs.IsNotFound(err) {
-		return "", fmt.Errorf("look for image %s: %w", ref, err)
+		return false, fmt.Errorf("look for image %s: %w", ref, err)
 	}
 	progress("making image " + ref)
 	if r.entry == "" {
@@ -115,16 +137,13 @@ func ensureImage(ctx context.Context, cli *client.Client, r recipe, progress fun
 		err = loadImage(ctx, cli, r, files, ref)
 	}
 	if err != nil {
-		return "", fmt.Errorf("make image %s: %w", ref, err)
+		return false, fmt.Errorf("make image %s: %w", ref, err)
 	}
 	if old, err := cli.ImageInspect(ctx, previous.ID); err == nil && len(old.RepoTags) == 0 {
 		// The build took this image's tag. The removal fails if another run still uses the image.
 		_, _ = cli.ImageRemove(ctx, old.ID, image.RemoveOptions{PruneChildren: true})
 	}
-	if err := dropOldImages(ctx, cli, r.name, ref); err != nil {
-		return "", fmt.Errorf("remove old images %s: %w", r.name, err)
-	}
-	return ref, nil
+	return true, nil
 }
 
 // archiveDigest holds the SHA-256 hash and the size of the tar archive that recipe.writeFiles writes.
@@ -257,43 +276,4 @@ func (r recipe) mode(path string) (int64, error) {
 	default:
 		return 0o644, nil
 	}
-}
-
-// dropOldImages removes outdated images that have the given name; see staleImages. It skips images that are
-// in use. Without this cleanup, every change to a binary would leave an image behind forever.
-func dropOldImages(ctx context.Context, cli *client.Client, name, ref string) error {
-	images, err := cli.ImageList(ctx, image.ListOptions{Filters: filters.NewArgs(filters.Arg("reference", name))})
-	if err != nil {
-		return err
-	}
-	var failed []error
-	for _, tag := range staleImages(images, ref) {
-		_, err := cli.ImageRemove(ctx, tag, image.RemoveOptions{PruneChildren: true})
-		if err != nil && !cerrdefs.IsConflict(err) && !cerrdefs.IsNotFound(err) {
-			failed = append(failed, err)
-		}
-	}
-	return errors.Join(failed...)
-}
-
-// contentTagPattern matches the image names that ensureImage creates, whose tag is a hash of the contents. It
-// allows the registry prefixes that Docker and Podman may add when they list images. It does not match tags
-// that a user added.
-var contentTagPattern = regexp.MustCompile(`^(localhost/|docker.io/)?senkei/[a-z]+:[0-9a-f]{12}$`)
-
-// staleImages returns the names of the images to remove. It considers only images that ensureImage created.
-// It keeps the current image (ref) and the newest few of the rest (see maxOldImages).
-func staleImages(images []image.Summary, ref string) []string {
-	newestFirst := slices.SortedFunc(slices.Values(images), func(a, b image.Summary) int {
-		return cmp.Compare(b.Created, a.Created)
-	})
-	var refs []string
-	for _, img := range newestFirst {
-		for _, tag := range img.RepoTags {
-			if tag != ref && contentTagPattern.MatchString(tag) {
-				refs = append(refs, tag)
-			}
-		}
-	}
-	return refs[min(len(refs), maxOldImages):]
 }

@@ -132,7 +132,7 @@ func (c *Cluster) serviceImages(ctx context.Context, progress func(string)) (map
 		}
 		r, err := buildRecipe(*s.Build)
 		if err == nil {
-			images[s.Name], err = ensureImage(ctx, c.cli, r, progress)
+			images[s.Name], err = c.ensureImage(ctx, r, progress)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("build %s: %w", s.Name, err)

@@ -107,7 +107,7 @@ func (c *Cluster) createNetwork(ctx context.Context) error {
 
 // start creates the containers, forms the cluster and starts the run's clock.
 func (c *Cluster) start(ctx context.Context, opts Options) error {
-	agentRef, err := ensureImage(ctx, c.cli, agentRecipe(opts.AgentBinary), opts.Progress)
+	agentRef, err := c.ensureImage(ctx, agentRecipe(opts.AgentBinary), opts.Progress)
 	if err != nil {
 		return err
 	}

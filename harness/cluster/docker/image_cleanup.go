@@ -1,0 +1,115 @@
+package docker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	cerrdefs "github.com/containerd/errdefs"
+	"github.com/docker/docker/api/types/container"
+	"github.com/docker/docker/api/types/filters"
+	"github.com/docker/docker/api/types/image"
+	"github.com/docker/docker/client"
+
+	"senkei/internal/base/testscope"
+)
+
+// This file removes old images, and protects the images that a run needs from that removal.
+
+const (
+	// maxOldImages is the number of older images with the same name that are kept when a new image is made.
+	maxOldImages = 5
+	// pinTries is how often an image is made if other runs remove it before it is pinned.
+	pinTries = 3
+	// The images of Senkei's own tests are named senkei-test/SCOPE/KIND.
+	testImagePrefix = "senkei-test/"
+)
+
+// scopedImageName returns the name that an image has in the current test scope.
+func scopedImageName(name string) string {
+	if scope := testscope.Current(); scope != "" {
+		return testImagePrefix + scope + "/" + path.Base(name)
+	}
+	return name
+}
+
+// pinImage creates a container from the image ref, because the daemon refuses to remove an image that has one. The
+// container never starts, and is removed with the cluster. pinImage returns the image's ID, since a tag can still be
+// moved or removed.
+func (c *Cluster) pinImage(ctx context.Context, ref string) (id string, _ error) {
+	if err := ctx.Err(); err != nil {
+		return "", err
+	}
+	ctx, cancel := detachedContext(ctx)
+	defer cancel()
+	name := fmt.Sprintf("senkei-%s.image-%d", c.run, c.pins.Add(1))
+	config := &container.Config{Image: ref, Cmd: []string{"never-started"}, Labels: c.labels()}
+	created, err := c.cli.ContainerCreate(ctx, config, &container.HostConfig{NetworkMode: "none"}, nil, nil, name)
+	if err != nil {
+		return "", err
+	}
+	pin, err := c.cli.ContainerInspect(ctx, created.ID)
+	if err != nil {
+		return "", err
+	}
+	return pin.Image, nil
+}
+
+// dropOldImages removes outdated images that have the given name; see staleImages. It skips images that are
+// in use. Without this cleanup, every change to a binary would leave an image behind forever.
+func dropOldImages(ctx context.Context, cli *client.Client, name, ref string) error {
+	images, err := cli.ImageList(ctx, image.ListOptions{Filters: filters.NewArgs(filters.Arg("reference", name))})
+	if err != nil {
+		return err
+	}
+	dropImagesOfEndedTests(ctx, cli)
+	var failed []error
+	for _, tag := range staleImages(images, ref) {
+		_, err := cli.ImageRemove(ctx, tag, image.RemoveOptions{PruneChildren: true})
+		if err != nil && !cerrdefs.IsConflict(err) && !cerrdefs.IsNotFound(err) {
+			failed = append(failed, err)
+		}
+	}
+	return errors.Join(failed...)
+}
+
+// contentTagPattern matches the image names that ensureImage creates, whose tag is a hash of the contents. It
+// allows the registry prefixes that Docker and Podman may add when they list images. It does not match tags
+// that a user added.
+var contentTagPattern = regexp.MustCompile(`^(localhost/|docker.io/)?senkei(-test/[^/]+)?/[a-z]+:[0-9a-f]{12}$`)
+
+// staleImages returns the names of the images to remove. It considers only images that ensureImage created.
+// It keeps the current image (ref) and the newest few of the rest (see maxOldImages).
+func staleImages(images []image.Summary, ref string) []string {
+	newestFirst := slices.SortedFunc(slices.Values(images), func(a, b image.Summary) int {
+		return cmp.Compare(b.Created, a.Created)
+	})
+	var refs []string
+	for _, img := range newestFirst {
+		for _, tag := range img.RepoTags {
+			if tag != ref && contentTagPattern.MatchString(tag) {
+				refs = append(refs, tag)
+			}
+		}
+	}
+	return refs[min(len(refs), maxOldImages):]
+}
+
+// dropImagesOfEndedTests removes the images of the test scopes that have ended, as far as it can. A test binary has
+// no hook at its exit in which to do that.
+func dropImagesOfEndedTests(ctx context.Context, cli *client.Client) {
+	ofTests := filters.NewArgs(filters.Arg("reference", testImagePrefix+"*/*"))
+	images, _ := cli.ImageList(ctx, image.ListOptions{Filters: ofTests})
+	for _, img := range images {
+		for _, tag := range img.RepoTags {
+			if _, rest, found := strings.Cut(tag, testImagePrefix); found && testscope.Ended(path.Dir(rest)) {
+				_, _ = cli.ImageRemove(ctx, tag, image.RemoveOptions{PruneChildren: true})
+			}
+		}
+	}
+}
