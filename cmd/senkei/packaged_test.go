@@ -21,7 +21,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/agent"
 	"senkei/internal/run/binaries"
 )
 
@@ -60,7 +59,7 @@ func (d *lateDaemon) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		ports := map[string]any{}
 		if d.inspections > 3 { // every port leads back to this server, so it answers for the agent too
 			host, port, _ := net.SplitHostPort(r.Host)
-			for _, number := range []int{7000, 7001, 7002, 8000, agent.Port} {
+			for _, number := range []int{7000, 7001, 7002, 8000, 61070} {
 				ports[fmt.Sprintf("%d/tcp", number)] = []any{map[string]string{"HostIp": host, "HostPort": port}}
 			}
 		}

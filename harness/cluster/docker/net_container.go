@@ -174,15 +174,15 @@ func chooseAgentPort(nodes []*node) int {
 			used = append(used, n.service.Ports...)
 		}
 	}
-	port := agent.Port
+	port := firstAgentPort
 	for slices.Contains(used, port) || slices.Contains(used, port+1) {
-		port = max(port+1, spareAgentPort)
+		port++
 	}
 	return port
 }
 
-// spareAgentPort lies above Linux's range of ephemeral ports.
-const spareAgentPort = 61070
+// firstAgentPort lies above Linux's ephemeral ports, and far from those that a store may use without listing them.
+const firstAgentPort = 61070
 
 // assignPortNumbers returns the number that each of a node's ports has inside the container, by port name.
 func assignPortNumbers(ports []cluster.Port) map[string]int {

@@ -44,7 +44,6 @@ services:
     working_dir: /conf
     init: true
     command: look "two words"
-    expose: [7070]
     shm_size: 8m
     ulimits: {nofile: {soft: 1000, hard: 1000}, core: 0}
     sysctls: {net.core.somaxconn: 777, kernel.msgmax: 4096}
@@ -67,7 +66,7 @@ services:
     read_only: true
     cap_drop: [ALL]
     cap_add: [DAC_OVERRIDE, NET_RAW]
-    expose: [7070]
+    expose: [61070]
     secrets: [{source: token, target: renamed}]
     volumes:
       - ./conf:/conf
