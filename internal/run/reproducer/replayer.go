@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
 	"senkei/harness/reproduce"
@@ -107,15 +108,26 @@ func (r *Replayer) Close() error {
 
 // Replay repeats the run the given number of times, or until ctx ends. It adds the counts to those of the original.
 func (r *Replayer) Replay(ctx context.Context, times int) (Tries, error) {
-	all := Tries{hadViolation: len(r.violated) > 0}
 	if err := r.prepare(ctx); err != nil {
-		return all, err
+		return Tries{}, err
 	}
 	r.options.Progress(fmt.Sprintf("Repeating on %s: %v", r.launcher.Runtime.Name, r.Recorded))
+	return r.repeat(ctx, times, r.try)
+}
+
+// repeat collects the tries that play makes. As in package tally, a violation outranks a later error.
+func (r *Replayer) repeat(
+	ctx context.Context, times int, play func(context.Context, reproduce.Recorded) (Try, error),
+) (Tries, error) {
+	all := Tries{hadViolation: len(r.violated) > 0}
 	for n := range times {
-		try, err := r.try(ctx, r.Recorded)
+		try, err := play(ctx, r.Recorded)
 		if ctx.Err() != nil {
 			all.Interrupted = true
+			break
+		}
+		if err != nil && all.count(checker.Invalid) > 0 {
+			r.options.Progress(fmt.Sprintf("Warning: the replay ended early: %v", err))
 			break
 		}
 		if err != nil {

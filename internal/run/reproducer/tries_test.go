@@ -1,11 +1,14 @@
 package reproducer
 
 import (
+	"context"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/harness"
+	"senkei/harness/reproduce"
 )
 
 func TestTriesTellTheViolationFromOthersAndFromDoubt(t *testing.T) {
@@ -31,5 +34,21 @@ func TestTriesTellTheViolationFromOthersAndFromDoubt(t *testing.T) {
 		all := Tries{Tries: c.tries, Interrupted: c.interrupted, hadViolation: true}
 		require.Equal(t, c.want, all.Verdict().Status, c.says)
 		require.Contains(t, all.String(), c.says)
+	}
+}
+
+func TestAViolationOutranksAnErrorInALaterTry(t *testing.T) {
+	for first, wantErr := range map[checker.Status]error{checker.Invalid: nil, checker.Valid: harness.ErrDiskFull} {
+		r := Replayer{options: Options{Progress: func(string) {}}}
+		played := false
+		all, err := r.repeat(t.Context(), 3, func(context.Context, reproduce.Recorded) (Try, error) {
+			if played {
+				return Try{}, harness.ErrDiskFull
+			}
+			played = true
+			return newTry("", checker.Verdict{Status: first}, nil), nil
+		})
+		require.Equal(t, wantErr, err)
+		require.Equal(t, first, all.Verdict().Status)
 	}
 }
