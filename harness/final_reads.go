@@ -2,12 +2,14 @@ package harness
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 	"senkei/workloads"
 )
 
@@ -110,6 +112,23 @@ func (r *run) readFromEachNode(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// warnOfStuckNodes adds a warning for each running node that has served nothing since the final reads began. A clear
+// refusal does not count, because many stores serve only on their leader. Nor is it more than a warning, because the
+// node was not given its whole time to recover.
+func (r *run) warnOfStuckNodes(readsBegan time.Duration) {
+	if !r.test.mustRecover() || r.test.AsksLeader {
+		return
+	}
+	for _, n := range r.test.clientNodes() {
+		op := r.successes.unanswered[n]
+		if op.Start >= readsBegan && r.successes.byNode[n] < readsBegan && !slices.Contains(r.downNodes(), n) {
+			r.test.Notes = append(r.test.Notes, fmt.Sprintf(
+				"Warning: %s may be stuck: it served none of the final reads, although another node did. %s",
+				n, textfmt.Sentence(checker.Cause(op))))
+		}
+	}
 }
 
 // nodeGenerator wraps a generator so that only the clients of one node are given operations.

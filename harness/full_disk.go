@@ -27,6 +27,9 @@ func (r *run) checkFreeSpace() {
 	if r.test.hostsNodes() && diskspace.IsFull(os.TempDir()) {
 		r.test.FullDisk = fmt.Sprintf("no space was left in %s; set TMPDIR to a larger disk", os.TempDir())
 	}
+	if r.test.FullDisk == "" && r.progress.violations > 0 {
+		r.violatedWithSpace = true
+	}
 }
 
 // checkLogsForFullDisk sets Test.FullDisk if a node has complained of a full disk, and no fault can have filled one.
@@ -41,7 +44,9 @@ func (r *run) checkLogsForFullDisk(dir Dir) {
 		return
 	}
 	allowed, _ := nodelog.Compile(r.test.Logs.Allow) // Judge reports a bad pattern
-	r.test.FullDisk = nodelog.FullDisk.Find(dir.files(), r.test.Nodes, allowed)
+	if found := nodelog.FullDisk.Find(dir.files(), r.test.Nodes, allowed); found != "" {
+		r.test.FullDisk = found + "; if that line is harmless, add it to logs.allow in the description"
+	}
 }
 
 // markFullDisk makes the error of a cluster's start wrap ErrDiskFull if it quotes a complaint of a full disk.

@@ -163,6 +163,7 @@ func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 	}
 	r.loop.Overlap(0)
 	before := r.loop.Counts().OK
+	readsBegan := r.cluster.Now()
 	// Time in which Senkei itself was stalled does not count against the store, so a busy machine needs more.
 	margin := finalReadsMargin + (r.cluster.Now()-healed)/10
 	if err := r.runFinalReads(ctx, max(deadline, r.cluster.Now())+margin); err != nil {
@@ -184,6 +185,7 @@ func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 		if err := r.probeWrites(ctx, deadline); err != nil {
 			return err
 		}
+		r.warnOfStuckNodes(readsBegan)
 	}
 	return r.checkNodesStayUp(ctx)
 }

@@ -29,9 +29,12 @@ type fragileStore struct {
 	lifetime      time.Duration // after each restart
 	readOnlyUntil time.Duration // from the first restart on
 	stuck         bool          // n2 finds no key
+	deadlocked    bool          // n2 answers no client, from the first restart on
+	needsPeer     bool          // n2 exits at its start while n1 hangs
 	killed        bool          // see cluster.ExitError
 	log           string
 	interruptAt   time.Duration
+	noticedBy     time.Duration // from then on, the run slows down until the online check has found a violation
 
 	restarted bool
 }
@@ -64,10 +67,16 @@ func (s *fragileStore) Await(ctx context.Context, until time.Duration) (cluster.
 	return s.fake.Await(ctx, until)
 }
 
-func (s *fragileStore) Restart(context.Context, ...history.NodeID) error {
+func (s *fragileStore) Restart(_ context.Context, nodes ...history.NodeID) error {
 	s.restarted = true
-	clear(s.down)
+	for _, n := range nodes {
+		delete(s.down, n)
+	}
 	switch {
+	case s.needsPeer && s.hangs("n1") && slices.Contains(nodes, "n2"):
+		s.down["n2"] = true
+		s.closing = errors.Join(s.closing, cluster.ExitError{Node: "n2", Text: "n2 exited on its own"})
+		return cluster.ErrExited
 	case s.now < s.exitsUntil:
 		s.exit()
 		return cluster.ErrExited
@@ -88,6 +97,10 @@ func (s *fragileStore) Status(ctx context.Context, n history.NodeID) (cluster.St
 
 func (s *fragileStore) Invoke(p history.Process, n history.NodeID, in history.Input) {
 	s.dead = s.hangs(n) || s.restarted && s.now < s.readOnlyUntil && !in.ReadOnly()
+	if s.deadlocked && s.restarted && n == "n2" {
+		s.dead = true
+		s.refusal = context.DeadlineExceeded
+	}
 	if s.stuck && n == "n2" && in.ReadOnly() {
 		in.Key = "none"
 	}
@@ -110,6 +123,9 @@ func (s *fragileStore) run(t *testing.T, test Test, f nemesis.Fault) (Dir, Resul
 		Progress: func(now Snapshot) {
 			if s.interruptAt > 0 && now.Elapsed >= s.interruptAt {
 				cancel()
+			}
+			if s.noticedBy > 0 && now.Elapsed >= s.noticedBy && now.Violations == 0 {
+				time.Sleep(100 * time.Millisecond)
 			}
 		},
 	}
@@ -236,4 +252,31 @@ func TestAReplicaThatStaysStaleGetsAWarning(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, stuck, strings.Contains(strings.Join(r.Notes, " "), "a replica may be stuck"), r.Notes)
 	}
+}
+
+func TestANodeIsNotBlamedWhileItsPeerIsStarting(t *testing.T) {
+	killBoth := nemesis.Kill{Targets: nemesis.Targets{Names: []history.NodeID{"n1", "n2"}}}
+	for hangsUntil, want := range map[time.Duration]string{110 * time.Second: "unknown", time.Hour: "invalid"} {
+		_, r, err := (&fragileStore{needsPeer: true, hangsUntil: hangsUntil}).run(t, fragileTest, killBoth)
+		require.NoError(t, err)
+		require.Equal(t, want, r.Verdict, r.Reason)
+	}
+}
+
+func TestANodeThatNeverServesAgainGetsAWarning(t *testing.T) {
+	for _, deadlocked := range []bool{false, true} {
+		_, r, err := (&fragileStore{deadlocked: deadlocked}).run(t, fragileTest, killFragile)
+		require.NoError(t, err)
+		require.Equal(t, deadlocked, strings.Contains(strings.Join(r.Notes, " "), "n2 may be stuck"), r.Notes)
+	}
+}
+
+func TestAFullDiskDoesNotEraseAnEarlierViolation(t *testing.T) {
+	test := fragileTest
+	test.Clients = 9 // so that some read from n2
+	test.Time = Duration(30 * time.Second)
+	s := fragileStore{stuck: true, noticedBy: 2 * time.Second, log: "no space left on device\n"}
+	_, r, err := s.run(t, test, killFragile)
+	require.NoError(t, err)
+	require.Equal(t, "invalid", r.Verdict, r.Reason)
 }

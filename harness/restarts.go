@@ -121,7 +121,12 @@ func (r *run) tryStarts(ctx context.Context, killer cluster.Killer, trials []*st
 		return err
 	}
 	peerReturned := slices.ContainsFunc(trials, isUp)
+	isStarting := func(t *startTrial) bool { return errors.Is(t.err, cluster.ErrSilent) && !r.inspector.hasExited(t.Node) }
+	peerIsStarting := slices.ContainsFunc(trials, func(t *startTrial) bool { return isStarting(t) && t.exits == 0 })
 	for _, t := range trials {
+		if peerIsStarting && !isStarting(t) { // t may exit only because that peer is not there yet
+			t.failingSince = r.cluster.Now()
+		}
 		if peerReturned { // t may have been waiting for it
 			t.failingSince, t.runningSince = began, began
 		}

@@ -37,11 +37,14 @@ type successes struct {
 	writeStart, writeEnd time.Duration                    // of the acknowledged write that began last
 	failedWrites         int                              // since that write
 	byNode               map[history.NodeID]time.Duration // when each node's latest success began
+	unanswered           map[history.NodeID]history.Op    // each node's latest operation of unknown outcome
 }
 
 func (s *successes) add(op history.Op) {
 	if op.Outcome == history.OK {
-		s.byNode[op.Node] = op.Start
+		s.byNode[op.Node] = max(s.byNode[op.Node], op.Start)
+	} else if op.Outcome != history.Failed {
+		s.unanswered[op.Node] = op
 	}
 	switch {
 	case op.Start < s.writeStart || !isWrite(op.In):
