@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -133,4 +134,15 @@ func TestAProgramMovesWithoutASharedDescription(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, test.System, r.Setup.System)
 	require.Equal(t, []string{"kv=" + filepath.FromSlash("./bin/kv")}, r.Setup.Binaries)
+}
+
+func TestAReplayTakesTheTimeToRecoverFromThePresentDescription(t *testing.T) {
+	recorded := harness.Test{Recover: harness.Duration(time.Second)}
+	for times, want := range map[string]time.Duration{"": time.Second, "times: {recover: 3m}": 3 * time.Minute} {
+		path := filepath.Join(t.TempDir(), "system.yaml")
+		require.NoError(t, os.WriteFile(path, []byte(fmt.Sprintf(description, "kv")+times), 0o644))
+		sys, err := systems.Find(path)
+		require.NoError(t, err)
+		require.Equal(t, harness.Duration(want), TimeToRecover(recorded, sys))
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"senkei/harness"
+	"senkei/harness/cluster"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/runsetup"
@@ -178,6 +179,16 @@ func (r *Run) ResolveSystem(ctx context.Context, report func(line string)) (syst
 		report(line)
 	}
 	return sys, nil
+}
+
+// TimeToRecover returns Test.Recover for a replay of the recorded test on sys. The present description takes
+// precedence, because the verdict on a slow store advises raising its times.recover.
+func TimeToRecover(recorded harness.Test, sys systems.System) harness.Duration {
+	timed, err := cluster.SystemAs[cluster.Timed](sys.Unconfigured(""))
+	if err != nil {
+		return recorded.Recover
+	}
+	return cmp.Or(harness.Duration(timed.Times().Recover), recorded.Recover)
 }
 
 func (r *Run) describeReference(ctx context.Context) string {

@@ -175,6 +175,7 @@ func (r *Replayer) newTest(run reproduce.Recorded) harness.Test {
 	t.Runtime = setup.Runtime
 	t.System = setup.System
 	t.Set = setup.Set
+	t.Recover = recording.TimeToRecover(t, r.launcher.System)
 	t.Binaries, t.Upgrades = setup.Binaries, setup.Upgrades
 	t.Compose, t.ComposeNodes = setup.Compose, setup.ComposeNodes
 	t.ComposePort, t.ComposeData = setup.ComposePort, setup.ComposeData

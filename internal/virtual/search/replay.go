@@ -10,6 +10,7 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/base/usage"
+	"senkei/internal/run/recording"
 	"senkei/internal/run/systems"
 	"senkei/internal/virtual/launch"
 )
@@ -48,6 +49,7 @@ func Open(ctx context.Context, dir harness.Dir, name string, sys systems.System,
 		return nil, nil, usage.Wrap(err)
 	}
 	recorded.Test.System = name
+	recorded.Test.Recover = recording.TimeToRecover(recorded.Test, sys)
 	if recorded.Test.WorkDir, err = os.Getwd(); err != nil {
 		return nil, nil, err
 	}
