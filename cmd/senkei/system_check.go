@@ -91,7 +91,7 @@ func checkSystem(cmd *cobra.Command, o runsetup.Options, name string) error {
 		}
 	}
 	if len(suspect) > 0 {
-		fmt.Fprintf(out, "SUSPECT: the store may have a bug; senkei run can show it\n")
+		fmt.Fprintf(out, "SUSPECT: the store may have a bug; each line names the other cause to rule out\n")
 		for _, one := range suspect {
 			fmt.Fprintf(out, "  %s\n", one)
 		}

@@ -70,7 +70,8 @@ type triedObject struct {
 	oracle     // a model of the object, which knows the state that the operations should have left
 	key        string
 	operations int
-	written    history.Value // the value that a register should hold
+	written    history.Value  // the value that a register should hold
+	worked     []history.Func // the functions that have given a right result, other than an empty read
 	// firstWrongFunc is the type, such as cas, of the first operation that gave a wrong result on this object.
 	// It is "" if there was none. After a wrong result, the store may no longer be in the state that we expect,
 	// so later wrong results may only be a consequence of the first.
@@ -202,8 +203,10 @@ func (t *Trial) checkLeader(ctx context.Context, nodes []history.NodeID) {
 		return
 	}
 	var reports []string
+	ruleMayFit := false // some answer names a node, or says that there is no leader
 	agree := func() bool {
 		reports = nil
+		ruleMayFit = false
 		leaders, claims := map[history.NodeID]bool{}, []history.NodeID{}
 		for _, id := range nodes {
 			one, cancel := context.WithTimeout(ctx, silentTimeout)
@@ -212,13 +215,16 @@ func (t *Trial) checkLeader(ctx context.Context, nodes []history.NodeID) {
 			case err != nil:
 				reports = append(reports, fmt.Sprintf("%s: %v", id, err))
 			case status.Leader == "" && t.d.Leader.isClaimsOnly():
+				ruleMayFit = true
 				reports = append(reports, fmt.Sprintf("%s does not claim to lead: %v",
 					id, l.expectOK(one, l.node(id), t.d.Leader.Claims)))
 			case status.Leader == "":
+				name := l.rawLeaderName(ctx, l.node(id))
+				ruleMayFit = ruleMayFit || !isSet(name)
 				reports = append(reports,
-					fmt.Sprintf("%s names no known node: the field at %s is %s",
-						id, t.d.Leader.Is, l.rawLeaderName(ctx, l.node(id))))
+					fmt.Sprintf("%s names no known node: the field at %s is %s", id, t.d.Leader.Is, name))
 			default:
+				ruleMayFit = true
 				reports = append(reports, fmt.Sprintf("%s says that %s leads", id, status.Leader))
 			}
 			cancel()
@@ -234,7 +240,7 @@ func (t *Trial) checkLeader(ctx context.Context, nodes []history.NodeID) {
 	}
 	fmt.Fprintf(t.w, "Who leads:\n")
 	if t.reported["leader"] {
-		t.logf("  not tried again, as the rule is wrong already")
+		t.logf("  not tried again, as the nodes did not agree before")
 		return
 	}
 	agreed := t.await(ctx, func() string { return "one leader: " + strings.Join(reports, "; ") }, agree)
@@ -244,6 +250,10 @@ func (t *Trial) checkLeader(ctx context.Context, nodes []history.NodeID) {
 	case t.restarted: // the same rule has worked before
 		t.reportSuspicion("the nodes agreed on a leader before the restart, but not after it: %s. %s",
 			answers, t.unlessSlow())
+	case ruleMayFit:
+		t.reported["leader"] = true
+		t.reportSuspicion("the nodes do not agree on one leader: %s. Unless leader reads the wrong field, or the "+
+			"nodes' arguments do not join them into one cluster", answers)
 	default:
 		t.reported["leader"] = true
 		t.reportProblem("leader: the nodes do not agree on one leader: %s", answers)
@@ -328,27 +338,14 @@ func (t *Trial) checkOperation(
 	}
 	o.operations++
 	op := history.Op{In: in, Out: out, Outcome: cluster.OutcomeOf(err)}
-	blame := func(format string, args ...any) {
-		what := fmt.Sprint(o.object, " ", in.F)
-		mayFollow := o.firstWrongFunc != "" && (op.Outcome != history.Unknown || t.repeatsLastProblem())
-		switch {
-		case t.reported[what]:
-		case mayFollow:
-			t.logf("    NOTE: this is unexpected, but may only follow from the mistake in %s", o.firstWrongFunc)
-		default:
-			t.reported[what] = true
-			t.lastProblem = t.finalExchange()
-			t.reportProblem(what+format, args...)
-		}
-		o.firstWrongFunc = cmp.Or(o.firstWrongFunc, in.F)
-	}
+	blame := func(symptom, hint string) { t.blame(ctx, client, o, op, symptom, hint) }
 	expectsAbsent := in.F == history.CAS && in.Expect == history.Absent
 	switch {
 	case op.Outcome == history.Unknown:
-		blame(" on a healthy node counts as info: %s", t.unknownOutcomeHint(o, in.F, err))
+		blame(" on a healthy node counts as info", ": "+t.unknownOutcomeHint(o, in.F, err))
 		o.accept(op)
 	case op.Outcome == history.Failed && in.F.Tells():
-		blame(" on a healthy node counts as fail: %s", t.failureHint(o, in.F, err))
+		blame(" on a healthy node counts as fail", ": "+t.failureHint(o, in.F, err))
 	case op.Outcome == history.Failed && expectsAbsent && o.changes(in):
 		// This compare-and-set expected an empty register, and the register was empty, so it should have
 		// succeeded. However, some stores have no way to express "write only if absent", so we log a note rather
@@ -358,13 +355,15 @@ func (t *Trial) checkOperation(
 		t.logf("    NOTE: the store cannot compare with absent, or the request is wrong: a run counts such a " +
 			"compare-and-set as fail")
 	case op.Outcome == history.Failed && o.changes(in):
-		blame(" counts as fail, although it should have succeeded: %s", t.failureHint(o, in.F, err))
+		blame(" counts as fail, although it should have succeeded", ": "+t.failureHint(o, in.F, err))
 	case op.Outcome == history.OK:
 		why := o.accept(op)
 		if why != "" && o.operations > 1 && t.catchesUp(ctx, client, o, in, briefTimeout) {
 			t.reportStale(fmt.Sprint(o.object, " ", in.F), why)
 		} else if why != "" {
-			blame(": %s%s", why, t.wrongResultHint(o, op))
+			blame(": "+why, t.wrongResultHint(o, op))
+		} else if !in.F.Looks() || out.Value != history.Absent {
+			o.worked = append(o.worked, in.F)
 		}
 	}
 	if o.object == history.OnRegister && op.Changed() {

@@ -15,7 +15,11 @@ import (
 )
 
 func TestTrialSuspectsTheStoreAndAdvisesNoWeakerPromise(t *testing.T) {
-	for want, s := range map[string]*fakeStore{"was stale": {lags: 1}, "is missing": {forgets: true}} {
+	for want, s := range map[string]*fakeStore{
+		"was stale": {lags: 1}, "is missing": {forgets: true}, "n2 exited": {exits: true},
+		"it returned 1": {drops: "2"}, "it returned nothing": {drops: "9"}, "answered 500": {chokes: "9"},
+		"it replaced 7": {alwaysSwaps: true},
+	} {
 		wrong, told := runTrial(t, s, "", "")
 		require.NotEmpty(t, wrong)
 		require.Contains(t, wrong[0], want)
@@ -73,6 +77,17 @@ func TestAClientProgramMayFailWithoutSending(t *testing.T) {
 		trial.exchanges = []Exchange{{Answer: `{"is": "fail", "error": "` + why + `"}`}}
 		trial.checkPaused(history.OnRegister, history.Write, cluster.ErrNoEffect)
 		require.Len(t, trial.problems, problems, why)
+	}
+}
+
+func TestAClientProgramMayTurnToAnotherNode(t *testing.T) {
+	program := txnDescriptionHeader + "program: {run: [/bin/true], objects: {register: [write]}}\n"
+	for description, problems := range map[string]int{program: 0, fakeStoreDescription: 2} {
+		trial := NewTrial(read(t, description), Options{}, io.Discard)
+		trial.cluster = &fakeStore{}
+		trial.checkPaused(history.OnRegister, history.Write, nil)
+		trial.checkKilled(history.OnRegister, history.Write, nil)
+		require.Len(t, trial.problems, problems)
 	}
 }
 

@@ -104,9 +104,6 @@ func (t *Trial) wrongResultHint(o *triedObject, op history.Op) string {
 	case op.In.F == history.CAS:
 		return ": fix the conditions that tell a swap from a refusal, and the value that a refusal found" +
 			t.quoteFinalExchange()
-	case op.In.F.Tells() && op.Out.Value == history.Absent:
-		return t.quoteFinalExchange() + ". Either it reads a different location than was written, such as a wrong " +
-			"path; or the rule for this answer, or for that of the change, is wrong; or this may be a bug in the store"
 	case op.In.F.Tells():
 		return ": fix value, or as (text, if the store keeps the value's JSON as a text); if the value is an " +
 			"older one, this may be a bug in the store" + t.quoteFinalExchange()

@@ -24,11 +24,14 @@ import (
 // fakeStore is a cluster of two nodes that share one store. It can be made to lose its data.
 type fakeStore struct {
 	cluster.Cluster
-	forgets bool
-	lags    int           // after a restart, so many reads find nothing
-	exits   bool          // n2 has exited
-	onlyN2  bool          // requests with the query n1 are refused
-	slow    time.Duration // each answer takes that long
+	forgets     bool
+	lags        int           // after a restart, so many reads find nothing
+	exits       bool          // n2 has exited
+	onlyN2      bool          // requests with the query n1 are refused
+	drops       string        // a write of this value is acknowledged, but lost
+	chokes      string        // a write of this value gets an internal error
+	alwaysSwaps bool          // a compare-and-set ignores the expected value
+	slow        time.Duration // each answer takes that long
 
 	mu     sync.Mutex
 	values map[string]json.RawMessage
@@ -111,6 +114,15 @@ func (s *fakeStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if err := json.Unmarshal(body, &asked); err != nil {
 			w.WriteHeader(http.StatusBadRequest)
 			return
+		}
+		switch value := string(asked.V); {
+		case value == s.drops:
+			return
+		case value == s.chokes:
+			w.WriteHeader(http.StatusInternalServerError)
+			return
+		case s.alwaysSwaps:
+			asked.Expect = nil
 		}
 		found := json.RawMessage("null")
 		if exists {

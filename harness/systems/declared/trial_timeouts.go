@@ -69,7 +69,7 @@ func (t *Trial) checkPaused(o history.Object, f history.Func, err error) {
 			t.reportProblem("%s %s: a time-out counts as fail, but it may still happen: it has to be info", o, f)
 		}
 	case history.OK:
-		t.reportProblem("%s %s: a paused node answered ok: is that the node that was asked?", o, f)
+		t.reportImpossibleAnswer(o, f, "paused")
 	}
 }
 
@@ -77,7 +77,7 @@ func (t *Trial) checkPaused(o history.Object, f history.Func, err error) {
 // answer, so the request probably went to another node.
 func (t *Trial) checkKilled(o history.Object, f history.Func, err error) {
 	if cluster.OutcomeOf(err) == history.OK {
-		t.reportProblem("%s %s: a stopped node answered ok: is that the node that was asked?", o, f)
+		t.reportImpossibleAnswer(o, f, "stopped")
 	}
 }
 

@@ -98,7 +98,8 @@ func (t *Trial) reportExits(ctx context.Context) bool {
 		}
 	}
 	if len(exited) > 0 {
-		t.reportProblem("%s exited, although nothing stopped it: see its log above", joinNames(exited))
+		t.reportSuspicion("%s exited, although nothing stopped it: see its log above. Unless its arguments are wrong",
+			joinNames(exited))
 		t.stopped = true
 	}
 	return t.stopped
