@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,57 +15,15 @@ import (
 	"senkei/internal/dev/testlevel"
 )
 
-const thirdRelease = "../../internal/dev/released/251c4b5a/stored.tar.gz"
-
-func readJSON[T any](t *testing.T, path string) (value T) {
-	t.Helper()
-	text, err := os.ReadFile(path)
-	require.NoError(t, err)
-	require.NoError(t, json.Unmarshal(text, &value))
-	return value
-}
-
-func TestRunsOfRelease251c4b5aKeepTheirResults(t *testing.T) {
-	unpackRelease(t, thirdRelease)
-	for run, code := range map[string]int{
-		"compose/valid":               0,
-		"compose/lost":                1,
-		"maelstrom/broadcast":         0,
-		"maelstrom/broadcast-mistake": 1,
-		"maelstrom/g-counter":         0,
-		"maelstrom/kafka":             0,
-		"maelstrom/lin-kv-mistake":    1,
-		"maelstrom/txn-list-append":   0,
-		"runs/user-fault":             0,
-		"runs/simulated":              2,
-		"node/store/sim/swarm-1":      1,
-	} {
-		t.Run(run, func(t *testing.T) {
-			result := filepath.Join(run, "result.json")
-			stored := readJSON[harness.Result](t, result)
-			require.Contains(t, requireExit(t, 0, "view", run), strings.ToUpper(stored.Verdict)+":")
-
-			require.NoError(t, os.Remove(result))
-			requireExit(t, code, "check", run)
-			again := readJSON[harness.Result](t, result)
-			require.Equal(t, stored.Verdict, again.Verdict)
-			require.Equal(t, stored.BrokenKeys, again.BrokenKeys)
-			require.Equal(t, stored.Counts, again.Counts)
-			require.Equal(t, stored.Faults, again.Faults)
-			require.Equal(t, stored.Leaders, again.Leaders)
-		})
-	}
-}
-
 func TestAKilledRunOfRelease251c4b5aIsUnknown(t *testing.T) {
-	unpackRelease(t, thirdRelease)
+	unpackRelease(t, archiveOf("251c4b5a"))
 	requireExit(t, 2, "check", "runs/killed")
 	require.Positive(t, readJSON[harness.Result](t, "runs/killed/result.json").Counts.OK)
 }
 
 // The certificate FOLDER.RUN.cert is about the run FOLDER/RUN.
 func TestCertificatesOfRelease251c4b5aAreVerified(t *testing.T) {
-	unpackRelease(t, thirdRelease)
+	unpackRelease(t, archiveOf("251c4b5a"))
 	certificates, err := filepath.Glob("certificates/*.cert")
 	require.NoError(t, err)
 	require.Len(t, certificates, 4)
@@ -78,20 +35,11 @@ func TestCertificatesOfRelease251c4b5aAreVerified(t *testing.T) {
 }
 
 func TestACampaignOfRelease251c4b5aIsMergedAndKeepsItsDigest(t *testing.T) {
-	unpackRelease(t, thirdRelease)
+	unpackRelease(t, archiveOf("251c4b5a"))
 	const digest = "d23804176825d4ab"
 	require.Contains(t, requireExit(t, 0, "campaign", "show", "campaign/out/result.json"), digest)
 	require.Contains(t, requireExit(t, 0, "campaign", "merge", "campaign/out/shards", "-o", "merged.json"), digest)
 	require.Contains(t, requireExit(t, 0, "sim", "--seeds", "1-8", "--jobs", "1"), digest)
-}
-
-func TestAFailureOfAUsersNodeFromRelease251c4b5aIsReplayed(t *testing.T) {
-	needsPython(t)
-	unpackRelease(t, thirdRelease)
-	t.Chdir("node")
-	_, stdout, stderr := senkei("replay", "store/sim/swarm-1/failure.json")
-	require.Contains(t, stdout+stderr, "repeated exactly")
-	require.Contains(t, stdout, "INVALID")
 }
 
 // The run was killed while its own fault, the file flag-n1, was in force.
@@ -101,7 +49,7 @@ func TestHealUndoesWhatAKilledRunOfRelease251c4b5aLeft(t *testing.T) {
 			t.Skipf("the recorded commands need %s", program)
 		}
 	}
-	unpackRelease(t, thirdRelease)
+	unpackRelease(t, archiveOf("251c4b5a"))
 	here, err := filepath.Abs("heal")
 	require.NoError(t, err)
 	t.Setenv("XDG_STATE_HOME", filepath.Join(here, "state"))
@@ -133,7 +81,7 @@ func TestHealRemovesAVolumeWithTheLabelsOfRelease251c4b5a(t *testing.T) {
 	if _, err := exec.LookPath("docker"); err != nil {
 		t.Skip(err)
 	}
-	unpackRelease(t, thirdRelease)
+	unpackRelease(t, archiveOf("251c4b5a"))
 	labels := readJSON[map[string]string](t, "heal/labels.json")
 	labels["senkei.run"] += "-" + testscope.Current()
 	t.Setenv(testscope.Variable, "") // a release has no scope, so heal only by name

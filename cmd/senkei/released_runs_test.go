@@ -1,0 +1,105 @@
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/harness"
+	"senkei/internal/dev/testlevel"
+)
+
+func readJSON[T any](t *testing.T, path string) (value T) {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(text, &value))
+	return value
+}
+
+func archiveOf(release string) string {
+	return filepath.Join("../../internal/dev/released", release, "stored.tar.gz")
+}
+
+// releasedRuns holds the exit code of each stored run, by release.
+var releasedRuns = map[string]map[string]int{
+	"097ec62b": {"runs/transactions": 0, "node/store/sim/write-1": 1},
+	"251c4b5a": {
+		"compose/valid":               0,
+		"compose/lost":                1,
+		"maelstrom/broadcast":         0,
+		"maelstrom/broadcast-mistake": 1,
+		"maelstrom/g-counter":         0,
+		"maelstrom/kafka":             0,
+		"maelstrom/lin-kv-mistake":    1,
+		"maelstrom/txn-list-append":   0,
+		"runs/user-fault":             0,
+		"runs/simulated":              2,
+		"node/store/sim/swarm-1":      1,
+	},
+	"29bf01fb": {"runs/hunted": 1, "runs/scenes": 0, "runs/simulated-lost": 1, "runs/simulated-valid": 0},
+}
+
+func TestReleasedRunsKeepTheirResults(t *testing.T) {
+	for release, runs := range releasedRuns {
+		t.Run(release, func(t *testing.T) {
+			unpackRelease(t, archiveOf(release))
+			for run, code := range runs {
+				t.Run(run, func(t *testing.T) { requireSameResult(t, release, run, code) })
+			}
+		})
+	}
+}
+
+// requireSameResult requires that a stored run can be viewed, and gets its stored result when it is checked again.
+func requireSameResult(t *testing.T, release, run string, code int) {
+	result := filepath.Join(run, "result.json")
+	stored := readJSON[harness.Result](t, result)
+	require.Contains(t, requireExit(t, 0, "view", run), strings.ToUpper(stored.Verdict)+":")
+
+	require.NoError(t, os.Remove(result))
+	requireExit(t, code, "check", run)
+	again := readJSON[harness.Result](t, result)
+	require.Equal(t, stored.Verdict, again.Verdict)
+	require.Equal(t, stored.BrokenKeys, again.BrokenKeys)
+	require.Equal(t, stored.Counts, again.Counts)
+	require.Equal(t, stored.Faults, again.Faults)
+	if release != "097ec62b" { // the later releases count leader changes differently
+		require.Equal(t, stored.Leaders, again.Leaders)
+	}
+}
+
+func TestReleasedFailuresAreReplayed(t *testing.T) {
+	source, err := filepath.Abs("../..")
+	require.NoError(t, err)
+	t.Setenv("SENKEI_SOURCE", source)
+	needsBuild := func(t *testing.T) {
+		testlevel.Slow(t, testlevel.Build)
+		if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
+			t.Skip("needs Linux on x86-64")
+		}
+	}
+	for _, c := range []struct {
+		release, dir, command, want string
+		needs                       func(*testing.T)
+	}{
+		{"097ec62b", "node", "replay store/sim/write-1/failure.json", "repeated exactly", needsPython},
+		{"251c4b5a", "node", "replay store/sim/swarm-1/failure.json", "repeated exactly", needsPython},
+		{"29bf01fb", ".", "replay runs/simulated-lost", "INVALID", needsBuild},
+		{"29bf01fb", ".", "run --replay runs/hunted --tries 1", "came back", needsBuild},
+	} {
+		t.Run(c.release+" "+c.command, func(t *testing.T) {
+			c.needs(t)
+			unpackRelease(t, archiveOf(c.release))
+			t.Chdir(c.dir)
+			code, stdout, stderr := senkei(strings.Fields(c.command)...)
+			require.Equal(t, exitInvalid, code, "%s%s", stdout, stderr)
+			require.Contains(t, stdout+stderr, c.want)
+		})
+	}
+}
