@@ -107,9 +107,16 @@ func dropImagesOfEndedTests(ctx context.Context, cli *client.Client) {
 	images, _ := cli.ImageList(ctx, image.ListOptions{Filters: ofTests})
 	for _, img := range images {
 		for _, tag := range img.RepoTags {
-			if _, rest, found := strings.Cut(tag, testImagePrefix); found && testscope.Ended(path.Dir(rest)) {
+			if isTestLeftover(tag) {
 				_, _ = cli.ImageRemove(ctx, tag, image.RemoveOptions{PruneChildren: true})
 			}
 		}
 	}
+}
+
+// isTestLeftover reports whether an image belongs to a test that has ended, and may be removed by this process.
+func isTestLeftover(tag string) bool {
+	_, rest, found := strings.Cut(tag, testImagePrefix)
+	scope := path.Dir(rest)
+	return found && scope != testscope.Current() && testscope.Sees(scope)
 }

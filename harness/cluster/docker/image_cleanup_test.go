@@ -45,16 +45,15 @@ func TestACachedImageThatARunIsAboutToUseIsNotRemoved(t *testing.T) {
 	}
 }
 
-func TestOnlyTheImagesOfEndedTestsAreRemoved(t *testing.T) {
-	r := newRuns(t)
-	ofRunning, end := r.imageFor(t, "running")
-	end()
-	t.Setenv(testscope.Variable, "2000000000-"+r.prefix) // no system has such a PID
-	ofEnded, end := r.imageFor(t, "ended")
-	end()
+func TestOnlyTheDeveloperRemovesTheImagesOfEndedTests(t *testing.T) {
+	const tag = ":0123456789ab"
+	const ofEnded = testImagePrefix + "2000000000-1/packed" + tag // no system has such a PID
+	ofRunning := scopedImageName(packedImage) + tag
+	require.False(t, isTestLeftover(ofEnded))
+	require.False(t, isTestLeftover(ofRunning))
 
-	testscope.Enter(t)
-	r.imageFor(t, "new")
-	require.NotEmpty(t, ImageID(t.Context(), ofRunning))
-	require.Empty(t, ImageID(t.Context(), ofEnded))
+	t.Setenv(testscope.Variable, "")
+	require.True(t, isTestLeftover(ofEnded))
+	require.False(t, isTestLeftover(ofRunning))
+	require.False(t, isTestLeftover(packedImage+tag))
 }
