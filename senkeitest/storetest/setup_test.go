@@ -89,13 +89,14 @@ func TestImpossibleSettingsAreRefused(t *testing.T) {
 		"--runtime=cloud":  "choose one of",
 		"--compose=a.yaml": "does not say how clients talk",
 		"--system=etcd":    "either a system or",
+		"--nemesis=stall":  "stall",
 		"--nodes=0":        "--nodes",
 		"--memory=0":       "must be positive",
 		"--colour":         "unknown flag",
 		"store.yaml":       "is not a flag",
 	} {
 		f := &failureLog{TB: t}
-		storetest.RunFlags(f, store{}, flag)
+		storetest.RunFlags(f, store{os.Args[0]}, "--runtime=local", flag)
 		require.Contains(t, f.text, want, flag)
 	}
 }

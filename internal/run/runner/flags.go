@@ -33,7 +33,8 @@ func AddFlags(flags *pflag.FlagSet, o *runsetup.Options) {
 		"operations to start per second, whether or not earlier ones were answered; "+
 			"0 lets each client wait for its answer (default for simulated Go programs: 50)")
 	flags.StringVar(&o.Workload, "workload", "register", "what clients do: `NAME` is one that senkei workloads lists")
-	flags.IntVar(&o.Keys, "keys", runsetup.DefaultKeys, "how many keys are in use at the same time; the clients are spread over them")
+	flags.IntVar(&o.Keys, "keys", runsetup.DefaultKeys,
+		"how many keys are in use at the same time; the clients are spread over them")
 	flags.IntVar(&o.OpsPerKey, "ops-per-key", runsetup.DefaultOpsPerKey,
 		"how many operations a key takes before a new one replaces it")
 	flags.Float64Var(&o.Skew, "skew", 0,

@@ -41,6 +41,10 @@ func virtualOffers(s systems.System) cluster.Offers {
 	if s.IsReference() {
 		return o
 	}
+	if s.Description == nil {
+		o[cluster.CanStart] = errors.New("a simulation needs a description that names the store's packages")
+		return o
+	}
 	o[cluster.CanStart] = cmp.Or(s.Description.CheckVirtual(), o[cluster.CanStart])
 	if s.Description.Promise.Crash.String() == harness.KeepsNothing {
 		for _, can := range live.DiskCapabilities {
