@@ -46,7 +46,7 @@ func TestContainersSeeWhatTheySeeUnderCompose(t *testing.T) {
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
 		inProject("docker", "build", "--tag", name, "--file", path, ".")
 		_, stdout, stderr := senkei("run", "--system", in("system.yaml"), "--store", store,
-			"--nemesis", "none", "--time", "200ms", "--rate", "20")
+			"--compose-port", "7080", "--nemesis", "none", "--time", "200ms", "--rate", "20")
 		require.Contains(t, stdout, "driving", stderr)
 	}
 	before := describeTree(t, in("."))

@@ -46,7 +46,8 @@ func look() {
 	fmt.Println("end of view")
 
 	go func() { log.Fatal(http.ListenAndServe(":7071", nil)) }()
-	log.Fatal(http.ListenAndServe(":7070", nil))
+	go func() { log.Fatal(http.ListenAndServe(":7070", nil)) }() // no file lists this port
+	log.Fatal(http.ListenAndServe(":7080", nil))
 }
 
 func printLines(path string, prefixes ...string) {
