@@ -83,12 +83,13 @@ func TestHealLeavesTheRunsOfOtherMachinesThatShareTheDaemon(t *testing.T) {
 // With Docker Desktop, a container's process id belongs to an unrelated process here, or to none.
 func TestRemoteContainerHasNoLocalProcesses(t *testing.T) {
 	testlevel.Slow(t, testlevel.Containers)
+	sys := clustertest.System(t) // before the home changes, and Go's build cache with it
 	folder := home(t)
 	t.Setenv("DOCKER_HOST", listen(t, folder, "daemon", &sharedDaemon{pid: os.Getpid()}))
 	cli, err := connect()
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = cli.Close() })
-	c := newCluster(cli, clustertest.System(t), history.OnRegister, Options{Run: "far"}, []history.NodeID{"n1"})
+	c := newCluster(cli, sys, history.OnRegister, Options{Run: "far"}, []history.NodeID{"n1"})
 	c.nodes["n1"].programs = []*program{{name: "n1", container: "n1"}}
 	found, err := c.processes(t.Context(), "n1")
 	require.Empty(t, found)
