@@ -96,7 +96,7 @@ func TestStore(t *testing.T) {
 	require.NoError(t, err)
 	storetest.Run(t, store{binary}, harness.Test{
 		Nodes: []history.NodeID{"n1"}, Nemesis: []string{"pause"}, Workload: "session",
-		Time: harness.Duration(2 * time.Second), Rate: 200, Seed: 1,
+		Time: harness.Duration(2 * time.Second), Rate: 200,
 	})
 }
 
