@@ -35,7 +35,7 @@ func Story(p Plan) []string {
 		all = append(all, entry{i.At, i.String()})
 	}
 	slices.SortStableFunc(all, func(a, b entry) int { return cmp.Compare(a.at, b.at) })
-	sentences := []string{fmt.Sprintf("%d nodes, seed %d, profile %s.", len(p.Nodes), p.Seed, p.Profile)}
+	sentences := []string{fmt.Sprintf("%s, seed %d, profile %s.", textfmt.Count(len(p.Nodes), "node"), p.Seed, p.Profile)}
 	for _, h := range all {
 		sentences = append(sentences, fmt.Sprintf("%v: %s.", h.at.Round(time.Millisecond), h.text))
 	}
