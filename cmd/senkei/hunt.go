@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"slices"
 	"strings"
@@ -80,7 +79,9 @@ func (f *huntFlags) resolve(cmd *cobra.Command) (systems.System, error) {
 		return sys, err
 	}
 	if !cmd.Flags().Changed("seed") {
-		f.Seed = rand.Uint64N(1_000_000)
+		if f.Seed, err = runsetup.DefaultSeed(); err != nil {
+			return sys, err
+		}
 	}
 	budgetMin := hunt.BudgetMin
 	if f.Runtime == harness.Virtual {

@@ -73,7 +73,7 @@ func withJUnit(cmd *cobra.Command) *cobra.Command {
 		write := report.write
 		if write == nil || !judged {
 			cases := report.complete(cmd.Name(), outcome, time.Since(began))
-			write = func(w io.Writer) error { return junit.Write(w, cmd.Name(), cases) }
+			write = func(w io.Writer) error { return junit.Write(w, suiteName(cmd), cases) }
 		}
 		// Ignore cancellation, so that the file is written even if the command was interrupted.
 		err := report.file.Write(context.WithoutCancel(cmd.Context()), write)
@@ -87,6 +87,9 @@ func withJUnit(cmd *cobra.Command) *cobra.Command {
 	}
 	return cmd
 }
+
+// suiteName returns the command's name after "senkei", such as "campaign run".
+func suiteName(cmd *cobra.Command) string { return strings.TrimPrefix(cmd.CommandPath(), "senkei ") }
 
 // markUnfinished replaces the file with one that reports an error, or removes it if that fails. It leaves a pipe
 // or a device alone, which can take only one document.
@@ -102,7 +105,7 @@ func (r *junitReport) markUnfinished(cmd *cobra.Command) {
 // writeJUnitError writes a file whose only test case is an error.
 func writeJUnitError(cmd *cobra.Command, file harness.Output, problem error) error {
 	cases := []junit.Case{junit.FromError("senkei", cmd.Name(), problem, 0)}
-	return file.Write(context.Background(), func(w io.Writer) error { return junit.Write(w, cmd.Name(), cases) })
+	return file.Write(context.Background(), func(w io.Writer) error { return junit.Write(w, suiteName(cmd), cases) })
 }
 
 // writeJUnitUsageError writes the --junit file for a command line that was rejected with a usage error. It does

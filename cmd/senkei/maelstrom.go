@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"slices"
 	"strconv"
@@ -78,7 +77,9 @@ func maelstromTestCommand() *cobra.Command {
 			warnOfPastedDashes(cmd, args)
 			for range f.testCount {
 				if !cmd.Flags().Changed("seed") {
-					f.seed = rand.Uint64N(1_000_000)
+					if f.seed, err = runsetup.DefaultSeed(); err != nil {
+						return err
+					}
 				}
 				if err := f.run(cmd, t, settings); err != nil {
 					return err

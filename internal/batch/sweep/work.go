@@ -40,7 +40,7 @@ type SeedResult struct {
 }
 
 // ClassStarved is the class of a run whose outcome is [tally.Starved].
-const ClassStarved = "too little service"
+const ClassStarved = "too little evidence"
 
 // Outcome returns the run's contribution to the sweep's verdict.
 func (r SeedResult) Outcome() tally.Outcome {

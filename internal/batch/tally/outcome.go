@@ -14,7 +14,8 @@ const (
 	// Undecided means that the run may hide a violation, for example because a node exited. No other run makes up
 	// for it.
 	Undecided Outcome = iota
-	// Starved means that the run showed nothing wrong, but proves nothing, because too little succeeded in it.
+	// Starved means that the run showed nothing wrong, but proves nothing: too little succeeded in it, or its faults
+	// had no effect.
 	Starved
 	Passed
 	Violated

@@ -16,7 +16,6 @@
 package tally
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -44,7 +43,7 @@ func (c Counts) String() string {
 		text += fmt.Sprintf(", %s undecided", textfmt.Number(c.Undecided))
 	}
 	if c.Starved > 0 {
-		text += fmt.Sprintf(", %s served too little to prove anything", textfmt.Number(c.Starved))
+		text += fmt.Sprintf(", %s tested too little to prove anything", textfmt.Number(c.Starved))
 	}
 	return text
 }
@@ -129,8 +128,11 @@ func (t *Tally) doubts() (clauses []string) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.series)) {
 		if c := t.series[name]; !t.Tolerates(name, Starved) {
-			clauses = append(clauses, fmt.Sprintf("%s served too little in %s of %s",
-				cmp.Or(name, "the store"), textfmt.Number(c.Starved), textfmt.Count(c.Runs, "run")))
+			runs := textfmt.Count(c.Runs, "run")
+			if name != "" {
+				runs += " of " + name
+			}
+			clauses = append(clauses, fmt.Sprintf("%s of %s tested too little", textfmt.Number(c.Starved), runs))
 		}
 	}
 	return append(clauses, t.gaps...)

@@ -37,7 +37,7 @@ func TestAQuarterOfEachSeriesMayStarve(t *testing.T) {
 
 	diluted := tallyOf(slices.Repeat([]Outcome{Passed}, 100)...)
 	diluted.Add("other", Starved)
-	require.Equal(t, "other served too little in 1 of 1 run", diluted.Verdict().Reason)
+	require.Equal(t, "1 of 1 run of other tested too little", diluted.Verdict().Reason)
 }
 
 func TestNoRunErasesAnother(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/tally"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -43,6 +44,11 @@ const (
 	Undecided  Status = "undecided"
 	Impossible Status = "impossible here"
 )
+
+// subject names the attack's series in Hunt.subjects.
+func (a *Attack) subject() string {
+	return fmt.Sprintf("%s (%s on %s)", a.Name, a.Workload, textfmt.Count(a.Nodes, "node"))
+}
 
 func (a *Attack) wasPlayed() bool { return a.Status == Played }
 

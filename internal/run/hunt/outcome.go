@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -45,7 +46,11 @@ type example struct {
 
 // count adds a run to the tally.
 func (h *Hunt) count(o tally.Outcome, dir harness.Dir, result harness.Result) {
-	h.tally.Add("", o, tally.Notes(result.Checks, result.Notes)...)
+	notes := tally.Notes(result.Checks, result.Notes)
+	if o == tally.Starved && len(result.Missed) > 0 {
+		notes = append(notes, "A fault was not applied: "+result.Missed[0])
+	}
+	h.tally.Add("", o, notes...)
 	if h.examples == nil {
 		h.examples = map[tally.Outcome]example{}
 	}
@@ -75,15 +80,22 @@ func (h *Hunt) addGaps(took time.Duration) {
 	// A fruitless attack or workload may be too small a share of the runs for the tally to notice.
 	for _, name := range slices.Sorted(maps.Keys(subjects)) {
 		if c := subjects[name]; c.Starved >= 2 && c.Starved == c.Runs && h.tally.Tolerates("", tally.Starved) {
-			h.tally.AddGap("every try of %s served too little", name)
+			h.tally.AddGap("every try of %s tested too little", name)
 		}
 	}
-	if total := h.tally.Total(); total.Undecided > 0 || total.Starved >= 2 && total.Starved == total.Runs {
+	if h.tally.Total().Undecided > 0 {
 		return // more time would not help
 	}
 	var missing []string
+	isHopeless := false
+	starvedTwice := func(a *Attack) bool { return subjects[a.subject()].Starved >= 2 }
 	for _, f := range h.missingFamilies() {
 		missing = append(missing, f.name)
+		isHopeless = isHopeless || slices.ContainsFunc(h.members(f), starvedTwice)
+	}
+	if total := h.tally.Total(); isHopeless || total.Starved >= 2 && total.Starved == total.Runs {
+		h.tally.AddGap("the hunt failed to play %s", cmp.Or(textfmt.Enumerate(missing), "any attack"))
+		return
 	}
 	if len(missing) == 0 && !slices.ContainsFunc(h.attacks, (*Attack).wasPlayed) {
 		missing = []string{"any attack"}
@@ -108,7 +120,7 @@ func (h *Hunt) conclude() Outcome {
 		}
 	}
 	total := h.tally.Total()
-	o.Summary = fmt.Sprintf("%s in %s found no violation", o.Coverage(), textfmt.Count(total.Runs, "run"))
+	o.Summary = fmt.Sprintf("played %s in %s, and found no violation", o.Coverage(), textfmt.Count(total.Runs, "run"))
 	switch {
 	case v.Status == checker.Invalid:
 		o.Summary = o.Result.Checks.Summary
@@ -118,7 +130,7 @@ func (h *Hunt) conclude() Outcome {
 			o.Summary += ". The first such run: " + tally.Reason(o.Result.Checks)
 		}
 	case total.Starved > 0:
-		o.Summary += fmt.Sprintf("; %d of the runs served too little to prove anything", total.Starved)
+		o.Summary += fmt.Sprintf("; %d of the runs tested too little to prove anything", total.Starved)
 	}
 	return o
 }

@@ -41,7 +41,7 @@ func TestAHuntIsValidOnlyAfterEveryFamily(t *testing.T) {
 	h.longestRun = 20 * time.Second
 	o := endWith(h, passed)
 	require.Equal(t, checker.Unknown, o.Status)
-	require.Regexp(t, `^3 of \d+ attacks .* a kill of all nodes and a power cut, and needs about --time 3m`, o.Summary)
+	require.Regexp(t, `^played 3 of \d+ attacks .* a kill of all nodes and a power cut, and needs about --time 3m`, o.Summary)
 	require.Equal(t, checker.Unknown, endWith(newHunt(), passed, passed).Status)
 	require.Equal(t, checker.Valid, endWith(newHunt(), passed, passed, passed).Status)
 }
@@ -90,4 +90,18 @@ func TestAStarvedRunWithASignOfAViolationKeepsTheHuntUnknown(t *testing.T) {
 	r.service.service.violated = true
 	h.record(r)
 	require.Equal(t, checker.Unknown, endWith(h, passed, passed, passed).Status)
+}
+
+func TestAFaultThatCannotBeInjectedIsNotBlamedOnTheBudget(t *testing.T) {
+	h := newHunt()
+	for range 2 {
+		r := nextRun(h, starved)
+		r.result.Missed = []string{"the nodes talk past the link"}
+		h.record(r)
+	}
+	o := endWith(h, passed, passed)
+	require.Equal(t, checker.Unknown, o.Status)
+	require.Contains(t, o.Summary, "failed to play a partition")
+	require.NotContains(t, o.Summary, "--time")
+	require.Contains(t, o.Warnings, "In 2 runs: A fault was not applied: the nodes talk past the link")
 }

@@ -361,7 +361,7 @@ func (h *Hunt) record(r *run) {
 	}
 	h.count(outcome, r.dir, r.result)
 	for _, a := range r.attacks {
-		h.subjects.Add(fmt.Sprintf("%s (%s on %s)", a.Name, a.Workload, textfmt.Count(a.Nodes, "node")), outcome)
+		h.subjects.Add(a.subject(), outcome)
 		a.record(outcome, slices.Contains(r.test.Played, a.Name) || a.kind != "", r.result.Checks)
 		// A store that stumbles once must not make the openings wait for their next turn.
 		isOwed := a.Status == Undecided || a.Status != Played && a.stage <= lockWorkload
