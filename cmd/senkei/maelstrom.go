@@ -75,12 +75,12 @@ func maelstromTestCommand() *cobra.Command {
 				return err
 			}
 			warnOfPastedDashes(cmd, args)
-			for range f.testCount {
-				if !cmd.Flags().Changed("seed") {
-					if f.seed, err = runsetup.DefaultSeed(); err != nil {
-						return err
-					}
+			if !cmd.Flags().Changed("seed") {
+				if f.seed, err = runsetup.DefaultSeed(); err != nil {
+					return err
 				}
+			}
+			for range f.testCount {
 				if err := f.run(cmd, t, settings); err != nil {
 					return err
 				}
