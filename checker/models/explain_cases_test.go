@@ -85,7 +85,7 @@ func TestTransactionCycleIsNamedByAnomaly(t *testing.T) {
 		{"lost update", open("0", `[["r","x",null],["append","x",1]]`) + open("1", `[["r","x",null],["append","x",2]]`) + done("0", `[["r","x",[]],["append","x",1]]`) + done("1", `[["r","x",[]],["append","x",2]]`),
 			"Lost update: process 0 read x before process 1 appended 2 to it, and process 1 read x before process 0 appended 1 to it."},
 		{"read skew", open("1", `[["r",5,null],["r",6,null]]`) + open("2", `[["append",6,4],["append",5,3]]`) + done("2", `[["append",6,4],["append",5,3]]`) + done("1", `[["r",5,null],["r",6,[4]]]`),
-			"Read skew: process 1 saw only a part of what process 2 did at once: it read 6 with 4, but 5 without 3."},
+			"Read skew: process 1 saw only a part of what process 2 did at once: it read key 6 with 4, but key 5 without 3."},
 		{"circular information flow", open("0", `[["append","x",1],["r","y",null]]`) + open("1", `[["append","y",1],["r","x",null]]`) + done("0", `[["append","x",1],["r","y",[1]]]`) + done("1", `[["append","y",1],["r","x",[1]]]`),
 			"Circular information flow: process 0 appended 1 to x before process 1 read it, and process 1 appended 1 to y before process 0 read it."},
 		{"a stale read", open("0", `[["append","x",1]]`) + done("0", `[["append","x",1]]`) + open("1", `[["r","x",null]]`) + done("1", `[["r","x",null]]`),

@@ -78,7 +78,9 @@ func TestSystemCheckRejectsTimeoutAsFailure(t *testing.T) {
 		code, stdout, stderr := senkei("system", "check", file, "--runtime", "local")
 		require.Equal(t, exitInvalid, code, stdout+stderr)
 		stdout = regexp.MustCompile(`senkei_[0-9a-f]+_`).ReplaceAllString(stdout, "") // the keys' random prefix
-		golden.Says(t, stdout[strings.Index(stdout, "\nWRONG: ")+1:])
+		conclusion := regexp.MustCompile(`(?ms)^(WRONG|SUSPECT): .*`).FindString(stdout)
+		require.NotEmpty(t, conclusion, stdout)
+		golden.Says(t, conclusion)
 	}
 	hasty := strings.Replace(store, "        - {status: 200, is: ok}\n",
 		"        - {status: 200, is: ok}\n        - {status: 5xx, is: fail}\n", 1)
@@ -110,7 +112,8 @@ for line in sys.stdin:
 	require.NoError(t, os.WriteFile("program.yaml", []byte(described), 0o644))
 	wrong("program.yaml")
 
-	// A compare-and-set that expects no value, but does not check that the key is absent.
+	// A compare-and-set that expects no value, but does not check that the key is absent. The store really refuses
+	// it, as a faulty store would, so the check names both causes.
 	careless := strings.Replace(store, "\"expect\": {{or .Expect \"null\"}}", "\"expect\": {{or .Expect \"{}\"}}", 1)
 	require.NoError(t, os.WriteFile("careless.yaml", []byte(careless), 0o644))
 	wrong("careless.yaml")
