@@ -70,6 +70,18 @@ func TestNoProposalCallsARefusalASuccess(t *testing.T) {
 	}
 }
 
+func TestNoProposalNamesTheKeyOfTheTrial(t *testing.T) {
+	for body, want := range map[string]string{
+		`{"senkei_0f_trial1":"5"}`: `is: ok, match: ':"(.+)"', value: match.1}`,
+		`{"trial1":"5","v":5}`:     `is: ok, value: v}`,
+		`{"/kv/trial1":{"val":5}}`: `is: ...}`,
+	} {
+		a := response{status: http.StatusOK, text: body}
+		a.doc, _ = parseBody([]byte(body))
+		require.Contains(t, proposeRule(a, history.Read, &triedObject{key: "trial1", written: "5"}), want, body)
+	}
+}
+
 func TestAClientProgramMayFailWithoutSending(t *testing.T) {
 	d := read(t, txnDescriptionHeader+"program: {run: [/bin/true], objects: {register: [write]}}\n")
 	for why, problems := range map[string]int{"no leader is known": 0, "i/o timeout": 1} {

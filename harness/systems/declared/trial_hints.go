@@ -88,7 +88,7 @@ func (t *Trial) failureHint(o *triedObject, f history.Func, err error) string {
 // valueProposal returns a clause that says where the latest answer to a read has the right value, or "".
 func (t *Trial) valueProposal(o *triedObject, f history.Func) string {
 	if a := t.finalExchange().response; a != nil && f == history.Read {
-		if fields, found := proposeValue(*a, o.written); found {
+		if fields, found := proposeValue(*a, o.key, o.written); found {
 			return "; the value is there, so let the rule say: is: ok, " + fields
 		}
 	}

@@ -31,7 +31,7 @@ func proposeRule(a response, f history.Func, o *triedObject) string {
 		return fmt.Sprintf("if it means that %s, add under answers: - {%s}", meaning,
 			strings.Join(append(conditions, rest), ", "))
 	}
-	value, hasValue := proposeValue(a, o.written)
+	value, hasValue := proposeValue(a, o.key, o.written)
 	looksAbsent := a.status == http.StatusNotFound || saysAbsent.MatchString(strings.Join(conditions, " ")+a.text)
 	switch {
 	case f == history.Read && hasValue:
@@ -78,15 +78,23 @@ func conditionsOf(a response) (conditions []string, looksGood bool) {
 }
 
 // proposeValue returns the "value" and "as" of a rule that takes want from the answer. If several fields hold it,
-// it prefers one whose name suggests a value.
-func proposeValue(a response, want history.Value) (fields string, found bool) {
+// it prefers one whose name suggests a value. It proposes no path that contains key, since that would fit no other key.
+func proposeValue(a response, key string, want history.Value) (fields string, found bool) {
+	if want == history.Absent {
+		return "", false
+	}
+	if m := singleField.FindStringSubmatch(a.text); m != nil && strings.Contains(m[1], key) && m[2] == string(want) {
+		return `match: ':"(.+)"', value: match.1`, true
+	}
 	var all []string
 	var search func(v any, path string)
 	search = func(v any, path string) {
 		switch v := v.(type) {
 		case map[string]any:
 			for _, name := range slices.Sorted(maps.Keys(v)) {
-				search(v[name], path+"."+name)
+				if !strings.Contains(name, key) {
+					search(v[name], path+"."+name)
+				}
 			}
 		case []any:
 			if len(v) > 0 {
@@ -102,16 +110,18 @@ func proposeValue(a response, want history.Value) (fields string, found bool) {
 			}
 		}
 	}
-	if want != history.Absent {
-		search(a.doc, "")
-	}
+	search(a.doc, "")
 	if len(all) == 0 {
 		return "", false
 	}
 	return all[max(0, slices.IndexFunc(all, namesValue.MatchString))], true
 }
 
-var namesValue = regexp.MustCompile(`(?i)^value: [^,]*(val|data)`)
+var (
+	namesValue = regexp.MustCompile(`(?i)^value: [^,]*(val|data)`)
+	// singleField matches an object with one string, and captures its name and its text.
+	singleField = regexp.MustCompile(`^\{"([^"]+)":"([^"]+)"\}\s*$`)
+)
 
 // proposeLeaderClients logs advice for a store in which only some nodes serve.
 func (t *Trial) proposeLeaderClients() {
