@@ -104,6 +104,19 @@ func TestAMissingFileNamesItsFlag(t *testing.T) {
 	}
 }
 
+func TestComposeFilesComeFromTheCurrentCheckout(t *testing.T) {
+	in := tree(t)
+	for _, path := range []string{"old/compose.yaml", "old/test/ci.yaml", "new/compose.yaml", "new/test/ci.yaml"} {
+		require.NoError(t, os.WriteFile(in(path), nil, 0o644))
+	}
+	test := harness.Test{WorkDir: in("old"), System: "etcd", Compose: []string{in("old/compose.yaml"), "test/ci.yaml"}}
+	t.Chdir(in("new/bin"))
+	r, err := Open(saveRun(t, in("old/store/run"), test), runsetup.Options{})
+	require.NoError(t, err)
+	require.Equal(t, in("new/compose.yaml"), absolute(r.Setup.Compose[0]))
+	require.Equal(t, in("new/test/ci.yaml"), absolute(r.Setup.Compose[1]))
+}
+
 func TestAnInstalledProgramStaysWhereItIs(t *testing.T) {
 	in := tree(t)
 	t.Chdir(in("new"))
