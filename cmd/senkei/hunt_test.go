@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -14,6 +15,7 @@ import (
 	"senkei/harness/systems/node"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/run/hunt"
+	"senkei/internal/run/runsetup"
 )
 
 // quarry builds the small store with switchable bugs, and returns the flags that name it.
@@ -71,4 +73,17 @@ func TestARunNamesItsCrashPoint(t *testing.T) {
 	applied, err := os.ReadFile(filepath.Join(flags[len(flags)-1], "latest", "schedule.yaml"))
 	require.NoError(t, err)
 	require.Contains(t, string(applied), "n2 crashed after renaming CURRENT.new and before syncing data")
+}
+
+func TestAHuntsBankIsDecidedAfterAnOutage(t *testing.T) {
+	schedule := filepath.Join(t.TempDir(), "outages.yaml")
+	require.NoError(t, os.WriteFile(schedule, []byte(`
+- {at: 1s, for: 1.2s, fault: pause, targets: all}
+- {at: 3s, for: 0.7s, fault: pause, targets: all}
+- {at: 4.5s, for: 0.3s, fault: kill, targets: all}
+`), 0o644))
+	opsPerKey := runsetup.DecidableOpsPerKey("bank", defaultOpsPerKey)
+	code, stdout, stderr := senkei("run", "--runtime=sim", "--workload=bank", "--nodes=3", "--rate=400", "--time=7s",
+		"--seed=1", "--ops-per-key", strconv.Itoa(opsPerKey), "--schedule", schedule, "--store", t.TempDir())
+	require.Zero(t, code, stdout+stderr)
 }

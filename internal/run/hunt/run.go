@@ -212,6 +212,7 @@ func (h *Hunt) plan(ctx context.Context, attacks []*Attack, limit time.Duration)
 	setup.Seed += uint64(len(h.runs))
 	setup.FailFast, setup.Discard = true, true
 	setup.Time = harness.Duration(limit.Round(time.Second))
+	setup.OpsPerKey = runsetup.DecidableOpsPerKey(setup.Workload, setup.OpsPerKey)
 	if first.object == history.OnRegister {
 		setup.OpsPerKey = registerOpsPerKey
 	}

@@ -25,6 +25,7 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
+	"senkei/workloads"
 )
 
 // Defaults that do not depend on the store.
@@ -230,4 +231,17 @@ func unknownFaultError(value string, kinds nemesis.Table) error {
 	}
 	return usage.Errorf("--nemesis %q: choose from %s, or none; or give a file with --schedule",
 		value, strings.Join(kinds.Names(), ", "))
+}
+
+// bankOpsPerKey keeps a bank's history decidable at any rate. During an outage, paced clients can leave all operations
+// of a key open at once, and the check of a read is exponential in the number of open transfers.
+const bankOpsPerKey = 40
+
+// DecidableOpsPerKey returns n, or fewer if the workload's check may not finish with n operations per key. It serves
+// hunts and sweeps, whose users cannot lower that number, and whose verdict one undecided run makes unknown.
+func DecidableOpsPerKey(workload string, n int) int {
+	if workload == workloads.Bank().Name {
+		return min(n, bankOpsPerKey)
+	}
+	return n
 }

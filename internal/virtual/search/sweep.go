@@ -116,6 +116,10 @@ func (s *Search) runSeed(ctx context.Context, w Sweep, seed uint64) (*Run, error
 }
 
 func (s *Search) runSetup(ctx context.Context, setup runsetup.Options, command cmdline.Command) (*Run, error) {
+	if n := runsetup.DecidableOpsPerKey(setup.Workload, setup.OpsPerKey); n != setup.OpsPerKey {
+		setup.OpsPerKey = n
+		command = command.Flag("ops-per-key", n)
+	}
 	plan, err := setup.Plan(ctx, s.system)
 	if err != nil {
 		return nil, err
