@@ -217,14 +217,14 @@ func TestDoubtsAboutAFileAreStated(t *testing.T) {
 	}
 }
 
-// Cases from other programs may lie beside the repository. Each line of their expected.tsv has a file, its flags, the
-// exit codes, a pattern that the output must match, and one that it must not match.
+// SENKEI_HISTORY_CASES may name a folder of histories from other programs. Each line of its expected.tsv has a file,
+// its flags, the exit codes, a pattern that the output must match, and one that it must not match.
 func TestAdviceOnOutsideCases(t *testing.T) {
-	dir := filepath.Join("..", "..", "..", "shared", "cases", "histories")
-	text, err := os.ReadFile(filepath.Join(dir, "expected.tsv"))
-	if os.IsNotExist(err) {
-		t.Skip("there are no cases in", dir)
+	dir := os.Getenv("SENKEI_HISTORY_CASES")
+	if dir == "" {
+		t.Skip("only with SENKEI_HISTORY_CASES")
 	}
+	text, err := os.ReadFile(filepath.Join(dir, "expected.tsv"))
 	require.NoError(t, err)
 	for line := range strings.Lines(string(text)) {
 		c := strings.Split(line, "\t")
