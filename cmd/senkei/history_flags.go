@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"io"
+	"maps"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -109,7 +110,8 @@ func (flags historyFlags) options() (o formats.Options, err error) {
 		}
 	}
 	o.Functions = map[string]history.Func{}
-	for name, meant := range flags.functions {
+	for _, name := range slices.Sorted(maps.Keys(flags.functions)) {
+		meant := flags.functions[name]
 		if !slices.Contains(history.Funcs(), history.Func(meant)) {
 			return o, usage.Errorf("--map %s=%s: choose one of %s",
 				name, meant, textfmt.JoinNames(history.Funcs(), func(f history.Func) string { return string(f) }))
