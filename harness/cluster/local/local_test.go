@@ -18,6 +18,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/clustertest"
 	"senkei/history"
+	"senkei/internal/base/testscope"
 )
 
 func TestMain(m *testing.M) {
@@ -39,16 +40,20 @@ func TestContract(t *testing.T) {
 	})
 }
 
-// leftovers lists the processes and the data directories of a run.
+// leftovers lists the processes and the data directories of a run. Another copy of the tests uses the same names
+// for its runs, so only the processes of this scope count.
 func leftovers(t *testing.T, run string) []string {
 	t.Helper()
 	found, err := filepath.Glob(filepath.Join(os.TempDir(), "senkei-"+run+"-*"))
 	require.NoError(t, err)
 	all, err := procfs.AllProcs()
 	require.NoError(t, err)
+	namesOwnerInScope := func(variable string) bool {
+		return strings.HasPrefix(variable, envOwner+"=") && strings.Contains(variable, testscope.Current())
+	}
 	for _, proc := range all {
 		environ, err := proc.Environ()
-		if err == nil && slices.Contains(environ, envRun+"="+run) {
+		if err == nil && slices.Contains(environ, envRun+"="+run) && slices.ContainsFunc(environ, namesOwnerInScope) {
 			found = append(found, fmt.Sprintf("process %d", proc.PID))
 		}
 	}
