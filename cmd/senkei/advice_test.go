@@ -155,19 +155,13 @@ func recorders() map[string]recorder {
 	return all
 }
 
-func writeHistoryText(t *testing.T, text string) string {
-	path := filepath.Join(t.TempDir(), "history")
-	require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
-	return path
-}
-
 func TestAdviceLeadsToTheRightVerdict(t *testing.T) {
 	testlevel.Slow(t, testlevel.Campaign)
 	for name, r := range recorders() {
 		// 12 is stale, 14 was refused, and the update to 15 may have happened.
 		for found, isSound := range map[int]bool{12: false, 13: true, 14: false, 15: r.timedOut != ""} {
 			t.Run(fmt.Sprint(name, " ", found), func(t *testing.T) {
-				user := adviceFollower{writeHistoryText(t, r.history(found)), isSound, r.untrue, r.mapping}
+				user := adviceFollower{writeTempFile(t, r.history(found)), isSound, r.untrue, r.mapping}
 				require.True(t, user.follow(t), "no advice leads to a verdict")
 			})
 		}
@@ -211,7 +205,7 @@ func TestDoubtsAboutAFileAreStated(t *testing.T) {
 		{statuses + "0,put,1,1,2,fail\n1,get,null,3,4,ok\n", "", "VALID", "no update was acknowledged"},
 		{statuses + "0,cas,\"[null,1]\",1,2,ok\n1,get,,3,4,info\n", "", "UNKNOWN", "no read succeeded"},
 	} {
-		_, stdout, stderr := senkei(append([]string{"check", writeHistoryText(t, c.text)}, strings.Fields(c.flags)...)...)
+		_, stdout, stderr := senkei(append([]string{"check", writeTempFile(t, c.text)}, strings.Fields(c.flags)...)...)
 		require.Equal(t, c.verdict, headline.FindString(stdout), "%v: %s%s", c, stdout, stderr)
 		require.Empty(t, outputProblem(stdout+stderr, c.says), stdout+stderr)
 	}

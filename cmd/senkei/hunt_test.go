@@ -76,12 +76,11 @@ func TestARunNamesItsCrashPoint(t *testing.T) {
 }
 
 func TestAHuntsBankIsDecidedAfterAnOutage(t *testing.T) {
-	schedule := filepath.Join(t.TempDir(), "outages.yaml")
-	require.NoError(t, os.WriteFile(schedule, []byte(`
+	schedule := writeTempFile(t, `
 - {at: 1s, for: 1.2s, fault: pause, targets: all}
 - {at: 3s, for: 0.7s, fault: pause, targets: all}
 - {at: 4.5s, for: 0.3s, fault: kill, targets: all}
-`), 0o644))
+`)
 	opsPerKey := runsetup.DecidableOpsPerKey("bank", defaultOpsPerKey)
 	code, stdout, stderr := senkei("run", "--runtime=sim", "--workload=bank", "--nodes=3", "--rate=400", "--time=7s",
 		"--seed=1", "--ops-per-key", strconv.Itoa(opsPerKey), "--schedule", schedule, "--store", t.TempDir())
