@@ -512,6 +512,20 @@ func (f *pausableFake) Inspect(ctx context.Context, n history.NodeID) (cluster.C
 	return is, err
 }
 
+func TestAReplayedFaultDoesNotEndEarly(t *testing.T) {
+	// The fake injects a fault in a millisecond.
+	for onset, end := range map[time.Duration]time.Duration{
+		600 * time.Millisecond: 4600 * time.Millisecond,
+		time.Microsecond:       4001 * time.Millisecond,
+	} {
+		step := killLeader(3*time.Second, time.Second)
+		step.Onset = onset
+		_, h := simulate(t, t.Context(), newFake(), nemesis.Schedule{step})
+		require.Len(t, h.Faults, 1)
+		require.Equal(t, end, h.Faults[0].Certain().End, "recorded onset: %v", onset)
+	}
+}
+
 func TestRunIsExtendedForLateFault(t *testing.T) {
 	// The node is down for 50 seconds, so the pause that is due after eight seconds must wait.
 	d := &pausableFake{newFake(), map[history.NodeID]bool{}}

@@ -54,6 +54,10 @@ type Step struct {
 	// that a run writes afterwards. For example, a kill that starts at 3s and takes effect at 3.2s is recorded
 	// with Begun=3s and At=3.2s.
 	Begun time.Duration
+	// Onset is how long the injection took in the run that is being replayed. If it is quicker this time, the fault
+	// lasts longer by the difference, so that it does not end before its recorded time. Only a replay sets Onset, and
+	// schedule files do not store it.
+	Onset time.Duration
 
 	// Load changes what the clients do while the fault lasts.
 	Load Load

@@ -96,6 +96,9 @@ func newRecorded(t harness.Test, h history.History, applied nemesis.Schedule, co
 	slices.SortStableFunc(applied, func(a, b nemesis.Step) int { return cmp.Compare(a.Start(), b.Start()) })
 	r.Test.Expect = renumberExpectations(t.Expect, h.Faults, applied)
 	for _, step := range applied {
+		if !step.Fault.Damage().Momentary {
+			step.Onset = step.At - step.Start()
+		}
 		// A recorded At is when the fault was confirmed. Injecting it then would make each replay of a replay later.
 		step.At = step.Start()
 		step.Begun = 0

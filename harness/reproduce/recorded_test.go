@@ -41,7 +41,9 @@ func stoppedRun(in history.Input, expected ...expect.Expectation) Recorded {
 
 func TestReplayKeepsTheRecordedTimes(t *testing.T) {
 	r := stoppedRun(history.Input{F: history.Read, Key: "k7"})
-	require.Equal(t, nemesis.Schedule{kill(time.Second, "", "n1")}, r.Faults)
+	want := kill(time.Second, "", "n1")
+	want.Onset = 400 * time.Millisecond
+	require.Equal(t, nemesis.Schedule{want}, r.Faults)
 	require.Equal(t, harness.Duration(3*time.Second+coolDown), r.Test.Time)
 }
 
