@@ -36,5 +36,17 @@ func TestLiveViolationReplaysAndShrinksToABundle(t *testing.T) {
 	require.Len(t, bundles, 1)
 	elsewhere := filepath.Join(t.TempDir(), "bundle")
 	require.NoError(t, os.Rename(filepath.Dir(bundles[0]), elsewhere))
-	run(exitInvalid, t.TempDir(), filepath.Join(elsewhere, "reproduce.sh"), "--tries", "2", "--store", t.TempDir())
+	// Shrinking accepts a run that fails in only three tries of five, so a try of the bundle may pass.
+	for range 20 {
+		cmd := exec.Command(filepath.Join(elsewhere, "reproduce.sh"), "--tries", "1", "--store", t.TempDir())
+		cmd.Dir = t.TempDir()
+		out, err := cmd.CombinedOutput()
+		code := cmd.ProcessState.ExitCode()
+		if code == exitInvalid {
+			require.Contains(t, string(out), "came back in 1 of 1")
+			return
+		}
+		require.Contains(t, []int{0, exitUnknown}, code, "%v: %s", err, out)
+	}
+	t.Fatal("the bundle never showed the violation")
 }
