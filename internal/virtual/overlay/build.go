@@ -13,6 +13,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -25,8 +26,13 @@ import (
 	"senkei/internal/virtual/abi"
 )
 
+// added holds the files that the overlay adds to the standard library, each in the directory of its package.
+//
 //go:embed added
 var added embed.FS
+
+// ignoreConstraint begins each added file, and keeps it out of this module's builds.
+const ignoreConstraint = "//go:build ignore"
 
 // Target is a program to build.
 type Target struct {
@@ -113,12 +119,16 @@ func (in installation) overlay() (map[string]string, error) {
 	}
 	path := func(name string) string { return filepath.Join(in.GOROOT, "src", name) }
 	files := map[string]string{path(abiFile): abi.Source}
-	for name, source := range additions {
-		text, err := added.ReadFile("added/" + source)
+	names, err := fs.Glob(added, "added/*/*.go")
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		text, err := added.ReadFile(name)
 		if err != nil {
 			return nil, err
 		}
-		files[path(name)] = string(text)
+		files[path(strings.TrimPrefix(name, "added/"))] = strings.TrimPrefix(string(text), ignoreConstraint)
 	}
 	for _, c := range changes {
 		for _, e := range c.edits {

@@ -115,15 +115,6 @@ var changes = []change{
 	}},
 }
 
-// additions maps the files that the overlay adds to their sources in the directory added.
-var additions = map[string]string{
-	"runtime/sim.go":         "runtime.go.txt",
-	"syscall/sim_port.go":    "port.go.txt",
-	"syscall/sim_trap.go":    "trap.go.txt",
-	"syscall/sim_sockets.go": "sockets.go.txt",
-	"syscall/sim_files.go":   "files.go.txt",
-}
-
 // abiFile is where package abi goes.
 const abiFile = "internal/sim/abi/abi.go"
 
