@@ -27,10 +27,12 @@ const (
 	AttachTrap = 0x5e4e1
 	// Boot is the monotonic clock's reading when a world begins. It is where the faketime build tag starts.
 	Boot = 1257894000e9
-	// Epoch is the wall clock's reading when a world begins: 1 January 2027.
+	// Epoch is the default of Port.Epoch: 1 January 2027.
 	Epoch = 1798761600e9
 	// Never is later than any timer.
 	Never = 1<<63 - 1
+	// LogMiB is how much a host may log. The coordinator holds the logs in memory.
+	LogMiB = 128
 	// ChunkMax is the most data that one message carries.
 	ChunkMax = 64 << 10
 	// AddressBytes is the size of a struct sockaddr_in.
@@ -48,6 +50,7 @@ type Coordinator struct {
 // Port is the memory that a process shares with the coordinator. Times are readings of the process's monotonic clock.
 type Port struct {
 	Now     int64 // whoever has the turn advances it
+	Epoch   int64 // the wall clock's reading when the world began
 	Wall    int64 // the wall clock minus the monotonic clock
 	Next    int64 // the process's earliest timer
 	Horizon int64 // nothing reaches the process before this time, so it may fire earlier timers without handing back
@@ -58,6 +61,7 @@ type Port struct {
 	// before the coordinator gets to wait for it, and then neither needs a system call.
 	Turn uint32
 
+	LogFull     bool // the host has logged LogMiB
 	Calling     bool // the last message of Out waits for a Reply
 	TrackedDisk bool // changes to files are calls
 	Stuck       bool // the watchdog has fired; the log from StuckAt on is the stack

@@ -13,6 +13,7 @@ import (
 // clock, and jumps and strobes only to the wall clock.
 type clock struct {
 	since, shown   time.Duration // at the time since, the monotonic clock was at abi.Boot + shown
+	epoch          int64         // see abi.Port.Epoch
 	percent        time.Duration
 	jumped         time.Duration
 	strobe, period time.Duration
@@ -38,7 +39,7 @@ func (c clock) wall(t time.Duration) int64 {
 	if c.period > 0 && t/c.period%2 == 1 {
 		offset += c.strobe
 	}
-	return abi.Epoch - abi.Boot + int64(offset)
+	return c.epoch - abi.Boot + int64(offset)
 }
 
 func (c clock) nextStrobe(t time.Duration) time.Duration {

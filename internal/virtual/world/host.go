@@ -12,6 +12,9 @@ import (
 	"regexp"
 	"slices"
 	"time"
+	"unsafe"
+
+	"senkei/internal/virtual/abi"
 )
 
 // NodeDir is a host's directory as its processes see it, and their working directory. Unlike [Host.Dir], it is the same
@@ -36,6 +39,7 @@ type Host struct {
 
 	log      []LogLine
 	unending []byte // the start of a line
+	logBytes int    // the memory that those two take
 }
 
 // LogLine is a line that a process wrote to its standard output or standard error, without the newline.
@@ -59,6 +63,7 @@ func (w *World) AddHost(name string) (*Host, error) {
 		clock: clock{percent: 100}, bound: map[binding]*socket{},
 		modified: map[int64]int64{}, lastPort: firstEphemeralPort,
 	}
+	h.clock.epoch = w.config.Date.UnixNano()
 	if err := os.MkdirAll(h.dir, 0o755); err != nil {
 		return nil, err
 	}
@@ -82,20 +87,33 @@ func (h *Host) Dir() string { return h.dir }
 // Log returns what the host's processes have written so far. The caller must not change it.
 func (h *Host) Log() []LogLine { return h.log }
 
-func (h *Host) addToLog(at time.Duration, text []byte) {
+// logSlack is how far a log may exceed abi.LogMiB. It gives the process the time to notice that itself, and to name the
+// place in its code.
+const logSlack = 32 << 20
+
+// addToLog records the process's output. A full log fails the world, because a dropped line might have shown a crash.
+func (p *Process) addToLog(text []byte) {
+	h := p.host
+	p.port.LogFull = h.logBytes > abi.LogMiB<<20
+	if h.logBytes > abi.LogMiB<<20+logSlack {
+		h.world.fail(&Unsupported{Host: h.name, What: fmt.Sprintf("a log of more than %d MiB", abi.LogMiB), Place: "println"})
+		return
+	}
+	h.logBytes += len(text)
 	for {
 		line, rest, ended := bytes.Cut(text, []byte("\n"))
 		h.unending = append(h.unending, line...)
 		if !ended {
 			return
 		}
-		h.endLine(at)
+		h.endLine(p.now)
 		text = rest
 	}
 }
 
 func (h *Host) endLine(at time.Duration) {
 	h.log = append(h.log, LogLine{at, string(h.unending)})
+	h.logBytes += int(unsafe.Sizeof(LogLine{}))
 	h.unending = h.unending[:0]
 }
 

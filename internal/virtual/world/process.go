@@ -84,6 +84,7 @@ func newProcess(h *Host, fd int) (*Process, error) {
 		host: h, port: (*abi.Port)(unsafe.Pointer(&memory[0])), memory: memory, now: max(h.now, h.world.now),
 		timer: never, mailDue: never, sockets: map[int32]*socket{}, done: make(chan struct{}),
 	}
+	p.port.Epoch = h.clock.epoch
 	p.prepare(0)
 	return p, nil
 }

@@ -157,7 +157,7 @@ func (p *Process) handle(m abi.Message, data []byte, isCall bool) reply {
 	switch {
 	case m.Op == abi.Flush:
 	case m.Op == abi.Log:
-		p.host.addToLog(p.now, data)
+		p.addToLog(data)
 	case m.Op == abi.Dumped:
 		p.dumped = m
 	case m.Op == abi.Modified:

@@ -25,6 +25,8 @@ var ErrNoOverlay = errors.New("this program was not built for the simulation")
 // Config describes a world.
 type Config struct {
 	Seed uint64
+	// Date is the reading of all wall clocks when the world begins. The default is abi.Epoch.
+	Date time.Time
 	// Dir is an empty directory for the hosts' files. The caller removes it. A directory in memory, such as one under
 	// /dev/shm, is fastest.
 	Dir string
@@ -64,6 +66,9 @@ const never = time.Duration(abi.Never)
 func New(config Config) (*World, error) {
 	if config.StuckAfter == 0 {
 		config.StuckAfter = 10 * time.Second
+	}
+	if config.Date.IsZero() {
+		config.Date = time.Unix(0, abi.Epoch)
 	}
 	w := &World{
 		config: config, seeds: rand.New(rand.NewPCG(config.Seed, 0)), links: map[[2]*Host]*link{},

@@ -5,6 +5,7 @@ package syscall
 import (
 	"internal/runtime/syscall/linux"
 	"internal/sim/abi"
+	"internal/strconv"
 	"runtime"
 	"sync/atomic"
 	"unsafe"
@@ -131,6 +132,10 @@ func simAwaitReply() (abi.Message, []byte) {
 
 // simLog must not allocate, because the runtime calls it as it crashes.
 func simLog(text []byte) {
+	if simPort.LogFull && runtime.SimIsUser() { // the runtime's own output holds a lock, and so is not a user's
+		simRefuse("a log of more than " + strconv.Itoa(abi.LogMiB) + " MiB")
+		Exit(1) // this may be an endless loop
+	}
 	for len(text) > 0 {
 		n := min(len(text), abi.ChunkMax)
 		simPost(abi.Message{Op: abi.Log}, text[:n])
