@@ -33,10 +33,12 @@ const (
 	Never = 1<<63 - 1
 	// LogMiB is how much a host may log. The coordinator holds the logs in memory.
 	LogMiB = 128
-	// ChunkMax is the most data that one message carries.
+	// ChunkMax is the most data that one message carries, unless it is a datagram.
 	ChunkMax = 64 << 10
-	// AddressBytes is the size of a struct sockaddr_in.
-	AddressBytes = 16
+	// WindowMin is the least data that a TCP connection holds before it blocks the writer.
+	WindowMin = 2 * ChunkMax
+	// PipeFamily is the address family of the two sockets that stand for a pipe.
+	PipeFamily = -1
 )
 
 // Coordinator attaches the process that runs the coordinator to its own world.
@@ -88,16 +90,27 @@ type Op uint32
 const (
 	Reply  Op = iota // Args: the result, an errno, and for a disk call a ticket; see DiskOpen
 	Data             // bytes arrive on a stream
-	State            // Args: the errno of a read that finds no data (0 for end of file), and the errno of a write
+	State            // Args: what has happened to a socket, such as Ready, and for Failed the errno
 	Signal           // Args: the signal
 	Stall            // Args: one in how many goroutines freeze as they wake; 0 for none
 	Dump             // asks for Dumped
 )
 
+// The events of a State message. All but Ready concern TCP.
+const (
+	Ready     = iota // a call that had to wait may now succeed
+	Connected        // the handshake has succeeded
+	Finished         // the peer has ended its stream
+	Failed           // the connection is lost
+)
+
 // Messages from a process that need no answer.
 const (
 	Log         Op = 16 + iota // bytes for standard output or standard error
-	Socket                     // Args: SOCK_STREAM or SOCK_DGRAM
+	Socket                     // Args: the family, the type, and for a Unix socket the process ID
+	Pair                       // Args: another new socket, to connect this one to
+	SetOption                  // Args: the level, the name and the value
+	Consumed                   // Args: how many bytes of Data the program has read
 	Write                      // bytes for a stream; it is a call now and then, so that a full window can refuse it
 	Close                      // of a socket
 	Unsupported                // the data is a description, a newline, and the goroutine's stack
@@ -106,18 +119,21 @@ const (
 )
 
 // Calls, which are named after their system calls. Addresses are data.
+//
+// For Bind, Connect and SendTo, the data comes from [JoinAddress]. The address of a Unix socket is only its path there,
+// and Args are the device and the inode of its file.
 const (
 	Flush Op = 32 + iota // does nothing, but empties Out
 	Bind
-	Listen
-	Connect
-	Accept // Args: the new socket's descriptor
-	Shutdown
+	Listen   // Args: the backlog
+	Connect  // the reply joins the peer's address and the socket's own
+	Accept   // likewise; Args: the new socket's descriptor; the result is how many more wait
+	Shutdown // for a TCP connection, it needs no answer
 	LocalName
-	PeerName
+	PeerName // the result is the peer's process ID
 	SocketError
-	SendTo      // the data is an address, all zero for the peer, and then the datagram
-	ReceiveFrom // likewise for the reply
+	SendTo      // an empty address means the peer
+	ReceiveFrom // Args: the most bytes, and the flags; the reply joins sender and bytes; the result is the whole size
 	ModifiedAt  // Args: an inode; the result is the time of its latest Modified, or Epoch
 )
 
@@ -136,6 +152,20 @@ const (
 	DiskSyncMapping // Args: an address in the mapping
 	DiskSyncAll
 )
+
+// JoinAddress returns the data of a message that begins with an address, which may be empty.
+func JoinAddress(address, rest []byte) []byte {
+	data := make([]byte, 0, 1+len(address)+len(rest))
+	data = append(data, byte(len(address)))
+	data = append(data, address...)
+	return append(data, rest...)
+}
+
+// SplitAddress undoes [JoinAddress].
+func SplitAddress(data []byte) (address, rest []byte) {
+	end := 1 + int(data[0])
+	return data[1:end], data[end:]
+}
 
 // Message is the header of a message. Its data follows it in the queue.
 type Message struct {

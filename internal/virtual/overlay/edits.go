@@ -91,15 +91,15 @@ var changes = []change{
 		disable("runtime/netpoll.go", "func netpollGenericInit()", ""),
 		disable("runtime/netpoll_epoll.go", "func netpollopen(fd uintptr, pd *pollDesc) uintptr", "simPollOpen(fd, pd)"),
 		{"runtime/netpoll_epoll.go", "func netpollclose(fd uintptr) uintptr {\n", "@\tdelete(sim.sockets, fd)\n\treturn 0\n"},
+		{"internal/syscall/unix/fcntl_unix.go", "\tval, errno := fcntl(int32(fd), int32(cmd), int32(arg))\n",
+			"\tr, _, errno := syscall.RawSyscall(syscall.SYS_FCNTL, uintptr(fd), uintptr(cmd), uintptr(arg)); val := int32(r)\n"},
 		disable("internal/poll/splice_linux.go",
 			"func Splice(dst, src *FD, remain int64) (written int64, handled bool, err error)", "0, false, nil"),
 	}},
-	{"interfaces", "A host has one network interface, with its simulated address.", []edit{
-		disable("net/interface_linux.go", "func interfaceTable(ifindex int) ([]Interface, error)",
-			`[]Interface{{Index: 1, MTU: 1500, Name: "eth0", Flags: FlagUp | FlagRunning}}, nil`),
-		{"net/interface_linux.go", "func interfaceAddrTable(ifi *Interface) ([]Addr, error) {\n",
-			"@\tname, _ := os.Hostname()\n\tif ips, err := LookupIP(name); err == nil {\n" +
-				"\t\treturn []Addr{&IPNet{IP: ips[0], Mask: CIDRMask(16, 32)}}, nil\n\t}\n"},
+	{"interfaces", "A host has a loopback interface, and one with its simulated address.", []edit{
+		disable("net/interface_linux.go", "func interfaceTable(ifindex int) ([]Interface, error)", "simInterfaces(ifindex), nil"),
+		disable("net/interface_linux.go", "func interfaceAddrTable(ifi *Interface) ([]Addr, error)", "simInterfaceAddrs(ifi), nil"),
+		disable("net/sock_linux.go", "func maxListenerBacklog() int", "4096"), // not this machine's setting
 	}},
 	{"signals", "Only simulated signals reach os/signal, which must not wait for them in the kernel.", []edit{
 		{"runtime/signal_unix.go", "\t\tif sigsend(sig) {\n\t\t\treturn\n", "\t\tif false {\n\t\t\treturn\n"},

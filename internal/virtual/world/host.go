@@ -34,8 +34,7 @@ type Host struct {
 
 	modified map[int64]int64 // by inode: the wall clock's reading when the file was last written
 
-	bound    map[binding]*socket
-	lastPort uint16
+	networkStack
 
 	log      []LogLine
 	unending []byte // the start of a line
@@ -60,8 +59,8 @@ func (w *World) AddHost(name string) (*Host, error) {
 	h := &Host{
 		world: w, name: name, ip: netip.AddrFrom4([4]byte{10, 0, byte(number >> 8), byte(number)}),
 		dir: filepath.Join(w.config.Dir, "host-"+name, "data"), rng: rand.New(rand.NewPCG(w.seeds.Uint64(), 0)),
-		clock: clock{percent: 100}, bound: map[binding]*socket{},
-		modified: map[int64]int64{}, lastPort: firstEphemeralPort,
+		clock:    clock{percent: 100},
+		modified: map[int64]int64{},
 	}
 	h.clock.epoch = w.config.Date.UnixNano()
 	if err := os.MkdirAll(h.dir, 0o755); err != nil {

@@ -37,7 +37,10 @@ func (w *World) link(from, to *Host) *link {
 }
 
 // Cut makes a link drop everything. TCP sends it again after [World.Mend].
-func (w *World) Cut(from, to *Host) { w.link(from, to).cut = true }
+func (w *World) Cut(from, to *Host) {
+	w.link(from, to).cut = true
+	watchConnections(from, to)
+}
 
 // Mend undoes [World.Cut].
 func (w *World) Mend(from, to *Host) { w.link(from, to).cut = false }
@@ -47,6 +50,7 @@ func (w *World) Mend(from, to *Host) { w.link(from, to).cut = false }
 func (w *World) Shape(from, to *Host, t cluster.Traffic) {
 	l := w.link(from, to)
 	l.traffic, l.busy = t, 0
+	watchConnections(from, to)
 }
 
 // arrival returns the time at which a packet arrives, unless it is dropped.
@@ -67,8 +71,13 @@ func (l *link) drops(now time.Duration) bool {
 	return l.cut || l.traffic.Gone(now) || l.traffic.Loss > 0 && l.rng.IntN(100) < l.traffic.Loss
 }
 
+// isLossy reports whether a packet may fail to arrive.
+func (l *link) isLossy() bool {
+	return l.cut || l.traffic.Reset || l.traffic.Flap > 0 || l.traffic.Loss > 0
+}
+
 // TestLink works out what would happen to the packets of a test, by the rules for real packets. It takes no time and
-// changes nothing. The result's Link is not set.
+// changes nothing. It tests the link alone, even if a host has no power. The result's Link is not set.
 func (w *World) TestLink(from, to *Host, t cluster.LinkTest) cluster.LinkResult {
 	l := *w.link(from, to)
 	l.rng, l.busy = rand.New(rand.NewPCG(w.config.Seed, uint64(w.now))), 0

@@ -3,8 +3,6 @@
 package world
 
 import (
-	"bytes"
-	"encoding/binary"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -14,97 +12,112 @@ import (
 	"senkei/internal/virtual/abi"
 )
 
-// socket is a TCP or UDP socket.
+// This file holds what all sockets have in common. network.md describes the design.
+
+// socket is the coordinator's side of a socket, or of one end of a pipe.
 type socket struct {
-	host          *Host
-	process       *Process // nil until it is accepted
-	fd            int32
-	isStream      bool
-	local, remote netip.AddrPort
-	closed        bool
-
-	// readErr is the result of a read that finds no data, where 0 means the end of the stream.
-	readErr, writeErr syscall.Errno
-	connectErr        syscall.Errno // EINPROGRESS while it connects
-
-	listening bool
-	backlog   []*socket
-	out       *stream  // to the peer
+	host      *Host
+	process   *Process // nil until it is accepted
+	id        int32    // its first descriptor in the process
+	protocol  protocol
+	options   socketOptions
+	closed    bool
+	writeShut bool
 	early     []letter // arrived before it was accepted
 
-	datagrams [][]byte // each begins with the sender's address
+	listening  bool
+	backlog    []*socket
+	backlogMax int
+
+	local, remote netip.AddrPort // for TCP and UDP
+	queue         receiveQueue   // for all but TCP, whose data goes straight to the process
+	pendingErr    syscall.Errno  // likewise; it is reported once
+
+	tcpState
+	unixState
 }
 
-// binding is an address in use on a host.
-type binding struct {
-	address  netip.AddrPort
-	isStream bool
-}
+type protocol int
 
 const (
-	firstEphemeralPort = 32768
-	ephemeralPorts     = 28000
-	datagramsMax       = 1024 // that wait in one socket
+	tcp protocol = iota
+	udp
+	unixStream
+	unixDatagram
+	unixPacket
+	pipe
 )
 
-func newSocket(h *Host, isStream bool) *socket {
-	return &socket{host: h, isStream: isStream, readErr: syscall.EAGAIN}
+func protocolOf(family, kind int64) protocol {
+	switch {
+	case family == abi.PipeFamily:
+		return pipe
+	case family == syscall.AF_INET && kind == syscall.SOCK_STREAM:
+		return tcp
+	case family == syscall.AF_INET:
+		return udp
+	case kind == syscall.SOCK_STREAM:
+		return unixStream
+	case kind == syscall.SOCK_DGRAM:
+		return unixDatagram
+	}
+	return unixPacket
 }
+
+// backlogLimit is Linux's default for net.core.somaxconn.
+const backlogLimit = 4096
+
+func newSocket(h *Host, p protocol) *socket {
+	return &socket{host: h, protocol: p, options: defaultOptions}
+}
+
+func (s *socket) isInternet() bool { return s.protocol == tcp || s.protocol == udp }
 
 func (p *Process) handleSocket(m abi.Message, data []byte, isCall bool) reply {
 	s := p.sockets[m.FD]
 	switch m.Op {
 	case abi.Socket:
-		p.adopt(newSocket(p.host, m.Args[0] == syscall.SOCK_STREAM), m.FD)
+		s = newSocket(p.host, protocolOf(m.Args[0], m.Args[1]))
+		s.creator = m.Args[2]
+		p.adopt(s, m.FD)
+	case abi.Pair:
+		s.pairWith(p.sockets[int32(m.Args[0])])
 	case abi.Close:
 		s.close(p.now)
+	case abi.SetOption:
+		s.options.set(m.Args[0], m.Args[1], int(m.Args[2]))
+		s.watchPeer(p.now)
 	case abi.Write:
 		return reply{errno: s.write(p.now, data, isCall)}
-	case abi.Bind:
-		return reply{errno: s.bind(decodeAddress(data))}
 	case abi.Listen:
-		s.listening = true
-		if !s.local.IsValid() {
-			return reply{errno: s.bind(netip.AddrPortFrom(netip.IPv4Unspecified(), 0))}
-		}
-	case abi.Connect:
-		return reply{errno: s.connect(p.now, decodeAddress(data))}
+		return reply{errno: s.listen(int(uint32(m.Args[0])))}
 	case abi.Accept:
-		if len(s.backlog) == 0 {
-			return reply{errno: syscall.EAGAIN}
-		}
-		accepted := s.backlog[0]
-		s.backlog = s.backlog[1:]
-		p.adopt(accepted, int32(m.Args[0]))
-		return reply{data: encodeAddress(accepted.remote)}
+		return s.accept(p.now, int32(m.Args[0]))
 	case abi.Shutdown:
 		return reply{errno: s.shutdown(p.now, int(m.Args[0]))}
 	case abi.LocalName:
-		return reply{data: encodeAddress(s.local)}
+		return reply{data: s.localName()}
 	case abi.PeerName:
-		if !s.remote.IsValid() || s.connectErr != 0 {
-			return reply{errno: syscall.ENOTCONN}
-		}
-		return reply{data: encodeAddress(s.remote)}
+		return s.peerName()
 	case abi.SocketError:
-		return reply{result: int64(s.connectErr)}
-	case abi.SendTo:
-		return reply{errno: s.sendTo(p.now, decodeAddress(data), data[abi.AddressBytes:])}
+		return reply{result: int64(s.takeError())}
 	case abi.ReceiveFrom:
-		if len(s.datagrams) == 0 {
-			return reply{errno: syscall.EAGAIN}
+		return s.receive(p.now, int(m.Args[0]), m.Args[1]&syscall.MSG_PEEK != 0)
+	case abi.Bind, abi.Connect, abi.SendTo:
+		if s.isInternet() {
+			return s.handleInternet(p.now, m.Op, data)
 		}
-		first := s.datagrams[0]
-		s.datagrams = s.datagrams[1:]
-		return reply{data: first}
+		return s.handleUnix(p.now, m, data)
 	default:
 		panic(fmt.Sprint("unknown message ", m.Op))
 	}
 	return reply{}
 }
 
-func (p *Process) adopt(s *socket, fd int32) {
-	s.process, s.fd, p.sockets[fd] = p, fd, s
+func (p *Process) adopt(s *socket, id int32) {
+	s.process = p
+	s.id = id
+	p.sockets[id] = s
 	for _, l := range s.early {
 		s.post(l)
 	}
@@ -116,194 +129,132 @@ func (s *socket) post(l letter) {
 		s.early = append(s.early, l)
 		return
 	}
-	l.FD = s.fd
+	l.FD = s.id
 	s.process.post(l)
 }
 
-// notify tells the process the socket's state, and wakes the goroutines that wait for the socket.
-func (s *socket) notify() {
+// notify tells the process of an event, which wakes the goroutines that wait for the socket.
+func (s *socket) notify(event int64, errno syscall.Errno) {
 	if !s.closed {
-		s.post(letter{Message: abi.Message{Op: abi.State, Args: [3]int64{int64(s.readErr), int64(s.writeErr)}}})
+		s.post(letter{Message: abi.Message{Op: abi.State, Args: [3]int64{event, int64(errno)}}})
 	}
 }
 
-func (s *socket) bind(address netip.AddrPort) syscall.Errno {
-	h := s.host
-	if s.local.IsValid() || !address.IsValid() {
+// wakeAt wakes the goroutines that wait for the socket. The time is that of the cause, which may be ahead of the world's.
+func (s *socket) wakeAt(t time.Duration) {
+	s.host.world.at(t, func() { s.notify(abi.Ready, 0) })
+}
+
+func (s *socket) takeError() syscall.Errno {
+	errno := s.pendingErr
+	s.pendingErr = 0
+	return errno
+}
+
+func (s *socket) listen(backlog int) syscall.Errno {
+	switch {
+	case s.isConnectionless():
+		return syscall.EOPNOTSUPP
+	case s.out != nil || s.partner != nil:
 		return syscall.EINVAL
-	}
-	if h.hostAt(address.Addr()) != h {
-		return syscall.EADDRNOTAVAIL
-	}
-	if address.Port() != 0 && h.inUse(binding{address, s.isStream}) {
+	case s.protocol != tcp:
+		if s.name.path == "" {
+			return syscall.EINVAL
+		}
+	case !s.local.IsValid():
+		if errno := s.bind(anyAddress); errno != 0 {
+			return errno
+		}
+	case s.conflictsAt(s.local):
 		return syscall.EADDRINUSE
 	}
-	for tries := 0; address.Port() == 0; tries++ {
-		if tries == ephemeralPorts {
-			return syscall.EADDRNOTAVAIL
-		}
-		h.lastPort = firstEphemeralPort + (h.lastPort+1-firstEphemeralPort)%ephemeralPorts
-		if free := netip.AddrPortFrom(address.Addr(), h.lastPort); !h.inUse(binding{free, s.isStream}) {
-			address = free
-		}
-	}
-	s.local, h.bound[binding{address, s.isStream}] = address, s
+	s.listening = true
+	s.backlogMax = min(backlog, backlogLimit)
 	return 0
 }
 
-func (h *Host) inUse(b binding) bool {
-	if !b.address.Addr().IsUnspecified() {
-		return h.socketAt(b) != nil
+// isBacklogFull allows one connection more than listen asked for, as Linux does.
+func (s *socket) isBacklogFull() bool { return len(s.backlog) > s.backlogMax }
+
+func (s *socket) accept(now time.Duration, id int32) reply {
+	if !s.listening {
+		return reply{errno: syscall.EINVAL}
 	}
-	for other := range h.bound {
-		if other.isStream == b.isStream && other.address.Port() == b.address.Port() {
-			return true
-		}
+	if len(s.backlog) == 0 {
+		return reply{errno: syscall.EAGAIN}
 	}
-	return false
+	accepted := s.backlog[0]
+	s.backlog = s.backlog[1:]
+	s.process.adopt(accepted, id)
+	s.wakeSenders(now)
+	accepted.watchPeer(now)
+	return reply{result: int64(len(s.backlog)), data: abi.JoinAddress(accepted.peerName().data, accepted.localName())}
 }
 
-// socketAt returns the socket that receives what is sent to an address of h, or nil.
-func (h *Host) socketAt(b binding) *socket {
-	if s := h.bound[b]; s != nil {
-		return s
-	}
-	b.address = netip.AddrPortFrom(netip.IPv4Unspecified(), b.address.Port())
-	return h.bound[b]
-}
-
-// source returns the address from which h reaches another.
-func (h *Host) source(to netip.Addr) netip.Addr {
-	if to.IsLoopback() {
-		return loopback
-	}
-	return h.ip
-}
-
-var loopback = netip.AddrFrom4([4]byte{127, 0, 0, 1})
-
-func (s *socket) connect(now time.Duration, to netip.AddrPort) syscall.Errno {
-	if to.Addr().IsUnspecified() {
-		to = netip.AddrPortFrom(loopback, to.Port())
-	}
-	target := s.host.hostAt(to.Addr())
-	if target == nil {
-		return syscall.ENETUNREACH
-	}
-	if !s.local.IsValid() {
-		if errno := s.bind(netip.AddrPortFrom(s.host.source(to.Addr()), 0)); errno != 0 {
-			return errno
-		}
-	}
-	s.remote = to
-	if !s.isStream {
-		return 0
-	}
-	s.dial(now, target)
-	return syscall.EINPROGRESS
-}
-
-// sender returns the address under which the socket's packets arrive at another.
-func (s *socket) sender(to netip.Addr) netip.AddrPort {
-	if s.local.Addr().IsUnspecified() {
-		return netip.AddrPortFrom(s.host.source(to), s.local.Port())
-	}
-	return s.local
-}
-
-// sendTo sends a datagram. If to is not valid, it goes to the address that the socket is connected to.
-func (s *socket) sendTo(now time.Duration, to netip.AddrPort, payload []byte) syscall.Errno {
-	if !to.IsValid() {
-		to = s.remote
-	}
-	if !to.IsValid() {
-		return syscall.EDESTADDRREQ
-	}
-	w, target := s.host.world, s.host.hostAt(to.Addr())
-	if target == nil {
-		return syscall.ENETUNREACH
-	}
-	if !s.local.IsValid() {
-		if errno := s.bind(netip.AddrPortFrom(netip.IPv4Unspecified(), 0)); errno != 0 {
-			return errno
-		}
-	}
-	from, l := s.sender(to.Addr()), w.link(s.host, target)
-	datagram := slices.Concat(encodeAddress(from), payload)
-	w.at(l.arrival(now, len(payload)), func() {
-		receiver := target.socketAt(binding{address: to})
-		if l.drops(w.now) || receiver == nil || len(receiver.datagrams) == datagramsMax {
-			return
-		}
-		if !receiver.remote.IsValid() || receiver.remote == from {
-			receiver.datagrams = append(receiver.datagrams, datagram)
-			receiver.notify()
-		}
-	})
-	return 0
-}
-
-func (s *socket) write(now time.Duration, data []byte, mayRefuse bool) syscall.Errno {
+func (s *socket) localName() []byte {
 	switch {
-	case s.out == nil:
-		return syscall.ENOTCONN
-	case s.writeErr != 0:
-		return s.writeErr
-	case mayRefuse && s.out.unread >= windowBytes && !s.out.peer.closed:
-		s.out.writerWaits = true
-		return syscall.EAGAIN
+	case !s.isInternet():
+		return s.name.encode()
+	case s.remote.IsValid():
+		return encodeAddress(s.sender(s.remote.Addr()))
 	}
-	s.out.send(now, segment{kind: payload, data: bytes.Clone(data)})
-	return 0
+	return encodeAddress(s.local)
+}
+
+func (s *socket) peerName() reply {
+	switch {
+	case s.partner != nil:
+		return reply{result: s.partner.creator, data: s.partner.name.encode()}
+	case s.remote.IsValid():
+		return reply{data: encodeAddress(s.remote)}
+	}
+	return reply{errno: syscall.ENOTCONN}
 }
 
 func (s *socket) shutdown(now time.Duration, how int) syscall.Errno {
-	if s.out == nil {
+	reads, writes := how != syscall.SHUT_WR, how != syscall.SHUT_RD
+	switch {
+	case s.listening:
+		if reads {
+			s.stopListening(now)
+			s.wakeAt(now)
+		}
+	case s.isInternet() && !s.remote.IsValid():
 		return syscall.ENOTCONN
+	case s.protocol != tcp:
+		s.shutQueues(now, reads, writes)
+	case writes:
+		s.sendFIN(now)
 	}
-	if how != syscall.SHUT_WR {
-		s.readErr = 0
-	}
-	if how != syscall.SHUT_RD && s.writeErr == 0 {
-		s.writeErr = syscall.EPIPE
-		s.out.send(now, segment{kind: fin})
-	}
-	s.notify()
 	return 0
+}
+
+func (s *socket) stopListening(now time.Duration) {
+	for _, unaccepted := range s.backlog {
+		unaccepted.options.resetOnClose = true
+		unaccepted.close(now)
+	}
+	s.listening = false
+	s.backlog = nil
 }
 
 func (s *socket) close(now time.Duration) {
 	s.closed = true
 	if s.process != nil {
-		delete(s.process.sockets, s.fd)
+		delete(s.process.sockets, s.id)
 	}
-	if b := (binding{s.local, s.isStream}); s.host.bound[b] == s {
-		delete(s.host.bound, b)
+	s.stopListening(now)
+	if !s.isInternet() {
+		s.closeUnix(now)
+		return
 	}
-	for _, unaccepted := range s.backlog {
-		unaccepted.abort(now)
-	}
-	switch {
-	case s.out == nil:
-	case s.out.peer != nil && s.out.peer.out.writerWaits: // as in Linux, unread data turns the close into a reset
-		s.abort(now)
-	case s.writeErr == 0:
-		s.out.send(now, segment{kind: fin})
+	s.unbind()
+	if s.out != nil {
+		s.closeTCP(now)
 	}
 }
 
-// decodeAddress reads a struct sockaddr_in. The result is not valid for any other family.
-func decodeAddress(data []byte) netip.AddrPort {
-	if len(data) < abi.AddressBytes || binary.NativeEndian.Uint16(data) != syscall.AF_INET {
-		return netip.AddrPort{}
-	}
-	return netip.AddrPortFrom(netip.AddrFrom4([4]byte(data[4:8])), binary.BigEndian.Uint16(data[2:]))
-}
-
-func encodeAddress(address netip.AddrPort) []byte {
-	data := make([]byte, abi.AddressBytes)
-	binary.NativeEndian.PutUint16(data, syscall.AF_INET)
-	binary.BigEndian.PutUint16(data[2:], address.Port())
-	copy(data[4:], address.Addr().AsSlice())
-	return data
+// without removes s from a list of sockets.
+func without(sockets []*socket, s *socket) []*socket {
+	return slices.DeleteFunc(sockets, func(other *socket) bool { return other == s })
 }

@@ -3,183 +3,164 @@
 package world
 
 import (
+	"bytes"
 	"syscall"
 	"time"
 
 	"senkei/internal/virtual/abi"
 )
 
-// stream is one direction of a TCP connection. Its segments arrive in order. One that the link drops is sent again,
-// with a growing timeout, and holds up those behind it.
-type stream struct {
-	from, peer *socket // peer is nil until the first segment has arrived
-	target     *Host
-	link       *link
-	segments   []segment // on their way; an event is scheduled for the first
-	timeout    time.Duration
+// This file holds the ends of a TCP connection. tcp_stream.go carries the segments between them.
 
-	unread      int // bytes that the peer's process has not been given yet
-	writerWaits bool
+// tcpState is the part of a socket that only TCP uses.
+type tcpState struct {
+	out        *stream // to the peer; nil before the handshake
+	boot       int     // the host's, when the handshake began
+	connecting bool
+	aborted    bool // by a reset in either direction, or by a timeout
+	unread     int  // bytes that have arrived, and that the program has not read
+	keepAlive  keepAliveTimer
 }
 
-type segment struct {
-	kind    segmentKind
-	data    []byte
-	sent    time.Duration
-	arrival time.Duration
-}
+// isForgotten reports whether the host no longer knows the connection, and so answers its segments with resets.
+func (s *socket) isForgotten() bool { return s.aborted || s.boot != s.host.boot }
 
-type segmentKind int
-
-const (
-	syn segmentKind = iota
-	synAck
-	ack // ends the handshake
-	payload
-	fin
-	rst
-)
-
-const (
-	// windowBytes is how much a stream holds before it blocks the writer.
-	windowBytes = 4 << 20
-	// The first timeout is Linux's. The last is far shorter, so that a connection recovers soon after a long cut.
-	firstTimeout = 200 * time.Millisecond
-	lastTimeout  = 800 * time.Millisecond
-)
-
-func newStream(from *socket, target *Host) *stream {
-	return &stream{from: from, target: target, link: from.host.world.link(from.host, target)}
+func (s *socket) openStream(target *Host) {
+	s.boot = s.host.boot
+	s.out = &stream{from: s, target: target, link: s.host.world.link(s.host, target)}
 }
 
 func (s *socket) dial(now time.Duration, target *Host) {
-	s.connectErr, s.out = syscall.EINPROGRESS, newStream(s, target)
+	s.connecting = true
+	s.openStream(target)
 	s.out.send(now, segment{kind: syn})
 }
 
-func (st *stream) send(now time.Duration, seg segment) {
-	st.unread += len(seg.data)
-	seg.sent = now
-	last := len(st.segments) - 1
-	if last >= 0 && st.segments[last].sent == now && st.link.traffic.Bandwidth == 0 {
-		seg.arrival = st.segments[last].arrival // they share a packet
-	} else {
-		seg.arrival = st.link.arrival(now, len(seg.data))
-	}
-	st.segments = append(st.segments, seg)
-	if last < 0 {
-		st.target.world.at(seg.arrival, st.deliver)
-	}
+// newPeer returns the socket that answers the SYN of s.
+func (s *socket) newPeer() *socket {
+	peer := newSocket(s.out.target, tcp)
+	peer.local, peer.remote = s.remote, s.local
+	peer.openStream(s.host)
+	peer.out.peer = s
+	return peer
 }
 
-// deliver hands over the segments that are due.
-func (st *stream) deliver() {
-	w := st.target.world
-	abandoned := st.from.closed && st.segments[0].kind == syn
-	if abandoned {
-		st.segments = nil
-		return
+// handleSegment takes a segment that has reached s. It returns false if s does not acknowledge the segment, which its
+// sender must then repeat.
+func (s *socket) handleSegment(now time.Duration, seg segment) (acknowledged bool) {
+	if s.isForgotten() || s.closed && seg.kind == payload {
+		s.abort(now)
+		return false
 	}
-	if st.link.drops(w.now) {
-		st.timeout = min(max(2*st.timeout, firstTimeout), lastTimeout)
-		w.at(w.now+st.timeout, st.deliver)
-		return
-	}
-	st.timeout = 0
-	if st.link.traffic.Reset {
-		st.segments = nil
-		st.from.reset()
-		if st.peer != nil {
-			st.peer.reset()
-		}
-		return
-	}
-	for len(st.segments) > 0 && st.segments[0].arrival <= w.now {
-		st.arrive(st.segments[0])
-		st.segments[0] = segment{}
-		st.segments = st.segments[1:]
-	}
-	if len(st.segments) > 0 {
-		w.at(st.segments[0].arrival, st.deliver)
-	}
-}
-
-func (st *stream) arrive(seg segment) {
-	now, to := st.target.world.now, st.peer
+	s.keepAlive.hear(now)
 	switch seg.kind {
-	case syn:
-		to = newSocket(st.target, true)
-		to.local, to.remote = st.from.remote, st.from.sender(st.from.remote.Addr())
-		to.out = newStream(to, st.from.host)
-		st.peer, to.out.peer = to, st.from
-		if to.listener() == nil {
-			to.abort(now)
-			return
-		}
-		to.out.send(now, segment{kind: synAck})
+	case syn, ack:
+		return s.handleHandshake(now, seg.kind)
 	case synAck:
-		if !to.closed && to.connectErr == syscall.EINPROGRESS {
-			to.connectErr = 0
-			to.out.send(now, segment{kind: ack})
-			to.notify()
-		}
-	case ack:
-		listener := to.listener()
-		if listener == nil {
-			to.abort(now)
-			return
-		}
-		listener.backlog = append(listener.backlog, to)
-		listener.notify()
+		s.connecting = false
+		s.out.send(now, segment{kind: ack})
+		s.notify(abi.Connected, 0)
+		s.watchPeer(now)
 	case payload:
-		if to.closed || to.readErr == syscall.ECONNRESET {
-			to.abort(now)
-			return
-		}
-		to.post(letter{Message: abi.Message{Op: abi.Data}, data: seg.data, read: st})
+		s.unread += len(seg.data)
+		s.post(letter{Message: abi.Message{Op: abi.Data}, data: seg.data})
 	case fin:
-		if to.readErr == syscall.EAGAIN {
-			to.readErr = 0
-			to.notify()
+		s.notify(abi.Finished, 0)
+	}
+	return true
+}
+
+// handleHandshake is the part of handleSegment that needs a listener.
+func (s *socket) handleHandshake(now time.Duration, kind segmentKind) (acknowledged bool) {
+	listener := s.host.receiver(tcp, s.remote, s.local)
+	switch {
+	case listener == nil:
+		s.abort(now)
+		return false
+	case listener.isBacklogFull():
+		return false
+	case kind == syn:
+		s.out.send(now, segment{kind: synAck})
+	default:
+		s.options = listener.options
+		listener.backlog = append(listener.backlog, s)
+		listener.notify(abi.Ready, 0)
+	}
+	return true
+}
+
+// write sends data. Only if mayRefuse is set does the process wait for the result.
+func (s *socket) write(now time.Duration, data []byte, mayRefuse bool) syscall.Errno {
+	switch {
+	case s.isForgotten():
+		return syscall.EAGAIN // the reason is in the process's mail
+	case mayRefuse && s.out.written-s.out.consumed >= s.out.window():
+		s.blockWriter(now)
+		return syscall.EAGAIN
+	}
+	s.out.send(now, segment{kind: payload, data: bytes.Clone(data)})
+	return 0
+}
+
+func (s *socket) blockWriter(now time.Duration) {
+	st := s.out
+	st.writerWaits = true
+	s.watchPeer(now)
+	if s.options.userTimeout == 0 {
+		return
+	}
+	consumed := st.consumed
+	s.host.world.at(now+s.options.userTimeout, func() {
+		if st.consumed == consumed {
+			s.fail(syscall.ETIMEDOUT)
 		}
-	case rst:
-		to.reset()
+	})
+}
+
+// consume notes that the program has read some bytes, which opens the peer's window.
+func (s *socket) consume(now time.Duration, bytes int) {
+	s.unread -= bytes
+	in := s.out.peer.out
+	in.consumed += bytes
+	if in.writerWaits && in.written-in.consumed <= in.window()*2/3 {
+		in.writerWaits = false
+		in.from.wakeAt(now)
 	}
 }
 
-// listener returns the socket that listens on s's local address, or nil.
-func (s *socket) listener() *socket {
-	if l := s.host.socketAt(binding{s.local, true}); l != nil && l.listening {
-		return l
+func (s *socket) sendFIN(now time.Duration) {
+	if !s.writeShut && !s.isForgotten() {
+		s.writeShut = true
+		s.out.send(now, segment{kind: fin})
 	}
-	return nil
 }
 
-// abort closes a socket that no process holds, and resets its peer.
+func (s *socket) closeTCP(now time.Duration) {
+	switch {
+	case s.isForgotten():
+	case s.connecting:
+		s.aborted = true
+	case s.unread > 0 || s.options.resetOnClose:
+		s.abort(now)
+	default:
+		s.sendFIN(now)
+	}
+}
+
+// abort forgets the connection, and sends a reset.
 func (s *socket) abort(now time.Duration) {
-	if s.readErr != syscall.ECONNRESET {
-		s.closed, s.readErr = true, syscall.ECONNRESET
-		s.out.send(now, segment{kind: rst})
-	}
+	s.aborted = true
+	s.out.send(now, segment{kind: rst})
 }
 
-// reset ends a connection as an arriving RST does. A reader that has already reached the end does not notice.
-func (s *socket) reset() {
-	if s.connectErr == syscall.EINPROGRESS {
-		s.connectErr = syscall.ECONNREFUSED
+// fail forgets the connection, and tells the program why. The peer is not told.
+func (s *socket) fail(errno syscall.Errno) {
+	if s.isForgotten() {
+		return
 	}
-	if s.readErr == syscall.EAGAIN {
-		s.readErr = syscall.ECONNRESET
-	}
-	s.writeErr = syscall.EPIPE
-	s.notify()
-}
-
-// acknowledge notes that the peer's process has been given some bytes, which opens the window.
-func (st *stream) acknowledge(bytes int) {
-	st.unread -= bytes
-	if st.writerWaits && st.unread < windowBytes/2 {
-		st.writerWaits = false
-		st.from.notify()
+	s.aborted = true
+	s.notify(abi.Failed, errno)
+	if peer := s.out.peer; peer != nil {
+		peer.watchPeer(s.host.world.now)
 	}
 }

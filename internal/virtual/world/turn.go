@@ -4,6 +4,7 @@ package world
 
 import (
 	"cmp"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -18,7 +19,6 @@ import (
 type letter struct {
 	abi.Message
 	data []byte
-	read *stream // if set, the data counts against this stream's window
 }
 
 // wake returns the time of the process's next turn.
@@ -51,22 +51,18 @@ func (p *Process) prepare(horizon time.Duration) {
 	port.Now, port.Wall = max(port.Now, clock.monotonic(p.now)), clock.wall(p.now)
 	port.Horizon, port.Echo = clock.monotonic(horizon), int64(minLatency+runAhead)
 
-	mail := p.mail
-	p.mail, p.mailDue = nil, never
+	p.mailDue = never
 	sent := 0
-	for _, l := range mail {
+	for _, l := range p.mail {
 		if !port.In.HasRoom(len(l.data)) {
+			port.Horizon = 0 // the rest is due before any timer
 			p.wakeBy(p.now)
 			break
 		}
 		port.In.Put(l.Message, l.data)
-		if l.read != nil {
-			l.read.acknowledge(len(l.data))
-		}
 		sent++
 	}
-	// Acknowledging may have posted more.
-	p.mail = append(append(mail[:0], mail[sent:]...), p.mail...)
+	p.mail = slices.Delete(p.mail, 0, sent)
 }
 
 // run hands over to a node, and returns when the node is idle or has ended.
@@ -156,6 +152,8 @@ type reply struct {
 func (p *Process) handle(m abi.Message, data []byte, isCall bool) reply {
 	switch {
 	case m.Op == abi.Flush:
+	case m.Op == abi.Consumed:
+		p.sockets[m.FD].consume(p.now, int(m.Args[0]))
 	case m.Op == abi.Log:
 		p.addToLog(data)
 	case m.Op == abi.Dumped:

@@ -129,7 +129,7 @@ func (t *simTrap) runOnFiles() (int, Errno) {
 		return t.change(abi.DiskTruncate, "", int64(t.args[1]), 0)
 	case SYS_TRUNCATE:
 		return t.change(abi.DiskTruncate, t.path(-1, 0), int64(t.args[1]), 0)
-	case SYS_MKDIRAT:
+	case SYS_MKDIRAT, SYS_MKNODAT:
 		return t.change(abi.DiskCreate, t.path(0, 1), 0, 0)
 	case SYS_SYMLINKAT:
 		return t.change(abi.DiskCreate, t.path(1, 2), 0, 0)

@@ -89,7 +89,7 @@ func simServePort() {
 func simReceive(m abi.Message, data []byte) {
 	switch m.Op {
 	case abi.Data, abi.State:
-		if s := simSockets[m.FD]; s != nil {
+		if s := simSocketsByID[m.FD]; s != nil {
 			s.receive(m, data)
 		}
 	case abi.Signal:

@@ -5,196 +5,393 @@ package syscall
 import (
 	"internal/sim/abi"
 	"runtime"
-	"unsafe"
+	"slices"
 )
 
-// simSocket is the little that a process knows of a socket: enough to read and write a stream without asking. The
-// coordinator keeps the rest.
+// simSocket is a process's side of a socket, or of one end of a pipe. It knows enough to use a TCP connection without
+// asking. The coordinator keeps the rest.
 type simSocket struct {
-	fd                int32
-	stream            bool
-	inbox             []byte
-	read              int // bytes of inbox
-	readErr, writeErr Errno
-	unasked           int // bytes written since the coordinator last looked at the window
+	id           int32   // its first descriptor, by which the coordinator knows it
+	descriptors  []int32 // those that are open
+	family, kind int
+	access       int // O_RDWR, unless it is a pipe
+	nonblocking  bool
+	options      []simOption   // those that have been set
+	changed      chan struct{} // if blocking calls wait, the next message closes it
+	listening    bool
+
+	// The remaining fields are for TCP.
+	state               simTCPState
+	local, remote       []byte
+	backlogged          bool // a connection may wait to be accepted
+	inbox               []byte
+	read                int // bytes of inbox
+	readShut, writeShut bool
+	finished            bool  // the peer has ended its stream
+	pendingErr          Errno // is reported once
+	unasked             int   // bytes written since the coordinator last looked at the window
+}
+
+type simTCPState int
+
+const (
+	simUnconnected simTCPState = iota
+	simConnecting
+	simConnected
+	simDisconnected
+)
+
+// simSocketDescriptor is a descriptor of a socket. Its number is never used again.
+type simSocketDescriptor struct {
+	*simSocket
+	fd          int32
+	closeOnExec bool
 }
 
 var (
-	simSockets          = map[int32]*simSocket{}
-	simNextSocket int32 = runtime.SimFirstSocket
+	simSockets           = map[int32]*simSocketDescriptor{}
+	simSocketsByID       = map[int32]*simSocket{}
+	simNextSocket  int32 = runtime.SimFirstSocket
 )
 
-func simAddSocket(stream bool) int {
-	simSockets[simNextSocket] = &simSocket{fd: simNextSocket, stream: stream, readErr: EAGAIN}
+const (
+	simSocketFlags = SOCK_NONBLOCK | SOCK_CLOEXEC
+	simSendmmsg    = 307
+)
+
+func (s *simSocket) isTCP() bool { return s.family == AF_INET && s.kind == SOCK_STREAM }
+
+func (s *simSocket) addDescriptor(closeOnExec bool) int {
+	fd := simNextSocket
 	simNextSocket++
-	return int(simNextSocket - 1)
+	simSockets[fd] = &simSocketDescriptor{s, fd, closeOnExec}
+	s.descriptors = append(s.descriptors, fd)
+	return int(fd)
+}
+
+// simAddSocket creates the process's side of a socket.
+func simAddSocket(family, kind int, flags uintptr) *simSocket {
+	s := &simSocket{family: family, kind: kind, access: O_RDWR, nonblocking: flags&SOCK_NONBLOCK != 0}
+	s.id = int32(s.addDescriptor(flags&SOCK_CLOEXEC != 0))
+	simSocketsByID[s.id] = s
+	return s
+}
+
+// simOpenSocket creates both sides of a socket.
+func simOpenSocket(family, kind int, flags uintptr) *simSocket {
+	s := simAddSocket(family, kind, flags)
+	pid := 0
+	if family == AF_UNIX {
+		pid = Getpid()
+	}
+	s.post(abi.Socket, [3]int64{int64(family), int64(kind), int64(pid)})
+	return s
+}
+
+// simCheckProtocol answers as a Linux does that has only IPv4 and Unix sockets, to a process without privileges.
+func simCheckProtocol(family, kind, protocol int) Errno {
+	switch {
+	case simPort == nil:
+		return ENETDOWN
+	case family != AF_INET && family != AF_UNIX:
+		return EAFNOSUPPORT
+	case family == AF_INET && kind == SOCK_RAW:
+		return EPERM
+	case kind != SOCK_STREAM && kind != SOCK_DGRAM && (kind != SOCK_SEQPACKET || family != AF_UNIX):
+		return ESOCKTNOSUPPORT
+	case protocol != 0 && protocol != simProtocolOf(family, kind):
+		return EPROTONOSUPPORT
+	}
+	return 0
+}
+
+func simProtocolOf(family, kind int) int {
+	switch {
+	case family != AF_INET:
+		return 0
+	case kind == SOCK_STREAM:
+		return IPPROTO_TCP
+	}
+	return IPPROTO_UDP
 }
 
 func simNewSocket(t *simTrap) (int, Errno) {
-	family, kind, protocol := t.args[0], t.args[1]&^(SOCK_NONBLOCK|SOCK_CLOEXEC), t.args[2]
-	switch {
-	case simPort == nil:
-		return 0, ENETDOWN
-	case family == AF_INET6 || family == AF_NETLINK: // programs probe for these, and some hosts lack them
-		return 0, EAFNOSUPPORT
-	case family == AF_UNIX && kind == SOCK_DGRAM: // libraries probe for systemd's journal, and do without it
-		return 0, EAFNOSUPPORT
-	case family != AF_INET || kind != SOCK_STREAM && kind != SOCK_DGRAM:
-		return 0, simRefuse("a socket other than TCP or UDP")
-	case t.args[1]&SOCK_NONBLOCK == 0:
-		return 0, simRefuse("a blocking socket")
-	case protocol != 0 && protocol != IPPROTO_TCP && protocol != IPPROTO_UDP:
-		return 0, EPROTONOSUPPORT
+	family, kind := int(t.args[0]), int(t.args[1]&^simSocketFlags)
+	if errno := simCheckProtocol(family, kind, int(t.args[2])); errno != 0 {
+		return 0, errno
 	}
-	fd := simAddSocket(kind == SOCK_STREAM)
-	simPost(abi.Message{Op: abi.Socket, FD: int32(fd), Args: [3]int64{int64(kind)}}, nil)
-	return fd, 0
+	return int(simOpenSocket(family, kind, t.args[1]).id), 0
 }
 
+func simNewSocketPair(t *simTrap) (int, Errno) {
+	family, kind := int(t.args[0]), int(t.args[1]&^simSocketFlags)
+	if errno := simCheckProtocol(family, kind, int(t.args[2])); errno != 0 {
+		return 0, errno
+	}
+	if family != AF_UNIX {
+		return 0, EOPNOTSUPP
+	}
+	a, b := simOpenPair(family, kind, t.args[1])
+	*(*[2]int32)(t.pointer(3)) = [2]int32{a.id, b.id}
+	return 0, 0
+}
+
+// simNewPipe handles pipe2, whose flags have the values of simSocketFlags.
+func simNewPipe(t *simTrap) (int, Errno) {
+	if t.args[1]&^simSocketFlags != 0 {
+		return 0, EINVAL
+	}
+	r, w := simOpenPair(abi.PipeFamily, SOCK_STREAM, t.args[1])
+	r.access, w.access = O_RDONLY, O_WRONLY
+	*(*[2]int32)(t.pointer(0)) = [2]int32{r.id, w.id}
+	return 0, 0
+}
+
+func simOpenPair(family, kind int, flags uintptr) (a, b *simSocket) {
+	a = simOpenSocket(family, kind, flags)
+	b = simOpenSocket(family, kind, flags)
+	a.post(abi.Pair, [3]int64{int64(b.id)})
+	return a, b
+}
+
+func (s *simSocket) post(op abi.Op, args [3]int64) {
+	simPost(abi.Message{Op: op, FD: s.id, Args: args}, nil)
+}
+
+// call asks the coordinator. The data of the reply is valid until the next message.
+func (s *simSocket) call(op abi.Op, args [3]int64, data []byte) (result int, replyData []byte, errno Errno) {
+	if len(s.descriptors) == 0 { // it was closed while the caller waited
+		return 0, nil, EBADF
+	}
+	reply, replyData := simCall(abi.Message{Op: op, FD: s.id, Args: args}, data)
+	return int(reply.Args[0]), replyData, Errno(reply.Args[1])
+}
+
+// receive takes a message from the coordinator.
 func (s *simSocket) receive(m abi.Message, data []byte) {
 	if m.Op == abi.Data {
+		if s.read > len(s.inbox)/2 {
+			s.inbox = s.inbox[:copy(s.inbox, s.inbox[s.read:])]
+			s.read = 0
+		}
 		s.inbox = append(s.inbox, data...)
-		runtime.SimSocketReady(uintptr(s.fd), 'r')
+		s.wake('r')
 		return
 	}
-	s.readErr, s.writeErr = Errno(m.Args[0]), Errno(m.Args[1])
-	runtime.SimSocketReady(uintptr(s.fd), 'r'+'w')
+	switch m.Args[0] {
+	case abi.Ready:
+		s.backlogged = true
+	case abi.Connected:
+		s.state = simConnected
+	case abi.Finished:
+		s.finished = true
+	case abi.Failed:
+		s.disconnect(Errno(m.Args[1]))
+	}
+	s.wake('r' + 'w')
 }
 
-func (s *simSocket) call(op abi.Op, arg int64, data []byte) (result int, errno Errno, replyData []byte) {
-	reply, replyData := simCall(abi.Message{Op: op, FD: s.fd, Args: [3]int64{arg}}, data)
-	return int(reply.Args[0]), Errno(reply.Args[1]), replyData
+func (s *simSocket) disconnect(errno Errno) {
+	switch {
+	case errno == ECONNRESET && s.state == simConnecting:
+		errno = ECONNREFUSED
+	case errno == ECONNRESET && s.finished:
+		errno = EPIPE
+	}
+	s.pendingErr = errno
+	s.state = simDisconnected
 }
 
-func (s *simSocket) run(t *simTrap) (n int, errno Errno) {
-	var data []byte
+func (s *simSocket) takeError() Errno {
+	errno := s.pendingErr
+	s.pendingErr = 0
+	return errno
+}
+
+func (s *simSocket) wake(mode int32) {
+	for _, fd := range s.descriptors {
+		runtime.SimSocketReady(uintptr(fd), mode)
+	}
+	if s.changed != nil {
+		close(s.changed)
+		s.changed = nil
+	}
+}
+
+// await blocks a call that cannot go on, and returns 0 when it should try again. It returns EAGAIN if the call must not
+// block. Package net never blocks here, but in the runtime's poller.
+func (s *simSocket) await(flags int) Errno {
+	if s.nonblocking || flags&MSG_DONTWAIT != 0 {
+		return EAGAIN
+	}
+	if s.option(SOL_SOCKET, SO_RCVTIMEO) != 0 || s.option(SOL_SOCKET, SO_SNDTIMEO) != 0 {
+		return simRefuse("a blocking socket with a timeout")
+	}
+	if s.changed == nil {
+		s.changed = make(chan struct{})
+	}
+	<-s.changed
+	if len(s.descriptors) == 0 {
+		return EBADF
+	}
+	return 0
+}
+
+// run handles a system call whose first argument is d.
+func (d *simSocketDescriptor) run(t *simTrap) (int, Errno) {
 	switch t.number {
 	case SYS_READ:
-		if s.stream {
-			return s.readStream(t.bytes(1))
-		}
-		n, errno, _ = s.receiveFrom(t.bytes(1))
+		return d.readBytes(t.bytes(1))
 	case SYS_WRITE:
-		if s.stream {
-			return s.writeStream(t.bytes(1))
-		}
-		return s.sendTo(nil, t.bytes(1))
+		return d.send(t.bytes(1), nil, 0)
+	case SYS_READV:
+		return d.receiveMessage(&Msghdr{Iov: (*Iovec)(t.pointer(1)), Iovlen: uint64(t.args[2])}, 0)
 	case SYS_WRITEV:
-		for _, v := range unsafe.Slice((*Iovec)(t.pointer(1)), t.args[2]) {
-			data = append(data, unsafe.Slice(v.Base, v.Len)...)
-			if len(data) > abi.ChunkMax {
-				break
-			}
-		}
-		if s.stream {
-			return s.writeStream(data)
-		}
-		return s.sendTo(nil, data)
-	case SYS_SENDTO:
-		return s.sendTo(t.bytes(4), t.bytes(1))
-	case SYS_RECVFROM:
-		switch flags := t.args[3] &^ MSG_DONTWAIT; {
-		case flags == MSG_PEEK && s.stream && len(s.inbox) > 0: // connection pools look for unexpected data
-			return copy(t.bytes(1), s.inbox[s.read:]), 0
-		case flags != 0 && (flags != MSG_PEEK || !s.stream):
-			return t.refuse()
-		}
-		n, errno, data = s.receiveFrom(t.bytes(1))
-		t.putAddress(4, data)
-	case SYS_CLOSE:
-		delete(simSockets, s.fd)
-		simPost(abi.Message{Op: abi.Close, FD: s.fd}, nil)
-	case SYS_BIND:
-		n, errno, _ = s.call(abi.Bind, 0, t.bytes(1))
-	case SYS_CONNECT:
-		n, errno, _ = s.call(abi.Connect, 0, t.bytes(1))
-	case SYS_LISTEN:
-		n, errno, _ = s.call(abi.Listen, 0, nil)
-	case SYS_SHUTDOWN:
-		n, errno, _ = s.call(abi.Shutdown, int64(t.args[1]), nil)
-	case SYS_ACCEPT4:
-		if _, errno, data = s.call(abi.Accept, int64(simNextSocket), nil); errno == 0 {
-			t.putAddress(1, data)
-			n = simAddSocket(true)
-		}
-	case SYS_GETSOCKNAME:
-		_, errno, data = s.call(abi.LocalName, 0, nil)
-		t.putAddress(1, data)
-	case SYS_GETPEERNAME:
-		_, errno, data = s.call(abi.PeerName, 0, nil)
-		t.putAddress(1, data)
-	case SYS_GETSOCKOPT:
-		if t.args[1] != SOL_SOCKET || t.args[2] != SO_ERROR {
-			return 0, ENOPROTOOPT
-		}
-		pending, _, _ := s.call(abi.SocketError, 0, nil)
-		*(*int32)(t.pointer(3)) = int32(pending)
-	case SYS_SETSOCKOPT: // buffer sizes, keep-alives and the like change nothing here
+		return d.sendMessage(&Msghdr{Iov: (*Iovec)(t.pointer(1)), Iovlen: uint64(t.args[2])}, 0)
 	case SYS_SENDFILE:
-		return 0, ENOSYS
-	default:
-		return t.refuse()
+		return d.sendFile(int(t.args[1]), (*int64)(t.pointer(2)), int(t.args[3]))
+	case SYS_CLOSE:
+		d.close()
+		return 0, 0
+	case SYS_DUP:
+		return d.addDescriptor(false), 0
+	case SYS_DUP2, SYS_DUP3:
+		return 0, simRefuse("moving a socket or a pipe to a given descriptor")
+	case SYS_FCNTL:
+		return d.control(t.args[1], t.args[2])
+	case SYS_IOCTL:
+		return 0, d.ioctl(t)
+	case SYS_FSTAT:
+		d.stat((*Stat_t)(t.pointer(1)))
+		return 0, 0
+	case SYS_FCHMOD, SYS_FCHOWN:
+		return 0, 0
+	case SYS_LSEEK, SYS_PREAD64, SYS_PWRITE64, SYS_PREADV, SYS_PWRITEV:
+		return 0, ESPIPE
+	case SYS_FSYNC, SYS_FDATASYNC, SYS_FTRUNCATE, SYS_SPLICE, sysCopyFileRange:
+		return 0, EINVAL
+	case SYS_GETDENTS64, SYS_FCHDIR:
+		return 0, ENOTDIR
 	}
-	return n, errno
+	if d.family == abi.PipeFamily && simIsSocketCall(t.number) {
+		return 0, ENOTSOCK
+	}
+	return d.runSocketCall(t)
 }
 
-// putAddress stores an address in the buffer that argument i points to, and its length through argument i+1.
-func (t *simTrap) putAddress(i int, address []byte) {
-	if t.args[i] != 0 && len(address) > 0 {
-		size := (*uint32)(t.pointer(i + 1))
-		*size = uint32(copy(unsafe.Slice((*byte)(t.pointer(i)), *size), address))
+// simIsSocketCall reports whether a system call needs a socket as its first argument.
+func simIsSocketCall(number uintptr) bool {
+	switch number {
+	case SYS_BIND, SYS_CONNECT, SYS_LISTEN, SYS_ACCEPT, SYS_ACCEPT4, SYS_SHUTDOWN, SYS_GETSOCKNAME, SYS_GETPEERNAME,
+		SYS_GETSOCKOPT, SYS_SETSOCKOPT, SYS_SENDTO, SYS_RECVFROM, SYS_SENDMSG, SYS_RECVMSG, simSendmmsg, SYS_RECVMMSG:
+		return true
 	}
+	return false
 }
 
-func (s *simSocket) readStream(p []byte) (int, Errno) {
-	if len(s.inbox) == 0 {
-		return 0, s.readErr
-	}
-	n := copy(p, s.inbox[s.read:])
-	s.read += n
-	if s.read == len(s.inbox) {
-		s.inbox, s.read = s.inbox[:0], 0
-	}
-	return n, 0
-}
-
-func (s *simSocket) writeStream(p []byte) (int, Errno) {
-	if s.writeErr != 0 {
-		return 0, s.writeErr
-	}
-	p = p[:min(len(p), abi.ChunkMax)]
-	s.unasked += len(p)
-	if s.unasked < abi.ChunkMax {
-		simPost(abi.Message{Op: abi.Write, FD: s.fd}, p)
-	} else if _, errno, _ := s.call(abi.Write, 0, p); errno != 0 {
+// simNotASocket fails a socket call on any other descriptor.
+func simNotASocket(t *simTrap) (int, Errno) {
+	if _, _, errno := RawSyscall(SYS_FCNTL, t.args[0], F_GETFD, 0); errno != 0 {
 		return 0, errno
-	} else {
-		s.unasked = 0
 	}
-	return len(p), 0
+	return 0, ENOTSOCK
 }
 
-func (s *simSocket) sendTo(address, p []byte) (int, Errno) {
-	if s.stream {
-		return s.writeStream(p)
+func (s *simSocket) runSocketCall(t *simTrap) (int, Errno) {
+	switch t.number {
+	case SYS_BIND:
+		return 0, s.bind(t.bytes(1))
+	case SYS_CONNECT:
+		return 0, s.connect(t.bytes(1))
+	case SYS_LISTEN:
+		return 0, s.listen(int64(t.args[1]))
+	case SYS_ACCEPT:
+		return s.accept(t, 0)
+	case SYS_ACCEPT4:
+		return s.accept(t, t.args[3])
+	case SYS_SHUTDOWN:
+		return 0, s.shutdown(t.args[1])
+	case SYS_GETSOCKNAME:
+		t.putSized(1, s.localName())
+		return 0, 0
+	case SYS_GETPEERNAME:
+		name, errno := s.peerName()
+		t.putSized(1, name)
+		return 0, errno
+	case SYS_GETSOCKOPT:
+		value, errno := s.getOption(int(t.args[1]), int(t.args[2]))
+		size := *(*uint32)(t.pointer(4))
+		t.putSized(3, value[:min(len(value), int(size))])
+		return 0, errno
+	case SYS_SETSOCKOPT:
+		return 0, s.setOption(int(t.args[1]), int(t.args[2]), t.bytes(3))
+	case SYS_SENDTO:
+		return s.send(t.bytes(1), t.bytes(4), int(t.args[3]))
+	case SYS_RECVFROM:
+		r, errno := s.receiveFrom(t.bytes(1), int(t.args[3]))
+		t.putSized(4, r.sender)
+		return r.bytes, errno
+	case SYS_SENDMSG:
+		return s.sendMessage((*Msghdr)(t.pointer(1)), int(t.args[2]))
+	case SYS_RECVMSG:
+		return s.receiveMessage((*Msghdr)(t.pointer(1)), int(t.args[2]))
+	case simSendmmsg, SYS_RECVMMSG:
+		return s.transferMessages(t)
 	}
-	if len(p) > 65507 {
-		return 0, EMSGSIZE
-	}
-	data := make([]byte, abi.AddressBytes, abi.AddressBytes+len(p))
-	copy(data, address)
-	_, errno, _ := s.call(abi.SendTo, 0, append(data, p...))
-	return len(p), errno
+	return t.refuse()
 }
 
-func (s *simSocket) receiveFrom(p []byte) (n int, errno Errno, address []byte) {
-	if s.stream {
-		n, errno = s.readStream(p)
-		return n, errno, nil
+func (d *simSocketDescriptor) close() {
+	delete(simSockets, d.fd)
+	d.descriptors = slices.DeleteFunc(d.descriptors, func(fd int32) bool { return fd == d.fd })
+	if len(d.descriptors) == 0 {
+		delete(simSocketsByID, d.id)
+		d.post(abi.Close, [3]int64{})
+		d.wake('r' + 'w')
 	}
-	_, errno, data := s.call(abi.ReceiveFrom, 0, nil)
-	if errno != 0 {
-		return 0, errno, nil
+}
+
+// control handles fcntl.
+func (d *simSocketDescriptor) control(command, arg uintptr) (int, Errno) {
+	switch command {
+	case F_DUPFD, F_DUPFD_CLOEXEC:
+		return d.addDescriptor(command == F_DUPFD_CLOEXEC), 0
+	case F_GETFD:
+		return simBit(d.closeOnExec) * FD_CLOEXEC, 0
+	case F_GETFL:
+		return d.access | simBit(d.nonblocking)*O_NONBLOCK, 0
+	case F_SETFD:
+		d.closeOnExec = arg&FD_CLOEXEC != 0
+	case F_SETFL:
+		d.nonblocking = arg&O_NONBLOCK != 0
+	default:
+		return 0, EINVAL
 	}
-	return copy(p, data[abi.AddressBytes:]), 0, data[:abi.AddressBytes]
+	return 0, 0
+}
+
+func (s *simSocket) ioctl(t *simTrap) Errno {
+	if t.args[1] != TIOCINQ {
+		return ENOTTY
+	}
+	unread := len(s.inbox) - s.read
+	if !s.isTCP() {
+		unread, _, _ = s.call(abi.ReceiveFrom, [3]int64{0, MSG_PEEK}, nil)
+	}
+	*(*int32)(t.pointer(2)) = int32(unread)
+	return 0
+}
+
+func (s *simSocket) stat(stat *Stat_t) {
+	*stat = Stat_t{Mode: S_IFSOCK | 0o777, Ino: uint64(s.id), Nlink: 1, Blksize: 4096}
+	if s.family == abi.PipeFamily {
+		stat.Mode = S_IFIFO | 0o600
+	}
+}
+
+func simBit(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
 }

@@ -87,6 +87,8 @@ func (t *simTrap) run() (int, Errno) {
 		return 0, 0
 	case SYS_SOCKET:
 		return simNewSocket(t)
+	case SYS_SOCKETPAIR:
+		return simNewSocketPair(t)
 	case sysGetrandom:
 		return simFillRandom(t.bytes(0)), 0
 	case SYS_OPENAT:
@@ -145,9 +147,11 @@ func (t *simTrap) runInNode() (int, Errno) {
 		SYS_FCHMOD, SYS_FCHMODAT, sysFchmodat2, SYS_FCHOWN, SYS_FCHOWNAT, SYS_GETGROUPS,
 		SYS_MUNMAP, SYS_MREMAP, SYS_MADVISE, SYS_MPROTECT, SYS_MMAP, SYS_GETRLIMIT, SYS_SETRLIMIT, SYS_PRLIMIT64:
 		return t.real()
-	case SYS_PIPE2: // nobody could end a wait in the kernel
-		t.args[1] |= O_NONBLOCK
-		return t.real()
+	case SYS_PIPE2:
+		return simNewPipe(t)
+	}
+	if simIsSocketCall(t.number) {
+		return simNotASocket(t)
 	}
 	return t.runOnFiles()
 }

@@ -72,12 +72,6 @@ func init() {
 		equal(must(conn.Read(make([]byte, 10))), 3)
 	}
 
-	scenarios["a host has no journal"] = func() { equal(output(host("n1"), "journal"), "true") }
-	roles["journal"] = func([]string) {
-		_, err := net.Dial("unixgram", "/run/systemd/journal/socket")
-		fmt.Println(errors.Is(err, syscall.EAFNOSUPPORT))
-	}
-
 	scenarios["a port has one listener"] = func() {
 		first := must(net.Listen("tcp", ":0"))
 		_, err := net.Listen("tcp", first.Addr().String())

@@ -171,7 +171,7 @@ func init() {
 
 	scenarios["syscalls"] = func() {
 		equal(output(host("n1"), "identify"), "n1 4194305 2027-01-01 true")
-		expectRefusal("unix-socket", "a socket other than TCP or UDP")
+		expectRefusal("pass-descriptor", "sending descriptors or credentials over a socket")
 	}
 	roles["identify"] = func([]string) {
 		check(os.WriteFile("file", nil, 0o644))
@@ -179,13 +179,9 @@ func init() {
 		modified := must(os.Stat(world.NodeDir + "/file")).ModTime()
 		fmt.Println(must(os.Hostname()), os.Getpid(), modified.Format(time.DateOnly), errors.Is(err, os.ErrNotExist))
 	}
-	roles["unix-socket"] = func([]string) { _, _ = net.Listen("unix", "socket") }
-
-	scenarios["waiting for a pipe is refused"] = func() { expectRefusal("pipe", "waiting for a pipe") }
-	roles["pipe"] = func([]string) {
-		r, _, err := os.Pipe()
-		check(err)
-		_, _ = r.Read(make([]byte, 1))
+	roles["pass-descriptor"] = func([]string) {
+		pair := must(syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM, 0))
+		_ = syscall.Sendmsg(pair[0], nil, syscall.UnixRights(0), nil, 0)
 	}
 
 	scenarios["poller"] = func() {
@@ -197,7 +193,7 @@ func init() {
 		equal(w.Now().Round(time.Second), time.Minute)
 	}
 
-	scenarios["interfaces"] = func() { equal(output(host("n1"), "interfaces"), "eth0 [10.0.0.2/16]") }
+	scenarios["interfaces"] = func() { equal(output(host("n1"), "interfaces"), "lo [127.0.0.1/8]\neth0 [10.0.0.2/16]") }
 	roles["interfaces"] = func([]string) {
 		for _, i := range must(net.Interfaces()) {
 			fmt.Println(i.Name, must(i.Addrs()))

@@ -1,0 +1,62 @@
+//go:build linux && !portable
+
+package world
+
+import (
+	"bytes"
+	"net/netip"
+	"syscall"
+	"time"
+
+	"senkei/internal/virtual/abi"
+)
+
+// udpPayloadMax is what remains of the largest IPv4 packet after the headers.
+const udpPayloadMax = 65507
+
+func (s *socket) sendDatagram(now time.Duration, to netip.AddrPort, payload []byte) syscall.Errno {
+	switch {
+	case !to.IsValid():
+		return syscall.EDESTADDRREQ
+	case len(payload) > udpPayloadMax:
+		return syscall.EMSGSIZE
+	case s.pendingErr != 0:
+		return s.takeError()
+	case s.writeShut:
+		return syscall.EPIPE
+	}
+	target, errno := s.route(to)
+	if errno != 0 {
+		return errno
+	}
+	w := s.host.world
+	l := w.link(s.host, target)
+	from := s.sender(to.Addr())
+	boot := s.host.boot
+	datagram := packet{encodeAddress(from), bytes.Clone(payload)}
+	w.at(l.arrival(now, len(payload)), func() {
+		if s.host.boot != boot || target.poweredOff || l.drops(w.now) {
+			return
+		}
+		switch receiver := target.receiver(udp, from, to); {
+		case receiver == nil && s.remote == to:
+			s.reportPortUnreachable(target)
+		case receiver != nil && len(receiver.queue.packets) < packetsMax:
+			receiver.queue.push(datagram)
+			receiver.notify(abi.Ready, 0)
+		}
+	})
+	return 0
+}
+
+// reportPortUnreachable sends the ICMP message by which a connected socket learns that its datagram was refused.
+func (s *socket) reportPortUnreachable(from *Host) {
+	w := s.host.world
+	l := w.link(from, s.host)
+	w.at(l.arrival(w.now, 0), func() {
+		if !l.drops(w.now) {
+			s.pendingErr = syscall.ECONNREFUSED
+			s.notify(abi.Ready, 0)
+		}
+	})
+}
