@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -29,31 +30,32 @@ func (c stored) olderThan(other stored) bool {
 type copies struct {
 	mu    sync.Mutex
 	file  *os.File
+	size  int64 // of the complete lines
 	byKey map[string]stored
 }
 
 // open loads this node's copies of the registers from a file, which has one line per update. If a crash left
-// the last line incomplete, open discards it. That is safe because the update was never acknowledged.
+// the last line incomplete, or zeros in its place, open discards it. That is safe because the update was never
+// acknowledged.
 func open(path string) (*copies, error) {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	all := &copies{file: file, byKey: map[string]stored{}}
-	lines := json.NewDecoder(file)
-	for {
-		whole := lines.InputOffset()
+	text, err := io.ReadAll(file)
+	if err != nil {
+		return nil, err
+	}
+	text = text[:bytes.LastIndexByte(text, '\n')+1]
+	all := &copies{file: file, size: int64(len(text)), byKey: map[string]stored{}}
+	for lines := json.NewDecoder(bytes.NewReader(text)); lines.More(); {
 		var c stored
-		if err := lines.Decode(&c); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			if _, err := file.Seek(whole, io.SeekStart); err != nil {
-				return nil, err
-			}
-			return all, file.Truncate(whole)
-		} else if err != nil {
+		if err := lines.Decode(&c); err != nil {
 			return nil, err
 		}
 		all.byKey[c.Key] = c
 	}
+	return all, errors.Join(file.Truncate(all.size), file.Sync())
 }
 
 func (all *copies) get(key string) stored {
@@ -74,9 +76,11 @@ func (all *copies) put(key string, c stored) error {
 	if err != nil {
 		return err
 	}
-	if _, err := all.file.Write(append(line, '\n')); err != nil {
+	n, err := all.file.WriteAt(append(line, '\n'), all.size)
+	if err != nil {
 		return err
 	}
+	all.size += int64(n)
 	if err := all.file.Sync(); err != nil {
 		return err
 	}

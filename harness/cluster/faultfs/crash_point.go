@@ -11,8 +11,6 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/hanwen/go-fuse/v2/fuse"
-
 	"senkei/harness/cluster"
 )
 
@@ -56,8 +54,9 @@ const callKindsMax = 256
 
 // crashGate counts the program's calls, and freezes the disk at a crash point.
 type crashGate struct {
-	mu     sync.Mutex
-	counts map[cluster.DiskCallCount]int // the keys have no Count
+	mu       sync.Mutex
+	counts   map[cluster.DiskCallCount]int // the keys have no Count
+	patterns map[string]string             // a cache for patternOf
 
 	point   cluster.CrashPoint
 	left    int  // matching calls until the point; 0 if none is set
@@ -119,7 +118,7 @@ func (d *Disk) beforeCall(ctx context.Context, kind cluster.DiskCall, paths ...s
 	}
 	// A request without a caller is the kernel writing back a mapped page. A kill does not prevent that, and
 	// would wait for it.
-	if caller, known := fuse.FromContext(ctx); !known || caller.Pid == 0 {
+	if threadOf(ctx) == 0 {
 		return 0
 	}
 	c := call{kind: kind}
@@ -155,7 +154,7 @@ func (g *crashGate) admit(c call) bool {
 }
 
 func (g *crashGate) count(c call) {
-	kind := cluster.DiskCallCount{Call: c.kind, Files: variablePart.ReplaceAllString(c.names[0], "*")}
+	kind := cluster.DiskCallCount{Call: c.kind, Files: g.patternOf(c.names[0])}
 	if g.counts == nil {
 		g.counts = map[cluster.DiskCallCount]int{}
 	}
@@ -168,4 +167,25 @@ func (g *crashGate) isFrozen() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.frozen
+}
+
+// patternOf returns the pattern for all files of the same kind as name.
+func (g *crashGate) patternOf(name string) string {
+	pattern, known := g.patterns[name]
+	if known {
+		return pattern
+	}
+	if g.patterns == nil || len(g.patterns) >= callKindsMax {
+		g.patterns = map[string]string{}
+	}
+	pattern = variablePart.ReplaceAllString(name, "*")
+	g.patterns[name] = pattern
+	return pattern
+}
+
+// isSet reports whether there is a crash point, reached or not.
+func (g *crashGate) isSet() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.left > 0 || g.frozen
 }

@@ -57,7 +57,7 @@ func (d *Disk) Rot(files string, rng *rand.Rand) error {
 
 // latestFile returns the path and size of the most recently written non-empty file whose name matches the pattern.
 func (d *Disk) latestFile(files string) (latest string, size int64, err error) {
-	where, err := pathsByInode(d.path(liveDir, dataDir))
+	where, err := pathsByInode(d.backingData)
 	if err != nil {
 		return "", 0, err
 	}
@@ -128,7 +128,7 @@ func writeByte(path string, at int64, b byte) error {
 func (d *Disk) Copy(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	cp := exec.CommandContext(ctx, "cp", "-a", d.path(liveDir, dataDir), d.path(savedDir))
+	cp := exec.CommandContext(ctx, "cp", "-a", d.backingData, d.path(savedDir))
 	if output, err := cp.CombinedOutput(); err != nil {
 		return fmt.Errorf("copy the disk: %w: %s", err, output)
 	}
@@ -146,7 +146,7 @@ func (d *Disk) Copied() bool {
 // be stopped.
 func (d *Disk) PutBack() error {
 	return d.whileUnmounted(func() error {
-		now, saved, aside := d.path(liveDir, dataDir), d.path(savedDir), d.path("aside")
+		now, saved, aside := d.backingData, d.path(savedDir), d.path("aside")
 		info, err := os.Stat(now)
 		if err != nil {
 			return err

@@ -4,7 +4,6 @@ package faultfs
 
 import (
 	"cmp"
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,7 +14,7 @@ import (
 )
 
 // This file is the second way into a Disk, beside FUSE. The program uses the backing directory itself, and the caller
-// announces each change before it happens. The rules are those of node.go and file.go.
+// announces each change before it happens. Both ways share the undo logs, and with them the rules.
 
 // NewDirect creates an empty disk at path, which must not exist yet and must contain no symbolic link. The disk is not
 // mounted. The caller must pass each call that is about to change it to [Disk.Admit], and then to [Disk.Record].
@@ -33,22 +32,37 @@ type Call struct {
 	Path    string
 	NewPath string // of a rename
 	// Unlinked is set if the file no longer has the name Path. It is another path that opens the file.
-	Unlinked string
-	Offset   int64 // of a write, where -1 is the end of the file; or the size after a truncation
-	Bytes    int64 // of a write
-	Replaces bool  // a rename may replace the file at NewPath
+	Unlinked  string
+	Inode     uint64 // of the file; optional, except for [Disk.RecordWritten]
+	Offset    int64  // of a write, where -1 is the end of the file, or of a sync; or the size after a truncation
+	Bytes     int64  // of a write, or of a sync, where 0 is the whole file
+	Replaces  bool   // a rename may replace the file at NewPath
+	DataOnly  bool   // a sync is an fdatasync
+	Mapped    bool   // a write goes through a mapping, so it can neither fail nor wait
+	Allocates bool   // a write is an fallocate
+	Mode      uint32 // of an fallocate
 
-	counted, passed bool // by the crash gate
+	sync            *fsync // if it has begun
+	counted, passed bool   // by the crash gate
 	began           time.Duration
 }
 
 // Holds reports whether path is on the disk.
 func (d *Disk) Holds(path string) bool {
-	return strings.HasPrefix(path+"/", d.Data()+"/")
+	data := d.backingData
+	if !d.direct {
+		data = d.Data()
+	}
+	rest, ok := strings.CutPrefix(path, data)
+	return ok && (rest == "" || rest[0] == '/')
 }
 
+// Healthy reports whether the disk has no fault and no crash point, so that [Disk.Admit] lets every call through.
+func (d *Disk) Healthy() bool { return d.faults.empty() && !d.gate.isSet() }
+
 // Admit applies the crash point and the active faults to c. If wait is positive, the call is blocked, and the caller
-// should ask again after that time, with the same c. now is the time on any steady clock.
+// should ask again after that time, with the same c. now is the time on any steady clock. A full disk may shorten
+// a write, by lowering c.Bytes.
 func (d *Disk) Admit(c *Call, now time.Duration) (wait time.Duration, errno syscall.Errno) {
 	named := call{c.Kind, []string{filepath.Base(c.Path)}}
 	if c.NewPath != "" {
@@ -58,105 +72,108 @@ func (d *Disk) Admit(c *Call, now time.Duration) (wait time.Duration, errno sysc
 		if c.Kind == cluster.CallWrite {
 			d.recordWrite(c.Path, named.names[0])
 		}
+		if c.Mapped {
+			return 0, 0
+		}
 		c.counted, c.began = true, now
 		c.passed = c.Unlinked != "" || !d.Holds(c.Path) || d.gate.admit(named)
 	}
 	if !c.passed && d.gate.isFrozen() || d.faults.blocks(named, now-c.began) {
 		return pollInterval, 0
 	}
-	return 0, d.faults.fails(named)
+	errno = d.faults.fails(named)
+	if fits := shortWrite(c.Offset, c.Bytes); errno == syscall.ENOSPC && fits > 0 && !c.Allocates {
+		c.Bytes = fits
+		return 0, 0
+	}
+	return 0, errno
 }
 
-// Record saves what a power cut needs to undo c, or for a sync discards it. The call must follow at once, unless done
-// is true, which means that Record has carried it out. After a creation, call [Disk.Created].
-func (d *Disk) Record(c *Call) (done bool, err error) {
+// BeginSync notes that the sync c begins now, so that it does not cover the changes between now and [Disk.Record].
+func (d *Disk) BeginSync(c *Call) error {
+	if c.Inode == 0 {
+		info, err := os.Stat(cmp.Or(c.Unlinked, c.Path))
+		if err != nil {
+			return err
+		}
+		c.Inode = inodeIn(info)
+	}
+	covered := wholeFile
+	if c.Bytes > 0 {
+		covered = pagesOf(c.Offset, c.Bytes)
+	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	switch c.Kind {
-	case cluster.CallCreate:
-		return false, d.names.save(entryAt(c.Path), c.Path)
-	case cluster.CallRemove:
-		if err := d.names.save(entryAt(c.Path), c.Path); err != nil {
-			return false, err
-		}
-		return d.names.preserve(c.Path)
-	case cluster.CallRename:
-		return false, d.recordRename(c)
-	case cluster.CallSync:
-		return true, d.recordSync(c)
-	}
-	return false, d.recordContents(c)
-}
-
-// entryAt returns the directory entry of path. If the directory is missing, the call fails anyway.
-func entryAt(path string) entryKey {
-	dir, _, _ := inodeOf(filepath.Dir(path))
-	return entryKey{dir, filepath.Base(path)}
-}
-
-func (d *Disk) recordRename(c *Call) error {
-	from, to := entryAt(c.Path), entryAt(c.NewPath)
-	if writes := d.written[from.name]; writes > 0 {
-		d.written[to.name] = writes
-	}
-	err := errors.Join(d.names.save(from, c.Path, to), d.names.save(to, c.NewPath, from))
-	if err == nil && c.Replaces && from != to {
-		_, err = d.names.preserve(c.NewPath)
-	}
-	return err
-}
-
-func (d *Disk) recordSync(c *Call) error {
-	var stat syscall.Stat_t
-	if err := syscall.Stat(cmp.Or(c.Unlinked, c.Path), &stat); err != nil {
-		return err
-	}
-	delete(d.contents, stat.Ino)
-	d.names.sync(stat.Ino)
-	root := d.path(liveDir)
-	for path := c.Path; c.Unlinked == "" && len(path) > len(root) && !d.names.empty(); path = filepath.Dir(path) {
-		d.names.syncName(entryAt(path))
-	}
+	d.afterNameChange()
+	c.sync = d.beginSync(c.Inode, c.Path, covered, c.DataOnly)
 	return nil
 }
 
-func (d *Disk) recordContents(c *Call) error {
-	fd, err := syscall.Open(cmp.Or(c.Unlinked, c.Path), syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
-	if err != nil {
-		return err
-	}
-	file := os.NewFile(uintptr(fd), c.Path)
-	defer file.Close()
-	var stat syscall.Stat_t
-	if err := syscall.Fstat(fd, &stat); err != nil {
-		return err
-	}
-	if c.Kind == cluster.CallTruncate {
-		return d.contents.saveTruncated(stat.Ino, file, c.Offset)
-	}
-	from := c.Offset
-	if from < 0 {
-		from = stat.Size
-	}
-	return d.contents.saveRange(stat.Ino, file, from, from+c.Bytes)
-}
-
-// Created notes the outcome of a call that was to create path. It must come before the next call is recorded.
-func (d *Disk) Created(path string) {
-	var stat syscall.Stat_t
-	if syscall.Lstat(path, &stat) != nil {
-		return // the call failed
-	}
-	isFile := stat.Mode&syscall.S_IFMT == syscall.S_IFREG
-	if isFile && stat.Nlink > 1 {
-		return // a link to an old file
+// Record saves what a power cut needs to undo c, or for a sync discards it. The call must follow at once, unless done
+// is true, which means that Record has carried it out.
+func (d *Disk) Record(c *Call) (done bool, err error) {
+	if c.Kind == cluster.CallSync && c.sync == nil {
+		if err := d.BeginSync(c); err != nil {
+			return true, err
+		}
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.resetInode(stat.Ino)
-	if isFile {
-		d.contents.markCreated(stat.Ino)
+	d.afterNameChange()
+	switch c.Kind {
+	case cluster.CallCreate:
+		d.beforeCreate(c.Path)
+		return false, nil
+	case cluster.CallRemove:
+		return d.beforeRemove(c.Path)
+	case cluster.CallRename:
+		if writes := d.written[filepath.Base(c.Path)]; writes > 0 {
+			d.written[filepath.Base(c.NewPath)] = writes
+		}
+		return false, d.beforeRename(c.Path, c.NewPath, c.Replaces)
+	case cluster.CallSync:
+		d.finishSync(c.sync)
+		c.sync = nil
+		return true, nil
 	}
+	file, err := openAsOwner(cmp.Or(c.Unlinked, c.Path), os.O_RDONLY)
+	if err != nil {
+		return false, err
+	}
+	defer file.Close()
+	return false, d.beforeChange(file, c.change)
+}
+
+// RecordWritten is [Disk.Record] for a write that has already been made. The file had the given size, and old holds
+// the bytes that were overwritten.
+func (d *Disk) RecordWritten(c *Call, size int64, old []byte) {
+	change := c.change(size)
+	change.saveOld(change.from, old)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.afterNameChange()
+	d.logChange(c.Inode, change)
+}
+
+// change describes what a write or a truncation does to a file of the given size.
+func (c *Call) change(size int64) dataChange {
+	switch {
+	case c.Kind == cluster.CallTruncate:
+		return newTruncation(size, c.Offset)
+	case c.Allocates:
+		return newAllocation(size, c.Offset, c.Bytes, c.Mode)
+	case c.Offset < 0:
+		return newWrite(size, size, c.Bytes)
+	}
+	return newWrite(size, c.Offset, c.Bytes)
+}
+
+// Created notes the outcome of the latest call, which was to create, rename or remove a path. The disk also does so
+// by itself before it records the next call.
+func (d *Disk) Created(string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.afterNameChange()
 }
 
 // SyncAll does what sync(2) does to a disk from [NewDirect].

@@ -25,7 +25,7 @@ import (
 // mount at mountDir.
 const (
 	liveDir  = "live"
-	keptDir  = "kept"  // deleted files and directories that a power cut would bring back, named by inode
+	keptDir  = "kept"  // deleted files and directories that a power cut would bring back
 	mountDir = "mount" // where the file system is mounted
 	savedDir = "saved" // the copy that PutBack swaps in
 
@@ -38,15 +38,17 @@ const (
 //
 // The methods of Disk may be called from any goroutine.
 type Disk struct {
-	dir    string
-	direct bool // not mounted; see NewDirect
+	dir         string
+	backingData string // dataDir in liveDir
+	direct      bool   // not mounted; see NewDirect
 
 	mountMu sync.Mutex // held while the disk is unmounted, modified offline or mounted
 	server  *fuse.Server
 
-	mu        sync.Mutex // serializes file operations; guards the fields below
-	contents  undoRecords
-	names     entryUndoLog
+	mu        sync.Mutex          // serializes file operations; guards the fields below
+	contents  map[uint64]*dataLog // by inode
+	names     nameLog
+	seq       uint64       // counts the changes of contents and names, so that a sync can tell which came before it
 	openers   map[int]bool // threads that have opened something since the disk was mounted
 	device    uint64       // device number; changes with every mount
 	markInode uint64       // inode of the file that Mark wrote
@@ -95,7 +97,7 @@ func New(dir owner.Dir, path string) (*Disk, error) {
 
 // create makes the directories of an empty disk.
 func create(path string) (*Disk, error) {
-	d := &Disk{dir: path, written: map[string]int{}}
+	d := &Disk{dir: path, backingData: filepath.Join(path, liveDir, dataDir), written: map[string]int{}}
 	for _, name := range []string{
 		"", liveDir, keptDir, mountDir, filepath.Join(liveDir, dataDir), filepath.Join(liveDir, probeDir),
 	} {
@@ -104,7 +106,7 @@ func create(path string) (*Disk, error) {
 			return nil, err
 		}
 	}
-	d.dropUndoRecords()
+	d.dropUndoLogs()
 	return d, nil
 }
 
@@ -124,7 +126,7 @@ func (d *Disk) servedPath(names ...string) string {
 func (d *Disk) Settle() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.dropUndoRecords()
+	d.dropUndoLogs()
 	clear(d.written)
 	return d.clearKept()
 }
@@ -145,10 +147,10 @@ func (d *Disk) path(names ...string) string {
 	return filepath.Join(append([]string{d.dir}, names...)...)
 }
 
-// dropUndoRecords drops all undo records, which marks everything as synced.
-func (d *Disk) dropUndoRecords() {
-	d.contents = undoRecords{}
-	d.names = entryUndoLog{dirs: map[uint64]map[string]syncedEntry{}, refs: map[uint64]int{}, kept: d.path(keptDir)}
+// dropUndoLogs drops all undo logs, which marks everything as synced.
+func (d *Disk) dropUndoLogs() {
+	d.contents = map[uint64]*dataLog{}
+	d.names = nameLog{}
 }
 
 // maxOpeners limits how many thread IDs the map Disk.openers holds.
@@ -186,18 +188,13 @@ func (d *Disk) handleSyncCall(caller, fd int) {
 // syncAll marks everything as synced, except for our own test file (d.markInode). Half of that file stays
 // unsynced on purpose, so that the loss of this half can later prove that a power cut worked.
 func (d *Disk) syncAll() {
+	d.afterNameChange()
 	mark := d.contents[d.markInode]
-	d.dropUndoRecords()
+	d.dropUndoLogs()
 	if mark != nil {
 		d.contents[d.markInode] = mark
 	}
 	_ = d.clearKept() // leftovers are harmless
-}
-
-// resetInode is called for a new file. It drops any undo records of an earlier file that had the same inode number.
-func (d *Disk) resetInode(inode uint64) {
-	delete(d.contents, inode)
-	d.names.sync(inode)
 }
 
 // whileUnmounted runs a function that modifies the backing files while the disk is unmounted. Afterwards it
@@ -208,8 +205,10 @@ func (d *Disk) whileUnmounted(change func() error) error {
 	if err := d.unmount(); err != nil {
 		return err
 	}
-	err := change()
-	d.dropUndoRecords()
+	d.mu.Lock()
+	err := errors.Join(change(), d.clearKept())
+	d.dropUndoLogs()
+	d.mu.Unlock()
 	return errors.Join(err, d.mount())
 }
 

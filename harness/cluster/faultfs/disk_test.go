@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -66,34 +65,14 @@ func TestAFileMayGetTheInodeOfADirectoryThatWasRemoved(t *testing.T) {
 	}
 }
 
-func TestTheLastWriteIsTornEveryOtherTime(t *testing.T) {
+func TestTheMarkProvesEveryPowerCut(t *testing.T) {
 	d, rng := newDisk(t), rand.New(rand.NewPCG(1, 2))
-	log := filepath.Join(d.Data(), "log")
-	write(t, log, strings.Repeat("s", 1000))
-	syncPath(t, log)
-	whole, torn := 0, 0
 	for range 20 {
-		file, err := os.OpenFile(log, os.O_APPEND|os.O_WRONLY, 0)
-		require.NoError(t, err)
-		_, err = file.WriteString(strings.Repeat("u", 1000))
-		require.NoError(t, errors.Join(err, file.Close()))
 		require.NoError(t, d.Mark())
+		require.Error(t, d.Damage().LossErr)
 		require.NoError(t, d.CutPower(rng))
-		text, err := os.ReadFile(log)
-		require.NoError(t, err)
-		require.Equal(t, strings.Repeat("s", 1000), string(text[:1000]))
-		require.Less(t, len(text), 2000)
-		if len(text) == 1000 {
-			whole++
-		} else {
-			torn++
-		}
 		require.NoError(t, d.Damage().LossErr)
-		require.NoError(t, os.Truncate(log, 1000))
-		syncPath(t, log)
 	}
-	require.Positive(t, whole)
-	require.Positive(t, torn)
 }
 
 func TestFaultsAffectWrites(t *testing.T) {

@@ -5,7 +5,7 @@
 // system calls itself, uses NewDirect instead, and needs none of these.
 //
 // Every change goes straight to a backing directory, so readers see it at once. Before the change,
-// the disk saves the affected blocks or directory entries in an undo record. A sync discards the
-// records that it covers, and CutPower applies the remaining ones. Data is therefore certain to
-// survive a power cut only if it was synced.
+// the disk saves the affected bytes or directory entries in an undo log. A sync discards the changes
+// that it covers, and CutPower undoes some or all of the others. Data is therefore certain to survive
+// a power cut only if it was synced. README.md compares this model with real file systems.
 package faultfs

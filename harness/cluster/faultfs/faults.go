@@ -71,6 +71,12 @@ func (f *activeFaults) clearAll() {
 	clear(f.byMode)
 }
 
+func (f *activeFaults) empty() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.byMode) == 0
+}
+
 // hits decides whether the fault affects a call on the named files.
 func (f *activeFaults) hits(mode cluster.DiskTrouble, names []string) bool {
 	f.mu.Lock()
@@ -132,6 +138,16 @@ func (f *activeFaults) fails(c call) syscall.Errno {
 		return syscall.EIO
 	}
 	return 0
+}
+
+// shortWrite returns how much of a write a full disk takes. If the write needs a further page, that is the part which
+// fits into the page that has been begun.
+func shortWrite(at, length int64) int64 {
+	room := (pageBytes - at%pageBytes) % pageBytes
+	if at < 0 || length < room {
+		return 0
+	}
+	return room
 }
 
 // before applies the active faults to a FUSE operation on the named files. It blocks on a slow or stalled disk, and

@@ -16,7 +16,7 @@ import (
 
 // This file implements the FUSE operations on files and directories.
 //
-// Before an operation changes anything, it must lock Disk.mu and save the old state in an undo record.
+// Before an operation changes anything, it must lock Disk.mu and save the old state in an undo log.
 // Otherwise a power cut could not roll the change back.
 
 // node is a file or directory of the FUSE file system, not a cluster node. Any operation that this type does
@@ -33,8 +33,7 @@ func (n *node) WrapChild(_ context.Context, below fs.InodeEmbedder) fs.InodeEmbe
 
 func (n *node) inode() uint64 {
 	if n.IsRoot() {
-		inode, _, _ := inodeOf(n.path())
-		return inode
+		return fileAt(n.path()).inode
 	}
 	return n.StableAttr().Ino
 }
@@ -48,8 +47,6 @@ func (n *node) relativePath(names ...string) string {
 	return filepath.Join(append([]string{n.Path(n.Root())}, names...)...)
 }
 
-func (n *node) entryKey(name string) entryKey { return entryKey{n.inode(), name} }
-
 // changeEntry wraps an operation that creates the directory entry with the given name. It applies any write
 // fault, saves the entry's old state in the undo log, and then calls "do" to create the entry.
 func (n *node) changeEntry(ctx context.Context, name string, do func() syscall.Errno) syscall.Errno {
@@ -61,9 +58,8 @@ func (n *node) changeEntry(ctx context.Context, name string, do func() syscall.E
 	}
 	n.disk.mu.Lock()
 	defer n.disk.mu.Unlock()
-	if err := n.disk.names.save(n.entryKey(name), n.path(name)); err != nil {
-		return fs.ToErrno(err)
-	}
+	n.disk.beforeCreate(n.path(name))
+	defer n.disk.afterNameChange()
 	return do()
 }
 
@@ -77,8 +73,6 @@ func (n *node) Create(
 		if errno != 0 {
 			return errno
 		}
-		n.disk.resetInode(child.StableAttr().Ino)
-		n.disk.contents.markCreated(child.StableAttr().Ino)
 		_ = fh.(fs.FileReleaser).Release(ctx) // reopened below with read access
 		fh, errno = n.disk.open(n.path(name), name, child.Operations().(*node), flags&^syscall.O_EXCL)
 		return errno
@@ -91,13 +85,6 @@ func (n *node) Mknod(
 ) (child *fs.Inode, errno syscall.Errno) {
 	errno = n.changeEntry(ctx, name, func() syscall.Errno {
 		child, errno = n.LoopbackNode.Mknod(ctx, name, mode, device, out)
-		if errno != 0 {
-			return errno
-		}
-		n.disk.resetInode(child.StableAttr().Ino)
-		if mode&syscall.S_IFMT == syscall.S_IFREG { // sockets and pipes have no content
-			n.disk.contents.markCreated(child.StableAttr().Ino)
-		}
 		return errno
 	})
 	return child, errno
@@ -115,9 +102,6 @@ func (n *node) Mkdir(
 ) (child *fs.Inode, errno syscall.Errno) {
 	errno = n.changeEntry(ctx, name, func() syscall.Errno {
 		child, errno = n.LoopbackNode.Mkdir(ctx, name, mode, out)
-		if errno == 0 {
-			n.disk.resetInode(child.StableAttr().Ino)
-		}
 		return errno
 	})
 	return child, errno
@@ -128,9 +112,6 @@ func (n *node) Symlink(
 ) (child *fs.Inode, errno syscall.Errno) {
 	errno = n.changeEntry(ctx, name, func() syscall.Errno {
 		child, errno = n.LoopbackNode.Symlink(ctx, target, name, out)
-		if errno == 0 {
-			n.disk.resetInode(child.StableAttr().Ino)
-		}
 		return errno
 	})
 	return child, errno
@@ -157,10 +138,8 @@ func (n *node) remove(ctx context.Context, name string) syscall.Errno {
 	}
 	n.disk.mu.Lock()
 	defer n.disk.mu.Unlock()
-	if err := n.disk.names.save(n.entryKey(name), n.path(name)); err != nil {
-		return fs.ToErrno(err)
-	}
-	gone, err := n.disk.names.preserve(n.path(name))
+	defer n.disk.afterNameChange()
+	gone, err := n.disk.beforeRemove(n.path(name))
 	if err == nil && !gone {
 		err = os.Remove(n.path(name))
 	}
@@ -181,17 +160,9 @@ func (n *node) Rename(
 	}
 	n.disk.mu.Lock()
 	defer n.disk.mu.Unlock()
-	from, target := n.entryKey(name), into.entryKey(newName)
-	if err := n.disk.names.save(from, n.path(name), target); err != nil {
+	defer n.disk.afterNameChange()
+	if err := n.disk.beforeRename(n.path(name), into.path(newName), flags == 0); err != nil {
 		return fs.ToErrno(err)
-	}
-	if err := n.disk.names.save(target, into.path(newName), from); err != nil {
-		return fs.ToErrno(err)
-	}
-	if flags == 0 {
-		if _, err := n.disk.names.preserve(into.path(newName)); err != nil {
-			return fs.ToErrno(err)
-		}
 	}
 	return n.LoopbackNode.Rename(ctx, name, into.LoopbackNode, newName, flags)
 }
@@ -204,7 +175,7 @@ func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, s
 }
 
 // Setattr changes a file's attributes. For a truncation, it first applies the active faults, and saves the
-// discarded blocks in the undo record.
+// discarded blocks in the undo log.
 func (n *node) Setattr(ctx context.Context, fh fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
 	if _, truncates := in.GetSize(); truncates {
 		if errno := n.disk.beforeCall(ctx, cluster.CallTruncate, n.relativePath()); errno != 0 {
@@ -228,7 +199,8 @@ func (n *node) Setattr(ctx context.Context, fh fs.FileHandle, in *fuse.SetAttrIn
 			opened = again.(*file)
 			defer opened.Release(ctx)
 		}
-		if err := n.disk.contents.saveTruncated(n.inode(), opened.raw, int64(size)); err != nil {
+		err := n.disk.beforeChange(opened.raw, func(old int64) dataChange { return newTruncation(old, int64(size)) })
+		if err != nil {
 			return fs.ToErrno(err)
 		}
 	}
@@ -244,29 +216,26 @@ func (n *node) Statfs(ctx context.Context, out *fuse.StatfsOut) syscall.Errno {
 	return errno
 }
 
-// Fsync marks a file or directory as durable. Like ext4, XFS and Btrfs, it also makes the path to it durable:
-// syncing a/b/c also syncs the directory entries a, b and c. Unlike a journal, it saves no other earlier change.
-func (n *node) Fsync(ctx context.Context, _ fs.FileHandle, _ uint32) syscall.Errno {
-	if errno := n.disk.beforeCall(ctx, cluster.CallSync, n.relativePath()); errno != 0 {
+// Fsync marks a file or directory as durable. The kernel holds the inode's lock meanwhile, so no write can overlap it.
+func (n *node) Fsync(ctx context.Context, fh fs.FileHandle, flags uint32) syscall.Errno {
+	const dataOnly = 1 // FUSE_FSYNC_FDATASYNC
+	opened, isFile := fh.(*file)
+	done := isFile && opened.takeSyncedWrite(ctx)
+	if errno := n.disk.beforeCall(ctx, cluster.CallSync, n.relativePath()); errno != 0 || done {
 		return errno
 	}
-	name, parent := n.Parent()
+	name, _ := n.Parent()
 	if errno := n.disk.faults.before(ctx, cluster.CallSync, name); errno != 0 {
 		return errno
 	}
 	n.disk.mu.Lock()
 	defer n.disk.mu.Unlock()
-	if n.IsDir() {
-		n.disk.names.sync(n.inode())
-	} else {
-		delete(n.disk.contents, n.inode())
-	}
-	for parent != nil {
-		above := parent.Operations().(*node)
-		n.disk.names.syncName(above.entryKey(name))
-		name, parent = above.Parent()
-	}
+	n.sync(wholeFile, flags&dataOnly != 0)
 	return 0
+}
+
+func (n *node) sync(s span, dataOnly bool) {
+	n.disk.finishSync(n.disk.beginSync(n.inode(), n.path(), s, dataOnly))
 }
 
 // OpendirHandle opens a directory, and returns a handle that has no sync method. This forces go-fuse to sync

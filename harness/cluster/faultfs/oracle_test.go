@@ -172,7 +172,7 @@ func TestAnyHistoryOfWritesLeavesWhatWasSynced(t *testing.T) {
 
 // clear empties a disk that is not mounted.
 func (d *Disk) clear() error {
-	for _, dir := range []string{d.Data(), d.path(liveDir, dataDir)} {
+	for _, dir := range []string{d.backingData} {
 		entries, err := os.ReadDir(dir)
 		if err != nil {
 			continue

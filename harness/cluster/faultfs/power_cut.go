@@ -5,11 +5,9 @@ package faultfs
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"os"
 	"slices"
-	"strconv"
 
 	"golang.org/x/sys/unix"
 )
@@ -18,29 +16,25 @@ import (
 // killed.
 //
 // If rng is nil, all unsynced changes are lost. Otherwise a coin flip decides between two outcomes. Either
-// all unsynced changes are lost, or a random part of them survives and the last write is torn, as on a real
-// disk.
+// all unsynced changes are lost, or a random part of them survives, as on a real disk.
 func (d *Disk) CutPower(rng *rand.Rand) error {
 	if !d.direct {
 		if err := d.syncs.catchUp(); err != nil {
 			return err
 		}
 	}
+	if rng != nil && rng.IntN(2) == 0 {
+		rng = nil
+	}
 	err := d.whileUnmounted(func() error {
-		keepNames := false
+		d.afterNameChange()
 		if rng != nil {
-			if rng.IntN(2) == 0 {
-				rng = nil
-			} else {
-				keepNames = rng.IntN(2) == 0
-			}
+			d.commitSomeNames(rng)
 		}
-		if !keepNames {
-			if err := d.restoreNames(); err != nil {
-				return err
-			}
+		if err := d.restoreNames(); err != nil {
+			return err
 		}
-		return errors.Join(d.restoreContents(rng), d.clearKept())
+		return d.restoreContents(rng)
 	})
 	if err != nil {
 		return fmt.Errorf("discard the disk's unsynced writes: %w", err)
@@ -48,13 +42,35 @@ func (d *Disk) CutPower(rng *rand.Rand) error {
 	return nil
 }
 
+// commitSomeNames picks the changes of names that survive: all, or the first few as in a journal, or any.
+func (d *Disk) commitSomeNames(rng *rand.Rand) {
+	changes := d.names.changes
+	if len(changes) == 0 {
+		return
+	}
+	switch rng.IntN(4) {
+	case 0:
+		firstLost := changes[rng.IntN(len(changes))].seq
+		d.commitNames(func(c *nameChange) bool { return c.seq < firstLost })
+	case 1:
+		d.commitNames(func(*nameChange) bool { return rng.IntN(2) == 0 })
+	default:
+		d.commitNames(func(*nameChange) bool { return true })
+	}
+}
+
 // restoreContents rolls back the unsynced data of all files. It skips files that have been deleted. It goes by
 // the order of their paths, so that the damage depends only on rng.
 func (d *Disk) restoreContents(rng *rand.Rand) error {
 	where, err := pathsByInode(d.path(liveDir))
 	for _, inode := range inPathOrder(where) {
-		if record := d.contents[inode]; record != nil && err == nil {
-			err = record.restore(where[inode], rng)
+		log := d.contents[inode]
+		switch {
+		case log == nil || len(log.changes) == 0:
+		case inode == d.markInode: // its loss proves the cut
+			err = errors.Join(err, log.rollBack(where[inode], nil))
+		default:
+			err = errors.Join(err, log.rollBack(where[inode], rng))
 		}
 	}
 	return err
@@ -67,100 +83,81 @@ func (d *Disk) clearKept() error {
 	return os.Mkdir(d.path(keptDir), 0o755)
 }
 
-// restoreNames rolls back all directory entries that have changed since their last sync. It makes three
-// passes over those entries:
-//
-//  1. Save the file that the entry referred to at the last sync, as a hard link in keptDir. Pass 2 might
-//     otherwise remove the file's last name.
-//  2. Remove whatever the entry refers to at present.
-//  3. Point the entry at the file or directory that it referred to at the last sync.
-//
-// The passes use directory descriptors, because paths change during the rollback.
+// restoreNames undoes all changes in the log of names, newest first. It uses directory descriptors, because paths
+// change meanwhile.
 func (d *Disk) restoreNames() error {
+	if len(d.names.changes) == 0 {
+		return nil
+	}
 	where, err := pathsByInode(d.path(liveDir), d.path(keptDir))
 	if err != nil {
 		return err
 	}
-	kept, err := openDir(d.path(keptDir))
+	dirs := writableDirs{}
+	defer dirs.close()
+	for _, c := range d.names.changes {
+		for _, inode := range []uint64{c.from.dir, c.to.dir} {
+			if err := dirs.open(inode, where[inode]); err != nil {
+				return err
+			}
+		}
+	}
+	for _, c := range slices.Backward(d.names.changes) {
+		if err := c.undo(dirs.fd(c.from.dir), dirs.fd(c.to.dir)); err != nil {
+			return fmt.Errorf("%s: %w", c.to.name, err)
+		}
+	}
+	return nil
+}
+
+// undo reverts c, given descriptors of its directories. The later changes that depend on it must have been undone.
+func (c *nameChange) undo(fromDir, toDir int) (err error) {
+	switch {
+	case c.exchanges:
+		err = unix.Renameat2(toDir, c.to.name, fromDir, c.from.name, unix.RENAME_EXCHANGE)
+	case c.renames():
+		err = unix.Renameat(toDir, c.to.name, fromDir, c.from.name)
+	case c.placed.exists():
+		// A directory is empty by now, unless Senkei itself has put something there.
+		err = os.RemoveAll(fmt.Sprintf("/proc/self/fd/%d/%s", toDir, c.to.name))
+	}
+	if err != nil || c.kept == "" {
+		return err
+	}
+	return unix.Renameat(unix.AT_FDCWD, c.kept, toDir, c.to.name)
+}
+
+// writableDirs holds open directories by inode. Each is writable until it is closed.
+type writableDirs map[uint64]writableDir
+
+type writableDir struct {
+	file *os.File
+	mode os.FileMode // before it was opened
+}
+
+// open does nothing if path is empty.
+func (w writableDirs) open(inode uint64, path string) error {
+	if path == "" || w[inode].file != nil {
+		return nil
+	}
+	info, err := os.Stat(path)
 	if err != nil {
 		return err
 	}
-	defer unix.Close(kept)
-	dirs := map[uint64]int{}
-	defer func() {
-		for _, fd := range dirs {
-			_ = unix.Close(fd) // nothing was written, so an error does not matter
-		}
-	}()
-	for inode := range d.names.dirs {
-		if path, exists := where[inode]; exists {
-			dir, err := openDir(path)
-			if err != nil {
-				return err
-			}
-			dirs[inode] = dir
-		}
-	}
-	each := func(do func(dir int, name string, e syncedEntry) error) {
-		for inode, dir := range dirs {
-			entries := d.names.dirs[inode]
-			for _, name := range slices.Sorted(maps.Keys(entries)) { // a directory may list names in the order of creation
-				if failed := do(dir, name, entries[name]); failed != nil {
-					err = errors.Join(err, fmt.Errorf("%s: %w", name, failed))
-				}
-			}
-		}
-	}
-	each(func(_ int, _ string, e syncedEntry) error {
-		path, exists := where[e.inode]
-		if !exists || e.isDir {
-			return nil
-		}
-		return ignore(unix.Linkat(unix.AT_FDCWD, path, kept, inodeName(e.inode), 0), unix.EEXIST)
-	})
-	each(func(dir int, name string, _ syncedEntry) error { return moveAside(dir, name, kept) })
-	each(func(dir int, name string, e syncedEntry) error {
-		switch {
-		case e.inode == 0:
-			return nil
-		case e.isDir:
-			return unix.Renameat(kept, inodeName(e.inode), dir, name)
-		}
-		return unix.Linkat(kept, inodeName(e.inode), dir, name, 0)
-	})
-	return err
-}
-
-// moveAside clears whatever is called name out of the directory dir, so that a rollback can put the original
-// file or directory back in its place.
-//
-// A file is simply unlinked. A subdirectory is moved into the directory kept instead, because it may still be
-// needed: if it got here by an unsynced rename, the rollback has to move it back to its old name. Both dir and
-// kept are file descriptors.
-func moveAside(dir int, name string, kept int) error {
-	var stat unix.Stat_t
-	if err := unix.Fstatat(dir, name, &stat, unix.AT_SYMLINK_NOFOLLOW); err != nil {
-		return ignore(err, unix.ENOENT)
-	}
-	if stat.Mode&unix.S_IFMT == unix.S_IFDIR {
-		return unix.Renameat(dir, name, kept, inodeName(stat.Ino))
-	}
-	return unix.Unlinkat(dir, name, 0)
-}
-
-func openDir(path string) (int, error) {
-	fd, err := unix.Open(path, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	file, err := openAsOwner(path, os.O_RDONLY)
 	if err != nil {
-		return 0, fmt.Errorf("open %s: %w", path, err)
+		return err
 	}
-	return fd, nil
+	w[inode] = writableDir{file, info.Mode()}
+	return file.Chmod(info.Mode() | 0o700)
 }
 
-func inodeName(inode uint64) string { return strconv.FormatUint(inode, 10) }
+// fd returns -1 for a directory that is not open.
+func (w writableDirs) fd(inode uint64) int { return int(w[inode].file.Fd()) }
 
-func ignore(err, harmless error) error {
-	if errors.Is(err, harmless) {
-		return nil
+func (w writableDirs) close() {
+	for _, dir := range w {
+		_ = dir.file.Chmod(dir.mode) // it has worked before
+		_ = dir.file.Close()
 	}
-	return err
 }

@@ -85,7 +85,7 @@ func (d *Disk) writeSynced(path string) (r cluster.DiskTest) {
 }
 
 // Mark writes a probe file, and syncs only its first half. Call it before a power cut. Afterwards,
-// [Disk.Damage] uses the file to check that the cut worked: the first half must be intact, and some of the
+// [Disk.Damage] uses the file to check that the cut worked: the first half must be intact, and the
 // second half must be gone.
 func (d *Disk) Mark() error {
 	path := d.servedPath(probeDir, "mark")
@@ -96,12 +96,8 @@ func (d *Disk) Mark() error {
 	if err != nil {
 		return err
 	}
-	inode, _, err := inodeOf(d.path(liveDir, probeDir, "mark"))
-	if err != nil {
-		return errors.Join(err, unix.Close(fd))
-	}
 	d.mu.Lock()
-	d.markInode = inode
+	d.markInode = fileAt(d.path(liveDir, probeDir, "mark")).inode
 	d.mu.Unlock()
 	if d.direct {
 		err = d.awaitCall(&Call{Kind: cluster.CallWrite, Path: path, Offset: -1, Bytes: int64(len(probeBytes))})
@@ -151,7 +147,7 @@ var pidOrLock = regexp.MustCompile(`(?i)(^|[._-])(pid|lock|lck)(file)?$`)
 func (d *Disk) recordWrite(path, name string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if strings.HasPrefix(path, d.path(liveDir, dataDir)) && (d.written[name] > 0 || !pidOrLock.MatchString(name)) {
+	if strings.HasPrefix(path, d.backingData) && (d.written[name] > 0 || !pidOrLock.MatchString(name)) {
 		d.writes++
 		d.written[name] = d.writes
 	}

@@ -3,184 +3,203 @@
 package faultfs
 
 import (
-	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
+	"strconv"
 	"syscall"
 )
 
-// entryUndoLog holds what is needed to roll directories back to their last sync. For example, if "a" was
-// inode 7 at the last sync and has since been deleted, the log records "a" → 7.
-type entryUndoLog struct {
-	dirs map[uint64]map[string]syncedEntry // by the directory's inode, then by name
-	refs map[uint64]int                    // number of records that refer to each inode
-	kept string                            // directory for deleted files that a power cut would bring back
-}
+// The undo log of names is bounded in its length, and in the size of the deleted files that it keeps. Beyond that, its
+// oldest changes count as synced, as they do when a journal fills up.
+const (
+	maxNameChanges = 4096
+	maxKeptBytes   = 256 << 20
+)
 
-// syncedEntry records what one name referred to when its directory was last synced.
-type syncedEntry struct {
-	inode uint64 // 0 if the name did not exist
-	isDir bool
-	// renamePeers lists the directory entries at the other end of any rename to or from this name. A rename is
-	// atomic, so its old name and its new name must become durable together.
-	renamePeers []entryKey
-}
-
-// entryKey identifies a directory entry by the inode of its directory and by its name.
+// entryKey identifies a directory entry by the inode of its directory and by its name. The zero value is no entry.
 type entryKey struct {
 	dir  uint64
 	name string
 }
 
-// inodeOf returns the inode at path, or 0 if path does not exist.
-func inodeOf(path string) (inode uint64, isDir bool, err error) {
-	info, err := os.Lstat(path)
-	if os.IsNotExist(err) {
-		return 0, false, nil
-	}
-	if err != nil {
-		return 0, false, err
-	}
-	return info.Sys().(*syscall.Stat_t).Ino, info.IsDir(), nil
+// entryAt returns the directory entry of path. If the directory is missing, a call on path fails anyway.
+func entryAt(path string) entryKey {
+	return entryKey{fileAt(filepath.Dir(path)).inode, filepath.Base(path)}
 }
 
-// save records which inode a directory entry refers to, so that a simulated power cut can undo later changes to
-// the entry. Call it before each change. "at" is the entry's key, and path is its file path. A power cut goes
-// back to the last sync, so only the first call after a sync records an inode.
+// nameChange is one unsynced call that changed directory entries. It survives a power cut whole or not at all.
 //
-// "others" lists entries that must become durable together with this one. For example, renaming a to b takes two calls:
-//
-//	save(a, pathOfA, b)
-//	save(b, pathOfB, a)
-func (l *entryUndoLog) save(at entryKey, path string, others ...entryKey) error {
-	if e, noted := l.dirs[at.dir][at.name]; noted {
-		e.renamePeers = append(e.renamePeers, others...)
-		l.dirs[at.dir][at.name] = e
+// The entry "to" referred to replaced, and now refers to placed. So a creation has nothing replaced, and a removal has
+// nothing placed. Only a rename has "from".
+type nameChange struct {
+	seq              uint64 // see Disk.seq
+	from, to         entryKey
+	placed, replaced fileState
+	exchanges        bool   // the replaced file has moved to "from"
+	kept             string // otherwise it lives on at this path, in keptDir
+	path             string // of "to", at the time of the call
+}
+
+func (c *nameChange) renames() bool { return c.from != entryKey{} }
+
+func (c *nameChange) movesDir() bool { return c.renames() && (c.placed.isDir || c.replaced.isDir) }
+
+// nameLog is the undo log of all directories.
+type nameLog struct {
+	changes   []*nameChange   // oldest first
+	keptBytes int64           // the sizes of their replaced files
+	begun     *nameChange     // its call is under way
+	durable   map[uint64]bool // a cache of the inodes for which a sync has nothing to do here
+}
+
+// beforeCreate begins a change of names, as do beforeRemove and beforeRename. The caller then makes the call, and
+// afterwards calls afterNameChange, even if the call has failed.
+func (d *Disk) beforeCreate(path string) {
+	if !fileAt(path).exists() {
+		d.beginNameChange(path)
+	}
+}
+
+// beforeRemove reports whether it has removed path itself, which it does for a directory.
+func (d *Disk) beforeRemove(path string) (gone bool, err error) {
+	c := d.beginNameChange(path)
+	return c.replaced.isDir, d.keepReplaced(c)
+}
+
+func (d *Disk) beforeRename(from, to string, replaces bool) error {
+	c := d.beginNameChange(to)
+	c.from = entryAt(from)
+	c.exchanges = !replaces && c.replaced.exists() // or else the call fails
+	moved := fileAt(from)
+	if !replaces || moved.inode == c.replaced.inode || moved.isDir != c.replaced.isDir {
+		return nil // no file will lose its name
+	}
+	return d.keepReplaced(c)
+}
+
+func (d *Disk) beginNameChange(path string) *nameChange {
+	d.seq++
+	d.names.begun = &nameChange{seq: d.seq, to: entryAt(path), replaced: fileAt(path), path: path}
+	return d.names.begun
+}
+
+// keepReplaced keeps the file that c is about to delete, so that a power cut can bring it back. It makes a hard link.
+// A directory cannot be linked, so it is moved instead.
+func (d *Disk) keepReplaced(c *nameChange) error {
+	if !c.replaced.exists() {
 		return nil
 	}
-	inode, isDir, err := inodeOf(path)
-	if err != nil {
+	keep := os.Link
+	if c.replaced.isDir {
+		inside, err := os.ReadDir(c.path)
+		if err != nil {
+			return err
+		}
+		if len(inside) > 0 {
+			return syscall.ENOTEMPTY
+		}
+		keep = os.Rename
+	}
+	kept := d.path(keptDir, strconv.FormatUint(c.seq, 10))
+	if err := keep(c.path, kept); err != nil {
 		return err
 	}
-	if l.dirs[at.dir] == nil {
-		l.dirs[at.dir] = map[string]syncedEntry{}
-	}
-	l.dirs[at.dir][at.name] = syncedEntry{inode, isDir, others}
-	if inode != 0 {
-		l.refs[inode]++
-	}
+	c.kept = kept
 	return nil
 }
 
-// preserve is called just before a file or an empty directory is deleted. A simulated power cut may have to undo
-// the deletion. So if the undo log refers to the inode, preserve keeps that inode alive in the directory l.kept.
+// afterNameChange logs the change that has begun, if there is one and its call has had an effect.
+func (d *Disk) afterNameChange() {
+	l := &d.names
+	c := l.begun
+	if c == nil {
+		return
+	}
+	l.begun = nil
+	c.placed = fileAt(c.path)
+	switch {
+	case c.placed.inode == c.replaced.inode:
+		d.discardKept(c)
+		return
+	case c.renames() && !c.placed.exists():
+		_ = os.Rename(c.kept, c.path) // the rename has failed, and this is the directory that keepReplaced has moved
+		return
+	case !c.renames() && (c.placed.isDir || c.placed.links == 1):
+		delete(d.contents, c.placed.inode) // a deleted file may have had the same number
+	}
+	l.changes = append(l.changes, c)
+	l.keptBytes += c.replaced.size
+	l.durable = nil
+	for len(l.changes) > maxNameChanges || l.keptBytes > maxKeptBytes {
+		d.commitName(l.changes[0])
+		l.changes = l.changes[1:]
+	}
+}
+
+// commitName releases what was kept for a change that leaves the log.
+func (d *Disk) commitName(c *nameChange) {
+	d.names.keptBytes -= c.replaced.size
+	d.discardKept(c)
+}
+
+func (d *Disk) discardKept(c *nameChange) {
+	if c.kept == "" {
+		return
+	}
+	if fileAt(c.kept).links == 1 {
+		delete(d.contents, c.replaced.inode)
+	}
+	_ = os.Remove(c.kept) // a leftover is harmless
+}
+
+// commitNames makes the chosen changes durable, together with the earlier changes that they depend on.
 //
-// For a file, it makes a hard link. A directory cannot be linked, so it is moved instead. The result gone is
-// then true, and the caller has nothing left to delete.
-func (l *entryUndoLog) preserve(path string) (gone bool, err error) {
-	inode, isDir, err := inodeOf(path)
-	if err != nil || l.refs[inode] == 0 {
-		return false, err
-	}
-	kept := l.keptPath(inode)
-	if !isDir {
-		if err := os.Link(path, kept); err != nil && !os.IsExist(err) {
-			return false, err
-		}
-		return false, nil
-	}
-	inside, err := os.ReadDir(path)
-	if err != nil {
-		return false, err
-	}
-	if len(inside) > 0 {
-		return false, syscall.ENOTEMPTY
-	}
-	return true, os.Rename(path, kept)
-}
-
-func (l *entryUndoLog) keptPath(inode uint64) string {
-	return filepath.Join(l.kept, inodeName(inode))
-}
-
-// empty reports whether all directory entries are durable.
-func (l *entryUndoLog) empty() bool {
-	for _, entries := range l.dirs {
-		if len(entries) > 0 {
-			return false
+// Say that a program makes the directory "old", renames "log" to "old/log", creates a new "log" and syncs it. The
+// creation needs the rename, which freed the name. The rename needs "old", or the first log would have no name left.
+func (d *Disk) commitNames(chosen func(*nameChange) bool) {
+	l := &d.names
+	var needed prerequisites
+	for i, c := range slices.Backward(l.changes) {
+		if chosen(c) || needed.include(c) {
+			needed.addThoseOf(c)
+			d.commitName(c)
+			l.changes[i] = nil
 		}
 	}
-	return true
+	l.changes = slices.DeleteFunc(l.changes, func(c *nameChange) bool { return c == nil })
 }
 
-// sync marks the directory's current entries as durable, so that they survive a power cut.
-func (l *entryUndoLog) sync(dir uint64) {
-	for name := range l.dirs[dir] {
-		l.syncName(entryKey{dir, name})
-	}
-	delete(l.dirs, dir)
+// prerequisites describes the earlier changes that a set of changes depends on.
+type prerequisites struct {
+	entries  map[entryKey]bool // changes of these entries
+	files    map[uint64]bool   // changes of any name of these files and directories
+	emptied  map[uint64]bool   // changes within these directories
+	dirMoves bool              // all renames of directories, which could otherwise form a cycle
 }
 
-// syncName marks one directory entry as durable. If the entry was the source or the target of a rename, the
-// other entry of that rename becomes durable too, because a rename is atomic.
-func (l *entryUndoLog) syncName(at entryKey) {
-	e, noted := l.dirs[at.dir][at.name]
-	if !noted {
-		return
+func (p *prerequisites) addThoseOf(c *nameChange) {
+	if p.entries == nil {
+		*p = prerequisites{entries: map[entryKey]bool{}, files: map[uint64]bool{}, emptied: map[uint64]bool{}}
 	}
-	delete(l.dirs[at.dir], at.name)
-	l.release(e)
-	for _, other := range e.renamePeers {
-		l.syncName(other)
+	p.entries[c.to] = true
+	if c.renames() {
+		p.entries[c.from] = true
 	}
-}
-
-// release decrements the reference count of e's inode. Call it when discarding the undo record e.
-//
-// When the count reaches zero, no power cut can bring the file back, so its saved copy (if any) is deleted.
-func (l *entryUndoLog) release(e syncedEntry) {
-	if e.inode == 0 {
-		return
-	}
-	l.refs[e.inode]--
-	if l.refs[e.inode] > 0 {
-		return
-	}
-	delete(l.refs, e.inode)
-	if e.isDir {
-		if _, err := os.Lstat(l.keptPath(e.inode)); err == nil {
-			l.sync(e.inode) // the deleted directory's former entries cannot come back either
+	for _, inode := range []uint64{c.placed.inode, c.replaced.inode, c.from.dir, c.to.dir} {
+		if inode != 0 {
+			p.files[inode] = true
 		}
 	}
-	_ = os.Remove(l.keptPath(e.inode)) // usually absent, because the inode still has another name
-}
-
-// pathsByInode walks the given directory trees, and maps the inode number of each file and directory to one
-// of its paths.
-func pathsByInode(dirs ...string) (map[uint64]string, error) {
-	all := map[uint64]string{}
-	for _, dir := range dirs {
-		err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
-			if err != nil {
-				return err
-			}
-			info, err := e.Info()
-			if err == nil {
-				all[info.Sys().(*syscall.Stat_t).Ino] = path
-			}
-			return err
-		})
-		if err != nil {
-			return nil, err
-		}
+	if c.replaced.isDir && !c.exchanges {
+		p.emptied[c.replaced.inode] = true
 	}
-	return all, nil
+	p.dirMoves = p.dirMoves || c.movesDir()
 }
 
-// inPathOrder returns the inodes of a result of pathsByInode, sorted by their paths.
-func inPathOrder(where map[uint64]string) []uint64 {
-	return slices.SortedFunc(maps.Keys(where), func(a, b uint64) int { return strings.Compare(where[a], where[b]) })
+func (p *prerequisites) include(c *nameChange) bool {
+	return p.entries[c.from] || p.entries[c.to] ||
+		p.files[c.placed.inode] || p.files[c.replaced.inode] ||
+		p.emptied[c.from.dir] || p.emptied[c.to.dir] ||
+		p.dirMoves && c.movesDir()
 }

@@ -65,12 +65,16 @@ type Port struct {
 
 	LogFull     bool // the host has logged LogMiB
 	Calling     bool // the last message of Out waits for a Reply
-	TrackedDisk bool // changes to files are calls
+	TrackedDisk bool // the host has a faulty disk
 	Stuck       bool // the watchdog has fired; the log from StuckAt on is the stack
 	StuckAt     int  // an offset in Out
 	StuckAfter  int  // the watchdog fires after so many seconds of CPU time in 0.1 virtual seconds
 	YieldOneIn  uint64
 	Hostname    [64]byte
+
+	HealthyDisk  bool   // it has no fault and no crash point
+	NamesVersion uint64 // positive; it changes when a file on the disk may have lost its name
+	StaleTimes   bool   // another process of the host has sent Modified
 
 	In, Out Queue
 	Stacks  [8 << 20]byte
@@ -139,17 +143,29 @@ const (
 
 // Calls that come before a change to a file. The data is a path, or for a rename two, each ending in a zero byte.
 //
-// If the reply has a ticket, the disk is busy: the process waits, and repeats the call with Ticket set. Otherwise it
-// makes the real system call, unless the reply has an errno or the result 1, which means that the work is done.
+// The process numbers them with Ticket. If the reply has a ticket too, the disk is busy: the process waits for as long
+// as the result says, and repeats the call. Otherwise it makes the real system call, unless the reply has an errno.
 const (
 	DiskOpen Op = 48 + iota // Args: the flags
 	DiskCreate
-	DiskRemove
+	DiskRemove   // Args: the flags; the result is 1 if the work is done
 	DiskRename   // Args: the flags
 	DiskTruncate // Args: the size
-	DiskWrite    // Args: the offset, or -1 for the end, and the length
-	DiskSync
-	DiskSyncMapping // Args: an address in the mapping
+	DiskAllocate // Args: the offset, the length and the mode
+	DiskWrite    // Args: the offset and the length; the result is how much the disk takes
+	DiskSync     // ends the DiskBeginSync with the same Ticket; it need not be a call if Port.HealthyDisk is set
+)
+
+// Other messages about the disk. Only the first is a call.
+const (
+	// DiskIdentify comes before any other message about a descriptor, and again when Port.NamesVersion has changed. The
+	// result is 1 if the file is on the disk.
+	DiskIdentify Op = DiskSync + 1 + iota
+	// DiskWritten may replace DiskWrite if Port.HealthyDisk is set. Its third argument is the file's old size, and its
+	// data is the overwritten bytes.
+	DiskWritten
+	DiskStored    // like DiskWritten, for a page of a mapping, and on any disk
+	DiskBeginSync // Args: the offset, the length or 0 for all, and 1 for an fdatasync
 	DiskSyncAll
 )
 
@@ -165,6 +181,11 @@ func JoinAddress(address, rest []byte) []byte {
 func SplitAddress(data []byte) (address, rest []byte) {
 	end := 1 + int(data[0])
 	return data[1:end], data[end:]
+}
+
+// IsOnFiles reports whether op concerns only the host's files, so that no other process will react to it.
+func (op Op) IsOnFiles() bool {
+	return op == Modified || op == ModifiedAt || DiskOpen <= op && op <= DiskSyncAll
 }
 
 // Message is the header of a message. Its data follows it in the queue.

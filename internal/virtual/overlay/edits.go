@@ -109,6 +109,10 @@ var changes = []change{
 		{"runtime/signal_unix.go", "\tif sig == _SIGTRAP && testSigtrap != nil",
 			"\tif sig == _SIGVTALRM && (SimWatchdog == nil || !SimWatchdog()) {\n\t\treturn\n\t}\n@"},
 	}},
+	{"mappings", "A store through a mapping makes no system call, so only a page fault can show it.", []edit{
+		{"runtime/signal_unix.go", "\tdelayedSignal := *cgo_yield",
+			"\tif sig == _SIGSEGV && c.sigcode() == _SEGV_ACCERR && SimFault != nil && SimFault(c.fault()) {\n\t\treturn\n\t}\n@"},
+	}},
 	{"children", "A child process would live outside the world.", []edit{
 		{"syscall/exec_unix.go", "func forkExec(argv0 string, argv []string, attr *ProcAttr) (pid int, err error) {\n",
 			"@\tif simIsNode {\n\t\treturn 0, simRefuse(\"a child process\")\n\t}\n"},

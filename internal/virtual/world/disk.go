@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 
+	"golang.org/x/sys/unix"
+
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/faultfs"
 	"senkei/internal/virtual/abi"
@@ -19,15 +21,17 @@ import (
 // disk translates the system calls of a host's processes into calls of a faultfs.Disk, which has the rules.
 type disk struct {
 	*faultfs.Disk
-	blocked  map[int32]*faultfs.Call // by ticket
-	tickets  int32
-	creating string // the path that the process that has the turn is about to create
+	namesVersion uint64 // see abi.Port
+}
+
+// diskClient is the disk's state for one process.
+type diskClient struct {
+	files   map[int32]faultfs.Call  // by descriptor: a call on its file, with no Kind yet
+	pending map[int32]*faultfs.Call // by ticket: blocked calls, and syncs that have begun
 }
 
 // UseFaultyDisk gives the host a disk that can lose power, and have all other faults of a real node's disk. It must
-// come before the host has files or processes, and it changes [Host.Dir]. Each change to a file then costs a hand-over.
-//
-// Stores through a writable mapping are not seen, so a power cut undoes them only with the file's unsynced growth.
+// come before the host has files or processes, and it changes [Host.Dir].
 func (h *Host) UseFaultyDisk() (*faultfs.Disk, error) {
 	parent, err := filepath.EvalSymlinks(filepath.Dir(h.dir))
 	if err == nil {
@@ -40,93 +44,154 @@ func (h *Host) UseFaultyDisk() (*faultfs.Disk, error) {
 	if err != nil {
 		return nil, fmt.Errorf("disk of %s: %w", h.name, err)
 	}
-	h.disk, h.dir = &disk{Disk: d, blocked: map[int32]*faultfs.Call{}}, d.Data()
+	h.disk, h.dir = &disk{Disk: d, namesVersion: 1}, d.Data()
 	return d, nil
 }
 
-// finishCall runs when a process hands back, by when it has made the call that it last asked for.
-func (d *disk) finishCall() {
-	if d.creating != "" {
-		d.Created(d.creating)
-		d.creating = ""
+// publishDisk puts the disk's state into the port. Faults begin and end only while the driver has the turn.
+func (p *Process) publishDisk() {
+	if d := p.host.disk; d != nil {
+		p.port.HealthyDisk = d.Healthy()
+		p.port.NamesVersion = d.namesVersion
 	}
 }
 
+func (p *Process) setModified(file, wall int64) {
+	p.host.modified[file] = wall
+	for _, other := range p.host.world.processes {
+		if other.host == p.host && other != p {
+			other.port.StaleTimes = true
+		}
+	}
+}
+
+func (p *Process) modifiedAt(file int64) int64 {
+	if wall, known := p.host.modified[file]; known {
+		return wall
+	}
+	return p.port.Epoch
+}
+
+// handle handles a message about the disk. The process may have closed or changed the file since a message that is no
+// call. But no name has changed, because that takes a call.
 func (d *disk) handle(p *Process, m abi.Message, data []byte) reply {
-	c := d.blocked[m.Ticket]
-	delete(d.blocked, m.Ticket)
-	if c == nil {
-		c = d.describe(p, m, data)
-	} else if current := d.describe(p, m, data); current == nil || current.Kind != c.Kind {
-		c = current // another goroutine has changed the file meanwhile
-	} else {
-		c.Path, c.NewPath, c.Unlinked = current.Path, current.NewPath, current.Unlinked
+	if p.disk.files == nil {
+		p.disk = diskClient{files: map[int32]faultfs.Call{}, pending: map[int32]*faultfs.Call{}}
 	}
-	if c == nil {
+	switch m.Op {
+	case abi.DiskIdentify:
+		p.disk.files[m.FD] = p.openFile(m.FD)
+		if d.Holds(p.disk.files[m.FD].Path) {
+			return reply{result: 1}
+		}
+	case abi.DiskWritten, abi.DiskStored:
+		c := p.describe(m, nil)
+		d.Admit(&c, p.now) // it only counts the call
+		d.RecordWritten(&c, m.Args[2], data)
+	case abi.DiskBeginSync:
+		c := p.describe(m, nil)
+		p.disk.pending[m.Ticket] = &c
+		p.checkDisk(d.BeginSync(&c))
+	case abi.DiskSync:
+		return d.attempt(p, m.Ticket, p.disk.pending[m.Ticket])
+	case abi.DiskSyncAll:
+		d.SyncAll()
+	default:
+		return d.handleChange(p, m, data)
+	}
+	return reply{}
+}
+
+func (d *disk) handleChange(p *Process, m abi.Message, data []byte) reply {
+	blocked := p.disk.pending[m.Ticket]
+	delete(p.disk.pending, m.Ticket)
+	c := p.describe(m, data)
+	switch {
+	case c.Kind == cluster.CallRename && d.Holds(c.Path) != d.Holds(c.NewPath):
+		return reply{errno: syscall.EXDEV}
+	case !d.Holds(c.Path):
 		return reply{}
+	case opensUnnamedFile(m):
+		return reply{errno: syscall.EOPNOTSUPP} // as on FUSE
+	case blocked == nil || blocked.Kind != c.Kind:
+		return d.attempt(p, m.Ticket, &c)
 	}
+	// Another goroutine may have changed the file meanwhile.
+	blocked.Path, blocked.NewPath, blocked.Unlinked = c.Path, c.NewPath, c.Unlinked
+	blocked.Offset = c.Offset
+	return d.attempt(p, m.Ticket, blocked)
+}
+
+func opensUnnamedFile(m abi.Message) bool {
+	return m.Op == abi.DiskOpen && m.Args[0]&unix.O_TMPFILE == unix.O_TMPFILE
+}
+
+// attempt records c, unless the disk blocks or refuses it.
+func (d *disk) attempt(p *Process, ticket int32, c *faultfs.Call) reply {
 	wait, errno := d.Admit(c, p.now)
 	if wait > 0 {
-		d.tickets++
-		d.blocked[d.tickets] = c
-		return reply{result: int64(wait), ticket: d.tickets}
+		p.disk.pending[ticket] = c
+		return reply{result: int64(wait), ticket: ticket}
 	}
+	delete(p.disk.pending, ticket)
 	if errno != 0 {
 		return reply{errno: errno}
+	}
+	if c.Kind == cluster.CallRename || c.Kind == cluster.CallRemove {
+		d.namesVersion++
+		p.publishDisk()
 	}
 	done, err := d.Record(c)
 	switch {
 	case errors.Is(err, syscall.ENOTEMPTY):
 		return reply{errno: syscall.ENOTEMPTY}
 	case err != nil:
-		p.host.world.fail(fmt.Errorf("keep track of the disk of %s: %w", p.host.name, err))
+		p.checkDisk(err)
 	case done:
 		return reply{result: 1}
-	case c.Kind == cluster.CallCreate:
-		d.creating = c.Path
+	case c.Kind == cluster.CallWrite:
+		return reply{result: c.Bytes}
 	}
 	return reply{}
 }
 
-// describe returns the call that a message announces. It returns nil if the call will not change the disk, because it
-// concerns another file system or is bound to fail.
-func (d *disk) describe(p *Process, m abi.Message, data []byte) *faultfs.Call {
-	first, second, _ := strings.Cut(strings.TrimSuffix(string(data), "\x00"), "\x00")
-	var c faultfs.Call
+func (p *Process) checkDisk(err error) {
+	if err != nil {
+		p.host.world.fail(fmt.Errorf("keep track of the disk of %s: %w", p.host.name, err))
+	}
+}
+
+// describe returns the call that a message announces. The result has no Path if the call is bound to change nothing.
+func (p *Process) describe(m abi.Message, paths []byte) faultfs.Call {
+	first, second, _ := strings.Cut(strings.TrimSuffix(string(paths), "\x00"), "\x00")
+	c := p.disk.files[m.FD]
+	c.Offset, c.Bytes = m.Args[0], m.Args[1]
 	switch m.Op {
-	case abi.DiskSyncAll:
-		d.SyncAll()
-	case abi.DiskSync:
-		c = p.openFile(m.FD)
+	case abi.DiskBeginSync:
 		c.Kind = cluster.CallSync
-	case abi.DiskSyncMapping:
-		c = faultfs.Call{Kind: cluster.CallSync, Path: p.mappedFile(uint64(m.Args[0]))}
-	case abi.DiskWrite:
-		c = p.openFile(m.FD)
-		c.Kind, c.Offset, c.Bytes = cluster.CallWrite, m.Args[0], m.Args[1]
+		c.DataOnly = m.Args[2] == 1
+	case abi.DiskWrite, abi.DiskWritten, abi.DiskStored:
+		c.Kind = cluster.CallWrite
+		c.Mapped = m.Op == abi.DiskStored
+	case abi.DiskAllocate:
+		c.Kind = cluster.CallWrite
+		c.Allocates = true
+		c.Mode = uint32(m.Args[2])
 	case abi.DiskTruncate:
-		if first == "" {
-			c = p.openFile(m.FD)
-		} else {
-			c.Path = regularFile(p.resolve(first))
+		if first != "" {
+			c = faultfs.Call{Path: regularFile(p.resolve(first)), Offset: m.Args[0]}
 		}
-		c.Kind, c.Offset = cluster.CallTruncate, m.Args[0]
+		c.Kind = cluster.CallTruncate
+	case abi.DiskRename:
+		c = describeEntryCall(m, p.resolve(first))
+		c.NewPath = p.resolve(second)
+		if c.NewPath == "" {
+			return faultfs.Call{}
+		}
 	default:
 		c = describeEntryCall(m, p.resolve(first))
-		if c.Kind == cluster.CallRename {
-			c.NewPath = p.resolve(second)
-		}
 	}
-	if c.Kind == cluster.CallRename && d.Holds(c.Path) != d.Holds(c.NewPath) {
-		// The file enters or leaves the disk, where real nodes would have to copy it. Treating everything as
-		// durable can hide a loss, but cannot invent one.
-		d.SyncAll()
-		return nil
-	}
-	if !d.Holds(c.Path) {
-		return nil
-	}
-	return &c
+	return c
 }
 
 // describeEntryCall describes a call on the directory entry at path. The result has no Path if it changes nothing.
@@ -136,7 +201,7 @@ func describeEntryCall(m abi.Message, path string) faultfs.Call {
 	info, err := os.Lstat(path)
 	exists := err == nil
 	switch {
-	case !exists && (m.Op == abi.DiskCreate || m.Op == abi.DiskOpen && flags&syscall.O_CREAT != 0):
+	case opensUnnamedFile(m), !exists && (m.Op == abi.DiskCreate || m.Op == abi.DiskOpen && flags&syscall.O_CREAT != 0):
 		return faultfs.Call{Kind: cluster.CallCreate, Path: path}
 	case exists && m.Op == abi.DiskOpen && flags&(syscall.O_TRUNC|syscall.O_EXCL) == syscall.O_TRUNC:
 		return faultfs.Call{Kind: cluster.CallTruncate, Path: regularFile(path)}
@@ -176,22 +241,13 @@ func (p *Process) procPath(name string) string { return "/proc/" + strconv.Itoa(
 // openFile returns a call on the file that the process has open as fd.
 func (p *Process) openFile(fd int32) faultfs.Call {
 	link := p.procPath("fd/" + strconv.Itoa(int(fd)))
-	path, _ := os.Readlink(link)
+	var stat syscall.Stat_t
+	path, err := os.Readlink(link)
+	if err != nil || syscall.Stat(link, &stat) != nil {
+		return faultfs.Call{}
+	}
 	if path, unlinked := strings.CutSuffix(path, " (deleted)"); unlinked {
-		return faultfs.Call{Path: path, Unlinked: link}
+		return faultfs.Call{Path: path, Inode: stat.Ino, Unlinked: link}
 	}
-	return faultfs.Call{Path: path}
-}
-
-// mappedFile returns the path of the file that the process has mapped at an address, or "".
-func (p *Process) mappedFile(address uint64) string {
-	mappings, _ := os.ReadFile(p.procPath("maps"))
-	for line := range strings.Lines(string(mappings)) {
-		var from, to uint64
-		_, _ = fmt.Sscanf(line, "%x-%x", &from, &to)
-		if start := strings.Index(line, "/"); from <= address && address < to && start >= 0 {
-			return regularFile(strings.TrimSpace(line[start:]))
-		}
-	}
-	return ""
+	return faultfs.Call{Path: path, Inode: stat.Ino}
 }

@@ -40,6 +40,7 @@ type Process struct {
 	mail    []letter      // waits for its next turn
 	mailDue time.Duration
 	sockets map[int32]*socket
+	disk    diskClient
 
 	paused  bool
 	stalled bool

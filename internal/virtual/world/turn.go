@@ -3,7 +3,6 @@
 package world
 
 import (
-	"cmp"
 	"slices"
 	"sync/atomic"
 	"syscall"
@@ -46,6 +45,7 @@ func (p *Process) post(l letter) {
 
 // prepare fills the port for a turn at the world's time.
 func (p *Process) prepare(horizon time.Duration) {
+	p.publishDisk()
 	port, clock := p.port, p.host.clock
 	p.now = max(p.now, p.host.world.now)
 	port.Now, port.Wall = max(port.Now, clock.monotonic(p.now)), clock.wall(p.now)
@@ -119,9 +119,6 @@ func transfer(trap uintptr, fd int) bool {
 // collect handles what the process has sent. It reports whether the process made a call, whose reply is now ready.
 func (p *Process) collect() (called bool) {
 	port, h := p.port, p.host
-	if h.disk != nil {
-		h.disk.finishCall()
-	}
 	var r reply
 	for offset := 0; offset < port.Out.Len; {
 		m, data, next := port.Out.Get(offset)
@@ -159,9 +156,9 @@ func (p *Process) handle(m abi.Message, data []byte, isCall bool) reply {
 	case m.Op == abi.Dumped:
 		p.dumped = m
 	case m.Op == abi.Modified:
-		p.host.modified[m.Args[0]] = m.Args[1]
+		p.setModified(m.Args[0], m.Args[1])
 	case m.Op == abi.ModifiedAt:
-		return reply{result: cmp.Or(p.host.modified[m.Args[0]], abi.Epoch)}
+		return reply{result: p.modifiedAt(m.Args[0])}
 	case m.Op == abi.Unsupported:
 		p.reportUnsupported(string(data))
 	case m.Op >= abi.DiskOpen:

@@ -32,6 +32,9 @@ var (
 	SimWatchdog func() bool  // is called for SIGVTALRM, and reports whether the process is stuck
 )
 
+// SimFault is called for SIGSEGV, and reports whether it has made the address writable.
+var SimFault func(address uintptr) bool
+
 // simStart runs on the main goroutine, before any other package is initialized.
 func simStart() {
 	debug.gcstoptheworld, debug.asyncpreemptoff = 2, 1

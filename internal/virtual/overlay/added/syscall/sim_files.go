@@ -16,13 +16,32 @@ import (
 
 // simFile marks the descriptors that need more than the kernel's help.
 type simFile struct {
-	random bool  // /dev/urandom
-	syncs  bool  // opened with O_SYNC or O_DSYNC
-	logs   bool  // /dev/stdout or /dev/stderr
-	inode  int64 // if it is open for writing; the coordinator keeps the times of modification
+	random bool     // /dev/urandom
+	logs   bool     // /dev/stdout or /dev/stderr
+	inode  int64    // if it is a regular file that is open for writing
+	flags  *uintptr // as the program gave them, if it opened a path; duplicates share them
+
+	hidden bool    // it is the simulation's own; see simOpenHidden
+	reader uintptr // a hidden descriptor that can read the file, or 0
+
+	onDisk       bool
+	namesVersion uint64 // Port.NamesVersion when onDisk was set
 }
 
 var simFiles = map[uintptr]simFile{}
+
+const (
+	simPathOnly = 0x200000 // O_PATH
+	simUnnamed  = 0x400000 // O_TMPFILE, without O_DIRECTORY
+	// simOwnFlags are the flags of a file that the kernel does not get as the program gave them.
+	simOwnFlags = O_SYNC | O_DIRECT | O_NONBLOCK
+)
+
+func (f simFile) has(flag uintptr) bool { return f.flags != nil && *f.flags&flag == flag }
+
+func (f simFile) writable() bool { return f.inode != 0 }
+
+func simIsLog(fd uintptr) bool { return fd == 1 || fd == 2 || simFiles[fd].logs }
 
 func (t *simTrap) open() (int, Errno) {
 	if simPort == nil {
@@ -41,10 +60,10 @@ func (t *simTrap) open() (int, Errno) {
 	if ofKernel && !stringslite.HasPrefix(path, "/proc/self/fd") {
 		return 0, ENOENT
 	}
-	t.args[2] = flags&^(O_SYNC|O_DIRECT) | O_NONBLOCK // it might be a FIFO
+	t.args[2] = flags&^simOwnFlags | O_NONBLOCK // it might be a FIFO
 	var fd int
 	var errno Errno
-	if flags&(O_CREAT|O_TRUNC) != 0 {
+	if flags&(O_CREAT|O_TRUNC|simUnnamed) != 0 {
 		fd, errno = t.change(abi.DiskOpen, t.path(0, 1), int64(flags), 0)
 	} else {
 		fd, errno = t.real()
@@ -54,32 +73,44 @@ func (t *simTrap) open() (int, Errno) {
 	}
 	file := simFile{
 		random: path == "/dev/urandom" || path == "/dev/random", logs: path == "/dev/stdout" || path == "/dev/stderr",
-		syncs: flags&O_DSYNC != 0,
+		flags: &flags,
 	}
 	if flags&(O_WRONLY|O_RDWR|O_CREAT) != 0 {
-		var stat Stat_t
-		linux.Syscall6(SYS_FSTAT, uintptr(fd), uintptr(unsafe.Pointer(&stat)), 0, 0, 0, 0)
-		if file.inode = int64(stat.Ino); stat.Size == 0 {
-			file.touch()
+		stat, _ := simStatOf(uintptr(fd))
+		regular := stat.Mode&S_IFMT == S_IFREG
+		if regular && flags&(O_WRONLY|O_RDWR) != 0 {
+			file.inode = int64(stat.Ino)
+		}
+		if regular && stat.Size == 0 && flags&(O_CREAT|O_TRUNC|simUnnamed) != 0 {
+			simTouch(int64(stat.Ino))
 		}
 	}
 	simFiles[uintptr(fd)] = file
 	return fd, 0
 }
 
-func (f simFile) touch() {
-	if f.inode != 0 {
-		simPost(abi.Message{Op: abi.Modified, Args: [3]int64{f.inode, simPort.Now + simPort.Wall}}, nil)
+// simOpenHidden opens the file of fd once more. The program can neither close nor replace the new descriptor.
+func simOpenHidden(fd, flags uintptr) (uintptr, Errno) {
+	path := []byte("/proc/self/fd/" + strconv.Itoa(int(fd)) + "\x00")
+	hidden, _, errno := linux.Syscall6(SYS_OPENAT, 0, uintptr(unsafe.Pointer(&path[0])), flags|O_CLOEXEC, 0, 0, 0)
+	if errno == 0 {
+		simFiles[hidden] = simFile{hidden: true}
+	}
+	return hidden, Errno(errno)
+}
+
+// simCloseHidden does nothing unless fd is hidden.
+func simCloseHidden(fd uintptr) {
+	if simFiles[fd].hidden {
+		delete(simFiles, fd)
+		linux.Syscall6(SYS_CLOSE, fd, 0, 0, 0, 0, 0)
 	}
 }
 
 func (t *simTrap) runOnFiles() (int, Errno) {
 	switch t.number {
-	case SYS_READ:
-		if simFiles[t.args[0]].random {
-			return simFillRandom(t.bytes(1)), 0
-		}
-		return simRefuseToWait(t.real())
+	case SYS_READ, SYS_PREAD64, SYS_READV, SYS_PREADV:
+		return simRefuseToWait(t.read())
 	case SYS_FLOCK:
 		waits := t.args[1]&LOCK_NB == 0
 		t.args[1] |= LOCK_NB
@@ -87,21 +118,10 @@ func (t *simTrap) runOnFiles() (int, Errno) {
 	case SYS_DUP, SYS_DUP2, SYS_DUP3:
 		return t.duplicate()
 	case SYS_FCNTL:
-		if t.args[1] == F_DUPFD || t.args[1] == F_DUPFD_CLOEXEC {
-			return t.duplicate()
-		}
-		const setDescriptionLockAndWait = 38 // F_OFD_SETLKW
-		waits := t.args[1] == F_SETLKW || t.args[1] == setDescriptionLockAndWait
-		if waits {
-			t.args[1]-- // the command that does not wait
-		} else if t.args[1] == F_SETFL {
-			t.args[2] |= O_NONBLOCK // see SYS_PIPE2
-		}
-		return t.lock(waits)
+		return t.controlFile()
 	case SYS_CLOSE:
-		delete(simFiles, t.args[0])
-		return t.real()
-	case SYS_WRITE, SYS_PWRITE64:
+		return t.closeFile()
+	case SYS_WRITE, SYS_PWRITE64, SYS_WRITEV, SYS_PWRITEV:
 		return simRefuseToWait(t.write())
 	case SYS_FSTAT, SYS_STAT, SYS_LSTAT:
 		return t.stat(1)
@@ -118,19 +138,27 @@ func (t *simTrap) runOnFiles() (int, Errno) {
 	case sysStatx, sysOpenat2:
 		return 0, ENOSYS
 	case SYS_FSYNC, SYS_FDATASYNC:
-		return 0, t.sync(abi.DiskSync)
-	case SYS_MSYNC:
-		return 0, t.sync(abi.DiskSyncMapping)
+		return 0, t.syncFile()
 	case SYS_SYNC, sysSyncfs:
-		return 0, t.sync(abi.DiskSyncAll)
+		return 0, t.syncAll()
+	case SYS_MMAP:
+		return t.mapMemory()
+	case SYS_MUNMAP:
+		return t.unmapMemory()
+	case SYS_MREMAP:
+		return t.remapMemory()
+	case SYS_MPROTECT:
+		return t.protectMemory()
+	case SYS_MSYNC:
+		return 0, t.syncMemory()
 	case SYS_FALLOCATE:
 		return t.allocate()
-	case SYS_FTRUNCATE:
-		return t.change(abi.DiskTruncate, "", int64(t.args[1]), 0)
-	case SYS_TRUNCATE:
-		return t.change(abi.DiskTruncate, t.path(-1, 0), int64(t.args[1]), 0)
+	case SYS_FTRUNCATE, SYS_TRUNCATE:
+		return t.truncate()
+	case SYS_UTIMENSAT:
+		return t.setTimes()
 	case SYS_MKDIRAT, SYS_MKNODAT:
-		return t.change(abi.DiskCreate, t.path(0, 1), 0, 0)
+		return t.makeNode()
 	case SYS_SYMLINKAT:
 		return t.change(abi.DiskCreate, t.path(1, 2), 0, 0)
 	case SYS_LINKAT:
@@ -145,12 +173,53 @@ func (t *simTrap) runOnFiles() (int, Errno) {
 	return t.refuse()
 }
 
+func (t *simTrap) closeFile() (int, Errno) {
+	file := simFiles[t.args[0]]
+	if file.hidden {
+		return 0, EBADF
+	}
+	simCloseHidden(file.reader)
+	delete(simFiles, t.args[0])
+	return t.real()
+}
+
 func (t *simTrap) duplicate() (int, Errno) {
+	old := t.args[0]
+	if replaces := t.number == SYS_DUP2 || t.number == SYS_DUP3; replaces && simFiles[t.args[1]].hidden {
+		return 0, simRefuse("replacing a descriptor that the program has not opened")
+	}
 	fd, errno := t.real()
-	if errno == 0 {
-		simFiles[uintptr(fd)] = simFiles[t.args[0]]
+	if errno == 0 && uintptr(fd) != old {
+		simCloseHidden(simFiles[uintptr(fd)].reader)
+		file := simFiles[old]
+		simFiles[uintptr(fd)] = simFile{random: file.random, logs: simIsLog(old), inode: file.inode, flags: file.flags}
 	}
 	return fd, errno
+}
+
+// controlFile is fcntl.
+func (t *simTrap) controlFile() (int, Errno) {
+	const setDescriptionLockAndWait = 38 // F_OFD_SETLKW
+	flags := simFiles[t.args[0]].flags
+	switch t.args[1] {
+	case F_DUPFD, F_DUPFD_CLOEXEC:
+		return t.duplicate()
+	case F_SETLKW, setDescriptionLockAndWait:
+		t.args[1]-- // the command that does not wait
+		return t.lock(true)
+	case F_SETFL:
+		const settable = O_APPEND | O_DIRECT | O_NONBLOCK
+		if flags != nil {
+			*flags = *flags&^settable | t.args[2]&settable
+		}
+		t.args[2] = t.args[2]&^simOwnFlags | O_NONBLOCK // see open
+	case F_GETFL:
+		if flags != nil {
+			ofKernel, errno := t.real()
+			return ofKernel&^simOwnFlags | int(*flags&simOwnFlags), errno
+		}
+	}
+	return t.real()
 }
 
 func simRefuseToWait(n int, errno Errno) (int, Errno) {
@@ -170,24 +239,6 @@ func (t *simTrap) lock(waits bool) (int, Errno) {
 	}
 }
 
-// allocate only extends a file. Reserving the space as well would be slow, and make no difference.
-func (t *simTrap) allocate() (int, Errno) {
-	const keepSize = 1
-	fd, mode, offset, size := int(t.args[0]), t.args[1], int64(t.args[2]), int64(t.args[3])
-	if mode&^keepSize != 0 {
-		return t.change(abi.DiskWrite, "", offset, size)
-	}
-	var stat Stat_t
-	if _, errno := t.askDisk(abi.DiskWrite, "", -1, size); errno != 0 {
-		return 0, errno
-	}
-	if mode == keepSize || Fstat(fd, &stat) == nil && stat.Size >= offset+size {
-		return 0, 0
-	}
-	t.number, t.args[1] = SYS_FTRUNCATE, uintptr(offset+size)
-	return t.real()
-}
-
 // path joins the arguments dir, a descriptor, and name to an absolute path that ends in a zero byte.
 func (t *simTrap) path(dir, name int) string {
 	path := t.text(name) + "\x00"
@@ -198,77 +249,4 @@ func (t *simTrap) path(dir, name int) string {
 		return "/proc/self/cwd/" + path
 	}
 	return "/proc/self/fd/" + strconv.Itoa(int(t.args[dir])) + "/" + path
-}
-
-func (t *simTrap) stat(i int) (int, Errno) {
-	_, errno := t.real()
-	if errno != 0 {
-		return 0, errno
-	}
-	stat := (*Stat_t)(t.pointer(i))
-	stat.Mtim = NsecToTimespec(abi.Epoch)
-	switch stat.Mode & S_IFMT {
-	case S_IFDIR:
-		stat.Size = 4096
-	case S_IFREG:
-		reply, _ := simCall(abi.Message{Op: abi.ModifiedAt, Args: [3]int64{int64(stat.Ino)}}, nil)
-		stat.Mtim = NsecToTimespec(reply.Args[0])
-	}
-	stat.Atim, stat.Ctim = stat.Mtim, stat.Mtim
-	stat.Blksize, stat.Blocks = 4096, (stat.Size+511)/512
-	return 0, 0
-}
-
-func (t *simTrap) write() (int, Errno) {
-	fd, size, offset := t.args[0], int64(t.args[2]), int64(t.args[3])
-	if fd == 1 || fd == 2 || simFiles[fd].logs {
-		simLog(t.bytes(1))
-		return int(size), 0
-	}
-	if simPort.TrackedDisk && t.number == SYS_WRITE {
-		position, _, _ := linux.Syscall6(SYS_LSEEK, fd, 0, 1, 0, 0, 0)
-		offset = int64(position)
-		if flags, _, _ := linux.Syscall6(SYS_FCNTL, fd, F_GETFL, 0, 0, 0, 0); flags&O_APPEND != 0 {
-			offset = -1
-		}
-	}
-	n, errno := t.change(abi.DiskWrite, "", offset, size)
-	if errno != 0 {
-		return n, errno
-	}
-	simFiles[fd].touch()
-	if simFiles[fd].syncs {
-		errno = t.sync(abi.DiskSync)
-	}
-	return n, errno
-}
-
-// sync takes between 0.1 and 0.5 ms, during which other goroutines run.
-func (t *simTrap) sync(op abi.Op) Errno {
-	runtime.SimSleep(100e3 + int64(runtime.SimRand()%400e3))
-	_, errno := t.askDisk(op, "", int64(t.args[0]), 0)
-	return errno
-}
-
-// change makes a call that changes a file, if the disk lets it.
-func (t *simTrap) change(op abi.Op, paths string, arg0, arg1 int64) (int, Errno) {
-	if done, errno := t.askDisk(op, paths, arg0, arg1); done || errno != 0 {
-		return 0, errno
-	}
-	return t.real()
-}
-
-func (t *simTrap) askDisk(op abi.Op, paths string, arg0, arg1 int64) (done bool, errno Errno) {
-	if !simPort.TrackedDisk {
-		return false, 0
-	}
-	m := abi.Message{Op: op, FD: int32(t.args[0]), Args: [3]int64{arg0, arg1}}
-	for {
-		reply, _ := simCall(m, unsafe.Slice(unsafe.StringData(paths), len(paths)))
-		if reply.Ticket == 0 {
-			return reply.Args[0] == 1, Errno(reply.Args[1])
-		}
-		m.Ticket = reply.Ticket
-		runtime.SimSleep(reply.Args[0])
-	}
 }

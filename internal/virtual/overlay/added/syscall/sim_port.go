@@ -111,7 +111,7 @@ func simPost(m abi.Message, data []byte) {
 	}
 	m.At = port.Now
 	port.Out.Put(m, data)
-	if m.Op != abi.Log && m.Op != abi.Modified {
+	if m.Op != abi.Log && !m.Op.IsOnFiles() {
 		port.Horizon = min(port.Horizon, port.Now+port.Echo)
 	}
 }

@@ -1,0 +1,127 @@
+package main
+
+import (
+	"io"
+	"os"
+	"runtime/debug"
+	"strconv"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// openWith writes text to a file, and returns a descriptor of it.
+func openWith(name, text string, flags int) int {
+	check(os.WriteFile(name, []byte(text), 0o644))
+	return must(unix.Open(name, flags, 0))
+}
+
+func quotedFile(name string) string { return strconv.Quote(string(must(os.ReadFile(name)))) }
+
+// storeFaults reports whether a store to memory raises a signal.
+func storeFaults(memory []byte) (faults bool) {
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() { faults = recover() != nil }()
+	memory[0] = '!'
+	return false
+}
+
+func init() {
+	cases["reads and writes of a file"] = func() {
+		fd := openWith("file", "0123456789", unix.O_RDWR)
+		parts := [][]byte{[]byte("ab"), nil, []byte("c")}
+		show("write", must(unix.Write(fd, []byte("x"))), must(unix.Write(fd, nil)))
+		show("writev", must(unix.Writev(fd, parts)))
+		show("pwrite", must(unix.Pwrite(fd, []byte("y"), 5)), errorOf(unix.Pwrite(fd, []byte("y"), -1)))
+		show("pwritev", must(unix.Pwritev(fd, parts, 11)))
+		show("position", must(unix.Seek(fd, 0, io.SeekCurrent)), quotedFile("file"))
+		show("readv", must(unix.Readv(fd, parts)), parts)
+		show("preadv", must(unix.Preadv(fd, parts, 12)), parts)
+		show("pread", must(unix.Pread(fd, parts[0], 0)), parts[0])
+		show("readahead", unix.Fadvise(fd, 0, 0, unix.FADV_WILLNEED))
+	}
+	cases["file calls on unfit descriptors"] = func() {
+		try := func(label string, fd int) {
+			show(label, errorOf(unix.Pwrite(fd, []byte("x"), 0)), unix.Ftruncate(fd, 0), unix.Fallocate(fd, 0, 0, 9),
+				unix.Fsync(fd), unix.Fdatasync(fd))
+		}
+		fd := openWith("file", "text", unix.O_RDONLY)
+		try("read-only", fd)
+		check(unix.Close(fd))
+		try("closed", fd)
+		show("syncfs", unix.Syncfs(fd))
+		try("path only", must(unix.Open("file", unix.O_PATH, 0)))
+		try("directory", must(unix.Open(".", unix.O_RDONLY, 0)))
+		show("device", unix.Fsync(must(unix.Open("/dev/null", unix.O_WRONLY, 0))))
+		show("file", quotedFile("file"))
+	}
+	cases["duplicates share a position and flags"] = func() {
+		const shown = unix.O_ACCMODE | unix.O_APPEND | unix.O_SYNC | unix.O_NONBLOCK
+		fd := openWith("file", "0123456789", unix.O_WRONLY|unix.O_DSYNC)
+		second, third := openWith("second", "", unix.O_WRONLY), openWith("third", "", unix.O_RDONLY)
+		check(unix.Dup2(fd, second))
+		check(unix.Dup3(fd, third, unix.O_CLOEXEC))
+		for i, each := range []int{fd, second, third, must(unix.Dup(fd)), must(unix.FcntlInt(uintptr(fd), unix.F_DUPFD, 0))} {
+			must(unix.Write(each, []byte{'a' + byte(i)}))
+		}
+		must(unix.FcntlInt(uintptr(second), unix.F_SETFL, unix.O_APPEND))
+		must(unix.Pwrite(fd, []byte("end"), 0))
+		show("flags", must(unix.FcntlInt(uintptr(third), unix.F_GETFL, 0))&shown)
+		show("files", quotedFile("file"), quotedFile("second"))
+		must(unix.Writev(must(unix.Dup(1)), [][]byte{[]byte("standard "), []byte("output\n")}))
+	}
+	cases["sizes of a file"] = func() {
+		fd := openWith("file", "0123456789", unix.O_RDWR)
+		show("ftruncate", unix.Ftruncate(fd, 8), unix.Ftruncate(fd, -1), quotedFile("file"))
+		show("truncate", unix.Truncate("file", 6), unix.Truncate("missing", 0), unix.Truncate(".", 0), quotedFile("file"))
+		show("allocate", unix.Fallocate(fd, 0, 2, 6), unix.Fallocate(fd, 0, 0, 0), quotedFile("file"))
+		show("reserve", unix.Fallocate(fd, unix.FALLOC_FL_KEEP_SIZE, 0, 99), quotedFile("file"))
+		show("punch", unix.Fallocate(fd, unix.FALLOC_FL_KEEP_SIZE|unix.FALLOC_FL_PUNCH_HOLE, 1, 2), quotedFile("file"))
+		show("sync", unix.SyncFileRange(fd, 0, 0, unix.SYNC_FILE_RANGE_WRITE), unix.Fdatasync(fd), unix.Fsync(fd))
+		var space unix.Statfs_t
+		show("fstatfs", unix.Fstatfs(fd, &space), space.Bavail > 0)
+	}
+	cases["locks of a file"] = func() {
+		fd := openWith("file", "text", unix.O_RDWR)
+		other := must(unix.Open("file", unix.O_WRONLY, 0))
+		show("flock", unix.Flock(fd, unix.LOCK_EX), unix.Flock(other, unix.LOCK_EX|unix.LOCK_NB))
+		lock := unix.Flock_t{Type: unix.F_WRLCK}
+		show("lock", unix.FcntlFlock(uintptr(fd), unix.F_SETLKW, &lock))
+		must(unix.Write(other, []byte("new")))
+		check(unix.Munmap(must(unix.Mmap(fd, 0, 4, unix.PROT_WRITE, unix.MAP_SHARED))))
+		show("after a write and a mapping", unix.FcntlFlock(uintptr(other), unix.F_OFD_SETLK, &lock))
+		check(unix.Close(fd))
+		show("after close", unix.FcntlFlock(uintptr(other), unix.F_OFD_SETLK, &lock), unix.Flock(other, unix.LOCK_EX))
+	}
+	cases["mappings of a file"] = func() {
+		const page, readWrite = 4096, unix.PROT_READ | unix.PROT_WRITE
+		fd := openWith("file", "0123456789", unix.O_RDWR)
+		shared := must(unix.Mmap(fd, 0, 2*page, readWrite, unix.MAP_SHARED))
+		show("read into it", must(unix.Pread(fd, shared[:2], 8)), quotedFile("file"))
+		show("msync", unix.Msync(shared, unix.MS_SYNC), unix.Msync(shared[1:], unix.MS_SYNC),
+			unix.Msync(shared, unix.MS_SYNC|unix.MS_ASYNC))
+		show("store", storeFaults(shared[2:]), quotedFile("file"))
+		show("private", storeFaults(must(unix.Mmap(fd, 0, page, readWrite, unix.MAP_PRIVATE))), quotedFile("file"))
+		shared = must(unix.Mremap(shared, 64*page, unix.MREMAP_MAYMOVE))
+		show("moved", storeFaults(shared[3:]), quotedFile("file"))
+		show("beyond the end", storeFaults(shared[page:]))
+		show("read-only", unix.Mprotect(shared[:page], unix.PROT_READ), storeFaults(shared))
+		show("writable", unix.Mprotect(shared, readWrite), storeFaults(shared))
+		show("unmapped", unix.Madvise(shared, unix.MADV_DONTNEED), unix.Munmap(shared), quotedFile("file"))
+		show("of a read-only file", errorOf(unix.Mmap(openWith("other", "text", unix.O_RDONLY), 0, 4, readWrite, unix.MAP_SHARED)))
+	}
+	cases["chosen times of a file"] = func() {
+		fd := openWith("file", "text", unix.O_RDWR)
+		check(os.Mkdir("dir", 0o755))
+		var stat unix.Stat_t
+		for _, name := range []string{"file", "dir"} {
+			check(os.Chtimes(name, time.Unix(1000, 0), time.Unix(2000, 0)))
+			check(os.Chtimes(name, time.Time{}, time.Unix(0, 0)))
+			check(unix.Stat(name, &stat))
+			show(name, stat.Atim, stat.Mtim)
+		}
+		check(unix.Ftruncate(fd, 1))
+		check(unix.Fstat(fd, &stat))
+		show("after a change", time.Since(time.Unix(stat.Mtim.Unix())).Abs() < time.Hour)
+	}
+}
