@@ -54,21 +54,31 @@ func (l *dataLog) drawTear(sizes []int64, rng *rand.Rand) tear {
 	t.size = l.drawPoint(0, len(l.changes), t.blockBytes, rng)
 	t.data = t.size
 	if rng.IntN(2) == 0 {
-		// A truncation frees blocks together with the new size, so both points lie on the same side of it.
-		first, last := t.size.index, t.size.index
-		for first > 0 && sizes[first-1] <= sizes[first] {
-			first--
-		}
-		for last < len(l.changes) && sizes[last] <= sizes[last+1] {
-			last++
-		}
-		t.data = l.drawPoint(first, last, t.blockBytes, rng)
+		t.data = l.drawDataPoint(t, sizes, rng)
 	}
 	if rng.IntN(4) != 0 {
 		t.inPlace = roundDown(slices.Min(sizes), t.blockBytes)
 		t.blocks = l.drawBlocks(t.inPlace, t.blockBytes, rng)
 	}
 	return t
+}
+
+// drawDataPoint picks a point for the data, given that for the size. A truncation frees blocks together with the new
+// size, so both points lie on the same side of it. But it also clears the rest of its last page, and that is data.
+func (l *dataLog) drawDataPoint(t tear, sizes []int64, rng *rand.Rand) logPoint {
+	truncates := func(index int) bool { return index < len(l.changes) && sizes[index+1] < sizes[index] }
+	first, last := t.size.index, t.size.index
+	for first > 0 && !truncates(first-1) {
+		first--
+	}
+	for last < len(l.changes) && !truncates(last) {
+		last++
+	}
+	p := l.drawPoint(first, last, t.blockBytes, rng)
+	if truncates(p.index) && rng.IntN(2) == 0 {
+		p.torn = pagesOf(0, sizes[p.index+1]).to
+	}
+	return p
 }
 
 // drawPoint picks a point whose index is between first and last, inclusive.

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 )
 
@@ -72,7 +73,8 @@ func (d *Disk) beforeRename(from, to string, replaces bool) error {
 	c.from = entryAt(from)
 	c.exchanges = !replaces && c.replaced.exists() // or else the call fails
 	moved := fileAt(from)
-	if !replaces || moved.inode == c.replaced.inode || moved.isDir != c.replaced.isDir {
+	invalid := moved.isDir != c.replaced.isDir || strings.HasPrefix(to, from+"/")
+	if !replaces || invalid || moved.inode == c.replaced.inode {
 		return nil // no file will lose its name
 	}
 	return d.keepReplaced(c)
