@@ -4,7 +4,7 @@
 // process runs until all its goroutines are blocked, or until a system call needs an answer, and hands back with
 // Port.Out filled.
 //
-// The overlay compiles this file into the standard library, below package syscall, so it may import only unsafe.
+// The overlay compiles this package into the standard library, below package syscall, so it may import only unsafe.
 package abi
 
 import "unsafe"
@@ -14,8 +14,8 @@ const (
 	WakeFD  = 3 // the coordinator writes a byte to hand over
 	IdleFD  = 4 // the node writes a byte to hand back, if the coordinator waits for one; see Port.Turn
 	PortFD  = 5 // the shared memory
-	WorldFD = 6 // the world's directory, which stands in for /etc
-	HostFD  = 7 // the parent of the host's data directory
+	WorldFD = 6 // the world's directory, which holds parts of /etc, /proc and /sys
+	HostFD  = 7 // the parent of the host's data directory; see HostDir
 )
 
 const (
@@ -40,6 +40,21 @@ const (
 	// PipeFamily is the address family of the two sockets that stand for a pipe.
 	PipeFamily = -1
 )
+
+// The machine as a node sees it.
+const (
+	// HostDir holds the host's data, home and temporary directories. A node can change nothing else.
+	HostDir = "/senkei"
+	// FirstPID is the driver's process ID. It is above the kernel's limit, so no simulated ID names a real process.
+	FirstPID = 1<<22 + 1
+
+	KernelRelease = "6.1.0"
+	RAMBytes      = 8 << 30
+	UptimeSeconds = 3600 // when a world begins
+)
+
+// TempDirs lists the temporary directories that each host has for itself, with their names in HostDir.
+var TempDirs = [...]struct{ Path, Name string }{{"/tmp", "tmp"}, {"/var/tmp", "var-tmp"}, {"/dev/shm", "shm"}}
 
 // Coordinator attaches the process that runs the coordinator to its own world.
 type Coordinator struct {
@@ -75,6 +90,12 @@ type Port struct {
 	HealthyDisk  bool   // it has no fault and no crash point
 	NamesVersion uint64 // positive; it changes when a file on the disk may have lost its name
 	StaleTimes   bool   // another process of the host has sent Modified
+
+	PID         int
+	MemoryMax   int64                   // the watchdog also fires beyond so many bytes of anonymous memory
+	OutOfMemory bool                    // it has fired for that reason
+	Inputs      [4096]byte              // the real files that TempDirs do not hide, one on each line
+	Syscalls    [len(SyscallNames)]bool // those that the process has made
 
 	In, Out Queue
 	Stacks  [8 << 20]byte
@@ -128,6 +149,7 @@ const (
 // and Args are the device and the inode of its file.
 const (
 	Flush Op = 32 + iota // does nothing, but empties Out
+	Kill                 // Args: the ID of another process, and a signal or 0
 	Bind
 	Listen   // Args: the backlog
 	Connect  // the reply joins the peer's address and the socket's own

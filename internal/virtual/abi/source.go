@@ -1,8 +1,8 @@
 package abi
 
-import _ "embed"
+import "embed"
 
-// Source is the text of abi.go, for the overlay.
+// Source holds the files of this package that the overlay compiles into the standard library.
 //
-//go:embed abi.go
-var Source string
+//go:embed abi.go syscalls.go
+var Source embed.FS

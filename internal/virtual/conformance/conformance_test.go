@@ -40,7 +40,9 @@ func TestCases(t *testing.T) {
 			if !differs {
 				want = runCases(t, plain, "run", name)
 			}
-			t.Log(want)
+			if testing.Verbose() {
+				t.Log(want)
+			}
 			require.NotEmpty(t, want, "a case must print what it observes")
 			for _, seed := range []string{"1", "2"} {
 				require.Equal(t, want, runCases(t, simulated, "simulate", name, seed), "seed %s", seed)

@@ -86,8 +86,7 @@ func (n *node) startPrograms() error {
 			continue
 		}
 		process, err := n.host.Start(world.Command{
-			Path: p.Binary, Args: append([]string{filepath.Base(p.Binary)}, p.Args...),
-			Env: append([]string{"HOME=" + world.NodeDir}, p.Env...),
+			Path: p.Binary, Args: append([]string{filepath.Base(p.Binary)}, p.Args...), Env: p.Env,
 		})
 		if err != nil {
 			return err

@@ -135,6 +135,7 @@ func (c *simulatedCluster) prepare(n *node, launch cluster.Launch) error {
 	}
 	defer root.Close()
 	for name, content := range launch.Files {
+		n.host.ShareInputs(content)
 		if err := errors.Join(root.MkdirAll(filepath.Dir(name), 0o755), root.WriteFile(name, []byte(content), 0o644)); err != nil {
 			return fmt.Errorf("write its files: %w", err)
 		}

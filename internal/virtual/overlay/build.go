@@ -16,6 +16,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -58,34 +59,21 @@ func Build(ctx context.Context, t Target) error {
 	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
 		return refuse("simulating a Go program needs Linux on x86-64, and this is %s/%s", runtime.GOOS, runtime.GOARCH)
 	}
-	installed, err := findGo(ctx, t.Dir)
+	executable, err := filepath.Abs(t.Output)
 	if err != nil {
 		return err
 	}
-	files, err := installed.overlay()
-	if err != nil {
-		return err
-	}
-	output, err := filepath.Abs(t.Output)
-	if err != nil {
-		return err
-	}
-	scratch, err := os.MkdirTemp(filepath.Dir(output), "overlay-") // if Senkei is killed, it goes with the output
+	scratch, err := os.MkdirTemp(filepath.Dir(executable), "overlay-") // if Senkei is killed, it goes with the output
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(scratch)
-	index, err := writeOverlay(scratch, files, t.Replace)
+	cmd, err := command(ctx, t, scratch, "build")
 	if err != nil {
 		return err
 	}
-	tags := "-tags=" + strings.Join(append([]string{"faketime", abi.BuildTag}, t.Tags...), ",")
-	// The empty -gcflags overrides those of make, so that a seed gives the same run however senkei was started.
-	args := []string{
-		"build", "-trimpath", "-gcflags=all=", "-buildvcs=false", "-buildmode=exe", tags, "-overlay=" + index, "-o", output,
-	}
-	// An interrupted go command leaves its temporary files behind, so they go where ours do.
-	_, err = runGo(ctx, t.Dir, []string{"GOTMPDIR=" + scratch}, slices.Concat(args, t.Flags, []string{t.Package})...)
+	cmd.Args = slices.Concat(cmd.Args, []string{"-buildmode=exe", "-o", executable}, t.Flags, []string{t.Package})
+	_, err = output(cmd)
 	if err == nil {
 		return nil
 	}
@@ -96,39 +84,46 @@ func Build(ctx context.Context, t Target) error {
 	return fmt.Errorf("build %s for the simulation: %w", t.Package, err)
 }
 
-// installation is what "go env" says about the toolchain.
-type installation struct{ GOROOT, GOMODCACHE, GOVERSION string }
-
-func findGo(ctx context.Context, dir string) (installation, error) {
-	var found installation
-	text, err := runGo(ctx, dir, nil, "env", "-json", "GOROOT", "GOMODCACHE", "GOVERSION")
-	if errors.Is(err, gocmd.ErrNotInstalled) {
-		return found, refuse("simulating a Go program needs the go command, which is not in PATH; install Go 1.26")
-	}
+// command returns a go command, such as "go build", with the overlay and the tags of t. The caller appends further
+// arguments. The command needs the empty directory scratch until it ends.
+func command(ctx context.Context, t Target, scratch string, verb ...string) (*exec.Cmd, error) {
+	installed, err := findGo(ctx, t.Dir)
 	if err != nil {
-		return found, fmt.Errorf("find the Go installation: %w", err)
+		return nil, err
 	}
-	return found, json.Unmarshal(text, &found)
+	cmd := goCommand(ctx, t.Dir, verb...)
+	if installed.isDownloaded() {
+		link := filepath.Join(scratch, "goroot") // with -trimpath, the build cache does not depend on this path
+		if err := os.Symlink(installed.GOROOT, link); err != nil {
+			return nil, err
+		}
+		installed.GOROOT = link
+		cmd.Path = filepath.Join(link, "bin", "go")
+		cmd.Env = append(cmd.Env, "GOROOT="+link, "GOTOOLCHAIN=local")
+	}
+	files, err := installed.overlay()
+	if err != nil {
+		return nil, err
+	}
+	index, err := writeOverlay(scratch, files, t.Replace)
+	if err != nil {
+		return nil, err
+	}
+	tags := "-tags=" + strings.Join(append([]string{"faketime", abi.BuildTag}, t.Tags...), ",")
+	// The empty -gcflags overrides those of make, so that a seed gives the same run however senkei was started.
+	cmd.Args = append(cmd.Args, "-trimpath", "-gcflags=all=", unixAssemblyFlag, "-buildvcs=false", tags, "-overlay="+index)
+	// An interrupted go command leaves its temporary files behind, so they go where ours do.
+	cmd.Env = append(cmd.Env, "GOTMPDIR="+scratch)
+	return cmd, nil
 }
 
 // overlay returns the contents of the edited and added files, by their paths in the installation.
 func (in installation) overlay() (map[string]string, error) {
-	if relative, err := filepath.Rel(in.GOMODCACHE, in.GOROOT); err == nil && filepath.IsLocal(relative) {
-		return nil, refuse("the go command downloaded %s into the module cache, and it allows no overlay there; "+
-			"install that version of Go, and put it first in PATH", in.GOVERSION)
-	}
 	path := func(name string) string { return filepath.Join(in.GOROOT, "src", name) }
-	files := map[string]string{path(abiFile): abi.Source}
-	names, err := fs.Glob(added, "added/*/*.go")
+	files := map[string]string{}
+	err := errors.Join(addFiles(files, abi.Source, ".", path(abiDir)), addFiles(files, added, "added", path("")))
 	if err != nil {
 		return nil, err
-	}
-	for _, name := range names {
-		text, err := added.ReadFile(name)
-		if err != nil {
-			return nil, err
-		}
-		files[path(strings.TrimPrefix(name, "added/"))] = strings.TrimPrefix(string(text), ignoreConstraint)
 	}
 	for _, c := range changes {
 		for _, e := range c.edits {
@@ -142,12 +137,24 @@ func (in installation) overlay() (map[string]string, error) {
 			}
 			if n := strings.Count(text, e.anchor); n != 1 {
 				return nil, refuse("Senkei cannot simulate programs that are built with %s: %s has %d places, not one, "+
-					"for the change %q; install Go 1.26", in.GOVERSION, e.file, n, c.name)
+					"for the change %q; %s", in.GOVERSION, e.file, n, c.name, in.remedy())
 			}
 			files[path(e.file)] = strings.Replace(text, e.anchor, strings.Replace(e.with, "@", e.anchor, 1), 1)
 		}
 	}
 	return files, nil
+}
+
+// addFiles adds the files below root in source to files, with paths below dir.
+func addFiles(files map[string]string, source embed.FS, root, dir string) error {
+	return fs.WalkDir(source, root, func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		text, err := source.ReadFile(name)
+		files[filepath.Join(dir, strings.TrimPrefix(name, root))] = strings.TrimPrefix(string(text), ignoreConstraint)
+		return err
+	})
 }
 
 // writeOverlay writes files into dir, and returns the path of an index for the go command's flag -overlay.
@@ -171,15 +178,21 @@ func writeOverlay(dir string, files, more map[string]string) (string, error) {
 // findCgo returns a file outside the standard library that t would compile with cgo, or "" if there is none.
 func findCgo(ctx context.Context, t Target) string {
 	const format = `{{if and .CgoFiles (not .Standard)}}{{.Dir}}/{{index .CgoFiles 0}}{{end}}`
-	text, _ := runGo(ctx, t.Dir, []string{"CGO_ENABLED=1"},
-		"list", "-e", "-deps", "-tags="+strings.Join(t.Tags, ","), "-f", format, t.Package)
+	cmd := goCommand(ctx, t.Dir, "list", "-e", "-deps", "-tags="+strings.Join(t.Tags, ","), "-f", format, t.Package)
+	cmd.Env = append(cmd.Env, "CGO_ENABLED=1")
+	text, _ := cmd.Output()
 	first, _, _ := strings.Cut(strings.TrimSpace(string(text)), "\n")
 	return first
 }
 
-func runGo(ctx context.Context, dir string, env []string, args ...string) ([]byte, error) {
+func goCommand(ctx context.Context, dir string, args ...string) *exec.Cmd {
 	cmd := gocmd.Command(ctx, dir, args...)
-	cmd.Env = slices.Concat(cmd.Env, []string{"GOOS=linux", "GOARCH=amd64"}, env)
+	cmd.Env = append(cmd.Env, "GOOS=linux", "GOARCH=amd64")
+	return cmd
+}
+
+// output runs a go command, and returns its standard output. The error includes its complaints.
+func output(cmd *exec.Cmd) ([]byte, error) {
 	var complaints bytes.Buffer
 	cmd.Stderr = &complaints
 	text, err := cmd.Output()
@@ -187,7 +200,7 @@ func runGo(ctx context.Context, dir string, env []string, args ...string) ([]byt
 		if strings.Contains(complaints.String(), syscall.ENOSPC.Error()) {
 			err = syscall.ENOSPC
 		}
-		return text, fmt.Errorf("go %s: %w\n%s", args[0], err, bytes.TrimSpace(complaints.Bytes()))
+		return text, fmt.Errorf("go %s: %w\n%s", cmd.Args[1], err, bytes.TrimSpace(complaints.Bytes()))
 	}
 	return text, nil
 }

@@ -31,7 +31,6 @@ func TestEveryAnchorMatchesTheInstalledGo(t *testing.T) {
 	skipUnlessSupported(t)
 	installed, err := findGo(t.Context(), "")
 	require.NoError(t, err)
-	installed.GOMODCACHE = t.TempDir() // the anchors must match wherever Go is
 	_, err = installed.overlay()
 	require.NoError(t, err)
 }
@@ -41,16 +40,29 @@ func TestAGoWithoutTheAnchorsIsRefused(t *testing.T) {
 	requireRefusal(t, err, "built with go1.99")
 }
 
-func TestADownloadedToolchainIsRefusedWithTheRemedy(t *testing.T) {
-	cache := t.TempDir()
-	_, err := installation{GOROOT: filepath.Join(cache, "golang.org", "toolchain"), GOMODCACHE: cache}.overlay()
-	requireRefusal(t, err, "install that version")
+func TestAnyPatchOfASupportedReleaseIsAccepted(t *testing.T) {
+	for _, version := range []string{"go1.26.0", "go1.27rc1", "go1.27.9 X:nodwarf5", "go1.27.9-X:nodwarf5"} {
+		require.NoError(t, installation{GOVERSION: version}.checkVersion())
+	}
+}
+
+func TestAnotherReleaseIsRefusedWithARemedyThatFitsTheModule(t *testing.T) {
+	for _, c := range []struct{ installed, required, remedy string }{
+		{"go1.20.3", "1.20", "; install go1."},
+		{"go1.25.1", "1.25.0", "; set GOTOOLCHAIN=go1."},
+		{"go1.99.0", "1.27.0", "; set GOTOOLCHAIN=go1."},
+		{"go1.99.0", "1.99.0", "requires Go 1.99.0, so use a version of the store"},
+	} {
+		module := filepath.Join(t.TempDir(), "go.mod")
+		require.NoError(t, os.WriteFile(module, []byte("module store\n\ngo "+c.required+"\n"), 0o644))
+		requireRefusal(t, installation{GOVERSION: c.installed, GOMOD: module}.checkVersion(), c.remedy)
+	}
 }
 
 func TestAMissingGoIsRefused(t *testing.T) {
 	skipUnlessSupported(t)
 	t.Setenv("PATH", t.TempDir())
-	requireRefusal(t, Build(t.Context(), Target{}), "not in PATH")
+	requireRefusal(t, Build(t.Context(), Target{Output: filepath.Join(t.TempDir(), "store")}), "not in PATH")
 }
 
 func TestOnlyAProgramThatNeedsCgoIsRefusedForIt(t *testing.T) {

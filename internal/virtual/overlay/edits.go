@@ -27,7 +27,7 @@ const (
 var changes = []change{
 	{"scheduler", "The seed, not the machine, picks the goroutine that runs next.", []edit{
 		{"runtime/runtime2.go", "\tvalgrindStackID uintptr\n", "@\tsimUser bool\n\tsimRand uint64\n"},
-		{proc, "\tmain_init_done = make(chan bool)\n", "\tsimStart()\n@"},
+		{proc, "\tdefaultGOMAXPROCSUpdateEnable() // don't STW before runtime initialized.\n", "@\tsimStart()\n"},
 		{proc, "\tnewg.startpc = fn.fn\n", "@\tsimAdopt(newg, callergp)\n"},
 		{proc, "\t\trunqput(pp, newg, true)\n", "\t\tsimPut(pp, newg, true)\n"},
 		{proc, "\trunqput(mp.p.ptr(), gp, next)\n", "\tsimPut(mp.p.ptr(), gp, next)\n"},
@@ -48,6 +48,10 @@ var changes = []change{
 	{"spinning", "A goroutine that waits by calling Gosched must let virtual time pass.", []edit{
 		{proc, "\nfunc Gosched() {\n", "@\tif gcphase == _GCoff && SimIsUser() {\n\t\tsim.gosched()\n\t\treturn\n\t}\n"},
 	}},
+	{"watching", "A goroutine that waits by reading the clock must let virtual time pass.", []edit{
+		{"runtime/time.go", "\t}\n\treturn time_now()\n", "\t}\n\tsimTick()\n\treturn time_now()\n"},
+		{"runtime/time.go", "\t\treturn gp.bubble.now\n\t}\n", "@\tsimTick()\n"},
+	}},
 	{"locks", "Without preemption, goroutines would never interleave between two critical sections.", []edit{
 		{"sync/mutex.go", "import (\n", "import \"runtime\"; @"},
 		{"sync/mutex.go", "func (m *Mutex) Lock() {\n", "@\truntime.SimBeforeLock()\n"},
@@ -65,6 +69,10 @@ var changes = []change{
 		disable("runtime/mfinal.go", "func SetFinalizer(obj any, finalizer any)", ""),
 		disable("runtime/mcleanup.go", "func AddCleanup[T, S any](ptr *T, cleanup func(S), arg S) Cleanup", "Cleanup{}"),
 		disable("runtime/mgcscavenge.go", "func (s *scavengerState) wake()", ""),
+	}},
+	{"garbage", "Whatever GOGC says, garbage must not take a node to its limit on memory.", []edit{
+		{"runtime/mgcpacer.go", "\tc.gcPercentHeapGoal.Store(gcPercentHeapGoal)\n",
+			"\tgcPercentHeapGoal = min(gcPercentHeapGoal, c.heapMarked+simGarbageMax)\n@"},
 	}},
 	{"pages", "Page faults take a tenth of a short run, unless the heap has huge pages.", []edit{
 		{"runtime/mem_linux.go", "\t// Disable huge pages if the GODEBUG for it is set.\n",
@@ -85,7 +93,9 @@ var changes = []change{
 		disable(syscalls, "func Syscall6(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2 uintptr, err Errno)",
 			"RawSyscall6(trap, a1, a2, a3, a4, a5, a6)"),
 		disable("syscall/zsyscall_linux_amd64.go", "func Getpid() (pid int)", "simPID"),
-		disable("syscall/zsyscall_linux_amd64.go", "func Getppid() (ppid int)", "1"),
+		{"syscall/asm_linux_amd64.s", "TEXT ·rawSyscallNoError(SB),NOSPLIT,$0-48\n", "@\tJMP ·simSyscallNoError(SB)\n"},
+		{"syscall/asm_linux_amd64.s", "TEXT ·gettimeofday(SB),NOSPLIT,$0-16\n",
+			"@\tJMP ·simGettimeofday(SB)\nTEXT unusedGettimeofday<>(SB),NOSPLIT,$0-16\n"},
 	}},
 	{"poller", "Goroutines wait for simulated sockets, and never for real descriptors.", []edit{
 		disable("runtime/netpoll.go", "func netpollGenericInit()", ""),
@@ -119,8 +129,13 @@ var changes = []change{
 	}},
 }
 
-// abiFile is where package abi goes.
-const abiFile = "internal/sim/abi/abi.go"
+// abiDir is where package abi goes.
+const abiDir = "internal/sim/abi"
+
+// unixAssemblyFlag renames the two functions of golang.org/x/sys/unix that enter the kernel without package syscall.
+// The added file sim_trap.go defines them instead. An edit cannot do that, because the module cache allows no overlay.
+const unixAssemblyFlag = "-asmflags=golang.org/x/sys/unix=" +
+	"-D ·SyscallNoError=·unusedSyscallNoError -D ·RawSyscallNoError=·unusedRawSyscallNoError"
 
 // Changes returns the names of the overlay's changes.
 func Changes() []string {

@@ -19,7 +19,7 @@ import (
 
 // NodeDir is a host's directory as its processes see it, and their working directory. Unlike [Host.Dir], it is the same
 // in every run, so it is the path to put in arguments and configuration files.
-const NodeDir = "/proc/self/fd/7/data" // see abi.HostFD
+const NodeDir = abi.HostDir + "/data"
 
 // Host is a simulated machine. Its address, clock, files and log outlive its processes.
 type Host struct {
@@ -35,6 +35,8 @@ type Host struct {
 	modified map[int64]int64 // by inode: the wall clock's reading when the file was last written
 
 	networkStack
+
+	inputs []string // see ShareInputs
 
 	log      []LogLine
 	unending []byte // the start of a line

@@ -30,7 +30,7 @@ type Command struct {
 // Process is one run of a program on a host.
 type Process struct {
 	host           *Host
-	pid            int
+	pid            int // the real one; the process sees port.PID
 	wakeFD, idleFD int
 	port           *abi.Port
 	memory         []byte // holds port
@@ -48,6 +48,8 @@ type Process struct {
 	exited  bool
 	exitErr error
 	done    chan struct{}
+
+	syscalls [len(abi.SyscallNames)]bool // a copy of port.Syscalls, once it has ended
 }
 
 // ExitError says how a process ended, unless it exited with status 0.
@@ -110,6 +112,9 @@ func (h *Host) spawn(c Command) (*Process, error) {
 	if err := w.verify(path); err != nil {
 		return nil, err
 	}
+	if err := h.makeDirs(); err != nil {
+		return nil, err
+	}
 	parent, err := os.Open(filepath.Dir(h.dir))
 	if err != nil {
 		return nil, err
@@ -132,7 +137,12 @@ func (h *Host) spawn(c Command) (*Process, error) {
 	p.port.TrackedDisk = h.disk != nil
 	p.port.StuckAfter = int(w.config.StuckAfter / time.Second)
 	p.port.YieldOneIn = yieldRates[h.rng.IntN(len(yieldRates))]
+	p.port.MemoryMax = w.config.MemoryMiB << 20
+	w.started++
+	p.port.PID = abi.FirstPID + w.started
 	copy(p.port.Hostname[:], h.name)
+	h.ShareInputs(strings.Join(slices.Concat(c.Args, c.Env), "\n"))
+	copy(p.port.Inputs[:], strings.Join(h.inputs, "\n"))
 
 	wake, idle := [2]int{-1, -1}, [2]int{-1, -1}
 	err = errors.Join(unix.Pipe2(wake[:], unix.O_CLOEXEC), unix.Pipe2(idle[:], unix.O_CLOEXEC))
@@ -159,7 +169,7 @@ func (h *Host) spawn(c Command) (*Process, error) {
 // environment completes a process's environment. Of two values for one variable, a Go program sees the first.
 func (h *Host) environment(given []string) []string {
 	seed := fmt.Sprintf("%s=%020d", abi.SeedVariable, h.rng.Uint64())
-	defaults := []string{"TZ=UTC", "GOGC=300", "PWD=" + NodeDir, fmt.Sprintf("TMPDIR=/proc/self/fd/%d/tmp", abi.WorldFD)}
+	defaults := []string{"TZ=UTC", "GOGC=300", "PWD=" + NodeDir, "HOME=" + homeDir, "TMPDIR=/tmp"}
 	return slices.Concat([]string{seed}, given, defaults)
 }
 
@@ -212,6 +222,7 @@ func (p *Process) reap() {
 		p.exitErr = &ExitError{Code: status.ExitStatus()}
 	}
 	p.exited, p.now = true, max(p.now, w.now)
+	p.syscalls = p.port.Syscalls
 	p.release()
 	w.processes = slices.DeleteFunc(w.processes, func(other *Process) bool { return other == p })
 	for _, fd := range slices.Sorted(maps.Keys(p.sockets)) {
@@ -237,6 +248,17 @@ func (p *Process) Done() <-chan struct{} { return p.done }
 // Err returns an *[ExitError] if the process has ended other than with status 0.
 func (p *Process) Err() error { return p.exitErr }
 
+// Syscalls returns the names of the system calls that the process made. It must have ended.
+func (p *Process) Syscalls() []string {
+	var names []string
+	for number, made := range p.syscalls {
+		if made {
+			names = append(names, abi.SyscallNames[number])
+		}
+	}
+	return names
+}
+
 // Pause stops the process. As with SIGSTOP, its clock goes on, and its host still accepts connections and data.
 func (p *Process) Pause() { p.paused = true }
 
@@ -258,6 +280,21 @@ func (p *Process) Signal(sig syscall.Signal) {
 	default:
 		p.send(abi.Message{Op: abi.Signal, Args: [3]int64{int64(sig)}})
 	}
+}
+
+// signalOther sends a signal from p to another process of its host. The signal 0 only tests whether that lives.
+func (p *Process) signalOther(pid int, sig syscall.Signal) syscall.Errno {
+	w := p.host.world
+	for _, other := range w.processes {
+		if other.host != p.host || other.port.PID != pid {
+			continue
+		}
+		if sig != 0 {
+			w.at(p.now, func() { other.Signal(sig) })
+		}
+		return 0
+	}
+	return syscall.ESRCH
 }
 
 // A stall ends in thawSteps steps, in each of which about half of the frozen goroutines go on.

@@ -153,6 +153,8 @@ func (p *Process) handle(m abi.Message, data []byte, isCall bool) reply {
 		p.sockets[m.FD].consume(p.now, int(m.Args[0]))
 	case m.Op == abi.Log:
 		p.addToLog(data)
+	case m.Op == abi.Kill:
+		return reply{errno: p.signalOther(int(m.Args[0]), syscall.Signal(m.Args[1]))}
 	case m.Op == abi.Dumped:
 		p.dumped = m
 	case m.Op == abi.Modified:

@@ -39,13 +39,18 @@ func (p *Process) reportStuck() {
 		offset = next
 	}
 	p.port.Out.Len = min(p.port.Out.Len, p.port.StuckAt)
-	p.reportUnsupported("a loop that never blocks\n" + stacks.String())
+	what := "a loop that never blocks"
+	if p.port.OutOfMemory {
+		what = fmt.Sprintf("a process that uses more than %d MiB of memory", p.host.world.config.MemoryMiB)
+	}
+	p.reportUnsupported(what + "\n" + stacks.String())
 }
 
 // libraryRoots are the first elements of the standard library's import paths.
 var libraryRoots = strings.Fields(`archive bufio bytes cmp compress container context crypto database debug embed
 	encoding errors expvar flag fmt go hash html image index internal io iter log maps math mime net os path plugin
-	reflect regexp runtime slices sort strconv strings structs sync syscall testing text time unicode unique vendor weak`)
+	reflect regexp runtime slices sort strconv strings structs sync syscall testing text time unicode unique uuid
+	vendor weak`)
 
 // placeIn returns the first frame of a stack trace that is in neither the standard library nor golang.org/x/sys. A
 // frame is two lines, and programs are built with -trimpath:

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"syscall"
 	"time"
 	"unsafe"
@@ -33,6 +32,8 @@ type Config struct {
 	// StuckAfter is how much CPU time a node may use for a tenth of a virtual second, in whole seconds. The default
 	// is ten.
 	StuckAfter time.Duration
+	// MemoryMiB is how much memory each process of a node may use, apart from mapped files. The default is 2048.
+	MemoryMiB int64
 }
 
 // World is a set of hosts, the network between them, and the time.
@@ -51,6 +52,7 @@ type World struct {
 	links     map[[2]*Host]*link
 	driver    *Process
 	processes []*Process // those that live, the driver first
+	started   int        // counts the processes of nodes
 	verified  map[string]bool
 	affinity  affinity
 
@@ -70,6 +72,9 @@ func New(config Config) (*World, error) {
 	if config.Date.IsZero() {
 		config.Date = time.Unix(0, abi.Epoch)
 	}
+	if config.MemoryMiB == 0 {
+		config.MemoryMiB = 2048
+	}
 	w := &World{
 		config: config, seeds: rand.New(rand.NewPCG(config.Seed, 0)), links: map[[2]*Host]*link{},
 		verified: map[string]bool{}, digest: xxhash.New(), failed: make(chan struct{}),
@@ -85,12 +90,7 @@ func New(config Config) (*World, error) {
 }
 
 func (w *World) attach() error {
-	err := errors.Join(
-		os.Mkdir(filepath.Join(w.config.Dir, "tmp"), 0o755),
-		os.WriteFile(filepath.Join(w.config.Dir, "nsswitch.conf"), []byte("hosts: files\n"), 0o644),
-		os.WriteFile(filepath.Join(w.config.Dir, "resolv.conf"), nil, 0o644),
-	)
-	if err != nil {
+	if err := writeSystemFiles(w.config.Dir); err != nil {
 		return err
 	}
 	client, err := w.AddHost("client")

@@ -25,6 +25,17 @@ var sim struct {
 	sockets        map[uintptr]*pollDesc
 }
 
+// simClock is the state of simTick.
+var simClock struct {
+	ticking      bool
+	readings     int   // since the process was last idle
+	watched      int64 // the time for which some goroutine has slept in simTick
+	watchedUntil int64
+}
+
+// simGarbageMax is the most that the heap may grow between two collections.
+const simGarbageMax = 512 << 20
+
 var simReady, simFrozen [1 << 22]guintptr
 
 var (
@@ -102,7 +113,9 @@ func simNext(pp *p) *g {
 			sim.frozen++
 		}
 		if gp := sim.idler.ptr(); gp != nil {
-			sim.idler, sim.spins = 0, 0
+			sim.idler = 0
+			sim.spins = 0
+			simClock.readings = 0
 			casgstatus(gp, _Gwaiting, _Grunnable)
 			return gp
 		}
@@ -117,7 +130,7 @@ func simNext(pp *p) *g {
 }
 
 // SimAwaitIdle blocks until no other goroutine can run. It returns the time at which to fire the earliest timer, or 0.
-// That is a nanosecond late, because programs expect to wake after a deadline.
+// That is slightly late, because programs expect to wake after a deadline.
 func SimAwaitIdle() int64 {
 	sim.idler.set(getg())
 	gopark(nil, nil, waitReasonIOWait, traceBlockNet, 1)
@@ -129,8 +142,11 @@ func SimAwaitIdle() int64 {
 	}
 	timers.unlock()
 	next := timers.wakeTime()
-	if next == 0 || next == maxWhen {
+	if next == 0 || next >= maxWhen-simReadingsMax {
 		return 0
+	}
+	if simClock.ticking { // timers that were set in one turn fire together, so that their goroutines race
+		return next + simReadingsMax
 	}
 	return next + 1
 }
@@ -150,6 +166,43 @@ func simWall() int64 {
 	}
 	sim.lastWall = max(faketime+sim.wall, sim.lastWall+1)
 	return sim.lastWall
+}
+
+// SimStartTicking makes each reading of the clock take time. The driver's clock stays exact, for its history.
+func SimStartTicking() { simClock.ticking = true }
+
+// A process that reads the clock simReadingsMax times without becoming idle is taken to be watching it.
+const (
+	simReadingsMax = 1000
+	simWatchSleep  = 1e6
+)
+
+// simTick comes before a reading of the clock. A reading takes a nanosecond, so that no measured duration is zero. A
+// goroutine that watches the clock sleeps now and then, as if it had been preempted.
+func simTick() {
+	c := &simClock
+	if !c.ticking || !SimIsUser() {
+		return
+	}
+	faketime++
+	c.readings++
+	if c.readings < simReadingsMax {
+		return
+	}
+	c.readings = 0
+	until := faketime + simWatchSleep + 2*simReadingsMax // with the timer's lateness and the next readings
+	c.watched += until - max(faketime, c.watchedUntil)
+	c.watchedUntil = until
+	timeSleep(simWatchSleep)
+}
+
+// SimTimeWatched returns how much virtual time has passed while a goroutine watched the clock.
+func SimTimeWatched() int64 { return simClock.watched }
+
+// SimReadClocks reads both clocks, as time.Now does.
+func SimReadClocks() (wall, monotonic int64) {
+	simTick()
+	return simWall(), faketime
 }
 
 func SimSleep(ns int64) { timeSleep(ns) }

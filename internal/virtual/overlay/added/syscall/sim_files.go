@@ -6,7 +6,6 @@ import (
 	"internal/runtime/syscall/linux"
 	"internal/sim/abi"
 	"internal/strconv"
-	"internal/stringslite"
 	"runtime"
 	"unsafe"
 )
@@ -55,10 +54,6 @@ func (t *simTrap) open() (int, Errno) {
 	}
 	if !simIsNode {
 		return t.real()
-	}
-	ofKernel := stringslite.HasPrefix(path, "/proc/") || stringslite.HasPrefix(path, "/sys/")
-	if ofKernel && !stringslite.HasPrefix(path, "/proc/self/fd") {
-		return 0, ENOENT
 	}
 	t.args[2] = flags&^simOwnFlags | O_NONBLOCK // it might be a FIFO
 	var fd int
@@ -123,7 +118,7 @@ func (t *simTrap) runOnFiles() (int, Errno) {
 		return t.closeFile()
 	case SYS_WRITE, SYS_PWRITE64, SYS_WRITEV, SYS_PWRITEV:
 		return simRefuseToWait(t.write())
-	case SYS_FSTAT, SYS_STAT, SYS_LSTAT:
+	case SYS_FSTAT:
 		return t.stat(1)
 	case SYS_NEWFSTATAT:
 		return t.stat(2)

@@ -20,9 +20,6 @@ var (
 	simIsNode   bool
 )
 
-// simPID is every process's ID. It is above the kernel's limit, so it names no real process.
-const simPID = 1<<22 + 1
-
 func init() {
 	runtime.SimSetClock(abi.Boot, abi.Epoch-abi.Boot)
 	if _, simIsNode = Getenv(abi.SeedVariable); !simIsNode {
@@ -33,10 +30,12 @@ func init() {
 		panic("this program was built to run in a simulation")
 	}
 	simAttach(abi.Coordinator{Port: (*abi.Port)(unsafe.Pointer(memory)), Exchange: simUsePipes, WorldFD: abi.WorldFD})
-	runtime.SimLog, runtime.SimWatchdog = simLog, simWatchdog
-	everySecond := [2]Timeval{{Sec: 1}, {Sec: 1}}
-	const itimerVirtual = 1 // counts CPU time, so a busy machine does not matter
-	linux.Syscall6(SYS_SETITIMER, itimerVirtual, uintptr(unsafe.Pointer(&everySecond)), 0, 0, 0, 0)
+	runtime.SimLog = simLog
+	runtime.SimStartTicking()
+	simPID = simPort.PID
+	Umask(0o022)
+	simMountAll()
+	simStartWatchdog()
 }
 
 func simAttach(c abi.Coordinator) {
@@ -151,18 +150,4 @@ func simRefuse(what string) Errno {
 		simCall(abi.Message{Op: abi.Unsupported}, text[:len(text)+n])
 	}
 	return ENOSYS
-}
-
-var simStillSince, simStillSeconds int64
-
-// simWatchdog runs in a signal handler, once for each second of CPU time. A loop of tiny sleeps counts as stuck too.
-func simWatchdog() bool {
-	if simPort.Now-simStillSince > 100e6 {
-		simStillSince, simStillSeconds = simPort.Now, 0
-	}
-	simStillSeconds++
-	if simStillSeconds > int64(simPort.StuckAfter) {
-		simPort.Stuck, simPort.StuckAt = true, simPort.Out.Len
-	}
-	return simPort.Stuck
 }

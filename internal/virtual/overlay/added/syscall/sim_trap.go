@@ -5,7 +5,6 @@ package syscall
 import (
 	"internal/runtime/syscall/linux"
 	"internal/sim/abi"
-	"internal/strconv"
 	"runtime"
 	"unsafe"
 )
@@ -18,6 +17,8 @@ type simTrap struct {
 	number uintptr
 	args   [6]uintptr
 	lo, hi uintptr
+	// replaced holds the arguments that point to memory of the overlay's own, and keeps that alive. It may be nil.
+	replaced *[6]unsafe.Pointer
 }
 
 //go:nosplit
@@ -26,18 +27,55 @@ func simSyscall(number, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2 uintptr, err Err
 	t.lo, t.hi = runtime.SimStack()
 	n, err := t.run()
 	if err != 0 {
-		n = -1
+		return ^uintptr(0), 0, err
 	}
-	return uintptr(n), 0, err
+	return uintptr(n), a3, 0 // the second result is the third argument's register, which the kernel preserves
+}
+
+// The next four functions stand in for assembly that would enter the kernel or the vDSO directly.
+
+//go:nosplit
+func simSyscallNoError(number, a1, a2, a3 uintptr) (r1, r2 uintptr) {
+	r1, r2, _ = RawSyscall6(number, a1, a2, a3, 0, 0, 0)
+	return r1, r2
+}
+
+//go:nosplit
+//go:linkname simUnixSyscallNoError golang.org/x/sys/unix.SyscallNoError
+func simUnixSyscallNoError(number, a1, a2, a3 uintptr) (r1, r2 uintptr) {
+	return simSyscallNoError(number, a1, a2, a3)
+}
+
+//go:nosplit
+//go:linkname simUnixRawSyscallNoError golang.org/x/sys/unix.RawSyscallNoError
+func simUnixRawSyscallNoError(number, a1, a2, a3 uintptr) (r1, r2 uintptr) {
+	return simSyscallNoError(number, a1, a2, a3)
+}
+
+func simGettimeofday(now *Timeval) Errno {
+	_, _, errno := RawSyscall(SYS_GETTIMEOFDAY, uintptr(unsafe.Pointer(now)), 0, 0)
+	return errno
 }
 
 //go:nosplit
 func (t *simTrap) arg(i int) uintptr {
 	a := t.args[i]
+	if t.replaced != nil && t.replaced[i] != nil { // the heap may have reused the old stack's addresses
+		return a
+	}
 	if _, hi := runtime.SimStack(); t.lo <= a && a < t.hi {
 		a += hi - t.hi
 	}
 	return a
+}
+
+// replace makes argument i point to p.
+func (t *simTrap) replace(i int, p unsafe.Pointer) {
+	if t.replaced == nil {
+		t.replaced = new([6]unsafe.Pointer)
+	}
+	t.replaced[i] = p
+	t.args[i] = uintptr(p)
 }
 
 //go:nosplit
@@ -63,7 +101,7 @@ func (t *simTrap) real() (int, Errno) {
 }
 
 func (t *simTrap) refuse() (int, Errno) {
-	return 0, simRefuse("system call " + strconv.Itoa(int(t.number)))
+	return 0, simRefuse("the system call " + abi.SyscallNames[t.number])
 }
 
 const (
@@ -73,6 +111,16 @@ const (
 )
 
 func (t *simTrap) run() (int, Errno) {
+	if simIsNode {
+		if t.number >= uintptr(len(abi.SyscallNames)) || abi.SyscallNames[t.number] == "" {
+			return 0, ENOSYS
+		}
+		simPort.Syscalls[t.number] = true
+		t.modernize()
+		if errno := t.translatePaths(); errno != 0 {
+			return 0, errno
+		}
+	}
 	if s := simSockets[int32(t.args[0])]; s != nil && t.args[0] == uintptr(s.fd) {
 		return s.run(t)
 	}
@@ -104,48 +152,20 @@ func (t *simTrap) run() (int, Errno) {
 
 // runInNode handles the calls that the coordinator's own process may pass to the kernel, but a node may not.
 func (t *simTrap) runInNode() (int, Errno) {
+	if n, errno, handled := t.runOnMachine(); handled {
+		return n, errno
+	}
 	switch t.number {
-	case SYS_KILL:
-		sig := Signal(t.args[1])
-		stops := sig >= SIGSTOP && sig <= SIGTTOU
-		if t.args[0] != simPID {
-			return 0, ESRCH
-		} else if stops {
-			return t.refuse()
-		} else if sig != 0 {
-			runtime.SimSignal(uint32(sig))
-		}
-		return 0, 0
-	case SYS_RT_SIGACTION: // a program may restore a signal's usual effect, in order to die of it
-		const defaultHandler = 0
-		if t.args[1] != 0 && *(*uintptr)(t.pointer(1)) != defaultHandler {
-			return t.refuse()
-		} else if t.args[1] != 0 && t.args[0] < 32 {
-			runtime.SimForgetSignal(uint32(t.args[0]))
-		}
-		return t.real()
-	case SYS_UNAME:
-		name := (*[6][65]byte)(t.pointer(0))
-		*name = [6][65]byte{}
-		copy(name[0][:], "Linux")
-		copy(name[1][:], simPort.Hostname[:])
-		copy(name[2][:], "6.1.0")
-		copy(name[4][:], "x86_64")
-		return 0, 0
-	case SYS_GETRUSAGE:
-		*(*Rusage)(t.pointer(1)) = Rusage{}
-		return 0, 0
-	case SYS_SYSINFO:
-		*(*Sysinfo_t)(t.pointer(0)) = Sysinfo_t{Totalram: 8 << 30, Freeram: 4 << 30, Unit: 1}
-		return 0, 0
+	case SYS_READLINKAT:
+		return t.readLink()
+	case SYS_GETCWD:
+		return t.workingDir()
 	case SYS_IOCTL:
 		return 0, ENOTTY
 	case SYS_MLOCK, SYS_MUNLOCK, SYS_MLOCKALL, SYS_MUNLOCKALL, SYS_FADVISE64, SYS_READAHEAD, SYS_SYNC_FILE_RANGE:
 		return 0, 0 // hints, as far as a program can tell
-	case SYS_LSEEK, SYS_GETDENTS64, SYS_READLINKAT, SYS_FACCESSAT, sysFaccessat2,
-		SYS_GETCWD, SYS_CHDIR, SYS_FCHDIR,
-		SYS_FCHMOD, SYS_FCHMODAT, sysFchmodat2, SYS_FCHOWN, SYS_FCHOWNAT, SYS_GETGROUPS,
-		SYS_MADVISE, SYS_GETRLIMIT, SYS_SETRLIMIT, SYS_PRLIMIT64:
+	case SYS_LSEEK, SYS_GETDENTS64, SYS_FACCESSAT, sysFaccessat2, SYS_CHDIR, SYS_FCHDIR,
+		SYS_FCHMOD, SYS_FCHMODAT, sysFchmodat2, SYS_FCHOWN, SYS_FCHOWNAT, SYS_MADVISE:
 		return t.real()
 	case SYS_PIPE2:
 		return simNewPipe(t)

@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"runtime"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -170,12 +171,12 @@ func init() {
 	}
 
 	scenarios["syscalls"] = func() {
-		equal(output(host("n1"), "identify"), "n1 4194305 2027-01-01 true")
+		equal(output(host("n1"), "identify"), "n1 4194306 2027-01-01 true")
 		expectRefusal("pass-descriptor", "sending descriptors or credentials over a socket")
 	}
 	roles["identify"] = func([]string) {
 		check(os.WriteFile("file", nil, 0o644))
-		_, err := os.ReadFile("/proc/self/stat")
+		_, err := os.ReadFile("/proc/self/maps")
 		modified := must(os.Stat(world.NodeDir + "/file")).ModTime()
 		fmt.Println(must(os.Hostname()), os.Getpid(), modified.Format(time.DateOnly), errors.Is(err, os.ErrNotExist))
 	}
@@ -239,21 +240,44 @@ func init() {
 		}
 	}
 	roles["loop"] = func([]string) {
-		for began := time.Now(); time.Since(began) < time.Second; {
+		var done atomic.Bool
+		for !done.Load() {
 		}
+	}
+
+	scenarios["watching"] = func() { equal(output(host("n1"), "watch", "300ms"), "300ms") }
+	scenarios["watching the clock without end is refused"] = func() {
+		expectRefusal("watch", "a loop that never blocks", "1000h")
+	}
+	roles["watch"] = func(args []string) {
+		began := time.Now()
+		for end := began.Add(must(time.ParseDuration(args[0]))); time.Now().Before(end); {
+		}
+		fmt.Println(time.Since(began).Round(10 * time.Millisecond))
+	}
+
+	scenarios["garbage"] = func() { equal(output(host("n1"), "litter"), "collected: true") }
+	roles["litter"] = func([]string) {
+		debug.SetGCPercent(-1)
+		for range 2 {
+			garbage = make([]byte, 600<<20)
+		}
+		var stats runtime.MemStats
+		runtime.ReadMemStats(&stats)
+		fmt.Println("collected:", stats.NumGC > 0)
 	}
 
 	scenarios["children"] = func() { expectRefusal("fork", "a child process") }
 	roles["fork"] = func([]string) { _ = exec.Command("/bin/true").Run() }
 }
 
-func expectRefusal(role, what string) {
+func expectRefusal(role, what string, args ...string) {
 	h := host(role)
-	start(h, role)
+	start(h, role, args...)
 	<-w.Failed()
 	var unsupported *world.Unsupported
 	expect(errors.As(w.Err(), &unsupported), w.Err())
 	equal(unsupported.What, what)
-	expect(strings.Contains(unsupported.Place, "scenarios/overlay.go:"), unsupported.Place, unsupported.Stack)
+	expect(strings.Contains(unsupported.Place, "testdata/scenarios/"), unsupported.Place, unsupported.Stack)
 	equal(joined(h.Log()), "")
 }

@@ -1,0 +1,79 @@
+package overlay
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"go/version"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"senkei/internal/base/gocmd"
+)
+
+// Toolchains holds a tested version of each Go release that the overlay supports, the oldest first.
+var Toolchains = []string{"go1.26.8", "go1.27.3"}
+
+// installation is what "go env" says about the toolchain that builds a module.
+type installation struct{ GOROOT, GOMODCACHE, GOVERSION, GOMOD string }
+
+func findGo(ctx context.Context, dir string) (installation, error) {
+	var found installation
+	text, err := output(goCommand(ctx, dir, "env", "-json", "GOROOT", "GOMODCACHE", "GOVERSION", "GOMOD"))
+	if errors.Is(err, gocmd.ErrNotInstalled) {
+		return found, refuse("simulating a Go program needs the go command, which is not in PATH; install %s", releases())
+	}
+	if err != nil {
+		return found, fmt.Errorf("find the Go installation: %w", err)
+	}
+	if err := json.Unmarshal(text, &found); err != nil {
+		return found, err
+	}
+	return found, found.checkVersion()
+}
+
+// releases names the supported releases, as in "Go 1.26 or 1.27".
+func releases() string {
+	var numbers []string
+	for _, toolchain := range Toolchains {
+		numbers = append(numbers, strings.TrimPrefix(version.Lang(toolchain), "go"))
+	}
+	return "Go " + strings.Join(numbers, " or ")
+}
+
+// checkVersion refuses a release that the overlay has not been tested with. Even if all anchors match, its runtime may
+// have new sources of nondeterminism.
+func (in installation) checkVersion() error {
+	installed, _, _ := strings.Cut(in.GOVERSION, " ") // experiments may follow
+	isInstalled := func(toolchain string) bool { return version.Lang(toolchain) == version.Lang(installed) }
+	if slices.ContainsFunc(Toolchains, isInstalled) {
+		return nil
+	}
+	return refuse("Senkei simulates programs that are built with %s, not with %s; %s", releases(), in.GOVERSION, in.remedy())
+}
+
+var goDirective = regexp.MustCompile(`(?m)^go\s+(\S+)`)
+
+// remedy says how to build the module with a supported toolchain.
+func (in installation) remedy() string {
+	newest := Toolchains[len(Toolchains)-1]
+	module, _ := os.ReadFile(in.GOMOD) // there may be none
+	if required := goDirective.FindSubmatch(module); required != nil && version.Compare("go"+string(required[1]), newest) > 0 {
+		return fmt.Sprintf("%s requires Go %s, so use a version of the store that builds with GOTOOLCHAIN=%s",
+			in.GOMOD, required[1], newest)
+	}
+	if version.IsValid(in.GOVERSION) && version.Compare(in.GOVERSION, "go1.21") < 0 { // it cannot download a toolchain
+		return "install " + newest
+	}
+	return "set GOTOOLCHAIN=" + newest + ", which the go command then downloads"
+}
+
+// isDownloaded reports whether the toolchain is in the module cache, where the go command allows no overlay.
+func (in installation) isDownloaded() bool {
+	relative, err := filepath.Rel(in.GOMODCACHE, in.GOROOT)
+	return err == nil && filepath.IsLocal(relative)
+}

@@ -1,0 +1,95 @@
+//go:build linux && !portable
+
+package world
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"senkei/internal/virtual/abi"
+)
+
+// This file prepares the files that a node sees beside its data. The overlay's sim_mounts.go puts them in their places.
+
+// homeDir is the home directory of every node.
+const homeDir = abi.HostDir + "/home"
+
+// systemFiles are the same for all hosts, and never change. Those under proc and sys are the ones that libraries read
+// to size their caches and to report metrics.
+var systemFiles = map[string]string{
+	"nsswitch.conf": "hosts: files\n",
+	"resolv.conf":   "",
+
+	"proc/cpuinfo": "processor\t: 0\nmodel name\t: Simulated CPU\ncpu MHz\t\t: 3000.000\nphysical id\t: 0\ncore id\t\t: 0\n" +
+		"cpu cores\t: 1\n\n",
+	"proc/loadavg": "0.00 0.00 0.00 1/1 1\n",
+	"proc/meminfo": fmt.Sprintf("MemTotal: %d kB\nMemFree: %d kB\nMemAvailable: %[2]d kB\nBuffers: 0 kB\nCached: 0 kB\n"+
+		"SwapTotal: 0 kB\nSwapFree: 0 kB\n", abi.RAMBytes>>10, abi.RAMBytes>>11),
+	"proc/mounts":  "/dev/sda / ext4 rw 0 0\n",
+	"proc/stat":    "cpu  100 0 100 1000 0 0 0 0 0 0\ncpu0 100 0 100 1000 0 0 0 0 0 0\nbtime 0\n",
+	"proc/uptime":  fmt.Sprintf("%d.00 0.00\n", abi.UptimeSeconds),
+	"proc/version": "Linux version " + abi.KernelRelease + "\n",
+
+	"proc/self/cgroup":    "0::/\n",
+	"proc/self/mountinfo": "1 1 8:0 / / rw - ext4 /dev/sda rw\n",
+	"proc/self/stat": "1 (program) R 1 1 1 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 0 1073741824 16384" +
+		strings.Repeat(" 0", 28) + "\n",
+	"proc/self/statm":  "262144 16384 0 0 0 16384 0\n",
+	"proc/self/status": "Name:\tprogram\nState:\tR (running)\nVmSize:\t1048576 kB\nVmRSS:\t65536 kB\nThreads:\t1\n",
+
+	"sys/devices/system/cpu/online": "0\n",
+}
+
+func writeSystemFiles(dir string) error {
+	for _, name := range slices.Sorted(maps.Keys(systemFiles)) {
+		path := filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			return err
+		}
+		if err := os.WriteFile(path, []byte(systemFiles[name]), 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// makeDirs creates the host's home and temporary directories, unless they exist.
+func (h *Host) makeDirs() error {
+	names := []string{filepath.Base(homeDir)}
+	for _, dir := range abi.TempDirs {
+		names = append(names, dir.Name)
+	}
+	for _, name := range names {
+		if err := os.MkdirAll(filepath.Join(filepath.Dir(h.dir), name), 0o755); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// absolutePath matches a path in an argument or a configuration file, also in the form file:///path.
+var absolutePath = regexp.MustCompile(`(?:^|[\s"'=:,;\[(>@])(/[^\s"':,;\])<?]+)`)
+
+// ShareInputs lets the host's later processes read the real temporary files that text names, such as a certificate in
+// /tmp/certs. The host's own temporary directories would hide them. [Host.Start] calls it for the arguments and the
+// environment.
+func (h *Host) ShareInputs(text string) {
+	for _, match := range absolutePath.FindAllStringSubmatch(text, -1) {
+		for _, dir := range abi.TempDirs {
+			rest, inside := strings.CutPrefix(filepath.Clean(match[1]), dir.Path+"/")
+			name, _, _ := strings.Cut(rest, "/")
+			input := dir.Path + "/" + name
+			if !inside || slices.Contains(h.inputs, input) {
+				continue
+			}
+			if _, err := os.Lstat(input); err == nil {
+				h.inputs = append(h.inputs, input)
+			}
+		}
+	}
+}
