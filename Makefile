@@ -40,7 +40,7 @@ export RAPID_SEED ?= 1
 export SCHEDULE
 
 .PHONY: FORCE help test-linearizable hunt demo test-power sim build install package image image-farm clean test \
-	test-all test-race lint api-check test-faults test-images test-crashes test-maelstrom test-kubernetes \
+	test-all test-race test-toolchains lint api-check test-faults test-images test-crashes test-maelstrom test-kubernetes \
 	bugs course play exercises explore bench bench-node bench-failover bench-memory bench-checker bench-history \
 	bench-isolation bench-sim
 
@@ -119,10 +119,24 @@ test-race: export CGO_ENABLED = 1
 test-race: ## the packages that start goroutines, under the race detector; needs a C compiler
 	@$(GOTEST) -race -short $(CONCURRENT)
 
+TOOLCHAINS = $(shell grep '^var toolchains' internal/virtual/overlay/toolchain.go | grep -o 'go1[0-9.]*')
+test-toolchains: ## the simulation's suites on each other Go release that it supports
+	@for toolchain in $(or $(TOOLCHAINS),$(error found no toolchains)); do \
+		case $$(go env GOVERSION) in $${toolchain%.*}.*) echo "$${toolchain%.*} is installed, so test-all covers it"; continue;; esac; \
+		GOTOOLCHAIN=$$toolchain go version || { echo "skipped: $$toolchain, because it cannot be installed"; continue; }; \
+		GOTOOLCHAIN=$$toolchain GOGC=400 go test -vet=off -p 1 -timeout 30m -count=$(COUNT) -run 'TestCases|TestScenarios' \
+			./internal/virtual/conformance ./internal/virtual/world || exit 1; \
+	done
+
+STATICCHECK = -modfile=internal/dev/tools/go.mod staticcheck
+# The simulation's test programs, which ./... leaves out.
+SIMULATED   = $(if $(filter linux-amd64,$(shell go env GOOS)-$(shell go env GOARCH)),$(wildcard ./internal/virtual/*/testdata/*/))
+
 lint: ## gofmt, go vet and staticcheck; flake8 and mypy for Python
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "run gofmt -w on these files"; exit 1; }
-	go vet ./...
-	go tool -modfile=internal/dev/tools/go.mod staticcheck ./...
+	go vet ./... $(SIMULATED)
+	go tool $(STATICCHECK) ./... $(SIMULATED)
+	go run ./internal/dev/overlaylint "$$(go tool -n $(STATICCHECK))"
 	flake8 --max-line-length 100 examples/python docs/course/raft
 	for program in examples/python/*.py docs/course/raft/*.py; do mypy --strict --cache-dir /dev/null $$program || exit 1; done
 

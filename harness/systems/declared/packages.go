@@ -6,7 +6,9 @@ import (
 	"go/build"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
+	"strings"
 )
 
 // This file tells callers which Go packages they must build before the nodes can start, and whether the store can run
@@ -16,6 +18,7 @@ import (
 type Package struct {
 	Process   string
 	Dir, Path string
+	Tags      string // build tags, separated by commas
 }
 
 // Packages returns the package of each process that names one.
@@ -32,7 +35,7 @@ func (d *Description) PackagesToBuild(o Options) []Package {
 func (d *Description) packages(wanted func(name string, p *Process) bool) []Package {
 	var all []Package
 	for _, p := range d.allProcesses() {
-		pkg := Package{Process: p.Name.text, Dir: d.folder, Path: p.Value.Package.text}
+		pkg := Package{Process: p.Name.text, Dir: d.folder, Path: p.Value.Package.text, Tags: p.Value.tagList()}
 		if pkg.Path == "" || !wanted(pkg.Process, &p.Value) {
 			continue
 		}
@@ -50,15 +53,41 @@ func (p *Process) startsFromPackage(o Options) bool {
 	return p.Package.text != "" && p.Binary.text == "" && p.prefersBinary(o)
 }
 
-// checkPackages rejects two roles whose processes have one name but different packages, because executables are
-// looked up by the name of their process.
-func (d *Description) checkPackages() error {
-	packages := map[string]string{}
-	for _, p := range d.allProcesses() {
-		if other, seen := packages[p.Name.text]; seen && other != p.Value.Package.text {
-			return p.Name.errorf("two processes are named %s, but differ in their package: rename one of them", p.Name)
+func (p *Process) tagList() string {
+	var tags []string
+	for _, tag := range p.Tags {
+		tags = append(tags, tag.text)
+	}
+	return strings.Join(tags, ",")
+}
+
+var buildTag = regexp.MustCompile(`^[\pL\d_.]+$`)
+
+func (p *Process) checkTags() error {
+	for _, tag := range p.Tags {
+		if p.Package.text == "" {
+			return tag.errorf("tags apply only to a package: add one, or omit them")
 		}
-		packages[p.Name.text] = p.Value.Package.text
+		if !buildTag.MatchString(tag.text) {
+			return tag.errorf("%q is not a build tag: write a list of names, such as [purego, debug]", tag.text)
+		}
+	}
+	return nil
+}
+
+// checkPackages rejects bad tags. It also rejects two roles whose processes have one name but different packages or
+// tags, because executables are looked up by the name of their process.
+func (d *Description) checkPackages() error {
+	packages := map[string]Package{}
+	for _, p := range d.allProcesses() {
+		if err := p.Value.checkTags(); err != nil {
+			return err
+		}
+		pkg := Package{Path: p.Value.Package.text, Tags: p.Value.tagList()}
+		if other, seen := packages[p.Name.text]; seen && other != pkg {
+			return p.Name.errorf("two processes are named %s, but differ in their package or tags: rename one of them", p.Name)
+		}
+		packages[p.Name.text] = pkg
 	}
 	return nil
 }

@@ -23,6 +23,17 @@ func TestAPackageIsAFolderOrAnImportPath(t *testing.T) {
 	}, d.Packages())
 }
 
+func TestTagsAreNamesAndBelongToAPackage(t *testing.T) {
+	require.Equal(t, "x,y", readLikeEtcd(t, ".", "processes: {a: {package: a, tags: [x, y]}}").Packages()[0].Tags)
+	for process, complaint := range map[string]string{
+		"{binary: a, tags: [x]}":        "tags apply only to a package",
+		"{package: a, tags: [x -race]}": "is not a build tag",
+	} {
+		_, err := Read([]byte("like: etcd\nprocesses: {a: "+process+"}"), "store.yaml", ".")
+		require.ErrorContains(t, err, complaint)
+	}
+}
+
 func TestAPackageIsBuiltOnlyIfNothingElseCanStart(t *testing.T) {
 	d := readLikeEtcd(t, ".", "processes: {alone: {package: x}, image: {package: x, image: i}, binary: {package: x, binary: b}}")
 	toBuild := func(o Options) (names []string) {

@@ -17,6 +17,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster/docker"
 	"senkei/harness/cluster/owner"
+	"senkei/internal/base/gocmd"
 	"senkei/internal/run/systems"
 	"senkei/node/bugs"
 )
@@ -94,7 +95,8 @@ func (s *Set) buildPackages(ctx context.Context, runtime string, sys *systems.Sy
 		if err != nil {
 			return err
 		}
-		if err := bugs.Build(ctx, p.Dir, "", p.Path, path, "GOOS="+on.OS, "GOARCH="+on.Arch); err != nil {
+		tags := gocmd.TagsVariable(ctx, p.Dir, p.Tags)
+		if err := bugs.Build(ctx, p.Dir, "", p.Path, path, "GOOS="+on.OS, "GOARCH="+on.Arch, tags); err != nil {
 			return fmt.Errorf("the process %s: %w", p.Process, err)
 		}
 		programs[p.Process] = path

@@ -16,6 +16,7 @@ import (
 	"senkei/harness/cluster/docker"
 	"senkei/harness/matrix"
 	"senkei/harness/systems/declared"
+	"senkei/internal/base/gocmd"
 	"senkei/internal/compose/composefile"
 	"senkei/internal/compose/services"
 	"senkei/internal/run/binaries"
@@ -118,7 +119,11 @@ func addSystem(ctx context.Context, inputs *Set, name string, images bool) {
 // addPackage adds the sources of a Go package: the modules that it is built from, apart from those that go.sum pins.
 func addPackage(ctx context.Context, inputs *Set, p declared.Package) {
 	const format = "{{with .Module}}{{if or .Main .Replace}}{{.Dir}}{{else}}{{.Path}}@{{.Version}}{{end}}{{end}}"
-	list := exec.CommandContext(ctx, "go", "list", "-deps", "-f", format, p.Path)
+	tags := strings.Join(gocmd.Tags(ctx, p.Dir, p.Tags), ",")
+	if tags != "" {
+		inputs.AddValue("tags of "+p.Process, tags)
+	}
+	list := exec.CommandContext(ctx, "go", "list", "-deps", "-tags="+tags, "-f", format, p.Path)
 	list.Dir = p.Dir
 	out, _ := list.Output() // if this fails, so does the build
 	modules := strings.Split(strings.TrimSpace(string(out)), "\n")

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -34,6 +35,8 @@ func TestCases(t *testing.T) {
 	for name := range differences {
 		require.Contains(t, names, name, "each intended difference needs a case")
 	}
+	untried := supportedSyscalls(t)
+	passed := 0
 	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
 			want, differs := differences[name]
@@ -44,10 +47,19 @@ func TestCases(t *testing.T) {
 				t.Log(want)
 			}
 			require.NotEmpty(t, want, "a case must print what it observes")
+			syscalls := filepath.Join(t.TempDir(), "syscalls")
 			for _, seed := range []string{"1", "2"} {
-				require.Equal(t, want, runCases(t, simulated, "simulate", name, seed), "seed %s", seed)
+				require.Equal(t, want, runCases(t, simulated, "simulate", name, seed, syscalls), "seed %s", seed)
 			}
+			text, err := os.ReadFile(syscalls)
+			require.NoError(t, err)
+			made := strings.Fields(string(text))
+			untried = slices.DeleteFunc(untried, func(call string) bool { return slices.Contains(made, call) })
+			passed++
 		})
+	}
+	if passed == len(names) {
+		require.Empty(t, untried, "each supported system call needs a case that makes it")
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
 	"senkei/harness/systems/declared"
+	"senkei/internal/base/gocmd"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/systems"
@@ -82,7 +83,9 @@ func (b *Build) build(ctx context.Context, root string, sys systems.System, bug 
 	}
 	var targets []overlay.Target
 	for _, p := range packages {
-		targets = append(targets, overlay.Target{Dir: p.Dir, Package: p.Path, Output: filepath.Join(b.programs(), p.Process)})
+		targets = append(targets, overlay.Target{
+			Dir: p.Dir, Package: p.Path, Tags: gocmd.Tags(ctx, p.Dir, p.Tags), Output: filepath.Join(b.programs(), p.Process),
+		})
 	}
 	if bug != "" {
 		var err error

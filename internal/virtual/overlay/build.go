@@ -117,6 +117,16 @@ func command(ctx context.Context, t Target, scratch string, verb ...string) (*ex
 	return cmd, nil
 }
 
+// Files returns the root of the installed Go, and the contents of the files that the overlay edits or adds, by their paths.
+func Files(ctx context.Context) (goroot string, files map[string]string, err error) {
+	installed, err := findGo(ctx, "")
+	if err != nil {
+		return "", nil, err
+	}
+	files, err = installed.overlay()
+	return installed.GOROOT, files, err
+}
+
 // overlay returns the contents of the edited and added files, by their paths in the installation.
 func (in installation) overlay() (map[string]string, error) {
 	path := func(name string) string { return filepath.Join(in.GOROOT, "src", name) }

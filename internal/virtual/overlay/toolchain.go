@@ -15,8 +15,9 @@ import (
 	"senkei/internal/base/gocmd"
 )
 
-// Toolchains holds a tested version of each Go release that the overlay supports, the oldest first.
-var Toolchains = []string{"go1.26.8", "go1.27.3"}
+// toolchains holds a tested version of each Go release that the overlay supports, the oldest first. The Makefile
+// reads the next line.
+var toolchains = []string{"go1.26.8", "go1.27.3"}
 
 // installation is what "go env" says about the toolchain that builds a module.
 type installation struct{ GOROOT, GOMODCACHE, GOVERSION, GOMOD string }
@@ -39,7 +40,7 @@ func findGo(ctx context.Context, dir string) (installation, error) {
 // releases names the supported releases, as in "Go 1.26 or 1.27".
 func releases() string {
 	var numbers []string
-	for _, toolchain := range Toolchains {
+	for _, toolchain := range toolchains {
 		numbers = append(numbers, strings.TrimPrefix(version.Lang(toolchain), "go"))
 	}
 	return "Go " + strings.Join(numbers, " or ")
@@ -50,7 +51,7 @@ func releases() string {
 func (in installation) checkVersion() error {
 	installed, _, _ := strings.Cut(in.GOVERSION, " ") // experiments may follow
 	isInstalled := func(toolchain string) bool { return version.Lang(toolchain) == version.Lang(installed) }
-	if slices.ContainsFunc(Toolchains, isInstalled) {
+	if slices.ContainsFunc(toolchains, isInstalled) {
 		return nil
 	}
 	return refuse("Senkei simulates programs that are built with %s, not with %s; %s", releases(), in.GOVERSION, in.remedy())
@@ -60,7 +61,7 @@ var goDirective = regexp.MustCompile(`(?m)^go\s+(\S+)`)
 
 // remedy says how to build the module with a supported toolchain.
 func (in installation) remedy() string {
-	newest := Toolchains[len(Toolchains)-1]
+	newest := toolchains[len(toolchains)-1]
 	module, _ := os.ReadFile(in.GOMOD) // there may be none
 	if required := goDirective.FindSubmatch(module); required != nil && version.Compare("go"+string(required[1]), newest) > 0 {
 		return fmt.Sprintf("%s requires Go %s, so use a version of the store that builds with GOTOOLCHAIN=%s",

@@ -2,9 +2,10 @@
 //
 //	cases list
 //	cases run NAME
-//	cases simulate NAME SEED
+//	cases simulate NAME SEED FILE
 //
-// The last form needs the overlay. It starts the second form in a simulated node, and prints the node's log.
+// The last form needs the overlay. It starts the second form in a simulated node, and prints the node's log. It
+// writes the names of the node's system calls to the file.
 package main
 
 import (
@@ -35,11 +36,11 @@ func main() {
 	case "run":
 		cases[os.Args[2]]()
 	case "simulate":
-		simulate(os.Args[2], must(strconv.ParseUint(os.Args[3], 10, 64)))
+		simulate(os.Args[2], must(strconv.ParseUint(os.Args[3], 10, 64)), os.Args[4])
 	}
 }
 
-func simulate(name string, seed uint64) {
+func simulate(name string, seed uint64, syscallsFile string) {
 	w := must(world.New(world.Config{Seed: seed, Dir: must(os.Getwd())}))
 	host := must(w.AddHost("n1"))
 	must(host.UseFaultyDisk())
@@ -51,6 +52,7 @@ func simulate(name string, seed uint64) {
 		fmt.Println("the case hangs:", node.Stacks())
 	}
 	check(w.Close())
+	check(os.WriteFile(syscallsFile, []byte(strings.Join(node.Syscalls(), "\n")), 0o644))
 	for _, line := range host.Log() {
 		fmt.Println(line.Text)
 	}
