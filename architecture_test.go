@@ -130,6 +130,8 @@ var mayImport = map[string][]string{
 	"internal/base/gocmd":                   {},
 	"internal/dev/install":                  {"harness/play/page"},
 	"internal/dev/democheck":                {"checker", "history", "internal/check/violation"},
+	"internal/dev/overlaylint":              {"internal/virtual/overlay"},
+	"internal/virtual/conformance":          {},
 	"internal/dev/agreement":                {},
 	"internal/dev/testrun":                  {},
 	"internal/virtual/abi":                  {},

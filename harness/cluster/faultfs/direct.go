@@ -47,13 +47,21 @@ type Call struct {
 	began           time.Duration
 }
 
-// Holds reports whether path is on the disk.
+// Holds reports whether path is among the program's files on the disk. On a disk from [NewDirect], those include the
+// siblings of the data directory, where a simulated host has its home and temporary directories.
 func (d *Disk) Holds(path string) bool {
-	data := d.backingData
 	if !d.direct {
-		data = d.Data()
+		return isWithin(path, d.Data())
 	}
-	rest, ok := strings.CutPrefix(path, data)
+	live := d.backingRoot()
+	return isWithin(path, live) && !isWithin(path[len(live):], "/"+probeDir)
+}
+
+// backingRoot returns the path of liveDir.
+func (d *Disk) backingRoot() string { return strings.TrimSuffix(d.backingData, "/"+dataDir) }
+
+func isWithin(path, dir string) bool {
+	rest, ok := strings.CutPrefix(path, dir)
 	return ok && (rest == "" || rest[0] == '/')
 }
 

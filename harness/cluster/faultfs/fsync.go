@@ -23,7 +23,7 @@ func (d *Disk) beginSync(inode uint64, path string, s span, dataOnly bool) *fsyn
 		return f
 	}
 	f.path = []uint64{inode}
-	for dir := filepath.Dir(path); len(dir) >= len(d.backingData); dir = filepath.Dir(dir) {
+	for dir := filepath.Dir(path); len(dir) > len(d.backingRoot()); dir = filepath.Dir(dir) {
 		if above := fileAt(dir); above.exists() {
 			f.path = append(f.path, above.inode)
 		}

@@ -45,6 +45,8 @@ const (
 const (
 	// HostDir holds the host's data, home and temporary directories. A node can change nothing else.
 	HostDir = "/senkei"
+	// RealHostDir is the path by which a node's kernel finds HostDir.
+	RealHostDir = "/proc/self/fd/" + string(rune('0'+HostFD))
 	// FirstPID is the driver's process ID. It is above the kernel's limit, so no simulated ID names a real process.
 	FirstPID = 1<<22 + 1
 

@@ -225,6 +225,13 @@ func regularFile(path string) string {
 // resolve turns a path of the process into one of ours, with no symbolic link before its last element. It returns "" if
 // the directory does not exist.
 func (p *Process) resolve(path string) string {
+	if rest, ok := strings.CutPrefix(path, abi.RealHostDir+"/"); ok { // the process has followed the links itself
+		path = filepath.Join(filepath.Dir(p.host.dir), rest)
+		if syscall.Access(filepath.Dir(path)+"/", unix.F_OK) != nil {
+			return ""
+		}
+		return path
+	}
 	if rest, ok := strings.CutPrefix(path, "/proc/self/"); ok {
 		path = p.procPath(rest)
 	}

@@ -25,7 +25,6 @@ type simMount struct {
 
 const (
 	simDescriptors = "/proc/self/fd/"
-	simHostDir     = simDescriptors + string(rune('0'+abi.HostFD))
 	simWorldDir    = simDescriptors + string(rune('0'+abi.WorldFD))
 	simExecutable  = abi.HostDir + "/program"
 )
@@ -35,14 +34,14 @@ var (
 	simMachine simMount   // holds every other path, under its real name
 	simProcDir string     // /proc/PID
 
-	simRealHostDir, simRealWorldDir string
-	simStartupLinks                 [3][PathMax]byte
-	simLinkBuffer                   [PathMax]byte
+	simHostTarget, simWorldTarget string // where abi.RealHostDir and simWorldDir lead
+	simStartupLinks               [3][PathMax]byte
+	simLinkBuffer                 [PathMax]byte
 )
 
 func simMountAll() {
-	simRealHostDir, _ = simReadRealLink(simHostDir, &simStartupLinks[0])
-	simRealWorldDir, _ = simReadRealLink(simWorldDir, &simStartupLinks[1])
+	simHostTarget, _ = simReadRealLink(abi.RealHostDir, &simStartupLinks[0])
+	simWorldTarget, _ = simReadRealLink(simWorldDir, &simStartupLinks[1])
 	executable, _ := simReadRealLink("/proc/self/exe", &simStartupLinks[2])
 	simProcDir = "/proc/" + strconv.Itoa(simPID)
 
@@ -52,11 +51,11 @@ func simMountAll() {
 		simMounts = append(simMounts, simMount{virtual: input, real: input})
 	}
 	for _, dir := range abi.TempDirs {
-		simMounts = append(simMounts, simMount{virtual: dir.Path, real: simHostDir + "/" + dir.Name, private: true})
+		simMounts = append(simMounts, simMount{virtual: dir.Path, real: abi.RealHostDir + "/" + dir.Name, private: true})
 	}
 	simMounts = append(simMounts,
 		simMount{virtual: simExecutable, real: executable},
-		simMount{virtual: abi.HostDir, real: simHostDir, private: true},
+		simMount{virtual: abi.HostDir, real: abi.RealHostDir, private: true},
 	)
 	for _, name := range []string{"/cmdline", "/comm", "/cwd", "/environ", "/exe", "/fd", "/limits"} {
 		simMounts = append(simMounts, simMount{virtual: simProcDir + name, real: "/proc/self" + name})
@@ -100,9 +99,9 @@ func simLocateOpen(link string) (simLocation, Errno) {
 	if errno != 0 {
 		return simLocation{}, errno
 	}
-	if rest, found := simCutDir(real, simRealHostDir); found {
-		real = simHostDir + rest
-	} else if rest, found := simCutDir(real, simRealWorldDir); found {
+	if rest, found := simCutDir(real, simHostTarget); found {
+		real = abi.RealHostDir + rest
+	} else if rest, found := simCutDir(real, simWorldTarget); found {
 		real = simWorldDir + rest
 	} else if rest, found := stringslite.CutPrefix(real, "/proc/"); found {
 		_, rest, _ = stringslite.Cut(rest, "/") // the real process ID
@@ -245,7 +244,7 @@ var simPathBuffer [PathMax]byte
 
 // simReadRealLink asks the kernel for the target of a symbolic link. The result points into buffer.
 func simReadRealLink(real string, buffer *[PathMax]byte) (string, Errno) {
-	real = stringslite.TrimPrefix(real, simHostDir+"/") // spares the kernel the way through /proc
+	real = stringslite.TrimPrefix(real, abi.RealHostDir+"/") // spares the kernel the way through /proc
 	if len(real) >= PathMax {
 		return "", ENAMETOOLONG
 	}

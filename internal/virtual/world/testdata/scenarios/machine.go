@@ -92,6 +92,25 @@ func init() {
 		}
 	}
 
+	scenarios["files beside the data lose power too"] = func() {
+		h, disk := hostWithDisk()
+		paths := []string{"/tmp/senkei-log/log", "../home/log", "../a/log"}
+		output(h, "append-unsynced", paths...)
+		check(disk.CutPower(nil))
+		equal(output(h, "print-files", paths...), "old\nold\nold")
+	}
+	roles["append-unsynced"] = func(paths []string) {
+		for _, path := range paths {
+			check(os.MkdirAll(filepath.Dir(path), 0o755))
+			must(save(path, "old").WriteString("+new"))
+		}
+	}
+	roles["print-files"] = func(paths []string) {
+		for _, path := range paths {
+			fmt.Printf("%s\n", must(os.ReadFile(path)))
+		}
+	}
+
 	scenarios["a node sees no real path"] = func() {
 		equal(output(host("n1"), "locate"), strings.Repeat(world.NodeDir+"\n", 4)+"/senkei/program")
 	}
