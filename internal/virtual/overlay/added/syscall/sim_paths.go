@@ -96,6 +96,9 @@ func (t *simTrap) translate(dir, name int, use simPathUse) Errno {
 	if errno != 0 {
 		return errno
 	}
+	if isRmdir := t.number == SYS_UNLINKAT && t.args[2]&_AT_REMOVEDIR != 0; isRmdir && stringslite.HasSuffix(l.real, "/.") {
+		return EINVAL // the disk removes directories itself, and would overlook the dot
+	}
 	if t.number == SYS_OPENAT {
 		switch l.real {
 		case simDescriptors + "1", simDescriptors + "2":
@@ -133,6 +136,9 @@ func (t *simTrap) resolve(dir, name int, use simPathUse) (simLocation, Errno) {
 	var path string
 	if t.args[name] != 0 {
 		path = t.text(name)
+	}
+	if path == "" && use&simOnEntry != 0 {
+		return simLocation{}, ENOENT
 	}
 	var start simLocation
 	if !stringslite.HasPrefix(path, "/") {

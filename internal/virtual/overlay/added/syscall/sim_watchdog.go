@@ -30,7 +30,7 @@ var (
 	simStillChecks int
 )
 
-// simWatchdog reports whether the process must end. Neither tiny sleeps nor watching the clock count as progress.
+// simWatchdog reports whether the process must end. Time that passes by watching the clock is no progress.
 func simWatchdog() bool {
 	port := simPort
 	if progress := port.Now - runtime.SimTimeWatched(); progress-simStillSince > 100e6 {

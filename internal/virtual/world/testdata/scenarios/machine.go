@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -144,9 +145,14 @@ func init() {
 
 	scenarios["a leak is refused"] = func() { expectRefusal("leak", "a process that uses more than 256 MiB of memory") }
 	roles["leak"] = func([]string) {
-		memory := make([]byte, 1<<30)
-		for i := 0; ; i += 64 {
-			memory[i%len(memory)]++
+		memory := make([]byte, 1<<30) // bounds the leak, should the watchdog miss it
+		for {
+			for chunk := range slices.Chunk(memory, 32<<20) {
+				for i := range chunk {
+					chunk[i]++
+				}
+				time.Sleep(time.Minute)
+			}
 		}
 	}
 

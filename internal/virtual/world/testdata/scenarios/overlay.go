@@ -233,9 +233,9 @@ func init() {
 	}
 
 	scenarios["watchdog"] = func() { expectRefusal("loop", "a loop that never blocks") }
-	scenarios["a loop of tiny sleeps"] = func() { expectRefusal("doze", "a loop that never blocks") }
+	scenarios["a loop of tiny sleeps lets time pass"] = func() { output(host("n1"), "doze") }
 	roles["doze"] = func([]string) {
-		for {
+		for began := time.Now(); time.Since(began) < 200*time.Millisecond; {
 			time.Sleep(time.Nanosecond)
 		}
 	}
