@@ -97,6 +97,21 @@ func init() {
 		show("touch", unix.UtimesNano("file", nil))
 	}
 
+	cases["renames with flags"] = func() {
+		check(os.WriteFile("a", []byte("first"), 0o644))
+		check(os.WriteFile("b", []byte("second"), 0o644))
+		show("no replacing", unix.Renameat2(unix.AT_FDCWD, "a", unix.AT_FDCWD, "b", unix.RENAME_NOREPLACE))
+		check(unix.Renameat2(unix.AT_FDCWD, "a", unix.AT_FDCWD, "b", unix.RENAME_EXCHANGE))
+		show("exchanged", string(must(os.ReadFile("a"))), string(must(os.ReadFile("b"))))
+	}
+
+	cases["statfs by path"] = func() {
+		var stat unix.Statfs_t
+		check(unix.Statfs(must(os.Getwd()), &stat))
+		show("has room", stat.Bavail > 0)
+		show("missing", unix.Statfs("missing", &stat))
+	}
+
 	cases["legacy calls"] = func() {
 		var stat unix.Stat_t
 		target := make([]byte, 8)
@@ -118,7 +133,9 @@ func init() {
 		show("lstat", stat.Mode)
 		n := must(rawCall(unix.SYS_READLINK, "link", unsafe.Pointer(&target[0]), len(target)))
 		show("readlink", string(target[:n]))
-		show("open", must(unix.Read(must(rawCall(unix.SYS_OPEN, "link", unix.O_RDONLY)), target)))
+		fd := must(rawCall(unix.SYS_DUP2, must(rawCall(unix.SYS_OPEN, "link", unix.O_RDONLY)), 100))
+		must(rawCall(unix.SYS_READAHEAD, fd, 0, 4))
+		show("open", fd, must(unix.Read(fd, target)))
 		must(rawCall(unix.SYS_UNLINK, "dir/new"))
 		must(rawCall(unix.SYS_RMDIR, "dir"))
 		show("access", errorOf(rawCall(unix.SYS_ACCESS, "dir", 0)), errorOf(rawCall(unix.SYS_ACCESS, "file", unix.R_OK)))

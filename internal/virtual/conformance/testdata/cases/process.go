@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/signal"
@@ -152,6 +153,13 @@ func init() {
 		show("executable", errorOf(os.Open(must(os.Executable()))))
 	}
 
+	cases["calls that burden the machine"] = func() {
+		check(unix.Setrlimit(unix.RLIMIT_MEMLOCK, &unix.Rlimit{}))
+		memory := make([]byte, 1<<20)
+		unix.Sync()
+		show("errors", errors.Join(unix.Mlock(memory), unix.Munlock(memory), unix.Mlockall(unix.MCL_CURRENT), unix.Munlockall()))
+	}
+
 	cases["extended attributes"] = func() {
 		showCommonError(unix.SYS_SETXATTR, unix.SYS_LSETXATTR, unix.SYS_FSETXATTR, unix.SYS_GETXATTR, unix.SYS_LGETXATTR,
 			unix.SYS_FGETXATTR, unix.SYS_LISTXATTR, unix.SYS_LLISTXATTR, unix.SYS_FLISTXATTR, unix.SYS_REMOVEXATTR,
@@ -163,7 +171,7 @@ func init() {
 			unix.SYS_IO_URING_SETUP, unix.SYS_MBIND, unix.SYS_GET_MEMPOLICY, unix.SYS_SET_MEMPOLICY, unix.SYS_MEMFD_CREATE,
 			unix.SYS_USERFAULTFD, unix.SYS_MEMBARRIER, unix.SYS_PERF_EVENT_OPEN, unix.SYS_BPF, unix.SYS_SECCOMP,
 			unix.SYS_LANDLOCK_CREATE_RULESET, unix.SYS_ADD_KEY, unix.SYS_KEYCTL, unix.SYS_QUOTACTL,
-			unix.SYS_NAME_TO_HANDLE_AT, unix.SYS_PIDFD_OPEN, unix.SYS_STATX, unix.SYS_OPENAT2)
+			unix.SYS_NAME_TO_HANDLE_AT, unix.SYS_PIDFD_OPEN, unix.SYS_STATX, unix.SYS_OPENAT2, unix.SYS_SPLICE)
 	}
 }
 

@@ -141,7 +141,7 @@ func (t *simTrap) run() (int, Errno) {
 		return simFillRandom(t.bytes(0)), 0
 	case SYS_OPENAT:
 		return t.open()
-	case SYS_SENDFILE, sysCopyFileRange, sysPidfdOpen: // callers fall back to plainer calls
+	case SYS_SENDFILE, SYS_SPLICE, sysCopyFileRange, sysPidfdOpen: // callers fall back to plainer calls
 		return 0, ENOSYS
 	}
 	if !simIsNode {

@@ -112,6 +112,12 @@ func init() {
 		}
 	}
 
+	scenarios["the assembly of package unix reaches the simulated disk"] = func() { equal(afterCut("sync-all"), "log=new") }
+	roles["sync-all"] = func([]string) {
+		check(os.WriteFile("log", []byte("new"), 0o644))
+		unix.Sync()
+	}
+
 	scenarios["a node sees no real path"] = func() {
 		equal(output(host("n1"), "locate"), strings.Repeat(world.NodeDir+"\n", 4)+"/senkei/program")
 	}
