@@ -41,7 +41,22 @@ type Rules struct {
 	// Shaped says, by source address, how to degrade incoming traffic, for example by delaying or losing
 	// packets.
 	Shaped map[netip.Addr]cluster.Traffic `json:"shaped,omitempty"`
+	// Power applies to all packets but the agent's own.
+	Power Power `json:"power,omitempty"`
 }
+
+// Power is the stage of a power cut.
+type Power string
+
+const (
+	// PowerOn is the normal state.
+	PowerOn Power = ""
+	// PowerFailing holds while the node's programs are being killed. Data passes, but nothing that ends or refuses a
+	// connection.
+	PowerFailing Power = "failing"
+	// PowerOff drops all packets, and discards the connections that the programs have left.
+	PowerOff Power = "off"
+)
 
 // maxBodyBytes limits a request or response body. It leaves ample room for a Rules value that names the maximum
 // number of peers.

@@ -21,10 +21,12 @@ import (
 // In outline, the table has these chains:
 //
 //	input:   to the agent's control port    accept
+//	         during a power cut             see powerRules
 //	         a copy made by the shaper      accept, so that it is not shaped again
 //	         from a peer in Rules.Cut       jump to cut
 //	         from a peer in Rules.Shaped    queue for the shaper, or reject with a TCP reset
 //	output:  from the agent's control port  accept
+//	         during a power cut             see powerRules
 //	         to a peer in Rules.Mute        jump to cut
 //	cut:     a TCP ACK without data         accept
 //	         anything else                  drop
@@ -85,6 +87,9 @@ func (k *kernel) Apply(r agent.Rules) error {
 		return fmt.Errorf("write the nftables table %s: %w", k.table.Name, err)
 	}
 	k.applied = r
+	if r.Power == agent.PowerOff {
+		destroyOrphans(k.controlPort, k.controlPort+1)
+	}
 	return nil
 }
 

@@ -33,16 +33,15 @@ const (
 // ruleset translates r into firewall rules for nftables. It returns one list of rules for each of the agent's
 // nftables chains: "cut", "input" and "output", in that order.
 func ruleset(r agent.Rules, controlPort uint16) [3][][]expr.Any {
-	input := [][]expr.Any{
-		acceptPort(2, controlPort),
-		{
-			&expr.Meta{Key: expr.MetaKeyMARK, Register: 1},
-			&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: binary.NativeEndian.AppendUint32(nil, duplicateMark)},
-			&expr.Verdict{Kind: expr.VerdictAccept},
-		},
-	}
+	powerInput, powerOutput := powerRules(r.Power, controlPort+1)
+	input := append([][]expr.Any{acceptPort(2, controlPort)}, powerInput...)
+	input = append(input, []expr.Any{
+		&expr.Meta{Key: expr.MetaKeyMARK, Register: 1},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: binary.NativeEndian.AppendUint32(nil, duplicateMark)},
+		&expr.Verdict{Kind: expr.VerdictAccept},
+	})
 	// Links between nodes are cut on the receiver's side. A drop on the sender's side would make sendto fail
-	// with EPERM, whereas a real network drops silently. The output chain is used only for packets to clients.
+	// with EPERM, whereas a real network drops silently. Only packets to clients are cut in the output chain.
 	for _, p := range r.Cut {
 		input = append(input, append(matchSource(p), &expr.Verdict{Kind: expr.VerdictJump, Chain: cutChain}))
 	}
@@ -53,7 +52,7 @@ func ruleset(r agent.Rules, controlPort uint16) [3][][]expr.Any {
 			input = append(input, append(matchSource(p), &expr.Counter{}, queueTarget()))
 		}
 	}
-	output := [][]expr.Any{acceptPort(0, controlPort)}
+	output := append([][]expr.Any{acceptPort(0, controlPort)}, powerOutput...)
 	for _, p := range r.Mute {
 		output = append(output, append(matchDestination(p), &expr.Verdict{Kind: expr.VerdictJump, Chain: cutChain}))
 	}
@@ -65,16 +64,26 @@ func ruleset(r agent.Rules, controlPort uint16) [3][][]expr.Any {
 // end closes.
 func resetRules(peer netip.Addr) [][]expr.Any {
 	const rst = 0x04
-	tcp := append(matchSource(peer),
-		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: []byte{unix.IPPROTO_TCP}})
+	tcp := append(matchSource(peer), matchProtocol(unix.IPPROTO_TCP)...)
 	return [][]expr.Any{
-		append(slices.Clone(tcp),
-			&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: 13, Len: 1},
-			&expr.Bitwise{SourceRegister: 1, DestRegister: 1, Len: 1, Mask: []byte{rst}, Xor: []byte{0}},
-			&expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: []byte{0}},
-			&expr.Verdict{Kind: expr.VerdictAccept}),
+		append(slices.Concat(tcp, matchAnyFlag(rst)), &expr.Verdict{Kind: expr.VerdictAccept}),
 		append(tcp, &expr.Reject{Type: unix.NFT_REJECT_TCP_RST}),
+	}
+}
+
+func matchProtocol(protocol byte) []expr.Any {
+	return []expr.Any{
+		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: []byte{protocol}},
+	}
+}
+
+// matchAnyFlag matches TCP segments that have one of the given flags.
+func matchAnyFlag(flags byte) []expr.Any {
+	return []expr.Any{
+		&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: 13, Len: 1},
+		&expr.Bitwise{SourceRegister: 1, DestRegister: 1, Len: 1, Mask: []byte{flags}, Xor: []byte{0}},
+		&expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: []byte{0}},
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/docker/docker/api/types/container"
 
+	"senkei/harness/agent"
 	"senkei/harness/cluster/live"
 	"senkei/history"
 )
@@ -51,12 +52,20 @@ func (c *Cluster) signal(ctx context.Context, p *program, signal string) error {
 // Restart starts the nodes that are not running and waits until all of them are ready.
 func (c *Cluster) Restart(ctx context.Context, ids ...history.NodeID) error {
 	return live.Each("restart", ids, c.nodes, func(n *node) error {
-		err := n.each(func(p *program) error { return c.restart(ctx, p) })
+		err := c.restartNode(ctx, n)
 		if err == nil {
 			err = c.awaitReady(ctx, n)
 		}
 		return err
 	})
+}
+
+// restartNode gives a node power, and starts its programs.
+func (c *Cluster) restartNode(ctx context.Context, n *node) error {
+	if err := c.setPower(ctx, agent.PowerOn, n.id); err != nil {
+		return err
+	}
+	return n.each(func(p *program) error { return c.restart(ctx, p) })
 }
 
 func (c *Cluster) restart(ctx context.Context, p *program) error {
@@ -86,7 +95,7 @@ func (c *Cluster) Stop(ctx context.Context, id history.NodeID) error {
 // Cluster.Restart, it does not treat an exit as an error.
 func (c *Cluster) Begin(ctx context.Context, id history.NodeID) error {
 	n := c.nodes[id]
-	if err := n.each(func(p *program) error { return c.restart(ctx, p) }); err != nil {
+	if err := c.restartNode(ctx, n); err != nil {
 		return err
 	}
 	if err := c.awaitReady(ctx, n); err != nil && c.exitError(ctx, n) == nil {

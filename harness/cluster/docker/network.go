@@ -25,6 +25,9 @@ type rules struct {
 	cut        map[history.NodeID]bool
 	shaped     map[history.NodeID]cluster.Traffic
 	clientLoss cluster.ClientLoss
+
+	power        agent.Power
+	powerInDoubt bool // the agent may have missed its last change
 }
 
 // Cut makes each link's receiver drop the sender's packets, including those of established
@@ -95,7 +98,7 @@ func (c *Cluster) LoseClients(ctx context.Context, lost cluster.ClientLoss, ids 
 
 // agentRules converts a node's rules to the agent's format.
 func (c *Cluster) agentRules(n *node) agent.Rules {
-	r := agent.Rules{Shaped: map[netip.Addr]cluster.Traffic{}}
+	r := agent.Rules{Shaped: map[netip.Addr]cluster.Traffic{}, Power: n.rules.power}
 	for from := range n.rules.cut {
 		r.Cut = append(r.Cut, c.nodes[from].ip)
 	}

@@ -68,7 +68,13 @@ func (d diskCluster) killAt(ctx context.Context, p cluster.CrashPoint, nodes []h
 	err := d.awaitCrashPoint(ctx, nodes)
 	stopWaiting()
 	starting.Wait()
-	return errors.Join(err, SideBySide(nodes, func(n history.NodeID) error { return d.machines.Stop(ctx, n) }))
+	stop := func() error {
+		return SideBySide(nodes, func(n history.NodeID) error { return d.machines.Stop(ctx, n) })
+	}
+	if p.Power && err == nil {
+		return d.killSilently(ctx, stop, nodes)
+	}
+	return errors.Join(err, stop())
 }
 
 // awaitCrashPoint returns crashLinger after one of the nodes has reached its crash point, or after crashPointTimeout

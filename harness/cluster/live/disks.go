@@ -22,6 +22,15 @@ type Machines interface {
 	Excuse(n history.NodeID, may bool)
 }
 
+// Silencer is an optional interface of [Machines]. Without it, a power cut looks like a kill to a node's peers.
+type Silencer interface {
+	// KillSilently calls kill, which stops the nodes. From then until a node is started again, its peers get no end of
+	// file, no reset, no refusal and no queued data from it. Link tests are not affected.
+	//
+	// A node must be able to answer until it dies. Otherwise it would get time to sync what it has acknowledged too early.
+	KillSilently(ctx context.Context, kill func() error, nodes ...history.NodeID) error
+}
+
 // DiskCapabilities lists the capabilities that require fault-injecting disks.
 var DiskCapabilities = []cluster.Capability{
 	cluster.CanCutPower, cluster.CanTroubleDisks, cluster.CanSwapDisks, cluster.CanTestDisks, cluster.CanCrashAtCalls,

@@ -133,7 +133,7 @@ func (c *Cluster) Kill(ctx context.Context, nodes ...history.NodeID) error {
 // Restart starts the nodes that are not running. If a node exits during startup, the error includes the tail of its
 // log.
 func (c *Cluster) Restart(ctx context.Context, nodes ...history.NodeID) error {
-	return live.Each("restart", nodes, c.nodes, func(n *node) error { return n.start(ctx) })
+	return live.Each("restart", nodes, c.nodes, func(n *node) error { return c.startNode(ctx, n) })
 }
 
 // Stop kills each program of the node that is still running. It is part of live.Machines, the interface that
@@ -146,7 +146,7 @@ func (c *Cluster) Stop(ctx context.Context, id history.NodeID) error {
 // may be damaged.
 func (c *Cluster) Begin(ctx context.Context, id history.NodeID) error {
 	n := c.nodes[id]
-	if err := n.start(ctx); err != nil && n.exitError(ctx) == nil {
+	if err := c.startNode(ctx, n); err != nil && n.exitError(ctx) == nil {
 		return err // running but not ready
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/history"
 )
 
 // This file implements network cuts between local nodes. It uses two terms:
@@ -22,14 +23,17 @@ import (
 // link controls the traffic from one node to another. It covers everything that the first node sends to the
 // second, on all their connections, no matter which of the two opened a connection.
 type link struct {
-	mu      sync.Mutex // lock before any relay's mutex
-	cut     bool
-	relays  map[*relay]struct{}
-	shaped  atomic.Pointer[shape] // nil if the link is not shaped
-	flapper backgroundTask
+	mu        sync.Mutex // lock before any relay's mutex
+	cut       bool
+	unpowered map[history.NodeID]bool // those of its two nodes that have no power
+	relays    map[*relay]struct{}
+	shaped    atomic.Pointer[shape] // nil if the link is not shaped
+	flapper   backgroundTask
 }
 
-func newLink() *link { return &link{relays: map[*relay]struct{}{}} }
+func newLink() *link {
+	return &link{unpowered: map[history.NodeID]bool{}, relays: map[*relay]struct{}{}}
+}
 
 // connPair is a proxied connection: one socket to the client and one to the server.
 type connPair struct {
@@ -41,6 +45,9 @@ type connPair struct {
 	// Normally, when one socket is reset, the proxy resets the other too. It must not do so in this case, because
 	// a real network partition sends no signal to the sender.
 	aborted atomic.Bool
+	// silent is true while one of the nodes has no power. Nothing may then tell the other that the connection has ended.
+	silent     atomic.Bool
+	isLinkTest bool // it is never silent
 }
 
 // reset aborts both sockets, discarding undelivered data.
@@ -78,23 +85,31 @@ func (l *link) relay(both *connPair, src, dst *net.TCPConn) *relay {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	p.drop = l.cut
-	l.relays[p] = struct{}{}
+	l.add(p)
 	return p
 }
 
-// newBlackHole handles a connection that arrives while the link is cut. It returns a relay that discards
-// everything the client sends, and registers the relay with the link. It returns nil if the link is not cut.
+// add registers a relay. The caller holds l.mu.
+func (l *link) add(r *relay) {
+	l.relays[r] = struct{}{}
+	if len(l.unpowered) > 0 {
+		r.pair.silence()
+	}
+}
+
+// newBlackHole handles a connection that arrives during a cut or an outage. It returns a relay that discards
+// everything the client sends, and registers the relay with the link. At other times, it returns nil.
 //
 // conn.server is nil, because the proxy does not dial the server during a cut.
 func (l *link) newBlackHole(conn *connPair) *relay {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.cut {
+	if !l.cut && len(l.unpowered) == 0 {
 		return nil
 	}
 	p := &relay{pair: conn, src: conn.client, link: l, drop: true, lost: true}
 	p.queue = newDelayQueue(p.forward, p.forwardEnd)
-	l.relays[p] = struct{}{}
+	l.add(p)
 	return p
 }
 
@@ -162,6 +177,9 @@ func (r *relay) stop() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.drop = true
+	if r.pair.silent.Load() {
+		return
+	}
 	if hasUnackedData(r.dst) || r.queue.hasQueued() {
 		r.lost = true
 		r.pair.aborted.Store(true)
@@ -174,6 +192,9 @@ func (r *relay) stop() {
 func (r *relay) resume() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.pair.silent.Load() {
+		return
+	}
 	if r.lost {
 		r.pair.reset()
 		return
@@ -209,7 +230,7 @@ func (r *relay) run() {
 		shape := r.link.shaped.Load()
 		switch {
 		case err != nil:
-		case shape != nil && shape.traffic.Reset:
+		case shape != nil && shape.traffic.Reset && !r.pair.silent.Load():
 			r.pair.reset()
 		default:
 			err = r.queue.send(buf[:n], shape)
@@ -231,7 +252,8 @@ func (r *relay) forward(b []byte) error {
 		return nil
 	}
 	_, err := r.dst.Write(b)
-	if errors.Is(err, os.ErrDeadlineExceeded) { // relay.stop interrupted the write, and is waiting for r.mu
+	interrupted := errors.Is(err, os.ErrDeadlineExceeded) // by relay.stop, which is waiting for r.mu
+	if interrupted || err != nil && r.pair.silent.Load() {
 		r.lost = true
 		return nil
 	}
@@ -244,7 +266,7 @@ func (r *relay) forwardEnd(err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
-	case r.drop:
+	case r.drop, r.pair.silent.Load():
 		r.lost = true
 	case r.pair.aborted.Load():
 	case err == io.EOF:

@@ -61,7 +61,7 @@ func testLink(ctx context.Context, l *link, t cluster.LinkTest) (cluster.LinkRes
 		abort(in)
 		return result, err
 	}
-	both := &connPair{client: in, server: out}
+	both := &connPair{client: in, server: out, isLinkTest: true}
 	relay := l.relay(both, in, out)
 	done := make(chan struct{})
 	go func() {

@@ -45,6 +45,7 @@ var _ interface {
 	cluster.Logger
 	cluster.FileReader
 	live.Machines
+	live.Silencer
 	live.Witness
 } = (*simulatedCluster)(nil)
 
@@ -83,6 +84,14 @@ func (c *simulatedCluster) Kill(_ context.Context, ids ...history.NodeID) error 
 		n.stop()
 		return nil
 	})
+}
+
+func (c *simulatedCluster) KillSilently(_ context.Context, kill func() error, ids ...history.NodeID) error {
+	if err := kill(); err != nil {
+		return err
+	}
+	// No virtual time has passed, so the segments that announce the kill are still queued.
+	return c.each("cut the power of", ids, func(n *node) { n.host.PowerOff() })
 }
 
 func (c *simulatedCluster) Restart(ctx context.Context, ids ...history.NodeID) error {

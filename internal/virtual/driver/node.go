@@ -81,6 +81,7 @@ func (n *node) start(ctx context.Context) error {
 func (n *node) startPrograms() error {
 	n.starting.Lock()
 	defer n.starting.Unlock()
+	n.host.PowerOn()
 	for _, p := range n.programs {
 		if p.running() {
 			continue

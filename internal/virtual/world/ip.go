@@ -41,7 +41,7 @@ var (
 )
 
 // PowerOff makes the host forget its connections and the data that they had queued. Until [Host.PowerOn], it sends
-// nothing and answers nothing. The caller must kill its processes.
+// nothing and answers nothing. The caller must kill its processes at the same instant.
 func (h *Host) PowerOff() {
 	h.poweredOff = true
 	h.boot++

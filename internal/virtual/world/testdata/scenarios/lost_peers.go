@@ -167,8 +167,8 @@ func connectToEcho(dialer net.Dialer) (*world.Host, *world.Process, net.Conn) {
 }
 
 func powerOff(h *world.Host, p *world.Process) {
-	h.PowerOff()
 	p.Kill()
+	h.PowerOff()
 }
 
 const readLimit = 20 * time.Minute
