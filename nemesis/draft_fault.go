@@ -211,6 +211,9 @@ func (k Kind) build(values map[string]any) (Fault, error) {
 	if err != nil {
 		return nil, errors.New("a value has characters that no field takes")
 	}
+	if err := checkWholeNumbers(file.Docs[0].Body); err != nil {
+		return nil, err
+	}
 	step, err := k.read(file.Docs[0].Body)
 	if err != nil {
 		return nil, errors.New(messageOf(err)) // its position is not one in the user's file

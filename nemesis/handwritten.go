@@ -12,9 +12,9 @@ import (
 )
 
 // ReadSchedule reads a handwritten schedule for a run with p's Kinds, Nodes, Roles, Offers and Duration. It accepts
-// everything that the function [ReadSchedule] does, with the same meaning. It also accepts heal steps, faults without a
-// duration, and other tools' words, and translates them into plain steps. Each step keeps its number. Ranges of
-// times and choices of faults are drawn from p.Seed.
+// everything that the function [ReadSchedule] does, with the same meaning, except that it never truncates a fraction.
+// It also accepts heal steps, faults without a duration, and other tools' words, and translates them into plain steps.
+// Each step keeps its number. Ranges of times and choices of faults are drawn from p.Seed.
 //
 // Every step must pass check, which may be nil. The error lists all mistakes, one a line. If a step would begin after
 // the run's end, the error wraps a *[ShortRunError].
@@ -124,7 +124,7 @@ func (d *draft) start() (time.Duration, bool) {
 func (f *scheduleFile) readDraft(n ast.Node) *draft {
 	d := &draft{file: f, node: n, number: len(f.drafts) + 1}
 	step, err := f.Kinds.step(n)
-	if err != nil || cmp.Or(f.check(step), step.AmongRoles(f.Roles), step.checkDuration()) != nil {
+	if err != nil || cmp.Or(checkWholeNumbers(n), f.check(step), step.AmongRoles(f.Roles), step.checkDuration()) != nil {
 		d.translate()
 		return d
 	}

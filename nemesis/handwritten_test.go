@@ -208,9 +208,10 @@ func TestTheSeedDecidesRandomSteps(t *testing.T) {
 	}
 }
 
-func TestTheExactReaderRefusesFractions(t *testing.T) {
-	_, err := ReadSchedule(strings.NewReader("- {at: 1s, for: 1s, fault: clock, targets: one, rate: 1.5}"), Kinds())
-	require.ErrorContains(t, err, "write 150")
+func TestAStoredFractionKeepsItsMeaning(t *testing.T) {
+	s, err := ReadSchedule(strings.NewReader("- {at: 1s, for: 1s, fault: clock, targets: one, rate: 80.5}"), Kinds())
+	require.NoError(t, err)
+	require.EqualValues(t, 80, s[0].Fault.(Clock).Rate)
 }
 
 func TestAChosenBridgeKeepsItsLinks(t *testing.T) {

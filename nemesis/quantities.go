@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/goccy/go-yaml"
+	"github.com/goccy/go-yaml/ast"
 
 	"senkei/harness/cluster"
 )
@@ -183,4 +184,25 @@ func readChoice(field, word string) (string, error) {
 		return "", fmt.Errorf("%.40q is unclear: write out (packets that the targets send), in or both", word)
 	}
 	return "", fmt.Errorf("%.40q is unknown; choose one of %s", word, joinNames(fieldChoices[field]))
+}
+
+// checkWholeNumbers refuses a step that has a fraction, which the YAML decoder would silently truncate. A clock's rate
+// with a decimal point counts as one, because 2.0 is meant as a factor.
+func checkWholeNumbers(n ast.Node) error {
+	var fields yaml.MapSlice
+	if err := yaml.NodeToValue(n, &fields); err != nil {
+		return err
+	}
+	for _, f := range fields {
+		text := textOf(f.Value)
+		number, err := strconv.ParseFloat(text, 64)
+		switch {
+		case err != nil, f.Key == "files", f.Key == "point":
+		case f.Key == "rate" && strings.Contains(text, "."):
+			return fmt.Errorf("rate: it counts whole percent: write %.0f for %s times the true speed", 100*number, text)
+		case !isWhole(number):
+			return fmt.Errorf("%s: %s is not a whole number: write %.0f", f.Key, text, math.Ceil(number))
+		}
+	}
+	return nil
 }

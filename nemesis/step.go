@@ -5,8 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
-	"strconv"
 	"strings"
 	"time"
 
@@ -123,9 +121,6 @@ func readCompletedFault[F Fault](n ast.Node, complete func(*F)) (Step, error) {
 	if err := yaml.NodeToValue(n, &r, yaml.Strict()); err != nil {
 		return Step{}, err
 	}
-	if err := checkWholeNumbers(n); err != nil {
-		return Step{}, err
-	}
 	complete(&r.What)
 	if err := r.What.Check(); err != nil {
 		return Step{}, err
@@ -143,27 +138,6 @@ func readCompletedFault[F Fault](n ast.Node, complete func(*F)) (Step, error) {
 	}
 	s.Fault, s.Expect = r.What, r.Expect
 	return s, nil
-}
-
-// checkWholeNumbers refuses a step that has a fraction, which the YAML decoder would silently truncate. A clock's rate
-// with a decimal point counts as one, because 2.0 is meant as a factor.
-func checkWholeNumbers(n ast.Node) error {
-	var fields yaml.MapSlice
-	if err := yaml.NodeToValue(n, &fields); err != nil {
-		return err
-	}
-	for _, f := range fields {
-		text := textOf(f.Value)
-		number, err := strconv.ParseFloat(text, 64)
-		switch {
-		case err != nil, f.Key == "files", f.Key == "point":
-		case f.Key == "rate" && strings.Contains(text, "."):
-			return fmt.Errorf("rate: it counts whole percent: write %.0f for %s times the true speed", 100*number, text)
-		case !isWhole(number):
-			return fmt.Errorf("%s: %s is not a whole number: write %.0f", f.Key, text, math.Ceil(number))
-		}
-	}
-	return nil
 }
 
 var (

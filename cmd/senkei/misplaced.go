@@ -47,7 +47,7 @@ var argumentKinds = []argumentKind{
 	{"a matrix", yamlWith(`^(systems|workloads|runtimes|seeds):`), []string{"matrix"}, []string{"matrix"}},
 	{"a schedule", yamlWith(`^ *- +\{? *(at|fault):`), []string{"--schedule"}, []string{"run --schedule"}},
 	{"a known store", isKnownSystem, systemTakers, []string{"run"}},
-	{"a fault", nameIn(nemesis.Kinds().Named), nil, []string{"faults show", "run --nemesis"}},
+	{"a fault", nameIn(findFaultKind), nil, []string{"faults show", "run --nemesis"}},
 	{"a scene or profile", nameIn(nemesis.FindMix), nil, []string{"faults show", "run --profile"}},
 	{"a workload", nameIn(usage.FindWorkload), nil, []string{"run --workload"}},
 	{"a known bug", nameIn(bugs.Get), planTakers, []string{"bugs show", "run --bug"}},
@@ -138,6 +138,8 @@ func isHistoryFile(arg string) bool {
 }
 
 func isKnownSystem(arg string) bool { return slices.Contains(systems.Names(), arg) && isNoPath(arg) }
+
+func findFaultKind(name string) (nemesis.Kind, error) { return nemesis.Kinds().Named(name) }
 
 // nameIn returns a predicate for the names that find knows. A file of the same name takes precedence.
 func nameIn[T any](find func(string) (T, error)) func(string) bool {

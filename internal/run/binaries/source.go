@@ -88,6 +88,8 @@ func unpack(tree fs.FS, cache string) (string, error) {
 }
 
 // restoreFile atomically replaces the file at path, unless it already holds text.
+//
+// Unlike output.WriteFile, it does not sync: there are a thousand files, and the next use repairs a damaged one.
 func restoreFile(path string, text []byte) error {
 	if present, err := os.ReadFile(path); err == nil && bytes.Equal(present, text) {
 		return nil

@@ -80,7 +80,10 @@ func plannedFaults(dir harness.Dir, t harness.Test) (nemesis.Schedule, error) {
 		run := nemesis.Profile{
 			Nodes: t.Nodes, Kinds: nemesis.Kinds(), Offers: offers, Duration: time.Duration(t.Time), Seed: t.Seed,
 		}
-		return run.ReadSchedule(strings.NewReader(text), nil)
+		if faults, err := run.ReadSchedule(strings.NewReader(text), nil); err == nil {
+			return faults, nil
+		}
+		return nemesis.ReadSchedule(strings.NewReader(text), run.Kinds) // older releases accepted fractions
 	}
 	if strings.Contains(t.Replay, "--schedule") { // it was a pipe, or too large to keep
 		return dir.Schedule(nemesis.Kinds())
