@@ -85,6 +85,8 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if len(args) > 0 &&
 		slices.Contains([]string{"completion", cobra.ShellCompRequestCmd, cobra.ShellCompNoDescRequestCmd}, args[0]) {
 		root.SetOut(stdout) // unescaped, because shells parse the tabs in completions
+		// Only here, because cobra keeps these flags in a global table, and with them all that they refer to.
+		completeValues(root, flagValueLists())
 	}
 	root.SetErr(stderr)
 	ctx = context.WithValue(ctx, typedArgsKey{}, args)
@@ -165,7 +167,6 @@ func newRoot() *cobra.Command {
 	root.SetHelpFunc(printHelp)
 	addCommands(root)
 	addVerboseFlag(root)
-	completeValues(root, flagValueLists())
 	return root
 }
 

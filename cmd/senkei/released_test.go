@@ -109,6 +109,7 @@ func releasedLines(t *testing.T, name string) []string {
 
 // A line of flags.txt is a command, perhaps with a flag, such as "campaign merge --output -o".
 func TestEveryReleasedCommandAndFlagIsStillThere(t *testing.T) {
+	root := newRoot()
 	for _, line := range releasedLines(t, "flags.txt") {
 		var command []string
 		var flag, short string
@@ -122,7 +123,7 @@ func TestEveryReleasedCommandAndFlagIsStillThere(t *testing.T) {
 				command = append(command, word)
 			}
 		}
-		found, rest, err := newRoot().Find(command)
+		found, rest, err := root.Find(command)
 		require.NoError(t, err, line)
 		require.Empty(t, rest, line)
 		if flag == "" {

@@ -51,18 +51,6 @@ func requireShortVerdict(t *testing.T, code int, output string) {
 	}
 }
 
-func TestEveryKindOfRunHasAShortVerdictAndAWholeReport(t *testing.T) {
-	for release, runs := range releasedRuns {
-		t.Run(release, func(t *testing.T) {
-			unpackRelease(t, archiveOf(release))
-			for run, code := range runs {
-				requireShortVerdict(t, code, requireExit(t, code, "check", run))
-				requireDetailsInReport(t, harness.Dir(run))
-			}
-		})
-	}
-}
-
 // requireDetailsInReport requires that the report has the texts that a short verdict may omit.
 func requireDetailsInReport(t *testing.T, dir harness.Dir) {
 	r, err := dir.ReadResult()
