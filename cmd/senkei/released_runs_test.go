@@ -56,14 +56,16 @@ func TestReleasedRunsKeepTheirResults(t *testing.T) {
 	}
 }
 
-// requireSameResult requires that a stored run can be viewed, and gets its stored result when it is checked again.
+// requireSameResult requires that a stored run can be viewed, and gets its stored result when it is checked again,
+// with a short verdict and a whole report.
 func requireSameResult(t *testing.T, release, run string, code int) {
 	result := filepath.Join(run, "result.json")
 	stored := readJSON[harness.Result](t, result)
 	require.Contains(t, requireExit(t, 0, "view", run), strings.ToUpper(stored.Verdict)+":")
 
 	require.NoError(t, os.Remove(result))
-	requireExit(t, code, "check", run)
+	requireShortVerdict(t, code, requireExit(t, code, "check", run))
+	requireDetailsInReport(t, harness.Dir(run))
 	again := readJSON[harness.Result](t, result)
 	require.Equal(t, stored.Verdict, again.Verdict)
 	require.Equal(t, stored.BrokenKeys, again.BrokenKeys)
