@@ -67,7 +67,7 @@ var mayImport = map[string][]string{
 	"internal/run/attached":                 {"history", "harness/cluster", "harness/cluster/live"},
 	"internal/batch/tally":                  {"checker", "internal/base/junit"},
 	"internal/batch/worker":                 {},
-	"internal/run/binaries":                 {"harness", "harness/cluster/docker", "harness/cluster/owner", "internal/base/usage", "internal/run/systems", "node/bugs/"},
+	"internal/run/binaries":                 {"harness", "harness/cluster/docker", "harness/cluster/owner", "internal/base/usage", "internal/run/systems", "node/bugs/", "harness/systems/declared"},
 	"internal/run/systems":                  {"harness/cluster", "harness/systems/declared", "harness/systems/node", "history", "internal/compose/services", "internal/base/usage", "nemesis", "workloads"},
 	"internal/run/runtimes":                 {"harness", "harness/cluster", "harness/cluster/docker", "harness/cluster/local", "harness/simulation", "internal/run/userfaults", "internal/run/attached", "internal/run/systems", "harness/cluster/live", "history", "internal/virtual/job", "internal/base/usage"},
 	"internal/run/runsetup":                 {"checker/isolation", "harness", "harness/cluster", "harness/cluster/live", "harness/cluster/owner", "harness/systems/declared", "harness/systems/node", "history", "internal/virtual/launch", "internal/run/binaries", "internal/compose/composefile", "internal/run/runtimes", "internal/compose/services", "internal/run/systems", "internal/base/usage", "nemesis", "workloads"},
@@ -77,8 +77,8 @@ var mayImport = map[string][]string{
 	"internal/run/hunt":                     {"internal/batch/tally", "internal/batch/seeds", "internal/virtual/search", "checker", "harness", "harness/cluster", "history", "internal/base/usage", "internal/run/runsetup", "internal/run/runtimes", "internal/run/systems", "nemesis", "workloads"},
 	"internal/virtual/job":                  {"harness", "harness/cluster", "harness/cluster/live", "nemesis"},
 	"internal/virtual/driver":               {"harness", "harness/cluster", "harness/cluster/live", "history", "internal/base/usage", "internal/run/systems", "internal/virtual/job", "internal/virtual/world"},
-	"internal/virtual/launch":               {"harness", "harness/cluster/owner", "harness/systems/declared", "internal/base/usage", "internal/run/binaries", "internal/run/systems", "internal/virtual/job", "internal/virtual/overlay", "nemesis", "node/bugs", "harness/simulation"},
-	"internal/virtual/search":               {"checker", "harness", "harness/cluster/live", "harness/cluster/owner", "internal/base/usage", "internal/run/recording", "internal/run/runsetup", "internal/run/systems", "internal/virtual/launch", "nemesis", "harness/simulation", "internal/batch/tally", "internal/batch/seeds"},
+	"internal/virtual/launch":               {"harness", "harness/cluster/owner", "harness/systems/declared", "internal/base/usage", "internal/run/binaries", "internal/run/systems", "internal/virtual/job", "internal/virtual/overlay", "nemesis", "node/bugs", "harness/simulation", "harness/cluster", "internal/virtual/abi"},
+	"internal/virtual/search":               {"checker", "harness", "harness/cluster/live", "harness/cluster/owner", "internal/base/usage", "internal/run/recording", "internal/run/runsetup", "internal/run/systems", "internal/virtual/launch", "nemesis", "harness/simulation", "internal/batch/tally", "internal/batch/seeds", "harness/cluster", "internal/run/binaries", "internal/run/runtimes"},
 	"internal/run/cleanup":                  {"harness/cluster/docker", "harness/cluster/local", "harness/cluster/owner", "internal/run/userfaults"},
 	"internal/batch/labrunner":              {"node/labs"},
 	"internal/check/certcheck":              {"checker/certificate", "checker/specs", "checker/verify/levels", "history", "history/txn", "internal/check/pipeline", "internal/base/usage"},
@@ -268,7 +268,8 @@ func sources(t *testing.T) []source {
 		if err != nil {
 			return err
 		}
-		if d.IsDir() && path != "." && (strings.HasPrefix(d.Name(), ".") || d.Name() == "testdata" || d.Name() == "bench" || d.Name() == "store" || d.Name() == "dist" || d.Name() == "packaging") {
+		foreign := []string{"testdata", "bench", "store", "dist", "packaging", "added"} // not packages of this module
+		if d.IsDir() && path != "." && (strings.HasPrefix(d.Name(), ".") || slices.Contains(foreign, d.Name())) {
 			return filepath.SkipDir
 		}
 		if !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {

@@ -10,6 +10,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/expect"
 	"senkei/harness/internal/nodelog"
+	"senkei/harness/internal/recovery"
 	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
@@ -327,7 +328,7 @@ func (r Recorded) checkNoCrashes(excused map[history.NodeID]bool, allowed nodelo
 			}
 		case fatalLine != "":
 			return checker.Verdict{
-				Status: checker.Invalid, Summary: "a server crashed on its own",
+				Status: checker.Invalid, Kind: recovery.Crashed, Summary: "a server crashed on its own",
 				Reason: fmt.Sprintf("%s crashed: it logged %s.", n, fatalLine),
 			}
 		}

@@ -20,6 +20,13 @@ import (
 // decided here is whether the machine, the description or a fault may be to blame instead of the store. Each such doubt
 // is a sentence, or "" if there is none.
 
+// NodeFailed reports whether a node crashed, exited on its own or could not start again.
+func (r Result) NodeFailed() bool {
+	return slices.ContainsFunc(r.Checks.Parts, func(v checker.Verdict) bool {
+		return v.Kind == recovery.Crashed || v.Kind == recovery.Exited || v.Kind == recovery.NoRestart
+	})
+}
+
 // nodesStayUp checks that no node exited on its own, and that all were up in the end.
 func nodesStayUp(r Recorded) (checker.Property, error) {
 	record := r.Test.Recovery

@@ -103,7 +103,7 @@ func (f *huntFlags) run(cmd *cobra.Command) error {
 		},
 	}
 	if f.Runtime == harness.Virtual {
-		h.Judge = searchOptions(f.store, f.limits).Judge
+		h.Judge = f.limits.judgeQuietly
 		printBuilding(out, sys)
 	} else if err := cleanup.RemoveCrashed(ctx, out); err != nil {
 		return err

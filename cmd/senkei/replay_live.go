@@ -22,7 +22,7 @@ import (
 
 // openReplayer returns the replayer of run, which the caller must close.
 func (f *replayFlags) openReplayer(run *recording.Run) (*reproducer.Replayer, error) {
-	judge := searchOptions(f.store, f.limits).Judge
+	judge := f.limits.judgeQuietly
 	return reproducer.Open(run, reproducer.Options{Store: f.store, Version: version, Judge: judge, Progress: f.progress})
 }
 

@@ -25,12 +25,17 @@ import (
 // This file replays and shrinks a run of the harness on virtual time. Package search does the work.
 
 // searchOptions returns the options of a search on all cores.
-func searchOptions(store string, limits checkLimits) search.Options {
-	judge := func(ctx context.Context, dir harness.Dir) (harness.Result, error) {
-		result, err := checkFlags{checkLimits: limits}.judgeRun(ctx, io.Discard, dir)
-		return result.Result, errors.Join(err, result.writeErr)
+func searchOptions(errs io.Writer, store string, limits checkLimits) search.Options {
+	progress := func(line string) { printLine(errs, "%s", line) }
+	return search.Options{
+		Store: store, Jobs: runtime.NumCPU(), Version: version, Judge: limits.judgeQuietly, Progress: progress,
 	}
-	return search.Options{Store: store, Jobs: runtime.NumCPU(), Version: version, Judge: judge}
+}
+
+// judgeQuietly judges the run in dir, and shows no progress.
+func (l *checkLimits) judgeQuietly(ctx context.Context, dir harness.Dir) (harness.Result, error) {
+	result, err := checkFlags{checkLimits: *l}.judgeRun(ctx, io.Discard, dir)
+	return result.Result, errors.Join(err, result.writeErr)
 }
 
 // printBuilding tells the user why nothing seems to happen before a simulation.
@@ -60,7 +65,8 @@ func (f *replayFlags) withSearch(
 	if err != nil {
 		return err
 	}
-	s, recorded, err := search.Open(cmd.Context(), run.Dir, run.Setup.System, sys, searchOptions(f.store, f.limits))
+	options := searchOptions(cmd.ErrOrStderr(), f.store, f.limits)
+	s, recorded, err := search.Open(cmd.Context(), run.Dir, run.Setup.System, sys, options)
 	if err != nil {
 		return err
 	}

@@ -95,7 +95,7 @@ func (f *simFlags) runVirtualSweep(cmd *cobra.Command) error {
 		return err
 	}
 	f.virtualArgs = givenFlags(cmd, "--set", "--node-arg", "--time", "--rate", "--nodes")
-	options := searchOptions(f.store, f.limits)
+	options := searchOptions(errs, f.store, f.limits)
 	options.Jobs = f.jobs
 	if f.worker >= 0 {
 		w.Offset, w.Stride = uint64(f.worker), uint64(f.jobs)

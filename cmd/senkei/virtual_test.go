@@ -134,6 +134,45 @@ func TestWhatCannotBeSimulatedIsNoViolation(t *testing.T) {
 	}
 }
 
+func TestALoopThatLogsIsNamed(t *testing.T) {
+	out := newSimulator(t).run(254, "run", goStore, "--runtime=sim", "--set=defect=chatter")
+	require.Regexp(t, `(?s)more than\s128\sMiB.*main.misbehave`, out)
+}
+
+func TestASeedThatCannotBeSimulatedDoesNotEndASweep(t *testing.T) {
+	s := newSimulator(t)
+	sweep := []string{"sim", goStore, "--seeds=1-30", "--time=5s", "--rate=20"}
+	out := s.run(2, append(sweep, "--set=defect=occasional-child")...)
+	require.Contains(t, out, "30 runs")
+	require.Contains(t, out, "main.startChild")
+	require.Contains(t, s.run(254, append(sweep, "--set=defect=early-child")...), "seed 1: ")
+}
+
+func TestAFailingNodeIsComparedWithRealProcesses(t *testing.T) {
+	s := newSimulator(t)
+	sweep := []string{"sim", goStore, "--seeds=1-2", "--time=20s", "--rate=50", "--profile=kill-all-twice", "--set=recover=3s"}
+	s.run(1, append(sweep, "--set=defect=no-restart")...)
+	require.Contains(t, s.read(s.latest(), "report.html"), "fails on real processes too")
+
+	out := s.run(2, append(sweep, "--set=defect=no-simulated-restart")...)
+	require.Contains(t, out, "simulation may be at fault")
+	s.run(2, "replay", s.latest())
+
+	require.Contains(t, s.run(255, append(sweep, "--set=defect=no-simulated-start")...), "Real processes do start")
+
+	lateCut := writeTempFile(t, "- {at: 7s, for: 500ms, fault: power, targets: all}")
+	out = s.run(1, "run", goStore, "--runtime=sim", "--seed=1", "--time=9s", "--rate=60", "--schedule", lateCut,
+		"--set=defect=no-late-simulated-restart")
+	require.Contains(t, out, "Real processes differ")
+}
+
+func TestASimulatedRunRecordsItsDate(t *testing.T) {
+	s := newSimulator(t)
+	s.run(0, "run", goStore, "--runtime=sim", "--seed=1", "--time=3s", "--nemesis=none", "--set=date=2032-02-29")
+	require.Contains(t, s.read(s.latest(), "nodes/n1.log"), "2032/02/29 00:00:00")
+	require.Contains(t, s.read(s.latest(), "simulation.json"), "2032-02-29T00:00:00Z")
+}
+
 func TestAPackageAlsoRunsAsLocalProcesses(t *testing.T) {
 	newSimulator(t).run(0, "run", "--runtime=local", "--system", goStore, "--time=2s", "--nemesis=none", "--rate=100")
 }

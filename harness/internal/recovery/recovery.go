@@ -17,6 +17,8 @@ import (
 const (
 	// Exited means that a node exited on its own, or was down at the end.
 	Exited checker.Kind = "node-exited"
+	// Crashed means that a node logged a panic or another fatal error.
+	Crashed checker.Kind = "node-crashed"
 	// NoRestart means that a node could not be started again.
 	NoRestart checker.Kind = "no-restart"
 	// ReadOnly means that the store served reads after the faults, but no write.

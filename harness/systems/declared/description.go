@@ -2,6 +2,7 @@ package declared
 
 import (
 	"slices"
+	"time"
 
 	"senkei/history"
 )
@@ -42,6 +43,7 @@ type Description struct {
 	overrides map[string]string // see Origin.Set
 
 	secrets secrets
+	date    time.Time // Times.Date
 	tls     tlsSetup
 	grpc    *grpcSchemas
 
@@ -156,6 +158,7 @@ type Times struct {
 	Interval  Duration `yaml:"interval" doc:"from one fault to the next"`
 	Recover   Duration `yaml:"recover" doc:"from the last heal until all nodes agree"`
 	OpTimeout Duration `yaml:"op-timeout" doc:"when a client gives up"`
+	Date      Word     `yaml:"date" doc:"the date on which a simulation begins, such as 2028-02-29 or 2028-02-29T23:59:50Z; if absent, one on which the store's certificates are valid"`
 }
 
 // Clients holds the settings shared by all operations.

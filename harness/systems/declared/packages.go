@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // This file tells callers which Go packages they must build before the nodes can start, and whether the store can run
@@ -135,4 +136,25 @@ func hasCommand(v reflect.Value) bool {
 		}
 	}
 	return false
+}
+
+// StartDate returns the date on which a simulation begins, or the zero time if the description leaves that open.
+func (d *Description) StartDate() time.Time { return d.date }
+
+// The years in which a simulation may begin. Generated certificates cover them.
+const firstYear, lastYear = 2000, 2070
+
+func (d *Description) parseDate() error {
+	word := d.Times.Date
+	if word.text == "" {
+		return nil
+	}
+	for _, layout := range []string{time.DateOnly, time.DateTime, time.RFC3339} {
+		date, err := time.Parse(layout, word.text)
+		if err == nil && firstYear <= date.Year() && date.Year() <= lastYear {
+			d.date = date.UTC()
+			return nil
+		}
+	}
+	return word.errorf("date: write one from %d to %d, such as 2028-02-29 or 2028-02-29T23:59:50Z", firstYear, lastYear)
 }

@@ -72,6 +72,18 @@ func (d *Description) loadTLS() error {
 	return d.tls.generate()
 }
 
+// CertificateFiles returns the paths of the certificates that the clients trust or present.
+func (d *Description) CertificateFiles() []string {
+	t := cmp.Or(d.Clients.TLS, &TLS{})
+	var paths []string
+	for _, file := range []Word{t.CA, t.Cert} {
+		if file.text != "" {
+			paths = append(paths, d.path(file.text))
+		}
+	}
+	return paths
+}
+
 func (d *Description) readCertificates(t *TLS) error {
 	if t.CA.text != "" {
 		text, err := os.ReadFile(d.path(t.CA.text))

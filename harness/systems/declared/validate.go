@@ -17,7 +17,7 @@ func (d *Description) validate() error {
 	checks := []func() error{
 		d.checkFields, d.completeNodes, d.checkNames, d.loadTLS, d.loadProto, d.checkNodes, d.checkLeader,
 		d.checkObjects, d.checkTransactions, d.checkProgram, d.checkEndpoints, d.checkCompose,
-		d.checkFaults, d.checkLogs, d.checkReplicas, d.checkPackages,
+		d.checkFaults, d.checkLogs, d.checkReplicas, d.checkPackages, d.parseDate,
 	}
 	for _, check := range checks {
 		if err := check(); err != nil {

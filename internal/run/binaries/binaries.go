@@ -17,6 +17,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster/docker"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/systems/declared"
 	"senkei/internal/base/gocmd"
 	"senkei/internal/run/systems"
 	"senkei/node/bugs"
@@ -52,7 +53,7 @@ func Find(ctx context.Context, bug, runtime string, sys *systems.System) (b Set,
 		b.Node, err = b.provide(ctx, "senkei-node", bug, on)
 	}
 	if err == nil {
-		err = b.buildPackages(ctx, runtime, sys, on)
+		err = b.buildPackages(ctx, sys.PackagesToBuild(runtime), sys, on)
 	}
 	if err != nil {
 		err = errors.Join(err, b.Remove())
@@ -86,11 +87,20 @@ func (s *Set) provide(ctx context.Context, name, bug string, on Platform) (path 
 	return path, Build(ctx, bug, name, path, on)
 }
 
-// buildPackages builds the Go packages that sys needs on the runtime, and adds them to sys.Executables.
-func (s *Set) buildPackages(ctx context.Context, runtime string, sys *systems.System, on Platform) error {
+// BuildAllPackages builds the Go packages of sys for this machine, even those of processes that also name a binary,
+// and adds them to sys.Executables. The caller must remove the set, also after an error.
+func BuildAllPackages(ctx context.Context, sys *systems.System) (b Set, err error) {
+	if sys.Description != nil {
+		err = b.buildPackages(ctx, sys.Description.Packages(), sys, Host)
+	}
+	return b, err
+}
+
+// buildPackages builds Go packages of sys, and adds them to sys.Executables.
+func (s *Set) buildPackages(ctx context.Context, packages []declared.Package, sys *systems.System, on Platform) error {
 	programs := map[string]string{}
 	maps.Copy(programs, sys.Executables.Programs)
-	for _, p := range sys.PackagesToBuild(runtime) {
+	for _, p := range packages {
 		path, err := s.tempFile(on.FileName(p.Process))
 		if err != nil {
 			return err

@@ -23,7 +23,9 @@ func (h *Hunt) playSeeds(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	options := search.Options{Store: h.Store, Jobs: runtime.NumCPU(), Version: h.Setup.Version, Judge: h.Judge}
+	options := search.Options{
+		Store: h.Store, Jobs: runtime.NumCPU(), Version: h.Setup.Version, Judge: h.Judge, Progress: h.Progress,
+	}
 	s, err := search.New(ctx, h.System, h.Setup.Bug, options)
 	if err != nil {
 		return err
@@ -69,6 +71,10 @@ func (h *Hunt) recordSeed(ctx context.Context, s *search.Search, r *search.Run) 
 		textfmt.Count(len(r.Test.Nodes), "node"), r.Result.Checks.Status, textfmt.Count(r.Result.Counts.Total(), "operation")))
 	h.longestRun = max(h.longestRun, time.Since(r.Test.Started))
 	outcome := tally.OutcomeOf(r.Result.Checks)
+	if r.Dir == "" {
+		h.count(outcome, "", r.Result)
+		return nil
+	}
 	recorded, err := r.Dir.ReadTest()
 	if outcome == tally.Starved && hasUnusedDisks(recorded) {
 		h.ruleOut((*Attack).needsDisks, unusedDisksReason)

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"time"
 
@@ -93,7 +94,7 @@ type Frontend struct {
 	Out io.Writer // receives warnings
 	// Starting is called once the executables are built. It returns the observer of the run in dir.
 	Starting func(dir harness.Dir) runsetup.Observer
-	// Judge calls the function [Judge] within the user's limits. It may be called twice.
+	// Judge calls the function [Judge] within the user's limits. It may be called for several runs, and last for this one.
 	Judge func(dir harness.Dir) (harness.Result, error)
 }
 
@@ -118,20 +119,32 @@ func (r *Run) Execute(ctx context.Context, store string, f Frontend) (harness.Di
 	r.printWarnings(f.Out)
 	parts := harness.Parts{Workload: r.Workload, Schedule: r.Schedule}
 	if err := launcher.Run(ctx, r.Test, parts, dir, responseWarner{observer, f.Out}); err != nil {
+		if launcher.Virtual != nil {
+			err = r.newSearch(launcher, f).CrossCheckStart(ctx, r.Test, err)
+		}
 		return dir, harness.Result{}, err
 	}
 	if err := printRunningNodes(f.Out, dir); err != nil {
 		return dir, harness.Result{}, err
 	}
 	result, err := f.Judge(dir)
-	if err != nil || launcher.Virtual == nil || result.Checks.Status != checker.Invalid {
+	failed := result.Checks.Status == checker.Invalid || result.NodeFailed()
+	if err != nil || launcher.Virtual == nil || !failed {
 		return dir, result, err
 	}
-	if err := search.Confirm(ctx, launcher.Virtual, dir); err != nil {
+	if err := r.newSearch(launcher, f).Review(ctx, &search.Run{Test: r.Test, Dir: dir, Result: result}); err != nil {
 		return dir, result, err
 	}
 	result, err = f.Judge(dir)
 	return dir, result, err
+}
+
+// newSearch returns a search on the launcher's simulation.
+func (r *Run) newSearch(launcher *runsetup.Launcher, f Frontend) *search.Search {
+	return search.Of(r.System, launcher.Virtual, search.Options{
+		Judge:    func(_ context.Context, dir harness.Dir) (harness.Result, error) { return f.Judge(dir) },
+		Progress: func(line string) { fmt.Fprintln(f.Out, line) },
+	})
 }
 
 // Judge checks the recorded run in dir by the named workload, or by its own if the name is empty. If only an output

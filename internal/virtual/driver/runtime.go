@@ -45,7 +45,7 @@ func (r *runtime) Offers(sys cluster.System) cluster.Offers { return job.Offers(
 func (r *runtime) Start(
 	ctx context.Context, sys cluster.System, object history.Object, ids []history.NodeID,
 ) (cluster.Cluster, error) {
-	w, err := world.New(world.Config{Seed: r.job.Test.Seed, Dir: r.scratch})
+	w, err := world.New(world.Config{Seed: r.job.Test.Seed, Date: r.job.Date, Dir: r.scratch})
 	if err != nil {
 		return nil, err
 	}

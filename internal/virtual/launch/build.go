@@ -31,8 +31,9 @@ type Build struct {
 	// ID is a hash of the executables. A seed gives the same run only on builds with the same ID.
 	ID string
 
-	dir  owner.Dir
-	runs atomic.Int64
+	system systems.System
+	dir    owner.Dir
+	runs   atomic.Int64
 }
 
 func (b *Build) driver() string   { return filepath.Join(b.dir.Path, "driver") }
@@ -49,6 +50,7 @@ func NewBuild(ctx context.Context, sys systems.System, bug string) (*Build, erro
 	if err != nil {
 		return nil, err
 	}
+	b.system = sys
 	if err := b.build(ctx, root, sys, bug); err != nil {
 		if ctx.Err() != nil {
 			err = fmt.Errorf("the build was interrupted: %w", ctx.Err())

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"senkei/harness"
+	"senkei/harness/cluster"
 	"senkei/internal/base/child"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
@@ -38,6 +39,9 @@ type Record struct {
 // ReadRecord reads the record of the run in dir.
 func ReadRecord(dir harness.Dir) (Record, error) { return readJSON[Record](dir.Simulation()) }
 
+// ErrNotStarted is among the errors of a run whose cluster did not come up.
+var ErrNotStarted = errors.New("the cluster did not start")
+
 // Run carries out the test t under the faults of s, and records it in dir, as harness.Run does. It calls progress,
 // unless that is nil, as virtual time passes.
 //
@@ -46,7 +50,7 @@ func ReadRecord(dir harness.Dir) (Record, error) { return readJSON[Record](dir.S
 func (b *Build) Run(
 	ctx context.Context, t harness.Test, s nemesis.Schedule, dir harness.Dir, progress func(harness.Snapshot),
 ) (Record, error) {
-	j, err := newJob(t, s)
+	j, err := b.newJob(t, s)
 	if err != nil {
 		return Record{}, err
 	}
@@ -62,7 +66,12 @@ func (b *Build) Run(
 	case outcome.DiskFull:
 		return Record{}, fmt.Errorf("%s%.0w", outcome.Err, harness.ErrDiskFull)
 	case outcome.Unsupported != "" && ended.Began.IsZero():
-		return Record{}, usage.Errorf("%s cannot be simulated: %s", t.System, outcome.Unsupported)
+		refusal := usage.Errorf("%s cannot be simulated: %s", t.System, outcome.Unsupported)
+		return Record{}, fmt.Errorf("%w%.0w", refusal, ErrNotStarted)
+	case outcome.Exited && ended.Began.IsZero():
+		return Record{}, fmt.Errorf("%s%.0w%.0w", outcome.Err, ErrNotStarted, cluster.ErrExited)
+	case outcome.Err != "" && ended.Began.IsZero():
+		return Record{}, fmt.Errorf("%s%.0w", outcome.Err, ErrNotStarted)
 	case outcome.Err != "" && outcome.Unsupported == "":
 		return Record{}, errors.New(outcome.Err)
 	case ctx.Err() != nil && err != nil:
@@ -79,9 +88,12 @@ func (b *Build) Run(
 	return record, harness.WriteJSON(dir.Simulation(), record)
 }
 
-func newJob(t harness.Test, s nemesis.Schedule) (job.Job, error) {
+func (b *Build) newJob(t harness.Test, s nemesis.Schedule) (job.Job, error) {
 	t.Nemesis = s.Kinds()
 	j, err := job.New(t, s)
+	if t.Runtime == harness.Virtual {
+		j.Date = startDate(b.system, t.NodeArgs)
+	}
 	if err == nil && systems.IsDescriptionFile(t.System) {
 		j.Test.System, err = filepath.Abs(t.System)
 	}
@@ -114,7 +126,7 @@ func completeTest(t harness.Test, outcome job.Outcome, dir harness.Dir) (harness
 
 // Stacks repeats a run until the given time on its clock, and returns the stacks of the nodes' goroutines.
 func (b *Build) Stacks(ctx context.Context, t harness.Test, s nemesis.Schedule, at time.Duration) (string, error) {
-	j, err := newJob(t, s)
+	j, err := b.newJob(t, s)
 	if err != nil {
 		return "", err
 	}

@@ -56,7 +56,7 @@ func Open(ctx context.Context, dir harness.Dir, name string, sys systems.System,
 	if recorded.Test.Runtime == harness.Simulated {
 		build, err := launch.NewEmptyBuild()
 		o.Jobs = 1 // the runs share this process
-		return &Search{Options: o, system: sys, build: build}, recorded, err
+		return Of(sys, build, o), recorded, err
 	}
 	s, err := New(ctx, sys, recorded.Test.Bug, o)
 	return s, recorded, err
@@ -67,6 +67,12 @@ func (s *Search) Replay(ctx context.Context, recorded *Run) (*Run, error) {
 	r, err := s.try(ctx, recorded.Test, recorded.Schedule)
 	if err != nil {
 		return nil, err
+	}
+	// A run that a cross-check made unknown must not become invalid by its replay.
+	if ended, err := recorded.Dir.ReadTest(); err == nil && ended.Unsupported != "" {
+		if err := s.crossCheck(ctx, r); err != nil {
+			return nil, err
+		}
 	}
 	return r, s.keep(ctx, r, false)
 }
@@ -79,19 +85,19 @@ func (s *Search) Stacks(ctx context.Context, recorded *Run, at time.Duration) (s
 // IsBuildOf reports whether the search runs the executables that the recorded run did.
 func (s *Search) IsBuildOf(recorded *Run) bool { return s.build.ID == recorded.Record.Build }
 
-// Confirm replays the run in dir on the build that made it, and notes in its test whether the replay was the same. Judge
+// confirm replays the run in dir on the build that made it, and notes in its test whether the replay was the same. Judge
 // the run again afterwards, so that its report says so.
-func Confirm(ctx context.Context, build *launch.Build, dir harness.Dir) error {
+func (s *Search) confirm(ctx context.Context, dir harness.Dir) error {
 	recorded, err := read(dir)
 	if err != nil {
 		return err
 	}
-	temp, err := build.TempRun()
+	temp, err := s.build.TempRun()
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(string(temp))
-	again, err := build.Run(ctx, recorded.Test, recorded.Schedule, temp, nil)
+	again, err := s.build.Run(ctx, recorded.Test, recorded.Schedule, temp, nil)
 	var note string
 	var remarks []string
 	switch {
@@ -105,11 +111,8 @@ func Confirm(ctx context.Context, build *launch.Build, dir harness.Dir) error {
 		note = "A replay of this run was the same, byte for byte."
 		remarks = []string{note}
 	}
-	t, err := dir.ReadTest()
-	if err != nil {
-		return err
-	}
-	t.Notes = append(t.Notes, note)
-	t.Remarks = append(t.Remarks, remarks...)
-	return dir.WriteTest(t)
+	return editTest(dir, func(t *harness.Test) {
+		t.Notes = append(t.Notes, note)
+		t.Remarks = append(t.Remarks, remarks...)
+	})
 }

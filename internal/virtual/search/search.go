@@ -1,6 +1,6 @@
 // Package search looks for violations in a Go store on virtual time, for "senkei sim --system" and "senkei hunt". It
-// runs seeds on all cores (sweep.go), replays each failure before it reports it (replay.go), and shrinks failures
-// (shrink.go).
+// runs seeds on all cores (sweep.go), replays each failure before it reports it (replay.go), compares crashes
+// with real processes (cross_check.go), and shrinks failures (shrink.go).
 package search
 
 import (
@@ -26,6 +26,8 @@ type Options struct {
 	Version string // of Senkei
 	// Judge judges the run in dir. It is called concurrently.
 	Judge func(ctx context.Context, dir harness.Dir) (harness.Result, error)
+	// Progress receives a line before real processes are tried.
+	Progress func(line string)
 }
 
 // Search runs one build of one store, any number of times.
@@ -33,6 +35,8 @@ type Search struct {
 	Options
 	system systems.System
 	build  *launch.Build
+
+	comparisons map[failureClass]*comparison // see crossCheck
 }
 
 // New builds the store. The caller must close the search.
@@ -41,7 +45,12 @@ func New(ctx context.Context, sys systems.System, bug string, o Options) (*Searc
 	if err != nil {
 		return nil, err
 	}
-	return &Search{Options: o, system: sys, build: build}, nil
+	return Of(sys, build, o), nil
+}
+
+// Of returns a search on a build of sys. Closing the search closes the build.
+func Of(sys systems.System, build *launch.Build, o Options) *Search {
+	return &Search{Options: o, system: sys, build: build, comparisons: map[failureClass]*comparison{}}
 }
 
 // Close removes the executables, and the runs that were not kept.
@@ -51,9 +60,11 @@ func (s *Search) Close() error { return s.build.Close() }
 type Run struct {
 	Test     harness.Test     // as planned
 	Schedule nemesis.Schedule // as planned
-	Dir      harness.Dir
+	Dir      harness.Dir      // empty if the cluster did not start
 	Record   launch.Record
 	Result   harness.Result
+
+	startErr error // why the cluster did not start
 }
 
 // Violated returns the name of the first property that the run violated, or "" if it violated none.
@@ -75,10 +86,7 @@ func (s *Search) try(ctx context.Context, t harness.Test, faults nemesis.Schedul
 		err = ctx.Err()
 	}
 	if err == nil {
-		r.Result, err = s.Judge(ctx, r.Dir)
-	}
-	if errors.Is(err, harness.ErrCheckTimeout) && ctx.Err() == nil {
-		r.Result.Checks, err = checker.Verdict{Summary: checker.NothingProved, Reason: err.Error()}, nil
+		err = s.judge(ctx, r)
 	}
 	if err != nil {
 		r.discard()
@@ -87,11 +95,50 @@ func (s *Search) try(ctx context.Context, t harness.Test, faults nemesis.Schedul
 	return r, nil
 }
 
+// judge sets r.Result. A check that runs out of time makes the run unknown.
+func (s *Search) judge(ctx context.Context, r *Run) (err error) {
+	r.Result, err = s.Judge(ctx, r.Dir)
+	if errors.Is(err, harness.ErrCheckTimeout) && ctx.Err() == nil {
+		r.Result.Checks = checker.Verdict{Summary: checker.NothingProved, Reason: err.Error()}
+		return nil
+	}
+	return err
+}
+
+// amend changes the recorded test of r, and judges r again.
+func (s *Search) amend(ctx context.Context, r *Run, change func(*harness.Test)) error {
+	if err := editTest(r.Dir, change); err != nil {
+		return err
+	}
+	return s.judge(ctx, r)
+}
+
+func editTest(dir harness.Dir, change func(*harness.Test)) error {
+	t, err := dir.ReadTest()
+	if err != nil {
+		return err
+	}
+	change(&t)
+	return dir.WriteTest(t)
+}
+
+// Review examines a failed run of the search's build, as a sweep examines the runs that it keeps. Judge the run again
+// afterwards, so that its report has the findings.
+func (s *Search) Review(ctx context.Context, r *Run) error {
+	if err := s.crossCheck(ctx, r); err != nil || r.Violated() == "" {
+		return err
+	}
+	return s.confirm(ctx, r.Dir)
+}
+
 // Keep moves a run from its temporary directory to the store. If the run is invalid, Keep replays it first, and its
 // result says whether the replay differed.
 func (s *Search) Keep(ctx context.Context, r *Run) error { return s.keep(ctx, r, r.Violated() != "") }
 
 func (s *Search) keep(ctx context.Context, r *Run, confirm bool) error {
+	if r.Dir == "" {
+		return nil
+	}
 	dir, err := harness.NewDir(s.Store, fmt.Sprintf("%s-seed-%d", r.Test.Name, r.Test.Seed), time.Now())
 	if err != nil {
 		return err
@@ -103,7 +150,7 @@ func (s *Search) keep(ctx context.Context, r *Run, confirm bool) error {
 	r.discard()
 	r.Dir = dir
 	if confirm {
-		if err := Confirm(ctx, s.build, dir); err != nil {
+		if err := s.confirm(ctx, dir); err != nil {
 			return err
 		}
 	}

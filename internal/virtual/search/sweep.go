@@ -3,17 +3,21 @@ package search
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
+	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/scenename"
 	"senkei/internal/batch/seeds"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
+	"senkei/internal/virtual/launch"
 )
 
 // Sweep describes a series of runs, one for each seed. A seed chooses the faults, and the settings that the sweep leaves
@@ -65,25 +69,68 @@ func (w Sweep) Validate(ctx context.Context, sys systems.System) error {
 // Sweep runs the seeds of w, and passes each run to report as it ends. The calls of report do not overlap. The run's files
 // are removed when report returns, unless it has called [Search.Keep].
 //
+// A seed on which the cluster does not start is reported as unknown. It is an error only if the cluster starts on none
+// of the first few seeds.
+//
 // After an error, no seed begins, but those under way are still reported. To stop in that way without an error,
 // report returns [seeds.ErrStop].
 func (s *Search) Sweep(ctx context.Context, w Sweep, report func(*Run) error) error {
 	var reporting sync.Mutex
 	var failure error // seeds.Each would drop it if a lower seed stops the sweep
+	var held []*Run   // the runs that did not start, until one does
+	started := false
 	err := seeds.Each(ctx, w.Offset, w.Last-w.First, w.Stride, s.Jobs, func(offset uint64) error {
 		seed := w.First + offset
 		r, err := s.runSeed(ctx, w, seed)
 		reporting.Lock()
 		defer reporting.Unlock()
+		if err == nil {
+			temporary := *r
+			defer temporary.discard()
+			err = s.crossCheck(ctx, r)
+		}
 		if err != nil {
 			failure = cmp.Or(failure, fmt.Errorf("seed %d: %w", seed, err))
 			return failure
 		}
-		temporary := *r
-		defer temporary.discard()
-		return report(r)
+		if w.isHopeless(held) { // this seed was under way
+			return seeds.ErrStop
+		}
+		started = started || r.startErr == nil
+		held = append(held, r)
+		switch {
+		case started:
+		case w.isHopeless(held):
+			return seeds.ErrStop
+		default:
+			return nil
+		}
+		for _, r := range held {
+			err = cmp.Or(err, report(r))
+		}
+		held = nil
+		return err
 	})
+	if err == nil && len(held) > 0 {
+		first := slices.MinFunc(held, func(a, b *Run) int { return cmp.Compare(a.Test.Seed, b.Test.Seed) })
+		err = fmt.Errorf("seed %d: %w", first.Test.Seed, s.CrossCheckStart(ctx, first.Test, first.startErr))
+	}
 	return cmp.Or(err, failure)
+}
+
+// startsTried is how many seeds a sweep tries before it gives up on a cluster that does not start.
+const startsTried = 4
+
+// isHopeless reports whether the runs that did not start include the sweep's first few. Later seeds do not count,
+// because with many jobs, they may fail sooner than a good one ends.
+func (w Sweep) isHopeless(unstarted []*Run) bool {
+	early := 0
+	for _, r := range unstarted {
+		if position := (r.Test.Seed - w.First) / max(w.Stride, 1); position < startsTried {
+			early++
+		}
+	}
+	return early == startsTried
 }
 
 // runSeed draws the open settings of w from the seed, and carries out the run.
@@ -130,5 +177,10 @@ func (s *Search) runSetup(ctx context.Context, setup runsetup.Options, command c
 	t.Replay = command.Flag("runtime", t.Runtime).Flag("profile", scenename.Of(t.Profile)).
 		Flag("workload", t.Workload).
 		Flag("nodes", len(t.Nodes)).Flag("rate", t.Rate).Flag("time", time.Duration(t.Time)).Flag("seed", t.Seed).String()
-	return s.try(ctx, t, plan.Schedule)
+	r, err := s.try(ctx, t, plan.Schedule)
+	if errors.Is(err, launch.ErrNotStarted) && ctx.Err() == nil {
+		unknown := checker.Verdict{Property: "simulation", Summary: checker.NothingProved, Reason: err.Error()}
+		return &Run{Test: t, Result: harness.Result{Checks: unknown, Replay: t.Replay}, startErr: err}, nil
+	}
+	return r, err
 }

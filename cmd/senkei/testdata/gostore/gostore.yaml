@@ -1,6 +1,7 @@
 system: gostore
 promise: {consistency: linearizable}
-vars: {defect: none, counter: ""}
+vars: {defect: none, counter: "", date: "", recover: 1m}
+times: {date: "{{.Vars.date}}", recover: "{{.Vars.recover}}"}
 nodes: 1
 ports: {http: 0, redis: 0}
 processes:

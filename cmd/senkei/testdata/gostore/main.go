@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -19,7 +20,7 @@ import (
 var (
 	httpAddress  = flag.String("http", "", "where to serve HTTP")
 	redisAddress = flag.String("redis", "", "where to serve Redis' protocol")
-	defect       = flag.String("defect", "none", "none, forget, unsynced, child or early-child")
+	defect       = flag.String("defect", "none", "none, forget, unsynced, child, or one of those in misbehave")
 	counter      = flag.String("counter", "", "a file outside the simulation, which makes each run differ")
 )
 
@@ -97,11 +98,41 @@ func (s *store) serveRedis(c net.Conn) {
 	}
 }
 
+// misbehave carries out the defects that show as the process starts.
+func misbehave() {
+	written, _ := os.ReadFile("log")
+	_, simulated := os.LookupEnv("SENKEI_SIM_SEED")
+	switch *defect {
+	case "early-child":
+		startChild()
+	case "occasional-child":
+		if rand.IntN(5) == 0 {
+			startChild()
+		}
+	case "chatter":
+		for {
+			log.Print(strings.Repeat("again ", 200))
+		}
+	case "no-restart":
+		panicIf(len(written) > 0)
+	case "no-simulated-restart":
+		panicIf(simulated && len(written) > 0)
+	case "no-late-simulated-restart":
+		panicIf(simulated && strings.Count(string(written), "end") > 100)
+	case "no-simulated-start":
+		panicIf(simulated)
+	}
+}
+
+func panicIf(broken bool) {
+	if broken {
+		panic("cannot open the log")
+	}
+}
+
 func main() {
 	flag.Parse()
-	if *defect == "early-child" {
-		startChild()
-	}
+	misbehave()
 	var starts []byte
 	if *counter != "" {
 		starts, _ = os.ReadFile(*counter)

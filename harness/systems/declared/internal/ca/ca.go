@@ -12,9 +12,9 @@ import (
 	"time"
 )
 
-// validity makes a certificate valid from a year before its creation until a year after. Clock faults shift a
-// node's clock by far less, so certificates stay valid.
-const validity = 365 * 24 * time.Hour
+// validity makes a certificate valid from 50 years before its creation until 50 years after. So it stays valid under
+// clock faults, and on any date that a simulation has.
+const validity = 50 * 365 * 24 * time.Hour
 
 // Authority issues certificates. It is safe for concurrent use.
 type Authority struct {
