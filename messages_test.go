@@ -43,7 +43,7 @@ var mayReadText = map[string]string{
 	"harness/systems/declared/transaction.go: runRedisTxn":    "Redis",
 	"harness/systems/declared/unclear.go: isProtocolError":    "net/http",
 	"harness/systems/declared/validate_rules.go: checkRules":  "NATS",
-	"internal/virtual/overlay/build.go: runGo":                "the go command",
+	"internal/virtual/overlay/build.go: output":               "the go command",
 	"internal/compose/composefile/load.go: Fire":              "compose-go",
 	"history/edn/form/form.go: duplicateKeyword":              "EDN keywords",
 	"history/edn/text_ignored.go: mayBeginOperation":          "Jepsen's log",
