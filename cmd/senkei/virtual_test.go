@@ -109,7 +109,7 @@ func TestAFailedSeedIsReplayedAndShrunk(t *testing.T) {
 func TestAReportSaysIfTheReplayDiffers(t *testing.T) {
 	s := newSimulator(t)
 	s.run(1, "run", "--runtime=sim", "--system", goStore, "--seed=1", "--time=10s", "--nemesis=kill",
-		"--set=defect=forget", "--set=counter="+filepath.Join(t.TempDir(), "counter"))
+		"--set=defect=forget", "--set=erratic=true")
 	result, err := harness.Dir(s.latest()).ReadResult()
 	require.NoError(t, err)
 	require.Contains(t, result.Notes, search.ReplayDiffered)

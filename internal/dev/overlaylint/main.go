@@ -49,7 +49,8 @@ func run(staticcheck string) error {
 	if err := linkMissing(installed, root); err != nil {
 		return err
 	}
-	return errors.Join(lint(root, "go", "vet"), lint(root, staticcheck, "-tests=false"))
+	// The arguments of a system call are numbers, so the overlay cannot avoid converting them to pointers.
+	return errors.Join(lint(root, "go", "vet", "-unsafeptr=false"), lint(root, staticcheck, "-tests=false"))
 }
 
 // linkMissing gives the tree to a symbolic link for each file or directory that only the tree from has.

@@ -87,7 +87,7 @@ func (h *Host) ShareInputs(text string) {
 			if !inside || slices.Contains(h.inputs, input) {
 				continue
 			}
-			if _, err := os.Lstat(input); err == nil {
+			if info, err := os.Stat(input); err == nil && (info.IsDir() || info.Mode().IsRegular()) {
 				h.inputs = append(h.inputs, input)
 			}
 		}

@@ -1,6 +1,6 @@
 system: gostore
 promise: {consistency: linearizable}
-vars: {defect: none, counter: "", date: "", recover: 1m}
+vars: {defect: none, erratic: "false", date: "", recover: 1m}
 times: {date: "{{.Vars.date}}", recover: "{{.Vars.recover}}"}
 nodes: 1
 ports: {http: 0, redis: 0}
@@ -11,7 +11,7 @@ processes:
       - -http={{.Listen "http"}}
       - -redis={{.Listen "redis"}}
       - -defect={{.Vars.defect}}
-      - -counter={{.Vars.counter}}
+      - -erratic={{.Vars.erratic}}
 ready: [{http: GET /}]
 objects:
   register:

@@ -15,14 +15,18 @@ import (
 	"os/exec"
 	"strings"
 	"sync"
+	_ "unsafe" // for go:linkname
 )
 
 var (
 	httpAddress  = flag.String("http", "", "where to serve HTTP")
 	redisAddress = flag.String("redis", "", "where to serve Redis' protocol")
 	defect       = flag.String("defect", "none", "none, forget, unsynced, child, or one of those in misbehave")
-	counter      = flag.String("counter", "", "a file outside the simulation, which makes each run differ")
+	erratic      = flag.Bool("erratic", false, "send the CPU's cycle counter, which is not simulated, so that each run differs")
 )
+
+//go:linkname cputicks runtime.cputicks
+func cputicks() int64
 
 type store struct {
 	mu     sync.Mutex
@@ -133,10 +137,9 @@ func panicIf(broken bool) {
 func main() {
 	flag.Parse()
 	misbehave()
-	var starts []byte
-	if *counter != "" {
-		starts, _ = os.ReadFile(*counter)
-		check(os.WriteFile(*counter, append(starts, 'x'), 0o644))
+	var cycles int64
+	if *erratic {
+		cycles = cputicks()
 	}
 	s := open()
 	listener, err := net.Listen("tcp", *redisAddress)
@@ -148,7 +151,7 @@ func main() {
 			go s.serveRedis(c)
 		}
 	}()
-	http.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, len(starts)) })
+	http.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, cycles) })
 	http.HandleFunc("PUT /{key}", func(_ http.ResponseWriter, r *http.Request) {
 		if value, err := io.ReadAll(r.Body); err == nil {
 			s.put(r.PathValue("key"), string(value))

@@ -105,6 +105,13 @@ func init() {
 		show("exchanged", string(must(os.ReadFile("a"))), string(must(os.ReadFile("b"))))
 	}
 
+	cases["making a device"] = func() {
+		null := int(unix.Mkdev(1, 3))
+		fmt.Println(unix.Mknod("null", unix.S_IFCHR|0o600, null))
+	}
+
+	cases["renaming a temporary file"] = func() { fmt.Println(unix.Rename(must(os.CreateTemp("", "")).Name(), "file")) }
+
 	cases["statfs by path"] = func() {
 		var stat unix.Statfs_t
 		check(unix.Statfs(must(os.Getwd()), &stat))
@@ -126,6 +133,7 @@ func init() {
 		must(rawCall(unix.SYS_LCHOWN, "link", -1, -1))
 		must(rawCall(unix.SYS_UTIMES, "link", times))
 		must(rawCall(unix.SYS_FUTIMESAT, unix.AT_FDCWD, "link", times))
+		must(rawCall(unix.SYS_MKNOD, "empty", unix.S_IFREG|0o600))
 		must(rawCall(unix.SYS_PIPE, unsafe.Pointer(new([2]int32))))
 		must(rawCall(unix.SYS_STAT, "link", unsafe.Pointer(&stat)))
 		show("stat", stat.Mode, stat.Size, stat.Nlink)

@@ -133,6 +133,14 @@ func init() {
 		show("random bytes", must(unix.Getrandom(make([]byte, 16), 0)))
 	}
 
+	cases["resident pages"] = func() {
+		memory := must(unix.Mmap(-1, 0, 4096, unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON))
+		memory[0] = 1
+		var pages [2]byte
+		must(rawCall(unix.SYS_MINCORE, unsafe.Pointer(&memory[0]), 1, unsafe.Pointer(&pages)))
+		show("mincore", pages)
+	}
+
 	cases["the machine"] = func() {
 		var name unix.Utsname
 		check(unix.Uname(&name))

@@ -47,6 +47,8 @@ var (
 var SimFault func(address uintptr) bool
 
 // simStart runs on the main goroutine, before any other package is initialized.
+//
+//lint:ignore U1000 only assembly calls runtime.main, its caller
 func simStart() {
 	debug.gcstoptheworld, debug.asyncpreemptoff = 2, 1
 	MemProfileRate = 0

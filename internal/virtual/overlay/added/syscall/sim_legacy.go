@@ -24,6 +24,8 @@ func (t *simTrap) modernize() {
 		t.become(SYS_READLINKAT, cwd, a, b, c)
 	case SYS_MKDIR:
 		t.become(SYS_MKDIRAT, cwd, a, b)
+	case SYS_MKNOD:
+		t.become(SYS_MKNODAT, cwd, a, b, c)
 	case SYS_UNLINK:
 		t.become(SYS_UNLINKAT, cwd, a)
 	case SYS_RMDIR:

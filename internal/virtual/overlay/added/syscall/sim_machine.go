@@ -90,6 +90,8 @@ func (t *simTrap) runOnMachine() (n int, errno Errno, handled bool) {
 		copy(name[2][:], abi.KernelRelease)
 		copy(name[4][:], "x86_64")
 		simStore(t, 0, name)
+	case SYS_MINCORE:
+		errno = t.findResidentPages()
 	case SYS_SYSINFO:
 		uptime, _ := simReadClock(simClockMonotonic)
 		simStore(t, 0, Sysinfo_t{Uptime: uptime / 1e9, Totalram: abi.RAMBytes, Freeram: abi.RAMBytes / 2, Procs: 1, Unit: 1})
@@ -164,6 +166,19 @@ func (t *simTrap) getAffinity() (int, Errno) {
 	}
 	simStore(t, 2, onlyFirstCPU)
 	return int(unsafe.Sizeof(onlyFirstCPU)), t.requireSelf()
+}
+
+// findResidentPages is mincore. It hides the state of the real page cache, and reports every page as resident.
+func (t *simTrap) findResidentPages() Errno {
+	if _, errno := t.real(); errno != 0 {
+		return errno
+	}
+	pageSize := uintptr(Getpagesize())
+	pages := unsafe.Slice((*byte)(t.pointer(2)), (t.args[1]+pageSize-1)/pageSize)
+	for i := range pages {
+		pages[i] = 1
+	}
+	return 0
 }
 
 // The clocks of clock_gettime.

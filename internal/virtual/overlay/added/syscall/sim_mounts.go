@@ -21,6 +21,7 @@ import (
 type simMount struct {
 	virtual, real string
 	private       bool // it belongs to the host, so the node may change it
+	input         bool // it is one of Port.Inputs
 }
 
 const (
@@ -48,7 +49,7 @@ func simMountAll() {
 	for rest := unsafe.String(&simPort.Inputs[0], clen(simPort.Inputs[:])); rest != ""; {
 		var input string
 		input, rest, _ = stringslite.Cut(rest, "\n")
-		simMounts = append(simMounts, simMount{virtual: input, real: input})
+		simMounts = append(simMounts, simMount{virtual: input, real: input, input: true})
 	}
 	for _, dir := range abi.TempDirs {
 		simMounts = append(simMounts, simMount{virtual: dir.Path, real: abi.RealHostDir + "/" + dir.Name, private: true})

@@ -49,6 +49,9 @@ func (t *simTrap) translatePaths() (errno Errno) {
 			errno = file.permit(simChanges)
 		}
 	case SYS_MKDIRAT, SYS_MKNODAT:
+		if kind := t.args[2] & S_IFMT; t.number == SYS_MKNODAT && (kind == S_IFBLK || kind == S_IFCHR) {
+			return EPERM // a device would lead out of the host
+		}
 		errno = t.translate(0, 1, simCreates|simOnEntry)
 	case SYS_SYMLINKAT:
 		errno = t.translate(1, 2, simCreates|simOnEntry)
@@ -185,6 +188,9 @@ func (l simLocation) permit(use simPathUse) Errno {
 		return errno
 	case stringslite.HasPrefix(l.virtual, "/proc/") || stringslite.HasPrefix(l.virtual, "/sys/"):
 		return EROFS // as in a container
+	case l.mount.input:
+		return simRefuse("changing " + l.path() + ", which is not private to the node while " + l.mount.real +
+			" exists on this machine")
 	}
 	return simRefuse("changing " + l.path() + ", which is not in the node's own data, home or temporary folder")
 }

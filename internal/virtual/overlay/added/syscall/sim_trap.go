@@ -52,6 +52,7 @@ func simUnixRawSyscallNoError(number, a1, a2, a3 uintptr) (r1, r2 uintptr) {
 	return simSyscallNoError(number, a1, a2, a3)
 }
 
+//lint:ignore U1000 assembly jumps here
 func simGettimeofday(now *Timeval) Errno {
 	_, _, errno := RawSyscall(SYS_GETTIMEOFDAY, uintptr(unsafe.Pointer(now)), 0, 0)
 	return errno

@@ -50,14 +50,12 @@ func userDir() string {
 	return dir
 }
 
-const notOwn = ", which is not in the node's own data, home or temporary folder"
-
 func init() {
 	for name := range escapes {
 		scenarios["a change to the user's file by "+name+" is refused"] = func() {
 			dir := userDir()
 			before := must(os.Stat(dir + "/file"))
-			expectRefusal("escape", "changing "+dir+"/file"+notOwn, name, dir)
+			expectRefusal("escape", "changing "+dir+"/file, ", name, dir)
 			after := must(os.Stat(dir + "/file"))
 			equal(after.Size(), before.Size())
 			equal(after.Mode(), before.Mode())
@@ -68,7 +66,7 @@ func init() {
 
 	scenarios["a new file among the user's is refused"] = func() {
 		dir := userDir()
-		expectRefusal("mkdir", "changing "+dir+"/new"+notOwn, dir+"/new/data")
+		expectRefusal("mkdir", "changing "+dir+"/new, ", dir+"/new/data")
 		equal(len(must(os.ReadDir(dir))), 1)
 	}
 	roles["mkdir"] = func(args []string) { expect(os.MkdirAll(args[0], 0o755) != nil) }

@@ -277,7 +277,7 @@ func expectRefusal(role, what string, args ...string) {
 	<-w.Failed()
 	var unsupported *world.Unsupported
 	expect(errors.As(w.Err(), &unsupported), w.Err())
-	equal(unsupported.What, what)
+	expect(strings.HasPrefix(unsupported.What, what), unsupported.What)
 	expect(strings.Contains(unsupported.Place, "testdata/scenarios/"), unsupported.Place, unsupported.Stack)
 	equal(joined(h.Log()), "")
 }
