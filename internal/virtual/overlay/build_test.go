@@ -51,7 +51,9 @@ func TestAnotherReleaseIsRefusedWithARemedyThatFitsTheModule(t *testing.T) {
 		{"go1.20.3", "1.20", "; install go1."},
 		{"go1.25.1", "1.25.0", "; set GOTOOLCHAIN=go1."},
 		{"go1.99.0", "1.27.0", "; set GOTOOLCHAIN=go1."},
-		{"go1.99.0", "1.99.0", "requires Go 1.99.0, so use a version of the store"},
+		{"go1.99.0", "1.99.0", "requires go1.99.0, so use a version of the store"},
+		{"go1.26.8", "1.27.0", "; set GOTOOLCHAIN=go1.27."},
+		{"go1.26.8", "1.27.99", "; set GOTOOLCHAIN=go1.27.99,"},
 	} {
 		module := filepath.Join(t.TempDir(), "go.mod")
 		require.NoError(t, os.WriteFile(module, []byte("module store\n\ngo "+c.required+"\n"), 0o644))

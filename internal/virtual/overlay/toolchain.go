@@ -47,25 +47,43 @@ func releases() string {
 }
 
 // checkVersion refuses a release that the overlay has not been tested with. Even if all anchors match, its runtime may
-// have new sources of nondeterminism.
+// have new sources of nondeterminism. It also refuses a toolchain that is too old for the module.
 func (in installation) checkVersion() error {
 	installed, _, _ := strings.Cut(in.GOVERSION, " ") // experiments may follow
-	isInstalled := func(toolchain string) bool { return version.Lang(toolchain) == version.Lang(installed) }
-	if slices.ContainsFunc(toolchains, isInstalled) {
-		return nil
+	if !isSupported(installed) {
+		return refuse("Senkei simulates programs that are built with %s, not with %s; %s", releases(), installed, in.remedy())
 	}
-	return refuse("Senkei simulates programs that are built with %s, not with %s; %s", releases(), in.GOVERSION, in.remedy())
+	if version.Compare(installed, in.required()) < 0 {
+		return refuse("%s is too old for %s; %s", installed, in.GOMOD, in.remedy())
+	}
+	return nil
 }
 
-var goDirective = regexp.MustCompile(`(?m)^go\s+(\S+)`)
+func isSupported(goVersion string) bool {
+	return slices.ContainsFunc(toolchains, func(tested string) bool { return version.Lang(tested) == version.Lang(goVersion) })
+}
+
+var goDirective = regexp.MustCompile(`(?m)^go\s+([\w.]+)`)
+
+// required returns the oldest version that can build the module, or "" if that is unknown.
+func (in installation) required() string {
+	module, _ := os.ReadFile(in.GOMOD) // there may be none
+	match := goDirective.FindSubmatch(module)
+	if match == nil {
+		return ""
+	}
+	return "go" + string(match[1])
+}
 
 // remedy says how to build the module with a supported toolchain.
 func (in installation) remedy() string {
 	newest := toolchains[len(toolchains)-1]
-	module, _ := os.ReadFile(in.GOMOD) // there may be none
-	if required := goDirective.FindSubmatch(module); required != nil && version.Compare("go"+string(required[1]), newest) > 0 {
-		return fmt.Sprintf("%s requires Go %s, so use a version of the store that builds with GOTOOLCHAIN=%s",
-			in.GOMOD, required[1], newest)
+	if required := in.required(); version.Compare(required, newest) > 0 {
+		if !isSupported(required) {
+			return fmt.Sprintf("the module requires %s, so use a version of the store that builds with GOTOOLCHAIN=%s",
+				required, newest)
+		}
+		newest = required
 	}
 	if version.IsValid(in.GOVERSION) && version.Compare(in.GOVERSION, "go1.21") < 0 { // it cannot download a toolchain
 		return "install " + newest

@@ -137,6 +137,9 @@ func simLog(text []byte) {
 	}
 	for len(text) > 0 {
 		n := min(len(text), abi.ChunkMax)
+		if simPort.Stuck && !simPort.Out.HasRoom(n) { // the stacks must stay in Out, and the first is the one that counts
+			linux.Syscall6(SYS_EXIT_GROUP, 2, 0, 0, 0, 0, 0)
+		}
 		simPost(abi.Message{Op: abi.Log}, text[:n])
 		text = text[n:]
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -149,6 +150,9 @@ func init() {
 
 	scenarios["a leak is refused"] = func() { expectRefusal("leak", "a process that uses more than 256 MiB of memory") }
 	roles["leak"] = func([]string) {
+		for range 5000 { // their stacks overflow the port
+			go time.Sleep(time.Hour)
+		}
 		memory := make([]byte, 1<<30) // bounds the leak, should the watchdog miss it
 		for {
 			for chunk := range slices.Chunk(memory, 32<<20) {
@@ -167,6 +171,7 @@ func init() {
 		must(unix.Mmap(int(file.Fd()), 0, 4<<30, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED))
 		garbage = make([]byte, 1<<30)
 		roles["loop"](nil)
+		runtime.KeepAlive(garbage)
 	}
 
 	scenarios["an unsupported call is named"] = func() { expectRefusal("capget", "the system call capget") }
