@@ -194,9 +194,9 @@ const (
 )
 
 // JoinAddress returns the data of a message that begins with an address, which may be empty.
-func JoinAddress(address, rest []byte) []byte {
-	data := make([]byte, 0, 1+len(address)+len(rest))
-	data = append(data, byte(len(address)))
+// It overwrites buffer if that has room.
+func JoinAddress(buffer, address, rest []byte) []byte {
+	data := append(buffer[:0], byte(len(address)))
 	data = append(data, address...)
 	return append(data, rest...)
 }

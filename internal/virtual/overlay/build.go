@@ -39,6 +39,7 @@ const ignoreConstraint = "//go:build ignore"
 type Target struct {
 	Dir     string // where the go command runs
 	Package string // a main package: an import path, or a directory relative to Dir
+	Tests   bool   // build the tests of Package, which may then be any package
 	Output  string
 	Tags    []string
 	Flags   []string // further flags for go build
@@ -68,7 +69,11 @@ func Build(ctx context.Context, t Target) error {
 		return err
 	}
 	defer os.RemoveAll(scratch)
-	cmd, err := command(ctx, t, scratch, "build")
+	verb := []string{"build"}
+	if t.Tests {
+		verb = []string{"test", "-c", "-vet=off"}
+	}
+	cmd, err := command(ctx, t, scratch, verb...)
 	if err != nil {
 		return err
 	}

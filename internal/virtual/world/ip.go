@@ -71,7 +71,7 @@ func (s *socket) handleInternet(now time.Duration, op abi.Op, data []byte) reply
 		return reply{result: int64(len(payload)), errno: s.sendDatagram(now, address, payload)}
 	}
 	errno := s.connect(now, address)
-	return reply{errno: errno, data: abi.JoinAddress(encodeAddress(address), s.localName())}
+	return reply{errno: errno, data: abi.JoinAddress(nil, encodeAddress(address), s.localName())}
 }
 
 func (s *socket) bind(address netip.AddrPort) syscall.Errno {

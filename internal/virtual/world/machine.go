@@ -22,8 +22,8 @@ const homeDir = abi.HostDir + "/home"
 // systemFiles are the same for all hosts, and never change. Those under proc and sys are the ones that libraries read
 // to size their caches and to report metrics.
 var systemFiles = map[string]string{
-	"nsswitch.conf": "hosts: files\n",
-	"resolv.conf":   "",
+	"nsswitch.conf": "hosts: files dns\n",
+	"resolv.conf":   "nameserver " + nameServer.Addr().String() + "\nsearch invalid\n", // not this machine's domain
 
 	"proc/cpuinfo": "processor\t: 0\nmodel name\t: Simulated CPU\ncpu MHz\t\t: 3000.000\nphysical id\t: 0\ncore id\t\t: 0\n" +
 		"cpu cores\t: 1\n\n",

@@ -25,6 +25,7 @@ type Command struct {
 	Path string   // of a program that package overlay has built
 	Args []string // with the program's name first
 	Env  []string // nothing is inherited
+	Dir  string   // the working directory, relative to [NodeDir]
 }
 
 // Process is one run of a program on a host.
@@ -152,7 +153,7 @@ func (h *Host) spawn(c Command) (*Process, error) {
 	if err == nil {
 		const closed = ^uintptr(0) // the runtime opens /dev/null in its place
 		p.pid, err = syscall.ForkExec(path, c.Args, &syscall.ProcAttr{
-			Dir: h.dir, Env: h.environment(c.Env), Sys: &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL},
+			Dir: filepath.Join(h.dir, c.Dir), Env: h.environment(c), Sys: &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL},
 			Files: []uintptr{
 				closed, closed, closed, abi.WakeFD: uintptr(wake[0]), abi.IdleFD: uintptr(idle[1]),
 				abi.PortFD: uintptr(portFD), abi.WorldFD: w.root.Fd(), abi.HostFD: parent.Fd(),
@@ -167,10 +168,10 @@ func (h *Host) spawn(c Command) (*Process, error) {
 }
 
 // environment completes a process's environment. Of two values for one variable, a Go program sees the first.
-func (h *Host) environment(given []string) []string {
+func (h *Host) environment(c Command) []string {
 	seed := fmt.Sprintf("%s=%020d", abi.SeedVariable, h.rng.Uint64())
-	defaults := []string{"TZ=UTC", "GOGC=300", "PWD=" + NodeDir, "HOME=" + homeDir, "TMPDIR=/tmp"}
-	return slices.Concat([]string{seed}, given, defaults)
+	defaults := []string{"TZ=UTC", "GOGC=300", "PWD=" + filepath.Join(NodeDir, c.Dir), "HOME=" + homeDir, "TMPDIR=/tmp"}
+	return slices.Concat([]string{seed}, c.Env, defaults)
 }
 
 // verify refuses a program that was built without the overlay. It would run for real, and reach real sockets.

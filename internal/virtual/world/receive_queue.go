@@ -55,7 +55,7 @@ func (s *socket) receive(now time.Duration, limit int, peek bool) reply {
 	case s.pendingErr != 0:
 		return reply{errno: s.takeError()}
 	case s.queue.shut:
-		return reply{data: abi.JoinAddress(nil, nil)}
+		return reply{data: abi.JoinAddress(nil, nil, nil)}
 	case s.partner == nil && !s.isConnectionless():
 		return reply{errno: syscall.EINVAL}
 	default:
@@ -63,7 +63,7 @@ func (s *socket) receive(now time.Duration, limit int, peek bool) reply {
 	}
 	first := s.queue.packets[0]
 	n := min(limit, len(first.data))
-	r := reply{result: int64(len(first.data)), data: abi.JoinAddress(first.sender, first.data[:n])}
+	r := reply{result: int64(len(first.data)), data: abi.JoinAddress(nil, first.sender, first.data[:n])}
 	if peek {
 		return r
 	}

@@ -188,7 +188,7 @@ func (s *socket) accept(now time.Duration, id int32) reply {
 	s.process.adopt(accepted, id)
 	s.wakeSenders(now)
 	accepted.watchPeer(now)
-	return reply{result: int64(len(s.backlog)), data: abi.JoinAddress(accepted.peerName().data, accepted.localName())}
+	return reply{result: int64(len(s.backlog)), data: abi.JoinAddress(nil, accepted.peerName().data, accepted.localName())}
 }
 
 func (s *socket) localName() []byte {

@@ -39,14 +39,22 @@ func (s *socket) sendDatagram(now time.Duration, to netip.AddrPort, payload []by
 			return
 		}
 		switch receiver := target.receiver(udp, from, to); {
-		case receiver == nil && s.remote == to:
+		case to == nameServer:
+			s.takeDatagram(packet{encodeAddress(to), denyName(datagram.data)})
+		case receiver != nil:
+			receiver.takeDatagram(datagram)
+		case s.remote == to:
 			s.reportPortUnreachable(target)
-		case receiver != nil && len(receiver.queue.packets) < packetsMax:
-			receiver.queue.push(datagram)
-			receiver.notify(abi.Ready, 0)
 		}
 	})
 	return 0
+}
+
+func (s *socket) takeDatagram(datagram packet) {
+	if len(s.queue.packets) < packetsMax {
+		s.queue.push(datagram)
+		s.notify(abi.Ready, 0)
+	}
 }
 
 // reportPortUnreachable sends the ICMP message by which a connected socket learns that its datagram was refused.

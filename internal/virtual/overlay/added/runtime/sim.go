@@ -265,6 +265,9 @@ func simPollOpen(fd uintptr, pd *pollDesc) uintptr {
 	if fd < SimFirstSocket {
 		return 1 // EPERM, as for a regular file
 	}
+	if sim.sockets[fd] != nil {
+		return 17 // EEXIST
+	}
 	sim.sockets[fd] = pd
 	return 0
 }

@@ -219,7 +219,7 @@ func (t *simTrap) controlFile() (int, Errno) {
 
 func simRefuseToWait(n int, errno Errno) (int, Errno) {
 	if errno == EAGAIN {
-		errno = simRefuse("waiting for a pipe")
+		errno = simRefuse("waiting for a named pipe")
 	}
 	return n, errno
 }

@@ -22,10 +22,14 @@ func simUnixPath(address []byte) (path []byte, isFile bool, errno Errno) {
 	return path[:clen(path)], true, 0
 }
 
+// simAddressed is the buffer of callWithAddress.
+var simAddressed []byte
+
 // callWithAddress makes one of the calls Bind, Connect and SendTo.
 func (s *simSocket) callWithAddress(op abi.Op, address, payload []byte) (int, []byte, Errno) {
 	if s.family != AF_UNIX || len(address) == 0 {
-		return s.call(op, [3]int64{}, abi.JoinAddress(address[:min(len(address), SizeofSockaddrInet4)], payload))
+		simAddressed = abi.JoinAddress(simAddressed, address[:min(len(address), SizeofSockaddrInet4)], payload)
+		return s.call(op, [3]int64{}, simAddressed)
 	}
 	path, isFile, errno := simUnixPath(address)
 	if errno != 0 {
@@ -40,7 +44,8 @@ func (s *simSocket) callWithAddress(op abi.Op, address, payload []byte) (int, []
 			return 0, nil, ECONNREFUSED
 		}
 	}
-	return s.call(op, [3]int64{int64(file.Dev), int64(file.Ino)}, abi.JoinAddress(path, payload))
+	simAddressed = abi.JoinAddress(simAddressed, path, payload)
+	return s.call(op, [3]int64{int64(file.Dev), int64(file.Ino)}, simAddressed)
 }
 
 // bind creates the file of a Unix socket as a program would, so the rules for paths and for the disk apply to it. The

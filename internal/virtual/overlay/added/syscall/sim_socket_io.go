@@ -4,6 +4,7 @@ package syscall
 
 import (
 	"internal/sim/abi"
+	"slices"
 	"unsafe"
 )
 
@@ -165,11 +166,14 @@ func (s *simSocket) readInbox(p []byte, peek bool) (int, Errno) {
 	return n, 0
 }
 
+// simSmallMessage is the size up to which a message is assembled on the stack.
+const simSmallMessage = 512
+
 func (s *simSocket) sendMessage(m *Msghdr, flags int) (int, Errno) {
 	if m.Controllen > 0 && s.family == AF_UNIX {
 		return 0, simRefuse("sending descriptors or credentials over a socket")
 	}
-	var data []byte
+	data := make([]byte, 0, simSmallMessage)
 	for _, v := range unsafe.Slice(m.Iov, m.Iovlen) {
 		data = append(data, unsafe.Slice(v.Base, v.Len)...)
 		if s.nonblocking && len(data) > simDatagramMax {
@@ -189,7 +193,7 @@ func (s *simSocket) receiveMessage(m *Msghdr, flags int) (int, Errno) {
 	for _, v := range buffers {
 		room += int(v.Len)
 	}
-	data := make([]byte, room)
+	data := slices.Grow(make([]byte, 0, simSmallMessage), room)[:room]
 	r, errno := s.receiveFrom(data, flags)
 	if errno != 0 {
 		return 0, errno
