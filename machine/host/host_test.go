@@ -151,6 +151,7 @@ func TestTornBatchIsDropped(t *testing.T) {
 	require.NoError(t, d.append([]machine.Write{put("c", "d")}))
 	require.NoError(t, d.close())
 	require.NoError(t, os.Truncate(path, whole.Size()+20))
+	require.NoError(t, os.Truncate(path, whole.Size()+5000)) // a power cut may leave zeros
 	d, held, err = openDisk(path)
 	require.NoError(t, err)
 	require.Equal(t, map[string][]byte{"b": []byte("b")}, held)

@@ -70,6 +70,16 @@ func init() {
 		output(h, "write-twice")
 		equal(output(h, "compare-times"), "1m0s")
 	}
+	scenarios["a process sees the times of another's writes"] = func() {
+		h := host("n1")
+		start(h, "write-twice")
+		equal(output(h, "watch-time"), "1m0s")
+	}
+	roles["watch-time"] = func([]string) {
+		before := must(os.Stat("first")).ModTime()
+		time.Sleep(2 * time.Minute)
+		fmt.Println(must(os.Stat("first")).ModTime().Sub(before).Round(time.Second))
+	}
 	roles["write-twice"] = func([]string) {
 		first := save("first", "old")
 		save("second", "old")

@@ -156,7 +156,7 @@ func writeAtRandom() (synced string) {
 		size := must(file.Stat()).Size()
 		at := rand.Int64N(size + page)
 		data := bytes.Repeat([]byte{byte(rand.Int())}, 1+rand.IntN(1<<rand.IntN(19)))
-		switch rand.IntN(9) {
+		switch rand.IntN(10) {
 		case 0:
 			must(unix.Write(fd, data))
 		case 1:
@@ -174,6 +174,9 @@ func writeAtRandom() (synced string) {
 			check(unix.Fdatasync(fd))
 			synced = checksum("file")
 		case 8:
+			check(unix.Syncfs(fd))
+			synced = checksum("file")
+		case 9:
 			check(unix.Msync(memory, unix.MS_SYNC))
 			synced = checksum("file")
 		}
