@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 
@@ -88,4 +89,29 @@ func TestCuringASlowDiskRestartsNoNode(t *testing.T) {
 	slow := cluster.DiskFault{Trouble: cluster.DiskSlow}
 	require.NoError(t, c.Trouble(t.Context(), slow, "n1"))
 	require.NoError(t, c.Cure(t.Context(), slow, "n1"))
+}
+
+// silencingNode counts its silent deaths.
+type silencingNode struct {
+	lossyNode
+	silenced int
+}
+
+func (n *silencingNode) KillSilently(_ context.Context, kill func() error, _ ...history.NodeID) error {
+	n.silenced++
+	return kill()
+}
+
+func TestOnlyALossOfPowerIsSilent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk, err := faultfs.NewDirect(filepath.Join(t.TempDir(), "disk"))
+		require.NoError(t, err)
+		node := &silencingNode{}
+		c := live.Disks{"n1": disk}.Equip(node, node)
+		require.NoError(t, c.(cluster.Crasher).CrashAt(t.Context(), cluster.CrashPoint{}, "n1"))
+		require.Zero(t, node.silenced)
+		require.NoError(t, c.(cluster.Crasher).CrashAt(t.Context(), cluster.CrashPoint{Power: true}, "n1"))
+		require.NoError(t, c.(cluster.PowerCutter).CutPower(t.Context(), "n1"))
+		require.Equal(t, 2, node.silenced)
+	})
 }
