@@ -124,6 +124,7 @@ test-toolchains: ## the simulation's suites on each other Go release that it sup
 	@for toolchain in $(or $(TOOLCHAINS),$(error found no toolchains)); do \
 		case $$(go env GOVERSION) in $${toolchain%.*}.*) echo "$${toolchain%.*} is installed, so test-all covers it"; continue;; esac; \
 		GOTOOLCHAIN=$$toolchain go version || { echo "skipped: $$toolchain, because it cannot be installed"; continue; }; \
+		GOTOOLCHAIN=$$toolchain GOGC=400 go build -o /dev/null ./internal/virtual/driver || exit 1; \
 		GOTOOLCHAIN=$$toolchain GOGC=400 go test -vet=off -p 1 -timeout 30m -count=$(COUNT) -run 'TestCases|TestScenarios' \
 			./internal/virtual/conformance ./internal/virtual/world || exit 1; \
 	done
