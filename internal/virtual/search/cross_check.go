@@ -147,7 +147,7 @@ func plainFaults(applied nemesis.Schedule, end time.Duration) nemesis.Schedule {
 	for _, step := range applied {
 		switch fault := step.Fault.(type) {
 		case nemesis.Power:
-			step.Fault = nemesis.Kill{Targets: fault.Targets}
+			step.Fault = nemesis.Kill(fault)
 		case nemesis.Crash:
 			step.Fault = nemesis.Kill{Targets: fault.Targets}
 		}
