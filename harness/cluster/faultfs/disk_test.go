@@ -101,6 +101,19 @@ func TestFaultsAffectWrites(t *testing.T) {
 	}
 }
 
+func TestProbeSurvivesAPowerCut(t *testing.T) {
+	d := newDisk(t)
+	d.Trouble(cluster.DiskSlow, "")
+	result := make(chan cluster.DiskTest, 1)
+	go func() { result <- d.Test(t.Context(), "") }()
+	require.Eventually(t, func() bool {
+		return fileAt(d.path(liveDir, probeDir, "probe")).exists()
+	}, 30*time.Second, time.Millisecond)
+	require.NoError(t, d.CutPower(nil))
+	r := <-result
+	require.NoError(t, errors.Join(r.Write, r.Sync))
+}
+
 func TestAProcessThatWaitsForAStalledDiskCanBeKilled(t *testing.T) {
 	d := newDisk(t)
 	d.Trouble(cluster.DiskStalled, "")

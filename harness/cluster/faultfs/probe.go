@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
 	"senkei/harness/cluster"
@@ -30,15 +31,35 @@ type prober struct {
 	mu      sync.Mutex
 	running chan cluster.DiskTest // nil if no write is in flight
 	since   time.Time
+	server  *fuse.Server // of the mount on which the latest write began
 }
 
 // Test writes and syncs a probe file whose name matches the pattern, and returns the result. The write goes through the
 // mount, so it meets the same faults as the program's writes.
 func (d *Disk) Test(ctx context.Context, files string) cluster.DiskTest {
+	d.prober.mu.Lock()
+	defer d.prober.mu.Unlock()
+	for {
+		r := d.probe(ctx, files)
+		remounted := d.currentServer() != d.prober.server // as by a power cut, which aborts the write
+		if !remounted || ctx.Err() != nil {
+			return r
+		}
+	}
+}
+
+// currentServer waits for the end of any remount, and returns the server of the mount.
+func (d *Disk) currentServer() *fuse.Server {
+	d.mountMu.Lock()
+	defer d.mountMu.Unlock()
+	return d.server
+}
+
+// probe starts a probe write unless one is in flight, and waits for it up to probeTimeout.
+func (d *Disk) probe(ctx context.Context, files string) cluster.DiskTest {
 	t := &d.prober
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	if t.running == nil {
+		t.server = d.currentServer()
 		name := "probe"
 		if files != "" {
 			name = strings.NewReplacer("*", "probe", "?", "p").Replace(files)
