@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -39,6 +40,8 @@ type activeFaults struct {
 	mu     sync.Mutex
 	byMode map[cluster.DiskTrouble]cluster.DiskFault
 	dice   rand.PCG // picks the calls that fail; its seed is fixed, so that simulated runs repeat
+
+	suspended atomic.Bool // see Disk.SuspendSlowSyncs
 }
 
 // Trouble injects a fault into all later operations on the files whose names match a pattern. The pattern,
@@ -62,6 +65,13 @@ func (d *Disk) Cure(mode cluster.DiskTrouble) {
 	d.faults.mu.Lock()
 	defer d.faults.mu.Unlock()
 	delete(d.faults.byMode, mode)
+}
+
+// SuspendSlowSyncs keeps the program's slow syncs from ending until resume is called. Use it around the kill before a
+// power cut. A kill can take longer than a sync, and the cut would then never interrupt one.
+func (d *Disk) SuspendSlowSyncs() (resume func()) {
+	d.faults.suspended.Store(true)
+	return func() { d.faults.suspended.Store(false) }
 }
 
 // clearAll ends all faults.
@@ -158,6 +168,23 @@ func (f *activeFaults) before(ctx context.Context, kind cluster.DiskCall, names 
 		return errno
 	}
 	return f.fails(c)
+}
+
+// duringSync is like before, for a sync of the named file. If the sync succeeds, finish is called before the program
+// learns of that. Where it can, duringSync returns at once and holds the calling thread instead; see holdThread.
+func (f *activeFaults) duringSync(ctx context.Context, name string, finish func()) syscall.Errno {
+	c, began := call{cluster.CallSync, []string{name}}, time.Now()
+	blocked := func() bool { return f.blocks(c, time.Since(began)) }
+	held := func() bool { return blocked() || f.suspended.Load() }
+	failure := f.fails(c)
+	if failure == 0 && blocked() && holdThread(int(threadOf(ctx)), held, finish) {
+		return 0
+	}
+	errno := cmp.Or(blockWhile(ctx, blocked), failure)
+	if errno == 0 {
+		finish()
+	}
+	return errno
 }
 
 // blockWhile delays a FUSE request for as long as blocked() is true. If the process that made the request is

@@ -72,7 +72,7 @@ func (f *file) Write(ctx context.Context, data []byte, at int64) (uint32, syscal
 	}
 	n, errno := f.LoopbackFile.Write(ctx, data, at)
 	if syncs && errno == 0 {
-		f.node.sync(pagesOf(at, length), f.flags&syscall.O_SYNC != syscall.O_SYNC)
+		f.disk.finishSync(f.node.beginSync(pagesOf(at, length), f.flags&syscall.O_SYNC != syscall.O_SYNC))
 		if thread != 0 && f.flags&syscall.O_DIRECT == 0 { // after a direct write, the kernel may send no sync
 			f.syncedWrites.Store(thread, true)
 		}

@@ -216,7 +216,7 @@ func (n *node) Statfs(ctx context.Context, out *fuse.StatfsOut) syscall.Errno {
 	return errno
 }
 
-// Fsync marks a file or directory as durable. The kernel holds the inode's lock meanwhile, so no write can overlap it.
+// Fsync marks a file or directory as durable. It covers only the changes made before it began.
 func (n *node) Fsync(ctx context.Context, fh fs.FileHandle, flags uint32) syscall.Errno {
 	const dataOnly = 1 // FUSE_FSYNC_FDATASYNC
 	opened, isFile := fh.(*file)
@@ -225,17 +225,18 @@ func (n *node) Fsync(ctx context.Context, fh fs.FileHandle, flags uint32) syscal
 		return errno
 	}
 	name, _ := n.Parent()
-	if errno := n.disk.faults.before(ctx, cluster.CallSync, name); errno != 0 {
-		return errno
-	}
 	n.disk.mu.Lock()
-	defer n.disk.mu.Unlock()
-	n.sync(wholeFile, flags&dataOnly != 0)
-	return 0
+	begun := n.beginSync(wholeFile, flags&dataOnly != 0)
+	n.disk.mu.Unlock()
+	return n.disk.faults.duringSync(ctx, name, func() {
+		n.disk.mu.Lock()
+		defer n.disk.mu.Unlock()
+		n.disk.finishSync(begun)
+	})
 }
 
-func (n *node) sync(s span, dataOnly bool) {
-	n.disk.finishSync(n.disk.beginSync(n.inode(), n.path(), s, dataOnly))
+func (n *node) beginSync(s span, dataOnly bool) *fsync {
+	return n.disk.beginSync(n.inode(), n.path(), s, dataOnly)
 }
 
 // OpendirHandle opens a directory, and returns a handle that has no sync method. This forces go-fuse to sync
