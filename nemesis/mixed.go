@@ -68,19 +68,38 @@ func drawScenesOrFaults(rng *rand.Rand, p Profile) (Schedule, error) {
 	if len(kinds) == 0 {
 		return nil, errors.New("none of the faults of profile mixed is available")
 	}
+	return drawWaves(rng, p, kinds), nil
+}
+
+// drawWaves draws faults that overlap at random. They come in waves, with a lull after each. Without lulls, a dense
+// schedule keeps a correct store down from its first fault on, and the later ones find no new writes to harm.
+func drawWaves(rng *rand.Rand, p Profile, kinds Table) Schedule {
 	d := p.sceneDraws(rng)
 	hold := max(p.Hold, DefaultHold)
 	gapMax := p.meanSpacing(hold<<rng.IntN(3)/2, 2)
+	waveTime := min(3*hold, p.Duration/3) // a wave that is this long gets no further fault
+	lull := 3 * hold / 2
 	var s Schedule
+	var waveStart, waveEnd time.Duration
+	kindEnds := map[string]time.Duration{} // a fault may have to wait for the previous one of its kind
 	for at := min(warmUpMax, p.Duration/10); at < p.Duration; {
 		step := Step{At: at.Truncate(planRounding), Fault: drawSurvivable(d, p, kinds[rng.IntN(len(kinds))])}
 		if !step.Fault.Damage().Momentary {
 			step.For = time.Duration(d.Milliseconds(100, int(2*hold/time.Millisecond)))
 		}
+		if len(s) == 0 || at >= waveEnd+lull {
+			waveStart = at
+		}
 		s = append(s, step)
+		kind := step.Fault.Kind()
+		kindEnds[kind] = max(at, kindEnds[kind]) + step.For
+		waveEnd = max(waveEnd, kindEnds[kind])
 		at += time.Duration(rng.Int64N(int64(2 * gapMax)))
+		if waveEnd-waveStart >= waveTime {
+			at = max(at, waveEnd+lull)
+		}
 	}
-	return s, nil
+	return s
 }
 
 // drawKinds returns up to three of the possible kinds of fault. Half of the results also hold stalls, as often as the

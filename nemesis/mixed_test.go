@@ -81,3 +81,18 @@ func TestSubsetRenumbersTheStepWhoseTargetIsSpared(t *testing.T) {
 	require.Equal(t, Schedule{pause(Follower), pause(FollowerBut(1))}, s.Subset(func(i int) bool { return i != 0 }))
 	require.Equal(t, Schedule{pause(One)}, s.Subset(func(i int) bool { return i != 1 }))
 }
+
+func TestMixedProfileLeavesTimeToServe(t *testing.T) {
+	for seed := range uint64(100) {
+		s := planMixedFor(t, seed, nil, "n1")
+		if s[0].Scene != "" { // scenes wait for the store
+			continue
+		}
+		var end, calm time.Duration
+		for _, step := range s {
+			calm += max(0, step.At-end)
+			end = max(end, step.At+step.For)
+		}
+		require.Greater(t, calm, end/5, "seed %d", seed)
+	}
+}
