@@ -179,7 +179,7 @@ type Test struct {
 	Problems []string `json:"problems,omitempty"`
 	// Interrupted is set if the run was cancelled. One of the Problems says so too.
 	Interrupted bool `json:"interrupted,omitempty"`
-	// Unsupported is set if a node did something that cannot be simulated, or fails only in the simulation. The
+	// Unsupported is set if a node did something that cannot be simulated, fails only there, or did not start. The
 	// verdict is then unknown, whatever the history shows.
 	Unsupported string `json:"unsupported,omitempty"`
 	// Notes are remarks for the report that do not affect the verdict.

@@ -19,6 +19,7 @@ import (
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/recording"
 	"senkei/internal/run/systems"
+	"senkei/internal/virtual/launch"
 	"senkei/internal/virtual/search"
 )
 
@@ -40,7 +41,11 @@ func (l *checkLimits) judgeQuietly(ctx context.Context, dir harness.Dir) (harnes
 
 // printBuilding tells the user why nothing seems to happen before a simulation.
 func printBuilding(out io.Writer, sys systems.System) {
-	printLine(out, "Building %s for the simulation. The first build takes a few minutes.", sys.Name)
+	hint := ""
+	if launch.IsFirstBuild(sys) {
+		hint = " The first build takes a few minutes."
+	}
+	printLine(out, "Building %s for the simulation.%s", sys.Name, hint)
 }
 
 // refuseFlags returns a usage error if the user has set one of the named flags. why completes its sentence.

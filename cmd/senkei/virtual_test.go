@@ -129,6 +129,7 @@ func TestWhatCannotBeSimulatedIsNoViolation(t *testing.T) {
 		out := s.run(code, append(run, "--set=defect="+defect)...)
 		require.Contains(t, out, "child process", defect)
 		require.Contains(t, out, "main.startChild", defect)
+		require.NotContains(t, out, "interrupted", defect)
 		code, stdout, _ := senkei("check", s.latest())
 		require.NotContains(t, []int{0, 1}, code, stdout)
 	}
@@ -145,6 +146,7 @@ func TestASeedThatCannotBeSimulatedDoesNotEndASweep(t *testing.T) {
 	out := s.run(2, append(sweep, "--set=defect=occasional-child")...)
 	require.Contains(t, out, "30 runs")
 	require.Contains(t, out, "main.startChild")
+	require.Contains(t, s.read(s.latest(), "report.html"), "main.startChild")
 	require.Contains(t, s.run(254, append(sweep, "--set=defect=early-child")...), "seed 1: ")
 }
 
@@ -157,13 +159,21 @@ func TestAFailingNodeIsComparedWithRealProcesses(t *testing.T) {
 	out := s.run(2, append(sweep, "--set=defect=no-simulated-restart")...)
 	require.Contains(t, out, "simulation may be at fault")
 	s.run(2, "replay", s.latest())
+	require.Contains(t, s.run(254, "shrink", s.latest()), "nothing to shrink")
 
 	require.Contains(t, s.run(255, append(sweep, "--set=defect=no-simulated-start")...), "Real processes do start")
+	require.Contains(t, s.read(s.latest(), "merged.log"), "cannot open the log")
+	require.Contains(t, s.run(255, append(sweep, "--set=defect=simulated-hang")...), "Real processes do start")
 
 	lateCut := writeTempFile(t, "- {at: 7s, for: 500ms, fault: power, targets: all}")
 	out = s.run(1, "run", goStore, "--runtime=sim", "--seed=1", "--time=9s", "--rate=60", "--schedule", lateCut,
 		"--set=defect=no-late-simulated-restart")
 	require.Contains(t, out, "Real processes differ")
+
+	out = s.run(1, "sim", goStore, "--seeds=1", "--time=12s", "--rate=60", "--profile=kill-all-twice", "--set=recover=3s",
+		"--set=defect=no-late-simulated-restart")
+	require.Regexp(t, `Real\s+processes\s+differ`, out)
+	require.NotContains(t, out, "The first build")
 }
 
 func TestASimulatedRunRecordsItsDate(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"syscall"
 
@@ -48,8 +47,8 @@ func saveVirtual(ctx context.Context, s *search.Search, r *search.Run, result *S
 	default:
 		result.Dir = string(r.Dir)
 	}
-	if slices.Contains(r.Result.Notes, search.ReplayDiffered) {
-		result.Text += " " + search.ReplayDiffered
+	for _, doubt := range r.Doubts {
+		result.Text += " " + doubt
 	}
 	return nil
 }

@@ -71,10 +71,6 @@ func (h *Hunt) recordSeed(ctx context.Context, s *search.Search, r *search.Run) 
 		textfmt.Count(len(r.Test.Nodes), "node"), r.Result.Checks.Status, textfmt.Count(r.Result.Counts.Total(), "operation")))
 	h.longestRun = max(h.longestRun, time.Since(r.Test.Started))
 	outcome := tally.OutcomeOf(r.Result.Checks)
-	if r.Dir == "" {
-		h.count(outcome, "", r.Result)
-		return nil
-	}
 	recorded, err := r.Dir.ReadTest()
 	if outcome == tally.Starved && hasUnusedDisks(recorded) {
 		h.ruleOut((*Attack).needsDisks, unusedDisksReason)

@@ -111,6 +111,11 @@ func (r *Run) Execute(ctx context.Context, store string, f Frontend) (harness.Di
 		return "", harness.Result{}, err
 	}
 	defer launcher.Close()
+	var simulation *search.Search
+	if launcher.Virtual != nil {
+		simulation = r.newSearch(launcher, f)
+		defer simulation.Close()
+	}
 	dir, err := harness.NewDir(store, r.Test.Name, r.Test.Started)
 	if err != nil {
 		return "", harness.Result{}, err
@@ -119,8 +124,8 @@ func (r *Run) Execute(ctx context.Context, store string, f Frontend) (harness.Di
 	r.printWarnings(f.Out)
 	parts := harness.Parts{Workload: r.Workload, Schedule: r.Schedule}
 	if err := launcher.Run(ctx, r.Test, parts, dir, responseWarner{observer, f.Out}); err != nil {
-		if launcher.Virtual != nil {
-			err = r.newSearch(launcher, f).CrossCheckStart(ctx, r.Test, err)
+		if simulation != nil {
+			err = simulation.CrossCheckStart(ctx, r.Test, err)
 		}
 		return dir, harness.Result{}, err
 	}
@@ -129,10 +134,10 @@ func (r *Run) Execute(ctx context.Context, store string, f Frontend) (harness.Di
 	}
 	result, err := f.Judge(dir)
 	failed := result.Checks.Status == checker.Invalid || result.NodeFailed()
-	if err != nil || launcher.Virtual == nil || !failed {
+	if err != nil || simulation == nil || !failed {
 		return dir, result, err
 	}
-	if err := r.newSearch(launcher, f).Review(ctx, &search.Run{Test: r.Test, Dir: dir, Result: result}); err != nil {
+	if err := simulation.Review(ctx, &search.Run{Test: r.Test, Dir: dir, Result: result}); err != nil {
 		return dir, result, err
 	}
 	result, err = f.Judge(dir)

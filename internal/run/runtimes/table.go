@@ -33,14 +33,23 @@ func All() []Runtime {
 				Progress: o.Progress,
 			})
 		}},
-		{"local", alwaysAvailable, func(o Options) cluster.Runtime {
-			return local.New(local.Options{Run: o.Run, Dir: o.Dir, OpTimeout: o.OpTimeout, Disks: o.Disks})
-		}},
+		localRuntime(false),
 		{harness.Simulated, alwaysAvailable, func(o Options) cluster.Runtime {
 			return simulation.Runtime(o.Seed, o.OpTimeout)
 		}},
 		{harness.Virtual, virtualAvailable, func(o Options) cluster.Runtime { return virtualRuntime{o.Disks} }},
 	}
+}
+
+// LocalWithPrivateDirs returns the local runtime with [local.Options.PrivateDirs].
+func LocalWithPrivateDirs() Runtime { return localRuntime(true) }
+
+func localRuntime(privateDirs bool) Runtime {
+	return Runtime{"local", alwaysAvailable, func(o Options) cluster.Runtime {
+		return local.New(local.Options{
+			Run: o.Run, Dir: o.Dir, OpTimeout: o.OpTimeout, Disks: o.Disks, PrivateDirs: privateDirs,
+		})
+	}}
 }
 
 // existingClusterRuntime returns the runtime that connects to an existing cluster instead of starting one. A

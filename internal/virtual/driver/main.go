@@ -45,7 +45,6 @@ func main() {
 	outcome, err := run(ctx, harness.Dir(os.Args[1]), os.Args[2], os.Args[3], progress)
 	if err != nil {
 		outcome.Err = err.Error()
-		outcome.Exited = errors.Is(err, cluster.ErrExited)
 		outcome.DiskFull = errors.Is(err, harness.ErrDiskFull) || errors.Is(err, syscall.ENOSPC)
 	}
 	if err := out.Encode(job.Message{Outcome: &outcome}); err != nil {

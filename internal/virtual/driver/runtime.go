@@ -45,7 +45,7 @@ func (r *runtime) Offers(sys cluster.System) cluster.Offers { return job.Offers(
 func (r *runtime) Start(
 	ctx context.Context, sys cluster.System, object history.Object, ids []history.NodeID,
 ) (cluster.Cluster, error) {
-	w, err := world.New(world.Config{Seed: r.job.Test.Seed, Date: r.job.Date, Dir: r.scratch})
+	w, err := world.New(world.Config{Seed: r.job.Test.Seed, Date: r.job.Date, Inputs: r.job.Inputs, Dir: r.scratch})
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +135,6 @@ func (c *simulatedCluster) prepare(n *node, launch cluster.Launch) error {
 	}
 	defer root.Close()
 	for name, content := range launch.Files {
-		n.host.ShareInputs(content)
 		if err := errors.Join(root.MkdirAll(filepath.Dir(name), 0o755), root.WriteFile(name, []byte(content), 0o644)); err != nil {
 			return fmt.Errorf("write its files: %w", err)
 		}

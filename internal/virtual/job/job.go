@@ -21,6 +21,8 @@ type Job struct {
 	Steps []Step `json:"steps"`
 	// Date is the reading of the wall clocks when the nodes first start. If it is zero, that is 1 January 2027.
 	Date time.Time `json:"date,omitzero"`
+	// Inputs lists the entries of the real temporary folders that the nodes can read.
+	Inputs []string `json:"inputs,omitempty"`
 	// StacksAt, if positive, ends the run at this time on its clock, and asks for the stacks of all goroutines.
 	StacksAt time.Duration `json:"stacks_at,omitempty"`
 }
@@ -89,8 +91,6 @@ type Outcome struct {
 	Unsupported string `json:"unsupported,omitempty"`
 	// Err says why the run failed, as an error of harness.Run does.
 	Err string `json:"error,omitempty"`
-	// Exited is set if Err is due to a node that exited.
-	Exited bool `json:"exited,omitempty"`
 	// DiskFull is set if Err is due to a full disk of this machine.
 	DiskFull bool `json:"disk_full,omitempty"`
 	// Stacks answers Job.StacksAt. It is empty if the run ended before that time.

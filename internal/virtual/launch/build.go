@@ -13,6 +13,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
+	"sync"
 	"sync/atomic"
 
 	"senkei/harness"
@@ -34,6 +36,9 @@ type Build struct {
 	system systems.System
 	dir    owner.Dir
 	runs   atomic.Int64
+
+	inputsMu sync.Mutex
+	inputs   map[string]*inputs // see inputsOf
 }
 
 func (b *Build) driver() string   { return filepath.Join(b.dir.Path, "driver") }
@@ -51,6 +56,7 @@ func NewBuild(ctx context.Context, sys systems.System, bug string) (*Build, erro
 		return nil, err
 	}
 	b.system = sys
+	b.inputs = map[string]*inputs{}
 	if err := b.build(ctx, root, sys, bug); err != nil {
 		if ctx.Err() != nil {
 			err = fmt.Errorf("the build was interrupted: %w", ctx.Err())
@@ -79,12 +85,8 @@ func (b *Build) build(ctx context.Context, root string, sys systems.System, bug 
 	if err := os.Mkdir(b.programs(), 0o755); err != nil {
 		return err
 	}
-	packages := []declared.Package{{Process: systems.Reference, Dir: root, Path: "./cmd/senkei-node"}}
-	if !sys.IsReference() {
-		packages = sys.Description.Packages()
-	}
 	var targets []overlay.Target
-	for _, p := range packages {
+	for _, p := range packagesOf(sys, root) {
 		targets = append(targets, overlay.Target{
 			Dir: p.Dir, Package: p.Path, Tags: gocmd.Tags(ctx, p.Dir, p.Tags), Output: filepath.Join(b.programs(), p.Process),
 		})
@@ -109,6 +111,32 @@ func (b *Build) build(ctx context.Context, root string, sys systems.System, bug 
 	return nil
 }
 
+// packagesOf returns the main packages of sys. root is the root of Senkei's source.
+func packagesOf(sys systems.System, root string) []declared.Package {
+	if sys.IsReference() {
+		return []declared.Package{{Process: systems.Reference, Dir: root, Path: "./cmd/senkei-node"}}
+	}
+	return sys.Description.Packages()
+}
+
+// IsFirstBuild reports whether the user's cache lacks an earlier executable for some process of sys.
+func IsFirstBuild(sys systems.System) bool {
+	return slices.ContainsFunc(packagesOf(sys, ""), func(p declared.Package) bool {
+		_, err := os.Stat(cachePath(p.Process, p.Path))
+		return err != nil
+	})
+}
+
+// cachePath returns where the latest executable of a package is kept, or "" if the user has no cache directory.
+func cachePath(name, pkg string) string {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return ""
+	}
+	key := sha256.Sum256([]byte(name + "\x00" + pkg)) // one entry for all checkouts
+	return filepath.Join(cache, "senkei", "simulation", hex.EncodeToString(key[:8]))
+}
+
 // patchedFiles writes the sources of the reference node with the named bug into dir. It returns their paths, by the
 // paths of the originals.
 func patchedFiles(root, bug, dir string) (map[string]string, error) {
@@ -131,12 +159,10 @@ func readJSON[T any](path string) (T, error) {
 // buildCached starts from the previous executable of the same package, which it keeps in the user's cache directory.
 // Only Go decides whether that file is still good, and a failure of the cache only costs time.
 func buildCached(ctx context.Context, t overlay.Target) error {
-	cache, err := os.UserCacheDir()
-	if err != nil {
+	cached := cachePath(filepath.Base(t.Output), t.Package)
+	if cached == "" {
 		return overlay.Build(ctx, t)
 	}
-	key := sha256.Sum256([]byte(filepath.Base(t.Output) + "\x00" + t.Package)) // one entry for all checkouts
-	cached := filepath.Join(cache, "senkei", "simulation", hex.EncodeToString(key[:8]))
 	if binaries.LinkOrCopy(cached, t.Output) != nil {
 		_ = os.Remove(t.Output) // it may be half a copy
 	}

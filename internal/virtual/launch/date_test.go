@@ -59,8 +59,8 @@ func TestCertificatesAreFoundWhereSettingsNameThem(t *testing.T) {
 		"--config=" + config + ",/second": true,
 		"--peer=http://n2:80/raft":        false,
 	} {
-		var finder certificateFinder
-		finder.searchText([]byte(setting), referencesMax)
-		require.Equal(t, want, len(finder.found) > 0, setting)
+		var in inputs
+		in.searchText([]byte(setting), referencesMax)
+		require.Equal(t, want, len(in.certificates) > 0, setting)
 	}
 }

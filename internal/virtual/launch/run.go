@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"senkei/harness"
-	"senkei/harness/cluster"
 	"senkei/internal/base/child"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
@@ -39,14 +38,17 @@ type Record struct {
 // ReadRecord reads the record of the run in dir.
 func ReadRecord(dir harness.Dir) (Record, error) { return readJSON[Record](dir.Simulation()) }
 
-// ErrNotStarted is among the errors of a run whose cluster did not come up.
-var ErrNotStarted = errors.New("the cluster did not start")
+// StartError is the error of a run whose cluster did not come up. The run is recorded all the same, and its verdict is
+// unknown.
+type StartError struct{ error }
+
+func (e StartError) Unwrap() error { return e.error }
 
 // Run carries out the test t under the faults of s, and records it in dir, as harness.Run does. It calls progress,
 // unless that is nil, as virtual time passes.
 //
 // If a node makes a call that cannot be simulated, the run ends, and Test.Unsupported makes its verdict unknown. If that
-// happens before the cluster is up, Run returns a usage error instead.
+// happens before the cluster is up, Run also returns a [StartError] around a usage error.
 func (b *Build) Run(
 	ctx context.Context, t harness.Test, s nemesis.Schedule, dir harness.Dir, progress func(harness.Snapshot),
 ) (Record, error) {
@@ -65,14 +67,7 @@ func (b *Build) Run(
 			os.TempDir(), syscall.ENOSPC, harness.ErrDiskFull)
 	case outcome.DiskFull:
 		return Record{}, fmt.Errorf("%s%.0w", outcome.Err, harness.ErrDiskFull)
-	case outcome.Unsupported != "" && ended.Began.IsZero():
-		refusal := usage.Errorf("%s cannot be simulated: %s", t.System, outcome.Unsupported)
-		return Record{}, fmt.Errorf("%w%.0w", refusal, ErrNotStarted)
-	case outcome.Exited && ended.Began.IsZero():
-		return Record{}, fmt.Errorf("%s%.0w%.0w", outcome.Err, ErrNotStarted, cluster.ErrExited)
-	case outcome.Err != "" && ended.Began.IsZero():
-		return Record{}, fmt.Errorf("%s%.0w", outcome.Err, ErrNotStarted)
-	case outcome.Err != "" && outcome.Unsupported == "":
+	case outcome.Err != "" && ended.Unsupported == "":
 		return Record{}, errors.New(outcome.Err)
 	case ctx.Err() != nil && err != nil:
 		return Record{}, ctx.Err()
@@ -85,14 +80,22 @@ func (b *Build) Run(
 			return Record{}, err
 		}
 	}
-	return record, harness.WriteJSON(dir.Simulation(), record)
+	switch err := harness.WriteJSON(dir.Simulation(), record); {
+	case err != nil || ended.Unsupported == "" || !ended.Began.IsZero():
+		return record, err
+	case outcome.Unsupported != "":
+		return record, StartError{usage.Errorf("%s cannot be simulated: %s", t.System, outcome.Unsupported)}
+	}
+	return record, StartError{errors.New(outcome.Err)}
 }
 
 func (b *Build) newJob(t harness.Test, s nemesis.Schedule) (job.Job, error) {
 	t.Nemesis = s.Kinds()
 	j, err := job.New(t, s)
 	if t.Runtime == harness.Virtual {
-		j.Date = startDate(b.system, t.NodeArgs)
+		in := b.inputsOf(t)
+		j.Date = startDate(b.system, in.certificates)
+		j.Inputs = in.existing
 	}
 	if err == nil && systems.IsDescriptionFile(t.System) {
 		j.Test.System, err = filepath.Abs(t.System)
@@ -117,7 +120,12 @@ func completeTest(t harness.Test, outcome job.Outcome, dir harness.Dir) (harness
 	ended.Name, ended.System, ended.Replay, ended.Version, ended.Owner = t.Name, t.System, t.Replay, t.Version, t.Owner
 	ended.Started, ended.Files, ended.Programs = t.Started, t.Files, t.Programs
 	ended.WorkDir = t.WorkDir
-	ended.Unsupported = outcome.Unsupported
+	if outcome.Unsupported != "" {
+		ended.Unsupported = outcome.Unsupported
+		ended.Interrupted, ended.Problems = false, nil // these only follow from the way in which the driver ends the run
+	} else if ended.Began.IsZero() {
+		ended.Unsupported = outcome.Err
+	}
 	if !ended.Ended.IsZero() {
 		ended.Ended = time.Now().UTC()
 	}

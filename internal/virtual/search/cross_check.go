@@ -5,16 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"senkei/harness"
-	"senkei/harness/cluster"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/tally"
-	"senkei/internal/run/binaries"
-	"senkei/internal/run/runsetup"
-	"senkei/internal/run/runtimes"
+	"senkei/internal/virtual/launch"
 	"senkei/nemesis"
 )
 
@@ -31,6 +29,8 @@ const (
 	controlSeeds = 3
 	controlTime  = 4 * time.Second
 	plainTimeMax = time.Minute // real processes take as long as the run lasts
+	// realStartTime bounds the wait for real processes that may never get ready.
+	realStartTime = 20 * time.Second
 )
 
 var controlFaults = nemesis.Schedule{{
@@ -38,89 +38,114 @@ var controlFaults = nemesis.Schedule{{
 }}
 
 // The results of a cross-check, as the run reports them.
-const (
-	realNodeFailsToo = "A node fails on real processes too, with no other faults than kills."
-	realNodesDiffer  = "Real processes differ: under the same kills, no node failed there. " +
-		"The cause is either a race that they seldom hit, or a flaw in the simulation."
-	simulationSuspect = "the simulation may be at fault, and not the store: a node fails in every simulated run with " +
-		"one plain kill, but not on real processes. Use --runtime local"
+var (
+	realNodeFailsToo = finding{text: "A node fails on real processes too, with no other faults than kills."}
+	realNodesDiffer  = finding{isDoubt: true, text: "Real processes differ: under the kills that make a simulated node " +
+		"fail, none failed there. The cause is either a race that they seldom hit, or a flaw in the simulation."}
 )
 
-// A comparison says how a plain run that failed in the simulation went on real processes.
-type comparison struct {
-	ofControl bool
-	differs   bool
-	err       error // they could not be tried
+const simulationSuspect = "the simulation may be at fault, and not the store: a node fails in every simulated run " +
+	"with one plain kill, but not on real processes. Use --runtime local"
+
+// crossChecker holds the results of a search's cross-checks, and the real programs.
+type crossChecker struct {
+	passed bool // the search repeats a node's failure that has been cross-checked already
+
+	mu       sync.Mutex      // is held during a cross-check
+	controls map[int]finding // by the number of nodes; empty if the control run passes in the simulation
+	failures map[failureClass]finding
+	real     realPrograms
 }
 
-// A failureClass groups the runs that share a comparison.
+// A failureClass groups the failed runs that share one real run.
 type failureClass struct {
 	property string
 	nodes    int
 }
 
-// crossCheck compares r with real processes if a node failed in it, and records the result in r. Its calls must not
-// overlap.
-func (s *Search) crossCheck(ctx context.Context, r *Run) error {
-	if !r.Result.NodeFailed() {
-		return nil
-	}
-	class := failureClass{r.Violated(), len(r.Test.Nodes)}
-	c, known := s.comparisons[class]
-	if !known {
-		c = s.compare(ctx, r)
-		s.comparisons[class] = c
-	}
-	concernsAnotherRun := known && c != nil && !c.ofControl
-	if c == nil || concernsAnotherRun || ctx.Err() != nil {
-		return nil
-	}
-	return s.amend(ctx, r, func(t *harness.Test) {
-		switch {
-		case c.err != nil:
-			t.Notes = append(t.Notes, textfmt.Sentence("The failure could not be tried on real processes: "+c.err.Error()))
-		case c.differs && c.ofControl:
-			t.Unsupported = simulationSuspect + ". In this run, " + tally.Reason(r.Result.Checks)
-		case c.differs:
-			t.Notes = append(t.Notes, realNodesDiffer)
-		default:
-			t.Notes = append(t.Notes, realNodeFailsToo)
-			t.Remarks = append(t.Remarks, realNodeFailsToo)
-		}
-	})
+func newCrossChecker() crossChecker {
+	return crossChecker{controls: map[int]finding{}, failures: map[failureClass]finding{}}
 }
 
-// compare returns nil if the failure of r needs other faults than kills.
-func (s *Search) compare(ctx context.Context, r *Run) *comparison {
-	t, faults := plainTest(r.Test, controlTime), controlFaults
-	c := &comparison{ofControl: s.alwaysFails(ctx, t, faults, controlSeeds)}
-	if c.ofControl {
-		t.Time *= 2 // real processes get as far even on a busy machine
-	} else {
-		t = plainTest(r.Test, min(time.Duration(r.Test.Time), plainTimeMax))
-		applied, err := r.Dir.Schedule(nemesis.Kinds())
-		if err != nil {
-			return &comparison{err: err}
-		}
-		faults = plainFaults(applied, time.Duration(t.Time))
-		wasPlain := t.Time == r.Test.Time && !slices.ContainsFunc(applied, isHarsh)
-		if !wasPlain && !s.alwaysFails(ctx, t, faults, 1) {
-			return nil
-		}
+func (c *crossChecker) appliesTo(r *Run) bool {
+	return !c.passed && r.Test.Runtime == harness.Virtual && r.Result.NodeFailed()
+}
+
+// doubtIfControlDiffers makes r unknown if a node failed in it, and the control run fails only in the simulation.
+func (s *Search) doubtIfControlDiffers(ctx context.Context, r *Run) error {
+	if !s.crossChecker.appliesTo(r) || s.compareControl(ctx, r.Test) != realNodesDiffer {
+		return nil
+	}
+	reason := simulationSuspect + ". In this run, " + tally.Reason(r.Result.Checks)
+	if err := editTest(r.Dir, func(t *harness.Test) { t.Unsupported = reason }); err != nil {
+		return err
+	}
+	return s.judge(ctx, r)
+}
+
+// compareControl compares the control run for t with real processes, if it fails in the simulation.
+func (s *Search) compareControl(ctx context.Context, t harness.Test) finding {
+	c := &s.crossChecker
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	f, known := c.controls[len(t.Nodes)]
+	if !known && s.alwaysFails(ctx, plainTest(t, controlTime), controlFaults, controlSeeds) {
+		// In twice the time, real processes get as far even on a busy machine.
+		f = s.compare(ctx, plainTest(t, 2*controlTime), controlFaults)
+	}
+	c.controls[len(t.Nodes)] = f
+	return f
+}
+
+// compareFailure compares r with real processes, if a node failed in it and that needs no other faults than kills.
+func (s *Search) compareFailure(ctx context.Context, r *Run) finding {
+	c := &s.crossChecker
+	if !c.appliesTo(r) {
+		return finding{}
+	}
+	if f := s.compareControl(ctx, r.Test); f.text != "" {
+		return f
+	}
+	applied, err := r.Dir.Schedule(nemesis.Kinds())
+	if err != nil {
+		return notCompared(err)
+	}
+	t := plainTest(r.Test, min(time.Duration(r.Test.Time), plainTimeMax))
+	faults := plainFaults(applied, time.Duration(t.Time))
+	wasPlain := t.Time == r.Test.Time && !slices.ContainsFunc(applied, isHarsh)
+	if !wasPlain && !s.alwaysFails(ctx, t, faults, 1) {
+		return finding{}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	class := failureClass{r.Violated(), len(t.Nodes)}
+	if _, known := c.failures[class]; !known {
+		c.failures[class] = s.compare(ctx, t, faults)
+	}
+	return c.failures[class]
+}
+
+// compare says how a plain run that failed in the simulation goes on real processes.
+func (s *Search) compare(ctx context.Context, t harness.Test, faults nemesis.Schedule) finding {
+	if err := s.buildReal(ctx, t); err != nil {
+		return notCompared(err)
 	}
 	result, err := s.runReal(ctx, t, faults)
 	switch {
 	case err != nil:
-		c.err = err
+		return notCompared(err)
 	case result.NodeFailed():
+		return realNodeFailsToo
 	case result.Counts.OK == 0:
-		c.err = errors.New("they served no operation")
+		return notCompared(errors.New("they served no operation"))
 	case len(result.Faults) == 0 && len(faults) > 0:
-		c.err = errors.New("no fault reached them")
-	default:
-		c.differs = true
+		return notCompared(errors.New("no fault reached them"))
 	}
-	return c
+	return realNodesDiffer
+}
+
+func notCompared(why error) finding {
+	return finding{text: textfmt.Sentence("The failure could not be tried on real processes: " + why.Error()), isDoubt: true}
 }
 
 // plainTest returns the settings of t for a plain run of the given length.
@@ -161,7 +186,7 @@ func plainFaults(applied nemesis.Schedule, end time.Duration) nemesis.Schedule {
 // alwaysFails reports whether a node fails in the simulation on each of so many seeds, beginning with that of t.
 func (s *Search) alwaysFails(ctx context.Context, t harness.Test, faults nemesis.Schedule, seeds int) bool {
 	for range seeds {
-		r, err := s.try(ctx, t, faults)
+		r, err := s.simulate(ctx, t, faults)
 		if err != nil {
 			return false
 		}
@@ -174,47 +199,19 @@ func (s *Search) alwaysFails(ctx context.Context, t harness.Test, faults nemesis
 	return true
 }
 
-// CrossCheckStart returns err, the reason why the cluster of t did not start. If a node exited, but real processes do
-// start, it adds that.
+// CrossCheckStart returns err, the error of a run of t. If the cluster did not start, but real processes do, it adds
+// that. No other run of the search may be under way.
 func (s *Search) CrossCheckStart(ctx context.Context, t harness.Test, err error) error {
-	if !errors.Is(err, cluster.ErrExited) {
+	wasRefused := errors.As(err, new(usage.Error))
+	if !errors.As(err, new(launch.StartError)) || wasRefused || s.buildReal(ctx, t) != nil {
 		return err
 	}
+	ctx, cancel := context.WithTimeout(ctx, realStartTime)
+	defer cancel()
 	result, realErr := s.runReal(ctx, plainTest(t, time.Second), nil)
-	if realErr != nil || result.NodeFailed() || ctx.Err() != nil {
+	if realErr != nil || result.NodeFailed() {
 		return err
 	}
 	return fmt.Errorf("%w\nReal processes do start, so the simulation may be at fault, and not the store. "+
 		"Use --runtime local", err)
-}
-
-// runReal builds the simulated packages as ordinary programs, and judges one run of them as local processes.
-func (s *Search) runReal(ctx context.Context, t harness.Test, faults nemesis.Schedule) (harness.Result, error) {
-	s.Progress("A simulated node failed. Trying the same on real processes.")
-	sys := s.system
-	programs, err := binaries.BuildAllPackages(ctx, &sys)
-	defer programs.Remove()
-	if err != nil {
-		return harness.Result{}, err
-	}
-	local, _, err1 := runtimes.Choose(ctx, sys, "local")
-	workload, err2 := usage.FindWorkload(t.Workload)
-	dir, err3 := s.build.TempRun()
-	if err := errors.Join(err1, err2, err3); err != nil {
-		return harness.Result{}, err
-	}
-	setup := runsetup.Options{Test: t}
-	launcher, err := setup.NewLauncher(ctx, sys, local)
-	if err != nil {
-		return harness.Result{}, err
-	}
-	defer launcher.Close()
-	t.Runtime = local.Name
-	t.Started = time.Now().UTC()
-	t.Nemesis = faults.Kinds()
-	parts := harness.Parts{Workload: workload, Schedule: faults}
-	if err := launcher.Run(ctx, t, parts, dir, runsetup.Silent{}); err != nil {
-		return harness.Result{}, err
-	}
-	return s.Judge(ctx, dir)
 }

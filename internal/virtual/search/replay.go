@@ -59,20 +59,19 @@ func Open(ctx context.Context, dir harness.Dir, name string, sys systems.System,
 		return Of(sys, build, o), recorded, err
 	}
 	s, err := New(ctx, sys, recorded.Test.Bug, o)
-	return s, recorded, err
+	if err != nil {
+		return nil, nil, err
+	}
+	result, _ := dir.ReadResult() // a run without one has had no cross-check either
+	s.crossChecker.passed = result.NodeFailed()
+	return s, recorded, nil
 }
 
 // Replay repeats a run, and keeps the new one.
 func (s *Search) Replay(ctx context.Context, recorded *Run) (*Run, error) {
-	r, err := s.try(ctx, recorded.Test, recorded.Schedule)
+	r, err := s.repeat(ctx, recorded)
 	if err != nil {
 		return nil, err
-	}
-	// A run that a cross-check made unknown must not become invalid by its replay.
-	if ended, err := recorded.Dir.ReadTest(); err == nil && ended.Unsupported != "" {
-		if err := s.crossCheck(ctx, r); err != nil {
-			return nil, err
-		}
 	}
 	return r, s.keep(ctx, r, false)
 }
@@ -85,34 +84,25 @@ func (s *Search) Stacks(ctx context.Context, recorded *Run, at time.Duration) (s
 // IsBuildOf reports whether the search runs the executables that the recorded run did.
 func (s *Search) IsBuildOf(recorded *Run) bool { return s.build.ID == recorded.Record.Build }
 
-// confirm replays the run in dir on the build that made it, and notes in its test whether the replay was the same. Judge
-// the run again afterwards, so that its report says so.
-func (s *Search) confirm(ctx context.Context, dir harness.Dir) error {
+// confirm replays the run in dir on the build that made it, and says whether the replay was the same.
+func (s *Search) confirm(ctx context.Context, dir harness.Dir) (finding, error) {
 	recorded, err := read(dir)
 	if err != nil {
-		return err
+		return finding{}, err
 	}
 	temp, err := s.build.TempRun()
 	if err != nil {
-		return err
+		return finding{}, err
 	}
 	defer os.RemoveAll(string(temp))
 	again, err := s.build.Run(ctx, recorded.Test, recorded.Schedule, temp, nil)
-	var note string
-	var remarks []string
 	switch {
 	case ctx.Err() != nil:
-		note = "This run was not replayed, because Senkei was interrupted."
+		return finding{text: "This run was not replayed, because Senkei was interrupted.", isDoubt: true}, nil
 	case err != nil:
-		note = fmt.Sprintf("A replay of this run failed: %v", err)
+		return finding{text: fmt.Sprintf("A replay of this run failed: %v", err), isDoubt: true}, nil
 	case again.Digest != recorded.Record.Digest:
-		note = ReplayDiffered
-	default:
-		note = "A replay of this run was the same, byte for byte."
-		remarks = []string{note}
+		return finding{text: ReplayDiffered, isDoubt: true}, nil
 	}
-	return editTest(dir, func(t *harness.Test) {
-		t.Notes = append(t.Notes, note)
-		t.Remarks = append(t.Remarks, remarks...)
-	})
+	return finding{text: "A replay of this run was the same, byte for byte."}, nil
 }

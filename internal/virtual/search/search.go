@@ -4,6 +4,7 @@
 package search
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,7 +37,7 @@ type Search struct {
 	system systems.System
 	build  *launch.Build
 
-	comparisons map[failureClass]*comparison // see crossCheck
+	crossChecker crossChecker
 }
 
 // New builds the store. The caller must close the search.
@@ -50,19 +51,21 @@ func New(ctx context.Context, sys systems.System, bug string, o Options) (*Searc
 
 // Of returns a search on a build of sys. Closing the search closes the build.
 func Of(sys systems.System, build *launch.Build, o Options) *Search {
-	return &Search{Options: o, system: sys, build: build, comparisons: map[failureClass]*comparison{}}
+	return &Search{Options: o, system: sys, build: build, crossChecker: newCrossChecker()}
 }
 
 // Close removes the executables, and the runs that were not kept.
-func (s *Search) Close() error { return s.build.Close() }
+func (s *Search) Close() error { return errors.Join(s.crossChecker.real.remove(), s.build.Close()) }
 
 // Run is a simulated run.
 type Run struct {
 	Test     harness.Test     // as planned
 	Schedule nemesis.Schedule // as planned
-	Dir      harness.Dir      // empty if the cluster did not start
+	Dir      harness.Dir
 	Record   launch.Record
 	Result   harness.Result
+	// Doubts holds those notes of a kept run that belong next to any mention of its failure.
+	Doubts []string
 
 	startErr error // why the cluster did not start
 }
@@ -75,6 +78,27 @@ func (r *Run) discard() { _ = os.RemoveAll(string(r.Dir)) }
 
 // try carries out a run in a temporary directory, and judges it. The caller must keep or discard the run.
 func (s *Search) try(ctx context.Context, t harness.Test, faults nemesis.Schedule) (*Run, error) {
+	r, err := s.simulate(ctx, t, faults)
+	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(s.doubtIfControlDiffers(ctx, r), ctx.Err()); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// repeat tries a recorded run again. It is an error if the cluster does not start.
+func (s *Search) repeat(ctx context.Context, recorded *Run) (*Run, error) {
+	r, err := s.try(ctx, recorded.Test, recorded.Schedule)
+	if err != nil {
+		return nil, err
+	}
+	return r, r.startErr
+}
+
+// simulate is try without a cross-check.
+func (s *Search) simulate(ctx context.Context, t harness.Test, faults nemesis.Schedule) (*Run, error) {
 	t.Started, t.Owner, t.Version = time.Now().UTC(), owner.Self(), s.Version
 	r := &Run{Test: t, Schedule: faults}
 	var err error
@@ -82,6 +106,9 @@ func (s *Search) try(ctx context.Context, t harness.Test, faults nemesis.Schedul
 		return nil, err
 	}
 	r.Record, err = s.build.Run(ctx, t, faults, r.Dir, nil)
+	if errors.As(err, new(launch.StartError)) {
+		r.startErr, err = err, nil
+	}
 	if err == nil {
 		err = ctx.Err()
 	}
@@ -105,12 +132,25 @@ func (s *Search) judge(ctx context.Context, r *Run) (err error) {
 	return err
 }
 
-// amend changes the recorded test of r, and judges r again.
-func (s *Search) amend(ctx context.Context, r *Run, change func(*harness.Test)) error {
-	if err := editTest(r.Dir, change); err != nil {
-		return err
+// A finding is a note that a review adds to a run.
+type finding struct {
+	text    string // empty if there is nothing to say
+	isDoubt bool   // otherwise it is only a remark
+}
+
+// note records f in the test of r.
+func (r *Run) note(f finding) error {
+	if f.text == "" {
+		return nil
 	}
-	return s.judge(ctx, r)
+	return editTest(r.Dir, func(t *harness.Test) {
+		t.Notes = append(t.Notes, f.text)
+		if f.isDoubt {
+			r.Doubts = append(r.Doubts, f.text)
+		} else {
+			t.Remarks = append(t.Remarks, f.text)
+		}
+	})
 }
 
 func editTest(dir harness.Dir, change func(*harness.Test)) error {
@@ -122,23 +162,26 @@ func editTest(dir harness.Dir, change func(*harness.Test)) error {
 	return dir.WriteTest(t)
 }
 
-// Review examines a failed run of the search's build, as a sweep examines the runs that it keeps. Judge the run again
-// afterwards, so that its report has the findings.
+// Review compares a run in which a node failed with real processes, and replays an invalid one. The run must be of the
+// search's build. Judge it again afterwards, so that its report has the findings.
 func (s *Search) Review(ctx context.Context, r *Run) error {
-	if err := s.crossCheck(ctx, r); err != nil || r.Violated() == "" {
+	if err := s.doubtIfControlDiffers(ctx, r); err != nil {
 		return err
 	}
-	return s.confirm(ctx, r.Dir)
+	if err := r.note(s.compareFailure(ctx, r)); err != nil || r.Violated() == "" {
+		return err
+	}
+	replay, err := s.confirm(ctx, r.Dir)
+	if err != nil {
+		return err
+	}
+	return r.note(replay)
 }
 
-// Keep moves a run from its temporary directory to the store. If the run is invalid, Keep replays it first, and its
-// result says whether the replay differed.
-func (s *Search) Keep(ctx context.Context, r *Run) error { return s.keep(ctx, r, r.Violated() != "") }
+// Keep moves a run from its temporary directory to the store, and reviews it.
+func (s *Search) Keep(ctx context.Context, r *Run) error { return s.keep(ctx, r, true) }
 
-func (s *Search) keep(ctx context.Context, r *Run, confirm bool) error {
-	if r.Dir == "" {
-		return nil
-	}
+func (s *Search) keep(ctx context.Context, r *Run, review bool) error {
 	dir, err := harness.NewDir(s.Store, fmt.Sprintf("%s-seed-%d", r.Test.Name, r.Test.Seed), time.Now())
 	if err != nil {
 		return err
@@ -149,8 +192,8 @@ func (s *Search) keep(ctx context.Context, r *Run, confirm bool) error {
 	}
 	r.discard()
 	r.Dir = dir
-	if confirm {
-		if err := s.confirm(ctx, dir); err != nil {
+	if review {
+		if err := s.Review(ctx, r); err != nil {
 			return err
 		}
 	}

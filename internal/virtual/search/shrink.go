@@ -54,7 +54,7 @@ type Shrinker struct {
 // the runs are used up, it returns the smallest so far and sets k.Stopped.
 func (k *Shrinker) Shrink(ctx context.Context, recorded *Run) (*Run, error) {
 	var err error
-	k.best, err = k.Search.try(ctx, recorded.Test, recorded.Schedule)
+	k.best, err = k.Search.repeat(ctx, recorded)
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, usage.Errorf("the time is too short to repeat the run once; raise --budget")
 	}

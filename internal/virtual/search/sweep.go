@@ -3,21 +3,18 @@ package search
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
 
-	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/scenename"
 	"senkei/internal/batch/seeds"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
-	"senkei/internal/virtual/launch"
 )
 
 // Sweep describes a series of runs, one for each seed. A seed chooses the faults, and the settings that the sweep leaves
@@ -84,11 +81,6 @@ func (s *Search) Sweep(ctx context.Context, w Sweep, report func(*Run) error) er
 		r, err := s.runSeed(ctx, w, seed)
 		reporting.Lock()
 		defer reporting.Unlock()
-		if err == nil {
-			temporary := *r
-			defer temporary.discard()
-			err = s.crossCheck(ctx, r)
-		}
 		if err != nil {
 			failure = cmp.Or(failure, fmt.Errorf("seed %d: %w", seed, err))
 			return failure
@@ -106,7 +98,9 @@ func (s *Search) Sweep(ctx context.Context, w Sweep, report func(*Run) error) er
 			return nil
 		}
 		for _, r := range held {
+			temporary := *r
 			err = cmp.Or(err, report(r))
+			temporary.discard()
 		}
 		held = nil
 		return err
@@ -114,6 +108,9 @@ func (s *Search) Sweep(ctx context.Context, w Sweep, report func(*Run) error) er
 	if err == nil && len(held) > 0 {
 		first := slices.MinFunc(held, func(a, b *Run) int { return cmp.Compare(a.Test.Seed, b.Test.Seed) })
 		err = fmt.Errorf("seed %d: %w", first.Test.Seed, s.CrossCheckStart(ctx, first.Test, first.startErr))
+		if s.Keep(ctx, first) == nil {
+			err = fmt.Errorf("%w\nThe logs are in %s", err, first.Dir.MergedLog())
+		}
 	}
 	return cmp.Or(err, failure)
 }
@@ -177,10 +174,5 @@ func (s *Search) runSetup(ctx context.Context, setup runsetup.Options, command c
 	t.Replay = command.Flag("runtime", t.Runtime).Flag("profile", scenename.Of(t.Profile)).
 		Flag("workload", t.Workload).
 		Flag("nodes", len(t.Nodes)).Flag("rate", t.Rate).Flag("time", time.Duration(t.Time)).Flag("seed", t.Seed).String()
-	r, err := s.try(ctx, t, plan.Schedule)
-	if errors.Is(err, launch.ErrNotStarted) && ctx.Err() == nil {
-		unknown := checker.Verdict{Property: "simulation", Summary: checker.NothingProved, Reason: err.Error()}
-		return &Run{Test: t, Result: harness.Result{Checks: unknown, Replay: t.Replay}, startErr: err}, nil
-	}
-	return r, err
+	return s.try(ctx, t, plan.Schedule)
 }

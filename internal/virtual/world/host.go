@@ -36,8 +36,6 @@ type Host struct {
 
 	networkStack
 
-	inputs []string // see ShareInputs
-
 	log      []LogLine
 	unending []byte // the start of a line
 	logBytes int    // the memory that those two take

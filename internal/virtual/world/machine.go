@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -70,26 +69,4 @@ func (h *Host) makeDirs() error {
 		}
 	}
 	return nil
-}
-
-// absolutePath matches a path in an argument or a configuration file, also in the form file:///path.
-var absolutePath = regexp.MustCompile(`(?:^|[\s"'=:,;\[(>@])(/[^\s"':,;\])<?]+)`)
-
-// ShareInputs lets the host's later processes read the real temporary files that text names, such as a certificate in
-// /tmp/certs. The host's own temporary directories would hide them. [Host.Start] calls it for the arguments and the
-// environment.
-func (h *Host) ShareInputs(text string) {
-	for _, match := range absolutePath.FindAllStringSubmatch(text, -1) {
-		for _, dir := range abi.TempDirs {
-			rest, inside := strings.CutPrefix(filepath.Clean(match[1]), dir.Path+"/")
-			name, _, _ := strings.Cut(rest, "/")
-			input := dir.Path + "/" + name
-			if !inside || slices.Contains(h.inputs, input) {
-				continue
-			}
-			if info, err := os.Stat(input); err == nil && (info.IsDir() || info.Mode().IsRegular()) {
-				h.inputs = append(h.inputs, input)
-			}
-		}
-	}
 }

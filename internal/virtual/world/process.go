@@ -142,8 +142,7 @@ func (h *Host) spawn(c Command) (*Process, error) {
 	w.started++
 	p.port.PID = abi.FirstPID + w.started
 	copy(p.port.Hostname[:], h.name)
-	h.ShareInputs(strings.Join(slices.Concat(c.Args, c.Env), "\n"))
-	copy(p.port.Inputs[:], strings.Join(h.inputs, "\n"))
+	copy(p.port.Inputs[:], strings.Join(w.config.Inputs, "\n"))
 
 	wake, idle := [2]int{-1, -1}, [2]int{-1, -1}
 	err = errors.Join(unix.Pipe2(wake[:], unix.O_CLOEXEC), unix.Pipe2(idle[:], unix.O_CLOEXEC))

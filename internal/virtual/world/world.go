@@ -29,6 +29,9 @@ type Config struct {
 	// Dir is an empty directory for the hosts' files. The caller removes it. A directory in memory, such as one under
 	// /dev/shm, is fastest.
 	Dir string
+	// Inputs lists entries of the real temporary directories, such as /tmp/certs, that nodes can read. A host's own
+	// temporary directories hide all others.
+	Inputs []string
 	// StuckAfter is how much CPU time a node may use for a tenth of a virtual second, in whole seconds. The default
 	// is ten.
 	StuckAfter time.Duration

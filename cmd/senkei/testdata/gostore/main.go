@@ -15,6 +15,7 @@ import (
 	"os/exec"
 	"strings"
 	"sync"
+	"time"
 	_ "unsafe" // for go:linkname
 )
 
@@ -125,6 +126,11 @@ func misbehave() {
 		panicIf(simulated && strings.Count(string(written), "end") > 100)
 	case "no-simulated-start":
 		panicIf(simulated)
+		panicIf(os.TempDir() == "/tmp") // a cross-check must keep real processes out of it
+	case "simulated-hang":
+		if simulated {
+			time.Sleep(time.Hour)
+		}
 	}
 }
 

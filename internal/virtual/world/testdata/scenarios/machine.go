@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
@@ -49,6 +50,12 @@ func userDir() string {
 	check(os.MkdirAll(dir, 0o755))
 	check(os.WriteFile(dir+"/file", []byte("the user's"), 0o644))
 	return dir
+}
+
+// userInputs returns the inputs that let nodes see userDir.
+func userInputs() []string {
+	parent := must(filepath.EvalSymlinks(filepath.Dir(os.Args[4])))
+	return regexp.MustCompile(`^(/tmp|/var/tmp|/dev/shm)/[^/]+`).FindAllString(parent, 1)
 }
 
 func init() {

@@ -36,7 +36,9 @@ func main() {
 		roles[os.Args[2]](os.Args[3:])
 	case "drive":
 		seed := must(strconv.ParseUint(os.Args[3], 10, 64))
-		w = must(world.New(world.Config{Seed: seed, Dir: os.Args[4], StuckAfter: 2 * time.Second, MemoryMiB: 256}))
+		w = must(world.New(world.Config{
+			Seed: seed, Dir: os.Args[4], Inputs: userInputs(), StuckAfter: 2 * time.Second, MemoryMiB: 256,
+		}))
 		time.AfterFunc(time.Hour, func() { log.Fatal("the scenario hangs") })
 		scenarios[os.Args[2]]()
 		fmt.Println(w.Digest())
