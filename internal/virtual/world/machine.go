@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"senkei/internal/virtual/abi"
 )
@@ -69,4 +70,11 @@ func (h *Host) makeDirs() error {
 		}
 	}
 	return nil
+}
+
+// disableAddressRandomization makes mmap return the same addresses in every run of a node. Allocators such as SQLite's
+// use them as keys of maps. If a container forbids it, only such programs are affected.
+func disableAddressRandomization() {
+	const noRandomize = 0x40000 // ADDR_NO_RANDOMIZE, which children inherit
+	_, _, _ = syscall.RawSyscall(syscall.SYS_PERSONALITY, noRandomize, 0, 0)
 }

@@ -32,6 +32,7 @@ type socket struct {
 	local, remote netip.AddrPort // for TCP and UDP
 	queue         receiveQueue   // for all but TCP, whose data goes straight to the process
 	pendingErr    syscall.Errno  // likewise; it is reported once
+	bytesInFlight int            // of the UDP datagrams that it has sent
 
 	tcpState
 	unixState

@@ -14,6 +14,10 @@ import (
 // udpPayloadMax is what remains of the largest IPv4 packet after the headers.
 const udpPayloadMax = 65507
 
+// A socket drops its datagrams while udpInFlightMax bytes are under way, each counted with udpOverhead. Sending takes
+// no virtual time, so a loop could otherwise fill the coordinator's memory.
+const udpInFlightMax, udpOverhead = 16 << 20, 256
+
 func (s *socket) sendDatagram(now time.Duration, to netip.AddrPort, payload []byte) syscall.Errno {
 	switch {
 	case !to.IsValid():
@@ -29,12 +33,18 @@ func (s *socket) sendDatagram(now time.Duration, to netip.AddrPort, payload []by
 	if errno != 0 {
 		return errno
 	}
+	if s.bytesInFlight > udpInFlightMax {
+		return 0
+	}
+	size := len(payload) + udpOverhead
+	s.bytesInFlight += size
 	w := s.host.world
 	l := w.link(s.host, target)
 	from := s.sender(to.Addr())
 	boot := s.host.boot
 	datagram := packet{encodeAddress(from), bytes.Clone(payload)}
 	w.at(l.arrival(now, len(payload)), func() {
+		s.bytesInFlight -= size
 		if s.host.boot != boot || target.poweredOff || l.drops(w.now) {
 			return
 		}

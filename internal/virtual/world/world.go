@@ -110,6 +110,7 @@ func (w *World) attach() error {
 	_, _, errno := syscall.RawSyscall(abi.AttachTrap, uintptr(unsafe.Pointer(&w.coordinator)), 0, 0)
 	switch errno {
 	case 0:
+		disableAddressRandomization()
 		return nil
 	case syscall.EBUSY:
 		return errors.New("this program already belongs to a world")

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -153,6 +154,37 @@ func init() {
 		pid := string(must(os.ReadFile("pid")))
 		_, err := os.Stat("/proc/" + pid)
 		fmt.Println(err == nil, syscall.Kill(must(strconv.Atoi(pid)), syscall.Signal(must(strconv.Atoi(args[0])))))
+	}
+
+	scenarios["the addresses of mappings repeat"] = func() {
+		address := output(host("n1"), "map")
+		if _, _, errno := syscall.RawSyscall(syscall.SYS_PERSONALITY, 0x40000, 0, 0); errno == 0 { // Docker forbids it
+			fmt.Println(address)
+		}
+	}
+	roles["map"] = func([]string) {
+		fmt.Printf("%p\n", must(unix.Mmap(-1, 0, 4096, unix.PROT_READ, unix.MAP_PRIVATE|unix.MAP_ANON)))
+	}
+
+	scenarios["a flood of datagrams is not all kept"] = func() { output(host("n1"), "flood-udp") }
+	roles["flood-udp"] = func([]string) {
+		const sent = 500
+		receiver := must(net.ListenPacket("udp", "127.0.0.1:0"))
+		sender := must(net.Dial("udp", receiver.LocalAddr().String()))
+		data := make([]byte, 60_000)
+		for range 2 {
+			for range sent {
+				must(sender.Write(data))
+			}
+			check(receiver.SetReadDeadline(time.Now().Add(time.Second)))
+			received := 0
+			for ; ; received++ {
+				if _, _, err := receiver.ReadFrom(data); err != nil {
+					break
+				}
+			}
+			expect(0 < received && received < sent, received)
+		}
 	}
 
 	scenarios["a leak is refused"] = func() { expectRefusal("leak", "a process that uses more than 256 MiB of memory") }
