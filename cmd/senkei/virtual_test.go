@@ -91,6 +91,13 @@ func TestASoundGoStorePassesAlikeOnAnyNumberOfJobs(t *testing.T) {
 	require.Equal(t, digest("1"), digest("3"))
 }
 
+func TestASweepLowersARateThatOverloadsTheStore(t *testing.T) {
+	s := newSimulator(t)
+	sweep := []string{"sim", goStore, "--set=defect=slow", "--seeds=3", "--time=15s", "--profile=calm"}
+	require.Contains(t, s.run(2, append(sweep, "--rate=100")...), "hardly served") // the rate that this seed draws
+	s.run(0, sweep...)
+}
+
 func TestAFailedSeedIsReplayedAndShrunk(t *testing.T) {
 	s := newSimulator(t)
 	out := s.run(1, "sim", "--system", goStore, "--set=defect=unsynced", "--time=30s", "--stop-at-first", "--jobs=1")

@@ -9,10 +9,12 @@ import (
 	"sync"
 	"time"
 
+	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/scenename"
 	"senkei/internal/batch/seeds"
+	"senkei/internal/batch/tally"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
 )
@@ -150,13 +152,28 @@ func (s *Search) runSeed(ctx context.Context, w Sweep, seed uint64) (*Run, error
 		alone := setup
 		alone.NodeCount = 1
 		// The user has not described this cluster, so it may well not work. The seed then gets the described one.
-		if r, err := s.runSetup(ctx, alone, w.Command); err == nil {
+		if r, err := s.runAtBearableRate(ctx, w, alone); err == nil {
 			if r.Result.Counts.OK > 0 {
 				return r, nil
 			}
 			r.discard()
 		}
 	}
+	return s.runAtBearableRate(ctx, w, setup)
+}
+
+// runAtBearableRate carries out a run. If the store hardly serves at a rate that the seed drew, the run is repeated at
+// the lowest rate: the clients do not wait for answers, so a slow store never works off its backlog.
+func (s *Search) runAtBearableRate(ctx context.Context, w Sweep, setup runsetup.Options) (*Run, error) {
+	r, err := s.runSetup(ctx, setup, w.Command)
+	if err != nil || w.Setup.Rate != 0 || setup.Rate == rates[0] {
+		return r, err
+	}
+	if v := r.Result.Checks; tally.OutcomeOf(v) != tally.Starved || v.Remedy != checker.MoreService {
+		return r, nil
+	}
+	r.discard()
+	setup.Rate = rates[0]
 	return s.runSetup(ctx, setup, w.Command)
 }
 

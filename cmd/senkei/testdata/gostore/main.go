@@ -22,7 +22,7 @@ import (
 var (
 	httpAddress  = flag.String("http", "", "where to serve HTTP")
 	redisAddress = flag.String("redis", "", "where to serve Redis' protocol")
-	defect       = flag.String("defect", "none", "none, forget, unsynced, child, or one of those in misbehave")
+	defect       = flag.String("defect", "none", "none, forget, unsynced, slow, child, or one of those in misbehave")
 	erratic      = flag.Bool("erratic", false, "send the CPU's cycle counter, which is not simulated, so that each run differs")
 )
 
@@ -63,6 +63,9 @@ func (s *store) get(key string) (string, bool) {
 func (s *store) put(key, value string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if *defect == "slow" {
+		time.Sleep(70 * time.Millisecond)
+	}
 	if *defect == "child" {
 		startChild()
 	}
