@@ -52,6 +52,7 @@ const (
 
 	KernelRelease = "6.1.0"
 	RAMBytes      = 8 << 30
+	OpenFilesMax  = 1 << 20
 	UptimeSeconds = 3600 // when a world begins
 )
 
@@ -160,6 +161,7 @@ const (
 	LocalName
 	PeerName // the result is the peer's process ID
 	SocketError
+	Readiness   // the result is the events of poll; for a TCP connection, only whether it is writable
 	SendTo      // an empty address means the peer
 	ReceiveFrom // Args: the most bytes, and the flags; the reply joins sender and bytes; the result is the whole size
 	ModifiedAt  // Args: an inode; the result is the time of its latest Modified, or Epoch

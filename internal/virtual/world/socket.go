@@ -102,6 +102,8 @@ func (p *Process) handleSocket(m abi.Message, data []byte, isCall bool) reply {
 		return s.peerName()
 	case abi.SocketError:
 		return reply{result: int64(s.takeError())}
+	case abi.Readiness:
+		return reply{result: s.poll()}
 	case abi.ReceiveFrom:
 		return s.receive(p.now, int(m.Args[0]), m.Args[1]&syscall.MSG_PEEK != 0)
 	case abi.Bind, abi.Connect, abi.SendTo:

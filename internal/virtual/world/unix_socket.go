@@ -146,19 +146,13 @@ func (s *socket) sendUnix(now time.Duration, target *socket, data []byte) (int, 
 		return 0, 0
 	}
 	q := &target.queue
-	room := unixBufferBytes - q.bytes
-	if s.protocol == pipe {
-		room = pipeBufferBytes - q.bytes
-	}
 	if s.isByteStream() {
-		data = data[:min(len(data), max(room, atomicBytes))]
+		data = data[:min(len(data), max(target.room(), atomicBytes))]
 	}
-	if len(data) > room || len(q.packets) == packetsMax {
+	if !target.hasRoom(len(data)) {
 		return 0, target.block(s)
 	}
-	if len(q.packets) == 0 {
-		target.wakeAt(now)
-	}
+	target.wakeAt(now)
 	switch {
 	case s.isByteStream() && len(q.packets) > 0:
 		q.extend(data)
@@ -168,6 +162,18 @@ func (s *socket) sendUnix(now time.Duration, target *socket, data []byte) (int, 
 		q.push(packet{s.name.encode(), bytes.Clone(data)})
 	}
 	return len(data), 0
+}
+
+// room returns how many more bytes the socket's queue takes.
+func (s *socket) room() int {
+	if s.protocol == pipe {
+		return pipeBufferBytes - s.queue.bytes
+	}
+	return unixBufferBytes - s.queue.bytes
+}
+
+func (s *socket) hasRoom(bytes int) bool {
+	return bytes <= s.room() && len(s.queue.packets) < packetsMax
 }
 
 func (s *socket) closeUnix(now time.Duration) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"os/user"
 	"runtime"
 	"strings"
 	"syscall"
@@ -78,6 +79,23 @@ func init() {
 		show("groups", errorOf(os.Getgroups()))
 	}
 
+	cases["the user"] = func() {
+		me := must(user.Current())
+		fmt.Println(me.Username, must(user.LookupGroupId(me.Gid)).Name, me.HomeDir)
+	}
+
+	cases["the distribution"] = func() {
+		release := must(os.ReadFile("/etc/lsb-release"))
+		show(strings.TrimSpace(string(release)), errorOf(os.Stat("/etc/machine-id")))
+	}
+
+	cases["resource limits"] = func() {
+		var files unix.Rlimit
+		check(unix.Getrlimit(unix.RLIMIT_NOFILE, &files))
+		check(unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{}))
+		fmt.Println(files, errorOf(os.ReadFile("/proc/self/io")))
+	}
+
 	cases["signals to itself"] = func() {
 		signals := make(chan os.Signal, 1)
 		signal.Notify(signals, unix.SIGUSR1)
@@ -115,6 +133,7 @@ func init() {
 		show("old limit", limit)
 		must(rawCall(unix.SYS_GETRLIMIT, unix.RLIMIT_NOFILE, unsafe.Pointer(&limit)))
 		show("new limit", limit)
+		show("bad limits", unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 2, Max: 1}), unix.Getrlimit(99, &limit))
 		unix.Umask(0o077)
 		show("umask", must(must(os.Create("file")).Stat()).Mode(), syscall.Umask(0))
 		var name [16]byte
@@ -149,7 +168,7 @@ func init() {
 		check(unix.Sysinfo(&info))
 		show("sysinfo", info.Totalram > info.Freeram, info.Uptime > 0)
 		fields := func(path string) []string { return strings.Fields(string(must(os.ReadFile(path)))) }
-		for _, file := range []string{"meminfo", "cpuinfo", "stat", "version", "self/status"} {
+		for _, file := range []string{"meminfo", "cpuinfo", "stat", "version", "self/status", "self/limits", "net/dev"} {
 			show(file+" begins with", fields("/proc/" + file)[0])
 		}
 		for _, file := range []string{"loadavg", "uptime", "self/stat", "self/statm"} {
@@ -175,7 +194,7 @@ func init() {
 	}
 
 	cases["optional kernel features"] = func() {
-		showCommonError(unix.SYS_INOTIFY_INIT, unix.SYS_INOTIFY_INIT1, unix.SYS_FANOTIFY_INIT, unix.SYS_IO_SETUP,
+		showCommonError(unix.SYS_FANOTIFY_INIT, unix.SYS_IO_SETUP,
 			unix.SYS_IO_URING_SETUP, unix.SYS_MBIND, unix.SYS_GET_MEMPOLICY, unix.SYS_SET_MEMPOLICY, unix.SYS_MEMFD_CREATE,
 			unix.SYS_USERFAULTFD, unix.SYS_MEMBARRIER, unix.SYS_PERF_EVENT_OPEN, unix.SYS_BPF, unix.SYS_SECCOMP,
 			unix.SYS_LANDLOCK_CREATE_RULESET, unix.SYS_ADD_KEY, unix.SYS_KEYCTL, unix.SYS_QUOTACTL,

@@ -15,10 +15,11 @@ import (
 
 // simFile marks the descriptors that need more than the kernel's help.
 type simFile struct {
-	random bool     // /dev/urandom
-	logs   bool     // /dev/stdout or /dev/stderr
-	inode  int64    // if it is a regular file that is open for writing
-	flags  *uintptr // as the program gave them, if it opened a path; duplicates share them
+	random  bool        // /dev/urandom
+	logs    bool        // /dev/stdout or /dev/stderr
+	inode   int64       // if it is a regular file that is open for writing
+	flags   *uintptr    // as the program gave them, if it opened a path; duplicates share them
+	listing *simListing // likewise shared
 
 	hidden bool    // it is the simulation's own; see simOpenHidden
 	reader uintptr // a hidden descriptor that can read the file, or 0
@@ -68,7 +69,7 @@ func (t *simTrap) open() (int, Errno) {
 	}
 	file := simFile{
 		random: path == "/dev/urandom" || path == "/dev/random", logs: path == "/dev/stdout" || path == "/dev/stderr",
-		flags: &flags,
+		flags: &flags, listing: new(simListing),
 	}
 	if flags&(O_WRONLY|O_RDWR|O_CREAT) != 0 {
 		stat, _ := simStatOf(uintptr(fd))
@@ -187,7 +188,9 @@ func (t *simTrap) duplicate() (int, Errno) {
 	if errno == 0 && uintptr(fd) != old {
 		simCloseHidden(simFiles[uintptr(fd)].reader)
 		file := simFiles[old]
-		simFiles[uintptr(fd)] = simFile{random: file.random, logs: simIsLog(old), inode: file.inode, flags: file.flags}
+		simFiles[uintptr(fd)] = simFile{
+			random: file.random, logs: simIsLog(old), inode: file.inode, flags: file.flags, listing: file.listing,
+		}
 	}
 	return fd, errno
 }

@@ -50,6 +50,12 @@ func (t *simTrap) modernize() {
 		t.convertTimevals(2)
 	case SYS_PIPE:
 		t.become(SYS_PIPE2, a)
+	case SYS_EPOLL_CREATE:
+		t.become(SYS_EPOLL_CREATE1)
+	case SYS_INOTIFY_INIT:
+		t.become(SYS_INOTIFY_INIT1)
+	case SYS_EVENTFD:
+		t.become(SYS_EVENTFD2, a)
 	case SYS_NANOSLEEP:
 		t.become(SYS_CLOCK_NANOSLEEP, simClockMonotonic, 0, a, b)
 	case SYS_GETRLIMIT:

@@ -32,10 +32,7 @@ func (t *simTrap) runOnMachine() (n int, errno Errno, handled bool) {
 	case SYS_UMASK, SYS_EXIT_GROUP:
 		n, errno = t.real()
 	case SYS_PRLIMIT64:
-		if errno = t.requireSelf(); errno == 0 {
-			t.args[0] = 0
-			n, errno = t.real()
-		}
+		errno = t.prlimit()
 	case SYS_PRCTL:
 		n, errno = t.prctl()
 	case SYS_WAIT4, SYS_WAITID:
@@ -114,6 +111,33 @@ func (t *simTrap) requireSelf() Errno {
 	if pid := int(int32(t.args[0])); pid != 0 && pid != simPID {
 		return ESRCH
 	}
+	return 0
+}
+
+// simLimits holds the resource limits that are not infinite. They are not enforced.
+var simLimits = map[uintptr]Rlimit{RLIMIT_NOFILE: {abi.OpenFilesMax, abi.OpenFilesMax}}
+
+func (t *simTrap) prlimit() Errno {
+	const resources, infinite = 16, 1<<64 - 1
+	resource, wanted := t.args[1], (*Rlimit)(t.pointer(2))
+	old, limited := simLimits[resource]
+	if !limited {
+		old = Rlimit{infinite, infinite}
+	}
+	switch {
+	case t.requireSelf() != 0:
+		return ESRCH
+	case resource >= resources:
+		return EINVAL
+	case wanted == nil:
+	case wanted.Cur > wanted.Max:
+		return EINVAL
+	case wanted.Max > old.Max:
+		return EPERM
+	default:
+		simLimits[resource] = *wanted
+	}
+	simStore(t, 3, old)
 	return 0
 }
 
@@ -207,16 +231,26 @@ func simReadClock(clock uintptr) (int64, Errno) {
 	return 0, EINVAL
 }
 
+// simDuration converts a timeout to nanoseconds, without overflow.
+func simDuration(timeout Timespec) (int64, Errno) {
+	if timeout.Sec < 0 || timeout.Nsec < 0 || timeout.Nsec >= 1e9 {
+		return 0, EINVAL
+	}
+	timeout.Sec = min(timeout.Sec, abi.Never/int64(1e9)-1)
+	return timeout.Nano(), 0
+}
+
 // sleep is clock_nanosleep.
 func (t *simTrap) sleep() Errno {
 	const absolute = 1 // TIMER_ABSTIME
-	request := *(*Timespec)(t.pointer(2))
 	now, errno := simReadClock(t.args[0])
-	if errno != 0 || request.Sec < 0 || request.Nsec < 0 || request.Nsec >= 1e9 {
-		return EINVAL
+	if errno != 0 {
+		return errno
 	}
-	request.Sec = min(request.Sec, abi.Never/int64(1e9)-1)
-	duration := request.Nano()
+	duration, errno := simDuration(*(*Timespec)(t.pointer(2)))
+	if errno != 0 {
+		return errno
+	}
 	if t.args[1]&absolute != 0 {
 		duration -= now
 	}
@@ -243,7 +277,7 @@ func simMissingFeature(number uintptr) Errno {
 	case SYS_SETXATTR, SYS_LSETXATTR, SYS_FSETXATTR, SYS_GETXATTR, SYS_LGETXATTR, SYS_FGETXATTR,
 		SYS_LISTXATTR, SYS_LLISTXATTR, SYS_FLISTXATTR, SYS_REMOVEXATTR, SYS_LREMOVEXATTR, SYS_FREMOVEXATTR:
 		return ENOTSUP
-	case SYS_INOTIFY_INIT, SYS_INOTIFY_INIT1, SYS_FANOTIFY_INIT, SYS_IO_SETUP, sysIoUringSetup,
+	case SYS_FANOTIFY_INIT, SYS_IO_SETUP, sysIoUringSetup,
 		SYS_MBIND, SYS_GET_MEMPOLICY, SYS_SET_MEMPOLICY, sysMemfdCreate, sysUserfaultfd, sysMembarrier,
 		SYS_PERF_EVENT_OPEN, sysBpf, sysSeccomp, sysLandlockCreateRuleset, SYS_ADD_KEY, SYS_KEYCTL,
 		SYS_QUOTACTL, sysNameToHandleAt:

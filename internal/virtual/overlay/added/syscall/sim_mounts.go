@@ -40,6 +40,11 @@ var (
 	simLinkBuffer                 [PathMax]byte
 )
 
+// simEtcFiles come from the world's directory. As in a container, that has no machine-id, which all nodes would share.
+var simEtcFiles = [...]string{
+	"/hosts", "/nsswitch.conf", "/resolv.conf", "/passwd", "/group", "/os-release", "/lsb-release", "/machine-id",
+}
+
 func simMountAll() {
 	simHostTarget, _ = simReadRealLink(abi.RealHostDir, &simStartupLinks[0])
 	simWorldTarget, _ = simReadRealLink(simWorldDir, &simStartupLinks[1])
@@ -58,7 +63,7 @@ func simMountAll() {
 		simMount{virtual: simExecutable, real: executable},
 		simMount{virtual: abi.HostDir, real: abi.RealHostDir, private: true},
 	)
-	for _, name := range []string{"/cmdline", "/comm", "/cwd", "/environ", "/exe", "/fd", "/limits"} {
+	for _, name := range []string{"/cmdline", "/comm", "/cwd", "/environ", "/exe", "/fd"} {
 		simMounts = append(simMounts, simMount{virtual: simProcDir + name, real: "/proc/self" + name})
 	}
 	simMounts = append(simMounts,
@@ -66,7 +71,7 @@ func simMountAll() {
 		simMount{virtual: "/proc", real: simWorldDir + "/proc"},
 		simMount{virtual: "/sys", real: simWorldDir + "/sys"},
 	)
-	for _, name := range []string{"/hosts", "/nsswitch.conf", "/resolv.conf"} {
+	for _, name := range simEtcFiles {
 		simMounts = append(simMounts, simMount{virtual: "/etc" + name, real: simWorldDir + name})
 	}
 }

@@ -184,7 +184,11 @@ func (s *simSocket) sendMessage(m *Msghdr, flags int) (int, Errno) {
 	if m.Name != nil {
 		address = unsafe.Slice(m.Name, m.Namelen)
 	}
-	return s.send(data, address, flags)
+	n, errno := s.send(data, address, flags)
+	if n > simDatagramMax {
+		s.wake('w') // the write may be short although there is room, and an event loop then waits for an edge
+	}
+	return n, errno
 }
 
 func (s *simSocket) receiveMessage(m *Msghdr, flags int) (int, Errno) {
@@ -257,6 +261,9 @@ func (s *simSocket) sendFile(file int, offset *int64, count int) (int, Errno) {
 		return 0, 0
 	}
 	n, errno := s.send(chunk[:n], nil, 0)
+	if n == abi.ChunkMax {
+		s.wake('w') // as in sendMessage
+	}
 	if offset != nil {
 		*offset += int64(n)
 	} else {

@@ -19,6 +19,8 @@ type simSocket struct {
 	options      []simOption   // those that have been set
 	changed      chan struct{} // if blocking calls wait, the next message closes it
 	listening    bool
+	watchers     []*simWatch
+	simNotifier
 
 	// The remaining fields are for TCP.
 	state               simTCPState
@@ -212,10 +214,21 @@ func (s *simSocket) wake(mode int32) {
 	for _, fd := range s.descriptors {
 		runtime.SimSocketReady(uintptr(fd), mode)
 	}
+	for _, w := range s.watchers {
+		w.wake()
+	}
 	if s.changed != nil {
 		close(s.changed)
 		s.changed = nil
 	}
+}
+
+// nextChange returns a channel that is closed when s next wakes.
+func (s *simSocket) nextChange() <-chan struct{} {
+	if s.changed == nil {
+		s.changed = make(chan struct{})
+	}
+	return s.changed
 }
 
 // await blocks a call that cannot go on, and returns 0 when it should try again. It returns EAGAIN if the call must not
@@ -227,10 +240,7 @@ func (s *simSocket) await(flags int) Errno {
 	if s.option(SOL_SOCKET, SO_RCVTIMEO) != 0 || s.option(SOL_SOCKET, SO_SNDTIMEO) != 0 {
 		return simRefuse("a blocking socket with a timeout")
 	}
-	if s.changed == nil {
-		s.changed = make(chan struct{})
-	}
-	<-s.changed
+	<-s.nextChange()
 	if len(s.descriptors) == 0 {
 		return EBADF
 	}
@@ -239,6 +249,11 @@ func (s *simSocket) await(flags int) Errno {
 
 // run handles a system call whose first argument is d.
 func (d *simSocketDescriptor) run(t *simTrap) (int, Errno) {
+	if d.isNotifier() {
+		if n, errno, handled := d.runOnNotifier(t); handled {
+			return n, errno
+		}
+	}
 	switch t.number {
 	case SYS_READ:
 		return d.readBytes(t.bytes(1))
@@ -272,8 +287,16 @@ func (d *simSocketDescriptor) run(t *simTrap) (int, Errno) {
 		return 0, EINVAL
 	case SYS_GETDENTS64, SYS_FCHDIR:
 		return 0, ENOTDIR
+	case SYS_EPOLL_CTL:
+		return 0, d.controlEpoll(t.args[1], int32(t.args[2]), (*EpollEvent)(t.pointer(3)))
+	case SYS_EPOLL_WAIT, SYS_EPOLL_PWAIT:
+		return d.awaitEpoll(t)
+	case SYS_INOTIFY_ADD_WATCH:
+		return d.watchPath(t)
+	case SYS_INOTIFY_RM_WATCH:
+		return 0, d.unwatchPath(int(t.args[1]))
 	}
-	if d.family == abi.PipeFamily && simIsSocketCall(t.number) {
+	if (d.family == abi.PipeFamily || d.isNotifier()) && simIsSocketCall(t.number) {
 		return 0, ENOTSOCK
 	}
 	return d.runSocketCall(t)
@@ -289,12 +312,12 @@ func simIsSocketCall(number uintptr) bool {
 	return false
 }
 
-// simNotASocket fails a socket call on any other descriptor.
-func simNotASocket(t *simTrap) (int, Errno) {
+// rejectDescriptor fails a call whose first argument is a descriptor of the wrong kind, or is not open.
+func (t *simTrap) rejectDescriptor(ifOpen Errno) (int, Errno) {
 	if _, _, errno := RawSyscall(SYS_FCNTL, t.args[0], F_GETFD, 0); errno != 0 {
 		return 0, errno
 	}
-	return 0, ENOTSOCK
+	return 0, ifOpen
 }
 
 func (s *simSocket) runSocketCall(t *simTrap) (int, Errno) {
@@ -346,7 +369,10 @@ func (d *simSocketDescriptor) close() {
 	d.descriptors = slices.DeleteFunc(d.descriptors, func(fd int32) bool { return fd == d.fd })
 	if len(d.descriptors) == 0 {
 		delete(simSocketsByID, d.id)
-		d.post(abi.Close, [3]int64{})
+		d.removeWatches()
+		if !d.isNotifier() {
+			d.post(abi.Close, [3]int64{})
+		}
 		d.wake('r' + 'w')
 	}
 }

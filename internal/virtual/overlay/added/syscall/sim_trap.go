@@ -165,14 +165,30 @@ func (t *simTrap) runInNode() (int, Errno) {
 		return 0, ENOTTY
 	case SYS_MLOCK, SYS_MUNLOCK, SYS_MLOCKALL, SYS_MUNLOCKALL, SYS_FADVISE64, SYS_READAHEAD, SYS_SYNC_FILE_RANGE:
 		return 0, 0 // hints, as far as a program can tell
-	case SYS_LSEEK, SYS_GETDENTS64, SYS_FACCESSAT, sysFaccessat2, SYS_CHDIR, SYS_FCHDIR,
+	case SYS_GETDENTS64:
+		return t.list()
+	case SYS_LSEEK:
+		return t.seek()
+	case SYS_FACCESSAT, sysFaccessat2, SYS_CHDIR, SYS_FCHDIR,
 		SYS_FCHMOD, SYS_FCHMODAT, sysFchmodat2, SYS_FCHOWN, SYS_FCHOWNAT, SYS_MADVISE:
 		return t.real()
 	case SYS_PIPE2:
 		return simNewPipe(t)
+	case SYS_POLL:
+		return t.poll(t.milliseconds(2)), 0
+	case SYS_PPOLL:
+		return t.ppoll()
+	case SYS_EPOLL_CREATE1:
+		return simNewNotifier(simEpollFamily, t.args[0])
+	case SYS_INOTIFY_INIT1:
+		return simNewNotifier(simInotifyFamily, t.args[0])
+	case SYS_EVENTFD2:
+		return simNewEventFD(uint32(t.args[0]), t.args[1])
+	case SYS_EPOLL_CTL, SYS_EPOLL_WAIT, SYS_EPOLL_PWAIT, SYS_INOTIFY_ADD_WATCH, SYS_INOTIFY_RM_WATCH:
+		return t.rejectDescriptor(EINVAL)
 	}
 	if simIsSocketCall(t.number) {
-		return simNotASocket(t)
+		return t.rejectDescriptor(ENOTSOCK)
 	}
 	return t.runOnFiles()
 }
