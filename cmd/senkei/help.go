@@ -87,7 +87,11 @@ func printHelp(cmd *cobra.Command, _ []string) {
 	w.table("Commands", commandRows(cmd, ""))
 	w.section("Usage", usageLines(cmd))
 	if cmdline.TakesSystem(name) {
-		w.prose("SYSTEM is " + systems.Choices() + ". Without it, Senkei takes its own reference store.")
+		choices := systems.Choices()
+		if name == "sim" {
+			choices = goSystems
+		}
+		w.prose("SYSTEM is " + choices + ". Without it, Senkei takes its own reference store.")
 	}
 	w.prose(cmd.Long)
 	w.section("Other flags", other.FlagUsagesWrapped(w.width))

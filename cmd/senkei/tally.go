@@ -54,7 +54,7 @@ func (v *verdictText) addExamples(all ...exampleRun) {
 		v.addExample(all[0])
 		all = all[1:]
 		if len(all) > 0 {
-			v.add(rankEssential, "--verbose explains %s of failure.", textfmt.Count(len(all), "more kind"))
+			v.addHint("--verbose explains %s of failure.", textfmt.Count(len(all), "more kind"))
 		}
 	}
 	for _, e := range all {

@@ -45,6 +45,7 @@ type paragraph struct {
 	rank   rank
 	text   string // escaped
 	isCode bool   // it holds a path or a command, which must not be wrapped
+	isHint bool   // it points to --verbose, which therefore omits it
 }
 
 // verdictText is the closing output of a command. Its first paragraph is the headline.
@@ -75,6 +76,12 @@ func (v *verdictText) addCode(r rank, label, code string) {
 	}
 }
 
+// addHint says what --verbose would add.
+func (v *verdictText) addHint(format string, args ...any) {
+	v.add(rankEssential, format, args...)
+	v.paragraphs[len(v.paragraphs)-1].isHint = true
+}
+
 func (v *verdictText) warn(format string, args ...any) {
 	v.paragraphs = append(v.paragraphs, newWarning(fmt.Sprintf(format, args...)))
 }
@@ -93,9 +100,11 @@ func (v *verdictText) print(out io.Writer, verbose bool) {
 	}
 	fmt.Fprintln(out)
 	for _, p := range paragraphs {
-		if p.isCode {
+		switch {
+		case p.isHint && verbose:
+		case p.isCode:
 			fmt.Fprintln(asCode(out), p.text)
-		} else {
+		default:
 			fmt.Fprintln(out, p.text)
 		}
 	}

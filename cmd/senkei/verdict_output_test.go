@@ -178,3 +178,10 @@ func TestEveryVerdictCommandTakesVerbose(t *testing.T) {
 		require.NotNil(t, cmd.Flag("verbose"), name)
 	}
 }
+
+func TestAVerboseVerdictDoesNotSuggestVerbose(t *testing.T) {
+	v := newVerdictText(checker.Invalid, "INVALID", "2 runs failed")
+	v.addExamples(exampleRun{title: "first"}, exampleRun{title: "second"})
+	require.Contains(t, v.String(), "second")
+	require.NotContains(t, v.String(), "--verbose")
+}

@@ -27,7 +27,7 @@ const defaultVirtualSeeds = "1-100"
 // addVirtualFlags adds the flags that only a Go store has.
 func (f *simFlags) addVirtualFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.System, "system", "", "simulate the Go programs of this store, unchanged: "+systems.Choices())
+	flags.StringVar(&f.System, "system", "", "simulate the Go programs of this store, unchanged: "+goSystems)
 	flags.StringArrayVar(&f.virtual.Set, "set", nil, runner.SetUsage)
 	flags.StringArrayVar(&f.virtual.NodeArgs, "node-arg", nil,
 		"with the SYSTEM node, a flag for every node; may be given several times")
@@ -121,3 +121,6 @@ func (f *simFlags) runVirtualSweep(cmd *cobra.Command) error {
 	stop()
 	return f.reportSweep(cmd, t, err)
 }
+
+// goSystems is [systems.Choices] without the stores that are not written in Go.
+const goSystems = systems.Reference + ", etcd, nats, or a YAML file that describes a Go store"

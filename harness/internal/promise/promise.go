@@ -143,13 +143,18 @@ func (c Checker) ApplyModel(p checker.Property, verdict checker.Verdict, weaker 
 		return verdict
 	}
 	v := checker.Verdict{Property: verdict.Property, Summary: checker.NothingProved}
+	if weaker == nil && len(c.Outages) > 0 {
+		v.Reason = fmt.Sprintf("all nodes were down at once, and the store keeps nothing in a crash, so its %s "+
+			"consistency cannot be judged; the history is not linearizable: %s", model, verdict.Reason)
+		return v
+	}
 	if weaker == nil {
 		objects := "registers, in histories that fit into memory"
 		if model == consistency.Eventual {
-			objects = "registers, sets, counters and logs,"
+			objects = "registers, sets, counters and logs"
 		}
-		v.Reason = fmt.Sprintf("the store promises %s consistency, which is judged only for %s and without an outage "+
-			"of all nodes; the history is not linearizable: %s", model, objects, verdict.Reason)
+		v.Reason = fmt.Sprintf("the store promises %s consistency, which is judged only for %s; "+
+			"the history is not linearizable: %s", model, objects, verdict.Reason)
 		return v
 	}
 	keyed, _ := p.(checker.Keyed)
