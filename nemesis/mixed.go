@@ -29,19 +29,12 @@ var crashPointScene = scene{
 	steps: func(d *Draws, startDelay Event, _ int) Schedule {
 		f := Crash{Targets: everyNode, When: crashSides[d.Rand.IntN(2)], Power: d.Rand.IntN(2) == 0}
 		f.Count = 1 + d.Rand.IntN(20)
-		if d.Nodes == 1 && d.Rand.IntN(3) == 0 {
-			f.Call = compactionCalls[d.Rand.IntN(len(compactionCalls))]
-			f.Count = 1
-		}
 		if d.Rand.IntN(3) == 0 {
 			f.Down = d.Milliseconds(50, 200)
 		}
 		return Schedule{{After: Events{startDelay, Write}, For: d.drawShortHold(), Fault: f}}
 	},
 }
-
-// compactionCalls are too rare to be among the next few disk calls, so a crash point has to wait for them.
-var compactionCalls = []cluster.DiskCall{cluster.CallRename, cluster.CallTruncate, cluster.CallRemove}
 
 // A single node has no protocol to attack, only its disk, so it gets more crash points.
 const crashPointWeight, singleNodeCrashPointWeight = 3, 12

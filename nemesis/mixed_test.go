@@ -58,19 +58,6 @@ func TestMixedProfileUsesOnlyWhatTheClusterOffers(t *testing.T) {
 	}
 }
 
-func TestMixedProfileCrashesASingleNodeInACompaction(t *testing.T) {
-	var calls []cluster.DiskCall
-	for seed := range uint64(20) {
-		for _, step := range planMixedFor(t, seed, nil, "n1") {
-			if crash, ok := step.Fault.(Crash); ok {
-				require.NoError(t, crash.Check())
-				calls = append(calls, crash.Call)
-			}
-		}
-	}
-	require.Subset(t, calls, compactionCalls)
-}
-
 func TestSubsetRenumbersStepsAndDropsTheirDependents(t *testing.T) {
 	s, err := ReadSchedule(strings.NewReader(`
 - {at: 1s, for: 1s, fault: kill, targets: one}
