@@ -40,8 +40,8 @@ var controlFaults = nemesis.Schedule{{
 // The results of a cross-check, as the run reports them.
 var (
 	realNodeFailsToo = finding{text: "A node fails on real processes too, with no other faults than kills."}
-	realNodesDiffer  = finding{isDoubt: true, text: "Real processes differ: under the kills that make a simulated node " +
-		"fail, none failed there. The cause is either a race that they seldom hit, or a flaw in the simulation."}
+	realNodesDiffer  = finding{isDoubt: true, text: "Real processes differ: a simulated node fails with no other faults " +
+		"than kills, but no real one did. The cause is a race that they seldom hit, or a flaw in the simulation."}
 )
 
 const simulationSuspect = "the simulation may be at fault, and not the store: a node fails in every simulated run " +
