@@ -101,7 +101,7 @@ func playCell(t *testing.T, senkei string, c command, f failure) {
 	cmd.Dir = writeProject(t, c, f)
 	cmd.Env = append(cmd.Environ(), "SENKEI_SOURCE="+source)
 	if f.code == diskFull {
-		cmd.Env = append(cmd.Env, "TMPDIR="+mountSmallDisk(t), "GOTMPDIR="+t.TempDir())
+		cmd.Env = append(cmd.Env, "TMPDIR="+mountSmallDisk(t, c), "GOTMPDIR="+t.TempDir())
 	}
 	out, _ := cmd.CombinedOutput()
 	code := cmd.ProcessState.ExitCode()
@@ -168,10 +168,14 @@ func writeProject(t *testing.T, c command, f failure) string {
 	return dir
 }
 
-// mountSmallDisk returns a folder that has room for the executables of a simulation, and for little more.
-func mountSmallDisk(t *testing.T) string {
+// mountSmallDisk returns a folder that has room for the executables of c, and for little more.
+func mountSmallDisk(t *testing.T, c command) string {
+	size := "size=48m"
+	if c.simulated {
+		size = "size=128m"
+	}
 	dir := t.TempDir()
-	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, "size=128m"); err != nil {
+	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, size); err != nil {
 		t.Skipf("no small disk can be mounted here: %v", err)
 	}
 	t.Cleanup(func() { require.NoError(t, unix.Unmount(dir, unix.MNT_DETACH)) })

@@ -126,12 +126,24 @@ func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func (s *store) append(entry []byte) {
 	if *failure == "full-host-disk" {
-		check(os.WriteFile(filepath.Join(*data, fmt.Sprint("segment", s.requests)), make([]byte, 16<<20), 0o644))
+		fillDisk()
 	}
 	_, err := s.file.Write(entry)
 	check(err)
 	check(s.file.Sync())
 	s.entries = append(s.entries, entry...)
+}
+
+// fillDisk appends more than the test's disk holds. A busy machine may get to only one write, or need several lives for it.
+func fillDisk() {
+	file, err := os.OpenFile(filepath.Join(*data, "ballast"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	check(err)
+	defer file.Close()
+	mebibyte := make([]byte, 1<<20)
+	for range 256 {
+		_, err := file.Write(mebibyte)
+		check(err)
+	}
 }
 
 func (s *store) startBackup() {
