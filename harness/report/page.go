@@ -30,11 +30,13 @@ var (
 	Head = asset("head.html")
 	// Style is the report's style sheet. Senkei's other pages use it too.
 	Style = asset("report.css")
-	// script is the JavaScript that is inlined into the report.
-	script = "(() => {\n\"use strict\";\n" + asset(
-		"data.js", "view.js", "paint.js", "timeline.js", "charts.js", "details.js", "motion.js", "input.js", "share.js",
-		"trace.js", "scale.js", "lamport.js", "arrows.js", "walk.js", "main.js",
-	) + "})();\n"
+	// script returns the JavaScript that is inlined into the report.
+	script = sync.OnceValue(func() string {
+		return "(() => {\n\"use strict\";\n" + asset(
+			"data.js", "view.js", "paint.js", "timeline.js", "charts.js", "details.js", "motion.js", "input.js", "share.js",
+			"trace.js", "scale.js", "lamport.js", "arrows.js", "walk.js", "main.js",
+		) + "})();\n"
+	})
 )
 
 // asset reads and joins embedded files.
@@ -291,13 +293,13 @@ func (p *page) Data() template.JS {
 }
 
 // Policy is the page's content security policy.
-func (p *page) Policy() string { return Policy(Digest(Style), Digest(script)) }
+func (p *page) Policy() string { return Policy(Digest(Style), Digest(script())) }
 
 // Style is the page's style sheet.
 func (p *page) Style() template.CSS { return template.CSS(Style) }
 
 // Script returns the page's JavaScript.
-func (p *page) Script() template.JS { return template.JS(script) }
+func (p *page) Script() template.JS { return template.JS(script()) }
 
 // addFaults adds the faults to the drawing and to the table.
 func (p *page) addFaults(spans []history.Span) {

@@ -165,7 +165,7 @@ func TestPagesAreSelfContained(t *testing.T) {
 		})
 	}
 	require.NotRegexp(t, `https?:|//cdn|@import|url\((?:[^#])`, Style)
-	require.NotRegexp(t, `https?:|\bfetch\(|XMLHttpRequest|WebSocket|\bimport\b|innerHTML|outerHTML|insertAdjacent|document\.write|\beval\(|new Function`, script)
+	require.NotRegexp(t, `https?:|\bfetch\(|XMLHttpRequest|WebSocket|\bimport\b|innerHTML|outerHTML|insertAdjacent|document\.write|\beval\(|new Function`, script())
 }
 
 func TestHostileTextsStayTexts(t *testing.T) {
@@ -175,7 +175,7 @@ func TestHostileTextsStayTexts(t *testing.T) {
 		case "script":
 			scripts++
 			if len(n.Attr) == 0 {
-				require.Equal(t, script, content(n))
+				require.Equal(t, script(), content(n))
 				return
 			}
 			var data pageData

@@ -1,6 +1,7 @@
 package rundir
 
 import (
+	"bufio"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,6 +24,30 @@ func (d Dir) CreateHistory(compress bool) (*history.Recorder, error) {
 	}
 	return history.Create(d.History())
 }
+
+// CreateBufferedHistory creates an uncompressed history, of which a killed process loses the end.
+func (d Dir) CreateBufferedHistory() (*history.Recorder, error) {
+	file, err := os.OpenFile(d.History(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	if err != nil {
+		return nil, fmt.Errorf("begin history: %w", err)
+	}
+	return history.NewRecorder(bufferedFile{file, bufio.NewWriterSize(file, 16<<10)}), nil
+}
+
+// bufferedFile is a [history.File] that writes several whole lines at once.
+type bufferedFile struct {
+	*os.File
+	lines *bufio.Writer
+}
+
+func (f bufferedFile) Write(line []byte) (int, error) {
+	if len(line) > f.lines.Available() {
+		_ = f.lines.Flush() // Write repeats the error
+	}
+	return f.lines.Write(line)
+}
+
+func (f bufferedFile) Sync() error { return errors.Join(f.lines.Flush(), f.File.Sync()) }
 
 // WriteSchedule saves the record of the faults that the run injected, with their actual times and targets.
 func (d Dir) WriteSchedule(s nemesis.Schedule) error {

@@ -22,6 +22,7 @@ type grpcSchemas struct {
 	schema    *grpc.Schema // nil if the description has no .proto files
 	paths     []string     // the files that schema was read from
 	reflected sync.Map     // maps the name of a service to its *grpc.Schema
+	methods   sync.Map     // maps the name of a method to its *grpc.Method
 }
 
 // loadProto reads the description's .proto files.
@@ -117,9 +118,21 @@ func (c *grpcConn) send(ctx context.Context, r request) (response, error) {
 	return a, nil
 }
 
-// method returns the definition of the named gRPC method. If the description lists no .proto files, it
-// fetches the service's schema from the server through gRPC reflection, and caches the schema.
+// method is findMethod with a cache.
 func (c *grpcConn) method(ctx context.Context, name string, headers [][2]string) (*grpc.Method, error) {
+	if cached, ok := c.schemas.methods.Load(name); ok {
+		return cached.(*grpc.Method), nil
+	}
+	method, err := c.findMethod(ctx, name, headers)
+	if err == nil {
+		c.schemas.methods.Store(name, method)
+	}
+	return method, err
+}
+
+// findMethod returns the definition of the named gRPC method. If the description lists no .proto files, it
+// fetches the service's schema from the server through gRPC reflection, and caches the schema.
+func (c *grpcConn) findMethod(ctx context.Context, name string, headers [][2]string) (*grpc.Method, error) {
 	if method := knownMethod(name); method != nil {
 		return method, nil
 	}

@@ -19,7 +19,7 @@ func parseBody(body []byte) (doc any, ambiguity error) {
 	if !json.Valid(body) {
 		return rawText(body), nil
 	}
-	doc, ambiguity = jsonValue(jsontext.NewDecoder(bytes.NewReader(body)))
+	doc, ambiguity = jsonValue(jsontext.NewDecoder(bytes.NewBuffer(body))) // it reads a Buffer in place
 	if ambiguity != nil {
 		return rawText(body), ambiguity
 	}

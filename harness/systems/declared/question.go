@@ -27,26 +27,30 @@ func (o *Operation) questions() []*Question {
 // protocol returns the name of the question's protocol. It returns "" if the question sets no protocol field, or more
 // than one.
 func (q *Question) protocol() string {
-	var named []string
-	for protocol, is := range map[string]bool{
-		"tcp":      q.TCP.text != "",
-		"http":     q.HTTP.text != "",
-		"grpc":     q.GRPC.text != "",
-		"redis":    len(q.Redis) > 0,
-		"nats":     q.NATS.text != "",
-		"postgres": q.Postgres.text != "",
-		"mysql":    q.MySQL.text != "",
-		"command":  len(q.Command) > 0,
-		"program":  q.Program.text != "",
+	named := ""
+	for _, p := range [...]struct {
+		name  string
+		isSet bool
+	}{
+		{"tcp", q.TCP.text != ""},
+		{"http", q.HTTP.text != ""},
+		{"grpc", q.GRPC.text != ""},
+		{"redis", len(q.Redis) > 0},
+		{"nats", q.NATS.text != ""},
+		{"postgres", q.Postgres.text != ""},
+		{"mysql", q.MySQL.text != ""},
+		{"command", len(q.Command) > 0},
+		{"program", q.Program.text != ""},
 	} {
-		if is {
-			named = append(named, protocol)
+		if !p.isSet {
+			continue
 		}
+		if named != "" {
+			return ""
+		}
+		named = p.name
 	}
-	if len(named) != 1 {
-		return ""
-	}
-	return named[0]
+	return named
 }
 
 // position returns the question's approximate source position, or the zero position if it is unknown.
