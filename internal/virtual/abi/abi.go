@@ -93,6 +93,7 @@ type Port struct {
 	HealthyDisk  bool   // it has no fault and no crash point
 	NamesVersion uint64 // positive; it changes when a file on the disk may have lost its name
 	StaleTimes   bool   // another process of the host has sent Modified
+	HasSymlinks  bool   // a process of the host has made a symbolic link; either side sets it
 
 	PID         int
 	MemoryMax   int64                   // the watchdog also fires beyond so many bytes of anonymous memory

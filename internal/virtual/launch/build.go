@@ -103,6 +103,9 @@ func (b *Build) build(ctx context.Context, root string, sys systems.System, bug 
 		if err := buildCached(ctx, t); err != nil {
 			return err
 		}
+		if err := rewriteInHugePages(t.Output); err != nil {
+			return err
+		}
 		if err := copyFile(hash, t.Output); err != nil {
 			return err
 		}

@@ -192,7 +192,7 @@ func (b *Build) drive(ctx context.Context, j job.Job, dir harness.Dir, progress 
 	command.Stdin, command.Stdout, command.Stderr = bytes.NewReader(input), stdout, &stderr
 	// The driver needs the environment for the description's secrets. But the user's settings for Go's runtime
 	// could change the course of the run.
-	command.Env = append(os.Environ(), "GOGC=300", "GOMEMLIMIT=off", "GODEBUG=", "GOMAXPROCS=1")
+	command.Env = append(os.Environ(), "GOGC=150", "GOMEMLIMIT=off", "GODEBUG=", "GOMAXPROCS=1")
 	go func() { stdout.CloseWithError(runDriver(ctx, command, scratch)) }()
 	var outcome *job.Outcome
 	decoder := json.NewDecoder(messages)

@@ -74,7 +74,15 @@ var changes = []change{
 		{"runtime/mgcpacer.go", "\tc.gcPercentHeapGoal.Store(gcPercentHeapGoal)\n",
 			"\tgcPercentHeapGoal = min(gcPercentHeapGoal, c.heapMarked+simGarbageMax)\n@"},
 	}},
-	{"pages", "Page faults take a tenth of a short run, unless the heap has huge pages.", []edit{
+	{"stacks", "A server starts a goroutine for each request, and would grow a new stack for each.", []edit{
+		{proc, "\tif stksize != uintptr(startingStackSize) {\n", "\tif stksize > simReusedStackMax {\n"},
+		{proc, "\tif gp.stack.lo != 0 && gp.stack.hi-gp.stack.lo != uintptr(startingStackSize) {\n", "\tif false {\n"},
+	}},
+	{"pages", "Page faults take much of a short run, unless the heap is compact and keeps its huge pages.", []edit{
+		{"runtime/mspanset.go", "spanSetBlockEntries = 512", "spanSetBlockEntries = 32"},
+		{"runtime/mspanset.go", "spanSetInitSpineCap = 256", "spanSetInitSpineCap = 8"},
+		{"runtime/mheap.go", "\t\tif randNumPages != 0 {\n", "\t\tif false {\n"},
+		{"runtime/mgcscavenge.go", "shouldStop func() bool, force bool) uintptr {\n", "@\tif !force {\n\t\treturn 0\n\t}\n"},
 		{"runtime/mem_linux.go", "\t// Disable huge pages if the GODEBUG for it is set.\n",
 			"\tif vmaName == \"heap\" {\n\t\tsysHugePageOS(v, n)\n\t}\n@"},
 	}},

@@ -50,6 +50,7 @@ func (h *Host) UseFaultyDisk() (*faultfs.Disk, error) {
 
 // publishDisk puts the disk's state into the port. Faults begin and end only while the driver has the turn.
 func (p *Process) publishDisk() {
+	p.port.HasSymlinks = p.host.hasSymlinks
 	if d := p.host.disk; d != nil {
 		p.port.HealthyDisk = d.Healthy()
 		p.port.NamesVersion = d.namesVersion

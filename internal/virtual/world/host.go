@@ -32,7 +32,8 @@ type Host struct {
 	disk  *disk         // nil unless it is faulty
 	now   time.Duration // the latest time that one of its processes has reached
 
-	modified map[int64]int64 // by inode: the wall clock's reading when the file was last written
+	modified    map[int64]int64 // by inode: the wall clock's reading when the file was last written
+	hasSymlinks bool            // see abi.Port
 
 	networkStack
 

@@ -100,6 +100,7 @@ func (h *Host) Start(c Command) (*Process, error) {
 		return nil, fmt.Errorf("start %s on %s: %w", filepath.Base(c.Path), h.name, err)
 	}
 	h.world.processes = append(h.world.processes, p)
+	preferNode(p.pid)
 	p.await()
 	return p, nil
 }
@@ -169,7 +170,7 @@ func (h *Host) spawn(c Command) (*Process, error) {
 // environment completes a process's environment. Of two values for one variable, a Go program sees the first.
 func (h *Host) environment(c Command) []string {
 	seed := fmt.Sprintf("%s=%020d", abi.SeedVariable, h.rng.Uint64())
-	defaults := []string{"TZ=UTC", "GOGC=300", "PWD=" + filepath.Join(NodeDir, c.Dir), "HOME=" + homeDir, "TMPDIR=/tmp"}
+	defaults := []string{"TZ=UTC", "GOGC=200", "PWD=" + filepath.Join(NodeDir, c.Dir), "HOME=" + homeDir, "TMPDIR=/tmp"}
 	return slices.Concat([]string{seed}, c.Env, defaults)
 }
 

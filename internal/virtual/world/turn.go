@@ -119,6 +119,7 @@ func transfer(trap uintptr, fd int) bool {
 // collect handles what the process has sent. It reports whether the process made a call, whose reply is now ready.
 func (p *Process) collect() (called bool) {
 	port, h := p.port, p.host
+	h.hasSymlinks = h.hasSymlinks || port.HasSymlinks
 	var r reply
 	for offset := 0; offset < port.Out.Len; {
 		m, data, next := port.Out.Get(offset)

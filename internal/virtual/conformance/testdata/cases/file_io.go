@@ -70,6 +70,17 @@ func init() {
 		show("files", quotedFile("file"), quotedFile("second"))
 		must(unix.Writev(must(unix.Dup(1)), [][]byte{[]byte("standard "), []byte("output\n")}))
 	}
+	cases["a file reports the flags that outlast its opening"] = func() {
+		for _, flags := range []int{
+			unix.O_RDWR | unix.O_CREAT | unix.O_EXCL | unix.O_CLOEXEC, unix.O_WRONLY | unix.O_TRUNC | unix.O_APPEND,
+			unix.O_NOFOLLOW | unix.O_NOCTTY | unix.O_SYNC, unix.O_PATH,
+		} {
+			fd := uintptr(must(unix.Open("file", flags, 0o644)))
+			opened := must(unix.FcntlInt(fd, unix.F_GETFL, 0))
+			_, err := unix.FcntlInt(fd, unix.F_SETFL, unix.O_NONBLOCK|unix.O_NOATIME)
+			show("flags", opened, err, must(unix.FcntlInt(fd, unix.F_GETFL, 0)))
+		}
+	}
 	cases["sizes of a file"] = func() {
 		fd := openWith("file", "0123456789", unix.O_RDWR)
 		show("ftruncate", unix.Ftruncate(fd, 8), unix.Ftruncate(fd, -1), quotedFile("file"))

@@ -36,6 +36,9 @@ var simClock struct {
 // simGarbageMax is the most that the heap may grow between two collections.
 const simGarbageMax = 512 << 20
 
+// simReusedStackMax is the size of the largest stack that a new goroutine takes over from one that has ended.
+const simReusedStackMax = 64 << 10
+
 var simReady, simFrozen [1 << 22]guintptr
 
 var (
@@ -51,6 +54,7 @@ var SimFault func(address uintptr) bool
 //lint:ignore U1000 only assembly calls runtime.main, its caller
 func simStart() {
 	debug.gcstoptheworld, debug.asyncpreemptoff = 2, 1
+	debug.gcshrinkstackoff = 1
 	MemProfileRate = 0
 	sigtable[_SIGVTALRM].flags |= _SigThrow
 	gcBgMarkStartWorkers() // waiting for them later would let another goroutine run

@@ -156,6 +156,7 @@ func (t *simTrap) runOnFiles() (int, Errno) {
 	case SYS_MKDIRAT, SYS_MKNODAT:
 		return t.makeNode()
 	case SYS_SYMLINKAT:
+		simPort.HasSymlinks = true
 		return t.change(abi.DiskCreate, t.path(1, 2), 0, 0)
 	case SYS_LINKAT:
 		return t.change(abi.DiskCreate, t.path(2, 3), 0, 0)
@@ -195,10 +196,11 @@ func (t *simTrap) duplicate() (int, Errno) {
 	return fd, errno
 }
 
-// controlFile is fcntl.
+// controlFile is fcntl. Package os gets and sets the flags twice for each file, so that rarely reaches the kernel.
 func (t *simTrap) controlFile() (int, Errno) {
 	const setDescriptionLockAndWait = 38 // F_OFD_SETLKW
-	flags := simFiles[t.args[0]].flags
+	file := simFiles[t.args[0]]
+	known := file.flags != nil && !file.has(simPathOnly)
 	switch t.args[1] {
 	case F_DUPFD, F_DUPFD_CLOEXEC:
 		return t.duplicate()
@@ -206,15 +208,20 @@ func (t *simTrap) controlFile() (int, Errno) {
 		t.args[1]-- // the command that does not wait
 		return t.lock(true)
 	case F_SETFL:
-		const settable = O_APPEND | O_DIRECT | O_NONBLOCK
-		if flags != nil {
-			*flags = *flags&^settable | t.args[2]&settable
+		const settable = O_APPEND | O_DIRECT | O_NOATIME | O_NONBLOCK
+		if known {
+			changed := (*file.flags ^ t.args[2]) & settable
+			*file.flags ^= changed
+			if changed&^simOwnFlags == 0 {
+				return 0, 0
+			}
 		}
 		t.args[2] = t.args[2]&^simOwnFlags | O_NONBLOCK // see open
 	case F_GETFL:
-		if flags != nil {
-			ofKernel, errno := t.real()
-			return ofKernel&^simOwnFlags | int(*flags&simOwnFlags), errno
+		const onlyAtOpen = O_CLOEXEC | O_CREAT | O_EXCL | O_NOCTTY | O_TRUNC
+		const largeFile = 0x8000 // the kernel's O_LARGEFILE
+		if known {
+			return int(*file.flags&^onlyAtOpen | largeFile), 0
 		}
 	}
 	return t.real()

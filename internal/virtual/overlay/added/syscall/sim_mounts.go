@@ -152,6 +152,9 @@ func (l simLocation) isOpenFile() bool {
 	return found && (name == "/cwd" || name == "/exe" || stringslite.HasPrefix(name, "/fd/"))
 }
 
+// mayBeLink reports whether l might be a symbolic link. Few stores make any, and asking costs a call for each element.
+func (l simLocation) mayBeLink() bool { return !l.mount.private || simPort.HasSymlinks }
+
 // readLink returns the virtual target of the symbolic link at l. The error is EINVAL if l is another kind of file.
 func (l simLocation) readLink() (string, Errno) {
 	switch {
@@ -186,7 +189,7 @@ func simWalk(at simLocation, path string, follow bool) (simLocation, Errno) {
 			return next, errno
 		}
 		isName := name != "" && name != "." && name != ".."
-		if isName && (follow || !isLast) {
+		if isName && (follow || !isLast) && next.mayBeLink() {
 			if next.isOpenFile() && !isDir {
 				return simLocateOpen(next.real)
 			}

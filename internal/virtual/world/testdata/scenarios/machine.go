@@ -71,6 +71,16 @@ func init() {
 			equal(after.ModTime(), before.ModTime())
 		}
 	}
+	scenarios["an earlier process's link leads into the node's own tree"] = func() {
+		n1 := host("n1")
+		output(n1, "make link")
+		equal(output(n1, "follow link"), "private")
+	}
+	roles["make link"] = func([]string) {
+		check(os.WriteFile("/tmp/linked", []byte("private"), 0o644))
+		check(os.Symlink("/tmp", "link"))
+	}
+	roles["follow link"] = func([]string) { fmt.Println(string(must(os.ReadFile("link/linked")))) }
 	roles["escape"] = func(args []string) { expect(escapes[args[0]](args[1]) != nil) }
 
 	scenarios["a new file among the user's is refused"] = func() {
@@ -157,12 +167,12 @@ func init() {
 	}
 
 	scenarios["the addresses of mappings repeat"] = func() {
-		address := output(host("n1"), "map")
+		address := output(host("n1"), "map-anonymous")
 		if _, _, errno := syscall.RawSyscall(syscall.SYS_PERSONALITY, 0x40000, 0, 0); errno == 0 { // Docker forbids it
 			fmt.Println(address)
 		}
 	}
-	roles["map"] = func([]string) {
+	roles["map-anonymous"] = func([]string) {
 		fmt.Printf("%p\n", must(unix.Mmap(-1, 0, 4096, unix.PROT_READ, unix.MAP_PRIVATE|unix.MAP_ANON)))
 	}
 

@@ -46,6 +46,21 @@ func init() {
 		fmt.Println(runtime.GOMAXPROCS(0), runtime.NumCPU(), threads)
 	}
 
+	scenarios["stacks"] = func() {
+		growsStack := func() bool {
+			grew := make(chan bool, 1)
+			go func() {
+				var local byte
+				before := uintptr(unsafe.Pointer(&local))
+				useLargeFrame(0)
+				grew <- uintptr(unsafe.Pointer(&local)) != before
+			}()
+			return <-grew
+		}
+		growsStack()
+		equal(growsStack(), false)
+	}
+
 	scenarios["pages"] = func() {
 		// The driver has the same runtime as a node, and may look at /proc.
 		_, err := os.Stat("/sys/kernel/mm/transparent_hugepage")
@@ -280,4 +295,11 @@ func expectRefusal(role, what string, args ...string) {
 	expect(strings.HasPrefix(unsupported.What, what), unsupported.What)
 	expect(strings.Contains(unsupported.Place, "testdata/scenarios/"), unsupported.Place, unsupported.Stack)
 	equal(joined(h.Log()), "")
+}
+
+//go:noinline
+func useLargeFrame(i int) byte {
+	var frame [20 << 10]byte
+	frame[i] = 1
+	return frame[i/2]
 }
