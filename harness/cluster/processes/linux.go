@@ -94,6 +94,7 @@ func (p Process) Threads() (stopped, all int, err error) {
 	if err != nil {
 		return 0, 0, ignoreExited(err)
 	}
+	held := 0 // by a tracer, such as a slow disk
 	for _, thread := range threads {
 		stat, err := thread.Stat()
 		if err != nil {
@@ -106,9 +107,15 @@ func (p Process) Threads() (stopped, all int, err error) {
 			continue
 		}
 		all++
-		if stat.State == "T" {
+		switch stat.State {
+		case "T":
 			stopped++
+		case "t":
+			held++
 		}
+	}
+	if stopped > 0 { // a held thread joins the stop as soon as it is released
+		stopped += held
 	}
 	return stopped, all, nil
 }
