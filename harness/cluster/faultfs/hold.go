@@ -27,7 +27,7 @@ import (
 // The thread must be waiting for the answer to a FUSE request. holdThread returns at once, and reports whether the
 // thread is held. It is not if ptrace is forbidden, or if the thread has a tracer already or belongs to this process.
 func holdThread(thread int, blocked func() bool, finish func()) bool {
-	if !isInSyncCall(thread) || isOwnChild(thread) {
+	if !isInSyncCall(thread, blocked) || isOwnChild(thread) {
 		return false
 	}
 	held := make(chan bool)
@@ -72,8 +72,10 @@ func reap(thread int) bool {
 
 // isInSyncCall reports whether a thread is in fsync, fdatasync or msync. Only then does holding it keep the result from
 // the program. With AIO and io_uring, the kernel publishes the result by itself.
-func isInSyncCall(thread int) bool {
-	for range 100 {
+//
+// Linux tells only once the thread sleeps, which takes long on a busy machine. The wait ends when blocked is false.
+func isInSyncCall(thread int, blocked func() bool) bool {
+	for blocked() {
 		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/syscall", thread))
 		if string(text) != "running\n" {
 			return describesSyncCall(string(text))
