@@ -12,6 +12,7 @@ const (
 	MoreReads   Remedy = "more-reads"   // no operation observed the store
 	MoreService Remedy = "more-service" // too few operations succeeded
 	MoreRules   Remedy = "more-rules"   // too many replies were not understood
+	DataOnDisk  Remedy = "data-on-disk" // the disk faults hit none of the data
 )
 
 // Advice returns r as a sentence for users of the senkei command, or "" if r is not a known remedy.
@@ -23,5 +24,6 @@ func (r Remedy) Advice() string {
 		MoreReads:   "Let the clients read as well, and record what they find.",
 		MoreService: "Look up the errors in the report. If the store needs long to recover, run longer, with fewer faults.",
 		MoreRules:   "Look up the errors in the report. Unless the store garbles its answers, teach the client these answers.",
+		DataOnDisk:  "Make the store keep its data in {{.Data}}, or name its data folder with --compose-data.",
 	}[r]
 }

@@ -124,7 +124,10 @@ func harnessHealth(r Recorded) (checker.Property, error) {
 		case t.Interrupted && len(t.Problems) == 1:
 			return checker.Verdict{Kind: checker.Interrupted, Summary: checker.NothingProved, Reason: t.Problems[0]}
 		case len(t.Problems) > 0 && len(t.Problems) == len(t.DisksUnused):
-			return checker.Verdict{Kind: checker.ThinEvidence, Summary: checker.NothingProved, Reason: t.summarizeProblems()}
+			return checker.Verdict{
+				Kind: checker.ThinEvidence, Summary: checker.NothingProved, Reason: t.summarizeProblems(),
+				Remedy: checker.DataOnDisk,
+			}
 		case len(t.Problems) > 0:
 			return checker.Verdict{
 				Kind: runHadProblems, Summary: checker.NothingProved, Reason: t.summarizeProblems(),

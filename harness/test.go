@@ -169,7 +169,7 @@ type Test struct {
 	Played []string `json:"played,omitempty"`
 	// DiskCalls counts the nodes' disk calls after the first success, if the nodes had Senkei's disks.
 	DiskCalls []cluster.DiskCallCount `json:"disk_calls,omitempty"`
-	// DisksUnused lists the kinds of fault that hit only files that no node wrote to. Each has an entry in Problems.
+	// DisksUnused lists the kinds of fault that hit none of the store's data. Each has an entry in Problems.
 	DisksUnused []string `json:"disks_unused,omitempty"`
 	// Outages lists the periods in which all nodes of some role were down. They are recorded only for
 	// in-memory stores (Crash == KeepsNothing).

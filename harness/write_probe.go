@@ -36,6 +36,7 @@ func isWrite(in history.Input) bool {
 type successes struct {
 	writeStart, writeEnd time.Duration                    // of the acknowledged write that began last
 	failedWrites         int                              // since that write
+	storedValues         int64                            // counts all acknowledged writes that carried a value
 	byNode               map[history.NodeID]time.Duration // when each node's latest success began
 	unanswered           map[history.NodeID]history.Op    // each node's latest operation of unknown outcome
 }
@@ -45,6 +46,9 @@ func (s *successes) add(op history.Op) {
 		s.byNode[op.Node] = max(s.byNode[op.Node], op.Start)
 	} else if op.Outcome != history.Failed {
 		s.unanswered[op.Node] = op
+	}
+	if op.Changed() && isWrite(op.In) && op.In.F.Asks() {
+		s.storedValues++
 	}
 	switch {
 	case op.Start < s.writeStart || !isWrite(op.In):

@@ -118,6 +118,11 @@ type DiskTest struct {
 	// Unused is true if the node itself has never written to a file that the test's pattern matches, so that a fault
 	// of these files cannot affect it. It is false if the runtime cannot tell.
 	Unused bool
+	// OnlyPlainWrites is true if the node has never synced a change to a file, nor written through a mapping. It is false
+	// if the runtime cannot tell. If it is true, Written is the number of bytes that the node has written. Both fields
+	// cover the whole disk, whatever the pattern.
+	OnlyPlainWrites bool
+	Written         int64
 }
 
 // DiskDamage describes the damage found in the contents of a node's disk.

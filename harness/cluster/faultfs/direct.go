@@ -78,7 +78,7 @@ func (d *Disk) Admit(c *Call, now time.Duration) (wait time.Duration, errno sysc
 	}
 	if !c.counted {
 		if c.Kind == cluster.CallWrite {
-			d.recordWrite(c.Path, named.names[0])
+			d.recordWrite(c.Path, named.names[0], c.Bytes, c.Mapped)
 		}
 		if c.Mapped {
 			return 0, 0

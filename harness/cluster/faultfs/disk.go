@@ -53,6 +53,7 @@ type Disk struct {
 	device    uint64       // device number; changes with every mount
 	markInode uint64       // inode of the file that Mark wrote
 	syncs     *syncWatcher
+	usage     usage
 	writes    int
 	written   map[string]int // for the name of each file that the program has written to, writes at the latest write
 
@@ -128,6 +129,7 @@ func (d *Disk) Settle() error {
 	defer d.mu.Unlock()
 	d.dropUndoLogs()
 	clear(d.written)
+	d.usage = usage{}
 	return d.clearKept()
 }
 

@@ -47,11 +47,12 @@ func (d *Disk) open(path, name string, n *node, flags uint32) (fs.FileHandle, sy
 func (f *file) PassthroughFd() (int, bool) { return 0, false }
 
 func (f *file) Write(ctx context.Context, data []byte, at int64) (uint32, syscall.Errno) {
-	f.disk.recordWrite(f.raw.Name(), f.name)
+	thread := threadOf(ctx)
+	mapped := thread == 0 // the kernel is writing back a page
+	f.disk.recordWrite(f.raw.Name(), f.name, int64(len(data)), mapped)
 	if errno := f.disk.beforeCall(ctx, cluster.CallWrite, f.node.relativePath()); errno != 0 {
 		return 0, errno
 	}
-	thread := threadOf(ctx)
 	errno := f.disk.faults.before(ctx, cluster.CallWrite, f.name)
 	if fits := shortWrite(at, int64(len(data))); errno == syscall.ENOSPC && fits > 0 {
 		data = data[:fits]

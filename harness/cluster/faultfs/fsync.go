@@ -18,6 +18,9 @@ type fsync struct {
 
 // beginSync begins a sync of the bytes s of the file or directory at path.
 func (d *Disk) beginSync(inode uint64, path string, s span, dataOnly bool) *fsync {
+	if d.contents[inode] != nil {
+		d.addUsage(path, usage{syncedOrMapped: true})
+	}
 	f := &fsync{seq: d.seq, inode: inode, span: s, dataOnly: dataOnly}
 	if len(d.names.changes) == 0 || d.names.durable[inode] {
 		return f

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -159,30 +158,4 @@ func (d *Disk) Damage() cluster.DiskDamage {
 	}
 	damage.Lost, damage.LossErr = d.checkMark()
 	return damage
-}
-
-var pidOrLock = regexp.MustCompile(`(?i)(^|[._-])(pid|lock|lck)(file)?$`)
-
-// recordWrite notes an attempt to write to a file, unless it is a probe file or holds only a process ID or a lock.
-// A store may keep those apart from its data.
-func (d *Disk) recordWrite(path, name string) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if strings.HasPrefix(path, d.backingData) && (d.written[name] > 0 || !pidOrLock.MatchString(name)) {
-		d.writes++
-		d.written[name] = d.writes
-	}
-}
-
-// Unused reports whether the program has never tried to write to a file whose name matches the pattern. An empty
-// pattern matches all files. Writes before [Disk.Settle] do not count.
-func (d *Disk) Unused(files string) bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for name := range d.written {
-		if matchesName(files, name) {
-			return false
-		}
-	}
-	return true
 }

@@ -57,6 +57,7 @@ type nameLog struct {
 // beforeCreate begins a change of names, as do beforeRemove and beforeRename. The caller then makes the call, and
 // afterwards calls afterNameChange, even if the call has failed.
 func (d *Disk) beforeCreate(path string) {
+	d.addName(path)
 	if !fileAt(path).exists() {
 		d.beginNameChange(path)
 	}
@@ -69,6 +70,7 @@ func (d *Disk) beforeRemove(path string) (gone bool, err error) {
 }
 
 func (d *Disk) beforeRename(from, to string, replaces bool) error {
+	d.addName(to)
 	c := d.beginNameChange(to)
 	c.from = entryAt(from)
 	c.exchanges = !replaces && c.replaced.exists() // or else the call fails

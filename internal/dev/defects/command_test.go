@@ -133,5 +133,6 @@ func TestCommand(t *testing.T) {
 			workloads.Register(), append(args, "--schedule", "power.yaml")...)
 		require.Equal(t, checker.Unknown.ExitCode(), code, output)
 		require.Contains(t, output, "never wrote")
+		require.Contains(t, output, "keep its data in {{.Data}}")
 	})
 }

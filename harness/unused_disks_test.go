@@ -1,0 +1,43 @@
+package harness
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/harness/cluster"
+	"senkei/history"
+	"senkei/nemesis"
+)
+
+type testedDisks struct {
+	cluster.DiskTester
+	results map[history.NodeID]cluster.DiskTest
+}
+
+func (d testedDisks) TestDisk(_ context.Context, n history.NodeID, _ string) (cluster.DiskTest, error) {
+	return d.results[n], nil
+}
+
+func TestAMarkerFileIsNotData(t *testing.T) {
+	r := &run{test: Test{Nodes: []history.NodeID{"n1", "n2"}}}
+	r.successes.byNode = map[history.NodeID]time.Duration{}
+	for range 10 {
+		r.successes.add(history.Op{In: history.Input{F: history.Write}, Outcome: history.Failed})
+		for _, f := range []history.Func{history.Write, history.Read, history.CAS, history.Dequeue, history.Generate} {
+			r.successes.add(history.Op{In: history.Input{F: f}, Outcome: history.OK})
+		}
+	}
+	steps := []nemesis.Step{{Fault: nemesis.Power{Targets: nemesis.Targets{Names: r.test.Nodes[:1]}}}}
+	explain := func(n1, n2 cluster.DiskTest) string {
+		return r.explainMissedData(testedDisks{results: map[history.NodeID]cluster.DiskTest{"n1": n1, "n2": n2}}, steps)
+	}
+	plain := func(bytes int64) cluster.DiskTest { return cluster.DiskTest{OnlyPlainWrites: true, Written: bytes} }
+
+	require.Contains(t, explain(cluster.DiskTest{Unused: true}, plain(100)), "never wrote")
+	require.Contains(t, explain(plain(2), plain(7)), "acknowledged 10 writes, but wrote only 9 bytes")
+	require.Empty(t, explain(plain(2), plain(8)))
+	require.Empty(t, explain(plain(2), cluster.DiskTest{}), "n2 has synced, or its runtime cannot tell")
+}
