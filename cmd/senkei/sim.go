@@ -114,7 +114,8 @@ unknown.`,
 // addCommonFlags adds the flags that sim, "replay" and shrink share.
 func (f *simFlags) addCommonFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.Profile, "profile", simulation.Profiles()[0].Name, "draw the faults from the profile `NAME`; senkei help sim lists them")
+	flags.StringVar(&f.Profile, "profile", simulation.Profiles()[0].Name,
+		"draw the faults from the profile `NAME`; senkei help sim lists them, and a SYSTEM gets mixed")
 	flags.StringVar(&f.Workload, "workload", "register", "what clients do: `NAME` is one that senkei workloads lists")
 	flags.StringVar(&f.Bug, "bug", "", "run the node with the known bug `NAME`; senkei bugs lists them")
 	flags.BoolVar(&f.Blind, "blind", false,

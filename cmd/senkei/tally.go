@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"senkei/checker"
 	"senkei/harness"
@@ -80,6 +81,9 @@ func (v *verdictText) addExample(e exampleRun) {
 		v.add(rankEssential, "  %s", textfmt.Sentence(r.Checks.Summary))
 		namesFault = v.addExplanation(r.Checks)
 	} else if cause := cmp.Or(e.cause, tally.Reason(r.Checks)); cause != "" {
+		for _, note := range r.Notes { // they follow as warnings
+			cause = strings.Replace(cause, " "+note, "", 1)
+		}
 		v.add(rankEssential, "  %s", cause)
 	}
 	if !namesFault && len(r.Faults) > 0 {

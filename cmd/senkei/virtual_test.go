@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -179,7 +180,7 @@ func TestAFailingNodeIsComparedWithRealProcesses(t *testing.T) {
 
 	out = s.run(1, "sim", goStore, "--seeds=1", "--time=12s", "--rate=60", "--profile=kill-all-twice", "--set=recover=3s",
 		"--set=defect=no-late-simulated-restart")
-	require.Regexp(t, `Real\s+processes\s+differ`, out)
+	require.Equal(t, 1, strings.Count(out, "Real processes differ"), out)
 	require.NotContains(t, out, "The first build")
 }
 
