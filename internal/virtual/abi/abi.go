@@ -4,7 +4,7 @@
 // process runs until all its goroutines are blocked, or until a system call needs an answer, and hands back with
 // Port.Out filled.
 //
-// The overlay compiles this package into the standard library, below package syscall, so it may import only unsafe.
+// The overlay compiles this package into the standard library, below package runtime, so it may import only unsafe.
 package abi
 
 import "unsafe"
@@ -101,8 +101,18 @@ type Port struct {
 	Inputs      [4096]byte              // the real files that TempDirs do not hide, one on each line
 	Syscalls    [len(SyscallNames)]bool // those that the process has made
 
+	Course  Course
 	In, Out Queue
 	Stacks  [8 << 20]byte
+}
+
+// Course tells a process's runtime where the run stands, and how it is probed; see package trace.
+type Course struct {
+	Step        uint64 // a node advances it each time that it picks a goroutine
+	BranchAfter uint64 // in later steps, Salt is mixed into every random number
+	Salt        uint64
+	Trace       bool // report stalled goroutines, and changes to files
+	TraceSteps  bool // report every step too
 }
 
 // The values of Port.Turn.
@@ -196,6 +206,18 @@ const (
 	DiskSyncAll
 )
 
+// Messages for a trace. Their Args are a goroutine, the hash of its stack, and the step that woke it. The data is the
+// traceback, unless that has been sent before.
+const (
+	Resumes Op = 80 + iota
+	Passes
+	Stops
+	Freezes
+	Calls // the goroutine sends the next message
+	// ChangesFile differs from the others. It is a copy of a disk call, on any disk, with that call's Op as its Ticket.
+	ChangesFile
+)
+
 // JoinAddress returns the data of a message that begins with an address, which may be empty.
 // It overwrites buffer if that has room.
 func JoinAddress(buffer, address, rest []byte) []byte {
@@ -210,9 +232,9 @@ func SplitAddress(data []byte) (address, rest []byte) {
 	return data[1:end], data[end:]
 }
 
-// IsOnFiles reports whether op concerns only the host's files, so that no other process will react to it.
-func (op Op) IsOnFiles() bool {
-	return op == Modified || op == ModifiedAt || DiskOpen <= op && op <= DiskSyncAll
+// IsLocal reports whether op concerns only the host's log, its files or a trace, so that no other process will react.
+func (op Op) IsLocal() bool {
+	return op == Log || op == Modified || op == ModifiedAt || op >= DiskOpen
 }
 
 // Message is the header of a message. Its data follows it in the queue.
@@ -222,6 +244,7 @@ type Message struct {
 	FD     int32
 	Ticket int32
 	At     int64
+	Step   uint64 // in which a process sent it
 	Args   [3]int64
 }
 

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"senkei/history"
+	"senkei/internal/base/gostack"
 	"senkei/internal/virtual/world"
 )
 
@@ -64,7 +65,7 @@ func (c *simulatedCluster) stacks() string {
 				fmt.Fprintf(&text, "=== %s is not running\n\n", name)
 				continue
 			}
-			fmt.Fprintf(&text, "=== %s\n\n%s\n\n", name, strings.TrimSpace(p.current.Stacks()))
+			fmt.Fprintf(&text, "=== %s\n\n%s\n", name, gostack.Summarize(p.current.Stacks()))
 		}
 	}
 	return text.String()

@@ -72,12 +72,16 @@ func run(
 	defer systems.CountUnsolicitedResponses()()
 	err := harness.Run(ctx, j.Test, harness.Parts{
 		Runtime: rt, System: sys, Workload: workload, Schedule: schedule, Progress: progress,
+		AdmitFault: func() bool { return rt.cluster.world.AdmitFault() },
 	}, dir)
 	c := rt.cluster
 	if c == nil {
 		return job.Outcome{}, err
 	}
 	outcome := job.Outcome{Digest: c.world.Digest(), Stacks: c.secrets.Text(rt.stacks)}
+	if j.Probe != nil {
+		outcome.Trace = c.world.Trace()
+	}
 	if unsupported := c.world.Err(); unsupported != nil {
 		outcome.Unsupported = c.secrets.Text(unsupported.Error())
 	}

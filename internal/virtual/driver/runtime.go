@@ -45,7 +45,11 @@ func (r *runtime) Offers(sys cluster.System) cluster.Offers { return job.Offers(
 func (r *runtime) Start(
 	ctx context.Context, sys cluster.System, object history.Object, ids []history.NodeID,
 ) (cluster.Cluster, error) {
-	w, err := world.New(world.Config{Seed: r.job.Test.Seed, Date: r.job.Date, Inputs: r.job.Inputs, Dir: r.scratch})
+	config := world.Config{Seed: r.job.Test.Seed, Date: r.job.Date, Inputs: r.job.Inputs, Dir: r.scratch}
+	if r.job.Probe != nil {
+		config.Probe = *r.job.Probe
+	}
+	w, err := world.New(config)
 	if err != nil {
 		return nil, err
 	}
@@ -71,6 +75,7 @@ func (r *runtime) Start(
 	}
 	c.Shell = live.New(sys, object, addrs, time.Duration(r.job.Test.OpTimeout))
 	c.began = w.Now() - c.Now()
+	w.StartRunClock(c.began)
 	// Every run has this timer, so that a run that asks for stacks takes the same course until they are due.
 	time.AfterFunc(cmp.Or(r.job.StacksAt, math.MaxInt64/4), func() {
 		r.stacks = c.stacks()

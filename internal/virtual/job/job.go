@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"senkei/harness"
+	"senkei/internal/virtual/trace"
 	"senkei/nemesis"
 )
 
@@ -23,6 +24,8 @@ type Job struct {
 	Date time.Time `json:"date,omitzero"`
 	// Inputs lists the entries of the real temporary folders that the nodes can read.
 	Inputs []string `json:"inputs,omitempty"`
+	// Probe, if set, makes the run an experiment. Such a run is never stored.
+	Probe *trace.Probe `json:"probe,omitempty"`
 	// StacksAt, if positive, ends the run at this time on its clock, and asks for the stacks of all goroutines.
 	StacksAt time.Duration `json:"stacks_at,omitempty"`
 }
@@ -93,6 +96,8 @@ type Outcome struct {
 	Err string `json:"error,omitempty"`
 	// DiskFull is set if Err is due to a full disk of this machine.
 	DiskFull bool `json:"disk_full,omitempty"`
+	// Trace answers Job.Probe.
+	Trace trace.Trace `json:"trace,omitzero"`
 	// Stacks answers Job.StacksAt. It is empty if the run ended before that time.
 	Stacks string `json:"stacks,omitempty"`
 }

@@ -21,6 +21,7 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
 	"senkei/internal/virtual/job"
+	"senkei/internal/virtual/trace"
 	"senkei/nemesis"
 )
 
@@ -60,6 +61,28 @@ func (b *Build) Run(
 	if err != nil && ctx.Err() == nil {
 		return Record{}, err
 	}
+	return b.record(ctx, t, j, outcome, dir)
+}
+
+// Probe is like Run, but makes an experiment on the run, and also returns its observations.
+func (b *Build) Probe(
+	ctx context.Context, t harness.Test, s nemesis.Schedule, dir harness.Dir, p trace.Probe,
+) (Record, trace.Trace, error) {
+	j, err := b.newJob(t, s)
+	if err != nil {
+		return Record{}, trace.Trace{}, err
+	}
+	j.Probe = &p
+	outcome, err := b.drive(ctx, j, dir, nil)
+	if err != nil {
+		return Record{}, trace.Trace{}, err
+	}
+	record, err := b.record(ctx, t, j, outcome, dir)
+	return record, outcome.Trace, err
+}
+
+// record completes the directory of a run that the driver has ended.
+func (b *Build) record(ctx context.Context, t harness.Test, j job.Job, outcome driven, dir harness.Dir) (Record, error) {
 	ended, err := completeTest(t, outcome.Outcome, dir)
 	switch {
 	case outcome.DiskFull && strings.HasPrefix(string(dir), b.dir.Path):

@@ -26,7 +26,7 @@ const (
 
 var changes = []change{
 	{"scheduler", "The seed, not the machine, picks the goroutine that runs next.", []edit{
-		{"runtime/runtime2.go", "\tvalgrindStackID uintptr\n", "@\tsimUser bool\n\tsimRand uint64\n"},
+		{"runtime/runtime2.go", "\tvalgrindStackID uintptr\n", "@\tsimUser, simThawTraced bool\n\tsimRand, simWaker uint64\n"},
 		{proc, "\tdefaultGOMAXPROCSUpdateEnable() // don't STW before runtime initialized.\n", "@\tsimStart()\n"},
 		{proc, "\tnewg.startpc = fn.fn\n", "@\tsimAdopt(newg, callergp)\n"},
 		{proc, "\t\trunqput(pp, newg, true)\n", "\t\tsimPut(pp, newg, true)\n"},
@@ -60,9 +60,21 @@ var changes = []change{
 	}},
 	{"randomness", "Hash keys, addresses, maps, select, math/rand and crypto/rand follow the seed.", []edit{
 		{"runtime/rand.go", "\tglobalRand.state.Init(*seed)\n", "\t*seed = [32]byte{1}\n@"},
-		{"runtime/rand.go", "func rand() uint64 {\n", "@\tif gp := getg(); gp.simUser {\n\t\treturn simDraw(&gp.simRand)\n\t}\n"},
-		{"runtime/select.go", "cheaprandn(uint32(norder + 1))", "randn(uint32(norder + 1))"},
+		{"runtime/rand.go", "func rand() uint64 {\n", "@\tif getg().simUser {\n\t\treturn simDrawUnlessLogging(&simStep.hashes)\n\t}\n"},
+		{"runtime/select.go", "cheaprandn(uint32(norder + 1))", "SimRand() % uint64(norder+1)"},
 		disable("runtime/vgetrandom_linux.go", "func vgetrandomInit()", ""),
+	}},
+	{"logging", "A map of fields for a log line draws its seed, which must not shift the numbers that a program sees.", []edit{
+		{"math/rand/rand.go", "runtime_rand runtime.rand\n", "runtime_rand runtime.SimRand\n"},
+		{"math/rand/v2/rand.go", "runtime_rand runtime.rand\n", "runtime_rand runtime.SimRand\n"},
+		{"internal/runtime/maps/table.go", "it.entryOffset = rand()", "it.entryOffset = simRand()"},
+		{"internal/runtime/maps/table.go", "it.dirOffset = rand()", "it.dirOffset = simRand()"},
+	}},
+	{"tracing", "A handler's reply waits in a buffer, and is sent when the handler has left the stack.", []edit{
+		{"bufio/bufio.go", "import (\n", "import \"runtime\"; @"},
+		{"bufio/bufio.go", "func (b *Writer) Write(p []byte) (nn int, err error) {", "@ runtime.SimTracePass()"},
+		{"bufio/bufio.go", "func (b *Writer) WriteString(s string) (int, error) {", "@ runtime.SimTracePass()"},
+		{"net/http/server.go", "func checkWriteHeaderCode(code int) {", "@ runtime.SimTracePass()"},
 	}},
 	{"collector", "A program must not be able to tell when the collector ran.", []edit{
 		{"runtime/mgc.go", "\tif poolcleanup != nil {\n", "\tif false {\n"},

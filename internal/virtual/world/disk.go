@@ -164,11 +164,15 @@ func (p *Process) checkDisk(err error) {
 
 // describe returns the call that a message announces. The result has no Path if the call is bound to change nothing.
 func (p *Process) describe(m abi.Message, paths []byte) faultfs.Call {
+	return p.describeOn(p.disk.files[m.FD], m, paths)
+}
+
+// describeOn is describe, given a call on the file that the process has open as m.FD.
+func (p *Process) describeOn(c faultfs.Call, m abi.Message, paths []byte) faultfs.Call {
 	first, second, _ := strings.Cut(strings.TrimSuffix(string(paths), "\x00"), "\x00")
-	c := p.disk.files[m.FD]
 	c.Offset, c.Bytes = m.Args[0], m.Args[1]
 	switch m.Op {
-	case abi.DiskBeginSync:
+	case abi.DiskBeginSync, abi.DiskSync:
 		c.Kind = cluster.CallSync
 		c.DataOnly = m.Args[2] == 1
 	case abi.DiskWrite, abi.DiskWritten, abi.DiskStored:

@@ -59,7 +59,7 @@ func (w *World) AddHost(name string) (*Host, error) {
 	number := len(w.hosts) + 1
 	h := &Host{
 		world: w, name: name, ip: netip.AddrFrom4([4]byte{10, 0, byte(number >> 8), byte(number)}),
-		dir: filepath.Join(w.config.Dir, "host-"+name, "data"), rng: rand.New(rand.NewPCG(w.seeds.Uint64(), 0)),
+		dir: filepath.Join(w.config.Dir, "host-"+name, "data"), rng: w.newRand(w.seeds.Uint64(), 0),
 		clock:    clock{percent: 100},
 		modified: map[int64]int64{},
 	}

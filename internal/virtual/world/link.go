@@ -31,7 +31,7 @@ func (w *World) link(from, to *Host) *link {
 	if w.links[key] == nil {
 		// The seed must not depend on the order in which links are first used, which a fault would change.
 		ends := uint64(slices.Index(w.hosts, from))<<32 | uint64(slices.Index(w.hosts, to))
-		w.links[key] = &link{loopback: from == to, rng: rand.New(rand.NewPCG(w.config.Seed, ends+1))}
+		w.links[key] = &link{loopback: from == to, rng: w.newRand(w.config.Seed, ends+1)}
 	}
 	return w.links[key]
 }

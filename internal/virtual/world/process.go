@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"senkei/internal/virtual/abi"
+	"senkei/internal/virtual/trace"
 )
 
 // Command is a program to start.
@@ -42,6 +43,7 @@ type Process struct {
 	mailDue time.Duration
 	sockets map[int32]*socket
 	disk    diskClient
+	trace   processTrace
 
 	paused  bool
 	stalled bool
@@ -87,6 +89,7 @@ func newProcess(h *Host, fd int) (*Process, error) {
 	p := &Process{
 		host: h, port: (*abi.Port)(unsafe.Pointer(&memory[0])), memory: memory, now: max(h.now, h.world.now),
 		timer: never, mailDue: never, sockets: map[int32]*socket{}, done: make(chan struct{}),
+		trace: processTrace{stacks: map[int64]int{}},
 	}
 	p.port.Epoch = h.clock.epoch
 	p.prepare(0)
@@ -95,11 +98,13 @@ func newProcess(h *Host, fd int) (*Process, error) {
 
 // Start starts a process, and runs it until all its goroutines are blocked for the first time.
 func (h *Host) Start(c Command) (*Process, error) {
+	h.world.beginStep()
 	p, err := h.spawn(c)
 	if err != nil {
 		return nil, fmt.Errorf("start %s on %s: %w", filepath.Base(c.Path), h.name, err)
 	}
 	h.world.processes = append(h.world.processes, p)
+	h.world.record(p.newEvent(trace.Start))
 	preferNode(p.pid)
 	p.await()
 	return p, nil
@@ -201,6 +206,7 @@ func (p *Process) release() {
 // Kill ends the process at once, even if it is paused. Done is closed when it returns.
 func (p *Process) Kill() {
 	if !p.exited {
+		p.host.world.record(p.newEvent(trace.Kill))
 		_ = unix.Kill(p.pid, unix.SIGKILL) // it is our child and has not been reaped, so this cannot fail
 		p.reap()
 	}

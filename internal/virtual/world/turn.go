@@ -50,6 +50,7 @@ func (p *Process) prepare(horizon time.Duration) {
 	p.now = max(p.now, p.host.world.now)
 	port.Now, port.Wall = max(port.Now, clock.monotonic(p.now)), clock.wall(p.now)
 	port.Horizon, port.Echo = clock.monotonic(horizon), int64(minLatency+runAhead)
+	p.publishCourse(horizon)
 
 	p.mailDue = never
 	sent := 0
@@ -125,11 +126,13 @@ func (p *Process) collect() (called bool) {
 		m, data, next := port.Out.Get(offset)
 		offset = next
 		p.now = max(p.now, h.clock.when(m.At))
+		h.world.reachStep(m.Step, p.now)
 		r = p.handle(m, data, port.Calling && offset == port.Out.Len)
 	}
 	port.Out.Len = 0
 	p.now = max(p.now, h.clock.when(port.Now))
 	h.now = max(h.now, p.now)
+	h.world.reachStep(port.Course.Step, p.now)
 	if !port.Calling {
 		p.timer = h.clock.when(port.Next)
 		return false
@@ -164,6 +167,10 @@ func (p *Process) handle(m abi.Message, data []byte, isCall bool) reply {
 		return reply{result: p.modifiedAt(m.Args[0])}
 	case m.Op == abi.Unsupported:
 		p.reportUnsupported(string(data))
+	case m.Op == abi.ChangesFile:
+		p.traceFile(m, data)
+	case m.Op >= abi.Resumes:
+		p.traceGoroutine(m, data)
 	case m.Op >= abi.DiskOpen:
 		return p.host.disk.handle(p, m, data)
 	default:

@@ -4,9 +4,9 @@ package world
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
+	"senkei/internal/base/gostack"
 	"senkei/internal/virtual/abi"
 )
 
@@ -46,33 +46,14 @@ func (p *Process) reportStuck() {
 	p.reportUnsupported(what + "\n" + stacks.String())
 }
 
-// libraryRoots are the first elements of the standard library's import paths.
-var libraryRoots = strings.Fields(`archive bufio bytes cmp compress container context crypto database debug embed
-	encoding errors expvar flag fmt go hash html image index internal io iter log maps math mime net os path plugin
-	reflect regexp runtime slices sort strconv strings structs sync syscall testing text time unicode unique uuid
-	vendor weak`)
-
-// placeIn returns the first frame of a stack trace that is in neither the standard library nor golang.org/x/sys. A
-// frame is two lines, and programs are built with -trimpath:
-//
-//	main.(*store).compact(0xc000012345)
-//		example.com/store/compact.go:41 +0x1d
-func placeIn(stack string) string {
-	function := ""
-	for line := range strings.Lines(stack) {
-		file, isFile := strings.CutPrefix(line, "\t")
-		if !isFile {
-			function = strings.TrimSpace(line)
-			continue
+// placeIn returns the first frame of a traceback that is not in the standard library.
+func placeIn(traceback string) string {
+	for _, g := range gostack.Parse(traceback) {
+		for _, f := range append(g.Stack, g.Creator) {
+			if f.Function != "" && !f.IsStandard() {
+				return fmt.Sprintf("%s (%s)", f.Function, f.Place())
+			}
 		}
-		root, _, inPackage := strings.Cut(file, "/")
-		if !inPackage || slices.Contains(libraryRoots, root) || strings.HasPrefix(file, "golang.org/x/sys") {
-			continue
-		}
-		if arguments := strings.LastIndex(function, "("); arguments > 0 && strings.HasSuffix(function, ")") {
-			function = function[:arguments]
-		}
-		return fmt.Sprintf("%s (%s)", function, strings.Fields(file)[0])
 	}
 	return "the standard library"
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"senkei/internal/virtual/abi"
+	"senkei/internal/virtual/trace"
 )
 
 // ErrNoOverlay is the error of [New] in a program that package overlay did not build.
@@ -37,6 +38,8 @@ type Config struct {
 	StuckAfter time.Duration
 	// MemoryMiB is how much memory each process of a node may use, apart from mapped files. The default is 2048.
 	MemoryMiB int64
+	// Probe is an experiment on the run; see [World.Trace].
+	Probe trace.Probe
 }
 
 // World is a set of hosts, the network between them, and the time.
@@ -58,6 +61,9 @@ type World struct {
 	started   int        // counts the processes of nodes
 	verified  map[string]bool
 	affinity  affinity
+
+	trace trace.Trace   // its times are the world's, and its Steps is the current step
+	began time.Duration // see StartRunClock
 
 	digest *xxhash.Digest
 	err    error
@@ -81,6 +87,7 @@ func New(config Config) (*World, error) {
 	w := &World{
 		config: config, seeds: rand.New(rand.NewPCG(config.Seed, 0)), links: map[[2]*Host]*link{},
 		verified: map[string]bool{}, digest: xxhash.New(), failed: make(chan struct{}),
+		trace: trace.Trace{Stacks: []string{""}},
 	}
 	var err error
 	if w.root, err = os.Open(config.Dir); err != nil {
@@ -171,6 +178,7 @@ func (w *World) coordinate() {
 		if len(w.events) > 0 && w.events[0].at <= p.wake() {
 			e := heap.Pop(&w.events).(*event)
 			w.now = max(w.now, e.at)
+			w.beginStep()
 			e.do()
 			continue
 		}
@@ -179,6 +187,7 @@ func (w *World) coordinate() {
 		}
 		w.now = max(w.now, p.wake())
 		if p == w.driver {
+			w.beginDriverStep()
 			p.prepare(0)
 			return
 		}

@@ -3,6 +3,7 @@
 package runtime
 
 import (
+	"internal/sim/abi"
 	"internal/strconv"
 	"unsafe"
 )
@@ -13,7 +14,9 @@ import (
 // hold only the collector's goroutines and the goroutine that the collector interrupted. They are served first, so a
 // collection does not change the order of anything else.
 var sim struct {
+	isNode         bool
 	order          uint64 // the random stream that picks from simReady
+	logRand        uint64 // the random stream of loggers
 	yieldOneIn     uint64
 	stallOneIn     uint64
 	ready, frozen  int // lengths of simReady and simFrozen
@@ -25,9 +28,19 @@ var sim struct {
 	sockets        map[uintptr]*pollDesc
 }
 
+// simStep is the state of the current step. Its random streams begin anew in each step, so that an added lock or map
+// shifts no later draw.
+var simStep struct {
+	running guintptr // zero between steps
+	yields  uint64   // the stream that decides which locks yield
+	hashes  uint64   // the stream of runtime.rand, which seeds hash tables
+}
+
+// SimCourse points into the port, once the process belongs to a world.
+var SimCourse = &abi.Course{}
+
 // simClock is the state of simTick.
 var simClock struct {
-	ticking      bool
 	readings     int   // since the process was last idle
 	watched      int64 // the time for which some goroutine has slept in simTick
 	watchedUntil int64
@@ -69,20 +82,49 @@ func simStart() {
 // parent seeds.
 func SimSeed(seed uint64) {
 	sim.order = simDraw(&seed)
+	sim.logRand = simDraw(&seed)
 	getg().simRand = simDraw(&seed)
+	simSeedStep()
 }
+
+func simSeedStep() {
+	simStep.yields = simDraw(&sim.order)
+	simStep.hashes = simDraw(&sim.order)
+}
+
+const simGoldenRatio = 0x9e3779b97f4a7c15
 
 // simDraw is SplitMix64.
 //
 //go:nosplit
 func simDraw(state *uint64) uint64 {
-	*state += 0x9e3779b97f4a7c15
-	z := (*state ^ *state>>30) * 0xbf58476d1ce4e5b9
+	*state += simGoldenRatio
+	z := *state
+	if SimCourse.Step > SimCourse.BranchAfter {
+		z ^= SimCourse.Salt
+	}
+	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
 	z = (z ^ z>>27) * 0x94d049bb133111eb
 	return z ^ z>>31
 }
 
-func SimRand() uint64 { return rand() }
+// simDrawUnlessLogging draws from a stream for a user goroutine, but leaves that stream alone for a logger.
+func simDrawUnlessLogging(state *uint64) uint64 {
+	if SimIsLogging() {
+		state = &sim.logRand
+	}
+	return simDraw(state)
+}
+
+// SimRand draws from the stream of the calling goroutine.
+//
+//go:linkname SimRand
+func SimRand() uint64 {
+	if gp := getg(); gp.simUser {
+		return simDrawUnlessLogging(&gp.simRand)
+	}
+	return rand()
+}
 
 func simAdopt(child, parent *g) {
 	child.simUser = !isSystemGoroutine(child, true)
@@ -96,6 +138,10 @@ func simPut(pp *p, gp *g, next bool) {
 		runqput(pp, gp, next)
 		return
 	}
+	gp.simWaker = 0
+	if simStep.running != 0 {
+		gp.simWaker = SimCourse.Step
+	}
 	simReady[sim.ready].set(gp)
 	sim.ready++
 }
@@ -103,20 +149,12 @@ func simPut(pp *p, gp *g, next bool) {
 // simNext returns the next user goroutine to run, or nil if the runtime's own queues come first.
 func simNext(pp *p) *g {
 	for gcphase == _GCoff && runqempty(pp) && sched.runq.empty() {
+		simEndStep()
 		pp.timers.check(0, nil)
 		for sim.ready > 0 {
-			i := 0
-			if sim.ready > 1 {
-				i = int(simDraw(&sim.order) % uint64(sim.ready))
-			}
-			gp := simReady[i].ptr()
-			sim.ready--
-			simReady[i] = simReady[sim.ready]
-			if sim.stallOneIn == 0 || simDraw(&sim.order)%sim.stallOneIn != 0 {
+			if gp := simBeginStep(); gp != nil {
 				return gp
 			}
-			simFrozen[sim.frozen].set(gp)
-			sim.frozen++
 		}
 		if gp := sim.idler.ptr(); gp != nil {
 			sim.idler = 0
@@ -135,6 +173,41 @@ func simNext(pp *p) *g {
 	return nil
 }
 
+// simBeginStep picks a ready goroutine. It returns nil if a stall freezes that one.
+func simBeginStep() *g {
+	if sim.isNode {
+		SimCourse.Step++
+	}
+	i := simDraw(&sim.order) % uint64(sim.ready)
+	gp := simReady[i].ptr()
+	sim.ready--
+	simReady[i] = simReady[sim.ready]
+	if sim.stallOneIn != 0 && simDraw(&sim.order)%sim.stallOneIn == 0 {
+		if SimCourse.Trace {
+			gp.simThawTraced = true
+			simTrace(abi.Freezes, gp)
+		}
+		simFrozen[sim.frozen].set(gp)
+		sim.frozen++
+		return nil
+	}
+	if SimCourse.TraceSteps || gp.simThawTraced {
+		gp.simThawTraced = false
+		simTrace(abi.Resumes, gp)
+	}
+	simStep.running.set(gp)
+	simSeedStep()
+	return gp
+}
+
+func simEndStep() {
+	gp := simStep.running.ptr()
+	simStep.running = 0
+	if gp != nil && SimCourse.TraceSteps && readgstatus(gp) != _Gdead {
+		simTrace(abi.Stops, gp)
+	}
+}
+
 // SimAwaitIdle blocks until no other goroutine can run. It returns the time at which to fire the earliest timer, or 0.
 // That is slightly late, because programs expect to wake after a deadline.
 func SimAwaitIdle() int64 {
@@ -151,7 +224,7 @@ func SimAwaitIdle() int64 {
 	if next == 0 || next >= maxWhen-simReadingsMax {
 		return 0
 	}
-	if simClock.ticking { // timers that were set in one turn fire together, so that their goroutines race
+	if sim.isNode { // timers that were set in one turn fire together, so that their goroutines race
 		return next + simReadingsMax
 	}
 	return next + 1
@@ -167,15 +240,16 @@ func SimSetClock(now, wall int64) {
 
 // simWall reads the wall clock. No two readings are equal, because programs use them as unique numbers.
 func simWall() int64 {
-	if !SimIsUser() { // the collector reads the clock too, and must leave no trace
+	if !SimIsUser() || SimIsLogging() { // the collector and loggers read the clock too, and must leave no trace
 		return faketime + sim.wall
 	}
 	sim.lastWall = max(faketime+sim.wall, sim.lastWall+1)
 	return sim.lastWall
 }
 
-// SimStartTicking makes each reading of the clock take time. The driver's clock stays exact, for its history.
-func SimStartTicking() { simClock.ticking = true }
+// SimBecomeNode makes each reading of the clock take time, and each pick of a goroutine a step. The driver's clock stays
+// exact, for its history.
+func SimBecomeNode() { sim.isNode = true }
 
 // A process that reads the clock simReadingsMax times without becoming idle is taken to be watching it.
 const (
@@ -187,7 +261,7 @@ const (
 // goroutine that watches the clock sleeps now and then, as if it had been preempted.
 func simTick() {
 	c := &simClock
-	if !c.ticking || !SimIsUser() {
+	if !sim.isNode || !SimIsUser() || SimIsLogging() {
 		return
 	}
 	faketime++
@@ -234,7 +308,11 @@ func SimSetYield(oneIn uint64) { sim.yieldOneIn = oneIn }
 
 // SimBeforeLock sometimes lets another goroutine go first.
 func SimBeforeLock() {
-	if sim.yieldOneIn != 0 && SimIsUser() && simDraw(&getg().simRand)%sim.yieldOneIn == 0 {
+	if sim.yieldOneIn == 0 || !SimIsUser() || SimIsLogging() {
+		return
+	}
+	SimTracePass()
+	if simDraw(&simStep.yields)%sim.yieldOneIn == 0 {
 		mcall(simYield)
 	}
 }

@@ -53,6 +53,17 @@ func simAskDisk(m abi.Message, paths string) (result int64, errno Errno, again b
 	return reply.Args[0], Errno(reply.Args[1]), false
 }
 
+// simTraceFile adds a disk call to the trace, if there is one.
+func simTraceFile(m abi.Message, paths string) {
+	if !simPort.Course.Trace || m.Op == abi.DiskWrite && runtime.SimIsLogging() {
+		return
+	}
+	runtime.SimTraceCaller(abi.Calls)
+	m.Ticket = int32(m.Op)
+	m.Op = abi.ChangesFile
+	simAskDisk(m, paths)
+}
+
 // change makes a call that changes a file, if the disk lets it. Without paths, it is a call on a descriptor.
 func (t *simTrap) change(op abi.Op, paths string, arg0, arg1 int64) (int, Errno) {
 	if done, errno := t.announce(op, paths, [3]int64{arg0, arg1}); done || errno != 0 {
@@ -63,6 +74,7 @@ func (t *simTrap) change(op abi.Op, paths string, arg0, arg1 int64) (int, Errno)
 
 func (t *simTrap) announce(op abi.Op, paths string, args [3]int64) (done bool, errno Errno) {
 	m := abi.Message{Op: op, FD: int32(t.args[0]), Ticket: simNewTicket(), Args: args}
+	simTraceFile(m, paths)
 	for simPort.TrackedDisk && (paths != "" || simOnDisk(t.args[0])) {
 		if result, errno, again := simAskDisk(m, paths); !again {
 			return result == 1, errno
@@ -161,6 +173,7 @@ func (t *simTrap) write() (int, Errno) {
 	if errno != 0 {
 		return 0, errno
 	}
+	simTraceFile(abi.Message{Op: abi.DiskWrite, FD: int32(fd), Args: [3]int64{at, length}}, "")
 	number := uintptr(SYS_PWRITE64)
 	if offset == simAtPosition {
 		number = SYS_WRITE
@@ -313,7 +326,10 @@ func (t *simTrap) allocate() (int, Errno) {
 func (t *simTrap) syncFile() Errno {
 	fd := t.args[0]
 	file := simFiles[fd]
-	if file.inode == 0 && !simIsLog(fd) {
+	if simIsLog(fd) {
+		return 0
+	}
+	if file.inode == 0 {
 		stat, errno := simStatOf(fd)
 		switch kind := stat.Mode & S_IFMT; {
 		case errno != 0 || file.hidden || file.has(simPathOnly):
@@ -327,7 +343,15 @@ func (t *simTrap) syncFile() Errno {
 }
 
 // simSync syncs a part of a file, or all of it if length is 0. It does not cover what other goroutines write meanwhile.
-func simSync(fd uintptr, inode, offset, length int64, dataOnly bool) Errno {
+func simSync(fd uintptr, inode, offset, length int64, dataOnly bool) (errno Errno) {
+	call := abi.Message{Op: abi.DiskBeginSync, FD: int32(fd)}
+	simTraceFile(call, "")
+	defer func() {
+		if errno == 0 {
+			call.Op = abi.DiskSync
+			simTraceFile(call, "")
+		}
+	}()
 	if !simOnDisk(fd) {
 		simAwaitDrive()
 		return 0

@@ -31,7 +31,8 @@ func init() {
 	}
 	simAttach(abi.Coordinator{Port: (*abi.Port)(unsafe.Pointer(memory)), Exchange: simUsePipes, WorldFD: abi.WorldFD})
 	runtime.SimLog = simLog
-	runtime.SimStartTicking()
+	runtime.SimPost = simPost
+	runtime.SimBecomeNode()
 	simPID = simPort.PID
 	Umask(0o022)
 	simMountAll()
@@ -41,6 +42,7 @@ func init() {
 func simAttach(c abi.Coordinator) {
 	simPort, simExchange, simWorldFD = c.Port, c.Exchange, c.WorldFD
 	runtime.SimSetClock(simPort.Now, simPort.Wall)
+	runtime.SimCourse = &simPort.Course
 	runtime.SimSetYield(simPort.YieldOneIn)
 	go simServePort()
 }
@@ -104,13 +106,17 @@ func simReceive(m abi.Message, data []byte) {
 // simPost queues a message for the coordinator.
 func simPost(m abi.Message, data []byte) {
 	port := simPort
+	if m.Op == abi.Write && port.Course.TraceSteps {
+		runtime.SimTraceCaller(abi.Passes)
+	}
 	if !port.Out.HasRoom(len(data)) {
 		port.Out.Put(abi.Message{Op: abi.Flush, At: port.Now}, nil)
 		simAwaitReply()
 	}
 	m.At = port.Now
+	m.Step = port.Course.Step
 	port.Out.Put(m, data)
-	if m.Op != abi.Log && !m.Op.IsOnFiles() {
+	if !m.Op.IsLocal() {
 		port.Horizon = min(port.Horizon, port.Now+port.Echo)
 	}
 }

@@ -18,12 +18,14 @@ import (
 	"strings"
 	"time"
 
+	"senkei/internal/virtual/trace"
 	"senkei/internal/virtual/world"
 )
 
 var (
 	scenarios = map[string]func(){}
 	roles     = map[string]func(args []string){}
+	probes    = map[string]trace.Probe{} // by scenario
 
 	w *world.World
 )
@@ -38,6 +40,7 @@ func main() {
 		seed := must(strconv.ParseUint(os.Args[3], 10, 64))
 		w = must(world.New(world.Config{
 			Seed: seed, Dir: os.Args[4], Inputs: userInputs(), StuckAfter: 2 * time.Second, MemoryMiB: 256,
+			Probe: probes[os.Args[2]],
 		}))
 		time.AfterFunc(time.Hour, func() { log.Fatal("the scenario hangs") })
 		scenarios[os.Args[2]]()

@@ -1,0 +1,81 @@
+// Package trace defines the experiments that can be made on a simulated run, and what they observe.
+//
+// A run is a sequence of steps. In one step, a goroutine of a node runs until it blocks or yields, or the harness has its
+// turn, or the network delivers something. Every random choice belongs to a step. Times are on the run's clock.
+package trace
+
+import "time"
+
+// Probe is an experiment on a run. Its zero value changes and traces nothing.
+type Probe struct {
+	// If Salt is not zero, the run branches after the step BranchAfter. All later choices of schedulers, programs, links
+	// and disks depend on Salt, and no further fault begins. The workload stays the same.
+	BranchAfter, Salt uint64
+	// Sync lists files that are synced, with their directories, as the step SyncAt begins.
+	Sync   []File
+	SyncAt uint64
+	// Trace asks for the events of processes, faults, stalls and files. During Windows, it asks for all events.
+	Trace   bool
+	Windows []Window
+}
+
+// File is a file of a node. Its path is relative to the data directory.
+type File struct{ Node, Path string }
+
+// Window is a period of a run.
+type Window struct{ From, To time.Duration }
+
+// Trace holds the observations of a [Probe].
+type Trace struct {
+	Steps      uint64        // of the whole run
+	BranchedAt time.Duration // the time of the step Probe.BranchAfter
+	Events     []Event       // in the order of their steps
+	Stacks     []string      // Go tracebacks; the first is empty
+	Truncated  bool          // the run had more than EventsMax events
+}
+
+// EventsMax bounds the memory of a trace.
+const EventsMax = 1 << 20
+
+// Event is something that happened in a step.
+type Event struct {
+	Kind      Kind
+	Step      uint64
+	At        time.Duration
+	Node      string `json:",omitempty"`
+	Process   int    `json:",omitempty"`
+	Goroutine int64  `json:",omitempty"`
+	Stack     int    `json:",omitempty"` // an index of Trace.Stacks
+	Waker     uint64 `json:",omitempty"` // the step that woke or started the goroutine; 0 for a timer or the network
+	Path      string `json:",omitempty"` // as in File
+	NewPath   string `json:",omitempty"` // of a rename
+	Size      int64  `json:",omitempty"` // of a write, or what a truncation or a removal discards
+	Port      uint16 `json:",omitempty"` // of the client, in a Request or a Reply
+	Data      []byte `json:",omitempty"` // the beginning of a Request
+}
+
+// Kind is the kind of an [Event].
+type Kind uint8
+
+const (
+	HarnessTurn Kind = iota + 1
+	FaultDue
+	Start
+	Kill
+
+	Resume // a goroutine begins its step
+	Pass   // it takes a lock, or writes to a buffer or a socket
+	Stop   // it has blocked or yielded
+	Freeze // a stall keeps it from resuming
+
+	Request // a client sends bytes to Node
+	Reply   // Node sends bytes to a client
+
+	Create
+	Write
+	BeginSync
+	EndSync // only of a sync that succeeds
+	Truncate
+	Rename
+	Remove
+)
