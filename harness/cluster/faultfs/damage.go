@@ -157,6 +157,7 @@ func (d *Disk) PutBack() error {
 			}
 		}
 		d.swapped = !d.swapped
+		clear(d.neverSynced)
 		return errors.Join(os.Rename(now, aside), os.Rename(saved, now), os.Rename(aside, saved))
 	})
 }

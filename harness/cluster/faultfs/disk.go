@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"senkei/harness/cluster/owner"
+	"senkei/internal/base/diskloss"
 )
 
 // Subdirectories of a disk's directory. The files are stored in liveDir, and the program sees them through the FUSE
@@ -56,6 +57,9 @@ type Disk struct {
 	usage     usage
 	writes    int
 	written   map[string]int // for the name of each file that the program has written to, writes at the latest write
+
+	neverSynced map[uint64]bool // the inodes of the files that the program has created, and never begun to sync
+	losses      []diskloss.Loss // of the latest power cut
 
 	faults activeFaults
 	gate   crashGate
@@ -107,6 +111,7 @@ func create(path string) (*Disk, error) {
 			return nil, err
 		}
 	}
+	d.neverSynced = map[uint64]bool{}
 	d.dropUndoLogs()
 	return d, nil
 }
@@ -129,6 +134,7 @@ func (d *Disk) Settle() error {
 	defer d.mu.Unlock()
 	d.dropUndoLogs()
 	clear(d.written)
+	clear(d.neverSynced)
 	d.usage = usage{}
 	return d.clearKept()
 }
@@ -193,6 +199,7 @@ func (d *Disk) syncAll() {
 	d.afterNameChange()
 	mark := d.contents[d.markInode]
 	d.dropUndoLogs()
+	clear(d.neverSynced)
 	if mark != nil {
 		d.contents[d.markInode] = mark
 	}

@@ -21,6 +21,7 @@ func (d *Disk) beginSync(inode uint64, path string, s span, dataOnly bool) *fsyn
 	if d.contents[inode] != nil {
 		d.addUsage(path, usage{syncedOrMapped: true})
 	}
+	delete(d.neverSynced, inode)
 	f := &fsync{seq: d.seq, inode: inode, span: s, dataOnly: dataOnly}
 	if len(d.names.changes) == 0 || d.names.durable[inode] {
 		return f

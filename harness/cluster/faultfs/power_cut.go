@@ -3,6 +3,8 @@
 package faultfs
 
 import (
+	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -23,18 +25,24 @@ func (d *Disk) CutPower(rng *rand.Rand) error {
 			return err
 		}
 	}
-	if rng != nil && rng.IntN(2) == 0 {
-		rng = nil
+	var seed *damageSeed
+	if rng != nil && rng.IntN(2) != 0 {
+		seed = &damageSeed{rng.Uint64()}
 	}
 	err := d.whileUnmounted(func() error {
 		d.afterNameChange()
-		if rng != nil {
-			d.commitSomeNames(rng)
-		}
-		if err := d.restoreNames(); err != nil {
+		d.losses = nil
+		before, err := d.list()
+		if err != nil {
 			return err
 		}
-		return d.restoreContents(rng)
+		if seed != nil {
+			d.commitSomeNames(seed)
+		}
+		if err := d.restoreNames(before); err != nil {
+			return err
+		}
+		return d.restoreContents(before, seed)
 	})
 	if err != nil {
 		return fmt.Errorf("discard the disk's unsynced writes: %w", err)
@@ -42,38 +50,70 @@ func (d *Disk) CutPower(rng *rand.Rand) error {
 	return nil
 }
 
+// damageSeed decides which unsynced changes survive one power cut. Each file draws from a stream of its own, so that an
+// added log file or sync leaves the damage to the other files as it was.
+type damageSeed struct{ value uint64 }
+
+// stream returns the random stream with the given name, or nil if s is nil.
+func (s *damageSeed) stream(name string) *rand.Rand {
+	if s == nil {
+		return nil
+	}
+	return rand.New(rand.NewChaCha8(sha256.Sum256(fmt.Appendf(nil, "%d %s", s.value, name))))
+}
+
 // commitSomeNames picks the changes of names that survive: all, or the first few as in a journal, or any.
-func (d *Disk) commitSomeNames(rng *rand.Rand) {
+func (d *Disk) commitSomeNames(seed *damageSeed) {
 	changes := d.names.changes
 	if len(changes) == 0 {
 		return
 	}
-	switch rng.IntN(4) {
+	streams := map[string]*rand.Rand{}
+	draws := map[uint64]uint64{} // by seq
+	for _, c := range slices.Backward(changes) {
+		if streams[c.path] == nil {
+			streams[c.path] = seed.stream("name " + d.relative(c.path))
+		}
+		draws[c.seq] = streams[c.path].Uint64()
+	}
+	switch seed.stream("order").IntN(4) {
 	case 0:
-		firstLost := changes[rng.IntN(len(changes))].seq
-		d.commitNames(func(c *nameChange) bool { return c.seq < firstLost })
+		firstLost := slices.MinFunc(changes, func(a, b *nameChange) int { return cmp.Compare(draws[a.seq], draws[b.seq]) })
+		d.commitNames(func(c *nameChange) bool { return c.seq < firstLost.seq })
 	case 1:
-		d.commitNames(func(*nameChange) bool { return rng.IntN(2) == 0 })
+		d.commitNames(func(c *nameChange) bool { return draws[c.seq]%2 == 0 })
 	default:
 		d.commitNames(func(*nameChange) bool { return true })
 	}
 }
 
-// restoreContents rolls back the unsynced data of all files. It skips files that have been deleted. It goes by
-// the order of their paths, so that the damage depends only on rng.
-func (d *Disk) restoreContents(rng *rand.Rand) error {
-	where, err := pathsByInode(d.path(liveDir))
+// restoreContents rolls back the unsynced data of all files, and records the losses. It skips files that have been
+// deleted.
+func (d *Disk) restoreContents(before listing, seed *damageSeed) error {
+	where, failure := pathsByInode(d.path(liveDir))
 	for _, inode := range inPathOrder(where) {
 		log := d.contents[inode]
-		switch {
-		case log == nil || len(log.changes) == 0:
-		case inode == d.markInode: // its loss proves the cut
-			err = errors.Join(err, log.rollBack(where[inode], nil))
-		default:
-			err = errors.Join(err, log.rollBack(where[inode], rng))
+		if log == nil || len(log.changes) == 0 {
+			continue
 		}
+		name := d.relative(where[inode])
+		rng := seed.stream("data " + name)
+		if inode == d.markInode {
+			rng = nil // its loss proves the cut
+		}
+		loss, err := log.rollBack(where[inode], rng)
+		failure = errors.Join(failure, err)
+		if loss == nil || isWithin(where[inode], d.path(liveDir, probeDir)) {
+			continue
+		}
+		loss.Path = name // of a deleted file that is back
+		if names := before.byInode[inode]; len(names) > 0 {
+			loss.Path = names[0].path
+		}
+		loss.NeverSynced = d.neverSynced[inode]
+		d.losses = append(d.losses, *loss)
 	}
-	return err
+	return failure
 }
 
 func (d *Disk) clearKept() error {
@@ -83,9 +123,9 @@ func (d *Disk) clearKept() error {
 	return os.Mkdir(d.path(keptDir), 0o755)
 }
 
-// restoreNames undoes all changes in the log of names, newest first. It uses directory descriptors, because paths
-// change meanwhile.
-func (d *Disk) restoreNames() error {
+// restoreNames undoes all changes in the log of names, newest first, and records the losses. It uses directory
+// descriptors, because paths change meanwhile.
+func (d *Disk) restoreNames(before listing) error {
 	if len(d.names.changes) == 0 {
 		return nil
 	}
@@ -107,7 +147,7 @@ func (d *Disk) restoreNames() error {
 			return fmt.Errorf("%s: %w", c.to.name, err)
 		}
 	}
-	return nil
+	return d.noteLostNames(before)
 }
 
 // undo reverts c, given descriptors of its directories. The later changes that depend on it must have been undone.

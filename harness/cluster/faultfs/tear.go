@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
+
+	"senkei/internal/base/diskloss"
 )
 
 // This file decides what a power cut leaves of one file.
@@ -139,15 +141,16 @@ func (t tear) lost(index int, s span) []span {
 }
 
 // rollBack undoes a random part of the changes to the file at path, or all of them if rng is nil.
-func (l *dataLog) rollBack(path string, rng *rand.Rand) error {
-	file, err := openAsOwner(path, os.O_WRONLY)
+// It returns the loss without a path, or nil if the file is as it was.
+func (l *dataLog) rollBack(path string, rng *rand.Rand) (*diskloss.Loss, error) {
+	file, err := openAsOwner(path, os.O_RDWR)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer file.Close()
 	info, err := file.Stat()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	sizes := l.sizes(info.Size())
 	var t tear
@@ -158,15 +161,20 @@ func (l *dataLog) rollBack(path string, rng *rand.Rand) error {
 	if t.size.torn > size {
 		size = min(t.size.torn, sizes[t.size.index+1]) // the write may have failed
 	}
+	lost := l.lostSpans(t, info.Size(), size)
+	sum := checksum(file, lost)
 	if err := file.Truncate(size); err != nil {
-		return err
+		return nil, err
 	}
 	for i, c := range slices.Backward(l.changes) {
 		if err := t.undo(file, i, c.clip(span{0, size})); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	if size == info.Size() && checksum(file, lost) == sum {
+		return nil, nil
+	}
+	return newDataLoss(lost, info.Size(), size), nil
 }
 
 // undo reverts the lost parts of c, which is the change at an index. Later changes must have been undone.

@@ -131,6 +131,7 @@ func (d *Disk) afterNameChange() {
 		return
 	case !c.renames() && (c.placed.isDir || c.placed.links == 1):
 		delete(d.contents, c.placed.inode) // a deleted file may have had the same number
+		d.neverSynced[c.placed.inode] = !c.placed.isDir
 	}
 	l.changes = append(l.changes, c)
 	l.keptBytes += c.replaced.size
@@ -153,6 +154,7 @@ func (d *Disk) discardKept(c *nameChange) {
 	}
 	if fileAt(c.kept).links == 1 {
 		delete(d.contents, c.replaced.inode)
+		delete(d.neverSynced, c.replaced.inode)
 	}
 	_ = os.Remove(c.kept) // a leftover is harmless
 }

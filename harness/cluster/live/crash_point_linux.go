@@ -14,6 +14,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/faultfs"
 	"senkei/history"
+	"senkei/internal/base/diskloss"
 )
 
 const (
@@ -40,11 +41,12 @@ func (d diskCluster) CrashAt(ctx context.Context, p cluster.CrashPoint, nodes ..
 	if err := d.killAt(ctx, p, nodes); err != nil || !p.Power {
 		return err
 	}
-	return d.forEachDisk(nodes, func(_ history.NodeID, disk *faultfs.Disk) error {
+	now := d.Now()
+	return d.forEachDisk(nodes, func(n history.NodeID, disk *faultfs.Disk) error {
 		if err := disk.Mark(); err != nil {
 			return err
 		}
-		return disk.CutPower(newRand())
+		return d.discardUnsynced(diskloss.Cut{At: now, Node: n, Point: disk.CrashedAt()})
 	})
 }
 

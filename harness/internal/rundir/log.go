@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io"
 	"os"
+
+	"senkei/internal/base/output"
 )
 
 // Log is an append-only JSON Lines file. Once a line would exceed the size limit, that line
@@ -48,6 +50,19 @@ func AppendLines[T any](path string, values []T) error {
 		err = errors.Join(err, lines.Encode(v))
 	}
 	return errors.Join(err, file.Close())
+}
+
+// WriteLines atomically writes each value as a line of JSON.
+func WriteLines[T any](path string, values []T) error {
+	return output.WriteFile(path, func(w io.Writer) error {
+		lines := json.NewEncoder(w)
+		for _, v := range values {
+			if err := lines.Encode(v); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // DecodeLines reads the values of a JSON Lines file. It ignores a last line that is cut short, as by a crash.

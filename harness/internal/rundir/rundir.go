@@ -81,6 +81,9 @@ func (d Dir) Observations() string { return d.join("observations.jsonl") }
 // injected or healed.
 func (d Dir) Evidence() string { return d.join("evidence.jsonl") }
 
+// PowerCuts returns the path of the file that says what each power cut took.
+func (d Dir) PowerCuts() string { return d.join("power-cuts.jsonl") }
+
 // Replicas returns the path of the file that holds the index and hash that the replicas reported over time.
 func (d Dir) Replicas() string { return d.join("replicas.jsonl") }
 
@@ -141,7 +144,7 @@ const zstdSuffix = ".zst"
 func (d Dir) LinkedFiles() (names []string) {
 	paths := []string{
 		d.Timeline(), d.History(), d.Observations(), d.Replicas(), d.Evidence(), d.Schedule(), d.Trace(), d.Plan(),
-		d.MergedLog(),
+		d.MergedLog(), d.PowerCuts(),
 	}
 	for _, path := range paths {
 		if _, err := os.Stat(path); err == nil {

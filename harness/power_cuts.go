@@ -1,0 +1,36 @@
+package harness
+
+import (
+	"senkei/harness/cluster"
+	"senkei/harness/internal/rundir"
+	"senkei/internal/base/diskloss"
+)
+
+// powerCutReporter is a cluster that knows what its power cuts took.
+type powerCutReporter interface{ PowerCuts() []diskloss.Cut }
+
+// savePowerCuts writes power-cuts.jsonl, if a node lost power.
+func savePowerCuts(c cluster.Cluster, dir Dir) error {
+	var cuts []diskloss.Cut
+	if reporter, err := cluster.As[powerCutReporter](c); err == nil {
+		cuts = reporter.PowerCuts()
+	}
+	if len(cuts) == 0 {
+		return nil
+	}
+	mask := dir.files().Masker()
+	for i, cut := range cuts {
+		cuts[i].Point = mask(cut.Point)
+		for j, loss := range cut.Losses {
+			cut.Losses[j].Path = mask(loss.Path)
+			cut.Losses[j].OldPath = mask(loss.OldPath)
+		}
+	}
+	return rundir.WriteLines(dir.files().PowerCuts(), cuts)
+}
+
+// PowerCuts returns what each power cut took from each node, by time and node. That includes the crash points that cut
+// the power. It returns nil if the run recorded none.
+func (d Dir) PowerCuts() ([]diskloss.Cut, error) {
+	return rundir.Optional(ReadFile(d.files().PowerCuts(), rundir.DecodeLines[diskloss.Cut]))
+}
