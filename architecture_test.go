@@ -98,6 +98,8 @@ var mayImport = map[string][]string{
 	"harness/cluster/owner":                 {"internal/base/testscope", "harness/cluster/processes"},
 	"harness/cluster/faultfs":               {"harness/cluster", "harness/cluster/owner"},
 	"internal/base/diskloss":                {"history"},
+	"internal/base/exchange":                {},
+	"harness/internal/requestlog":           {"history"},
 	"harness/cluster/vdso":                  {},
 	"harness/cluster/live":                  {"history/", "harness/cluster", "harness/cluster/faultfs", "harness/cluster/owner", "harness/cluster/processes", "harness/cluster/vdso", "harness/cluster/internal/errmark"},
 	"harness/cluster/local":                 {"history/", "harness/cluster", "harness/cluster/live", "harness/cluster/owner", "harness/cluster/processes", "harness/cluster/internal/errmark"},
@@ -211,7 +213,8 @@ var mayImport = map[string][]string{
 // anyMayImport lists the packages that every package may import.
 var anyMayImport = []string{
 	"internal/base/child", "internal/base/cmdline", "internal/base/gocmd", "internal/base/redact",
-	"internal/base/diskloss", "internal/base/diskspace", "internal/base/scenename", "internal/base/textfmt", "internal/base/yamltokens",
+	"internal/base/diskloss", "internal/base/exchange",
+	"internal/base/diskspace", "internal/base/scenename", "internal/base/textfmt", "internal/base/yamltokens",
 }
 
 // pure lists the deterministic packages. They import no Senkei packages except each other, so

@@ -85,6 +85,17 @@ type Core struct {
 	//
 	// Faults that are known to have hit only uninvolved nodes are left out.
 	Faults []history.Span `json:"faults"`
+	// Loss is set if the violation is the loss of a known write. Culprit may then be a much later read.
+	Loss *Loss `json:"loss,omitempty"`
+}
+
+// Loss says between which two operations an acknowledged write went missing.
+type Loss struct {
+	Write  history.Op `json:"write"`
+	Seen   history.Op `json:"seen"`   // the last operation that agreed with Write, or Write itself
+	Missed history.Op `json:"missed"` // the first operation known to miss it from then on
+	// MayBeStale is set if replicas may lag, so that the write may have been lost before Seen.
+	MayBeStale bool `json:"may_be_stale,omitempty"`
 }
 
 // Each calls f on c.Culprit and on every operation in c.Ops, c.Named and c.Refused. The function f may modify the
@@ -98,6 +109,11 @@ func (c *Core) Each(f func(op *history.Op)) {
 	}
 	for i := range c.Refused {
 		f(&c.Refused[i].Op)
+	}
+	if c.Loss != nil {
+		f(&c.Loss.Write)
+		f(&c.Loss.Seen)
+		f(&c.Loss.Missed)
 	}
 }
 

@@ -148,6 +148,10 @@ func (g gap) describe(h history.History, nodes []history.NodeID, finalRead histo
 	return sentences
 }
 
+func (g gap) loss() *checker.Loss {
+	return &checker.Loss{Write: g.write, Seen: g.seen, Missed: g.missed, MayBeStale: g.mayBeStale}
+}
+
 func (g gap) wasSeen() bool { return g.seen.Invoke != g.write.Invoke }
 
 // when relates a time to the end of the write, as in "1.5 s later".

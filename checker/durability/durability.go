@@ -138,7 +138,7 @@ func findGoneAnswer(key string, h history.History, nodes []history.NodeID) *chec
 	}
 	return &checker.Core{
 		Key: key, Sentences: append([]string{sentence}, g.describe(h, nodes, answer)...),
-		Culprit: answer, Ops: shown, Named: shown,
+		Culprit: answer, Ops: shown, Named: shown, Loss: g.loss(),
 		Faults: violation.Touching(h.During(last.Invoke, answer.Invoke), []history.NodeID{last.Node, answer.Node}),
 	}
 }

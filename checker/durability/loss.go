@@ -119,7 +119,11 @@ func (l *lossFinder) findInOrder() *checker.Core {
 // explain completes the evidence that the writes in l.lost were lost.
 func (l *lossFinder) explain(core *checker.Core) *checker.Core {
 	l.unasked = l.unaskedNodes()
-	core.Sentences, core.Named = l.describeLost(), []history.Op{l.lost[0], l.finalRead}
+	g := l.findGap()
+	core.Sentences = append(l.describeLost(), g.describe(l.history, l.Nodes, l.finalRead)...)
+	core.Named = []history.Op{l.lost[0], l.finalRead}
+	core.Loss = g.loss()
+	core.Faults = slices.DeleteFunc(core.Faults, func(s history.Span) bool { return s.From > g.missed.Complete })
 	return core
 }
 
@@ -274,8 +278,7 @@ func (l *lossFinder) unaskedNodes() []history.NodeID {
 	return unasked
 }
 
-// describeLost returns sentences about the writes in l.lost, and about the time in which the first of them
-// was lost.
+// describeLost returns sentences about the writes in l.lost.
 func (l *lossFinder) describeLost() []string {
 	first, became := l.lost[0], "lost for good"
 	if len(l.unasked) > 0 {
@@ -301,7 +304,7 @@ func (l *lossFinder) describeLost() []string {
 		sentences = append(sentences, textfmt.Sentence(count+fmt.Sprintf("; the last is %s's %s",
 			l.lost[n-1].Who(), l.lost[n-1].In)))
 	}
-	return append(sentences, l.findGap().describe(l.history, l.Nodes, l.finalRead)...)
+	return sentences
 }
 
 // describeConflict returns sentences about a set of acknowledged writes that cannot all have taken effect. An

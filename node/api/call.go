@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"senkei/internal/base/exchange"
 	"senkei/node/replica"
 )
 
@@ -86,11 +87,25 @@ func getOnce[T any](ctx context.Context, c *Client, path string) (T, error) {
 
 func attempt[T any](ctx context.Context, c *Client, call call) (T, *Error) {
 	a, failure := c.send(ctx, call)
+	if list := exchange.FromContext(ctx); list != nil {
+		noteExchange(list, call, a, failure)
+	}
 	if failure != nil {
 		var none T
 		return none, failure
 	}
 	return decodeResponse[T](a)
+}
+
+// noteExchange adds an attempt to list. It leaves out the headers, which hold the token.
+func noteExchange(list *exchange.List, call call, a rawResponse, failure *Error) {
+	target := strings.TrimSuffix(call.path+"?"+call.query, "?")
+	request := strings.TrimSpace(call.method + " " + target + "\n" + exchange.Clip(call.body))
+	if failure != nil {
+		list.Add(request, "", failure)
+		return
+	}
+	list.Add(request, strings.TrimSpace(strconv.Itoa(a.status)+"\n"+exchange.Clip(a.body)), nil)
 }
 
 // sleep waits for the given time. It returns false if ctx ends first.

@@ -119,6 +119,9 @@ func create(path string) (*Disk, error) {
 // Data returns the program's data directory. The path stays the same across all faults.
 func (d *Disk) Data() string { return d.servedPath(dataDir) }
 
+// Backing returns the directory that holds the files of [Disk.Data]. No fault hinders reading them there.
+func (d *Disk) Backing() string { return d.backingData }
+
 // servedPath returns the path by which the program reaches a file.
 func (d *Disk) servedPath(names ...string) string {
 	if d.direct {

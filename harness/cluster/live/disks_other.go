@@ -21,8 +21,9 @@ type Disks map[history.NodeID]*disk
 // never instantiated.
 type disk struct{}
 
-func (*disk) Data() string  { panic("live: no disk") }
-func (*disk) Settle() error { panic("live: no disk") }
+func (*disk) Data() string    { panic("live: no disk") }
+func (*disk) Backing() string { panic("live: no disk") }
+func (*disk) Settle() error   { panic("live: no disk") }
 
 // NewDisks always fails on this platform.
 func NewDisks(owner.Dir, []history.NodeID) (Disks, error) { return nil, disksAvailable() }

@@ -9,6 +9,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/exchange"
 )
 
 // Shell is the part of a cluster that all real runtimes share. It keeps the run's clock, and runs client
@@ -36,12 +37,14 @@ type Shell struct {
 	timer       *time.Timer                 // reused by Await
 	workers     map[history.Process]*worker // accessed only by Invoke and Await
 	idleClients clientPool
+	exchanges   exchange.List // see LastExchanges
 }
 
 // queuedCompletion is the result of an operation or an action. It waits in a queue until [Shell.Await]
 // returns it.
 type queuedCompletion struct {
 	cluster.Completion
+	exchanges exchange.List
 	// If the action panicked, panicked holds the panic's value and stack. Await raises the panic again in
 	// the goroutine that drives the run, so that the cluster is removed as that goroutine unwinds.
 	panicked string
@@ -163,12 +166,17 @@ func (s *Shell) deliver(e queuedCompletion) cluster.Completion {
 	}
 	w := s.workers[e.Process]
 	w.open = false
+	s.exchanges = e.exchanges
 	if cluster.OutcomeOf(e.Err) == history.Unknown {
 		close(w.requests)
 		delete(s.workers, e.Process)
 	}
 	return e.Completion
 }
+
+// LastExchanges returns the raw requests and replies of the operation that [Shell.Await] returned last. It must be
+// called from the goroutine that calls Await.
+func (s *Shell) LastExchanges() exchange.List { return s.exchanges }
 
 // ClientAddresses returns, for each node, the host:port at which this process reaches the node's first port.
 func (s *Shell) ClientAddresses() map[history.NodeID]string {

@@ -7,6 +7,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/exchange"
 )
 
 // A worker is the goroutine that carries out the operations of one client process, one after the other.
@@ -45,7 +46,7 @@ func (w *worker) run(s *Shell, first cluster.Node) {
 			if clients[r.at.ID] == nil {
 				clients[r.at.ID] = s.sys.Open(r.at, s.object)
 			}
-			s.complete(queuedCompletion{Completion: w.do(s, clients[r.at.ID], r.in)})
+			s.complete(w.do(s, clients[r.at.ID], r.in))
 		case <-s.ctx.Done():
 			return
 		}
@@ -54,19 +55,24 @@ func (w *worker) run(s *Shell, first cluster.Node) {
 
 // The method "do" performs one operation. It waits for the client to start up before it starts the
 // operation's timeout, so that a slow start-up does not count against the operation.
-func (w *worker) do(s *Shell, client cluster.Client, in history.Input) cluster.Completion {
+func (w *worker) do(s *Shell, client cluster.Client, in history.Input) queuedCompletion {
 	if err := cluster.StartClient(s.ctx, client); err != nil {
-		return cluster.Completion{
+		return queuedCompletion{Completion: cluster.Completion{
 			Process: w.process,
 			Err:     fmt.Errorf("%w: %w: %w", cluster.ErrNotAsked, err, cluster.ErrNoEffect),
-		}
+		}}
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, operationTimeout(s.opTimeout, w.process, in.F))
 	defer cancel()
 	ctx = context.WithValue(ctx, processKey{}, w.process)
+	var exchanges exchange.List
+	ctx = exchange.NewContext(ctx, &exchanges)
 	var asked history.NodeID
 	out, err := client.Invoke(cluster.WatchRedirect(ctx, &asked), in)
-	return cluster.Completion{Process: w.process, Output: out, Node: asked, Err: err}
+	return queuedCompletion{
+		Completion: cluster.Completion{Process: w.process, Output: out, Node: asked, Err: err},
+		exchanges:  exchanges,
+	}
 }
 
 type processKey struct{}

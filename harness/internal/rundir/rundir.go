@@ -84,6 +84,15 @@ func (d Dir) Evidence() string { return d.join("evidence.jsonl") }
 // PowerCuts returns the path of the file that says what each power cut took.
 func (d Dir) PowerCuts() string { return d.join("power-cuts.jsonl") }
 
+// Requests returns the path of the directory that holds the raw requests and replies.
+func (d Dir) Requests() string { return d.join("requests") }
+
+// LogTimes returns the path of the file that says when the nodes' logs grew.
+func (d Dir) LogTimes() string { return d.join("log-times.jsonl") }
+
+// TimelineLog returns the path of the file that merges the logs, faults and operations of a failed run.
+func (d Dir) TimelineLog() string { return d.join("timeline.log") }
+
 // Replicas returns the path of the file that holds the index and hash that the replicas reported over time.
 func (d Dir) Replicas() string { return d.join("replicas.jsonl") }
 

@@ -194,7 +194,7 @@ func (c *client) runSteps(
 		l := c.connection(q, at)
 		r.continues = used[l]
 		used[l] = true
-		a, err := l.send(ctx, r)
+		a, err := c.send(ctx, l, r)
 		if err != nil {
 			if i > 0 && errors.Is(err, cluster.ErrNoEffect) {
 				err = errors.New(err.Error()) // drop ErrNoEffect: earlier steps may have taken effect

@@ -12,6 +12,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/exchange"
 )
 
 // This file performs operations through a client program: an executable of the user that talks to the store on Senkei's
@@ -96,6 +97,9 @@ func (c *programClient) Invoke(ctx context.Context, in history.Input) (history.O
 	}
 	e := Exchange{Node: c.at.ID, Input: in, Request: string(question), Is: "info"}
 	message, err := c.p.exchange(ctx, question)
+	if list := exchange.FromContext(ctx); list != nil {
+		list.Add(e.Request, exchange.Clip(bytes.TrimSpace(message)), err)
+	}
 	if err != nil {
 		e.Answer, e.unanswered = noAnswerPrefix+err.Error(), true
 		c.killProgram() // a late answer would be mistaken for the answer to the next question

@@ -159,7 +159,7 @@ func (c *client) runRedisTxn(
 	ask := func(want string, words ...string) (response, error) {
 		r := request{protocol: "redis", words: words, continues: begun}
 		begun = true
-		a, err := l.send(ctx, r)
+		a, err := c.send(ctx, l, r)
 		if err == nil && a.text != want && want != "" {
 			l.close() // discards the transaction
 			if err = errors.New(summarize(a)); a.serverError == "" {

@@ -18,6 +18,18 @@ import (
 type form struct {
 	characters [][]string // the possible spellings of each character
 	mask       string
+	anchor     []byte // see anchorOf
+}
+
+// anchorOf returns the longest run of ASCII letters and digits in text, in lower case.
+func anchorOf(text string) (longest []byte) {
+	isOther := func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) }
+	for run := range strings.FieldsFuncSeq(text, isOther) {
+		if len(run) > len(longest) {
+			longest = []byte(strings.ToLower(run))
+		}
+	}
+	return longest
 }
 
 // minLine is the length from which one line of a longer secret, such as a private key, counts as a secret by itself.

@@ -6,6 +6,7 @@
 package redact
 
 import (
+	"bytes"
 	"errors"
 	"maps"
 	"os"
@@ -36,7 +37,7 @@ func New(secrets map[string]string) *Redactor {
 	spellings := map[string][]string{}
 	for _, name := range slices.Sorted(maps.Keys(secrets)) {
 		for _, text := range encodings(secrets[name]) {
-			f := form{mask: "$" + name}
+			f := form{mask: "$" + name, anchor: anchorOf(text)}
 			for _, character := range strings.Split(text, "") {
 				if spellings[character] == nil {
 					spellings[character] = escapes(character)
@@ -82,6 +83,22 @@ func FromEnvironment(names []string) *Redactor {
 func (r *Redactor) Text(text string) string {
 	masked, _ := r.mask(text, false)
 	return masked
+}
+
+// OccursIn reports whether data holds a whole secret. It is fast enough for a store's files, because it assumes that
+// ASCII letters and digits are not escaped.
+func (r *Redactor) OccursIn(data []byte) bool {
+	if r == nil {
+		return false
+	}
+	folded := make([]byte, len(data))
+	for i, b := range data {
+		folded[i] = lower(b)
+	}
+	if !slices.ContainsFunc(r.forms, func(f form) bool { return bytes.Contains(folded, f.anchor) }) {
+		return false
+	}
+	return r.Text(string(data)) != string(data)
 }
 
 // mask masks the secrets in text. If more text may follow, it stops where a secret may begin that the end of the text

@@ -1,0 +1,68 @@
+package declared
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"senkei/internal/base/exchange"
+)
+
+// This file writes down requests and responses for the report of a violation.
+
+// send sends r over conn, and notes the exchange for the run.
+func (c *client) send(ctx context.Context, conn connection, r request) (response, error) {
+	a, err := conn.send(ctx, r)
+	if list := exchange.FromContext(ctx); list != nil {
+		list.Add(c.rawRequest(r), rawResponse(a), err)
+	}
+	return a, err
+}
+
+func (c *client) rawRequest(r request) string {
+	if r.statement != "" {
+		return r.String()
+	}
+	text := exchange.Clip(strings.Join(r.words, " "))
+	if r.protocol == "http" || r.protocol == "grpc" {
+		for _, h := range c.s.d.Clients.Headers {
+			text += headerLine(h.Name.text, h.Value.text)
+		}
+	}
+	for _, h := range r.headers {
+		text += headerLine(h[0], h[1])
+	}
+	return joinBody(text, r.body)
+}
+
+// routineHeaders begin the names of the response headers that say nothing about the store.
+var routineHeaders = []string{"Access-Control-", "Connection", "Content-Length", "Content-Type", "Date"}
+
+func rawResponse(a response) string {
+	text := a.code
+	if a.status != 0 {
+		text = strconv.Itoa(a.status)
+	}
+	for _, name := range slices.Sorted(maps.Keys(a.headers)) {
+		if !slices.ContainsFunc(routineHeaders, func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
+			text += headerLine(name, strings.Join(a.headers[name], ", "))
+		}
+	}
+	return joinBody(text, cmp.Or(a.serverError, a.text))
+}
+
+func joinBody(head, body string) string { return strings.Trim(head+"\n"+exchange.Clip(body), "\n") }
+
+// credentialWords mark the headers that are withheld even if they hold no declared secret, as a session's cookie does.
+var credentialWords = []string{"auth", "cookie", "token", "secret", "password", "api-key", "apikey"}
+
+func headerLine(name, value string) string {
+	lower := strings.ToLower(name)
+	if slices.ContainsFunc(credentialWords, func(word string) bool { return strings.Contains(lower, word) }) {
+		value = "(withheld)"
+	}
+	return "\n" + name + ": " + value
+}
