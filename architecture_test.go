@@ -46,6 +46,7 @@ var mayImport = map[string][]string{
 	"checker/verify/levels":                 {"history/txn", "checker/certificate"},              // for the same reason
 	"internal/check/violation":              {"history", "checker"},
 	"internal/check/replicas":               {"history", "checker"},
+	"internal/check/signature":              {"history", "checker", "internal/check/observed"},
 	"internal/check/observed":               {"history"},
 	"internal/dev/defects/":                 {"history", "workloads", "harness/cluster", "internal/dev/defects"},
 	"internal/check/converge":               {"history", "checker", "internal/check/violation", "internal/check/observed"},
@@ -212,6 +213,7 @@ var mayImport = map[string][]string{
 
 // anyMayImport lists the packages that every package may import.
 var anyMayImport = []string{
+	"internal/check/signature",
 	"internal/base/child", "internal/base/cmdline", "internal/base/gocmd", "internal/base/redact",
 	"internal/base/diskloss", "internal/base/exchange",
 	"internal/base/diskspace", "internal/base/scenename", "internal/base/textfmt", "internal/base/yamltokens",
@@ -223,6 +225,7 @@ var anyMayImport = []string{
 var pure = []string{
 	"internal/base/cmdline", "internal/base/textfmt", "internal/base/yamltokens",
 	"internal/check/violation", "internal/check/converge", "internal/check/observed", "internal/check/replicas",
+	"internal/check/signature",
 	"internal/maelstrom/protocol", "internal/maelstrom/service", "internal/maelstrom/workload",
 	"history", "history/instant", "history/internal/", "history/edn/", "history/porcupinelog", "history/table", "history/txn/", "checker/", "workloads", "nemesis", "machine",
 	"harness/cluster", "harness/cluster/sim/", "harness/schema", "harness/spelling", "harness/expect", "harness/loop", "harness/systems/reference",

@@ -83,6 +83,9 @@ func (d Dir) ReadResult() (Result, error) {
 		return Result{}, fmt.Errorf("this is not the result of a run: %w; write it again with `%s`",
 			err, cmdline.Senkei("check", d))
 	}
+	if r.Signature.IsZero() && r.Checks.Status != checker.Valid {
+		d.signStored(&r)
+	}
 	return r, nil
 }
 

@@ -198,6 +198,7 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 	r.Observed, r.Missed = t.Observed, t.Missed
 	r.Notes = slices.Concat(r.Notes, t.problemNotes(r.Checks), t.Notes)
 	r.Notes = append(r.Notes, t.descriptionHint(r.Checks, h.Faults)...)
+	j.dir.sign(&r, t, h.Lookup())
 	r.Remarks = r.findRemarks(t.Remarks)
 	r.Replay = cmp.Or(j.dir.replayCommand(t, r.Checks), t.Replay)
 	if j.Limits.Orders {

@@ -17,6 +17,11 @@ import (
 // This file checks the nodes' own output. A system can ask for two checks in its cluster.LogChecks: that no
 // node logs a forbidden line, and that no node reports a failed assertion.
 
+const (
+	logsProperty       = "node logs"
+	assertionsProperty = "store assertions"
+)
+
 // logChecksOf returns the log checks that the run's system asks for. It returns an error if the runtime does not
 // support them.
 func logChecksOf(p Parts) (cluster.LogChecks, error) {
@@ -57,7 +62,7 @@ func assertionsHeld(r Recorded) (checker.Property, error) {
 	if !r.Test.Logs.Assertions {
 		return nil, nil
 	}
-	return asProperty(metadataProperty{"store assertions", func() checker.Verdict {
+	return asProperty(metadataProperty{assertionsProperty, func() checker.Verdict {
 		return assertions.Check(r.Dir.files(), r.Test.Nodes)
 	}})
 }
@@ -74,7 +79,7 @@ func noForbiddenLines(kinds nemesis.Table) RunProperty {
 		if err := errors.Join(err1, err2, err3); err != nil {
 			return nil, err
 		}
-		return asProperty(metadataProperty{"node logs", func() checker.Verdict {
+		return asProperty(metadataProperty{logsProperty, func() checker.Verdict {
 			return r.checkLines(forbidden, allowed, excusedNodes(applied))
 		}})
 	}

@@ -266,6 +266,8 @@ func repliesParsed(r Recorded) (checker.Property, error) {
 	return asProperty(expect.Understood{})
 }
 
+const invariantsProperty = "Raft invariants"
+
 // invariants returns a property that is violated if the simulator found a broken Raft invariant. It applies
 // only to simulated runs, where the nodes' internal state is checked independently of the history.
 func invariants(r Recorded) (checker.Property, error) {
@@ -280,7 +282,7 @@ func invariants(r Recorded) (checker.Property, error) {
 			}
 		}})
 	}
-	return asProperty(metadataProperty{"Raft invariants", func() checker.Verdict {
+	return asProperty(metadataProperty{invariantsProperty, func() checker.Verdict {
 		if r.Test.Broken != "" {
 			return checker.Verdict{
 				Status: checker.Invalid, Summary: "Raft invariant violated: " + rule,

@@ -17,6 +17,11 @@ type Result struct {
 	// ExitCode is the exit code of "senkei run" and "senkei check": 0 valid, 1 invalid, 2 unknown.
 	ExitCode int    `json:"exit_code"`
 	Reason   string `json:"reason,omitempty"`
+	// Signature identifies the failure that the verdict explains. It is zero unless the run is invalid, or undecided
+	// because a node exited.
+	Signature Signature `json:"signature,omitzero"`
+	// Failures lists all distinct failures of the run, beginning with that one.
+	Failures Failures `json:"failures,omitempty"`
 	// Notes holds the warnings and remarks that go with the verdict.
 	Notes []string `json:"notes,omitempty"`
 	// Remarks lists those Notes that a short rendering may omit. The others are warnings, which every rendering shows.

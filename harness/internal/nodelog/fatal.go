@@ -37,7 +37,7 @@ func FindFatal(
 	dir rundir.Dir, n history.NodeID, from int64, allowed ...*regexp.Regexp,
 ) (description string, last int64, err error) {
 	return findLine(dir, n, from, func(line string) bool {
-		return fatalHints.In(line) && fatal.MatchString(line) && !Shortage.In(line) && !Patterns(allowed).match(line)
+		return IsFatal(line) && !Patterns(allowed).match(line)
 	})
 }
 

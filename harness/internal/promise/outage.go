@@ -29,7 +29,7 @@ type Outage struct {
 func FindOutages(applied nemesis.Schedule, nodes []history.NodeID) []Outage {
 	defined := applied.Definitions()
 	crashed := slices.DeleteFunc(slices.Clone(applied), func(s nemesis.Step) bool {
-		return !isCrash(s.Fault.Kind(), defined)
+		return !IsCrash(s.Fault.Kind(), defined)
 	})
 	var all []Outage
 	for _, last := range crashed {

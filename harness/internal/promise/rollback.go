@@ -19,9 +19,9 @@ import (
 // crashKinds lists the built-in fault kinds that end a node's processes or discard its unsynced writes.
 var crashKinds = []string{"kill", "power", "crash", "restart", "terminate", "memory", "disk"}
 
-// isCrash reports whether faults of the given kind are crashes. If the user has defined a kind with this name, that
+// IsCrash reports whether faults of the given kind are crashes. If the user has defined a kind with this name, that
 // definition decides, even if the name is in crashKinds.
-func isCrash(kind string, defined []nemesis.Definition) bool {
+func IsCrash(kind string, defined []nemesis.Definition) bool {
 	for _, d := range defined {
 		if d.Name == kind {
 			return d.Effect == nemesis.Crashes
@@ -32,7 +32,7 @@ func isCrash(kind string, defined []nemesis.Definition) bool {
 
 // crashesAmong returns the faults that are crashes.
 func crashesAmong(faults []history.Span, defined []nemesis.Definition) []history.Span {
-	return slices.DeleteFunc(slices.Clone(faults), func(f history.Span) bool { return !isCrash(f.Kind, defined) })
+	return slices.DeleteFunc(slices.Clone(faults), func(f history.Span) bool { return !IsCrash(f.Kind, defined) })
 }
 
 // crashedAfter reports whether any of the crash faults ended after the given position in the history.

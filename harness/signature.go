@@ -1,0 +1,219 @@
+package harness
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"senkei/checker"
+	"senkei/harness/expect"
+	"senkei/harness/internal/assertions"
+	"senkei/harness/internal/nodelog"
+	"senkei/harness/internal/promise"
+	"senkei/harness/internal/recovery"
+	"senkei/history"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/check/replicas"
+	"senkei/internal/check/signature"
+	"senkei/nemesis"
+)
+
+// This file lists the distinct failures of a run. A verdict stops at the first panic or forbidden line, so the nodes'
+// output is searched again for all of them.
+
+// Signature identifies a kind of failure by its Property, Symptom, Place and Fault. It is comparable, and its String is
+// one line. Its method SameSymptom compares without the Fault.
+type Signature = signature.Signature
+
+// Failures lists the distinct failures of a run, each with its Signature and a Reason. Its methods Has and HasSymptom
+// look for a signature.
+type Failures = signature.Failures
+
+const (
+	// failuresMax bounds the failures of a run, because a message may vary in ways that no rule foresees.
+	failuresMax        = 12
+	failureReasonRunes = 400
+	// storedHistoryBytesMax bounds the history that is read to sign the result of an earlier release.
+	storedHistoryBytesMax = 16 << 20
+)
+
+// setFailures records the failures. isPartial says that the run ended early.
+func (r *Result) setFailures(all Failures, isPartial bool) {
+	if len(all) > failuresMax || len(all) > 0 && (isPartial || isUnfinished(r.Checks)) {
+		all = all[:min(len(all), failuresMax)].With(signature.Failure{
+			Signature: signature.Unchecked, Incidental: true,
+			Reason: "The run or its check ended early, so it may have further failures.",
+		})
+	}
+	for i := range all {
+		all[i].Reason = textfmt.Abridge(all[i].Reason, failureReasonRunes)
+	}
+	r.Signature = all.First()
+	r.Failures = all
+}
+
+// isUnfinished reports whether a check in v gave up.
+func isUnfinished(v checker.Verdict) bool {
+	gaveUp := v.Remedy == checker.MoreTime || v.Remedy == checker.MoreMemory || v.Kind == checker.NoAnswer
+	return v.Status == checker.Unknown && gaveUp || slices.ContainsFunc(v.Parts, isUnfinished)
+}
+
+// signStored derives the failures of a result that an earlier release wrote.
+func (d Dir) signStored(r *Result) {
+	t, _ := d.ReadTest() // the verdict alone gives a coarser signature
+	byKey := sync.OnceValue(func() map[string][]history.Op {
+		if info, err := os.Stat(d.History()); err != nil || info.Size() > storedHistoryBytesMax {
+			return nil
+		}
+		h, _ := history.ReadFile(d.History()) // likewise
+		return maps.Collect(h.ByKey())
+	})
+	d.sign(r, t, func(key string) ([]history.Op, error) { return byKey()[key], nil })
+}
+
+// sign sets the signature and the failures of r, the result of the run in d.
+func (d Dir) sign(r *Result, t Test, lookup func(key string) ([]history.Op, error)) {
+	if r.Checks.Status != checker.Invalid && !r.NodeFailed() {
+		return
+	}
+	applied, _ := Recorded{Dir: d}.applied(nemesis.Kinds()) // without them, a signature names no fault
+	// A sweep signs a plan by its rules and its workload's property alone, and the kept run must agree.
+	isPlan := d.planPath() != ""
+	var ofHistory []checker.Verdict
+	var ofNodes, ofService Failures
+	for _, v := range r.Checks.Parts {
+		switch {
+		case v.Kind == recovery.Exited || v.Kind == recovery.NoRestart:
+			ofNodes = ofNodes.With(t.exitFailures(v, ofNodes)...)
+		case v.Status != checker.Invalid, isPlan && v.Property == signature.Durability:
+		case v.Kind == recovery.Crashed || v.Property == logsProperty || v.Property == assertionsProperty:
+			ofNodes = ofNodes.With(d.loggedFailures(t, v, excusedNodes(applied))...)
+		case v.Property == expect.Served{}.Name():
+			s := Signature{Property: "service", Symptom: signature.NoService}
+			ofService = ofService.With(signature.Failure{Signature: s, Reason: v.Reason})
+		case v.Kind == recovery.ReadOnly || v.Kind == replicas.Stuck:
+			ofService = ofService.With(signature.Run{}.Failures(v)...)
+		case v.Property != invariantsProperty && v.Kind != checker.DesignDiffers:
+			ofHistory = append(ofHistory, v)
+		}
+	}
+	if len(r.Checks.Parts) == 0 {
+		ofHistory = []checker.Verdict{r.Checks}
+	}
+	run := signature.Run{Ops: func(key string) []history.Op {
+		ops, _ := lookup(key) // the checks have reported any error
+		return ops
+	}}
+	if !isPlan && !t.Ended.IsZero() && (len(applied) > 0 || len(r.Faults) == 0) {
+		run.Nodes = len(t.clientNodes())
+		run.Crashes = t.crashes(applied)
+	}
+	all := run.Failures(ofHistory...).With(ofNodes...)
+	for _, f := range ofService {
+		f.Incidental = slices.ContainsFunc(all, mayStopService)
+		all = all.With(f)
+	}
+	if t.Broken != "" {
+		all = signature.OfRule(t.Broken, all)
+	}
+	if i := slices.IndexFunc(all, func(f signature.Failure) bool { return f.Signature.IsViolation() }); i > 0 {
+		all = Failures{all[i]}.With(all...)
+	}
+	r.setFailures(all, t.Interrupted || t.FailFast && t.Healed == 0)
+}
+
+func mayStopService(f signature.Failure) bool {
+	s := f.Signature
+	return s.IsViolation() && (s.Property == signature.Node || s.Symptom == signature.DataGone || s.Symptom == signature.NoService)
+}
+
+// crashes returns those of the applied faults that stopped nodes.
+func (t Test) crashes(applied nemesis.Schedule) (all []signature.Crash) {
+	for _, step := range applied {
+		c := signature.Crash{From: step.Start(), To: step.At + step.For, Nodes: nemesis.HitBy(step.Fault)}
+		crash, _ := step.Fault.(nemesis.Crash)
+		_, isDisk := step.Fault.(nemesis.Disk)
+		switch kind := step.Fault.Kind(); {
+		case len(step.Fault.Damage().Lost) > 0:
+			c.Fault = signature.DiskLoss
+		case crash.Power || kind == nemesis.Power{}.Kind():
+			c.Fault = signature.PowerCut
+		case promise.IsCrash(kind, t.Defined) && !(isDisk && nemesis.Survivable(step.Fault)):
+			c.Fault = signature.Kill
+		default:
+			continue
+		}
+		all = append(all, c)
+	}
+	return all
+}
+
+// loggedFailures returns the panics, the forbidden lines or the failed assertions of which v reports the first.
+func (d Dir) loggedFailures(t Test, v checker.Verdict, excused map[history.NodeID]bool) (all Failures) {
+	allowed, _ := nodelog.Compile(t.Logs.Allow) // the checks have reported a bad pattern
+	forbidden, _ := nodelog.Compile(t.Logs.Fail)
+	symptom := map[string]string{logsProperty: "forbidden line", assertionsProperty: "failed assertion"}[v.Property]
+	symptom = cmp.Or(symptom, signature.Panic)
+	for _, n := range t.Nodes {
+		add := func(message, function string) bool {
+			place := cmp.Or(function, signature.Normalize(strings.TrimPrefix(message, "panic: "), t.Nodes))
+			all = all.With(signature.Failure{
+				Signature: Signature{Property: signature.Node, Symptom: symptom, Place: place},
+				Reason:    fmt.Sprintf("%s reported %q.", n, message),
+			})
+			return len(all) <= failuresMax
+		}
+		switch {
+		case v.Property == assertionsProperty:
+			assertions.EachFailed(d.files(), n, func(message string) bool { return add(message, "") })
+		case excused[n]:
+		case v.Property == logsProperty:
+			nodelog.EachMatch(d.files(), n, forbidden, allowed, func(line string) bool { return add(line, "") })
+		default:
+			nodelog.EachFatal(d.files(), n, allowed, add)
+		}
+	}
+	if len(all) == 0 { // the logs have been removed
+		return Failures{{Signature: Signature{Property: signature.Node, Symptom: symptom}, Reason: v.Reason}}
+	}
+	return all
+}
+
+// exitLine finds the quoted log line in the stored text of an exit.
+var exitLine = regexp.MustCompile(`(?s); its [a-z ]*line: (.*)`)
+
+// exitFailures returns the failures of the nodes that exited or stayed down, on which v is the verdict.
+func (t Test) exitFailures(v checker.Verdict, panics Failures) (all Failures) {
+	lastExits := map[history.NodeID]signature.Failure{}
+	var exits Failures
+	for _, exit := range t.Recovery.Exits {
+		f := signature.Failure{Reason: exit.Text, Incidental: len(panics) > 0}
+		f.Signature = Signature{Property: signature.Node, Symptom: signature.Exit}
+		if match := exitLine.FindStringSubmatch(exit.Text); match != nil && !exit.Killed {
+			f.Signature.Place = signature.Normalize(match[1], t.Nodes)
+			if len(panics) > 0 && nodelog.IsFatal(match[1]) {
+				f = panics[0]
+			}
+		}
+		lastExits[exit.Node] = f
+		exits = exits.With(f)
+	}
+	for _, down := range t.Recovery.Down {
+		f, exited := lastExits[down.Node]
+		if !exited || down.Start == recovery.Hangs {
+			f = signature.Failure{Signature: Signature{Property: signature.Node, Symptom: signature.Down}, Reason: v.Reason}
+			f.Incidental = len(exits) > 0 // it may wait for a peer
+		}
+		if v.Status == checker.Invalid && down.CannotStart() && f.Signature.Symptom != signature.Panic {
+			exits = slices.DeleteFunc(exits, func(exit signature.Failure) bool { return exit.Signature == f.Signature })
+			f.Signature.Symptom = signature.NoStart
+		}
+		all = all.With(f)
+	}
+	return all.With(exits...)
+}

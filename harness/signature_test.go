@@ -1,0 +1,48 @@
+package harness
+
+import (
+	"os"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+	"senkei/harness/cluster"
+	"senkei/harness/internal/recovery"
+	"senkei/history"
+)
+
+// storedSignatures returns the signatures of a run that an earlier release has stored with one verdict.
+func storedSignatures(t *testing.T, record recovery.Record, log string, v checker.Verdict) (all []string) {
+	d := Dir(t.TempDir())
+	require.NoError(t, d.WriteTest(Test{Nodes: []history.NodeID{"n1"}, Recovery: record}))
+	require.NoError(t, os.MkdirAll(d.NodeLogs(), 0o755))
+	require.NoError(t, os.WriteFile(d.files().NodeLog("n1"), []byte(log), 0o644))
+	require.NoError(t, WriteJSON(d.files().Result(), Result{Verdict: v.Status.String(), Checks: checker.Merge("run", v)}))
+	r, err := d.ReadResult()
+	require.NoError(t, err)
+	require.Equal(t, r.Failures.First(), r.Signature)
+	for _, f := range r.Failures {
+		all = append(all, f.Signature.String())
+	}
+	return all
+}
+
+func TestEachPanicIsSignedByItsFunction(t *testing.T) {
+	traceback := func(function string) string {
+		return "panic: no\n\ngoroutine 7 [running]:\nmain.must(...)\n\ta.go:1\n" + function + "(0x1)\n\ta.go:9 +0x1d\n"
+	}
+	log := traceback("main.load.func1") + traceback("main.load.func2") + traceback("a.org/b.(*Log).at")
+	require.Equal(t, []string{"node: panic: main.load", "node: panic: b.(*Log).at"},
+		storedSignatures(t, recovery.Record{}, log, checker.Verdict{Status: checker.Invalid, Kind: recovery.Crashed}))
+}
+
+func TestAnExitIsSignedByItsLine(t *testing.T) {
+	record := recovery.Record{Faults: 1, Exits: []cluster.ExitError{
+		{Node: "n1", Text: "n1 exited on its own: exit status 1; its last line: 12:00:01 entry 7 is torn"},
+	}}
+	require.Equal(t, []string{"node: exit: entry N is torn"}, storedSignatures(t, record, "", record.NodesVerdict("")))
+	record.Down = []recovery.DownNode{{Node: "n1", Start: recovery.KeepsExiting}}
+	require.Equal(t, []string{"node: does not start: entry N is torn"}, storedSignatures(t, record, "", record.NodesVerdict("")))
+	require.Empty(t, storedSignatures(t, recovery.Record{}, "", checker.Verdict{Kind: checker.ThinEvidence}))
+}

@@ -1,0 +1,77 @@
+package signature
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"senkei/history"
+	"senkei/internal/base/textfmt"
+)
+
+const messageRunesMax = 120
+
+// jsonMessage matches the fields of a structured log line that say what went wrong. The line may be cut short.
+var jsonMessage = regexp.MustCompile(`"@?(?:msg|message|err|error)": ?"((?:[^"\\]|\\.)*)`)
+
+// variableParts lists the rewrites of [Normalize], in order.
+var variableParts = []struct {
+	pattern     *regexp.Regexp
+	replacement string
+}{
+	{regexp.MustCompile(`\x1b\[[0-9;]*m`), ""}, // colours
+	{regexp.MustCompile(`[\pC\s#]+`), " "},     // # begins a comment among known failures
+	{regexp.MustCompile(`\b((Mon|Tue|Wed|Thu|Fri|Sat|Sun),? )?(\d+ )?(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) \d`), "0"},
+	{regexp.MustCompile(`(^|[\s"'=(\[])(\.*|[A-Z]:)[/\\]([^\s"':]*[/\\])?`), "$1"}, // folders
+	{regexp.MustCompile(`'(\\x..|\\?.)'`), "0"},                                    // a byte that a parser refused
+	{regexp.MustCompile(`[\pL\d_]*\d[\pL\d_]*`), "0"},                              // numbers, IDs and keys
+	{regexp.MustCompile(`([\s\[=(:])-0`), "${1}0"},
+	{regexp.MustCompile(`0([-+:.,/ ]+0)*`), "0"}, // times, addresses and lists
+	{regexp.MustCompile(`^(\[0\] ?|0:? | )+`), ""},
+	{regexp.MustCompile(`0`), "N"},
+}
+
+var word = regexp.MustCompile(`[\w-]+`)
+
+// Normalize returns a log message without the parts that differ between runs: times, numbers, folders and the names of
+// the nodes.
+func Normalize(message string, nodes []history.NodeID) string {
+	var fields []string
+	for _, match := range jsonMessage.FindAllStringSubmatch(message, -1) {
+		fields = append(fields, match[1])
+	}
+	if len(fields) > 0 {
+		message = strings.Join(fields, ": ")
+	}
+	message = word.ReplaceAllStringFunc(strings.ToValidUTF8(message, " "), func(w string) string {
+		if slices.Contains(nodes, history.NodeID(w)) {
+			return "0"
+		}
+		return w
+	})
+	for _, part := range variableParts {
+		message = part.pattern.ReplaceAllString(message, part.replacement)
+	}
+	return textfmt.Truncate(strings.Join(strings.Fields(message), " "), messageRunesMax)
+}
+
+// OfRule returns the failures of a simulated plan that broke a rule of the simulator. finding is the rule and its
+// violation, as in "leader completeness (I3): n2 lacks entry 7 (at 2s)". seen holds the failures that clients saw.
+func OfRule(finding string, seen Failures) Failures {
+	rule, text, _ := strings.Cut(finding, ": ")
+	s := Signature{Property: rule}
+	if rule == NoPanics {
+		message, _, _ := strings.Cut(text, "\n")
+		message, _, _ = strings.Cut(message, " (at ")
+		s.Place = Normalize(message, nil)
+	}
+	all := Failures{{Signature: s, Reason: text}}
+	for _, f := range seen {
+		f.Incidental = true
+		all = append(all, f)
+	}
+	return all
+}
+
+// NoPanics is the rule of the simulator whose violations differ by their messages.
+const NoPanics = "no node panics"

@@ -1,0 +1,125 @@
+// Package signature tells failures apart. A [Signature] holds only facts that do not depend on the seed, the node, the
+// key or a line number, so the runs that one bug breaks share few signatures. It describes a symptom and not a cause:
+// two bugs may share one.
+package signature
+
+import (
+	"slices"
+	"strings"
+)
+
+// Signature identifies a kind of failure. The zero value means that there is none.
+//
+// It is stored in result.json, and users keep its String in files of known failures. So neither the JSON names nor the
+// words of this package may change (see docs/compatibility.md).
+type Signature struct {
+	Property string `json:"property"`
+	Symptom  string `json:"symptom,omitempty"`
+	// Place is the function that panicked, or the store's own message without its variable parts.
+	Place string `json:"place,omitempty"`
+	// Fault is the harshest crash across which data went missing. It is empty for other symptoms.
+	Fault Fault `json:"fault,omitempty"`
+}
+
+// Fault is a class of faults that stop a node.
+type Fault string
+
+const (
+	NoCrash  Fault = "no crash"
+	Kill     Fault = "kill"      // the node keeps all that it wrote
+	PowerCut Fault = "power cut" // it loses what it has not synced
+	DiskLoss Fault = "disk loss" // it loses synced data too
+)
+
+// The properties that stand for several checks.
+const (
+	Durability      = "durability"
+	Linearizability = "linearizability"
+	Node            = "node"
+)
+
+// The symptoms that are not the summary of a verdict.
+const (
+	StaleRead     = "stale read"
+	NeverWritten  = "read of a value that nobody wrote"
+	MissingWrites = "missing writes"
+	DataGone      = "data gone" // the store itself says so
+	Panic         = "panic"
+	NoStart       = "does not start"
+	NoService     = "never recovers"
+	Exit          = "exit" // proves no violation
+	Down          = "down at the end"
+)
+
+// Unchecked accompanies the failures of a run that may have more, because the run or its check ended early.
+var Unchecked = Signature{Property: "run", Symptom: "not checked to its end"}
+
+// IsZero reports whether s stands for no failure.
+func (s Signature) IsZero() bool { return s == Signature{} }
+
+// IsViolation reports whether the failure makes a run invalid, and not only undecided.
+func (s Signature) IsViolation() bool {
+	return !s.IsZero() && s != Unchecked && s.Symptom != Exit && s.Symptom != Down
+}
+
+// SameSymptom reports whether the signatures are equal apart from their faults.
+func (s Signature) SameSymptom(other Signature) bool {
+	s.Fault = other.Fault
+	return s == other
+}
+
+// String returns one line, such as "durability: missing writes, across a power cut" or "node: panic: main.(*log).at".
+func (s Signature) String() string {
+	parts := slices.DeleteFunc([]string{s.Property, s.Symptom, s.Place}, func(part string) bool { return part == "" })
+	text := strings.Join(parts, ": ")
+	switch s.Fault {
+	case "":
+		return text
+	case NoCrash:
+		return text + ", with no crash between"
+	default:
+		return text + ", across a " + string(s.Fault)
+	}
+}
+
+// Failure is one of the distinct failures of a run.
+type Failure struct {
+	Signature Signature `json:"signature"`
+	Reason    string    `json:"reason,omitempty"` // describes one instance
+	// Incidental is set if the failure may well follow from another of the run, as an outage does from a panic.
+	Incidental bool `json:"incidental,omitempty"`
+}
+
+// Failures lists the failures of one run, each signature once. The first is the one that the verdict explains.
+type Failures []Failure
+
+// First returns the signature of the first failure, or zero.
+func (all Failures) First() Signature {
+	if len(all) == 0 {
+		return Signature{}
+	}
+	return all[0].Signature
+}
+
+// Has reports whether one of the failures has the signature s.
+func (all Failures) Has(s Signature) bool {
+	return slices.ContainsFunc(all, func(f Failure) bool { return f.Signature == s })
+}
+
+// HasSymptom is like Has, but ignores the class of fault.
+func (all Failures) HasSymptom(s Signature) bool {
+	return slices.ContainsFunc(all, func(f Failure) bool { return f.Signature.SameSymptom(s) })
+}
+
+// With appends those of more whose signatures are new.
+func (all Failures) With(more ...Failure) Failures {
+	for _, f := range more {
+		i := slices.IndexFunc(all, func(other Failure) bool { return other.Signature == f.Signature })
+		if i < 0 {
+			all = append(all, f)
+		} else if all[i].Incidental && !f.Incidental {
+			all[i] = f
+		}
+	}
+	return all
+}

@@ -1,0 +1,113 @@
+package signature_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+	"senkei/checker/durability"
+	"senkei/checker/specs"
+	"senkei/history"
+	"senkei/internal/check/signature"
+)
+
+// op returns an operation that succeeds within the given second.
+func op(second int, key string, f history.Func, value history.Value) history.Op {
+	start := time.Duration(second) * time.Second
+	o := history.Op{
+		ID: second, Node: "n1", In: history.Input{F: f, Key: key}, Outcome: history.OK,
+		Invoke: 2 * second, Complete: 2*second + 1, Start: start, End: start + time.Millisecond,
+	}
+	if f == history.Read {
+		o.Out.Value = value
+	} else {
+		o.In.Value = value
+	}
+	return o
+}
+
+func write(second int, key string, v history.Value) history.Op {
+	return op(second, key, history.Write, v)
+}
+func read(second int, key string, v history.Value) history.Op {
+	return op(second, key, history.Read, v)
+}
+
+func crash(second int, fault signature.Fault) signature.Crash {
+	at := time.Duration(second) * time.Second
+	return signature.Crash{Fault: fault, From: at, To: at, Nodes: []history.NodeID{"n1"}}
+}
+
+func TestFailuresOfAHistory(t *testing.T) {
+	const (
+		stale     = "linearizability: stale read"
+		powerLoss = "durability: missing writes, across a power cut"
+		killLoss  = "durability: missing writes, across a kill"
+	)
+	crashes := []signature.Crash{crash(10, signature.PowerCut), crash(20, signature.Kill)}
+	for name, c := range map[string]struct {
+		keys [][]history.Op
+		want []string
+	}{
+		"a valid history has none": {keys: [][]history.Op{{write(1, "a", "1"), read(30, "a", "1")}}},
+		"a loss is no stale read as well": {
+			[][]history.Op{{write(1, "a", "1"), write(2, "a", "2"), read(11, "a", "1"), read(30, "a", "1")}},
+			[]string{powerLoss},
+		},
+		"an overwritten loss is the same failure": {
+			[][]history.Op{{write(1, "a", "1"), write(2, "a", "2"), read(11, "a", "1"), write(12, "a", "3"), read(30, "a", "3")}},
+			[]string{powerLoss},
+		},
+		"a write that shows later was not missing": {
+			[][]history.Op{{write(1, "a", "1"), write(2, "a", "2"), read(11, "a", "1"), read(30, "a", "2")}},
+			[]string{stale},
+		},
+		"the key that was written last dates a loss": {
+			[][]history.Op{{write(1, "a", "1"), read(30, "a", history.Absent)}, {write(19, "b", "2"), read(31, "b", history.Absent)}},
+			[]string{killLoss},
+		},
+		"losses at different crashes stay apart": {
+			[][]history.Op{{write(1, "a", "1"), read(11, "a", history.Absent)}, {write(19, "b", "2"), read(31, "b", history.Absent)}},
+			[]string{powerLoss, killLoss},
+		},
+		"a loss hides no earlier stale read of its key": {
+			[][]history.Op{{write(1, "a", "1"), read(2, "a", history.Absent), write(9, "a", "2"), read(11, "a", "1")}},
+			[]string{powerLoss, stale},
+		},
+		"a foreign value is not stale": {
+			[][]history.Op{{write(1, "a", "1"), read(2, "a", "7")}},
+			[]string{"linearizability: read of a value that nobody wrote"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			byKey := map[string][]history.Op{}
+			var verdicts []checker.Verdict
+			for _, ops := range c.keys {
+				key, h, p := ops[0].In.Key, history.History{Ops: ops}, specs.Register.Property
+				byKey[key] = ops
+				verdicts = append(verdicts, p.CheckKey(t.Context(), key, h, checker.Limits{}),
+					durability.Check(t.Context(), p, key, h, nil, checker.Limits{}))
+			}
+			run := signature.Run{Nodes: 1, Crashes: crashes, Ops: func(key string) []history.Op { return byKey[key] }}
+			var got []string
+			for _, f := range run.Failures(verdicts...) {
+				got = append(got, f.Signature.String())
+			}
+			require.Equal(t, c.want, got)
+		})
+	}
+}
+
+func TestNormalizeKeepsOnlyTheWordsOfAMessage(t *testing.T) {
+	for message, want := range map[string]string{
+		"2026/01/02 15:04:05.123 MANIFEST-1767 is missing":                      "MANIFEST-N is missing",
+		"[41] 2026/01/02 15:04:05 [FTL] open /tmp/run-x/n2/data/wal: I/O error": "[FTL] open wal: I/O error",
+		"Mon Jan  2 15:04:05 \x1b[31mlost\x1b[0m alpha at 10.0.0.1:80, #3":      "lost N at N",
+		`{"ts":17.2,"caller":"a/b.go:7","msg":"cannot open","error":"bad crc"}`: "cannot open: bad crc",
+		"index out of range [-1] after 1.5µs":                                   "index out of range [N] after N",
+	} {
+		require.Equal(t, want, signature.Normalize(message, []history.NodeID{"alpha"}))
+	}
+}
