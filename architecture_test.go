@@ -153,7 +153,7 @@ var mayImport = map[string][]string{
 	"harness/internal/rundir":               {"history/", "nemesis", "harness/expect", "harness/report", "internal/base/output"},
 	"harness/internal/assertions":           {"history", "checker", "harness/cluster", "harness/internal/rundir"},
 	"harness/internal/recovery":             {"history", "checker", "harness/cluster"},
-	"harness/internal/nodelog":              {"history", "harness/internal/rundir"},
+	"harness/internal/nodelog":              {"history", "harness/internal/rundir", "internal/base/gostack"},
 	"harness/internal/promise":              {"history", "checker", "checker/consistency", "checker/durability", "nemesis", "internal/check/judge", "internal/check/violation", "internal/check/converge", "internal/check/observed", "checker/specs"},
 	"harness/internal/online":               {"history", "checker", "harness/loop", "harness/internal/promise"},
 	"harness":                               {"harness/internal/", "internal/check/judge", "internal/base/output", "internal/check/pipeline", "internal/check/replicas", "internal/check/runcheck", "history/", "checker", "checker/consistency", "checker/durability", "checker/isolation", "workloads", "nemesis", "harness/cluster", "harness/expect", "harness/loop", "harness/report", "internal/check/violation"},

@@ -33,7 +33,7 @@ func (r Result) Markdown(dir Dir) (string, error) {
 	}
 	p := buildReport(dir, t, judge.Hold(h), r)
 	p.Activity = r.activity()
-	return report.Markdown(p), nil
+	return report.Markdown(p) + dir.shrunkSection(), nil
 }
 
 // activity counts the operations by outcome and the faults by kind.

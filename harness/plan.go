@@ -1,7 +1,9 @@
 package harness
 
 import (
+	"errors"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"senkei/harness/cluster"
@@ -17,12 +19,22 @@ import (
 // different schedule (see docs/compatibility.md). This does not affect stored runs, because each run saves
 // its faults in schedule.yaml.
 func Plan(t Test, all nemesis.Table, offers cluster.Offers) (nemesis.Schedule, error) {
+	s, err := drawSchedule(t, all, offers)
+	for i, step := range s {
+		if crash, ok := step.Fault.(nemesis.Crash); ok {
+			s[i].Fault = t.Skip.Adapt(crash)
+		}
+	}
+	return s, err
+}
+
+func drawSchedule(t Test, all nemesis.Table, offers cluster.Offers) (nemesis.Schedule, error) {
 	// The second argument selects one of the seed's independent random streams. The workload uses stream 1
 	// (see newRun), so faults and operations do not share random numbers. Changing the 3 would change the
 	// schedule of every seed.
 	rng := rand.New(rand.NewPCG(t.Seed, 3))
 	p := nemesis.Profile{
-		Nodes: t.Nodes, Roles: t.Roles, Kinds: all, Duration: time.Duration(t.Time), Offers: offers,
+		Nodes: t.Nodes, Roles: t.Roles, Kinds: all, Duration: time.Duration(t.Time), Offers: offers, Skip: t.Skip,
 		Hold:     min(time.Duration(t.Hold), time.Duration(t.Time)),
 		Interval: min(time.Duration(t.Interval), time.Duration(t.Time)),
 	}
@@ -40,6 +52,10 @@ func Plan(t Test, all nemesis.Table, offers cluster.Offers) (nemesis.Schedule, e
 	p.Kinds, err = all.Choose(t.Nemesis...)
 	if err != nil {
 		return nil, err
+	}
+	p.Kinds = slices.DeleteFunc(p.Kinds, t.Skip.CoversKind)
+	if len(p.Kinds) == 0 {
+		return nil, errors.New("--skip leaves none of these faults")
 	}
 	// Aim the first fault of each kind at the leader, so that even a short run tests a failover.
 	p.LeaderFirst = true

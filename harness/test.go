@@ -56,6 +56,8 @@ type Test struct {
 	Nemesis []string         `json:"nemesis"`           // fault kinds; each must be applied at least once
 	Profile string           `json:"profile,omitempty"` // name of a predefined mix of faults; see nemesis.Mixes
 	Nodes   []history.NodeID `json:"nodes"`
+	// Skip lists the kinds of fault and the scenes that the user left out.
+	Skip nemesis.Skip `json:"skip,omitempty"`
 	// Roles assigns a role to each of the Nodes. It is empty if all nodes are alike and form one quorum.
 	Roles   cluster.Roles `json:"roles,omitempty"`
 	Clients int           `json:"clients"`

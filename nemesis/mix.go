@@ -110,6 +110,9 @@ func (m Mix) Plan(rng *rand.Rand, p Profile) (Schedule, error) {
 
 // lacks returns the reason why the cluster cannot have faults of kind k, or nil if it can.
 func (p Profile) lacks(k Kind) error {
+	if p.Skip.CoversKind(k) {
+		return ErrSkipped
+	}
 	if err := k.Takes(len(p.Nodes)); err != nil || p.Offers == nil {
 		return err
 	}

@@ -37,6 +37,8 @@ type Profile struct {
 	Absence time.Duration
 	// Seed decides the random times and faults of a handwritten schedule; see [Profile.ReadSchedule].
 	Seed uint64
+	// Skip leaves faults and scenes out of a [Mix] or a [Script].
+	Skip Skip
 }
 
 // The defaults suit a cluster that elects a leader in about a second. They give it enough time to notice each fault,

@@ -15,9 +15,10 @@ import (
 // A scene is a short sequence of faults that aims at one moment of the protocol, such as an election. To add
 // a scene, name it in package scenename, append it to the scenes list, and give it a place in the hunt's order.
 type scene struct {
-	id, summary string
-	kinds       []string // kinds of fault that the scene requires
-	nodesMin    int      // 0 if the kinds of fault decide
+	id, summary  string
+	kinds        []string // kinds of fault that the scene requires
+	optionalKind string   // a kind that it plays only if there are enough nodes
+	nodesMin     int      // 0 if the kinds of fault decide
 	// needsStatus is set if the scene waits for an event that only the nodes' status shows. The other scenes
 	// also work for a store that reports no leader, because the harness then guesses one.
 	needsStatus bool
@@ -68,6 +69,9 @@ func scenesNamed(names []string) []scene {
 
 // lacks returns the reason why the scene cannot be played on the cluster that p describes, or nil if it can.
 func (s scene) lacks(p Profile) error {
+	if slices.Contains(p.Skip, scenename.Of(s.id)) || slices.Contains(p.Skip, s.optionalKind) {
+		return ErrSkipped
+	}
 	for _, name := range s.kinds {
 		kind, err := p.Kinds.Named(name)
 		switch {

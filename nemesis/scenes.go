@@ -358,9 +358,10 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:      scenename.KillPausePartition,
-		summary: "a kill, a pause and a partition, each with random targets",
-		kinds:   []string{"kill", "pause"},
+		id:           scenename.KillPausePartition,
+		summary:      "a kill, a pause and a partition, each with random targets",
+		kinds:        []string{"kill", "pause"},
+		optionalKind: "partition",
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			s := Schedule{
 				{After: Events{startDelay}, For: d.drawLongHold(), Fault: Kill{d.Targets()}},

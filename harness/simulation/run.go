@@ -13,6 +13,7 @@ import (
 	"senkei/harness/loop"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/signature"
 	"senkei/machine"
 	"senkei/nemesis"
 	"senkei/node/marks"
@@ -103,6 +104,21 @@ func (c *Counts) Add(other Counts) {
 	for kind, n := range other.Faults {
 		c.Faults[kind] += n
 	}
+}
+
+// Failures returns the distinct failures of the run, beginning with that of its Class.
+func (o Outcome) Failures() signature.Failures {
+	if o.Class == "" || o.Class == ClassUnknown {
+		return nil
+	}
+	ops := func(key string) []history.Op {
+		return slices.DeleteFunc(slices.Clone(o.History.Ops), func(op history.Op) bool { return op.In.Key != key })
+	}
+	seen := signature.Run{Ops: ops}.Failures(o.Verdict)
+	if o.Finding == nil {
+		return seen
+	}
+	return signature.OfRule(o.Finding.String(), seen)
 }
 
 // Text describes the failure, or returns "" if there was none. If clients saw an anomaly and an internal rule was

@@ -10,6 +10,7 @@ import (
 	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/signature"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -22,6 +23,8 @@ type Shrunk struct {
 	// Stopped says why shrinking ended early, in which case a smaller failing plan may exist. It is empty if
 	// shrinking ran to completion.
 	Stopped Stop
+	// Others lists the failures of the smaller plans that were rejected because they failed in another way.
+	Others signature.Failures
 }
 
 // Stop is a reason why shrinking ended early.
@@ -51,7 +54,7 @@ func (s Shrunk) Caveat() string {
 }
 
 // Shrink searches for a smaller plan that fails in the same way as p. The smaller plan must have the same
-// Outcome.Class. If the checker rejects p's history, it must reject the smaller plan's history too.
+// signature. If the checker rejects p's history, it must reject the smaller plan's history too.
 //
 // Shrink returns false if p does not fail. If ctx ends or the limit o.ShrinkRuns is reached, Shrink returns
 // the smallest plan so far and sets Shrunk.Stopped.
@@ -66,6 +69,7 @@ func Shrink(ctx context.Context, p Plan, w workloads.Workload, o Options) (Shrun
 		return Shrunk{Plan: p, Outcome: first, Runs: 1}, false
 	}
 	s := &shrinker{ctx: ctx, workload: w, options: o, best: p, outcome: first, runs: 1}
+	s.target = first.Failures().First()
 	// A fault may target "the leader", and shrinking the plan can change which node that is. To keep the faults
 	// steady, try replacing them with the record of the first run, which has fixed node names and times.
 	s.try(func(p *Plan) { p.Faults = Faults(first.Applied) })
@@ -80,7 +84,7 @@ func Shrink(ctx context.Context, p Plan, w workloads.Workload, o Options) (Shrun
 }
 
 func (s *shrinker) result() Shrunk {
-	return Shrunk{Plan: s.best, Outcome: s.outcome, Runs: s.runs, Stopped: s.stopped}
+	return Shrunk{Plan: s.best, Outcome: s.outcome, Runs: s.runs, Stopped: s.stopped, Others: s.others}
 }
 
 // shrinker holds the state of one call of Shrink. Its best field is the smallest failing plan so far.
@@ -90,6 +94,8 @@ type shrinker struct {
 	options  Options
 	best     Plan
 	outcome  Outcome // outcome of the best plan
+	target   signature.Signature
+	others   signature.Failures
 	runs     int
 	stopped  Stop // set once a limit has prevented a run
 	// extraSeeds is how many other seeds to try before rejecting a smaller plan. Any change to a plan changes
@@ -150,6 +156,8 @@ func (s *shrinker) try(change func(*Plan)) bool {
 		fails := s.failsAlike(o)
 		if fails {
 			s.best, s.outcome = p, o
+		} else {
+			s.others = s.others.With(o.Failures().Others(s.target)...)
 		}
 		if s.options.ShrinkProgress != nil {
 			s.options.ShrinkProgress(s.result())
@@ -178,10 +186,10 @@ func (s *shrinker) stopReason() Stop {
 }
 
 // failsAlike reports whether o shows the same failure as the smallest failing plan so far. The two outcomes
-// must have the same Class. In addition, if that plan's history is invalid, o's history must be invalid too.
+// must have the same signature. In addition, if that plan's history is invalid, o's history must be invalid too.
 func (s *shrinker) failsAlike(o Outcome) bool {
 	seen := s.outcome.Verdict.Status != checker.Invalid || o.Verdict.Status == checker.Invalid
-	return o.Class == s.outcome.Class && seen
+	return o.Class == s.outcome.Class && seen && o.Failures().First() == s.target
 }
 
 // bisectEnd cuts off as much of the end of the plan as it can. It uses binary search to find the earliest time

@@ -117,6 +117,9 @@ func (d Dir) MergedLog() string { return d.join("merged.log") }
 // replays reproduced its violation.
 func (d Dir) Replays() string { return d.join("replays.json") }
 
+// Shrunk describes the smallest run that shrinking has made of this one.
+func (d Dir) Shrunk() string { return d.join("shrunk.txt") }
+
 // Report returns the path of the HTML report.
 func (d Dir) Report() string { return d.join("report.html") }
 

@@ -123,3 +123,8 @@ func (all Failures) With(more ...Failure) Failures {
 	}
 	return all
 }
+
+// Others returns the failures apart from s that stand on their own.
+func (all Failures) Others(s Signature) Failures {
+	return slices.DeleteFunc(slices.Clone(all), func(f Failure) bool { return f.Incidental || f.Signature == s })
+}

@@ -1,0 +1,69 @@
+package signature
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// Known lists the failures that a user knows of, each as the String of its signature.
+type Known []string
+
+const knownBytesMax = 256 << 10
+
+// Label precedes a signature in Senkei's output. It may be copied to a file of known failures.
+const Label = "Signature"
+
+// ReadKnown reads a file with one signature on each line. A # begins a comment.
+func ReadKnown(r io.Reader) (Known, error) {
+	content, err := io.ReadAll(io.LimitReader(r, knownBytesMax+1))
+	switch {
+	case err != nil:
+		return nil, err
+	case len(content) > knownBytesMax:
+		return nil, fmt.Errorf("it is larger than %d KiB", knownBytesMax>>10)
+	case !utf8.Valid(content) || slices.Contains(content, 0):
+		return nil, errors.New("it is not UTF-8 text; if it is UTF-16, save it as UTF-8")
+	}
+	var known Known
+	isLineEnd := func(r rune) bool { return r == '\n' || r == '\r' }
+	for line := range strings.FieldsFuncSeq(strings.TrimPrefix(string(content), "\ufeff"), isLineEnd) {
+		line, _, _ = strings.Cut(line, "#")
+		entry := strings.TrimPrefix(strings.Join(strings.Fields(line), " "), Label+": ")
+		if entry != "" {
+			known = append(known, entry)
+		}
+	}
+	slices.Sort(known)
+	return slices.Compact(known), nil
+}
+
+// Has reports whether s is known. [Unchecked] never is, because it may stand for any failure.
+func (k Known) Has(s Signature) bool { return s != Unchecked && slices.Contains(k, s.String()) }
+
+// New returns the failures that are not known, the violations first.
+func (k Known) New(all Failures) Failures {
+	var violations, doubts Failures
+	for _, f := range all {
+		switch {
+		case k.Has(f.Signature):
+		case f.Signature.IsViolation():
+			violations = append(violations, f)
+		default:
+			doubts = append(doubts, f)
+		}
+	}
+	return append(violations, doubts...)
+}
+
+// Listed returns the failures under which a run is listed. An incidental one is, only if nothing else explains why the
+// run does not pass.
+func (k Known) Listed(all Failures) Failures {
+	decisive := k.New(all).First()
+	return slices.DeleteFunc(slices.Clone(all), func(f Failure) bool {
+		return f.Incidental && f.Signature != decisive && f.Signature != all.First()
+	})
+}

@@ -1,0 +1,42 @@
+package nemesis
+
+import (
+	"errors"
+	"slices"
+)
+
+// Skip lists kinds of fault and scenes that a drawn schedule must not have. A scene is also
+// left out if it has such a fault. A crash point counts as a crash, and as a kill or a power cut.
+type Skip []string
+
+// ErrSkipped is the reason why a fault or a scene that a [Skip] covers is not played.
+var ErrSkipped = errors.New("it is left out by --skip")
+
+// Covers reports whether f is left out.
+func (s Skip) Covers(f Fault) bool {
+	if crash, ok := f.(Crash); ok {
+		kills := !crash.Power || crash.Down > 0
+		if kills && s.Covers(Kill{}) || crash.Power && s.Covers(Power{}) {
+			return true
+		}
+	}
+	return slices.Contains(s, f.Kind())
+}
+
+// CoversKind reports whether every fault of kind k is left out.
+func (s Skip) CoversKind(k Kind) bool {
+	_, isCrash := k.zero.(Crash)
+	return slices.Contains(s, k.Name()) || isCrash && s.Covers(Kill{}) && s.Covers(Power{})
+}
+
+// Adapt returns a crash point that stops its targets in a way that is not left out, if there is one.
+func (s Skip) Adapt(f Crash) Crash {
+	switch {
+	case s.Covers(Kill{}):
+		f.Power = true
+		f.Down = 0
+	case s.Covers(Power{}):
+		f.Power = false
+	}
+	return f
+}
