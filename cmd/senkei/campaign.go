@@ -122,7 +122,7 @@ func (f *campaignFlags) run(cmd *cobra.Command, c campaign.Campaign) error {
 	if err != nil {
 		return err
 	}
-	t := merged.Tally(len(selected) - len(merged.Done))
+	t := merged.TallyGiven(knownFailures(cmd), len(selected)-len(merged.Done))
 	if failure == nil {
 		failure = dir.Write("result.json", merged)
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -26,13 +27,22 @@ func reportCampaign(cmd *cobra.Command, r campaign.Result, t *tally.Tally, saved
 	v := newTallyText(t, fmt.Sprintf("campaign %s, %d of %d shards, %s: %s",
 		r.Campaign, s.Done, s.Shards, textfmt.Count(s.Runs, "run"), t.Total()))
 	v.addCampaignTotals(s)
-	v.addFindings(campaign.Compare(s, earlier...), len(earlier) > 0)
+	findings := slices.DeleteFunc(campaign.Compare(s, earlier...), func(g campaign.Remembered) bool {
+		return len(earlier) == 0 && t.Known.Has(g.Failures.First())
+	})
+	v.addFindings(findings, len(earlier) > 0)
+	groups := t.Groups()
+	if len(findings) == 0 { // a new failure may still have followed a known one
+		v.addGroups(t, groups)
+	} else {
+		v.listGroups(t, groups)
+	}
 	v.addShardProblems(s)
 	v.addWarnings(t)
 	v.addCode(rankLink, "Result", savedAs)
 	// A comparison is asked for to see every finding.
 	v.print(cmd.OutOrStdout(), isVerbose(cmd) || len(earlier) > 0)
-	recordJUnit(cmd.Context(), t.Case("campaign", r.Campaign, v.String()))
+	recordJUnit(cmd.Context(), withGroupCases(t, t.Case("campaign", r.Campaign, v.String()))...)
 	return exitWith(t.ExitCode())
 }
 
@@ -65,7 +75,8 @@ const groupsMax = 50
 func (v *verdictText) addFindings(groups []campaign.Remembered, compared bool) {
 	byOutcome := map[tally.Outcome][]exampleRun{}
 	for _, g := range groups {
-		title := fmt.Sprintf("%s: %s on %s, %s", ruleOf(g.Finder), g.Shape, g.Place, textfmt.Count(g.Runs, "run"))
+		kind := cmp.Or(g.Failures.First().String(), ruleOf(g.Finder))
+		title := fmt.Sprintf("%s: %s on %s, %s", kind, g.Shape, g.Place, textfmt.Count(g.Runs, "run"))
 		if compared {
 			title = string(g.Status) + ": " + title
 		}

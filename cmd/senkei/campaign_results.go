@@ -48,7 +48,7 @@ something is unknown or missing, or the canary was not found.`,
 			if err := campaignrunner.WriteCorpus(corpus, whole); err != nil {
 				return err
 			}
-			return reportCampaign(cmd, whole, whole.Tally(whole.Shards-len(whole.Done)), "")
+			return reportCampaign(cmd, whole, whole.TallyGiven(knownFailures(cmd), whole.Shards-len(whole.Done)), "")
 		},
 	}
 	cmd.Flags().StringVarP(&out, "output", "o", "", "write the combined result to this file")
@@ -77,7 +77,7 @@ func campaignShowCommand() *cobra.Command {
 				earlier = append(earlier, r.Summary())
 			}
 			campaign.ByTime(earlier)
-			return reportCampaign(cmd, now, now.Tally(now.Shards-len(now.Done)), "", earlier...)
+			return reportCampaign(cmd, now, now.TallyGiven(knownFailures(cmd), now.Shards-len(now.Done)), "", earlier...)
 		},
 	}
 }

@@ -26,6 +26,8 @@ type checkResult struct {
 	// Reservation is a caveat to a verdict of "valid". If Senkei ignored a part of the file that might have
 	// changed the verdict, this text says which part. Otherwise it is empty.
 	Reservation string `json:"reservation,omitempty"`
+	// Known is set if the file of --known lists all failures of the run.
+	Known bool `json:"known,omitempty"`
 
 	reading string            // how the file was read; empty for a run
 	levels  *isolation.Report // set if the file was checked against isolation levels

@@ -61,6 +61,7 @@ func addCommands(root *cobra.Command) {
 	for _, cmd := range commandTree(root) {
 		name := subcommandName(cmd)
 		cmd.Example = formatExamples(introductions[name].examples)
+		addKnownFlag(cmd)
 		runner.AcceptAliases(cmd.Flags(), name)
 		if cmdline.TakesSystem(name) {
 			addSystemArgument(cmd)

@@ -47,8 +47,9 @@ var introductions = map[string]introduction{
 			{"senkei hunt mystore.yaml", "for five minutes"},
 			{"senkei hunt mystore.yaml --runtime sim", "simulated, if the store is written in Go"},
 			{"senkei hunt etcd --compose . --budget 30m", "on the services of your compose file"},
+			{"senkei hunt mystore.yaml --keep-going --skip power", "every distinct failure, without power cuts"},
 		},
-		flags: "budget runtime workload nodes",
+		flags: "budget runtime keep-going skip known",
 		page:  "hunt",
 	},
 	"sim": {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
@@ -26,9 +25,11 @@ import (
 // huntFlags are the flags of "senkei hunt".
 type huntFlags struct {
 	runsetup.Options
-	store  string
-	json   bool
-	limits checkLimits
+	store              string
+	json               bool
+	keepGoing          bool
+	skippedCrashPoints []string
+	limits             checkLimits
 }
 
 func huntCommand() *cobra.Command {
@@ -50,6 +51,8 @@ func huntCommand() *cobra.Command {
 		"a flag for every node of the reference store; may be given several times")
 	flags.StringVar(&f.Bug, "bug", "", "build the reference node with the known bug `NAME`; the hunt gets no hint of it")
 	flags.Uint64Var(&f.Seed, "seed", 0, "seed of all random choices (default: a random one, which is printed)")
+	flags.BoolVar(&f.keepGoing, "keep-going", false, "use the whole budget, and list each distinct failure")
+	runner.AddSkipFlag(flags, &f.Options)
 	flags.StringVar(&f.store, "results", "store", resultsUsage)
 	flags.BoolVar(&f.json, "json", false, "print the result as JSON on stdout, progress on stderr")
 	f.limits.flags(cmd)
@@ -78,6 +81,8 @@ func (f *huntFlags) resolve(cmd *cobra.Command) (systems.System, error) {
 	budgetMin := hunt.BudgetMin
 	if f.Runtime == harness.Virtual {
 		budgetMin = time.Second
+	} else {
+		f.skippedCrashPoints = f.CutCrashPoints()
 	}
 	return sys, cmp.Or(usage.CheckRange("--budget", time.Duration(f.Time), budgetMin, 24*time.Hour), f.Check(sys),
 		f.limits.validate())
@@ -96,6 +101,7 @@ func (f *huntFlags) run(cmd *cobra.Command) error {
 	printServices(out, sys)
 	h := hunt.Hunt{
 		Setup: f.Options, System: sys, Store: f.store, Command: storeCommandLine(cmd, "run"),
+		KeepGoing: f.keepGoing, Known: knownFailures(cmd), SkippedCrashPoints: f.skippedCrashPoints,
 		Resizable: isResizable(sys, cmd.Flags().Changed("nodes")),
 		Judge: func(_ context.Context, dir harness.Dir) (harness.Result, error) {
 			result, err := judgeAfterRun(cmd, dir, f.limits)
@@ -114,13 +120,13 @@ func (f *huntFlags) run(cmd *cobra.Command) error {
 	if outcome.Tally == nil {
 		return failure
 	}
-	verdict := huntText(outcome, time.Since(began))
+	verdict := huntText(outcome, f.keepGoing, time.Since(began))
 	test := outcome.Tally.Case(sys.Name, "hunt", verdict.String())
 	test.Message = outcome.Summary
-	recordJUnit(ctx, test)
-	if outcome.Status == checker.Invalid && outcome.Run != "" {
+	recordJUnit(ctx, withGroupCases(outcome.Tally, test)...)
+	if outcome.ExitCode == exitInvalid && outcome.Run != "" {
 		printLine(asCode(out), "Found a violation: %s", outcome.Run)
-		shrinkFound(cmd, out, outcome.Run, f.Options, f.store, f.limits, h.TimeLeft())
+		f.shrinkFound(cmd, out, outcome, h.TimeLeft())
 	}
 	verdict.print(out, isVerbose(cmd))
 	if f.json {

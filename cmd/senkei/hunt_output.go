@@ -45,23 +45,30 @@ func followHunt(out io.Writer, h *hunt.Hunt, verbose bool) (stop func()) {
 }
 
 // huntText returns the verdict on a hunt that took the given time.
-func huntText(o hunt.Outcome, took time.Duration) *verdictText {
-	if o.Status == checker.Invalid {
-		v := checkResult{Result: *o.Result}.text()
+func huntText(o hunt.Outcome, keptGoing bool, took time.Duration) (v *verdictText) {
+	switch status := o.Tally.Verdict().Status; {
+	case status == checker.Invalid && !keptGoing && o.Result != nil:
+		v = failedRunText(o.Tally, checkResult{Result: *o.Result})
 		if _, err := os.Stat(o.Run.BugReport()); err == nil && o.Run != "" {
 			v.addCode(rankVerbose, "Text for a bug report", o.Run.BugReport())
 		}
-		v.add(rankFigure, "Found after %.0f s and %s.", took.Seconds(), o.Coverage())
-		v.addWarnings(o.Tally)
-		return v
+		v.listGroups(o.Tally, o.Groups)
+		v.add(rankFigure, "Found after %.0f s and %s. --keep-going looks for more.", took.Seconds(), o.Coverage())
+	case status == checker.Unknown:
+		v = newVerdictText(status, verdictWord(status), o.Summary)
+		if o.Result != nil {
+			v.addRemedy(o.Result.Checks)
+			v.addCode(rankLink, "Report", o.Result.Report)
+			v.addCode(rankLink, "Reproduce", o.Result.Replay)
+		}
+		v.listGroups(o.Tally, o.Groups)
+		v.addAttacks(o)
+	default:
+		v = newTallyText(o.Tally, o.Summary)
+		v.addGroups(o.Tally, o.Groups)
+		v.addAttacks(o)
 	}
-	v := newVerdictText(o.Status, verdictWord(o.Status), o.Summary)
-	if o.Result != nil {
-		v.addRemedy(o.Result.Checks)
-		v.addCode(rankLink, "Report", o.Result.Report)
-		v.addCode(rankLink, "Reproduce", o.Result.Replay)
-	}
-	v.addAttacks(o)
+	v.addSkipped(o.Skipped)
 	v.addWarnings(o.Tally)
 	return v
 }
@@ -69,7 +76,7 @@ func huntText(o hunt.Outcome, took time.Duration) *verdictText {
 // addAttacks counts the attacks that were not played, and lists the status of each for --verbose.
 func (v *verdictText) addAttacks(o hunt.Outcome) {
 	var unplayed []string
-	for _, status := range []hunt.Status{hunt.Played, hunt.Undecided, hunt.NotReached, hunt.Impossible} {
+	for _, status := range []hunt.Status{hunt.Played, hunt.Undecided, hunt.NotReached, hunt.Impossible, hunt.Skipped} {
 		var groups []string // the attacks of a group have the same workload, size and reason
 		names := map[string][]string{}
 		count := 0

@@ -20,7 +20,6 @@ import (
 	"senkei/internal/base/junit"
 	"senkei/internal/base/scenename"
 	"senkei/internal/base/usage"
-	"senkei/internal/batch/sweep"
 	"senkei/internal/batch/tally"
 	"senkei/internal/run/systems"
 )
@@ -223,21 +222,4 @@ func (f *simFlags) junitCase(t *tally.Tally, report string) junit.Case {
 	c := t.Case(cmp.Or(f.userNode.command, f.System, systems.Reference), name, report)
 	c.Details = append(c.Details, t.WarningLines()...)
 	return c
-}
-
-// junitCases returns a test case for each group of a sweep's failures, or a single case if there are none.
-func (f *simFlags) junitCases(t *tally.Tally, groups []sweep.Group) (cases []junit.Case) {
-	if len(groups) == 0 {
-		return []junit.Case{f.junitCase(t, t.Verdict().Summary)}
-	}
-	for _, g := range groups {
-		var report verdictText
-		f.addGroups(&report, g)
-		c := f.junitCase(t, report.String())
-		c.Name += ": " + ruleOf(g[0].Class)
-		c.Message = describeGroup(g)
-		t.Grade(&c, "", g[0].Outcome())
-		cases = append(cases, c)
-	}
-	return cases
 }

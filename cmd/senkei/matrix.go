@@ -63,11 +63,12 @@ The exit code is 255 if Senkei failed in a run, or 253 if the disk was full; els
 	flags.StringVar(&f.store, "results", "store/matrix", "the `FOLDER` in which matrices and their runs are kept")
 	flags.StringVar(&f.page, "report", "",
 		"also write the summary as a Markdown page to this `FILE`, with the reasons")
+	flags.Bool("json", false, groupsJSONUsage)
 	return cmd
 }
 
 func (f *matrixFlags) run(cmd *cobra.Command, args []string) error {
-	ctx, out := cmd.Context(), cmd.OutOrStdout()
+	ctx, out := cmd.Context(), textOutput(cmd)
 	m, err := f.read(args)
 	if err != nil {
 		return err
@@ -83,6 +84,7 @@ func (f *matrixFlags) run(cmd *cobra.Command, args []string) error {
 	if err := page.Validate(); err != nil {
 		return usage.Wrap(err)
 	}
+	options.Known = knownFailures(cmd)
 	options.Parallel = f.jobs
 	options.Dir = filepath.Join(f.store, m.Name)
 	options.Tell = newCellPrinter(out, isVerbose(cmd))

@@ -43,40 +43,27 @@ func newCellPrinter(out io.Writer, verbose bool) func(number, of int, o matrix.O
 
 // reportMatrix prints the verdict on all runs, whose tally is t, and returns its exit code as an error.
 func reportMatrix(cmd *cobra.Command, name string, all []matrix.Outcome, t *tally.Tally) error {
-	matrixText(name, all, t).print(cmd.OutOrStdout(), isVerbose(cmd))
-	return exitWith(t.ExitCode())
+	matrixText(name, all, t).print(textOutput(cmd), isVerbose(cmd))
+	return finishTally(cmd, t, t.Groups(), nil)
 }
 
 // matrixText returns the verdict on a matrix. It adds a gap to t for the runs that came to no verdict.
 func matrixText(name string, all []matrix.Outcome, t *tally.Tally) *verdictText {
-	var violated, failed, undecided, starved []matrix.Outcome
-	for _, o := range all {
-		switch {
-		case o.Status == matrix.Violation:
-			violated = append(violated, o)
-		case o.Status == matrix.Failed:
-			failed = append(failed, o)
-		case o.Status == matrix.Unknown && !o.Starved:
-			undecided = append(undecided, o)
-		case o.Status == matrix.Unknown && !t.Tolerates(o.Cell.Combination(), tally.Starved):
-			starved = append(starved, o)
-		}
-	}
+	failed := slices.DeleteFunc(slices.Clone(all), func(o matrix.Outcome) bool { return o.Status != matrix.Failed })
 	if len(failed) > 0 {
 		t.AddGap("Senkei could not carry out %s", textfmt.Count(len(failed), "run"))
 	} else if len(all) > 0 && t.Total().Runs == 0 {
 		t.AddGap("no combination is offered here")
 	}
 	v := newTallyText(t, fmt.Sprintf("%s of the matrix %q: %s", textfmt.Count(t.Total().Runs, "run"), name, t.Total()))
-	if gravest := slices.Concat(violated, failed, undecided, starved); len(gravest) > 0 {
-		o := gravest[0]
-		example := exampleRun{title: o.Cell.String() + ":", cause: o.Reason}
-		if o.Status != matrix.Failed {
-			example.dir = o.Run
-		}
-		v.addExamples(example)
+	violated := t.Total().Violated > 0
+	if len(failed) > 0 && !violated {
+		v.addExamples(exampleRun{title: failed[0].Cell.String() + ":", cause: failed[0].Reason})
+		v.listGroups(t, t.Groups())
+	} else {
+		v.addGroups(t, t.Groups())
 	}
-	if len(violated) > 0 && len(failed) > 0 {
+	if violated && len(failed) > 0 {
 		v.warn("Senkei could not carry out %s.", textfmt.Count(len(failed), "run"))
 	}
 	v.addWarnings(t)

@@ -65,13 +65,13 @@ func (f *replayFlags) shrinkLive(ctx context.Context, stdout io.Writer, run *rec
 	defer r.Close()
 	within := cmp.Or(f.within, shrinkLiveTime)
 	stop := f.showShrinkCountdown(within)
-	s, err := r.Shrink(ctx, within, f.shrinkRuns)
+	s, err := r.Shrink(ctx, within, f.shrinkRuns, f.known...)
 	stop()
 	if err != nil {
 		return err
 	}
-	summary := sweep.Shrunk{Text: s.Text, Dir: string(s.Dir), Runs: s.Runs, Stopped: s.Stopped}
-	if err := f.printShrunk(stdout, summary, s.Run.Faults); err != nil {
+	summary := sweep.Shrunk{Text: s.Text, Dir: string(s.Dir), Runs: s.Runs, Stopped: s.Stopped, Signature: s.Target, Others: s.Others}
+	if err := f.reportShrunk(ctx, stdout, run.Dir, summary, s.Run.Faults); err != nil {
 		return err
 	}
 	switch {

@@ -205,6 +205,7 @@ func (f *replayFlags) shrinkPlan(cmd *cobra.Command, given simulation.Failure, w
 		failure := f.newFailure(given, small.Plan, small.Outcome)
 		return harness.EncodeJSON(asCode(out), sweep.Shrunk{
 			Failure: failure, Text: small.Outcome.Text(), Dir: string(dir), Runs: small.Runs, Stopped: small.Stopped,
+			Signature: small.Outcome.Failures().First(), Others: small.Others,
 		})
 	}
 	f.markLatest(cmd, dir)
@@ -213,6 +214,7 @@ func (f *replayFlags) shrinkPlan(cmd *cobra.Command, given simulation.Failure, w
 		textfmt.Count(len(given.Plan.Operations), "operation"), textfmt.Count(len(given.Plan.Faults), "fault"),
 		len(small.Plan.Operations), len(small.Plan.Faults), textfmt.Count(small.Runs, "run"),
 		time.Since(began).Seconds())
+	printOtherFailures(out, small.Others)
 	if small.Stopped != "" {
 		printLine(out, "%s", small.Caveat())
 		printLine(asCode(out), "Continue:  %s", cmdline.Senkei("shrink", filepath.Join(string(dir), recording.FailureFile)))

@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/diskspace"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/batch/tally"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
 )
@@ -80,21 +80,39 @@ func (p runPrinter) Snapshot(s harness.Snapshot) { p.meter.show(s) }
 
 func (p runPrinter) Finished(int64) { p.meter.finish() }
 
-// printResult prints the verdict on the run in dir, and returns the exit code as an error.
-func (f *runFlags) printResult(cmd *cobra.Command, result checkResult, dir harness.Dir) error {
-	if f.json || result.Checks.Status != checker.Valid {
-		return result.print(cmd, f.json)
-	}
+// reportResult prints the verdict on the run in dir, records its test case, and returns the exit code as an error.
+func (f *runFlags) reportResult(cmd *cobra.Command, system string, result checkResult, dir harness.Dir) (err error) {
+	all := &tally.Tally{Known: knownFailures(cmd)}
+	outcome := all.AddRun(tally.Run{
+		Outcome: tally.OutcomeOf(result.Checks), Failures: result.Failures, Seed: f.Seed, Dir: string(dir),
+	})
 	v := result.text()
-	t, err := dir.ReadTest()
-	if err == nil {
-		v.addUntried(cmd, t)
+	test := result.junitCase(system, f.junitName())
+	if all.Known.Has(result.Signature) {
+		v = failedRunText(all, result)
+		result.ExitCode = all.ExitCode()
+		result.Known = outcome == tally.Known
+		test = all.Case(test.Class, test.Name, v.String())
+		test.Message = all.Groups()[0].Title()
+		all.Grade(&test, "", outcome)
 	}
-	if f.Bug != "" {
-		v.warn("This run did not show the bug %s. To see it: `%s`", f.Bug, cmdline.Senkei("replay", f.Bug))
+	recordJUnit(cmd.Context(), test)
+	if f.json {
+		return result.print(cmd, true)
 	}
+	if outcome == tally.Passed {
+		var t harness.Test
+		if t, err = dir.ReadTest(); err == nil {
+			v.addUntried(cmd, t)
+		}
+		if f.Bug != "" {
+			v.warn("This run did not show the bug %s. To see it: `%s`", f.Bug, cmdline.Senkei("replay", f.Bug))
+		}
+	}
+	v.listGroups(all, all.Groups())
+	v.addSkipped(f.Skip)
 	v.print(cmd.OutOrStdout(), isVerbose(cmd))
-	return cmp.Or(result.writeErr, err)
+	return cmp.Or(result.writeErr, err, exitWith(result.ExitCode))
 }
 
 // addUntried adds the faults that the valid run of t did not try, and the command that tries them.
@@ -103,7 +121,7 @@ func (v *verdictText) addUntried(cmd *cobra.Command, t harness.Test) {
 		return
 	}
 	if t.Runtime == harness.Virtual {
-		command := cmdline.Senkei("sim").Flag("system", t.System).Args(givenFlags(cmd, "--set", "--node-arg", "--bug")...)
+		command := cmdline.Senkei("sim").Flag("system", t.System).Args(givenFlags(cmd, "--set", "--node-arg", "--bug", "--skip")...)
 		v.addCode(rankExplanation, "This was one seed. To try a hundred", command.String())
 		return
 	}
@@ -118,7 +136,7 @@ func (v *verdictText) addUntried(cmd *cobra.Command, t harness.Test) {
 	if len(unplayed) > 0 {
 		untried = append(untried, fmt.Sprintf("%d of %d scenes", len(unplayed), len(scenes)))
 	}
-	command := storeCommandLine(cmd, "hunt")
+	command := storeCommandLine(cmd, "hunt").Args(givenFlags(cmd, "--skip")...)
 	if cmd.Flags().Changed("runtime") {
 		command = command.Flag("runtime", t.Runtime)
 	}

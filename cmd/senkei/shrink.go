@@ -3,8 +3,11 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"path/filepath"
+	"runtime"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,7 +17,10 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/sweep"
+	"senkei/internal/check/signature"
+	"senkei/internal/run/hunt"
 	"senkei/internal/run/recording"
+	"senkei/internal/run/reproducer"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
 	"senkei/internal/virtual/search"
@@ -36,7 +42,7 @@ func shrinkCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "shrink RUN|FILE|SEED",
 		Short: "Look for a smaller run that fails in the same way",
-		Long: `Look for a smaller run that fails in the same way, on the store in the current checkout.
+		Long: `Look for a smaller run that fails with the same signature, on the store in the current checkout.
 
 On real nodes, Senkei drops faults and clients as long as the violation comes back in most of several
 tries, and keeps the result with a script that replays it. In a simulated run, it drops faults, and
@@ -49,12 +55,15 @@ tries each smaller schedule on several seeds. In a plan, it drops single operati
 			if err := usage.CheckRange("--runs", f.shrinkRuns, 0, shrinkRunsMax); err != nil {
 				return err
 			}
+			f.known = knownFailures(cmd)
 			run, err := f.open(cmd, args[0])
 			switch {
 			case err != nil:
 				return err
 			case run.Kind == recording.Live:
 				return f.shrinkLive(cmd.Context(), cmd.OutOrStdout(), run)
+			case run.Kind == recording.Planned && len(f.known) > 0:
+				return usage.Errorf("a plan always keeps its first failure; omit --known")
 			case run.Kind == recording.Planned:
 				return f.withPlan(cmd, run, f.shrinkPlan)
 			}
@@ -68,27 +77,38 @@ tries each smaller schedule on several seeds. In a plan, it drops single operati
 	return cmd
 }
 
-// A hunt on real nodes shrinks its violation for at most foundShrinkTimeMax, because the user is waiting for the
-// verdict's exit code. With less than foundShrinkTimeMin left, not even one smaller run could be confirmed.
-const foundShrinkTimeMin, foundShrinkTimeMax = 20 * time.Second, 45 * time.Second
+// foundShrinkTimeMax bounds the estimate up to which a hunt shrinks, because the user is waiting for its verdict.
+const foundShrinkTimeMax = 2 * time.Minute
 
-// shrinkFound shrinks the violation that a hunt found in dir, within the time that the hunt has left. The violation
-// stands whether or not a smaller run is found, so errors are only printed.
-func shrinkFound(
-	cmd *cobra.Command, out io.Writer, dir harness.Dir, setup runsetup.Options, store string, limits checkLimits,
-	left time.Duration,
-) {
-	faults, _ := dir.Schedule(systems.FaultKinds()) // unreadable faults cannot be dropped either
-	if left < foundShrinkTimeMin || len(faults) == 0 || cmd.Context().Err() != nil {
+// shrinkSetupTime allows for building the store again.
+const shrinkSetupTime = 10 * time.Second
+
+// shrinkFound shrinks the violation that a hunt found, if that can finish in the time that the hunt has left. The
+// violation stands whether or not a smaller run is found, so errors are only printed.
+func (h *huntFlags) shrinkFound(cmd *cobra.Command, out io.Writer, o hunt.Outcome, left time.Duration) {
+	faults := len(appliedFaults(o.Run))
+	if faults == 0 || cmd.Context().Err() != nil {
 		return
 	}
-	f := replayFlags{simFlags: simFlags{store: store, limits: limits}, within: left, out: out}
-	run, err := recording.Open(string(dir), runsetup.Options{Pack: setup.Pack, ComposeAllow: setup.ComposeAllow})
+	needed := reproducer.ShrinkTime(o.RunTime, faults)
+	if h.Runtime == harness.Virtual {
+		needed = search.ShrinkTime(o.RunTime, faults, runtime.NumCPU())
+	}
+	needed += shrinkSetupTime
+	if needed > min(left, foundShrinkTimeMax) {
+		printLine(asCode(out), "To shrink it, which may take %v: %s", needed.Round(shrinkSetupTime),
+			cmdline.Senkei("shrink", o.Run).Args(givenFlags(cmd, "--known")...))
+		return
+	}
+	f := replayFlags{
+		simFlags: simFlags{store: h.store, limits: h.limits, known: knownFailures(cmd)},
+		within:   min(left, 2*foundShrinkTimeMax), out: out,
+	}
+	run, err := recording.Open(string(o.Run), runsetup.Options{Pack: h.Pack, ComposeAllow: h.ComposeAllow})
 	switch {
 	case err != nil:
 	case run.Kind == recording.Live:
-		f.store = filepath.Join(string(dir), "shrink")
-		f.within = min(left, foundShrinkTimeMax)
+		f.store = filepath.Join(string(o.Run), "shrink")
 		ctx, cancel := context.WithTimeout(cmd.Context(), f.within)
 		defer cancel()
 		err = f.shrinkLive(ctx, out, run)
@@ -103,20 +123,64 @@ func shrinkFound(
 	}
 }
 
-// printShrunk prints the faults of a smaller run that is no plan, and the commands that take it.
-func (f *replayFlags) printShrunk(stdout io.Writer, s sweep.Shrunk, faults nemesis.Schedule) error {
-	if s.Dir != "" {
-		printLine(f.out, "Shrunk to %s in %s:", textfmt.Count(len(faults), "fault"), textfmt.Count(s.Runs, "run"))
-		for _, step := range faults.Sorted() {
-			printLine(f.out, "  %v: %s, for %v", step.At.Round(time.Millisecond), step.Fault, step.For.Round(time.Millisecond))
-		}
-		printLine(asCode(f.out), "Replay:    %s", cmdline.Senkei("replay", s.Dir))
-		if s.Stopped != "" {
-			printLine(asCode(f.out), "Continue:  %s", cmdline.Senkei("shrink", s.Dir))
-		}
+// appliedFaults returns the faults that came into force in a run. It returns none if they cannot be read.
+func appliedFaults(dir harness.Dir) nemesis.Schedule {
+	applied, _ := dir.Schedule(systems.FaultKinds())
+	return slices.DeleteFunc(applied, func(s nemesis.Step) bool { return s.Fault == nil })
+}
+
+// reportShrunk prints the faults of a smaller run that is no plan, and adds them to the bug report of the original.
+func (f *replayFlags) reportShrunk(
+	ctx context.Context, stdout io.Writer, original harness.Dir, s sweep.Shrunk, faults nemesis.Schedule,
+) error {
+	if s.Dir == "" {
+		return f.finishShrunk(stdout, s)
 	}
+	lines := []string{fmt.Sprintf("Shrunk to %s in %s:", textfmt.Count(len(faults), "fault"), textfmt.Count(s.Runs, "run"))}
+	for _, step := range faults.Sorted() {
+		lines = append(lines, fmt.Sprintf("  %v: %s, for %v", step.At.Round(time.Millisecond), step.Fault, step.For.Round(time.Millisecond)))
+	}
+	lines = append(lines, signature.Label+": "+s.Signature.String(), "Replay:    "+cmdline.Senkei("replay", s.Dir).String())
+	for _, line := range lines {
+		printLine(asCode(f.out), "%s", line)
+	}
+	if err := original.RecordShrunk(context.WithoutCancel(ctx), lines); err != nil {
+		printLine(f.out, "Warning: the bug report of the original run was not updated: %v", err)
+	}
+	return f.finishShrunk(stdout, s)
+}
+
+// reportUnshrunk says why a simulated run has kept all its faults.
+func (f *replayFlags) reportUnshrunk(stdout io.Writer, s sweep.Shrunk) error {
+	switch {
+	case s.Runs > 0:
+		printLine(f.out, "Of %s with fewer faults, none failed alike.", textfmt.Count(s.Runs, "run"))
+	case s.Stopped != "":
+		printLine(f.out, "Shrinking %s before a smaller run had ended.", s.Stopped)
+	default:
+		printLine(f.out, "The run has no fault to drop.")
+	}
+	return f.finishShrunk(stdout, s)
+}
+
+func (f *replayFlags) finishShrunk(stdout io.Writer, s sweep.Shrunk) error {
+	if s.Dir != "" && s.Stopped != "" {
+		printLine(asCode(f.out), "Continue:  %s", cmdline.Senkei("shrink", s.Dir))
+	}
+	printOtherFailures(f.out, s.Others)
 	if f.json {
 		return harness.EncodeJSON(asCode(stdout), s)
 	}
 	return nil
+}
+
+// printOtherFailures names the failures that shrinking came across, and did not follow.
+func printOtherFailures(out io.Writer, others signature.Failures) {
+	var names []string
+	for _, f := range others {
+		names = append(names, f.Signature.String())
+	}
+	if len(names) > 0 {
+		printLine(out, "Shrinking also met, and did not follow: %s", textfmt.JoinClauses(names, 5))
+	}
 }

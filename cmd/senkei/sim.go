@@ -17,6 +17,7 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/sweep"
+	"senkei/internal/check/signature"
 	"senkei/internal/run/runsetup"
 	"senkei/workloads"
 )
@@ -33,6 +34,7 @@ type simFlags struct {
 	corpus      string // directory of plans to mutate; empty for none
 	jobs        int
 	stopAtFirst bool
+	known       signature.Known
 	worker      int // this worker's index, or -1 in the parent process
 	shrinkRuns  int // run budget of shrink; 0 is unlimited
 	keepMax     int // how many failed seeds a worker keeps on disk
@@ -70,11 +72,12 @@ rule, such as D42, only shows that the node differs from its design. After chang
 purpose, use --rules safety,liveness. The exit code is 0 if no run failed, 1 if one did, 2 if one is
 unknown.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			f.known = knownFailures(cmd)
 			if f.System != "" {
 				return f.runVirtualSweep(cmd)
 			}
 			seeds, err := parseSeeds(f.Seeds)
-			if err := cmp.Or(err, refuseFlags(cmd.Flags(), "needs a system, as in `senkei sim mystore.yaml`", "set", "node-arg", "time", "rate")); err != nil {
+			if err := cmp.Or(err, refuseFlags(cmd.Flags(), "needs a system, as in `senkei sim mystore.yaml`", "set", "node-arg", "time", "rate", "skip")); err != nil {
 				return err
 			}
 			if _, _, err := f.resolve(); err != nil {
@@ -105,8 +108,9 @@ unknown.`,
 	flags.BoolVar(&f.stopAtFirst, "fail-fast", false, "stop at the first seed that fails")
 	flags.StringVar(&f.corpus, "corpus", "",
 		"draw half of the plans from those in this `FOLDER`, and add the plans that reach rare situations")
+	flags.Bool("json", false, groupsJSONUsage)
 	flags.IntVar(&f.worker, "worker", -1, "run this process's share of a campaign")
-	flags.IntVar(&f.keepMax, "keep", defaultKeep, "how many failed seeds each process keeps")
+	flags.IntVar(&f.keepMax, "keep", defaultKeep, "how many failed seeds each process keeps, besides one of each distinct failure")
 	_ = flags.MarkHidden("worker") // fails only for an undefined flag
 	return cmd
 }
@@ -216,6 +220,7 @@ func (f *simFlags) config() sweep.Config {
 	return sweep.Config{
 		Simulation: f.Simulation, Options: f.options(), NodeCommand: f.userNode.command,
 		Store: f.store, KeepMax: f.keepMax, Corpus: f.corpus, StopAtFirst: f.stopAtFirst, Version: version,
+		Known: f.known,
 	}
 }
 

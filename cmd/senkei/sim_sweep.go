@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -33,7 +32,7 @@ func (f *simFlags) runSweep(cmd *cobra.Command, all sweep.Range) error {
 	errs := cmd.ErrOrStderr()
 	fmt.Fprintf(errs, "Senkei: seeds %d to %d of the profile %s, workload %s, %s\n",
 		all.First, all.Last, f.Profile, f.Workload, textfmt.Count(f.jobs, "job"))
-	t, stop := followSweep(errs, all, 0)
+	t, stop := f.followSweep(errs, all, 0)
 	ctx, cancel := context.WithCancel(cmd.Context())
 	defer cancel()
 	if f.stopAtFirst {
@@ -49,8 +48,9 @@ func (f *simFlags) runSweep(cmd *cobra.Command, all sweep.Range) error {
 
 // followSweep returns the totals of a new sweep, and shows their progress until stop is called. limit is the
 // time after which no seed starts, or 0.
-func followSweep(errs io.Writer, all sweep.Range, limit time.Duration) (_ *sweep.Totals, stop func()) {
+func (f *simFlags) followSweep(errs io.Writer, all sweep.Range, limit time.Duration) (_ *sweep.Totals, stop func()) {
 	t := &sweep.Totals{Began: time.Now(), Planned: all.Count()}
+	t.Tally.Known = f.known
 	return t, newStatusLine(errs).follow(10*time.Second, func(ended bool) string { return sweepProgressText(t, limit, ended) })
 }
 
@@ -83,16 +83,16 @@ func sweepProgressText(t *sweep.Totals, limit time.Duration, ended bool) string 
 // With --corpus, reportSweep has a side effect: it may add plans from this sweep to the corpus. See
 // sweep.Config.Learns.
 func (f *simFlags) reportSweep(cmd *cobra.Command, t *sweep.Totals, failure error) error {
-	ctx, out := cmd.Context(), cmd.OutOrStdout()
+	ctx, out := cmd.Context(), textOutput(cmd)
 	failure = t.Finish(ctx, failure)
 	runs := t.Tally.Total().Runs
 	if failure != nil && runs == 0 {
 		return failure
 	}
-	groups := t.Groups()
-	recordJUnit(ctx, f.junitCases(&t.Tally, groups)...)
-	if len(groups) > 0 && groups[0].Example().Dir != "" {
-		f.markLatest(cmd, harness.Dir(groups[0].Example().Dir))
+	groups, designRuns := f.groupsOf(t)
+	recordJUnit(ctx, groupCases(&t.Tally, groups, f.junitCase(&t.Tally, t.Tally.Verdict().Summary))...)
+	if len(groups) > 0 && groups[0].Example.Dir != "" {
+		f.markLatest(cmd, harness.Dir(groups[0].Example.Dir))
 	}
 	learned := ""
 	if config := f.config(); config.Learns() && runs == t.Planned {
@@ -103,7 +103,7 @@ func (f *simFlags) reportSweep(cmd *cobra.Command, t *sweep.Totals, failure erro
 		failure = cmp.Or(failure, t.Tally.Abort(err))
 	}
 	v := newTallyText(&t.Tally, fmt.Sprintf("%s of the profile %s: %s%s",
-		textfmt.Count(runs, "run"), f.Profile, t.Tally.Total(), formatDesignOnly(groups)))
+		textfmt.Count(runs, "run"), f.Profile, t.Tally.Total(), formatDesignOnly(designRuns)))
 	f.addTotals(v, t)
 	if f.System == "" && len(groups) == 0 && runs == t.Planned {
 		v.addCoverage(t.Marks.Missing())
@@ -111,14 +111,15 @@ func (f *simFlags) reportSweep(cmd *cobra.Command, t *sweep.Totals, failure erro
 	if learned != "" {
 		v.add(rankEssential, "%s", learned)
 	}
-	f.addGroups(v, groups...)
-	if len(groups) > 0 && groups[0].IsDesign() {
+	v.addGroups(&t.Tally, groups)
+	v.addSkipped(f.virtual.Skip)
+	if designRuns > 0 && designRuns == t.Tally.Total().Violated {
 		v.add(rankEssential, "If the design changed on purpose, update the design rules, "+
 			"or leave them out with --rules safety,liveness.")
 	}
 	v.addWarnings(&t.Tally)
 	v.print(out, isVerbose(cmd))
-	return cmp.Or(failure, exitWith(t.Tally.ExitCode()))
+	return cmp.Or(failure, finishTally(cmd, &t.Tally, groups, f.virtual.Skip))
 }
 
 func (f *simFlags) addTotals(v *verdictText, t *sweep.Totals) {
@@ -140,13 +141,7 @@ func (f *simFlags) addTotals(v *verdictText, t *sweep.Totals) {
 
 // formatDesignOnly counts the failures that broke only a design rule. The result is a suffix for the total number of
 // failures, such as ", 3 of them only by a design rule". It is "" if there are no such failures.
-func formatDesignOnly(groups []sweep.Group) string {
-	n := 0
-	for _, g := range groups {
-		if g.IsDesign() {
-			n += len(g)
-		}
-	}
+func formatDesignOnly(n int) string {
 	if n == 0 {
 		return ""
 	}
@@ -168,30 +163,11 @@ func (v *verdictText) addCoverage(missing []marks.Mark) {
 // the class "panic".
 func ruleOf(class string) string { return sim.Finding{Class: class}.Rule() }
 
-// describeGroup names the class and the seeds of a group of failures.
-func describeGroup(g sweep.Group) string {
-	runs := textfmt.Count(len(g), "run")
-	if g[0].Outcome() == tally.Violated {
-		runs += " failed"
+// groupsOf is [sweep.Totals.Groups], with the commands that replay the examples.
+func (f *simFlags) groupsOf(t *sweep.Totals) (groups []tally.Group, designRuns int) {
+	groups, designRuns = t.Groups()
+	for i, g := range groups {
+		groups[i].Example.Replay = f.replayInstructions(sweep.SeedResult{Seed: g.Example.Seed, Dir: g.Example.Dir})
 	}
-	seeds := "seeds"
-	if len(g) == 1 {
-		seeds = "seed"
-	}
-	named := joinFirstNames(g, func(r sweep.SeedResult) string { return fmt.Sprint(r.Seed) })
-	return fmt.Sprintf("%s: %s, %s %s", ruleOf(g[0].Class), runs, seeds, named)
-}
-
-func (f *simFlags) addGroups(v *verdictText, groups ...sweep.Group) {
-	var examples []exampleRun
-	for _, g := range groups {
-		run := g.Example()
-		examples = append(examples, exampleRun{
-			title: describeGroup(g), cause: run.Text, replay: f.replayInstructions(run), dir: run.Dir,
-		})
-	}
-	v.addExamples(examples...)
-	if slices.ContainsFunc(groups, func(g sweep.Group) bool { return g.Example().DiskFull }) {
-		v.warn("The disk is full, so this run was not kept.")
-	}
+	return groups, designRuns
 }

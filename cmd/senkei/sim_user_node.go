@@ -166,7 +166,7 @@ func (f *simFlags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
 	}
 	fmt.Fprintf(errs, "Senkei: seeds %d to %d%s, of the profile %s, workload %s, on nodes that run %s\n",
 		all.First, all.Last, asMany, f.Profile, f.Workload, f.userNode.command)
-	totals, stop := followSweep(errs, all, timeLeft(ctx))
+	totals, stop := f.followSweep(errs, all, timeLeft(ctx))
 	t := &trial.Trial{
 		Options: f.options(), Workload: w, Profiles: []simulation.Profile{profile}, First: all.First, Last: all.Last,
 		Jobs: f.jobs,
@@ -175,6 +175,14 @@ func (f *simFlags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
 				totals.Add(sweep.SeedResult{})
 			}
 		},
+		Tolerate: func(seed uint64, o simulation.Outcome) bool {
+			result := sweep.NewSeedResult(seed, o)
+			if cmd.Context().Err() != nil || result.Outcome().Given(f.known, result.Failures) != tally.Known {
+				return false
+			}
+			totals.Fail(result)
+			return true
+		},
 	}
 	counts, failed := t.Run(ctx)
 	found := failed != nil && cancelKill() // from here on, Ctrl-C ends only the shrinking, and the failure is saved
@@ -182,19 +190,27 @@ func (f *simFlags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
 		totals.Tally.AddGap("a run was cut short")
 	}
 	if found && failed.Err == nil {
-		totals.Fail(failed.Class())
+		result := sweep.SeedResult{Seed: failed.Seed, Class: failed.Class(), Text: failed.Text()}
+		if failed.Difference == nil {
+			result.Failures = failed.Outcome.Failures()
+		}
+		totals.Fail(result)
 	}
 	stop()
+	groups, _ := f.groupsOf(totals)
 	if found {
 		err := f.reportUserNodeFailure(cmd, t, failed, &totals.Tally)
-		return cmp.Or(err, exitWith(totals.Tally.ExitCode()))
+		return cmp.Or(err, finishTally(cmd, &totals.Tally, groups, nil))
 	}
-	out := cmd.OutOrStdout()
+	out := textOutput(cmd)
 	totals.Counts = counts
 	_ = totals.Finish(cmd.Context(), nil) // it returns only the error that it is given
 	runs := totals.Tally.Total().Runs
 	summary := fmt.Sprintf("%d runs of the profile %s without a finding: %s", runs, f.Profile, trial.Did(counts))
-	recordJUnit(ctx, f.junitCase(&totals.Tally, summary))
+	if len(groups) > 0 {
+		summary = fmt.Sprintf("%d runs of the profile %s: %s", runs, f.Profile, totals.Tally.Total())
+	}
+	recordJUnit(ctx, groupCases(&totals.Tally, groups, f.junitCase(&totals.Tally, summary))...)
 	v := newTallyText(&totals.Tally, summary)
 	if runs < totals.Planned && cmd.Context().Err() == nil {
 		v.add(rankEssential, "Time ran out after seed %d. To run more, choose them: --seeds %d-%d",
@@ -203,9 +219,10 @@ func (f *simFlags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
 	if v.status == checker.Valid {
 		v.addScope(profile, t.Unchecked())
 	}
+	v.listGroups(&totals.Tally, groups)
 	v.addWarnings(&totals.Tally)
 	v.print(out, isVerbose(cmd))
-	return exitWith(totals.Tally.ExitCode())
+	return finishTally(cmd, &totals.Tally, groups, nil)
 }
 
 // reportUserNodeFailure shrinks a failure, saves it and reports it.
@@ -214,7 +231,7 @@ func (f *simFlags) reportUserNodeFailure(
 ) error {
 	ctx, cancel := context.WithTimeout(cmd.Context(), userNodeShrinkTime)
 	defer cancel()
-	out := cmd.OutOrStdout()
+	out := textOutput(cmd)
 	if failed.Err != nil {
 		return usage.Wrap(failed.Err)
 	}
@@ -245,6 +262,8 @@ func (f *simFlags) reportUserNodeFailure(
 	testCase.Details = append(testCase.Details, "Reproduce: "+bySeed.String())
 	recordJUnit(cmd.Context(), testCase)
 	v := userNodeFailureText(all.Verdict().Status, failed, shrunk)
+	printOtherFailures(cmd.ErrOrStderr(), shrunk.Others)
+	v.listGroups(all, all.Groups())
 	defer v.print(out, isVerbose(cmd))
 	if failed.Difference != nil || interrupted {
 		v.addCode(rankLink, "Reproduce", bySeed.String())

@@ -40,14 +40,14 @@ func userNodeFailureText(status checker.Status, failed *trial.Failed, shrunk sim
 		}
 		return v
 	}
-	// Half a story would mislead, so a long one is left to --verbose. The links may take four lines.
+	// Half a story would mislead, so a long one is left to --verbose. The links may take five lines.
 	lines := strings.Split(story, "\n")
 	height := v.paragraphs[0].height()
 	for _, line := range lines {
 		height += paragraph{text: line}.height()
 	}
 	importance := rankVerbose
-	if height <= otherLinesMax-4 {
+	if height <= otherLinesMax-5 {
 		importance = rankExplanation
 	}
 	for _, line := range lines {

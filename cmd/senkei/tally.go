@@ -17,6 +17,9 @@ import (
 // newTallyText starts the verdict on the runs of t. summary names the work and counts its runs.
 func newTallyText(t *tally.Tally, summary string) *verdictText {
 	verdict := t.Verdict()
+	if verdict.Status == checker.Valid && t.Total().Known > 0 {
+		return newVerdictText(verdict.Status, knownWord, summary)
+	}
 	if verdict.Status != checker.Unknown {
 		return newVerdictText(verdict.Status, verdictWord(verdict.Status), summary)
 	}
@@ -40,6 +43,9 @@ type exampleRun struct {
 	cause  string // "" to take it from the kept run
 	replay string // the command that repeats the run if it was not kept
 	dir    string // "" if the run was not kept
+	doubts []string
+	// isSecondary is set if the run's own verdict explains another of its failures.
+	isSecondary bool
 }
 
 func (e exampleRun) replayCommand() string {
@@ -61,6 +67,9 @@ func (v *verdictText) addExamples(all ...exampleRun) {
 	for _, e := range all {
 		v.add(rankVerbose, "%s", e.title)
 		v.add(rankVerbose, "  %s", e.cause)
+		for _, doubt := range e.doubts {
+			v.add(rankVerbose, "  %s", doubt)
+		}
 		v.addCode(rankVerbose, "  Reproduce", e.replayCommand())
 	}
 }
@@ -77,13 +86,12 @@ func (v *verdictText) addExample(e exampleRun) {
 	}
 	namesFault := false
 	// The run's own explanation is the fuller one, unless e.cause also explains a broken invariant.
-	if checker.CoreOf(r.Checks.Evidence) != nil && test.Broken == "" {
+	if e.isSecondary {
+		v.add(rankEssential, "  %s", strings.TrimSpace(e.cause+" The report begins with another failure of this run."))
+	} else if checker.CoreOf(r.Checks.Evidence) != nil && test.Broken == "" {
 		v.add(rankEssential, "  %s", textfmt.Sentence(r.Checks.Summary))
 		namesFault = v.addExplanation(r.Checks)
 	} else if cause := cmp.Or(e.cause, tally.Reason(r.Checks)); cause != "" {
-		for _, note := range r.Notes { // they follow as warnings
-			cause = strings.Replace(cause, " "+note, "", 1)
-		}
 		v.add(rankEssential, "  %s", cause)
 	}
 	if !namesFault && len(r.Faults) > 0 {
@@ -93,6 +101,11 @@ func (v *verdictText) addExample(e exampleRun) {
 		v.addRemedy(r.Checks)
 	}
 	v.addNotes(r)
+	for _, doubt := range e.doubts {
+		if !slices.Contains(r.Notes, doubt) {
+			v.warn("%s", doubt)
+		}
+	}
 	v.addCode(rankLink, "Report", r.Report)
 	v.addCode(rankLink, "Reproduce", e.replayCommand())
 }

@@ -34,6 +34,7 @@ type rank int
 
 const (
 	rankWarning     rank = iota // always printed, on top of the limit
+	rankList                    // likewise: the distinct failures, and what was left out
 	rankLink                    // the report and the next command; always printed, and never abridged
 	rankEssential               // the headline, the cause, the fault and the remedy; abridged until all of them fit
 	rankExplanation             // printed in order while there is room

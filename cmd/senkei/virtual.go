@@ -115,10 +115,10 @@ func (f *replayFlags) shrinkSimulated(cmd *cobra.Command, s *search.Search, reco
 func (f *replayFlags) shrinkFaults(cmd *cobra.Command, s *search.Search, recorded *search.Run) (*search.Run, error) {
 	within := cmp.Or(f.within, shrinkSimulatedTime)
 	printLine(f.out, "Shrinking %s for at most %v; Ctrl-C ends that.",
-		textfmt.Count(recorded.PlannedFaults(), "planned fault"), within.Round(time.Second))
-	k := &search.Shrinker{Search: s, RunsMax: f.shrinkRuns}
+		textfmt.Count(len(appliedFaults(recorded.Dir)), "fault"), within.Round(time.Second))
+	k := &search.Shrinker{Search: s, RunsMax: f.shrinkRuns, Known: f.known}
 	k.Report = func(r *search.Run) {
-		printLine(f.out, "  %s on seed %d, after %s", textfmt.Count(r.PlannedFaults(), "fault"), r.Test.Seed,
+		printLine(f.out, "  %s on seed %d, after %s", textfmt.Count(len(appliedFaults(r.Dir)), "fault"), r.Test.Seed,
 			textfmt.Count(k.Runs, "run"))
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), within)
@@ -132,10 +132,12 @@ func (f *replayFlags) shrinkFaults(cmd *cobra.Command, s *search.Search, recorde
 	if err := s.Keep(context.WithoutCancel(ctx), small); err != nil {
 		return nil, err
 	}
-	applied, err := small.Dir.Schedule(systems.FaultKinds())
-	if err != nil {
-		return nil, err
+	summary := sweep.Shrunk{
+		Text: small.Result.Checks.Summary, Dir: string(small.Dir), Runs: k.Runs, Stopped: k.Stopped,
+		Signature: k.Target, Others: k.Others,
 	}
-	summary := sweep.Shrunk{Text: small.Result.Checks.Summary, Dir: string(small.Dir), Runs: k.Runs, Stopped: k.Stopped}
-	return small, f.printShrunk(cmd.OutOrStdout(), summary, applied)
+	if len(small.Schedule) == len(recorded.Schedule) {
+		return small, f.reportUnshrunk(cmd.OutOrStdout(), summary)
+	}
+	return small, f.reportShrunk(ctx, cmd.OutOrStdout(), recorded.Dir, summary, appliedFaults(small.Dir))
 }

@@ -33,6 +33,7 @@ func (f *simFlags) addVirtualFlags(cmd *cobra.Command) {
 		"with the SYSTEM node, a flag for every node; may be given several times")
 	flags.DurationVar((*time.Duration)(&f.virtual.Time), "time", 0,
 		"with SYSTEM, the virtual time of each run; 0 leaves it to the seed")
+	runner.AddSkipFlag(flags, &f.virtual)
 	flags.Float64Var(&f.virtual.Rate, "rate", 0, "with SYSTEM, the operations per second; 0 leaves it to the seed")
 }
 
@@ -65,7 +66,9 @@ func (f *simFlags) planVirtualSweep(cmd *cobra.Command) (systems.System, search.
 		Setup: setup, Resizable: isResizable(sys, f.userNode.nodes > 0),
 		Command: storeCommandLine(cmd, "run"), First: seeds.First, Last: seeds.Last,
 	}
-	return sys, w, w.Validate(cmd.Context(), sys)
+	err = w.Validate(cmd.Context(), sys)
+	f.virtual.Skip = w.Setup.Skip
+	return sys, w, err
 }
 
 // checkVirtualNames returns an error if a campaign's simulation names a store, a profile or a workload that cannot be
@@ -94,7 +97,7 @@ func (f *simFlags) runVirtualSweep(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	f.virtualArgs = givenFlags(cmd, "--set", "--node-arg", "--time", "--rate", "--nodes")
+	f.virtualArgs = givenFlags(cmd, "--set", "--node-arg", "--time", "--rate", "--nodes", "--skip")
 	options := searchOptions(errs, f.store, f.limits)
 	options.Jobs = f.jobs
 	if f.worker >= 0 {
@@ -113,7 +116,7 @@ func (f *simFlags) runVirtualSweep(cmd *cobra.Command) error {
 	}
 	fmt.Fprintf(errs, "Senkei: seeds %d to %d of %s, profile %s, workload %s, %s\n",
 		w.First, w.Last, sys.Name, f.Profile, f.Workload, textfmt.Count(f.jobs, "job"))
-	t, stop := followSweep(errs, sweep.Range{First: w.First, Last: w.Last}, 0)
+	t, stop := f.followSweep(errs, sweep.Range{First: w.First, Last: w.Last}, 0)
 	err = f.config().WorkVirtual(ctx, s, w, func(r sweep.SeedResult) error {
 		t.Add(r)
 		return nil

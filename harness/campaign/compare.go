@@ -47,14 +47,22 @@ func Compare(now Summary, earlier ...Summary) []Remembered {
 			last[g.Key()] = true
 		}
 	}
+	before := maps.Clone(seen)
 	for _, g := range now.Groups {
-		r, known := seen[g.Key()]
+		key := g.Key()
+		if _, known := before[key]; !known { // an earlier release may have found it
+			key = g.unsignedKey()
+		}
+		r, known := before[key]
 		status := New
 		switch {
-		case last[g.Key()]:
+		case last[key]:
 			status = Known
 		case known:
 			status = Back
+		}
+		if seen[key].Status == Gone {
+			delete(seen, key)
 		}
 		seen[g.Key()] = Remembered{g, status, r.Seen + 1}
 	}

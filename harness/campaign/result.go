@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"time"
+
+	"senkei/internal/check/signature"
 )
 
 // Result holds the outcomes of some of a campaign's shards, from a single shard up to all of them.
@@ -115,6 +117,8 @@ type Finding struct {
 	Replay string   `json:"replay,omitempty"` // the command that replays the first seed
 	// Plan is the smallest plan known to fail this way, in the format of failure.json.
 	Plan json.RawMessage `json:"plan,omitempty"`
+	// Failures lists the signatures that each of the runs had. Results of earlier releases lack it.
+	Failures signature.Failures `json:"failures,omitempty"`
 }
 
 // NotShrunk is a placeholder for Finding.Shape, which normally summarizes the operations and faults that
@@ -124,7 +128,23 @@ const NotShrunk = "not shrunk"
 
 // Key returns the string by which findings are deduplicated. Two findings with the same key probably show the
 // same bug, so they are merged and reported as one.
-func (f Finding) Key() string { return f.Finder + " | " + f.Shape + " | " + f.Place }
+func (f Finding) Key() string {
+	if len(f.Failures) == 0 {
+		return f.unsignedKey()
+	}
+	return f.unsignedKey() + " | " + truncateName(f.Failures.First().String())
+}
+
+func (f Finding) unsignedKey() string { return f.Finder + " | " + f.Shape + " | " + f.Place }
+
+// shardKey also tells findings apart by their further failures, which decide whether their runs are known.
+func (f Finding) shardKey() string {
+	key := f.Key()
+	for _, failure := range f.Failures {
+		key += "\n" + failure.Signature.String()
+	}
+	return key
+}
 
 // Name returns a short hexadecimal hash of Key, for use in file names and identifiers.
 func (f Finding) Name() string {

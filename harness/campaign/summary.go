@@ -184,7 +184,7 @@ func addToGroup(groups map[string]*Group, d Done, f Finding) {
 		return
 	}
 	g.Finding = mergeFindings(g.Finding, f)
-	g.Shards = append(g.Shards, d.Number)
+	g.Shards = slices.Compact(append(g.Shards, d.Number))
 	g.Kept = cmp.Or(g.Kept, d.Kept[f.Key()])
 }
 
@@ -195,17 +195,17 @@ func addToGroup(groups map[string]*Group, d Done, f Finding) {
 // foldUnshrunk merges such a group into the first group of shrunk runs that failed the same check in the same
 // test, if there is one. It returns the remaining groups, sorted by key.
 func foldUnshrunk(groups map[string]*Group) (all []Group) {
-	first := map[[2]string]*Group{}
+	first := map[[3]string]*Group{}
 	keys := slices.Sorted(maps.Keys(groups))
 	for _, key := range keys {
 		g := groups[key]
-		if at := [2]string{g.Finder, g.Place}; g.Shape != NotShrunk && first[at] == nil {
+		if at := [3]string{g.Finder, g.Place, g.Failures.First().String()}; g.Shape != NotShrunk && first[at] == nil {
 			first[at] = g
 		}
 	}
 	for _, key := range keys {
 		g := groups[key]
-		if to := first[[2]string{g.Finder, g.Place}]; g.Shape == NotShrunk && to != nil {
+		if to := first[[3]string{g.Finder, g.Place, g.Failures.First().String()}]; g.Shape == NotShrunk && to != nil {
 			to.Rest += g.Runs
 			delete(groups, key)
 		}
@@ -233,7 +233,7 @@ func mergeFindings(a, b Finding) Finding {
 	return a
 }
 
-// Gather deduplicates the findings of one shard. It merges those that have the same Finding.Key, and returns
+// Gather deduplicates the findings of one shard. It merges those that have the same key and failures, and returns
 // the result sorted by key.
 //
 // The list is capped at FindingsMax entries, so some failed runs may not be counted in any finding.
@@ -241,10 +241,10 @@ func Gather(findings []Finding) []Finding {
 	groups := map[string]Finding{}
 	for _, f := range findings {
 		f = f.Bounded()
-		if other, known := groups[f.Key()]; known {
+		if other, known := groups[f.shardKey()]; known {
 			f = mergeFindings(other, f)
 		}
-		groups[f.Key()] = f
+		groups[f.shardKey()] = f
 	}
 	var all []Finding
 	for _, key := range slices.Sorted(maps.Keys(groups)) {

@@ -40,8 +40,11 @@ func (d *Done) SetTally(t *tally.Tally) {
 
 // Tally adds up the runs of r. missing counts the shards that are required, but have no result. It serves the senkei
 // command: other programs use [Result.Summary].
-func (r Result) Tally(missing int) *tally.Tally {
-	t := &tally.Tally{}
+func (r Result) Tally(missing int) *tally.Tally { return r.TallyGiven(nil, missing) }
+
+// TallyGiven is like Tally, but sets aside the failures with the known signatures.
+func (r Result) TallyGiven(known []string, missing int) *tally.Tally {
+	t := &tally.Tally{Known: known}
 	canaryMissed := false
 	disputed := 0
 	for _, d := range r.Done {
@@ -69,6 +72,24 @@ func (d Done) addTo(t *tally.Tally) {
 		rest.Starved -= c.Starved
 	}
 	t.AddCounts(d.Part, rest)
+	left := map[tally.Outcome]int{tally.Violated: rest.Violated, tally.Undecided: rest.Undecided}
+	for _, f := range d.Findings {
+		run := tally.Run{
+			Series: d.Part, Outcome: tally.Undecided, Failures: f.Failures, Copies: f.Runs - 1,
+			Name: f.Place, Reason: f.Text, Dir: d.Kept[f.Key()], Replay: f.Replay,
+		}
+		if f.Failures.First().IsViolation() {
+			run.Outcome = tally.Violated
+		}
+		if len(f.Seeds) > 0 {
+			run.Seed = f.Seeds[0]
+		}
+		// A result is untrusted, and must not set aside more runs than it has counted.
+		if len(f.Failures) > 0 && f.Runs <= left[run.Outcome] {
+			left[run.Outcome] -= f.Runs
+			t.Describe(run)
+		}
+	}
 	for text, runs := range d.Warnings {
 		t.AddWarning(tally.Warning{Text: text, Runs: runs})
 	}

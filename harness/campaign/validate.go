@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/signature"
 )
 
 // This file reads stored results and checks them against the limits below, because results are untrusted
@@ -27,8 +28,9 @@ const (
 	// resultBytesMax is the maximum encoded size of a merged result.
 	resultBytesMax = 1 << 30
 	// FindingsMax is the maximum number of findings in one shard's result, after similar failures are merged.
-	FindingsMax     = 16
-	findingSeedsMax = 8
+	FindingsMax      = 16
+	findingSeedsMax  = 8
+	failuresBytesMax = 1500 // of Finding.Failures, encoded
 	// PlanBytesMax is the maximum size of Finding.Plan. A larger plan is left out of the finding.
 	PlanBytesMax    = 12 << 10
 	textRunes       = 400
@@ -143,7 +145,7 @@ func (d Done) validate() error {
 		return errors.New("its list of restarts is too long")
 	}
 	for group, dir := range d.Kept {
-		if len(group) > 3*nameBytesMax+10 || len(dir) > 4096 {
+		if len(group) > 4*nameBytesMax+10 || len(dir) > 4096 {
 			return errors.New("a folder's name is too long")
 		}
 	}
@@ -151,7 +153,7 @@ func (d Done) validate() error {
 		if err := f.validate(); err != nil {
 			return err
 		}
-		if i > 0 && d.Findings[i-1].Key() >= f.Key() {
+		if i > 0 && d.Findings[i-1].shardKey() >= f.shardKey() {
 			return errors.New("its findings are not in order, each once")
 		}
 	}
@@ -189,7 +191,7 @@ func (f Finding) validate() error {
 	case f.Runs < 1 || f.Runs > countMax || len(f.Seeds) > findingSeedsMax:
 		return errors.New("the runs of a finding are out of range")
 	case utf8.RuneCountInString(f.Text) > textRunes+1 || utf8.RuneCountInString(f.Replay) > textRunes+1 ||
-		len(f.Plan) > PlanBytesMax:
+		len(f.Plan) > PlanBytesMax || len(encode(f.Failures)) > failuresBytesMax:
 		return errors.New("a finding is too long")
 	}
 	return nil
@@ -210,6 +212,13 @@ func (f Finding) Bounded() Finding {
 	f.Seeds = f.Seeds[:min(len(f.Seeds), findingSeedsMax)]
 	if len(f.Plan) > PlanBytesMax {
 		f.Plan = nil
+	}
+	f.Failures = slices.Clone(f.Failures)
+	for i := range f.Failures {
+		f.Failures[i].Reason = ""
+	}
+	for n := len(f.Failures) - 1; len(encode(f.Failures)) > failuresBytesMax; n-- {
+		f.Failures = f.Failures[:n].With(signature.Failure{Signature: signature.Unchecked, Incidental: true})
 	}
 	return f
 }

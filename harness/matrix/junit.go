@@ -7,6 +7,7 @@ import (
 
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/junit"
+	"senkei/internal/check/signature"
 )
 
 // JUnitMark appears near the beginning of the output of WriteJUnit. It lets Senkei recognize its own earlier
@@ -25,12 +26,15 @@ func WriteJUnit(w io.Writer, name string, all []Outcome) error {
 			Type: string(o.Status), Message: o.Reason,
 		}
 		if outcome, ok := o.verdict(); ok {
-			t.Grade(&c, o.Cell.Combination(), outcome)
+			t.Grade(&c, o.Cell.Combination(), outcome.Given(o.known, o.Failures))
 		} else if o.Status == NotOffered {
 			c.Status = junit.Skipped
 		}
 		if o.Run != "" {
 			c.Details = []string{o.Run, cmdline.Senkei("view", o.Run).String()}
+		}
+		for _, f := range o.known.Listed(o.Failures) {
+			c.Details = append(c.Details, signature.Label+": "+f.Signature.String())
 		}
 		c.Details = append(c.Details, o.Notes...)
 		cases = append(cases, c)

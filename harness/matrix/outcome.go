@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"senkei/harness"
+	"senkei/internal/check/signature"
 )
 
 // Status classifies the outcome of testing one cell of a matrix, that is, one combination of parameters.
@@ -52,6 +53,10 @@ type Outcome struct {
 	// DiskFull is set if the status is Failed because this machine's disk was full.
 	DiskFull bool     `json:"disk_full,omitempty"`
 	Notes    []string `json:"notes,omitempty"` // see harness.Result.Notes
+	// Failures lists the run's distinct failures.
+	Failures harness.Failures `json:"failures,omitempty"`
+
+	known signature.Known // see Options.Known
 }
 
 // outcomePath returns the path of a cell's saved outcome.
@@ -71,6 +76,10 @@ func load(dir string, c Cell, args []string) (Outcome, bool, error) {
 	var o Outcome
 	if err := json.Unmarshal(text, &o); err != nil {
 		return Outcome{}, false, fmt.Errorf("%s: %w; remove it to run the cell again", outcomePath(dir, c), err)
+	}
+	if o.Status != Valid && o.Failures == nil && o.Run != "" { // an earlier release may have saved it
+		result, _ := harness.Dir(o.Run).ReadResult() // without its run, the failure is never a known one
+		o.Failures = result.Failures
 	}
 	_, hasVerdict := o.verdict()
 	return o, hasVerdict && slices.Equal(o.Args, args), nil

@@ -24,6 +24,8 @@ type Options struct {
 	// Inputs returns a fingerprint of the files and binaries that a run with these arguments tests. An earlier outcome
 	// is reused only if it has the same fingerprint. Inputs may be nil.
 	Inputs func(ctx context.Context, args []string) string
+	// Known lists the signatures of the failures that do not count against the matrix.
+	Known []string
 	// The cells to run. If Only is nil, all cells run.
 	Only []Cell
 	// Parallel is the maximum number of test runs in progress at the same time. 0 means 1.
@@ -63,6 +65,7 @@ func Run(ctx context.Context, m Matrix, o Options) ([]Outcome, error) {
 			}
 			mu.Lock()
 			defer mu.Unlock()
+			outcome.known = o.Known
 			all[i] = outcome
 			o.Tell(i+1, len(cells), outcome, reused)
 			return cmp.Or(err, ctx.Err()) // the outcome counts even if it was not saved

@@ -33,7 +33,11 @@ func Tally(all []Outcome) *tally.Tally {
 	t := &tally.Tally{}
 	for _, o := range all {
 		if outcome, ok := o.verdict(); ok {
-			t.Add(o.Cell.Combination(), outcome, o.Notes...)
+			t.Known = o.known
+			t.AddRun(tally.Run{
+				Series: o.Cell.Combination(), Outcome: outcome, Failures: o.Failures,
+				Name: o.Cell.String(), Seed: o.Cell.Seed, Reason: o.Reason, Dir: o.Run,
+			}, o.Notes...)
 		}
 	}
 	return t

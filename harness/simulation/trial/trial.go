@@ -26,6 +26,8 @@ type Trial struct {
 	First, Last uint64               // range of seeds, inclusive
 	Jobs        int                  // concurrent runs; 0 means GOMAXPROCS
 	Ran         func()               // called after each run, never concurrently; may be nil
+	// Tolerate, if set, is called after Ran for a run that failed. The trial goes on if it returns true.
+	Tolerate func(seed uint64, o simulation.Outcome) bool
 
 	coverage *coverage // collected by the latest Run
 }
@@ -100,6 +102,10 @@ func (t *Trial) Run(ctx context.Context) (simulation.Counts, *Failed) {
 				t.Ran()
 			}
 			if result.Class() == "" {
+				return nil
+			}
+			isRepeatable := result.Err == nil && result.Difference == nil
+			if isRepeatable && t.Tolerate != nil && t.Tolerate(run.Seed, run.Outcome) {
 				return nil
 			}
 			if lowest == nil || result.Seed < lowest.Seed {

@@ -192,6 +192,7 @@ func addOutcomes(d *campaign.Done, all []matrix.Outcome, locate func(matrix.Outc
 		f := locate(o)
 		f.Finder = cmp.Or(o.Violated, string(o.Status))
 		f.Text = o.Reason
+		f.Failures = o.Failures
 		switch {
 		case o.Status == matrix.Failed:
 			err = cmp.Or(err, fmt.Errorf("%s: %w", f.Replay, RunError(o)))
@@ -220,7 +221,7 @@ func addFinding(d *campaign.Done, number int, violated bool, f campaign.Finding,
 	}
 	f.Runs = 1
 	d.Findings = append(d.Findings, f)
-	if key := f.Bounded().Key(); dir != "" {
+	if key := f.Bounded().Key(); dir != "" && len(d.Kept) < campaign.FindingsMax {
 		d.Kept[key] = cmp.Or(d.Kept[key], dir)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"senkei/internal/batch/sweep"
 	"senkei/internal/batch/tally"
 	"senkei/internal/batch/worker"
+	"senkei/internal/check/signature"
 	"senkei/internal/run/binaries"
 	"senkei/node/marks"
 	"senkei/workloads"
@@ -25,7 +26,7 @@ import (
 
 const (
 	// shrinksMax limits shrinking, the search for a smaller plan that still fails. Within one shard (a batch of
-	// seeds), at most this many plans are shrunk for each class of failure.
+	// seeds), at most this many plans are shrunk for each signature.
 	shrinksMax = 2
 	// shrinkRuns is the maximum number of simulated runs to spend on shrinking one seed. It is small, because
 	// the time is better spent on new seeds, which may find new failures.
@@ -33,7 +34,7 @@ const (
 )
 
 // runSweep simulates the seeds in s.Range(), and adds the results to d. It also tries to reduce the first few
-// failures of each class to smaller plans; see shrinksMax.
+// failures of each signature to smaller plans; see shrinksMax.
 func (r *Runner) runSweep(ctx context.Context, s campaign.Simulation, d *campaign.Done) error {
 	bug, keep := s.Bug, []string{"--keep=0"}
 	if s.System != "" {
@@ -55,17 +56,18 @@ func (r *Runner) runSweep(ctx context.Context, s campaign.Simulation, d *campaig
 	if s.Bug != "" {
 		shrinks = 1 // one example is enough, because the injected bug is the known cause
 	}
-	times := map[string]int{}
+	times := map[signature.Signature]int{}
 	for _, failure := range t.Failures() {
 		f := campaign.Finding{
-			Finder: failure.Class, Shape: campaign.NotShrunk, Place: s.Place(), Text: failure.Text,
+			Finder: failure.Class, Shape: campaign.NotShrunk, Place: s.Place(), Failures: failure.Failures,
+			Text:   strings.Join(append([]string{failure.Text}, failure.Doubts...), " "),
 			Seeds:  []uint64{failure.Seed},
 			Replay: sweep.ReplayCommand(fmt.Sprint(failure.Seed), s).String(),
 		}
-		times[failure.Class]++
+		times[failure.Failures.First()]++
 		dir := failure.Dir
 		violated := failure.Outcome() == tally.Violated
-		if err == nil && s.System == "" && violated && times[failure.Class] <= shrinks {
+		if err == nil && s.System == "" && violated && times[failure.Failures.First()] <= shrinks {
 			dir, err = r.shrink(ctx, path, s, failure.Seed, &f)
 		}
 		addFinding(d, int(failure.Seed-first)+1, violated, f, dir)
@@ -129,6 +131,7 @@ func (r *Runner) runPlans(ctx context.Context, plans []string, d *campaign.Done)
 		}
 		f := campaign.Finding{
 			Finder: o.Class, Shape: simulation.Shape(run.Plan), Place: "plans", Text: o.Text(), Plan: plan,
+			Failures: o.Failures(),
 		}
 		addFinding(d, int(run.Seed), o.Class != simulation.ClassUnknown, f, "")
 		return nil

@@ -10,6 +10,7 @@ import (
 	"senkei/harness/campaign"
 	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/check/signature"
 )
 
 // Config holds the settings that all runs of a sweep share. Its Profile and Workload fields must hold known
@@ -22,6 +23,7 @@ type Config struct {
 	KeepMax     int    // how many failed runs a worker saves
 	Corpus      string // directory of plans to mutate; empty for none
 	StopAtFirst bool
+	Known       signature.Known
 	Version     string // Senkei's version, which saved runs record
 }
 
@@ -49,4 +51,7 @@ type Shrunk struct {
 	Runs    int                `json:"runs"`             // runs spent on shrinking
 	// Stopped says why shrinking ended early, such as "ran out of time".
 	Stopped simulation.Stop `json:"stopped,omitempty"`
+	// Signature is the failure that was kept, and Others lists those that smaller runs had besides.
+	Signature signature.Signature `json:"signature,omitzero"`
+	Others    signature.Failures  `json:"other_failures,omitempty"`
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"senkei/internal/batch/seeds"
 	"senkei/internal/batch/tally"
 	"senkei/internal/batch/worker"
+	"senkei/internal/check/signature"
 	"senkei/node/marks"
 )
 
@@ -67,8 +67,7 @@ func (t *Totals) Add(result SeedResult) {
 		t.Marks.Add(result.Ended.Marks)
 		return
 	}
-	outcome := result.Outcome()
-	t.Tally.Add("", outcome, result.Notes...)
+	outcome := t.Tally.AddRun(result.run(), result.Notes...)
 	t.Digest += seeds.Digest(result.Seed, result.Hash)
 	t.Counts.Add(result.Counts)
 	if result.Reached != nil {
@@ -82,15 +81,12 @@ func (t *Totals) Add(result SeedResult) {
 	}
 }
 
-// Fail gives its class to a failed run that was added without one, because that was not yet known.
-func (t *Totals) Fail(class string) {
+// Fail records the failure of a run that was added as if it had passed.
+func (t *Totals) Fail(result SeedResult) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	c := tally.Counts{Violated: 1}
-	if class == simulation.ClassUnknown {
-		c = tally.Counts{Undecided: 1}
-	}
-	t.Tally.AddCounts("", c)
+	t.Tally.AddCounts("", tally.Counts{Runs: -1})
+	t.Tally.AddRun(result.run())
 }
 
 // Progress returns the totals so far.
@@ -98,7 +94,7 @@ func (t *Totals) Progress() (runs, violations int, cpu time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	total := t.Tally.Total()
-	return total.Runs, total.Violated, t.CPU
+	return total.Runs, total.Violated + total.Known, t.CPU
 }
 
 // Finish records how the sweep ended: by an interrupt of ctx, with err, or normally. It returns the error that the
@@ -125,39 +121,24 @@ func (t *Totals) Failures() []SeedResult {
 	return failures
 }
 
-// A Group holds the failures of one class, in the order of their seeds. It is not empty.
-type Group []SeedResult
-
-// Example returns the first run of g that was saved, or else its first run.
-func (g Group) Example() SeedResult {
-	isSaved := func(r SeedResult) bool { return r.Dir != "" }
-	return g[max(0, slices.IndexFunc(g, isSaved))]
-}
-
-// Groups groups [Totals.Failures] by class, the gravest first.
-func (t *Totals) Groups() []Group {
-	byClass := map[string]Group{}
-	for _, failure := range t.Failures() {
-		byClass[failure.Class] = append(byClass[failure.Class], failure)
+// Groups returns the groups of the tally. Those that broke only a design rule follow the other violations, and
+// designRuns counts their runs. They show that the reference node differs from its design, but not that any harm was done.
+func (t *Totals) Groups() (groups []tally.Group, designRuns int) {
+	isDesign := map[signature.Signature]bool{}
+	for _, r := range t.notPassed {
+		isDesign[r.Failures.First()] = sim.Finding{Class: r.Class}.IsDesign()
 	}
-	return slices.SortedFunc(maps.Values(byClass), func(a, b Group) int {
-		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a[0].Class, b[0].Class))
-	})
-}
-
-// IsDesign reports whether the runs broke only a design rule. They show that the reference node differs from its
-// design, but not that any harm was done.
-func (g Group) IsDesign() bool { return sim.Finding{Class: g[0].Class}.IsDesign() }
-
-func (g Group) rank() int {
-	switch outcome := g[0].Outcome(); {
-	case outcome == tally.Starved:
-		return 3
-	case outcome == tally.Undecided:
-		return 2
-	case g.IsDesign():
-		return 1
-	default:
-		return 0
+	var harmful, design, others []tally.Group
+	for _, g := range t.Tally.Groups() {
+		switch {
+		case g.Outcome != tally.Violated:
+			others = append(others, g)
+		case isDesign[g.Signature]:
+			design = append(design, g)
+			designRuns += g.Runs
+		default:
+			harmful = append(harmful, g)
+		}
 	}
+	return slices.Concat(harmful, design, others), designRuns
 }

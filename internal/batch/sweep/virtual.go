@@ -16,21 +16,20 @@ import (
 )
 
 // WorkVirtual runs the seeds of a Go store, and passes each result to add. It saves the first c.KeepMax failures of
-// each class.
+// each signature.
 func (c Config) WorkVirtual(ctx context.Context, s *search.Search, w search.Sweep, add func(SeedResult) error) error {
-	saved := map[string]int{}
+	var examples tally.Examples
 	return s.Sweep(ctx, w, func(r *search.Run) error {
 		result := virtualResult(r)
 		var saveErr error
-		if result.Class != "" && result.Class != ClassStarved && saved[result.Class] < c.KeepMax {
-			saved[result.Class]++
+		if result.Class != "" && result.Class != ClassStarved && examples.Admit(c.Known, result.Failures, c.KeepMax) {
 			saveErr = saveVirtual(ctx, s, r, &result)
 		}
 		// The run counts even if it could not be saved.
 		if err := cmp.Or(add(result), saveErr); err != nil {
 			return err
 		}
-		if c.StopAtFirst && result.Outcome() == tally.Violated {
+		if c.stopsAt(result) {
 			return seeds.ErrStop
 		}
 		return nil
@@ -47,9 +46,7 @@ func saveVirtual(ctx context.Context, s *search.Search, r *search.Run, result *S
 	default:
 		result.Dir = string(r.Dir)
 	}
-	for _, doubt := range r.Doubts {
-		result.Text += " " + doubt
-	}
+	result.Doubts = r.Doubts
 	return nil
 }
 
@@ -69,6 +66,7 @@ func virtualResult(r *search.Run) SeedResult {
 	default:
 		result.Class = simulation.ClassUnknown
 	}
+	result.Failures = r.Result.Failures
 	result.Text = textfmt.Sentence(tally.Reason(r.Result.Checks))
 	return result
 }

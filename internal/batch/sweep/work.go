@@ -15,6 +15,7 @@ import (
 	"senkei/internal/batch/seeds"
 	"senkei/internal/batch/tally"
 	"senkei/internal/batch/worker"
+	"senkei/internal/check/signature"
 	"senkei/internal/run/binaries"
 	"senkei/node/marks"
 )
@@ -22,13 +23,15 @@ import (
 // SeedResult is the result of one seed. A "senkei sim" worker prints it as a line of JSON, and the parent process
 // passes it to Totals.Add.
 type SeedResult struct {
-	Seed   uint64            `json:"seed"`
-	Class  string            `json:"class,omitempty"`
-	Text   string            `json:"text,omitempty"` // one-sentence description of the failure
-	Dir    string            `json:"dir,omitempty"`  // where the run is saved
-	Hash   uint64            `json:"hash"`
-	Counts simulation.Counts `json:"counts"`
-	Notes  []string          `json:"notes,omitempty"` // see harness.Result.Notes
+	Seed     uint64             `json:"seed"`
+	Class    string             `json:"class,omitempty"`
+	Text     string             `json:"text,omitempty"` // one-sentence description of the failure
+	Dir      string             `json:"dir,omitempty"`  // where the run is saved
+	Hash     uint64             `json:"hash"`
+	Counts   simulation.Counts  `json:"counts"`
+	Notes    []string           `json:"notes,omitempty"` // see harness.Result.Notes
+	Failures signature.Failures `json:"failures,omitempty"`
+	Doubts   []string           `json:"doubts,omitempty"` // see search.Run.Doubts
 	// DiskFull is set if the run could not be saved because the disk was full.
 	DiskFull bool `json:"disk_full,omitempty"`
 	// Reached is the run's code coverage: the branches of the node's code that it executed. The parent
@@ -56,9 +59,22 @@ func (r SeedResult) Outcome() tally.Outcome {
 	}
 }
 
+func (c Config) stopsAt(r SeedResult) bool {
+	return c.StopAtFirst && r.Outcome().Given(c.Known, r.Failures) == tally.Violated
+}
+
+// run describes r for a tally.
+func (r SeedResult) run() tally.Run {
+	run := tally.Run{Outcome: r.Outcome(), Failures: r.Failures, Seed: r.Seed, Reason: r.Text, Doubts: r.Doubts, Dir: r.Dir}
+	if r.DiskFull {
+		run.Doubts = append(run.Doubts, "The disk is full, so this run was not kept.")
+	}
+	return run
+}
+
 // NewSeedResult summarizes the outcome of a seed.
 func NewSeedResult(seed uint64, o simulation.Outcome) SeedResult {
-	r := SeedResult{Seed: seed, Class: o.Class, Text: o.Text(), Hash: o.Hash, Counts: o.Counts}
+	r := SeedResult{Seed: seed, Class: o.Class, Text: o.Text(), Hash: o.Hash, Counts: o.Counts, Failures: o.Failures()}
 	if o.Counts.Unsettled > 0 {
 		r.Notes = []string{"Liveness was not judged, because too many disks were lost while the members changed."}
 	}
@@ -87,6 +103,7 @@ func (c Config) Work(ctx context.Context, out io.Writer, all Range, index, jobs 
 	}
 	encoder := json.NewEncoder(out)
 	var coverage marks.Counts
+	var examples tally.Examples
 	saved := 0
 	report := func(run *seeds.Run) error {
 		if run.Err != nil {
@@ -95,7 +112,7 @@ func (c Config) Work(ctx context.Context, out io.Writer, all Range, index, jobs 
 		result := NewSeedResult(run.Seed, run.Outcome)
 		if result.Class == "" {
 			result.Reached = run.Options.Reached
-		} else if saved < c.KeepMax {
+		} else if examples.Admit(c.Known, result.Failures, min(c.KeepMax, 1)) || saved < c.KeepMax {
 			saved++
 			dir, err := c.Save(ctx, c.RunName(run.Seed), run.Plan, run.Workload)
 			switch {
@@ -111,7 +128,7 @@ func (c Config) Work(ctx context.Context, out io.Writer, all Range, index, jobs 
 			return err
 		}
 		// The parent ends all workers at the first failure, but by then this one could have saved another run.
-		if c.StopAtFirst && result.Outcome() == tally.Violated {
+		if c.stopsAt(result) {
 			return seeds.ErrStop
 		}
 		return nil

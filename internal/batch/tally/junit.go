@@ -25,6 +25,9 @@ func (t *Tally) Grade(c *junit.Case, series string, o Outcome) {
 		c.Status = junit.Passed
 	case o == Violated:
 		c.Status, c.Type = junit.Failed, "violation"
+	case o == Known:
+		c.Status, c.Type = junit.Skipped, "known"
+		c.Message = "known failure: " + c.Message
 	case t.Tolerates(series, o):
 		c.Status, c.Type = junit.Skipped, "unknown"
 	default:

@@ -1,6 +1,7 @@
 package tally
 
 import (
+	"fmt"
 	"slices"
 
 	"senkei/checker"
@@ -19,7 +20,42 @@ const (
 	Starved
 	Passed
 	Violated
+	// Known means that the run failed, but only in ways that the user has listed.
+	Known
 )
+
+func (o Outcome) String() string {
+	return [...]string{"unknown", "too little evidence", "passed", "violation", "known"}[o]
+}
+
+// MarshalText encodes o as its String.
+func (o Outcome) MarshalText() ([]byte, error) { return []byte(o.String()), nil }
+
+// UnmarshalText is the inverse of MarshalText.
+func (o *Outcome) UnmarshalText(text []byte) error {
+	for *o = range Known + 1 {
+		if o.String() == string(text) {
+			return nil
+		}
+	}
+	return fmt.Errorf("%q is not the outcome of a run", text)
+}
+
+// counts returns the counts of n runs with the outcome o.
+func (o Outcome) counts(n int) Counts {
+	c := Counts{Runs: n}
+	switch o {
+	case Violated:
+		c.Violated = n
+	case Undecided:
+		c.Undecided = n
+	case Starved:
+		c.Starved = n
+	case Known:
+		c.Known = n
+	}
+	return c
+}
 
 // OutcomeOf classifies the verdict of one run.
 func OutcomeOf(v checker.Verdict) Outcome {

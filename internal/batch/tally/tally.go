@@ -9,6 +9,8 @@
 //  4. So does a gap: work that was required, and not done.
 //  5. Otherwise it is valid.
 //
+// A run whose failures are all known counts as neither violated nor undecided.
+//
 // A series is a set of runs that can stand in for each other, such as the seeds of one test. So 2 starved seeds
 // among 8 of a store pass, but 2 among 4 do not, however many runs of other stores there are.
 //
@@ -22,15 +24,16 @@ import (
 
 	"senkei/checker"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/signature"
 )
 
 // Counts counts runs by their [Outcome]. The remaining runs passed.
 type Counts struct {
-	Runs, Violated, Undecided, Starved int
+	Runs, Violated, Undecided, Starved, Known int
 }
 
 func (c Counts) plus(d Counts) Counts {
-	return Counts{c.Runs + d.Runs, c.Violated + d.Violated, c.Undecided + d.Undecided, c.Starved + d.Starved}
+	return Counts{c.Runs + d.Runs, c.Violated + d.Violated, c.Undecided + d.Undecided, c.Starved + d.Starved, c.Known + d.Known}
 }
 
 // String describes the runs that did not pass, as in "none failed, 2 undecided".
@@ -38,6 +41,9 @@ func (c Counts) String() string {
 	text := "none failed"
 	if c.Violated > 0 {
 		text = textfmt.Number(c.Violated) + " failed"
+	}
+	if c.Known > 0 {
+		text += fmt.Sprintf(" in a new way, %s in a known way", textfmt.Number(c.Known))
 	}
 	if c.Undecided > 0 {
 		text += fmt.Sprintf(", %s undecided", textfmt.Number(c.Undecided))
@@ -51,23 +57,17 @@ func (c Counts) String() string {
 // Tally accumulates runs. Its verdict does not depend on their order. The zero value is an empty tally, which is
 // valid until the caller adds a run or a gap. It is not safe for concurrent use.
 type Tally struct {
-	series   map[string]Counts
-	gaps     []string
-	warnings map[string]Warning // by warningKey
+	Known signature.Known // must be set before a run is described
+
+	described []Run
+	series    map[string]Counts
+	gaps      []string
+	warnings  map[string]Warning // by warningKey
 }
 
 // Add adds one run of the named series, with the notes of its result.
 func (t *Tally) Add(series string, o Outcome, notes ...string) {
-	c := Counts{Runs: 1}
-	switch o {
-	case Violated:
-		c.Violated = 1
-	case Undecided:
-		c.Undecided = 1
-	case Starved:
-		c.Starved = 1
-	}
-	t.AddCounts(series, c)
+	t.AddCounts(series, o.counts(1))
 	// The other runs are reported one by one, and their notes make sense only there.
 	if o == Passed || o == Starved {
 		t.addNotes(notes)
@@ -101,7 +101,7 @@ func (t *Tally) Total() (sum Counts) {
 // Tolerates reports whether the runs of a series that have the outcome o allow a valid verdict.
 func (t *Tally) Tolerates(series string, o Outcome) bool {
 	c := t.series[series]
-	return o == Passed || o == Starved && 4*c.Starved <= c.Runs
+	return o == Passed || o == Known || o == Starved && 4*c.Starved <= c.Runs
 }
 
 // Verdict returns the verdict on all runs. If it is unknown, its Reason lists every cause.

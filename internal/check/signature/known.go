@@ -67,3 +67,11 @@ func (k Known) Listed(all Failures) Failures {
 		return f.Incidental && f.Signature != decisive && f.Signature != all.First()
 	})
 }
+
+// Target returns the failure that shrinking keeps: the first new one, or else the first.
+func (k Known) Target(all Failures) Signature {
+	if s := k.New(all).First(); !s.IsZero() && s != Unchecked {
+		return s
+	}
+	return all.First()
+}

@@ -128,3 +128,10 @@ func (all Failures) With(more ...Failure) Failures {
 func (all Failures) Others(s Signature) Failures {
 	return slices.DeleteFunc(slices.Clone(all), func(f Failure) bool { return f.Incidental || f.Signature == s })
 }
+
+// Repeats reports whether all has the failure s of an earlier run, which had the failures original. If that run was
+// stopped at a stale read, it could not yet show whether the write was lost.
+func (all Failures) Repeats(s Signature, original Failures) bool {
+	mayBeLoss := s.Symptom == StaleRead && original.Has(Unchecked)
+	return all.Has(s) || mayBeLoss && all.HasSymptom(Signature{Property: Durability, Symptom: MissingWrites})
+}

@@ -28,6 +28,7 @@ type Attack struct {
 	crash   *nemesis.Crash // set if the attack is a crash point
 	calls   int            // how often the nodes made the crash point's call
 	kind    string         // set if the attack is one of the description's own kinds of fault
+	isScout bool           // the crash point is a guess, from whose run the others are learned
 	tries   int
 	retried bool // a try did not count, so that the attack came again at once
 }
@@ -40,6 +41,7 @@ const (
 	Played     Status = "played" // in a run that was valid, or that found the violation
 	Undecided  Status = "undecided"
 	Impossible Status = "impossible here"
+	Skipped    Status = "left out" // by the user
 )
 
 // Title returns the attack's name for people.
@@ -55,12 +57,14 @@ func (a *Attack) subject() string {
 	return fmt.Sprintf("%s (%s on %s)", a.Title(), a.Workload, textfmt.Count(a.Nodes, "node"))
 }
 
+func (a *Attack) isRuledOut() bool { return a.Status == Impossible || a.Status == Skipped }
+
 func (a *Attack) wasPlayed() bool { return a.Status == Played }
 
 // record updates the attack's status after a try, in a run with the outcome o and the verdict v. completed says
 // whether all its faults came into force.
 func (a *Attack) record(o tally.Outcome, completed bool, v checker.Verdict) {
-	switch decided := o == tally.Passed || o == tally.Violated; {
+	switch decided := o == tally.Passed || o == tally.Violated || o == tally.Known; {
 	case decided && completed:
 		a.Status, a.Reason = Played, ""
 	case !decided && a.Status == NotReached:

@@ -29,7 +29,7 @@ func (f family) includes(a *Attack) bool { return a.kind == f.ownKind || a.scene
 // members returns the possible attacks of a family, in the order of the hunt's list.
 func (h *Hunt) members(f family) []*Attack {
 	return slices.DeleteFunc(slices.Clone(h.attacks), func(a *Attack) bool {
-		return a.Status == Impossible || a.Nodes != h.Setup.NodeCount || !f.includes(a)
+		return a.isRuledOut() || a.Nodes != h.Setup.NodeCount || !f.includes(a)
 	})
 }
 
@@ -44,7 +44,7 @@ func (h *Hunt) missingFamilies() []family {
 // owedAttacks returns attacks that go ahead of their turn, because their family is still missing after the openings.
 // Each does so only for its first try, because it may be waiting for a moment that never comes.
 func (h *Hunt) owedAttacks() (owed []*Attack) {
-	isOpeningDue := func(a *Attack) bool { return a.stage <= diskOpening && a.tries == 0 && a.Status != Impossible }
+	isOpeningDue := func(a *Attack) bool { return a.stage <= diskOpening && a.tries == 0 && !a.isRuledOut() }
 	if slices.ContainsFunc(h.attacks, isOpeningDue) {
 		return nil
 	}
@@ -65,10 +65,14 @@ func (h *Hunt) isPlaying(a *Attack) bool {
 // warnOfImpossibleFamilies adds a warning for each family that the verdict does not cover.
 func (h *Hunt) warnOfImpossibleFamilies() {
 	for _, f := range families {
-		i := slices.IndexFunc(h.attacks, f.includes)
+		i := slices.IndexFunc(h.attacks, func(a *Attack) bool { return f.includes(a) && a.Status == Impossible })
 		if i >= 0 && len(h.members(f)) == 0 {
 			text := fmt.Sprintf("%s is impossible here, and was not tested (%s).", f.name, h.attacks[i].Reason)
 			h.tally.AddWarning(tally.Warning{Text: text})
+		}
+		isSkipped := i < 0 && len(h.members(f)) == 0 && slices.ContainsFunc(h.attacks, f.includes)
+		if isSkipped && !slices.Contains(h.Setup.Skip, f.ownKind) {
+			h.tally.AddWarning(tally.Warning{Text: "--skip also leaves out every attack with " + f.name + "."})
 		}
 	}
 }

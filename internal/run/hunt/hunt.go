@@ -5,16 +5,22 @@ package hunt
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"senkei/harness"
+	"senkei/harness/cluster"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/base/scenename"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/tally"
+	"senkei/internal/check/signature"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
+	"senkei/nemesis"
 	"senkei/workloads"
 )
 
@@ -26,7 +32,12 @@ type Hunt struct {
 	System systems.System
 	// Resizable lets the hunt also try a cluster of a single node.
 	Resizable bool
-	Store     string // the folder for the runs
+	// KeepGoing makes the hunt go on after a violation. It always does after one that is Known.
+	KeepGoing bool
+	Known     signature.Known
+	// SkippedCrashPoints names crash points to leave out, besides those that Setup.Skip covers.
+	SkippedCrashPoints []string
+	Store              string // the folder for the runs
 	// Command is the "senkei run" command line that names the store. A run's replay command extends it.
 	Command cmdline.Command
 	// Judge judges the run in dir.
@@ -39,8 +50,9 @@ type Hunt struct {
 	tally   tally.Tally
 	// subjects counts the runs again, with a series for each attack or, on virtual time, for each workload.
 	subjects tally.Tally
-	// examples holds the first run of each outcome.
-	examples map[tally.Outcome]example
+	// examples holds the runs that may stand for a group, by their seeds.
+	examples map[uint64]example
+	admitted [tally.Known]tally.Examples // by outcome
 	// longestRun is the longest time that a run has taken, with its start and its checks.
 	longestRun time.Duration
 
@@ -63,11 +75,12 @@ const (
 	attacksPerRunMax = 8
 )
 
-// Run plays attacks until one finds a violation, the budget is used up, or ctx ends. Building the store does not count
+// Run plays attacks until one finds a new violation, the budget is used up, or ctx ends. Building the store does not count
 // towards the budget. Nor does the budget cut a run short: a store that is slow to recover may be about to fail.
 //
 // An error means that the hunt could not be carried on. The outcome then has the runs so far, if there are any.
 func (h *Hunt) Run(ctx context.Context) (Outcome, error) {
+	h.tally.Known = h.Known
 	runtime, err := h.prepare(ctx)
 	if err != nil {
 		return Outcome{}, err
@@ -130,13 +143,20 @@ func (h *Hunt) prepare(ctx context.Context) (runtimes.Runtime, error) {
 		h.attacks = listAttacks(supported[:1], h.Setup.NodeCount, false, nil)
 	} else {
 		h.attacks = listAttacks(supported, h.Setup.NodeCount, h.Resizable, ownKinds)
+		h.addScout()
 	}
 	for _, a := range h.attacks {
 		t := plan.Test
 		t.Nodes = h.System.Nodes(a.Nodes)
-		if _, err := h.schedule(t, plan.Runtime, []*Attack{a}); err != nil {
+		switch _, err := h.schedule(t, plan.Runtime, []*Attack{a}); {
+		case errors.Is(err, nemesis.ErrSkipped) || h.skips(a):
+			a.Status = Skipped
+		case err != nil:
 			a.Status, a.Reason = Impossible, err.Error()
 		}
+	}
+	if len(h.nextAttacks()) == 0 && len(h.Setup.Skip) > 0 {
+		return runtimes.Runtime{}, usage.Errorf("--skip leaves no attack that is possible here")
 	}
 	if len(h.nextAttacks()) == 0 {
 		return runtimes.Runtime{}, usage.Errorf("no attack is possible here: %s. For a cluster that Senkei did not start, "+
@@ -144,6 +164,30 @@ func (h *Hunt) prepare(ctx context.Context) (runtimes.Runtime, error) {
 	}
 	return plan.Runtime, nil
 }
+
+// addScout adds a first crash point if the power cuts are left out, whose runs would show the nodes' disk calls.
+func (h *Hunt) addScout() {
+	if h.Setup.Skip.Covers(nemesis.Power{}) || slices.Contains(h.Setup.Skip, scenename.Of(scenename.PowerCutAllTwice)) {
+		point := nemesis.Crash{Targets: nemesis.Targets{Spec: nemesis.All}, When: "after", Call: cluster.CallWrite, Files: "*"}
+		scout := crashAttack(h.attacks[0], point, recurringCalls)
+		scout.stage = rareCrashPoints
+		scout.isScout = true
+		h.attacks = append(h.attacks, scout)
+	}
+}
+
+// skips reports whether the user has left out a crash point, or one of the description's own faults.
+func (h *Hunt) skips(a *Attack) bool {
+	if a.crash == nil {
+		return slices.Contains(h.Setup.Skip, a.kind)
+	}
+	name, _, _ := strings.Cut(a.Name, ", ") // a twin shares the fate of its original
+	isCovered := func(s nemesis.Step) bool { return h.Setup.Skip.Covers(s.Fault) }
+	return slices.Contains(h.SkippedCrashPoints, name) || slices.ContainsFunc(a.appendCrashScene(nil, 0), isCovered)
+}
+
+// hasFound reports whether a violation ends the hunt.
+func (h *Hunt) hasFound() bool { return !h.KeepGoing && h.tally.Total().Violated > 0 }
 
 // supportedWorkloads returns the workloads of the hunt. There is at least one.
 func (h *Hunt) supportedWorkloads() ([]workloads.Workload, error) {
@@ -160,7 +204,7 @@ func (h *Hunt) supportedWorkloads() ([]workloads.Workload, error) {
 
 // nextAttacks returns the attacks of the next run: the one whose turn it is, and others that can share its run.
 func (h *Hunt) nextAttacks() []*Attack {
-	possible := slices.DeleteFunc(slices.Clone(h.attacks), func(a *Attack) bool { return a.Status == Impossible })
+	possible := slices.DeleteFunc(slices.Clone(h.attacks), func(a *Attack) bool { return a.isRuledOut() })
 	if len(possible) == 0 {
 		return nil
 	}

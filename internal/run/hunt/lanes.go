@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
@@ -85,7 +84,7 @@ func (h *Hunt) playLive(ctx context.Context, runtime runtimes.Runtime) (err erro
 			if err := h.finish(ctx, r); err != nil {
 				fail(err)
 			}
-			if r.result.Checks.Status == checker.Invalid {
+			if h.hasFound() {
 				return failure
 			}
 			if r.number == 1 && !r.hasServed() || isMisunderstood(r.result.Checks) {

@@ -18,15 +18,14 @@ import (
 
 // Outcome is the result of a hunt.
 type Outcome struct {
-	Status  checker.Status `json:"status"`
-	Summary string         `json:"summary"`
-	Attacks []*Attack      `json:"attacks"`
+	tally.Report
+	Attacks []*Attack `json:"attacks"`
 	// Run is the run that found the violation, or else an undecided run that keeps the hunt from being valid.
 	// It is empty if there is neither, or if the run could not be kept.
-	Run      harness.Dir     `json:"run,omitempty"`
-	Result   *harness.Result `json:"result,omitempty"`
-	Warnings []string        `json:"warnings,omitempty"`
-	Tally    *tally.Tally    `json:"-"`
+	Run     harness.Dir     `json:"run,omitempty"`
+	Result  *harness.Result `json:"result,omitempty"`
+	RunTime time.Duration   `json:"-"` // how long Run took, with its start and its checks
+	Tally   *tally.Tally    `json:"-"`
 }
 
 // Coverage says how many of the possible attacks were played, as in "18 of 29 attacks".
@@ -35,34 +34,38 @@ func (o Outcome) Coverage() string {
 	for _, a := range o.Attacks {
 		count[a.Status]++
 	}
-	return fmt.Sprintf("%d of %s", count[Played], textfmt.Count(len(o.Attacks)-count[Impossible], "attack"))
+	return fmt.Sprintf("%d of %s", count[Played], textfmt.Count(len(o.Attacks)-count[Impossible]-count[Skipped], "attack"))
 }
 
-// example is a run that stands for all those with its outcome.
+// example is a run that may stand for its group.
 type example struct {
 	dir    harness.Dir
 	result harness.Result
+	took   time.Duration
 }
 
-// count adds a run to the tally.
-func (h *Hunt) count(o tally.Outcome, dir harness.Dir, result harness.Result) {
-	notes := tally.Notes(result.Checks, result.Notes)
-	if o == tally.Starved && len(result.Missed) > 0 {
-		notes = append(notes, "A fault was not applied: "+result.Missed[0])
+// count adds a run to the tally, and returns its outcome given the known failures.
+func (h *Hunt) count(run tally.Run, e example, isExample bool) tally.Outcome {
+	notes := tally.Notes(e.result.Checks, e.result.Notes)
+	if run.Outcome == tally.Starved && len(e.result.Missed) > 0 {
+		notes = append(notes, "A fault was not applied: "+e.result.Missed[0])
 	}
-	h.tally.Add("", o, notes...)
+	run.Failures = e.result.Failures
+	run.Reason = tally.Reason(e.result.Checks)
+	run.Replay = e.result.Replay
 	if h.examples == nil {
-		h.examples = map[tally.Outcome]example{}
+		h.examples = map[uint64]example{}
 	}
-	if h.needsExample(o) {
-		h.examples[o] = example{dir, result}
+	if isExample {
+		run.Dir = string(e.dir)
+		h.examples[run.Seed] = e
 	}
+	return h.tally.AddRun(run, notes...)
 }
 
-// needsExample reports whether the hunt's outcome may refer to the next run with the outcome o.
-func (h *Hunt) needsExample(o tally.Outcome) bool {
-	_, have := h.examples[o]
-	return o != tally.Passed && !have
+// needsExample reports whether a run is the first of one of its groups. It must be asked once for each run.
+func (h *Hunt) needsExample(o tally.Outcome, r harness.Result) bool {
+	return o != tally.Passed && h.admitted[o].Admit(h.Known, r.Failures, 1)
 }
 
 // isMisunderstood reports whether a run is unknown because the description does not name one of the store's answers.
@@ -112,22 +115,29 @@ func (h *Hunt) addGaps(took time.Duration) {
 // conclude returns the outcome of the runs so far.
 func (h *Hunt) conclude() Outcome {
 	v := h.tally.Verdict()
-	o := Outcome{Status: v.Status, Attacks: h.attacks, Warnings: h.tally.WarningLines(), Tally: &h.tally}
-	for _, outcome := range []tally.Outcome{tally.Violated, tally.Undecided, tally.Starved} {
-		if e, ok := h.examples[outcome]; ok && !h.tally.Tolerates("", outcome) {
-			o.Run, o.Result = e.dir, &e.result
-			break
+	o := Outcome{Report: h.tally.Summarize(h.tally.Groups()), Attacks: h.attacks, Tally: &h.tally}
+	o.Skipped = slices.Concat(h.Setup.Skip, h.SkippedCrashPoints)
+	if len(o.Groups) > 0 && o.Groups[0].Outcome != tally.Known {
+		if e, ok := h.examples[o.Groups[0].Example.Seed]; ok {
+			o.Run = e.dir
+			o.Result = &e.result
+			o.RunTime = e.took
 		}
 	}
 	total := h.tally.Total()
-	o.Summary = fmt.Sprintf("played %s in %s, and found no violation", o.Coverage(), textfmt.Count(total.Runs, "run"))
+	o.Summary = fmt.Sprintf("played %s in %s", o.Coverage(), textfmt.Count(total.Runs, "run"))
+	if o.Status == checker.Invalid || total.Known > 0 {
+		o.Summary += ": " + tally.Counts{Violated: total.Violated, Undecided: total.Undecided, Known: total.Known}.String()
+	} else {
+		o.Summary += ", and found no violation"
+	}
 	switch {
-	case v.Status == checker.Invalid:
+	case h.hasFound() && o.Result != nil && o.Groups[0].IsExplained():
 		o.Summary = o.Result.Checks.Summary
 	case v.Status == checker.Unknown:
 		o.Summary += ", but " + v.Reason
 		if o.Result != nil {
-			o.Summary += ". The first such run: " + tally.Reason(o.Result.Checks)
+			o.Summary += ". The first such run: " + o.Groups[0].Example.Reason
 		}
 	case total.Starved > 0:
 		o.Summary += fmt.Sprintf("; %d of the runs tested too little to prove anything", total.Starved)

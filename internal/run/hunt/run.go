@@ -154,6 +154,9 @@ func (h *Hunt) finish(ctx context.Context, r *run) (err error) {
 	if r.result.Checks.Status == checker.Unknown {
 		h.Progress(fmt.Sprintf("run %d: %s", r.number, shortLine(tally.Reason(r.result.Checks))))
 	}
+	if !r.plan.Test.FailFast && !r.result.Signature.IsZero() {
+		h.Progress(fmt.Sprintf("run %d: %s", r.number, r.result.Signature))
+	}
 	h.record(r)
 	return failure
 }
@@ -208,7 +211,9 @@ func (h *Hunt) plan(ctx context.Context, attacks []*Attack, limit time.Duration)
 	first, setup := attacks[0], h.Setup
 	setup.Workload, setup.NodeCount = first.Workload, first.Nodes
 	setup.Seed += uint64(len(h.runs))
-	setup.FailFast, setup.Discard = true, true
+	// A run that stops at one violation would hide the others.
+	setup.FailFast = !h.KeepGoing && len(h.Known) == 0
+	setup.Discard = setup.FailFast
 	setup.Time = harness.Duration(limit.Round(time.Second))
 	setup.OpsPerKey = runsetup.DecidableOpsPerKey(setup.Workload, setup.OpsPerKey)
 	if first.object == history.OnRegister {
@@ -273,6 +278,7 @@ func (h *Hunt) schedule(t harness.Test, rt runtimes.Runtime, attacks []*Attack) 
 	}
 	names = append(names, doubled...)
 	profile := nemesis.Profile{Nodes: t.Nodes, Roles: t.Roles, Kinds: kinds, Offers: offers, Hold: time.Duration(t.Hold)}
+	profile.Skip = t.Skip
 	if rules.forcesSnapshot {
 		profile.Absence = h.snapshotTime()
 	}
@@ -338,7 +344,7 @@ func shortLine(reason string) string {
 func (h *Hunt) ruleOut(matches func(*Attack) bool, reason string) {
 	h.Progress("some attacks are impossible: " + reason)
 	for _, a := range h.attacks {
-		if matches(a) && a.Status != Played && a.Status != Impossible {
+		if matches(a) && a.Status != Played && !a.isRuledOut() {
 			a.Status, a.Reason = Impossible, reason
 		}
 	}
@@ -356,10 +362,20 @@ func (h *Hunt) record(r *run) {
 		r.tryAgain()
 		return
 	}
-	h.count(outcome, r.dir, r.result)
-	for _, a := range r.attacks {
+	e := example{dir: r.dir, result: r.result, took: time.Since(r.service.began)}
+	run := tally.Run{Outcome: outcome, Name: fmt.Sprint("run ", r.number), Seed: h.Setup.Seed + uint64(r.number-1)}
+	outcome = h.count(run, e, h.needsExample(outcome, r.result))
+	failed := outcome == tally.Violated || outcome == tally.Known
+	for i, a := range r.attacks {
 		h.subjects.Add(a.subject(), outcome)
-		a.record(outcome, slices.Contains(r.test.Played, a.Name) || a.kind != "", r.result.Checks)
+		// A scene that breaks the store cannot be played to its end.
+		brokeStore := failed && i == 0 && len(r.result.Faults) > 0
+		completed := slices.Contains(r.test.Played, a.Name) || a.kind != "" || brokeStore
+		a.record(outcome, completed, r.result.Checks)
+		if failed && !completed && i > 0 {
+			a.tries-- // the failure kept the run from reaching it
+			continue
+		}
 		// A store that stumbles once must not make the openings wait for their next turn.
 		isOwed := a.Status == Undecided || a.Status != Played && a.stage <= lockWorkload
 		if isOwed && !a.retried {
@@ -367,7 +383,7 @@ func (h *Hunt) record(r *run) {
 			a.retried = true
 		}
 	}
-	if outcome != tally.Violated {
+	if !h.hasFound() {
 		h.learnCrashPoints(r)
 	}
 }
@@ -380,9 +396,15 @@ func hasUnusedDisks(t harness.Test) bool { return len(t.DisksUnused) > 0 && len(
 // learnCrashPoints adds the crash points for the disk calls of r, unless an earlier run on as many nodes has.
 func (h *Hunt) learnCrashPoints(r *run) {
 	first := r.attacks[0]
-	learned := slices.ContainsFunc(h.attacks, func(a *Attack) bool { return a.crash != nil && a.Nodes == first.Nodes })
-	if !learned && len(r.test.DiskCalls) > 0 {
-		h.attacks = append(h.attacks, crashAttacks(first, r.test.DiskCalls, h.countRestarts(r))...)
+	learned := slices.ContainsFunc(h.attacks, func(a *Attack) bool { return a.crash != nil && !a.isScout && a.Nodes == first.Nodes })
+	if learned || len(r.test.DiskCalls) == 0 {
+		return
+	}
+	for _, a := range crashAttacks(first, r.test.DiskCalls, h.countRestarts(r)) {
+		if h.skips(a) {
+			a.Status = Skipped
+		}
+		h.attacks = append(h.attacks, a)
 	}
 }
 

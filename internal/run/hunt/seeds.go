@@ -37,7 +37,7 @@ func (h *Hunt) playSeeds(ctx context.Context) error {
 			return err
 		}
 		isOver := h.TimeLeft() <= 0 && h.tally.Total().Runs >= len(w.Openings)
-		if isOver || r.Violated() != "" || isMisunderstood(r.Result.Checks) {
+		if isOver || h.hasFound() || isMisunderstood(r.Result.Checks) {
 			return seeds.ErrStop
 		}
 		return nil
@@ -62,14 +62,16 @@ func (h *Hunt) planSweep(ctx context.Context) (search.Sweep, error) {
 	for _, f := range h.missingFamilies() {
 		w.Openings = append(w.Openings, h.members(f)[0].Name)
 	}
-	return w, w.Validate(ctx, h.System)
+	err = w.Validate(ctx, h.System)
+	return w, err
 }
 
-// recordSeed counts a run, and keeps it if it is the first with its outcome. It counts even if it cannot be kept.
+// recordSeed counts a run, and keeps it if it is the first of its group. It counts even if it cannot be kept.
 func (h *Hunt) recordSeed(ctx context.Context, s *search.Search, r *search.Run) error {
 	h.Progress(fmt.Sprintf("seed %d, %s on %s: %s, %s", r.Test.Seed, r.Test.Workload,
 		textfmt.Count(len(r.Test.Nodes), "node"), r.Result.Checks.Status, textfmt.Count(r.Result.Counts.Total(), "operation")))
-	h.longestRun = max(h.longestRun, time.Since(r.Test.Started))
+	took := time.Since(r.Test.Started)
+	h.longestRun = max(h.longestRun, took)
 	outcome := tally.OutcomeOf(r.Result.Checks)
 	recorded, err := r.Dir.ReadTest()
 	if outcome == tally.Starved && hasUnusedDisks(recorded) {
@@ -77,19 +79,22 @@ func (h *Hunt) recordSeed(ctx context.Context, s *search.Search, r *search.Run) 
 		return nil
 	}
 	for _, a := range h.attacks {
-		if a.Nodes == len(recorded.Nodes) && slices.Contains(recorded.Played, a.Name) {
-			a.record(outcome, true, r.Result.Checks)
+		// An opening that breaks the store cannot be played to its end.
+		brokeStore := a.Name == recorded.Profile && !r.Result.Signature.IsZero() && len(r.Result.Faults) > 0
+		if a.Nodes == len(recorded.Nodes) && (slices.Contains(recorded.Played, a.Name) || brokeStore) {
+			a.record(outcome.Given(h.Known, r.Result.Failures), true, r.Result.Checks)
 		}
 	}
-	if err == nil && h.needsExample(outcome) {
+	isExample := h.needsExample(outcome, r.Result)
+	if err == nil && isExample {
 		err = s.Keep(ctx, r)
 	}
-	if err != nil { // the files are temporary
+	if err != nil || !isExample { // the files are temporary
 		r.Dir = ""
 		r.Result.Report = ""
 		r.Result.Replay = r.Test.Replay
 	}
 	h.subjects.Add("the workload "+r.Test.Workload, outcome)
-	h.count(outcome, r.Dir, r.Result)
+	h.count(tally.Run{Outcome: outcome, Seed: r.Test.Seed, Doubts: r.Doubts}, example{r.Dir, r.Result, took}, isExample)
 	return err
 }

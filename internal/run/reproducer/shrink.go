@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/bits"
 	"os"
 	"runtime"
-	"slices"
 	"time"
 
 	"senkei/harness"
@@ -16,6 +16,7 @@ import (
 	"senkei/harness/simulation"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
+	"senkei/internal/check/signature"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/systems"
 )
@@ -34,13 +35,16 @@ type Shrunk struct {
 	Runs    int             // the number of tries
 	Decided int             // the number of smaller runs that got all the tries that they needed
 	Stopped simulation.Stop // why shrinking ended early, if it did
+
+	Target signature.Signature // the failure that was kept
+	Others signature.Failures  // those that tries had instead
 }
 
 // ExplainNone says why no run was accepted.
 func (s Shrunk) ExplainNone() string {
 	switch {
 	case s.Decided > 0:
-		return fmt.Sprintf("Of %s, none failed in %d of %d tries.", textfmt.Count(s.Decided, "smaller run"),
+		return fmt.Sprintf("Of %s, none failed alike in %d of %d tries.", textfmt.Count(s.Decided, "smaller run"),
 			shrinkFailuresNeeded, shrinkTriesMax)
 	case s.Stopped == simulation.OutOfTime:
 		return fmt.Sprintf("The time is too short to try a smaller run %d times.", shrinkFailuresNeeded)
@@ -55,18 +59,21 @@ func (s Shrunk) ExplainNone() string {
 // if most replays fail.
 //
 // It stops when ctx ends, after runsMax tries unless that is 0, or as soon as the next version could not be confirmed
-// within timeLimit. It then returns the smallest failing run so far.
-func (r *Replayer) Shrink(ctx context.Context, timeLimit time.Duration, runsMax int) (Shrunk, error) {
+// within timeLimit. It then returns the smallest failing run so far. Of several failures, it keeps one that is not known.
+func (r *Replayer) Shrink(ctx context.Context, timeLimit time.Duration, runsMax int, known ...string) (Shrunk, error) {
+	original, _ := r.original.Dir.ReadResult() // a run that was never judged has no failure
+	target := signature.Known(known).Target(original.Failures)
 	switch {
-	case len(r.violated) == 0:
+	case target.IsZero():
 		return Shrunk{}, usage.Errorf("%s shows no violation, so there is nothing to shrink", r.original.Dir)
-	case slices.Equal(r.violated, []string{expect.Name}):
+	case target.Property == expect.Name:
 		return Shrunk{}, usage.Errorf("%s missed an expectation of its schedule, which need not hold under fewer faults; "+
 			"shorten the schedule yourself", r.original.Dir)
 	}
 	r.options.Progress(fmt.Sprintf("Shrinking %v, for at most %v; Ctrl-C ends that.", r.Recorded, timeLimit.Round(time.Second)))
 	t := r.original.Test
-	s := &shrinker{Replayer: r, deadline: time.Now().Add(timeLimit), runsMax: runsMax}
+	s := &shrinker{Replayer: r, deadline: time.Now().Add(timeLimit), runsMax: runsMax, failures: original.Failures}
+	s.best.Target = target
 	if !t.Began.IsZero() && !t.Ended.IsZero() {
 		s.overhead = max(0, t.Ended.Sub(t.Began)-time.Duration(r.Recorded.Test.Time))
 	}
@@ -88,12 +95,20 @@ func (r *Replayer) Shrink(ctx context.Context, timeLimit time.Duration, runsMax 
 	return s.best, nil
 }
 
+// ShrinkTime estimates how long it takes to shrink a run with so many faults, if it took the given time.
+func ShrinkTime(runTime time.Duration, faults int) time.Duration {
+	// Faults, keys and clients take a candidate each, and more faults take more. A candidate has about half the length.
+	candidates := 3 + bits.Len(uint(faults))
+	return runTime * time.Duration(candidates*shrinkFailuresNeeded) / 2
+}
+
 // shrinker holds the state of one call to [Replayer.Shrink].
 type shrinker struct {
 	*Replayer
 	deadline time.Time
 	runsMax  int
-	overhead time.Duration // the time that the latest run took beyond its main phase
+	failures signature.Failures // of the original
+	overhead time.Duration      // the time that the latest run took beyond its main phase
 	best     Shrunk
 }
 
@@ -122,12 +137,15 @@ func (s *shrinker) fails(ctx context.Context, candidate reproduce.Recorded) (boo
 		}
 		s.overhead = time.Since(began) - length
 		s.best.Runs++
-		if last.CameBack {
+		result, _ := last.Dir.ReadResult() // there is none if the check ran out of time
+		if result.Failures.Repeats(s.best.Target, s.failures) {
 			found++
+		} else {
+			s.best.Others = s.best.Others.With(result.Failures.Others(s.best.Target)...)
 		}
 	}
 	s.best.Decided++
-	s.options.Progress(fmt.Sprintf("  %v: a violation in %d of %d tries", candidate, found, tries))
+	s.options.Progress(fmt.Sprintf("  %v: the failure in %d of %d tries", candidate, found, tries))
 	if found < shrinkFailuresNeeded {
 		return false, nil
 	}

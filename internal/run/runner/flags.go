@@ -59,6 +59,7 @@ func AddFlags(flags *pflag.FlagSet, o *runsetup.Options) {
 	flags.StringVar(&o.Profile, "profile", "",
 		"draw the faults from the profile `NAME` instead of --nemesis: "+textfmt.JoinNames(nemesis.Mixes(), mixName)+
 			"; or from a scene that senkei faults lists")
+	AddSkipFlag(flags, o)
 	flags.StringVar(&o.ScheduleFile, "schedule", "",
 		"a YAML `FILE` that says which fault happens when, instead of drawing it from the seed")
 	flags.StringArrayVar(&o.NodeArgs, "node-arg", nil,
@@ -73,6 +74,11 @@ func AddFlags(flags *pflag.FlagSet, o *runsetup.Options) {
 	flags.BoolVar(&o.FailFast, "fail-fast", false,
 		"stop at the first violation that is noticed during the run, and leave the nodes running")
 	flags.BoolVar(&o.Discard, "discard", false, "with --fail-fast, remove the nodes anyway")
+}
+
+// AddSkipFlag adds the flag that leaves out faults.
+func AddSkipFlag(flags *pflag.FlagSet, o *runsetup.Options) {
+	flags.StringSliceVar((*[]string)(&o.Skip), "skip", nil, "leave out the kinds of fault and the scenes with these `NAMES`")
 }
 
 // AcceptAliases makes flags accept the former names of a subcommand's flags.
@@ -177,7 +183,7 @@ func Args(flags *pflag.FlagSet) []string {
 func repeatCommand(flags *pflag.FlagSet) string {
 	args := slices.DeleteFunc(Args(flags), func(arg string) bool {
 		name, _, _ := strings.Cut(arg, "=")
-		return slices.Contains([]string{"--results", "--json", "--verbose", "--discard", "--check-time", "--memory"}, name)
+		return slices.Contains([]string{"--results", "--json", "--verbose", "--discard", "--check-time", "--memory", "--known"}, name)
 	})
 	return cmdline.Senkei("run").Args(args...).String()
 }

@@ -187,6 +187,7 @@ func (o *Options) Check(sys systems.System) error {
 	}
 	o.Nemesis = named
 	if err := cmp.Or(
+		o.resolveSkip(kinds),
 		o.CheckNodeCount(sys),
 		usage.CheckRange("--clients", o.Clients, 1, 1000),
 		usage.CheckRange("--time", time.Duration(o.Time), 1, 24*time.Hour),

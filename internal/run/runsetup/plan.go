@@ -159,7 +159,7 @@ func (o *Options) planFaults(t *harness.Test, kinds nemesis.Table, offers cluste
 			}
 			return nil, usage.Errorf("--nemesis: %w", err)
 		}
-		if t.Profile != "" {
+		if t.Profile != "" || len(t.Skip) > 0 {
 			t.Nemesis = s.Kinds()
 		}
 		return s, nil

@@ -59,8 +59,8 @@ type crossChecker struct {
 
 // A failureClass groups the failed runs that share one real run.
 type failureClass struct {
-	property string
-	nodes    int
+	signature harness.Signature
+	nodes     int
 }
 
 func newCrossChecker() crossChecker {
@@ -118,7 +118,7 @@ func (s *Search) compareFailure(ctx context.Context, r *Run) finding {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	class := failureClass{r.Violated(), len(t.Nodes)}
+	class := failureClass{r.Result.Signature, len(t.Nodes)}
 	if _, known := c.failures[class]; !known {
 		c.failures[class] = s.compare(ctx, t, faults)
 	}

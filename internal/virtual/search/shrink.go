@@ -1,16 +1,20 @@
 package search
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math/bits"
 	"slices"
 	"time"
 
 	"senkei/harness"
 	"senkei/harness/cluster/live"
 	"senkei/harness/simulation"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
+	"senkei/internal/check/signature"
 	"senkei/nemesis"
 )
 
@@ -38,16 +42,18 @@ const (
 
 var errOutOfRuns = errors.New("shrinking reached its limit of runs")
 
-// Shrinker looks for a run with fewer faults that violates the same property.
+// Shrinker looks for a run with fewer faults that fails with the same signature.
 type Shrinker struct {
 	Search  *Search
-	RunsMax int             // 0 is no limit
-	Report  func(*Run)      // is called with each smaller run that fails
-	Runs    int             // counts the runs so far
-	Stopped simulation.Stop // why shrinking ended early, if it did
+	RunsMax int                 // 0 is no limit
+	Report  func(*Run)          // is called with each smaller run that fails
+	Runs    int                 // counts the runs so far
+	Stopped simulation.Stop     // why shrinking ended early, if it did
+	Known   signature.Known     // a run with several failures keeps one that is not among these
+	Target  signature.Signature // the failure that is kept
+	Others  signature.Failures  // those that candidates had besides
 
-	best     *Run
-	violated string
+	best *Run
 }
 
 // Shrink returns the smallest failing run that it finds, in a temporary directory; see [Search.Keep]. If ctx ends or
@@ -61,8 +67,15 @@ func (k *Shrinker) Shrink(ctx context.Context, recorded *Run) (*Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	if k.violated = k.best.Violated(); k.violated == "" {
+	before, _ := recorded.Dir.ReadResult() // a run that was never judged takes the failure that it has now
+	now := k.best.Result.Failures
+	k.Target = cmp.Or(k.Known.Target(before.Failures), k.Known.Target(now))
+	switch {
+	case len(now) == 0:
 		return nil, usage.Errorf("this run shows no violation on the present build, so there is nothing to shrink")
+	case !now.Has(k.Target):
+		return nil, usage.Errorf("this run had the failure %q, but has %q on the present build. To shrink that, run "+
+			"`%s`, and shrink the new run", k.Target, now.First(), cmdline.Senkei("replay", recorded.Dir))
 	}
 	err = k.shortenEnd(ctx)
 	for progress := true; err == nil && progress; {
@@ -81,15 +94,19 @@ func (k *Shrinker) Shrink(ctx context.Context, recorded *Run) (*Run, error) {
 	return k.best, nil
 }
 
-// PlannedFaults counts the steps of the run's schedule that inject a fault.
-func (r *Run) PlannedFaults() int {
-	n := 0
-	for _, step := range r.Schedule {
-		if step.Fault != nil {
-			n++
-		}
+// ShrinkTime estimates how long it takes to shrink a run with so many faults, if one run takes the given time.
+func ShrinkTime(runTime time.Duration, faults, jobs int) time.Duration {
+	// The run is repeated, bisected and confirmed. The second stage takes about fifty runs of half the length.
+	const secondStageRuns = 25
+	return runTime * time.Duration(2+bits.Len(uint(faults))+secondStageRuns/jobs)
+}
+
+// failsAlike reports whether r has the target. Once a run's report explains it, that of a smaller run must too.
+func (k *Shrinker) failsAlike(r *Run) bool {
+	if k.best.Result.Signature == k.Target {
+		return r.Result.Signature == k.Target
 	}
-	return n
+	return r.Result.Failures.Has(k.Target)
 }
 
 // shortenEnd is the first stage.
@@ -166,7 +183,7 @@ type candidate struct {
 	early  bool // the faults are moved to the start of the run
 }
 
-// tryAll runs the candidates, several at a time, until one violates the property. The first such candidate in the list
+// tryAll runs the candidates, several at a time, until one fails alike. The first such candidate in the list
 // becomes the best run, however many run at a time.
 func (k *Shrinker) tryAll(ctx context.Context, candidates []candidate) (failed bool, _ error) {
 	for batch := range slices.Chunk(candidates, k.Search.Jobs) {
@@ -181,10 +198,11 @@ func (k *Shrinker) tryAll(ctx context.Context, candidates []candidate) (failed b
 			return k.Search.try(ctx, t, faults)
 		})
 		for _, r := range runs {
-			if !failed {
+			if r != nil && !failed {
 				k.Runs++
+				k.Others = k.Others.With(r.Result.Failures.Others(k.Target)...)
 			}
-			if r != nil && !failed && r.Violated() == k.violated {
+			if r != nil && !failed && k.failsAlike(r) {
 				failed = true
 				k.best, r = r, k.best
 				k.Report(k.best)

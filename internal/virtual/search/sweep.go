@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -54,13 +55,14 @@ const (
 // singleNodeOneIn says how many seeds there are for each one with a single node.
 const singleNodeOneIn = 6
 
-// Validate finds mistakes in the settings, without a build.
-func (w Sweep) Validate(ctx context.Context, sys systems.System) error {
+// Validate finds mistakes in the settings, without a build. It resolves the names in Setup.Skip.
+func (w *Sweep) Validate(ctx context.Context, sys systems.System) error {
 	setup := w.Setup
 	setup.Time = cmp.Or(setup.Time, harness.Duration(lengths[0]))
 	if err := setup.Check(sys); err != nil {
 		return err
 	}
+	w.Setup.Skip = setup.Skip
 	_, err := setup.Plan(ctx, sys)
 	return err
 }
@@ -181,6 +183,9 @@ func (s *Search) runSetup(ctx context.Context, setup runsetup.Options, command c
 	if n := runsetup.DecidableOpsPerKey(setup.Workload, setup.OpsPerKey); n != setup.OpsPerKey {
 		setup.OpsPerKey = n
 		command = command.Flag("ops-per-key", n)
+	}
+	if len(setup.Skip) > 0 {
+		command = command.Flag("skip", strings.Join(setup.Skip, ","))
 	}
 	plan, err := setup.Plan(ctx, s.system)
 	if err != nil {

@@ -64,9 +64,9 @@ func (n *node) serveClient(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case leader == "" || leader == n.id:
 		answer = n.execute(e)
-	case bug == followerAnswers && e.Op == "read":
+	case bugs[followerAnswers] && e.Op == "read":
 		answer = local
-	case bug == followerAnswers && e.Op == "write":
+	case bugs[followerAnswers] && e.Op == "write":
 		answer.Status = 200
 		go n.call(leader, "/forward", e, &reply{})
 	default:
@@ -83,8 +83,8 @@ func (n *node) execute(e entry) reply {
 		n.mu.Unlock()
 		return reply{Status: 503}
 	}
-	isIdle := bug == idleLeaderReads && n.state.Index == n.last().Index
-	hasLease := bug == tickLease && n.state.Term == n.vote.Term && n.heardWithin(electionTicks/2)
+	isIdle := bugs[idleLeaderReads] && n.state.Index == n.last().Index
+	hasLease := bugs[tickLease] && n.state.Term == n.vote.Term && n.heardWithin(electionTicks/2)
 	if e.Op == "read" && (isIdle || hasLease) {
 		defer n.mu.Unlock()
 		return n.state.read(e.Key)

@@ -118,7 +118,7 @@ func (n *node) seeTerm(term int) {
 	if term <= n.vote.Term {
 		return
 	}
-	n.timerDead = n.timerDead || bug == deadTimer && n.match != nil
+	n.timerDead = n.timerDead || bugs[deadTimer] && n.match != nil
 	n.vote, n.leader, n.match, n.waiting = vote{Term: term}, "", nil, nil
 	n.disk.save("vote", n.vote)
 }
@@ -258,7 +258,7 @@ func (n *node) handleAppend(m message) message {
 	var fresh []entry
 	for _, e := range m.Entries {
 		switch {
-		case e.Index <= n.base.Index && bug == lateAppend:
+		case e.Index <= n.base.Index && bugs[lateAppend]:
 			e.Index = n.last().Index + 1
 		case e.Index <= n.base.Index, e.Index <= n.last().Index && n.at(e.Index).Term == e.Term:
 			continue

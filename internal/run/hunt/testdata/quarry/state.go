@@ -35,7 +35,7 @@ type lease struct {
 func (s *state) apply(e entry) reply {
 	s.Index, s.Term = e.Index, e.Term
 	l, now := s.Leases[e.Key], e.Time
-	if bug == localExpiry {
+	if bugs[localExpiry] {
 		now = time.Now()
 	}
 	switch e.Op {

@@ -1,0 +1,199 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"senkei/harness"
+	"senkei/internal/base/junit"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/batch/tally"
+	"senkei/internal/check/signature"
+)
+
+// This file shows the groups of a tally, as text, as JUnit cases and as JSON.
+
+// knownWord replaces VALID if runs failed, but only in known ways.
+const knownWord = "ONLY KNOWN FAILURES"
+
+// listedGroupsMax bounds the groups that are listed without --verbose.
+const listedGroupsMax = 12
+
+// describeMembers counts and names the runs of a group, as in "2 runs failed, seeds 4, 9".
+func describeMembers(g tally.Group) string {
+	text := textfmt.Count(g.Runs, "run")
+	if g.Outcome == tally.Violated {
+		text += " failed"
+	}
+	var names []string
+	for _, r := range g.Members {
+		names = append(names, cmp.Or(r.Name, fmt.Sprint(r.Seed)))
+	}
+	switch {
+	case g.Example.Name != "":
+		slices.Sort(names)
+		return text + ": " + textfmt.JoinFirst(slices.Compact(names), 3)
+	case g.Runs == 1:
+		return text + ", seed " + names[0]
+	}
+	return text + ", seeds " + textfmt.JoinFirst(names, 10)
+}
+
+func exampleOf(g tally.Group) exampleRun {
+	r := g.Example
+	return exampleRun{
+		title: g.Title() + ": " + describeMembers(g), cause: r.Reason, replay: r.Replay, dir: r.Dir, doubts: r.Doubts,
+		isSecondary: !g.IsExplained(),
+	}
+}
+
+// addGroups explains the gravest of t's groups, and lists them all.
+func (v *verdictText) addGroups(t *tally.Tally, groups []tally.Group) {
+	var examples []exampleRun
+	for _, g := range groups {
+		if g.Outcome != tally.Known {
+			examples = append(examples, exampleOf(g))
+		}
+	}
+	v.addExamples(examples...)
+	v.listGroups(t, groups)
+}
+
+// listGroups lists the signatures of t's groups, in the format of a file of known failures.
+func (v *verdictText) listGroups(t *tally.Tally, groups []tally.Group) {
+	var fresh, known []tally.Group
+	for _, g := range groups {
+		switch {
+		case g.Outcome == tally.Known:
+			known = append(known, g)
+		case len(g.Entries) > 0:
+			fresh = append(fresh, g)
+		}
+	}
+	switch {
+	case len(fresh) == 1 && len(fresh[0].Entries) <= 2:
+		for _, entry := range fresh[0].Entries {
+			v.addCode(rankLink, signature.Label, entry+"  # for --known FILE")
+		}
+	case len(fresh) > 0:
+		v.add(rankList, "%s. To let one pass, copy its lines to a file, and add --known FILE:",
+			textfmt.Count(len(fresh), "distinct failure"))
+		v.addEntries(fresh, t.Total().Runs > 1)
+	}
+	if len(known) > 0 {
+		v.add(rankList, "Known failures:")
+		v.addEntries(known, t.Total().Runs > 1)
+	}
+	if unmatched := t.Unmatched(); len(unmatched) > 0 {
+		v.add(rankList, "Known, but not seen this time: %s", textfmt.Truncate(textfmt.JoinClauses(unmatched, 5), noteRunes))
+	}
+}
+
+// addEntries adds the lines of each group, with comments that name its runs if there were several to choose from.
+func (v *verdictText) addEntries(groups []tally.Group, namesRuns bool) {
+	importance := rankList
+	add := func(format string, args ...any) {
+		v.add(importance, format, args...)
+		v.paragraphs[len(v.paragraphs)-1].isCode = true
+	}
+	shown := map[string]bool{}
+	for _, g := range groups {
+		shown[g.Title()] = true
+	}
+	for i, g := range groups {
+		if i == listedGroupsMax {
+			add("  # --verbose lists %d more", len(groups)-i)
+			v.paragraphs[len(v.paragraphs)-1].isHint = true
+			importance = rankVerbose
+		}
+		if namesRuns {
+			add("  %s  # %s", g.Title(), describeMembers(g))
+		} else {
+			add("  %s", g.Title())
+		}
+		for _, entry := range g.Entries {
+			if !shown[entry] {
+				shown[entry] = true
+				add("    %s  # came with it", entry)
+			}
+		}
+		if command := exampleOf(g).replayCommand(); command != "" && namesRuns {
+			add("    # %s", command)
+		}
+	}
+}
+
+// failedRunText returns the verdict on the run with the result r, which is the example of t's gravest group.
+func failedRunText(t *tally.Tally, r checkResult) *verdictText {
+	g := t.Groups()[0]
+	if g.IsExplained() && g.Outcome != tally.Known {
+		return r.text()
+	}
+	v := newTallyText(t, g.Title())
+	e := exampleOf(g)
+	e.title = ""
+	v.addExample(e)
+	return v
+}
+
+// groupCases returns a test case for each of t's groups. whole is the case for the verdict on all runs, which is returned
+// too unless a group accounts for that verdict.
+func groupCases(t *tally.Tally, groups []tally.Group, whole junit.Case) (cases []junit.Case) {
+	for _, g := range groups {
+		var report verdictText
+		example := exampleOf(g)
+		report.addExample(example)
+		c := junit.Case{Class: whole.Class, Name: whole.Name + ": " + g.Title(), Message: example.title}
+		c.Details = append(strings.Split(report.String(), "\n"), t.WarningLines()...)
+		t.Grade(&c, g.Example.Series, g.Outcome)
+		cases = append(cases, c)
+	}
+	if !slices.ContainsFunc(cases, func(c junit.Case) bool { return c.Status == whole.Status }) {
+		cases = append(cases, whole)
+	}
+	return cases
+}
+
+// withGroupCases returns whole, and then a case for each group, unless the only group is the subject of whole.
+func withGroupCases(t *tally.Tally, whole junit.Case) []junit.Case {
+	groups := t.Groups()
+	if len(groups) == 1 && groups[0].Outcome != tally.Known {
+		return []junit.Case{whole}
+	}
+	others := slices.DeleteFunc(groupCases(t, groups, whole), func(c junit.Case) bool { return c.Name == whole.Name })
+	return append([]junit.Case{whole}, others...)
+}
+
+// addSkipped says what --skip has left out.
+func (v *verdictText) addSkipped(names []string) {
+	if len(names) > 0 {
+		v.add(rankList, "Left out by --skip, and not tested: %s.", strings.Join(names, ", "))
+	}
+}
+
+const groupsJSONUsage = "print the verdict and the distinct failures as JSON on stdout, the text on stderr"
+
+// textOutput returns where a command with the flag --json prints its text.
+func textOutput(cmd *cobra.Command) io.Writer {
+	if asJSON, _ := cmd.Flags().GetBool("json"); asJSON {
+		return cmd.ErrOrStderr()
+	}
+	return cmd.OutOrStdout()
+}
+
+// finishTally prints the summary of t if cmd has --json, and returns the exit code as an error.
+func finishTally(cmd *cobra.Command, t *tally.Tally, groups []tally.Group, skipped []string) error {
+	if asJSON, _ := cmd.Flags().GetBool("json"); asJSON {
+		summary := t.Summarize(groups)
+		summary.Skipped = skipped
+		if err := harness.EncodeJSON(asCode(cmd.OutOrStdout()), summary); err != nil {
+			return err
+		}
+	}
+	return exitWith(t.ExitCode())
+}
