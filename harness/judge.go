@@ -201,6 +201,7 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 	j.dir.sign(&r, t, h.Lookup())
 	r.Remarks = r.findRemarks(t.Remarks)
 	r.Replay = cmp.Or(j.dir.replayCommand(t, r.Checks), t.Replay)
+	r.Facts = j.gatherFacts(ctx, r, h)
 	if j.Limits.Orders {
 		r.History = &h.History
 	}

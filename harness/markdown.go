@@ -21,6 +21,12 @@ func (r Result) Markdown(dir Dir) (string, error) {
 	if core := checker.CoreOf(r.Checks.Evidence); core != nil {
 		h.Ops, h.Faults = core.Ops, core.Faults
 	}
+	if r.Facts != nil { // these are whole, while the proof may have only parts of them
+		h.Ops = nil
+		for _, o := range r.Facts.Operations {
+			h.Ops = append(h.Ops, o.Op)
+		}
+	}
 	if dir == "" {
 		return report.Markdown(report.Report{Verdict: r.Checks, History: h, Notes: r.Notes, Activity: r.activity()}), nil
 	}

@@ -24,6 +24,16 @@ func (t Test) newComparison() *replicas.Comparison {
 	}
 }
 
+// compareSamples returns the comparison of the samples that the run in dir recorded. It is empty on error.
+func (t Test) compareSamples(dir Dir) (*replicas.Comparison, error) {
+	samples, err := rundir.Optional(rundir.ReadFile(dir.files().Replicas(), rundir.DecodeLines[replicas.Sample]))
+	c := t.newComparison()
+	for _, s := range samples {
+		c.Add(s)
+	}
+	return c, err
+}
+
 // replicasAgree checks that no two replicas differed at one index, and that all caught up in the end.
 func replicasAgree(kinds nemesis.Table) RunProperty {
 	return func(r Recorded) (checker.Property, error) {
@@ -34,13 +44,9 @@ func replicasAgree(kinds nemesis.Table) RunProperty {
 		if err != nil {
 			return nil, err
 		}
-		samples, err := rundir.Optional(rundir.ReadFile(r.Dir.files().Replicas(), rundir.DecodeLines[replicas.Sample]))
+		c, err := r.Test.compareSamples(r.Dir)
 		if err != nil {
 			return nil, err
-		}
-		c := r.Test.newComparison()
-		for _, s := range samples {
-			c.Add(s)
 		}
 		return asProperty(replicaProperty{test: r.Test, applied: applied, comparison: c})
 	}

@@ -26,6 +26,8 @@ type Result struct {
 	Notes []string `json:"notes,omitempty"`
 	// Remarks lists those Notes that a short rendering may omit. The others are warnings, which every rendering shows.
 	Remarks []string `json:"remarks,omitempty"`
+	// Facts is set if the run is invalid, or a node failed. Earlier releases stored none: judge their runs again.
+	Facts *Facts `json:"facts,omitempty"`
 	// Figures holds the measurements by which the run is graded, apart from its verdict.
 	Figures []report.Figure `json:"figures,omitempty"`
 	// BrokenKeys lists the keys that violate the workload's property or the store's promised consistency

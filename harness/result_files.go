@@ -57,7 +57,7 @@ func (j *runJudge) writeFiles(ctx context.Context, h *judge.History, r *Result, 
 // because the text can be made again from result.json.
 func (d Dir) writeBugReport(ctx context.Context, r Result) {
 	_ = os.Remove(d.BugReport())
-	if r.Checks.Status != checker.Invalid {
+	if r.Checks.Status != checker.Invalid && !r.NodeFailed() {
 		return
 	}
 	share, stop := judge.WithTimeShare(ctx, 30)
@@ -102,7 +102,7 @@ func (j *runJudge) drawReport(w io.Writer, h *judge.History, r Result) error {
 
 // buildReport collects the content of a run's report, except for the leadership periods and the trace.
 func buildReport(dir Dir, t Test, h *judge.History, r Result) report.Report {
-	var attached []string
+	attached := t.Unquoted
 	if plan := dir.planPath(); t.Runtime == Simulated && plan != "" {
 		t.Replay = cmdline.Senkei("replay", plan).String()
 		if text, err := os.ReadFile(plan); err == nil && len(text) <= quotedMax {
@@ -111,12 +111,17 @@ func buildReport(dir Dir, t Test, h *judge.History, r Result) report.Report {
 			attached = []string{plan}
 		}
 	}
+	var logs []string
+	if r.Facts == nil { // the result of an earlier release has no timeline
+		logs = dir.logExcerpt(t, checker.CoreOf(r.Checks.Evidence))
+	}
 	return report.Report{
 		Name: t.Name, System: t.System, Promise: t.Promise, Judged: t.Judged, Bug: t.Bug,
 		Runtime: t.Runtime, Workload: t.Workload, Nemesis: t.Nemesis, Nodes: t.Nodes, Clients: t.Clients,
 		Seed: t.Seed, Replay: t.Replay, Again: dir.replayCommand(t, r.Checks), Replayed: dir.describeReplays(),
 		Files: t.Files, Binaries: t.programs(), Programs: t.Programs, Attached: attached,
-		Version: t.Version, Store: dir.storeVersion(t), Logs: dir.logExcerpt(t, checker.CoreOf(r.Checks.Evidence)),
+		Version: t.Version, Store: dir.storeVersion(t), Logs: logs,
+		Facts: r.Facts, Evidence: dir.files().EvidenceFiles(),
 		Started: t.Started, Duration: time.Duration(r.Duration),
 		Snapshots: r.Observed.Snapshots, MembershipChanges: r.Observed.MembershipChanges, NodeArgs: t.NodeArgs,
 		Verdict: r.Checks, Consistency: r.Consistency, Expectations: r.Expectations,

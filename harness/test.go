@@ -11,6 +11,7 @@ import (
 	"senkei/harness/expect"
 	"senkei/harness/internal/recovery"
 	"senkei/history"
+	"senkei/internal/check/facts"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -99,6 +100,10 @@ type Test struct {
 	// Files holds the contents of the files that the Replay command needs, such as the schedule. The keys are the
 	// files' paths.
 	Files map[string]string `json:"files,omitempty"`
+	// Unquoted lists the further files that the command needs, which are binary or too long for Files.
+	Unquoted []string `json:"unquoted_files,omitempty"`
+	// Commit is the Git commit of the checkout that holds the store's description, if there is one.
+	Commit string `json:"commit,omitempty"`
 	// Programs lists the executables that must be in PATH, according to the store's YAML file.
 	Programs []string  `json:"programs,omitempty"`
 	Version  string    `json:"version"`
@@ -167,6 +172,8 @@ type Test struct {
 	// FullDisk says how it showed that this machine's disk was full under the nodes. If it is set, the verdict is
 	// unknown, whatever the history shows.
 	FullDisk string `json:"full_disk,omitempty"`
+	// Plays says which steps of the planned schedule belong to which scene.
+	Plays []facts.Play `json:"plays,omitempty"`
 	// Played lists the scenes that were played to their end, with every fault in force.
 	Played []string `json:"played,omitempty"`
 	// DiskCalls counts the nodes' disk calls after the first success, if the nodes had Senkei's disks.

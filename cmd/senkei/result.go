@@ -73,6 +73,7 @@ func (c checkResult) operationsText() *verdictText {
 		v.paragraphs[0].rank = rankWarning // the headline states the reservation
 	}
 	namesFault := v.addExplanation(r.Checks)
+	v.addFacts(r.Facts)
 	if remedy := runRemedy(r); remedy != "" && c.Input == nil && r.Report != "" {
 		v.add(rankEssential, "  %s", remedy)
 	}
@@ -158,6 +159,20 @@ func (v *verdictText) addExplanation(checks checker.Verdict) (namesFault bool) {
 		v.addOperations(core)
 	}
 	return len(faults) > 0
+}
+
+// addFacts adds what a failed run recorded. f may be nil.
+func (v *verdictText) addFacts(f *harness.Facts) {
+	if f == nil {
+		return
+	}
+	for _, sentence := range slices.Concat(f.Sentences, f.Notes) {
+		importance := rankVerbose
+		if slices.Contains(f.Brief, sentence) {
+			importance = rankFact
+		}
+		v.add(importance, "  %s", sentence)
+	}
 }
 
 // namedFaultsMax bounds the faults that a sentence names.

@@ -91,6 +91,7 @@ func (v *verdictText) addExample(e exampleRun) {
 	} else if checker.CoreOf(r.Checks.Evidence) != nil && test.Broken == "" {
 		v.add(rankEssential, "  %s", textfmt.Sentence(r.Checks.Summary))
 		namesFault = v.addExplanation(r.Checks)
+		v.addFacts(r.Facts)
 	} else if cause := cmp.Or(e.cause, tally.Reason(r.Checks)); cause != "" {
 		v.add(rankEssential, "  %s", cause)
 	}

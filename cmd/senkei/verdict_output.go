@@ -37,6 +37,7 @@ const (
 	rankList                    // likewise: the distinct failures, and what was left out
 	rankLink                    // the report and the next command; always printed, and never abridged
 	rankEssential               // the headline, the cause, the fault and the remedy; abridged until all of them fit
+	rankFact                    // what a failed run recorded; abridged, and skipped if it does not fit
 	rankExplanation             // printed in order while there is room
 	rankFigure                  // likewise, in the room that is left
 	rankVerbose                 // printed only with --verbose
@@ -151,6 +152,12 @@ func (v *verdictText) abridge() []paragraph {
 		extend(i, textfmt.Abridgements(v.paragraphs[i].text)[0], len(essential)-n-1)
 		if shown[i].text == "" {
 			extend(i, "  A sentence is too long for this summary, and --verbose prints it.", 0)
+		}
+	}
+	for _, i := range byRank[rankFact] {
+		if first := textfmt.Abridgements(v.paragraphs[i].text)[0]; (paragraph{text: first}).height() <= room {
+			extend(i, first, 0)
+			essential = append(essential, i)
 		}
 	}
 	for _, i := range essential {

@@ -1,6 +1,8 @@
 package report
 
 import (
+	"fmt"
+
 	"senkei/checker"
 	"senkei/history"
 )
@@ -40,7 +42,14 @@ func (v *evidenceView) Availability(*checker.Availability) {}
 // Core implements checker.EvidenceVisitor for a checker.Core, the small set of operations that proves a
 // violation. It builds the page's explanation of the violation, and marks those operations for highlighting.
 func (v *evidenceView) Core(c *checker.Core) {
+	final := c.Culprit
+	c = atMomentOfLoss(c, v.report)
 	v.explanation = newExplanation(c, v.report, v.clock)
+	if final.ID != c.Culprit.ID {
+		_, end := v.clock.op(final)
+		v.explanation.View.Omitted = fmt.Sprintf("This is the moment of loss. The write was still missing at %s, for %s.",
+			v.clock.stamp(end, 3), clip(describeClient(final), nameRunes))
+	}
 	if len(c.Ops) == 0 {
 		return
 	}

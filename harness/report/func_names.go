@@ -31,6 +31,10 @@ func (r Report) withFuncNames() Report {
 		renamed := *core
 		renamed.Ops, renamed.Named = rename(core.Ops), rename(core.Named)
 		renamed.Culprit = rename([]history.Op{core.Culprit})[0]
+		if l := core.Loss; l != nil {
+			ops := rename([]history.Op{l.Write, l.Seen, l.Missed})
+			renamed.Loss = &checker.Loss{Write: ops[0], Seen: ops[1], Missed: ops[2]}
+		}
 		r.Verdict.Evidence = &renamed
 	}
 	return r

@@ -24,7 +24,8 @@ import (
 // rest in a collapsed section. It hides a whole table of operations if that has more than unfoldedOperations
 // rows.
 const (
-	unfoldedSentences  = 3
+	unfoldedSentences  = 7
+	unfoldedNotes      = 3
 	unfoldedOperations = 10
 )
 
@@ -45,12 +46,16 @@ func Markdown(r Report) string {
 	out.WriteString(collapsible("More about the violation", paragraphs(sentences[visible:]...)))
 	out.WriteString(paragraphs(r.Judged))
 	out.WriteString(r.proofMarkdown())
+	if v := newFactsView(r); v != nil {
+		out.WriteString(v.markdown())
+		out.WriteString(paragraphs(clipProse(r.Promise, sentenceRunes)))
+	}
 	out.WriteString(paragraphs(r.Activity))
 	if about := r.describeSetup(); about != "" {
 		fmt.Fprintf(&out, "\nTested: %s\n", escapeMarkdown(about))
 	}
 	notes := clipAll(r.Notes, sentenceRunes, maxNotes)
-	visible = min(len(notes), unfoldedSentences)
+	visible = min(len(notes), unfoldedNotes)
 	out.WriteString(paragraphs(notes[:visible]...))
 	out.WriteString(collapsible("More notes", paragraphs(notes[visible:]...)))
 
@@ -61,7 +66,9 @@ func Markdown(r Report) string {
 		}
 		return out.String()
 	}
-	out.WriteString(collapsible("Faults and logs", r.faultsAndLogs()))
+	if r.Facts == nil {
+		out.WriteString(collapsible("Faults and logs", r.faultsAndLogs()))
+	}
 	out.WriteString(collapsible("How to reproduce it", r.reproduction()+r.exactReplay()))
 	return out.String()
 }
@@ -102,7 +109,7 @@ func (r Report) proofMarkdown() string {
 	if len(e.View.Table) > unfoldedOperations {
 		return collapsible("The operations", list+paragraphs(e.View.Omitted))
 	}
-	return "\nThe operations:\n" + list
+	return "\nThe operations:\n" + list + paragraphs(e.View.Omitted)
 }
 
 // faultsAndLogs lists the faults and the nodes' log lines at the time of the violation.

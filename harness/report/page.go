@@ -62,6 +62,7 @@ type page struct {
 	Subject      []fact // the run in one line
 	Banner       banner
 	Explanation  *explanation
+	Recorded     *factsView
 	Promise      string
 	Judged       string
 	Weaker       *weakerModels
@@ -180,6 +181,7 @@ func newPage(r Report) *page {
 		Judged:       clipProse(r.Judged, sentenceRunes),
 		Banner:       newBanner(r),
 		Explanation:  e.explanation,
+		Recorded:     newFactsView(r),
 		Weaker:       newWeakerModels(r.Consistency, r.Verdict.Reason),
 		Trace:        newDiagram(r, c, e.marked),
 		clock:        c,
@@ -201,7 +203,7 @@ func newPage(r Report) *page {
 	if p.Explanation != nil && p.Explanation.Lead != "" && strings.HasPrefix(p.Banner.Reason, p.Explanation.Lead) {
 		p.Banner.Reason = "" // the explanation right below starts with the same sentence
 	}
-	if r.Verdict.Status == checker.Invalid {
+	if r.Verdict.Status == checker.Invalid || r.Facts != nil {
 		p.Paste = Markdown(r)
 	}
 	for _, f := range r.Figures[:min(len(r.Figures), maxNotes)] {

@@ -10,6 +10,7 @@ import (
 	"senkei/checker"
 	"senkei/checker/consistency"
 	"senkei/history"
+	recorded "senkei/internal/check/facts"
 )
 
 // MaxBytes is the maximum size of a page: 5 MB.
@@ -68,6 +69,11 @@ type Report struct {
 	Trace     *Trace
 	Notes     []string // warnings for the reader, such as a fault that could not be injected
 	Alongside []string // names of files next to the page, which it links to
+
+	// Facts, if not nil, is what a failed run recorded about its failure. Evidence then lists the files to look into, by
+	// their paths from the page.
+	Facts    *recorded.Facts
+	Evidence []string
 
 	// Figures are shown right below a valid verdict, and below the explanation of any other.
 	Figures []Figure

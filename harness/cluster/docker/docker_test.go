@@ -227,7 +227,7 @@ func testStopped(t *testing.T, r *runs, c *Cluster) {
 	stopped(c.nodes["n1"].net)
 
 	err = c.Close()
-	require.ErrorContains(t, err, "n2 stopped on its own with exit code 1; its last log line: n2 ")
+	require.ErrorContains(t, err, "n2 stopped on its own with exit code 1; its last line: n2 ")
 	require.ErrorContains(t, err, "crashes")
 	require.ErrorContains(t, err, "the net container of n1 stopped with exit code 0")
 	require.NotContains(t, err.Error(), "n1 stopped on its own")

@@ -3,6 +3,7 @@ package docker
 import (
 	"archive/tar"
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 
@@ -10,6 +11,7 @@ import (
 
 	"senkei/harness/cluster/live"
 	"senkei/history"
+	"senkei/internal/base/nodedata"
 )
 
 // ReadFile copies a file out of a node's container. The container need not be running. If the node runs several
@@ -36,4 +38,25 @@ func (c *Cluster) ReadFile(ctx context.Context, id history.NodeID, path string, 
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
 	return live.ReadAtMost(archive, maxBytes)
+}
+
+// CopyData implements [nodedata.Source].
+func (c *Cluster) CopyData(ctx context.Context, id history.NodeID, to *nodedata.Copy) error {
+	n := c.nodes[id]
+	if disk := c.disks[id]; disk != nil {
+		return to.AddDir(ctx, disk.Backing())
+	}
+	dir := dataDir
+	if c.layout != nil {
+		dir = c.layout.Data
+	}
+	if dir == "" {
+		return errors.New("the data folder is not known: name it with --compose-data")
+	}
+	stream, _, err := c.cli.CopyFromContainer(ctx, n.programs[0].container, dir)
+	if err != nil {
+		return err
+	}
+	defer stream.Close()
+	return to.AddTar(ctx, stream)
 }

@@ -18,6 +18,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
 	"senkei/history"
+	"senkei/internal/base/logline"
 	"senkei/internal/compose/services"
 )
 
@@ -113,7 +114,7 @@ func (c *Cluster) describeExit(ctx context.Context, p *program, s *container.Sta
 	if s.Error != "" {
 		how += ", " + s.Error
 	}
-	return how + "; its last log line: " + live.ExitLine(func(count int) string { return c.lastLines(ctx, p, count) })
+	return how + "; " + logline.QuoteFatal(func(count int) string { return c.lastLines(ctx, p, count) })
 }
 
 // lastLines returns the end of the program's log for an error message, with secrets masked.
@@ -131,14 +132,21 @@ func (c *Cluster) lastLines(ctx context.Context, p *program, lines int) string {
 	return "(none)"
 }
 
-// logs writes the program's complete log to w. A program that can be upgraded has one container for the old
-// version and one for the new. In that case the log of the inactive container comes first.
-func (c *Cluster) logs(ctx context.Context, p *program, w io.Writer) error {
-	var err error
+// containers returns the containers whose logs make up the program's. A program that can be upgraded has one for the
+// old version and one for the new. The inactive one comes first.
+func (p *program) containers() []string {
 	if p.upgrade != "" {
-		err = c.copyLog(ctx, p.inactiveContainer(), "all", w)
+		return []string{p.inactiveContainer(), p.container}
 	}
-	return errors.Join(err, c.copyLog(ctx, p.container, "all", w))
+	return []string{p.container}
+}
+
+// logs writes the program's complete log to w.
+func (c *Cluster) logs(ctx context.Context, p *program, w io.Writer) (err error) {
+	for _, name := range p.containers() {
+		err = errors.Join(err, c.copyLog(ctx, name, "all", w))
+	}
+	return err
 }
 
 // copyLog writes the end of a container's log to w. The lines argument is the number of lines, in decimal,
@@ -155,7 +163,7 @@ func (c *Cluster) copyLog(ctx context.Context, name, lines string, w io.Writer) 
 // tailBuffer keeps the last bytes written to it.
 type tailBuffer struct{ bytes.Buffer }
 
-const maxTailBytes = 4 << 10
+const maxTailBytes = 32 << 10
 
 func (t *tailBuffer) Write(p []byte) (int, error) {
 	_, _ = t.Buffer.Write(p) // never fails

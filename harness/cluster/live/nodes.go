@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/internal/errmark"
 	"senkei/history"
+	"senkei/internal/base/logline"
 )
 
 // This file holds helpers that let a runtime act on several nodes at once and wait for them. To bring a
@@ -119,21 +119,11 @@ func FormatLogTail(lines string) string {
 	return "its last log lines:\n  | " + strings.ReplaceAll(lines, "\n", "\n  | ")
 }
 
-// ExitLine returns the log line that best explains an exit: the last one, unless the log ends in a Go stack trace. Then
-// it is the message above the trace. lastLines returns the end of the log.
+// ExitLine returns the log line that best explains an exit: the last one, or the panic or exception just above it.
+// lastLines returns the end of the log.
 func ExitLine(lastLines func(count int) string) string {
-	const traceLinesMax = 200
-	lines := strings.Split(lastLines(traceLinesMax), "\n")
-	last := lines[len(lines)-1]
-	if !strings.HasPrefix(last, "\t") {
-		return last
-	}
-	for _, line := range slices.Backward(lines) {
-		if strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ") {
-			return line
-		}
-	}
-	return last
+	_, text := logline.Fatal(strings.Split(lastLines(logline.TailLines), "\n"))
+	return text
 }
 
 // Serves waits until a node passes the system's readiness check. A timeout error includes the tail of the

@@ -15,6 +15,7 @@ import (
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"
 	"senkei/history"
+	"senkei/internal/base/nodedata"
 )
 
 // Cluster is a running cluster of child processes; Runtime.Start creates it. The embedded Shell runs the
@@ -42,6 +43,14 @@ func (c *Cluster) dataDir(id history.NodeID) string {
 		return disk.Data()
 	}
 	return filepath.Join(c.dir.Path, string(id))
+}
+
+// CopyData implements [nodedata.Source].
+func (c *Cluster) CopyData(ctx context.Context, id history.NodeID, to *nodedata.Copy) error {
+	if disk := c.disks[id]; disk != nil {
+		return to.AddDir(ctx, disk.Backing())
+	}
+	return to.AddDir(ctx, c.dataDir(id))
 }
 
 // logPath returns the path of a program's log file.

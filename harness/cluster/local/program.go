@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/live"
+	"senkei/internal/base/logline"
 	"senkei/internal/base/redact"
 )
 
@@ -119,7 +119,7 @@ func (p *program) allCrashes() []cluster.ExitError {
 		return p.crashes
 	}
 	return append(p.crashes, cluster.ExitError{
-		Text:   p.withName(fmt.Sprintf("exited on its own: %s; its last line: %s", status, live.ExitLine(p.lastLines))),
+		Text:   p.withName(fmt.Sprintf("exited on its own: %s; %s", status, logline.QuoteFatal(p.lastLines))),
 		Killed: status == killedStatus,
 	})
 }
@@ -132,7 +132,7 @@ func (p *program) withName(what string) string {
 	return p.Name + " " + what
 }
 
-// lastLines returns up to count lines from the last 8 KiB of the log, with secrets masked.
+// lastLines returns up to count lines from the last 32 KiB of the log, with secrets masked.
 func (p *program) lastLines(count int) string {
 	log, err := os.Open(p.log)
 	if err != nil {
@@ -140,7 +140,7 @@ func (p *program) lastLines(count int) string {
 	}
 	defer log.Close()
 	ellipsis := ""
-	if _, err := log.Seek(-8<<10, io.SeekEnd); err == nil { // fails if the log is shorter
+	if _, err := log.Seek(-32<<10, io.SeekEnd); err == nil { // fails if the log is shorter
 		ellipsis = "…"
 	}
 	tail, err := io.ReadAll(log)

@@ -30,7 +30,7 @@ var timestampFormats = []struct {
 		[]string{"2006-01-02T15:04:05Z07:00", "2006-01-02T15:04:05Z0700"},
 	},
 	{
-		regexp.MustCompile(`\d{4}-\d\d-\d\d[T ] ?\d{1,2}:\d\d:\d\d(\.\d+)?`),
+		regexp.MustCompile(`\d{4}-\d\d-\d\d[T ] ?\d{1,2}:\d\d:\d\d([.,]\d+)?`),
 		[]string{"2006-01-02 15:04:05", "2006-01-02T15:04:05", "2006-01-02  15:04:05"},
 	},
 	{regexp.MustCompile(`\d{4}/\d\d/\d\d \d\d:\d\d:\d\d(\.\d+)?`), []string{"2006/01/02 15:04:05"}},

@@ -13,6 +13,7 @@ import (
 
 	"senkei/harness/internal/rundir"
 	"senkei/history"
+	"senkei/internal/base/logline"
 	"senkei/internal/base/textfmt"
 )
 
@@ -20,12 +21,18 @@ const (
 	logBytesMax     = 256 << 20 // how much of each node's log is matched against regular expressions
 	logLineBytesMax = 1 << 20
 	quotedRunesMax  = 400
+	longRunesMax    = 1000 // in the timeline, and for the line that says why a node died
 )
 
-// quote prepares a line of a log for a message. No line may leave this package in another way, because it may hold a
-// secret.
+// quote prepares a line of a log for a message.
 func quote(dir rundir.Dir, line string) string {
-	return textfmt.Truncate(strings.TrimSpace(dir.Masker()(line)), quotedRunesMax)
+	return strings.TrimSpace(clean(dir.Masker(), line, quotedRunesMax))
+}
+
+// clean masks and shortens a line, and removes its colours. No line may leave this package in another way, because it
+// may hold a secret.
+func clean(mask func(string) string, line string, maxRunes int) string {
+	return strings.Clone(textfmt.Truncate(mask(logline.Plain(line)), maxRunes))
 }
 
 // eachLine calls "do" for each line of a node's log, until "do" returns false. It starts reading at the byte
@@ -37,7 +44,11 @@ func eachLine(dir rundir.Dir, n history.NodeID, from int64, do func(line string)
 // eachLineAt is like eachLine, but reads to the end of the log, and also passes the byte offset at which the line
 // starts. Of a line that is longer than logLineBytesMax, it passes the beginning.
 func eachLineAt(dir rundir.Dir, n history.NodeID, from int64, do func(line string, offset int64) bool) error {
-	file, err := os.Open(dir.NodeLog(n))
+	return eachLineOf(dir.NodeLog(n), from, do)
+}
+
+func eachLineOf(path string, from int64, do func(line string, offset int64) bool) error {
+	file, err := os.Open(path)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"senkei/history"
+	"senkei/internal/base/nodedata"
 )
 
 // Dir is the path of a run directory. Most of its methods are named after a file, and return that file's path whether
@@ -162,6 +163,15 @@ func (d Dir) LinkedFiles() (names []string) {
 		if _, err := os.Stat(path); err == nil {
 			names = append(names, filepath.Base(path))
 		}
+	}
+	return names
+}
+
+// EvidenceFiles returns the existing files in which to look for the cause of a failure, as relative paths with slashes.
+func (d Dir) EvidenceFiles() (names []string) {
+	for _, pattern := range []string{filepath.Base(d.TimelineLog()), "nodes/*.log", "clients.log", nodedata.Readme} {
+		found, _ := fs.Glob(os.DirFS(string(d)), pattern) // the patterns are valid
+		names = append(names, found...)
 	}
 	return names
 }

@@ -61,6 +61,18 @@ func (c *Comparison) explainDifference(d conflict, faults []history.Span) checke
 	}
 }
 
+// Divergence returns when the replicas that differ last agreed, and when their difference was seen. Both are 0 if none
+// differ.
+func (c *Comparison) Divergence() (from, to time.Duration) {
+	d := c.difference()
+	if d == nil {
+		return 0, 0
+	}
+	since, _ := c.lastAgreement(d.earlier.Node, d.later.Node, d.earlier.Index)
+	to = max(d.earlier.At, d.later.At)
+	return min(since.At, to), to
+}
+
 // lastAgreement returns the earlier sample of the last pair, below the given index, in which two nodes agreed.
 func (c *Comparison) lastAgreement(a, b history.NodeID, below uint64) (last Sample, found bool) {
 	if a == b {

@@ -26,8 +26,12 @@ func (o *Options) RecordInputs(t *harness.Test, sys systems.System) {
 		t.Programs = append(t.Programs, "go")
 	}
 	for _, name := range files {
-		if text, err := sys.Description.Beside(name); err == nil && len(text) <= replayFileMax && utf8.Valid(text) {
+		switch text, err := sys.Description.Beside(name); {
+		case err != nil:
+		case len(text) <= replayFileMax && utf8.Valid(text):
 			t.Files[name] = string(text)
+		case !slices.Contains(t.Unquoted, name):
+			t.Unquoted = append(t.Unquoted, name)
 		}
 	}
 }

@@ -86,6 +86,7 @@ func (l *Launcher) Run(
 		_, err := l.Virtual.Run(ctx, t, parts.Schedule, dir, observer.Snapshot)
 		return err
 	}
+	t.Commit = systems.Commit(ctx, t.System)
 	parts.System = l.System.New(systems.Options{
 		Runtime: l.Runtime.Name, NodeBinary: l.Binaries.Node, NodeArgs: l.nodeArgs, Isolation: l.isolation,
 		ClientLog: filepath.Join(string(dir), "clients.log"), Progress: observer.Startup,

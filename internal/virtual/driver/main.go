@@ -16,6 +16,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
+	"senkei/internal/base/nodedata"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
 	"senkei/internal/virtual/job"
@@ -81,6 +82,10 @@ func run(
 	outcome := job.Outcome{Digest: c.world.Digest(), Stacks: c.secrets.Text(rt.stacks)}
 	if j.Probe != nil {
 		outcome.Trace = c.world.Trace()
+	}
+	outcome.Data = nodedata.Dirs{}
+	for id, n := range c.nodes {
+		outcome.Data[id] = n.host.Dir()
 	}
 	if unsupported := c.world.Err(); unsupported != nil {
 		outcome.Unsupported = c.secrets.Text(unsupported.Error())

@@ -17,6 +17,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
 	"senkei/history"
+	"senkei/internal/base/logline"
 	"senkei/internal/base/redact"
 	"senkei/internal/virtual/world"
 )
@@ -106,7 +107,7 @@ func (n *node) startPrograms() error {
 func (n *node) watch(p *program, process *world.Process) {
 	<-process.Done()
 	if p.current == process && !p.stopping && !n.mayExit {
-		n.crashes = append(n.crashes, p.exitStatus("exited on its own")+"; its last line: "+live.ExitLine(n.lastLines))
+		n.crashes = append(n.crashes, p.exitStatus("exited on its own")+"; "+logline.QuoteFatal(n.lastLines))
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"senkei/harness"
+	"senkei/internal/base/nodedata"
 	"senkei/internal/virtual/trace"
 	"senkei/nemesis"
 )
@@ -43,6 +44,8 @@ func New(t harness.Test, s nemesis.Schedule) (Job, error) {
 	t.Name, t.Replay, t.Version, t.Owner = "", "", "", ""
 	t.Started, t.Files, t.Programs = time.Time{}, nil, nil
 	t.WorkDir = ""
+	t.Unquoted = nil
+	t.Commit = ""
 	j := Job{Test: t}
 	for _, step := range s {
 		var text strings.Builder
@@ -94,6 +97,8 @@ type Outcome struct {
 	Unsupported string `json:"unsupported,omitempty"`
 	// Err says why the run failed, as an error of harness.Run does.
 	Err string `json:"error,omitempty"`
+	// Data holds the nodes' data directories, which lie in the scratch directory.
+	Data nodedata.Dirs `json:"data,omitempty"`
 	// DiskFull is set if Err is due to a full disk of this machine.
 	DiskFull bool `json:"disk_full,omitempty"`
 	// Trace answers Job.Probe.

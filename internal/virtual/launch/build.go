@@ -39,6 +39,9 @@ type Build struct {
 
 	inputsMu sync.Mutex
 	inputs   map[string]*inputs // see inputsOf
+
+	commitOnce sync.Once
+	commit     string // see systems.Commit
 }
 
 func (b *Build) driver() string   { return filepath.Join(b.dir.Path, "driver") }

@@ -18,6 +18,8 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/base/child"
+	"senkei/internal/base/nodedata"
+	"senkei/internal/base/redact"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
 	"senkei/internal/virtual/job"
@@ -83,6 +85,8 @@ func (b *Build) Probe(
 
 // record completes the directory of a run that the driver has ended.
 func (b *Build) record(ctx context.Context, t harness.Test, j job.Job, outcome driven, dir harness.Dir) (Record, error) {
+	b.commitOnce.Do(func() { b.commit = systems.Commit(ctx, t.System) })
+	t.Commit = b.commit
 	ended, err := completeTest(t, outcome.Outcome, dir)
 	switch {
 	case outcome.DiskFull && strings.HasPrefix(string(dir), b.dir.Path):
@@ -143,6 +147,8 @@ func completeTest(t harness.Test, outcome job.Outcome, dir harness.Dir) (harness
 	ended.Name, ended.System, ended.Replay, ended.Version, ended.Owner = t.Name, t.System, t.Replay, t.Version, t.Owner
 	ended.Started, ended.Files, ended.Programs = t.Started, t.Files, t.Programs
 	ended.WorkDir = t.WorkDir
+	ended.Unquoted = t.Unquoted
+	ended.Commit = t.Commit
 	if outcome.Unsupported != "" {
 		ended.Unsupported = outcome.Unsupported
 		ended.Interrupted, ended.Problems = false, nil // these only follow from the way in which the driver ends the run
@@ -233,7 +239,29 @@ func (b *Build) drive(ctx context.Context, j job.Job, dir harness.Dir, progress 
 	if outcome == nil {
 		return driven{}, errors.Join(ctx.Err(), fmt.Errorf("the driver of the simulation failed: %w\n%s", err, &stderr))
 	}
+	b.saveData(outcome.Data, dir)
 	return driven{*outcome, command.ProcessState.UserTime() + command.ProcessState.SystemTime()}, nil
+}
+
+// saveData saves the nodes' data with the run in dir, before the scratch directory is removed.
+func (b *Build) saveData(data nodedata.Dirs, dir harness.Dir) {
+	if strings.HasPrefix(string(dir), b.dir.Path) {
+		nodedata.Park(string(dir), data)
+		return
+	}
+	if t, err := dir.ReadTest(); err == nil && !t.Interrupted && !t.Ended.IsZero() {
+		nodedata.Save(string(dir), data, t.Nodes, redact.FromEnvironment(t.Secrets))
+	}
+}
+
+// CopyRun copies a run from [Build.TempRun] to a directory in which it is to be judged and kept.
+func CopyRun(temporary, dir harness.Dir) error {
+	t, err := temporary.ReadTest()
+	if err != nil {
+		return err
+	}
+	nodedata.Unpark(string(temporary), string(dir), t.Nodes, redact.FromEnvironment(t.Secrets))
+	return os.CopyFS(string(dir), os.DirFS(string(temporary)))
 }
 
 // stopGrace is how long an interrupted driver may take to write the logs and the schedule of its run.

@@ -186,7 +186,7 @@ func (s *Search) keep(ctx context.Context, r *Run, review bool) error {
 	if err != nil {
 		return err
 	}
-	if err := os.CopyFS(string(dir), os.DirFS(string(r.Dir))); err != nil {
+	if err := launch.CopyRun(r.Dir, dir); err != nil {
 		_ = os.RemoveAll(string(dir)) // half a run would only mislead
 		return fmt.Errorf("keep the run: %w", err)
 	}

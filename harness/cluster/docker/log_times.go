@@ -1,0 +1,48 @@
+package docker
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/docker/docker/api/types/container"
+	"github.com/docker/docker/pkg/stdcopy"
+
+	"senkei/history"
+)
+
+// LogTimes calls note for each message in the output of [Cluster.Log], with the offset of its end and the daemon's time.
+func (c *Cluster) LogTimes(ctx context.Context, id history.NodeID, note func(size int64, at time.Time)) error {
+	w := &stampWriter{note: note}
+	for _, p := range c.nodes[id].programs {
+		for _, name := range p.containers() {
+			log, err := c.cli.ContainerLogs(ctx, name, container.LogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true})
+			if err != nil {
+				return err
+			}
+			_, err = stdcopy.StdCopy(w, w, log)
+			if err := errors.Join(err, log.Close()); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// stampWriter takes one message, led by its timestamp, with each call.
+type stampWriter struct {
+	note func(size int64, at time.Time)
+	size int64
+}
+
+func (w *stampWriter) Write(message []byte) (int, error) {
+	stamp, text, _ := bytes.Cut(message, []byte(" "))
+	at, err := time.Parse(time.RFC3339Nano, string(stamp))
+	if err != nil {
+		return 0, err
+	}
+	w.size += int64(len(text))
+	w.note(w.size, at)
+	return len(message), nil
+}

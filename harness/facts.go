@@ -1,0 +1,188 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"senkei/checker"
+	"senkei/harness/cluster"
+	"senkei/harness/internal/nodelog"
+	"senkei/harness/internal/recovery"
+	"senkei/harness/internal/requestlog"
+	"senkei/history"
+	"senkei/internal/base/nodedata"
+	"senkei/internal/base/redact"
+	"senkei/internal/check/facts"
+	"senkei/internal/check/judge"
+	"senkei/internal/check/replicas"
+	"senkei/nemesis"
+)
+
+// This file gathers the facts about a failure from the files of its run. No verdict depends on them, so a file that
+// cannot be read or written only costs a note.
+
+// Facts holds what a run recorded about its failure: sentences, the window in which it came about, the operations that
+// show it with their raw requests, the faults and power cuts before it, and the lines with which nodes died.
+type Facts = facts.Facts
+
+// playsOf returns the plays of scenes in a planned schedule.
+func playsOf(s nemesis.Schedule) (plays []facts.Play) {
+	for i, step := range s {
+		switch {
+		case step.Scene == "":
+		case i > 0 && s[i-1].Scene == step.Scene && s[i-1].At == step.At:
+			plays[len(plays)-1].Last++
+		default:
+			plays = append(plays, facts.Play{Scene: step.Scene, First: i + 1, Last: i + 1})
+		}
+	}
+	return plays
+}
+
+// saveData copies the data of real nodes, for [Judge] to keep or discard.
+func saveData(t Test, c cluster.Cluster, dir Dir) {
+	source, err := cluster.As[nodedata.Source](c)
+	if err == nil && t.FullDisk == "" && !t.Interrupted {
+		nodedata.Save(string(dir), source, c.Nodes(), redact.FromEnvironment(t.Secrets))
+	}
+}
+
+func (j *runJudge) logs() nodelog.Logs {
+	t := j.test
+	run := nodelog.Interval{Start: t.Started, End: t.Ended}
+	return nodelog.Logs{Dir: j.dir.files(), Nodes: t.Nodes, Run: run, Began: t.Began}
+}
+
+// gatherFacts returns the facts of a failed run. For any other, it removes the files that only a failure needs.
+func (j *runJudge) gatherFacts(ctx context.Context, r Result, h *judge.History) *Facts {
+	t, files := j.test, j.dir.files()
+	if r.Checks.Status != checker.Invalid && !r.NodeFailed() {
+		j.discardEvidence(r.Checks.Status)
+		return nil
+	}
+	ctx, stop := judge.WithTimeShare(ctx, 30)
+	defer stop()
+	f := facts.OfCore(checker.CoreOf(r.Checks.Evidence))
+	j.addExchanges(f, h)
+	j.addDeaths(ctx, f, r)
+	if f.Window == nil {
+		f.Window = j.windowOf(ctx, r.Checks, f.Deaths, h)
+	}
+	cuts, err1 := j.dir.PowerCuts()
+	polls, err2 := files.ReadObservations()
+	run := facts.Run{
+		Verdict: r.Checks, Faults: h.Faults, Plays: t.Plays, PowerCuts: cuts, Polls: polls, KeyPrefix: t.KeyPrefix,
+		PromisesNothing: t.Promised == "none",
+	}
+	f.Describe(run)
+	if !t.Began.IsZero() && !t.onVirtualTime() {
+		f.Notes = append(f.Notes, "The run's clock read zero at "+t.Began.UTC().Format("2006-01-02 15:04:05.000 UTC."))
+	}
+	if t.Commit != "" {
+		f.Notes = append(f.Notes, "The checkout that holds the description was at commit `"+t.Commit+"`.")
+	}
+	if kept := nodedata.Keep(string(j.dir)); kept != "" {
+		f.Notes = append(f.Notes, kept)
+	}
+	if err := errors.Join(err1, err2, j.writeTimeline(ctx, f, run, h)); err != nil {
+		f.Notes = append(f.Notes, fmt.Sprintf("These facts and timeline.log are incomplete: %v.", err))
+	}
+	return f
+}
+
+// discardEvidence removes the nodes' data, and the raw requests of a valid run. It spares a run that is still going on,
+// or that an earlier check found to have failed.
+func (j *runJudge) discardEvidence(status checker.Status) {
+	files := j.dir.files()
+	if j.test.Ended.IsZero() {
+		return
+	}
+	nodedata.Discard(string(j.dir))
+	if _, err := os.Stat(files.TimelineLog()); err != nil && status == checker.Valid {
+		_ = os.RemoveAll(files.Requests()) // a leftover is harmless
+		_ = os.Remove(files.LogTimes())
+	}
+}
+
+// addExchanges adds the raw requests to f's operations. It also restores those that the proof has cut down.
+func (j *runJudge) addExchanges(f *Facts, h *judge.History) {
+	lookup := h.Lookup()
+	var ops []history.Op
+	for i, o := range f.Operations {
+		recorded, _ := lookup(o.Op.In.Key) // the checks have reported any error
+		if at := slices.IndexFunc(recorded, func(op history.Op) bool { return op.Invoke == o.Op.Invoke }); at >= 0 {
+			f.Operations[i].Op = recorded[at]
+		}
+		ops = append(ops, f.Operations[i].Op)
+	}
+	found := requestlog.Find(j.dir.files().Requests(), ops)
+	for i, op := range ops {
+		f.Operations[i].Exchanges = found[op.ID]
+	}
+	if _, err := os.Stat(j.dir.files().Requests()); err == nil && len(found) < len(ops) {
+		f.Notes = append(f.Notes, "The raw requests of some operations were not kept.")
+	}
+}
+
+// addDeaths adds the first death of each node.
+func (j *runJudge) addDeaths(ctx context.Context, f *Facts, r Result) {
+	if !r.NodeFailed() {
+		return
+	}
+	exits := map[history.NodeID]string{}
+	for _, exit := range slices.Backward(j.test.Recovery.Exits) {
+		if !exit.Killed {
+			exits[exit.Node] = exit.Text
+		}
+	}
+	allowed, _ := nodelog.Compile(j.test.Logs.Allow) // the checks have reported a bad pattern
+	f.Deaths = j.logs().Deaths(ctx, exits, allowed)
+}
+
+// windowOf dates a failure that has no operations as its proof. It returns nil if it cannot.
+func (j *runJudge) windowOf(ctx context.Context, v checker.Verdict, deaths []facts.Death, h *judge.History) *facts.Window {
+	var w facts.Window
+	switch {
+	case v.Kind == replicas.Diverged:
+		c, _ := j.test.compareSamples(j.dir) // the check has reported any error
+		w.From, w.To = c.Divergence()
+	case j.test.Recovery.Unsurvivable != "": // the verdict may have excused the first node that failed
+	case len(v.Parts) > 0 && v.Parts[0].Property == logsProperty:
+		w.To = j.firstForbiddenLine(ctx)
+		w.From = w.To
+	case len(deaths) == 0:
+	case v.Kind == recovery.Crashed, v.Kind == recovery.Exited, v.Kind == recovery.NoRestart && j.wasFinal(deaths[0], h):
+		w = facts.Window{From: deaths[0].At, To: deaths[0].At}
+	}
+	if w.To <= 0 {
+		return nil
+	}
+	return &w
+}
+
+// firstForbiddenLine returns the time of the line that [Recorded.checkLines] reports, or 0.
+func (j *runJudge) firstForbiddenLine(ctx context.Context) time.Duration {
+	forbidden, _ := nodelog.Compile(j.test.Logs.Fail) // the check has compiled them
+	allowed, _ := nodelog.Compile(j.test.Logs.Allow)
+	for _, n := range j.test.Nodes {
+		if line, _ := nodelog.Find(j.dir.files(), n, forbidden, allowed); line != "" {
+			return j.logs().FirstMatch(ctx, n, forbidden, allowed)
+		}
+	}
+	return 0
+}
+
+// wasFinal reports whether a node served no client after a death, and was down at the end.
+func (j *runJudge) wasFinal(d facts.Death, h *judge.History) bool {
+	isServed := func(op history.Op) bool { return op.Node == d.Node && op.Outcome == history.OK && op.Start > d.At }
+	for _, ops := range h.ByKey() {
+		if slices.ContainsFunc(ops, isServed) {
+			return false
+		}
+	}
+	return slices.ContainsFunc(j.test.Recovery.Down, func(down recovery.DownNode) bool { return down.Node == d.Node })
+}

@@ -1,0 +1,205 @@
+package report
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"senkei/checker"
+	"senkei/history"
+	"senkei/internal/base/exchange"
+	"senkei/internal/base/textfmt"
+	recorded "senkei/internal/check/facts"
+)
+
+// This file lays out the facts about a failure once, for both the page and the Markdown.
+
+// factsView is the section "What the run recorded".
+type factsView struct {
+	Sentences, Notes []prose
+	Blocks           []textBlock
+	Files            []string
+}
+
+// textBlock is preformatted text under a title.
+type textBlock struct {
+	Title  string
+	Lines  []string
+	Folded bool // in Markdown; the title must then be Senkei's own text
+}
+
+// prose is a sentence in pieces, of which every second is code.
+type prose []string
+
+func newProse(sentences []string) (all []prose) {
+	for _, s := range clipAll(sentences, sentenceRunes, maxSentences) {
+		pieces := strings.Split(s, "`")
+		if len(pieces)%2 == 0 || strings.Contains(s, "``") {
+			pieces = []string{s}
+		}
+		all = append(all, pieces)
+	}
+	return all
+}
+
+// IsCode reports whether piece i is code.
+func (prose) IsCode(i int) bool { return i%2 == 1 }
+
+func (p prose) markdown() string {
+	whole := strings.Join(p, "`")
+	for i, piece := range p {
+		if !p.IsCode(i) && escapeMarkdown(piece) != piece {
+			return escapeMarkdown(whole)
+		}
+	}
+	return whole
+}
+
+const (
+	maxDeaths     = 3
+	maxCutLosses  = 8
+	maxBlockLines = 250
+)
+
+// newFactsView returns nil if the report has no facts.
+func newFactsView(r Report) *factsView {
+	f := r.Facts
+	if f == nil {
+		return nil
+	}
+	v := &factsView{Sentences: newProse(f.Sentences), Notes: newProse(f.Notes), Files: r.Evidence}
+	for _, d := range f.Deaths[:min(len(f.Deaths), maxDeaths)] {
+		v.add(textBlock{Title: strings.TrimSuffix(d.String(), ":"), Lines: d.Trace})
+	}
+	title := "The faults of the run"
+	if f.Window != nil {
+		title = "The faults until " + recorded.Seconds(f.Window.To) + ", when the failure was complete"
+	}
+	v.add(textBlock{Title: title, Lines: attackLines(f)})
+	v.add(textBlock{Title: "What the power cuts took (a disk keeps what was synced, and may lose the rest)", Lines: cutLines(f)})
+	v.add(textBlock{Title: "Requests and replies", Lines: exchangeLines(f), Folded: true})
+	v.add(textBlock{Title: "Logs, faults and operations, from timeline.log", Lines: f.Timeline, Folded: true})
+	return v
+}
+
+// add adds a block, unless it is empty.
+func (v *factsView) add(b textBlock) {
+	clipped := textBlock{Title: clip(b.Title, sentenceRunes), Folded: b.Folded}
+	for _, line := range b.Lines[:min(len(b.Lines), maxBlockLines)] {
+		clipped.Lines = append(clipped.Lines, clip(strings.ReplaceAll(line, "\t", "    "), exchange.MaxBytes))
+	}
+	if len(b.Lines) > maxBlockLines {
+		clipped.Lines = append(clipped.Lines, "… result.json has the rest")
+	}
+	if len(b.Lines) > 0 {
+		v.Blocks = append(v.Blocks, clipped)
+	}
+}
+
+func attackLines(f *recorded.Facts) (lines []string) {
+	if f.EarlierFaults > 0 {
+		lines = append(lines, "… "+textfmt.Count(f.EarlierFaults, "earlier fault"))
+	}
+	for _, fault := range f.Faults {
+		line := faultLines([]history.Span{fault.Span})
+		if fault.Attack != "" {
+			line += "  [" + fault.Attack + "]"
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+func cutLines(f *recorded.Facts) (lines []string) {
+	for _, c := range f.PowerCuts {
+		head := fmt.Sprintf("%s  %s", recorded.Seconds(c.At), c.Node)
+		if c.Point != "" {
+			lines = append(lines, head+" stopped "+c.Point)
+		}
+		for _, loss := range recorded.DescribeLosses(c, maxCutLosses) {
+			lines = append(lines, head+" lost "+loss)
+		}
+	}
+	return lines
+}
+
+func exchangeLines(f *recorded.Facts) (lines []string) {
+	quote := func(mark, text string) {
+		for line := range strings.Lines(text) {
+			lines = append(lines, mark+strings.TrimRight(line, "\r\n"))
+		}
+	}
+	for _, o := range f.Operations {
+		if len(o.Exchanges) == 0 {
+			continue
+		}
+		head := fmt.Sprintf("%s  %s: %s", recorded.Seconds(o.Op.Start), describeClient(o.Op), label(o.Op))
+		if o.Role != "" {
+			head += "  <- " + o.Role
+		}
+		lines = append(lines, head)
+		for _, e := range o.Exchanges {
+			quote("  > ", e.Request)
+			quote("  < ", e.Reply)
+		}
+	}
+	return lines
+}
+
+func (v *factsView) markdown() string {
+	var out strings.Builder
+	if len(v.Sentences) > 0 {
+		out.WriteString("\nWhat the run recorded:\n\n")
+	}
+	for _, s := range v.Sentences {
+		fmt.Fprintf(&out, "* %s\n", s.markdown())
+	}
+	for _, b := range v.Blocks {
+		body := "\n" + codeBlock(strings.Join(b.Lines, "\n"))
+		if b.Folded {
+			out.WriteString(collapsible(b.Title, body))
+		} else {
+			out.WriteString(paragraphs(b.Title+":") + body)
+		}
+	}
+	for _, s := range v.Notes {
+		fmt.Fprintf(&out, "\n%s\n", s.markdown())
+	}
+	var links []string
+	for _, name := range v.Files {
+		links = append(links, fmt.Sprintf("[%s](%s)", escapeMarkdown(name), linkTo(name)))
+	}
+	if len(links) > 0 {
+		fmt.Fprintf(&out, "\nIn the run's directory: %s.\n", strings.Join(links, ", "))
+	}
+	return out.String()
+}
+
+func linkTo(path string) string { return strings.ReplaceAll(url.PathEscape(path), "%2F", "/") }
+
+// atMomentOfLoss returns the core to draw. The proof of a lost write ends in a final read, long after the loss. So it is
+// replaced by the write and the operations between which it went missing.
+func atMomentOfLoss(c *checker.Core, r Report) *checker.Core {
+	l := c.Loss
+	if l == nil {
+		return c
+	}
+	ops := slices.CompactFunc([]history.Op{l.Write, l.Seen, l.Missed}, func(a, b history.Op) bool { return a.ID == b.ID })
+	var parts []string
+	if f := l.Write.In.F; f == history.Add || f == history.Append || f == history.Enqueue {
+		parts = []string{string(l.Write.In.Value)}
+	}
+	for i, op := range ops { // see viewBuilder.resultLabel
+		if (op.In.F == history.Read || op.In.F == history.Drain) && slices.Contains(r.History.Ops, op) {
+			ops[i], _ = op.Within(parts)
+		}
+	}
+	faults := slices.DeleteFunc(slices.Clone(r.History.Faults), func(s history.Span) bool {
+		return s.To < l.Write.Invoke || s.Start > l.Missed.End
+	})
+	return &checker.Core{
+		Key: c.Key, Parts: parts, Sentences: c.Sentences, Culprit: l.Missed, Ops: ops,
+		Faults: faults[max(0, len(faults)-maxViewBands):],
+	}
+}

@@ -1,0 +1,141 @@
+package harness
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"senkei/harness/cluster"
+	"senkei/harness/expect"
+	"senkei/harness/internal/nodelog"
+	"senkei/harness/internal/timeline"
+	"senkei/history"
+	"senkei/internal/base/diskloss"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/check/facts"
+	"senkei/internal/check/judge"
+)
+
+// This file fills timeline.log.
+
+// logTimer is a cluster whose logs are copied only at the end, and that knows when each reached which size.
+type logTimer interface {
+	LogTimes(ctx context.Context, n history.NodeID, note func(size int64, at time.Time)) error
+}
+
+// markLogTimes notes when the logs of real nodes grow, until stop is called.
+func markLogTimes(t Test, c cluster.Cluster, dir Dir) (stop func()) {
+	if t.Runtime == Simulated || t.onVirtualTime() {
+		return func() {}
+	}
+	marker := nodelog.StartMarker(dir.files(), func() time.Duration { return time.Since(t.Began) })
+	return func() {
+		defer marker.Close()
+		timer, err := cluster.As[logTimer](c)
+		if err != nil {
+			return
+		}
+		marker.Stop()
+		ctx, cancel := context.WithTimeout(context.Background(), logCopyTimeout)
+		defer cancel()
+		for _, n := range c.Nodes() { // after an error, the lines' own timestamps stand in
+			_ = timer.LogTimes(ctx, n, func(size int64, at time.Time) { marker.Mark(n, size, at.Sub(t.Began)) })
+		}
+	}
+}
+
+// excerptLead is how long before its first event the excerpt of the timeline begins.
+const excerptLead = 500 * time.Millisecond
+
+// excerptPeriod returns the time from the write or the last fault, whichever is earlier, to the failure.
+func excerptPeriod(f *facts.Facts, end time.Duration) (from, to time.Duration) {
+	to = end
+	if f.Window != nil {
+		to = f.Window.To
+	}
+	if len(f.Faults) > 0 {
+		from = f.Faults[len(f.Faults)-1].Span.Start
+	}
+	if f.Window != nil {
+		from = min(from, f.Window.From)
+	}
+	if f.Write != nil {
+		from = min(from, f.Write.Start)
+	}
+	return from - excerptLead, to
+}
+
+// writeTimeline writes timeline.log, and puts an excerpt into f.
+func (j *runJudge) writeTimeline(ctx context.Context, f *facts.Facts, run facts.Run, h *judge.History) error {
+	from, to := excerptPeriod(f, h.Duration)
+	line := timeline.New(from, to)
+	addFaults(line, run)
+	addLeaders(line, run.Polls)
+	addOperations(ctx, line, f, h)
+	j.logs().Each(ctx, func(l nodelog.Line) { line.Add(l.At, timeline.Log, string(l.Source), l.Text) })
+	f.Timeline = line.Excerpt(from, to)
+	if err := WriteFile(j.dir.files().TimelineLog(), line.Write); err != nil {
+		return err
+	}
+	return ctx.Err()
+}
+
+func addEvent(line *timeline.Timeline, at time.Duration, kind timeline.Kind, n history.NodeID, text string) {
+	line.Add(at, kind, string(n), func() string { return text })
+}
+
+func addFaults(line *timeline.Timeline, run facts.Run) {
+	for _, s := range run.Faults {
+		addEvent(line, s.Start, timeline.Fault, "", "begin: "+s.Text)
+		if s.To != history.Never {
+			addEvent(line, s.End, timeline.Fault, "", "heal: "+s.Text)
+		}
+	}
+	for _, c := range run.PowerCuts {
+		losses := strings.Join(facts.DescribeLosses(c, diskloss.MaxLosses), "; ")
+		addEvent(line, c.At, timeline.Loss, c.Node, strings.TrimSpace(c.Point+" lost "+losses))
+	}
+}
+
+func addLeaders(line *timeline.Timeline, polls []expect.Observation) {
+	previous := map[history.NodeID]expect.Observation{}
+	for _, o := range polls {
+		if o.Silent {
+			continue
+		}
+		switch before := previous[o.Node]; {
+		case before.Leads && !o.Leads:
+			addEvent(line, o.Told, timeline.Leader, o.Node, "reports that it no longer leads")
+		case !o.Leads || before.Leads && before.StoreTerm() == o.StoreTerm():
+		case o.StoreTerm() == 0:
+			addEvent(line, o.Told, timeline.Leader, o.Node, "reports that it leads")
+		default:
+			addEvent(line, o.Told, timeline.Leader, o.Node, fmt.Sprintf("reports that it leads term %d", o.Term))
+		}
+		previous[o.Node] = o
+	}
+}
+
+// addOperations adds each operation at its end.
+func addOperations(ctx context.Context, line *timeline.Timeline, f *facts.Facts, h *judge.History) {
+	describe := func(op history.Op) string {
+		text := textfmt.Shorten(strings.TrimSpace(op.String()+" "+op.Err), 200)
+		return fmt.Sprintf("%s: %s, sent at %.6fs", op.Who(), text, op.Start.Seconds())
+	}
+	isShown := map[int]bool{}
+	for _, o := range f.Operations {
+		isShown[o.Op.ID] = true
+		addEvent(line, o.Op.End, timeline.Shown, o.Op.Node, strings.TrimSuffix(describe(o.Op)+" <- "+o.Role, " <- "))
+	}
+	for _, ops := range h.ByKey() {
+		if ctx.Err() != nil {
+			return
+		}
+		for _, op := range ops {
+			if !isShown[op.ID] {
+				line.Add(op.End, timeline.Operation, string(op.Node), func() string { return describe(op) })
+			}
+		}
+	}
+}

@@ -1,0 +1,98 @@
+// Package logline interprets the lines of other programs' logs.
+package logline
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+var colour = regexp.MustCompile(`\x1b\[[0-9;:?]*[A-Za-z]`)
+
+// Plain removes a terminal's colour codes from text.
+func Plain(text string) string {
+	if !strings.Contains(text, "\x1b") {
+		return text
+	}
+	return colour.ReplaceAllString(text, "")
+}
+
+// TailLines is the number of lines from the end of a log that [Fatal] needs.
+const TailLines = 1000
+
+// farewellLines is how many ordinary lines may lie between an error and the announcement of the exit.
+const farewellLines = 4
+
+var (
+	// stackLine matches a line of a stack trace of Go, Java, JavaScript, Python or Rust.
+	stackLine = regexp.MustCompile(`^(\s*$|\t|  |goroutine \d|created by |runtime stack:|stack backtrace:|\[signal |` +
+		`\.\.\.|\}$|[\w./*()\[\]%-]+\(.*\)$|[\w./%-]+\.[\w.*()\[\]]+$)`)
+	// farewell matches a line that announces an exit.
+	farewell = regexp.MustCompile(`(?i)\b(exiting|exit (status|code)|shut(ting)? ?down|abort(ed|ing)|terminating|bye)\b|` +
+		`^note: .*RUST_BACKTRACE|^Node\.js v`)
+	// abort matches a panic, an exception, or a message of the level "fatal".
+	abort = regexp.MustCompile(`^panic: |^fatal error: |panicked at |\w(Exception|Error)(:|$)|^Error: |` +
+		`\b(FATAL|PANIC|FTL)\b|level"?[=:] ?"?(fatal|panic)`)
+	// complaint matches a line that gives a reason of its own.
+	complaint = regexp.MustCompile(`(?i)\b(cannot|can't|could not|unable|failed|corrupt\w*|invalid|bad|missing|due to|because)\b`)
+)
+
+// IsStack reports whether a line belongs to a stack trace.
+func IsStack(line string) bool { return stackLine.MatchString(line) }
+
+// Fatal finds the line that best explains why a program exited, given the end of its log, which must not be empty. That
+// is the last line, unless the log ends in a stack trace or a mere farewell. Then it is the panic or the innermost
+// exception just above.
+func Fatal(lines []string) (index int, text string) {
+	index = len(lines) - 1
+	reach := 1
+	for i, line := range slices.Backward(lines) {
+		line = Plain(line)
+		isAbort := abort.MatchString(line) && strings.TrimLeft(line, " \t") == line
+		if !isAbort && IsStack(line) {
+			reach = max(reach, 2) // a message may have a second line
+			continue
+		}
+		if isAbort || complaint.MatchString(line) && !continuesPanic(lines, i) {
+			index = i
+			break
+		}
+		reach--
+		if farewell.MatchString(line) {
+			reach = farewellLines + 1
+		}
+		if reach == 0 {
+			break
+		}
+	}
+	text = Plain(lines[index])
+	if index+1 < len(lines) && continuesPanic(lines, index+1) {
+		text += " " + Plain(lines[index+1])
+	}
+	return index, text
+}
+
+// continuesPanic reports whether line i is the message that Rust prints below the place of a panic.
+func continuesPanic(lines []string, i int) bool {
+	return i > 0 && strings.Contains(lines[i-1], "panicked at ") && strings.HasSuffix(lines[i-1], ":")
+}
+
+// QuoteFatal returns a clause that quotes the line that [Fatal] finds in the end of a log.
+func QuoteFatal(lastLines func(count int) string) string {
+	lines := strings.Split(lastLines(TailLines), "\n")
+	index, text := Fatal(lines)
+	if index == len(lines)-1 {
+		return "its last line: " + text
+	}
+	return "its last error line: " + text
+}
+
+var quotation = regexp.MustCompile(`; its last [a-z ]*line: …?([^…$]{1,200})`)
+
+// Quoted returns the start of the log line in a stored text that ends with a clause of [QuoteFatal], or "".
+func Quoted(text string) string {
+	if match := quotation.FindStringSubmatch(text); match != nil {
+		return strings.TrimSpace(match[1])
+	}
+	return ""
+}

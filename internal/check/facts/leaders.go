@@ -1,0 +1,85 @@
+package facts
+
+import (
+	"fmt"
+
+	"senkei/harness/expect"
+	"senkei/history"
+)
+
+// describeSharedTerm describes the first term that two nodes claimed to lead, or returns "". The polls may see the
+// second only after the failure.
+func (f *Facts) describeSharedTerm(polls []expect.Observation) string {
+	leaders := map[uint64]expect.Observation{}
+	isLate := map[history.NodeID]bool{} // the node has answered since the failure
+	for _, o := range polls {
+		if o.Silent || isLate[o.Node] {
+			continue
+		}
+		isLate[o.Node] = !f.isInTime(o.Asked)
+		if !o.Leads || o.StoreTerm() == 0 {
+			continue
+		}
+		switch first, isTaken := leaders[o.Term]; {
+		case !isTaken:
+			leaders[o.Term] = o
+		case first.Node != o.Node:
+			return fmt.Sprintf("Two nodes reported that they led term %d: %s at %s, and %s at %s.",
+				o.Term, first.Node, Seconds(first.Told), o.Node, Seconds(o.Told))
+		}
+	}
+	return ""
+}
+
+// describeDeposed returns a sentence if op was answered by a leader that had a successor, and "" otherwise.
+func describeDeposed(op *history.Op, polls []expect.Observation) string {
+	if op == nil {
+		return ""
+	}
+	// The node's answers around the end of op, and the first sight of a later leader before it.
+	var before, after, successor expect.Observation
+	leads := map[history.NodeID]bool{}
+	for _, o := range polls {
+		if o.Silent {
+			continue
+		}
+		if o.Node == op.Node && o.Asked >= op.End {
+			after = o
+			break
+		}
+		switch {
+		case o.Told > op.End:
+		case o.Node == op.Node:
+			if !sameLeadership(before, o) {
+				successor = expect.Observation{}
+			}
+			before = o
+		case o.Leads && !successor.Leads:
+			if o.StoreTerm() > before.StoreTerm() || o.StoreTerm() == 0 && !leads[o.Node] {
+				successor = o
+			}
+		}
+		leads[o.Node] = o.Leads
+	}
+	if !before.Leads || !successor.Leads {
+		return ""
+	}
+	answered := fmt.Sprintf("answered the %s at %s", op.In.F.Noun(), Seconds(op.End))
+	replaced := fmt.Sprintf("%s had become leader%s by %s.", successor.Node, inTerm(successor), Seconds(successor.Told))
+	if sameLeadership(before, after) {
+		return fmt.Sprintf("%s still believed that it led%s when it %s. %s", op.Node, inTerm(before), answered, replaced)
+	}
+	return fmt.Sprintf("%s %s, and had last reported at %s that it led%s. %s",
+		op.Node, answered, Seconds(before.Told), inTerm(before), replaced)
+}
+
+func sameLeadership(a, b expect.Observation) bool {
+	return a.Leads && b.Leads && a.StoreTerm() == b.StoreTerm()
+}
+
+func inTerm(o expect.Observation) string {
+	if o.StoreTerm() == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" in term %d", o.Term)
+}

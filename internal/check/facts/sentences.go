@@ -1,0 +1,195 @@
+package facts
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"senkei/checker"
+	"senkei/harness/expect"
+	"senkei/history"
+	"senkei/internal/base/diskloss"
+	"senkei/internal/base/scenename"
+	"senkei/internal/base/textfmt"
+)
+
+// Run holds the records of a run from which [Facts.Describe] selects.
+type Run struct {
+	Verdict   checker.Verdict
+	Faults    []history.Span
+	Plays     []Play
+	PowerCuts []diskloss.Cut
+	Polls     []expect.Observation
+	KeyPrefix string
+	// PromisesNothing is set if the description claims no consistency.
+	PromisesNothing bool
+}
+
+// Describe selects the faults and power cuts that came before the failure, and writes the sentences. The caller must
+// have set the window and the deaths.
+func (f *Facts) Describe(r Run) {
+	for _, s := range r.Faults {
+		if f.isInTime(s.Start) {
+			f.Attack = scenename.Of(r.playOf(s).Scene)
+			f.Faults = append(f.Faults, Fault{s, f.Attack})
+		}
+	}
+	cuts := slices.DeleteFunc(slices.Clone(r.PowerCuts), func(c diskloss.Cut) bool { return !f.isInTime(c.At) })
+	f.PowerCuts = tail(cuts, maxPowerCuts)
+
+	if r.PromisesNothing && r.Verdict.Evidence != nil {
+		f.say("The description promises no consistency, so the store may allow this.")
+	}
+	f.say(f.describeDeaths(r.Verdict)...)
+	f.say(f.describeSharedTerm(r.Polls))
+	f.say(describeDeposed(f.Witness, r.Polls), describeDeposed(f.Write, r.Polls))
+	f.say(f.describePowerCuts(cuts)...)
+	f.say(f.describeAttacks(r)...)
+	f.say(f.describeEarlierViolation(r.Verdict))
+	core := checker.CoreOf(r.Verdict.Evidence)
+	if core != nil && core.Loss != nil && f.Window != nil {
+		f.say(fmt.Sprintf("The write went missing between %s and %s.", Seconds(f.Window.From), Seconds(f.Window.To)))
+	}
+	if core != nil && core.Key != "" {
+		f.Key = r.KeyPrefix + core.Key
+	}
+	switch {
+	case core == nil || r.KeyPrefix == "":
+	case f.Key == "":
+		f.say(fmt.Sprintf("In the store, every key begins with `%s`.", r.KeyPrefix))
+	default:
+		f.say(fmt.Sprintf("In the store, the key is `%s`.", f.Key))
+	}
+	f.EarlierFaults = max(0, len(f.Faults)-maxFaults)
+	f.Faults = tail(f.Faults, maxFaults)
+}
+
+// say adds a few sentences on one subject, and the first of them to Brief. It skips empty ones.
+func (f *Facts) say(sentences ...string) {
+	const most = 3
+	sentences = slices.DeleteFunc(sentences, func(s string) bool { return s == "" })
+	if len(sentences) > 0 {
+		f.Sentences = append(f.Sentences, sentences[:min(len(sentences), most)]...)
+		f.Brief = append(f.Brief, sentences[0])
+	}
+}
+
+// Seconds formats a time on the run's clock.
+func Seconds(at time.Duration) string { return fmt.Sprintf("%.3f s", at.Seconds()) }
+
+// playOf returns the play that a fault belongs to, or the zero Play.
+func (r Run) playOf(s history.Span) Play {
+	for _, p := range r.Plays {
+		if p.First <= s.ID && s.ID <= p.Last {
+			return p
+		}
+	}
+	return Play{}
+}
+
+// describeAttacks describes the last attack before the failure, and then the earlier ones that reach into its window.
+func (f *Facts) describeAttacks(r Run) (sentences []string) {
+	var plays []Play
+	faults := map[Play][]string{}
+	for i, fault := range f.Faults {
+		p := r.playOf(fault.Span)
+		faults[p] = append(faults[p], fault.Span.Text+" at "+Seconds(fault.Span.Start))
+		isRecent := i == len(f.Faults)-1 || f.Window != nil && fault.Span.End >= f.Window.From
+		if p.Scene != "" && isRecent && !slices.Contains(plays, p) {
+			plays = append(plays, p)
+		}
+	}
+	which := "The last attack until then"
+	if f.Window == nil {
+		which = "The run's last attack"
+	}
+	for _, p := range slices.Backward(plays) {
+		sentences = append(sentences, fmt.Sprintf("%s was %s. Its faults: %s.",
+			which, scenename.Of(p.Scene), strings.Join(faults[p], "; ")))
+		which = "The attack before"
+	}
+	return sentences
+}
+
+// describeEarlierViolation warns if the history was invalid before some of the listed faults began.
+func (f *Facts) describeEarlierViolation(v checker.Verdict) string {
+	if f.Window == nil || len(f.Faults) == 0 {
+		return ""
+	}
+	first := firstViolation(v, f.Window.To)
+	later := slices.IndexFunc(f.Faults, func(fault Fault) bool { return fault.Span.Start > first })
+	if later < 0 {
+		return ""
+	}
+	return fmt.Sprintf("The run had a violation by %s already, before the faults from %s on.",
+		Seconds(first), Seconds(f.Faults[later].Span.Start))
+}
+
+// firstViolation returns the earliest time at which a proof in v was complete, or limit if that is earlier.
+func firstViolation(v checker.Verdict, limit time.Duration) time.Duration {
+	if v.Status != checker.Invalid {
+		return limit
+	}
+	if w := OfCore(checker.CoreOf(v.Evidence)).Window; w != nil {
+		limit = min(limit, w.To)
+	}
+	for _, part := range v.Parts {
+		limit = firstViolation(part, limit)
+	}
+	return limit
+}
+
+// describeDeaths leaves out the deaths after the failure, and those that the verdict itself is about.
+func (f *Facts) describeDeaths(v checker.Verdict) (sentences []string) {
+	for _, d := range f.Deaths {
+		if v.Evidence != nil && d.At > 0 && f.isInTime(d.At) {
+			sentences = append(sentences, d.String()+" "+textfmt.Truncate(d.Line, 300))
+		}
+	}
+	return sentences
+}
+
+// String introduces the quotation of d.Line.
+func (d Death) String() string {
+	when := ""
+	if d.At > 0 {
+		when = " at " + Seconds(d.At)
+	}
+	return fmt.Sprintf("%s died after it logged this%s (%s, line %d):", d.Node, when, d.Log, d.Number)
+}
+
+// describePowerCuts describes the cuts that took something since the write, the latest first. The cuts of a node that
+// died or answered wrongly precede the others.
+func (f *Facts) describePowerCuts(cuts []diskloss.Cut) []string {
+	var own, others []string
+	for _, c := range slices.Backward(cuts) {
+		if len(c.Losses) == 0 || f.Write != nil && c.At < f.Write.Start {
+			continue
+		}
+		sentence := fmt.Sprintf("In the power cut at %s, %s lost %s.", Seconds(c.At), c.Node, c.Losses[0])
+		if more := DescribeLosses(c, 4)[1:]; len(more) > 0 {
+			sentence += " It also lost " + strings.Join(more, "; ") + "."
+		}
+		if f.Witness != nil && f.Witness.Node == c.Node || len(f.Deaths) > 0 && f.Deaths[0].Node == c.Node {
+			own = append(own, sentence)
+		} else {
+			others = append(others, sentence)
+		}
+	}
+	return append(own, others...)
+}
+
+// DescribeLosses returns at least one phrase to follow "n2 lost": the first losses of c, and the count of the rest.
+func DescribeLosses(c diskloss.Cut, limit int) (phrases []string) {
+	if len(c.Losses) == 0 {
+		return []string{"nothing"}
+	}
+	for _, loss := range c.Losses[:min(len(c.Losses), limit)] {
+		phrases = append(phrases, loss.String())
+	}
+	if more := len(c.Losses) - len(phrases) + c.Omitted; more > 0 {
+		phrases = append(phrases, textfmt.Count(more, "more change"))
+	}
+	return phrases
+}
