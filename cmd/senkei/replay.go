@@ -55,6 +55,7 @@ func (f *replayFlags) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.given.System, "system", "", "the store's description (default: the run's, in the current checkout)")
 	flags.StringVar(&f.given.Runtime, "runtime", "", "repeat the operations on local or docker nodes (default: as recorded)")
+	flags.StringArrayVar(&f.given.Set, "set", nil, runner.SetUsage)
 	flags.BoolVar(&f.json, "json", false, "print the result as JSON on stdout, progress on stderr")
 	flags.StringArrayVar(&f.given.Binaries, "binary", nil, "start a process from another executable, as `NAME=PATH`")
 	flags.StringArrayVar(&f.given.Upgrades, "upgrade", nil, "upgrade a process to another executable, as `NAME=PATH`")
@@ -103,7 +104,10 @@ func (f *replayFlags) open(cmd *cobra.Command, what string) (*recording.Run, err
 	}
 	var refused []string
 	if run.Kind != recording.Live {
-		refused = append(refused, "set", "binary", "upgrade", "pack", "compose")
+		refused = append(refused, "binary", "upgrade", "pack", "compose")
+	}
+	if run.Kind == recording.Planned {
+		refused = append(refused, "set")
 	}
 	// For a live run, the other commands have always let these flags pass.
 	if run.Kind == recording.Simulated || run.Kind == recording.Live && cmd.Name() == "replay" {

@@ -76,6 +76,7 @@ func (f *replayFlags) withSearch(
 		return err
 	}
 	defer s.Close()
+	recorded.SetVars(f.given.Set)
 	if !s.IsBuildOf(recorded) {
 		printLine(cmd.ErrOrStderr(), "The store, Senkei or Go has changed since this run, so it may take another course.")
 	}

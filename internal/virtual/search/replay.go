@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"time"
 
 	"senkei/harness"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/recording"
 	"senkei/internal/run/systems"
@@ -65,6 +67,16 @@ func Open(ctx context.Context, dir harness.Dir, name string, sys systems.System,
 	result, _ := dir.ReadResult() // a run without one has had no cross-check either
 	s.crossChecker.passed = result.NodeFailed()
 	return s, recorded, nil
+}
+
+// SetVars overrides variables of the store's description, each given as NAME=VALUE, in all repetitions of r.
+func (r *Run) SetVars(set []string) {
+	for _, pair := range set {
+		r.Test.Set = append(slices.Clip(r.Test.Set), pair)
+		if r.Test.Replay != "" {
+			r.Test.Replay += " " + cmdline.Command{}.Flag("set", pair).String()
+		}
+	}
 }
 
 // Replay repeats a run, and keeps the new one.
