@@ -14,6 +14,11 @@ import (
 type Replays struct {
 	Tries int `json:"tries"`
 	Found int `json:"found"`
+	// Starved counts further replays, which tested too little.
+	Starved int `json:"starved,omitempty"`
+	// Build identifies the store on which all of them ran, and LastSeed is the highest of their seeds. Both may be unset.
+	Build    string `json:"build,omitempty"`
+	LastSeed uint64 `json:"last_seed,omitempty"`
 }
 
 // String returns the counts as a sentence.
@@ -21,15 +26,15 @@ func (r Replays) String() string {
 	return fmt.Sprintf("The violation came back in %d of %d tries.", r.Found, r.Tries)
 }
 
-// readReplays returns how often the run in d was replayed, and how many replays reproduced its violation.
-func (d Dir) readReplays() (Replays, error) {
+// ReadReplays returns how often the run in d was replayed, and how many replays reproduced its violation.
+func (d Dir) ReadReplays() (Replays, error) {
 	return rundir.Optional(rundir.ReadJSON[Replays](d.files().Replays()))
 }
 
 // describeReplays returns a sentence that says how many replays of the run in d reproduced its violation. It
 // returns "" if the run was never replayed.
 func (d Dir) describeReplays() string {
-	if r, err := d.readReplays(); err == nil && r.Tries > 0 {
+	if r, err := d.ReadReplays(); err == nil && r.Tries > 0 {
 		return r.String()
 	}
 	return ""
@@ -38,12 +43,18 @@ func (d Dir) describeReplays() string {
 // AddReplays records further replays of the run in d. It adds the given counts to the totals that are saved
 // in d.
 func (d Dir) AddReplays(more Replays) error {
-	all, err := d.readReplays()
+	all, err := d.ReadReplays()
 	if err != nil {
 		return err
 	}
-	return WriteJSON(d.files().Replays(), Replays{all.Tries + more.Tries, all.Found + more.Found})
+	all.Tries += more.Tries
+	all.Found += more.Found
+	all.Starved += more.Starved
+	return d.WriteReplays(all)
 }
+
+// WriteReplays replaces the counts that are saved in d.
+func (d Dir) WriteReplays(r Replays) error { return WriteJSON(d.files().Replays(), r) }
 
 // replayCommand returns a command that replays the run's recorded operations and faults, or "" if there is
 // nothing to replay.

@@ -64,10 +64,10 @@ var introductions = map[string]introduction{
 	"replay": {
 		examples: []example{
 			{"senkei replay store/latest", "the last run, on your current code"},
-			{"senkei replay store/latest --stacks-at 2.2s", "the goroutines of a simulated Go store"},
-			{"senkei replay 42", "a seed of the simulated reference node"},
+			{"senkei replay store/latest --debug n2 --at 6.3s", "a simulated Go store under Delve"},
+			{"senkei replay store/latest --seeds", "before a fix, and after it"},
 		},
-		flags: "tries system stacks-at",
+		flags: "seeds save set debug at stacks-at tries system",
 		page:  "running",
 	},
 	"view": {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -53,12 +54,17 @@ func notifyInterrupt() (ctx context.Context, ended func() bool) {
 	})
 }
 
+// debuggerOwnsCtrlC is set while a debugger has the terminal. Ctrl-C then halts the debugged node, and not Senkei.
+var debuggerOwnsCtrlC atomic.Bool
+
 // awaitInterruption returns the first signal that must stop the command.
 func awaitInterruption(signals, closings <-chan os.Signal) os.Signal {
 	for {
 		select {
 		case received := <-signals:
-			return received
+			if received != os.Interrupt || !debuggerOwnsCtrlC.Load() {
+				return received
+			}
 		case received := <-closings:
 			if received != syscall.SIGPIPE || isOutputClosed() { // a write to a dead node raises SIGPIPE too
 				return received

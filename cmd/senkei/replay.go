@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"io"
+	"runtime"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -10,6 +11,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/campaign"
 	"senkei/harness/simulation"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/recording"
 	"senkei/internal/run/runner"
@@ -26,7 +28,12 @@ type replayFlags struct {
 	json     bool
 	tries    int
 	stacksAt time.Duration
-	within   time.Duration // how long to shrink; 0 leaves it to the kind of run
+	debug    string // the node to debug
+	at       time.Duration
+	seeds    string // empty for a plain replay
+	save     string
+	planRun  string        // names the plan, if that is in the directory of a run
+	within   time.Duration // how long to shrink, or to play seeds; 0 leaves it to the kind of run
 	out      io.Writer     // for all output but JSON
 }
 
@@ -39,14 +46,33 @@ func replayCommand() *cobra.Command {
 
 On real nodes, Senkei repeats what the clients and faults did, and counts how often the violation
 comes back. A simulated run repeats byte for byte if the sources are unchanged. The report of a plan,
-from a failure.json, a seed or a known bug, also has a diagram of the messages.`,
-		Args: usageArgs(cobra.ExactArgs(1)),
-		RunE: func(cmd *cobra.Command, args []string) error { return f.replay(cmd, args[0]) },
+from a failure.json, a seed or a known bug, also has a diagram of the messages.
+
+One pass proves no fix. Run --seeds before the fix, to measure how often the failure's scenario
+fails, and again after it.`,
+		Args: func(_ *cobra.Command, args []string) error {
+			_, _, err := replayOperand(args, f.seeds)
+			return err
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			run, seeds, _ := replayOperand(args, f.seeds) // Args has checked them
+			parsed := f                                   // the flags stay as they were typed, for rerunWithBug
+			parsed.seeds = seeds
+			return parsed.replay(cmd, run)
+		},
 	}
 	f.addFlags(cmd)
 	cmd.Flags().IntVar(&f.tries, "tries", 10, "how many times to repeat a run on real nodes")
 	cmd.Flags().DurationVar(&f.stacksAt, "stacks-at", 0,
 		"for a Go store, stop at this time of the run, and print the stack of every goroutine of every node")
+	flags := cmd.Flags()
+	flags.StringVar(&f.debug, "debug", "", "for a Go store, stop this `NODE`, or NODE/PROCESS, under Delve")
+	flags.DurationVar(&f.at, "at", 0, "the time of the run at which --debug stops")
+	flags.StringVar(&f.seeds, "seeds", "", "test a fix on fresh seeds: as many as it takes, or `N`, such as 40 or 1-100")
+	flags.Lookup("seeds").NoOptDefVal = autoSeeds
+	flags.DurationVar(&f.within, "budget", 0, "how long --seeds may take (default without N: 10m, or 30m on real nodes)")
+	flags.IntVar(&f.jobs, "jobs", runtime.NumCPU(), "how many seeds of a Go store run at once")
+	flags.StringVar(&f.save, "save", "", "write the failure's scenario to this YAML `FILE`, as a regression test")
 	return cmd
 }
 
@@ -66,6 +92,7 @@ func (f *replayFlags) addFlags(cmd *cobra.Command) {
 // replay implements "senkei run --replay".
 func (f *runFlags) replay(cmd *cobra.Command) error {
 	r := replayFlags{simFlags: simFlags{store: f.store, limits: f.limits}, given: f.Options, json: f.json, tries: f.tries}
+	r.jobs = runtime.NumCPU()
 	r.Simulation = campaign.Simulation{Profile: cmp.Or(f.Profile, simulation.Profiles()[0].Name), Workload: f.Workload, Bug: f.Bug}
 	if !cmd.Flags().Changed("system") {
 		r.given.System = ""
@@ -78,18 +105,51 @@ func (f *runFlags) replay(cmd *cobra.Command) error {
 
 func (f *replayFlags) replay(cmd *cobra.Command, what string) error {
 	run, err := f.open(cmd, what)
-	err = cmp.Or(usage.CheckRange("--tries", f.tries, 1, 10_000), usage.CheckRange("--stacks-at", f.stacksAt, 0, 48*time.Hour), err)
-	switch {
+	if err := cmp.Or(f.checkRanges(), err); err != nil {
+		return err
+	}
+	playsSeeds := cmd.Flags().Changed("seeds") || f.save != "" || run.Scenario != nil
+	switch err := f.checkMode(cmd, playsSeeds); {
 	case err != nil:
 		return err
+	case playsSeeds:
+		return f.replaySeeds(cmd, run)
 	case f.stacksAt > 0 && run.Setup.Runtime != harness.Virtual:
 		return usage.Errorf("--stacks-at needs the run of a simulated Go store")
+	case f.debug != "" && run.Setup.Runtime != harness.Virtual:
+		return usage.Errorf("--debug needs the run of a simulated Go store; see `senkei help simulate`")
+	case f.debug != "":
+		return f.replayInDebugger(cmd, run)
 	case run.Kind == recording.Live:
 		return f.replayLive(cmd, run)
 	case run.Kind == recording.Planned:
 		return f.withPlan(cmd, run, f.replayPlan)
 	}
 	return f.withSearch(cmd, run, f.replaySimulated)
+}
+
+func (f *replayFlags) checkRanges() error {
+	return cmp.Or(
+		usage.CheckRange("--tries", f.tries, 1, 10_000),
+		usage.CheckRange("--stacks-at", f.stacksAt, 0, 48*time.Hour),
+		usage.CheckRange("--at", f.at, 0, 48*time.Hour),
+		usage.CheckRange("--budget", f.within, 0, checkTimeMax),
+		usage.CheckRange("--jobs", f.jobs, 1, max(256, runtime.NumCPU())),
+	)
+}
+
+// checkMode refuses the flags that belong to another way of replaying.
+func (f *replayFlags) checkMode(cmd *cobra.Command, playsSeeds bool) error {
+	flags := cmd.Flags()
+	switch {
+	case playsSeeds:
+		return cmp.Or(refuseFlags(flags, "takes a single run, not its seeds or its scenario", "debug", "at", "stacks-at"),
+			refuseFlags(flags, "would change what counts as a failure", "blind", "rules"))
+	case f.debug != "":
+		return refuseFlags(flags, "does not go with --debug", "stacks-at", "json", "budget")
+	}
+	return cmp.Or(refuseFlags(flags, "needs a node, as in --debug n2 --at 6.3s", "debug", "at"),
+		refuseFlags(flags, "needs --seeds", "budget"))
 }
 
 // open opens a run, and refuses the flags that do not apply to its kind.
@@ -101,6 +161,10 @@ func (f *replayFlags) open(cmd *cobra.Command, what string) (*recording.Run, err
 	run, err := recording.Open(what, f.given)
 	if err != nil {
 		return nil, err
+	}
+	if run.Scenario != nil && cmd.Name() != "replay" {
+		return nil, usage.Errorf("%s is a scenario, not a run; `%s` plays it, and keeps a run that fails",
+			what, cmdline.Senkei("replay", what))
 	}
 	var refused []string
 	if run.Kind != recording.Live {

@@ -5,15 +5,17 @@ import (
 	"context"
 	"io"
 	"runtime"
-	"slices"
+	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"senkei/checker"
-	"senkei/harness"
 	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/sweep"
+	"senkei/internal/run/proof"
 	"senkei/internal/run/recording"
 	"senkei/internal/run/reproducer"
 )
@@ -26,35 +28,66 @@ func (f *replayFlags) openReplayer(run *recording.Run) (*reproducer.Replayer, er
 	return reproducer.Open(run, reproducer.Options{Store: f.store, Version: version, Judge: judge, Progress: f.progress})
 }
 
-func (f *replayFlags) replayLive(cmd *cobra.Command, run *recording.Run) error {
+// withLiveTrial builds the store, and passes the trial of run to use.
+func (f *replayFlags) withLiveTrial(cmd *cobra.Command, run *recording.Run, use trialFunc) error {
 	r, err := f.openReplayer(run)
 	if err != nil {
 		return err
 	}
 	defer r.Close()
-	tries, err := r.Replay(cmd.Context(), f.tries)
+	newTrial := r.Trial
+	if run.Scenario != nil || f.save != "" {
+		newTrial = r.ScenarioTrial
+	}
+	trial, err := newTrial(cmd.Context())
 	if err != nil {
 		return err
 	}
-	triesText(tries).print(f.out, isVerbose(cmd))
-	status := tries.Verdict().Status
-	if f.json {
-		err = harness.EncodeJSON(asCode(cmd.OutOrStdout()), struct {
-			Verdict checker.Status `json:"verdict"`
-			reproducer.Tries
-		}{status, tries})
-	}
-	return cmp.Or(err, exitWith(status.ExitCode()))
+	return use(trial, time.Now())
+}
+
+// replayLive repeats a run --tries times. Unlike --seeds, it exits with 0 even if the passes confirm no fix.
+func (f *replayFlags) replayLive(cmd *cobra.Command, run *recording.Run) error {
+	return f.withLiveTrial(cmd, run, func(trial proof.Trial, _ time.Time) error {
+		result, err := f.runTrial(cmd, run, trial, proof.Limits{Count: f.tries})
+		if err != nil {
+			return err
+		}
+		v := triesText(result)
+		if fix := result.Verdict(); trial.Failure != "" && v.status == checker.Valid && fix.Status != checker.Valid {
+			v.warn("This proves no fix. %s", fix.Reason)
+			v.addCode(rankLink, "Test a fix", seedsCommand(cmd, run.Name()).String())
+		}
+		return cmp.Or(f.printTrial(cmd, v, result), exitWith(v.status.ExitCode()))
+	})
 }
 
 // triesText returns the verdict on the tries of a replay.
-func triesText(tries reproducer.Tries) *verdictText {
-	v := newTallyText(tries.Tally(), tries.String())
-	decisive := slices.IndexFunc(tries.Tries, func(try reproducer.Try) bool { return try.Status == v.status })
-	if decisive >= 0 && v.status != checker.Valid {
-		v.addExamples(exampleRun{dir: string(tries.Tries[decisive].Dir)})
+func triesText(r *proof.Result) *verdictText {
+	v := newTallyText(r.Tally(), r.String())
+	v.addTrialNotes(r)
+	if try := r.Example(); try != nil && v.status != checker.Valid {
+		v.addExamples(exampleRun{dir: string(try.Dir)})
 	}
 	return v
+}
+
+// tryReasonRunes keeps a reason, which may quote logs, within a line of progress.
+const tryReasonRunes = 160
+
+func describeTry(t proof.Try, hadViolation bool) string {
+	reason := textfmt.Abridge(strings.Join(strings.Fields(t.Reason), " "), tryReasonRunes)
+	switch {
+	case t.CameBack:
+		return "the violation came back"
+	case t.Status == checker.Valid:
+		return "no violation"
+	case t.Status == checker.Unknown:
+		return "undecided: " + reason
+	case hadViolation:
+		return "another violation: " + reason
+	}
+	return "a violation: " + reason
 }
 
 func (f *replayFlags) shrinkLive(ctx context.Context, stdout io.Writer, run *recording.Run) error {

@@ -23,6 +23,7 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/sweep"
 	"senkei/internal/run/binaries"
+	"senkei/internal/run/proof"
 	"senkei/internal/run/recording"
 	"senkei/node/bugs"
 	"senkei/workloads"
@@ -43,6 +44,9 @@ func (f *replayFlags) withPlan(
 		return rerunWithBug(cmd, given.Bug, cmd.Flags().Args()...)
 	}
 	defer f.userNode.close()
+	if run.Test.Runtime != "" {
+		f.planRun = run.Name()
+	}
 	if run.Dir != "" {
 		printLine(cmd.ErrOrStderr(), "Store: %s", cmp.Or(given.Node, "the reference node of this senkei"))
 	}
@@ -131,7 +135,38 @@ func (f *replayFlags) replayPlan(cmd *cobra.Command, given simulation.Failure, w
 	if err != nil {
 		return err
 	}
+	passedOtherwise := r.Outcome.Class == "" && given.Hash != simulation.FormatHash(r.Outcome.Hash)
+	if given.Class != "" && passedOtherwise && f.planRun != "" {
+		result.Notes = append(result.Notes, provesNothing(cmd, f.planRun))
+	}
 	return result.print(cmd, f.json)
+}
+
+// withPlanTrial passes to use the trial of a failed plan. Its operations and faults stay, and each seed draws new
+// latencies and timeouts.
+func (f *replayFlags) withPlanTrial(cmd *cobra.Command, run *recording.Run, use trialFunc) error {
+	return f.withPlan(cmd, run, func(_ *cobra.Command, given simulation.Failure, w workloads.Workload) error {
+		if f.planRun == "" || given.Class == "" || given.Class == simulation.ClassUnknown {
+			return usage.Errorf("--seeds needs the directory of a failed run; `%s` records one if the plan fails",
+				cmdline.Senkei("replay", run.Name()))
+		}
+		before, err := run.Dir.ReadReplays()
+		if err != nil {
+			return err
+		}
+		again := simulation.Run(given.Plan, w, f.options())
+		repeat := proof.NewPlanTry(given.Plan, again, given.Class)
+		isExact := given.Hash == simulation.FormatHash(again.Hash)
+		play := func(_ context.Context, seed uint64) (proof.Try, error) {
+			plan := given.Plan
+			plan.Seed = seed
+			return proof.NewPlanTry(plan, simulation.Run(plan, w, f.options()), given.Class), nil
+		}
+		return use(proof.Trial{
+			Failure: given.Class, Before: before, IsFailingBuild: repeat.CameBack && (isExact || before.Found == 0),
+			Repeat: &repeat, Play: play, Keep: run.Dir.WriteReplays,
+		}, time.Now())
+	})
 }
 
 // newFailure returns the record of a plan that ran on the nodes of given.

@@ -94,14 +94,43 @@ func (f *replayFlags) replaySimulated(cmd *cobra.Command, s *search.Search, reco
 	if err != nil {
 		return err
 	}
-	switch recorded.Record.Digest {
-	case "": // the recorded run was interrupted
-	case again.Record.Digest:
-		printLine(f.out, "The run repeated exactly: digest %s", again.Record.Digest)
-	default:
-		printLine(f.out, "The run took another course: digest %s, recorded was %s", again.Record.Digest, recorded.Record.Digest)
+	isExact := f.printCourse(recorded, again.Record.Digest)
+	before, _ := recorded.Dir.ReadResult() // a run that was never judged has no known failure
+	if !isExact && !before.Signature.IsZero() && again.Result.Signature.IsZero() {
+		again.Result.Notes = append(again.Result.Notes, provesNothing(cmd, string(recorded.Dir)))
 	}
 	return checkResult{Result: again.Result}.print(cmd, f.json)
+}
+
+// printCourse says whether a replay with the given digest was the same as the recorded run.
+func (f *replayFlags) printCourse(recorded *search.Run, digest string) (isExact bool) {
+	switch recorded.Record.Digest {
+	case "": // the recorded run was interrupted
+	case digest:
+		printLine(f.out, "The run repeated exactly: digest %s", digest)
+	default:
+		printLine(f.out, "The run took another course: digest %s, recorded was %s", digest, recorded.Record.Digest)
+	}
+	return digest == recorded.Record.Digest
+}
+
+// withScenarioTrial is like withSearch, but for the file of a scenario.
+func (f *replayFlags) withScenarioTrial(cmd *cobra.Command, run *recording.Run, use trialFunc) error {
+	if run.Test.Runtime == harness.Simulated && !binaries.ActivateBug(run.Test.Bug) {
+		return rerunWithBug(cmd, run.Test.Bug, cmd.Flags().Args()...)
+	}
+	sys, err := run.ResolveSystem(cmd.Context(), f.progress)
+	if err != nil {
+		return err
+	}
+	options := searchOptions(cmd.ErrOrStderr(), f.store, f.limits)
+	options.Jobs = f.jobs
+	s, trial, err := search.OpenScenario(cmd.Context(), run, sys, options)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	return use(trial, time.Now())
 }
 
 func (f *replayFlags) shrinkSimulated(cmd *cobra.Command, s *search.Search, recorded *search.Run) error {

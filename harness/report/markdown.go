@@ -137,7 +137,9 @@ func (r Report) exactReplay() string {
 	}
 	const intro = "If you have the directory of this run, Senkei can also repeat each operation and fault at its " +
 		"original time:"
-	return "\n" + intro + "\n\n" + codeBlock(r.Again) + paragraphs(r.Replayed)
+	const warning = "\nA pass of these commands proves no fix, because any change can make a run miss the bug. " +
+		"Run the last one with `--seeds`, before the fix and after it.\n"
+	return "\n" + intro + "\n\n" + codeBlock(r.Again) + paragraphs(r.Replayed) + warning
 }
 
 // reproduction returns instructions for repeating the run, for a reader who has nothing but this text. The

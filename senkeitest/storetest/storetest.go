@@ -4,6 +4,7 @@ package storetest
 
 import (
 	"cmp"
+	"context"
 	"os"
 	"strings"
 	"testing"
@@ -109,16 +110,18 @@ func (s *settings) execute(t testing.TB, r *runner.Run) (harness.Result, error) 
 	dir, result, err := r.Execute(t.Context(), store, runner.Frontend{
 		Out:      testLog{t: t},
 		Starting: func(harness.Dir) runsetup.Observer { return testLog{t: t} },
-		Judge: func(dir harness.Dir) (harness.Result, error) {
-			ctx, cancel := judge.WithTimeLimit(t.Context(), s.checkTime)
-			defer cancel()
-			limits := checker.Limits{MemoryBytes: int64(s.memoryMiB) << 20}
-			return runner.Judge(ctx, dir, "", harness.JudgeOptions{Limits: limits})
-		},
+		Judge:    func(dir harness.Dir) (harness.Result, error) { return s.judge(t.Context(), dir) },
 	})
 	passed := err == nil && result.ExitCode == 0
 	if s.store == "" && (passed || dir == "") {
 		_ = os.RemoveAll(store) // best effort: leftovers are in the temporary directory
 	}
 	return result, err
+}
+
+func (s *settings) judge(ctx context.Context, dir harness.Dir) (harness.Result, error) {
+	ctx, cancel := judge.WithTimeLimit(ctx, s.checkTime)
+	defer cancel()
+	limits := checker.Limits{MemoryBytes: int64(s.memoryMiB) << 20}
+	return runner.Judge(ctx, dir, "", harness.JudgeOptions{Limits: limits})
 }

@@ -3,6 +3,7 @@
 package recording
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -43,16 +44,26 @@ type Run struct {
 	// around it, and for a seed or a known bug it is empty.
 	Dir  harness.Dir
 	Plan string // the path, the seed or the known bug of a Planned run
+	// Scenario is set if only the file of a scenario was named. Dir is then empty.
+	Scenario *Scenario
 	// Test is as recorded. It is zero for a plan without a run.
 	Test harness.Test
 	// Setup names the store on which to repeat the run, with paths that hold in the working directory.
 	Setup runsetup.Options
 	// Warning is set if that store is not in the current checkout.
 	Warning string
+
+	file string // of Scenario
 }
 
-// Open opens the run that "what" names: a directory, a file in it, a plan, a seed or a known bug. Its errors are
-// usage errors.
+// Name returns an operand for "senkei replay" that names the run.
+func (r *Run) Name() string { return cmp.Or(r.file, r.Plan, string(r.Dir)) }
+
+// ChangesRuntime reports whether the run is repeated on another runtime than it was recorded on.
+func (r *Run) ChangesRuntime() bool { return r.Kind == Live && r.Setup.Runtime != r.Test.Runtime }
+
+// Open opens the run that "what" names: a directory, a file in it, a scenario, a plan, a seed or a known bug. Its
+// errors are usage errors.
 //
 // given holds the user's changes to the recorded settings. Its System, Runtime and compose settings replace the
 // recorded ones, unless they are empty. Its Binaries, Upgrades and Set take precedence, name by name. Pack and
@@ -100,6 +111,9 @@ func identify(what string) (*Run, error) {
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w; name the directory of a run, a failure.json or a seed", err)
+	}
+	if !info.IsDir() && IsScenarioName(what) {
+		return openScenario(what)
 	}
 	r := &Run{Dir: resolveLinks(what)}
 	if !info.IsDir() {

@@ -90,7 +90,10 @@ func (r *Run) relocate(files []storeFile, hasDescription bool) error {
 	if hasDescription {
 		l.aroundRun = nil
 	}
-	m := l.findCheckout(files, r.Test.System)
+	var m move
+	if r.Scenario == nil { // a scenario's paths are relative to its file, and so have moved with it
+		m = l.findCheckout(files, r.Test.System)
+	}
 	for i, f := range files {
 		path := l.apply(m, f.path)
 		isElsewhere := filepath.IsAbs(path) && !contains(l.current[len(l.current)-1], path)

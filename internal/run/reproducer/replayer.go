@@ -9,7 +9,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"time"
@@ -19,8 +18,8 @@ import (
 	"senkei/harness/cluster/owner"
 	"senkei/harness/reproduce"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
+	"senkei/internal/run/proof"
 	"senkei/internal/run/recording"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
@@ -44,6 +43,7 @@ type Replayer struct {
 
 	original *recording.Run
 	violated []string // the properties that the original violated
+	failure  string   // its signature
 	options  Options
 	workload workloads.Workload
 	launcher *runsetup.Launcher // set by prepare, which must precede the first try
@@ -55,12 +55,19 @@ func Open(original *recording.Run, o Options) (*Replayer, error) {
 	if err != nil {
 		return nil, err
 	}
+	if s := original.Scenario; s != nil {
+		recorded := reproduce.Recorded{Test: s.Test, Faults: s.Faults}
+		return &Replayer{Recorded: recorded, original: original, failure: s.Failure, options: o, workload: w}, nil
+	}
 	recorded, err := reproduce.Read(original.Dir)
 	if err != nil {
 		return nil, usage.Errorf("%s cannot be replayed: %w\nTo run the test again: %s", original.Dir, err, original.Test.Replay)
 	}
 	result, _ := original.Dir.ReadResult() // a run that was never judged has no known violation
-	return &Replayer{Recorded: recorded, original: original, violated: violations(result.Checks), options: o, workload: w}, nil
+	return &Replayer{
+		Recorded: recorded, original: original, violated: violations(result.Checks), failure: result.Signature.String(),
+		options: o, workload: w,
+	}, nil
 }
 
 // prepare finds or builds the store's executables, unless it has done so before.
@@ -107,65 +114,30 @@ func (r *Replayer) Close() error {
 	return r.launcher.Close()
 }
 
-// Replay repeats the run the given number of times, or until ctx ends. It adds the counts to those of the original.
-func (r *Replayer) Replay(ctx context.Context, times int) (Tries, error) {
-	if err := r.prepare(ctx); err != nil {
-		return Tries{}, err
-	}
-	r.options.Progress(fmt.Sprintf("Repeating on %s: %v", r.launcher.Runtime.Name, r.Recorded))
-	return r.repeat(ctx, times, r.try)
-}
-
-// repeat collects the tries that play makes. As in package tally, a violation outranks a later error.
-func (r *Replayer) repeat(
-	ctx context.Context, times int, play func(context.Context, reproduce.Recorded) (Try, error),
-) (Tries, error) {
-	all := Tries{hadViolation: len(r.violated) > 0}
-	began := time.Now()
-	for n := range times {
-		try, err := play(ctx, r.Recorded)
-		if ctx.Err() != nil {
-			all.Interrupted = true
-			break
-		}
-		if err != nil && all.count(checker.Invalid) > 0 {
-			r.options.Progress(fmt.Sprintf("Warning: the replay ended early: %v", err))
-			break
-		}
-		if err != nil {
-			return all, err
-		}
-		all.Tries = append(all.Tries, try)
-		left := textfmt.EstimateTimeLeft(time.Since(began), float64(n+1), float64(times))
-		r.options.Progress(fmt.Sprintf("  %d of %d%s: %s  %s",
-			n+1, times, textfmt.TimeLeftClause(left), try.describe(all.hadViolation), try.Dir))
-	}
-	if all.hadViolation {
-		if err := r.original.Dir.AddReplays(all.counts()); err != nil {
-			r.options.Progress(fmt.Sprintf("This count was not saved with the run: %v", err))
-		}
-	}
-	return all, nil
-}
-
 // try replays a run once, in a new directory. The run is r.Recorded, or a smaller version of it.
-func (r *Replayer) try(ctx context.Context, run reproduce.Recorded) (Try, error) {
+func (r *Replayer) try(ctx context.Context, run reproduce.Recorded) (proof.Try, error) {
 	t := r.newTest(run)
 	dir, err := harness.NewDir(r.options.Store, t.Name+"-again", t.Started)
 	if err != nil {
-		return Try{}, err
+		return proof.Try{}, err
 	}
 	t.Replay = cmdline.Senkei("replay", dir).String()
 	parts := harness.Parts{}
 	parts.Workload, parts.Schedule = run.Again(r.workload)
+	if !t.Verbatim {
+		parts.Workload = r.workload
+	}
 	if err := cmp.Or(r.launcher.Run(ctx, t, parts, dir, runsetup.Silent{}), ctx.Err()); err != nil {
-		return Try{}, err
+		return proof.Try{}, err
 	}
 	result, err := r.options.Judge(ctx, dir)
 	if errors.Is(err, harness.ErrCheckTimeout) && ctx.Err() == nil {
-		return Try{Dir: dir, Reason: err.Error()}, nil
+		return proof.Try{Dir: dir, Reason: err.Error()}, nil
 	}
-	return newTry(dir, result.Checks, r.violated), err
+	try := proof.NewTry(result, r.failure)
+	try.Dir = dir
+	try.RequireFaults(result, t.Nemesis)
+	return try, err
 }
 
 // newTest returns the settings of a try of run.
@@ -176,13 +148,25 @@ func (r *Replayer) newTest(run reproduce.Recorded) harness.Test {
 	t.Started = time.Now().UTC()
 	t.Nemesis = run.Faults.Kinds()
 	t.Owner = owner.Self()
-	t.Runtime = setup.Runtime
-	t.System = setup.System
-	t.Set = setup.Set
+	r.original.ApplyStore(&t)
 	t.Recover = recording.TimeToRecover(t, r.launcher.System)
-	t.Binaries, t.Upgrades = setup.Binaries, setup.Upgrades
-	t.Compose, t.ComposeNodes = setup.Compose, setup.ComposeNodes
-	t.ComposePort, t.ComposeData = setup.ComposePort, setup.ComposeData
 	setup.RecordInputs(&t, r.launcher.System)
 	return t
+}
+
+// violations returns the names of the properties that the verdict of a run shows to be violated.
+func violations(v checker.Verdict) []string {
+	if v.Status != checker.Invalid {
+		return nil
+	}
+	var names []string
+	for _, part := range v.Parts {
+		if part.Status == checker.Invalid {
+			names = append(names, part.Property)
+		}
+	}
+	if len(names) == 0 {
+		return []string{v.Property}
+	}
+	return names
 }

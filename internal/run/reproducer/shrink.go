@@ -18,6 +18,7 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/check/signature"
 	"senkei/internal/run/binaries"
+	"senkei/internal/run/proof"
 	"senkei/internal/run/systems"
 )
 
@@ -116,7 +117,7 @@ type shrinker struct {
 // for that to happen.
 func (s *shrinker) fails(ctx context.Context, candidate reproduce.Recorded) (bool, error) {
 	length := time.Duration(candidate.Test.Time)
-	var last Try
+	var last proof.Try
 	found, tries := 0, 0
 	for ; found < shrinkFailuresNeeded && tries-found <= shrinkTriesMax-shrinkFailuresNeeded; tries++ {
 		switch needed := time.Duration(shrinkFailuresNeeded-found) * (length + s.overhead); {

@@ -44,6 +44,8 @@ type program struct {
 	cluster.Process
 	current  *world.Process // nil before the first start
 	stopping bool           // Senkei has told the current process to end
+
+	breakpoint *world.Breakpoint // nil unless the program is debugged
 }
 
 func (p *program) running() bool {
@@ -89,6 +91,7 @@ func (n *node) startPrograms() error {
 		}
 		process, err := n.host.Start(world.Command{
 			Path: p.Binary, Args: append([]string{filepath.Base(p.Binary)}, p.Args...), Env: p.Env,
+			Breakpoint: p.breakpoint,
 		})
 		if err != nil {
 			return err

@@ -64,6 +64,7 @@ func (r *runtime) Start(
 		}
 	}()
 	addrs, err := c.addNodes(sys, r.disks)
+	armBreakpoint := c.addBreakpoint(r.job.Debug)
 	if err == nil {
 		err = live.StartInOrder(ctx, sys, ids, c.nodes, func(ctx context.Context, n *node) error { return n.start(ctx) })
 	}
@@ -76,6 +77,7 @@ func (r *runtime) Start(
 	c.Shell = live.New(sys, object, addrs, time.Duration(r.job.Test.OpTimeout))
 	c.began = w.Now() - c.Now()
 	w.StartRunClock(c.began)
+	armBreakpoint()
 	// Every run has this timer, so that a run that asks for stacks takes the same course until they are due.
 	time.AfterFunc(cmp.Or(r.job.StacksAt, math.MaxInt64/4), func() {
 		r.stacks = c.stacks()

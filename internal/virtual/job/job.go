@@ -27,6 +27,8 @@ type Job struct {
 	Inputs []string `json:"inputs,omitempty"`
 	// Probe, if set, makes the run an experiment. Such a run is never stored.
 	Probe *trace.Probe `json:"probe,omitempty"`
+	// Debug, if set, stops the run for a debugger. Such a run is never stored either.
+	Debug *Debug `json:"debug,omitempty"`
 	// StacksAt, if positive, ends the run at this time on its clock, and asks for the stacks of all goroutines.
 	StacksAt time.Duration `json:"stacks_at,omitempty"`
 }

@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -50,6 +51,11 @@ func (b *Build) programs() string { return filepath.Join(b.dir.Path, "programs")
 // NewBuild builds the driver and the processes of sys with the overlay. The reference node gets the named bug, unless
 // that is empty. The caller must close the build.
 func NewBuild(ctx context.Context, sys systems.System, bug string) (*Build, error) {
+	return newBuild(ctx, sys, bug, nil)
+}
+
+// newBuild is NewBuild with further flags for the go commands that build the store.
+func newBuild(ctx context.Context, sys systems.System, bug string, flags []string) (*Build, error) {
 	root, err := binaries.SourceRoot()
 	if err != nil {
 		return nil, err
@@ -60,7 +66,7 @@ func NewBuild(ctx context.Context, sys systems.System, bug string) (*Build, erro
 	}
 	b.system = sys
 	b.inputs = map[string]*inputs{}
-	if err := b.build(ctx, root, sys, bug); err != nil {
+	if err := b.build(ctx, root, sys, bug, flags); err != nil {
 		if ctx.Err() != nil {
 			err = fmt.Errorf("the build was interrupted: %w", ctx.Err())
 		} else if _, refused := errors.AsType[*overlay.Refusal](err); refused {
@@ -84,7 +90,7 @@ func removeAbandonedBuilds() {
 	}
 }
 
-func (b *Build) build(ctx context.Context, root string, sys systems.System, bug string) error {
+func (b *Build) build(ctx context.Context, root string, sys systems.System, bug string, flags []string) error {
 	if err := os.Mkdir(b.programs(), 0o755); err != nil {
 		return err
 	}
@@ -92,6 +98,7 @@ func (b *Build) build(ctx context.Context, root string, sys systems.System, bug 
 	for _, p := range packagesOf(sys, root) {
 		targets = append(targets, overlay.Target{
 			Dir: p.Dir, Package: p.Path, Tags: gocmd.Tags(ctx, p.Dir, p.Tags), Output: filepath.Join(b.programs(), p.Process),
+			Flags: flags,
 		})
 	}
 	if bug != "" {
@@ -165,7 +172,7 @@ func readJSON[T any](path string) (T, error) {
 // buildCached starts from the previous executable of the same package, which it keeps in the user's cache directory.
 // Only Go decides whether that file is still good, and a failure of the cache only costs time.
 func buildCached(ctx context.Context, t overlay.Target) error {
-	cached := cachePath(filepath.Base(t.Output), t.Package)
+	cached := cachePath(filepath.Base(t.Output), t.Package+strings.Join(t.Flags, " "))
 	if cached == "" {
 		return overlay.Build(ctx, t)
 	}

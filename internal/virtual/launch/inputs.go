@@ -69,6 +69,16 @@ func findInputs(sys systems.System, t harness.Test) *inputs {
 
 // settingsOf returns the arguments, variables and initial files of all nodes, with made-up addresses.
 func settingsOf(sys cluster.System, nodes []history.NodeID) (texts []string) {
+	for _, launch := range launchesOf(sys, nodes) {
+		for _, p := range launch.Processes {
+			texts = slices.Concat(texts, p.Args, p.Env)
+		}
+		texts = append(texts, slices.Sorted(maps.Values(launch.Files))...)
+	}
+	return texts
+}
+
+func launchesOf(sys cluster.System, nodes []history.NodeID) (all []cluster.Launch) {
 	peers := map[history.NodeID]cluster.Ports{}
 	for _, id := range nodes {
 		peers[id] = cluster.Ports{}
@@ -77,13 +87,9 @@ func settingsOf(sys cluster.System, nodes []history.NodeID) (texts []string) {
 		}
 	}
 	for _, id := range nodes {
-		launch := sys.Launch(cluster.Endpoint{ID: id, Nodes: nodes, Listen: peers[id], Peers: peers, DataDir: abi.HostDir})
-		for _, p := range launch.Processes {
-			texts = slices.Concat(texts, p.Args, p.Env)
-		}
-		texts = append(texts, slices.Sorted(maps.Values(launch.Files))...)
+		all = append(all, sys.Launch(cluster.Endpoint{ID: id, Nodes: nodes, Listen: peers[id], Peers: peers, DataDir: abi.HostDir}))
 	}
-	return texts
+	return all
 }
 
 const (

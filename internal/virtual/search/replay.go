@@ -55,18 +55,23 @@ func Open(ctx context.Context, dir harness.Dir, name string, sys systems.System,
 	if recorded.Test.WorkDir, err = os.Getwd(); err != nil {
 		return nil, nil, err
 	}
-	if recorded.Test.Runtime == harness.Simulated {
-		build, err := launch.NewEmptyBuild()
-		o.Jobs = 1 // the runs share this process
-		return Of(sys, build, o), recorded, err
-	}
-	s, err := New(ctx, sys, recorded.Test.Bug, o)
+	s, err := newFor(ctx, sys, recorded.Test, o)
 	if err != nil {
 		return nil, nil, err
 	}
 	result, _ := dir.ReadResult() // a run without one has had no cross-check either
 	s.crossChecker.passed = result.NodeFailed()
 	return s, recorded, nil
+}
+
+// newFor returns a search that can run t.
+func newFor(ctx context.Context, sys systems.System, t harness.Test, o Options) (*Search, error) {
+	if t.Runtime != harness.Simulated {
+		return New(ctx, sys, t.Bug, o)
+	}
+	build, err := launch.NewEmptyBuild()
+	o.Jobs = 1 // the runs share this process
+	return Of(sys, build, o), err
 }
 
 // SetVars overrides variables of the store's description, each given as NAME=VALUE, in all repetitions of r.

@@ -27,6 +27,8 @@ type Command struct {
 	Args []string // with the program's name first
 	Env  []string // nothing is inherited
 	Dir  string   // the working directory, relative to [NodeDir]
+
+	Breakpoint *Breakpoint // may be nil
 }
 
 // Process is one run of a program on a host.
@@ -44,6 +46,8 @@ type Process struct {
 	sockets map[int32]*socket
 	disk    diskClient
 	trace   processTrace
+
+	breakpoint *Breakpoint
 
 	paused  bool
 	stalled bool
@@ -149,6 +153,12 @@ func (h *Host) spawn(c Command) (*Process, error) {
 	p.port.PID = abi.FirstPID + w.started
 	copy(p.port.Hostname[:], h.name)
 	copy(p.port.Inputs[:], strings.Join(w.config.Inputs, "\n"))
+
+	p.breakpoint = c.Breakpoint
+	if b := c.Breakpoint; b != nil && !b.reached {
+		c.Args = slices.Concat(b.Launcher, []string{path}, c.Args)
+		path = c.Args[0]
+	}
 
 	wake, idle := [2]int{-1, -1}, [2]int{-1, -1}
 	err = errors.Join(unix.Pipe2(wake[:], unix.O_CLOEXEC), unix.Pipe2(idle[:], unix.O_CLOEXEC))

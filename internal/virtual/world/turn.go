@@ -78,6 +78,7 @@ func (p *Process) run() {
 }
 
 func (p *Process) handOver() {
+	p.checkBreakpoint()
 	atomic.StoreUint32(&p.port.Turn, abi.Running)
 	transfer(syscall.SYS_WRITE, p.wakeFD)
 }

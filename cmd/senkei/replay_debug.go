@@ -1,0 +1,55 @@
+package main
+
+import (
+	"context"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"senkei/internal/run/recording"
+	"senkei/internal/virtual/delve"
+	"senkei/internal/virtual/search"
+)
+
+// stopTolerance is how far from --at a stop may be without an explanation.
+const stopTolerance = 10 * time.Millisecond
+
+// replayInDebugger implements "senkei replay --debug". It gives no verdict.
+func (f *replayFlags) replayInDebugger(cmd *cobra.Command, run *recording.Run) error {
+	path, err := delve.Find(cmd.Context())
+	if err != nil {
+		return err
+	}
+	return f.withSearch(cmd, run, func(cmd *cobra.Command, s *search.Search, recorded *search.Run) error {
+		build, stop, err := s.PrepareDebug(cmd.Context(), recorded, f.debug, f.at)
+		if err != nil {
+			return err
+		}
+		defer build.Close()
+		sources, err := build.ListingSources(cmd.Context())
+		if err != nil {
+			return err
+		}
+		session := delve.Session{
+			Path: path, Sources: sources,
+			Stdin: cmd.InOrStdin(), Stdout: withoutEscaping(f.out), Stderr: withoutEscaping(cmd.ErrOrStderr()),
+		}
+		attach := func(ctx context.Context, pid int, at time.Duration) error {
+			if at < f.at-stopTolerance {
+				printLine(f.out, "%s may pass %v in its next turn, so it stops earlier.", f.debug, f.at)
+			} else if at > f.at+stopTolerance {
+				printLine(f.out, "%s is idle, paused or down at %v, so this is when it next runs.", f.debug, f.at)
+			}
+			printLine(f.out, "Stopped %s at %v. Set a breakpoint and continue; all nodes wait while this one does.",
+				f.debug, max(at, 0).Truncate(time.Millisecond))
+			debuggerOwnsCtrlC.Store(true)
+			defer debuggerOwnsCtrlC.Store(false)
+			return session.Attach(ctx, pid)
+		}
+		digest, err := build.Debug(cmd.Context(), recorded.Test, recorded.Schedule, stop, attach)
+		if err == nil && !f.printCourse(recorded, digest) {
+			printLine(f.out, "It does so too if Delve kills the node, or changes a variable.")
+		}
+		return err
+	})
+}

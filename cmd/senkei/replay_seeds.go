@@ -1,0 +1,284 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"senkei/checker"
+	"senkei/harness"
+	"senkei/internal/base/cmdline"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/base/usage"
+	"senkei/internal/run/proof"
+	"senkei/internal/run/recording"
+	"senkei/internal/run/runner"
+	"senkei/internal/virtual/search"
+)
+
+// This file implements "senkei replay --seeds" and --save. Package proof has the rule, and each kind of run supplies a
+// trial.
+
+// autoSeeds is the value of a bare --seeds.
+const autoSeeds = "auto"
+
+// The default budgets of a bare --seeds.
+const (
+	seedsSimulatedTime = 10 * time.Minute
+	seedsLiveTime      = 30 * time.Minute
+)
+
+// replayOperand returns the run among the arguments, and the value of --seeds. That value is optional, so pflag takes
+// the 40 of "--seeds 40" for an argument.
+func replayOperand(args []string, seeds string) (run, value string, _ error) {
+	if len(args) != 2 || seeds != autoSeeds {
+		if err := cobra.ExactArgs(1)(nil, args); err != nil {
+			return "", "", usage.Wrap(err)
+		}
+		return args[0], seeds, nil
+	}
+	_, _, firstIsSeeds := harness.ParseSeeds(args[0])
+	_, _, lastIsSeeds := harness.ParseSeeds(args[1])
+	if firstIsSeeds && !lastIsSeeds {
+		return args[1], args[0], nil
+	}
+	return args[0], args[1], nil
+}
+
+// parseTrialSeeds parses the value of --seeds.
+func parseTrialSeeds(text string) (proof.Limits, error) {
+	first, last, ok := harness.ParseSeeds(text)
+	isRange := strings.Contains(text, "-")
+	switch {
+	case text == "" || text == autoSeeds:
+		return proof.Limits{}, nil
+	case !ok || last == 0 || last >= proof.ReservedSeed:
+	case isRange && last-first < proof.TriesMax:
+		return proof.Limits{First: first, Last: last}, nil
+	case !isRange && last <= proof.TriesMax:
+		return proof.Limits{Count: int(last)}, nil
+	}
+	return proof.Limits{}, usage.Errorf("--seeds %q: write a count such as 40, or a range such as 1-100; "+
+		"at most %s seeds, all below 2^40", text, textfmt.Number(proof.TriesMax))
+}
+
+// replaySeeds runs the trial of a run or a scenario, and saves the scenario if asked to.
+func (f *replayFlags) replaySeeds(cmd *cobra.Command, run *recording.Run) error {
+	if cmd.Flags().Changed("tries") && cmp.Or(f.seeds, autoSeeds) == autoSeeds {
+		f.seeds = strconv.Itoa(f.tries)
+	}
+	limits, err := parseTrialSeeds(f.seeds)
+	if err := cmp.Or(err, f.checkSave(run)); err != nil {
+		return err
+	}
+	result, _ := run.Dir.ReadResult() // a run that was never judged has no known failure
+	switch {
+	case run.ChangesRuntime():
+		return usage.Errorf("rates on different runtimes cannot be compared; omit --runtime")
+	case run.Scenario == nil && run.Kind != recording.Planned && result.Signature.IsZero():
+		return usage.Errorf("%s shows no failure; name the run that failed", run.Dir)
+	}
+	if f.save != "" && f.seeds == "" {
+		if saved, err := f.saveScenario(cmd, run); saved || err != nil {
+			return err
+		}
+	}
+	if latest, err := filepath.EvalSymlinks(filepath.Join(f.store, "latest")); err == nil {
+		defer f.markLatest(cmd, harness.Dir(latest)) // so that the same command works before and after the fix
+	}
+	prove := func(trial proof.Trial, began time.Time) error {
+		budget := seedsSimulatedTime
+		if run.Kind == recording.Live {
+			budget = seedsLiveTime
+		}
+		if f.within > 0 || limits == (proof.Limits{}) {
+			limits.Deadline = began.Add(cmp.Or(f.within, budget))
+		}
+		return f.prove(cmd, run, trial, limits)
+	}
+	switch {
+	case run.Kind == recording.Live:
+		return f.withLiveTrial(cmd, run, prove)
+	case run.Kind == recording.Planned:
+		return f.withPlanTrial(cmd, run, prove)
+	case run.Scenario != nil:
+		return f.withScenarioTrial(cmd, run, prove)
+	}
+	return f.withSearch(cmd, run, func(cmd *cobra.Command, s *search.Search, recorded *search.Run) error {
+		began := time.Now()
+		s.Jobs = min(s.Jobs, f.jobs)
+		trial, err := s.Trial(cmd.Context(), run, recorded, result.Signature.String(), cmp.Or(f.within, seedsSimulatedTime)/4)
+		if err != nil {
+			return err
+		}
+		return prove(trial, began)
+	})
+}
+
+// A trialFunc runs a trial. The budget counts from the given time, at which the store had been built.
+type trialFunc func(trial proof.Trial, began time.Time) error
+
+func (f *replayFlags) prove(cmd *cobra.Command, run *recording.Run, trial proof.Trial, limits proof.Limits) error {
+	result, err := f.runTrial(cmd, run, trial, limits)
+	if err != nil {
+		return err
+	}
+	verdict := result.Verdict()
+	if err := f.printTrial(cmd, f.proofText(cmd, run, result), result); err != nil {
+		return err
+	}
+	if f.save != "" {
+		saved, err := f.saveScenario(cmd, run)
+		if err != nil || saved && f.seeds == "" {
+			return err
+		}
+		if !saved {
+			printLine(f.out, "%s was not written, because its scenario has not failed yet.", f.save)
+		}
+	}
+	return exitWith(verdict.Status.ExitCode())
+}
+
+// runTrial runs a trial, and shows its progress. Tries on real nodes are slow and all kept, so each gets a line.
+func (f *replayFlags) runTrial(cmd *cobra.Command, run *recording.Run, trial proof.Trial, limits proof.Limits) (*proof.Result, error) {
+	line := newStatusLine(cmd.ErrOrStderr())
+	defer line.erase()
+	began := time.Now()
+	shown := began
+	return trial.Run(cmd.Context(), limits, func(r *proof.Result) {
+		n := len(r.Tries)
+		position := strconv.Itoa(n)
+		if limits.Count > 0 {
+			left := textfmt.EstimateTimeLeft(time.Since(began), float64(n), float64(limits.Count))
+			position += fmt.Sprintf(" of %d%s", limits.Count, textfmt.TimeLeftClause(left))
+		}
+		switch {
+		case run.Kind == recording.Live:
+			printLine(f.out, "  %s: %s  %s", position, describeTry(r.Tries[n-1], trial.Failure != ""), r.Tries[n-1].Dir)
+		case line.width > 0 || time.Since(shown) > 10*time.Second:
+			shown = time.Now()
+			line.redraw(fmt.Sprintf("  Run %s: the failure came back in %d", position, r.Now.Found))
+		}
+	})
+}
+
+// proofText returns the verdict on a fix, with the next step.
+func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Run, r *proof.Result) *verdictText {
+	verdict := r.Verdict()
+	v := newVerdictText(verdict.Status, verdictWord(verdict.Status), verdict.Summary)
+	v.add(rankEssential, "%s", strings.TrimSpace(r.String()+" "+verdict.Reason))
+	v.addTrialNotes(r)
+	isInTheWay := verdict.Status == checker.Invalid || r.Starves() || r.Tally().Total().Undecided > 0
+	if try := r.Example(); try != nil && isInTheWay {
+		v.add(rankEssential, "  %s", cmp.Or(try.Signature, try.Reason))
+		v.addCode(rankLink, "Example", string(try.Dir))
+	}
+	again := seedsCommand(cmd, run.Name())
+	switch {
+	case r.IsMeasurement && r.Before.Found > 0:
+		v.add(rankEssential, "The run keeps its rate: %d of %d. To confirm a fix takes at least %s passes.",
+			r.Before.Found, r.Before.Tries, textfmt.Number(r.PassesNeeded()))
+		v.addCode(rankLink, "After the fix", again.String())
+	case isInTheWay:
+	case r.IsMeasurement:
+		v.add(rankEssential, "First run this on the build that failed, until a seed fails; `git stash` sets a fix aside.")
+		v.addCode(rankLink, "Measure", cmdline.Senkei("replay", run.Name()).Flag("seeds", true).String())
+	case verdict.Status == checker.Unknown:
+		v.addCode(rankLink, "Confirm", again.Args(strconv.Itoa(min(proof.TriesMax, r.PassesNeeded()*4/3))).String())
+	case run.Kind == recording.Simulated && run.Scenario == nil && f.save == "":
+		v.addCode(rankLink, "Keep it", replayOnSameStore(cmd, run.Name()).Flag("save", "scenario.yaml").String())
+	}
+	return v
+}
+
+func (v *verdictText) addTrialNotes(r *proof.Result) {
+	for _, line := range append(r.OtherFailures(), r.Warnings...) {
+		v.warn("%s", line)
+	}
+}
+
+func (f *replayFlags) printTrial(cmd *cobra.Command, v *verdictText, r *proof.Result) error {
+	v.print(f.out, isVerbose(cmd))
+	if !f.json {
+		return nil
+	}
+	verdict := r.Verdict()
+	return harness.EncodeJSON(asCode(cmd.OutOrStdout()), struct {
+		Verdict   checker.Status `json:"verdict"`
+		Confirmed bool           `json:"fix_confirmed"`
+		Luck      float64        `json:"luck"`
+		*proof.Result
+	}{v.status, verdict.Status == checker.Valid, r.Luck(), r})
+}
+
+// seedsCommand returns the command that tests a fix.
+func seedsCommand(cmd *cobra.Command, run string) cmdline.Command {
+	return replayOnSameStore(cmd, run).Flag("seeds", true)
+}
+
+// replayOnSameStore returns the command that replays a run on the store that cmd has chosen.
+func replayOnSameStore(cmd *cobra.Command, run string) cmdline.Command {
+	command := cmdline.Senkei("replay", run)
+	for _, arg := range runner.Args(cmd.Flags()) {
+		name, _, _ := strings.Cut(arg, "=")
+		choosesStore := slices.Contains([]string{"--system", "--set", "--binary", "--upgrade", "--pack", "--node"}, name)
+		if choosesStore || strings.HasPrefix(name, "--compose") {
+			command = command.Args(arg)
+		}
+	}
+	return command
+}
+
+// provesNothing returns the warning on a replay of a failure that passed by another course.
+func provesNothing(cmd *cobra.Command, run string) string {
+	return fmt.Sprintf("One pass on another course proves nothing: any change can make a seed miss the bug. "+
+		"To test a fix, run `%s`.", seedsCommand(cmd, run))
+}
+
+func (f *replayFlags) saveOutput() harness.Output {
+	return harness.Output{Flag: "--save", Path: f.save, Mark: recording.ScenarioMark}
+}
+
+func (f *replayFlags) checkSave(run *recording.Run) error {
+	switch {
+	case f.save == "":
+		return nil
+	case run.Kind == recording.Planned:
+		return usage.Errorf("--save: a plan is one file already; keep its %s", recording.FailureFile)
+	case !recording.IsScenarioName(f.save):
+		return usage.Errorf("--save %s: end the name with .yaml", f.save)
+	}
+	if err := f.saveOutput().Validate(); err != nil {
+		return usage.Wrap(err)
+	}
+	return nil
+}
+
+// saveScenario writes the run's scenario to the file of --save, if its rate is known.
+func (f *replayFlags) saveScenario(cmd *cobra.Command, run *recording.Run) (saved bool, _ error) {
+	s, err := run.KeptScenario()
+	if err != nil || s == nil || s.Before.Found == 0 {
+		return false, err
+	}
+	s.Before.Build = ""
+	s.Before.LastSeed = 0
+	err = f.saveOutput().Write(cmd.Context(), func(w io.Writer) error { return s.Write(w, filepath.Dir(f.save)) })
+	if err != nil {
+		return false, err
+	}
+	for _, pair := range s.Test.Set {
+		if name, value, _ := strings.Cut(pair, "="); filepath.IsAbs(value) {
+			printLine(f.out, "Warning: the value of %s is an absolute path, which another machine may lack.", name)
+		}
+	}
+	printLine(asCode(f.out), "Saved. Run it with `%s`, or in a Go test with storetest.Replay(t, %q).",
+		cmdline.Senkei("replay", f.save), f.save)
+	return true, nil
+}

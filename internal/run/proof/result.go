@@ -1,0 +1,158 @@
+package proof
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"senkei/checker"
+	"senkei/harness"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/batch/tally"
+)
+
+// Result is the outcome of a [Trial]. Its JSON is part of the output of "senkei replay --json".
+type Result struct {
+	Tries       []Try `json:"tries"`
+	Repeat      *Try  `json:"recorded_seed,omitempty"`
+	Interrupted bool  `json:"interrupted,omitempty"`
+	// IsMeasurement is set if there was no other build to compare with. Before is then the new baseline.
+	IsMeasurement bool            `json:"measurement"`
+	Before        harness.Replays `json:"before"`
+	Now           harness.Replays `json:"now"`
+	Warnings      []string        `json:"warnings,omitempty"`
+
+	failure        string
+	isFailingBuild bool
+}
+
+// all returns the tries, and last the one of the recorded seed if that failed.
+func (r *Result) all() []Try {
+	if r.Repeat != nil && r.Repeat.Signature != "" {
+		return append(slices.Clip(r.Tries), *r.Repeat)
+	}
+	return r.Tries
+}
+
+// Tally adds up the tries as runs. Its verdict says nothing about a fix.
+func (r *Result) Tally() *tally.Tally {
+	t := &tally.Tally{}
+	for _, try := range r.all() {
+		t.Add("the replay", try.Outcome)
+	}
+	if r.Interrupted {
+		t.AddGap("the replay was interrupted")
+	}
+	return t
+}
+
+// Luck returns the chance that no try would have failed without a fix. It is 1 if one did, or there is no baseline.
+func (r *Result) Luck() float64 {
+	if r.IsMeasurement || r.Now.Found > 0 {
+		return 1
+	}
+	return luck(r.Before, r.Now.Tries)
+}
+
+// Verdict is valid if the fix is confirmed. If it is unknown, its Reason says why.
+func (r *Result) Verdict() checker.Verdict {
+	cameBack := slices.ContainsFunc(r.all(), func(t Try) bool { return t.CameBack })
+	switch {
+	case cameBack && r.IsMeasurement:
+		return checker.Verdict{Status: checker.Invalid, Summary: "this build has the failure"}
+	case cameBack:
+		return checker.Verdict{Status: checker.Invalid, Summary: "the failure is not fixed"}
+	case r.Tally().Total().Violated > 0:
+		return checker.Verdict{Status: checker.Invalid, Summary: "the scenario fails in another way"}
+	}
+	if doubt := r.doubt(); doubt != "" {
+		return checker.Verdict{Summary: "no fix is confirmed", Reason: doubt}
+	}
+	return checker.Verdict{Status: checker.Valid, Summary: "the fix is confirmed"}
+}
+
+// doubt says why tries without a violation confirm no fix. It returns "" if they do.
+func (r *Result) doubt() string {
+	switch undecided := r.Tally().Total().Undecided; {
+	case r.Interrupted:
+		return "The replay was interrupted."
+	case undecided > 0:
+		return textfmt.Count(undecided, "run") + " stayed undecided."
+	case r.Starves():
+		return "Too many runs tested too little: the store hardly served, or the faults did not apply."
+	case r.isFailingBuild:
+		return "This is the build that failed."
+	case r.IsMeasurement:
+		return "The rate of the failing build is not known."
+	case r.Now.Tries < r.PassesNeeded():
+		return fmt.Sprintf("That takes %s passes.", textfmt.Number(r.PassesNeeded()))
+	}
+	return ""
+}
+
+// PassesNeeded returns how many passes confirm a fix against the baseline.
+func (r *Result) PassesNeeded() int { return passesNeeded(r.Before, luckMax) }
+
+// Starves reports whether the share of starved tries exceeds that of the baseline by more than a quarter.
+func (r *Result) Starves() bool {
+	share := func(c harness.Replays) float64 { return float64(c.Starved) / float64(max(1, c.Starved+c.Tries)) }
+	return share(r.Now) > share(r.Before)+0.25
+}
+
+// String gives the counts.
+func (r *Result) String() string {
+	var text string
+	switch {
+	case r.failure == "":
+		return fmt.Sprintf("%d of %d tries found a violation.", r.Tally().Total().Violated, len(r.Tries))
+	case r.IsMeasurement:
+		text = r.Now.String()
+	default:
+		text = fmt.Sprintf("%d of %d failed before, %d of %d now.", r.Before.Found, r.Before.Tries, r.Now.Found, r.Now.Tries)
+	}
+	if r.Repeat != nil && r.Repeat.CameBack && r.Now.Found == 0 {
+		text += " But the recorded seed still fails."
+	} else if r.Luck() < 1 {
+		text += fmt.Sprintf(" The chance that this is luck is %s.", formatChance(r.Luck()))
+	}
+	if r.Now.Starved > 0 {
+		text += fmt.Sprintf(" %d more tested too little.", r.Now.Starved)
+	}
+	return text
+}
+
+// OtherFailures returns a line for each signature but the recorded one.
+func (r *Result) OtherFailures() (lines []string) {
+	counts := map[string]int{}
+	for _, try := range r.all() {
+		if r.failure != "" && try.Signature != "" && !try.CameBack {
+			counts[try.Signature]++
+		}
+	}
+	for _, signature := range slices.Sorted(maps.Keys(counts)) {
+		lines = append(lines, fmt.Sprintf("%d more failed in another way: %s", counts[signature], signature))
+	}
+	return lines
+}
+
+// Example returns the gravest try, or nil if all have passed. Among equals, it prefers one that was kept.
+func (r *Result) Example() *Try {
+	var gravest *Try
+	for _, try := range r.all() {
+		if try.Outcome != tally.Passed && (gravest == nil || try.gravity() > gravest.gravity()) {
+			gravest = &try
+		}
+	}
+	return gravest
+}
+
+func (t Try) gravity() int {
+	gravity := 2 * slices.Index([]tally.Outcome{tally.Starved, tally.Undecided, tally.Violated}, t.Outcome)
+	if t.CameBack {
+		gravity = 6
+	}
+	if t.Dir != "" {
+		gravity++
+	}
+	return gravity
+}

@@ -1,0 +1,96 @@
+package proof
+
+import (
+	"senkei/checker"
+	"senkei/harness"
+	"senkei/harness/simulation"
+	"senkei/internal/batch/tally"
+)
+
+// Try is the outcome of one run of a scenario. Its JSON is part of the output of "senkei replay --json".
+type Try struct {
+	Dir    harness.Dir    `json:"dir"` // empty if the run was not kept
+	Seed   uint64         `json:"seed,omitempty"`
+	Status checker.Status `json:"verdict"`
+	Reason string         `json:"reason,omitempty"`
+	// Signature is that of the try's failure. CameBack is set if it is the recorded failure.
+	Signature string `json:"signature,omitempty"`
+	CameBack  bool   `json:"came_back"`
+
+	Outcome tally.Outcome `json:"-"`
+}
+
+// NewTry classifies the result of a run. failure is the signature of the recorded failure.
+func NewTry(r harness.Result, failure string) Try {
+	try := Try{Status: r.Checks.Status, Reason: r.Checks.Summary, Signature: r.Signature.String(), Outcome: tally.OutcomeOf(r.Checks)}
+	if try.Status == checker.Unknown {
+		try.Reason = tally.Reason(r.Checks)
+	}
+	for _, f := range r.Failures {
+		if f.Signature.String() == failure {
+			try.Signature = failure
+			try.CameBack = true
+		}
+	}
+	return try
+}
+
+// NewPlanTry classifies the outcome of a plan. failure is the class of the recorded failure.
+func NewPlanTry(p simulation.Plan, o simulation.Outcome, failure string) Try {
+	try := Try{Seed: p.Seed, Reason: o.Text()}
+	switch o.Class {
+	case simulation.ClassUnknown:
+	case "":
+		try.Status = checker.Valid
+		try.Outcome = tally.Passed
+	default:
+		try.Status = checker.Invalid
+		try.Outcome = tally.Violated
+		try.Signature = o.Class
+		try.CameBack = o.Class == failure
+	}
+	if 2*o.Counts.GivenUp > len(p.Faults) {
+		try.starve("most faults could not be injected")
+	}
+	if len(p.Operations) > 0 && o.Counts.OK == 0 {
+		try.starve("no operation succeeded")
+	}
+	return try
+}
+
+// RequireFaults turns a pass into a starved try if its run r got no fault of one of the kinds, or missed many of its
+// steps.
+func (t *Try) RequireFaults(r harness.Result, kinds []string) {
+	applied := 0
+	for _, kind := range kinds {
+		applied += r.Faults[kind]
+		if r.Faults[kind] == 0 {
+			t.starve("no fault of the kind " + kind + " took effect")
+		}
+	}
+	if 2*len(r.Missed) > applied {
+		t.starve("the run skipped " + r.Missed[0])
+	}
+}
+
+// starve records that a try proves nothing, if it has passed.
+func (t *Try) starve(reason string) {
+	if t.Outcome == tally.Passed {
+		t.Status = checker.Unknown
+		t.Outcome = tally.Starved
+		t.Reason = reason
+	}
+}
+
+// addTo counts the try. A run that failed in another way, or is undecided, says nothing about the rate.
+func (t Try) addTo(counts *harness.Replays) {
+	switch {
+	case t.CameBack:
+		counts.Tries++
+		counts.Found++
+	case t.Outcome == tally.Passed:
+		counts.Tries++
+	case t.Outcome == tally.Starved:
+		counts.Starved++
+	}
+}

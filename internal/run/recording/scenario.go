@@ -1,0 +1,275 @@
+package recording
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/goccy/go-yaml"
+	"github.com/goccy/go-yaml/ast"
+
+	"senkei/harness"
+	"senkei/harness/schema"
+	"senkei/internal/base/usage"
+	"senkei/internal/run/runsetup"
+	"senkei/internal/run/systems"
+	"senkei/nemesis"
+)
+
+// A Scenario holds the settings and the faults under which a failure occurs. It has no seed, and does not depend on the
+// course of any one run.
+type Scenario struct {
+	Failure string          // the signature
+	Before  harness.Replays // how often the failing build failed
+	Test    harness.Test
+	Faults  nemesis.Schedule
+}
+
+const (
+	// ScenarioMark begins each scenario that Senkei writes.
+	ScenarioMark = "# The scenario of a failure"
+
+	scenarioName     = "scenario.yaml" // in a run's directory
+	scenarioBytesMax = 1 << 20
+	countMax         = 10_000_000
+)
+
+// scenarioFile is the YAML of a scenario. Users commit these files, so the names must not change.
+type scenarioFile struct {
+	Failure  string          `yaml:"failure"`
+	Before   harness.Replays `yaml:"before"`
+	Settings map[string]any  `yaml:"settings"` // as in test.json
+	Scenes   []scenarioScene `yaml:"scenes,omitempty"`
+	Faults   ast.Node        `yaml:"faults,omitempty"`
+}
+
+// scenarioScene holds the fields that the YAML of a scene's steps lacks.
+type scenarioScene struct {
+	Name  string           `yaml:"name"`
+	At    harness.Duration `yaml:"at"`
+	Steps []int            `yaml:"steps,flow"` // numbered from 1
+}
+
+// String describes the size of the scenario.
+func (s Scenario) String() string {
+	return fmt.Sprintf("%v with %s", time.Duration(s.Test.Time).Round(100*time.Millisecond),
+		cmp.Or(strings.Join(s.Faults.Kinds(), ", "), "no fault"))
+}
+
+// Write writes the scenario as a file in the given folder, to which it makes the store's paths relative.
+func (s Scenario) Write(w io.Writer, folder string) error {
+	t := s.Test
+	mapPaths(&t, func(path string) string {
+		relative, err := filepath.Rel(absolute(folder), absolute(path))
+		if err != nil {
+			return path // it is on another volume
+		}
+		if filepath.IsLocal(relative) {
+			relative = "./" + relative // a bare word would name a known store
+		}
+		return filepath.ToSlash(relative)
+	})
+	settings, err := settingsOf(t)
+	if err != nil {
+		return err
+	}
+	file := scenarioFile{Failure: s.Failure, Before: s.Before, Settings: settings}
+	for i, step := range s.Faults {
+		if step.Scene == "" {
+			continue
+		}
+		if n := len(file.Scenes); n == 0 || file.Scenes[n-1].At != harness.Duration(step.At) {
+			file.Scenes = append(file.Scenes, scenarioScene{Name: step.Scene, At: harness.Duration(step.At)})
+		}
+		scene := &file.Scenes[len(file.Scenes)-1]
+		scene.Steps = append(scene.Steps, i+1)
+	}
+	text, err := yaml.Marshal(file)
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(w, "%s, for `senkei replay FILE` and storetest.Replay.\n%s", ScenarioMark, text)
+	if err != nil || len(s.Faults) == 0 {
+		return err
+	}
+	_, err = io.WriteString(w, "faults:\n")
+	return cmp.Or(err, nemesis.WriteSchedule(w, s.Faults))
+}
+
+// settingsOf returns the fields of t that all runs of a scenario share.
+func settingsOf(t harness.Test) (settings map[string]any, _ error) {
+	text, err := json.Marshal(t)
+	if err != nil {
+		return nil, err
+	}
+	if err := yaml.Unmarshal(text, &settings); err != nil {
+		return nil, err
+	}
+	ofOneRun := []string{"seed", "nemesis", "replay", "version", "started", "owner", "work_dir", "files", "programs", "observed"}
+	maps.DeleteFunc(settings, func(name string, _ any) bool { return slices.Contains(ofOneRun, name) })
+	return settings, nil
+}
+
+// mapPaths replaces the paths of the store's files.
+func mapPaths(t *harness.Test, replace func(string) string) {
+	if systems.IsDescriptionFile(t.System) {
+		t.System = replace(t.System)
+	}
+	t.Compose = slices.Clone(t.Compose)
+	for i, path := range t.Compose {
+		t.Compose[i] = replace(path)
+	}
+	for _, programs := range []*[]string{&t.Binaries, &t.Upgrades} {
+		*programs = slices.Clone(*programs)
+		for i, named := range *programs {
+			name, path, _ := strings.Cut(named, "=")
+			(*programs)[i] = name + "=" + replace(path)
+		}
+	}
+}
+
+// readScenario reads a scenario, and makes its paths absolute.
+func readScenario(path string) (*Scenario, error) {
+	s, err := harness.ReadFile(path, parseScenario)
+	if err != nil {
+		return nil, usage.Errorf("%w\nExpected a scenario, as `senkei replay RUN --save FILE` writes it", err)
+	}
+	mapPaths(&s.Test, func(file string) string {
+		if filepath.IsAbs(file) {
+			return file
+		}
+		return filepath.Join(filepath.Dir(absolute(path)), filepath.FromSlash(file))
+	})
+	return s, nil
+}
+
+func parseScenario(r io.Reader) (*Scenario, error) {
+	file, err := schema.Read[scenarioFile](r, scenarioBytesMax)
+	if err != nil {
+		return nil, err
+	}
+	s := &Scenario{Failure: file.Failure, Before: file.Before}
+	if s.Test, err = parseSettings(file.Settings); err != nil {
+		return nil, fmt.Errorf("settings: %w", err)
+	}
+	if file.Faults != nil {
+		// The blank lines make the positions in errors those of the file.
+		text := strings.Repeat("\n", file.Faults.GetToken().Position.Line-1) + file.Faults.String()
+		fitsCluster := func(step nemesis.Step) error { return step.AmongRoles(s.Test.Roles.For(s.Test.Nodes)) }
+		s.Faults, err = nemesis.ReadSchedule(strings.NewReader(text), nemesis.Kinds().With(s.Test.Defined...), fitsCluster)
+		if err != nil {
+			return nil, fmt.Errorf("faults: %w", err)
+		}
+	}
+	for _, scene := range file.Scenes {
+		for _, n := range scene.Steps {
+			if n < 1 || n > len(s.Faults) || len(s.Faults[n-1].After) == 0 {
+				return nil, fmt.Errorf("scenes: the faults have no step %d with an `after`", n)
+			}
+			s.Faults[n-1].Scene = scene.Name
+			s.Faults[n-1].At = time.Duration(scene.At)
+		}
+	}
+	for _, e := range s.Test.Expect {
+		if e.Fault && (e.Step < 1 || e.Step > len(s.Faults)) {
+			return nil, fmt.Errorf("settings: an expectation names step %d, which the faults lack", e.Step)
+		}
+	}
+	if s.Failure == "" {
+		return nil, errors.New("failure: it is missing")
+	}
+	return s, cmp.Or(
+		usage.CheckRange("before.tries", s.Before.Tries, 0, countMax),
+		usage.CheckRange("before.found", s.Before.Found, 0, s.Before.Tries),
+		usage.CheckRange("before.starved", s.Before.Starved, 0, countMax),
+	)
+}
+
+func parseSettings(settings map[string]any) (t harness.Test, _ error) {
+	text, err := json.Marshal(settings)
+	if err != nil {
+		return t, err
+	}
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(&t); err != nil {
+		return t, err
+	}
+	if t.System == "" || t.Runtime == "" || len(t.Nodes) == 0 || !filepath.IsLocal(t.Name) {
+		return t, errors.New("they need a plain name, a system, a runtime and nodes")
+	}
+	_, err = usage.FindWorkload(t.Workload)
+	options := runsetup.Options{Test: t, NodeCount: len(t.Nodes)}
+	reference, _ := systems.Find(systems.Reference) // the ranges are the same for every store
+	return t, cmp.Or(err, options.Check(reference), t.Validate())
+}
+
+// IsScenarioName reports whether [Open] takes a file of this name for a scenario.
+func IsScenarioName(path string) bool {
+	return slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(path))
+}
+
+// openScenario returns the run that stands for a scenario's file.
+func openScenario(path string) (*Run, error) {
+	s, err := readScenario(path)
+	if err != nil {
+		return nil, err
+	}
+	if s.Before.Found == 0 {
+		return nil, fmt.Errorf("%s: this scenario has never failed, so it tests nothing", path)
+	}
+	s.Before.Build = ""
+	r := &Run{Scenario: s, Test: s.Test, file: path}
+	if isSimulation(s.Test.Runtime) {
+		r.Kind = Simulated
+	}
+	return r, nil
+}
+
+// KeptScenario returns the scenario that is kept with the run, or nil. It applies to the store of r.Setup.
+func (r *Run) KeptScenario() (*Scenario, error) {
+	s := r.Scenario
+	if s == nil && isFile(r.path(scenarioName)) {
+		var err error
+		if s, err = readScenario(r.path(scenarioName)); err != nil {
+			return nil, err
+		}
+	}
+	if s != nil {
+		r.ApplyStore(&s.Test)
+	}
+	return s, nil
+}
+
+// ApplyStore makes t a test of the store of r.Setup.
+func (r *Run) ApplyStore(t *harness.Test) {
+	t.Runtime = r.Setup.Runtime
+	t.System = r.Setup.System
+	t.Set = r.Setup.Set
+	t.Binaries, t.Upgrades = r.Setup.Binaries, r.Setup.Upgrades
+	t.Compose, t.ComposeNodes = r.Setup.Compose, r.Setup.ComposeNodes
+	t.ComposePort, t.ComposeData = r.Setup.ComposePort, r.Setup.ComposeData
+}
+
+// Keeper returns the function that keeps s with the run, together with a baseline. It returns nil for a scenario's own
+// file, which never changes.
+func (r *Run) Keeper(s Scenario) func(harness.Replays) error {
+	if r.Scenario != nil {
+		return nil
+	}
+	return func(before harness.Replays) error {
+		s.Before = before
+		if before.Tries == 0 {
+			return nil
+		}
+		return harness.WriteFile(r.path(scenarioName), func(w io.Writer) error { return s.Write(w, string(r.Dir)) })
+	}
+}

@@ -1,0 +1,41 @@
+package search
+
+import (
+	"context"
+	"os"
+	"time"
+
+	"senkei/internal/virtual/launch"
+)
+
+// PrepareDebug returns the build on which to debug a run, and the stop at a target such as "n2". That build is an
+// unoptimized one, unless the run repeats only with optimizations. The caller must close it when the search is over.
+func (s *Search) PrepareDebug(
+	ctx context.Context, recorded *Run, target string, at time.Duration,
+) (*launch.Build, launch.Stop, error) {
+	stop, err := launch.NewStop(s.system, recorded.Test, target, at)
+	if err != nil {
+		return nil, stop, err
+	}
+	s.Progress("Building the store without optimizations, so that its variables can be read.")
+	plain, err := s.build.Unoptimized(ctx, recorded.Test.Bug)
+	switch {
+	case err != nil || repeatsOn(ctx, plain, recorded):
+	case repeatsOn(ctx, s.build, recorded):
+		s.Progress("The run repeats only with optimizations. They stay on, so some variables cannot be read.")
+		return s.build, stop, plain.Close()
+	case ctx.Err() == nil:
+		s.Progress("Warning: the run takes another course on this build, so the times in its report do not apply.")
+	}
+	return plain, stop, err
+}
+
+func repeatsOn(ctx context.Context, b *launch.Build, recorded *Run) bool {
+	dir, err := b.TempRun()
+	if err != nil {
+		return false
+	}
+	defer os.RemoveAll(string(dir))
+	again, err := b.Run(ctx, recorded.Test, recorded.Schedule, dir, nil)
+	return err == nil && again.Digest == recorded.Record.Digest
+}
