@@ -65,6 +65,8 @@ type JudgeOptions struct {
 	Annotate func(ctx context.Context, r *Result) error
 	// FuncNames gives the operations other names in the report; see [report.Report].
 	FuncNames map[history.Func]string
+	// VerdictOnly leaves out the facts and the weaker models that the verdict does not need, and writes no file.
+	VerdictOnly bool
 }
 
 // JudgeWith is [Judge] with more options. If a verdict was reached, but an output could not be written, it
@@ -152,7 +154,7 @@ func (j *runJudge) check(
 	//
 	// Skip this if t.Outages is not empty. The store was allowed to lose its data in those outages, but the
 	// weaker models would count the loss as a violation.
-	if len(t.Outages) == 0 {
+	if len(t.Outages) == 0 && (promised.IsWeak() || !j.VerdictOnly) {
 		r.Consistency, err = r.WeakerModels(ctx, p, object, lim)
 		if err != nil {
 			return run, property, err
@@ -199,6 +201,10 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 	r.Notes = slices.Concat(r.Notes, t.problemNotes(r.Checks), t.Notes)
 	r.Notes = append(r.Notes, t.descriptionHint(r.Checks, h.Faults)...)
 	j.dir.sign(&r, t, h.Lookup())
+	if j.VerdictOnly {
+		j.result = r
+		return nil
+	}
 	r.Remarks = r.findRemarks(t.Remarks)
 	r.Replay = cmp.Or(j.dir.replayCommand(t, r.Checks), t.Replay)
 	r.Facts = j.gatherFacts(ctx, r, h)

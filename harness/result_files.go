@@ -124,7 +124,7 @@ func buildReport(dir Dir, t Test, h *judge.History, r Result) report.Report {
 		Facts: r.Facts, Evidence: dir.files().EvidenceFiles(),
 		Started: t.Started, Duration: time.Duration(r.Duration),
 		Snapshots: r.Observed.Snapshots, MembershipChanges: r.Observed.MembershipChanges, NodeArgs: t.NodeArgs,
-		Verdict: r.Checks, Consistency: r.Consistency, Expectations: r.Expectations,
+		Verdict: r.Checks, Consistency: r.Consistency, Expectations: r.Expectations, Diagnosis: dir.diagnosis(),
 		History: h.History, All: h.ByKeyIfSampled(),
 		Notes: slices.Concat(r.Notes, describeMissed(t.Missed)), Alongside: dir.files().LinkedFiles(),
 	}

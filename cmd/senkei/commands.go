@@ -20,8 +20,8 @@ type commandGroup struct {
 func commandGroups() []commandGroup {
 	return []commandGroup{
 		{"Main commands", []*cobra.Command{
-			demoCommand(), withJUnit(runCommand()), withJUnit(huntCommand()), withJUnit(simCommand()), replayCommand(),
-			viewCommand(), withJUnit(checkCommand()), systemCommand(), faultsCommand(),
+			demoCommand(), withJUnit(runCommand()), withJUnit(huntCommand()), withJUnit(simCommand()), whyCommand(),
+			replayCommand(), viewCommand(), withJUnit(checkCommand()), systemCommand(), faultsCommand(),
 		}},
 		{"Work with runs and histories", []*cobra.Command{
 			shrinkCommand(), serveCommand(), healCommand(), verifyCommand(), convertCommand(),

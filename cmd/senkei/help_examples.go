@@ -148,6 +148,14 @@ var introductions = map[string]introduction{
 		examples: []example{{"senkei faults schema > schedule.schema.json", ""}},
 		page:     "schedules",
 	},
+	"why": {
+		examples: []example{
+			{"senkei why store/latest", ""},
+			{"senkei why store/latest --budget 10m", ""},
+		},
+		flags: "budget",
+		page:  "diagnose",
+	},
 	"shrink": {
 		examples: []example{
 			{"senkei shrink store/latest", ""},

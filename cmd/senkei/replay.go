@@ -154,10 +154,7 @@ func (f *replayFlags) checkMode(cmd *cobra.Command, playsSeeds bool) error {
 
 // open opens a run, and refuses the flags that do not apply to its kind.
 func (f *replayFlags) open(cmd *cobra.Command, what string) (*recording.Run, error) {
-	f.out = cmd.OutOrStdout()
-	if f.json {
-		f.out = cmd.ErrOrStderr()
-	}
+	f.chooseOutput(cmd)
 	run, err := recording.Open(what, f.given)
 	if err != nil {
 		return nil, err
@@ -185,3 +182,10 @@ func (f *replayFlags) open(cmd *cobra.Command, what string) (*recording.Run, err
 }
 
 func (f *replayFlags) progress(line string) { printLine(f.out, "%s", line) }
+
+func (f *replayFlags) chooseOutput(cmd *cobra.Command) {
+	f.out = cmd.OutOrStdout()
+	if f.json {
+		f.out = cmd.ErrOrStderr()
+	}
+}

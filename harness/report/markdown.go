@@ -50,6 +50,7 @@ func Markdown(r Report) string {
 		out.WriteString(v.markdown())
 		out.WriteString(paragraphs(clipProse(r.Promise, sentenceRunes)))
 	}
+	out.WriteString(r.whyMarkdown())
 	out.WriteString(paragraphs(r.Activity))
 	if about := r.describeSetup(); about != "" {
 		fmt.Fprintf(&out, "\nTested: %s\n", escapeMarkdown(about))

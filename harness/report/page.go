@@ -58,6 +58,7 @@ func asset(names ...string) string {
 //
 // All text from the run must be truncated with the clip function, so that the page stays within MaxBytes.
 type page struct {
+	Why          *whyView
 	Title        string
 	Subject      []fact // the run in one line
 	Banner       banner
@@ -194,6 +195,7 @@ func newPage(r Report) *page {
 		Errors:       sum.reasons.rows(),
 		Verdicts:     verdictRows(r.Verdict, 0, nil),
 		Expected:     expectedRows(r.Expectations),
+		Why:          newWhyView(r),
 		Availability: newAvailability(r),
 		Replay:       clip(r.Replay, commandRunes),
 		Again:        clip(r.Again, commandRunes),

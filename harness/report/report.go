@@ -10,6 +10,7 @@ import (
 	"senkei/checker"
 	"senkei/checker/consistency"
 	"senkei/history"
+	"senkei/internal/check/diagnosis"
 	recorded "senkei/internal/check/facts"
 )
 
@@ -65,6 +66,8 @@ type Report struct {
 	// Leaderships lists the periods in which each node believed that it was the leader. If the list is empty,
 	// the page draws History.Leaders instead.
 	Leaderships []Leadership
+	// Diagnosis is the result of "senkei why", or nil.
+	Diagnosis *diagnosis.Diagnosis
 	// Trace is nil if no messages were traced.
 	Trace     *Trace
 	Notes     []string // warnings for the reader, such as a fault that could not be injected

@@ -82,6 +82,9 @@ func (d Dir) Observations() string { return d.join("observations.jsonl") }
 // injected or healed.
 func (d Dir) Evidence() string { return d.join("evidence.jsonl") }
 
+// Diagnosis returns the path of the result of "senkei why".
+func (d Dir) Diagnosis() string { return d.join("why.json") }
+
 // PowerCuts returns the path of the file that says what each power cut took.
 func (d Dir) PowerCuts() string { return d.join("power-cuts.jsonl") }
 

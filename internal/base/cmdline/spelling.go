@@ -14,10 +14,10 @@ type Alias struct {
 // Aliases lists the former names of all flags.
 var Aliases = []Alias{
 	{"store", "results", []string{
-		"demo", "run", "hunt", "sim", "replay", "shrink", "matrix", "serve", "maelstrom test", "maelstrom serve",
+		"demo", "run", "hunt", "sim", "replay", "shrink", "why", "matrix", "serve", "maelstrom test", "maelstrom serve",
 	}},
 	{"out", "results", []string{"campaign run", "campaign attach"}},
-	{"time", "budget", []string{"hunt", "shrink", "explore"}},
+	{"time", "budget", []string{"hunt", "shrink", "why", "explore"}},
 	{"stop-at-first", "fail-fast", []string{"sim"}},
 	{"parallel", "jobs", []string{"matrix"}},
 	{"faults", "nemesis", []string{"matrix"}},

@@ -96,6 +96,19 @@ func Open(what string, given runsetup.Options) (*Run, error) {
 	return r, r.chooseStore(given)
 }
 
+// Locate returns the directory and the test of the run that "what" names. Unlike [Open], it needs none of the store's files.
+func Locate(what string) (harness.Dir, harness.Test, error) {
+	dir := resolveLinks(what)
+	if isFile(what) {
+		dir = resolveLinks(filepath.Dir(what))
+	}
+	t, err := dir.ReadTest()
+	if err != nil {
+		return dir, t, usage.Wrap(err)
+	}
+	return dir, t, nil
+}
+
 func isSimulation(runtime string) bool {
 	return runtime == harness.Simulated || runtime == harness.Virtual
 }

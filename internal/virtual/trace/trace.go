@@ -11,7 +11,7 @@ type Probe struct {
 	// If Salt is not zero, the run branches after the step BranchAfter. All later choices of schedulers, programs, links
 	// and disks depend on Salt, and no further fault begins. The workload stays the same.
 	BranchAfter, Salt uint64
-	// Sync lists files that are synced, with their directories, as the step SyncAt begins.
+	// Sync lists the files and directories that are synced as the step SyncAt begins.
 	Sync   []File
 	SyncAt uint64
 	// Trace asks for the events of processes, faults, stalls and files. During Windows, it asks for all events.
@@ -50,7 +50,7 @@ type Event struct {
 	Path      string `json:",omitempty"` // as in File
 	NewPath   string `json:",omitempty"` // of a rename
 	Size      int64  `json:",omitempty"` // of a write, or what a truncation or a removal discards
-	Port      uint16 `json:",omitempty"` // of the client, in a Request or a Reply
+	Port      uint16 `json:",omitempty"` // of the client, in a Request, a Reply or a Receipt
 	Data      []byte `json:",omitempty"` // the beginning of a Request
 }
 
@@ -61,7 +61,7 @@ const (
 	HarnessTurn Kind = iota + 1
 	FaultDue
 	Start
-	Kill
+	Kill // during a window, its Stack holds all goroutines
 
 	Resume // a goroutine begins its step
 	Pass   // it takes a lock, or writes to a buffer or a socket
@@ -70,6 +70,7 @@ const (
 
 	Request // a client sends bytes to Node
 	Reply   // Node sends bytes to a client
+	Receipt // the client reads them
 
 	Create
 	Write

@@ -95,16 +95,11 @@ func (w *World) beginDriverStep() {
 	for _, h := range w.hosts {
 		for _, file := range w.config.Probe.Sync {
 			if file.Node == h.name && h.disk != nil {
-				h.sync(file.Path)
-				h.sync(filepath.Dir(file.Path))
+				call := faultfs.Call{Kind: cluster.CallSync, Path: filepath.Join(h.dir, file.Path)}
+				_, _ = h.disk.Record(&call) // it may not exist
 			}
 		}
 	}
-}
-
-// sync syncs a file or a directory, if it exists.
-func (h *Host) sync(path string) {
-	_, _ = h.disk.Record(&faultfs.Call{Kind: cluster.CallSync, Path: filepath.Join(h.dir, path)})
 }
 
 // isWatched reports whether a period of the world overlaps a window of the probe.
@@ -139,6 +134,22 @@ func (w *World) record(e trace.Event) {
 
 func (p *Process) newEvent(kind trace.Kind) trace.Event {
 	return trace.Event{Kind: kind, At: max(p.now, p.host.world.now), Node: p.host.name, Process: p.port.PID}
+}
+
+// traceKill records that the process is about to be killed, in a window with the stacks of all its goroutines.
+func (p *Process) traceKill() {
+	if p.exited {
+		return
+	}
+	w := p.host.world
+	e := p.newEvent(trace.Kill)
+	e.At = w.now
+	if w.isWatched(w.now, w.now) {
+		stacks := p.Stacks()
+		e.Stack = len(w.trace.Stacks)
+		w.trace.Stacks = append(w.trace.Stacks, stacks)
+	}
+	w.record(e)
 }
 
 var goroutineEvents = map[abi.Op]trace.Kind{
@@ -226,5 +237,12 @@ func (p *Process) traceWrite(s *socket, data []byte) {
 		e.Kind = trace.Reply
 		e.Port = s.remote.Port()
 		w.record(e)
+	}
+}
+
+// traceRead records that a client has read from a connection.
+func (p *Process) traceRead(s *socket) {
+	if w := p.host.world; p == w.driver && w.isWatched(p.now, p.now) {
+		w.record(trace.Event{Kind: trace.Receipt, At: p.now, Port: s.local.Port()})
 	}
 }

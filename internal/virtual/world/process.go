@@ -215,8 +215,8 @@ func (p *Process) release() {
 
 // Kill ends the process at once, even if it is paused. Done is closed when it returns.
 func (p *Process) Kill() {
+	p.traceKill()
 	if !p.exited {
-		p.host.world.record(p.newEvent(trace.Kill))
 		_ = unix.Kill(p.pid, unix.SIGKILL) // it is our child and has not been reaped, so this cannot fail
 		p.reap()
 	}

@@ -155,6 +155,7 @@ func (p *Process) handle(m abi.Message, data []byte, isCall bool) reply {
 	switch {
 	case m.Op == abi.Flush:
 	case m.Op == abi.Consumed:
+		p.traceRead(p.sockets[m.FD])
 		p.sockets[m.FD].consume(p.now, int(m.Args[0]))
 	case m.Op == abi.Log:
 		p.addToLog(data)

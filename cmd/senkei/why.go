@@ -1,0 +1,169 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"senkei/harness"
+	"senkei/internal/base/cmdline"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/base/usage"
+	"senkei/internal/batch/tally"
+	"senkei/internal/check/diagnosis"
+	"senkei/internal/run/recording"
+	"senkei/internal/virtual/search"
+	"senkei/internal/virtual/why"
+)
+
+func whyCommand() *cobra.Command {
+	var f replayFlags
+	cmd := &cobra.Command{
+		Use:   "why RUN",
+		Short: "Lead from a failed run to the store's code",
+		Long: `Find the moment at which a simulated failure became certain, by branching the run.
+
+Print that moment, its faults, and the running and stalled goroutines with their source lines. Also
+print the calls that wrote or removed lost data, and the code that sent a wrong reply. The run's
+report gains the same. For a run on real nodes, print what the run recorded.`,
+		Args: usageArgs(cobra.ExactArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error { return f.why(cmd, args[0]) },
+	}
+	flags := cmd.Flags()
+	flags.DurationVar(&f.within, "budget", 3*time.Minute, "how long to look, once the store is built")
+	flags.StringVar(&f.given.System, "system", "", "the store's description (default: the run's, in the current checkout)")
+	flags.StringVar(&f.store, "results", "store", "the `FOLDER` for the new run, if the store has changed")
+	flags.BoolVar(&f.json, "json", false, "print the result as JSON on stdout, progress on stderr")
+	f.limits.flags(cmd)
+	return cmd
+}
+
+func (f *replayFlags) why(cmd *cobra.Command, what string) error {
+	if err := cmp.Or(usage.CheckRange("--budget", f.within, 1, checkTimeMax), f.limits.validate()); err != nil {
+		return err
+	}
+	f.chooseOutput(cmd)
+	dir, t, err := recording.Locate(what)
+	if err != nil {
+		return err
+	}
+	result, err := dir.ReadResult()
+	if err != nil || !result.Signature.IsZero() && result.Facts == nil { // as in the runs of earlier releases
+		if result, err = f.limits.judgeQuietly(cmd.Context(), dir); err != nil {
+			return err
+		}
+	}
+	if result.Signature.IsZero() {
+		return usage.Errorf("%s shows no failure to explain: it is %s", dir, result.Verdict)
+	}
+	if t.Runtime != harness.Virtual {
+		return f.printDiagnosis(cmd, dir, result, diagnosis.Diagnosis{Found: diagnosis.Nothing, Summary: howToSimulate(dir, t)})
+	}
+	run, err := recording.Open(string(dir), f.given)
+	if err != nil {
+		return err
+	}
+	return f.withSearch(cmd, run, func(cmd *cobra.Command, s *search.Search, recorded *search.Run) error {
+		recorded.Result = result
+		return f.whySimulated(cmd, s, recorded)
+	})
+}
+
+// howToSimulate says how to go on with a run that cannot be branched.
+func howToSimulate(dir harness.Dir, t harness.Test) []string {
+	const limit = "Only the run of a simulated Go program can be branched."
+	switch t.Runtime {
+	case harness.Maelstrom:
+		return []string{limit}
+	case harness.Simulated:
+		return []string{limit, fmt.Sprintf("To reduce this one to a few messages: %s", cmdline.Senkei("shrink", dir))}
+	}
+	hunt := cmdline.Senkei("hunt", t.System).Flag("runtime", harness.Simulated)
+	for _, setting := range t.Set {
+		hunt = hunt.Flag("set", setting)
+	}
+	if t.Bug != "" {
+		hunt = hunt.Flag("bug", t.Bug)
+	}
+	return []string{
+		limit + " If the store is written in Go, and its description names the main package (see senkei help simulate), " +
+			"find the failure again with:",
+		hunt.String(),
+	}
+}
+
+func (f *replayFlags) whySimulated(cmd *cobra.Command, s *search.Search, run *search.Run) error {
+	ctx, cancel := context.WithTimeout(cmd.Context(), f.within)
+	defer cancel()
+	d, err := diagnoseWithCountdown(ctx, cmd.ErrOrStderr(), s, run)
+	if errors.Is(err, why.ErrDiffers) {
+		recorded := run
+		if run, err = s.Replay(cmd.Context(), recorded); err != nil {
+			return err
+		}
+		if !run.Result.Failures.HasSymptom(recorded.Result.Signature) {
+			return f.printNoDiagnosis(cmd, recorded, "the run now takes another course, without this failure. That proves no fix. "+
+				fmt.Sprintf("Go back to the sources that failed, or look for it again with: %s --seeds", cmdline.Senkei("replay", recorded.Dir)))
+		}
+		printLine(f.out, "The run took another course, but failed alike. What follows is about %s", run.Dir)
+		d, err = diagnoseWithCountdown(ctx, cmd.ErrOrStderr(), s, run)
+	}
+	if errors.Is(err, why.ErrDiffers) {
+		return f.printNoDiagnosis(cmd, run, "the run cannot be branched. "+search.ReplayDiffered)
+	}
+	if err != nil {
+		return err
+	}
+	if d.Runs > 0 {
+		err = run.Dir.WriteDiagnosis(&d)
+	}
+	if err == nil {
+		_, err = s.Judge(context.WithoutCancel(ctx), run.Dir) // writes the reports
+	}
+	return cmp.Or(f.printDiagnosis(cmd, run.Dir, run.Result, d), err)
+}
+
+func diagnoseWithCountdown(ctx context.Context, out io.Writer, s *search.Search, run *search.Run) (diagnosis.Diagnosis, error) {
+	end, _ := ctx.Deadline()
+	line := showCountdown(out, func() string { return "Branching: at most " + textfmt.TimeLeft(time.Until(end)) })
+	defer line.close()
+	return why.Diagnose(ctx, s, run)
+}
+
+func (f *replayFlags) printNoDiagnosis(cmd *cobra.Command, run *search.Run, reason string) error {
+	d := diagnosis.Diagnosis{Found: diagnosis.Nothing, Summary: []string{"Found nothing: " + reason}}
+	return cmp.Or(f.printDiagnosis(cmd, run.Dir, run.Result, d), exitWith(exitUnknown))
+}
+
+func (f *replayFlags) printDiagnosis(cmd *cobra.Command, dir harness.Dir, result harness.Result, d diagnosis.Diagnosis) error {
+	if f.json {
+		return harness.EncodeJSON(asCode(cmd.OutOrStdout()), struct {
+			diagnosis.Diagnosis
+			Run       harness.Dir       `json:"run"`
+			Signature harness.Signature `json:"signature"`
+			Facts     *harness.Facts    `json:"facts,omitempty"`
+		}{d, dir, result.Signature, result.Facts})
+	}
+	printLine(f.out, "%s", textfmt.Sentence(tally.Reason(result.Checks)))
+	if result.Facts != nil {
+		for _, sentence := range result.Facts.Sentences {
+			printLine(f.out, "  %s", sentence)
+		}
+	}
+	printLine(f.out, "")
+	for _, sentence := range d.Summary {
+		printLine(f.out, "%s", sentence)
+	}
+	code := asCode(f.out)
+	fmt.Fprintln(code, d.Details())
+	for _, folder := range d.SourceRoots() {
+		printLine(code, "Sources:   %s", folder)
+	}
+	printLine(code, "Report:    %s", dir.Report())
+	return nil
+}

@@ -1,0 +1,111 @@
+// Package diagnosis holds the result of "senkei why", for the terminal and the reports.
+//
+// The JSON names are stored in a run's why.json, and must not change (see docs/compatibility.md).
+package diagnosis
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"senkei/internal/base/gostack"
+)
+
+// Diagnosis says when a failure became certain, and what the store was doing.
+type Diagnosis struct {
+	Found   Finding       `json:"found"`
+	At      time.Duration `json:"at,omitempty"` // when it became certain, unless Found is Nothing
+	Summary []string      `json:"summary"`      // sentences
+	// Sections holds observations. None of them is proved to be the cause.
+	Sections []Section `json:"sections,omitempty"`
+	Shares   []Share   `json:"shares,omitempty"` // by step
+	// Folders holds the source folder of each package in Sections, by the directory of its frames' files.
+	Folders map[string]string `json:"folders,omitempty"`
+	Runs    int               `json:"runs,omitempty"`
+}
+
+// Finding says how far the search for the decisive step got.
+type Finding string
+
+const (
+	Nothing   Finding = "nothing"
+	Period    Finding = "period"    // it lies between two moments, or no code of the store ran in it
+	Fault     Finding = "fault"     // a fault began or struck in it
+	Goroutine Finding = "goroutine" // the store's code ran or stalled in it
+)
+
+// Share counts the continuations that branch after one step.
+type Share struct {
+	Step   uint64        `json:"step"`
+	At     time.Duration `json:"at"`
+	Failed int           `json:"failed"` // with the symptom of the run
+	Passed int           `json:"passed"`
+	Other  int           `json:"other,omitempty"` // failed otherwise, or undecided
+}
+
+// Runs returns the number of continuations.
+func (s Share) Runs() int { return s.Failed + s.Passed + s.Other }
+
+// String returns a phrase such as "3 of 8".
+func (s Share) String() string { return fmt.Sprintf("%d of %d", s.Failed, s.Runs()) }
+
+// Section is a list of observations of one kind.
+type Section struct {
+	Title string `json:"title"`
+	Items []Item `json:"items"`
+}
+
+// Item is an observation, with the code that it concerns.
+type Item struct {
+	Text  string `json:"text"`
+	Calls []Call `json:"calls,omitempty"` // a call tree in preorder
+}
+
+// Call is a node of a call tree.
+type Call struct {
+	gostack.Frame
+	Depth  int    `json:"depth"`
+	Source string `json:"source,omitempty"` // the text of its line
+	Note   string `json:"note,omitempty"`   // what happened there, such as "syncs wal"
+}
+
+// Label returns the function and its place, indented by the depth.
+func (c Call) Label() string {
+	return fmt.Sprintf("%s%s %s:%d", strings.Repeat(" ", c.Depth), c.Name(), path.Base(c.File), c.Line)
+}
+
+// Details returns the sections as plain text.
+func (d Diagnosis) Details() string {
+	var text strings.Builder
+	for _, section := range d.Sections {
+		fmt.Fprintf(&text, "\n%s\n", section.Title)
+		for _, item := range section.Items {
+			fmt.Fprintf(&text, "  %s\n", item.Text)
+			for _, c := range item.Calls {
+				fmt.Fprintf(&text, "    %s", c.Label())
+				if c.Source != "" {
+					fmt.Fprintf(&text, "  | %s", c.Source)
+				}
+				if c.Note != "" {
+					fmt.Fprintf(&text, "  <- %s", c.Note)
+				}
+				text.WriteString("\n")
+			}
+		}
+	}
+	return text.String()
+}
+
+// SourceRoots returns those of d.Folders that no other contains.
+func (d Diagnosis) SourceRoots() []string {
+	var roots []string
+	for _, folder := range slices.Sorted(maps.Values(d.Folders)) {
+		if !slices.ContainsFunc(roots, func(root string) bool { return strings.HasPrefix(folder, root+"/") }) {
+			roots = append(roots, folder)
+		}
+	}
+	return roots
+}

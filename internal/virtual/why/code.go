@@ -1,0 +1,195 @@
+package why
+
+import (
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"senkei/internal/base/gostack"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/check/diagnosis"
+	"senkei/internal/virtual/trace"
+)
+
+// This file turns the stacks of a trace into call trees with source lines.
+
+// A call tree has at most so many lines, depending on how much it matters.
+const (
+	mainCallsMax  = 28
+	otherCallsMax = 10
+)
+
+const sourceRunesMax = 100
+
+// code holds the stacks of a trace, and reads the store's sources.
+type code struct {
+	folders map[string]string // see launch.Build.Sources
+	stacks  []gostack.Stack   // the own frames of trace.Trace.Stacks
+	lines   map[string][]string
+}
+
+func newCode(folders map[string]string) *code {
+	return &code{folders: folders, lines: map[string][]string{}}
+}
+
+func (c *code) setStacks(tracebacks []string) {
+	c.stacks = make([]gostack.Stack, len(tracebacks))
+	for i, text := range tracebacks {
+		if goroutines := gostack.Parse(text); len(goroutines) == 1 {
+			c.stacks[i] = goroutines[0].Stack.Own()
+		}
+	}
+}
+
+func (c *code) stackOf(e trace.Event) gostack.Stack { return c.stacks[e.Stack] }
+
+// sourceOf returns the text of a frame's line, or "" if that cannot be read.
+func (c *code) sourceOf(f gostack.Frame) string {
+	if folder := c.folders[path.Dir(f.File)]; folder != "" && c.lines[f.File] == nil {
+		text, _ := os.ReadFile(filepath.Join(folder, path.Base(f.File)))
+		c.lines[f.File] = strings.Split(string(text), "\n")
+	}
+	if f.Line < 1 || f.Line > len(c.lines[f.File]) {
+		return ""
+	}
+	return textfmt.Truncate(strings.Join(strings.Fields(c.lines[f.File][f.Line-1]), " "), sourceRunesMax)
+}
+
+// foldersOf returns the entries of c.folders that the sections need.
+func (c *code) foldersOf(sections []diagnosis.Section) map[string]string {
+	used := map[string]string{}
+	for _, section := range sections {
+		for _, item := range section.Items {
+			for _, call := range item.Calls {
+				if dir := path.Dir(call.File); c.folders[dir] != "" {
+					used[dir] = c.folders[dir]
+				}
+			}
+		}
+	}
+	return used
+}
+
+// callNode is a node of a call tree. Its children are in the order of their first calls.
+type callNode struct {
+	frame    gostack.Frame
+	notes    []string
+	isMarked bool // it or a descendant has a note
+	children []*callNode
+}
+
+const notesMax = 3
+
+func (n *callNode) add(stack gostack.Stack, note string) {
+	for _, frame := range slices.Backward(stack) {
+		i := slices.IndexFunc(n.children, func(child *callNode) bool { return child.frame == frame })
+		if i < 0 {
+			i = len(n.children)
+			n.children = append(n.children, &callNode{frame: frame})
+		}
+		n = n.children[i]
+		n.isMarked = n.isMarked || note != ""
+	}
+	if note != "" && len(n.notes) < notesMax && !slices.Contains(n.notes, note) {
+		n.notes = append(n.notes, note)
+	}
+}
+
+// flatten lists the descendants of n in preorder. It leaves out those at depthMax and below, or at markedDepthMax and
+// below if they are marked.
+func (n *callNode) flatten(depth, depthMax, markedDepthMax int) []diagnosis.Call {
+	var calls []diagnosis.Call
+	for _, child := range n.children {
+		if depth < depthMax || child.isMarked && depth < markedDepthMax {
+			calls = append(calls, diagnosis.Call{Frame: child.frame, Depth: depth, Note: strings.Join(child.notes, ", ")})
+			calls = append(calls, child.flatten(depth+1, depthMax, markedDepthMax)...)
+		}
+	}
+	return calls
+}
+
+// callTree merges the stacks of the events into one tree of at most limit lines.
+func (c *code) callTree(events []trace.Event, limit int) []diagnosis.Call {
+	var root callNode
+	for _, e := range events {
+		root.add(c.stackOf(e), noteOf(e))
+	}
+	return c.render(&root, limit)
+}
+
+// callChain is callTree for a single stack.
+func (c *code) callChain(stack gostack.Stack, limit int) []diagnosis.Call {
+	var root callNode
+	root.add(stack, "")
+	return c.render(&root, limit)
+}
+
+// render fits a tree into limit lines. It drops the outer calls that all stacks share, then the deepest calls without a
+// note, and then the deepest of all.
+func (c *code) render(root *callNode, limit int) []diagnosis.Call {
+	const deepest, sharedCallsKept = 100, 4 // a traceback has at most 100 frames
+	calls := root.flatten(0, deepest, deepest)
+	for len(calls) > limit && root.trunkLength() > sharedCallsKept {
+		root = root.children[0]
+		calls = root.flatten(0, deepest, deepest)
+	}
+	fork := root.trunkLength() + 1
+	for depth := deepest; len(calls) > limit && depth >= fork; depth-- {
+		calls = root.flatten(0, depth, deepest)
+	}
+	for depth := deepest; len(calls) > limit && depth >= fork; depth-- {
+		calls = root.flatten(0, fork, depth)
+	}
+	calls = calls[:min(len(calls), limit)]
+	for i := range calls {
+		calls[i].Source = c.sourceOf(calls[i].Frame)
+	}
+	return calls
+}
+
+// trunkLength counts the calls that all stacks below n share.
+func (n *callNode) trunkLength() int {
+	if len(n.children) != 1 {
+		return 0
+	}
+	return 1 + n.children[0].trunkLength()
+}
+
+func noteOf(e trace.Event) string {
+	name := path.Base(e.Path)
+	switch e.Kind {
+	case trace.Resume:
+		return "resumes"
+	case trace.Stop:
+		return "waits"
+	case trace.Freeze:
+		return "stalls"
+	case trace.Reply:
+		return "sends"
+	case trace.Create:
+		return "creates " + name
+	case trace.Write:
+		return "writes " + name
+	case trace.BeginSync:
+		return "syncs " + name
+	case trace.Truncate:
+		return "truncates " + name
+	case trace.Rename:
+		return "renames " + name + " to " + path.Base(e.NewPath)
+	case trace.Remove:
+		return "removes " + name
+	}
+	return ""
+}
+
+// appendItem adds an item to a section, unless it has no code, repeats that of another, or the section has limit items.
+func appendItem(section *diagnosis.Section, limit int, text string, calls []diagnosis.Call) {
+	isRepeated := slices.ContainsFunc(section.Items, func(item diagnosis.Item) bool {
+		return slices.EqualFunc(item.Calls, calls, func(a, b diagnosis.Call) bool { return a.Frame == b.Frame })
+	})
+	if len(calls) > 0 && !isRepeated && len(section.Items) < limit {
+		section.Items = append(section.Items, diagnosis.Item{Text: text, Calls: calls})
+	}
+}

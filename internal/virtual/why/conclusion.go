@@ -1,0 +1,123 @@
+package why
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"senkei/history"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/check/diagnosis"
+	"senkei/internal/virtual/trace"
+)
+
+// faultsShown is how many of the latest faults are listed, besides those in force.
+const faultsShown = 3
+
+// conclude says what the bisection has found.
+func (in *investigation) conclude(shares []diagnosis.Share, losses []*loss) diagnosis.Diagnosis {
+	d := diagnosis.Diagnosis{Found: diagnosis.Nothing, Shares: shares}
+	say := func(format string, args ...any) { d.Summary = append(d.Summary, fmt.Sprintf(format, args...)) }
+	advice := "Raise --budget, or shrink the run first."
+	if in.runs >= runsMax {
+		advice = "No single step seems to decide it. Shrink the run, or try another seed."
+	}
+	switch {
+	case in.after.Step == 1:
+		say("Found no decisive moment: %s continuations fail from the very start, without any fault.", in.after)
+	case !in.hasMoment():
+		say("Found no decisive moment in %s. %s", textfmt.Count(in.runs, "run"), advice)
+	case !in.isExact:
+		d.Found = diagnosis.Period
+		d.At = in.after.At
+		say("The failure was still avoidable at %s, and seemed certain at %s: %s continuations fail from the one, and %s "+
+			"from the other. %s", seconds(in.before.At), seconds(d.At), in.before, in.after, advice)
+	default:
+		var cause string
+		d.Found, cause = in.describeDecisiveStep()
+		d.At = in.after.At
+		say("The failure became certain at %s, %s.", seconds(d.At), cause)
+		say("From just before, %s random continuations fail; from just after, %s.", in.before, in.after)
+	}
+	for i := 1; i < len(shares) && shares[i].Step <= in.before.Step; i++ {
+		before, after := shares[i-1], shares[i]
+		hasRisen := before.Runs() >= shareRuns && before.Failed == 0 && after.Failed > 0
+		if f := in.faultAt(after.At); f != nil && hasRisen && before.Step+1 == after.Step {
+			say("The fault %q at %s had already raised that from %s to %s.", f.Text, seconds(after.At), before, after)
+		}
+	}
+	switch i := slices.IndexFunc(losses, (*loss).matters); {
+	case i >= 0:
+		say("None of %d fail if `%s` is synced before the power fails.", shareRuns, losses[i].Path)
+	case d.Found == diagnosis.Fault:
+		say("So branching found only the fault, and not the code that mishandles it.")
+	case d.Found == diagnosis.Goroutine:
+		say("That step was the last chance to avoid the failure. The mistake may lie earlier, or in another goroutine.")
+	}
+	if later := in.faults[len(in.faultsBegun()):]; in.write != nil && len(later) > 0 && later[0].Start < in.write.Start {
+		say("The operations of the verdict come after further faults, so the run may have failed more than once.")
+	}
+	if in.trace.Truncated {
+		say("The trace ends after %s events, so stacks may be missing.", textfmt.Number(trace.EventsMax))
+	}
+	return d
+}
+
+// describeDecisiveStep returns the kind of that step, and a clause such as "as goroutine 7 of n2 ran main.compact".
+func (in *investigation) describeDecisiveStep() (diagnosis.Finding, string) {
+	events := in.events(func(e trace.Event) bool { return e.Step == in.after.Step })
+	for _, e := range events {
+		if f := in.faultAt(e.At); f != nil && (e.Kind == trace.FaultDue || e.Kind == trace.Kill) {
+			return diagnosis.Fault, fmt.Sprintf("with the fault %q", f.Text)
+		}
+		if stack := in.code.stackOf(e); len(stack) > 0 && e.Goroutine != 0 {
+			verb := "ran"
+			if e.Kind == trace.Freeze {
+				verb = "stalled"
+			}
+			return diagnosis.Goroutine, fmt.Sprintf("as %s %s in %s", goroutineName(e), verb, stack[0].Name())
+		}
+	}
+	switch {
+	case len(events) == 0:
+		return diagnosis.Period, "in a step that shows none of the store's own code"
+	case events[0].Kind == trace.Start:
+		return diagnosis.Period, "as " + events[0].Node + " started"
+	case events[0].Goroutine != 0:
+		return diagnosis.Period, "as " + goroutineName(events[0]) + " ran only code of libraries"
+	}
+	return diagnosis.Period, "in a step of the clients"
+}
+
+// faultAt returns the latest fault that was being injected at the given time, or nil.
+func (in *investigation) faultAt(at time.Duration) *history.Span {
+	for _, f := range slices.Backward(in.faults) {
+		if f.Start <= at && at <= max(f.Start, f.SeenAt) {
+			return &f
+		}
+	}
+	return nil
+}
+
+// faultsBegun returns the faults that had begun when the failure became certain.
+func (in *investigation) faultsBegun() []history.Span {
+	return slices.DeleteFunc(slices.Clone(in.faults), func(f history.Span) bool { return f.Start > in.moment() })
+}
+
+func (in *investigation) faultSection() diagnosis.Section {
+	section := diagnosis.Section{Title: "The latest faults until then"}
+	faults := in.faultsBegun()
+	for i, f := range faults {
+		if in.hasMoment() && (i >= len(faults)-faultsShown || f.End >= in.moment()) {
+			text := fmt.Sprintf("%s to %s: %s", seconds(f.Start), seconds(f.End), f.Text)
+			section.Items = append(section.Items, diagnosis.Item{Text: text})
+		}
+	}
+	return section
+}
+
+func seconds(at time.Duration) string { return fmt.Sprintf("%.3f s", at.Seconds()) }
+
+func goroutineName(e trace.Event) string {
+	return fmt.Sprintf("goroutine %d of %s", e.Goroutine, e.Node)
+}

@@ -1,0 +1,230 @@
+package why
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"senkei/internal/base/diskloss"
+	"senkei/internal/check/diagnosis"
+	"senkei/internal/check/signature"
+	"senkei/internal/virtual/trace"
+)
+
+// This file finds the code that wrote the data that a power cut took, and the code that removed data.
+
+const (
+	lossesTested   = 6
+	lossesShown    = 3
+	removalsShown  = 3
+	killsShown     = 2
+	lastCallsShown = 6
+	// recoveryMargin is how long after the failure became certain a removal may count, if no read bounds the time.
+	recoveryMargin = 10 * time.Second
+)
+
+// loss stands for the losses of one power cut that come from the same code.
+type loss struct {
+	diskloss.Loss               // the first of them
+	kill          trace.Event   // of its node
+	calls         []trace.Event // that the cut undid, with a sync that had begun
+	repairs       []trace.File  // whose sync would have prevented them all
+
+	// The continuations after the cut, as it was and with the repairs. They have no runs if the loss is untested.
+	unsynced, synced diagnosis.Share
+}
+
+// matters reports whether the failure came back with the loss, and never without it.
+func (l *loss) matters() bool {
+	return l.unsynced.Failed > 1 && l.synced.Runs() == shareRuns && l.synced.Failed == 0
+}
+
+// findLosses returns the losses of the power cuts that had begun when the failure became certain, the latest first.
+func (in *investigation) findLosses() ([]*loss, error) {
+	cuts, err := in.run.Dir.PowerCuts()
+	until := in.moment()
+	for _, f := range in.faultsBegun() {
+		until = max(until, f.SeenAt)
+	}
+	var losses []*loss
+	since := map[string]uint64{} // by node: the step of its previous cut
+	byCode := map[string]*loss{}
+	for _, cut := range cuts {
+		node := string(cut.Node)
+		kill, ok := in.firstEvent(func(e trace.Event) bool { return e.Kind == trace.Kill && e.Node == node && e.At == cut.At })
+		if !ok || cut.At > until {
+			continue
+		}
+		calls := in.events(func(e trace.Event) bool {
+			return e.Node == node && e.Path != "" && since[node] < e.Step && e.Step < kill.Step
+		})
+		since[node] = kill.Step
+		for _, lost := range cut.Losses {
+			undone := undoneCalls(lost, calls)
+			if len(undone) == 0 {
+				continue
+			}
+			key := fmt.Sprint(kill.Step, lost.Kind, in.code.stackOf(undone[0]))
+			if byCode[key] == nil {
+				byCode[key] = &loss{Loss: lost, kill: kill, calls: undone}
+				losses = append(losses, byCode[key])
+			}
+			byCode[key].repairs = append(byCode[key].repairs, repairsOf(node, lost)...)
+		}
+	}
+	slices.SortStableFunc(losses, func(a, b *loss) int { return cmp.Compare(b.kill.Step, a.kill.Step) })
+	return losses, err
+}
+
+func repairsOf(node string, l diskloss.Loss) []trace.File {
+	files := []trace.File{{Node: node, Path: l.Path}}
+	if l.Kind != diskloss.Data {
+		files = append(files, trace.File{Node: node, Path: path.Dir(l.Path)})
+	}
+	return files
+}
+
+// undoneCalls returns those of a node's calls before a power cut that l undid. It follows the file back through renames.
+func undoneCalls(l diskloss.Loss, calls []trace.Event) []trace.Event {
+	var undone []trace.Event
+	name := l.Path
+	finishedSyncs := map[goroutineID]bool{}
+	for _, e := range slices.Backward(calls) {
+		if rest, ok := strings.CutPrefix(name, e.NewPath); ok && e.Kind == trace.Rename && (rest == "" || rest[0] == '/') {
+			name = e.Path + rest
+		}
+		if e.Path != name {
+			continue
+		}
+		if e.Kind == trace.EndSync {
+			finishedSyncs[goroutineOf(e)] = true
+			continue
+		}
+		if l.Kind == diskloss.Data && e.Kind == trace.BeginSync && finishedSyncs[goroutineOf(e)] {
+			break
+		}
+		if l.Kind == diskloss.Data || e.Kind == trace.Create || e.Kind == trace.Rename || e.Kind == trace.Remove {
+			undone = append(undone, e)
+		}
+		if e.Kind == trace.Create || e.Kind == trace.Remove || e.Kind == trace.Rename && l.Kind == diskloss.Rename {
+			break
+		}
+	}
+	slices.Reverse(undone)
+	return undone
+}
+
+// testLosses returns the losses. For those of the latest fault, it finds out whether the failure needs them, by syncing
+// their files just before the cut.
+func (in *investigation) testLosses(ctx context.Context) ([]*loss, error) {
+	losses, err := in.findLosses()
+	kills := in.latestKills()
+	if err != nil || len(losses) == 0 || len(kills) == 0 || losses[0].kill.Step < kills[0].Step {
+		return losses, err
+	}
+	cut := diagnosis.Share{Step: losses[0].kill.Step}
+	unsynced := in.after
+	if cut.Step != unsynced.Step {
+		if unsynced, err = in.branch(ctx, cut, shareRuns, trace.Probe{}); err != nil || unsynced.Failed == 0 {
+			return losses, err
+		}
+	}
+	for _, l := range losses[:min(len(losses), lossesTested)] {
+		if l.kill.Step != cut.Step {
+			break
+		}
+		l.unsynced, l.synced = unsynced, cut
+		for l.synced.Runs() < shareRuns && l.synced.Failed == 0 {
+			if l.synced, err = in.branch(ctx, l.synced, 1, trace.Probe{Sync: l.repairs, SyncAt: cut.Step}); err != nil {
+				return losses, err
+			}
+		}
+	}
+	return losses, nil
+}
+
+// lossSection shows the losses that matter, or the latest ones if none is known to.
+func (in *investigation) lossSection(losses []*loss) diagnosis.Section {
+	section := diagnosis.Section{Title: "Not synced when the power failed"}
+	someMatter := slices.ContainsFunc(losses, (*loss).matters)
+	for _, l := range losses {
+		if someMatter && !l.matters() {
+			continue
+		}
+		text := fmt.Sprintf("At %s, %s lost %s. ", seconds(l.kill.At), l.kill.Node, l.Loss)
+		limit := otherCallsMax
+		switch {
+		case l.matters():
+			text += fmt.Sprintf("With a sync just before, %s continuations fail; without, %s.", l.synced, l.unsynced)
+			limit = mainCallsMax
+		case l.synced.Failed > 0:
+			text += "Syncing this alone does not prevent the failure."
+		default:
+			text += "Whether that matters is not known."
+		}
+		appendItem(&section, lossesShown, text, in.code.callTree(l.calls, limit))
+	}
+	return section
+}
+
+// interruptionSection shows the work on files that the latest kills may have interrupted, unless a loss explains the
+// failure.
+func (in *investigation) interruptionSection(losses []*loss) diagnosis.Section {
+	section := diagnosis.Section{Title: "The last calls on files before a node was killed"}
+	for _, kill := range in.latestKills() {
+		calls := in.events(func(e trace.Event) bool {
+			return e.Process == kill.Process && e.Path != "" && e.Kind != trace.EndSync && kill.At-e.At < stallMargin
+		})
+		if len(calls) == 0 || slices.ContainsFunc(losses, (*loss).matters) {
+			continue
+		}
+		last := calls[len(calls)-1]
+		text := fmt.Sprintf("%s died at %s. Its very last call, at %s, %s:", kill.Node, seconds(kill.At), seconds(last.At), noteOf(last))
+		appendItem(&section, killsShown, text, in.code.callTree(calls[max(0, len(calls)-lastCallsShown):], mainCallsMax))
+	}
+	return section
+}
+
+// removalSection shows the calls that discarded data while it went missing, unless a power cut explains that. Calls on a
+// file that the lost write may have gone to, or that the verdict names, come first.
+func (in *investigation) removalSection(losses []*loss) diagnosis.Section {
+	section := diagnosis.Section{Title: "Calls that discarded data, perhaps rightly"}
+	isLoss := in.failure.Fault != "" || in.failure.Property == signature.Durability || in.failure.Property == signature.Node
+	if !isLoss || slices.ContainsFunc(losses, (*loss).matters) {
+		return section
+	}
+	from, to := in.moment()-stallMargin, in.moment()+recoveryMargin
+	if in.read != nil {
+		to = in.read.End
+	}
+	if in.write != nil {
+		from = in.write.Start
+	}
+	reason := strings.Join(in.run.Result.Checks.Because(), " ")
+	written := map[trace.File]bool{}
+	var suspects, others []trace.Event
+	for _, e := range in.events(func(e trace.Event) bool { return e.Size > 0 && from <= e.At && e.At <= to }) {
+		file := trace.File{Node: e.Node, Path: cmp.Or(e.NewPath, e.Path)}
+		switch {
+		case e.Kind == trace.Write:
+			written[file] = written[file] || in.write != nil && e.At <= in.write.End
+		case written[file] || strings.Contains(reason, file.Path):
+			suspects = append(suspects, e)
+			delete(written, file)
+		default:
+			others = append(others, e)
+		}
+	}
+	slices.SortStableFunc(others, func(a, b trace.Event) int {
+		return cmp.Compare((a.At - in.moment()).Abs(), (b.At - in.moment()).Abs())
+	})
+	for _, e := range append(suspects, others...) {
+		text := fmt.Sprintf("At %s, %s discarded %s of `%s`:", seconds(e.At), e.Node, diskloss.Size(e.Size), cmp.Or(e.NewPath, e.Path))
+		appendItem(&section, removalsShown, text, in.code.callTree([]trace.Event{e}, otherCallsMax))
+	}
+	return section
+}

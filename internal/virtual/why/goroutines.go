@@ -1,0 +1,177 @@
+package why
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"senkei/internal/base/gostack"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/check/diagnosis"
+	"senkei/internal/check/facts"
+	"senkei/internal/check/signature"
+	"senkei/internal/virtual/trace"
+)
+
+// This file says what the goroutines did when the failure became certain.
+
+const (
+	// stepMargin is how long before and after the decisive step all steps are traced.
+	stepMargin = 50 * time.Millisecond
+	// stallMargin is how long before that step a stall may have ended, and still be shown.
+	stallMargin = 2 * time.Second
+	// goroutinesShown bounds the items of a section.
+	goroutinesShown = 4
+)
+
+// goroutineID identifies a goroutine within a run.
+type goroutineID struct {
+	process int
+	id      int64
+}
+
+func goroutineOf(e trace.Event) goroutineID { return goroutineID{e.Process, e.Goroutine} }
+
+// stepWindows returns the periods whose steps the sections of this file need.
+func (in *investigation) stepWindows() []trace.Window {
+	end := in.trace.Events[len(in.trace.Events)-1].At // there is at least a node's start
+	windows := []trace.Window{{From: end, To: end}}
+	if in.hasMoment() {
+		windows = append(windows, trace.Window{From: in.after.At - stepMargin, To: in.after.At + stepMargin})
+	}
+	return windows
+}
+
+// latestKills returns the kills of the latest fault that had begun when the failure became certain. At a crash point,
+// they come some time after its beginning.
+func (in *investigation) latestKills() []trace.Event {
+	faults := in.faultsBegun()
+	if len(faults) == 0 || !in.hasMoment() {
+		return nil
+	}
+	f := faults[len(faults)-1]
+	return in.events(func(e trace.Event) bool { return e.Kind == trace.Kill && f.Start <= e.At && e.At <= f.SeenAt })
+}
+
+// runningSection shows the goroutines that ran closest to the decisive step, in its process if it has one.
+func (in *investigation) runningSection() diagnosis.Section {
+	section := diagnosis.Section{Title: "Running"}
+	found, _ := in.describeDecisiveStep()
+	if !in.hasMoment() || found == diagnosis.Fault || in.after.At-in.before.At > stepMargin {
+		return section
+	}
+	decisive, _ := in.firstEvent(func(e trace.Event) bool { return e.Step == in.after.Step })
+	near := in.events(func(e trace.Event) bool {
+		isElsewhere := in.isExact && decisive.Process != 0 && e.Process != decisive.Process
+		return !isElsewhere && (e.At-in.after.At).Abs() <= stepMargin && len(in.code.stackOf(e)) > 0
+	})
+	distance := func(e trace.Event) uint64 { return max(e.Step, in.after.Step) - min(e.Step, in.after.Step) }
+	slices.SortStableFunc(near, func(a, b trace.Event) int { return cmp.Compare(distance(a), distance(b)) })
+	seen := map[goroutineID]bool{}
+	for _, e := range near {
+		if seen[goroutineOf(e)] || e.Kind == trace.Freeze && e.Step != in.after.Step {
+			continue
+		}
+		seen[goroutineOf(e)] = true
+		when, limit := "in that step", mainCallsMax
+		switch steps := textfmt.Count(int(distance(e)), "step"); {
+		case e.Step < in.after.Step:
+			when, limit = steps+" earlier", otherCallsMax
+		case e.Step > in.after.Step:
+			when, limit = steps+" later", otherCallsMax
+		}
+		step := in.events(func(other trace.Event) bool { return other.Step == e.Step })
+		appendItem(&section, goroutinesShown, goroutineName(e)+", "+when+":", in.code.callTree(step, limit))
+	}
+	return section
+}
+
+// stall is a period in which a goroutine was frozen.
+type stall struct {
+	trace.Event
+	end time.Duration
+}
+
+func (in *investigation) stalls() []stall {
+	var all []stall
+	frozen := map[goroutineID]int{} // indexes of all
+	for _, e := range in.trace.Events {
+		i, isFrozen := frozen[goroutineOf(e)]
+		switch {
+		case e.Kind == trace.Freeze && !isFrozen:
+			frozen[goroutineOf(e)] = len(all)
+			all = append(all, stall{Event: e})
+		case e.Kind == trace.Resume && isFrozen:
+			all[i].end = e.At
+			delete(frozen, goroutineOf(e))
+		}
+	}
+	last := map[int]time.Duration{}
+	for _, e := range in.trace.Events {
+		last[e.Process] = e.At
+	}
+	for id, i := range frozen { // these died frozen
+		all[i].end = last[id.process]
+	}
+	return all
+}
+
+// stalledSection shows the goroutines that a stall held when the failure became certain, or shortly before. Those that
+// it caught deepest in their work come first.
+func (in *investigation) stalledSection() diagnosis.Section {
+	section := diagnosis.Section{Title: "Stalled"}
+	stalls := slices.DeleteFunc(in.stalls(), func(s stall) bool {
+		return !in.hasMoment() || s.Step > in.after.Step || s.end < in.after.At-stallMargin || s.end-s.At < stepMargin
+	})
+	slices.SortStableFunc(stalls, func(a, b stall) int {
+		return cmp.Compare(len(in.code.stackOf(b.Event)), len(in.code.stackOf(a.Event)))
+	})
+	for _, s := range stalls {
+		text := fmt.Sprintf("%s, from %s to %s:", goroutineName(s.Event), seconds(s.At), seconds(s.end))
+		appendItem(&section, 2*goroutinesShown, text, in.code.callChain(in.code.stackOf(s.Event), otherCallsMax))
+	}
+	return section
+}
+
+// blockedSection shows the goroutines that waited for a lock or a receiver when a cluster that never recovered was
+// removed.
+func (in *investigation) blockedSection() diagnosis.Section {
+	section := diagnosis.Section{Title: "Blocked at the end of the run"}
+	if in.failure.Symptom != signature.NoService {
+		return section
+	}
+	end := in.trace.Events[len(in.trace.Events)-1].At
+	type waiter struct {
+		gostack.Goroutine
+		node string
+	}
+	var waiters []waiter
+	for _, kill := range in.events(func(e trace.Event) bool { return e.Kind == trace.Kill && e.At == end }) {
+		for _, g := range gostack.Parse(in.trace.Stacks[kill.Stack]) {
+			if strings.HasSuffix(g.State, "Lock") || strings.HasPrefix(g.State, "chan send") {
+				g.Stack = g.Stack.Own()
+				waiters = append(waiters, waiter{g, kill.Node})
+			}
+		}
+	}
+	slices.SortStableFunc(waiters, func(a, b waiter) int { return cmp.Compare(len(b.Stack), len(a.Stack)) })
+	for _, w := range waiters {
+		text := fmt.Sprintf("goroutine %d of %s, in %s:", w.ID, w.node, w.State)
+		appendItem(&section, 2*goroutinesShown, text, in.code.callChain(w.Stack, otherCallsMax))
+	}
+	return section
+}
+
+// panicSection shows the stacks with which nodes died.
+func (in *investigation) panicSection() diagnosis.Section {
+	section := diagnosis.Section{Title: "Panics"}
+	for _, death := range cmp.Or(in.run.Result.Facts, &facts.Facts{}).Deaths {
+		if goroutines := gostack.Parse(strings.Join(death.Trace, "\n")); len(goroutines) > 0 {
+			text := fmt.Sprintf("%s: %s", death.Node, textfmt.Truncate(death.Line, 2*sourceRunesMax))
+			appendItem(&section, goroutinesShown, text, in.code.callChain(goroutines[0].Stack.Own(), otherCallsMax))
+		}
+	}
+	return section
+}

@@ -1,0 +1,260 @@
+// Package why leads from a simulated failure to the store's code, for "senkei why".
+//
+// It repeats the run up to some step, and lets it go on at random and without new faults. Such continuations show at
+// which step the failure became certain (bisect.go). A traced replay then shows what the goroutines did around that step
+// (goroutines.go), who wrote or removed the data that is missing (files.go), and who answered the clients (replies.go).
+package why
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"senkei/checker"
+	"senkei/harness"
+	"senkei/history"
+	"senkei/internal/batch/tally"
+	"senkei/internal/check/diagnosis"
+	"senkei/internal/check/facts"
+	"senkei/internal/check/judge"
+	"senkei/internal/virtual/search"
+	"senkei/internal/virtual/trace"
+)
+
+// ErrDiffers means that the run does not repeat, so that no experiment on it means anything.
+var ErrDiffers = errors.New("the run does not repeat exactly")
+
+const (
+	// The bisection ends after runsMax continuations, or when it has used searchPercent of the time.
+	runsMax       = 160
+	searchPercent = 70
+	// tailTime is how long the clients of a continuation go on after the time at which the failure showed.
+	tailTime = 3 * time.Second
+	// shareRuns is the number of continuations behind a share that is quoted or plotted.
+	shareRuns = 4
+	// plottedFaults is how many faults before the decisive step may get a share of their own.
+	plottedFaults = 4
+)
+
+// investigation holds what is known about one failed run.
+type investigation struct {
+	search  *search.Search
+	run     *search.Run
+	failure harness.Signature
+	ops     []history.Op
+	faults  []history.Span
+	// read is the operation that showed the failure, and write the one that it missed. Either may be nil.
+	read, write *history.Op
+
+	continued harness.Test // the test of continuations, which may end earlier than the run's
+	runs      int
+	trace     trace.Trace
+	code      *code
+
+	// The failure was avoidable after the step of before, and certain after that of after. Either may have no runs.
+	before, after diagnosis.Share
+	isExact       bool // they are neighbours, and after has had all its tests
+}
+
+// Diagnose investigates a failed run, which must have its Result. If ctx ends, it returns what it has found by then.
+func Diagnose(ctx context.Context, s *search.Search, r *search.Run) (diagnosis.Diagnosis, error) {
+	in := &investigation{search: s, run: r, failure: r.Result.Signature, continued: r.Test}
+	d, err := in.diagnose(ctx)
+	if err != nil && ctx.Err() != nil {
+		return diagnosis.Diagnosis{
+			Found: diagnosis.Nothing, Summary: []string{"Found nothing: the time was too short to repeat the run. Raise --budget."},
+		}, nil
+	}
+	return d, err
+}
+
+func (in *investigation) diagnose(ctx context.Context) (d diagnosis.Diagnosis, _ error) {
+	h, err := history.ReadFile(in.run.Dir.History())
+	if err != nil {
+		return d, err
+	}
+	in.faults = h.Faults
+	in.ops = h.Ops
+	proof := facts.OfCore(checker.CoreOf(in.run.Result.Checks.Evidence))
+	in.read, in.write = proof.Witness, proof.Write
+	folders, err := in.search.Sources(ctx)
+	if err != nil {
+		return d, err
+	}
+	in.code = newCode(folders)
+	if err := in.retrace(ctx, in.replyWindows()); err != nil {
+		return d, err
+	}
+
+	searching, stop := judge.WithTimeShare(ctx, searchPercent)
+	defer stop()
+	b := newBisection(in.trace.Steps, in.landmarks())
+	if err := in.bisect(searching, b); err != nil && searching.Err() == nil {
+		return d, err
+	}
+	_, isOpen := b.next()
+	in.before = b.share(b.avoidable)
+	in.after = b.share(b.upperBound(firstFailures))
+	in.isExact = !isOpen && in.hasMoment()
+	if err := in.retrace(ctx, append(in.replyWindows(), in.stepWindows()...)); err != nil && ctx.Err() == nil {
+		return d, err
+	}
+	losses, err := in.testLosses(ctx)
+	if err != nil && ctx.Err() == nil {
+		return d, err
+	}
+
+	d = in.conclude(b.sortedShares(), losses)
+	d.Sections = slices.DeleteFunc([]diagnosis.Section{
+		in.faultSection(), in.panicSection(), in.runningSection(), in.stalledSection(), in.lossSection(losses),
+		in.interruptionSection(losses), in.removalSection(losses), in.replySection(in.read), in.replySection(in.write),
+		in.blockedSection(),
+	}, func(s diagnosis.Section) bool { return len(s.Items) == 0 })
+	d.Folders = in.code.foldersOf(d.Sections)
+	d.Runs = in.runs
+	return d, nil
+}
+
+// retrace repeats the run, and replaces in.trace.
+func (in *investigation) retrace(ctx context.Context, windows []trace.Window) error {
+	in.runs++
+	r, t, err := in.search.Probe(ctx, in.run.Test, in.run.Schedule, trace.Probe{Trace: true, Windows: windows})
+	if err != nil {
+		return err
+	}
+	if r.Record.Digest != in.run.Record.Digest {
+		return ErrDiffers
+	}
+	in.trace = t
+	in.code.setStacks(t.Stacks)
+	return nil
+}
+
+// landmarks returns the first step, and the steps on either side of each fault and each kill.
+func (in *investigation) landmarks() []uint64 {
+	steps := []uint64{1}
+	for _, e := range in.trace.Events {
+		if e.Kind == trace.FaultDue || e.Kind == trace.Kill {
+			steps = append(steps, e.Step-1, e.Step)
+		}
+	}
+	slices.Sort(steps)
+	return slices.Compact(steps)
+}
+
+func (in *investigation) bisect(ctx context.Context, b *bisection) error {
+	if err := in.shorten(ctx, b); err != nil {
+		return err
+	}
+	for step, ok := b.next(); ok && in.runs < runsMax; step, ok = b.next() {
+		if err := in.sample(ctx, b, step, b.share(step).Runs()+1); err != nil {
+			return err
+		}
+	}
+	if b.avoidable == 0 {
+		return nil
+	}
+	// The bisection leaves a step at its first pass, which says little about its share.
+	if err := in.sample(ctx, b, b.avoidable, 2*shareRuns); err != nil {
+		return err
+	}
+	// Go back from fault to fault, to one before which nothing fails.
+	due := in.events(func(e trace.Event) bool { return e.Kind == trace.FaultDue && e.Step <= b.avoidable })
+	due = slices.DeleteFunc(due, func(e trace.Event) bool { return in.faultAt(e.At) == nil })
+	for _, e := range slices.Backward(due[max(0, len(due)-plottedFaults):]) {
+		if err := cmp.Or(in.sample(ctx, b, e.Step, shareRuns), in.sample(ctx, b, e.Step-1, shareRuns)); err != nil {
+			return err
+		}
+		if b.share(e.Step-1).Failed == 0 {
+			break
+		}
+	}
+	return in.sample(ctx, b, 1, shareRuns/2)
+}
+
+// sample gives a step at least so many continuations.
+func (in *investigation) sample(ctx context.Context, b *bisection, step uint64, runs int) error {
+	share, err := in.branch(ctx, b.share(step), runs-b.share(step).Runs(), trace.Probe{})
+	if err == nil {
+		b.update(share)
+	}
+	return err
+}
+
+// shorten makes the continuations end soon after the read that showed the failure, unless that hides it.
+func (in *investigation) shorten(ctx context.Context, b *bisection) error {
+	if in.read == nil {
+		return nil
+	}
+	shown, ok := in.firstEvent(func(e trace.Event) bool { return e.Kind == trace.HarnessTurn && e.At >= in.read.End })
+	if !ok {
+		return nil
+	}
+	in.continued.Time = min(in.continued.Time, harness.Duration(shown.At+tailTime))
+	share, err := in.branch(ctx, b.share(shown.Step), firstFailures, trace.Probe{})
+	if share.Failed == firstFailures && share.At == shown.At {
+		b.update(share)
+	} else {
+		in.continued = in.run.Test
+	}
+	return err
+}
+
+// branch runs so many further continuations after the step of s, with the syncs of p, and returns the new counts.
+func (in *investigation) branch(ctx context.Context, s diagnosis.Share, runs int, p trace.Probe) (diagnosis.Share, error) {
+	const oddMultiplier = 0xd1342543de82ef95 // so a salt is never zero
+	for range runs {
+		p.BranchAfter = s.Step
+		p.Salt = (s.Step<<16 + uint64(s.Runs()) + 1) * oddMultiplier
+		r, t, err := in.search.Probe(ctx, in.continued, in.run.Schedule, p)
+		if err != nil {
+			return s, err
+		}
+		in.runs++
+		s.At = max(0, t.BranchedAt)
+		switch outcome := tally.OutcomeOf(r.Result.Checks); {
+		case r.Result.Failures.HasSymptom(in.failure):
+			s.Failed++
+		case outcome == tally.Passed, outcome == tally.Starved: // it starves for lack of its faults
+			s.Passed++
+		default:
+			s.Other++
+		}
+	}
+	return s, nil
+}
+
+// hasMoment reports whether the search has found both bounds.
+func (in *investigation) hasMoment() bool {
+	return in.before.Runs() > 0 && in.after.Step > in.before.Step && in.after.Failed > 0
+}
+
+// moment returns the earliest time by which the failure is known to have been certain.
+func (in *investigation) moment() time.Duration {
+	switch {
+	case in.hasMoment():
+		return in.after.At
+	case in.read != nil:
+		return in.read.End
+	}
+	return time.Duration(in.run.Result.Duration)
+}
+
+func (in *investigation) events(keep func(trace.Event) bool) []trace.Event {
+	var kept []trace.Event
+	for _, e := range in.trace.Events {
+		if keep(e) {
+			kept = append(kept, e)
+		}
+	}
+	return kept
+}
+
+func (in *investigation) firstEvent(matches func(trace.Event) bool) (trace.Event, bool) {
+	if i := slices.IndexFunc(in.trace.Events, matches); i >= 0 {
+		return in.trace.Events[i], true
+	}
+	return trace.Event{}, false
+}
