@@ -39,7 +39,7 @@ func (l Logs) Deaths(ctx context.Context, exits map[history.NodeID]string, allow
 	}
 	l.Each(ctx, func(line Line) {
 		for i, d := range all {
-			if d.Node == line.Source && d.Number == line.Number {
+			if line.isMeasured && d.Node == line.Source && d.Number == line.Number {
 				all[i].At = max(0, line.At)
 			}
 		}

@@ -85,11 +85,12 @@ type Logs struct {
 
 // Line is a line of a log.
 type Line struct {
-	At     time.Duration
-	Source history.NodeID // the node, or one of its programs, as in "n1-etcd"
-	Number int            // in the log of Source
-	raw    string
-	mask   func(string) string
+	At         time.Duration
+	Source     history.NodeID // the node, or one of its programs, as in "n1-etcd"
+	Number     int            // in the log of Source
+	isMeasured bool           // At is Senkei's own observation, and not just the log's word
+	raw        string
+	mask       func(string) string
 }
 
 // Text returns the line masked, shortened and without colour codes.
@@ -105,7 +106,7 @@ func (l Logs) Each(ctx context.Context, do func(Line)) {
 		node := history.NodeID(name)
 		numbers[node]++
 		if at, err := time.ParseDuration(stamp); err == nil {
-			do(Line{at, node, numbers[node], text, mask})
+			do(Line{at, node, numbers[node], true, text, mask})
 		}
 		return ctx.Err() == nil
 	})
@@ -118,7 +119,7 @@ func (l Logs) Each(ctx context.Context, do func(Line)) {
 		_ = eachLineAt(l.Dir, source, 0, func(text string, offset int64) bool {
 			numbers[source]++
 			if clock.advance(text, offset) {
-				do(Line{clock.at, source, numbers[source], text, mask})
+				do(Line{clock.at, source, numbers[source], len(clock.marks) > 0, text, mask})
 			}
 			return ctx.Err() == nil
 		})
@@ -181,7 +182,7 @@ func (c *lineClock) advance(line string, offset int64) bool {
 // FirstMatch returns the time of a node's first line that matches a pattern in wanted and none in allowed, or 0.
 func (l Logs) FirstMatch(ctx context.Context, n history.NodeID, wanted, allowed Patterns) (at time.Duration) {
 	l.Each(ctx, func(line Line) {
-		if at == 0 && line.Source == n && wanted.match(line.raw) && !allowed.match(line.raw) {
+		if at == 0 && line.isMeasured && line.Source == n && wanted.match(line.raw) && !allowed.match(line.raw) {
 			at = line.At
 		}
 	})

@@ -26,7 +26,13 @@ func (c *client) rawRequest(r request) string {
 	if r.statement != "" {
 		return r.String()
 	}
-	text := exchange.Clip(strings.Join(r.words, " "))
+	words := slices.Clone(r.words)
+	for i, word := range words {
+		if word == "" || strings.ContainsAny(word, " \n") {
+			words[i] = strconv.Quote(exchange.Clip(word))
+		}
+	}
+	text := exchange.Clip(strings.Join(words, " "))
 	if r.protocol == "http" || r.protocol == "grpc" {
 		for _, h := range c.s.d.Clients.Headers {
 			text += headerLine(h.Name.text, h.Value.text)

@@ -33,7 +33,7 @@ func (f *Facts) describeSharedTerm(polls []expect.Observation) string {
 
 // describeDeposed returns a sentence if op was answered by a leader that had a successor, and "" otherwise.
 func describeDeposed(op *history.Op, polls []expect.Observation) string {
-	if op == nil {
+	if op == nil || op.Outcome != history.OK {
 		return ""
 	}
 	// The node's answers around the end of op, and the first sight of a later leader before it.

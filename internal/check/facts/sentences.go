@@ -1,7 +1,10 @@
 package facts
 
 import (
+	"cmp"
 	"fmt"
+	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -36,18 +39,25 @@ func (f *Facts) Describe(r Run) {
 		}
 	}
 	cuts := slices.DeleteFunc(slices.Clone(r.PowerCuts), func(c diskloss.Cut) bool { return !f.isInTime(c.At) })
+	for _, c := range cuts {
+		slices.SortStableFunc(c.Losses, func(a, b diskloss.Loss) int { return f.rankLoss(a) - f.rankLoss(b) })
+	}
 	f.PowerCuts = tail(cuts, maxPowerCuts)
 
-	if r.PromisesNothing && r.Verdict.Evidence != nil {
+	core := checker.CoreOf(r.Verdict.Evidence)
+	if r.PromisesNothing && core != nil {
 		f.say("The description promises no consistency, so the store may allow this.")
 	}
 	f.say(f.describeDeaths(r.Verdict)...)
 	f.say(f.describeSharedTerm(r.Polls))
-	f.say(describeDeposed(f.Witness, r.Polls), describeDeposed(f.Write, r.Polls))
+	deposed := describeDeposed(f.Witness, r.Polls)
+	for i := 0; i < len(f.Operations) && deposed == ""; i++ {
+		deposed = describeDeposed(&f.Operations[i].Op, r.Polls)
+	}
+	f.say(deposed)
 	f.say(f.describePowerCuts(cuts)...)
 	f.say(f.describeAttacks(r)...)
 	f.say(f.describeEarlierViolation(r.Verdict))
-	core := checker.CoreOf(r.Verdict.Evidence)
 	if core != nil && core.Loss != nil && f.Window != nil {
 		f.say(fmt.Sprintf("The write went missing between %s and %s.", Seconds(f.Window.From), Seconds(f.Window.To)))
 	}
@@ -100,14 +110,14 @@ func (f *Facts) describeAttacks(r Run) (sentences []string) {
 			plays = append(plays, p)
 		}
 	}
-	which := "The last attack until then"
+	which := "The last attack before the failure"
 	if f.Window == nil {
 		which = "The run's last attack"
 	}
 	for _, p := range slices.Backward(plays) {
 		sentences = append(sentences, fmt.Sprintf("%s was %s. Its faults: %s.",
 			which, scenename.Of(p.Scene), strings.Join(faults[p], "; ")))
-		which = "The attack before"
+		which = "An earlier attack"
 	}
 	return sentences
 }
@@ -159,25 +169,47 @@ func (d Death) String() string {
 	return fmt.Sprintf("%s died after it logged this%s (%s, line %d):", d.Node, when, d.Log, d.Number)
 }
 
-// describePowerCuts describes the cuts that took something since the write, the latest first. The cuts of a node that
-// died or answered wrongly precede the others.
-func (f *Facts) describePowerCuts(cuts []diskloss.Cut) []string {
-	var own, others []string
-	for _, c := range slices.Backward(cuts) {
-		if len(c.Losses) == 0 || f.Write != nil && c.At < f.Write.Start {
-			continue
+// textLog matches the usual names of logs for people, whose loss is the least telling.
+var textLog = regexp.MustCompile(`^LOG(\.old.*)?$|^(server|debug|info|error|node|app|stdout|stderr)\.log$|\.(out|pid)$`)
+
+// rankLoss returns 0 for a file that a dying node named, 2 for a text log, and 1 for any other.
+func (f *Facts) rankLoss(l diskloss.Loss) int {
+	name := path.Base(l.Path)
+	isSeparator := func(r rune) bool { return strings.ContainsRune(" /\\\"'`=:,;()[]", r) }
+	for _, d := range f.Deaths {
+		if slices.Contains(strings.FieldsFunc(d.Line, isSeparator), name) {
+			return 0
 		}
-		sentence := fmt.Sprintf("In the power cut at %s, %s lost %s.", Seconds(c.At), c.Node, c.Losses[0])
+	}
+	if textLog.MatchString(name) {
+		return 2
+	}
+	return 1
+}
+
+// describePowerCuts describes the cuts that took something since the write. It orders them by their first loss, then
+// prefers the node that died or answered wrongly, and then the latest.
+func (f *Facts) describePowerCuts(cuts []diskloss.Cut) (sentences []string) {
+	cuts = slices.DeleteFunc(slices.Clone(cuts), func(c diskloss.Cut) bool {
+		return len(c.Losses) == 0 || f.Write != nil && c.At < f.Write.Start
+	})
+	rankNode := func(n history.NodeID) int {
+		if f.Witness != nil && f.Witness.Node == n || len(f.Deaths) > 0 && f.Deaths[0].Node == n {
+			return 0
+		}
+		return 1
+	}
+	slices.SortStableFunc(cuts, func(a, b diskloss.Cut) int {
+		return cmp.Or(f.rankLoss(a.Losses[0])-f.rankLoss(b.Losses[0]), rankNode(a.Node)-rankNode(b.Node), cmp.Compare(b.At, a.At))
+	})
+	for _, c := range cuts {
+		sentence := fmt.Sprintf("Power cut at %s: %s lost %s.", Seconds(c.At), c.Node, c.Losses[0])
 		if more := DescribeLosses(c, 4)[1:]; len(more) > 0 {
 			sentence += " It also lost " + strings.Join(more, "; ") + "."
 		}
-		if f.Witness != nil && f.Witness.Node == c.Node || len(f.Deaths) > 0 && f.Deaths[0].Node == c.Node {
-			own = append(own, sentence)
-		} else {
-			others = append(others, sentence)
-		}
+		sentences = append(sentences, sentence)
 	}
-	return append(own, others...)
+	return sentences
 }
 
 // DescribeLosses returns at least one phrase to follow "n2 lost": the first losses of c, and the count of the rest.

@@ -1,0 +1,13 @@
+package declared
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestRawResponseWithholdsCredentials(t *testing.T) {
+	headers := http.Header{"Set-Cookie": {"session=1"}, "Served-By": {"n3"}, "Date": {"today"}}
+	require.Equal(t, "200\nServed-By: n3\nSet-Cookie: (withheld)\n7", rawResponse(response{status: 200, headers: headers, text: "7"}))
+}

@@ -1,0 +1,71 @@
+package facts
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+	"senkei/harness/cluster"
+	"senkei/harness/expect"
+	"senkei/history"
+	"senkei/internal/base/diskloss"
+	"senkei/internal/base/scenename"
+)
+
+func opAt(second int, f history.Func) history.Op {
+	at := time.Duration(second) * time.Second
+	return history.Op{ID: second, Node: "n1", In: history.Input{F: f}, Outcome: history.OK, Invoke: second, Complete: second, Start: at, End: at}
+}
+
+func poll(second time.Duration, n history.NodeID, term uint64, leads bool) expect.Observation {
+	at := second * time.Second
+	return expect.Observation{Asked: at, Told: at, Status: cluster.Status{Node: n, Term: term, Leads: leads}}
+}
+
+func TestNothingAfterTheLossIsMentioned(t *testing.T) {
+	write, final := opAt(2, history.Write), opAt(9, history.Read)
+	core := &checker.Core{
+		Key: "k1", Culprit: final, Ops: []history.Op{final},
+		Loss: &checker.Loss{Write: write, Seen: write, Missed: opAt(4, history.Read)},
+	}
+	losses := []diskloss.Loss{
+		{Kind: diskloss.Data, Path: "LOG", Bytes: 1}, {Kind: diskloss.Data, Path: "state.json", Bytes: 4096, NeverSynced: true},
+	}
+	f := OfCore(core)
+	f.Describe(Run{
+		Verdict: checker.Verdict{Status: checker.Invalid, Evidence: core}, KeyPrefix: "p_",
+		Faults: []history.Span{
+			{ID: 1, Text: "pause n3", Start: time.Second}, {ID: 2, Text: "cut n2", Start: 3 * time.Second},
+			{ID: 3, Text: "cut n1", Start: 6 * time.Second},
+		},
+		Plays:     []Play{{scenename.PowerCutMajority, 1, 2}, {scenename.KillAllTwice, 3, 3}},
+		PowerCuts: []diskloss.Cut{{At: 3 * time.Second, Node: "n2", Losses: losses}, {At: 6 * time.Second, Node: "n1", Losses: losses}},
+		Polls:     []expect.Observation{poll(1, "n1", 1, true), poll(5, "n2", 1, false), poll(7, "n2", 1, true)},
+	})
+	require.Equal(t, []string{
+		"Power cut at 3.000 s: n2 lost 4 KiB of `state.json`, which it never synced. It also lost 1 byte of `LOG`, not yet synced.",
+		"The last attack before the failure was power-cut-majority. Its faults: pause n3 at 1.000 s; cut n2 at 3.000 s.",
+		"The write went missing between 2.000 s and 4.000 s.",
+		"In the store, the key is `p_k1`.",
+	}, f.Sentences)
+}
+
+func TestTwoLeadersNeedOneTermOfTheStore(t *testing.T) {
+	polls := []expect.Observation{poll(1, "n1", 1, true), poll(2, "n2", 2, true), poll(3, "n3", 1, true)}
+	require.Equal(t, "Two nodes reported that they led term 1: n1 at 1.000 s, and n3 at 3.000 s.", new(Facts).describeSharedTerm(polls))
+	polls[2].Counted = true
+	require.Empty(t, new(Facts).describeSharedTerm(polls))
+}
+
+func TestBeliefNeedsAPollOnEachSide(t *testing.T) {
+	read := opAt(3, history.Read)
+	polls := []expect.Observation{poll(1, "n1", 2, true), poll(2, "n2", 3, true), poll(4, "n1", 2, true)}
+	require.Equal(t, "n1 still believed that it led in term 2 when it answered the read at 3.000 s. "+
+		"n2 had become leader in term 3 by 2.000 s.", describeDeposed(&read, polls))
+	polls[2].Leads = false
+	require.Contains(t, describeDeposed(&read, polls), "had last reported at 1.000 s that it led")
+	polls[1].Term = 1
+	require.Empty(t, describeDeposed(&read, polls))
+}
