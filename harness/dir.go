@@ -44,7 +44,7 @@ func Locate(path string) (file string, isRun bool, err error) { return rundir.Lo
 // Report returns the path of the HTML report.
 func (d Dir) Report() string { return d.files().Report() }
 
-// BugReport returns the path of bug-report.md, which [Judge] writes if the run is invalid or a node failed.
+// BugReport returns the path of bug-report.md, which [Judge] writes if the run is invalid.
 func (d Dir) BugReport() string { return d.files().BugReport() }
 
 // Timeline returns the path of timeline.html, which shows the operations on one key in Porcupine's

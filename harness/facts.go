@@ -44,10 +44,12 @@ func playsOf(s nemesis.Schedule) (plays []facts.Play) {
 }
 
 // saveData copies the data of real nodes, for [Judge] to keep or discard.
-func saveData(t Test, c cluster.Cluster, dir Dir) {
-	source, err := cluster.As[nodedata.Source](c)
-	if err == nil && t.FullDisk == "" && !t.Interrupted {
-		nodedata.Save(string(dir), source, c.Nodes(), redact.FromEnvironment(t.Secrets))
+func (r *run) saveData(dir Dir) {
+	t := r.test
+	source, err := cluster.As[nodedata.Source](r.cluster)
+	isAbandoned := t.Interrupted && !r.violatedWithSpace // it may never be judged
+	if err == nil && t.FullDisk == "" && !isAbandoned {
+		nodedata.Save(string(dir), source, t.Nodes, redact.FromEnvironment(t.Secrets))
 	}
 }
 

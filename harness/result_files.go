@@ -57,7 +57,7 @@ func (j *runJudge) writeFiles(ctx context.Context, h *judge.History, r *Result, 
 // because the text can be made again from result.json.
 func (d Dir) writeBugReport(ctx context.Context, r Result) {
 	_ = os.Remove(d.BugReport())
-	if r.Checks.Status != checker.Invalid && !r.NodeFailed() {
+	if r.Checks.Status != checker.Invalid {
 		return
 	}
 	share, stop := judge.WithTimeShare(ctx, 30)

@@ -91,9 +91,11 @@ func (v *verdictText) addExample(e exampleRun) {
 	} else if checker.CoreOf(r.Checks.Evidence) != nil && test.Broken == "" {
 		v.add(rankEssential, "  %s", textfmt.Sentence(r.Checks.Summary))
 		namesFault = v.addExplanation(r.Checks)
-		v.addFacts(r.Facts)
 	} else if cause := cmp.Or(e.cause, tally.Reason(r.Checks)); cause != "" {
 		v.add(rankEssential, "  %s", cause)
+	}
+	if !e.isSecondary {
+		v.addFacts(r.Facts)
 	}
 	if !namesFault && len(r.Faults) > 0 {
 		v.add(rankEssential, "  Faults of this run: %s.", formatFaultCounts(r.Faults))

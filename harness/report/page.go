@@ -205,7 +205,7 @@ func newPage(r Report) *page {
 	if p.Explanation != nil && p.Explanation.Lead != "" && strings.HasPrefix(p.Banner.Reason, p.Explanation.Lead) {
 		p.Banner.Reason = "" // the explanation right below starts with the same sentence
 	}
-	if r.Verdict.Status == checker.Invalid || r.Facts != nil {
+	if r.Verdict.Status == checker.Invalid {
 		p.Paste = Markdown(r)
 	}
 	for _, f := range r.Figures[:min(len(r.Figures), maxNotes)] {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -115,3 +116,5 @@ func TestOnlyALossOfPowerIsSilent(t *testing.T) {
 		require.Equal(t, 2, node.silenced)
 	})
 }
+
+func (*silencingNode) Now() time.Duration { return 0 }

@@ -2,11 +2,12 @@ package nodelog
 
 import (
 	"context"
-	"path"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"senkei/harness/internal/rundir"
 	"senkei/history"
 	"senkei/internal/base/logline"
 	"senkei/internal/check/facts"
@@ -18,28 +19,33 @@ const stackLinesMax = 30
 // Deaths returns the line with which each node first crashed. For a node without a crash, it returns the line that
 // exits quotes for it: the text of a cluster.ExitError, which may be cut short. Crashes come first.
 func (l Logs) Deaths(ctx context.Context, exits map[history.NodeID]string, allowed Patterns) []facts.Death {
-	var crashed, exited []facts.Death
-	for _, n := range l.Nodes {
-		if d, found := l.findDeath(n, false, func(line string) bool { return IsFatal(line) && !allowed.match(line) }); found {
-			crashed = append(crashed, d)
-			continue
-		}
-		quoted := logline.Quoted(exits[n])
-		if quoted == "" {
-			continue
-		}
-		// The same words may have been harmless earlier, so their last occurrence counts.
-		if d, found := l.findDeath(n, true, func(line string) bool { return strings.Contains(line, quoted) }); found {
-			exited = append(exited, d)
+	sources := slices.Sorted(maps.Keys(l.readMarks()))
+	var all []facts.Death
+	search := func(n history.NodeID, last bool, wanted func(line string) bool) {
+		for _, source := range sources {
+			if l.nodeOf(source) != n || slices.ContainsFunc(all, func(d facts.Death) bool { return d.Node == n }) {
+				continue
+			}
+			if d, found := l.findDeath(source, last, wanted); found {
+				all = append(all, d)
+			}
 		}
 	}
-	all := slices.Concat(crashed, exited)
+	for _, n := range l.Nodes {
+		search(n, false, func(line string) bool { return IsFatal(line) && !allowed.match(line) })
+	}
+	for _, n := range l.Nodes {
+		// The same words may have been harmless earlier, so their last occurrence counts.
+		if quoted := logline.Quoted(exits[n]); quoted != "" {
+			search(n, true, func(line string) bool { return strings.Contains(line, quoted) })
+		}
+	}
 	if len(all) == 0 {
 		return nil
 	}
 	l.Each(ctx, func(line Line) {
 		for i, d := range all {
-			if line.isMeasured && d.Node == line.Source && d.Number == line.Number {
+			if line.isMeasured && d.Number == line.Number && d.Log == relativePath(line.Source) {
 				all[i].At = max(0, line.At)
 			}
 		}
@@ -47,17 +53,16 @@ func (l Logs) Deaths(ctx context.Context, exits map[history.NodeID]string, allow
 	return all
 }
 
-// findDeath quotes the first or the last wanted line of a node's log, with the stack below it.
-func (l Logs) findDeath(n history.NodeID, last bool, wanted func(line string) bool) (d facts.Death, found bool) {
+// findDeath quotes the first or the last wanted line of a log, with the stack below it.
+func (l Logs) findDeath(source history.NodeID, last bool, wanted func(line string) bool) (d facts.Death, found bool) {
 	mask := l.Dir.Masker()
 	number := 0
 	inStack := false
-	_ = eachLineAt(l.Dir, n, 0, func(line string, _ int64) bool { // an unreadable log is skipped
+	_ = eachLineAt(l.Dir, source, 0, func(line string, _ int64) bool { // an unreadable log is skipped
 		number++
 		if (last || !found) && wanted(logline.Plain(line)) {
 			text := clean(mask, line, longRunesMax)
-			log := path.Join(filepath.Base(l.Dir.NodeLogs()), filepath.Base(l.Dir.NodeLog(n)))
-			d = facts.Death{Node: n, Line: text, Log: log, Number: number, Trace: []string{text}}
+			d = facts.Death{Node: l.nodeOf(source), Line: text, Log: relativePath(source), Number: number, Trace: []string{text}}
 			found = true
 			inStack = true
 			return true
@@ -70,4 +75,8 @@ func (l Logs) findDeath(n history.NodeID, last bool, wanted func(line string) bo
 		return last || !found || inStack
 	})
 	return d, found
+}
+
+func relativePath(source history.NodeID) string {
+	return filepath.ToSlash(rundir.Dir("").NodeLog(source))
 }

@@ -135,12 +135,23 @@ func (l Logs) readMarks() map[history.NodeID][]mark {
 			marks[m.Log] = append(marks[m.Log], m)
 		}
 	}
-	if len(marks) == 0 {
-		for _, n := range l.Nodes {
+	sources := slices.Collect(maps.Keys(marks))
+	for _, n := range l.Nodes {
+		if !slices.ContainsFunc(sources, func(source history.NodeID) bool { return l.nodeOf(source) == n }) {
 			marks[n] = nil
 		}
 	}
 	return marks
+}
+
+// nodeOf returns the node to which a log belongs.
+func (l Logs) nodeOf(source history.NodeID) (node history.NodeID) {
+	for _, n := range l.Nodes {
+		if strings.HasPrefix(string(source+"-"), string(n+"-")) && len(n) > len(node) {
+			node = n
+		}
+	}
+	return node
 }
 
 // lineClock follows the time through the lines of one log.
@@ -182,7 +193,7 @@ func (c *lineClock) advance(line string, offset int64) bool {
 // FirstMatch returns the time of a node's first line that matches a pattern in wanted and none in allowed, or 0.
 func (l Logs) FirstMatch(ctx context.Context, n history.NodeID, wanted, allowed Patterns) (at time.Duration) {
 	l.Each(ctx, func(line Line) {
-		if at == 0 && line.isMeasured && line.Source == n && wanted.match(line.raw) && !allowed.match(line.raw) {
+		if at == 0 && line.isMeasured && l.nodeOf(line.Source) == n && wanted.match(line.raw) && !allowed.match(line.raw) {
 			at = line.At
 		}
 	})

@@ -33,6 +33,8 @@ var (
 	// abort matches a panic, an exception, or a message of the level "fatal".
 	abort = regexp.MustCompile(`^panic: |^fatal error: |panicked at |\w(Exception|Error)(:|$)|^Error: |` +
 		`\b(FATAL|PANIC|FTL)\b|level"?[=:] ?"?(fatal|panic)`)
+	// rustPanic matches the place of a panic whose message is on the next line.
+	rustPanic = regexp.MustCompile(`panicked at .*:$`)
 	// complaint matches a line that gives a reason of its own.
 	complaint = regexp.MustCompile(`(?i)\b(cannot|can't|could not|unable|failed|corrupt\w*|invalid|bad|missing|due to|because)\b`)
 )
@@ -74,7 +76,7 @@ func Fatal(lines []string) (index int, text string) {
 
 // continuesPanic reports whether line i is the message that Rust prints below the place of a panic.
 func continuesPanic(lines []string, i int) bool {
-	return i > 0 && strings.Contains(lines[i-1], "panicked at ") && strings.HasSuffix(lines[i-1], ":")
+	return i > 0 && rustPanic.MatchString(lines[i-1])
 }
 
 // QuoteFatal returns a clause that quotes the line that [Fatal] finds in the end of a log.
