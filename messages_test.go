@@ -27,6 +27,7 @@ var mayReadText = map[string]string{
 	"cmd/senkei/verify.go: subVerdict":                "finds the verdict of a given check",
 	"cmd/senkei/check.go: certifyRun":                 "finds the verdict of a given check",
 	"cmd/senkei/result.go: describeOperations":        "avoids saying a thing twice",
+	"harness/facts.go: windowOf":                      "finds the verdict of a given check",
 	"harness/problems.go: problemNotes":               "finds the verdict of a given check",
 	"checker/verdict.go: joinSummaries":               "avoids saying a thing twice",
 	"harness/report/page.go: newPage":                 "avoids saying a thing twice",
@@ -38,7 +39,6 @@ var mayReadText = map[string]string{
 	"internal/base/redact/redact.go: Error":           "masks secrets",
 
 	// These read what other programs wrote.
-	"harness/cluster/live/nodes.go: ExitLine":                 "Go's runtime",
 	"harness/systems/declared/template.go: templateErrorText": "text/template",
 	"harness/systems/declared/transaction.go: runRedisTxn":    "Redis",
 	"harness/systems/declared/unclear.go: isProtocolError":    "net/http",

@@ -56,9 +56,12 @@ func TestASimulatedClusterRepeatsByteForByte(t *testing.T) {
 	first := s.latest()
 	require.Contains(t, s.run(0, "replay", first), "The run repeated exactly")
 	require.NotEqual(t, first, s.latest())
-	for _, name := range []string{"history.jsonl", "schedule.yaml", "merged.log", "nodes/n1.log"} {
+	for _, name := range []string{"history.jsonl", "schedule.yaml", "merged.log", "nodes/n1.log", "power-cuts.jsonl"} {
 		require.NotEmpty(t, s.read(first, name), name)
 		require.True(t, s.read(first, name) == s.read(s.latest(), name), name)
+	}
+	for _, name := range []string{"data", ".pending-data", "requests"} {
+		require.NoDirExists(t, filepath.Join(first, name))
 	}
 	stacks := s.run(0, "replay", first, "--stacks-at=500ms")
 	require.Contains(t, stacks, "=== n3")

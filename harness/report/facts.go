@@ -59,7 +59,7 @@ func (p prose) markdown() string {
 const (
 	maxDeaths     = 3
 	maxCutLosses  = 8
-	maxBlockLines = 250
+	maxBlockLines = 300
 )
 
 // newFactsView returns nil if the report has no facts.

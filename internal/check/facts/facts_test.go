@@ -45,10 +45,10 @@ func TestNothingAfterTheLossIsMentioned(t *testing.T) {
 		Polls:     []expect.Observation{poll(1, "n1", 1, true), poll(5, "n2", 1, false), poll(7, "n2", 1, true)},
 	})
 	require.Equal(t, []string{
-		"Power cut at 3.000 s: n2 lost 4 KiB of `state.json`, which it never synced. It also lost 1 byte of `LOG`, not yet synced.",
+		"Power cut at 3.000 s: n2 lost 4 KiB of `state.json`, which it never synced. It also lost changes to `LOG`.",
 		"The last attack before the failure was power-cut-majority. Its faults: pause n3 at 1.000 s; cut n2 at 3.000 s.",
 		"The write went missing between 2.000 s and 4.000 s.",
-		"In the store, the key is `p_k1`.",
+		"The key was sent as `p_k1`.",
 	}, f.Sentences)
 }
 

@@ -40,7 +40,9 @@ func (f *Facts) Describe(r Run) {
 	}
 	cuts := slices.DeleteFunc(slices.Clone(r.PowerCuts), func(c diskloss.Cut) bool { return !f.isInTime(c.At) })
 	for _, c := range cuts {
-		slices.SortStableFunc(c.Losses, func(a, b diskloss.Loss) int { return f.rankLoss(a) - f.rankLoss(b) })
+		slices.SortStableFunc(c.Losses, func(a, b diskloss.Loss) int {
+			return cmp.Or(f.rankLoss(a)-f.rankLoss(b), cmp.Compare(b.Bytes, a.Bytes))
+		})
 	}
 	f.PowerCuts = tail(cuts, maxPowerCuts)
 
@@ -67,9 +69,9 @@ func (f *Facts) Describe(r Run) {
 	switch {
 	case core == nil || r.KeyPrefix == "":
 	case f.Key == "":
-		f.say(fmt.Sprintf("In the store, every key begins with `%s`.", r.KeyPrefix))
+		f.say(fmt.Sprintf("Every key was sent with the prefix `%s`.", r.KeyPrefix))
 	default:
-		f.say(fmt.Sprintf("In the store, the key is `%s`.", f.Key))
+		f.say(fmt.Sprintf("The key was sent as `%s`.", f.Key))
 	}
 	f.EarlierFaults = max(0, len(f.Faults)-maxFaults)
 	f.Faults = tail(f.Faults, maxFaults)
@@ -172,7 +174,7 @@ func (d Death) String() string {
 // textLog matches the usual names of logs for people, whose loss is the least telling.
 var textLog = regexp.MustCompile(`^LOG(\.old.*)?$|^(server|debug|info|error|node|app|stdout|stderr)\.log$|\.(out|pid)$`)
 
-// rankLoss returns 0 for a file that a dying node named, 2 for a text log, and 1 for any other.
+// rankLoss returns 0 for a file that a dying node named, 2 for a text log or a file that is back, and 1 for any other.
 func (f *Facts) rankLoss(l diskloss.Loss) int {
 	name := path.Base(l.Path)
 	isSeparator := func(r rune) bool { return strings.ContainsRune(" /\\\"'`=:,;()[]", r) }
@@ -181,14 +183,14 @@ func (f *Facts) rankLoss(l diskloss.Loss) int {
 			return 0
 		}
 	}
-	if textLog.MatchString(name) {
+	if textLog.MatchString(name) || l.Kind == diskloss.Removal {
 		return 2
 	}
 	return 1
 }
 
 // describePowerCuts describes the cuts that took something since the write. It orders them by their first loss, then
-// prefers the node that died or answered wrongly, and then the latest.
+// prefers the node that died or answered wrongly, and then the first cut in the window or the last before it.
 func (f *Facts) describePowerCuts(cuts []diskloss.Cut) (sentences []string) {
 	cuts = slices.DeleteFunc(slices.Clone(cuts), func(c diskloss.Cut) bool {
 		return len(c.Losses) == 0 || f.Write != nil && c.At < f.Write.Start
@@ -200,12 +202,22 @@ func (f *Facts) describePowerCuts(cuts []diskloss.Cut) (sentences []string) {
 		return 1
 	}
 	slices.SortStableFunc(cuts, func(a, b diskloss.Cut) int {
-		return cmp.Or(f.rankLoss(a.Losses[0])-f.rankLoss(b.Losses[0]), rankNode(a.Node)-rankNode(b.Node), cmp.Compare(b.At, a.At))
+		byTime := cmp.Compare(b.At, a.At)
+		if f.Window != nil && min(a.At, b.At) >= f.Window.From {
+			byTime = -byTime
+		}
+		return cmp.Or(f.rankLoss(a.Losses[0])-f.rankLoss(b.Losses[0]), rankNode(a.Node)-rankNode(b.Node), byTime)
 	})
 	for _, c := range cuts {
 		sentence := fmt.Sprintf("Power cut at %s: %s lost %s.", Seconds(c.At), c.Node, c.Losses[0])
-		if more := DescribeLosses(c, 4)[1:]; len(more) > 0 {
-			sentence += " It also lost " + strings.Join(more, "; ") + "."
+		var others []string
+		for _, l := range c.Losses {
+			if name := "`" + l.Path + "`"; l.Path != c.Losses[0].Path && !slices.Contains(others, name) {
+				others = append(others, name)
+			}
+		}
+		if len(others) > 0 {
+			sentence += " It also lost changes to " + textfmt.JoinFirst(others, 3) + "."
 		}
 		sentences = append(sentences, sentence)
 	}
