@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +16,7 @@ import (
 	"senkei/harness/internal/promise"
 	"senkei/harness/internal/recovery"
 	"senkei/history"
+	"senkei/internal/base/logline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/replicas"
 	"senkei/internal/check/signature"
@@ -52,6 +52,9 @@ func (r *Result) setFailures(all Failures, isPartial bool) {
 	}
 	for i := range all {
 		all[i].Reason = textfmt.Abridge(all[i].Reason, failureReasonRunes)
+	}
+	if len(all) > 0 {
+		all[0].Incidental = false
 	}
 	r.Signature = all.First()
 	r.Failures = all
@@ -184,9 +187,6 @@ func (d Dir) loggedFailures(t Test, v checker.Verdict, excused map[history.NodeI
 	return all
 }
 
-// exitLine finds the quoted log line in the stored text of an exit.
-var exitLine = regexp.MustCompile(`(?s); its [a-z ]*line: (.*)`)
-
 // exitFailures returns the failures of the nodes that exited or stayed down, on which v is the verdict.
 func (t Test) exitFailures(v checker.Verdict, panics Failures) (all Failures) {
 	lastExits := map[history.NodeID]signature.Failure{}
@@ -194,9 +194,9 @@ func (t Test) exitFailures(v checker.Verdict, panics Failures) (all Failures) {
 	for _, exit := range t.Recovery.Exits {
 		f := signature.Failure{Reason: exit.Text, Incidental: len(panics) > 0}
 		f.Signature = Signature{Property: signature.Node, Symptom: signature.Exit}
-		if match := exitLine.FindStringSubmatch(exit.Text); match != nil && !exit.Killed {
-			f.Signature.Place = signature.Normalize(match[1], t.Nodes)
-			if len(panics) > 0 && nodelog.IsFatal(match[1]) {
+		if line := logline.Quoted(exit.Text); line != "" && !exit.Killed {
+			f.Signature.Place = signature.Normalize(line, t.Nodes)
+			if len(panics) > 0 && nodelog.IsFatal(line) {
 				f = panics[0]
 			}
 		}

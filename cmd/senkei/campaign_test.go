@@ -198,3 +198,12 @@ func TestCampaignRunsAShardAgainIfItsInputsChanged(t *testing.T) {
 	code, stdout, stderr = senkei("campaign", "run", "c.yaml", "--out", "out")
 	require.Equal(t, exitInvalid, code, stdout+stderr)
 }
+
+func TestACampaignLetsAKnownFailurePass(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("stale.jsonl", []byte(stale), 0o644))
+	require.NoError(t, os.WriteFile("c.yaml", []byte("name: c\nhistories: {files: [stale.jsonl], arguments: [--model=register]}\n"), 0o644))
+	entry := regexp.MustCompile(`Signature: .*`).FindString(requireExit(t, exitInvalid, "campaign", "run", "c.yaml"))
+	require.Contains(t, requireExit(t, 0, "campaign", "run", "c.yaml", "--known", writeTempFile(t, entry)), knownWord)
+	requireExit(t, exitInvalid, "campaign", "run", "c.yaml", "--known", writeTempFile(t, "another"))
+}

@@ -101,10 +101,6 @@ func (v *verdictText) addEntries(groups []tally.Group, namesRuns bool) {
 		v.add(importance, format, args...)
 		v.paragraphs[len(v.paragraphs)-1].isCode = true
 	}
-	shown := map[string]bool{}
-	for _, g := range groups {
-		shown[g.Title()] = true
-	}
 	for i, g := range groups {
 		if i == listedGroupsMax {
 			add("  # --verbose lists %d more", len(groups)-i)
@@ -112,15 +108,12 @@ func (v *verdictText) addEntries(groups []tally.Group, namesRuns bool) {
 			importance = rankVerbose
 		}
 		if namesRuns {
-			add("  %s  # %s", g.Title(), describeMembers(g))
+			add("  %s  # %s", g.Entries[0], describeMembers(g))
 		} else {
-			add("  %s", g.Title())
+			add("  %s", g.Entries[0])
 		}
-		for _, entry := range g.Entries {
-			if !shown[entry] {
-				shown[entry] = true
-				add("    %s  # came with it", entry)
-			}
+		for _, entry := range g.Entries[1:] {
+			add("    %s", entry)
 		}
 		if command := exampleOf(g).replayCommand(); command != "" && namesRuns {
 			add("    # %s", command)

@@ -75,7 +75,7 @@ func verdictOfRun(t *testing.T, dir harness.Dir) []string {
 	require.NoError(t, cmd.Flags().Set("runtime", "auto"))
 	result, err := judgeAfterRun(cmd, dir, defaultLimits())
 	require.NoError(t, err)
-	require.Equal(t, exitWith(result.ExitCode), new(runFlags).printResult(cmd, result, dir))
+	require.Equal(t, exitWith(result.ExitCode), new(runFlags).reportResult(cmd, "node", result, dir))
 	return strings.Split(strings.TrimSpace(out.String()), "\n")
 }
 

@@ -77,7 +77,7 @@ tries each smaller schedule on several seeds. In a plan, it drops single operati
 	return cmd
 }
 
-// foundShrinkTimeMax bounds the estimate up to which a hunt shrinks, because the user is waiting for its verdict.
+// foundShrinkTimeMax bounds the estimate up to which a hunt shrinks on real nodes, while the user waits.
 const foundShrinkTimeMax = 2 * time.Minute
 
 // shrinkSetupTime allows for building the store again.
@@ -91,18 +91,20 @@ func (h *huntFlags) shrinkFound(cmd *cobra.Command, out io.Writer, o hunt.Outcom
 		return
 	}
 	needed := reproducer.ShrinkTime(o.RunTime, faults)
+	limit := min(left, foundShrinkTimeMax)
 	if h.Runtime == harness.Virtual {
+		limit = left
 		needed = search.ShrinkTime(o.RunTime, faults, runtime.NumCPU())
 	}
 	needed += shrinkSetupTime
-	if needed > min(left, foundShrinkTimeMax) {
+	if needed > limit {
 		printLine(asCode(out), "To shrink it, which may take %v: %s", needed.Round(shrinkSetupTime),
 			cmdline.Senkei("shrink", o.Run).Args(givenFlags(cmd, "--known")...))
 		return
 	}
 	f := replayFlags{
 		simFlags: simFlags{store: h.store, limits: h.limits, known: knownFailures(cmd)},
-		within:   min(left, 2*foundShrinkTimeMax), out: out,
+		within:   min(left, 2*limit), out: out,
 	}
 	run, err := recording.Open(string(o.Run), runsetup.Options{Pack: h.Pack, ComposeAllow: h.ComposeAllow})
 	switch {

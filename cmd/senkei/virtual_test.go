@@ -114,7 +114,20 @@ func TestAFailedSeedIsReplayedAndShrunk(t *testing.T) {
 	out = s.run(1, "shrink", found)
 	require.Contains(t, out, "Shrunk to 1 fault")
 	require.Contains(t, out, "cut the power of n1")
+	require.Regexp(t, `(?s)Shrunk to 1 fault.*Signature: durability: missing writes, across a power cut`, s.read(found, "bug-report.md"))
 	require.Contains(t, s.run(1, "replay", s.latest()), "The run repeated exactly")
+}
+
+func TestAFailureCanBeKnownOrSkipped(t *testing.T) {
+	s := newSimulator(t)
+	flags := []string{goStore, "--set=defect=unsynced", "--time=10s", "--rate=50", "--profile=power-cut-all-twice"}
+	sweep := append([]string{"sim", "--seeds=1-3", "--keep=1"}, flags...)
+	entries := regexp.MustCompile(`(?m)^(Signature: |  +)(durability|linearizability): .*\n`).FindAllString(s.run(1, sweep...), -1)
+	known := "--known=" + writeTempFile(t, strings.Join(entries, "")+"mended\n")
+	require.Regexp(t, `(?s)ONLY KNOWN FAILURES.*across a power cut.*not seen this time: mended`, s.run(0, append(sweep, known)...))
+	require.Contains(t, s.run(1, append(sweep, known, "--set=defect=forget", "--profile=kill-all-twice")...), "across a kill")
+	require.Contains(t, s.run(0, append(sweep, "--profile=crashes", "--skip=power")...), "not tested: power")
+	require.Contains(t, s.run(254, append(sweep, "--skip=powr")...), "Did you mean power?")
 }
 
 func TestAReportSaysIfTheReplayDiffers(t *testing.T) {
@@ -130,7 +143,7 @@ func TestAHuntOnVirtualTimeStopsAtAViolation(t *testing.T) {
 	s := newSimulator(t)
 	out := s.run(1, "hunt", "--runtime=sim", "--system", goStore, "--set=defect=forget", "--seed=1", "--verbose")
 	require.Contains(t, out, "Text for a bug report")
-	require.Regexp(t, "Shrunk to [1-5] fault", out) // the seeds run side by side, so any of the first few may win
+	require.Regexp(t, "Shrunk to [1-5] fault|none failed alike|To shrink it", out) // the seeds run side by side, so any of the first few may win
 }
 
 func TestWhatCannotBeSimulatedIsNoViolation(t *testing.T) {

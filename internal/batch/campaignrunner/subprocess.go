@@ -11,6 +11,7 @@ import (
 	"senkei/harness/matrix"
 	"senkei/internal/batch/tally"
 	"senkei/internal/batch/worker"
+	"senkei/internal/check/signature"
 )
 
 // Execute runs a senkei subprocess that prints a JSON result, and converts that to an Outcome.
@@ -27,6 +28,9 @@ func Execute(ctx context.Context, args []string) matrix.Outcome {
 			status = matrix.NotOffered
 		}
 		return matrix.Outcome{Status: status, Reason: err.Error(), DiskFull: errors.Is(err, syscall.ENOSPC)}
+	}
+	if result.Failures == nil { // a history file has only its verdict
+		result.Failures = signature.Run{}.Failures(result.Checks)
 	}
 	return matrix.Outcome{
 		Status: statuses[code], Reason: tally.Reason(result.Checks), Notes: tally.Notes(result.Checks, result.Notes),

@@ -127,18 +127,18 @@ func (t *Tally) newGroup(s signature.Signature, o Outcome, runs []Run) Group {
 	g.Example = slices.MinFunc(runs, func(a, b Run) int {
 		return cmp.Or(trueFirst(a.Dir != "", b.Dir != ""), trueFirst(a.Failures.First() == s, b.Failures.First() == s))
 	})
-	entries := signature.Failures{{Signature: s}}
+	var entries signature.Failures
 	for _, r := range runs {
 		g.Runs += 1 + r.Copies
-		for _, f := range t.Known.New(r.Failures) {
-			if f.Incidental && o != Known {
-				entries = entries.With(f)
-			}
+		own := slices.DeleteFunc(slices.Clone(r.Failures), func(f signature.Failure) bool { return f.Signature != s })
+		entries = entries.With(own...)
+		if o != Known {
+			entries = entries.With(t.Known.New(r.Failures.After(s))...)
 		}
 	}
 	for _, f := range entries {
-		if !f.Signature.IsZero() && f.Signature != signature.Unchecked {
-			g.Entries = append(g.Entries, f.Signature.String())
+		if f.Signature != signature.Unchecked {
+			g.Entries = append(g.Entries, f.Entry())
 		}
 	}
 	return g
@@ -160,6 +160,7 @@ func (t *Tally) Unmatched() []string {
 	for _, r := range t.described {
 		for _, f := range r.Failures {
 			matched[f.Signature.String()] = true
+			matched[f.Entry()] = true
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(t.Known), func(entry string) bool { return matched[entry] })

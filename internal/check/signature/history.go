@@ -59,6 +59,9 @@ func (r Run) Failures(verdicts ...checker.Verdict) Failures {
 			if core == nil { // a user's own check may quote values
 				s.Symptom = Normalize(v.Summary, nil)
 			}
+			if strings.HasSuffix(s.Symptom, s.Property) { // it only says that the property does not hold
+				s.Symptom = "violated"
+			}
 			all = all.With(Failure{Signature: s, Reason: v.Reason, Incidental: len(all) > 0})
 		}
 	}
@@ -159,16 +162,21 @@ func (d *derivation) dateDisappearance(core *checker.Core) period {
 // dateMissingWrite returns the time from a lost write to the first operation that is known to have missed it.
 func (d *derivation) dateMissingWrite(core *checker.Core) period {
 	write := witness(core, history.Op.Changed)
+	p := period{write.Start, core.Culprit.End}
+	if core.Loss != nil {
+		p.to = core.Loss.Missed.End
+	}
 	first := d.firstViolations[core.Key]
 	if first == nil || first.Culprit.Complete < write.Invoke {
-		return period{write.Start, core.Culprit.End}
+		return p
 	}
 	isConflict := core.Culprit.Changed()
 	if !isConflict && isSeenAfter(write, first.Culprit, d.ops(core.Key)) {
-		return period{write.Start, core.Culprit.End}
+		return p
 	}
 	d.explained[first] = true
-	return period{write.Start, min(first.Culprit.End, core.Culprit.End)}
+	p.to = min(p.to, first.Culprit.End)
+	return p
 }
 
 // ofIllegalResult returns the failure for a violation of linearizability.

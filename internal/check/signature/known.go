@@ -44,12 +44,26 @@ func ReadKnown(r io.Reader) (Known, error) {
 // Has reports whether s is known. [Unchecked] never is, because it may stand for any failure.
 func (k Known) Has(s Signature) bool { return s != Unchecked && slices.Contains(k, s.String()) }
 
+// Entry returns the line that makes f known. That of an incidental failure does not cover the same failure on its own,
+// which would be another bug.
+func (f Failure) Entry() string {
+	if f.Incidental {
+		return f.Signature.String() + ", beside another failure"
+	}
+	return f.Signature.String()
+}
+
+// Covers reports whether f is known.
+func (k Known) Covers(f Failure) bool {
+	return k.Has(f.Signature) || f.Signature != Unchecked && slices.Contains(k, f.Entry())
+}
+
 // New returns the failures that are not known, the violations first.
 func (k Known) New(all Failures) Failures {
 	var violations, doubts Failures
 	for _, f := range all {
 		switch {
-		case k.Has(f.Signature):
+		case k.Covers(f):
 		case f.Signature.IsViolation():
 			violations = append(violations, f)
 		default:
@@ -64,7 +78,7 @@ func (k Known) New(all Failures) Failures {
 func (k Known) Listed(all Failures) Failures {
 	decisive := k.New(all).First()
 	return slices.DeleteFunc(slices.Clone(all), func(f Failure) bool {
-		return f.Incidental && f.Signature != decisive && f.Signature != all.First()
+		return f.Incidental && f.Signature != decisive
 	})
 }
 

@@ -129,6 +129,15 @@ func (all Failures) Others(s Signature) Failures {
 	return slices.DeleteFunc(slices.Clone(all), func(f Failure) bool { return f.Incidental || f.Signature == s })
 }
 
+// After returns the incidental failures that directly follow the one with the signature s.
+func (all Failures) After(s Signature) Failures {
+	rest := all[slices.IndexFunc(all, func(f Failure) bool { return f.Signature == s })+1:]
+	if end := slices.IndexFunc(rest, func(f Failure) bool { return !f.Incidental }); end >= 0 {
+		return rest[:end]
+	}
+	return rest
+}
+
 // Repeats reports whether all has the failure s of an earlier run, which had the failures original. If that run was
 // stopped at a stale read, it could not yet show whether the write was lost.
 func (all Failures) Repeats(s Signature, original Failures) bool {

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/internal/check/signature"
 )
 
 var (
@@ -104,4 +105,24 @@ func TestAFaultThatCannotBeInjectedIsNotBlamedOnTheBudget(t *testing.T) {
 	require.Contains(t, o.Summary, "failed to play a partition")
 	require.NotContains(t, o.Summary, "--budget")
 	require.Contains(t, o.Warnings, "In 2 runs: A fault was not applied: the nodes talk past the link")
+}
+
+func TestAHuntGoesOnWithTheAttacksThatAFailedRunDidNotReach(t *testing.T) {
+	failure := signature.Failure{Signature: signature.Signature{Property: "durability"}}
+	for _, c := range []struct {
+		keepGoing bool
+		known     signature.Known
+		stops     bool
+	}{{stops: true}, {keepGoing: true}, {known: signature.Known{failure.Entry()}}} {
+		h := newHunt()
+		h.KeepGoing = c.keepGoing
+		h.tally.Known = c.known
+		r := nextRun(h, checker.Verdict{Status: checker.Invalid})
+		r.result.Failures = signature.Failures{failure}
+		r.test.Played = r.test.Played[:1]
+		h.record(r)
+		require.Equal(t, c.stops, h.hasFound())
+		require.Equal(t, r.attacks[1:], h.nextAttacks())
+		require.NotContains(t, h.conclude().Summary, "no violation")
+	}
 }

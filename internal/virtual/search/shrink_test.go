@@ -9,6 +9,7 @@ import (
 
 	"senkei/harness"
 	"senkei/history"
+	"senkei/internal/check/signature"
 	"senkei/internal/virtual/job"
 	"senkei/nemesis"
 )
@@ -68,4 +69,16 @@ func TestEveryCandidateSurvivesTheWayToTheDriver(t *testing.T) {
 			require.Equal(t, faults, received)
 		}
 	}
+}
+
+func TestShrinkingFollowsNoOtherFailure(t *testing.T) {
+	lossAcross := func(fault signature.Fault) *Run {
+		r := &Run{}
+		r.Result.Signature = signature.Signature{Property: signature.Durability, Fault: fault}
+		return r
+	}
+	k := Shrinker{best: lossAcross(signature.PowerCut)}
+	k.Target = k.best.Result.Signature
+	require.True(t, k.failsAlike(lossAcross(signature.PowerCut)))
+	require.False(t, k.failsAlike(lossAcross(signature.Kill)))
 }
