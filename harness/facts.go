@@ -11,6 +11,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/harness/internal/nodelog"
+	"senkei/harness/internal/promise"
 	"senkei/harness/internal/recovery"
 	"senkei/harness/internal/requestlog"
 	"senkei/history"
@@ -79,6 +80,7 @@ func (j *runJudge) gatherFacts(ctx context.Context, r Result, h *judge.History) 
 	run := facts.Run{
 		Verdict: r.Checks, Faults: h.Faults, Plays: t.Plays, PowerCuts: cuts, Polls: polls, KeyPrefix: t.KeyPrefix,
 		PromisesNothing: t.Promised == "none",
+		IsCrash:         func(kind string) bool { return promise.IsCrash(kind, t.Defined) },
 	}
 	f.Describe(run)
 	if !t.Began.IsZero() && !t.onVirtualTime() {
@@ -97,7 +99,7 @@ func (j *runJudge) gatherFacts(ctx context.Context, r Result, h *judge.History) 
 }
 
 // discardEvidence removes the nodes' data, and the raw requests of a valid run. It spares a run that is still going on,
-// or that an earlier check found to have failed.
+// and whatever an earlier check has kept.
 func (j *runJudge) discardEvidence(status checker.Status) {
 	files := j.dir.files()
 	if j.test.Ended.IsZero() {

@@ -63,9 +63,11 @@ func TestBeliefNeedsAPollOnEachSide(t *testing.T) {
 	read := opAt(3, history.Read)
 	polls := []expect.Observation{poll(1, "n1", 2, true), poll(2, "n2", 3, true), poll(4, "n1", 2, true)}
 	require.Equal(t, "n1 still believed that it led in term 2 when it answered the read at 3.000 s. "+
-		"n2 had become leader in term 3 by 2.000 s.", describeDeposed(&read, polls))
+		"n2 had become leader in term 3 by 2.000 s.", Run{Polls: polls}.describeDeposed(&read))
 	polls[2].Leads = false
-	require.Contains(t, describeDeposed(&read, polls), "had last reported at 1.000 s that it led")
+	require.Contains(t, Run{Polls: polls}.describeDeposed(&read), "had last reported at 1.000 s that it led")
+	killed := Run{Polls: polls, Faults: []history.Span{{End: 2 * time.Second}}, IsCrash: func(string) bool { return true }}
+	require.Empty(t, killed.describeDeposed(&read))
 	polls[1].Term = 1
-	require.Empty(t, describeDeposed(&read, polls))
+	require.Empty(t, Run{Polls: polls}.describeDeposed(&read))
 }

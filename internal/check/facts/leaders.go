@@ -2,9 +2,11 @@ package facts
 
 import (
 	"fmt"
+	"slices"
 
 	"senkei/harness/expect"
 	"senkei/history"
+	"senkei/internal/check/violation"
 )
 
 // describeSharedTerm describes the first term that two nodes claimed to lead, or returns "". The polls may see the
@@ -32,14 +34,14 @@ func (f *Facts) describeSharedTerm(polls []expect.Observation) string {
 }
 
 // describeDeposed returns a sentence if op was answered by a leader that had a successor, and "" otherwise.
-func describeDeposed(op *history.Op, polls []expect.Observation) string {
+func (r Run) describeDeposed(op *history.Op) string {
 	if op == nil || op.Outcome != history.OK {
 		return ""
 	}
 	// The node's answers around the end of op, and the first sight of a later leader before it.
 	var before, after, successor expect.Observation
 	leads := map[history.NodeID]bool{}
-	for _, o := range polls {
+	for _, o := range r.Polls {
 		if o.Silent {
 			continue
 		}
@@ -68,6 +70,12 @@ func describeDeposed(op *history.Op, polls []expect.Observation) string {
 	replaced := fmt.Sprintf("%s had become leader%s by %s.", successor.Node, inTerm(successor), Seconds(successor.Told))
 	if sameLeadership(before, after) {
 		return fmt.Sprintf("%s still believed that it led%s when it %s. %s", op.Node, inTerm(before), answered, replaced)
+	}
+	hasRestarted := slices.ContainsFunc(r.Faults, func(s history.Span) bool {
+		return s.End >= before.Asked && s.Start < op.End && r.IsCrash(s.Kind) && violation.MayHit(s, op.Node)
+	})
+	if hasRestarted {
+		return ""
 	}
 	return fmt.Sprintf("%s %s, and had last reported at %s that it led%s. %s",
 		op.Node, answered, Seconds(before.Told), inTerm(before), replaced)

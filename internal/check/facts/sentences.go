@@ -25,6 +25,7 @@ type Run struct {
 	PowerCuts []diskloss.Cut
 	Polls     []expect.Observation
 	KeyPrefix string
+	IsCrash   func(kind string) bool // reports whether such faults end a node's processes
 	// PromisesNothing is set if the description claims no consistency.
 	PromisesNothing bool
 }
@@ -52,13 +53,16 @@ func (f *Facts) Describe(r Run) {
 	}
 	f.say(f.describeDeaths(r.Verdict)...)
 	f.say(f.describeSharedTerm(r.Polls))
-	deposed := describeDeposed(f.Witness, r.Polls)
+	deposed := r.describeDeposed(f.Witness)
 	for i := 0; i < len(f.Operations) && deposed == ""; i++ {
-		deposed = describeDeposed(&f.Operations[i].Op, r.Polls)
+		deposed = r.describeDeposed(&f.Operations[i].Op)
 	}
 	f.say(deposed)
 	f.say(f.describePowerCuts(cuts)...)
 	f.say(f.describeAttacks(r)...)
+	if f.Attack == "" && f.Window != nil && (core == nil || len(core.Faults) == 0) { // the verdict may name none
+		f.say(f.describeLastFaults())
+	}
 	f.say(f.describeEarlierViolation(r.Verdict))
 	if core != nil && core.Loss != nil && f.Window != nil {
 		f.say(fmt.Sprintf("The write went missing between %s and %s.", Seconds(f.Window.From), Seconds(f.Window.To)))
@@ -106,7 +110,7 @@ func (f *Facts) describeAttacks(r Run) (sentences []string) {
 	faults := map[Play][]string{}
 	for i, fault := range f.Faults {
 		p := r.playOf(fault.Span)
-		faults[p] = append(faults[p], fault.Span.Text+" at "+Seconds(fault.Span.Start))
+		faults[p] = append(faults[p], fault.String())
 		isRecent := i == len(f.Faults)-1 || f.Window != nil && fault.Span.End >= f.Window.From
 		if p.Scene != "" && isRecent && !slices.Contains(plays, p) {
 			plays = append(plays, p)
@@ -122,6 +126,20 @@ func (f *Facts) describeAttacks(r Run) (sentences []string) {
 		which = "An earlier attack"
 	}
 	return sentences
+}
+
+// String returns a phrase such as "kill n1 at 2.500 s".
+func (f Fault) String() string { return f.Span.Text + " at " + Seconds(f.Span.Start) }
+
+func (f *Facts) describeLastFaults() string {
+	if len(f.Faults) == 0 {
+		return ""
+	}
+	var last []string
+	for _, fault := range slices.Backward(f.Faults) {
+		last = append(last, fault.String())
+	}
+	return "Faults before the failure, latest first: " + textfmt.JoinClauses(last, 3) + "."
 }
 
 // describeEarlierViolation warns if the history was invalid before some of the listed faults began.
