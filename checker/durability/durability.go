@@ -136,10 +136,13 @@ func findGoneAnswer(key string, h history.History, nodes []history.NodeID) *chec
 			g.seen = op
 		}
 	}
+	if i := slices.IndexFunc(h.Ops[:at], func(op history.Op) bool { return op.IsGone() && op.Invoke > g.seen.Complete }); i >= 0 {
+		g.missed = h.Ops[i]
+	}
 	return &checker.Core{
 		Key: key, Sentences: append([]string{sentence}, g.describe(h, nodes, answer)...),
 		Culprit: answer, Ops: shown, Named: shown, Loss: g.loss(),
-		Faults: violation.Touching(h.During(last.Invoke, answer.Invoke), []history.NodeID{last.Node, answer.Node}),
+		Faults: violation.Touching(h.During(last.Invoke, g.missed.Invoke), []history.NodeID{last.Node, answer.Node}),
 	}
 }
 

@@ -109,6 +109,9 @@ func TestAFailedSeedIsReplayedAndShrunk(t *testing.T) {
 	require.Contains(t, out, "Reproduce: senkei replay ")
 	require.Contains(t, s.read(found, "report.html"), "A replay of this run was the same")
 	require.Contains(t, s.read(found, "report.html"), "recovered", "the report quotes the merged log")
+	require.Regexp(t, `(?s)Power cut at .* n1 lost .*Requests and replies.*  < `, s.read(found, "bug-report.md"))
+	require.Regexp(t, `(?s)FAULT.*LOSS.*recovered.* OP `, s.read(found, "timeline.log"))
+	require.DirExists(t, filepath.Join(found, "data", "n1"))
 	require.Contains(t, s.run(1, "replay", found), "The run repeated exactly")
 
 	out = s.run(1, "shrink", found)

@@ -70,7 +70,11 @@ func newFactsView(r Report) *factsView {
 	}
 	v := &factsView{Sentences: newProse(f.Sentences), Notes: newProse(f.Notes), Files: r.Evidence}
 	for _, d := range f.Deaths[:min(len(f.Deaths), maxDeaths)] {
-		v.add(textBlock{Title: strings.TrimSuffix(d.String(), ":"), Lines: d.Trace})
+		title := strings.TrimSuffix(d.String(), ":")
+		if f.Window != nil && d.At > f.Window.To {
+			title = "After the failure, " + title
+		}
+		v.add(textBlock{Title: title, Lines: d.Trace})
 	}
 	title := "The faults of the run"
 	if f.Window != nil {
