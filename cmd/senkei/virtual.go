@@ -144,12 +144,15 @@ func (f *replayFlags) shrinkSimulated(cmd *cobra.Command, s *search.Search, reco
 // shrinkFaults shrinks a run, keeps the result, and prints its faults.
 func (f *replayFlags) shrinkFaults(cmd *cobra.Command, s *search.Search, recorded *search.Run) (*search.Run, error) {
 	within := cmp.Or(f.within, shrinkSimulatedTime)
+	faults := len(appliedFaults(recorded.Dir))
 	printLine(f.out, "Shrinking %s for at most %v; Ctrl-C ends that.",
-		textfmt.Count(len(appliedFaults(recorded.Dir)), "fault"), within.Round(time.Second))
+		textfmt.Count(faults, "fault"), within.Round(time.Second))
 	k := &search.Shrinker{Search: s, RunsMax: f.shrinkRuns, Known: f.known}
 	k.Report = func(r *search.Run) {
-		printLine(f.out, "  %s on seed %d, after %s", textfmt.Count(len(appliedFaults(r.Dir)), "fault"), r.Test.Seed,
-			textfmt.Count(k.Runs, "run"))
+		if n := len(appliedFaults(r.Dir)); n != faults { // a dropped step may never have come into force
+			faults = n
+			printLine(f.out, "  %s on seed %d, after %s", textfmt.Count(n, "fault"), r.Test.Seed, textfmt.Count(k.Runs, "run"))
+		}
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), within)
 	defer cancel()

@@ -136,6 +136,9 @@ func (d *derivation) ofLosses(verdicts []checker.Verdict) (all Failures) {
 				best = other.period
 			}
 		}
+		if l.symptom == DataGone && len(d.crashesIn(best)) == 0 {
+			best.from = 0 // a restarted node may serve for a while before it drops its data
+		}
 		s := Signature{Property: Durability, Symptom: l.symptom, Fault: d.harshestCrash(best)}
 		all = all.With(Failure{Signature: s, Reason: l.reason})
 	}

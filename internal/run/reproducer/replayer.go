@@ -13,7 +13,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
 	"senkei/harness/reproduce"
@@ -42,8 +41,7 @@ type Replayer struct {
 	Recorded reproduce.Recorded
 
 	original *recording.Run
-	violated []string // the properties that the original violated
-	failure  string   // its signature
+	failure  string // its signature
 	options  Options
 	workload workloads.Workload
 	launcher *runsetup.Launcher // set by prepare, which must precede the first try
@@ -65,7 +63,7 @@ func Open(original *recording.Run, o Options) (*Replayer, error) {
 	}
 	result, _ := original.Dir.ReadResult() // a run that was never judged has no known violation
 	return &Replayer{
-		Recorded: recorded, original: original, violated: violations(result.Checks), failure: result.Signature.String(),
+		Recorded: recorded, original: original, failure: result.Signature.String(),
 		options: o, workload: w,
 	}, nil
 }
@@ -152,21 +150,4 @@ func (r *Replayer) newTest(run reproduce.Recorded) harness.Test {
 	t.Recover = recording.TimeToRecover(t, r.launcher.System)
 	setup.RecordInputs(&t, r.launcher.System)
 	return t
-}
-
-// violations returns the names of the properties that the verdict of a run shows to be violated.
-func violations(v checker.Verdict) []string {
-	if v.Status != checker.Invalid {
-		return nil
-	}
-	var names []string
-	for _, part := range v.Parts {
-		if part.Status == checker.Invalid {
-			names = append(names, part.Property)
-		}
-	}
-	if len(names) == 0 {
-		return []string{v.Property}
-	}
-	return names
 }
