@@ -11,12 +11,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/harness"
+	"senkei/harness/report"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/tally"
 	"senkei/internal/check/diagnosis"
+	"senkei/internal/check/judge"
 	"senkei/internal/run/recording"
+	"senkei/internal/run/runner"
 	"senkei/internal/virtual/search"
 	"senkei/internal/virtual/why"
 )
@@ -100,7 +103,7 @@ func howToSimulate(dir harness.Dir, t harness.Test) []string {
 func (f *replayFlags) whySimulated(cmd *cobra.Command, s *search.Search, run *search.Run) error {
 	ctx, cancel := context.WithTimeout(cmd.Context(), f.within)
 	defer cancel()
-	d, err := diagnoseWithCountdown(ctx, cmd.ErrOrStderr(), s, run)
+	d, err := f.diagnose(ctx, cmd.ErrOrStderr(), s, run)
 	if errors.Is(err, why.ErrDiffers) {
 		recorded := run
 		if run, err = s.Replay(cmd.Context(), recorded); err != nil {
@@ -111,7 +114,7 @@ func (f *replayFlags) whySimulated(cmd *cobra.Command, s *search.Search, run *se
 				fmt.Sprintf("Go back to the sources that failed, or look for it again with: %s --seeds", cmdline.Senkei("replay", recorded.Dir)))
 		}
 		printLine(f.out, "The run took another course, but failed alike. What follows is about %s", run.Dir)
-		d, err = diagnoseWithCountdown(ctx, cmd.ErrOrStderr(), s, run)
+		d, err = f.diagnose(ctx, cmd.ErrOrStderr(), s, run)
 	}
 	if errors.Is(err, why.ErrDiffers) {
 		return f.printNoDiagnosis(cmd, run, "the run cannot be branched. "+search.ReplayDiffered)
@@ -128,11 +131,20 @@ func (f *replayFlags) whySimulated(cmd *cobra.Command, s *search.Search, run *se
 	return cmp.Or(f.printDiagnosis(cmd, run.Dir, run.Result, d), err)
 }
 
-func diagnoseWithCountdown(ctx context.Context, out io.Writer, s *search.Search, run *search.Run) (diagnosis.Diagnosis, error) {
+// diagnose branches the run, and shows the time that is left meanwhile.
+func (f *replayFlags) diagnose(ctx context.Context, out io.Writer, s *search.Search, run *search.Run) (diagnosis.Diagnosis, error) {
+	s.Judge = f.limits.judgeWithoutReports
+	defer func() { s.Judge = f.limits.judgeQuietly }()
 	end, _ := ctx.Deadline()
 	line := showCountdown(out, func() string { return "Branching: at most " + textfmt.TimeLeft(time.Until(end)) })
 	defer line.close()
 	return why.Diagnose(ctx, s, run)
+}
+
+func (l *checkLimits) judgeWithoutReports(ctx context.Context, dir harness.Dir) (harness.Result, error) {
+	ctx, cancel := judge.WithTimeLimit(ctx, l.time)
+	defer cancel()
+	return runner.Judge(ctx, dir, "", harness.JudgeOptions{Limits: l.checker(), VerdictOnly: true})
 }
 
 func (f *replayFlags) printNoDiagnosis(cmd *cobra.Command, run *search.Run, reason string) error {
@@ -155,15 +167,21 @@ func (f *replayFlags) printDiagnosis(cmd *cobra.Command, dir harness.Dir, result
 			printLine(f.out, "  %s", sentence)
 		}
 	}
+	code := asCode(f.out)
+	if len(d.Sections) == 0 {
+		fmt.Fprint(code, report.FactsText(result.Facts))
+	}
 	printLine(f.out, "")
 	for _, sentence := range d.Summary {
 		printLine(f.out, "%s", sentence)
 	}
-	code := asCode(f.out)
 	fmt.Fprintln(code, d.Details())
 	for _, folder := range d.SourceRoots() {
 		printLine(code, "Sources:   %s", folder)
 	}
 	printLine(code, "Report:    %s", dir.Report())
+	if d.Runs > 0 {
+		printLine(code, "Before a fix, and after it: %s --seeds", cmdline.Senkei("replay", dir))
+	}
 	return nil
 }

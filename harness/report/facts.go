@@ -180,6 +180,18 @@ func (v *factsView) markdown() string {
 	return out.String()
 }
 
+// FactsText returns the tables and excerpts of f as plain text, without its sentences. f may be nil.
+func FactsText(f *recorded.Facts) string {
+	if f == nil {
+		return ""
+	}
+	var out strings.Builder
+	for _, b := range newFactsView(Report{Facts: f}).Blocks {
+		fmt.Fprintf(&out, "\n%s\n  %s\n", b.Title, strings.Join(b.Lines, "\n  "))
+	}
+	return out.String()
+}
+
 func linkTo(path string) string { return strings.ReplaceAll(url.PathEscape(path), "%2F", "/") }
 
 // atMomentOfLoss returns the core to draw. The proof of a lost write ends in a final read, long after the loss. So it is

@@ -134,7 +134,14 @@ func (b *Build) newJob(t harness.Test, s nemesis.Schedule) (job.Job, error) {
 func digest(traffic string, dir harness.Dir) (string, error) {
 	hash := sha256.New()
 	fmt.Fprintln(hash, traffic)
-	err := copyFile(hash, dir.History())
+	events, err := os.ReadFile(dir.History())
+	for line := range bytes.Lines(events) {
+		// The error of a fault may quote a process's log, which is no part of the run's course.
+		if traffic != "" && bytes.Contains(line, []byte(`"process":"nemesis"`)) {
+			line, _, _ = bytes.Cut(line, []byte(`"error":`))
+		}
+		hash.Write(line)
+	}
 	return hex.EncodeToString(hash.Sum(nil)[:8]), err
 }
 

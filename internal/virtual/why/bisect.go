@@ -70,6 +70,16 @@ func (b *bisection) next() (step uint64, ok bool) {
 	return low + (high-low)/2, true
 }
 
+// batchSize returns how many continuations to run at once. It grows with the failures, which make a pass less likely.
+func (b *bisection) batchSize(step uint64) int {
+	failed := b.shares[step].Failed
+	goal := finalFailures
+	if failed < b.needed {
+		goal = b.needed
+	}
+	return max(1, min(failed+1, goal-failed))
+}
+
 // update takes the new counts of a step.
 func (b *bisection) update(s diagnosis.Share) {
 	b.shares[s.Step] = s

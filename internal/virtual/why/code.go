@@ -17,8 +17,9 @@ import (
 
 // A call tree has at most so many lines, depending on how much it matters.
 const (
-	mainCallsMax  = 28
-	otherCallsMax = 10
+	mainCallsMax    = 28
+	otherCallsMax   = 12
+	stalledCallsMax = 6
 )
 
 const sourceRunesMax = 100

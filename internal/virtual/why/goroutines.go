@@ -20,10 +20,13 @@ import (
 const (
 	// stepMargin is how long before and after the decisive step all steps are traced.
 	stepMargin = 50 * time.Millisecond
+	// burstTime is how far back the calls of a running goroutine are shown.
+	burstTime = 10 * time.Millisecond
 	// stallMargin is how long before that step a stall may have ended, and still be shown.
 	stallMargin = 2 * time.Second
-	// goroutinesShown bounds the items of a section.
-	goroutinesShown = 4
+	// A section shows so many goroutines that ran, or that were stalled or blocked.
+	goroutinesShown = 3
+	waitersShown    = 8
 )
 
 // goroutineID identifies a goroutine within a run.
@@ -55,37 +58,53 @@ func (in *investigation) latestKills() []trace.Event {
 	return in.events(func(e trace.Event) bool { return e.Kind == trace.Kill && f.Start <= e.At && e.At <= f.SeenAt })
 }
 
-// runningSection shows the goroutines that ran closest to the decisive step, in its process if it has one.
+// runningSection shows the goroutines that ran closest to the decisive step, in one process.
 func (in *investigation) runningSection() diagnosis.Section {
 	section := diagnosis.Section{Title: "Running"}
 	found, _ := in.describeDecisiveStep()
 	if !in.hasMoment() || found == diagnosis.Fault || in.after.At-in.before.At > stepMargin {
 		return section
 	}
-	decisive, _ := in.firstEvent(func(e trace.Event) bool { return e.Step == in.after.Step })
 	near := in.events(func(e trace.Event) bool {
-		isElsewhere := in.isExact && decisive.Process != 0 && e.Process != decisive.Process
-		return !isElsewhere && (e.At-in.after.At).Abs() <= stepMargin && len(in.code.stackOf(e)) > 0
+		return (e.At-in.after.At).Abs() <= stepMargin && len(in.code.stackOf(e)) > 0
 	})
 	distance := func(e trace.Event) uint64 { return max(e.Step, in.after.Step) - min(e.Step, in.after.Step) }
 	slices.SortStableFunc(near, func(a, b trace.Event) int { return cmp.Compare(distance(a), distance(b)) })
 	seen := map[goroutineID]bool{}
 	for _, e := range near {
-		if seen[goroutineOf(e)] || e.Kind == trace.Freeze && e.Step != in.after.Step {
+		if seen[goroutineOf(e)] || e.Process != near[0].Process || e.Kind == trace.Freeze && e.Step != in.after.Step {
 			continue
 		}
 		seen[goroutineOf(e)] = true
-		when, limit := "in that step", mainCallsMax
+		when := "in that step"
 		switch steps := textfmt.Count(int(distance(e)), "step"); {
 		case e.Step < in.after.Step:
-			when, limit = steps+" earlier", otherCallsMax
+			when = steps + " earlier"
 		case e.Step > in.after.Step:
-			when, limit = steps+" later", otherCallsMax
+			when = steps + " later"
 		}
-		step := in.events(func(other trace.Event) bool { return other.Step == e.Step })
-		appendItem(&section, goroutinesShown, goroutineName(e)+", "+when+":", in.code.callTree(step, limit))
+		limit := otherCallsMax
+		if len(section.Items) == 0 {
+			limit = mainCallsMax
+		}
+		text := fmt.Sprintf("%s, %s, with its calls just before:", goroutineName(e), when)
+		appendItem(&section, goroutinesShown, text, in.code.callTree(in.recentCalls(e), limit))
 	}
 	return section
+}
+
+// recentCalls returns the events of the step of e, after those of its goroutine during burstTime. A race is often lost a
+// few steps before nothing can go right any more.
+func (in *investigation) recentCalls(e trace.Event) []trace.Event {
+	calls := in.events(func(other trace.Event) bool {
+		return goroutineOf(other) == goroutineOf(e) && other.Step <= e.Step && e.At-other.At <= burstTime
+	})
+	for i, call := range calls {
+		if call.Step < e.Step && (call.Kind == trace.Resume || call.Kind == trace.Stop) {
+			calls[i].Kind = trace.Pass // only the last step's ends get a note
+		}
+	}
+	return calls
 }
 
 // stall is a period in which a goroutine was frozen.
@@ -130,7 +149,7 @@ func (in *investigation) stalledSection() diagnosis.Section {
 	})
 	for _, s := range stalls {
 		text := fmt.Sprintf("%s, from %s to %s:", goroutineName(s.Event), seconds(s.At), seconds(s.end))
-		appendItem(&section, 2*goroutinesShown, text, in.code.callChain(in.code.stackOf(s.Event), otherCallsMax))
+		appendItem(&section, waitersShown, text, in.code.callChain(in.code.stackOf(s.Event), stalledCallsMax))
 	}
 	return section
 }
@@ -159,7 +178,7 @@ func (in *investigation) blockedSection() diagnosis.Section {
 	slices.SortStableFunc(waiters, func(a, b waiter) int { return cmp.Compare(len(b.Stack), len(a.Stack)) })
 	for _, w := range waiters {
 		text := fmt.Sprintf("goroutine %d of %s, in %s:", w.ID, w.node, w.State)
-		appendItem(&section, 2*goroutinesShown, text, in.code.callChain(w.Stack, otherCallsMax))
+		appendItem(&section, waitersShown, text, in.code.callChain(w.Stack, otherCallsMax))
 	}
 	return section
 }

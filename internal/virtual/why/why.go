@@ -14,6 +14,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/cluster/live"
 	"senkei/history"
 	"senkei/internal/batch/tally"
 	"senkei/internal/check/diagnosis"
@@ -120,15 +121,15 @@ func (in *investigation) diagnose(ctx context.Context) (d diagnosis.Diagnosis, _
 // retrace repeats the run, and replaces in.trace.
 func (in *investigation) retrace(ctx context.Context, windows []trace.Window) error {
 	in.runs++
-	r, t, err := in.search.Probe(ctx, in.run.Test, in.run.Schedule, trace.Probe{Trace: true, Windows: windows})
+	r, err := in.search.Probe(ctx, in.run.Test, in.run.Schedule, trace.Probe{Trace: true, Windows: windows})
 	if err != nil {
 		return err
 	}
 	if r.Record.Digest != in.run.Record.Digest {
 		return ErrDiffers
 	}
-	in.trace = t
-	in.code.setStacks(t.Stacks)
+	in.trace = r.Trace
+	in.code.setStacks(r.Trace.Stacks)
 	return nil
 }
 
@@ -149,7 +150,7 @@ func (in *investigation) bisect(ctx context.Context, b *bisection) error {
 		return err
 	}
 	for step, ok := b.next(); ok && in.runs < runsMax; step, ok = b.next() {
-		if err := in.sample(ctx, b, step, b.share(step).Runs()+1); err != nil {
+		if err := in.sample(ctx, b, step, b.share(step).Runs()+b.batchSize(step)); err != nil {
 			return err
 		}
 	}
@@ -205,22 +206,30 @@ func (in *investigation) shorten(ctx context.Context, b *bisection) error {
 // branch runs so many further continuations after the step of s, with the syncs of p, and returns the new counts.
 func (in *investigation) branch(ctx context.Context, s diagnosis.Share, runs int, p trace.Probe) (diagnosis.Share, error) {
 	const oddMultiplier = 0xd1342543de82ef95 // so a salt is never zero
-	for range runs {
-		p.BranchAfter = s.Step
-		p.Salt = (s.Step<<16 + uint64(s.Runs()) + 1) * oddMultiplier
-		r, t, err := in.search.Probe(ctx, in.continued, in.run.Schedule, p)
+	p.BranchAfter = s.Step
+	var probes []trace.Probe
+	for i := range runs {
+		p.Salt = (s.Step<<16 + uint64(s.Runs()+i) + 1) * oddMultiplier
+		probes = append(probes, p)
+	}
+	for batch := range slices.Chunk(probes, in.search.Jobs) {
+		continuations, err := live.Gather(batch, func(p trace.Probe) (search.Probed, error) {
+			return in.search.Probe(ctx, in.continued, in.run.Schedule, p)
+		})
 		if err != nil {
 			return s, err
 		}
-		in.runs++
-		s.At = max(0, t.BranchedAt)
-		switch outcome := tally.OutcomeOf(r.Result.Checks); {
-		case r.Result.Failures.HasSymptom(in.failure):
-			s.Failed++
-		case outcome == tally.Passed, outcome == tally.Starved: // it starves for lack of its faults
-			s.Passed++
-		default:
-			s.Other++
+		for _, r := range continuations {
+			in.runs++
+			s.At = max(0, r.Trace.BranchedAt)
+			switch outcome := tally.OutcomeOf(r.Result.Checks); {
+			case r.Result.Failures.HasSymptom(in.failure):
+				s.Failed++
+			case outcome == tally.Passed, outcome == tally.Starved: // it starves for lack of its faults
+				s.Passed++
+			default:
+				s.Other++
+			}
 		}
 	}
 	return s, nil

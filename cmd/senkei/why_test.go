@@ -1,0 +1,98 @@
+//go:build linux && amd64 && !portable
+
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/internal/check/diagnosis"
+)
+
+const raceStore = "testdata/racestore/racestore.yaml"
+
+// findRace returns a run in which racestore's compaction has undone a write.
+func (s simulator) findRace() string {
+	s.run(1, "sim", raceStore, "--profile=calm", "--time=3s", "--rate=100", "--fail-fast", "--jobs=1")
+	return s.latest()
+}
+
+// failAfter returns a failed run of gostore under one fault.
+func (s simulator) failAfter(fault string, settings ...string) string {
+	schedule := filepath.Join(s.TempDir(), "schedule.yaml")
+	require.NoError(s, os.WriteFile(schedule, []byte("- {at: 2s, for: 100ms, targets: all, fault: "+fault+"}"), 0o644))
+	run := []string{"run", goStore, "--runtime=sim", "--schedule", schedule, "--time=3s", "--rate=50", "--ops-per-key=5", "--seed=1"}
+	s.run(1, append(run, settings...)...)
+	return s.latest()
+}
+
+func (s simulator) diagnosis(run string) (d diagnosis.Diagnosis) {
+	require.NoError(s, json.Unmarshal([]byte(s.read(run, "why.json")), &d))
+	return d
+}
+
+func TestLoggingKeepsTheDigest(t *testing.T) {
+	s := newSimulator(t)
+	found := s.findRace()
+	require.NotContains(t, s.read(found, "nodes/n1.log"), "compact")
+	for _, logger := range []string{"log", "slog", "zap", "zerolog", "logrus", "hclog"} {
+		require.Contains(t, s.run(1, "replay", found, "--set=level=debug", "--set=logger="+logger), "The run repeated exactly", logger)
+		require.Contains(t, s.read(s.latest(), "nodes/n1.log"), "compact", logger)
+	}
+}
+
+func TestWhyNamesTheDecisiveGoroutineAndTheReply(t *testing.T) {
+	s := newSimulator(t)
+	found := s.findRace()
+	out := s.run(0, "why", found, "--time=1h")
+	d := s.diagnosis(found)
+	require.Equal(t, diagnosis.Goroutine, d.Found, out)
+	require.Contains(t, d.Summary[0], "main.compact")
+	require.InDelta(t, time.Second, d.At, float64(200*time.Millisecond))
+	require.Contains(t, out, "time.Sleep(time.Second)")
+	require.Regexp(t, `The reply to .* read .*\n.*\n +main.get main.go`, out)
+	require.Contains(t, s.read(found, "report.html"), "Share of continuations that fail")
+	require.Contains(t, s.read(found, "bug-report.md"), "main.compact")
+
+	require.Contains(t, s.run(0, "why", found, "--time=1ns"), "Found nothing")
+	require.Equal(t, d, s.diagnosis(found), "the better result stays")
+}
+
+func TestWhyNamesTheWriteThatWasNotSynced(t *testing.T) {
+	s := newSimulator(t)
+	out := s.run(0, "why", s.failAfter("power", "--set=defect=unsynced"), "--time=1h")
+	require.Contains(t, out, "if `log` is synced before the power fails")
+	_, loss, _ := strings.Cut(out, "Not synced when the power failed")
+	require.Regexp(t, `main.\(\*store\).put main.go:\d+ .*fmt.Fprintf.* <- writes log`, loss)
+}
+
+func TestWhyBlamesNoSyncIfItFindsOnlyTheFault(t *testing.T) {
+	s := newSimulator(t)
+	out := s.run(0, "why", s.failAfter("power", "--set=defect=forget"), "--time=1h")
+	require.Contains(t, out, "found only the fault")
+	require.NotContains(t, out, "is synced before")
+}
+
+func TestWhyDoesNotBranchARunThatDoesNotRepeat(t *testing.T) {
+	s := newSimulator(t)
+	require.Contains(t, s.run(2, "why", s.failAfter("kill", "--set=defect=forget", "--set=erratic=true")), "cannot be branched")
+}
+
+func TestWhyPrintsTheFactsOfALiveRun(t *testing.T) {
+	s := newSimulator(t)
+	out := s.run(0, "why", s.failAfter("kill", "--set=defect=forget", "--runtime=local"))
+	require.Contains(t, out, "Requests and replies")
+	require.Contains(t, out, "senkei hunt "+goStore+" --runtime sim --set defect=forget")
+}
+
+func TestWhyRefusesARunThatPassed(t *testing.T) {
+	s := simulator{t, t.TempDir()}
+	s.run(0, "run", "--runtime=sim", "--time=3s", "--seed=1", "--nemesis=none")
+	require.Contains(t, s.run(254, "why", s.latest()), "shows no failure to explain")
+}
