@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -19,7 +20,14 @@ const raceStore = "testdata/racestore/racestore.yaml"
 
 // findRace returns a run in which racestore's compaction has undone a write.
 func (s simulator) findRace() string {
-	s.run(1, "sim", raceStore, "--profile=calm", "--time=3s", "--rate=100", "--fail-fast", "--jobs=1")
+	for seed := 1; seed <= 50; seed++ {
+		code, stdout, stderr := senkei("run", raceStore, "--runtime=sim", "--nemesis=none", "--time=3s", "--rate=100",
+			"--seed", strconv.Itoa(seed), "--results", s.store)
+		if code != 0 {
+			require.Equal(s, 1, code, "%s%s", stdout, stderr)
+			break
+		}
+	}
 	return s.latest()
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"senkei/internal/base/diskloss"
 	"senkei/internal/check/diagnosis"
+	"senkei/internal/check/facts"
 	"senkei/internal/check/signature"
 	"senkei/internal/virtual/trace"
 )
@@ -23,6 +24,8 @@ const (
 	removalsShown  = 3
 	killsShown     = 2
 	lastCallsShown = 6
+	// interruptionMargin is how long before a kill the last call on a file may have begun, and still be shown.
+	interruptionMargin = 300 * time.Millisecond
 	// recoveryMargin is how long after the failure became certain a removal may count, if no read bounds the time.
 	recoveryMargin = 10 * time.Second
 )
@@ -179,7 +182,7 @@ func (in *investigation) interruptionSection(losses []*loss) diagnosis.Section {
 		calls := in.events(func(e trace.Event) bool {
 			return e.Process == kill.Process && e.Path != "" && e.Kind != trace.EndSync && kill.At-e.At < stallMargin
 		})
-		if len(calls) == 0 || slices.ContainsFunc(losses, (*loss).matters) {
+		if len(calls) == 0 || kill.At-calls[len(calls)-1].At > interruptionMargin || slices.ContainsFunc(losses, (*loss).matters) {
 			continue
 		}
 		last := calls[len(calls)-1]
@@ -190,7 +193,7 @@ func (in *investigation) interruptionSection(losses []*loss) diagnosis.Section {
 }
 
 // removalSection shows the calls that discarded data while it went missing, unless a power cut explains that. Calls on a
-// file that the lost write may have gone to, or that the verdict names, come first.
+// file that the lost write may have gone to, or that a dying node names, come first, and then the largest.
 func (in *investigation) removalSection(losses []*loss) diagnosis.Section {
 	section := diagnosis.Section{Title: "Calls that discarded data, perhaps rightly"}
 	isLoss := in.failure.Fault != "" || in.failure.Property == signature.Durability || in.failure.Property == signature.Node
@@ -204,27 +207,48 @@ func (in *investigation) removalSection(losses []*loss) diagnosis.Section {
 	if in.write != nil {
 		from = in.write.Start
 	}
-	reason := strings.Join(in.run.Result.Checks.Because(), " ")
 	written := map[trace.File]bool{}
 	var suspects, others []trace.Event
-	for _, e := range in.events(func(e trace.Event) bool { return e.Size > 0 && from <= e.At && e.At <= to }) {
+	for _, e := range in.events(func(e trace.Event) bool { return e.Path != "" && from <= e.At && e.At <= to }) {
 		file := trace.File{Node: e.Node, Path: cmp.Or(e.NewPath, e.Path)}
 		switch {
 		case e.Kind == trace.Write:
 			written[file] = written[file] || in.write != nil && e.At <= in.write.End
-		case written[file] || strings.Contains(reason, file.Path):
+		case e.Kind == trace.Rename && holdsAny(e, written): // a directory is often renamed, and then removed elsewhere
+			suspects = append(suspects, e)
+		case e.Size == 0:
+		case written[file] || in.isNamedAtDeath(file):
 			suspects = append(suspects, e)
 			delete(written, file)
 		default:
 			others = append(others, e)
 		}
 	}
-	slices.SortStableFunc(others, func(a, b trace.Event) int {
-		return cmp.Compare((a.At - in.moment()).Abs(), (b.At - in.moment()).Abs())
-	})
+	slices.SortStableFunc(others, func(a, b trace.Event) int { return cmp.Compare(b.Size, a.Size) })
 	for _, e := range append(suspects, others...) {
-		text := fmt.Sprintf("At %s, %s discarded %s of `%s`:", seconds(e.At), e.Node, diskloss.Size(e.Size), cmp.Or(e.NewPath, e.Path))
+		what := fmt.Sprintf("discarded %s of `%s`", diskloss.Size(e.Size), cmp.Or(e.NewPath, e.Path))
+		if e.Size == 0 {
+			what = fmt.Sprintf("moved `%s` away", e.Path)
+		}
+		text := fmt.Sprintf("At %s, %s %s:", seconds(e.At), e.Node, what)
 		appendItem(&section, removalsShown, text, in.code.callTree([]trace.Event{e}, otherCallsMax))
 	}
 	return section
+}
+
+// holdsAny reports whether the path of e is a directory above one of the files.
+func holdsAny(e trace.Event, files map[trace.File]bool) bool {
+	for file, isIncluded := range files {
+		if isIncluded && file.Node == e.Node && strings.HasPrefix(file.Path, e.Path+"/") {
+			return true
+		}
+	}
+	return false
+}
+
+// isNamedAtDeath reports whether a node named the file in the line with which it died.
+func (in *investigation) isNamedAtDeath(file trace.File) bool {
+	return slices.ContainsFunc(in.deaths(), func(d facts.Death) bool {
+		return string(d.Node) == file.Node && strings.Contains(d.Line, path.Base(file.Path))
+	})
 }

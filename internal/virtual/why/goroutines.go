@@ -186,11 +186,15 @@ func (in *investigation) blockedSection() diagnosis.Section {
 // panicSection shows the stacks with which nodes died.
 func (in *investigation) panicSection() diagnosis.Section {
 	section := diagnosis.Section{Title: "Panics"}
-	for _, death := range cmp.Or(in.run.Result.Facts, &facts.Facts{}).Deaths {
+	for _, death := range in.deaths() {
 		if goroutines := gostack.Parse(strings.Join(death.Trace, "\n")); len(goroutines) > 0 {
 			text := fmt.Sprintf("%s: %s", death.Node, textfmt.Truncate(death.Line, 2*sourceRunesMax))
 			appendItem(&section, goroutinesShown, text, in.code.callChain(goroutines[0].Stack.Own(), otherCallsMax))
 		}
 	}
 	return section
+}
+
+func (in *investigation) deaths() []facts.Death {
+	return cmp.Or(in.run.Result.Facts, &facts.Facts{}).Deaths
 }

@@ -8,6 +8,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/diagnosis"
+	"senkei/internal/check/signature"
 	"senkei/internal/virtual/trace"
 )
 
@@ -84,7 +85,7 @@ func holds(request trace.Event, text string) bool {
 // replySection shows the goroutine that sent the reply to op, the one that woke it, and so on. The sender is often only
 // a library's writer.
 func (in *investigation) replySection(op *history.Op) diagnosis.Section {
-	if op == nil {
+	if op == nil || in.failure.Symptom == signature.DataGone { // then no single operation went wrong
 		return diagnosis.Section{}
 	}
 	label := op.Label(func(value string) string { return textfmt.Truncate(value, valueRunesMax) })
