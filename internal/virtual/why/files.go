@@ -196,7 +196,7 @@ func (in *investigation) interruptionSection(losses []*loss) diagnosis.Section {
 // file that the lost write may have gone to, or that a dying node names, come first, and then the largest.
 func (in *investigation) removalSection(losses []*loss) diagnosis.Section {
 	section := diagnosis.Section{Title: "Calls that discarded data, perhaps rightly"}
-	isLoss := in.failure.Fault != "" || in.failure.Property == signature.Durability || in.failure.Property == signature.Node
+	isLoss := in.failure.Fault != "" || len(in.deaths()) > 0 || in.failure.Symptom == signature.MissingWrites
 	if !isLoss || slices.ContainsFunc(losses, (*loss).matters) {
 		return section
 	}
