@@ -1,6 +1,7 @@
 package senkei
 
 import (
+	"errors"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -10,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
 )
 
 // mayReadText lists the functions that may compare or search a message, with the reason. A key is a file, or a
@@ -28,6 +31,9 @@ var mayReadText = map[string]string{
 	"cmd/senkei/check.go: certifyRun":                 "finds the verdict of a given check",
 	"cmd/senkei/result.go: describeOperations":        "avoids saying a thing twice",
 	"harness/facts.go: windowOf":                      "finds the verdict of a given check",
+	"harness/signature.go":                            "finds the verdicts of given checks, also in stored results",
+	"internal/check/signature/history.go":             "finds the verdicts of given checks, also in stored results",
+	"internal/run/reproducer/shrink.go: Shrink":       "finds the failure of a given check",
 	"harness/problems.go: problemNotes":               "finds the verdict of a given check",
 	"checker/verdict.go: joinSummaries":               "avoids saying a thing twice",
 	"harness/report/page.go: newPage":                 "avoids saying a thing twice",

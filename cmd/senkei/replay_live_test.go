@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -40,14 +41,15 @@ func TestLiveViolationReplaysAndShrinksToABundle(t *testing.T) {
 	require.Len(t, bundles, 1)
 	elsewhere := filepath.Join(t.TempDir(), "bundle")
 	require.NoError(t, os.Rename(filepath.Dir(bundles[0]), elsewhere))
-	// Shrinking accepts a run that fails in only three tries of five, so a try of the bundle may pass.
+	// Shrinking accepts a run that fails in only three tries of five, so a try of the bundle may pass, or show
+	// another symptom of the bug first.
 	for range 20 {
 		code, out := runProgram(t, t.TempDir(), filepath.Join(elsewhere, "reproduce.sh"), "--tries", "1", "--results", t.TempDir())
-		if code == exitInvalid {
-			require.Contains(t, out, "came back in 1 of 1")
+		if strings.Contains(out, "came back in 1 of 1") {
+			require.Equal(t, exitInvalid, code, out)
 			return
 		}
-		require.Contains(t, []int{0, exitUnknown}, code, out)
+		require.Contains(t, []int{0, exitInvalid, exitUnknown}, code, out)
 	}
 	t.Fatal("the bundle never showed the violation")
 }

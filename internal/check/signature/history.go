@@ -120,8 +120,10 @@ func (d *derivation) ops(key string) []history.Op {
 
 // ofLosses returns the failures of the verdicts on durability.
 func (d *derivation) ofLosses(verdicts []checker.Verdict) (all Failures) {
+	onlyConflicts := true
 	for _, v := range verdicts {
 		core := checker.CoreOf(v.Evidence)
+		onlyConflicts = onlyConflicts && core.Culprit.Out.Swapped
 		if core.Culprit.IsGone() {
 			d.losses = append(d.losses, loss{d.dateDisappearance(core), DataGone, v.Reason})
 		} else {
@@ -140,6 +142,9 @@ func (d *derivation) ofLosses(verdicts []checker.Verdict) (all Failures) {
 			best.from = 0 // a restarted node may serve for a while before it drops its data
 		}
 		s := Signature{Property: Durability, Symptom: l.symptom, Fault: d.harshestCrash(best)}
+		if onlyConflicts && !d.crashesMajority(best) { // a shorter run shows the same as a violation of linearizability
+			s = Signature{Property: Linearizability, Symptom: wrongResult(history.CAS)}
+		}
 		all = all.With(Failure{Signature: s, Reason: l.reason})
 	}
 	return all
@@ -192,9 +197,9 @@ func (d *derivation) ofIllegalResult(reason string, core *checker.Core) Failure 
 	case isNeverWritten(core.Culprit, ops):
 		f.Signature.Symptom = NeverWritten
 		return f
-	case missed.Invoke == core.Culprit.Invoke:
-		f.Signature.Symptom = "wrong " + core.Culprit.In.F.Noun()
-	case isSeenAfter(missed, core.Culprit, ops):
+	case missed.Invoke == core.Culprit.Invoke, core.Culprit.Changed() && !d.crashesMajority(p):
+		f.Signature.Symptom = wrongResult(core.Culprit.In.F)
+	case core.Culprit.Looked() && isSeenAfter(missed, core.Culprit, ops):
 		f.Signature.Symptom = StaleRead
 		return f
 	case d.crashesMajority(p):
@@ -205,6 +210,8 @@ func (d *derivation) ofIllegalResult(reason string, core *checker.Core) Failure 
 	f.Incidental = slices.ContainsFunc(d.losses, func(l loss) bool { return l.overlaps(p) })
 	return f
 }
+
+func wrongResult(f history.Func) string { return "wrong " + f.Noun() }
 
 // witness returns the latest wanted operation of the evidence that ended before the culprit began, or else the culprit.
 // It prefers those that the explanation names.

@@ -35,6 +35,12 @@ func read(second int, key string, v history.Value) history.Op {
 	return op(second, key, history.Read, v)
 }
 
+func swap(second int, key string, v history.Value) history.Op {
+	o := op(second, key, history.CAS, v)
+	o.Out.Swapped = true
+	return o
+}
+
 func crash(second int, fault signature.Fault) signature.Crash {
 	at := time.Duration(second) * time.Second
 	return signature.Crash{Fault: fault, From: at, To: at, Nodes: []history.NodeID{"n1"}}
@@ -75,6 +81,10 @@ func TestFailuresOfAHistory(t *testing.T) {
 		"a loss hides no earlier stale read of its key": {
 			[][]history.Op{{write(1, "a", "1"), read(2, "a", history.Absent), write(9, "a", "2"), read(11, "a", "1")}},
 			[]string{powerLoss, stale},
+		},
+		"two swaps of one value are the same failure with or without a final read": {
+			[][]history.Op{{swap(1, "a", "1"), swap(2, "a", "2"), read(5, "a", "2")}, {swap(6, "b", "3"), swap(7, "b", "4")}},
+			[]string{"linearizability: wrong compare-and-set"},
 		},
 		"a foreign value is not stale": {
 			[][]history.Op{{write(1, "a", "1"), read(2, "a", "7")}},
