@@ -72,6 +72,7 @@ fails, and again after it.`,
 	flags.Lookup("seeds").NoOptDefVal = autoSeeds
 	flags.DurationVar(&f.within, "budget", 0, "how long --seeds may take (default without N: 10m, or 30m on real nodes)")
 	flags.IntVar(&f.jobs, "jobs", runtime.NumCPU(), "how many seeds of a Go store run at once")
+	flags.Var(&knownFlag{}, "known", "with --seeds, set aside the other failures whose signatures this `FILE` lists")
 	flags.StringVar(&f.save, "save", "", "write the failure's scenario to this YAML `FILE`, as a regression test")
 	return cmd
 }
@@ -149,7 +150,7 @@ func (f *replayFlags) checkMode(cmd *cobra.Command, playsSeeds bool) error {
 		return refuseFlags(flags, "does not go with --debug", "stacks-at", "json", "budget")
 	}
 	return cmp.Or(refuseFlags(flags, "needs a node, as in --debug n2 --at 6.3s", "debug", "at"),
-		refuseFlags(flags, "needs --seeds", "budget"))
+		refuseFlags(flags, "needs --seeds", "budget", "known"))
 }
 
 // open opens a run, and refuses the flags that do not apply to its kind.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,7 +18,6 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/run/proof"
 	"senkei/internal/run/recording"
-	"senkei/internal/run/runner"
 	"senkei/internal/virtual/search"
 )
 
@@ -78,11 +76,13 @@ func (f *replayFlags) replaySeeds(cmd *cobra.Command, run *recording.Run) error 
 	if err := cmp.Or(err, f.checkSave(run)); err != nil {
 		return err
 	}
-	result, _ := run.Dir.ReadResult() // a run that was never judged has no known failure
+	run.Known = append(run.Known, knownFailures(cmd)...)
 	switch {
 	case run.ChangesRuntime():
 		return usage.Errorf("rates on different runtimes cannot be compared; omit --runtime")
-	case run.Scenario == nil && run.Kind != recording.Planned && result.Signature.IsZero():
+	case run.Kind == recording.Planned && len(run.Known) > 0:
+		return usage.Errorf("the seeds of a plan excuse no failure; omit --known")
+	case run.Kind != recording.Planned && run.Failure() == "":
 		return usage.Errorf("%s shows no failure; name the run that failed", run.Dir)
 	}
 	if f.save != "" && f.seeds == "" {
@@ -101,6 +101,7 @@ func (f *replayFlags) replaySeeds(cmd *cobra.Command, run *recording.Run) error 
 		if f.within > 0 || limits == (proof.Limits{}) {
 			limits.Deadline = began.Add(cmp.Or(f.within, budget))
 		}
+		trial.Known = run.Known
 		return f.prove(cmd, run, trial, limits)
 	}
 	switch {
@@ -114,7 +115,7 @@ func (f *replayFlags) replaySeeds(cmd *cobra.Command, run *recording.Run) error 
 	return f.withSearch(cmd, run, func(cmd *cobra.Command, s *search.Search, recorded *search.Run) error {
 		began := time.Now()
 		s.Jobs = min(s.Jobs, f.jobs)
-		trial, err := s.Trial(cmd.Context(), run, recorded, result.Signature.String(), cmp.Or(f.within, seedsSimulatedTime)/4)
+		trial, err := s.Trial(cmd.Context(), run, recorded, cmp.Or(f.within, seedsSimulatedTime)/4)
 		if err != nil {
 			return err
 		}
@@ -182,10 +183,13 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Run, r *proof
 	}
 	again := seedsCommand(cmd, run.Name())
 	switch {
+	case r.IsMeasurement && f.save != "" && r.Before.Found > 0: // the saved file is the next step
 	case r.IsMeasurement && r.Before.Found > 0:
 		v.add(rankEssential, "The run keeps its rate: %d of %d. To confirm a fix takes at least %s passes.",
 			r.Before.Found, r.Before.Tries, textfmt.Number(r.PassesNeeded()))
 		v.addCode(rankLink, "After the fix", again.String())
+	case isInTheWay && r.Now.Found == 0 && len(r.OtherFailures()) > 0 && run.Kind != recording.Planned:
+		v.add(rankEssential, "One bug may fail in several ways. If this is another bug, list it for --known FILE.")
 	case isInTheWay:
 	case r.IsMeasurement:
 		v.add(rankEssential, "First run this on the build that failed, until a seed fails; `git stash` sets a fix aside.")
@@ -225,15 +229,8 @@ func seedsCommand(cmd *cobra.Command, run string) cmdline.Command {
 
 // replayOnSameStore returns the command that replays a run on the store that cmd has chosen.
 func replayOnSameStore(cmd *cobra.Command, run string) cmdline.Command {
-	command := cmdline.Senkei("replay", run)
-	for _, arg := range runner.Args(cmd.Flags()) {
-		name, _, _ := strings.Cut(arg, "=")
-		choosesStore := slices.Contains([]string{"--system", "--set", "--binary", "--upgrade", "--pack", "--node"}, name)
-		if choosesStore || strings.HasPrefix(name, "--compose") {
-			command = command.Args(arg)
-		}
-	}
-	return command
+	return cmdline.Senkei("replay", run).Args(givenFlags(cmd, "--system", "--set", "--binary", "--upgrade", "--pack", "--node",
+		"--known", "--compose", "--compose-nodes", "--compose-port", "--compose-data", "--compose-allow")...)
 }
 
 // provesNothing returns the warning on a replay of a failure that passed by another course.
@@ -267,6 +264,7 @@ func (f *replayFlags) saveScenario(cmd *cobra.Command, run *recording.Run) (save
 	if err != nil || s == nil || s.Before.Found == 0 {
 		return false, err
 	}
+	s.Known = run.Known
 	s.Before.Build = ""
 	s.Before.LastSeed = 0
 	err = f.saveOutput().Write(cmd.Context(), func(w io.Writer) error { return s.Write(w, filepath.Dir(f.save)) })

@@ -43,14 +43,14 @@ func Replay(t testing.TB, file string, set ...string) {
 		t.Fatalf("the test of %s came to no result: %v", file, err)
 		return
 	}
+	for _, line := range append(result.OtherFailures(), result.Warnings...) {
+		t.Logf("%s", textfmt.Escape(line))
+	}
 	verdict := result.Verdict()
 	if verdict.Status == checker.Valid {
 		_ = os.RemoveAll(store) // best effort: leftovers are in the temporary directory
 		t.Logf("%v", result)
 		return
-	}
-	for _, line := range append(result.OtherFailures(), result.Warnings...) {
-		t.Logf("%s", textfmt.Escape(line))
 	}
 	if try := result.Example(); try != nil {
 		t.Logf("%s\nReport: %s\nReproduce: %s", textfmt.Escape(try.Reason), try.Dir.Report(),
@@ -75,6 +75,7 @@ func playScenario(t testing.TB, file string, set []string, store string) (*proof
 		return nil, err
 	}
 	defer build.Close()
+	trial.Known = run.Known
 	var limits proof.Limits
 	if test, ok := t.(*testing.T); ok {
 		if deadline, ok := test.Deadline(); ok { // a test that times out cleans nothing up

@@ -38,7 +38,9 @@ func (r *Result) all() []Try {
 func (r *Result) Tally() *tally.Tally {
 	t := &tally.Tally{}
 	for _, try := range r.all() {
-		t.Add("the replay", try.Outcome)
+		if !try.IsKnown {
+			t.Add("the replay", try.Outcome)
+		}
 	}
 	if r.Interrupted {
 		t.AddGap("the replay was interrupted")
@@ -85,7 +87,7 @@ func (r *Result) doubt() string {
 	case r.IsMeasurement:
 		return "The rate of the failing build is not known."
 	case r.Now.Tries < r.PassesNeeded():
-		return fmt.Sprintf("That takes %s passes.", textfmt.Number(r.PassesNeeded()))
+		return fmt.Sprintf("A confirmation takes %s passes.", textfmt.Number(r.PassesNeeded()))
 	}
 	return ""
 }
@@ -125,12 +127,15 @@ func (r *Result) String() string {
 func (r *Result) OtherFailures() (lines []string) {
 	counts := map[string]int{}
 	for _, try := range r.all() {
-		if r.failure != "" && try.Signature != "" && !try.CameBack {
-			counts[try.Signature]++
+		switch {
+		case try.IsKnown:
+			counts["a known way: "+try.Signature]++
+		case r.failure != "" && try.Signature != "" && !try.CameBack:
+			counts["another way: "+try.Signature]++
 		}
 	}
-	for _, signature := range slices.Sorted(maps.Keys(counts)) {
-		lines = append(lines, fmt.Sprintf("%d more failed in another way: %s", counts[signature], signature))
+	for _, way := range slices.Sorted(maps.Keys(counts)) {
+		lines = append(lines, fmt.Sprintf("%d more failed in %s", counts[way], way))
 	}
 	return lines
 }
@@ -139,7 +144,10 @@ func (r *Result) OtherFailures() (lines []string) {
 func (r *Result) Example() *Try {
 	var gravest *Try
 	for _, try := range r.all() {
-		if try.Outcome != tally.Passed && (gravest == nil || try.gravity() > gravest.gravity()) {
+		if try.Outcome == tally.Passed || try.IsKnown {
+			continue
+		}
+		if gravest == nil || try.gravity() > gravest.gravity() {
 			gravest = &try
 		}
 	}

@@ -37,6 +37,8 @@ type Limits struct {
 type Trial struct {
 	// Failure is the signature of the recorded failure, or empty if the run had none.
 	Failure string
+	// Known lists other failures that do not stand in the way of a fix. It never excuses Failure.
+	Known []string
 	// Before is the stored baseline. Without a failure in it, there is none.
 	Before harness.Replays
 	// IsFailingBuild is set if the build is known to be the one that failed.
@@ -58,6 +60,9 @@ func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (
 	t.IsFailingBuild = t.isBuildOfBaseline() && (t.IsFailingBuild || t.Before.Found > 0)
 	r := &Result{Before: t.Before, Repeat: t.Repeat, failure: t.Failure, isFailingBuild: t.IsFailingBuild}
 	r.IsMeasurement = t.IsFailingBuild || t.Before.Found == 0
+	if r.Repeat != nil {
+		r.Repeat.excuse(t.Known)
+	}
 	first := uint64(1)
 	switch {
 	case limits.Last != 0:
@@ -80,7 +85,8 @@ func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (
 			break
 		}
 		err := t.playAll(ctx, batch, r, progress)
-		if r.Interrupted = ctx.Err() != nil; r.Interrupted {
+		if ctx.Err() != nil {
+			r.Interrupted = true
 			break
 		}
 		if err != nil && r.Tally().Verdict().Status != checker.Invalid {
@@ -96,6 +102,7 @@ func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (
 	if r.IsMeasurement && t.Failure != "" && t.Keep != nil {
 		r.Before = t.newBaseline(r.Now, first)
 		if err := t.Keep(r.Before); err != nil {
+			r.Before = t.Before
 			r.Warnings = append(r.Warnings, "This count was not saved with the run: "+err.Error())
 		}
 	}
@@ -112,6 +119,7 @@ func (t Trial) playAll(ctx context.Context, seeds []uint64, r *Result, progress 
 		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return nil, err
 		}
+		try.excuse(t.Known)
 		return &try, nil
 	})
 	for _, try := range slices.DeleteFunc(tries, func(try *Try) bool { return try == nil }) {
@@ -132,7 +140,7 @@ func (t Trial) triesLeft(r *Result, limits Limits) int {
 		return TriesMax
 	case limits.Count > 0:
 		return limits.Count - played
-	case played >= triesMin && 10*r.Now.Tries < played: // hardly any try tests the failure
+	case played >= TriesMax, played >= triesMin && 10*r.Now.Tries < played: // hardly any try tests the failure
 		return 0
 	case t.IsFailingBuild || r.IsMeasurement && r.Now.Found > 0:
 		return baselineFailures - r.Now.Found

@@ -5,6 +5,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/simulation"
 	"senkei/internal/batch/tally"
+	"senkei/internal/check/signature"
 )
 
 // Try is the outcome of one run of a scenario. Its JSON is part of the output of "senkei replay --json".
@@ -16,8 +17,11 @@ type Try struct {
 	// Signature is that of the try's failure. CameBack is set if it is the recorded failure.
 	Signature string `json:"signature,omitempty"`
 	CameBack  bool   `json:"came_back"`
+	// IsKnown is set if the try has only other failures, all of them known. It then counts neither way.
+	IsKnown bool `json:"known,omitempty"`
 
-	Outcome tally.Outcome `json:"-"`
+	Outcome  tally.Outcome `json:"-"`
+	failures signature.Failures
 }
 
 // NewTry classifies the result of a run. failure is the signature of the recorded failure.
@@ -26,6 +30,7 @@ func NewTry(r harness.Result, failure string) Try {
 	if try.Status == checker.Unknown {
 		try.Reason = tally.Reason(r.Checks)
 	}
+	try.failures = r.Failures
 	for _, f := range r.Failures {
 		if f.Signature.String() == failure {
 			try.Signature = failure
@@ -79,6 +84,14 @@ func (t *Try) starve(reason string) {
 		t.Status = checker.Unknown
 		t.Outcome = tally.Starved
 		t.Reason = reason
+	}
+}
+
+// excuse sets t.IsKnown, or else makes t stand for its first failure that is not known.
+func (t *Try) excuse(known signature.Known) {
+	if !t.CameBack && len(t.failures) > 0 {
+		t.IsKnown = len(known.New(t.failures)) == 0
+		t.Signature = known.Target(t.failures).String()
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/base/usage"
+	"senkei/internal/check/signature"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
@@ -52,12 +53,24 @@ type Run struct {
 	Setup runsetup.Options
 	// Warning is set if that store is not in the current checkout.
 	Warning string
+	// Known lists the other failures that the user knows of. The caller may add to it.
+	Known signature.Known
 
 	file string // of Scenario
 }
 
 // Name returns an operand for "senkei replay" that names the run.
 func (r *Run) Name() string { return cmp.Or(r.file, r.Plan, string(r.Dir)) }
+
+// Failure returns the signature of the run's first failure that is not known, or else of its first. It returns "" if
+// there is none, or the run was never judged.
+func (r *Run) Failure() string {
+	if r.Scenario != nil {
+		return r.Scenario.Failure
+	}
+	result, _ := r.Dir.ReadResult()
+	return r.Known.Target(result.Failures).String()
+}
 
 // ChangesRuntime reports whether the run is repeated on another runtime than it was recorded on.
 func (r *Run) ChangesRuntime() bool { return r.Kind == Live && r.Setup.Runtime != r.Test.Runtime }

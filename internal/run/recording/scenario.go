@@ -29,6 +29,7 @@ import (
 type Scenario struct {
 	Failure string          // the signature
 	Before  harness.Replays // how often the failing build failed
+	Known   []string        // the signatures of other failures, which do not stand in the way of a fix
 	Test    harness.Test
 	Faults  nemesis.Schedule
 }
@@ -46,6 +47,7 @@ const (
 type scenarioFile struct {
 	Failure  string          `yaml:"failure"`
 	Before   harness.Replays `yaml:"before"`
+	Known    []string        `yaml:"known,omitempty"`
 	Settings map[string]any  `yaml:"settings"` // as in test.json
 	Scenes   []scenarioScene `yaml:"scenes,omitempty"`
 	Faults   ast.Node        `yaml:"faults,omitempty"`
@@ -81,7 +83,7 @@ func (s Scenario) Write(w io.Writer, folder string) error {
 	if err != nil {
 		return err
 	}
-	file := scenarioFile{Failure: s.Failure, Before: s.Before, Settings: settings}
+	file := scenarioFile{Failure: s.Failure, Before: s.Before, Known: s.Known, Settings: settings}
 	for i, step := range s.Faults {
 		if step.Scene == "" {
 			continue
@@ -156,7 +158,7 @@ func parseScenario(r io.Reader) (*Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Scenario{Failure: file.Failure, Before: file.Before}
+	s := &Scenario{Failure: file.Failure, Before: file.Before, Known: file.Known}
 	if s.Test, err = parseSettings(file.Settings); err != nil {
 		return nil, fmt.Errorf("settings: %w", err)
 	}
@@ -227,14 +229,14 @@ func openScenario(path string) (*Run, error) {
 		return nil, fmt.Errorf("%s: this scenario has never failed, so it tests nothing", path)
 	}
 	s.Before.Build = ""
-	r := &Run{Scenario: s, Test: s.Test, file: path}
+	r := &Run{Scenario: s, Test: s.Test, Known: s.Known, file: path}
 	if isSimulation(s.Test.Runtime) {
 		r.Kind = Simulated
 	}
 	return r, nil
 }
 
-// KeptScenario returns the scenario that is kept with the run, or nil. It applies to the store of r.Setup.
+// KeptScenario returns the scenario that is kept for [Run.Failure], or nil. It applies to the store of r.Setup.
 func (r *Run) KeptScenario() (*Scenario, error) {
 	s := r.Scenario
 	if s == nil && isFile(r.path(scenarioName)) {
@@ -243,9 +245,10 @@ func (r *Run) KeptScenario() (*Scenario, error) {
 			return nil, err
 		}
 	}
-	if s != nil {
-		r.ApplyStore(&s.Test)
+	if s == nil || s.Failure != r.Failure() {
+		return nil, nil
 	}
+	r.ApplyStore(&s.Test)
 	return s, nil
 }
 
@@ -253,10 +256,20 @@ func (r *Run) KeptScenario() (*Scenario, error) {
 func (r *Run) ApplyStore(t *harness.Test) {
 	t.Runtime = r.Setup.Runtime
 	t.System = r.Setup.System
-	t.Set = r.Setup.Set
+	t.Set = lastValues(r.Setup.Set)
 	t.Binaries, t.Upgrades = r.Setup.Binaries, r.Setup.Upgrades
 	t.Compose, t.ComposeNodes = r.Setup.Compose, r.Setup.ComposeNodes
 	t.ComposePort, t.ComposeData = r.Setup.ComposePort, r.Setup.ComposeData
+}
+
+// lastValues drops each NAME=VALUE that a later one overrides.
+func lastValues(set []string) (kept []string) {
+	for _, pair := range set {
+		name, _, _ := strings.Cut(pair, "=")
+		kept = slices.DeleteFunc(kept, func(earlier string) bool { return strings.HasPrefix(earlier, name+"=") })
+		kept = append(kept, pair)
+	}
+	return kept
 }
 
 // Keeper returns the function that keeps s with the run, together with a baseline. It returns nil for a scenario's own

@@ -41,7 +41,7 @@ type Replayer struct {
 	Recorded reproduce.Recorded
 
 	original *recording.Run
-	failure  string // its signature
+	failure  string // the signature of its failure
 	options  Options
 	workload workloads.Workload
 	launcher *runsetup.Launcher // set by prepare, which must precede the first try
@@ -61,11 +61,7 @@ func Open(original *recording.Run, o Options) (*Replayer, error) {
 	if err != nil {
 		return nil, usage.Errorf("%s cannot be replayed: %w\nTo run the test again: %s", original.Dir, err, original.Test.Replay)
 	}
-	result, _ := original.Dir.ReadResult() // a run that was never judged has no known violation
-	return &Replayer{
-		Recorded: recorded, original: original, failure: result.Signature.String(),
-		options: o, workload: w,
-	}, nil
+	return &Replayer{Recorded: recorded, original: original, failure: original.Failure(), options: o, workload: w}, nil
 }
 
 // prepare finds or builds the store's executables, unless it has done so before.

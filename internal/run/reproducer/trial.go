@@ -20,8 +20,9 @@ func (r *Replayer) Trial(ctx context.Context) (proof.Trial, error) {
 	r.options.Progress(fmt.Sprintf("Repeating on %s: %v", r.launcher.Runtime.Name, r.Recorded))
 	trial := proof.Trial{Failure: r.failure}
 	trial.Play = func(ctx context.Context, _ uint64) (proof.Try, error) { return r.try(ctx, r.Recorded) }
-	if r.failure == "" || r.original.ChangesRuntime() {
-		return trial, nil
+	result, _ := r.original.Dir.ReadResult()
+	if r.failure == "" || r.failure != result.Signature.String() || r.original.ChangesRuntime() {
+		return trial, nil // the stored counts are those of the run's first failure, on its own runtime
 	}
 	var err error
 	trial.Build = r.identifyBuild(ctx)

@@ -23,6 +23,7 @@ import (
 
 const (
 	raceFailures = 3  // the first variant with so many failures wins
+	raceRuns     = 60 // after so many runs one failure wins, as a better choice would not repay its cost
 	shortKeyOps  = 10 // a key that is retired early keeps a lost write from being overwritten
 )
 
@@ -203,7 +204,10 @@ func (s *Search) race(ctx context.Context, variants []recording.Scenario, deadli
 	}
 	found := make([]int, len(variants))
 	spent := make([]harness.Duration, len(variants))
-	for seed := uint64(proof.ReservedSeed); len(variants) > 1 && slices.Max(found) < raceFailures && time.Now().Before(deadline); {
+	for seed := uint64(proof.ReservedSeed); len(variants) > 1 && time.Now().Before(deadline); {
+		if best := slices.Max(found); best >= raceFailures || best > 0 && seed-proof.ReservedSeed >= raceRuns {
+			break
+		}
 		var batch []entry
 		for ; len(batch) < min(s.Jobs, len(variants)*raceFailures); seed++ {
 			i := slices.Index(spent, slices.Min(spent))

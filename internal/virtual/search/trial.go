@@ -25,11 +25,10 @@ func OpenScenario(ctx context.Context, run *recording.Run, sys systems.System, o
 	return s, s.newTrial(run, *scenario), nil
 }
 
-// Trial returns the trial of a run that has the given failure. It repeats the run, to learn whether this is the failing
+// Trial returns the trial of a failed run. It repeats the run, to learn whether this is the failing
 // build. If so, and the run has no scenario yet, it spends up to the given time on choosing one.
-func (s *Search) Trial(
-	ctx context.Context, run *recording.Run, recorded *Run, failure string, within time.Duration,
-) (proof.Trial, error) {
+func (s *Search) Trial(ctx context.Context, run *recording.Run, recorded *Run, within time.Duration) (proof.Trial, error) {
+	failure := run.Failure()
 	scenario, err := run.KeptScenario()
 	if err != nil {
 		return proof.Trial{}, err

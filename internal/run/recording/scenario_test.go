@@ -1,0 +1,43 @@
+package recording
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+const savedScenario = "../../../senkeitest/storetest/testdata/unsynced.yaml"
+
+func TestAScenarioIsWrittenAsItWasRead(t *testing.T) {
+	want, err := os.ReadFile(savedScenario)
+	require.NoError(t, err)
+	s, err := readScenario(savedScenario)
+	require.NoError(t, err)
+	require.FileExists(t, s.Test.System)
+	var got strings.Builder
+	require.NoError(t, s.Write(&got, filepath.Dir(savedScenario)))
+	require.Equal(t, string(want), got.String())
+
+	windows, err := parseScenario(strings.NewReader("\ufeff" + strings.ReplaceAll(string(want), "\n", "\r\n")))
+	require.NoError(t, err)
+	require.Equal(t, s.Faults, windows.Faults)
+}
+
+func TestAMistakeInAScenarioIsNamed(t *testing.T) {
+	text, err := os.ReadFile(savedScenario)
+	require.NoError(t, err)
+	for says, edit := range map[string][2]string{
+		"before.found": {"found: 10", "found: 11"},
+		`"klients"`:    {"clients:", "klients:"},
+		"--clients":    {"clients: 10", "clients: 0"},
+		"no step 2":    {"steps: [1]", "steps: [2]"},
+		"line 33":      {"targets: all", "targets: [n7]"},
+		"plain name":   {"name: gostore", "name: ../gostore"},
+	} {
+		_, err := parseScenario(strings.NewReader(strings.Replace(string(text), edit[0], edit[1], 1)))
+		require.ErrorContains(t, err, says)
+	}
+}
