@@ -68,7 +68,7 @@ var introductions = map[string]introduction{
 			{"senkei replay store/latest --seeds", "before a fix, and after it"},
 		},
 		flags: "seeds save set debug at stacks-at tries system",
-		page:  "running",
+		page:  "diagnose",
 	},
 	"view": {
 		examples: []example{
@@ -162,7 +162,7 @@ var introductions = map[string]introduction{
 			{"senkei shrink store/latest --budget 2m", ""},
 		},
 		flags: "budget runs",
-		page:  "running",
+		page:  "diagnose",
 	},
 	"serve": {
 		examples: []example{

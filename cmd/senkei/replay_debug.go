@@ -40,7 +40,8 @@ func (f *replayFlags) replayInDebugger(cmd *cobra.Command, run *recording.Run) e
 			} else if at > f.at+stopTolerance {
 				printLine(f.out, "%s is idle, paused or down at %v, so this is when it next runs.", f.debug, f.at)
 			}
-			printLine(f.out, "Stopped %s at %v. Set a breakpoint and continue; all nodes wait while this one does.",
+			printLine(f.out, "Stopped %s at %v. Set a breakpoint and continue; all nodes wait while this one does. "+
+				"If a fault kills it first, choose a later --at.",
 				f.debug, max(at, 0).Truncate(time.Millisecond))
 			debuggerOwnsCtrlC.Store(true)
 			defer debuggerOwnsCtrlC.Store(false)

@@ -21,8 +21,8 @@ func recordLostWrite(t *testing.T) simulator {
 	require.NoError(t, err)
 	t.Setenv("SENKEI_SOURCE", source)
 	t.Chdir(copyGoStore(t, source))
-	require.NoError(t, os.WriteFile("kill.yaml", []byte("- {at: 2s, for: 1s, fault: kill, targets: all}\n"), 0o644))
-	s.run(1, "run", "gostore.yaml", "--runtime=sim", "--schedule=kill.yaml", "--time=6s", "--ops-per-key=10", "--seed=1",
+	require.NoError(t, os.WriteFile("power.yaml", []byte("- {at: 2s, for: 1s, fault: power, targets: all}\n"), 0o644))
+	s.run(1, "run", "gostore.yaml", "--runtime=sim", "--schedule=power.yaml", "--time=6s", "--ops-per-key=10", "--seed=1",
 		"--set=defect=forget")
 	return s
 }
