@@ -1,7 +1,6 @@
 package senkei
 
 import (
-	"errors"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -11,8 +10,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"senkei/checker"
 )
 
 // mayReadText lists the functions that may compare or search a message, with the reason. A key is a file, or a
