@@ -45,6 +45,7 @@ var argumentKinds = []argumentKind{
 	{"a store's description", yamlWith(`^(system|like|processes|objects):`), systemTakers, []string{"system check", "run"}},
 	{"a campaign", yamlWith(`^(simulations|runs|histories):`), []string{"campaign run"}, []string{"campaign run"}},
 	{"a matrix", yamlWith(`^(systems|workloads|runtimes|seeds):`), []string{"matrix"}, []string{"matrix"}},
+	{"the scenario of a failure", yamlWith(`^failure:`), []string{"replay"}, []string{"replay"}},
 	{"a schedule", yamlWith(`^ *- +\{? *(at|fault):`), []string{"--schedule"}, []string{"run --schedule"}},
 	{"a known store", isKnownSystem, systemTakers, []string{"run"}},
 	{"a fault", nameIn(findFaultKind), nil, []string{"faults show", "run --nemesis"}},

@@ -49,7 +49,7 @@ func (f *replayFlags) replayInDebugger(cmd *cobra.Command, run *recording.Run) e
 		}
 		digest, err := build.Debug(cmd.Context(), recorded.Test, recorded.Schedule, stop, attach)
 		if err == nil && !f.printCourse(recorded, digest) {
-			printLine(f.out, "It does so too if Delve kills the node, or changes a variable.")
+			printLine(f.out, "That is expected if you killed the node, or changed a variable.")
 		}
 		return err
 	})
