@@ -129,6 +129,10 @@ func (r *Replayer) try(ctx context.Context, run reproduce.Recorded) (proof.Try, 
 		return proof.Try{Dir: dir, Reason: err.Error()}, nil
 	}
 	try := proof.NewTry(result, r.failure)
+	if r.original.Scenario == nil {
+		before, _ := r.original.Dir.ReadResult() // a run that was never judged has no failure
+		try.CameBack = result.Failures.Repeats(r.original.Known.Target(before.Failures), before.Failures)
+	}
 	try.Dir = dir
 	try.RequireFaults(result, t.Nemesis)
 	return try, err
