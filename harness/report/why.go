@@ -17,6 +17,12 @@ const (
 	plotBottom = 150
 )
 
+const (
+	dotsMax   = 100 // side by side
+	radiusMax = 8
+	ticksMax  = 7
+)
+
 // whyView is the section of the page. Horizontal positions are percentages.
 type whyView struct {
 	*diagnosis.Diagnosis
@@ -41,11 +47,11 @@ func newWhyView(r Report) *whyView {
 		end = max(end, s.At+s.At/10)
 	}
 	x := func(at time.Duration) float64 { return math.Round(1e4*float64(min(at, end))/float64(end)) / 100 }
-	for i, s := range v.Shares {
+	for i, s := range poolShares(v.Shares, end/dotsMax) {
 		dot := plotMark{
 			X: x(s.At), Y: float64(plotBottom - (plotBottom-plotTop)*s.Failed/max(1, s.Runs())),
-			Size: math.Round(2 * math.Sqrt(float64(s.Runs()))),
-			Text: fmt.Sprintf("%.3f s, step %d: %s fail", s.At.Seconds(), s.Step, s),
+			Size: min(radiusMax, math.Round(2*math.Sqrt(float64(s.Runs())))),
+			Text: fmt.Sprintf("%.3f s: %s fail", s.At.Seconds(), s),
 		}
 		dot.FromX, dot.FromY = dot.X, dot.Y
 		if i > 0 {
@@ -58,7 +64,10 @@ func newWhyView(r Report) *whyView {
 			v.Faults = append(v.Faults, plotMark{X: x(f.Start), Size: max(0.3, x(f.End)-x(f.Start)), Text: clip(f.Text, nameRunes)})
 		}
 	}
-	interval := (end / 5).Truncate(time.Second) + time.Second
+	interval := time.Second
+	for i := 0; end/interval >= ticksMax; i++ {
+		interval = interval * []time.Duration{4, 5, 4}[i%3] / 2 // 1, 2, 5, 10 and so on
+	}
 	for at := time.Duration(0); at <= end; at += interval {
 		v.Ticks = append(v.Ticks, plotMark{X: x(at), Text: fmt.Sprintf("%.0f s", at.Seconds())})
 	}
@@ -66,6 +75,23 @@ func newWhyView(r Report) *whyView {
 		v.Moment = &plotMark{X: x(v.At), Text: fmt.Sprintf("%.3f s", v.At.Seconds())}
 	}
 	return v
+}
+
+// poolShares adds up the shares that lie within width of each other, but not across the last one with a pass.
+func poolShares(shares []diagnosis.Share, width time.Duration) []diagnosis.Share {
+	certain := len(shares)
+	for certain > 0 && shares[certain-1].Passed == 0 {
+		certain--
+	}
+	var pools []diagnosis.Share
+	for i, s := range shares {
+		if i == 0 || i == certain || s.At-pools[len(pools)-1].At > width {
+			pools = append(pools, s)
+		} else {
+			pools[len(pools)-1] = pools[len(pools)-1].Plus(s)
+		}
+	}
+	return pools
 }
 
 func (r Report) whyMarkdown() string {

@@ -49,6 +49,14 @@ type Share struct {
 // Runs returns the number of continuations.
 func (s Share) Runs() int { return s.Failed + s.Passed + s.Other }
 
+// Plus returns s with the counts of other added.
+func (s Share) Plus(other Share) Share {
+	s.Failed += other.Failed
+	s.Passed += other.Passed
+	s.Other += other.Other
+	return s
+}
+
 // String returns a phrase such as "3 of 8".
 func (s Share) String() string { return fmt.Sprintf("%d of %d", s.Failed, s.Runs()) }
 

@@ -83,12 +83,15 @@ type callNode struct {
 
 const notesMax = 3
 
+// add adds a stack after all others, unless the tree has it already.
 func (n *callNode) add(stack gostack.Stack, note string) {
-	for _, frame := range slices.Backward(stack) {
-		i := slices.IndexFunc(n.children, func(child *callNode) bool { return child.frame == frame })
+	for depth, frame := range slices.Backward(stack) {
+		i := n.childWith(stack[:depth+1])
 		if i < 0 {
-			i = len(n.children)
-			n.children = append(n.children, &callNode{frame: frame})
+			if len(n.children) == 0 || n.children[len(n.children)-1].frame != frame {
+				n.children = append(n.children, &callNode{frame: frame})
+			}
+			i = len(n.children) - 1
 		}
 		n = n.children[i]
 		n.isMarked = n.isMarked || note != ""
@@ -96,6 +99,14 @@ func (n *callNode) add(stack gostack.Stack, note string) {
 	if note != "" && len(n.notes) < notesMax && !slices.Contains(n.notes, note) {
 		n.notes = append(n.notes, note)
 	}
+}
+
+// childWith returns the index of the child that holds the whole of a non-empty stack, or -1.
+func (n *callNode) childWith(stack gostack.Stack) int {
+	outermost := len(stack) - 1
+	return slices.IndexFunc(n.children, func(child *callNode) bool {
+		return child.frame == stack[outermost] && (outermost == 0 || child.childWith(stack[:outermost]) >= 0)
+	})
 }
 
 // flatten lists the descendants of n in preorder. It leaves out those at depthMax and below, or at markedDepthMax and

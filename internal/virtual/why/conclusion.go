@@ -2,10 +2,14 @@ package why
 
 import (
 	"fmt"
+	"path"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"senkei/history"
+	"senkei/internal/base/gostack"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/diagnosis"
 	"senkei/internal/virtual/trace"
@@ -30,8 +34,8 @@ func (in *investigation) conclude(shares []diagnosis.Share, losses []*loss) diag
 	case !in.isExact:
 		d.Found = diagnosis.Period
 		d.At = in.after.At
-		say("The failure was still avoidable at %s, and seemed certain at %s: %s continuations fail from the one, and %s "+
-			"from the other. %s", seconds(in.before.At), seconds(d.At), in.before, in.after, advice)
+		say("The failure was still avoidable at %s, and seemed certain at %s.", seconds(in.before.At), seconds(d.At))
+		say("From the one, %s random continuations fail; from the other, %s. %s", in.before, in.after, advice)
 	default:
 		var cause string
 		d.Found, cause = in.describeDecisiveStep()
@@ -39,13 +43,7 @@ func (in *investigation) conclude(shares []diagnosis.Share, losses []*loss) diag
 		say("The failure became certain at %s, %s.", seconds(d.At), cause)
 		say("From just before, %s random continuations fail; from just after, %s.", in.before, in.after)
 	}
-	for i := 1; i < len(shares) && shares[i].Step <= in.before.Step; i++ {
-		before, after := shares[i-1], shares[i]
-		hasRisen := before.Runs() >= shareRuns && before.Failed == 0 && after.Failed > 0
-		if f := in.faultAt(after.At); f != nil && hasRisen && before.Step+1 == after.Step {
-			say("The fault %q at %s had already raised that from %s to %s.", f.Text, seconds(after.At), before, after)
-		}
-	}
+	d.Summary = append(d.Summary, in.describeRise(shares)...)
 	switch i := slices.IndexFunc(losses, (*loss).matters); {
 	case i >= 0:
 		say("None of %d fail if `%s` is synced before the power fails.", shareRuns, losses[i].Path)
@@ -67,15 +65,15 @@ func (in *investigation) conclude(shares []diagnosis.Share, losses []*loss) diag
 func (in *investigation) describeDecisiveStep() (diagnosis.Finding, string) {
 	events := in.events(func(e trace.Event) bool { return e.Step == in.after.Step })
 	for _, e := range events {
-		if f := in.faultAt(e.At); f != nil && (e.Kind == trace.FaultDue || e.Kind == trace.Kill) {
-			return diagnosis.Fault, fmt.Sprintf("with the fault %q", f.Text)
+		if faults := in.faultsAt(e.At); faults != "" && (e.Kind == trace.FaultDue || e.Kind == trace.Kill) {
+			return diagnosis.Fault, "with " + faults
 		}
 		if stack := in.code.stackOf(e); len(stack) > 0 && e.Goroutine != 0 {
 			verb := "ran"
 			if e.Kind == trace.Freeze {
 				verb = "stalled"
 			}
-			return diagnosis.Goroutine, fmt.Sprintf("as %s %s in %s", goroutineName(e), verb, stack[0].Name())
+			return diagnosis.Goroutine, fmt.Sprintf("as %s %s in %s", goroutineName(e), verb, describePlace(stack))
 		}
 	}
 	switch {
@@ -89,14 +87,57 @@ func (in *investigation) describeDecisiveStep() (diagnosis.Finding, string) {
 	return diagnosis.Period, "in a step of the clients"
 }
 
-// faultAt returns the latest fault that was being injected at the given time, or nil.
-func (in *investigation) faultAt(at time.Duration) *history.Span {
-	for _, f := range slices.Backward(in.faults) {
+// faultsAt quotes the faults that were being injected at the given time. It returns "" if there were none.
+func (in *investigation) faultsAt(at time.Duration) string {
+	var quoted []string
+	for _, f := range in.faults {
 		if f.Start <= at && at <= max(f.Start, f.SeenAt) {
-			return &f
+			quoted = append(quoted, strconv.Quote(f.Text))
 		}
 	}
-	return nil
+	return strings.Join(quoted, " and ")
+}
+
+// describePlace names the innermost calls of the package that has the most frames on a stack. The frames above and below
+// are usually a wrapper and a storage engine.
+func describePlace(stack gostack.Stack) string {
+	const callsNamed = 3
+	byPackage := map[string][]string{}
+	var most []string
+	for _, f := range slices.Backward(stack) {
+		dir := path.Dir(f.File)
+		byPackage[dir] = append(byPackage[dir], f.Name())
+		if len(byPackage[dir]) > len(most) {
+			most = byPackage[dir]
+		}
+	}
+	return strings.Join(most[max(0, len(most)-callsNamed):], " > ")
+}
+
+// describeRise returns sentences on how the share of failures rose before the decisive step.
+func (in *investigation) describeRise(shares []diagnosis.Share) (sentences []string) {
+	shares = slices.DeleteFunc(slices.Clone(shares), func(s diagnosis.Share) bool { return s.Step > in.before.Step })
+	isLikely := func(s diagnosis.Share) bool { return 2*s.Failed > s.Runs() }
+	for end := len(shares); end > 0 && isLikely(in.before); end-- {
+		var pool diagnosis.Share
+		for i := end - 1; i >= 0 && pool.Runs() < 2*shareRuns; i-- {
+			pool = shares[i].Plus(pool)
+		}
+		if !isLikely(pool) && !isLikely(shares[end-1]) && pool.Failed > 0 {
+			sentences = append(sentences, fmt.Sprintf("From steps between %s and %s, only %s fail.",
+				seconds(pool.At), seconds(shares[end-1].At), pool))
+			break
+		}
+	}
+	for i := 1; i < len(shares); i++ {
+		before, after := shares[i-1], shares[i]
+		hasRisen := before.Runs() >= shareRuns && before.Failed == 0 && after.Failed > 1
+		if faults := in.faultsAt(after.At); faults != "" && hasRisen && before.Step+1 == after.Step {
+			sentences = append(sentences, fmt.Sprintf("From just before %s at %s, %s fail; from just after, %s.",
+				faults, seconds(after.At), before, after))
+		}
+	}
+	return sentences
 }
 
 // faultsBegun returns the faults that had begun when the failure became certain.

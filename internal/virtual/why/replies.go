@@ -33,7 +33,8 @@ func (in *investigation) replyWindows() []trace.Window {
 //
 // The history does not name connections. So it takes the one on which the harness received something in the turn in
 // which the operation ended. If several qualify, the request must also hold the key, have been sent as the operation
-// began, and hold no other operation's value. If that still leaves several, there is no answer.
+// began, and hold no other operation's value. If that still leaves several, any will do, provided that as many
+// operations had the same request and the same result.
 func (in *investigation) findReply(op *history.Op) (request, reply trace.Event, ok bool) {
 	during := in.events(func(e trace.Event) bool { return e.Port != 0 && op.Start <= e.At && e.At <= op.End })
 	holdsOtherValue := func(e trace.Event) bool {
@@ -61,7 +62,13 @@ func (in *investigation) findReply(op *history.Op) (request, reply trace.Event, 
 			ports = fitting
 		}
 	}
-	if len(ports) != 1 {
+	twins := 0
+	for _, other := range in.ops {
+		if other.End == op.End && other.Node == op.Node && other.In == op.In && other.Out == op.Out && other.Outcome == op.Outcome {
+			twins++
+		}
+	}
+	if len(ports) == 0 || len(ports) > max(1, twins) {
 		return request, reply, false
 	}
 	for _, e := range during {

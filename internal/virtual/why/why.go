@@ -163,13 +163,15 @@ func (in *investigation) bisect(ctx context.Context, b *bisection) error {
 	}
 	// Go back from fault to fault, to one before which nothing fails.
 	due := in.events(func(e trace.Event) bool { return e.Kind == trace.FaultDue && e.Step <= b.avoidable })
-	due = slices.DeleteFunc(due, func(e trace.Event) bool { return in.faultAt(e.At) == nil })
+	due = slices.DeleteFunc(due, func(e trace.Event) bool { return in.faultsAt(e.At) == "" })
+	earliest := b.avoidable
 	for _, e := range slices.Backward(due[max(0, len(due)-plottedFaults):]) {
-		if err := cmp.Or(in.sample(ctx, b, e.Step, shareRuns), in.sample(ctx, b, e.Step-1, shareRuns)); err != nil {
-			return err
-		}
-		if b.share(e.Step-1).Failed == 0 {
+		if b.share(earliest).Failed == 0 {
 			break
+		}
+		earliest = e.Step - 1
+		if err := cmp.Or(in.sample(ctx, b, e.Step, shareRuns), in.sample(ctx, b, earliest, shareRuns)); err != nil {
+			return err
 		}
 	}
 	return in.sample(ctx, b, 1, shareRuns/2)

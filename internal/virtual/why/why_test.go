@@ -101,6 +101,9 @@ func TestAReplyIsFoundOnlyIfItsConnectionIsClear(t *testing.T) {
 		_, reply, _ := in.findReply(&in.ops[i])
 		require.Equal(t, port, reply.Port)
 	}
+	in.ops = append(in.ops, in.ops[3])
+	_, _, ok := in.findReply(&in.ops[3])
+	require.True(t, ok, "both reads of k3 had the same result")
 }
 
 func TestALargeCallTreeKeepsItsNotes(t *testing.T) {
