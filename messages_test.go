@@ -47,7 +47,7 @@ var mayReadText = map[string]string{
 	"harness/systems/declared/unclear.go: isProtocolError":    "net/http",
 	"harness/systems/declared/validate_rules.go: checkRules":  "NATS",
 	"internal/base/gostack/gostack.go":                        "Go's tracebacks",
-	"internal/virtual/why/goroutines.go: blockedSection":      "Go's tracebacks",
+	"internal/virtual/why/stuck.go: blockedSection":           "Go's tracebacks",
 	"internal/virtual/overlay/build.go: output":               "the go command",
 	"internal/compose/composefile/load.go: Fire":              "compose-go",
 	"history/edn/form/form.go: duplicateKeyword":              "EDN keywords",

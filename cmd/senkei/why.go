@@ -168,7 +168,7 @@ func (f *replayFlags) printDiagnosis(cmd *cobra.Command, dir harness.Dir, result
 		}
 	}
 	code := asCode(f.out)
-	if len(d.Sections) == 0 {
+	if len(d.Folders) == 0 { // there is no code to show
 		fmt.Fprint(code, report.FactsText(result.Facts))
 	}
 	printLine(f.out, "")

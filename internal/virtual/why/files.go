@@ -227,6 +227,9 @@ func (in *investigation) removalSection(losses []*loss) diagnosis.Section {
 	slices.SortStableFunc(others, func(a, b trace.Event) int { return cmp.Compare(b.Size, a.Size) })
 	for _, e := range append(suspects, others...) {
 		what := fmt.Sprintf("discarded %s of `%s`", diskloss.Size(e.Size), cmp.Or(e.NewPath, e.Path))
+		if e.Kind == trace.Rename {
+			what = fmt.Sprintf("replaced `%s`, which had %s", e.NewPath, diskloss.Size(e.Size))
+		}
 		if e.Size == 0 {
 			what = fmt.Sprintf("moved `%s` away", e.Path)
 		}

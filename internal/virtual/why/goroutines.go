@@ -11,7 +11,6 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/diagnosis"
 	"senkei/internal/check/facts"
-	"senkei/internal/check/signature"
 	"senkei/internal/virtual/trace"
 )
 
@@ -37,10 +36,12 @@ type goroutineID struct {
 
 func goroutineOf(e trace.Event) goroutineID { return goroutineID{e.Process, e.Goroutine} }
 
-// stepWindows returns the periods whose steps the sections of this file need.
+// stepWindows returns the periods in which the sections on goroutines need all steps.
 func (in *investigation) stepWindows() []trace.Window {
-	end := in.trace.Events[len(in.trace.Events)-1].At // there is at least a node's start
-	windows := []trace.Window{{From: end, To: end}}
+	var windows []trace.Window
+	if in.isStuck() {
+		windows = append(windows, trace.Window{From: in.end() - busyTime, To: in.end()})
+	}
 	if in.hasMoment() {
 		windows = append(windows, trace.Window{From: in.after.At - stepMargin, To: in.after.At + stepMargin})
 	}
@@ -150,35 +151,6 @@ func (in *investigation) stalledSection() diagnosis.Section {
 	for _, s := range stalls {
 		text := fmt.Sprintf("%s, from %s to %s:", goroutineName(s.Event), seconds(s.At), seconds(s.end))
 		appendItem(&section, waitersShown, text, in.code.callChain(in.code.stackOf(s.Event), stalledCallsMax))
-	}
-	return section
-}
-
-// blockedSection shows the goroutines that waited for a lock or a receiver when a cluster that never recovered was
-// removed.
-func (in *investigation) blockedSection() diagnosis.Section {
-	section := diagnosis.Section{Title: "Blocked at the end of the run"}
-	if in.failure.Symptom != signature.NoService {
-		return section
-	}
-	end := in.trace.Events[len(in.trace.Events)-1].At
-	type waiter struct {
-		gostack.Goroutine
-		node string
-	}
-	var waiters []waiter
-	for _, kill := range in.events(func(e trace.Event) bool { return e.Kind == trace.Kill && e.At == end }) {
-		for _, g := range gostack.Parse(in.trace.Stacks[kill.Stack]) {
-			if strings.HasSuffix(g.State, "Lock") || strings.HasPrefix(g.State, "chan send") {
-				g.Stack = g.Stack.Own()
-				waiters = append(waiters, waiter{g, kill.Node})
-			}
-		}
-	}
-	slices.SortStableFunc(waiters, func(a, b waiter) int { return cmp.Compare(len(b.Stack), len(a.Stack)) })
-	for _, w := range waiters {
-		text := fmt.Sprintf("goroutine %d of %s, in %s:", w.ID, w.node, w.State)
-		appendItem(&section, waitersShown, text, in.code.callChain(w.Stack, otherCallsMax))
 	}
 	return section
 }

@@ -2,7 +2,8 @@
 //
 // It repeats the run up to some step, and lets it go on at random and without new faults. Such continuations show at
 // which step the failure became certain (bisect.go). A traced replay then shows what the goroutines did around that step
-// (goroutines.go), who wrote or removed the data that is missing (files.go), and who answered the clients (replies.go).
+// (goroutines.go), who wrote or removed the data that is missing (files.go), who answered the clients (replies.go),
+// and what a cluster that never recovers is doing (stuck.go).
 package why
 
 import (
@@ -111,7 +112,7 @@ func (in *investigation) diagnose(ctx context.Context) (d diagnosis.Diagnosis, _
 	d.Sections = slices.DeleteFunc([]diagnosis.Section{
 		in.faultSection(), in.panicSection(), in.runningSection(), in.stalledSection(), in.lossSection(losses),
 		in.interruptionSection(losses), in.removalSection(losses), in.replySection(in.read), in.replySection(in.write),
-		in.blockedSection(),
+		in.blockedSection(), in.busySection(),
 	}, func(s diagnosis.Section) bool { return len(s.Items) == 0 })
 	d.Folders = in.code.foldersOf(d.Sections)
 	d.Runs = in.runs
