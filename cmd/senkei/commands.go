@@ -21,7 +21,7 @@ func commandGroups() []commandGroup {
 	return []commandGroup{
 		{"Main commands", []*cobra.Command{
 			demoCommand(), withJUnit(runCommand()), withJUnit(huntCommand()), withJUnit(simCommand()), whyCommand(),
-			replayCommand(), viewCommand(), withJUnit(checkCommand()), systemCommand(), faultsCommand(),
+			replayCommand(), viewCommand(), withJUnit(checkCommand()), systemCommand(),
 		}},
 		{"Work with runs and histories", []*cobra.Command{
 			shrinkCommand(), serveCommand(), healCommand(), verifyCommand(), convertCommand(),
@@ -30,7 +30,7 @@ func commandGroups() []commandGroup {
 			withJUnit(matrixCommand()), campaignCommand(),
 		}},
 		{"List the choices", []*cobra.Command{
-			workloadsCommand(), systemsCommand(), modelsCommand(), bugsCommand(),
+			faultsCommand(), workloadsCommand(), systemsCommand(), modelsCommand(), bugsCommand(),
 		}},
 		{"Test a node of your own", []*cobra.Command{
 			maelstromCommand(), hostCommand(),
