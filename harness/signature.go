@@ -127,7 +127,27 @@ func (d Dir) sign(r *Result, t Test, lookup func(key string) ([]history.Op, erro
 	if i := slices.IndexFunc(all, func(f signature.Failure) bool { return f.Signature.IsViolation() }); i > 0 {
 		all = Failures{all[i]}.With(all...)
 	}
-	r.setFailures(all, t.Interrupted || t.FailFast && t.Healed == 0)
+	isPartial := t.Interrupted || t.FailFast && t.Healed == 0
+	if len(all) > 0 && !isPlan && !isPartial {
+		isStopped := r.NodeFailed() || len(ofService) > 0 || all.HasSymptom(dataGone)
+		all = all.With(undecidedChecks(r.Checks, isStopped)...)
+	}
+	r.setFailures(all, isPartial)
+}
+
+var dataGone = Signature{Property: signature.Durability, Symptom: signature.DataGone}
+
+// undecidedChecks returns a failure for each check that alone would leave the run undecided, so that a known failure does
+// not hide it. If a node or the service has stopped, that explains all but answers that the description does not cover.
+func undecidedChecks(run checker.Verdict, isStopped bool) (all Failures) {
+	for _, v := range run.Parts {
+		isExplained := v.Kind == checker.ThinEvidence || isStopped && v.Kind != checker.NotUnderstood
+		if v.Status == checker.Unknown && !isExplained && !isUnfinished(v) {
+			s := Signature{Property: v.Property, Symptom: signature.Undecided}
+			all = append(all, signature.Failure{Signature: s, Reason: v.Reason, Incidental: true})
+		}
+	}
+	return all
 }
 
 func mayStopService(f signature.Failure) bool {

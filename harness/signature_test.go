@@ -12,13 +12,14 @@ import (
 	"senkei/history"
 )
 
-// storedSignatures returns the signatures of a run that an earlier release has stored with one verdict.
-func storedSignatures(t *testing.T, record recovery.Record, log string, v checker.Verdict) (all []string) {
+// storedSignatures returns the signatures of a run that an earlier release has stored with these verdicts.
+func storedSignatures(t *testing.T, record recovery.Record, log string, parts ...checker.Verdict) (all []string) {
+	v := checker.Merge("run", parts...)
 	d := Dir(t.TempDir())
 	require.NoError(t, d.WriteTest(Test{Nodes: []history.NodeID{"n1"}, Recovery: record}))
 	require.NoError(t, os.MkdirAll(d.NodeLogs(), 0o755))
 	require.NoError(t, os.WriteFile(d.files().NodeLog("n1"), []byte(log), 0o644))
-	require.NoError(t, WriteJSON(d.files().Result(), Result{Verdict: v.Status.String(), Checks: checker.Merge("run", v)}))
+	require.NoError(t, WriteJSON(d.files().Result(), Result{Verdict: v.Status.String(), Checks: v}))
 	r, err := d.ReadResult()
 	require.NoError(t, err)
 	require.Equal(t, r.Failures.First(), r.Signature)
@@ -45,4 +46,13 @@ func TestAnExitIsSignedByItsLine(t *testing.T) {
 	record.Down = []recovery.DownNode{{Node: "n1", Start: recovery.KeepsExiting}}
 	require.Equal(t, []string{"node: does not start: entry N is torn"}, storedSignatures(t, record, "", record.NodesVerdict("")))
 	require.Empty(t, storedSignatures(t, recovery.Record{}, "", checker.Verdict{Kind: checker.ThinEvidence}))
+}
+
+func TestAFailureHidesNoUndecidedCheck(t *testing.T) {
+	line := checker.Verdict{Status: checker.Invalid, Property: logsProperty}
+	crash := checker.Verdict{Status: checker.Invalid, Kind: recovery.Crashed}
+	doubt := checker.Verdict{Property: "service"}
+	thin := checker.Verdict{Property: "coverage", Kind: checker.ThinEvidence}
+	require.Equal(t, []string{"node: forbidden line", "service: undecided"}, storedSignatures(t, recovery.Record{}, "", line, doubt, thin))
+	require.Equal(t, []string{"node: panic"}, storedSignatures(t, recovery.Record{}, "", crash, doubt), "a crash explains it")
 }

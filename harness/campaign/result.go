@@ -141,7 +141,7 @@ func (f Finding) unsignedKey() string { return f.Finder + " | " + f.Shape + " | 
 func (f Finding) shardKey() string {
 	key := f.Key()
 	for _, failure := range f.Failures {
-		key += "\n" + failure.Signature.String()
+		key += "\n" + failure.Entry()
 	}
 	return key
 }

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"senkei/internal/batch/tally"
+	"senkei/internal/check/signature"
 )
 
 func TestAVerdictDoesNotDependOnTheShards(t *testing.T) {
@@ -37,4 +38,13 @@ func TestAVerdictDoesNotDependOnTheShards(t *testing.T) {
 		require.Equal(t, whole.Warnings(), stored.Tally(0).Warnings())
 		require.Equal(t, whole.ExitCode(), stored.Summary().ExitCode())
 	})
+}
+
+func TestAFailureOnItsOwnIsNotMergedWithAnIncidentalOne(t *testing.T) {
+	finding := func(incidental bool) Finding {
+		return Finding{Finder: "a", Runs: 1, Failures: signature.Failures{
+			{Signature: signature.Signature{Property: "a"}}, {Signature: signature.Signature{Property: "b"}, Incidental: incidental},
+		}}
+	}
+	require.Len(t, Gather([]Finding{finding(true), finding(false)}), 2)
 }

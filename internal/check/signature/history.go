@@ -134,8 +134,9 @@ func (d *derivation) ofLosses(verdicts []checker.Verdict) (all Failures) {
 		// A key that was not read for long dates a loss poorly. Another key may date it better.
 		best := l.period
 		for _, other := range d.losses {
-			if other.symptom == l.symptom && other.overlaps(l.period) && d.isSharper(other.period, best) {
-				best = other.period
+			shared := period{max(l.from, other.from), min(l.to, other.to)}
+			if other.symptom == l.symptom && other.overlaps(l.period) && d.isSharper(shared, best) {
+				best = shared
 			}
 		}
 		if l.symptom == DataGone && len(d.crashesIn(best)) == 0 {

@@ -84,7 +84,7 @@ func (k Known) Listed(all Failures) Failures {
 
 // Target returns the failure that shrinking keeps: the first new one, or else the first.
 func (k Known) Target(all Failures) Signature {
-	if s := k.New(all).First(); !s.IsZero() && s != Unchecked {
+	if s := k.New(all).First(); !s.IsZero() && s != Unchecked && s.Symptom != Undecided {
 		return s
 	}
 	return all.First()

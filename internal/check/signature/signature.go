@@ -49,6 +49,7 @@ const (
 	NoService     = "never recovers"
 	Exit          = "exit" // proves no violation
 	Down          = "down at the end"
+	Undecided     = "undecided" // a check is unknown in a run that has failed otherwise
 )
 
 // Unchecked accompanies the failures of a run that may have more, because the run or its check ended early.
@@ -59,7 +60,7 @@ func (s Signature) IsZero() bool { return s == Signature{} }
 
 // IsViolation reports whether the failure makes a run invalid, and not only undecided.
 func (s Signature) IsViolation() bool {
-	return !s.IsZero() && s != Unchecked && s.Symptom != Exit && s.Symptom != Down
+	return !s.IsZero() && s != Unchecked && !slices.Contains([]string{Exit, Down, Undecided}, s.Symptom)
 }
 
 // SameSymptom reports whether the signatures are equal apart from their faults.

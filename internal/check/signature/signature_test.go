@@ -78,6 +78,10 @@ func TestFailuresOfAHistory(t *testing.T) {
 			[][]history.Op{{write(1, "a", "1"), read(11, "a", history.Absent)}, {write(19, "b", "2"), read(31, "b", history.Absent)}},
 			[]string{powerLoss, killLoss},
 		},
+		"a loss is not blamed on a crash before its write": {
+			[][]history.Op{{write(9, "a", "1"), read(13, "a", history.Absent)}, {write(12, "b", "2"), read(31, "b", history.Absent)}},
+			[]string{powerLoss, killLoss},
+		},
 		"a loss hides no earlier stale read of its key": {
 			[][]history.Op{{write(1, "a", "1"), read(2, "a", history.Absent), write(9, "a", "2"), read(11, "a", "1")}},
 			[]string{powerLoss, stale},
