@@ -9,6 +9,9 @@ import (
 // the run has been judged again.
 func (d Dir) WriteDiagnosis(why *diagnosis.Diagnosis) error {
 	mask := d.files().Masker()
+	for i, sentence := range why.Summary {
+		why.Summary[i] = mask(sentence)
+	}
 	for _, section := range why.Sections {
 		for i, item := range section.Items {
 			section.Items[i].Text = mask(item.Text)

@@ -112,6 +112,20 @@ func TestNoPathLeavesTheStoreOrARunsFolder(t *testing.T) {
 	require.Contains(t, text, "invoke")
 }
 
+func TestANodesFileIsNeverAPage(t *testing.T) {
+	dir, server := store(t)
+	data := filepath.Join(dir, "a/one/data/n1")
+	require.NoError(t, os.MkdirAll(data, 0o755))
+	require.NoError(t, os.WriteFile(filepath.Join(data, "test.json"), []byte(`{"name":"x"}`), 0o644))
+	for name, want := range map[string]string{"a/one/report.html": "text/html", "a/one/data/n1/report.html": "text/plain"} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte("<p>"), 0o644))
+		reply, err := server.Client().Get(server.URL + "/file/" + name)
+		require.NoError(t, err)
+		require.NoError(t, reply.Body.Close())
+		require.Contains(t, reply.Header.Get("Content-Type"), want)
+	}
+}
+
 func TestUnjudgedRunShowsCounts(t *testing.T) {
 	dir, server := store(t)
 	died := harness.Test{Name: "four", System: "node", Workload: "set", Started: time.Unix(4000, 0)}

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"senkei/harness/report"
+	"senkei/internal/base/nodedata"
 )
 
 // Handler returns the handler for these routes:
@@ -96,17 +97,20 @@ func (s *Store) withRun(serve func(http.ResponseWriter, *http.Request, Run)) htt
 // origin and no network access, so it cannot read anything else from this server.
 func (s *Store) serveFile(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("path")
-	if !s.isInRun(name) || s.stamp(name).size == 0 {
+	run := s.runOf(name)
+	if run == "" || s.stamp(name).size == 0 {
 		http.Error(w, "there is no such file", http.StatusNotFound)
 		return
 	}
 	h := w.Header()
 	h.Set("Content-Security-Policy",
 		"sandbox allow-scripts; default-src 'none'; img-src data:; style-src 'unsafe-inline'; script-src 'unsafe-inline'; frame-ancestors 'self'")
-	switch path.Ext(name) {
-	case ".html":
+	switch ext := path.Ext(name); {
+	case ext == ".html" && !nodedata.Holds(strings.TrimPrefix(name, run+"/")):
 		h.Set("Content-Type", "text/html; charset=utf-8")
-	case ".zst":
+	case ext == ".gz":
+		h.Set("Content-Type", "application/gzip")
+	case ext == ".zst":
 		h.Set("Content-Type", "application/zstd")
 	default:
 		h.Set("Content-Type", "text/plain; charset=utf-8")
@@ -114,14 +118,14 @@ func (s *Store) serveFile(w http.ResponseWriter, r *http.Request) {
 	http.ServeFileFS(w, r, s.root.FS(), name)
 }
 
-// isInRun reports whether name lies inside the directory of a run.
-func (s *Store) isInRun(name string) bool {
+// runOf returns the outermost run whose directory holds name, or "". A node's data may look like another run.
+func (s *Store) runOf(name string) (run string) {
 	for dir := path.Dir(name); dir != "." && fs.ValidPath(name); dir = path.Dir(dir) {
 		if _, err := s.Run(dir); err == nil {
-			return true
+			run = dir
 		}
 	}
-	return false
+	return run
 }
 
 // regularFS is a view of a file system that lists only directories and regular files. It is used to build ZIP

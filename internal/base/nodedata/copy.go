@@ -25,6 +25,7 @@ type Copy struct {
 	dir     string
 	secrets *redact.Redactor
 	room    int64
+	length  int64 // of the copied files, with their holes
 	buffer  []byte
 
 	files, omitted int
@@ -113,7 +114,7 @@ func (c *Copy) add(ctx context.Context, name string, info fs.FileInfo, target st
 		err = os.MkdirAll(path, 0o755)
 	case !info.Mode().IsRegular():
 		err = errors.New("it is a socket, a pipe or a device")
-	case info.Size() > c.room && c.overflows >= maxOverflows:
+	case info.Size() > c.room && c.overflows >= maxOverflows, info.Size() > maxLength-c.length:
 		err = errTooLarge
 	default:
 		err = c.copyFile(ctx, path, info, open)
@@ -154,6 +155,7 @@ func (c *Copy) copyFile(ctx context.Context, path string, info fs.FileInfo, open
 		return errors.Join(err, os.Remove(path))
 	}
 	c.room -= written
+	c.length += info.Size()
 	c.files++
 	return nil
 }

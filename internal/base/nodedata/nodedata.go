@@ -24,8 +24,9 @@ import (
 const MaxBytes = 64 << 20
 
 const (
-	maxFiles    = 10_000 // of one node
-	maxListed   = 200    // omissions of one node
+	maxFiles    = 10_000  // of one node
+	maxLength   = 4 << 30 // of one node's files with their holes, which an archive of the run fills in
+	maxListed   = 200     // omissions of one node
 	copyTimeout = 15 * time.Second
 )
 
@@ -38,6 +39,12 @@ const (
 	// Readme says what was kept and what was left out.
 	Readme = keptDir + "/" + readme
 )
+
+// Holds reports whether a slash-separated path in a run's directory belongs to the nodes' data.
+func Holds(path string) bool {
+	dir, _, _ := strings.Cut(path, "/")
+	return dir == keptDir || dir == pendingDir || dir == parkedDir
+}
 
 // Source is a cluster that can hand over its nodes' data.
 type Source interface {
