@@ -146,7 +146,8 @@ func (f *replayFlags) replayPlan(cmd *cobra.Command, given simulation.Failure, w
 // latencies and timeouts.
 func (f *replayFlags) withPlanTrial(cmd *cobra.Command, run *recording.Run, use trialFunc) error {
 	return f.withPlan(cmd, run, func(_ *cobra.Command, given simulation.Failure, w workloads.Workload) error {
-		if f.planRun == "" || given.Class == "" || given.Class == simulation.ClassUnknown {
+		failure := run.Failure()
+		if f.planRun == "" || failure == "" {
 			return usage.Errorf("--seeds needs the directory of a failed run; `%s` records one if the plan fails",
 				cmdline.Senkei("replay", run.Name()))
 		}
@@ -155,15 +156,15 @@ func (f *replayFlags) withPlanTrial(cmd *cobra.Command, run *recording.Run, use 
 			return err
 		}
 		again := simulation.Run(given.Plan, w, f.options())
-		repeat := proof.NewPlanTry(given.Plan, again, given.Class)
+		repeat := proof.NewPlanTry(given.Plan, again, failure)
 		isExact := given.Hash == simulation.FormatHash(again.Hash)
 		play := func(_ context.Context, seed uint64) (proof.Try, error) {
 			plan := given.Plan
 			plan.Seed = seed
-			return proof.NewPlanTry(plan, simulation.Run(plan, w, f.options()), given.Class), nil
+			return proof.NewPlanTry(plan, simulation.Run(plan, w, f.options()), failure), nil
 		}
 		return use(proof.Trial{
-			Failure: given.Class, Before: before, IsFailingBuild: repeat.CameBack && (isExact || before.Found == 0),
+			Failure: failure, Before: before, IsFailingBuild: repeat.CameBack && (isExact || before.Found == 0),
 			Repeat: &repeat, Play: play, Keep: run.Dir.WriteReplays,
 		}, time.Now())
 	})

@@ -16,6 +16,7 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
+	"senkei/internal/batch/tally"
 	"senkei/internal/run/proof"
 	"senkei/internal/run/recording"
 	"senkei/internal/virtual/search"
@@ -80,8 +81,6 @@ func (f *replayFlags) replaySeeds(cmd *cobra.Command, run *recording.Run) error 
 	switch {
 	case run.ChangesRuntime():
 		return usage.Errorf("rates on different runtimes cannot be compared; omit --runtime")
-	case run.Kind == recording.Planned && len(run.Known) > 0:
-		return usage.Errorf("the seeds of a plan excuse no failure; omit --known")
 	case run.Kind != recording.Planned && run.Failure() == "":
 		return usage.Errorf("%s shows no failure; name the run that failed", run.Dir)
 	}
@@ -175,10 +174,13 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Run, r *proof
 	verdict := r.Verdict()
 	v := newVerdictText(verdict.Status, verdictWord(verdict.Status), verdict.Summary)
 	v.add(rankEssential, "%s", strings.TrimSpace(r.String()+" "+verdict.Reason))
+	v.add(rankExplanation, "The failure: %s", run.Failure())
 	v.addTrialNotes(r)
 	isInTheWay := verdict.Status == checker.Invalid || r.Starves() || r.Tally().Total().Undecided > 0
 	if try := r.Example(); try != nil && isInTheWay {
-		v.add(rankEssential, "  %s", cmp.Or(try.Signature, try.Reason))
+		if try.Outcome != tally.Violated { // the lines above give the signatures
+			v.add(rankEssential, "  %s", try.Reason)
+		}
 		v.addCode(rankLink, "Example", string(try.Dir))
 	}
 	again := seedsCommand(cmd, run.Name())
@@ -188,7 +190,7 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Run, r *proof
 		v.add(rankEssential, "The run keeps its rate: %d of %d. To confirm a fix takes at least %s passes.",
 			r.Before.Found, r.Before.Tries, textfmt.Number(r.PassesNeeded()))
 		v.addCode(rankLink, "After the fix", again.String())
-	case isInTheWay && r.Now.Found == 0 && len(r.OtherFailures()) > 0 && run.Kind != recording.Planned:
+	case isInTheWay && r.Now.Found == 0 && len(r.OtherFailures()) > 0:
 		v.add(rankEssential, "One bug may fail in several ways. If this is another bug, list it for --known FILE.")
 	case isInTheWay:
 	case r.IsMeasurement:

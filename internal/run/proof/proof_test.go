@@ -13,6 +13,7 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/batch/tally"
+	"senkei/internal/check/signature"
 )
 
 func failed(property string) Try {
@@ -155,5 +156,12 @@ func TestAnInterruptedTrialConfirmsNothing(t *testing.T) {
 		}
 	})
 	require.NoError(t, err)
+	require.Equal(t, checker.Unknown, r.Verdict().Status)
+}
+
+func TestADoubtBesideAKnownFailureIsNoViolation(t *testing.T) {
+	try := failed("node")
+	try.failures = try.failures.With(signature.Failure{Signature: signature.Unchecked})
+	r := run(t, Trial{Before: harness.Replays{Tries: 9, Found: 9}, Known: []string{"node"}}, Limits{Count: 40}, pass, try)
 	require.Equal(t, checker.Unknown, r.Verdict().Status)
 }

@@ -26,21 +26,26 @@ type Try struct {
 
 // NewTry classifies the result of a run. failure is the signature of the recorded failure.
 func NewTry(r harness.Result, failure string) Try {
-	try := Try{Status: r.Checks.Status, Reason: r.Checks.Summary, Signature: r.Signature.String(), Outcome: tally.OutcomeOf(r.Checks)}
+	try := Try{Status: r.Checks.Status, Reason: r.Checks.Summary, Outcome: tally.OutcomeOf(r.Checks)}
 	if try.Status == checker.Unknown {
 		try.Reason = tally.Reason(r.Checks)
 	}
-	try.failures = r.Failures
-	for _, f := range r.Failures {
-		if f.Signature.String() == failure {
-			try.Signature = failure
-			try.CameBack = true
-		}
-	}
+	try.setFailures(r.Failures, failure)
 	return try
 }
 
-// NewPlanTry classifies the outcome of a plan. failure is the class of the recorded failure.
+func (t *Try) setFailures(all signature.Failures, recorded string) {
+	t.failures = all
+	t.Signature = all.First().String()
+	for _, f := range all {
+		if f.Signature.String() == recorded {
+			t.Signature = recorded
+			t.CameBack = true
+		}
+	}
+}
+
+// NewPlanTry is like [NewTry] for the outcome of a plan.
 func NewPlanTry(p simulation.Plan, o simulation.Outcome, failure string) Try {
 	try := Try{Seed: p.Seed, Reason: o.Text()}
 	switch o.Class {
@@ -51,8 +56,7 @@ func NewPlanTry(p simulation.Plan, o simulation.Outcome, failure string) Try {
 	default:
 		try.Status = checker.Invalid
 		try.Outcome = tally.Violated
-		try.Signature = o.Class
-		try.CameBack = o.Class == failure
+		try.setFailures(o.Failures(), failure)
 	}
 	if 2*o.Counts.GivenUp > len(p.Faults) {
 		try.starve("most faults could not be injected")
@@ -89,9 +93,14 @@ func (t *Try) starve(reason string) {
 
 // excuse sets t.IsKnown, or else makes t stand for its first failure that is not known.
 func (t *Try) excuse(known signature.Known) {
-	if !t.CameBack && len(t.failures) > 0 {
-		t.IsKnown = len(known.New(t.failures)) == 0
-		t.Signature = known.Target(t.failures).String()
+	if t.CameBack || len(t.failures) == 0 {
+		return
+	}
+	t.Outcome = t.Outcome.Given(known, t.failures)
+	t.IsKnown = t.Outcome == tally.Known
+	if fresh := known.New(t.failures); len(fresh) > 0 && fresh[0] != t.failures[0] {
+		t.Signature = fresh[0].Entry()
+		t.Reason = fresh[0].Reason
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"maps"
 	"path/filepath"
@@ -47,6 +48,7 @@ const (
 type scenarioFile struct {
 	Failure  string          `yaml:"failure"`
 	Before   harness.Replays `yaml:"before"`
+	Checksum string          `yaml:"checksum,omitempty"` // of the load and the faults under which Before was measured
 	Known    []string        `yaml:"known,omitempty"`
 	Settings map[string]any  `yaml:"settings"` // as in test.json
 	Scenes   []scenarioScene `yaml:"scenes,omitempty"`
@@ -94,6 +96,13 @@ func (s Scenario) Write(w io.Writer, folder string) error {
 		scene := &file.Scenes[len(file.Scenes)-1]
 		scene.Steps = append(scene.Steps, i+1)
 	}
+	var faults strings.Builder
+	if len(s.Faults) > 0 {
+		if err := nemesis.WriteSchedule(&faults, s.Faults); err != nil {
+			return err
+		}
+	}
+	file.Checksum = file.checksum(faults.String())
 	text, err := yaml.Marshal(file)
 	if err != nil {
 		return err
@@ -102,8 +111,23 @@ func (s Scenario) Write(w io.Writer, folder string) error {
 	if err != nil || len(s.Faults) == 0 {
 		return err
 	}
-	_, err = io.WriteString(w, "faults:\n")
-	return cmp.Or(err, nemesis.WriteSchedule(w, s.Faults))
+	_, err = io.WriteString(w, "faults:\n"+faults.String())
+	return err
+}
+
+// checksum hashes the load and the faults, which are given as YAML. It ignores layout and comments. Saved files hold the
+// result, so it must not change.
+func (f scenarioFile) checksum(faults string) string {
+	var steps any
+	_ = yaml.Unmarshal([]byte(faults), &steps) // package nemesis has read or written them
+	parts := []any{steps}
+	for _, scene := range f.Scenes {
+		parts = append(parts, int64(scene.At), scene.Steps)
+	}
+	for _, name := range []string{"workload", "promised", "nodes", "time", "rate", "reads", "clients", "keys", "ops_per_key"} {
+		parts = append(parts, f.Settings[name])
+	}
+	return fmt.Sprintf("crc-%08x", crc32.ChecksumIEEE(fmt.Append(nil, parts)))
 }
 
 // settingsOf returns the fields of t that all runs of a scenario share.
@@ -162,11 +186,12 @@ func parseScenario(r io.Reader) (*Scenario, error) {
 	if s.Test, err = parseSettings(file.Settings); err != nil {
 		return nil, fmt.Errorf("settings: %w", err)
 	}
+	faults := ""
 	if file.Faults != nil {
 		// The blank lines make the positions in errors those of the file.
-		text := strings.Repeat("\n", file.Faults.GetToken().Position.Line-1) + file.Faults.String()
+		faults = strings.Repeat("\n", file.Faults.GetToken().Position.Line-1) + file.Faults.String()
 		fitsCluster := func(step nemesis.Step) error { return step.AmongRoles(s.Test.Roles.For(s.Test.Nodes)) }
-		s.Faults, err = nemesis.ReadSchedule(strings.NewReader(text), nemesis.Kinds().With(s.Test.Defined...), fitsCluster)
+		s.Faults, err = nemesis.ReadSchedule(strings.NewReader(faults), nemesis.Kinds().With(s.Test.Defined...), fitsCluster)
 		if err != nil {
 			return nil, fmt.Errorf("faults: %w", err)
 		}
@@ -187,6 +212,10 @@ func parseScenario(r io.Reader) (*Scenario, error) {
 	}
 	if s.Failure == "" {
 		return nil, errors.New("failure: it is missing")
+	}
+	if file.Checksum != "" && file.Checksum != file.checksum(faults) {
+		return nil, errors.New("its load or its faults were edited, so it may no longer find the failure; " +
+			"if you have seen that it does, remove the line `checksum`")
 	}
 	return s, cmp.Or(
 		usage.CheckRange("before.tries", s.Before.Tries, 0, countMax),

@@ -24,6 +24,8 @@ func TestAScenarioIsWrittenAsItWasRead(t *testing.T) {
 	windows, err := parseScenario(strings.NewReader("\ufeff" + strings.ReplaceAll(string(want), "\n", "\r\n")))
 	require.NoError(t, err)
 	require.Equal(t, s.Faults, windows.Faults)
+	_, err = parseScenario(strings.NewReader(strings.Replace(string(want), "- {after: [2s,", "  # why\n  - { after: ['2s',", 1)))
+	require.NoError(t, err, "a new layout is no edit")
 }
 
 func TestAMistakeInAScenarioIsNamed(t *testing.T) {
@@ -34,7 +36,9 @@ func TestAMistakeInAScenarioIsNamed(t *testing.T) {
 		`"klients"`:    {"clients:", "klients:"},
 		"--clients":    {"clients: 10", "clients: 0"},
 		"no step 2":    {"steps: [1]", "steps: [2]"},
-		"line 33":      {"targets: all", "targets: [n7]"},
+		"line 34":      {"targets: all", "targets: [n7]"},
+		"were edited":  {"power: true", "power: false"},
+		"no longer":    {"rate: 20", "rate: 1"},
 		"plain name":   {"name: gostore", "name: ../gostore"},
 	} {
 		_, err := parseScenario(strings.NewReader(strings.Replace(string(text), edit[0], edit[1], 1)))
