@@ -59,6 +59,9 @@ func (r Run) Failures(verdicts ...checker.Verdict) Failures {
 			if core == nil { // a user's own check may quote values
 				s.Symptom = Normalize(v.Summary, nil)
 			}
+			if _, anomaly, found := strings.Cut(s.Symptom, s.Property+": "); found {
+				s.Symptom = anomaly
+			}
 			if strings.HasSuffix(s.Symptom, s.Property) { // it only says that the property does not hold
 				s.Symptom = "violated"
 			}

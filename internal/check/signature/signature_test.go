@@ -125,3 +125,10 @@ func TestNormalizeKeepsOnlyTheWordsOfAMessage(t *testing.T) {
 		require.Equal(t, want, signature.Normalize(message, []history.NodeID{"alpha"}))
 	}
 }
+
+func TestASignatureNamesItsPropertyOnce(t *testing.T) {
+	v := checker.Verdict{
+		Status: checker.Invalid, Property: "serializability", Summary: "the history violates serializability: lost update",
+	}
+	require.Equal(t, "serializability: lost update", signature.Run{}.Failures(v).First().String())
+}
