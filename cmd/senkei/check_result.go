@@ -71,6 +71,7 @@ func (c checkResult) text() *verdictText {
 		return v
 	}
 	v.addCode(rankLink, "Reproduce", c.Replay)
+	v.addWhy(c.Result)
 	if c.Report == "" && v.status == checker.Invalid {
 		v.addCode(rankLink, "For a report", c.reportCommand)
 	}

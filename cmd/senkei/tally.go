@@ -111,6 +111,7 @@ func (v *verdictText) addExample(e exampleRun) {
 	}
 	v.addCode(rankLink, "Report", r.Report)
 	v.addCode(rankLink, "Reproduce", e.replayCommand())
+	v.addWhy(r)
 }
 
 func (v *verdictText) addRemedy(checks checker.Verdict) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -75,6 +76,17 @@ func (f *replayFlags) why(cmd *cobra.Command, what string) error {
 		recorded.Result = result
 		return f.whySimulated(cmd, s, recorded)
 	})
+}
+
+// addWhy suggests this command for a failed run that it can branch.
+func (v *verdictText) addWhy(r harness.Result) {
+	if r.Report == "" || r.Signature.IsZero() {
+		return
+	}
+	dir := harness.Dir(filepath.Dir(r.Report))
+	if t, err := dir.ReadTest(); err == nil && t.Runtime == harness.Virtual {
+		v.addCode(rankLink, "Diagnose", cmdline.Senkei("why", dir).String())
+	}
 }
 
 // howToSimulate says how to go on with a run that cannot be branched.

@@ -80,6 +80,12 @@ func TestWhyNamesTheWriteThatWasNotSynced(t *testing.T) {
 	require.Regexp(t, `main.\(\*store\).put main.go:\d+ .*fmt.Fprintf.* <- writes log`, loss)
 }
 
+func TestWhyShowsTheCallThatACrashPointHeld(t *testing.T) {
+	s := newSimulator(t)
+	out := s.run(0, "why", s.failAfter("crash, call: write, count: 3", "--set=defect=forget"), "--time=1h")
+	require.Regexp(t, `never took effect:\n.*\n +main.\(\*store\).put .*fmt.Fprintf`, out)
+}
+
 func TestWhyBlamesNoSyncIfItFindsOnlyTheFault(t *testing.T) {
 	s := newSimulator(t)
 	out := s.run(0, "why", s.failAfter("power", "--set=defect=forget"), "--time=1h")

@@ -139,3 +139,8 @@ func (f Frame) Place() string { return fmt.Sprintf("%s:%d", f.File, f.Line) }
 func (s Stack) Own() Stack {
 	return slices.DeleteFunc(slices.Clone(s), func(f Frame) bool { return !f.IsOwn() })
 }
+
+// Has reports whether the named function is on the stack.
+func (s Stack) Has(function string) bool {
+	return slices.ContainsFunc(s, func(f Frame) bool { return f.Function == function })
+}

@@ -17,7 +17,7 @@ import (
 // Diagnosis says when a failure became certain, and what the store was doing.
 type Diagnosis struct {
 	Found   Finding       `json:"found"`
-	At      time.Duration `json:"at,omitempty"` // when it became certain, unless Found is Nothing
+	At      time.Duration `json:"at,omitempty"` // of the decisive step, unless Found is Nothing
 	Summary []string      `json:"summary"`      // sentences
 	// Sections holds observations. None of them is proved to be the cause.
 	Sections []Section `json:"sections,omitempty"`

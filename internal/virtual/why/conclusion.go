@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"senkei/history"
+	"senkei/internal/base/diskloss"
 	"senkei/internal/base/gostack"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/diagnosis"
@@ -17,6 +18,34 @@ import (
 
 // faultsShown is how many of the latest faults are listed, besides those in force.
 const faultsShown = 3
+
+// likelyPercent is the share of failures after a fault from which on the steps that follow it tell little.
+const likelyPercent = 70
+
+// chooseStep takes the decisive step from a bisection. But if the latest fault made most continuations fail at once, it
+// takes that fault: the last chance is then only one of many ways to miss the symptom.
+func (in *investigation) chooseStep(b *bisection) {
+	_, isOpen := b.next()
+	in.before = b.share(b.avoidable)
+	in.after = b.share(b.upperBound(firstFailures))
+	in.isExact = !isOpen && in.hasMoment()
+	due := in.events(func(e trace.Event) bool { return e.Kind == trace.FaultDue && e.Step <= in.after.Step })
+	if !in.isExact || len(due) == 0 {
+		return
+	}
+	step := due[len(due)-1].Step
+	var since diagnosis.Share
+	for _, s := range b.sortedShares() {
+		if step <= s.Step && s.Step <= in.before.Step {
+			since = since.Plus(s)
+		}
+	}
+	isLikely := func(s diagnosis.Share) bool { return s.Runs() >= shareRuns && 100*s.Failed >= likelyPercent*s.Runs() }
+	if before := b.share(step - 1); before.Passed >= shareRuns && isLikely(b.share(step)) && isLikely(since) {
+		in.lastChance = in.after.At
+		in.before, in.after = before, b.share(step)
+	}
+}
 
 // conclude says what the bisection has found.
 func (in *investigation) conclude(shares []diagnosis.Share, losses []*loss) diagnosis.Diagnosis {
@@ -40,13 +69,28 @@ func (in *investigation) conclude(shares []diagnosis.Share, losses []*loss) diag
 		var cause string
 		d.Found, cause = in.describeDecisiveStep()
 		d.At = in.after.At
-		say("The failure became certain at %s, %s.", seconds(d.At), cause)
+		if in.lastChance > 0 {
+			say("The failure became likely at %s, %s, and certain at %s.", seconds(d.At), cause, seconds(in.lastChance))
+		} else {
+			say("The failure became certain at %s, %s.", seconds(d.At), cause)
+		}
 		say("From just before, %s random continuations fail; from just after, %s.", in.before, in.after)
+		if others := in.before.Other + in.after.Other; others > 0 {
+			say("Of the others, %d had another failure or no verdict.", others)
+		}
 	}
 	d.Summary = append(d.Summary, in.describeRise(shares)...)
-	switch i := slices.IndexFunc(losses, (*loss).matters); {
-	case i >= 0:
-		say("None of %d fail if `%s` is synced before the power fails.", shareRuns, losses[i].Path)
+	var repairs []string
+	for _, l := range losses {
+		if l.matters() && l.Kind == diskloss.Data {
+			repairs = append(repairs, "`"+l.Path+"`")
+		} else if l.matters() {
+			repairs = append(repairs, "`"+l.Path+"` with its directory")
+		}
+	}
+	switch {
+	case len(repairs) > 0:
+		say("None of %d fail if %s is synced before the power fails.", shareRuns, strings.Join(repairs, " or "))
 	case d.Found == diagnosis.Fault:
 		say("So branching found only the fault, and not the code that mishandles it.")
 	case d.Found == diagnosis.Goroutine:

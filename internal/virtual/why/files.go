@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"senkei/internal/base/diskloss"
+	"senkei/internal/base/gostack"
 	"senkei/internal/check/diagnosis"
 	"senkei/internal/check/facts"
 	"senkei/internal/check/signature"
@@ -19,11 +20,11 @@ import (
 // This file finds the code that wrote the data that a power cut took, and the code that removed data.
 
 const (
-	lossesTested   = 6
-	lossesShown    = 3
-	removalsShown  = 3
-	killsShown     = 2
-	lastCallsShown = 6
+	lossesTested       = 6
+	lossesShown        = 3
+	removalsShown      = 3
+	interruptionsShown = 3
+	lastCallsShown     = 6
 	// interruptionMargin is how long before a kill the last call on a file may have begun, and still be shown.
 	interruptionMargin = 300 * time.Millisecond
 	// recoveryMargin is how long after the failure became certain a removal may count, if no read bounds the time.
@@ -178,18 +179,53 @@ func (in *investigation) lossSection(losses []*loss) diagnosis.Section {
 // failure.
 func (in *investigation) interruptionSection(losses []*loss) diagnosis.Section {
 	section := diagnosis.Section{Title: "The last calls on files before a node was killed"}
+	if slices.ContainsFunc(losses, (*loss).matters) {
+		return section
+	}
 	for _, kill := range in.latestKills() {
 		calls := in.events(func(e trace.Event) bool {
 			return e.Process == kill.Process && e.Path != "" && e.Kind != trace.EndSync && kill.At-e.At < stallMargin
 		})
-		if len(calls) == 0 || kill.At-calls[len(calls)-1].At > interruptionMargin || slices.ContainsFunc(losses, (*loss).matters) {
-			continue
+		held := in.heldByDisk(kill)
+		if len(calls) > 0 && (len(held) > 0 || kill.At-calls[len(calls)-1].At < interruptionMargin) {
+			text := fmt.Sprintf("%s died at %s. Until %s, it began:", kill.Node, seconds(kill.At), seconds(calls[len(calls)-1].At))
+			appendItem(&section, interruptionsShown, text, in.code.callTree(calls[max(0, len(calls)-lastCallsShown):], mainCallsMax))
 		}
-		last := calls[len(calls)-1]
-		text := fmt.Sprintf("%s died at %s. Its very last call, at %s, %s:", kill.Node, seconds(kill.At), seconds(last.At), noteOf(last))
-		appendItem(&section, killsShown, text, in.code.callTree(calls[max(0, len(calls)-lastCallsShown):], mainCallsMax))
+		for _, g := range held {
+			text := fmt.Sprintf("goroutine %d of %s still waited for the disk, so this call never took effect:", g.ID, kill.Node)
+			appendItem(&section, interruptionsShown, text, in.code.callChain(g.Stack.Own(), otherCallsMax))
+		}
 	}
 	return section
+}
+
+// The overlay's functions in which a call waits for a slow disk or at a crash point, and in which a change of a name
+// or a size does so.
+const (
+	waitingFunction  = "syscall.simAskDisk"
+	changingFunction = "syscall.(*simTrap).announce"
+)
+
+// heldByDisk returns the goroutines that waited for the disk when their process was killed.
+func (in *investigation) heldByDisk(kill trace.Event) []gostack.Goroutine {
+	all := gostack.Parse(in.trace.Stacks[kill.Stack])
+	return slices.DeleteFunc(all, func(g gostack.Goroutine) bool { return !g.Stack.Has(waitingFunction) })
+}
+
+// dropHeldChanges removes from the trace the changes of names and sizes that were announced, but never made.
+func (in *investigation) dropHeldChanges() {
+	held := map[goroutineID]bool{}
+	for i, e := range slices.Backward(in.trace.Events) {
+		switch {
+		case e.Kind == trace.Kill:
+			for _, g := range in.heldByDisk(e) {
+				held[goroutineID{e.Process, int64(g.ID)}] = g.Stack.Has(changingFunction)
+			}
+		case e.Path != "" && held[goroutineOf(e)]:
+			delete(held, goroutineOf(e))
+			in.trace.Events = slices.Delete(in.trace.Events, i, i+1)
+		}
+	}
 }
 
 // removalSection shows the calls that discarded data while it went missing, unless a power cut explains that. Calls on a

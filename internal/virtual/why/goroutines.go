@@ -39,6 +39,9 @@ func goroutineOf(e trace.Event) goroutineID { return goroutineID{e.Process, e.Go
 // stepWindows returns the periods in which the sections on goroutines need all steps.
 func (in *investigation) stepWindows() []trace.Window {
 	var windows []trace.Window
+	for _, kill := range in.events(func(e trace.Event) bool { return e.Kind == trace.Kill }) {
+		windows = append(windows, trace.Window{From: kill.At, To: kill.At})
+	}
 	if in.isStuck() {
 		windows = append(windows, trace.Window{From: in.end() - busyTime, To: in.end()})
 	}

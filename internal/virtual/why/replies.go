@@ -1,9 +1,12 @@
 package why
 
 import (
+	"bytes"
+	"encoding/base64"
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 
 	"senkei/history"
 	"senkei/internal/base/textfmt"
@@ -86,7 +89,8 @@ func (in *investigation) findReply(op *history.Op) (request, reply trace.Event, 
 // holds reports whether a request has the given text, other than as a part of a longer number.
 func holds(request trace.Event, text string) bool {
 	found, _ := regexp.Match(`(^|\D)`+regexp.QuoteMeta(text)+`(\D|$)`, request.Data) // fails only for invalid UTF-8
-	return found && text != ""
+	encoded := strconv.Quote(base64.StdEncoding.EncodeToString([]byte(text)))        // as JSON holds bytes
+	return text != "" && (found || bytes.Contains(request.Data, []byte(encoded)))
 }
 
 // replySection shows the goroutine that sent the reply to op, the one that woke it, and so on. The sender is often only
@@ -115,9 +119,11 @@ func (in *investigation) replySection(op *history.Op) diagnosis.Section {
 		own := slices.DeleteFunc(slices.Clone(served), func(e trace.Event) bool {
 			return e.Goroutine != last.Goroutine || e.Step > last.Step
 		})
-		text := fmt.Sprintf("%s %s. Since the request, it had passed:", goroutineName(last), role)
-		appendItem(&section, wakersShown, text, in.code.callTree(own, mainCallsMax))
-		role = fmt.Sprintf("woke goroutine %d", last.Goroutine)
+		calls := in.code.callTree(own, mainCallsMax)
+		if len(calls) > 1 || len(section.Items) == 0 { // a single call is typically a listener's
+			appendItem(&section, wakersShown, fmt.Sprintf("%s %s. Since the request, it had passed:", goroutineName(last), role), calls)
+		}
+		role = "led to that, by waking another"
 		if len(section.Items) == 0 {
 			role = "woke the library's code that sent it"
 		}
@@ -132,7 +138,8 @@ func wakerOf(e trace.Event, events []trace.Event) (trace.Event, bool) {
 		steps[other.Step] = other
 	}
 	for _, resumed := range slices.Backward(events) {
-		if resumed.Kind != trace.Resume || resumed.Goroutine != e.Goroutine || resumed.Step > e.Step {
+		isWaking := resumed.Kind == trace.Resume || resumed.Kind == trace.Relay
+		if !isWaking || resumed.Goroutine != e.Goroutine || resumed.Step > e.Step {
 			continue
 		}
 		if waker, ok := steps[resumed.Waker]; ok && waker.Goroutine != e.Goroutine {

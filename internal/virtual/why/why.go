@@ -58,6 +58,8 @@ type investigation struct {
 	// The failure was avoidable after the step of before, and certain after that of after. Either may have no runs.
 	before, after diagnosis.Share
 	isExact       bool // they are neighbours, and after has had all its tests
+	// lastChance is set if after is a fault that made the failure only likely. It is when the failure became certain.
+	lastChance time.Duration
 }
 
 // Diagnose investigates a failed run, which must have its Result. If ctx ends, it returns what it has found by then.
@@ -96,10 +98,7 @@ func (in *investigation) diagnose(ctx context.Context) (d diagnosis.Diagnosis, _
 	if err := in.bisect(searching, b); err != nil && searching.Err() == nil {
 		return d, err
 	}
-	_, isOpen := b.next()
-	in.before = b.share(b.avoidable)
-	in.after = b.share(b.upperBound(firstFailures))
-	in.isExact = !isOpen && in.hasMoment()
+	in.chooseStep(b)
 	if err := in.retrace(ctx, append(in.replyWindows(), in.stepWindows()...)); err != nil && ctx.Err() == nil {
 		return d, err
 	}
@@ -130,6 +129,7 @@ func (in *investigation) retrace(ctx context.Context, windows []trace.Window) er
 		return ErrDiffers
 	}
 	in.trace = r.Trace
+	in.dropHeldChanges()
 	in.code.setStacks(r.Trace.Stacks)
 	return nil
 }

@@ -117,3 +117,16 @@ func TestALargeCallTreeKeepsItsNotes(t *testing.T) {
 	require.Len(t, calls, 6)
 	require.Equal(t, diagnosis.Call{Frame: gostack.Frame{Function: "main.sync"}, Depth: 2, Note: "syncs wal"}, calls[5])
 }
+
+func TestAFaultOutweighsTheLastChanceOnlyIfItMadeTheFailureLikely(t *testing.T) {
+	for failed, want := range map[int]uint64{1: 51, 4: 10} {
+		in := investigation{trace: trace.Trace{Events: []trace.Event{{Kind: trace.FaultDue, Step: 10}}}}
+		b := newBisection(100, nil)
+		b.update(diagnosis.Share{Step: 9, Passed: 4})
+		b.update(diagnosis.Share{Step: 10, Failed: failed, Passed: 4 - failed})
+		b.update(diagnosis.Share{Step: 50, Failed: 7, Passed: 1})
+		b.update(diagnosis.Share{Step: 51, Failed: finalFailures})
+		in.chooseStep(b)
+		require.Equal(t, want, in.after.Step)
+	}
+}

@@ -23,8 +23,9 @@ const requestBytesMax = 1024
 
 // processTrace is the tracing state of one process.
 type processTrace struct {
-	stacks map[int64]int // indexes of trace.Trace.Stacks, by the process's hashes
-	caller trace.Event   // the latest event of a goroutine
+	stacks   map[int64]int        // indexes of trace.Trace.Stacks, by the process's hashes
+	loopback map[[2]uint16]uint64 // by source and destination port: the step of its latest write to its own host
+	caller   trace.Event          // the latest event of a goroutine
 }
 
 // StartRunClock says at which time of the world the clock of the probe reads zero.
@@ -221,7 +222,7 @@ func sizeOf(path string) int64 {
 	return 0
 }
 
-// traceWrite records a write to a connection between a client and a node.
+// traceWrite records a write to a connection between a client and a node, or within a node.
 func (p *Process) traceWrite(s *socket, data []byte) {
 	w := p.host.world
 	if !w.isWatched(p.now, p.now) {
@@ -232,6 +233,8 @@ func (p *Process) traceWrite(s *socket, data []byte) {
 	case p == w.driver:
 		data = slices.Clone(data[:min(len(data), requestBytesMax)])
 		w.record(trace.Event{Kind: trace.Request, At: p.now, Node: peer.name, Port: s.local.Port(), Data: data})
+	case peer == p.host:
+		p.trace.loopback[[2]uint16{s.local.Port(), s.remote.Port()}] = w.trace.Steps
 	case peer == w.Client():
 		e := p.trace.caller
 		e.Kind = trace.Reply
@@ -240,9 +243,18 @@ func (p *Process) traceWrite(s *socket, data []byte) {
 	}
 }
 
-// traceRead records that a client has read from a connection.
+// traceRead records that a client has read from a connection, or a process from one to itself.
 func (p *Process) traceRead(s *socket) {
-	if w := p.host.world; p == w.driver && w.isWatched(p.now, p.now) {
+	w := p.host.world
+	if !w.isWatched(p.now, p.now) {
+		return
+	}
+	if p == w.driver {
 		w.record(trace.Event{Kind: trace.Receipt, At: p.now, Port: s.local.Port()})
+	} else if step := p.trace.loopback[[2]uint16{s.remote.Port(), s.local.Port()}]; step != 0 {
+		e := p.newEvent(trace.Relay)
+		e.Goroutine = p.trace.caller.Goroutine
+		e.Waker = step
+		w.record(e)
 	}
 }
