@@ -182,13 +182,16 @@ func (g gap) describeFailover(leaders []history.LeaderChange) (sentence string, 
 		l := leaders[next-1]
 		sentence = fmt.Sprintf("The leader was %s, which had taken over from %s %s.",
 			l.Node, leaders[next-2].Node, g.when(l.Time))
+		if l.Node == leaders[next-2].Node {
+			sentence = fmt.Sprintf("The leader was %s, which had been elected again %s.", l.Node, g.when(l.Time))
+		}
 		if !g.wasSeen() {
 			from = min(from, l.Position)
 		}
 	case next == 1 && len(leaders) > 1:
 		sentence = fmt.Sprintf("The leader was %s until then.", leaders[0].Node)
 	case next == 1:
-		sentence = fmt.Sprintf("The leader was %s all the time.", leaders[0].Node)
+		sentence = fmt.Sprintf("The only leader seen was %s.", leaders[0].Node)
 	}
 	return sentence, from
 }

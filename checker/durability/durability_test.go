@@ -137,7 +137,7 @@ func TestALossNamesTheFailoverThatIsNearest(t *testing.T) {
 	for text, want := range map[string][]string{
 		write + look:                            {},
 		"+0 cut n1\n+1 healed\n" + write + look: {"No fault was in force between."},
-		"+0 leads n1\n" + write + look:          {"The leader was n1 all the time."},
+		"+0 leads n1\n" + write + look:          {"The only leader seen was n1."},
 		write + "+1 leads n1\n+1 leads n2\n" + look: {"The leader was not " +
 			"known; n1 took over 1 ms later."},
 		"+0 leads n1\n+1 leads n2\n" + write + look: {"The leader was n2, which " +

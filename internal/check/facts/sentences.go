@@ -58,7 +58,7 @@ func (f *Facts) Describe(r Run) {
 		deposed = r.describeDeposed(&f.Operations[i].Op)
 	}
 	f.say(deposed)
-	f.say(f.describePowerCuts(cuts)...)
+	f.say(f.describePowerCuts(cuts, core)...)
 	f.say(f.describeAttacks(r)...)
 	if f.Attack == "" && f.Window != nil && (core == nil || len(core.Faults) == 0) { // the verdict may name none
 		f.say(f.describeLastFaults())
@@ -129,7 +129,14 @@ func (f *Facts) describeAttacks(r Run) (sentences []string) {
 }
 
 // String returns a phrase such as "kill n1 at 2.500 s".
-func (f Fault) String() string { return f.Span.Text + " at " + Seconds(f.Span.Start) }
+// A fault that took long to inject, as one that awaits a crash point does, gets both times.
+func (f Fault) String() string {
+	const noticeable = 250 * time.Millisecond
+	if f.Span.SeenAt-f.Span.Start > noticeable {
+		return fmt.Sprintf("%s between %s and %s", f.Span.Text, Seconds(f.Span.Start), Seconds(f.Span.SeenAt))
+	}
+	return f.Span.Text + " at " + Seconds(f.Span.Start)
+}
 
 func (f *Facts) describeLastFaults() string {
 	if len(f.Faults) == 0 {
@@ -208,8 +215,8 @@ func (f *Facts) rankLoss(l diskloss.Loss) int {
 }
 
 // describePowerCuts describes the cuts that took something since the write. It orders them by their first loss, then
-// prefers the node that died or answered wrongly, and then the first cut in the window or the last before it.
-func (f *Facts) describePowerCuts(cuts []diskloss.Cut) (sentences []string) {
+// prefers the node that died or answered wrongly, and then the first cut since a lost write was last seen, or else the latest.
+func (f *Facts) describePowerCuts(cuts []diskloss.Cut, core *checker.Core) (sentences []string) {
 	cuts = slices.DeleteFunc(slices.Clone(cuts), func(c diskloss.Cut) bool {
 		return len(c.Losses) == 0 || f.Write != nil && c.At < f.Write.Start
 	})
@@ -221,7 +228,7 @@ func (f *Facts) describePowerCuts(cuts []diskloss.Cut) (sentences []string) {
 	}
 	slices.SortStableFunc(cuts, func(a, b diskloss.Cut) int {
 		byTime := cmp.Compare(b.At, a.At)
-		if f.Window != nil && min(a.At, b.At) >= f.Window.From {
+		if core != nil && core.Loss != nil && min(a.At, b.At) >= core.Loss.Seen.Start {
 			byTime = -byTime
 		}
 		return cmp.Or(f.rankLoss(a.Losses[0])-f.rankLoss(b.Losses[0]), rankNode(a.Node)-rankNode(b.Node), byTime)
