@@ -88,9 +88,7 @@ func (v *verdictText) listGroups(t *tally.Tally, groups []tally.Group) {
 	if len(known) > 0 {
 		v.add(rankList, "Known failures:")
 		v.addEntries(known, t.Total().Runs > 1)
-	}
-	if slices.ContainsFunc(known, func(g tally.Group) bool { return g.Signature.Property != signature.Node }) {
-		v.add(rankList, "A known violation can hide a later one in the same run.")
+		v.add(rankList, "A known failure can hide a later one in the same run.")
 	}
 	if unmatched := t.Unmatched(); len(unmatched) > 0 {
 		v.add(rankList, "Known, but not seen this time: %s", textfmt.Truncate(textfmt.JoinClauses(unmatched, 5), noteRunes))

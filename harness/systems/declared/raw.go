@@ -45,7 +45,7 @@ func (c *client) rawRequest(r request) string {
 }
 
 // routineHeaders begin the names of the response headers that say nothing about the store.
-var routineHeaders = []string{"Access-Control-", "Connection", "Content-Length", "Content-Type", "Date"}
+var routineHeaders = []string{"Access-Control-", "Connection", "Content-Length", "Content-Type", "Date", "Grpc-Message", "Grpc-Status"}
 
 func rawResponse(a response) string {
 	text := a.code
