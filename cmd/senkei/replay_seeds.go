@@ -177,11 +177,12 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Run, r *proof
 	v.add(rankExplanation, "The failure: %s", run.Failure())
 	v.addTrialNotes(r)
 	isInTheWay := verdict.Status == checker.Invalid || r.Starves() || r.Tally().Total().Undecided > 0
-	if try := r.Example(); try != nil && isInTheWay {
-		if try.Outcome != tally.Violated { // the lines above give the signatures
-			v.add(rankEssential, "  %s", try.Reason)
+	example := r.Example()
+	if example != nil && isInTheWay {
+		if example.Outcome != tally.Violated { // the lines above give the signatures
+			v.add(rankEssential, "  %s", example.Reason)
 		}
-		v.addCode(rankLink, "Example", string(try.Dir))
+		v.addCode(rankLink, "Example", string(example.Dir))
 	}
 	again := seedsCommand(cmd, run.Name())
 	switch {
@@ -190,7 +191,7 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Run, r *proof
 		v.add(rankEssential, "The run keeps its rate: %d of %d. To confirm a fix takes at least %s passes.",
 			r.Before.Found, r.Before.Tries, textfmt.Number(r.PassesNeeded()))
 		v.addCode(rankLink, "After the fix", again.String())
-	case isInTheWay && r.Now.Found == 0 && len(r.OtherFailures()) > 0:
+	case example != nil && example.Signature != "" && !example.CameBack:
 		v.add(rankEssential, "One bug may fail in several ways. If this is another bug, list it for --known FILE.")
 	case isInTheWay:
 	case r.IsMeasurement:
