@@ -106,7 +106,7 @@ var mayImport = map[string][]string{
 	"internal/base/logline":                 {},
 	"internal/base/nodedata":                {"history"},
 	"harness/internal/timeline":             {},
-	"internal/check/facts":                  {"internal/check/violation", "history", "checker", "harness/expect"},
+	"internal/check/facts":                  {"internal/check/violation", "history", "checker"},
 	"harness/cluster/vdso":                  {},
 	"harness/cluster/live":                  {"history/", "harness/cluster", "harness/cluster/faultfs", "harness/cluster/owner", "harness/cluster/processes", "harness/cluster/vdso", "harness/cluster/internal/errmark"},
 	"harness/cluster/local":                 {"history/", "harness/cluster", "harness/cluster/live", "harness/cluster/owner", "harness/cluster/processes", "harness/cluster/internal/errmark"},

@@ -10,6 +10,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/expect"
 	"senkei/harness/internal/nodelog"
 	"senkei/harness/internal/promise"
 	"senkei/harness/internal/recovery"
@@ -78,7 +79,7 @@ func (j *runJudge) gatherFacts(ctx context.Context, r Result, h *judge.History) 
 	cuts, err1 := j.dir.PowerCuts()
 	polls, err2 := files.ReadObservations()
 	run := facts.Run{
-		Verdict: r.Checks, Faults: h.Faults, Plays: t.Plays, PowerCuts: cuts, Polls: polls, KeyPrefix: t.KeyPrefix,
+		Verdict: r.Checks, Faults: h.Faults, Plays: t.Plays, PowerCuts: cuts, Polls: answeredPolls(polls), KeyPrefix: t.KeyPrefix,
 		PromisesNothing: t.Promised == "none",
 		IsCrash:         func(kind string) bool { return promise.IsCrash(kind, t.Defined) },
 	}
@@ -96,6 +97,15 @@ func (j *runJudge) gatherFacts(ctx context.Context, r Result, h *judge.History) 
 		f.Notes = append(f.Notes, fmt.Sprintf("These facts and timeline.log are incomplete: %v.", err))
 	}
 	return f
+}
+
+func answeredPolls(observed []expect.Observation) (polls []facts.Poll) {
+	for _, o := range observed {
+		if !o.Silent {
+			polls = append(polls, facts.Poll{Node: o.Node, Asked: o.Asked, Told: o.Told, Leads: o.Leads, Term: o.StoreTerm()})
+		}
+	}
+	return polls
 }
 
 // discardEvidence removes the nodes' data, and the raw requests of a valid run. It spares a run that is still going on,

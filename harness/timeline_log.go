@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/expect"
 	"senkei/harness/internal/nodelog"
 	"senkei/harness/internal/timeline"
 	"senkei/history"
@@ -98,17 +97,14 @@ func addFaults(line *timeline.Timeline, run facts.Run) {
 	}
 }
 
-func addLeaders(line *timeline.Timeline, polls []expect.Observation) {
-	previous := map[history.NodeID]expect.Observation{}
+func addLeaders(line *timeline.Timeline, polls []facts.Poll) {
+	previous := map[history.NodeID]facts.Poll{}
 	for _, o := range polls {
-		if o.Silent {
-			continue
-		}
 		switch before := previous[o.Node]; {
 		case before.Leads && !o.Leads:
 			addEvent(line, o.Told, timeline.Leader, o.Node, "reports that it no longer leads")
-		case !o.Leads || before.Leads && before.StoreTerm() == o.StoreTerm():
-		case o.StoreTerm() == 0:
+		case !o.Leads || before.Leads && before.Term == o.Term:
+		case o.Term == 0:
 			addEvent(line, o.Told, timeline.Leader, o.Node, "reports that it leads")
 		default:
 			addEvent(line, o.Told, timeline.Leader, o.Node, fmt.Sprintf("reports that it leads term %d", o.Term))

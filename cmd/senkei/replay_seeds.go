@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -184,6 +185,9 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Run, r *proof
 		}
 		v.addCode(rankLink, "Example", string(example.Dir))
 	}
+	if verdict.Status == checker.Valid && run.Scenario == nil {
+		v.add(rankList, "A change can also move a bug out of one scenario's reach, so hunt again.")
+	}
 	again := seedsCommand(cmd, run.Name())
 	switch {
 	case r.IsMeasurement && f.save != "" && r.Before.Found > 0: // the saved file is the next step
@@ -193,6 +197,8 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Run, r *proof
 		v.addCode(rankLink, "After the fix", again.String())
 	case example != nil && example.Signature != "" && !example.CameBack:
 		v.add(rankEssential, "One bug may fail in several ways. If this is another bug, list it for --known FILE.")
+	case r.IsMeasurement && r.Repeat != nil && r.Repeat.CameBack:
+		v.add(rankEssential, "No rate is kept until a fresh seed fails. Raise --budget, or shrink the run first.")
 	case isInTheWay:
 	case r.IsMeasurement:
 		v.add(rankEssential, "First run this on the build that failed, until a seed fails; `git stash` sets a fix aside.")
@@ -255,6 +261,7 @@ func (f *replayFlags) checkSave(run *recording.Run) error {
 	case !recording.IsScenarioName(f.save):
 		return usage.Errorf("--save %s: end the name with .yaml", f.save)
 	}
+	_ = os.MkdirAll(filepath.Dir(f.save), 0o755) // Validate reports a missing folder
 	if err := f.saveOutput().Validate(); err != nil {
 		return usage.Wrap(err)
 	}

@@ -21,6 +21,7 @@ import (
 	"senkei/internal/check/judge"
 	"senkei/internal/run/recording"
 	"senkei/internal/run/runner"
+	"senkei/internal/run/systems"
 	"senkei/internal/virtual/search"
 	"senkei/internal/virtual/why"
 )
@@ -98,6 +99,10 @@ func howToSimulate(dir harness.Dir, t harness.Test) []string {
 	case harness.Simulated:
 		return []string{limit, fmt.Sprintf("To reduce this one to a few messages: %s", cmdline.Senkei("shrink", dir))}
 	}
+	if sys, err := systems.Find(t.System, t.Set...); err != nil || !sys.IsReference() && len(sys.Description.Packages()) == 0 {
+		return []string{limit + " If the store is written in Go, name its main package in the description, " +
+			"and run senkei hunt with --runtime sim; see senkei help simulate."}
+	}
 	hunt := cmdline.Senkei("hunt", t.System).Flag("runtime", harness.Simulated)
 	for _, setting := range t.Set {
 		hunt = hunt.Flag("set", setting)
@@ -105,11 +110,7 @@ func howToSimulate(dir harness.Dir, t harness.Test) []string {
 	if t.Bug != "" {
 		hunt = hunt.Flag("bug", t.Bug)
 	}
-	return []string{
-		limit + " If the store is written in Go, and its description names the main package (see senkei help simulate), " +
-			"find the failure again with:",
-		hunt.String(),
-	}
+	return []string{limit + " To find the failure in a simulation:", hunt.String()}
 }
 
 func (f *replayFlags) whySimulated(cmd *cobra.Command, s *search.Search, run *search.Run) error {

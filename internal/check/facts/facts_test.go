@@ -7,8 +7,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/harness/cluster"
-	"senkei/harness/expect"
 	"senkei/history"
 	"senkei/internal/base/diskloss"
 	"senkei/internal/base/scenename"
@@ -19,9 +17,9 @@ func opAt(second int, f history.Func) history.Op {
 	return history.Op{ID: second, Node: "n1", In: history.Input{F: f}, Outcome: history.OK, Invoke: second, Complete: second, Start: at, End: at}
 }
 
-func poll(second time.Duration, n history.NodeID, term uint64, leads bool) expect.Observation {
+func poll(second time.Duration, n history.NodeID, term uint64, leads bool) Poll {
 	at := second * time.Second
-	return expect.Observation{Asked: at, Told: at, Status: cluster.Status{Node: n, Term: term, Leads: leads}}
+	return Poll{Asked: at, Told: at, Node: n, Term: term, Leads: leads}
 }
 
 func TestNothingAfterTheLossIsMentioned(t *testing.T) {
@@ -42,7 +40,7 @@ func TestNothingAfterTheLossIsMentioned(t *testing.T) {
 		},
 		Plays:     []Play{{scenename.PowerCutMajority, 1, 2}, {scenename.KillAllTwice, 3, 3}},
 		PowerCuts: []diskloss.Cut{{At: 3 * time.Second, Node: "n2", Losses: losses}, {At: 6 * time.Second, Node: "n1", Losses: losses}},
-		Polls:     []expect.Observation{poll(1, "n1", 1, true), poll(5, "n2", 1, false), poll(7, "n2", 1, true)},
+		Polls:     []Poll{poll(1, "n1", 1, true), poll(5, "n2", 1, false), poll(7, "n2", 1, true)},
 	})
 	require.Equal(t, []string{
 		"Power cut at 3.000 s: n2 lost 4 KiB of `state.json`, which it never synced. It also lost changes to `LOG`.",
@@ -53,15 +51,15 @@ func TestNothingAfterTheLossIsMentioned(t *testing.T) {
 }
 
 func TestTwoLeadersNeedOneTermOfTheStore(t *testing.T) {
-	polls := []expect.Observation{poll(1, "n1", 1, true), poll(2, "n2", 2, true), poll(3, "n3", 1, true)}
+	polls := []Poll{poll(1, "n1", 1, true), poll(2, "n2", 2, true), poll(3, "n3", 1, true)}
 	require.Equal(t, "Two nodes reported that they led term 1: n1 at 1.000 s, and n3 at 3.000 s.", new(Facts).describeSharedTerm(polls))
-	polls[2].Counted = true
+	polls[2].Term = 0
 	require.Empty(t, new(Facts).describeSharedTerm(polls))
 }
 
 func TestBeliefNeedsAPollOnEachSide(t *testing.T) {
 	read := opAt(3, history.Read)
-	polls := []expect.Observation{poll(1, "n1", 2, true), poll(2, "n2", 3, true), poll(4, "n1", 2, true)}
+	polls := []Poll{poll(1, "n1", 2, true), poll(2, "n2", 3, true), poll(4, "n1", 2, true)}
 	require.Equal(t, "n1 still believed that it led in term 2 when it answered the read at 3.000 s. "+
 		"n2 had become leader in term 3 by 2.000 s.", Run{Polls: polls}.describeDeposed(&read))
 	polls[2].Leads = false

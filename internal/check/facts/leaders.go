@@ -3,23 +3,31 @@ package facts
 import (
 	"fmt"
 	"slices"
+	"time"
 
-	"senkei/harness/expect"
 	"senkei/history"
 	"senkei/internal/check/violation"
 )
 
+// Poll is a node's answer to a request for its status.
+type Poll struct {
+	Node        history.NodeID
+	Asked, Told time.Duration
+	Leads       bool
+	Term        uint64 // 0 if the store reports none
+}
+
 // describeSharedTerm describes the first term that two nodes claimed to lead, or returns "". The polls may see the
 // second only after the failure.
-func (f *Facts) describeSharedTerm(polls []expect.Observation) string {
-	leaders := map[uint64]expect.Observation{}
+func (f *Facts) describeSharedTerm(polls []Poll) string {
+	leaders := map[uint64]Poll{}
 	isLate := map[history.NodeID]bool{} // the node has answered since the failure
 	for _, o := range polls {
-		if o.Silent || isLate[o.Node] {
+		if isLate[o.Node] {
 			continue
 		}
 		isLate[o.Node] = !f.isInTime(o.Asked)
-		if !o.Leads || o.StoreTerm() == 0 {
+		if !o.Leads || o.Term == 0 {
 			continue
 		}
 		switch first, isTaken := leaders[o.Term]; {
@@ -39,12 +47,9 @@ func (r Run) describeDeposed(op *history.Op) string {
 		return ""
 	}
 	// The node's answers around the end of op, and the first sight of a later leader before it.
-	var before, after, successor expect.Observation
+	var before, after, successor Poll
 	leads := map[history.NodeID]bool{}
 	for _, o := range r.Polls {
-		if o.Silent {
-			continue
-		}
 		if o.Node == op.Node && o.Asked >= op.End {
 			after = o
 			break
@@ -53,11 +58,11 @@ func (r Run) describeDeposed(op *history.Op) string {
 		case o.Told > op.End:
 		case o.Node == op.Node:
 			if !sameLeadership(before, o) {
-				successor = expect.Observation{}
+				successor = Poll{}
 			}
 			before = o
 		case o.Leads && !successor.Leads:
-			if o.StoreTerm() > before.StoreTerm() || o.StoreTerm() == 0 && !leads[o.Node] {
+			if o.Term > before.Term || o.Term == 0 && !leads[o.Node] {
 				successor = o
 			}
 		}
@@ -81,12 +86,12 @@ func (r Run) describeDeposed(op *history.Op) string {
 		op.Node, answered, Seconds(before.Told), inTerm(before), replaced)
 }
 
-func sameLeadership(a, b expect.Observation) bool {
-	return a.Leads && b.Leads && a.StoreTerm() == b.StoreTerm()
+func sameLeadership(a, b Poll) bool {
+	return a.Leads && b.Leads && a.Term == b.Term
 }
 
-func inTerm(o expect.Observation) string {
-	if o.StoreTerm() == 0 {
+func inTerm(o Poll) string {
+	if o.Term == 0 {
 		return ""
 	}
 	return fmt.Sprintf(" in term %d", o.Term)

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/harness/expect"
 	"senkei/history"
 	"senkei/internal/base/diskloss"
 	"senkei/internal/base/scenename"
@@ -23,7 +22,7 @@ type Run struct {
 	Faults    []history.Span
 	Plays     []Play
 	PowerCuts []diskloss.Cut
-	Polls     []expect.Observation
+	Polls     []Poll
 	KeyPrefix string
 	IsCrash   func(kind string) bool // reports whether such faults end a node's processes
 	// PromisesNothing is set if the description claims no consistency.

@@ -70,7 +70,7 @@ func (r *Result) Verdict() checker.Verdict {
 	if doubt := r.doubt(); doubt != "" {
 		return checker.Verdict{Summary: "no fix is confirmed", Reason: doubt}
 	}
-	return checker.Verdict{Status: checker.Valid, Summary: "the fix is confirmed"}
+	return checker.Verdict{Status: checker.Valid, Summary: "the fix is confirmed for this scenario"}
 }
 
 // doubt says why tries without a violation confirm no fix. It returns "" if they do.
@@ -119,6 +119,10 @@ func (r *Result) String() string {
 	}
 	if r.Now.Starved > 0 {
 		text += fmt.Sprintf(" %d more tested too little.", r.Now.Starved)
+	}
+	undecided := slices.DeleteFunc(slices.Clone(r.Tries), func(t Try) bool { return t.Outcome != tally.Undecided || t.Signature != "" })
+	if len(undecided) > 0 {
+		text += fmt.Sprintf(" %d more had no verdict.", len(undecided))
 	}
 	return text
 }

@@ -65,7 +65,9 @@ func (c *simulatedCluster) stacks() string {
 				fmt.Fprintf(&text, "=== %s is not running\n\n", name)
 				continue
 			}
-			fmt.Fprintf(&text, "=== %s\n\n%s\n", name, gostack.Summarize(p.current.Stacks()))
+			// The process is idle, so only a stall can keep a goroutine from running.
+			stacks := strings.ReplaceAll(p.current.Stacks(), " [runnable", " [stalled")
+			fmt.Fprintf(&text, "=== %s\n\n%s\n", name, gostack.Summarize(stacks))
 		}
 	}
 	return text.String()

@@ -48,13 +48,19 @@ func (b *Build) Debug(ctx context.Context, t harness.Test, s nemesis.Schedule, s
 	j, err1 := b.newJob(t, s)
 	dir, err2 := b.TempRun()
 	self, err3 := os.Executable()
-	held, err4 := b.openPipe()
-	defer held.Close()
-	release, err5 := b.openPipe()
-	defer release.Close()
-	if err := errors.Join(err1, err2, err3, err4, err5); err != nil {
+	if err := errors.Join(err1, err2, err3); err != nil {
 		return "", err
 	}
+	held, err := b.openPipe()
+	if err != nil {
+		return "", err
+	}
+	defer held.Close()
+	release, err := b.openPipe()
+	if err != nil {
+		return "", err
+	}
+	defer release.Close()
 	j.Debug = &job.Debug{
 		Node: stop.Node, Process: stop.Process, At: stop.At, Held: held.Name(), Release: release.Name(),
 		Launcher: []string{self, launcherFlag, strconv.Itoa(os.Getpid())},
@@ -86,7 +92,7 @@ func (b *Build) Debug(ctx context.Context, t harness.Test, s nemesis.Schedule, s
 		awaitTracer(session, pid)
 		_, _ = release.WriteString("\n") // we hold both ends, and the pipe is empty
 	})
-	err := debug(session, pid, at)
+	err = debug(session, pid, at)
 	endSession()
 	if err != nil {
 		return "", cmp.Or(ctx.Err(), err)

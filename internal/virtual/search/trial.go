@@ -44,7 +44,8 @@ func (s *Search) Trial(ctx context.Context, run *recording.Run, recorded *Run, w
 	switch {
 	case hasBaseline:
 	case repeat.CameBack:
-		s.Progress("The recorded seed fails on this build. Choosing a scenario that fails often.")
+		s.Progress(fmt.Sprintf("The recorded seed fails on this build. Choosing a scenario that fails often, for at most %v.",
+			within.Round(time.Second)))
 		scenario, err = s.chooseScenario(ctx, again, failure, time.Now().Add(within))
 	default:
 		scenario, err = wholeScenario(recorded, failure)

@@ -66,7 +66,7 @@ const (
 	Resume // a goroutine begins its step
 	Pass   // it takes a lock, or writes to a buffer or a socket
 	Stop   // it has blocked or yielded
-	Relay  // it reads what its own process sent in the step Waker, as a gateway does
+	Relay  // it reads what a node sent in the step Waker
 	Freeze // a stall keeps it from resuming
 
 	Request // a client sends bytes to Node

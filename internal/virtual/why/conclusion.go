@@ -63,8 +63,9 @@ func (in *investigation) conclude(shares []diagnosis.Share, losses []*loss) diag
 	case !in.isExact:
 		d.Found = diagnosis.Period
 		d.At = in.after.At
-		say("The failure was still avoidable at %s, and seemed certain at %s.", seconds(in.before.At), seconds(d.At))
-		say("From the one, %s random continuations fail; from the other, %s. %s", in.before, in.after, advice)
+		say("The search ended early. The failure seems to have become certain within %s, between %s and %s.",
+			textfmt.Count(int(in.after.Step-in.before.Step), "step"), seconds(in.before.At), seconds(d.At))
+		say("From before them, %s random continuations fail; from after them, %s. %s", in.before, in.after, advice)
 	default:
 		var cause string
 		d.Found, cause = in.describeDecisiveStep()

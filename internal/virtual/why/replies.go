@@ -94,7 +94,7 @@ func holds(request trace.Event, text string) bool {
 }
 
 // replySection shows the goroutine that sent the reply to op, the one that woke it, and so on. The sender is often only
-// a library's writer.
+// a library's writer, or a proxy for another node.
 func (in *investigation) replySection(op *history.Op) diagnosis.Section {
 	if op == nil || in.failure.Symptom == signature.DataGone { // then no single operation went wrong
 		return diagnosis.Section{}
@@ -107,17 +107,17 @@ func (in *investigation) replySection(op *history.Op) diagnosis.Section {
 		return section
 	}
 	served := in.events(func(e trace.Event) bool {
-		return e.Process == reply.Process && request.Step < e.Step && e.Step <= reply.Step
+		return e.Goroutine != 0 && request.Step < e.Step && e.Step <= reply.Step
 	})
 	role := "sent it"
 	seen := map[goroutineID]bool{}
-	for last, ok := reply, true; ok; last, ok = wakerOf(last, served) {
+	for last, ok := reply, true; ok && len(section.Items) < wakersShown; last, ok = wakerOf(last, served) {
 		if seen[goroutineOf(last)] {
 			continue
 		}
 		seen[goroutineOf(last)] = true
 		own := slices.DeleteFunc(slices.Clone(served), func(e trace.Event) bool {
-			return e.Goroutine != last.Goroutine || e.Step > last.Step
+			return goroutineOf(e) != goroutineOf(last) || e.Step > last.Step
 		})
 		calls := in.code.callTree(own, mainCallsMax)
 		if len(calls) > 1 || len(section.Items) == 0 { // a single call is typically a listener's
@@ -125,8 +125,11 @@ func (in *investigation) replySection(op *history.Op) diagnosis.Section {
 		}
 		role = "led to that, by waking another"
 		if len(section.Items) == 0 {
-			role = "woke the library's code that sent it"
+			role = "led to it, through the code of libraries"
 		}
+	}
+	if len(section.Items) == 0 {
+		section.Items = []diagnosis.Item{{Text: "None of the store's own code was seen on its way."}}
 	}
 	return section
 }
@@ -139,10 +142,10 @@ func wakerOf(e trace.Event, events []trace.Event) (trace.Event, bool) {
 	}
 	for _, resumed := range slices.Backward(events) {
 		isWaking := resumed.Kind == trace.Resume || resumed.Kind == trace.Relay
-		if !isWaking || resumed.Goroutine != e.Goroutine || resumed.Step > e.Step {
+		if !isWaking || goroutineOf(resumed) != goroutineOf(e) || resumed.Step > e.Step {
 			continue
 		}
-		if waker, ok := steps[resumed.Waker]; ok && waker.Goroutine != e.Goroutine {
+		if waker, ok := steps[resumed.Waker]; ok && goroutineOf(waker) != goroutineOf(e) {
 			return waker, true
 		}
 	}

@@ -3,7 +3,9 @@
 package world
 
 import (
+	"cmp"
 	"math/rand/v2"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,9 +25,14 @@ const requestBytesMax = 1024
 
 // processTrace is the tracing state of one process.
 type processTrace struct {
-	stacks   map[int64]int        // indexes of trace.Trace.Stacks, by the process's hashes
-	loopback map[[2]uint16]uint64 // by source and destination port: the step of its latest write to its own host
-	caller   trace.Event          // the latest event of a goroutine
+	stacks map[int64]int // indexes of trace.Trace.Stacks, by the process's hashes
+	caller trace.Event   // the latest event of a goroutine
+}
+
+// flow is one direction of a connection.
+type flow struct {
+	receiver *Host
+	from, to netip.AddrPort
 }
 
 // StartRunClock says at which time of the world the clock of the probe reads zero.
@@ -222,7 +229,7 @@ func sizeOf(path string) int64 {
 	return 0
 }
 
-// traceWrite records a write to a connection between a client and a node, or within a node.
+// traceWrite records a write to a connection.
 func (p *Process) traceWrite(s *socket, data []byte) {
 	w := p.host.world
 	if !w.isWatched(p.now, p.now) {
@@ -233,17 +240,18 @@ func (p *Process) traceWrite(s *socket, data []byte) {
 	case p == w.driver:
 		data = slices.Clone(data[:min(len(data), requestBytesMax)])
 		w.record(trace.Event{Kind: trace.Request, At: p.now, Node: peer.name, Port: s.local.Port(), Data: data})
-	case peer == p.host:
-		p.trace.loopback[[2]uint16{s.local.Port(), s.remote.Port()}] = w.trace.Steps
 	case peer == w.Client():
 		e := p.trace.caller
 		e.Kind = trace.Reply
 		e.Port = s.remote.Port()
 		w.record(e)
+	default:
+		f := flow{peer, s.local, s.remote}
+		w.unread[f] = cmp.Or(w.unread[f], w.trace.Steps)
 	}
 }
 
-// traceRead records that a client has read from a connection, or a process from one to itself.
+// traceRead records a read from a connection.
 func (p *Process) traceRead(s *socket) {
 	w := p.host.world
 	if !w.isWatched(p.now, p.now) {
@@ -251,7 +259,10 @@ func (p *Process) traceRead(s *socket) {
 	}
 	if p == w.driver {
 		w.record(trace.Event{Kind: trace.Receipt, At: p.now, Port: s.local.Port()})
-	} else if step := p.trace.loopback[[2]uint16{s.remote.Port(), s.local.Port()}]; step != 0 {
+	}
+	f := flow{p.host, s.remote, s.local}
+	if step := w.unread[f]; step != 0 {
+		delete(w.unread, f)
 		e := p.newEvent(trace.Relay)
 		e.Goroutine = p.trace.caller.Goroutine
 		e.Waker = step

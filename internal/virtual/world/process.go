@@ -93,7 +93,7 @@ func newProcess(h *Host, fd int) (*Process, error) {
 	p := &Process{
 		host: h, port: (*abi.Port)(unsafe.Pointer(&memory[0])), memory: memory, now: max(h.now, h.world.now),
 		timer: never, mailDue: never, sockets: map[int32]*socket{}, done: make(chan struct{}),
-		trace: processTrace{stacks: map[int64]int{}, loopback: map[[2]uint16]uint64{}},
+		trace: processTrace{stacks: map[int64]int{}},
 	}
 	p.port.Epoch = h.clock.epoch
 	p.prepare(0)

@@ -62,8 +62,9 @@ type World struct {
 	verified  map[string]bool
 	affinity  affinity
 
-	trace trace.Trace   // its times are the world's, and its Steps is the current step
-	began time.Duration // see StartRunClock
+	trace  trace.Trace     // its times are the world's, and its Steps is the current step
+	began  time.Duration   // see StartRunClock
+	unread map[flow]uint64 // the step of the first traced write that a node has not read yet
 
 	digest *xxhash.Digest
 	err    error
@@ -87,7 +88,7 @@ func New(config Config) (*World, error) {
 	w := &World{
 		config: config, seeds: rand.New(rand.NewPCG(config.Seed, 0)), links: map[[2]*Host]*link{},
 		verified: map[string]bool{}, digest: xxhash.New(), failed: make(chan struct{}),
-		trace: trace.Trace{Stacks: []string{""}},
+		trace: trace.Trace{Stacks: []string{""}}, unread: map[flow]uint64{},
 	}
 	var err error
 	if w.root, err = os.Open(config.Dir); err != nil {
