@@ -169,7 +169,7 @@ func (j *runJudge) windowOf(ctx context.Context, v checker.Verdict, deaths []fac
 		w.To = j.firstForbiddenLine(ctx)
 		w.From = w.To
 	case len(deaths) == 0:
-	case v.Kind == recovery.Crashed, v.Kind == recovery.Exited, v.Kind == recovery.NoRestart && j.wasFinal(deaths[0], h):
+	case v.Kind == recovery.Crashed, v.Status == checker.Unknown, v.Kind == recovery.NoRestart && j.wasFinal(deaths[0], h):
 		w = facts.Window{From: deaths[0].At, To: deaths[0].At}
 	}
 	if w.To <= 0 {

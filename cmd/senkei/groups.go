@@ -81,23 +81,23 @@ func (v *verdictText) listGroups(t *tally.Tally, groups []tally.Group) {
 			v.addCode(rankLink, signature.Label, entry+"  # for --known FILE")
 		}
 	case len(fresh) > 0:
-		v.add(rankList, "%s. To let one pass, copy its lines to a file, and add --known FILE:",
+		v.add(rankGroups, "%s. To let one pass, copy its lines to a file, and add --known FILE:",
 			textfmt.Count(len(fresh), "distinct failure"))
 		v.addEntries(fresh, t.Total().Runs > 1)
 	}
 	if len(known) > 0 {
-		v.add(rankList, "Known failures:")
+		v.add(rankGroups, "Known failures:")
 		v.addEntries(known, t.Total().Runs > 1)
-		v.add(rankList, "A known failure can hide a later one in the same run.")
+		v.add(rankGroups, "A known failure can hide a later one in the same run.")
 	}
 	if unmatched := t.Unmatched(); len(unmatched) > 0 {
-		v.add(rankList, "Known, but not seen this time: %s", textfmt.Truncate(textfmt.JoinClauses(unmatched, 5), noteRunes))
+		v.add(rankGroups, "Known, but not seen this time: %s", textfmt.Truncate(textfmt.JoinClauses(unmatched, 5), noteRunes))
 	}
 }
 
 // addEntries adds the lines of each group, with comments that name its runs if there were several to choose from.
 func (v *verdictText) addEntries(groups []tally.Group, namesRuns bool) {
-	importance := rankList
+	importance := rankGroups
 	add := func(format string, args ...any) {
 		v.add(importance, format, args...)
 		v.paragraphs[len(v.paragraphs)-1].isCode = true

@@ -98,7 +98,11 @@ func (v *verdictText) addExample(e exampleRun) {
 		v.addFacts(r.Facts)
 	}
 	if !namesFault && len(r.Faults) > 0 {
-		v.add(rankEssential, "  Faults of this run: %s.", formatFaultCounts(r.Faults))
+		importance := rankEssential
+		if r.Facts != nil && len(r.Facts.Deaths) > 0 { // the line with which a node died matters more
+			importance = rankFact
+		}
+		v.add(importance, "  Faults of this run: %s.", formatFaultCounts(r.Faults))
 	}
 	if r.Verdict != "" {
 		v.addRemedy(r.Checks)

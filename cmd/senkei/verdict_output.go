@@ -34,7 +34,8 @@ type rank int
 
 const (
 	rankWarning     rank = iota // always printed, on top of the limit
-	rankList                    // likewise: the distinct failures, and what was left out
+	rankList                    // likewise: what was left out
+	rankGroups                  // the distinct failures, however many; they stand above the verdict
 	rankLink                    // the report and the next command; always printed, and never abridged
 	rankEssential               // the headline, the cause, the fault and the remedy; abridged until all of them fit
 	rankFact                    // what a failed run recorded; abridged, and skipped if it does not fit
@@ -99,6 +100,10 @@ func (v *verdictText) print(out io.Writer, verbose bool) {
 	paragraphs := v.paragraphs
 	if !verbose {
 		paragraphs = limitWarnings(v.abridge())
+		isGroup := func(p paragraph) bool { return p.rank == rankGroups }
+		if groups := slices.DeleteFunc(slices.Clone(paragraphs), func(p paragraph) bool { return !isGroup(p) }); len(groups) > 0 {
+			paragraphs = slices.Concat(groups, []paragraph{{}}, slices.DeleteFunc(paragraphs, isGroup))
+		}
 	}
 	fmt.Fprintln(out)
 	for _, p := range paragraphs {
@@ -152,6 +157,12 @@ func (v *verdictText) abridge() []paragraph {
 		extend(i, textfmt.Abridgements(v.paragraphs[i].text)[0], len(essential)-n-1)
 		if shown[i].text == "" {
 			extend(i, "  A sentence is too long for this summary, and --verbose prints it.", 0)
+		}
+	}
+	// A single sentence may end in its point, such as a node's last line, so it comes whole before the facts.
+	for _, i := range essential {
+		if text := v.paragraphs[i].text; !strings.Contains(text, ". ") {
+			extend(i, text, 0)
 		}
 	}
 	for _, i := range byRank[rankFact] {

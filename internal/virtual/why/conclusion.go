@@ -13,6 +13,7 @@ import (
 	"senkei/internal/base/gostack"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/diagnosis"
+	"senkei/internal/check/facts"
 	"senkei/internal/virtual/trace"
 )
 
@@ -64,16 +65,16 @@ func (in *investigation) conclude(shares []diagnosis.Share, losses []*loss) diag
 		d.Found = diagnosis.Period
 		d.At = in.after.At
 		say("The search ended early. The failure seems to have become certain within %s, between %s and %s.",
-			textfmt.Count(int(in.after.Step-in.before.Step), "step"), seconds(in.before.At), seconds(d.At))
+			textfmt.Count(int(in.after.Step-in.before.Step), "step"), facts.Seconds(in.before.At), facts.Seconds(d.At))
 		say("From before them, %s random continuations fail; from after them, %s. %s", in.before, in.after, advice)
 	default:
 		var cause string
 		d.Found, cause = in.describeDecisiveStep()
 		d.At = in.after.At
 		if in.lastChance > 0 {
-			say("The failure became likely at %s, %s, and certain at %s.", seconds(d.At), cause, seconds(in.lastChance))
+			say("The failure became likely at %s, %s, and certain at %s.", facts.Seconds(d.At), cause, facts.Seconds(in.lastChance))
 		} else {
-			say("The failure became certain at %s, %s.", seconds(d.At), cause)
+			say("The failure became certain at %s, %s.", facts.Seconds(d.At), cause)
 		}
 		say("From just before, %s random continuations fail; from just after, %s.", in.before, in.after)
 		if others := in.before.Other + in.after.Other; others > 0 {
@@ -169,8 +170,8 @@ func (in *investigation) describeRise(shares []diagnosis.Share) (sentences []str
 			pool = shares[i].Plus(pool)
 		}
 		if !isLikely(pool) && !isLikely(shares[end-1]) && pool.Failed > 0 {
-			sentences = append(sentences, fmt.Sprintf("From steps between %s and %s, only %s fail.",
-				seconds(pool.At), seconds(shares[end-1].At), pool))
+			sentences = append(sentences, fmt.Sprintf("From %d to %d steps earlier, only %s fail.",
+				in.after.Step-shares[end-1].Step, in.after.Step-pool.Step, pool))
 			break
 		}
 	}
@@ -179,7 +180,7 @@ func (in *investigation) describeRise(shares []diagnosis.Share) (sentences []str
 		hasRisen := before.Runs() >= shareRuns && before.Failed == 0 && after.Failed > 1
 		if faults := in.faultsAt(after.At); faults != "" && hasRisen && before.Step+1 == after.Step {
 			sentences = append(sentences, fmt.Sprintf("From just before %s at %s, %s fail; from just after, %s.",
-				faults, seconds(after.At), before, after))
+				faults, facts.Seconds(after.At), before, after))
 		}
 	}
 	return sentences
@@ -195,14 +196,12 @@ func (in *investigation) faultSection() diagnosis.Section {
 	faults := in.faultsBegun()
 	for i, f := range faults {
 		if in.hasMoment() && (i >= len(faults)-faultsShown || f.End >= in.moment()) {
-			text := fmt.Sprintf("%s to %s: %s", seconds(f.Start), seconds(f.End), f.Text)
+			text := fmt.Sprintf("%s to %s: %s", facts.Seconds(f.Start), facts.Seconds(f.End), f.Text)
 			section.Items = append(section.Items, diagnosis.Item{Text: text})
 		}
 	}
 	return section
 }
-
-func seconds(at time.Duration) string { return fmt.Sprintf("%.3f s", at.Seconds()) }
 
 func goroutineName(e trace.Event) string {
 	return fmt.Sprintf("goroutine %d of %s", e.Goroutine, e.Node)

@@ -159,7 +159,7 @@ func (in *investigation) lossSection(losses []*loss) diagnosis.Section {
 		if someMatter && !l.matters() {
 			continue
 		}
-		text := fmt.Sprintf("At %s, %s lost %s. ", seconds(l.kill.At), l.kill.Node, l.Loss)
+		text := fmt.Sprintf("At %s, %s lost %s. ", facts.Seconds(l.kill.At), l.kill.Node, l.Loss)
 		limit := otherCallsMax
 		switch {
 		case l.matters():
@@ -188,7 +188,7 @@ func (in *investigation) interruptionSection(losses []*loss) diagnosis.Section {
 		})
 		held := in.heldByDisk(kill)
 		if len(calls) > 0 && (len(held) > 0 || kill.At-calls[len(calls)-1].At < interruptionMargin) {
-			text := fmt.Sprintf("%s died at %s. Until %s, it began:", kill.Node, seconds(kill.At), seconds(calls[len(calls)-1].At))
+			text := fmt.Sprintf("%s died at %s. Until %s, it began:", kill.Node, facts.Seconds(kill.At), facts.Seconds(calls[len(calls)-1].At))
 			appendItem(&section, interruptionsShown, text, in.code.callTree(calls[max(0, len(calls)-lastCallsShown):], mainCallsMax))
 		}
 		for _, g := range held {
@@ -269,7 +269,7 @@ func (in *investigation) removalSection(losses []*loss) diagnosis.Section {
 		if e.Size == 0 {
 			what = fmt.Sprintf("moved `%s` away", e.Path)
 		}
-		text := fmt.Sprintf("At %s, %s %s:", seconds(e.At), e.Node, what)
+		text := fmt.Sprintf("At %s, %s %s:", facts.Seconds(e.At), e.Node, what)
 		appendItem(&section, removalsShown, text, in.code.callTree([]trace.Event{e}, otherCallsMax))
 	}
 	return section

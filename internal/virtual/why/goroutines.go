@@ -152,7 +152,7 @@ func (in *investigation) stalledSection() diagnosis.Section {
 		return cmp.Compare(len(in.code.stackOf(b.Event)), len(in.code.stackOf(a.Event)))
 	})
 	for _, s := range stalls {
-		text := fmt.Sprintf("%s, from %s to %s:", goroutineName(s.Event), seconds(s.At), seconds(s.end))
+		text := fmt.Sprintf("%s, from %s to %s:", goroutineName(s.Event), facts.Seconds(s.At), facts.Seconds(s.end))
 		appendItem(&section, waitersShown, text, in.code.callChain(in.code.stackOf(s.Event), stalledCallsMax))
 	}
 	return section

@@ -11,6 +11,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/diagnosis"
+	"senkei/internal/check/facts"
 	"senkei/internal/check/signature"
 	"senkei/internal/virtual/trace"
 )
@@ -100,7 +101,7 @@ func (in *investigation) replySection(op *history.Op) diagnosis.Section {
 		return diagnosis.Section{}
 	}
 	label := op.Label(func(value string) string { return textfmt.Truncate(value, valueRunesMax) })
-	section := diagnosis.Section{Title: fmt.Sprintf("The reply to %s at %s: %s", op.Subject(), seconds(op.End), label)}
+	section := diagnosis.Section{Title: fmt.Sprintf("The reply to %s at %s: %s", op.Subject(), facts.Seconds(op.End), label)}
 	request, reply, ok := in.findReply(op)
 	if !ok {
 		section.Items = []diagnosis.Item{{Text: "Its connection could not be told from the others."}}
