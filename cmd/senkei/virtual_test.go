@@ -127,7 +127,7 @@ func TestAFailureCanBeKnownOrSkipped(t *testing.T) {
 	sweep := append([]string{"sim", "--seeds=1-3", "--keep=1"}, flags...)
 	entries := regexp.MustCompile(`(?m)^(Signature: |  +)(durability|linearizability): .*\n`).FindAllString(s.run(1, sweep...), -1)
 	known := "--known=" + writeTempFile(t, strings.Join(entries, "")+"mended\n")
-	require.Regexp(t, `(?s)ONLY KNOWN FAILURES.*across a power cut.*not seen this time: mended`, s.run(0, append(sweep, known)...))
+	require.Regexp(t, `(?s)across a power cut.*not seen this time: mended.*ONLY KNOWN FAILURES`, s.run(0, append(sweep, known)...))
 	require.Contains(t, s.run(1, append(sweep, known, "--set=defect=forget", "--profile=kill-all-twice")...), "across a kill")
 	require.Contains(t, s.run(0, append(sweep, "--profile=crashes", "--skip=power")...), "not tested: power")
 	require.Contains(t, s.run(254, append(sweep, "--skip=powr")...), "Did you mean power?")
