@@ -35,6 +35,8 @@ type replayFlags struct {
 	planRun  string        // names the plan, if that is in the directory of a run
 	within   time.Duration // how long to shrink, or to play seeds; 0 leaves it to the kind of run
 	out      io.Writer     // for all output but JSON
+
+	knownArgs []string // --known, as the user gave it
 }
 
 func replayCommand() *cobra.Command {

@@ -111,7 +111,7 @@ func (f *replayFlags) shrinkLive(ctx context.Context, stdout io.Writer, run *rec
 	case s.Dir == "" && s.Stopped == "":
 		printLine(asCode(f.out), "%s To see how often the whole run fails: %s", s.ExplainNone(), cmdline.Senkei("replay", run.Dir))
 	case s.Dir == "":
-		printLine(asCode(f.out), "%s To go on: %s", s.ExplainNone(), cmdline.Senkei("shrink", run.Dir))
+		printLine(asCode(f.out), "%s To go on: %s", s.ExplainNone(), f.shrinkCommandLine(run.Dir))
 	case s.Stopped != simulation.Interrupted:
 		if err := r.Bundle(s); err != nil {
 			return err

@@ -55,7 +55,7 @@ tries each smaller schedule on several seeds. In a plan, it drops single operati
 			if err := usage.CheckRange("--runs", f.shrinkRuns, 0, shrinkRunsMax); err != nil {
 				return err
 			}
-			f.known = knownFailures(cmd)
+			f.setKnown(cmd)
 			run, err := f.open(cmd, args[0])
 			switch {
 			case err != nil:
@@ -75,6 +75,16 @@ tries each smaller schedule on several seeds. In a plan, it drops single operati
 	cmd.Flags().IntVar(&f.shrinkRuns, "runs", 0,
 		"maximum number of runs; unlike --budget, it gives the same plan on every machine; 0 is no limit")
 	return cmd
+}
+
+func (f *replayFlags) setKnown(cmd *cobra.Command) {
+	f.known = knownFailures(cmd)
+	f.knownArgs = givenFlags(cmd, "--known")
+}
+
+// shrinkCommandLine returns the command that shrinks the run in dir, and sets aside the same known failures.
+func (f *replayFlags) shrinkCommandLine(dir harness.Dir) cmdline.Command {
+	return cmdline.Senkei("shrink", dir).Args(f.knownArgs...)
 }
 
 // foundShrinkTimeMax bounds the estimate up to which a hunt shrinks on real nodes, while the user waits.
@@ -97,14 +107,11 @@ func (h *huntFlags) shrinkFound(cmd *cobra.Command, out io.Writer, o hunt.Outcom
 		needed = search.ShrinkTime(o.RunTime, faults, runtime.NumCPU())
 	}
 	needed += shrinkSetupTime
+	f := replayFlags{simFlags: simFlags{store: h.store, limits: h.limits}, within: min(left, 2*limit), out: out}
+	f.setKnown(cmd)
 	if needed > limit {
-		printLine(asCode(out), "To shrink it, which may take %v: %s", needed.Round(shrinkSetupTime),
-			cmdline.Senkei("shrink", o.Run).Args(givenFlags(cmd, "--known")...))
+		printLine(asCode(out), "To shrink it, which may take %v: %s", needed.Round(shrinkSetupTime), f.shrinkCommandLine(o.Run))
 		return
-	}
-	f := replayFlags{
-		simFlags: simFlags{store: h.store, limits: h.limits, known: knownFailures(cmd)},
-		within:   min(left, 2*limit), out: out,
 	}
 	run, err := recording.Open(string(o.Run), runsetup.Options{Pack: h.Pack, ComposeAllow: h.ComposeAllow})
 	switch {
@@ -167,7 +174,7 @@ func (f *replayFlags) reportUnshrunk(stdout io.Writer, s sweep.Shrunk) error {
 
 func (f *replayFlags) finishShrunk(stdout io.Writer, s sweep.Shrunk) error {
 	if s.Dir != "" && s.Stopped != "" {
-		printLine(asCode(f.out), "Continue:  %s", cmdline.Senkei("shrink", s.Dir))
+		printLine(asCode(f.out), "Continue:  %s", f.shrinkCommandLine(harness.Dir(s.Dir)))
 	}
 	printOtherFailures(f.out, s.Others)
 	if f.json {

@@ -114,6 +114,9 @@ func TestAFailedSeedIsReplayedAndShrunk(t *testing.T) {
 	require.DirExists(t, filepath.Join(found, "data", "n1"))
 	require.Contains(t, s.run(1, "replay", found), "The run repeated exactly")
 
+	known := "--known=" + writeTempFile(t, "mended\n")
+	require.Regexp(t, `Continue: +senkei shrink .* --known=`, s.run(1, "shrink", found, "--runs=1", known))
+
 	out = s.run(1, "shrink", found)
 	require.Contains(t, out, "Shrunk to 1 fault")
 	require.Contains(t, out, "cut the power of n1")
