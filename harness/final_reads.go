@@ -25,6 +25,8 @@ const (
 	// The store has a deadline for recovering from the faults. If the reads at the end of the run all fail, we
 	// keep retrying them until finalReadsMargin after that deadline, to be certain that the store missed it.
 	finalReadsMargin = 2 * time.Second
+	// finalReadsPause comes before each repetition, because a node that is down refuses a read at once.
+	finalReadsPause = 100 * time.Millisecond
 )
 
 // runFinalReads runs the reads with which the workload ends a test. If they all fail, it repeats them until
@@ -55,6 +57,9 @@ func (r *run) runFinalReads(ctx context.Context, recoveryDeadline time.Duration)
 	// If every read failed, try again while the store still has time to recover. Otherwise a store that
 	// rejects requests quickly would fail the test before its time was up.
 	for r.loop.Counts().OK == before && r.cluster.Now() < recoveryDeadline && !reads.isHopeless() {
+		if err := r.wait(ctx, phaseFinalReads, min(r.cluster.Now()+finalReadsPause, recoveryDeadline)); err != nil {
+			return err
+		}
 		asked := r.loop.Counts().Total()
 		reads = r.issue(r.phases.Final())
 		if err := r.drive(ctx, phaseFinalReads, recoveryDeadline, r.loop.Exhausted); err != nil {

@@ -146,6 +146,7 @@ func delayed(s nemesis.Schedule, by time.Duration) nemesis.Schedule {
 // reads, and tests whether the recovery is complete.
 func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 	r.recordHealing(healed)
+	r.poller.resetBackoff()
 	within := r.test.recoveryTime()
 	deadline := healed + within
 	recovered := func() bool { return r.poller.hasRecovered(healed) }

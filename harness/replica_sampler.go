@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -147,6 +148,21 @@ func (s *replicaSampler) record(answers []replicaAnswer, final bool) error {
 		s.next = now // the final reads ended during this round
 	}
 	return rundir.AppendLines(s.path, samples)
+}
+
+// highestIndex returns the highest index that a node reported in the latest round.
+func (s *replicaSampler) highestIndex() (index uint64) {
+	for _, a := range s.latest {
+		if a.err == nil {
+			index = max(index, a.state.Index)
+		}
+	}
+	return index
+}
+
+// allAgree reports whether all nodes reported the same state in the latest round.
+func (s *replicaSampler) allAgree() bool {
+	return !slices.ContainsFunc(s.latest, func(a replicaAnswer) bool { return a.err != nil || a.state != s.latest[0].state })
 }
 
 // compareReplicas samples the replicas after the final reads, until each has agreed with another one. If one is behind

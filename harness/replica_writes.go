@@ -10,12 +10,13 @@ import (
 
 // This file gives the replicas two more entries at the end of a run. A follower that rejects every entry but accepts
 // snapshots is level with the others after each snapshot, and a run often ends on one. Two entries are too few for
-// another snapshot, so such a follower stays behind. They take seconds, so only runs on virtual time have them.
+// another snapshot, so such a follower stays behind. They can take seconds, so only runs on virtual time have them.
 
 const (
 	// lastKey is a key that no workload uses.
 	lastKey = "k0"
-	// lastEntryPause follows each entry. It is longer than a correct follower may trail; see package replicas.
+	// lastEntryPause follows each entry, unless all replicas have it sooner. It is longer than a correct follower may
+	// trail; see package replicas.
 	lastEntryPause = 2 * time.Second
 )
 
@@ -27,12 +28,14 @@ func (r *run) writeLastEntries(ctx context.Context) error {
 	}
 	g := &retryingWriter{}
 	for range 2 {
+		before := r.sampler.highestIndex()
 		g.triesLeft = r.test.Clients
 		r.loop.Issue(g)
 		if err := r.drive(ctx, phaseComparing, r.cluster.Now()+finalReadsTimeout, r.loop.Exhausted); err != nil {
 			return err
 		}
-		if err := r.wait(ctx, phaseComparing, r.cluster.Now()+lastEntryPause); err != nil {
+		replicated := func() bool { return r.sampler.highestIndex() > before && r.sampler.allAgree() }
+		if err := r.drive(ctx, phaseComparing, r.cluster.Now()+lastEntryPause, replicated); err != nil {
 			return err
 		}
 	}

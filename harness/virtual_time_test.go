@@ -71,6 +71,14 @@ func TestTheLastEntriesExposeAFollowerThatTakesNone(t *testing.T) {
 	}
 }
 
+func TestARunEndsAsSoonAsTheReplicasAgree(t *testing.T) {
+	s := &batchingStore{fake: newFake()}
+	_, r := s.runOn(t, Virtual, "")
+	require.Equal(t, "valid", r.Verdict, r.Reason)
+	require.EqualValues(t, 2, s.lastWrites)
+	require.Less(t, s.now, 11*time.Second, "the store's clock, whose main phase took 10 s")
+}
+
 func TestABurstRaisesTheRateOnlyOnVirtualTime(t *testing.T) {
 	burst := killLeader(time.Second, time.Second)
 	burst.Load = nemesis.Burst

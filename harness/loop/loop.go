@@ -164,6 +164,9 @@ func (l *Loop) Run(ctx context.Context, until time.Duration, done func() bool) e
 			}
 			wake = min(wake, next)
 		}
+		if l.Exhausted() && done() { // the generator has just ended, and no completion will wake the loop
+			return nil
+		}
 		if err := l.await(ctx, wake); err != nil {
 			return err
 		}
