@@ -1,6 +1,7 @@
 package rundir
 
 import (
+	"bufio"
 	"encoding/json"
 	"errors"
 	"io"
@@ -45,24 +46,24 @@ func AppendLines[T any](path string, values []T) error {
 	if err != nil {
 		return err
 	}
-	lines := json.NewEncoder(file)
-	for _, v := range values {
-		err = errors.Join(err, lines.Encode(v))
-	}
-	return errors.Join(err, file.Close())
+	buffered := bufio.NewWriter(file)
+	err = encodeLines(buffered, values)
+	return errors.Join(err, buffered.Flush(), file.Close())
 }
 
 // WriteLines atomically writes each value as a line of JSON.
 func WriteLines[T any](path string, values []T) error {
-	return output.WriteFile(path, func(w io.Writer) error {
-		lines := json.NewEncoder(w)
-		for _, v := range values {
-			if err := lines.Encode(v); err != nil {
-				return err
-			}
+	return output.WriteFile(path, func(w io.Writer) error { return encodeLines(w, values) })
+}
+
+func encodeLines[T any](w io.Writer, values []T) error {
+	lines := json.NewEncoder(w)
+	for _, v := range values {
+		if err := lines.Encode(v); err != nil {
+			return err
 		}
-		return nil
-	})
+	}
+	return nil
 }
 
 // DecodeLines reads the values of a JSON Lines file. It ignores a last line that is cut short, as by a crash.

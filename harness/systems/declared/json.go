@@ -6,9 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 
 	"github.com/go-json-experiment/json/jsontext"
 )
+
+// decoders holds idle decoders. Their tables cost more to allocate than a typical response does to parse.
+var decoders = sync.Pool{New: func() any { return new(jsontext.Decoder) }}
 
 // parseBody parses a response body as JSON. A body that is not JSON is returned as rawText, without an error.
 //
@@ -19,7 +23,10 @@ func parseBody(body []byte) (doc any, ambiguity error) {
 	if !json.Valid(body) {
 		return rawText(body), nil
 	}
-	doc, ambiguity = jsonValue(jsontext.NewDecoder(bytes.NewBuffer(body))) // it reads a Buffer in place
+	d := decoders.Get().(*jsontext.Decoder)
+	defer decoders.Put(d)
+	d.Reset(bytes.NewBuffer(body)) // it reads a Buffer in place
+	doc, ambiguity = jsonValue(d)
 	if ambiguity != nil {
 		return rawText(body), ambiguity
 	}
