@@ -113,9 +113,6 @@ func (b *Build) build(ctx context.Context, root string, sys systems.System, bug 
 		if err := buildCached(ctx, t); err != nil {
 			return err
 		}
-		if err := rewriteInHugePages(t.Output); err != nil {
-			return err
-		}
 		if err := copyFile(hash, t.Output); err != nil {
 			return err
 		}
@@ -173,21 +170,30 @@ func readJSON[T any](path string) (T, error) {
 // Only Go decides whether that file is still good, and a failure of the cache only costs time.
 func buildCached(ctx context.Context, t overlay.Target) error {
 	cached := cachePath(filepath.Base(t.Output), t.Package+strings.Join(t.Flags, " "))
-	if cached == "" {
-		return overlay.Build(ctx, t)
-	}
-	if binaries.LinkOrCopy(cached, t.Output) != nil {
+	if cached != "" && binaries.LinkOrCopy(cached, t.Output) != nil {
 		_ = os.Remove(t.Output) // it may be half a copy
 	}
 	if err := overlay.Build(ctx, t); err != nil {
+		return err
+	}
+	if isSameFile(cached, t.Output) {
+		return nil
+	}
+	if err := rewriteInHugePages(t.Output); err != nil || cached == "" {
 		return err
 	}
 	next := cached + "-" + rand.Text()
 	if os.MkdirAll(filepath.Dir(cached), 0o755) == nil && binaries.LinkOrCopy(t.Output, next) == nil {
 		_ = os.Rename(next, cached)
 	}
-	_ = os.Remove(next) // it remains after a failure, or if it was a link to the cached file
+	_ = os.Remove(next) // it remains after a failure
 	return nil
+}
+
+func isSameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }
 
 func copyFile(w io.Writer, path string) error {
