@@ -1,6 +1,6 @@
 // Package abi defines how a simulated process talks to the coordinator of its world.
 //
-// The two share a [Port], and only one of them runs at a time. The coordinator fills Port.In and hands over. The
+// The two share a [Port], and only one of them uses it at a time. The coordinator fills Port.In and hands over. The
 // process runs until all its goroutines are blocked, or until a system call needs an answer, and hands back with
 // Port.Out filled.
 //
@@ -11,11 +11,12 @@ import "unsafe"
 
 // The descriptors that a node inherits.
 const (
-	WakeFD  = 3 // the coordinator writes a byte to hand over
-	IdleFD  = 4 // the node writes a byte to hand back, if the coordinator waits for one; see Port.Turn
-	PortFD  = 5 // the shared memory
-	WorldFD = 6 // the world's directory, which holds parts of /etc, /proc and /sys
-	HostFD  = 7 // the parent of the host's data directory; see HostDir
+	BellFD      = 3 // the shared memory of the Bell
+	IdleFD      = 4 // the node writes a byte to hand back, if the coordinator waits for one; see Port.Turn
+	PortFD      = 5 // the shared memory
+	WorldFD     = 6 // the world's directory, which holds parts of /etc, /proc and /sys
+	HostFD      = 7 // the parent of the host's data directory; see HostDir
+	CallSitesFD = 8 // the shared memory of CallSites; the node closes it
 )
 
 const (
@@ -62,7 +63,7 @@ var TempDirs = [...]struct{ Path, Name string }{{"/tmp", "tmp"}, {"/var/tmp", "v
 // Coordinator attaches the process that runs the coordinator to its own world.
 type Coordinator struct {
 	Port     *Port
-	Exchange func() // takes the place of the two pipes
+	Exchange func() // takes the place of the bell and the pipe
 	Seed     uint64
 	WorldFD  int
 }
@@ -79,7 +80,8 @@ type Port struct {
 
 	// Turn is Running, Awaited or HandedBack, and is accessed atomically. On one CPU, a node has usually handed back
 	// before the coordinator gets to wait for it, and then neither needs a system call.
-	Turn uint32
+	Turn    uint32
+	BellBit uint32 // the node's bit in the futex; it may be shared with another node
 
 	LogFull     bool // the host has logged LogMiB
 	Calling     bool // the last message of Out waits for a Reply
@@ -92,7 +94,7 @@ type Port struct {
 
 	HealthyDisk  bool   // it has no fault and no crash point
 	NamesVersion uint64 // positive; it changes when a file on the disk may have lost its name
-	StaleTimes   bool   // another process of the host has sent Modified
+	StaleCaches  bool   // another process of the host has sent Modified
 	HasSymlinks  bool   // a process of the host has made a symbolic link; either side sets it
 
 	PID         int
@@ -114,6 +116,13 @@ type Course struct {
 	Trace       bool // report stalled goroutines, and changes to files
 	TraceSteps  bool // report every step too
 }
+
+// Bell is a futex that all nodes of a world wait on for their turn, so that one call can wake several.
+type Bell struct{ Rings uint32 }
+
+// CallSites caches which return addresses of an executable lie in loggers. All processes of a world that run the
+// executable share it. An entry is twice the address, plus one for a logger.
+type CallSites [1 << 12][4]uint32
 
 // The values of Port.Turn.
 const (

@@ -22,8 +22,12 @@ import (
 	"senkei/internal/virtual/job"
 )
 
-// snapshotInterval is the virtual time between two reports of progress.
-const snapshotInterval = 5 * time.Second
+const (
+	// snapshotInterval is the virtual time between two reports of progress.
+	snapshotInterval = 5 * time.Second
+	// stopCheckInterval is the virtual time between two looks for job.StopFile.
+	stopCheckInterval = time.Second
+)
 
 func main() {
 	log.SetFlags(0)
@@ -31,12 +35,15 @@ func main() {
 		log.Fatal("this program is started by senkei; see its package comment")
 	}
 	out := json.NewEncoder(os.Stdout)
-	var next time.Duration
+	var next, nextStopCheck time.Duration
 	ctx, interrupt := context.WithCancel(context.Background())
 	stopFile := filepath.Join(os.Args[3], job.StopFile)
 	progress := func(s harness.Snapshot) {
-		if _, err := os.Stat(stopFile); err == nil {
-			interrupt()
+		if s.Elapsed >= nextStopCheck {
+			nextStopCheck = s.Elapsed + stopCheckInterval
+			if _, err := os.Stat(stopFile); err == nil {
+				interrupt()
+			}
 		}
 		if s.Elapsed >= next {
 			next = s.Elapsed + snapshotInterval

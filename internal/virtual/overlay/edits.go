@@ -44,13 +44,15 @@ var changes = []change{
 		disable(proc, "func UnlockOSThread()", ""),
 		disable(proc, "func lockOSThread()", ""),
 		disable(proc, "func unlockOSThread()", ""),
+		{proc, "\nfunc wakep() {\n", "@\tif simHasOneThread() {\n\t\treturn\n\t}\n"},
+		{"runtime/lock_spinbit.go", "\nfunc lock2(l *mutex) {\n", "@\tif simTryLock(l) {\n\t\treturn\n\t}\n"},
+		{"runtime/lock_spinbit.go", "\nfunc unlock2(l *mutex) {\n", "@\tif simTryUnlock(l) {\n\t\treturn\n\t}\n"},
 	}},
 	{"spinning", "A goroutine that waits by calling Gosched must let virtual time pass.", []edit{
 		{proc, "\nfunc Gosched() {\n", "@\tif gcphase == _GCoff && SimIsUser() {\n\t\tsim.gosched()\n\t\treturn\n\t}\n"},
 	}},
 	{"watching", "A goroutine that waits by reading the clock must let virtual time pass.", []edit{
-		{"runtime/time.go", "\t}\n\treturn time_now()\n", "\t}\n\tsimTick()\n\treturn time_now()\n"},
-		{"runtime/time.go", "\t\treturn gp.bubble.now\n\t}\n", "@\tsimTick()\n"},
+		{"runtime/time.go", "\t\treturn gp.bubble.now\n\t}\n", "@\tif simIsProgram() {\n\t\tsimTick()\n\t}\n"},
 	}},
 	{"locks", "Without preemption, goroutines would never interleave between two critical sections.", []edit{
 		{"sync/mutex.go", "import (\n", "import \"runtime\"; @"},
@@ -61,7 +63,8 @@ var changes = []change{
 	{"randomness", "Hash keys, addresses, maps, select, math/rand and crypto/rand follow the seed.", []edit{
 		{"runtime/rand.go", "\tglobalRand.state.Init(*seed)\n", "\t*seed = [32]byte{1}\n@"},
 		{"runtime/rand.go", "func rand() uint64 {\n", "@\tif getg().simUser {\n\t\treturn simDrawUnlessLogging(&simStep.hashes)\n\t}\n"},
-		{"runtime/select.go", "cheaprandn(uint32(norder + 1))", "SimRand() % uint64(norder+1)"},
+		{"runtime/select.go", "\tnorder := 0\n", "@\tshuffle := SimRand()\n"},
+		{"runtime/select.go", "cheaprandn(uint32(norder + 1))", "simDrawBelow(&shuffle, uint64(norder+1))"},
 		disable("runtime/vgetrandom_linux.go", "func vgetrandomInit()", ""),
 	}},
 	{"logging", "A map of fields for a log line draws its seed, which must not shift the numbers that a program sees.", []edit{
@@ -95,12 +98,14 @@ var changes = []change{
 		{"runtime/mspanset.go", "spanSetInitSpineCap = 256", "spanSetInitSpineCap = 8"},
 		{"runtime/mheap.go", "\t\tif randNumPages != 0 {\n", "\t\tif false {\n"},
 		{"runtime/mgcscavenge.go", "shouldStop func() bool, force bool) uintptr {\n", "@\tif !force {\n\t\treturn 0\n\t}\n"},
+		{"runtime/mem_linux.go", "func sysAllocOS(n uintptr, vmaName string) unsafe.Pointer {\n",
+			"@\tif p := simAllocMetadata(n, vmaName); p != nil {\n\t\treturn p\n\t}\n"},
 		{"runtime/mem_linux.go", "\t// Disable huge pages if the GODEBUG for it is set.\n",
 			"\tif vmaName == \"heap\" {\n\t\tsysHugePageOS(v, n)\n\t}\n@"},
 	}},
 	{"clock", "The wall clock can jump, and the monotonic clock cannot.", []edit{
 		{"runtime/time_fake.go", "\treturn faketime / 1e9, int32(faketime % 1e9), faketime\n",
-			"\twall := simWall()\n\treturn wall / 1e9, int32(wall % 1e9), faketime\n"},
+			"\twall, mono := SimReadClocks()\n\treturn wall / 1e9, int32(wall % 1e9), mono\n"},
 	}},
 	{"panics", "What the runtime prints belongs in the node's log, in order.", []edit{
 		disable("runtime/time_fake.go", "func write(fd uintptr, p unsafe.Pointer, n int32) int32", "simWrite(fd, p, n)"),
@@ -120,7 +125,7 @@ var changes = []change{
 	{"poller", "Goroutines wait for simulated sockets, and never for real descriptors.", []edit{
 		disable("runtime/netpoll.go", "func netpollGenericInit()", ""),
 		disable("runtime/netpoll_epoll.go", "func netpollopen(fd uintptr, pd *pollDesc) uintptr", "simPollOpen(fd, pd)"),
-		{"runtime/netpoll_epoll.go", "func netpollclose(fd uintptr) uintptr {\n", "@\tdelete(sim.sockets, fd)\n\treturn 0\n"},
+		{"runtime/netpoll_epoll.go", "func netpollclose(fd uintptr) uintptr {\n", "@\tsim.sockets.Set(int32(fd), nil)\n\treturn 0\n"},
 		{"internal/syscall/unix/fcntl_unix.go", "\tval, errno := fcntl(int32(fd), int32(cmd), int32(arg))\n",
 			"\tr, _, errno := syscall.RawSyscall(syscall.SYS_FCNTL, uintptr(fd), uintptr(cmd), uintptr(arg)); val := int32(r)\n"},
 		disable("internal/poll/splice_linux.go",

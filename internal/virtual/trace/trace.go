@@ -19,6 +19,11 @@ type Probe struct {
 	Windows []Window
 }
 
+// CountsSteps reports whether the probe needs the numbers of the run's steps. Otherwise they are not exact.
+func (p *Probe) CountsSteps() bool {
+	return p.Trace || p.BranchAfter != 0 || p.Salt != 0 || p.SyncAt != 0
+}
+
 // File is a file of a node. Its path is relative to the data directory.
 type File struct{ Node, Path string }
 

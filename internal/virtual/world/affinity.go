@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// affinity keeps all processes of a world on one CPU. Only one of them runs at a time, and waking another CPU for each
-// hand-over would take longer than the work in between.
+// affinity keeps all processes of a world on one CPU. Waking another CPU for each hand-over would take longer than the
+// work in between.
 //
 // Several worlds must not end up on one CPU while another is idle. So now and then the driver is released for one
 // hand-over, the kernel wakes it on the best CPU, and the nodes follow it there. Errors cost only speed.

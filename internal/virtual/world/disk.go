@@ -61,7 +61,7 @@ func (p *Process) setModified(file, wall int64) {
 	p.host.modified[file] = wall
 	for _, other := range p.host.world.processes {
 		if other.host == p.host && other != p {
-			other.port.StaleTimes = true
+			other.port.StaleCaches = true
 		}
 	}
 }

@@ -2,7 +2,8 @@
 // It needs Linux on x86-64, but neither root nor containers.
 //
 // Each program is built by package overlay, and is a real process with real files. Its clock, its random numbers, the
-// order of its goroutines and its sockets are simulated. Only one process runs at a time, and it takes no virtual time.
+// order of its goroutines and its sockets are simulated. Computing takes no virtual time. Processes take turns,
+// which overlap only if they cannot affect each other; see round.go.
 //
 // The program that calls [New], the driver, must be built by package overlay too. It becomes a process of its own
 // world, on the host [World.Client], so ordinary clients that it runs are simulated like the servers. Whenever all its

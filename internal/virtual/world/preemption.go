@@ -24,3 +24,7 @@ func preferNode(pid int) {
 	_ = unix.SchedSetAttr(0, &unix.SchedAttr{Policy: unix.SCHED_BATCH, Nice: attr.Nice, Runtime: uint64(driverSlice)}, 0)
 	_ = unix.SchedSetAttr(pid, &unix.SchedAttr{Policy: unix.SCHED_NORMAL, Nice: attr.Nice}, 0)
 }
+
+// yieldToNode gives up the CPU after a node has failed to preempt the driver. That is cheaper than waiting, and it usually
+// lets the next nodes preempt again.
+func yieldToNode() { _, _, _ = unix.RawSyscall(unix.SYS_SCHED_YIELD, 0, 0, 0) }

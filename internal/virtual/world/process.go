@@ -3,10 +3,7 @@
 package world
 
 import (
-	"debug/buildinfo"
-	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -33,22 +30,23 @@ type Command struct {
 
 // Process is one run of a program on a host.
 type Process struct {
-	host           *Host
-	pid            int // the real one; the process sees port.PID
-	wakeFD, idleFD int
-	port           *abi.Port
-	memory         []byte // holds port
+	host   *Host
+	pid    int // the real one; the process sees port.PID
+	idleFD int
+	port   *abi.Port
+	memory []byte // holds port
 
 	now     time.Duration // may be ahead of the world's; see runAhead
 	timer   time.Duration // when its earliest timer fires
 	mail    []letter      // waits for its next turn
 	mailDue time.Duration
-	sockets map[int32]*socket
+	sockets abi.SocketTable[*socket]
 	disk    diskClient
 	trace   processTrace
 
 	breakpoint *Breakpoint
 
+	inRound bool
 	paused  bool
 	stalled bool
 	dumped  abi.Message
@@ -92,7 +90,7 @@ func newProcess(h *Host, fd int) (*Process, error) {
 	}
 	p := &Process{
 		host: h, port: (*abi.Port)(unsafe.Pointer(&memory[0])), memory: memory, now: max(h.now, h.world.now),
-		timer: never, mailDue: never, sockets: map[int32]*socket{}, done: make(chan struct{}),
+		timer: never, mailDue: never, done: make(chan struct{}),
 		trace: processTrace{stacks: map[int64]int{}},
 	}
 	p.port.Epoch = h.clock.epoch
@@ -120,7 +118,8 @@ func (h *Host) spawn(c Command) (*Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := w.verify(path); err != nil {
+	callSites, err := w.loadProgram(path)
+	if err != nil {
 		return nil, err
 	}
 	if err := h.makeDirs(); err != nil {
@@ -131,14 +130,11 @@ func (h *Host) spawn(c Command) (*Process, error) {
 		return nil, err
 	}
 	defer parent.Close()
-	portFD, err := unix.MemfdCreate("port", unix.MFD_CLOEXEC)
+	portFD, err := newSharedMemory("port", unsafe.Sizeof(abi.Port{}))
 	if err != nil {
 		return nil, err
 	}
 	defer unix.Close(portFD)
-	if err := unix.Ftruncate(portFD, int64(unsafe.Sizeof(abi.Port{}))); err != nil {
-		return nil, err
-	}
 	p, err := newProcess(h, portFD)
 	if err != nil {
 		return nil, err
@@ -151,6 +147,7 @@ func (h *Host) spawn(c Command) (*Process, error) {
 	p.port.MemoryMax = w.config.MemoryMiB << 20
 	w.started++
 	p.port.PID = abi.FirstPID + w.started
+	p.port.BellBit = 1 << (w.started % 32)
 	copy(p.port.Hostname[:], h.name)
 	copy(p.port.Inputs[:], strings.Join(w.config.Inputs, "\n"))
 
@@ -160,18 +157,18 @@ func (h *Host) spawn(c Command) (*Process, error) {
 		path = c.Args[0]
 	}
 
-	wake, idle := [2]int{-1, -1}, [2]int{-1, -1}
-	err = errors.Join(unix.Pipe2(wake[:], unix.O_CLOEXEC), unix.Pipe2(idle[:], unix.O_CLOEXEC))
-	defer unix.Close(wake[0])
+	idle := [2]int{-1, -1}
+	err = unix.Pipe2(idle[:], unix.O_CLOEXEC)
 	defer unix.Close(idle[1])
-	p.wakeFD, p.idleFD = wake[1], idle[0]
+	p.idleFD = idle[0]
 	if err == nil {
 		const closed = ^uintptr(0) // the runtime opens /dev/null in its place
 		p.pid, err = syscall.ForkExec(path, c.Args, &syscall.ProcAttr{
 			Dir: filepath.Join(h.dir, c.Dir), Env: h.environment(c), Sys: &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL},
 			Files: []uintptr{
-				closed, closed, closed, abi.WakeFD: uintptr(wake[0]), abi.IdleFD: uintptr(idle[1]),
+				closed, closed, closed, abi.BellFD: uintptr(w.bell.fd), abi.IdleFD: uintptr(idle[1]),
 				abi.PortFD: uintptr(portFD), abi.WorldFD: w.root.Fd(), abi.HostFD: parent.Fd(),
+				abi.CallSitesFD: uintptr(callSites),
 			},
 		})
 	}
@@ -185,31 +182,13 @@ func (h *Host) spawn(c Command) (*Process, error) {
 // environment completes a process's environment. Of two values for one variable, a Go program sees the first.
 func (h *Host) environment(c Command) []string {
 	seed := fmt.Sprintf("%s=%020d", abi.SeedVariable, h.rng.Uint64())
-	defaults := []string{"TZ=UTC", "GOGC=200", "PWD=" + filepath.Join(NodeDir, c.Dir), "HOME=" + homeDir, "TMPDIR=/tmp"}
+	defaults := []string{"TZ=UTC", "PWD=" + filepath.Join(NodeDir, c.Dir), "HOME=" + homeDir, "TMPDIR=/tmp"}
 	return slices.Concat([]string{seed}, c.Env, defaults)
-}
-
-// verify refuses a program that was built without the overlay. It would run for real, and reach real sockets.
-func (w *World) verify(path string) error {
-	if w.verified[path] {
-		return nil
-	}
-	info, err := buildinfo.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	for _, setting := range info.Settings {
-		if setting.Key == "-tags" && slices.Contains(strings.Split(setting.Value, ","), abi.BuildTag) {
-			w.verified[path] = true
-			return nil
-		}
-	}
-	return ErrNoOverlay
 }
 
 func (p *Process) release() {
 	// Nothing can be done about a failure here.
-	_, _, _ = unix.Close(p.wakeFD), unix.Close(p.idleFD), unix.Munmap(p.memory)
+	_, _ = unix.Close(p.idleFD), unix.Munmap(p.memory)
 	p.port, p.memory, p.mail = nil, nil, nil
 }
 
@@ -242,8 +221,8 @@ func (p *Process) reap() {
 	p.syscalls = p.port.Syscalls
 	p.release()
 	w.processes = slices.DeleteFunc(w.processes, func(other *Process) bool { return other == p })
-	for _, fd := range slices.Sorted(maps.Keys(p.sockets)) {
-		p.sockets[fd].close(p.now)
+	for s := range p.sockets.All {
+		s.close(p.now)
 	}
 	if len(p.host.unending) > 0 {
 		p.host.endLine(p.now)
@@ -307,7 +286,10 @@ func (p *Process) signalOther(pid int, sig syscall.Signal) syscall.Errno {
 			continue
 		}
 		if sig != 0 {
-			w.at(p.now, func() { other.Signal(sig) })
+			w.at(p.now, func() {
+				w.runRound() // the other process may be in it
+				other.Signal(sig)
+			})
 		}
 		return 0
 	}
@@ -369,7 +351,8 @@ func (p *Process) dump(bytes int) (ok bool) {
 	if !p.exited {
 		p.port.Horizon = 0
 		p.port.In.Put(abi.Message{Op: abi.Dump, Args: [3]int64{int64(bytes)}}, nil)
-		p.run()
+		p.handOver()
+		p.await()
 	}
 	return !p.exited
 }

@@ -75,14 +75,14 @@ func newSocket(h *Host, p protocol) *socket {
 func (s *socket) isInternet() bool { return s.protocol == tcp || s.protocol == udp }
 
 func (p *Process) handleSocket(m abi.Message, data []byte, isCall bool) reply {
-	s := p.sockets[m.FD]
+	s := p.sockets.Get(m.FD)
 	switch m.Op {
 	case abi.Socket:
 		s = newSocket(p.host, protocolOf(m.Args[0], m.Args[1]))
 		s.creator = m.Args[2]
 		p.adopt(s, m.FD)
 	case abi.Pair:
-		s.pairWith(p.sockets[int32(m.Args[0])])
+		s.pairWith(p.sockets.Get(int32(m.Args[0])))
 	case abi.Close:
 		s.close(p.now)
 	case abi.SetOption:
@@ -121,7 +121,7 @@ func (p *Process) handleSocket(m abi.Message, data []byte, isCall bool) reply {
 func (p *Process) adopt(s *socket, id int32) {
 	s.process = p
 	s.id = id
-	p.sockets[id] = s
+	p.sockets.Set(id, s)
 	for _, l := range s.early {
 		s.post(l)
 	}
@@ -245,7 +245,7 @@ func (s *socket) stopListening(now time.Duration) {
 func (s *socket) close(now time.Duration) {
 	s.closed = true
 	if s.process != nil {
-		delete(s.process.sockets, s.id)
+		s.process.sockets.Set(s.id, nil)
 	}
 	s.stopListening(now)
 	if !s.isInternet() {

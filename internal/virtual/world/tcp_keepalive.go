@@ -3,8 +3,6 @@
 package world
 
 import (
-	"maps"
-	"slices"
 	"syscall"
 	"time"
 )
@@ -31,8 +29,8 @@ func watchConnections(a, b *Host) {
 		if p.host != a && p.host != b {
 			continue
 		}
-		for _, id := range slices.Sorted(maps.Keys(p.sockets)) {
-			if s := p.sockets[id]; s.out != nil && (s.out.target == a || s.out.target == b) {
+		for s := range p.sockets.All {
+			if s.out != nil && (s.out.target == a || s.out.target == b) {
 				s.watchPeer(a.world.now)
 			}
 		}

@@ -100,11 +100,19 @@ func (st *stream) deliver() {
 		}
 		st.timeout = 0
 		st.from.keepAlive.hear(w.now)
-		st.segments[0] = segment{}
-		st.segments = st.segments[1:]
+		st.removeFirst()
 	}
 	if len(st.segments) > 0 {
 		w.at(st.segments[0].arrival, st.deliver)
+	}
+}
+
+func (st *stream) removeFirst() {
+	st.segments[0] = segment{}
+	if len(st.segments) == 1 {
+		st.segments = st.segments[:0] // the next segment reuses the array
+	} else {
+		st.segments = st.segments[1:]
 	}
 }
 

@@ -22,7 +22,7 @@ type letter struct {
 
 // wake returns the time of the process's next turn.
 func (p *Process) wake() time.Duration {
-	if p.paused {
+	if p.paused || p.inRound {
 		return never
 	}
 	return max(p.now, min(p.timer, p.mailDue))
@@ -66,27 +66,22 @@ func (p *Process) prepare(horizon time.Duration) {
 	p.mail = slices.Delete(p.mail, 0, sent)
 }
 
-// run hands over to a node, and returns when the node is idle or has ended.
-func (p *Process) run() {
-	w := p.host.world
-	released := w.affinity.beforeHandOver()
-	p.handOver()
-	p.await()
-	if released {
-		w.affinity.pin(w.processes)
-	}
-}
-
-func (p *Process) handOver() {
+// giveTurn lets a node go on when the bell next rings. It returns the bit to ring.
+func (p *Process) giveTurn() (bit uint32) {
 	p.checkBreakpoint()
 	atomic.StoreUint32(&p.port.Turn, abi.Running)
-	transfer(syscall.SYS_WRITE, p.wakeFD)
+	return p.port.BellBit
 }
+
+func (p *Process) handOver() { p.host.world.bell.ring(p.giveTurn()) }
 
 // awaitHandBack returns false if the process has ended instead.
 func (p *Process) awaitHandBack() bool {
+	if atomic.LoadUint32(&p.port.Turn) == abi.Running {
+		yieldToNode()
+	}
 	mustWait := atomic.CompareAndSwapUint32(&p.port.Turn, abi.Running, abi.Awaited)
-	return !mustWait || transfer(syscall.SYS_READ, p.idleFD)
+	return !mustWait || readToken(p.idleFD)
 }
 
 // await answers the calls of a node until it is idle or has ended.
@@ -108,10 +103,10 @@ func (p *Process) await() {
 
 var token byte
 
-// transfer reads or writes one byte of a pipe. It returns false if the other end is closed.
-func transfer(trap uintptr, fd int) bool {
+// readToken reads one byte of a pipe. It returns false if the other end is closed.
+func readToken(fd int) bool {
 	for {
-		n, _, errno := syscall.RawSyscall(trap, uintptr(fd), uintptr(unsafe.Pointer(&token)), 1)
+		n, _, errno := syscall.RawSyscall(syscall.SYS_READ, uintptr(fd), uintptr(unsafe.Pointer(&token)), 1)
 		if errno != syscall.EINTR {
 			return n == 1
 		}
@@ -155,8 +150,8 @@ func (p *Process) handle(m abi.Message, data []byte, isCall bool) reply {
 	switch {
 	case m.Op == abi.Flush:
 	case m.Op == abi.Consumed:
-		p.traceRead(p.sockets[m.FD])
-		p.sockets[m.FD].consume(p.now, int(m.Args[0]))
+		p.traceRead(p.sockets.Get(m.FD))
+		p.sockets.Get(m.FD).consume(p.now, int(m.Args[0]))
 	case m.Op == abi.Log:
 		p.addToLog(data)
 	case m.Op == abi.Kill:

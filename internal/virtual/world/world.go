@@ -57,9 +57,11 @@ type World struct {
 	hosts     []*Host // the first is the client
 	links     map[[2]*Host]*link
 	driver    *Process
-	processes []*Process // those that live, the driver first
-	started   int        // counts the processes of nodes
-	verified  map[string]bool
+	processes []*Process     // those that live, the driver first
+	started   int            // counts the processes of nodes
+	callSites map[string]int // by executable; see loadProgram
+	round     round
+	bell      bell
 	affinity  affinity
 
 	trace  trace.Trace     // its times are the world's, and its Steps is the current step
@@ -87,15 +89,15 @@ func New(config Config) (*World, error) {
 	}
 	w := &World{
 		config: config, seeds: rand.New(rand.NewPCG(config.Seed, 0)), links: map[[2]*Host]*link{},
-		verified: map[string]bool{}, digest: xxhash.New(), failed: make(chan struct{}),
-		trace: trace.Trace{Stacks: []string{""}}, unread: map[flow]uint64{},
+		callSites: map[string]int{}, digest: xxhash.New(), failed: make(chan struct{}),
+		trace: trace.Trace{Stacks: []string{""}}, unread: map[flow]uint64{}, round: round{end: never},
 	}
 	var err error
 	if w.root, err = os.Open(config.Dir); err != nil {
 		return nil, err
 	}
 	if err := w.attach(); err != nil {
-		return nil, errors.Join(err, w.root.Close())
+		return nil, errors.Join(err, w.bell.close(), w.root.Close())
 	}
 	return w, nil
 }
@@ -106,6 +108,9 @@ func (w *World) attach() error {
 	}
 	client, err := w.AddHost("client")
 	if err != nil {
+		return err
+	}
+	if w.bell, err = newBell(); err != nil {
 		return err
 	}
 	if w.driver, err = newProcess(client, -1); err != nil {
@@ -131,7 +136,11 @@ func (w *World) Close() error {
 	for len(w.processes) > 1 {
 		w.processes[1].Kill()
 	}
-	return w.root.Close()
+	for path, fd := range w.callSites {
+		_ = syscall.Close(fd) // it holds only a cache
+		delete(w.callSites, path)
+	}
+	return errors.Join(w.bell.close(), w.root.Close())
 }
 
 // Now returns the virtual time since [New].
@@ -176,24 +185,30 @@ func (w *World) coordinate() {
 	}
 	for {
 		p := w.earliest(nil)
-		if len(w.events) > 0 && w.events[0].at <= p.wake() {
-			e := heap.Pop(&w.events).(*event)
-			w.now = max(w.now, e.at)
-			w.beginStep()
-			e.do()
+		eventIsFirst := len(w.events) > 0 && w.events[0].at <= p.wake()
+		due := p.wake()
+		if eventIsFirst {
+			due = w.events[0].at
+		}
+		if len(w.round.turns) > 0 && (due >= w.round.end || !eventIsFirst && !w.round.admits(p)) {
+			w.runRound()
 			continue
 		}
-		if p.wake() == never {
+		if due == never {
 			panic("all goroutines of all simulated processes are asleep")
 		}
-		w.now = max(w.now, p.wake())
-		if p == w.driver {
+		w.now = max(w.now, due)
+		switch {
+		case eventIsFirst:
+			w.beginStep()
+			heap.Pop(&w.events).(*event).do()
+		case p == w.driver:
 			w.beginDriverStep()
 			p.prepare(0)
 			return
+		default:
+			w.joinRound(p)
 		}
-		p.prepare(w.horizon(p))
-		p.run()
 	}
 }
 
@@ -211,11 +226,11 @@ func (w *World) earliest(except *Process) *Process {
 // runAhead is how far a node may get ahead of the rest of the world. It saves most hand-overs, which are the main cost
 // of a simulation. Whatever arrives for the node meanwhile is late by less than this, as if the node had been busy, so
 // no effect ever comes before its cause.
-const runAhead = 2 * time.Millisecond
+const runAhead = 5 * time.Millisecond
 
 // horizon returns the time up to which p may fire its timers.
 func (w *World) horizon(p *Process) time.Duration {
-	next := min(w.earliest(p).wake(), w.now+time.Minute)
+	next := min(w.earliest(p).wake(), w.round.end, w.now+time.Minute)
 	if len(w.events) > 0 {
 		next = min(next, w.events[0].at)
 	}

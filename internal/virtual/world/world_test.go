@@ -44,6 +44,9 @@ func TestScenarios(t *testing.T) {
 			require.Equal(t, first, run(t, "drive", name, "1", longerPath))
 		})
 	}
+	t.Run("the order within a round does not change a run", func(t *testing.T) {
+		require.Equal(t, run(t, "drive", "traced rounds", "1", t.TempDir()), run(t, "drive", "rounds", "1", t.TempDir()))
+	})
 	t.Run("another seed gives another run", func(t *testing.T) {
 		require.NotEqual(t, run(t, "drive", "scheduler", "1", t.TempDir()), run(t, "drive", "scheduler", "2", t.TempDir()))
 	})

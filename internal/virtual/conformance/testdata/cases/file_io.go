@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"io"
 	"os"
 	"runtime/debug"
@@ -39,6 +40,51 @@ func init() {
 		show("preadv", must(unix.Preadv(fd, parts, 12)), parts)
 		show("pread", must(unix.Pread(fd, parts[0], 0)), parts[0])
 		show("readahead", unix.Fadvise(fd, 0, 0, unix.FADV_WILLNEED))
+	}
+	cases["the position follows every call"] = func() {
+		fd := openWith("file", "0123456789", unix.O_RDWR)
+		duplicate := must(unix.Dup(fd))
+		after := func(label string, _ int) { show(label, must(unix.Seek(fd, 0, io.SeekCurrent))) }
+		after("open", 0)
+		after("write", must(unix.Write(fd, []byte("ab"))))
+		after("read", must(unix.Read(duplicate, make([]byte, 3))))
+		after("pwrite", must(unix.Pwrite(fd, []byte("c"), 8)))
+		after("seek", int(must(unix.Seek(duplicate, 1, io.SeekStart))))
+		after("writev", must(unix.Writev(duplicate, [][]byte{{'d'}, {'e'}})))
+		must(unix.FcntlInt(uintptr(duplicate), unix.F_SETFL, unix.O_APPEND))
+		after("append", must(unix.Write(fd, []byte("f"))))
+		show("file", quotedFile("file"))
+	}
+	cases["overwrites of whole pages"] = func() {
+		const page = 4096
+		fd := openWith("file", "", unix.O_RDWR)
+		mapped := must(unix.Mmap(fd, 0, page, unix.PROT_READ, unix.MAP_SHARED))
+		fill := byte('a')
+		overwrite := func(label string) {
+			for range 3 {
+				fill++
+				must(unix.Pwrite(fd, bytes.Repeat([]byte{fill}, 2*page), 0))
+				content := must(os.ReadFile("file"))
+				show(label, len(content), bytes.Count(content, []byte{fill}), mapped[0] == fill)
+			}
+		}
+		overwrite("new")
+		check(unix.Ftruncate(fd, page+1))
+		overwrite("after ftruncate")
+		check(os.Link("file", "link"))
+		check(unix.Truncate("link", page+1))
+		overwrite("after truncate")
+		must(unix.Write(must(unix.Open("link", unix.O_WRONLY|unix.O_TRUNC, 0)), make([]byte, page+1)))
+		overwrite("after O_TRUNC")
+		check(unix.Fallocate(fd, unix.FALLOC_FL_KEEP_SIZE|unix.FALLOC_FL_PUNCH_HOLE, 0, page))
+		overwrite("after a hole")
+		must(unix.FcntlInt(uintptr(fd), unix.F_SETFL, unix.O_APPEND))
+		overwrite("with O_APPEND")
+
+		check(unix.Munmap(mapped))
+		check(unix.Flock(fd, unix.LOCK_EX))
+		check(unix.Close(fd))
+		show("lock after close", unix.Flock(must(unix.Open("file", unix.O_RDONLY, 0)), unix.LOCK_EX|unix.LOCK_NB))
 	}
 	cases["file calls on unfit descriptors"] = func() {
 		try := func(label string, fd int) {
@@ -107,7 +153,7 @@ func init() {
 	cases["mappings of a file"] = func() {
 		const page, readWrite = 4096, unix.PROT_READ | unix.PROT_WRITE
 		fd := openWith("file", "0123456789", unix.O_RDWR)
-		shared := must(unix.Mmap(fd, 0, 2*page, readWrite, unix.MAP_SHARED))
+		shared := must(unix.Mmap(fd, 0, 2*page, readWrite, unix.MAP_SHARED|unix.MAP_POPULATE))
 		show("read into it", must(unix.Pread(fd, shared[:2], 8)), quotedFile("file"))
 		show("msync", unix.Msync(shared, unix.MS_SYNC), unix.Msync(shared[1:], unix.MS_SYNC),
 			unix.Msync(shared, unix.MS_SYNC|unix.MS_ASYNC))

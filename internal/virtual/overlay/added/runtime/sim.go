@@ -5,6 +5,7 @@ package runtime
 import (
 	"internal/sim/abi"
 	"internal/strconv"
+	"math/bits"
 	"unsafe"
 )
 
@@ -25,7 +26,7 @@ var sim struct {
 	signals        uint32   // a semaphore that wakes os/signal
 	idler          guintptr // waits in SimAwaitIdle
 	gosched        func()   // simGosched, hidden from the compiler's check for write barriers
-	sockets        map[uintptr]*pollDesc
+	sockets        abi.SocketTable[*pollDesc]
 }
 
 // simStep is the state of the current step. Its random streams begin anew in each step, so that an added lock or map
@@ -72,7 +73,6 @@ func simStart() {
 	sigtable[_SIGVTALRM].flags |= _SigThrow
 	gcBgMarkStartWorkers() // waiting for them later would let another goroutine run
 	sim.gosched = simGosched
-	sim.sockets = map[uintptr]*pollDesc{}
 	seed, _ := strconv.ParseUint(gogetenv("SENKEI_SIM_SEED"), 10, 64)
 	SimSeed(seed)
 	getg().simUser = true
@@ -106,6 +106,12 @@ func simDraw(state *uint64) uint64 {
 	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
 	z = (z ^ z>>27) * 0x94d049bb133111eb
 	return z ^ z>>31
+}
+
+// simDrawBelow draws a number in [0, n), without a division.
+func simDrawBelow(state *uint64, n uint64) uint64 {
+	high, _ := bits.Mul64(simDraw(state), n)
+	return high
 }
 
 // simDrawUnlessLogging draws from a stream for a user goroutine, but leaves that stream alone for a logger.
@@ -178,11 +184,11 @@ func simBeginStep() *g {
 	if sim.isNode {
 		SimCourse.Step++
 	}
-	i := simDraw(&sim.order) % uint64(sim.ready)
+	i := simDrawBelow(&sim.order, uint64(sim.ready))
 	gp := simReady[i].ptr()
 	sim.ready--
 	simReady[i] = simReady[sim.ready]
-	if sim.stallOneIn != 0 && simDraw(&sim.order)%sim.stallOneIn == 0 {
+	if sim.stallOneIn != 0 && simDrawBelow(&sim.order, sim.stallOneIn) == 0 {
 		if SimCourse.Trace {
 			gp.simThawTraced = true
 			simTrace(abi.Freezes, gp)
@@ -238,15 +244,6 @@ func SimSetClock(now, wall int64) {
 	}
 }
 
-// simWall reads the wall clock. No two readings are equal, because programs use them as unique numbers.
-func simWall() int64 {
-	if !SimIsUser() || SimIsLogging() { // the collector and loggers read the clock too, and must leave no trace
-		return faketime + sim.wall
-	}
-	sim.lastWall = max(faketime+sim.wall, sim.lastWall+1)
-	return sim.lastWall
-}
-
 // SimBecomeNode makes each reading of the clock take time, and each pick of a goroutine a step. The driver's clock stays
 // exact, for its history.
 func SimBecomeNode() { sim.isNode = true }
@@ -261,7 +258,7 @@ const (
 // goroutine that watches the clock sleeps now and then, as if it had been preempted.
 func simTick() {
 	c := &simClock
-	if !sim.isNode || !SimIsUser() || SimIsLogging() {
+	if !sim.isNode {
 		return
 	}
 	faketime++
@@ -279,11 +276,19 @@ func simTick() {
 // SimTimeWatched returns how much virtual time has passed while a goroutine watched the clock.
 func SimTimeWatched() int64 { return simClock.watched }
 
-// SimReadClocks reads both clocks, as time.Now does.
+// SimReadClocks reads both clocks, as time.Now does. No two readings of the wall clock are equal, because programs use
+// them as unique numbers.
 func SimReadClocks() (wall, monotonic int64) {
+	if !simIsProgram() {
+		return faketime + sim.wall, faketime
+	}
 	simTick()
-	return simWall(), faketime
+	sim.lastWall = max(faketime+sim.wall, sim.lastWall+1)
+	return sim.lastWall, faketime
 }
+
+// simIsProgram reports whether the caller is the program itself. The collector and loggers must leave no trace in a run.
+func simIsProgram() bool { return SimIsUser() && !SimIsLogging() }
 
 func SimSleep(ns int64) { timeSleep(ns) }
 
@@ -308,11 +313,11 @@ func SimSetYield(oneIn uint64) { sim.yieldOneIn = oneIn }
 
 // SimBeforeLock sometimes lets another goroutine go first.
 func SimBeforeLock() {
-	if sim.yieldOneIn == 0 || !SimIsUser() || SimIsLogging() {
+	if sim.yieldOneIn == 0 || !simIsProgram() {
 		return
 	}
 	SimTracePass()
-	if simDraw(&simStep.yields)%sim.yieldOneIn == 0 {
+	if simDrawBelow(&simStep.yields, sim.yieldOneIn) == 0 {
 		mcall(simYield)
 	}
 }
@@ -340,23 +345,20 @@ func SimStack() (lo, hi uintptr) {
 	return gp.stack.lo, gp.stack.hi
 }
 
-// SimFirstSocket is the lowest descriptor of a simulated socket. No real descriptor is that high.
-const SimFirstSocket = 1 << 30
-
 func simPollOpen(fd uintptr, pd *pollDesc) uintptr {
-	if fd < SimFirstSocket {
+	if fd < abi.FirstSocket {
 		return 1 // EPERM, as for a regular file
 	}
-	if sim.sockets[fd] != nil {
+	if sim.sockets.Get(int32(fd)) != nil {
 		return 17 // EEXIST
 	}
-	sim.sockets[fd] = pd
+	sim.sockets.Set(int32(fd), pd)
 	return 0
 }
 
 // SimSocketReady wakes the goroutines that wait to read ('r'), to write ('w'), or either ('r'+'w').
 func SimSocketReady(fd uintptr, mode int32) {
-	pd := sim.sockets[fd]
+	pd := sim.sockets.Get(int32(fd))
 	if pd == nil {
 		return
 	}

@@ -4,6 +4,7 @@ package runtime
 
 import (
 	"internal/goarch"
+	"internal/sim/abi"
 	"internal/stringslite"
 	"unsafe"
 )
@@ -27,32 +28,50 @@ var simLogWrappers = [...]string{
 	".tracef", ".debugf", ".infof", ".warnf", ".logf",
 }
 
-const simCallSiteBits = 14
-
-// simCallSites caches simIsLogger. An entry is twice a return address, plus one if that lies in a logger.
-var simCallSites [1 << simCallSiteBits]uint32
+// SimCallSites caches simIsLogger. It is nil unless the process is a node.
+var SimCallSites *abi.CallSites
 
 // SimIsLogging reports whether a logger is among the callers. It must run on a user goroutine.
 //
 //go:noinline
 func SimIsLogging() bool {
-	if !sim.isNode {
+	sites := SimCallSites
+	if sites == nil {
 		return false
 	}
 	for frame := unsafe.Pointer(getfp()); frame != nil; frame = *(*unsafe.Pointer)(frame) {
 		pc := *(*uintptr)(add(frame, goarch.PtrSize))
-		site := &simCallSites[pc*simGoldenRatio>>(64-simCallSiteBits)]
-		if uintptr(*site>>1) != pc {
-			*site = uint32(pc << 1)
-			if simIsLogger(pc) {
-				*site |= 1
-			}
-		}
-		if *site&1 != 0 {
+		set := &sites[pc/simSetBytes%uintptr(len(sites))]
+		plain := uint32(pc << 1)
+		if set[0] != plain && set[1] != plain && simLookUpCallSite(set, pc) {
 			return true
 		}
 	}
 	return false
+}
+
+// simSetBytes is how much adjacent code shares one set of the cache. Few calls fit into it, and the calls of one package
+// share few pages of the cache.
+const simSetBytes = 64
+
+// simLookUpCallSite returns simIsLogger(pc), and moves the answer to the front of its set.
+func simLookUpCallSite(set *[4]uint32, pc uintptr) bool {
+	i := 0
+	for i < len(set)-1 && uintptr(set[i]>>1) != pc {
+		i++
+	}
+	entry := set[i]
+	if uintptr(entry>>1) != pc {
+		entry = uint32(pc << 1)
+		if simIsLogger(pc) {
+			entry |= 1
+		}
+	}
+	for ; i > 0; i-- {
+		set[i] = set[i-1]
+	}
+	set[0] = entry
+	return entry&1 != 0
 }
 
 // simIsLogger reports whether a return address lies in a logging function, which may have been inlined.

@@ -21,7 +21,7 @@ var (
 
 // SimTracePass reports that the calling goroutine passes a point of interest, if steps are traced.
 func SimTracePass() {
-	if SimCourse.TraceSteps && SimIsUser() && !SimIsLogging() {
+	if SimCourse.TraceSteps && simIsProgram() {
 		SimTraceCaller(abi.Passes)
 	}
 }

@@ -36,17 +36,6 @@ func (t *simTrap) list() (n int, errno Errno) {
 	return n, errno
 }
 
-// seek is lseek.
-func (t *simTrap) seek() (int, Errno) {
-	if listing := simFiles[t.args[0]].listing; listing != nil && listing.entries != nil {
-		if rewinds := t.args[1] == 0 && t.args[2] == 0; !rewinds {
-			return 0, simRefuse("seeking within a directory")
-		}
-		listing.entries = nil
-	}
-	return t.real()
-}
-
 // simReadDirectory returns all remaining entries. Not even its allocations depend on their real order.
 func simReadDirectory(fd uintptr) (entries [][]byte, _ Errno) {
 	data := make([]byte, 1024)

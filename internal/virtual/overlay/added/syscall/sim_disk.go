@@ -122,6 +122,9 @@ func (t *simTrap) isVectored() bool {
 func (t *simTrap) read() (int, Errno) {
 	fd := t.args[0]
 	file := simFiles[fd]
+	if t.number == SYS_READ || t.number == SYS_READV {
+		defer file.position.forget()
+	}
 	if !file.random && !file.has(O_DIRECT) && len(simMappings) == 0 {
 		return t.real()
 	}
@@ -174,19 +177,20 @@ func (t *simTrap) write() (int, Errno) {
 		return 0, errno
 	}
 	simTraceFile(abi.Message{Op: abi.DiskWrite, FD: int32(fd), Args: [3]int64{at, length}}, "")
-	number := uintptr(SYS_PWRITE64)
+	var n int
 	if offset == simAtPosition {
-		number = SYS_WRITE
+		n, errno = simWriteAtPosition(fd, data[:length])
+	} else {
+		n, errno = simWriteAt(fd, data[:length], offset)
 	}
-	n, _, failed := linux.Syscall6(number, fd, uintptr(unsafe.Pointer(&data[0])), uintptr(length), uintptr(offset), 0, 0)
-	if failed != 0 {
-		return 0, Errno(failed)
+	if errno != 0 {
+		return 0, errno
 	}
 	simTouch(file.inode)
 	if file.has(O_DSYNC) {
 		errno = simSync(fd, file.inode, at, length, !file.has(O_SYNC))
 	}
-	return int(n), errno
+	return n, errno
 }
 
 // gather returns the data of any kind of write.
@@ -229,12 +233,10 @@ func simWriteOffset(fd uintptr, offset, size int64) int64 {
 }
 
 func simResolveOffset(fd uintptr, offset int64) int64 {
-	const seekCurrent = 1
 	if offset != simAtPosition {
 		return offset
 	}
-	position, _, _ := linux.Syscall6(SYS_LSEEK, fd, 0, seekCurrent, 0, 0, 0)
-	return int64(position)
+	return simPositionOf(fd)
 }
 
 // simSizeOf asks for the size alone. Once a file's times have been read, Linux journals new ones at the next write.
@@ -258,6 +260,9 @@ func simReadOld(fd uintptr, at, length int64) (old []byte, ok bool) {
 	}
 	if length > abi.ChunkMax {
 		return nil, false
+	}
+	if cached := simCachedBytes(fd, at, length); cached != nil {
+		return simOldBytes[:length], runtime.SimTryCopy(simOldBytes[:], cached)
 	}
 	if file := simFiles[fd]; !file.has(O_RDWR) {
 		if file.reader == 0 {
@@ -292,6 +297,7 @@ func (t *simTrap) truncate() (int, Errno) {
 		inode = int64(simStatAt(path, 0).Ino)
 	}
 	simTouch(inode)
+	simForgetPages(inode)
 	simProtectMappings(inode)
 	return 0, 0
 }
@@ -378,7 +384,7 @@ func (t *simTrap) syncAll() Errno {
 	if _, errno := simStatOf(t.args[0]); t.number != SYS_SYNC && errno != 0 {
 		return errno
 	}
-	if simPort.TrackedDisk {
+	if simPort.TrackedDisk && (t.number == SYS_SYNC || simOnDisk(t.args[0])) {
 		simProtectMappings(simAnyInode)
 		simPost(abi.Message{Op: abi.DiskSyncAll}, nil)
 	}

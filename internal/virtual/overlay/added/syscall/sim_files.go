@@ -15,11 +15,13 @@ import (
 
 // simFile marks the descriptors that need more than the kernel's help.
 type simFile struct {
-	random  bool        // /dev/urandom
-	logs    bool        // /dev/stdout or /dev/stderr
-	inode   int64       // if it is a regular file that is open for writing
-	flags   *uintptr    // as the program gave them, if it opened a path; duplicates share them
-	listing *simListing // likewise shared
+	random   bool          // /dev/urandom
+	logs     bool          // /dev/stdout or /dev/stderr
+	inode    int64         // if it is a regular file that is open for writing
+	flags    *uintptr      // as the program gave them, if it opened a path; duplicates share them
+	listing  *simListing   // likewise shared
+	position *simPosition  // likewise shared; nil unless inode is set
+	cache    *simPageCache // may be nil
 
 	hidden bool    // it is the simulation's own; see simOpenHidden
 	reader uintptr // a hidden descriptor that can read the file, or 0
@@ -71,14 +73,16 @@ func (t *simTrap) open() (int, Errno) {
 		random: path == "/dev/urandom" || path == "/dev/random", logs: path == "/dev/stdout" || path == "/dev/stderr",
 		flags: &flags, listing: new(simListing),
 	}
-	if flags&(O_WRONLY|O_RDWR|O_CREAT) != 0 {
+	if flags&(O_WRONLY|O_RDWR|O_CREAT|O_TRUNC) != 0 {
 		stat, _ := simStatOf(uintptr(fd))
 		regular := stat.Mode&S_IFMT == S_IFREG
 		if regular && flags&(O_WRONLY|O_RDWR) != 0 {
 			file.inode = int64(stat.Ino)
+			file.position = new(simPosition)
 		}
 		if regular && stat.Size == 0 && flags&(O_CREAT|O_TRUNC|simUnnamed) != 0 {
 			simTouch(int64(stat.Ino))
+			simForgetPages(int64(stat.Ino))
 		}
 	}
 	simFiles[uintptr(fd)] = file
@@ -175,9 +179,17 @@ func (t *simTrap) closeFile() (int, Errno) {
 	if file.hidden {
 		return 0, EBADF
 	}
-	simCloseHidden(file.reader)
+	file.release()
 	delete(simFiles, t.args[0])
 	return t.real()
+}
+
+// release frees what the simulation holds for a descriptor that is closed.
+func (f simFile) release() {
+	simCloseHidden(f.reader)
+	if f.cache != nil {
+		f.cache.release()
+	}
 }
 
 func (t *simTrap) duplicate() (int, Errno) {
@@ -187,10 +199,11 @@ func (t *simTrap) duplicate() (int, Errno) {
 	}
 	fd, errno := t.real()
 	if errno == 0 && uintptr(fd) != old {
-		simCloseHidden(simFiles[uintptr(fd)].reader)
+		simFiles[uintptr(fd)].release()
 		file := simFiles[old]
 		simFiles[uintptr(fd)] = simFile{
-			random: file.random, logs: simIsLog(old), inode: file.inode, flags: file.flags, listing: file.listing,
+			random: file.random, logs: simIsLog(old), inode: file.inode,
+			flags: file.flags, listing: file.listing, position: file.position,
 		}
 	}
 	return fd, errno

@@ -146,6 +146,7 @@ func simReleaseMappings(removed []simMapping) {
 }
 
 func (t *simTrap) mapMemory() (int, Errno) {
+	t.args[3] &^= MAP_POPULATE // it only moves page faults, which take no virtual time
 	address, errno := t.real()
 	if errno != 0 {
 		return 0, errno

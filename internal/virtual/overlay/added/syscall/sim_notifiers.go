@@ -43,7 +43,7 @@ func simNewEventFD(counter uint32, flags uintptr) (int, Errno) {
 	const semaphore = 1 // EFD_SEMAPHORE
 	fd, errno := simNewNotifier(simEventFamily, flags&^semaphore)
 	if errno == 0 {
-		simSockets[int32(fd)].simNotifier = simNotifier{counter: uint64(counter), isSemaphore: flags&semaphore != 0}
+		simSockets.Get(int32(fd)).simNotifier = simNotifier{counter: uint64(counter), isSemaphore: flags&semaphore != 0}
 	}
 	return fd, errno
 }

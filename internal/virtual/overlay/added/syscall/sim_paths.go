@@ -3,6 +3,7 @@
 package syscall
 
 import (
+	"internal/sim/abi"
 	"internal/stringslite"
 	"unsafe"
 )
@@ -160,10 +161,16 @@ func (t *simTrap) resolve(dir, name int, use simPathUse) (simLocation, Errno) {
 	}
 	follow := use&simFollows != 0 || use&simOnEntry == 0 && stringslite.HasSuffix(path, "/")
 	l, errno := simWalk(start, path, follow)
-	if errno == 0 {
+	if errno != 0 {
+		return l, errno
+	}
+	if rest, found := stringslite.CutPrefix(l.real, abi.RealHostDir+"/"); found && dir != simNoDir {
+		t.args[dir] = abi.HostFD // spares the kernel the way through /proc
+		t.replacePath(name, rest)
+	} else {
 		t.replacePath(name, l.real)
 	}
-	return l, errno
+	return l, 0
 }
 
 func (t *simTrap) replacePath(i int, path string) {

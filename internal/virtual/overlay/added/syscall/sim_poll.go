@@ -164,14 +164,14 @@ func (t *simTrap) poll(timeout int64) int {
 	poller := new(simSocket)
 	defer poller.removeWatches()
 	for _, r := range requests {
-		if d := simSockets[r.fd]; d != nil {
+		if d := simSockets.Get(r.fd); d != nil {
 			poller.watch(d)
 		}
 	}
 	return poller.awaitEvents(timeout, func() (n int) {
 		for i, r := range requests {
 			var events uint16
-			switch d := simSockets[r.fd]; {
+			switch d := simSockets.Get(r.fd); {
 			case r.fd < 0:
 			case d != nil:
 				events = uint16(d.readiness()) & (r.wanted | simAlwaysReported)
@@ -198,7 +198,7 @@ func simCheckPolledFile(fd uintptr) Errno {
 
 // controlEpoll is epoll_ctl.
 func (s *simSocket) controlEpoll(op uintptr, fd int32, event *EpollEvent) Errno {
-	d := simSockets[fd]
+	d := simSockets.Get(fd)
 	if d == nil {
 		if errno := simCheckPolledFile(uintptr(fd)); errno != 0 {
 			return errno

@@ -25,11 +25,10 @@ func init() {
 	if _, simIsNode = Getenv(abi.SeedVariable); !simIsNode {
 		return
 	}
-	memory, _, errno := linux.Syscall6(SYS_MMAP, 0, unsafe.Sizeof(*simPort), PROT_READ|PROT_WRITE, MAP_SHARED, abi.PortFD, 0)
-	if errno != 0 {
-		panic("this program was built to run in a simulation")
-	}
-	simAttach(abi.Coordinator{Port: (*abi.Port)(unsafe.Pointer(memory)), Exchange: simUsePipes, WorldFD: abi.WorldFD})
+	simBell = simMapShared[abi.Bell](abi.BellFD)
+	simAttach(abi.Coordinator{Port: simMapShared[abi.Port](abi.PortFD), Exchange: simAwaitTurn, WorldFD: abi.WorldFD})
+	runtime.SimCallSites = simMapShared[abi.CallSites](abi.CallSitesFD)
+	linux.Close(abi.CallSitesFD)
 	runtime.SimLog = simLog
 	runtime.SimPost = simPost
 	runtime.SimBecomeNode()
@@ -37,6 +36,16 @@ func init() {
 	Umask(0o022)
 	simMountAll()
 	simStartWatchdog()
+}
+
+// simMapShared maps memory that the coordinator has created.
+func simMapShared[T any](fd uintptr) *T {
+	var p *T
+	address, _, errno := linux.Syscall6(SYS_MMAP, 0, unsafe.Sizeof(*p), PROT_READ|PROT_WRITE, MAP_SHARED, fd, 0)
+	if errno != 0 {
+		panic("this program was built to run in a simulation")
+	}
+	return (*T)(unsafe.Add(nil, address))
 }
 
 func simAttach(c abi.Coordinator) {
@@ -47,20 +56,24 @@ func simAttach(c abi.Coordinator) {
 	go simServePort()
 }
 
-var simToken byte
+var (
+	simBell  *abi.Bell
+	simToken byte
+)
 
-func simUsePipes() {
-	if atomic.SwapUint32(&simPort.Turn, abi.HandedBack) == abi.Awaited {
+// simAwaitTurn is a node's simExchange. If the coordinator dies meanwhile, the kernel kills the node.
+func simAwaitTurn() {
+	const futexWaitBitset = 9
+	port := simPort
+	if atomic.SwapUint32(&port.Turn, abi.HandedBack) == abi.Awaited {
 		linux.Syscall6(SYS_WRITE, abi.IdleFD, uintptr(unsafe.Pointer(&simToken)), 1, 0, 0, 0)
 	}
 	for {
-		n, _, errno := linux.Syscall6(SYS_READ, abi.WakeFD, uintptr(unsafe.Pointer(&simToken)), 1, 0, 0, 0)
-		if n == 1 {
+		rings := atomic.LoadUint32(&simBell.Rings)
+		if atomic.LoadUint32(&port.Turn) != abi.HandedBack {
 			return
 		}
-		if Errno(errno) != EINTR {
-			Exit(1) // the coordinator is gone
-		}
+		linux.Syscall6(SYS_FUTEX, uintptr(unsafe.Pointer(simBell)), futexWaitBitset, uintptr(rings), 0, 0, uintptr(port.BellBit))
 	}
 }
 
@@ -90,7 +103,7 @@ func simServePort() {
 func simReceive(m abi.Message, data []byte) {
 	switch m.Op {
 	case abi.Data, abi.State:
-		if s := simSocketsByID[m.FD]; s != nil {
+		if s := simSocketsByID.Get(m.FD); s != nil {
 			s.receive(m, data)
 		}
 	case abi.Signal:

@@ -51,9 +51,9 @@ type simSocketDescriptor struct {
 }
 
 var (
-	simSockets           = map[int32]*simSocketDescriptor{}
-	simSocketsByID       = map[int32]*simSocket{}
-	simNextSocket  int32 = runtime.SimFirstSocket
+	simSockets     abi.SocketTable[*simSocketDescriptor]
+	simSocketsByID abi.SocketTable[*simSocket]
+	simNextSocket  int32 = abi.FirstSocket
 )
 
 const (
@@ -66,7 +66,7 @@ func (s *simSocket) isTCP() bool { return s.family == AF_INET && s.kind == SOCK_
 func (s *simSocket) addDescriptor(closeOnExec bool) int {
 	fd := simNextSocket
 	simNextSocket++
-	simSockets[fd] = &simSocketDescriptor{s, fd, closeOnExec}
+	simSockets.Set(fd, &simSocketDescriptor{s, fd, closeOnExec})
 	s.descriptors = append(s.descriptors, fd)
 	return int(fd)
 }
@@ -75,7 +75,7 @@ func (s *simSocket) addDescriptor(closeOnExec bool) int {
 func simAddSocket(family, kind int, flags uintptr) *simSocket {
 	s := &simSocket{family: family, kind: kind, access: O_RDWR, nonblocking: flags&SOCK_NONBLOCK != 0}
 	s.id = int32(s.addDescriptor(flags&SOCK_CLOEXEC != 0))
-	simSocketsByID[s.id] = s
+	simSocketsByID.Set(s.id, s)
 	return s
 }
 
@@ -365,10 +365,10 @@ func (s *simSocket) runSocketCall(t *simTrap) (int, Errno) {
 }
 
 func (d *simSocketDescriptor) close() {
-	delete(simSockets, d.fd)
+	simSockets.Set(d.fd, nil)
 	d.descriptors = slices.DeleteFunc(d.descriptors, func(fd int32) bool { return fd == d.fd })
 	if len(d.descriptors) == 0 {
-		delete(simSocketsByID, d.id)
+		simSocketsByID.Set(d.id, nil)
 		d.removeWatches()
 		if !d.isNotifier() {
 			d.post(abi.Close, [3]int64{})

@@ -26,11 +26,17 @@ func simTimesKey(stat *Stat_t) int64 {
 	return 0
 }
 
-func simTimesOf(key int64) simFileTimes {
-	if simPort.StaleTimes {
-		simPort.StaleTimes = false
+// simDropStaleCaches forgets what is known of the files, if another process of the host has changed one.
+func simDropStaleCaches() {
+	if simPort.StaleCaches {
+		simPort.StaleCaches = false
 		simTimes = map[int64]simFileTimes{}
+		simForgetPages(simAnyInode)
 	}
+}
+
+func simTimesOf(key int64) simFileTimes {
+	simDropStaleCaches()
 	times, known := simTimes[key]
 	if !known {
 		reply, _ := simCall(abi.Message{Op: abi.ModifiedAt, Args: [3]int64{key}}, nil)

@@ -122,7 +122,7 @@ func (t *simTrap) run() (int, Errno) {
 			return 0, errno
 		}
 	}
-	if s := simSockets[int32(t.args[0])]; s != nil && t.args[0] == uintptr(s.fd) {
+	if s := simSockets.Get(int32(t.args[0])); s != nil && t.args[0] == uintptr(s.fd) {
 		return s.run(t)
 	}
 	switch t.number {

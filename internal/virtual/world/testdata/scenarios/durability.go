@@ -106,6 +106,38 @@ func init() {
 		check(must(os.Open(".")).Sync())
 	}
 
+	scenarios["syncfs covers only its own file system"] = func() { equal(afterCut("syncfs"), "log=old+saved") }
+	roles["syncfs"] = func([]string) {
+		file := save("log", "old")
+		must(file.WriteString("+saved"))
+		check(unix.Syncfs(int(must(os.Open(".")).Fd())))
+		must(file.WriteString("+lost"))
+		for _, other := range []string{"/dev/null", "/proc/meminfo", "/"} {
+			check(unix.Syncfs(int(must(os.Open(other)).Fd())))
+		}
+	}
+
+	scenarios["an overwrite extends a file that someone else has shortened"] = func() {
+		h := host("n1")
+		path := filepath.Join(h.Dir(), "pages")
+		start(h, "overwrite")
+		time.Sleep(2500 * time.Millisecond)
+		output(h, "shorten")
+		time.Sleep(time.Second)
+		equal(len(must(os.ReadFile(path))), page)
+
+		time.Sleep(2 * time.Second)
+		check(os.Truncate(path, 0)) // the node is not told, so its store faults, as it would on a full disk
+		time.Sleep(time.Second)
+		equal(len(must(os.ReadFile(path))), page)
+	}
+	roles["overwrite"] = func([]string) {
+		for file := save("pages", ""); ; time.Sleep(time.Second) {
+			must(file.WriteAt(make([]byte, page), 0))
+		}
+	}
+	roles["shorten"] = func([]string) { check(os.Truncate("pages", 1)) }
+
 	scenarios["no file bypasses the disk"] = func() { equal(afterCut("bypass"), "log=old") }
 	roles["bypass"] = func([]string) {
 		must(save("log", "old").WriteString("+new"))
@@ -151,12 +183,12 @@ func writeAtRandom() (synced string) {
 		file, must(os.OpenFile("file", os.O_WRONLY, 0)), must(os.OpenFile("file", os.O_WRONLY|os.O_APPEND, 0)),
 	}
 	memory := mapShared(file, 1<<30)
-	for range 30 {
+	for range 40 {
 		fd := int(writers[rand.IntN(len(writers))].Fd())
 		size := must(file.Stat()).Size()
 		at := rand.Int64N(size + page)
 		data := bytes.Repeat([]byte{byte(rand.Int())}, 1+rand.IntN(1<<rand.IntN(19)))
-		switch rand.IntN(10) {
+		switch rand.IntN(13) {
 		case 0:
 			must(unix.Write(fd, data))
 		case 1:
@@ -179,6 +211,8 @@ func writeAtRandom() (synced string) {
 		case 9:
 			check(unix.Msync(memory, unix.MS_SYNC))
 			synced = checksum("file")
+		default: // as a B-tree does
+			must(file.WriteAt(bytes.Repeat(data[:1], page), rand.Int64N(2)*page))
 		}
 	}
 	return synced

@@ -1,0 +1,33 @@
+//go:build ignore
+
+package runtime
+
+// The runtime's own locks need no atomic instructions while the process has one thread. A lock looks the same either way,
+// so it may be held while a second thread starts, as one does for a CPU profile.
+
+//go:nosplit
+func simHasOneThread() bool { return sched.mnext <= 1 }
+
+// simTryLock reports whether it has done the work of lock2.
+//
+//go:nosplit
+func simTryLock(l *mutex) bool {
+	if l.key != 0 || !simHasOneThread() {
+		return false
+	}
+	getg().m.locks++
+	l.key = mutexLocked
+	return true
+}
+
+// simTryUnlock reports whether it has done the work of unlock2.
+//
+//go:nosplit
+func simTryUnlock(l *mutex) bool {
+	if l.key != mutexLocked || !simHasOneThread() {
+		return false
+	}
+	l.key = 0
+	releasem(getg().m)
+	return true
+}

@@ -1,0 +1,54 @@
+//go:build linux && !portable
+
+package world
+
+import (
+	"errors"
+	"math"
+	"sync/atomic"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"senkei/internal/virtual/abi"
+)
+
+// bell is the coordinator's side of abi.Bell.
+type bell struct {
+	fd     int
+	memory []byte
+}
+
+func newBell() (bell, error) {
+	const size = unsafe.Sizeof(abi.Bell{})
+	fd, err := newSharedMemory("bell", size)
+	if err != nil {
+		return bell{}, err
+	}
+	memory, err := unix.Mmap(fd, 0, int(size), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
+	if err != nil {
+		return bell{}, errors.Join(err, unix.Close(fd))
+	}
+	return bell{fd, memory}, nil
+}
+
+// ring wakes the nodes whose Port.BellBit is among bits.
+func (b *bell) ring(bits uint32) {
+	const futexWakeBitset = 10
+	rings := &(*abi.Bell)(unsafe.Pointer(&b.memory[0])).Rings
+	atomic.AddUint32(rings, 1)
+	_, _, errno := unix.RawSyscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(rings)), futexWakeBitset, math.MaxInt32, 0, 0, uintptr(bits))
+	if errno != 0 {
+		panic("wake a node: " + errno.Error())
+	}
+}
+
+// close does nothing if the bell is closed already.
+func (b *bell) close() error {
+	if b.memory == nil {
+		return nil
+	}
+	err := errors.Join(unix.Munmap(b.memory), unix.Close(b.fd))
+	*b = bell{fd: -1}
+	return err
+}
