@@ -158,7 +158,7 @@ func (c *client) txnControlFailure(
 	}
 	// The user's YAML has no rules for classifying the response to BEGIN or COMMIT, so use the rules of q.
 	rule := c.s.d.matchingRule(q, a, c.s.templateData(at, in))
-	c.s.trace(answeredExchange(at, in, r, a, rule, nil))
+	c.s.traceAnswer(at, in, r, a, rule, nil)
 	if rule == nil {
 		return history.Output{}, noRuleError(a)
 	}
@@ -205,7 +205,7 @@ func (c *client) runSteps(
 		rule := c.s.d.matchingRule(q, a, scope)
 		if rule != nil && rule.Is.text == "next" && i < len(questions)-1 {
 			taken, err := rule.capture(a)
-			c.s.trace(answeredExchange(at, in, r, a, rule, err))
+			c.s.traceAnswer(at, in, r, a, rule, err)
 			if err != nil {
 				return history.Output{}, err
 			}
@@ -222,7 +222,7 @@ func (c *client) runSteps(
 		if err != nil && a.unsent && i == 0 {
 			err = markNoEffect(err)
 		}
-		c.s.trace(answeredExchange(at, in, r, a, rule, err))
+		c.s.traceAnswer(at, in, r, a, rule, err)
 		return out, err
 	}
 	panic("declared: an operation has no question")
@@ -246,17 +246,20 @@ func dropSessions(lines map[connection]bool) {
 
 var outcomeNames = map[history.Outcome]string{history.Unknown: "info", history.OK: "ok", history.Failed: "fail"}
 
-// answeredExchange returns the trace record for a request r that got the response "a". rule is the rule
+// traceAnswer traces a request r that got the response "a". rule is the rule
 // that matched the response, or nil. err is the error from classifying the response, if any.
-func answeredExchange(at cluster.Node, in history.Input, r request, a response, rule *Rule, err error) Exchange {
-	e := Exchange{Node: at.ID, Input: in, Request: r.String(), Answer: summarize(a), Is: "info", response: &a}
+func (s *System) traceAnswer(at cluster.Node, in history.Input, r request, a response, rule *Rule, err error) {
+	if s.o.Trace == nil {
+		return
+	}
+	e := Exchange{Node: at.ID, Input: in, Request: r.String(), Answer: summarize(a), Is: "info", response: new(a)}
 	if rule != nil {
 		e.Rule, e.Is = rule.Is.where(), rule.Is.text
 	}
 	if why, ok := errors.AsType[*unclearError](err); ok {
 		e.Is, e.Why = "info", why.why
 	}
-	return e
+	s.trace(e)
 }
 
 // unansweredExchange builds the Exchange for a request that failed with err.

@@ -113,7 +113,6 @@ func (c *grpcConn) send(ctx context.Context, r request) (response, error) {
 		return response{}, err
 	}
 	a.text = string(populated)
-	a.populated, _ = parseBody(populated) // any ambiguity also shows in complete, which has every field
 	a.doc, a.ambiguity = parseBody(complete)
 	return a, nil
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"senkei/history"
+	"senkei/internal/base/grpc"
 )
 
 // This file matches responses against rules, and extracts values from responses. Both use paths. A path such as
@@ -27,10 +28,6 @@ type response struct {
 
 	headers http.Header // HTTP headers, or gRPC metadata
 	code    string      // gRPC status; empty for other protocols
-	// populated is set only for gRPC. It is the same parsed response as doc, but it keeps only the fields
-	// whose values differ from their protobuf defaults, such as 0 or "". Rule.hasPath uses it to decide
-	// whether a field is present.
-	populated any
 }
 
 // rawText is a string that did not come from JSON, such as a Redis bulk string.
@@ -238,8 +235,8 @@ func (r *Rule) matches(a response, scope any) bool {
 // hasPath reports whether the response has a value other than null at path. In a gRPC message, a field that holds its
 // default value counts as missing.
 func (r *Rule) hasPath(a response, path string) bool {
-	if a.populated != nil {
-		a.doc = a.populated
+	if a.code == grpc.OK { // its text lacks those fields, and any ambiguity has shown in doc
+		a.doc, _ = parseBody([]byte(a.text))
 	}
 	v, ok := r.lookup(a, path)
 	return ok && v != nil
