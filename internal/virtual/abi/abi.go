@@ -11,12 +11,11 @@ import "unsafe"
 
 // The descriptors that a node inherits.
 const (
-	BellFD      = 3 // the shared memory of the Bell
-	IdleFD      = 4 // the node writes a byte to hand back, if the coordinator waits for one; see Port.Turn
-	PortFD      = 5 // the shared memory
-	WorldFD     = 6 // the world's directory, which holds parts of /etc, /proc and /sys
-	HostFD      = 7 // the parent of the host's data directory; see HostDir
-	CallSitesFD = 8 // the shared memory of CallSites; the node closes it
+	BellFD  = 3 // the shared memory of the Bell
+	IdleFD  = 4 // the node writes a byte to hand back, if the coordinator waits for one; see Port.Turn
+	PortFD  = 5 // the shared memory
+	WorldFD = 6 // the world's directory, which holds parts of /etc, /proc and /sys
+	HostFD  = 7 // the parent of the host's data directory; see HostDir
 )
 
 const (
@@ -119,10 +118,6 @@ type Course struct {
 
 // Bell is a futex that all nodes of a world wait on for their turn, so that one call can wake several.
 type Bell struct{ Rings uint32 }
-
-// CallSites caches which return addresses of an executable lie in loggers. All processes of a world that run the
-// executable share it. An entry is twice the address, plus one for a logger.
-type CallSites [1 << 12][4]uint32
 
 // The values of Port.Turn.
 const (

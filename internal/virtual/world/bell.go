@@ -52,3 +52,15 @@ func (b *bell) close() error {
 	*b = bell{fd: -1}
 	return err
 }
+
+// newSharedMemory returns a descriptor of zeroed memory that several processes can map.
+func newSharedMemory(name string, size uintptr) (fd int, err error) {
+	fd, err = unix.MemfdCreate(name, unix.MFD_CLOEXEC)
+	if err != nil {
+		return -1, err
+	}
+	if err := unix.Ftruncate(fd, int64(size)); err != nil {
+		return -1, errors.Join(err, unix.Close(fd))
+	}
+	return fd, nil
+}

@@ -3,6 +3,7 @@
 package world
 
 import (
+	"debug/buildinfo"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -118,8 +119,7 @@ func (h *Host) spawn(c Command) (*Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	callSites, err := w.loadProgram(path)
-	if err != nil {
+	if err := w.verify(path); err != nil {
 		return nil, err
 	}
 	if err := h.makeDirs(); err != nil {
@@ -168,7 +168,6 @@ func (h *Host) spawn(c Command) (*Process, error) {
 			Files: []uintptr{
 				closed, closed, closed, abi.BellFD: uintptr(w.bell.fd), abi.IdleFD: uintptr(idle[1]),
 				abi.PortFD: uintptr(portFD), abi.WorldFD: w.root.Fd(), abi.HostFD: parent.Fd(),
-				abi.CallSitesFD: uintptr(callSites),
 			},
 		})
 	}
@@ -184,6 +183,24 @@ func (h *Host) environment(c Command) []string {
 	seed := fmt.Sprintf("%s=%020d", abi.SeedVariable, h.rng.Uint64())
 	defaults := []string{"TZ=UTC", "PWD=" + filepath.Join(NodeDir, c.Dir), "HOME=" + homeDir, "TMPDIR=/tmp"}
 	return slices.Concat([]string{seed}, c.Env, defaults)
+}
+
+// verify refuses a program that was built without the overlay. It would run for real, and reach real sockets.
+func (w *World) verify(path string) error {
+	if w.verified[path] {
+		return nil
+	}
+	info, err := buildinfo.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	for _, setting := range info.Settings {
+		if setting.Key == "-tags" && slices.Contains(strings.Split(setting.Value, ","), abi.BuildTag) {
+			w.verified[path] = true
+			return nil
+		}
+	}
+	return ErrNoOverlay
 }
 
 func (p *Process) release() {

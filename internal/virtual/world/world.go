@@ -57,9 +57,9 @@ type World struct {
 	hosts     []*Host // the first is the client
 	links     map[[2]*Host]*link
 	driver    *Process
-	processes []*Process     // those that live, the driver first
-	started   int            // counts the processes of nodes
-	callSites map[string]int // by executable; see loadProgram
+	processes []*Process // those that live, the driver first
+	started   int        // counts the processes of nodes
+	verified  map[string]bool
 	round     round
 	bell      bell
 	affinity  affinity
@@ -89,7 +89,7 @@ func New(config Config) (*World, error) {
 	}
 	w := &World{
 		config: config, seeds: rand.New(rand.NewPCG(config.Seed, 0)), links: map[[2]*Host]*link{},
-		callSites: map[string]int{}, digest: xxhash.New(), failed: make(chan struct{}),
+		verified: map[string]bool{}, digest: xxhash.New(), failed: make(chan struct{}),
 		trace: trace.Trace{Stacks: []string{""}}, unread: map[flow]uint64{}, round: round{end: never},
 	}
 	var err error
@@ -135,10 +135,6 @@ func (w *World) attach() error {
 func (w *World) Close() error {
 	for len(w.processes) > 1 {
 		w.processes[1].Kill()
-	}
-	for path, fd := range w.callSites {
-		_ = syscall.Close(fd) // it holds only a cache
-		delete(w.callSites, path)
 	}
 	return errors.Join(w.bell.close(), w.root.Close())
 }

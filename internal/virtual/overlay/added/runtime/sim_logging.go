@@ -4,7 +4,6 @@ package runtime
 
 import (
 	"internal/goarch"
-	"internal/sim/abi"
 	"internal/stringslite"
 	"unsafe"
 )
@@ -28,20 +27,21 @@ var simLogWrappers = [...]string{
 	".tracef", ".debugf", ".infof", ".warnf", ".logf",
 }
 
-// SimCallSites caches simIsLogger. It is nil unless the process is a node.
-var SimCallSites *abi.CallSites
+// simCallSites caches simIsLogger. An entry is twice a return address, plus one if that lies in a logger.
+//
+// Nodes must not share it. A miss can grow the stack, so the order of a round would show in a node's addresses.
+var simCallSites [1 << 12][4]uint32
 
 // SimIsLogging reports whether a logger is among the callers. It must run on a user goroutine.
 //
 //go:noinline
 func SimIsLogging() bool {
-	sites := SimCallSites
-	if sites == nil {
+	if !sim.isNode {
 		return false
 	}
 	for frame := unsafe.Pointer(getfp()); frame != nil; frame = *(*unsafe.Pointer)(frame) {
 		pc := *(*uintptr)(add(frame, goarch.PtrSize))
-		set := &sites[pc/simSetBytes%uintptr(len(sites))]
+		set := &simCallSites[pc/simSetBytes%uintptr(len(simCallSites))]
 		plain := uint32(pc << 1)
 		if set[0] != plain && set[1] != plain && simLookUpCallSite(set, pc) {
 			return true

@@ -27,8 +27,6 @@ func init() {
 	}
 	simBell = simMapShared[abi.Bell](abi.BellFD)
 	simAttach(abi.Coordinator{Port: simMapShared[abi.Port](abi.PortFD), Exchange: simAwaitTurn, WorldFD: abi.WorldFD})
-	runtime.SimCallSites = simMapShared[abi.CallSites](abi.CallSitesFD)
-	linux.Close(abi.CallSitesFD)
 	runtime.SimLog = simLog
 	runtime.SimPost = simPost
 	runtime.SimBecomeNode()

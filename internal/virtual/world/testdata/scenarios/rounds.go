@@ -58,7 +58,8 @@ func runGossip() {
 	}
 }
 
-// gossip sends the time to random peers, and logs when it hears from one. No datagram may arrive before it was sent.
+// gossip sends the time to random peers, and logs when it hears from one, with an address in its heap. No datagram may
+// arrive before it was sent.
 func gossip(peers []string) {
 	conn := must(net.ListenPacket("udp", ":7"))
 	go func() {
@@ -74,6 +75,6 @@ func gossip(peers []string) {
 		must(fmt.Sscan(string(buffer[:n]), &sent))
 		latency := time.Since(time.Unix(0, sent))
 		expect(latency > 0, latency)
-		fmt.Println(from, latency)
+		fmt.Printf("%v %v %p\n", from, latency, new([1000]byte))
 	}
 }
