@@ -208,7 +208,7 @@ func (d *Dirty) describe(h history.History, write, lastRead, olderRead history.O
 	} else {
 		d.Sentences = []string{
 			textfmt.Sentence(fmt.Sprintf(
-				"%s returned %s, which no later operation returned; %s was never acknowledged",
+				"%s returned %s, but a later read found an older value; %s was never acknowledged",
 				lastRead.Subject(), d.Value, write.Request())),
 			textfmt.Sentence(text),
 			fmt.Sprintf("So either %s vanished, which makes that a dirty read, or %s was stale.",
