@@ -3,7 +3,7 @@
 package runtime
 
 // The runtime's own locks need no atomic instructions while the process has one thread. A lock looks the same either way,
-// so it may be held while a second thread starts, as one does for a CPU profile.
+// so it may be held while a second thread starts.
 
 //go:nosplit
 func simHasOneThread() bool { return sched.mnext <= 1 }
