@@ -126,15 +126,19 @@ func TestRepeatedFullCrashesLoseNoWrite(t *testing.T) {
 func TestIsolatedLeaderStaleReadIsFound(t *testing.T) {
 	skipNodeOnlyTest(t)
 	t.Parallel()
-	test := testOf("stale", 5, 10*time.Second, "partition")
+	// A partition shows the bug only if a client of the old leader is free to read, so the run goes on until one does.
+	test := testOf("stale", 5, time.Minute, "partition")
+	test.FailFast, test.Discard = true, true
 	cut := nemesis.Partition{Shape: nemesis.Isolate, Targets: nemesis.Targets{Spec: nemesis.Leader}}
-	r := run(t, test, "stale-leader-local-read", steps(cut, time.Second, 1800*time.Millisecond, 1200*time.Millisecond, 5))
+	r := run(t, test, "stale-leader-local-read", steps(cut, time.Second, 1800*time.Millisecond, 1200*time.Millisecond, 32))
 	require.Equal(t, "invalid", r.Verdict, r.Reason)
 	core := checker.CoreOf(r.Checks.Evidence)
 	require.NotNil(t, core)
 	// On an overloaded machine, a leader can be deposed and serve a stale read without any partition. The last
-	// sentence then says that no fault was in force.
-	require.Regexp(t, "partition|No fault", strings.Join(core.Sentences, " "))
+	// sentence then says that no fault was in force, unless the run has ended before the first one.
+	if r.Faults["partition"] > 0 {
+		require.Regexp(t, "partition|No fault", strings.Join(core.Sentences, " "))
+	}
 }
 
 func TestAnInterruptedRunIsUnknownAndKeepsItsHistory(t *testing.T) {
