@@ -56,7 +56,7 @@ type Event struct {
 	NewPath   string `json:",omitempty"` // of a rename
 	Size      int64  `json:",omitempty"` // of a write, or what a truncation or a removal discards
 	Port      uint16 `json:",omitempty"` // of the client, in a Request, a Reply or a Receipt
-	Data      []byte `json:",omitempty"` // the beginning of a Request
+	Data      []byte `json:",omitempty"` // the beginning of a Request or a Reply
 }
 
 // Kind is the kind of an [Event].

@@ -37,8 +37,8 @@ func (in *investigation) replyWindows() []trace.Window {
 //
 // The history does not name connections. So it takes the one on which the harness received something in the turn in
 // which the operation ended. If several qualify, the request must also hold the key, have been sent as the operation
-// began, and hold no other operation's value. If that still leaves several, any will do, provided that as many
-// operations had the same request and the same result.
+// began, and hold no other operation's value, and the reply must hold the result. If that still leaves several, any will
+// do, provided that as many operations had the same request and the same result.
 func (in *investigation) findReply(op *history.Op) (request, reply trace.Event, ok bool) {
 	during := in.events(func(e trace.Event) bool { return e.Port != 0 && op.Start <= e.At && e.At <= op.End })
 	holdsOtherValue := func(e trace.Event) bool {
@@ -52,20 +52,20 @@ func (in *investigation) findReply(op *history.Op) (request, reply trace.Event, 
 			ports = append(ports, e.Port)
 		}
 	}
-	for _, fits := range []func(trace.Event) bool{
-		func(e trace.Event) bool { return holds(e, op.In.Key) },
-		func(e trace.Event) bool { return e.At == op.Start },
-		func(e trace.Event) bool { return e.Node == string(op.Node) },
-		func(e trace.Event) bool { return holds(e, string(op.In.Value)) },
-		func(e trace.Event) bool { return !holdsOtherValue(e) },
-	} {
+	prefer := func(kind trace.Kind, fits func(trace.Event) bool) {
 		fitting := slices.DeleteFunc(slices.Clone(ports), func(port uint16) bool {
-			return !slices.ContainsFunc(during, func(e trace.Event) bool { return e.Kind == trace.Request && e.Port == port && fits(e) })
+			return !slices.ContainsFunc(during, func(e trace.Event) bool { return e.Kind == kind && e.Port == port && fits(e) })
 		})
 		if len(fitting) > 0 {
 			ports = fitting
 		}
 	}
+	prefer(trace.Request, func(e trace.Event) bool { return holds(e, op.In.Key) })
+	prefer(trace.Request, func(e trace.Event) bool { return e.At == op.Start })
+	prefer(trace.Request, func(e trace.Event) bool { return e.Node == string(op.Node) })
+	prefer(trace.Request, func(e trace.Event) bool { return holds(e, string(op.In.Value)) })
+	prefer(trace.Request, func(e trace.Event) bool { return !holdsOtherValue(e) })
+	prefer(trace.Reply, func(e trace.Event) bool { return holds(e, string(op.Out.Value)) })
 	twins := 0
 	for _, other := range in.ops {
 		if other.End == op.End && other.Node == op.Node && other.In == op.In && other.Out == op.Out && other.Outcome == op.Outcome {
@@ -87,11 +87,11 @@ func (in *investigation) findReply(op *history.Op) (request, reply trace.Event, 
 	return request, reply, request.Kind != 0 && reply.Step > request.Step
 }
 
-// holds reports whether a request has the given text, other than as a part of a longer number.
-func holds(request trace.Event, text string) bool {
-	found, _ := regexp.Match(`(^|\D)`+regexp.QuoteMeta(text)+`(\D|$)`, request.Data) // fails only for invalid UTF-8
+// holds reports whether a request or a reply has the given text, other than as a part of a longer number.
+func holds(message trace.Event, text string) bool {
+	found, _ := regexp.Match(`(^|\D)`+regexp.QuoteMeta(text)+`(\D|$)`, message.Data) // fails only for invalid UTF-8
 	encoded := strconv.Quote(base64.StdEncoding.EncodeToString([]byte(text)))        // as JSON holds bytes
-	return text != "" && (found || bytes.Contains(request.Data, []byte(encoded)))
+	return text != "" && (found || bytes.Contains(message.Data, []byte(encoded)))
 }
 
 // replySection shows the goroutine that sent the reply to op, the one that woke it, and so on. The sender is often only

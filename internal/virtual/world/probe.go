@@ -20,8 +20,8 @@ import (
 
 // This file carries out Config.Probe: it counts the steps, branches the run, and records the trace.
 
-// requestBytesMax is how much of a client's request a trace keeps.
-const requestBytesMax = 1024
+// messageBytesMax is how much of a client's request, or of a reply, a trace keeps.
+const messageBytesMax = 1024
 
 // processTrace is the tracing state of one process.
 type processTrace struct {
@@ -235,15 +235,16 @@ func (p *Process) traceWrite(s *socket, data []byte) {
 	if !w.isWatched(p.now, p.now) {
 		return
 	}
+	data = data[:min(len(data), messageBytesMax)]
 	switch peer := p.host.hostAt(s.remote.Addr()); {
 	case peer == nil:
 	case p == w.driver:
-		data = slices.Clone(data[:min(len(data), requestBytesMax)])
-		w.record(trace.Event{Kind: trace.Request, At: p.now, Node: peer.name, Port: s.local.Port(), Data: data})
+		w.record(trace.Event{Kind: trace.Request, At: p.now, Node: peer.name, Port: s.local.Port(), Data: slices.Clone(data)})
 	case peer == w.Client():
 		e := p.trace.caller
 		e.Kind = trace.Reply
 		e.Port = s.remote.Port()
+		e.Data = slices.Clone(data)
 		w.record(e)
 	default:
 		f := flow{peer, s.local, s.remote}
