@@ -4,6 +4,7 @@ package world
 
 import (
 	"debug/buildinfo"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -157,20 +158,20 @@ func (h *Host) spawn(c Command) (*Process, error) {
 		path = c.Args[0]
 	}
 
-	idle := [2]int{-1, -1}
-	err = unix.Pipe2(idle[:], unix.O_CLOEXEC)
+	var idle [2]int
+	if err := unix.Pipe2(idle[:], unix.O_CLOEXEC); err != nil {
+		return nil, errors.Join(err, unix.Munmap(p.memory))
+	}
 	defer unix.Close(idle[1])
 	p.idleFD = idle[0]
-	if err == nil {
-		const closed = ^uintptr(0) // the runtime opens /dev/null in its place
-		p.pid, err = syscall.ForkExec(path, c.Args, &syscall.ProcAttr{
-			Dir: filepath.Join(h.dir, c.Dir), Env: h.environment(c), Sys: &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL},
-			Files: []uintptr{
-				closed, closed, closed, abi.BellFD: uintptr(w.bell.fd), abi.IdleFD: uintptr(idle[1]),
-				abi.PortFD: uintptr(portFD), abi.WorldFD: w.root.Fd(), abi.HostFD: parent.Fd(),
-			},
-		})
-	}
+	const closed = ^uintptr(0) // the runtime opens /dev/null in its place
+	p.pid, err = syscall.ForkExec(path, c.Args, &syscall.ProcAttr{
+		Dir: filepath.Join(h.dir, c.Dir), Env: h.environment(c), Sys: &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL},
+		Files: []uintptr{
+			closed, closed, closed, abi.BellFD: uintptr(w.bell.fd), abi.IdleFD: uintptr(idle[1]),
+			abi.PortFD: uintptr(portFD), abi.WorldFD: w.root.Fd(), abi.HostFD: parent.Fd(),
+		},
+	})
 	if err != nil {
 		p.release()
 		return nil, err

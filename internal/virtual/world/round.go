@@ -32,12 +32,12 @@ func (r *round) admits(p *Process) bool {
 
 // joinRound prepares a turn of a node at the world's time.
 func (w *World) joinRound(p *Process) {
+	p.inRound = true
 	horizon := w.horizon(p)
 	if len(w.round.turns) == 0 {
 		w.round.end = w.now + minLatency
 	}
 	p.prepare(horizon)
-	p.inRound = true
 	w.round.turns = append(w.round.turns, turn{p, horizon})
 }
 

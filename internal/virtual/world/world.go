@@ -180,7 +180,7 @@ func (w *World) coordinate() {
 		return
 	}
 	for {
-		p := w.earliest(nil)
+		p := w.earliest()
 		eventIsFirst := len(w.events) > 0 && w.events[0].at <= p.wake()
 		due := p.wake()
 		if eventIsFirst {
@@ -208,11 +208,11 @@ func (w *World) coordinate() {
 	}
 }
 
-// earliest returns the process, other than except, that is due first.
-func (w *World) earliest(except *Process) *Process {
+// earliest returns the process that is due first.
+func (w *World) earliest() *Process {
 	first := w.driver
 	for _, p := range w.processes[1:] {
-		if p != except && p.wake() < first.wake() {
+		if p.wake() < first.wake() {
 			first = p
 		}
 	}
@@ -224,9 +224,9 @@ func (w *World) earliest(except *Process) *Process {
 // no effect ever comes before its cause.
 const runAhead = 5 * time.Millisecond
 
-// horizon returns the time up to which p may fire its timers.
+// horizon returns the time up to which p, which has joined the round, may fire its timers.
 func (w *World) horizon(p *Process) time.Duration {
-	next := min(w.earliest(p).wake(), w.round.end, w.now+time.Minute)
+	next := min(w.earliest().wake(), w.round.end, w.now+time.Minute)
 	if len(w.events) > 0 {
 		next = min(next, w.events[0].at)
 	}
