@@ -44,11 +44,9 @@ const reasonNoRule = "no rule names the answer"
 // client performs operations by sending the requests that the user has defined in the store's YAML file. It
 // serves one process of the history, and is bound to one node and to one kind of object, such as registers.
 type client struct {
-	s      *System
-	at     cluster.Node
+	route
 	object history.Object
 	conns  map[string]connection // by protocol and address
-	leader cluster.Node          // cached leader, if clients send their requests to the leader
 
 	handles map[string]map[string]string // of the locks that it holds, by key
 }
@@ -61,13 +59,9 @@ func (c *client) Invoke(ctx context.Context, in history.Input) (history.Output, 
 	if !ok && !isStepwiseTxn {
 		return history.Output{}, fmt.Errorf("%s of a %s is not described: %w", in.F, c.object, cluster.ErrNoEffect)
 	}
-	at, err := c.target(ctx)
+	at, err := c.target(ctx, in.F)
 	if err != nil {
-		return history.Output{}, c.s.classifyError(c.object, in.F,
-			fmt.Errorf("nobody knows the leader: %w: %w", err, cluster.ErrNoEffect))
-	}
-	if at.ID != c.at.ID {
-		cluster.NoteRedirect(ctx, at.ID)
+		return history.Output{}, c.s.classifyError(c.object, in.F, err)
 	}
 	var out history.Output
 	if isStepwiseTxn {

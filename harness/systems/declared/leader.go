@@ -35,6 +35,9 @@ func (l leaderSystem) Status(ctx context.Context, at cluster.Node) (cluster.Stat
 	if err == nil && !status.Leads {
 		l.incumbents.Delete(at.ID)
 	}
+	if err == nil && status.Leads && status.Leader == at.ID {
+		l.incumbents.Store(at.ID, true)
+	}
 	return status, err
 }
 

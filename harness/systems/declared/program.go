@@ -44,8 +44,7 @@ type programResponse struct {
 // programClient delegates operations to a user-supplied client program. If an operation gets no response, the program
 // is killed, and the next call of Start obtains a new program.
 type programClient struct {
-	s      *System
-	at     cluster.Node
+	route
 	object history.Object
 
 	p *programProcess // nil if no program is running
@@ -66,7 +65,7 @@ var _ cluster.Starter = (*programClient)(nil)
 
 func openProgram(s *System, at cluster.Node, o history.Object) *programClient {
 	s.programs.addClient()
-	return &programClient{s: s, at: at, object: o}
+	return &programClient{route: route{s: s, at: at}, object: o}
 }
 
 // Start makes sure that the client has a running instance of the client program. If it has none, Start takes
@@ -88,14 +87,25 @@ func (c *programClient) Invoke(ctx context.Context, in history.Input) (history.O
 	if err := c.Start(ctx); err != nil {
 		return history.Output{}, err
 	}
+	at, err := c.target(ctx, in.F)
+	if err != nil {
+		return history.Output{}, c.s.classifyError(c.object, in.F, err)
+	}
+	out, err := c.ask(ctx, at, in)
+	c.noteOutcome(ctx, err)
+	return out, err
+}
+
+// ask has the running program perform the operation on the node "at".
+func (c *programClient) ask(ctx context.Context, at cluster.Node, in history.Input) (history.Output, error) {
 	c.p.requests++
 	question, err := json.Marshal(programRequest{
-		c.p.requests, c.at.ID, c.at.Ports, c.object, in.F, in.Key, in.Value, in.Expect, c.s.isolation(c.object),
+		c.p.requests, at.ID, at.Ports, c.object, in.F, in.Key, in.Value, in.Expect, c.s.isolation(c.object),
 	})
 	if err != nil {
 		return history.Output{}, fmt.Errorf("%w: %w", err, cluster.ErrNoEffect)
 	}
-	e := Exchange{Node: c.at.ID, Input: in, Request: string(question), Is: "info"}
+	e := Exchange{Node: at.ID, Input: in, Request: string(question), Is: "info"}
 	message, err := c.p.exchange(ctx, question)
 	if list := exchange.FromContext(ctx); list != nil {
 		list.Add(e.Request, exchange.Clip(bytes.TrimSpace(message)), err)

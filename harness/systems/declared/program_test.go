@@ -277,3 +277,24 @@ func TestProgramStartIsReportedOnce(t *testing.T) {
 	}
 	golden.Says(t, told)
 }
+
+func TestAProgramIsToldToAskTheLeader(t *testing.T) {
+	store := newPrimaryBackup(t, "s3-1")
+	text, _, _ := strings.Cut(tieredDescription, "objects:")
+	d := read(t, text+"program: {run: [sh, client.sh], objects: {register: [write]}}")
+	d.folder = t.TempDir()
+	const script = `while read -r line; do echo "$line" > question; echo '{"is": "ok"}'; done`
+	require.NoError(t, os.WriteFile(filepath.Join(d.folder, "client.sh"), []byte(script), 0o644))
+	sys := New(d, Options{}).(leaderSystem)
+	require.NoError(t, sys.Form(t.Context(), store.nodes))
+	client := sys.Open(store.nodes[1], history.OnRegister)
+	defer client.Close()
+
+	var asked history.NodeID
+	_, err := client.Invoke(cluster.WatchRedirect(t.Context(), &asked), history.Input{F: history.Write, Key: "k", Value: "1"})
+	require.NoError(t, err)
+	require.Equal(t, history.NodeID("s3-1"), asked)
+	question, err := os.ReadFile(filepath.Join(d.folder, "question"))
+	require.NoError(t, err)
+	require.Contains(t, string(question), store.nodes[0].Ports["api"])
+}

@@ -211,3 +211,22 @@ func TestMistakesWithRolesAreExplained(t *testing.T) {
 	}
 	message.Equal(t, "roles")
 }
+
+func TestASecondLeaderIsAskedWhileTheFirstStillServes(t *testing.T) {
+	store := newPrimaryBackup(t, "s3-1")
+	sys := New(read(t, tieredDescription), Options{}).(leaderSystem)
+	require.NoError(t, sys.Form(t.Context(), store.nodes))
+	client := sys.Open(store.nodes[1], history.OnRegister)
+	defer client.Close()
+	pollAndWrite := func() history.NodeID {
+		_, err := sys.Status(t.Context(), store.nodes[1])
+		require.NoError(t, err)
+		asked := store.nodes[1].ID
+		_, err = client.Invoke(cluster.WatchRedirect(t.Context(), &asked), history.Input{F: history.Write, Key: "k", Value: "1"})
+		require.NoError(t, err)
+		return asked
+	}
+	require.Equal(t, history.NodeID("s3-1"), pollAndWrite())
+	store.setPrimary("s3-2", true)
+	require.Equal(t, history.NodeID("s3-2"), pollAndWrite())
+}

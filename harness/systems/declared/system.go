@@ -35,7 +35,7 @@ type System struct {
 
 	succeeded  sync.Map // the operations that have succeeded; see classifyError
 	claims     claimTable
-	incumbents sync.Map // the nodes that have served as the leader, and not refused since; see target.go
+	incumbents sync.Map // the nodes that have been seen to lead, and not refused since; see target.go
 	proxied    proxiedPorts
 	probes     sync.Map // the *programProbe of each node
 	programs   programPool
@@ -184,7 +184,7 @@ func (s *System) Open(at cluster.Node, o history.Object) cluster.Client {
 			return s.withMasking(withKeyPrefix(openProgram(s, at, o), s.keyPrefix), o)
 		}
 	}
-	c := &client{s: s, at: at, object: o, conns: map[string]connection{}}
+	c := &client{route: route{s: s, at: at}, object: o, conns: map[string]connection{}}
 	return s.withMasking(withKeyPrefix(c, s.keyPrefix), o)
 }
 

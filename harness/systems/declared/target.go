@@ -2,9 +2,11 @@ package declared
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/history"
 )
 
 // This file chooses the node that a client asks, if clients ask the leader.
@@ -12,40 +14,52 @@ import (
 // A client looks for the leader again after each operation that does not succeed. But the clients of a node that has
 // served as the leader stay with it while it is merely silent. Otherwise a paused leader would wake up with no request
 // to answer, and its stale reads would never show.
+//
+// Clients also return to their own node as soon as a poll shows that it leads. An old leader may go on serving without
+// any error, and a second leader would then never be asked.
 
-// target returns the node to send requests to: the client's own node, or the leader.
-func (c *client) target(ctx context.Context) (cluster.Node, error) {
-	if c.s.d.Clients.Of.text != "leader" {
-		return c.at, nil
+// route chooses the node for the operations of one client.
+type route struct {
+	s      *System
+	at     cluster.Node // the client's own node
+	leader cluster.Node // cached leader, if clients send their requests to the leader
+}
+
+// target returns the node to ask for f: the client's own node, or the leader.
+func (r *route) target(ctx context.Context, f history.Func) (cluster.Node, error) {
+	if r.s.d.Clients.Of.text != "leader" {
+		return r.at, nil
 	}
-	if c.leader.ID != "" {
-		return c.leader, nil
+	mayMove := r.leader.ID == "" || f != history.Release // a lock may belong to the connection that took it
+	if _, leads := r.s.incumbents.Load(r.at.ID); leads && mayMove {
+		r.leader = r.at
 	}
-	if _, ok := c.s.incumbents.Load(c.at.ID); ok {
-		c.leader = c.at
-		return c.leader, nil
+	if r.leader.ID == "" {
+		id, err := r.s.leader(ctx, r.at)
+		if err != nil {
+			return cluster.Node{}, fmt.Errorf("nobody knows the leader: %w: %w", err, cluster.ErrNoEffect)
+		}
+		r.leader = r.s.node(id)
 	}
-	id, err := c.s.leader(ctx, c.at)
-	if err != nil {
-		return cluster.Node{}, err
+	if r.leader.ID != r.at.ID {
+		cluster.NoteRedirect(ctx, r.leader.ID)
 	}
-	c.leader = c.s.node(id)
-	return c.leader, nil
+	return r.leader, nil
 }
 
 // noteOutcome updates what is known of the leader after an operation, which ran with ctx and ended with err.
-func (c *client) noteOutcome(ctx context.Context, err error) {
-	if c.leader.ID == c.at.ID {
+func (r *route) noteOutcome(ctx context.Context, err error) {
+	if r.leader.ID == r.at.ID {
 		// A connection's deadline can pass just before ctx notices.
 		deadline, hasDeadline := ctx.Deadline()
 		timedOut := hasDeadline && !time.Now().Before(deadline)
 		if err == nil {
-			c.s.incumbents.Store(c.at.ID, true)
+			r.s.incumbents.Store(r.at.ID, true)
 		} else if !timedOut {
-			c.s.incumbents.Delete(c.at.ID)
+			r.s.incumbents.Delete(r.at.ID)
 		}
 	}
 	if err != nil {
-		c.leader = cluster.Node{}
+		r.leader = cluster.Node{}
 	}
 }

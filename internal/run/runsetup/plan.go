@@ -121,7 +121,7 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 		t.Promise = cmp.Or(t.Promise, d.Sentence())
 		t.Promised = cmp.Or(t.Promised, d.Promise.Consistency.String())
 		t.Direct = d.AsksOwnNode()
-		t.AsksLeader = d.Program == nil && d.Clients.Of.String() == "leader"
+		t.AsksLeader = d.Clients.Of.String() == "leader"
 		t.Crash = cmp.Or(t.Crash, d.Promise.Crash.String())
 		t.StaleReads = t.StaleReads || d.Promise.Reads.String() == "stale"
 	}
