@@ -6,6 +6,7 @@ import (
 
 	"senkei/checker"
 	"senkei/internal/base/textfmt"
+	"senkei/nemesis"
 )
 
 // confirmedFaults warns if the run used a user-defined fault whose definition has no "confirm" command.
@@ -15,7 +16,7 @@ import (
 func confirmedFaults(r Recorded) (checker.Property, error) {
 	var unconfirmed []string
 	for _, d := range r.Test.Defined {
-		if !d.Confirmed && slices.Contains(r.Test.Nemesis, d.Name) {
+		if !d.Confirmed && !d.Maintenance && slices.Contains(r.Test.Nemesis, d.Name) {
 			unconfirmed = append(unconfirmed, d.Name)
 		}
 	}
@@ -29,4 +30,10 @@ func confirmedFaults(r Recorded) (checker.Property, error) {
 				"gives no confirm command.", textfmt.Enumerate(unconfirmed)),
 		}
 	}})
+}
+
+// opaqueFaults returns the run's user-defined faults whose effects Senkei cannot know. That leaves out maintenance
+// without an undo, which every correct store survives.
+func (t Test) opaqueFaults() []nemesis.Definition {
+	return slices.DeleteFunc(slices.Clone(t.Defined), func(d nemesis.Definition) bool { return d.Maintenance && d.Momentary })
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"senkei/checker"
@@ -84,6 +85,11 @@ func (j *runJudge) gatherFacts(ctx context.Context, r Result, h *judge.History) 
 		IsCrash:         func(kind string) bool { return promise.IsCrash(kind, t.Defined) },
 	}
 	f.Describe(run)
+	if len(t.Chosen) > 0 {
+		chosen := "The seed chose `" + strings.Join(t.Chosen, " ") + "`."
+		f.Sentences = append(f.Sentences, chosen)
+		f.Brief = append(f.Brief, chosen)
+	}
 	if !t.Began.IsZero() && !t.onVirtualTime() {
 		f.Notes = append(f.Notes, "The run's clock read zero at "+t.Began.UTC().Format("2006-01-02 15:04:05.000 UTC."))
 	}

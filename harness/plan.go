@@ -37,6 +37,9 @@ func drawSchedule(t Test, all nemesis.Table, offers cluster.Offers) (nemesis.Sch
 		Nodes: t.Nodes, Roles: t.Roles, Kinds: all, Duration: time.Duration(t.Time), Offers: offers, Skip: t.Skip,
 		Hold:     min(time.Duration(t.Hold), time.Duration(t.Time)),
 		Interval: min(time.Duration(t.Interval), time.Duration(t.Time)),
+		Recover:  t.recoveryTime(),
+		// With fewer clients, all those that write may be bound to the nodes that are away.
+		MajorityServes: t.MajorityServes && t.Clients >= 2*len(t.Nodes),
 	}
 	if t.Profile != "" {
 		mix, err := nemesis.FindMix(t.Profile)

@@ -113,8 +113,8 @@ func (r Recorded) doubtAboutStarts() string {
 	if len(t.Upgrades) > 0 {
 		return "The other version may never have worked with this description"
 	}
-	if len(t.Defined) > 0 {
-		return fmt.Sprintf("The fault %s may have damaged the node", t.Defined[0].Name)
+	if opaque := t.opaqueFaults(); len(opaque) > 0 {
+		return fmt.Sprintf("The fault %s may have damaged the node", opaque[0].Name)
 	}
 	var down []history.NodeID
 	for _, d := range t.Recovery.Down {
@@ -125,7 +125,10 @@ func (r Recorded) doubtAboutStarts() string {
 
 // doubtAboutFaults says why the faults may explain a failure that outlasts them.
 func (t Test) doubtAboutFaults() string {
-	for _, d := range t.Defined {
+	for _, d := range t.opaqueFaults() {
+		if d.Maintenance {
+			return fmt.Sprintf("The request %s may have taken effect after its undo", d.Name)
+		}
 		if !d.Confirmed && !d.Momentary {
 			return fmt.Sprintf("The fault %s may never have been healed: add confirm to its definition", d.Name)
 		}

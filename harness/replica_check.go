@@ -78,7 +78,7 @@ func (p replicaProperty) Scan(_ iter.Seq2[string, []history.Op], faults []histor
 // after a disk error, and a user's own fault may do anything, such as removing a member.
 func (p replicaProperty) faultMayLast() bool {
 	unconfirmed := func(d nemesis.Definition) bool { return !d.Confirmed || d.Momentary }
-	return p.test.Healed == 0 || slices.ContainsFunc(p.test.Defined, unconfirmed) ||
+	return p.test.Healed == 0 || slices.ContainsFunc(p.test.opaqueFaults(), unconfirmed) ||
 		len(excusedNodes(p.applied)) > 0 || len(p.test.Recovery.Down) > 0
 }
 

@@ -45,6 +45,8 @@ type Test struct {
 	// StaleReads lets a read return any earlier value, while writes stay linearizable. It has no effect if
 	// the Promised field names a model weaker than linearizability.
 	StaleReads bool `json:"stale_reads,omitempty"`
+	// MajorityServes is set if the store promises to accept writes while a minority of its nodes is away.
+	MajorityServes bool `json:"majority_serves,omitempty"`
 	// Direct is set if each operation contacts only one node: the one named in the history.
 	Direct bool `json:"direct,omitempty"`
 	// AsksLeader is set if clients send every operation to the leader.
@@ -128,6 +130,8 @@ type Test struct {
 	NodeArgs []string `json:"node_args,omitempty"`
 	// Overrides for the variables in the store's YAML file, each as NAME=VALUE.
 	Set []string `json:"set,omitempty"`
+	// Chosen lists the settings that the seed moved away from their defaults, each as a flag such as "--reads=0.9".
+	Chosen []string `json:"chosen,omitempty"`
 	// Secrets names the environment variables whose values are masked wherever the nodes' logs are quoted.
 	Secrets []string `json:"secrets,omitempty"`
 	// Compose lists the Docker Compose files whose services are the nodes. Senkei guesses how to use those

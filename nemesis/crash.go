@@ -3,6 +3,7 @@ package nemesis
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -20,6 +21,8 @@ type Crash struct {
 	Count   int              `yaml:"count,omitempty" json:"count,omitempty"`
 	Power   bool             `yaml:"power,omitempty" json:"power,omitempty"`
 	Down    Duration         `yaml:"down,omitempty" json:"down,omitempty"`
+	// Terminate stops the targets with their stop signal. It excludes Power.
+	Terminate bool `yaml:"terminate,omitempty" json:"terminate,omitempty"`
 	// Point says where a target crashed. It is set only in a run's record of the fault; see [Crash.Located].
 	Point string `yaml:"point,omitempty" json:"point,omitempty"`
 }
@@ -51,6 +54,7 @@ var crashKind = Describe[Crash](Kind{
 		{"power", "also lose what is not synced", "true or false"},
 		{"down", "kill the targets first and restart them after this time, so that they crash while they recover",
 			"up to " + crashDownMax.String()},
+		{"terminate", "send SIGTERM instead, and let the call go on", "true or false"},
 		{"point", "where a target crashed; a run writes it, and a schedule need not", "any text"},
 	},
 	Draw: func(d *Draws) Fault {
@@ -67,10 +71,7 @@ func (Crash) Kind() string { return "crash" }
 // String returns for instance "kill n2 after the next rename of *.new", or once the fault has happened, "kill n2: n2
 // crashed after renaming snapshot.new and before writing log".
 func (f Crash) String() string {
-	text := Kill{f.Targets}.String()
-	if f.Power {
-		text = Power{f.Targets}.String()
-	}
+	text := f.halt().String()
 	if f.Point != "" {
 		return text + ": " + f.Point
 	}
@@ -90,6 +91,17 @@ func (f Crash) String() string {
 	return text
 }
 
+// halt returns the fault that stops the targets in the same way, but at once.
+func (f Crash) halt() Fault {
+	switch {
+	case f.Power:
+		return Power{f.Targets}
+	case f.Terminate:
+		return Terminate{f.Targets}
+	}
+	return Kill{f.Targets}
+}
+
 // Bind implements [Fault].
 func (f Crash) Bind(v View) (Fault, error) {
 	f.Point = ""
@@ -105,7 +117,7 @@ func (Crash) Needs() []cluster.Capability {
 func (f Crash) Inject(ctx context.Context, c cluster.Cluster) error {
 	point := cluster.CrashPoint{
 		Call: f.Call, Files: f.Files, Count: f.Count, After: f.When == "after", Power: f.Power,
-		Down: time.Duration(f.Down),
+		Down: time.Duration(f.Down), Terminate: f.Terminate,
 	}
 	crash := func(crasher cluster.Crasher, ctx context.Context, nodes ...history.NodeID) error {
 		return crasher.CrashAt(ctx, point, nodes...)
@@ -148,6 +160,8 @@ func (f Crash) Check() error {
 	switch {
 	case f.Count < 0 || f.Count > crashCountMax:
 		return fmt.Errorf("count: %d is not 1 to %d", f.Count, crashCountMax)
+	case f.Power && f.Terminate:
+		return errors.New("a node without power gets no signal: omit power or terminate")
 	case f.Down < 0 || f.Down > crashDownMax:
 		return fmt.Errorf("down: %s is not between 0s and %s", f.Down, crashDownMax)
 	}

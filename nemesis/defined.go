@@ -49,6 +49,8 @@ type Definition struct {
 	// If the field is empty, a generated plan picks random targets for each step. A handwritten step that
 	// names no targets then hits one random node.
 	Targets Spec `json:"targets,omitempty"`
+	// Maintenance is set if the fault is a request to the store, and not a command; see [Maintenance].
+	Maintenance bool `json:"maintenance,omitempty"`
 }
 
 // Defined is a user-defined fault, which runs the user's commands on its targets. Its name and its effect
@@ -81,32 +83,63 @@ func (d Definition) kind() Kind {
 	// Built-in faults are registered with Describe, which takes a fault's name from its Go type. That would not
 	// work here, because all user-defined faults share one type. Instead, every fault value that we create
 	// below carries a copy of d, which gives it its name and effect.
-	return Kind{
+	k := Kind{
 		Summary:    "the commands that the store's description gives",
 		Example:    fmt.Sprintf("{at: 3s, %sfault: %s, targets: %s}", lasts, d.Name, usual),
 		Parameters: []Parameter{TargetsParameter(AnySpec...)},
 		NodesMin:   1,
 		Draw: func(draws *Draws) Fault {
 			if d.Targets != "" {
-				return Defined{usual, d}
+				return d.fault(usual)
 			}
-			return Defined{draws.FewTargets(), d}
+			return d.fault(draws.FewTargets())
 		},
-		zero: Defined{definition: d},
+		zero: d.fault(Targets{}),
 		read: func(n ast.Node) (Step, error) {
-			return readCompletedFault(n, func(f *Defined) {
+			step, err := readCompletedFault(n, func(f *Defined) {
 				f.definition = d
 				if f.Targets.IsZero() {
 					f.Targets = usual
 				}
 			})
+			if f, ok := step.Fault.(Defined); ok {
+				step.Fault = d.fault(f.Targets)
+			}
+			return step, err
 		},
 	}
+	if d.Maintenance {
+		k.Summary = "a maintenance request of the store's description"
+	}
+	if d.Maintenance && (!d.Momentary || d.Targets == Follower || d.Targets == Followers) {
+		k.NodesMin = 2
+		k.TooFew = d.Name + " needs a second node"
+	}
+	return k
+}
+
+// fault returns the fault that d defines, with the given targets.
+func (d Definition) fault(t Targets) Fault {
+	if d.Maintenance {
+		return Maintenance{t, d}
+	}
+	return Defined{t, d}
+}
+
+// definitionOf returns the Definition that f comes from, if any.
+func definitionOf(f Fault) (Definition, bool) {
+	switch f := f.(type) {
+	case Defined:
+		return f.definition, true
+	case Maintenance:
+		return f.definition, true
+	}
+	return Definition{}, false
 }
 
 // isDefined reports whether the kind comes from a Definition.
 func (k Kind) isDefined() bool {
-	_, ok := k.zero.(Defined)
+	_, ok := definitionOf(k.zero)
 	return ok
 }
 
@@ -114,8 +147,8 @@ func (k Kind) isDefined() bool {
 func (s Schedule) Definitions() []Definition {
 	var all []Definition
 	for _, step := range s {
-		if f, ok := step.Fault.(Defined); ok && !slices.Contains(all, f.definition) {
-			all = append(all, f.definition)
+		if d, ok := definitionOf(step.Fault); ok && !slices.Contains(all, d) {
+			all = append(all, d)
 		}
 	}
 	return all

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"math/bits"
 	"math/rand/v2"
 	"time"
 
@@ -70,4 +71,16 @@ func (d *Draws) drawSmallSpec() Spec {
 // Milliseconds draws a duration uniformly from low to high milliseconds, inclusive.
 func (d *Draws) Milliseconds(low, high int) Duration {
 	return Duration(time.Duration(low+d.Rand.IntN(high-low+1)) * time.Millisecond)
+}
+
+// upTo draws a number from 1 to n in which all orders of magnitude are equally likely. It suits the search for a moment
+// of which not even the scale is known.
+func (d *Draws) upTo(n int) int {
+	low := 1 << d.Rand.IntN(bits.Len(uint(n)))
+	return low + d.Rand.IntN(min(low, n-low+1))
+}
+
+// drawAnyDelay returns a delay of up to so many milliseconds; see [Draws.upTo].
+func (d *Draws) drawAnyDelay(milliseconds int) Event {
+	return Event((time.Duration(d.upTo(milliseconds)) * time.Millisecond).String())
 }

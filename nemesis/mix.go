@@ -82,7 +82,7 @@ func (m Mix) Plan(rng *rand.Rand, p Profile) (Schedule, error) {
 		return planMixed(rng, p)
 	}
 	if m.scenes != nil {
-		return m.planScenes(rng, p)
+		return m.planScenes(rng, p, nil)
 	}
 	var why error
 	p.Kinds = slices.DeleteFunc(slices.Clone(p.Kinds), func(k Kind) bool {

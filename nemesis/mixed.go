@@ -23,21 +23,41 @@ var mixedKinds = []string{
 	"kill", "pause", "partition", "delay", "reset", "clock", "disk", "power", "terminate", "member", "transfer", "stall",
 }
 
-// crashPointScene is played as often as crashPointWeight other scenes, because it has many variants.
 var crashPointScene = scene{
 	id: "crash point", kinds: []string{"crash"},
 	steps: func(d *Draws, startDelay Event, _ int) Schedule {
-		f := Crash{Targets: everyNode, When: crashSides[d.Rand.IntN(2)], Power: d.Rand.IntN(2) == 0}
-		f.Count = 1 + d.Rand.IntN(20)
+		f := drawCrash(d, everyNode, 31)
 		if d.Rand.IntN(3) == 0 {
 			f.Down = d.Milliseconds(50, 200)
+			f.Terminate = !f.Power && d.Rand.IntN(3) > 0
 		}
 		return Schedule{{After: Events{startDelay, Write}, For: d.drawShortHold(), Fault: f}}
 	},
 }
 
-// A single node has no protocol to attack, only its disk, so it gets more crash points.
-const crashPointWeight, singleNodeCrashPointWeight = 3, 12
+// drawCrash draws a crash point among the next disk calls.
+func drawCrash(d *Draws, t Targets, callsMax int) Crash {
+	return Crash{Targets: t, When: crashSides[d.Rand.IntN(2)], Power: d.Rand.IntN(2) == 0, Count: d.upTo(callsMax)}
+}
+
+// recoveryScene returns a scene in which nodes restart, and get a second fault as soon as they are ready. By then, they
+// have seldom replayed their logs or caught up.
+func recoveryScene(p Profile) scene {
+	return scene{
+		id: "fault during a recovery", kinds: []string{"kill"},
+		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
+			targets := []Targets{everyNode, {Spec: One}}[d.Rand.IntN(2)]
+			same := Targets{Spec: SameAs(firstStep)}
+			seconds := []Fault{Kill{same}, Terminate{same}, Power{same}, Pause{same}, Stall{same, stallOneInMin + d.upTo(15)}}
+			seconds = slices.DeleteFunc(seconds, func(f Fault) bool { return !p.has(f.Kind()) })
+			return Schedule{
+				{After: Events{startDelay, Write}, For: d.drawShortHold() << d.Rand.IntN(5), Fault: Kill{targets}},
+				{After: Events{OfStep(firstStep, Over), d.drawAnyDelay(2000)}, For: d.drawShortHold() << d.Rand.IntN(4),
+					Fault: seconds[d.Rand.IntN(len(seconds))]},
+			}
+		},
+	}
+}
 
 // planMixed draws a schedule of scenes, or one of random faults, with equal probability. In half of the schedules, half
 // of the faults meet a burst of load.
@@ -45,7 +65,7 @@ func planMixed(rng *rand.Rand, p Profile) (Schedule, error) {
 	s, err := drawScenesOrFaults(rng, p)
 	if rng.IntN(2) == 0 {
 		for i, step := range s {
-			if step.Load == "" && step.For > 0 && rng.IntN(2) == 0 {
+			if step.Fault != nil && step.Load == "" && step.For > 0 && rng.IntN(2) == 0 {
 				s[i].Load = Burst
 			}
 		}
@@ -54,27 +74,48 @@ func planMixed(rng *rand.Rand, p Profile) (Schedule, error) {
 }
 
 func drawScenesOrFaults(rng *rand.Rand, p Profile) (Schedule, error) {
+	d := p.sceneDraws(rng)
+	kinds := drawKinds(rng, p)
+	if len(kinds) > 0 && p.MajorityServes && p.Duration >= OutageRunTime(p.Recover) && rng.IntN(4) > 0 {
+		return planLastingOutage(d, p, kinds), nil
+	}
+	s := drawBackground(d, p)
 	if rng.IntN(2) == 0 {
-		weight := crashPointWeight
-		if len(p.Nodes) == 1 {
-			weight = singleNodeCrashPointWeight
-		}
-		all := slices.Concat(scenes, slices.Repeat([]scene{crashPointScene}, weight))
-		if s, err := (Mix{Name: MixedProfile, scenes: all}).planScenes(rng, p); err == nil {
-			return s, nil
+		for _, scenes := range [][]scene{drawScenes(d, p), scenes} {
+			if s, err := (Mix{Name: MixedProfile, scenes: scenes}).planScenes(rng, p, s); err == nil {
+				return s, nil
+			}
 		}
 	}
-	kinds := drawKinds(rng, p)
 	if len(kinds) == 0 {
 		return nil, errors.New("none of the faults of profile mixed is available")
 	}
-	return drawWaves(rng, p, kinds), nil
+	if rng.IntN(4) == 0 {
+		// A store that needs all its nodes must still get time to serve, and must not seem to hang.
+		outage := min(p.Duration, cmp.Or(p.Recover, p.Duration)) / 2
+		s = append(s, drawOutage(d, p, p.warmUp()+outage)...)
+	}
+	return append(s, drawWaves(d, p, kinds)...), nil
+}
+
+// drawScenes returns the scenes of one schedule. They attack the protocol, the recovery from the disk, or the store's
+// maintenance. A single node has no protocol to attack.
+func drawScenes(d *Draws, p Profile) []scene {
+	recovery := []scene{crashPointScene, crashPointScene, recoveryScene(p)}
+	maintenance := p.maintenanceScenes()
+	switch {
+	case len(maintenance) > 0 && d.Rand.IntN(5) < 2:
+		return maintenance
+	case d.Rand.IntN(4) == 0, len(p.Nodes) == 1 && d.Rand.IntN(2) == 0:
+		return recovery
+	}
+	return slices.Concat(scenes, recovery)
 }
 
 // drawWaves draws faults that overlap at random. They come in waves, with a lull after each. Without lulls, a dense
 // schedule keeps a correct store down from its first fault on, and the later ones find no new writes to harm.
-func drawWaves(rng *rand.Rand, p Profile, kinds Table) Schedule {
-	d := p.sceneDraws(rng)
+func drawWaves(d *Draws, p Profile, kinds Table) Schedule {
+	rng := d.Rand
 	hold := max(p.Hold, DefaultHold)
 	gapMax := p.meanSpacing(hold<<rng.IntN(3)/2, 2)
 	waveTime := min(3*hold, p.Duration/3) // a wave that is this long gets no further fault
@@ -82,7 +123,7 @@ func drawWaves(rng *rand.Rand, p Profile, kinds Table) Schedule {
 	var s Schedule
 	var waveStart, waveEnd time.Duration
 	kindEnds := map[string]time.Duration{} // a fault may have to wait for the previous one of its kind
-	for at := min(warmUpMax, p.Duration/10); at < p.Duration; {
+	for at := p.warmUp(); at < p.Duration; {
 		step := Step{At: at.Truncate(planRounding), Fault: drawSurvivable(d, p, kinds[rng.IntN(len(kinds))])}
 		if !step.Fault.Damage().Momentary {
 			step.For = time.Duration(d.Milliseconds(100, int(2*hold/time.Millisecond)))
@@ -106,8 +147,9 @@ func drawWaves(rng *rand.Rand, p Profile, kinds Table) Schedule {
 // other kinds together, because stalls reach the bugs that real nodes hardly ever show.
 func drawKinds(rng *rand.Rand, p Profile) Table {
 	possible := slices.DeleteFunc(slices.Clone(p.Kinds), func(k Kind) bool {
-		return !slices.Contains(mixedKinds, k.Name()) || k.isDefined() || p.lacks(k) != nil
+		return !slices.Contains(mixedKinds, k.Name()) || !p.has(k.Name())
 	})
+	possible = append(possible, p.maintenanceKinds()...)
 	var kinds Table
 	for _, i := range rng.Perm(len(possible)) {
 		if hasSurvivableFaults(possible[i]) {

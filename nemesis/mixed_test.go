@@ -85,11 +85,14 @@ func TestSubsetRenumbersTheStepWhoseTargetIsSpared(t *testing.T) {
 func TestMixedProfileLeavesTimeToServe(t *testing.T) {
 	for seed := range uint64(100) {
 		s := planMixedFor(t, seed, nil, "n1")
-		if s[0].Scene != "" { // scenes wait for the store
+		if s[len(s)-1].Scene != "" { // scenes wait for the store
 			continue
 		}
 		var end, calm time.Duration
 		for _, step := range s {
+			if step.For == time.Minute { // the speed of the disks
+				continue
+			}
 			calm += max(0, step.At-end)
 			end = max(end, step.At+step.For)
 		}

@@ -39,6 +39,10 @@ type Profile struct {
 	Seed uint64
 	// Skip leaves faults and scenes out of a [Mix] or a [Script].
 	Skip Skip
+	// Recover is the store's time to recover, or 0 if that is not known.
+	Recover time.Duration
+	// MajorityServes is set if the store promises to serve while a minority is away.
+	MajorityServes bool
 }
 
 // The defaults suit a cluster that elects a leader in about a second. They give it enough time to notice each fault,
@@ -158,7 +162,7 @@ func newPlanner(rng *rand.Rand, p Profile) *planner {
 		interval:    cmp.Or(p.Interval, p.meanSpacing(DefaultInterval, 1)),
 		hold:        cmp.Or(p.Hold, DefaultHold),
 		overlap:     p.Overlap,
-		idleAt:      min(warmUpMax, p.Duration/10).Truncate(planRounding),
+		idleAt:      p.warmUp(),
 	}
 	pl.view.Rand = rng
 	pl.leaderFirst = p.LeaderFirst

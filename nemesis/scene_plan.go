@@ -57,11 +57,12 @@ const sceneTime = 3500 * time.Millisecond
 const sceneStepsMax = 4
 
 // scenesNamed returns the scenes with these names, in the order of the names. It skips unknown names.
-func scenesNamed(names []string) []scene {
+func scenesNamed(names []string, more ...scene) []scene {
+	all := slices.Concat(scenes, more)
 	var named []scene
 	for _, name := range names {
-		if i := slices.IndexFunc(scenes, func(s scene) bool { return s.id == scenename.ID(name) }); i >= 0 {
-			named = append(named, scenes[i])
+		if i := slices.IndexFunc(all, func(s scene) bool { return s.id == scenename.ID(name) }); i >= 0 {
+			named = append(named, all[i])
 		}
 	}
 	return named
@@ -95,8 +96,8 @@ func (s scene) lacks(p Profile) error {
 }
 
 // planScenes fills a schedule of length p.Duration with the scenes of m that are possible. It goes through them again
-// and again, in a new random order each time.
-func (m Mix) planScenes(rng *rand.Rand, p Profile) (Schedule, error) {
+// and again, in a new random order each time. The scenes follow the steps of the background.
+func (m Mix) planScenes(rng *rand.Rand, p Profile, background Schedule) (Schedule, error) {
 	var possible []scene
 	var why error
 	for _, s := range m.scenes {
@@ -111,8 +112,8 @@ func (m Mix) planScenes(rng *rand.Rand, p Profile) (Schedule, error) {
 	}
 	d := p.sceneDraws(rng)
 	mean := p.meanSpacing(sceneTime, sceneStepsMax)
-	var s Schedule
-	for i, at := 0, min(warmUpMax, p.Duration/10); at < p.Duration-sceneTime/3 || len(s) == 0; i++ {
+	s := background
+	for i, at := 0, p.warmUp(); at < p.Duration-sceneTime/3 || i == 0; i++ {
 		next := i
 		if !m.ordered || i >= len(possible) {
 			next = d.Turn("scene", len(possible))
@@ -126,7 +127,7 @@ func (m Mix) planScenes(rng *rand.Rand, p Profile) (Schedule, error) {
 // Script returns a schedule that plays the named scenes (see [Scenes]) one after the other, each as soon as the store
 // serves again. It ignores p.Duration. If a scene is not possible on the cluster, the error says why.
 func Script(rng *rand.Rand, p Profile, names ...string) (Schedule, error) {
-	named := scenesNamed(names)
+	named := scenesNamed(names, p.maintenanceScenes()...)
 	if len(named) < len(names) {
 		return nil, fmt.Errorf("not all of %s are scenes", joinNames(names))
 	}

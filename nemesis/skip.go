@@ -15,8 +15,7 @@ var ErrSkipped = errors.New("it is left out by --skip")
 // Covers reports whether f is left out.
 func (s Skip) Covers(f Fault) bool {
 	if crash, ok := f.(Crash); ok {
-		kills := !crash.Power || crash.Down > 0
-		if kills && s.Covers(Kill{}) || crash.Power && s.Covers(Power{}) {
+		if s.Covers(crash.halt()) || crash.Down > 0 && s.Covers(Kill{}) {
 			return true
 		}
 	}
@@ -31,6 +30,9 @@ func (s Skip) CoversKind(k Kind) bool {
 
 // Adapt returns a crash point that stops its targets in a way that is not left out, if there is one.
 func (s Skip) Adapt(f Crash) Crash {
+	if s.Covers(Terminate{}) || s.Covers(Kill{}) {
+		f.Terminate = false
+	}
 	switch {
 	case s.Covers(Kill{}):
 		f.Power = true

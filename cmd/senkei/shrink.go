@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -148,6 +149,9 @@ func (f *replayFlags) reportShrunk(
 	lines := []string{fmt.Sprintf("Shrunk to %s in %s:", textfmt.Count(len(faults), "fault"), textfmt.Count(s.Runs, "run"))}
 	for _, step := range faults.Sorted() {
 		lines = append(lines, fmt.Sprintf("  %v: %s, for %v", step.At.Round(time.Millisecond), step.Fault, step.For.Round(time.Millisecond)))
+	}
+	if t, _ := harness.Dir(s.Dir).ReadTest(); len(t.Chosen) > 0 { // the run has just been judged
+		lines = append(lines, "Choices:   "+strings.Join(t.Chosen, " "))
 	}
 	lines = append(lines, signature.Label+": "+s.Signature.String(), "Replay:    "+cmdline.Senkei("replay", s.Dir).String())
 	for _, line := range lines {

@@ -169,7 +169,7 @@ func (f *replayFlags) shrinkFaults(cmd *cobra.Command, s *search.Search, recorde
 		Text: small.Result.Checks.Summary, Dir: string(small.Dir), Runs: k.Runs, Stopped: k.Stopped,
 		Signature: k.Target, Others: k.Others,
 	}
-	if len(small.Schedule) == len(recorded.Schedule) {
+	if len(small.Schedule) == len(recorded.Schedule) && len(small.Test.Chosen) == len(recorded.Test.Chosen) {
 		return small, f.reportUnshrunk(cmd.OutOrStdout(), summary)
 	}
 	return small, f.reportShrunk(ctx, cmd.OutOrStdout(), recorded.Dir, summary, appliedFaults(small.Dir))

@@ -29,6 +29,8 @@ type CrashPoint struct {
 	// Down, if positive, makes the point fall into the nodes' recovery. They are first killed, and restarted
 	// after this time.
 	Down time.Duration
+	// Terminate shuts the nodes down as [Terminator] does, and lets their disk calls go on meanwhile.
+	Terminate bool
 }
 
 // DiskCallCount says how often the nodes made one kind of call on files of one kind. The JSON names are stored in a

@@ -49,7 +49,7 @@ func (e Expectation) checkRecovery(seen runData, window history.Span) checker.Ve
 			took = max(took, op.End-from)
 		case !seen.observedUntil(from+e.Within()) || seen.clientsStoppedBefore(from+e.Within()):
 			return unknown("the run ended before %v had passed since %s", e.Within(), formatTime(from))
-		case !seen.isHealthyAt(from):
+		case !seen.isHealthyDuring(from, from+e.Within()):
 			return unknown("no write succeeded within %v of %s, but it is not certain that %s",
 				e.Within(), formatTime(from), seen.terms.condition)
 		case unparsed != "":
@@ -73,10 +73,11 @@ func (r runData) firstHealthy(from time.Duration) time.Duration {
 	return from
 }
 
-// isHealthyAt reports whether the cluster is known to be Healthy at the given moment.
-func (r runData) isHealthyAt(at time.Duration) bool {
+// isHealthyDuring reports whether the cluster is known to be Healthy at "from", and stays so until "to".
+func (r runData) isHealthyDuring(from, to time.Duration) bool {
 	return slices.ContainsFunc(r.periods, func(p Period) bool {
-		return p.Health == Healthy && p.From <= at && at < p.To
+		isLast := p == r.periods[len(r.periods)-1]
+		return p.Health == Healthy && p.From <= from && from < p.To && (to <= p.To || isLast)
 	})
 }
 

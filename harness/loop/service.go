@@ -7,6 +7,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/nemesis"
 )
 
 // This file watches whether the store serves, so that the store sets the tempo of the scenes.
@@ -95,4 +96,11 @@ func (inj *Injector) hasNotServedFor(d time.Duration) bool {
 	s := inj.service
 	overdue := s.servedSince == 0 && inj.cluster.Now() >= s.calmSince+d
 	return overdue && inj.scenes.current != nil && inj.Idle()
+}
+
+// isRoutine reports whether the step is maintenance that the store should take in its stride. The next scene does not
+// wait for a recovery from it.
+func (s *step) isRoutine() bool {
+	_, isMaintenance := s.Fault.(nemesis.Maintenance)
+	return isMaintenance && s.IsMomentary() && s.Scene == ""
 }

@@ -70,6 +70,9 @@ func (d diskCluster) killAt(ctx context.Context, p cluster.CrashPoint, nodes []h
 	err := d.awaitCrashPoint(ctx, nodes)
 	stopWaiting()
 	starting.Wait()
+	if p.Terminate && err == nil {
+		err = d.terminateFrozen(ctx, nodes)
+	}
 	stop := func() error {
 		return SideBySide(nodes, func(n history.NodeID) error { return d.machines.Stop(ctx, n) })
 	}
@@ -77,6 +80,24 @@ func (d diskCluster) killAt(ctx context.Context, p cluster.CrashPoint, nodes []h
 		return d.killSilently(ctx, stop, nodes)
 	}
 	return errors.Join(err, stop())
+}
+
+// terminateFrozen shuts down nodes whose disks are frozen. It thaws the disks once the signal has had time to arrive, so
+// that the shutdown overtakes the work that the crash point has held up.
+func (d diskCluster) terminateFrozen(ctx context.Context, nodes []history.NodeID) error {
+	terminator, err := cluster.As[cluster.Terminator](d.Cluster)
+	if err != nil {
+		return err
+	}
+	var thawing sync.WaitGroup
+	defer thawing.Wait()
+	thawing.Go(func() {
+		_ = sleep(ctx, crashLinger) // the disks thaw in any case
+		for _, n := range nodes {
+			d.disks[n].Thaw()
+		}
+	})
+	return terminator.Terminate(ctx, nodes...)
 }
 
 // awaitCrashPoint returns crashLinger after one of the nodes has reached its crash point, or after crashPointTimeout

@@ -38,6 +38,9 @@ type Description struct {
 	Faults    Ordered[Fault]   `yaml:"faults" doc:"faults of your own by name, for --nemesis and schedules; one replaces a built-in fault of the same name"`
 	Logs      Logs             `yaml:"logs" doc:"checks on the nodes' own output that can fail a run"`
 
+	Maintenance Ordered[Maintenance] `yaml:"maintenance" doc:"an operator's requests by name, such as compact; seeds and hunts mix them with faults, and schedules can time them"`
+	Choices     Ordered[[]Word]      `yaml:"choices" doc:"other values that a seed may give to variables, unless --set fixes them; the promise must hold with each"`
+
 	folder    string            // directory of the file; relative paths start here
 	source    string            // see Origin.Source
 	overrides map[string]string // see Origin.Set
@@ -58,6 +61,7 @@ type Promise struct {
 	Consistency Word          `yaml:"consistency" doc:"the strongest model that it promises" words:"linearizable sequential causal eventual none" must:"yes"`
 	Reads       Word          `yaml:"reads" doc:"whether a read, or a refused compare-and-set, may return a value that was overwritten before it began. fresh (the default): never. stale: it may, such as while a deposed leader still answers; changes are still ordered" words:"fresh stale"`
 	Crash       Word          `yaml:"crash" doc:"what survives the crash of a node. keeps-all (the default): every change that was acknowledged or read. keeps-acknowledged: a change may be rolled back until it is acknowledged, even if it was read. keeps-nothing: a node restarts empty, so data is lost only if all nodes are down at the same time" words:"keeps-all keeps-acknowledged keeps-nothing"`
+	Available   Word          `yaml:"available" doc:"majority: a majority of the nodes accepts writes again within times.recover, however long the others are away" words:"majority"`
 	Isolation   Ordered[Word] `yaml:"isolation" doc:"the isolation settings that transactions can request, such as repeatable-read, each with the level that the store promises for it; the first is the default"`
 	Note        Word          `yaml:"note" doc:"one sentence: when the promise holds, and where the store says so"`
 }
@@ -203,6 +207,9 @@ func (d *Description) Promised() string {
 	}
 	return promised
 }
+
+// MajorityServes reports whether the store promises to accept writes while a minority of its nodes is away.
+func (d *Description) MajorityServes() bool { return d.Promise.Available.text == "majority" }
 
 // AsksOwnNode reports whether every operation is certain to go only to the node that its client is assigned to.
 // That is the node that the history records. The result is false in two cases:

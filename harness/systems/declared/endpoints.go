@@ -263,6 +263,11 @@ func (d *Description) allQuestions() []*Question {
 	if d.hasReplicas() {
 		all = append(all, &d.Replicas.Question)
 	}
+	for _, m := range d.Maintenance {
+		for _, step := range slices.Concat(m.Value.steps(), m.Value.Undo.steps()) {
+			all = append(all, &step.Question)
+		}
+	}
 	for _, o := range d.Objects {
 		for i := range o.Value {
 			all = append(all, o.Value[i].Value.questions()...)

@@ -180,12 +180,11 @@ func (d *Description) checkFaults() error {
 }
 
 func (d *Description) checkFault(name Word, f Fault) error {
+	if err := cmp.Or(checkFaultName(name), checkTargets(f.Targets)); err != nil {
+		return err
+	}
 	crashMayLoseData := d.Promise.Crash.text != "" && d.Promise.Crash.text != "keeps-all"
 	switch {
-	case !faultName.MatchString(name.text):
-		return name.errorf("%q is not a valid fault name: use lowercase letters, digits and hyphens", name)
-	case slices.Contains([]string{"none", "null", "true", "false", history.CutOffForGood}, name.text):
-		return name.errorf("%q means something else in a run: give the fault another name", name)
 	case len(f.Inject) == 0:
 		return name.errorf("fault %s: inject is missing: give a program and its arguments", name)
 	case f.Shows.Regexp != nil && len(f.Confirm) == 0:
@@ -196,14 +195,30 @@ func (d *Description) checkFault(name Word, f Fault) error {
 		return name.errorf("fault %s: a crash may take data from this store (%s), so the verdict depends on whether "+
 			"this fault is one: add effect: crash, silence or other", name, d.Promise.Crash)
 	}
-	if f.Targets.text != "" {
-		if err := (nemesis.Targets{Spec: nemesis.Spec(f.Targets.text)}).Check(); err != nil {
-			return f.Targets.errorf("targets %q are unknown; choose one of %s", f.Targets, joinNames(nemesis.AnySpec))
-		}
-		if strings.HasPrefix(f.Targets.text, "step-") {
-			return f.Targets.errorf("only a schedule has steps; choose one of %s", joinNames(nemesis.AnySpec))
-		}
-	}
 	_, err := d.faultCommands(f, d.sampleTarget(1))
 	return err
+}
+
+func checkFaultName(name Word) error {
+	switch {
+	case !faultName.MatchString(name.text):
+		return name.errorf("%q is not a valid fault name: use lowercase letters, digits and hyphens", name)
+	case slices.Contains([]string{"none", "null", "true", "false", history.CutOffForGood}, name.text):
+		return name.errorf("%q means something else in a run: give the fault another name", name)
+	}
+	return nil
+}
+
+// checkTargets validates the default targets of a fault, which may be absent.
+func checkTargets(targets Word) error {
+	if targets.text == "" {
+		return nil
+	}
+	if err := (nemesis.Targets{Spec: nemesis.Spec(targets.text)}).Check(); err != nil {
+		return targets.errorf("targets %q are unknown; choose one of %s", targets, joinNames(nemesis.AnySpec))
+	}
+	if strings.HasPrefix(targets.text, "step-") {
+		return targets.errorf("only a schedule has steps; choose one of %s", joinNames(nemesis.AnySpec))
+	}
+	return nil
 }

@@ -71,12 +71,8 @@ func formRequests(steps []Forming, nodes []cluster.Node) []formRequest {
 // to ask, it tries the first node, and falls back to the leader if that attempt fails.
 func (s *System) sendFormRequest(ctx context.Context, f formRequest, nodes []cluster.Node) error {
 	ask := func(n cluster.Node) error {
-		scope := s.templateData(n, history.Input{})
+		scope := s.launchData(n, nodes)
 		scope.Other = string(f.other)
-		s.mu.Lock()
-		scope.launch = s.launched[n.ID]
-		s.mu.Unlock()
-		scope.First = string(nodes[0].ID)
 		if err := s.expectOKWith(ctx, n, &f.Question, scope); err != nil {
 			return fmt.Errorf("%s: %w", n.ID, err)
 		}
@@ -103,6 +99,16 @@ func (s *System) sendFormRequest(ctx context.Context, f formRequest, nodes []clu
 		return refusal
 	}
 	return ask(s.node(leader))
+}
+
+// launchData returns the template data for a request that may name the addresses of the other nodes.
+func (s *System) launchData(at cluster.Node, nodes []cluster.Node) asking {
+	scope := s.templateData(at, history.Input{})
+	scope.First = string(nodes[0].ID)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	scope.launch = s.launched[at.ID]
+	return scope
 }
 
 // findLeader asks the nodes in turn until the leader is identified. One node's answer may not be enough. Some

@@ -97,15 +97,24 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 	if err := d.secrets.resolve(vars, body, baseBody); err != nil {
 		return err
 	}
-	if err := decodeTree(body, vars, d); err != nil || baseBody == nil {
+	if err := decodeTree(body, vars, d); err != nil {
 		return err
+	}
+	if baseBody == nil {
+		return d.checkChoices(vars, body)
 	}
 	base, err := decodeKnown(like, baseBody, vars)
 	if err != nil {
 		return err
 	}
+	if fieldNode(body, "maintenance") != nil { // even an empty section replaces the base's
+		base.Maintenance = nil
+	}
+	if fieldNode(body, "choices") != nil {
+		base.Choices = nil
+	}
 	d.inherit(base)
-	return nil
+	return d.checkChoices(vars, body, baseBody)
 }
 
 // inherit fills in the fields that d omits with those of the base.
@@ -119,6 +128,9 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 //   - "system" and "about". If d omits "system", it is set to d's "like".
 //   - The note of the promise, if d sets any part of "promise".
 //   - "nodes", "ports", "processes", "ready", "quorum" and "endpoints", if d has roles.
+//   - "maintenance", if d has roles or endpoints. Nobody expects a test to compact a running cluster.
+//   - "choices", if d does not start the base's processes.
+//   - An entry of those two whose name d uses for a fault or a variable.
 func (d *Description) inherit(base *Description) {
 	if !reflect.ValueOf(d.Promise).IsZero() {
 		base.Promise.Note = Word{} // the base's note is about the base's promise, which d overrides
@@ -128,6 +140,14 @@ func (d *Description) inherit(base *Description) {
 		base.Nodes, base.Ports, base.Processes, base.Ready, base.Quorum = 0, nil, nil, nil, Flag{}
 		base.Endpoints = Endpoints{}
 	}
+	isOtherCluster := len(d.Roles) > 0 || d.IsRunning()
+	base.Maintenance = slices.DeleteFunc(base.Maintenance, func(m Entry[Maintenance]) bool {
+		return isOtherCluster || slices.Contains(d.Faults.names(), m.Name.text)
+	})
+	hasOtherProcesses := isOtherCluster || len(d.Processes) > 0 || d.Compose != nil
+	base.Choices = slices.DeleteFunc(base.Choices, func(c Entry[[]Word]) bool {
+		return hasOtherProcesses || slices.Contains(d.Vars.names(), c.Name.text)
+	})
 	fillUnset(&d.Promise, &base.Promise)
 	fillUnset(&d.Times, &base.Times)
 	fillUnset(&d.Clients, &base.Clients)

@@ -199,6 +199,11 @@ func (s *System) expectOKWith(ctx context.Context, at cluster.Node, q *Question,
 	if err != nil {
 		return s.d.storeError(err)
 	}
+	return s.requireOK(q, a, scope)
+}
+
+// requireOK returns an error unless the response to q is ok; see [System.expectOK].
+func (s *System) requireOK(q *Question, a response, scope asking) error {
 	ok := len(q.Answers) == 0 && a.serverError == "" && a.status < 300
 	if i := slices.IndexFunc(q.Answers, func(r Rule) bool {
 		return r.matches(a, scope)

@@ -160,12 +160,12 @@ type asking struct {
 	Text   string            // same as Value, except that a JSON string is unquoted
 	Taken  map[string]string // values captured by earlier steps
 
-	// First and Other are set only in the form section: the first node, and the node that a step with "for" is
-	// sent for.
-	First, Other string
+	First  string // the first node; set only in the sections form and maintenance
+	Other  string // the node that a step of the form section with "for" is sent for
+	Target string // the node that a maintenance request is sent for
 
 	ports  cluster.Ports    // where this machine reaches Node
-	launch cluster.Endpoint // what Node was started with; set only in the form section
+	launch cluster.Endpoint // what Node was started with; set together with First
 }
 
 // Announced returns the host:port at which Node reaches the named port of another node.

@@ -17,7 +17,7 @@ func (d *Description) validate() error {
 	checks := []func() error{
 		d.checkFields, d.completeNodes, d.checkNames, d.loadTLS, d.loadProto, d.checkNodes, d.checkLeader,
 		d.checkObjects, d.checkTransactions, d.checkProgram, d.checkEndpoints, d.checkCompose,
-		d.checkFaults, d.checkLogs, d.checkReplicas, d.checkPackages, d.parseDate,
+		d.checkFaults, d.checkMaintenance, d.checkLogs, d.checkReplicas, d.checkPackages, d.parseDate,
 	}
 	for _, check := range checks {
 		if err := check(); err != nil {
@@ -250,6 +250,7 @@ func (d *Description) checkQuestion(q *Question, taken map[string]string) error 
 	scope.ports = d.samplePorts("10.0.0.1:1000")
 	scope.launch = d.sampleEndpoint()
 	scope.First, scope.Other = string(scope.launch.ID), string(scope.launch.ID)
+	scope.Target = scope.First
 	sample, err := q.fill(scope)
 	if err != nil {
 		return err

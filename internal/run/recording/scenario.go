@@ -71,6 +71,7 @@ func (s Scenario) String() string {
 // Write writes the scenario as a file in the given folder, to which it makes the store's paths relative.
 func (s Scenario) Write(w io.Writer, folder string) error {
 	t := s.Test
+	t.Defined = s.Faults.Definitions()
 	mapPaths(&t, func(path string) string {
 		relative, err := filepath.Rel(absolute(folder), absolute(path))
 		if err != nil {

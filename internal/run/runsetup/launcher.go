@@ -87,7 +87,11 @@ func (l *Launcher) Run(
 		return err
 	}
 	t.Commit = systems.Commit(ctx, t.System)
-	parts.System = l.System.New(systems.Options{
+	sys, err := l.systemOf(t)
+	if err != nil {
+		return err
+	}
+	parts.System = sys.New(systems.Options{
 		Runtime: l.Runtime.Name, NodeBinary: l.Binaries.Node, NodeArgs: l.nodeArgs, Isolation: l.isolation,
 		ClientLog: filepath.Join(string(dir), "clients.log"), Progress: observer.Startup,
 	})
@@ -105,10 +109,21 @@ func (l *Launcher) Run(
 		observer.Snapshot(s)
 	}
 	stopCounting := systems.CountUnsolicitedResponses()
-	err := harness.Run(ctx, t, parts, dir)
+	err = harness.Run(ctx, t, parts, dir)
 	observer.Finished(stopCounting())
 	if err != nil && began {
 		return fmt.Errorf("%w\nThe history so far is in %s; to judge it, run `%s`", err, dir, cmdline.Senkei("check", dir))
 	}
 	return err
+}
+
+// systemOf returns l.System with the settings that the seed of t has chosen.
+func (l *Launcher) systemOf(t harness.Test) (systems.System, error) {
+	if len(t.Chosen) == 0 || len(t.Set) == 0 {
+		return l.System, nil
+	}
+	sys, err := systems.Find(t.System, t.Set...)
+	sys.Layout = l.System.Layout
+	sys.Executables = l.System.Executables
+	return sys, err
 }

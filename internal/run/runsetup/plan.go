@@ -124,6 +124,7 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 		t.AsksLeader = d.Clients.Of.String() == "leader"
 		t.Crash = cmp.Or(t.Crash, d.Promise.Crash.String())
 		t.StaleReads = t.StaleReads || d.Promise.Reads.String() == "stale"
+		t.MajorityServes = t.MajorityServes || d.MajorityServes()
 	}
 	if len(sys.Roles().Nodes()) > 0 || !o.namesNodes() {
 		t.Nodes = sys.Nodes(o.NodeCount)

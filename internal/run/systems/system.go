@@ -141,7 +141,7 @@ func FaultKinds(all ...System) nemesis.Table {
 	kinds := nemesis.Kinds()
 	for _, s := range all {
 		if s.Description != nil {
-			kinds = kinds.With(s.Description.FaultDefinitions()...)
+			kinds = kinds.With(s.Description.FaultDefinitions()...).With(s.Description.MaintenanceDefinitions()...)
 		}
 	}
 	return kinds

@@ -48,6 +48,7 @@ func New(t harness.Test, s nemesis.Schedule) (Job, error) {
 	t.WorkDir = ""
 	t.Unquoted = nil
 	t.Commit = ""
+	t.Defined = s.Definitions()
 	j := Job{Test: t}
 	for _, step := range s {
 		var text strings.Builder
@@ -68,7 +69,7 @@ func (j Job) Schedule() (nemesis.Schedule, error) {
 	for _, step := range j.Steps {
 		fmt.Fprintln(&text, step.YAML)
 	}
-	s, err := nemesis.ReadSchedule(strings.NewReader(text.String()), nemesis.Kinds())
+	s, err := nemesis.ReadSchedule(strings.NewReader(text.String()), nemesis.Kinds().With(j.Test.Defined...))
 	if err != nil {
 		return nil, err
 	}

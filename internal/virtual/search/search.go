@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync"
 	"time"
 
 	"senkei/checker"
@@ -38,6 +39,7 @@ type Search struct {
 	build  *launch.Build
 
 	crossChecker crossChecker
+	longValues   sync.Map // by workload: a func() bool; see takesLongValues
 }
 
 // New builds the store. The caller must close the search.

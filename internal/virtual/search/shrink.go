@@ -15,10 +15,11 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
 	"senkei/internal/check/signature"
+	"senkei/internal/run/choices"
 	"senkei/nemesis"
 )
 
-// This file shrinks the faults of a failed run, in two stages.
+// This file shrinks a failed run, in three stages.
 //
 // Dropping the last faults leaves the beginning of a run as it was. So the first stage bisects, on the run's own seed,
 // for the shortest beginning that still fails. Its last fault is then likely to matter.
@@ -30,6 +31,8 @@ import (
 // For example, a run with 30 faults fails because of its 11th and 12th. The first stage keeps 12, in five runs. The second
 // tries the last 1, 2, 3 and 5 of those, and either half of them. The last two fail on their third seed. Then each of the
 // two is tried alone, on fewSeedsMax seeds, in vain.
+//
+// The third stage moves the settings that the seed chose back to their defaults, in the same way as the second.
 
 const (
 	// A candidate gets up to seedsMax seeds. Once a run has at most fewFaults faults, a reader can follow it, and a
@@ -80,6 +83,9 @@ func (k *Shrinker) Shrink(ctx context.Context, recorded *Run) (*Run, error) {
 	err = k.shortenEnd(ctx)
 	for progress := true; err == nil && progress; {
 		progress, err = k.dropFaults(ctx)
+	}
+	if err == nil {
+		err = k.dropChoices(ctx)
 	}
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
@@ -141,7 +147,7 @@ func (k *Shrinker) dropFaults(ctx context.Context) (bool, error) {
 			for n := from; n < to; n++ {
 				// Most tries skip the time before the first fault, which makes them cheap. The others keep it,
 				// because a bug may need a long log.
-				candidates = append(candidates, candidate{faults, k.best.Test.Seed + uint64(n), n%4 != 0})
+				candidates = append(candidates, candidate{faults: faults, seed: k.best.Test.Seed + uint64(n), early: n%4 != 0})
 			}
 		}
 		if failed, err := k.tryAll(ctx, candidates); failed || err != nil {
@@ -151,8 +157,22 @@ func (k *Shrinker) dropFaults(ctx context.Context) (bool, error) {
 	return false, nil
 }
 
+// dropChoices is the third stage.
+func (k *Shrinker) dropChoices(ctx context.Context) error {
+	for n := range uint64(fewSeedsMax) {
+		for _, choice := range k.best.Test.Chosen {
+			c := candidate{faults: k.best.Schedule, seed: k.best.Test.Seed + n, dropped: []string{choice}}
+			if _, err := k.tryAll(ctx, []candidate{c}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // subsetsOf returns the smaller schedules that are worth trying, the smallest first: the last few faults of s, and s
-// without either half. If s is short, they also include s without each single fault.
+// without either half. If s is short, they also include s without each single fault. The last few also come with the
+// steps that are still in force by then, such as a slow disk or periodic maintenance.
 func subsetsOf(s nemesis.Schedule) []nemesis.Schedule {
 	var all []nemesis.Schedule
 	seen := map[string]bool{}
@@ -164,6 +184,7 @@ func subsetsOf(s nemesis.Schedule) []nemesis.Schedule {
 	}
 	for _, last := range []int{1, 2, 3, fewFaults} {
 		add(func(i int) bool { return i >= len(s)-last })
+		add(func(i int) bool { return i >= len(s)-last || s[i].Every > 0 || s[i].At+s[i].For > s[len(s)-1].At })
 	}
 	add(func(i int) bool { return i >= len(s)/2 })
 	add(func(i int) bool { return i < len(s)/2 || i == len(s)-1 })
@@ -178,9 +199,10 @@ func subsetsOf(s nemesis.Schedule) []nemesis.Schedule {
 
 // candidate is one try of a smaller run.
 type candidate struct {
-	faults nemesis.Schedule
-	seed   uint64
-	early  bool // the faults are moved to the start of the run
+	faults  nemesis.Schedule
+	seed    uint64
+	early   bool     // the faults are moved to the start of the run
+	dropped []string // the choices that go back to their defaults
 }
 
 // tryAll runs the candidates, several at a time, until one fails alike. The first such candidate in the list
@@ -237,5 +259,5 @@ func (c candidate) plan(t harness.Test) (harness.Test, nemesis.Schedule) {
 		t.Time = min(t.Time, harness.Duration(end+tailTime))
 	}
 	t.Seed, t.Nemesis, t.Replay = c.seed, faults.Kinds(), ""
-	return t, faults
+	return choices.Without(t, c.dropped...), faults
 }

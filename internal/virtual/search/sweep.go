@@ -12,12 +12,16 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/scenename"
+	"senkei/internal/base/usage"
 	"senkei/internal/batch/seeds"
 	"senkei/internal/batch/tally"
+	"senkei/internal/run/choices"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
+	"senkei/nemesis"
 )
 
 // Sweep describes a series of runs, one for each seed. A seed chooses the faults, and the settings that the sweep leaves
@@ -27,7 +31,7 @@ type Sweep struct {
 	Setup runsetup.Options
 	// Resizable gives some seeds a cluster of a single node, where no peer can hide an early acknowledgement.
 	Resizable bool
-	// OtherWorkloads share a quarter of the seeds.
+	// OtherWorkloads share half of the seeds.
 	OtherWorkloads []string
 	// Command is the "senkei run" command line that names the store. A run's replay command extends it.
 	Command cmdline.Command
@@ -54,6 +58,9 @@ const (
 
 // singleNodeOneIn says how many seeds there are for each one with a single node.
 const singleNodeOneIn = 6
+
+// lastingOutageOneIn says how many seeds there are for each one that is long enough to outlast the time to recover.
+const lastingOutageOneIn = 10
 
 // Validate finds mistakes in the settings, without a build. It resolves the names in Setup.Skip.
 func (w *Sweep) Validate(ctx context.Context, sys systems.System) error {
@@ -139,17 +146,23 @@ func (s *Search) runSeed(ctx context.Context, w Sweep, seed uint64) (*Run, error
 	rng := rand.New(rand.NewPCG(seed, 4)) // the workload has stream 1 of the seed, and the faults have stream 3
 	setup := w.Setup
 	setup.Seed = seed
-	setup.Rate = cmp.Or(setup.Rate, rates[rng.IntN(len(rates))])
-	setup.Time = cmp.Or(setup.Time, harness.Duration(lengths[rng.IntN(len(lengths))]))
+	rate, length := s.drawLoad(rng, setup)
+	setup.Rate = cmp.Or(setup.Rate, rate)
+	setup.Time = cmp.Or(setup.Time, harness.Duration(length))
 	if offset := seed - w.First; offset < uint64(len(w.Openings)) {
 		setup.Profile = w.Openings[offset]
 		setup.Rate, setup.Time = openingRate, harness.Duration(openingTime)
 		return s.runSetup(ctx, setup, w.Command)
 	}
 	single := rng.IntN(singleNodeOneIn) == 0 && w.Resizable
-	if len(w.OtherWorkloads) > 0 && rng.IntN(4) == 0 {
+	if len(w.OtherWorkloads) > 0 && rng.IntN(2) == 0 {
 		setup.Workload = w.OtherWorkloads[rng.IntN(len(w.OtherWorkloads))]
 	}
+	if workload, _ := usage.FindWorkload(setup.Workload); workload.Object == history.OnRegister {
+		plain := setup
+		choices.DrawWorkload(rng, &setup.Test, func() bool { return s.takesLongValues(ctx, plain) })
+	}
+	choices.DrawSettings(rng, &setup.Test, s.system.Description)
 	if single {
 		alone := setup
 		alone.NodeCount = 1
@@ -162,6 +175,39 @@ func (s *Search) runSeed(ctx context.Context, w Sweep, seed uint64) (*Run, error
 		}
 	}
 	return s.runAtBearableRate(ctx, w, setup)
+}
+
+// drawLoad draws the rate and the length of a run.
+func (s *Search) drawLoad(rng *rand.Rand, setup runsetup.Options) (rate float64, length time.Duration) {
+	rate = rates[rng.IntN(len(rates))]
+	length = lengths[rng.IntN(len(lengths))]
+	if d := s.system.Description; d != nil && d.MajorityServes() && rng.IntN(lastingOutageOneIn) == 0 {
+		return rates[0], nemesis.OutageRunTime(cmp.Or(time.Duration(setup.Recover), time.Minute))
+	}
+	return rate, length
+}
+
+// takesLongValues reports whether the store passes a short run with long texts for values, and without faults. Many
+// descriptions fit only numbers, and their stores must not be blamed for that.
+func (s *Search) takesLongValues(ctx context.Context, setup runsetup.Options) bool {
+	try, _ := s.longValues.LoadOrStore(setup.Workload, sync.OnceValue(func() bool {
+		setup.Test = plainTest(setup.Test, controlTime)
+		setup.Nemesis = nil
+		setup.Seed = 1
+		setup.Rate = rates[0]
+		setup.ValueBytes = choices.ValueBytesMax
+		plan, err := setup.Plan(ctx, s.system)
+		if err != nil {
+			return false
+		}
+		r, err := s.simulate(ctx, plan.Test, nil)
+		if err != nil {
+			return false
+		}
+		r.discard()
+		return r.Result.Checks.Status == checker.Valid
+	}))
+	return try.(func() bool)()
 }
 
 // runAtBearableRate carries out a run. If the store hardly serves at a rate that the seed drew, the run is repeated at
@@ -183,6 +229,10 @@ func (s *Search) runSetup(ctx context.Context, setup runsetup.Options, command c
 	if n := runsetup.DecidableOpsPerKey(setup.Workload, setup.OpsPerKey); n != setup.OpsPerKey {
 		setup.OpsPerKey = n
 		command = command.Flag("ops-per-key", n)
+	}
+	for _, choice := range setup.Chosen {
+		flag, value, _ := strings.Cut(strings.TrimPrefix(choice, "--"), "=")
+		command = command.Flag(flag, value)
 	}
 	if len(setup.Skip) > 0 {
 		command = command.Flag("skip", strings.Join(setup.Skip, ","))

@@ -1,0 +1,165 @@
+package nemesis
+
+import (
+	"context"
+	"slices"
+
+	"senkei/harness/cluster"
+	"senkei/history"
+)
+
+// Maintenance sends one of the store's maintenance requests, such as a compaction, for each of its targets. Its name
+// comes from a [Definition]. Healing sends the request's undo, if it has one.
+type Maintenance struct {
+	Targets Targets `yaml:"targets" json:"targets"`
+
+	definition Definition
+}
+
+// Kind returns the name of the request.
+func (f Maintenance) Kind() string { return f.definition.Name }
+
+// String returns for instance "compact n1".
+func (f Maintenance) String() string { return Defined(f).String() }
+
+// Check implements [Fault].
+func (f Maintenance) Check() error { return f.Targets.Check() }
+
+// Needs implements [Fault]. Every runtime can send the requests of a store.
+func (Maintenance) Needs() []cluster.Capability { return nil }
+
+// Bind implements [Fault]. If it has no other choice, a request without an undo goes to nodes that another fault
+// occupies. That is how it meets a crash point, or a node that is still starting.
+func (f Maintenance) Bind(v View) (Fault, error) {
+	bound, err := bindTargets(&f, &f.Targets, Targets.Bind, v)
+	if err == nil || !f.definition.Momentary {
+		return bound, err
+	}
+	v.Held = nil
+	return bindTargets(&f, &f.Targets, Targets.Bind, v)
+}
+
+// Inject sends the request, and waits for the answers.
+func (f Maintenance) Inject(ctx context.Context, c cluster.Cluster) error {
+	return f.send(ctx, c, f.String(), false)
+}
+
+// Heal sends the undo.
+func (f Maintenance) Heal(ctx context.Context, c cluster.Cluster) error {
+	if f.definition.Momentary {
+		return nil
+	}
+	return f.send(ctx, c, "undo "+f.String(), true)
+}
+
+func (f Maintenance) send(ctx context.Context, c cluster.Cluster, what string, undo bool) error {
+	return Hit(ctx, c, what, func(m cluster.Maintainer, ctx context.Context, targets ...history.NodeID) error {
+		var requests []cluster.MaintenanceRequest
+		for _, n := range targets {
+			requests = append(requests, cluster.MaintenanceRequest{Name: f.Kind(), Target: n, Undo: undo})
+		}
+		return m.Maintain(ctx, requests...)
+	}, f.Targets)
+}
+
+// Probe has nothing to look at: the store's answer is the confirmation.
+func (Maintenance) Probe(context.Context, cluster.Cluster, Wanted) (string, error) { return "", nil }
+
+// Damage implements [Fault]. A request without an undo harms nothing. One with an undo may have taken its targets out of
+// the cluster.
+func (f Maintenance) Damage() Damage {
+	if f.definition.Momentary {
+		return Damage{Momentary: true}
+	}
+	return Damage{Nodes: f.Targets.Names, Removed: f.Targets.Names}
+}
+
+// maintenanceKinds returns the maintenance requests that p's cluster can get.
+func (p Profile) maintenanceKinds() Table {
+	return slices.DeleteFunc(slices.Clone(p.Kinds), func(k Kind) bool {
+		_, isMaintenance := k.zero.(Maintenance)
+		return !isMaintenance || p.lacks(k) != nil
+	})
+}
+
+// maintenanceScenes returns the scenes of each maintenance request. Their names begin with that of the request.
+func (p Profile) maintenanceScenes() []scene {
+	var all []scene
+	for _, k := range p.maintenanceKinds() {
+		all = append(all, killAfter(k))
+		if k.zero.Damage().Momentary {
+			all = append(all, crashInto(k), duringCatchUp(k))
+		}
+	}
+	return all
+}
+
+// killAfter returns a scene in which all nodes must recover from the state that a request has just left.
+func killAfter(k Kind) scene {
+	return scene{
+		id: k.Name() + " and a kill", kinds: []string{"kill"},
+		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
+			request := Step{After: Events{startDelay, Write}, Fault: k.Draw(d)}
+			if !request.IsMomentary() {
+				request.For = d.drawLongHold()
+			}
+			return Schedule{
+				request,
+				{After: Events{OfStep(firstStep, Over), d.drawAnyDelay(500)}, For: d.drawShortHold(), Fault: Kill{everyNode}},
+			}
+		},
+	}
+}
+
+// crashInto returns a scene that sets a crash point, and then sends a request. Most of the next disk calls are that
+// request's.
+func crashInto(k Kind) scene {
+	const callsMax = 63
+	return scene{
+		id: k.Name() + " and a crash point", kinds: []string{"crash"},
+		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
+			request := k.Draw(d).(Maintenance)
+			crash := drawCrash(d, everyNode, callsMax)
+			if d.Rand.IntN(3) > 0 {
+				crash.Targets = request.Targets
+				request.Targets = Targets{Spec: SameAs(firstStep)}
+			}
+			return Schedule{
+				{After: Events{startDelay, Write}, For: d.drawShortHold(), Fault: crash},
+				{After: Events{OfStep(firstStep, Begins), "1ms"}, Fault: request},
+			}
+		},
+	}
+}
+
+// duringCatchUp returns a scene that repeats a request while a follower catches up, perhaps from a snapshot.
+func duringCatchUp(k Kind) scene {
+	return scene{
+		id: k.Name() + " during a catch-up", kinds: []string{"partition"}, nodesMin: 3,
+		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
+			request := k.Draw(d).(Maintenance)
+			if request.definition.Targets != Leader {
+				request.Targets = Targets{Spec: SameAs(firstStep)}
+			}
+			s := Schedule{
+				{After: Events{startDelay}, For: max(d.drawLongHold(), d.absence), Load: Burst,
+					Fault: Partition{Shape: Isolate, Targets: follower}},
+				{After: Events{OfStep(firstStep, Ends), d.drawAnyDelay(200)}, Fault: request},
+			}
+			for len(s) < sceneStepsMax {
+				s = append(s, Step{After: Events{OfStep(firstStep+len(s)-1, Over), d.drawAnyDelay(100)}, Fault: request})
+			}
+			return s
+		},
+	}
+}
+
+// MaintenanceScenes returns the names of the scenes that mix the maintenance requests among p.Kinds with faults.
+// [Script] accepts them.
+func (p Profile) MaintenanceScenes() []string {
+	var names []string
+	for _, s := range p.maintenanceScenes() {
+		names = append(names, s.id)
+	}
+	return names
+}
