@@ -32,6 +32,7 @@ type simFlags struct {
 	rules       sim.RuleClass // 0 selects all rules
 	store       string
 	corpus      string // directory of plans to mutate; empty for none
+	cover       string // file for the coverage profile; empty for none
 	jobs        int
 	stopAtFirst bool
 	known       signature.Known
@@ -77,7 +78,7 @@ unknown.`,
 				return f.runVirtualSweep(cmd)
 			}
 			seeds, err := parseSeeds(f.Seeds)
-			if err := cmp.Or(err, refuseFlags(cmd.Flags(), "needs a system, as in `senkei sim mystore.yaml`", "set", "node-arg", "time", "rate", "skip")); err != nil {
+			if err := cmp.Or(err, refuseFlags(cmd.Flags(), "needs a system, as in `senkei sim mystore.yaml`", "set", "node-arg", "time", "rate", "skip", "cover")); err != nil {
 				return err
 			}
 			if _, _, err := f.resolve(); err != nil {

@@ -33,6 +33,8 @@ func (f *simFlags) addVirtualFlags(cmd *cobra.Command) {
 		"with the SYSTEM node, a flag for every node; may be given several times")
 	flags.DurationVar((*time.Duration)(&f.virtual.Time), "time", 0,
 		"with SYSTEM, the virtual time of each run; 0 leaves it to the seed")
+	flags.StringVar(&f.cover, "cover", "",
+		"with SYSTEM, write a Go coverage profile of all seeds to this `FILE`, and list the largest functions that none entered")
 	runner.AddSkipFlag(flags, &f.virtual)
 	flags.Float64Var(&f.virtual.Rate, "rate", 0, "with SYSTEM, the operations per second; 0 leaves it to the seed")
 }
@@ -47,7 +49,7 @@ func (f *simFlags) planVirtualSweep(cmd *cobra.Command) (systems.System, search.
 		f.Profile = nemesis.MixedProfile
 	}
 	seeds, err := parseSeeds(f.Seeds)
-	if err := cmp.Or(err, usage.CheckRange("--jobs", f.jobs, 1, 256), f.limits.validate(),
+	if err := cmp.Or(err, usage.CheckRange("--jobs", f.jobs, 1, 256), f.limits.validate(), f.validateCover(),
 		refuseFlags(flags, "does not apply to a system of Go programs", "node", "corpus", "blind", "rules")); err != nil {
 		return systems.System{}, search.Sweep{}, err
 	}
@@ -100,6 +102,7 @@ func (f *simFlags) runVirtualSweep(cmd *cobra.Command) error {
 	f.virtualArgs = givenFlags(cmd, "--set", "--node-arg", "--time", "--rate", "--nodes", "--skip")
 	options := searchOptions(errs, f.store, f.limits)
 	options.Jobs = f.jobs
+	options.Cover = f.cover != ""
 	if f.worker >= 0 {
 		w.Offset, w.Stride = uint64(f.worker), uint64(f.jobs)
 		options.Jobs = 1
@@ -122,6 +125,9 @@ func (f *simFlags) runVirtualSweep(cmd *cobra.Command) error {
 		return nil
 	})
 	stop()
+	if options.Cover && t.Tally.Total().Runs > 0 {
+		err = cmp.Or(err, f.reportCoverage(cmd, s.Coverage()))
+	}
 	return f.reportSweep(cmd, t, err)
 }
 

@@ -25,6 +25,7 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/systems"
+	"senkei/internal/virtual/coverage"
 	"senkei/internal/virtual/overlay"
 	"senkei/node/bugs"
 )
@@ -33,6 +34,8 @@ import (
 type Build struct {
 	// ID is a hash of the executables. A seed gives the same run only on builds with the same ID.
 	ID string
+	// Coverage adds up all runs of a build from [NewCoverBuild]. It is nil for other builds.
+	Coverage *coverage.Profile
 
 	system systems.System
 	dir    owner.Dir
@@ -51,11 +54,16 @@ func (b *Build) programs() string { return filepath.Join(b.dir.Path, "programs")
 // NewBuild builds the driver and the processes of sys with the overlay. The reference node gets the named bug, unless
 // that is empty. The caller must close the build.
 func NewBuild(ctx context.Context, sys systems.System, bug string) (*Build, error) {
-	return newBuild(ctx, sys, bug, nil)
+	return newBuild(ctx, sys, bug, nil, nil)
 }
 
-// newBuild is NewBuild with further flags for the go commands that build the store.
-func newBuild(ctx context.Context, sys systems.System, bug string, flags []string) (*Build, error) {
+// NewCoverBuild is like [NewBuild], but also instruments the store for [Build.Coverage].
+func NewCoverBuild(ctx context.Context, sys systems.System) (*Build, error) {
+	return newBuild(ctx, sys, "", nil, coverage.NewProfile())
+}
+
+// newBuild is NewBuild with further flags for the go commands that build the store. cover may be nil.
+func newBuild(ctx context.Context, sys systems.System, bug string, flags []string, cover *coverage.Profile) (*Build, error) {
 	root, err := binaries.SourceRoot()
 	if err != nil {
 		return nil, err
@@ -65,6 +73,7 @@ func newBuild(ctx context.Context, sys systems.System, bug string, flags []strin
 		return nil, err
 	}
 	b.system = sys
+	b.Coverage = cover
 	b.inputs = map[string]*inputs{}
 	if err := b.build(ctx, root, sys, bug, flags); err != nil {
 		if ctx.Err() != nil {
@@ -96,10 +105,18 @@ func (b *Build) build(ctx context.Context, root string, sys systems.System, bug 
 	}
 	var targets []overlay.Target
 	for _, p := range packagesOf(sys, root) {
-		targets = append(targets, overlay.Target{
+		t := overlay.Target{
 			Dir: p.Dir, Package: p.Path, Tags: gocmd.Tags(ctx, p.Dir, p.Tags), Output: filepath.Join(b.programs(), p.Process),
 			Flags: flags,
-		})
+		}
+		if b.Coverage != nil {
+			coverFlags, err := b.Coverage.BuildFlags(ctx, t.Dir, t.Package, t.Tags)
+			if err != nil {
+				return err
+			}
+			t.Flags = slices.Concat(flags, coverFlags)
+		}
+		targets = append(targets, t)
 	}
 	if bug != "" {
 		var err error

@@ -51,7 +51,8 @@ type Debugger func(ctx context.Context, pid int, at time.Duration) error
 // Unoptimized builds the store again, so that a debugger can read all its variables. The standard library stays
 // optimized, and so comes from the build cache. The caller must close the new build.
 func (b *Build) Unoptimized(ctx context.Context, bug string) (*Build, error) {
-	return newBuild(ctx, b.system, bug, []string{"-gcflags=all=-N -l", "-gcflags=std=", "-ldflags=-s=false -w=false"})
+	flags := []string{"-gcflags=all=-N -l", "-gcflags=std=", "-ldflags=-s=false -w=false"}
+	return newBuild(ctx, b.system, bug, flags, b.Coverage)
 }
 
 // ListingSources is like [Build.Sources], but also has an entry for each file that the overlay edits or adds. Those

@@ -36,6 +36,8 @@ type Record struct {
 	Digest string `json:"digest"`
 	// CPU is the CPU time of the nodes and the driver, in nanoseconds.
 	CPU time.Duration `json:"cpu"`
+	// Cover is set if the store was instrumented for coverage, which may change the course of a run.
+	Cover bool `json:"cover,omitempty"`
 }
 
 // ReadRecord reads the record of the run in dir.
@@ -101,7 +103,7 @@ func (b *Build) record(ctx context.Context, t harness.Test, j job.Job, outcome d
 	case err != nil:
 		return Record{}, err
 	}
-	record := Record{Job: j, Build: b.ID, CPU: outcome.cpu}
+	record := Record{Job: j, Build: b.ID, CPU: outcome.cpu, Cover: b.Coverage != nil}
 	if ctx.Err() == nil {
 		if record.Digest, err = digest(outcome.Digest, dir); err != nil {
 			return Record{}, err
@@ -245,6 +247,11 @@ func (b *Build) drive(ctx context.Context, j job.Job, dir harness.Dir, progress 
 	_, _ = io.Copy(io.Discard, messages) // wait for the driver's end, even after bad output
 	if outcome == nil {
 		return driven{}, errors.Join(ctx.Err(), fmt.Errorf("the driver of the simulation failed: %w\n%s", err, &stderr))
+	}
+	if b.Coverage != nil && !outcome.DiskFull {
+		if err := b.Coverage.Add(scratch); err != nil {
+			return driven{}, err
+		}
 	}
 	b.saveData(outcome.Data, dir)
 	return driven{*outcome, command.ProcessState.UserTime() + command.ProcessState.SystemTime()}, nil

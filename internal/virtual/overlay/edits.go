@@ -148,6 +148,9 @@ var changes = []change{
 		{"runtime/signal_unix.go", "\tdelayedSignal := *cgo_yield",
 			"\tif sig == _SIGSEGV && c.sigcode() == _SEGV_ACCERR && SimFault != nil && SimFault(c.fault()) {\n\t\treturn\n\t}\n@"},
 	}},
+	{"coverage", "A node that is killed cannot write its coverage counters.", []edit{
+		{"internal/coverage/cfile/hooks.go", "func InitHook(istest bool) {\n", "@\tsimShareCounters()\n\treturn\n"},
+	}},
 	{"children", "A child process would live outside the world.", []edit{
 		{"syscall/exec_unix.go", "func forkExec(argv0 string, argv []string, attr *ProcAttr) (pid int, err error) {\n",
 			"@\tif simIsNode {\n\t\treturn 0, simRefuse(\"a child process\")\n\t}\n"},

@@ -55,6 +55,7 @@ func Open(ctx context.Context, dir harness.Dir, name string, sys systems.System,
 	if recorded.Test.WorkDir, err = os.Getwd(); err != nil {
 		return nil, nil, err
 	}
+	o.Cover = recorded.Record.Cover
 	s, err := newFor(ctx, sys, recorded.Test, o)
 	if err != nil {
 		return nil, nil, err

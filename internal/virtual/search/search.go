@@ -17,6 +17,7 @@ import (
 	"senkei/harness/cluster/owner"
 	"senkei/internal/batch/tally"
 	"senkei/internal/run/systems"
+	"senkei/internal/virtual/coverage"
 	"senkei/internal/virtual/launch"
 	"senkei/nemesis"
 )
@@ -26,6 +27,7 @@ type Options struct {
 	Store   string // the folder for the runs that are kept
 	Jobs    int    // how many runs go on at once; at least 1
 	Version string // of Senkei
+	Cover   bool   // instrument the store for [Search.Coverage]; the reference node then gets no bug
 	// Judge judges the run in dir. It is called concurrently.
 	Judge func(ctx context.Context, dir harness.Dir) (harness.Result, error)
 	// Progress receives a line before real processes are tried.
@@ -44,7 +46,13 @@ type Search struct {
 
 // New builds the store. The caller must close the search.
 func New(ctx context.Context, sys systems.System, bug string, o Options) (*Search, error) {
-	build, err := launch.NewBuild(ctx, sys, bug)
+	var build *launch.Build
+	var err error
+	if o.Cover {
+		build, err = launch.NewCoverBuild(ctx, sys)
+	} else {
+		build, err = launch.NewBuild(ctx, sys, bug)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -55,6 +63,9 @@ func New(ctx context.Context, sys systems.System, bug string, o Options) (*Searc
 func Of(sys systems.System, build *launch.Build, o Options) *Search {
 	return &Search{Options: o, system: sys, build: build, crossChecker: newCrossChecker()}
 }
+
+// Coverage returns the coverage of all runs so far, or nil without Options.Cover.
+func (s *Search) Coverage() *coverage.Profile { return s.build.Coverage }
 
 // Close removes the executables, and the runs that were not kept.
 func (s *Search) Close() error { return errors.Join(s.crossChecker.real.remove(), s.build.Close()) }

@@ -35,7 +35,8 @@ func TestScenarios(t *testing.T) {
 	}
 
 	names := strings.Split(strings.TrimSpace(run(t, "list")), "\n")
-	require.Subset(t, names, overlay.Changes(), "each change of the overlay needs a scenario")
+	tested := append([]string{"coverage"}, names...) // that needs a build of its own, which cmd/senkei tests
+	require.Subset(t, tested, overlay.Changes(), "each change of the overlay needs a scenario")
 	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
 			first := run(t, "drive", name, "1", t.TempDir())
