@@ -71,6 +71,9 @@ func quoteNonFinite(line []byte) []byte {
 	})
 }
 
+// cgoWarning is the ID of an assertion that the Go SDK, from 0.8 on, reports as failed in every program without cgo.
+const cgoWarning = "Go application under test compiled with CGO enabled"
+
 // parse returns the assertion in a line. It returns false for the SDK's other messages, and for an incomplete line.
 // A complete line that mentions an assertion but cannot be decoded gives an unreadable assertion.
 func parse(line []byte) (assertion, bool) {
@@ -83,7 +86,7 @@ func parse(line []byte) (assertion, bool) {
 	if err := json.Unmarshal(quoteNonFinite(line), &message); err != nil {
 		return assertion{unreadable: true}, bytes.HasSuffix(line, []byte("\n"))
 	}
-	if message.Assertion == nil {
+	if message.Assertion == nil || message.Assertion.ID == cgoWarning {
 		return assertion{}, false
 	}
 	return *message.Assertion, true

@@ -91,6 +91,13 @@ func TestOnlyBrokenInvariantsFail(t *testing.T) {
 	}
 }
 
+func TestTheSDKsWarningAboutCgoIsNoFailure(t *testing.T) {
+	warning := strings.ReplaceAll(failure, `"m"`, `"Go application under test compiled with CGO enabled"`)
+	v, err := collect(t, &fakeNode{file: warning}, false, idle)
+	require.NoError(t, err)
+	require.Equal(t, checker.Valid, v.Status)
+}
+
 func TestLinesThatAreNotStrictJSONCount(t *testing.T) {
 	success := report("always", true, true, true)
 	withCondition := func(text string) string { return strings.Replace(success, "true}}", text+"}}", 1) }
