@@ -74,6 +74,11 @@ func hasReplicaState(sys cluster.System) bool {
 	return err == nil && view.HasReplicaState()
 }
 
+func replicasAgreeOnlyAtRest(sys cluster.System) bool {
+	view, err := cluster.SystemAs[interface{ ReplicasAgreeOnlyAtRest() bool }](sys)
+	return err == nil && view.ReplicasAgreeOnlyAtRest()
+}
+
 // replicaAnswer is the result of asking one node.
 type replicaAnswer struct {
 	node  history.NodeID

@@ -21,6 +21,7 @@ import (
 // replicatedStore is a fake cluster whose nodes apply an entry every 100 ms, for the first three seconds.
 type replicatedStore struct {
 	*fake
+	atRest bool
 	// n3, if set, changes the answer of that node.
 	n3 func(now time.Duration, s *cluster.ReplicaState) error
 }
@@ -29,7 +30,10 @@ type replicatedStore struct {
 type replicatedSystem struct {
 	cluster.System
 	cluster.ReplicaView
+	atRest bool
 }
+
+func (s replicatedSystem) ReplicasAgreeOnlyAtRest() bool { return s.atRest }
 
 func (replicatedSystem) HasReplicaState() bool { return true }
 
@@ -62,7 +66,7 @@ func (s *replicatedStore) run(t *testing.T, change func(*Test)) (Dir, Result) {
 	}
 	dir, err := NewDir(t.TempDir(), test.Name, time.Now())
 	require.NoError(t, err)
-	parts := Parts{Runtime: s, System: replicatedSystem{}, Workload: workloads.Register(), Schedule: schedule}
+	parts := Parts{Runtime: s, System: replicatedSystem{atRest: s.atRest}, Workload: workloads.Register(), Schedule: schedule}
 	require.NoError(t, Run(t.Context(), test, parts, dir))
 	r, err := Judge(t.Context(), dir, parts.Workload, RunProperties(), checker.Limits{})
 	require.NoError(t, err)
@@ -114,6 +118,18 @@ func TestAStoreThatMayRollBackMayDifferForAWhile(t *testing.T) {
 	s := &replicatedStore{fake: newFake(), n3: divergesForAWhile}
 	_, r := s.run(t, func(t *Test) { t.Crash = KeepsAcknowledged })
 	require.Equal(t, "valid", r.Verdict, r.Reason)
+}
+
+func TestAtRestOnlyALastingDifferenceCounts(t *testing.T) {
+	_, r := (&replicatedStore{fake: newFake(), atRest: true, n3: divergesForAWhile}).run(t, nil)
+	require.Equal(t, "valid", r.Verdict, r.Reason)
+
+	diverges := func(_ time.Duration, s *cluster.ReplicaState) error {
+		s.Hash = "other"
+		return nil
+	}
+	_, r = (&replicatedStore{fake: newFake(), atRest: true, n3: diverges}).run(t, nil)
+	require.Equal(t, replicas.Diverged, r.Checks.Kind, r.Reason)
 }
 
 func TestAReplicaGetsItsTimeToCatchUp(t *testing.T) {

@@ -154,6 +154,8 @@ type Test struct {
 	Logs cluster.LogChecks `json:"logs,omitzero"`
 	// Replicas is set if the nodes that serve clients are asked for their index and hash.
 	Replicas bool `json:"replicas,omitempty"`
+	// ReplicasAtRest is set if their hashes need agree only once they have settled.
+	ReplicasAtRest bool `json:"replicas_at_rest,omitempty"`
 	// The expectations from the schedule, such as "commits: none".
 	Expect []expect.Expectation `json:"expect,omitempty"`
 

@@ -24,21 +24,26 @@ type connection interface {
 // newConnection returns a connection to address, without dialing yet. port is the description's name for the
 // port, such as "client".
 func (d *Description) newConnection(protocol, port, address string) connection {
+	return d.newConnectionAs(credentials{}, protocol, port, address)
+}
+
+// newConnectionAs is like newConnection, but logs in as the given user, if there is one.
+func (d *Description) newConnectionAs(login credentials, protocol, port, address string) connection {
+	if login.user == "" {
+		login.user, login.password = d.Clients.User.text, d.Clients.Password.text
+	}
+	login.database = d.Clients.Database.text
 	switch protocol {
 	case "http":
 		return d.newHTTPConn(port, address)
 	case "grpc":
 		return d.newGRPCConn(port, address)
 	case "redis":
-		return &redisConn{address: address, user: d.Clients.User.text, password: d.Clients.Password.text}
+		return &redisConn{address: address, user: login.user, password: login.password}
 	case "postgres", "mysql":
-		return newSQLConn(protocol, address, credentials{
-			d.Clients.User.text, d.Clients.Password.text, d.Clients.Database.text,
-		})
+		return newSQLConn(protocol, address, login)
 	case "nats":
-		return &natsConn{address: address, login: credentials{
-			user: d.Clients.User.text, password: d.Clients.Password.text,
-		}}
+		return &natsConn{address: address, login: login}
 	case "tcp":
 		return tcpProbe(address)
 	default:

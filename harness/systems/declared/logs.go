@@ -25,6 +25,13 @@ type Logs struct {
 // runs outside Antithesis.
 const assertionsVariable = "ANTITHESIS_SDK_LOCAL_OUTPUT"
 
+// SetDefaultAssertionFile sets [Logs.Antithesis] to a path, unless the description has one.
+func (d *Description) SetDefaultAssertionFile(path string) {
+	if d.Logs.Antithesis.text == "" {
+		d.Logs.Antithesis.text = path
+	}
+}
+
 // LogChecks implements cluster.LogSource.
 func (s *System) LogChecks() cluster.LogChecks {
 	expressions := func(patterns []Pattern) (all []string) {

@@ -19,6 +19,8 @@ type Maintenance struct {
 	Procedure `yaml:",inline"`
 	Targets   Word       `yaml:"targets" doc:"its targets unless a schedule names others, such as leader or follower; if absent, the leader, one node or a minority"`
 	Undo      *Procedure `yaml:"undo" doc:"the request that reverses it, such as adding a removed member again; it is repeated until it succeeds"`
+	User      Word       `yaml:"user" doc:"the login for its SQL, Redis or NATS requests, if not that of the clients"`
+	Password  Word       `yaml:"password" doc:"the password of that user"`
 }
 
 // Procedure holds the requests of a [Maintenance]: a single one, or a sequence of Steps.
@@ -79,6 +81,7 @@ func (s *System) Maintain(ctx context.Context, r cluster.MaintenanceRequest, nod
 		}
 		scope := s.launchData(at, nodes).with(taken)
 		scope.Target = string(r.Target)
+		scope.login = credentials{user: m.User.text, password: m.Password.text}
 		if _, err := step.fill(scope); err != nil { // it must not pass for a lost answer
 			return s.d.redactError(err)
 		}

@@ -16,6 +16,7 @@ type Replicas struct {
 	Question `yaml:",inline"`
 	Index    Word `yaml:"index" doc:"the path of the index of the last entry that the node has applied"`
 	Hash     Word `yaml:"hash" doc:"the path of a hash of its state at exactly that index"`
+	Compare  Word `yaml:"compare" doc:"when equal indexes must have equal hashes. always (the default), or at-rest: only once the nodes have settled after the final reads" words:"always at-rest"`
 }
 
 var _ cluster.ReplicaView = (*System)(nil)
@@ -46,6 +47,11 @@ func (d *Description) checkReplicas() error {
 
 // HasReplicaState reports whether the description has a replicas section.
 func (s *System) HasReplicaState() bool { return s.d.hasReplicas() }
+
+// ReplicasAgreeOnlyAtRest reports whether the hashes of correct replicas may differ for a while.
+func (s *System) ReplicasAgreeOnlyAtRest() bool {
+	return s.d.hasReplicas() && s.d.Replicas.Compare.text == "at-rest"
+}
 
 // ReplicaState asks a node for its applied index and the hash of its state.
 func (s *System) ReplicaState(ctx context.Context, at cluster.Node) (cluster.ReplicaState, error) {

@@ -256,7 +256,7 @@ func (s *System) send(ctx context.Context, at cluster.Node, q *Question, scope a
 	kept, _ := s.pollConnections.LoadAndDelete(key)
 	conn, ok := kept.(connection)
 	if !ok {
-		conn = d.newConnection(r.protocol, d.port(q), at.Ports[d.port(q)])
+		conn = d.newConnectionAs(scope.login, r.protocol, d.port(q), at.Ports[d.port(q)])
 	}
 	a, err := conn.send(ctx, r)
 	if !keep || err != nil {

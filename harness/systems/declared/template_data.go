@@ -164,6 +164,7 @@ type asking struct {
 	Other  string // the node that a step of the form section with "for" is sent for
 	Target string // the node that a maintenance request is sent for
 
+	login  credentials      // replaces the clients' user and password, if it has a user
 	ports  cluster.Ports    // where this machine reaches Node
 	launch cluster.Endpoint // what Node was started with; set together with First
 }

@@ -9,12 +9,14 @@ import (
 // The go command obeys only its last flag -tags. So a build that has tags of its own must repeat the user's.
 
 // Tags returns the user's build tags, from GOFLAGS or "go env -w", followed by those in the comma-separated list more.
-func Tags(ctx context.Context, dir, more string) []string { return tagsIn(UserFlags(ctx, dir), more) }
+func Tags(ctx context.Context, dir, more string) []string {
+	return withoutCgoTags(ctx, dir, tagsIn(UserFlags(ctx, dir), more))
+}
 
 // TagsVariable returns a setting of GOFLAGS that adds the comma-separated tags to the user's.
 func TagsVariable(ctx context.Context, dir, more string) string {
 	flags := UserFlags(ctx, dir)
-	return "GOFLAGS=" + flags + " -tags=" + strings.Join(tagsIn(flags, more), ",")
+	return "GOFLAGS=" + flags + " -tags=" + strings.Join(withoutCgoTags(ctx, dir, tagsIn(flags, more)), ",")
 }
 
 // UserFlags returns the user's GOFLAGS, from the environment or "go env -w".

@@ -214,9 +214,13 @@ func (c *simulatedCluster) ReadClock(_ context.Context, id history.NodeID) (read
 	return reading, err
 }
 
-// ReadFile reads a file in the data directory of a node. path is the name by which the node knows the file.
+// ReadFile reads a file in the data directory of a node, or [world.AssertionFile]. path is the name by which the node
+// knows the file.
 func (c *simulatedCluster) ReadFile(ctx context.Context, id history.NodeID, path string, maxBytes int64) ([]byte, error) {
 	name, inside := strings.CutPrefix(path, world.NodeDir+"/")
+	if path == world.AssertionFile {
+		name, inside = ".."+path, true // see abi.TempDirs
+	}
 	if c.nodes[id] == nil || !inside {
 		return nil, fmt.Errorf("%s is not in the data directory of a simulated node %s", path, id)
 	}

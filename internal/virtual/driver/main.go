@@ -20,6 +20,7 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
 	"senkei/internal/virtual/job"
+	"senkei/nemesis"
 )
 
 const (
@@ -68,9 +69,9 @@ func run(
 	if err := json.NewDecoder(os.Stdin).Decode(&j); err != nil {
 		return job.Outcome{}, fmt.Errorf("read the job: %w", err)
 	}
-	sys, err1 := newSystem(j.Test, programs)
+	schedule, err1 := j.Schedule()
 	workload, err2 := usage.FindWorkload(j.Test.Workload)
-	schedule, err3 := j.Schedule()
+	sys, err3 := newSystem(j.Test, programs, schedule)
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return job.Outcome{}, err
 	}
@@ -102,12 +103,13 @@ func run(
 
 // newSystem returns the store of test t. The folder programs holds an executable for each of its processes, under the
 // name of the process.
-func newSystem(t harness.Test, programs string) (cluster.System, error) {
+func newSystem(t harness.Test, programs string, faults nemesis.Schedule) (cluster.System, error) {
 	sys, err := systems.Find(t.System, t.Set...)
 	if err != nil {
 		return nil, err
 	}
 	if !sys.IsReference() {
+		enableAssertions(sys.Description, programs, faults)
 		sys.Executables.Programs = map[string]string{}
 		for _, name := range sys.Description.Programs() {
 			sys.Executables.Programs[name] = filepath.Join(programs, name)

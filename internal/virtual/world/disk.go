@@ -24,6 +24,14 @@ type disk struct {
 	namesVersion uint64 // see abi.Port
 }
 
+// AssertionFile is the one file of a node that is not on its disk, so that no fault loses or tears what it reports there.
+const AssertionFile = "/tmp/senkei-assertions.jsonl"
+
+// Holds reports whether a real path is on the disk.
+func (d *disk) Holds(path string) bool {
+	return d.Disk.Holds(path) && !strings.HasSuffix(path, AssertionFile)
+}
+
 // diskClient is the disk's state for one process.
 type diskClient struct {
 	files   map[int32]faultfs.Call  // by descriptor: a call on its file, with no Kind yet
