@@ -42,7 +42,7 @@ export SCHEDULE
 .PHONY: FORCE help test-linearizable hunt demo test-power sim build install package image image-farm clean test \
 	test-all test-race test-toolchains lint api-check test-faults test-images test-crashes test-maelstrom test-kubernetes \
 	bugs course play exercises explore bench bench-node bench-failover bench-memory bench-checker bench-history \
-	bench-isolation bench-sim
+	bench-isolation bench-sim bench-bugs
 
 help:
 	@awk -F ':.*## ' '/^##@ / {print "\n" substr($$0, 5)} /^##  / {printf "%21s%s\n", "", substr($$0, 6)} \
@@ -224,6 +224,9 @@ bench-isolation: build bin/senkei-bench ## measure reading and judging of transa
 
 bench-sim: build bin/senkei-bench ## measure simulated Go stores beside local processes (BENCH=flags)
 	bin/senkei-bench sim $(BENCH)
+
+bench-bugs: build bin/senkei-bench ## look for fixed bugs of other Go stores, for hours (BENCH=flags)
+	bin/senkei-bench bugs $(BENCH)
 
 bin/senkei-bench: FORCE
 	$(ALOUD) $@ go build -C internal/dev/bench -o "$(CURDIR)/$@" .

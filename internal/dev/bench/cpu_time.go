@@ -1,7 +1,10 @@
 package main
 
 import (
+	"bytes"
 	"fmt"
+	"os"
+	"strconv"
 	"syscall"
 	"time"
 	"unsafe"
@@ -18,6 +21,24 @@ func cpuTime(pid int) (time.Duration, error) {
 		return 0, fmt.Errorf("read the CPU time of process %d: %w", pid, errno)
 	}
 	return time.Duration(used.Nano()), nil
+}
+
+// cpuTimeWithChildren is like cpuTime, but includes the descendants that have been waited for.
+func cpuTimeWithChildren(pid int) (used time.Duration, _ error) {
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	if err != nil {
+		return 0, err
+	}
+	const tick = 10 * time.Millisecond
+	afterName := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
+	for _, field := range afterName[11:15] { // utime, stime, cutime and cstime
+		ticks, err := strconv.Atoi(string(field))
+		if err != nil {
+			return 0, err
+		}
+		used += time.Duration(ticks) * tick
+	}
+	return used, nil
 }
 
 // sharesModel reports whether both checkers get the same Porcupine model. Either may then use several processors, so

@@ -3,7 +3,8 @@
 // The node and failover commands compare the reference node with etcd, and the memory command
 // measures the node alone. They run their clusters as processes on 127.0.0.1 and remove them
 // afterwards. The checker command compares the linearizability checker with Porcupine. The history
-// and isolation commands measure senkei check on long history files. The sim command measures simulated Go stores.
+// and isolation commands measure senkei check on long history files. The sim command measures simulated Go stores,
+// and the bugs command how soon the simulation finds bugs that they have fixed.
 //
 // Each check runs in a process of its own, so that its peak memory can be measured.
 package main
@@ -95,7 +96,8 @@ func command() *cobra.Command {
 		opts.addClusterFlags(cmd.Flags())
 		root.AddCommand(cmd)
 	}
-	root.AddCommand(checkerCommand(&opts), historyCommand(&opts), isolationCommand(&opts), simulationCommand(&opts))
+	root.AddCommand(checkerCommand(&opts), historyCommand(&opts), isolationCommand(&opts), simulationCommand(&opts),
+		bugsCommand(&opts))
 	return root
 }
 

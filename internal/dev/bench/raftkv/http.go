@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"strconv"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -22,6 +23,10 @@ const (
 //	POST /kv/KEY?expect=OLD  write the body if the key holds OLD
 //	GET  /status             the leader and the term, as this server knows them
 //	GET  /hash               the applied index, and the checksum at that index
+//	POST /transfer           hand over the leadership
+//	POST /snapshot           take a snapshot
+//	POST /remove/ID          remove a server
+//	POST /add/ID?address=A   add a voter
 func newHandler(node *raft.Raft, state *store) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /kv/{key}", propose(node, "get"))
@@ -29,10 +34,35 @@ func newHandler(node *raft.Raft, state *store) http.Handler {
 	mux.Handle("POST /kv/{key}", propose(node, "cas"))
 	mux.HandleFunc("GET /status", func(w http.ResponseWriter, _ *http.Request) {
 		_, leader := node.LeaderWithID()
-		reply(w, map[string]any{"leader": leader, "term": node.CurrentTerm()})
+		reply(w, map[string]any{"leader": leader, "term": currentTerm(node)})
 	})
 	mux.HandleFunc("GET /hash", func(w http.ResponseWriter, _ *http.Request) { reply(w, state.position()) })
+	mux.HandleFunc("POST /transfer", func(w http.ResponseWriter, _ *http.Request) { await(w, node.LeadershipTransfer()) })
+	mux.HandleFunc("POST /snapshot", func(w http.ResponseWriter, _ *http.Request) { await(w, node.Snapshot()) })
+	mux.HandleFunc("POST /remove/{id}", func(w http.ResponseWriter, r *http.Request) {
+		await(w, node.RemoveServer(raft.ServerID(r.PathValue("id")), 0, enqueueTimeout))
+	})
+	mux.HandleFunc("POST /add/{id}", func(w http.ResponseWriter, r *http.Request) {
+		address := raft.ServerAddress(r.URL.Query().Get("address"))
+		await(w, node.AddVoter(raft.ServerID(r.PathValue("id")), address, 0, enqueueTimeout))
+	})
 	return mux
+}
+
+// currentTerm also works with the versions of the library that lack Raft.CurrentTerm.
+func currentTerm(node *raft.Raft) uint64 {
+	if newer, ok := any(node).(interface{ CurrentTerm() uint64 }); ok {
+		return newer.CurrentTerm()
+	}
+	term, _ := strconv.ParseUint(node.Stats()["term"], 10, 64) // it is always a number
+	return term
+}
+
+// await answers when the future has completed.
+func await(w http.ResponseWriter, future raft.Future) {
+	if err := future.Error(); err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+	}
 }
 
 // propose returns a handler that appends a command to the log, and answers with its result.

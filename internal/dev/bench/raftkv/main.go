@@ -64,6 +64,7 @@ func startRaft(state *store) (*raft.Raft, error) {
 	config.LogLevel = "INFO"
 	config.SnapshotInterval = 2 * time.Second
 	config.SnapshotThreshold = 20
+	config.ShutdownOnRemove = false // it may be added again
 	config.TrailingLogs = *trailingLogs
 
 	members, self, err := parsePeers(*peers, config.LocalID)

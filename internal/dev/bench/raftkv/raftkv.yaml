@@ -19,6 +19,14 @@ processes:
 ready: [{http: GET /status}]
 leader: {http: GET /status, leader: leader, term: term}
 replicas: {http: GET /hash, index: index, hash: hash}
+maintenance:
+  transfer: {http: POST /transfer, targets: leader}
+  snapshot: {http: POST /snapshot}
+  member:
+    http: POST /remove/{{.Target}}
+    on: leader
+    targets: one
+    undo: {http: 'POST /add/{{.Target}}?address={{.Announced "peer" .Target}}', on: leader}
 # An election takes up to 3 s, and a leader waits up to 10 s before it tries a silent follower again.
 times: {hold: 4s, interval: 4s, recover: 30s}
 clients:

@@ -1,0 +1,154 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+// This file implements the "bugs" command. It measures how soon "senkei sim" finds bugs that other projects have fixed.
+
+type bugBench struct {
+	senkei, module, dir, page string
+	budget                    time.Duration
+}
+
+func bugsCommand(opts *options) *cobra.Command {
+	b := bugBench{}
+	cmd := &cobra.Command{
+		Use:   "bugs [PROJECT or NUMBER]...",
+		Short: "CPU time until senkei sim finds fixed bugs of etcd, NATS, hashicorp/raft and Badger",
+		RunE: func(cmd *cobra.Command, names []string) error {
+			result, err := b.run(cmd.Context(), names)
+			if err != nil {
+				return err
+			}
+			if err := opts.show(result); err != nil || len(names) > 0 {
+				return err
+			}
+			return result.replaceTable(b.page)
+		},
+	}
+	cache, _ := os.UserCacheDir()
+	set := cmd.Flags()
+	set.StringVar(&b.senkei, "senkei", "bin/senkei", "the binary of senkei")
+	set.StringVar(&b.module, "module", "internal/dev/bench", "the directory of this module")
+	set.StringVar(&b.dir, "dir", filepath.Join(cmp.Or(cache, os.TempDir()), "senkei-bench-bugs"),
+		"the directory for modules, results and runs; remove it to measure anew")
+	set.StringVar(&b.page, "page", "docs/performance.md", "the page whose table is replaced, unless bugs are named")
+	set.DurationVar(&b.budget, "budget", 10*time.Minute, "the CPU time for each version")
+	return cmd
+}
+
+// selectBugs returns the bugs with the given projects or numbers, or all if there are no names.
+func selectBugs(names []string) ([]fixedBug, error) {
+	if len(names) == 0 {
+		return fixedBugs, nil
+	}
+	var selected []fixedBug
+	for _, name := range names {
+		before := len(selected)
+		for _, bug := range fixedBugs {
+			if name == bug.number || strings.EqualFold(name, bug.project.name) {
+				selected = append(selected, bug)
+			}
+		}
+		if len(selected) == before {
+			return nil, fmt.Errorf("%s is neither a project nor a number in fixed_bugs.go", name)
+		}
+	}
+	return selected, nil
+}
+
+// bugRow is the result for one bug.
+type bugRow struct {
+	Bug      string     `json:"bug"`
+	Affected bugOutcome `json:"affected"`
+	Fixed    bugOutcome `json:"fixed"`
+}
+
+// bugOutcome is the result for one bug and one version.
+type bugOutcome struct {
+	Version  string        `json:"version"`
+	Searched time.Duration `json:"searched"`
+	Found    *sighting     `json:"found"` // nil unless it was found within the budget
+}
+
+type bugsResult []bugRow
+
+func (b *bugBench) run(ctx context.Context, names []string) (result bugsResult, err error) {
+	bugs, err := selectBugs(names)
+	if err != nil {
+		return nil, err
+	}
+	if b.budget <= 0 {
+		return nil, errors.New("--budget: give a positive time, such as 10m")
+	}
+	for _, path := range []*string{&b.senkei, &b.dir} {
+		if *path, err = filepath.Abs(*path); err != nil {
+			return nil, err
+		}
+	}
+	for _, bug := range bugs {
+		row := bugRow{Bug: fmt.Sprintf("%s #%s: %s", bug.project.name, bug.number, bug.title)}
+		row.Fixed.Version = bug.fixed
+		row.Affected, err = b.search(ctx, bug, bug.affected)
+		if err == nil && row.Affected.Found != nil {
+			row.Fixed, err = b.search(ctx, bug, bug.fixed)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", row.Bug, err)
+		}
+		result = append(result, row)
+	}
+	return result, nil
+}
+
+func (o bugOutcome) String() string {
+	switch {
+	case o.Found != nil:
+		return fmt.Sprintf("%s: found after %.0f s", o.Version, o.Found.CPU.Seconds())
+	case o.Searched > 0:
+		return fmt.Sprintf("%s: not in %.0f s", o.Version, o.Searched.Seconds())
+	}
+	return o.Version + ": not tried"
+}
+
+func (r bugsResult) print(w io.Writer) {
+	fmt.Fprint(w, "| bug | affected version | fixed version |\n|---|---|---|\n")
+	score := 0
+	for _, row := range r {
+		fmt.Fprintf(w, "| %s | %s | %s |\n", row.Bug, row.Affected, row.Fixed)
+		if row.Affected.Found != nil && row.Fixed.Found == nil {
+			score++
+		}
+	}
+	fmt.Fprintf(w, "| **found in the affected version only** | **%d of %d** | |\n", score, len(r))
+}
+
+var bugTable = regexp.MustCompile(`(?ms)^### Go stores$.*?^(\| bug \|.*?\n)\n`)
+
+// replaceTable replaces the table of bugs in the page's section on Go stores.
+func (r bugsResult) replaceTable(page string) error {
+	text, err := os.ReadFile(page)
+	if err != nil {
+		return err
+	}
+	at := bugTable.FindSubmatchIndex(text)
+	if at == nil {
+		return fmt.Errorf("%s has no table of bugs under Go stores", page)
+	}
+	var table strings.Builder
+	r.print(&table)
+	return os.WriteFile(page, slices.Concat(text[:at[2]], []byte(table.String()), text[at[3]:]), 0o644)
+}

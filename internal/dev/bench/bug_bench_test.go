@@ -1,0 +1,78 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/internal/check/signature"
+)
+
+func TestThePatternsOfFixedBugsCompile(t *testing.T) {
+	for _, bug := range fixedBugs {
+		for _, pattern := range append([]string{bug.signature, bug.unless}, bug.evidence...) {
+			_, err := regexp.Compile(pattern)
+			require.NoError(t, err, bug.number)
+		}
+	}
+}
+
+func TestABugNeedsItsSignatureAndItsEvidence(t *testing.T) {
+	bug := fixedBug{signature: "stale read", evidence: []string{"pause", "retry"}, unless: "power"}
+	stale := signature.Failures{{Signature: signature.Signature{Symptom: signature.StaleRead}}}
+	require.True(t, bug.explains(stale, []byte("retry pause")))
+	require.False(t, bug.explains(stale, []byte("pause")))
+	require.False(t, bug.explains(stale, []byte("retry pause power")))
+	require.False(t, bug.explains(nil, []byte("retry pause")))
+	require.False(t, fixedBug{}.explains(stale, nil))
+}
+
+func TestASearchGoesPastOtherFailuresAndIsSaved(t *testing.T) {
+	b := bugBench{dir: t.TempDir(), budget: time.Hour}
+	s := &bugSearch{
+		Found: map[string]*sighting{}, Failures: map[string]*sighting{},
+		project: badgerProject, dir: filepath.Join(b.dir, "Badger-4.1.0"),
+	}
+	var lines strings.Builder
+	for i, fault := range []signature.Fault{signature.Kill, signature.Kill, signature.PowerCut} {
+		dir := filepath.Join(s.dir, fmt.Sprint(i+1))
+		require.NoError(t, os.CopyFS(dir, fstest.MapFS{"schedule.yaml": {}}))
+		fmt.Fprintf(&lines, `{"seed": %d, "class": "durability", "dir": %q,
+			"failures": [{"signature": {"symptom": "missing writes", "fault": %q}}]}`, i+1, dir, fault)
+	}
+	require.NoError(t, s.follow(strings.NewReader(lines.String()), os.Getpid(), func() bool { return len(s.Found) > 0 }))
+	require.NoDirExists(t, filepath.Join(s.dir, "2"))
+
+	bugs, err := selectBugs([]string{"badger"})
+	require.NoError(t, err)
+	outcome, err := b.search(t.Context(), bugs[0], "4.1.0")
+	require.NoError(t, err)
+	require.EqualValues(t, 3, outcome.Found.Seed)
+	require.DirExists(t, outcome.Found.Dir)
+}
+
+func TestOnlyTheTableOfBugsIsReplaced(t *testing.T) {
+	const before, after = "| bug |\n\n### Go stores\n\n| store |\n\n", "\nText.\n\n| bug |\n\n"
+	page := filepath.Join(t.TempDir(), "page.md")
+	require.NoError(t, os.WriteFile(page, []byte(before+"| bug | old |\n| row |\n"+after), 0o644))
+	found := bugOutcome{Version: "1", Found: &sighting{CPU: time.Second}}
+	missed := bugOutcome{Version: "2", Searched: time.Minute}
+	result := bugsResult{{"a", found, missed}, {"b", found, found}, {"c", missed, bugOutcome{Version: "3"}}}
+	require.NoError(t, result.replaceTable(page))
+	text, err := os.ReadFile(page)
+	require.NoError(t, err)
+	require.Equal(t, before+`| bug | affected version | fixed version |
+|---|---|---|
+| a | 1: found after 1 s | 2: not in 60 s |
+| b | 1: found after 1 s | 1: found after 1 s |
+| c | 2: not in 60 s | 3: not tried |
+| **found in the affected version only** | **1 of 3** | |
+`+after, string(text))
+}
