@@ -10,7 +10,8 @@ import (
 )
 
 // Decide looks for a simple violation in a history with appends: a read that contradicts one earlier operation. If
-// it finds none, it leaves the history undecided. It never declares a history legal.
+// it finds none, it leaves the history undecided. A history with deletes and no appends is usually decided
+// either way, if its values are unique; see kv_deletes.go.
 //
 // For example, this read should have returned "ac", because nothing overwrote the key after the append:
 //
@@ -23,8 +24,11 @@ import (
 // A violation comes with a subset of ops as proof. That subset holds the read, the operation that it contradicts,
 // and all updates.
 func (KV) Decide(ops []history.Op) (model.Decision, bool) {
-	if countFunc(ops, history.Append) == 0 {
+	if fitsRegister(ops) {
 		return model.Decision{}, false
+	}
+	if countFunc(ops, history.Append) == 0 {
+		return decideWithDeletes(ops)
 	}
 	p := newCompletionIndex(ops)
 	for _, read := range p.ended {
@@ -46,8 +50,11 @@ func (KV) Decide(ops []history.Op) (model.Decision, bool) {
 	return model.Decision{}, false
 }
 
-// Order panics. It may be called only after Decide has found a history legal, which KV.Decide never does.
-func (KV) Order([]history.Op) []int { panic("models: nothing was found legal") }
+// Order returns a linearization of a history that Decide has found legal.
+func (KV) Order(ops []history.Op) []int {
+	order, _ := orderWithDeletes(ops)
+	return order
+}
 
 // completionIndex indexes operations by completion time.
 type completionIndex struct {

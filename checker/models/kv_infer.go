@@ -141,9 +141,11 @@ func toRegisterOps(ops []history.Op) (list []history.Op, ok bool) {
 	if fitsRegister(ops) {
 		return ops, true
 	}
-	m, ok := inferAppends(ops)
-	if !ok || len(m.conflicting) > 0 {
-		return nil, false
+	var m inferredKV
+	if countFunc(ops, history.Append) > 0 {
+		if m, ok = inferAppends(ops); !ok || len(m.conflicting) > 0 {
+			return nil, false
+		}
 	}
 	list = slices.Clone(ops)
 	for i := range list {
