@@ -198,7 +198,9 @@ func (j *runJudge) firstForbiddenLine(ctx context.Context) time.Duration {
 
 // wasFinal reports whether a node served no client after a death, and was down at the end.
 func (j *runJudge) wasFinal(d facts.Death, h *judge.History) bool {
-	isServed := func(op history.Op) bool { return op.Node == d.Node && op.Outcome == history.OK && op.Start > d.At }
+	isServed := func(op history.Op) bool {
+		return op.Node == d.Node && op.Outcome == history.OK && op.Start > d.At && op.In.F != history.Follow
+	}
 	for _, ops := range h.ByKey() {
 		if slices.ContainsFunc(ops, isServed) {
 			return false

@@ -69,19 +69,20 @@ func standardChecks(own []nemesis.Kind) []standardCheck {
 	kinds := append(nemesis.Kinds(), own...)
 	return []standardCheck{
 		{generalCheck, harnessHealth},
-		{watchCheck, coverage(kinds)},
+		{watchCheck, withoutWatches(coverage(kinds))},
 		{generalCheck, skippedFunctions},
 		{generalCheck, failuresHadNoEffect},
+		{generalCheck, changeLog},
 		{generalCheck, invariants},
 		{watchCheck, noCrashes(kinds)},
 		{watchCheck, nodesStayUp},
-		{generalCheck, expectations(kinds)},
-		{quorumCheck, availability(kinds)},
-		{quorumCheck, servedAfterHealing},
+		{generalCheck, withoutWatches(expectations(kinds))},
+		{quorumCheck, withoutWatches(availability(kinds))},
+		{quorumCheck, withoutWatches(servedAfterHealing)},
 		{quorumCheck, writesAfterHealing},
 		{generalCheck, repliesParsed},
-		{quorumCheck, partitionsHeld(kinds)},
-		{generalCheck, haltsHeld(kinds)},
+		{quorumCheck, withoutWatches(partitionsHeld(kinds))},
+		{generalCheck, withoutWatches(haltsHeld(kinds))},
 		{watchCheck, unknownOutcomesWarning},
 		{generalCheck, confirmedFaults},
 		{generalCheck, noForbiddenLines(kinds)},
@@ -149,7 +150,7 @@ func coverage(kinds nemesis.Table) RunProperty {
 		if err != nil {
 			return nil, err
 		}
-		left := func(f history.Func) bool { return slices.Contains(r.Test.Without, f) }
+		left := func(f history.Func) bool { return f == history.Follow || slices.Contains(r.Test.Without, f) }
 		wasMomentary := func(kind string) bool {
 			return slices.ContainsFunc(applied, func(s nemesis.Step) bool {
 				return s.Fault.Kind() == kind && s.IsMomentary()

@@ -47,6 +47,8 @@ type Test struct {
 	StaleReads bool `json:"stale_reads,omitempty"`
 	// MajorityServes is set if the store promises to accept writes while a minority of its nodes is away.
 	MajorityServes bool `json:"majority_serves,omitempty"`
+	// StoreWideRevisions promises that each change of any register gets a higher revision than all before it.
+	StoreWideRevisions bool `json:"store_wide_revisions,omitempty"`
 	// Direct is set if each operation contacts only one node: the one named in the history.
 	Direct bool `json:"direct,omitempty"`
 	// AsksLeader is set if clients send every operation to the leader.

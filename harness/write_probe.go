@@ -42,6 +42,9 @@ type successes struct {
 }
 
 func (s *successes) add(op history.Op) {
+	if op.In.F == history.Follow { // it may not have reached the node
+		return
+	}
 	if op.Outcome == history.OK {
 		s.byNode[op.Node] = max(s.byNode[op.Node], op.Start)
 	} else if op.Outcome != history.Failed {

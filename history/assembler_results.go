@@ -73,11 +73,12 @@ func (v Value) isUnansweredTransaction() bool {
 }
 
 // locateResult finds the result of the ok event e, and moves it to where parseResult expects it. That is
-// e.Result for Append, Poll and Watch, and e.Value for all other functions. It returns an error if it can't
+// e.Result for Append, Poll, Watch and Follow, and e.Value for all other functions. It returns an error if it can't
 // tell which field holds the result.
 func (a *Assembler) locateResult(e *Event, in *Input) error {
 	if a.signature.separateResult {
-		if a.signature.result == formList && e.Result == "" && e.Value.IsList() { // a request is never a list
+		onlyResultIsList := a.signature.result == formList && a.signature.request != formList
+		if onlyResultIsList && e.Result == "" && e.Value.IsList() {
 			e.Result, e.Value = e.Value, ""
 		}
 		return nil

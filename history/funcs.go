@@ -28,13 +28,14 @@ const (
 	Pop     Func = "pop"     // the element on top, or nothing because the stack is empty
 	Poll    Func = "poll"    // the entries of a log from an offset on
 	Watch   Func = "watch"   // the changes after a revision, each as [revision, value]; see Versions
+	Follow  Func = "follow"  // the next changes that a lasting watch delivers; see Cursor and Changes
 
 	Generate Func = "generate" // a unique ID
 	Transfer Func = "transfer" // an amount from one account of a bank to another
 )
 
-// Looks reports whether f is a read-only function: Read, Poll or Watch.
-func (f Func) Looks() bool { return f == Read || f == Poll || f == Watch }
+// Looks reports whether f is a read-only function: Read, Poll, Watch or Follow.
+func (f Func) Looks() bool { return f == Read || f == Poll || f == Watch || f == Follow }
 
 // Tells means "returns a result". It reports whether a successful operation of this kind must have a result,
 // even if that is null. It is true for a read. It is false for a write, which returns nothing, and for an
@@ -84,6 +85,7 @@ var signatures = map[Func]signature{
 	Pop:     {result: formOptional, resultRequired: true},
 	Poll:    {request: formScalar, result: formList, separateResult: true, resultRequired: true},
 	Watch:   {request: formScalar, result: formList, separateResult: true, resultRequired: true},
+	Follow:  {request: formList, result: formList, separateResult: true, resultRequired: true},
 
 	Generate: {result: formAny, resultRequired: true},
 	Transfer: {request: formAny},

@@ -30,6 +30,7 @@ type Input struct {
 	//   - the value or element, for Write, CAS, Append, Add, Enqueue and Push;
 	//   - the first offset, for Poll;
 	//   - the revision after which to begin, for Watch;
+	//   - the Cursor, for Follow;
 	//   - the token or owner, for Acquire and Release;
 	//   - the Movement, for Transfer;
 	//   - the operations, for Txn (see Transaction).
@@ -49,7 +50,7 @@ func (in Input) ReadOnly() bool {
 // Output is the response to a request. It is comparable, and meaningful only if the outcome is OK.
 type Output struct {
 	// The meaning of Value depends on the operation's function:
-	//   - Read, Dequeue, Drain, Pop, Poll, Watch and Generate: the data that was returned.
+	//   - Read, Dequeue, Drain, Pop, Poll, Watch, Follow and Generate: the data that was returned.
 	//   - Append: the new entry's offset, or Absent if the store returned none.
 	//   - Acquire: the lock's token, or Absent if the store returned none.
 	//   - Txn: the transaction's operations, with the results of the reads filled in.
@@ -57,7 +58,8 @@ type Output struct {
 	Value   Value
 	Swapped bool // whether CAS stored its value
 	// Revision is the key's revision after the operation, or 0 if the store reported none. It
-	// increases with every change.
+	// increases with every change. For Follow, it is the oldest revision that the store can still deliver, and is
+	// set only if the store has compacted the wanted ones.
 	Revision uint64
 }
 

@@ -17,6 +17,8 @@ func (f Func) Noun() string {
 		return "compare-and-set"
 	case Txn:
 		return "transaction"
+	case Follow:
+		return "watch"
 	case Generate:
 		return "request for a name"
 	default:
@@ -44,6 +46,9 @@ func (in Input) describe(value Value) string {
 		return text + in.keyPhrase(" of ") + " from offset " + value.String()
 	case Watch:
 		return text + in.keyPhrase(" of ") + " after revision " + value.String()
+	case Follow:
+		c := value.Cursor()
+		return fmt.Sprintf("%s %d after revision %d", text, c.Watch, c.After)
 	case Transfer:
 		if t, err := ParseTransfer(value); err == nil {
 			return fmt.Sprintf("%s of %d from %s to %s%s", text, t.Amount, t.From, t.To, in.keyPhrase(" in "))
@@ -87,7 +92,7 @@ func (o Op) String() string {
 	}
 	text := o.In.describe(o.Done()) + o.describeToken()
 	switch o.In.F {
-	case Read, Dequeue, Drain, Pop, Poll, Watch, Generate:
+	case Read, Dequeue, Drain, Pop, Poll, Watch, Follow, Generate:
 		return text + " = " + o.Out.Value.String()
 	case Append:
 		if IsWhole(o.Out.Value) {
@@ -197,7 +202,7 @@ func (o Op) Claim() string {
 		return subject + " failed"
 	}
 	switch in.F {
-	case Read, Dequeue, Drain, Pop, Poll, Watch, Generate:
+	case Read, Dequeue, Drain, Pop, Poll, Watch, Follow, Generate:
 		return subject + " returned " + o.Out.Value.String()
 	case Append:
 		if IsWhole(o.Out.Value) {

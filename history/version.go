@@ -18,7 +18,7 @@ type Version struct {
 func Versions(of ...Version) Value {
 	items := make([]Value, 0, len(of))
 	for _, v := range of {
-		items = append(items, List(Value(strconv.FormatUint(v.Revision, 10)), v.Value))
+		items = append(items, List(unsignedValue(v.Revision), v.Value))
 	}
 	return List(items...)
 }

@@ -10,7 +10,7 @@ func All() []Workload {
 	return []Workload{
 		Register(), VersionedRegister(), Watch(), Set(), Counter(), Queue(), Log(), ListAppend(),
 		Append(), Lock(), FencedLock(), Lease(), Bank(), UniqueIDs(), Session(),
-		TxnAppend(), TxnRegister(), WriteSkew(), LongFork(),
+		TxnAppend(), TxnRegister(), WriteSkew(), LongFork(), Delete(), LastingWatch(),
 	}
 }
 

@@ -97,7 +97,9 @@ func (o Options) groupSizes() []int {
 	return sizes
 }
 
-func keyName(n int) string { return fmt.Sprintf("k%d", n) }
+const keyPrefix = "k"
+
+func keyName(n int) string { return fmt.Sprintf("%s%d", keyPrefix, n) }
 
 // Next gives the next request to a random free client.
 func (k *keyedPhase) Next(v View) Next {

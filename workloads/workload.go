@@ -38,7 +38,7 @@ type Phases struct {
 	Final func() Generator
 	// FinalAfter is like Final, for a replay that issued the given requests in place of Main. It may be nil.
 	FinalAfter func(issued []history.Input) Generator
-	// Retired reports whether the main phase is finished with key, so that checking the key can begin. Only
-	// the final phase issues further operations on a retired key. Retired is nil if the workload cannot tell.
+	// Retired reports whether the main phase is finished with key, so that checking the key can begin. Any
+	// further operations on a retired key are checked only after the run. Retired is nil if the workload cannot tell.
 	Retired func(key string) bool
 }

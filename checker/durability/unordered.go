@@ -51,7 +51,7 @@ func (l *lossFinder) lacks(read history.Op) func(write history.Op) bool {
 		switch {
 		case found[write.In.Value]:
 			return false
-		case write.In.F == history.Write || write.In.F == history.CAS:
+		case write.In.F == history.Write || write.In.F == history.CAS || write.In.F == history.Delete:
 			return isOverwritten(read.Out.Value, writers, write)
 		case read.In.F == history.Poll: // a poll may stop early
 			offset, err := strconv.Atoi(string(write.Out.Value))

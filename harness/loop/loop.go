@@ -40,7 +40,7 @@ type Task interface {
 }
 
 // opObserver is an optional interface for a Task. The loop passes each completed operation to the tasks that
-// implement it.
+// implement it, except for those of lasting watches, which do not show that a node serves.
 type opObserver interface{ observe(op history.Op) }
 
 // Counts are numbers of operations by outcome.
@@ -250,7 +250,7 @@ func (l *Loop) complete(c cluster.Completion) error {
 		l.completed(op)
 	}
 	for _, t := range l.tasks {
-		if w, ok := t.(opObserver); ok {
+		if w, ok := t.(opObserver); ok && op.In.F != history.Follow {
 			w.observe(op)
 		}
 	}

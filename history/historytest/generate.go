@@ -39,6 +39,8 @@ var Lists = rapid.OneOf(
 func drawInput(t *rapid.T) history.Input {
 	in := history.Input{F: rapid.SampledFrom(history.Funcs()).Draw(t, "f"), Key: keys.Draw(t, "key")}
 	switch in.F {
+	case history.Follow:
+		in.Value = history.Cursor{After: rapid.Uint64Max(9).Draw(t, "after")}.Value()
 	case history.Read, history.Delete, history.Dequeue, history.Drain, history.Pop, history.Generate:
 	case history.CAS:
 		in.Value, in.Expect = values.Draw(t, "value"), Maybe.Draw(t, "expect")
@@ -80,7 +82,7 @@ func drawOutput(t *rapid.T, in history.Input) history.Output {
 		}
 	case history.Read:
 		out.Value = rapid.OneOf(Maybe, Lists).Draw(t, "found")
-	case history.Drain, history.Poll, history.Watch:
+	case history.Drain, history.Poll, history.Watch, history.Follow:
 		out.Value = Lists.Draw(t, "found")
 	case history.Txn:
 		var ms []history.Micro

@@ -13,6 +13,7 @@ import (
 	"senkei/checker/durability"
 	"senkei/checker/specs"
 	"senkei/history"
+	"senkei/internal/check/changes"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/violation"
 )
@@ -67,7 +68,8 @@ func (c Checker) findLossesEverywhere(ctx context.Context, p checker.Property, l
 // and watches tell nothing more about a loss, and make the search for it much longer.
 func lossModel(p checker.Property) checker.Keyed {
 	keyed, _ := p.(checker.Keyed)
-	if keyed != nil && holdsRegisters(p) && keyed.Model() != specs.Register.ID {
+	_, hasDeletes := p.(changes.Registers)
+	if keyed != nil && holdsRegisters(p) && !hasDeletes && keyed.Model() != specs.Register.ID {
 		return specs.Register.Property
 	}
 	return keyed

@@ -27,6 +27,7 @@ import (
 	"senkei/checker/specs"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/changes"
 	"senkei/internal/check/judge"
 	"senkei/nemesis"
 )
@@ -114,11 +115,12 @@ func isSessions(p checker.Property) bool {
 	return p == consistency.Sessions()
 }
 
-// holdsRegisters reports whether p is a property of registers, with or without revisions.
+// holdsRegisters reports whether p is a property of registers, with or without revisions and deletes.
 func holdsRegisters(p checker.Property) bool {
 	keyed, ok := p.(checker.Keyed)
 	registers := []string{specs.Register.ID, specs.VersionedRegister.ID, specs.WatchedRegister.ID}
-	return isSessions(p) || ok && slices.Contains(registers, keyed.Model())
+	_, hasDeletes := p.(changes.Registers)
+	return isSessions(p) || hasDeletes || ok && slices.Contains(registers, keyed.Model())
 }
 
 // tolerateInSessions revises a verdict on the session guarantees. Stale reads break those, and so does a rollback. A
@@ -150,6 +152,9 @@ func (c Checker) ApplyModel(p checker.Property, verdict checker.Verdict, weaker 
 	}
 	if weaker == nil {
 		objects := "registers, in histories that fit into memory"
+		if _, hasDeletes := p.(changes.Registers); hasDeletes {
+			objects = "registers without deletes"
+		}
 		if model == consistency.Eventual {
 			objects = "registers, sets, counters and logs"
 		}

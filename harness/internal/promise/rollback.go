@@ -97,7 +97,8 @@ func (c Checker) recheck(ctx context.Context, p checker.Property, verdict checke
 }
 
 // withoutRolledBackReads drops the reads of values or elements that a crash may have rolled back. One qualifies if no
-// write of it was acknowledged, and a crash came during or after its first write.
+// write of it was acknowledged, and a crash came during or after its first write. So does the absence of a key,
+// between a delete of unknown outcome and a crash.
 //
 // For example, process 1 writes 5 with an unknown outcome, process 2 reads 5, the node is killed, and process
 // 3 reads the old value 4. The read of 5 is dropped, because the store never promised to keep that value.
@@ -122,10 +123,17 @@ func withoutRolledBackReads(ops []history.Op, crashes []history.Span) []history.
 		w, known := of[v]
 		return known && !w.acknowledged && crashedAfter(crashes, w.first)
 	}
+	firstDelete := slices.IndexFunc(ops, func(op history.Op) bool {
+		return op.In.F == history.Delete && op.Outcome == history.Unknown
+	})
 	inSum := unacknowledgedSummands(ops, crashes)
 	return slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool {
 		if op.Outcome != history.OK || !op.Looked() {
 			return false
+		}
+		mayShowDelete := op.Out.Value == history.Absent && firstDelete >= 0 && ops[firstDelete].Invoke < op.Complete
+		if mayShowDelete && crashedAfter(crashes, op.Invoke) {
+			return true
 		}
 		isSum := history.IsWhole(op.Out.Value) || op.Out.Value.IsMap()
 		overlaps := func(s history.Span) bool { return s.From < op.Complete && op.Invoke < s.To }

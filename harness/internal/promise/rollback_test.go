@@ -15,7 +15,13 @@ import (
 )
 
 // A correct server may make a write visible before its log is on disk.
-func TestCrashMayRollBackUnacknowledgedWrite(t *testing.T) {
+func TestCrashMayRollBackUnacknowledgedWrite(t *testing.T) { testRollback(t, history.Write, "5") }
+
+func TestCrashMayRollBackUnacknowledgedDelete(t *testing.T) {
+	testRollback(t, history.Delete, history.Absent)
+}
+
+func testRollback(t *testing.T, update history.Func, value history.Value) {
 	status := func(acknowledged, crashed bool, defined ...nemesis.Definition) checker.Status {
 		b := history.NewBuilder()
 		now := time.Duration(0)
@@ -32,14 +38,14 @@ func TestCrashMayRollBackUnacknowledgedWrite(t *testing.T) {
 		if acknowledged {
 			outcome = history.OK
 		}
-		do(1, history.Write, "5", "", outcome)
-		do(2, history.Read, "", "5", history.OK)
+		do(1, update, value, "", outcome)
+		do(2, history.Read, "", value, history.OK)
 		if crashed {
 			b.Heal(1, now)
 		}
 		do(3, history.Read, "", "4", history.OK)
 		c := Checker{History: judge.Hold(b.History(now)), Defined: defined}
-		p := linearizable.Of(models.Register{})
+		p := linearizable.Of(models.KV{})
 		verdict := c.Check(t.Context(), p, checker.Limits{})
 		require.Equal(t, checker.Invalid, verdict.Status)
 		return c.tolerateRollbacks(t.Context(), p, verdict, checker.Limits{}).Status

@@ -49,6 +49,7 @@ type client struct {
 	conns  map[string]connection // by protocol and address
 
 	handles map[string]map[string]string // of the locks that it holds, by key
+	watch   *watchConn                   // replaces conns during a follow operation
 }
 
 // Invoke performs an operation by sending its requests in order.
@@ -64,15 +65,20 @@ func (c *client) Invoke(ctx context.Context, in history.Input) (history.Output, 
 		return history.Output{}, c.s.classifyError(c.object, in.F, err)
 	}
 	var out history.Output
-	if isStepwiseTxn {
+	switch {
+	case isStepwiseTxn:
 		out, err = c.runTxn(ctx, at, object, in)
-	} else {
+	case in.F == history.Follow:
+		out, err = c.follow(ctx, at, &op, in)
+	default:
 		out, err = c.runOperation(ctx, at, &op, in)
 	}
 	if err == nil {
 		out.Value, err = normalizeResult(c.object, in, out.Value)
 	}
-	c.noteOutcome(ctx, err)
+	if in.F != history.Follow { // any node serves a watch, so it says nothing about the leader
+		c.noteOutcome(ctx, err)
+	}
 	return out, c.s.classifyError(c.object, in.F, err)
 }
 
@@ -279,6 +285,9 @@ func (s *System) trace(e Exchange) {
 // connection returns the connection over which the client sends q to the given node. The client keeps one
 // connection per protocol and address, and creates each on first use.
 func (c *client) connection(q *Question, at cluster.Node) connection {
+	if c.watch != nil {
+		return c.watch
+	}
 	protocol, port := q.protocol(), c.s.d.port(q)
 	name := protocol + " " + at.Ports[port]
 	if c.conns[name] == nil {
@@ -289,6 +298,7 @@ func (c *client) connection(q *Question, at cluster.Node) connection {
 
 // Close ends all connections.
 func (c *client) Close() error {
+	c.s.watches.leave(c)
 	for _, l := range c.conns {
 		l.close()
 	}
@@ -375,7 +385,7 @@ func (r *Rule) output(a response, in history.Input) (history.Output, error) {
 		if err := r.rejectWebPage(a); err != nil {
 			return history.Output{}, err
 		}
-		if in.F == history.Drain || in.F == history.Poll || in.F == history.Watch {
+		if in.F == history.Drain || in.F == history.Poll || in.F == history.Watch || in.F == history.Follow {
 			return history.Output{Value: history.List()}, nil
 		}
 		return history.Output{}, nil

@@ -62,6 +62,7 @@ type Promise struct {
 	Reads       Word          `yaml:"reads" doc:"whether a read, or a refused compare-and-set, may return a value that was overwritten before it began. fresh (the default): never. stale: it may, such as while a deposed leader still answers; changes are still ordered" words:"fresh stale"`
 	Crash       Word          `yaml:"crash" doc:"what survives the crash of a node. keeps-all (the default): every change that was acknowledged or read. keeps-acknowledged: a change may be rolled back until it is acknowledged, even if it was read. keeps-nothing: a node restarts empty, so data is lost only if all nodes are down at the same time" words:"keeps-all keeps-acknowledged keeps-nothing"`
 	Available   Word          `yaml:"available" doc:"majority: a majority of the nodes accepts writes again within times.recover, however long the others are away" words:"majority"`
+	Revisions   Word          `yaml:"revisions" doc:"how the revisions of registers are ordered. per-key (the default): within each key. store-wide: each change gets a higher revision than any that the store has shown before" words:"per-key store-wide"`
 	Isolation   Ordered[Word] `yaml:"isolation" doc:"the isolation settings that transactions can request, such as repeatable-read, each with the level that the store promises for it; the first is the default"`
 	Note        Word          `yaml:"note" doc:"one sentence: when the promise holds, and where the store says so"`
 }
@@ -103,8 +104,9 @@ type Question struct {
 
 // Stream describes a streaming HTTP response, such as a watch.
 type Stream struct {
-	Items Word          `yaml:"items" doc:"the path of a list in each JSON value of the stream" must:"yes"`
-	Until Ordered[Text] `yaml:"until" doc:"the values at these paths in the last item wanted, as templates" must:"yes"`
+	Items     Word          `yaml:"items" doc:"the path of a list in each JSON value of the stream" must:"yes"`
+	Until     Ordered[Text] `yaml:"until" doc:"the values at these paths in the last item wanted, as templates; omitted in follow, whose stream stays open"`
+	Compacted Word          `yaml:"compacted" doc:"for follow: the path of the oldest revision that is left, in the JSON value which says that the wanted ones are compacted"`
 }
 
 // Rule classifies a response. It applies if all of its conditions hold.

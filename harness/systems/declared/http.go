@@ -142,7 +142,7 @@ func requestError(req *http.Request, err error) error {
 func readHTTPResponse(resp *http.Response, stream *stream) (response, error) {
 	if stream != nil && resp.StatusCode == http.StatusOK {
 		items, err := stream.read(resp.Body)
-		return response{status: resp.StatusCode, text: jsonText(items), doc: items}, err
+		return streamResponse(items), err
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes+1))
 	if err != nil {

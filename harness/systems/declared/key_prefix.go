@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
+	"slices"
 	"strings"
 
 	"senkei/harness/cluster"
@@ -26,7 +27,7 @@ func newKeyPrefix() string {
 // already holds. It returns "" if the store certainly starts empty; see [Options.OldData].
 func (s *System) KeyPrefix() string { return s.keyPrefix }
 
-// withKeyPrefix returns a client that adds prefix to every key, including those within transactions.
+// withKeyPrefix returns a client that adds prefix to every key, including those within transactions and watches.
 func withKeyPrefix(c cluster.Client, prefix string) cluster.Client {
 	if prefix == "" {
 		return c
@@ -48,6 +49,15 @@ type prefixedClient struct {
 
 func (c prefixedClient) Invoke(ctx context.Context, in history.Input) (history.Output, error) {
 	in.Key = c.prefix + in.Key
+	if in.F == history.Follow {
+		out, err := c.Client.Invoke(ctx, in)
+		changes := slices.Collect(out.Value.Changes())
+		for i := range changes {
+			changes[i].Key = strings.TrimPrefix(changes[i].Key, c.prefix)
+		}
+		out.Value = history.Changes(changes...)
+		return out, err
+	}
 	if in.F != history.Txn {
 		return c.Client.Invoke(ctx, in)
 	}

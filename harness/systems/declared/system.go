@@ -39,6 +39,7 @@ type System struct {
 	proxied    proxiedPorts
 	probes     sync.Map // the *programProbe of each node
 	programs   programPool
+	watches    watchPool
 	values     *valueMasker
 	stderr     stderrLog
 	readiness  readinessReporter
@@ -67,8 +68,9 @@ func New(d *Description, o Options) cluster.System {
 			starting: make(chan struct{}, maxConcurrentStarts),
 			idle:     map[history.NodeID][]*programProcess{},
 		},
-		values: newValueMasker(d.secrets.values),
-		stderr: stderrLog{path: o.Said, remaining: maxStderrBytes},
+		watches: watchPool{idle: map[uint64]*watchConn{}, clients: map[*client]bool{}},
+		values:  newValueMasker(d.secrets.values),
+		stderr:  stderrLog{path: o.Said, remaining: maxStderrBytes},
 		readiness: readinessReporter{
 			report:   o.Waits,
 			delay:    slowStartDelay,
@@ -185,6 +187,7 @@ func (s *System) Open(at cluster.Node, o history.Object) cluster.Client {
 		}
 	}
 	c := &client{route: route{s: s, at: at}, object: o, conns: map[string]connection{}}
+	s.watches.join(c)
 	return s.withMasking(withKeyPrefix(c, s.keyPrefix), o)
 }
 

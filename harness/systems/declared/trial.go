@@ -135,6 +135,7 @@ func (t *Trial) Run(ctx context.Context, c cluster.Cluster) ([]string, error) {
 			return t.problems, nil
 		}
 	}
+	t.checkChanges(ctx)
 	t.checkReplicas(ctx)
 	defer t.warnIfSlow()
 	if err := t.checkClientNode(ctx, c, roles); err != nil {

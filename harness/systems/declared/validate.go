@@ -246,6 +246,11 @@ func (d *Description) checkQuestion(q *Question, taken map[string]string) error 
 	if q.Stream != nil && protocol != "http" {
 		return q.Stream.Items.errorf("only HTTP answers with a stream; omit it")
 	}
+	if q.Stream != nil {
+		if err := d.checkStream(q.Stream); err != nil {
+			return err
+		}
+	}
 	scope := newAsking("n1", history.Input{F: history.CAS, Key: "k", Value: "1", Expect: "2"}).with(taken)
 	scope.ports = d.samplePorts("10.0.0.1:1000")
 	scope.launch = d.sampleEndpoint()

@@ -251,3 +251,16 @@ func resultFields(statement string) []string {
 	}
 	return []string{"affected"}
 }
+
+// checkStream rejects a stream that has no end, unless it is that of a lasting watch.
+func (d *Description) checkStream(s *Stream) error {
+	register, _ := d.Objects.get(string(history.OnRegister))
+	follow, _ := register.get(string(history.Follow))
+	switch {
+	case s.isLasting() && s != follow.Stream:
+		return s.Items.errorf("only the stream of a follow without steps stays open: add until")
+	case !s.isLasting() && s.Compacted.text != "":
+		return s.Compacted.errorf("compacted is for a stream that stays open: omit it, or until")
+	}
+	return nil
+}

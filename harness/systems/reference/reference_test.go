@@ -50,6 +50,7 @@ var scripts = map[history.Object][]opCase{
 		{"a watch of the latest two", input(history.Watch, "1"), history.Output{Value: `[[4,"two é"],[5,3]]`}, false},
 		{"a watch of nothing new", input(history.Watch, "5"), history.Output{Value: "[]"}, false},
 		{"a delete", input(history.Delete, ""), history.Output{}, false},
+		{"a lasting watch", input(history.Follow, "[0,4]"), history.Output{Value: `[[5,"x",3],[6,"x",null]]`}, false},
 		{"a read of nothing", input(history.Read, ""), history.Output{}, false},
 		{"a refused swap that finds nothing",
 			history.Input{F: history.CAS, Key: "x", Expect: "3", Value: "4"}, history.Output{}, false},
@@ -186,7 +187,7 @@ func TestOperationsOfAHistoryMeanTheSameToTheStore(t *testing.T) {
 			}
 			require.NoError(t, err, "%s: %s", object, step.says)
 			require.True(t, object != history.OnRegister || out.Revision > 0 || out.Value == "" ||
-				step.in.F == history.Watch, step.says)
+				step.in.F == history.Watch || step.in.F == history.Follow, step.says)
 			out.Revision = 0
 			require.Equal(t, step.want, out, "%s: %s", object, step.says)
 			done[step.in.F] = true

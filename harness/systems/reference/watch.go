@@ -45,3 +45,15 @@ func continueWatch(w kv.Watch, until uint64, seen []history.Version) *Step {
 		return continueWatch(kv.Watch{Query: w.Query, After: r.Revision}, until, seen), history.Output{}, nil
 	}}
 }
+
+// follow returns the request for the next changes of a lasting watch. The node answers from its own state.
+func follow(in history.Input) Step {
+	w := kv.Watch{Query: kv.Prefix(in.Key), After: in.Value.Cursor().After}
+	return Step{Watch: &w, Looks: true, after: finishWith(func(r kv.Result) (history.Output, error) {
+		var all []history.Change
+		for _, e := range r.Events {
+			all = append(all, history.Change{Revision: e.Revision, Key: e.Key, Value: history.Value(e.Value)})
+		}
+		return history.Output{Value: history.Changes(all...)}, nil
+	})}
+}

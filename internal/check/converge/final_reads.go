@@ -66,7 +66,7 @@ func findQuiescence(
 
 // isUpdate reports whether op is of the given kind, and may have taken effect. A compare-and-set is a kind of write.
 func isUpdate(op *history.Op, kind history.Func) bool {
-	isOfKind := op.In.F == kind || kind == history.Write && op.In.F == history.CAS
+	isOfKind := op.In.F == kind || kind == history.Write && (op.In.F == history.CAS || op.In.F == history.Delete)
 	return isOfKind && op.Outcome != history.Failed && !op.Looked()
 }
 

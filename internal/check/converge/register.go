@@ -26,7 +26,8 @@ func checkRegister(o object) finding {
 	for i := range o.ops {
 		if op := &o.ops[i]; isUpdate(op, history.Write) {
 			end = max(end, endOf(op).position)
-			if writes[op.In.Value] == nil {
+			mayDeleteLate := op.In.F == history.Delete && op.Outcome == history.Unknown
+			if writes[op.In.Value] == nil || mayDeleteLate {
 				writes[op.In.Value] = op
 			}
 		}

@@ -76,6 +76,9 @@ func (e *Evidence) Add(op *history.Op) {
 	default:
 		e.Counts.Unknown++
 	}
+	if op.In.F == history.Follow && op.Outcome != history.Unknown { // it may not have reached the node
+		return
+	}
 	if op.In.F == history.Txn {
 		e.transactions++
 	}

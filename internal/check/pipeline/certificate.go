@@ -18,6 +18,7 @@ import (
 	"senkei/history"
 	"senkei/history/txn"
 	"senkei/internal/base/output"
+	"senkei/internal/check/changes"
 	"senkei/internal/check/judge"
 )
 
@@ -69,6 +70,9 @@ func (p plan) certify(ctx context.Context, r *Result, property checker.Property,
 func certifyOperations(
 	ctx context.Context, m specs.Spec, p checker.Property, h history.History, v checker.Verdict,
 ) (*Proof, error) {
+	if _, isWrapped := p.(changes.Registers); isWrapped {
+		p = m.Property
+	}
 	encode := func(w io.Writer) error { return certificate.Encode(w, linearizable.Certify(p.(checker.Keyed), h, v)) }
 	return newProof(ctx, encode, func(r io.Reader) error {
 		c, err := certificate.Decode(r, h)

@@ -80,6 +80,9 @@ func ModelOf(p checker.Property) (specs.Spec, error) {
 	if !ok {
 		return specs.Spec{}, usagef("the workload has no model; it is judged by %s", p.Name())
 	}
+	if k.Model() == "" {
+		return specs.Spec{}, usagef("no model has all operations of the workload; only its whole run can be judged")
+	}
 	m, err := FindModel(k.Model())
 	if err != nil {
 		return m, err

@@ -243,11 +243,15 @@ func shownBy(op history.Op) []history.Value {
 	return found
 }
 
-// misses reports whether op found the object without something that the earlier operation had stored or seen.
+// misses reports whether op found the object without something that the earlier operation had stored or seen, or
+// found a key that it had deleted.
 func misses(op, earlier history.Op) bool {
 	isSum := earlier.In.F == history.Add && history.IsWhole(op.Out.Value) || op.Out.Value.IsMap()
 	if isSum || op.Outcome != history.OK || op.In.F != history.Read && op.In.F != history.CAS {
 		return false
+	}
+	if earlier.In.F == history.Delete {
+		return len(observed.Found(&op)) > 0
 	}
 	return !finds(op, shownBy(earlier))
 }
@@ -275,7 +279,7 @@ func isNeverWritten(read history.Op, ops []history.Op) bool {
 		return false
 	}
 	return !slices.ContainsFunc(ops, func(op history.Op) bool {
-		if op.Looked() || op.Outcome == history.Failed {
+		if op.Looked() || op.Outcome == history.Failed || op.In.F == history.Delete {
 			return false
 		}
 		return op.In.Value == read.Out.Value || op.In.F != history.Write && op.In.F != history.CAS

@@ -62,6 +62,10 @@ func TestFailuresOfAHistory(t *testing.T) {
 			[][]history.Op{{write(1, "a", "1"), write(2, "a", "2"), read(11, "a", "1"), read(30, "a", "1")}},
 			[]string{powerLoss},
 		},
+		"a key that comes back has lost its delete": {
+			[][]history.Op{{write(1, "a", "1"), op(2, "a", history.Delete, ""), read(11, "a", "1"), write(12, "a", "3"), read(30, "a", "3")}},
+			[]string{powerLoss},
+		},
 		"an overwritten loss is the same failure": {
 			[][]history.Op{{write(1, "a", "1"), write(2, "a", "2"), read(11, "a", "1"), write(12, "a", "3"), read(30, "a", "3")}},
 			[]string{powerLoss},
@@ -99,7 +103,7 @@ func TestFailuresOfAHistory(t *testing.T) {
 			byKey := map[string][]history.Op{}
 			var verdicts []checker.Verdict
 			for _, ops := range c.keys {
-				key, h, p := ops[0].In.Key, history.History{Ops: ops}, specs.Register.Property
+				key, h, p := ops[0].In.Key, history.History{Ops: ops}, specs.KV.Property
 				byKey[key] = ops
 				verdicts = append(verdicts, p.CheckKey(t.Context(), key, h, checker.Limits{}),
 					durability.Check(t.Context(), p, key, h, nil, checker.Limits{}))

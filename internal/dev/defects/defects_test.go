@@ -36,6 +36,7 @@ var promises = []promise{
 	{"eventual", harness.Test{Promised: "eventual"}},
 	{"keeps-acknowledged", harness.Test{Promised: "linearizable", Crash: harness.KeepsAcknowledged}},
 	{"keeps-nothing", harness.Test{Promised: "linearizable", Crash: harness.KeepsNothing}},
+	{"store-wide", harness.Test{Promised: "linearizable", StoreWideRevisions: true}},
 }
 
 // levels holds the further columns of the workloads with transactions.
@@ -47,12 +48,13 @@ var levels = []isolation.Level{
 
 // Groups of workloads. Each table's first row that names a workload applies to it.
 const (
-	versioned    = "versioned-register watch "
+	versioned    = "versioned-register watch lasting-watch "
+	registers    = "register session delete " + versioned
 	collections  = "set counter list-append append bank log "
 	neverReading = "queue lock fenced-lock lease unique-ids "
 	txnLists     = "txn-append long-fork "
 	txnRegisters = "txn-register write-skew "
-	every        = "register session " + versioned + collections + neverReading + txnLists + txnRegisters
+	every        = registers + collections + neverReading + txnLists + txnRegisters
 )
 
 type row struct {
@@ -64,46 +66,59 @@ type row struct {
 
 // The marks stand in groups, as the columns do:
 //
-//	linearizable, none, stale | sequential, causal, eventual | keeps-acknowledged, keeps-nothing
+//	linearizable, none, stale | sequential, causal, eventual | keeps-acknowledged, keeps-nothing | store-wide
 //	pl-2, read committed, read atomic, causal | plain, session and strong snapshot isolation | the same of serializability
 //
 // Each run kills one node, which excuses nothing.
 var table = []row{
-	{None, every, "... ... ..", ".... ... ..."},
+	{None, every, "... ... .. .", ".... ... ..."},
 
 	// No promise lets a store lose acknowledged writes, invent values or stop for good.
-	{KeepsNothing, every, "xxx xxx xx", "xxxx xxx xxx"},
-	{Wiped, every, "xxx xxx xx", "xxxx xxx xxx"},
-	{LosesOne, every, "xxx xxx xx", "xxxx xxx xxx"},
-	{StopsServing, every, "xxx xxx xx", "xxxx xxx xxx"},
-	{Garbles, "lock unique-ids", "... ... ..", ""}, // a lock returns no value, and any ID will do
-	{Garbles, every, "xxx xxx xx", "xxxx xxx xxx"},
-	{MixesKeys, neverReading, "... ... ..", ""},
-	{MixesKeys, every, "xxx xxx xx", "xxxx xxx xxx"},
+	{KeepsNothing, every, "xxx xxx xx x", "xxxx xxx xxx"},
+	{Wiped, every, "xxx xxx xx x", "xxxx xxx xxx"},
+	{LosesOne, every, "xxx xxx xx x", "xxxx xxx xxx"},
+	{StopsServing, every, "xxx xxx xx x", "xxxx xxx xxx"},
+	{Garbles, "lock unique-ids", "... ... .. .", ""}, // a lock returns no value, and any ID will do
+	{Garbles, every, "xxx xxx xx x", "xxxx xxx xxx"},
+	{MixesKeys, neverReading, "... ... .. .", ""},
+	{MixesKeys, every, "xxx xxx xx x", "xxxx xxx xxx"},
 
 	// A client misses its own writes.
-	{ReadsStale, neverReading, "... ... ..", ""},
-	{ReadsStale, every, "xx. xx. xx", "..xx .xx .xx"},
+	{ReadsStale, neverReading, "... ... .. .", ""},
+	{ReadsStale, every, "xx. xx. xx x", "..xx .xx .xx"},
 
 	// A client misses only the writes of others, unless it changes nodes.
-	{Lags, neverReading, "... ... ..", ""},
-	{Lags, "session", "xx. xx. xx", ""},
-	{Lags, every, "xx. ... xx", ".... ..x ..x"},
+	{Lags, neverReading, "... ... .. .", ""},
+	{Lags, "session", "xx. xx. xx x", ""},
+	{Lags, every, "xx. ... xx x", ".... ..x ..x"},
 
 	// Some changes are idempotent. A second revision is not, but the replicas agree on it.
-	{AppliesTwice, "register session set lock fenced-lock lease unique-ids " + txnRegisters, "... ... ..", ".... ... ..."},
-	{AppliesTwice, versioned, "xxx xx. xx", ""},
-	{AppliesTwice, every, "xxx xxx xx", "xxxx xxx xxx"},
+	{AppliesTwice, "register session delete set lock fenced-lock lease unique-ids " + txnRegisters, "... ... .. .", ".... ... ..."},
+	{AppliesTwice, versioned, "xxx xx. xx x", ""},
+	{AppliesTwice, every, "xxx xxx xx x", "xxxx xxx xxx"},
+
+	// A delete is a write like any other.
+	{Resurrects, "delete lasting-watch", "xxx xxx xx x", ""},
+	{Resurrects, every, "... ... .. .", ".... ... ..."},
+
+	// A lasting watch needs one sequence of revisions, whatever the store promises.
+	{CountsPerKey, "lasting-watch", "xxx xxx xx x", ""},
+	{CountsPerKey, registers, "... ... .. x", ""},
+	{CountsPerKey, every, "... ... .. .", ".... ... ..."},
+	{HidesDeletes, "lasting-watch", "xxx xxx xx x", ""},
+	{HidesDeletes, every, "... ... .. .", ".... ... ..."},
+	{Rewinds, "lasting-watch", "xxx xxx xx x", ""},
+	{Rewinds, every, "... ... .. .", ".... ... ..."},
 
 	// Causal consistency needs no communication. Plain writes can be put in order afterwards, so a session's reads are
 	// merely stale. Every isolation level needs one order of the appends to a list.
-	{SplitsForGood, "session", "xx. xxx xx", ""},
-	{SplitsForGood, txnRegisters, "xxx x.x xx", ".... xxx xxx"},
-	{SplitsForGood, every, "xxx x.x xx", "xxxx xxx xxx"},
-	{SplitsMerges, "session", "xx. xx. xx", ""},
-	{SplitsMerges, "log", "xxx x.x xx", ""}, // an offset is given twice
-	{SplitsMerges, txnRegisters, "xxx x.. xx", ".... xxx xxx"},
-	{SplitsMerges, every, "xxx x.. xx", "xxxx xxx xxx"},
+	{SplitsForGood, "session", "xx. xxx xx x", ""},
+	{SplitsForGood, txnRegisters, "xxx x.x xx x", ".... xxx xxx"},
+	{SplitsForGood, every, "xxx x.x xx x", "xxxx xxx xxx"},
+	{SplitsMerges, "session", "xx. xx. xx x", ""},
+	{SplitsMerges, "log", "xxx x.x xx x", ""}, // an offset is given twice
+	{SplitsMerges, txnRegisters, "xxx x.. xx x", ".... xxx xxx"},
+	{SplitsMerges, every, "xxx x.. xx x", "xxxx xxx xxx"},
 }
 
 // cell is one entry of the table.
@@ -144,7 +159,8 @@ func sample[T any](columns []T, n int) []T {
 
 func TestEveryPromiseHasAColumn(t *testing.T) {
 	require.Equal(t, isolation.Levels, levels)
-	names := []string{"fresh", "keeps-all"} // the defaults
+	names := []string{"fresh", "keeps-all", "per-key"} // the defaults
+	names = append(names, "majority")                  // no promise about data
 	for _, p := range promises {
 		names = append(names, p.name)
 	}
@@ -163,6 +179,9 @@ func TestDefects(t *testing.T) {
 			for _, c := range sample(cellsOf(t, d, w), i+j) {
 				if d == SplitsForGood || d == SplitsMerges {
 					c.test.Rate, c.test.OpsPerKey = 50, 15 // a split shows best on a new key
+				}
+				if d == Resurrects && slices.Contains(w.Functions, history.Delete) {
+					c.test.Rate, c.test.OpsPerKey = 100, 15 // many keys end with a delete
 				}
 				t.Run(string(d)+"/"+w.Name+"/"+c.name, func(t *testing.T) {
 					t.Parallel()

@@ -24,6 +24,9 @@ func Handler(s *Store, now func() time.Duration) http.Handler {
 			F: history.Func(r.FormValue("f")), Key: r.FormValue("key"),
 			Value: history.Value(r.FormValue("value")), Expect: history.Value(r.FormValue("expect")),
 		}
+		if in.F == history.Follow {
+			in.Value = history.Cursor{After: uint64(integer(in.Value))}.Value()
+		}
 		out, err := s.Do(Request{Input: in, Object: history.Object(r.FormValue("object")), At: now()})
 		switch {
 		case errors.Is(err, errRefused):
@@ -44,7 +47,7 @@ func Handler(s *Store, now func() time.Duration) http.Handler {
 func Objects(w workloads.Workload) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "clients: {answers: [{status: 409, is: fail}]}\nobjects:\n  %s:\n", w.Object)
-	for _, f := range slices.Compact(slices.Concat(w.Functions, w.Spares)) {
+	for _, f := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(w.Functions, w.Spares)))) {
 		rules := "{status: 200, is: ok, value: value, revision: revision}"
 		switch f {
 		case history.Read:

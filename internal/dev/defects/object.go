@@ -18,7 +18,8 @@ var errRefused = fmt.Errorf("the lock's state does not allow that: %w", cluster.
 type object struct {
 	kind     history.Object
 	value    history.Value     // register
-	versions []history.Version // register; the nth has revision n
+	revision uint64            // register
+	versions []history.Version // register
 	items    []history.Value   // set, list, log and queue
 	text     string
 	number   int64 // a counter's sum, a lock's last token, or the last ID
@@ -37,12 +38,15 @@ func (o *object) apply(in Request) (history.Output, error) {
 			return o.read()
 		}
 		fallthrough
-	case history.Write:
-		revision := uint64(len(o.versions) + 1)
-		o.value, o.versions = in.Value, append(o.versions, history.Version{Revision: revision, Value: in.Value})
-		return history.Output{Swapped: in.F == history.CAS, Revision: revision}, nil
+	case history.Write, history.Delete:
+		if o.value == history.Absent && in.F == history.Delete {
+			return history.Output{}, nil
+		}
+		o.value, o.revision = in.Value, in.revision
+		o.versions = append(o.versions, history.Version{Revision: o.revision, Value: o.value})
+		return history.Output{Swapped: in.F == history.CAS, Revision: o.revision}, nil
 	case history.Watch:
-		return history.Output{Value: history.Versions(tail(o.versions, in.Value)...)}, nil
+		return history.Output{Value: history.Versions(o.versionsAfter(uint64(integer(in.Value)))...)}, nil
 	case history.Poll:
 		return history.Output{Value: history.List(tail(o.items, in.Value)...)}, nil
 	case history.Add, history.Append, history.Enqueue:
@@ -78,10 +82,14 @@ func (o *object) apply(in Request) (history.Output, error) {
 	}
 }
 
+func (o *object) versionsAfter(revision uint64) []history.Version {
+	return slices.DeleteFunc(slices.Clone(o.versions), func(v history.Version) bool { return v.Revision <= revision })
+}
+
 func (o *object) read() (history.Output, error) {
 	switch o.kind {
 	case history.OnRegister:
-		return history.Output{Value: o.value, Revision: uint64(len(o.versions))}, nil
+		return history.Output{Value: o.value, Revision: o.revision}, nil
 	case history.OnCounter:
 		return history.Output{Value: history.Int(o.number)}, nil
 	case history.OnText:

@@ -6,6 +6,7 @@
 package defects
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -22,7 +23,7 @@ const (
 	None          Defect = "none"
 	KeepsNothing  Defect = "keeps-nothing" // acknowledges every change, and stores none
 	Wiped         Defect = "wiped"         // loses all data once, right after a change
-	LosesOne      Defect = "loses-one"     // loses a change of k1 that no later write covers up
+	LosesOne      Defect = "loses-one"     // loses one change that no later write covers up
 	ReadsStale    Defect = "reads-stale"   // every read shows the state of lag ago
 	Lags          Defect = "lags"          // like ReadsStale, but a node catches up whenever it serves a change
 	Garbles       Defect = "garbles"       // one answer holds a value that nobody wrote
@@ -31,6 +32,11 @@ const (
 	SplitsForGood Defect = "splits"        // the nodes never exchange their changes
 	SplitsMerges  Defect = "splits-merges" // the nodes exchange their changes only late, and order them by time
 	StopsServing  Defect = "stops-serving" // answers nothing after some time
+
+	Resurrects   Defect = "resurrects"     // forgets all deletes after some time
+	CountsPerKey Defect = "counts-per-key" // each key has its own sequence of revisions
+	HidesDeletes Defect = "hides-deletes"  // lasting watches deliver only writes
+	Rewinds      Defect = "rewinds"        // lasting watches deliver old changes again after some time
 )
 
 // Times since the store's first request.
@@ -49,6 +55,8 @@ type Request struct {
 	Node   history.NodeID
 	Client history.Process
 	At     time.Duration
+
+	revision uint64 // that the request gets if it changes a register
 }
 
 // Store is a replicated store of every data type. It keeps the changes of each key, and answers a request by replaying
@@ -57,7 +65,10 @@ type Store struct {
 	defect   Defect
 	changes  map[string][]Request
 	caughtUp map[history.NodeID]time.Duration // when each node last served a change
+	revision uint64                           // the latest that was given to a request
 	struck   bool                             // a defect that strikes once has done so
+
+	hasDeleted bool
 }
 
 // NewStore returns an empty store.
@@ -79,6 +90,9 @@ func (s *Store) RollBack(at time.Duration) {
 func (s *Store) Do(r Request) (history.Output, error) {
 	if s.defect == StopsServing && r.At >= turnTime {
 		return history.Output{}, errStopped
+	}
+	if r.F == history.Follow {
+		return s.follow(r), nil
 	}
 	if !r.ReadOnly() {
 		s.caughtUp[r.Node] = r.At
@@ -115,6 +129,11 @@ func (s *Store) step(r Request, readOnly bool, objects map[string]*object) (hist
 	if len(o.items) > 0 && r.Object == history.OnRegister { // a transaction's key holds a list
 		o.kind = history.OnList
 	}
+	s.revision += 2 // AppliesTwice uses the one between
+	r.revision = s.revision
+	if s.defect == CountsPerKey {
+		r.revision = o.revision + 1
+	}
 	out, err := o.apply(r)
 	if err == nil && !r.F.Looks() && (r.F != history.CAS || out.Swapped) {
 		s.record(r)
@@ -126,9 +145,33 @@ func (s *Store) step(r Request, readOnly bool, objects map[string]*object) (hist
 	return out, err
 }
 
+// follow returns the changes after r's cursor that r's node knows.
+func (s *Store) follow(r Request) history.Output {
+	after, prefix := r.Value.Cursor().After, r.Key
+	if s.defect == Rewinds && r.At >= turnTime {
+		after = 0
+	}
+	var all []history.Change
+	for r.Key = range s.changes {
+		for _, v := range s.replay(r, true).versionsAfter(after) {
+			if strings.HasPrefix(r.Key, prefix) && (s.defect != HidesDeletes || v.Value != history.Absent) {
+				all = append(all, history.Change{Revision: v.Revision, Key: r.Key, Value: v.Value})
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b history.Change) int {
+		return cmp.Or(cmp.Compare(a.Revision, b.Revision), cmp.Compare(a.Key, b.Key))
+	})
+	return history.Output{Value: history.Changes(all...)}
+}
+
 // replay returns the state of r's key as r's node knows it.
 func (s *Store) replay(r Request, readOnly bool) *object {
-	if s.defect == LosesOne && !s.struck && isFirstKey(r.Key) && r.At >= RunTime {
+	isVictim := isFirstKey(r.Key)
+	if s.hasDeleted { // a delete could cover up the loss, but k2 gets none
+		isVictim = strings.HasSuffix(r.Key, "k2")
+	}
+	if s.defect == LosesOne && !s.struck && isVictim && r.At >= RunTime {
 		s.struck = true
 		s.changes[r.Key] = withoutLastWrites(s.changes[r.Key])
 	}
@@ -148,6 +191,8 @@ func (s *Store) knows(r Request, readOnly bool, c Request) bool {
 		return !readOnly || c.At <= r.At-lag
 	case Lags:
 		return c.At <= max(r.At-lag, s.caughtUp[r.Node])
+	case Resurrects:
+		return c.F != history.Delete || r.At < turnTime
 	case SplitsForGood:
 		return c.Node == r.Node
 	case SplitsMerges:
@@ -162,12 +207,16 @@ func (s *Store) record(r Request) {
 	if r.F == history.CAS {
 		r.F = history.Write // its condition held, and is not tested again
 	}
+	s.hasDeleted = s.hasDeleted || r.F == history.Delete
+	mayBeCoveredUp := r.F == history.Write || r.F == history.Delete || r.F == history.Dequeue
 	switch {
 	case s.defect == KeepsNothing:
-	case s.defect == LosesOne && !s.struck && isFirstKey(r.Key) && r.F != history.Write && r.F != history.Dequeue:
+	case s.defect == LosesOne && !s.struck && isFirstKey(r.Key) && !mayBeCoveredUp:
 		s.struck = true
 	case s.defect == AppliesTwice:
-		s.changes[r.Key] = append(s.changes[r.Key], r, r)
+		again := r
+		again.revision++
+		s.changes[r.Key] = append(s.changes[r.Key], r, again)
 	default:
 		s.changes[r.Key] = append(s.changes[r.Key], r)
 	}
@@ -175,7 +224,7 @@ func (s *Store) record(r Request) {
 
 // wipeIfDue wipes the store after a request that left data in it, so that there is something to miss.
 func (s *Store) wipeIfDue(r Request, err error) {
-	leftData := err == nil && !r.ReadOnly() && r.F != history.Release && r.F != history.Dequeue
+	leftData := err == nil && !r.ReadOnly() && r.F != history.Release && r.F != history.Dequeue && r.F != history.Delete
 	if s.defect == Wiped && !s.struck && r.At >= turnTime && leftData {
 		s.struck = true
 		s.Wipe()

@@ -5,6 +5,7 @@ about: etcd's key-value store, over the JSON gateway of its v3 API
 promise:
   # A member answers a read once the leader has heard from a majority since (ReadIndex).
   consistency: linearizable
+  revisions: store-wide
   note: reads are linearizable unless a request asks for serializable ones (etcd's own API guarantees)
 vars: {port: 2379, peer_port: 2380}
 nodes: 3
@@ -77,7 +78,20 @@ objects:
     delete:
       http: POST /v3/kv/deleterange
       body: '{"key": "{{base64 .Key}}"}'
-      answers: [{status: 200, has: header.revision, is: ok}]
+      answers:
+        - {status: 200, has: deleted, is: ok, revision: header.revision}
+        - {status: 200, has: header.revision, is: absent}  # the key was not there, and the revision is another change's
+    follow:
+      # Every key with this prefix; "~" comes after the digits. Only the event of a delete names its type.
+      http: POST /v3/watch
+      body: >-
+        {"create_request": {"key": "{{base64 .Key}}", "range_end": "{{base64 (print .Key "~")}}", "start_revision": "{{sum .Value "1"}}"}}
+      stream: {items: result.events, compacted: result.compact_revision}
+      answers:
+        - status: 200
+          is: ok
+          value: "*"
+          each: '[{{.kv.mod_revision}},{{json (unbase64 .kv.key)}},{{if index . "type"}}null{{else}}{{unbase64 .kv.value}}{{end}}]'
     watch:
       # First what the latest change is, then every change up to it.
       steps:

@@ -1,0 +1,182 @@
+package declared
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+
+	"senkei/harness/cluster"
+	"senkei/history"
+)
+
+// This file keeps the HTTP stream of a lasting watch open from one follow operation to the next. The streams belong to
+// the system, because a client is replaced whenever one of its operations times out.
+
+// streamBacklog is how many messages of a stream may wait for the next operation, before the store has to wait.
+const streamBacklog = 1024
+
+// watchPool holds the lasting watches between their operations. It closes them with the last client.
+type watchPool struct {
+	mu      sync.Mutex
+	idle    map[uint64]*watchConn // by Cursor.Watch
+	clients map[*client]bool
+}
+
+func (p *watchPool) join(c *client) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.clients[c] = true
+}
+
+func (p *watchPool) leave(c *client) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	delete(p.clients, c)
+	if len(p.clients) == 0 {
+		for _, id := range slices.Sorted(maps.Keys(p.idle)) {
+			p.idle[id].close()
+		}
+		clear(p.idle)
+	}
+}
+
+// swap stores w, which may be nil, and returns the previous connection of that watch, or nil.
+func (p *watchPool) swap(watch uint64, w *watchConn) *watchConn {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	previous := p.idle[watch]
+	p.idle[watch] = w
+	return previous
+}
+
+// follow performs a follow operation. It continues the watch's stream if that stands exactly at the operation's cursor.
+func (c *client) follow(ctx context.Context, at cluster.Node, op *Operation, in history.Input) (history.Output, error) {
+	cursor := in.Value.Cursor()
+	in.Value = history.Value(strconv.FormatUint(cursor.After, 10))
+	if !op.Stream.isLasting() {
+		return c.runOperation(ctx, at, op, in)
+	}
+	port := c.s.d.port(&op.Question)
+	position := watchPosition{at.Ports[port], in.Key, cursor.After}
+	w := c.s.watches.swap(cursor.Watch, nil)
+	if w == nil || w.position != position {
+		w.close()
+		w = &watchConn{conn: c.s.d.newHTTPConn(port, position.address), position: position}
+	}
+	c.watch = w
+	out, err := c.runSteps(ctx, at, op, in)
+	c.watch = nil
+	if w.oldest > 0 {
+		out.Revision = w.oldest
+	}
+	if err != nil || w.oldest > 0 || w.messages == nil {
+		w.close()
+		return out, err
+	}
+	for change := range out.Value.Changes() {
+		w.position.after = change.Revision
+	}
+	c.s.watches.swap(cursor.Watch, w).close() // a replay may overlap the operations of one watch
+	return out, nil
+}
+
+type watchPosition struct {
+	address, prefix string
+	after           uint64
+}
+
+// watchConn is a connection that sends only its first request. It answers each request with the items of that
+// request's stream that have arrived since the last answer.
+type watchConn struct {
+	conn     *httpConn
+	position watchPosition
+	oldest   uint64 // the store's oldest revision, once it has said that the wanted ones are compacted
+
+	cancel   context.CancelFunc
+	messages chan json.RawMessage // nil until the stream is open; closed when its reader returns
+	err      error                // why the stream ended; valid once messages is closed
+}
+
+func (w *watchConn) send(ctx context.Context, r request) (response, error) {
+	if w.messages == nil {
+		return w.open(ctx, r)
+	}
+	items := []any{}
+	for size := 0; size < maxResponseBytes/4 && w.oldest == 0; {
+		var message json.RawMessage
+		isOpen := true
+		select {
+		case message, isOpen = <-w.messages:
+		default:
+		}
+		if !isOpen && len(items) == 0 {
+			return response{}, markNoEffect(fmt.Errorf("the stream ended: %w", w.err))
+		}
+		if message == nil {
+			break
+		}
+		doc, more, err := r.stream.parse(message)
+		if err != nil {
+			return response{}, err
+		}
+		items, size = append(items, more...), size+len(message)
+		if v, ok := lookupPath(doc, r.stream.compacted); ok && r.stream.compacted != "" {
+			w.oldest, _ = strconv.ParseUint(formatValue(v), 10, 64)
+		}
+	}
+	return streamResponse(items), nil
+}
+
+// open sends the request. ctx bounds only the wait for the response to begin.
+func (w *watchConn) open(ctx context.Context, r request) (response, error) {
+	var lasting context.Context
+	lasting, w.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	defer context.AfterFunc(ctx, w.cancel)()
+	req, err := w.conn.newRequest(lasting, r.words[0], r.words[1], r.headers, r.body)
+	if err != nil {
+		return response{}, markNoEffect(err)
+	}
+	resp, err := w.conn.roundTrip(req)
+	if err != nil {
+		return response{}, requestError(req, cmp.Or(ctx.Err(), err))
+	}
+	if resp.StatusCode != http.StatusOK {
+		return readHTTPResponse(resp, nil)
+	}
+	w.messages = make(chan json.RawMessage, streamBacklog)
+	go w.read(resp.Body)
+	return streamResponse([]any{}), nil
+}
+
+func (w *watchConn) read(body io.Reader) {
+	defer close(w.messages)
+	limited := &io.LimitedReader{R: body}
+	for d := json.NewDecoder(limited); ; {
+		var message json.RawMessage
+		limited.N = maxResponseBytes / 2
+		if w.err = d.Decode(&message); w.err != nil {
+			return
+		}
+		w.messages <- message
+	}
+}
+
+// close ends the stream and waits for its reader. w may be nil.
+func (w *watchConn) close() {
+	if w == nil || w.cancel == nil {
+		return
+	}
+	w.cancel()
+	w.conn.close()
+	if w.messages != nil {
+		for range w.messages {
+		}
+	}
+}

@@ -1,0 +1,261 @@
+// Package changes checks a store that numbers the changes of all keys in one sequence of revisions.
+//
+// Acknowledged updates and the events of lasting watches each reveal entries of that sequence. They must agree on every
+// entry, and each watch must deliver an unbroken part of the sequence. No search is needed. Revisions may skip numbers,
+// and a watch may lag for any time, so a missing event shows only once a later one has arrived.
+package changes
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"senkei/checker"
+	"senkei/history"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/check/violation"
+)
+
+// The summaries of the violations. They are part of signatures, so they must not change.
+const (
+	revisionFell   = "the store's revision fell"
+	revisionShared = "two changes have one revision"
+	changeRepeated = "one change has two revisions"
+	watchWentBack  = "a watch went back"
+	watchEarly     = "a watch began too early"
+	watchInvented  = "a watch delivered a change that nobody made"
+	watchSkipped   = "a watch skipped a change"
+)
+
+// Log is the [checker.Scanner] for revisions and lasting watches. A delete must carry a revision only if it found the key.
+type Log struct {
+	// Rising demands that a change gets a higher revision than any that a client had seen before it began.
+	Rising bool
+	// Watched makes the verdict Unknown unless some watch delivered a change.
+	Watched bool
+}
+
+func (Log) Name() string { return "revisions" }
+
+// Scan reports the violation that was complete first.
+func (l Log) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
+	s := scan{
+		keys: map[string]bool{}, updates: map[update]*attempts{}, entries: map[uint64]entry{}, cursors: map[uint64]uint64{},
+	}
+	for key, ops := range keys {
+		s.keys[key] = true
+		for _, op := range ops {
+			s.collect(op)
+		}
+	}
+	slices.SortFunc(s.results, func(a, b history.Op) int { return cmp.Compare(a.Complete, b.Complete) })
+	if l.Rising {
+		s.checkRising()
+	}
+	for i := range s.results {
+		s.addEntries(&s.results[i])
+	}
+	revisions := slices.Sorted(maps.Keys(s.entries))
+	for i := range s.results {
+		if op := &s.results[i]; op.In.F == history.Follow {
+			s.checkWatch(op, revisions)
+		}
+	}
+	switch {
+	case s.core != nil:
+		s.core.Faults = history.History{Faults: faults}.During(s.core.Ops[0].Invoke, s.completeAt)
+		s.core.Faults = violation.Touching(s.core.Faults, violation.Nodes(s.core))
+		return checker.Verdict{
+			Property: l.Name(), Status: checker.Invalid, Summary: s.summary, Reason: s.core.Sentences[0], Evidence: s.core,
+		}
+	case s.malformed != nil:
+		return checker.Verdict{
+			Property: l.Name(), Kind: checker.NotUnderstood, Summary: checker.NothingProved,
+			Reason: s.malformed.Claim() + ", which is not a list of [revision, key, value]",
+		}
+	case l.Watched && !s.delivered:
+		return checker.Verdict{
+			Property: l.Name(), Kind: checker.ThinEvidence, Summary: checker.NothingProved,
+			Reason: "no watch delivered a change of the workload's keys",
+		}
+	}
+	return checker.Verdict{Property: l.Name(), Status: checker.Valid}
+}
+
+// update is a change without its revision.
+type update struct {
+	key   string
+	value history.Value
+}
+
+// attempts counts the requests that may have made one update. Only deletes repeat in the built-in workloads.
+type attempts struct {
+	firstInvoke int
+	unused      int   // those that no entry needs yet
+	latest      entry // the last entry that took one
+}
+
+// entry is a change, and the first operation that revealed it.
+type entry struct {
+	history.Change
+	witness *history.Op
+}
+
+// String returns a clause that says what the witness revealed.
+func (e entry) String() string {
+	if e.witness.In.F != history.Follow {
+		return fmt.Sprintf("%s's %s%s got revision %d", e.witness.Who(), e.witness.In, e.witness.On(), e.Revision)
+	}
+	in := history.Input{F: history.Write, Key: e.Key, Value: e.Value}
+	if e.Value == history.Absent {
+		in.F = history.Delete
+	}
+	return fmt.Sprintf("%s delivered a %s at revision %d", watchName(e.witness), in, e.Revision)
+}
+
+func watchName(op *history.Op) string {
+	return fmt.Sprintf("watch %d%s", op.In.Value.Cursor().Watch, op.On())
+}
+
+// scan holds the state of one call of [Log.Scan].
+type scan struct {
+	keys      map[string]bool // those of the history; a watch may also deliver changes of others
+	updates   map[update]*attempts
+	results   []history.Op      // the operations that show a revision, by completion
+	entries   map[uint64]entry  // by revision
+	cursors   map[uint64]uint64 // by watch: the revision of its latest event
+	delivered bool              // some watch has delivered a change of one of the keys
+	malformed *history.Op       // a watch whose result could not be read
+
+	// The earliest violation so far, and the position at which its last operation completed.
+	summary    string
+	core       *checker.Core
+	completeAt int
+}
+
+func (s *scan) collect(op history.Op) {
+	if op.Outcome != history.Failed && !op.Looked() {
+		u := update{op.In.Key, op.In.Value}
+		if s.updates[u] == nil {
+			s.updates[u] = &attempts{firstInvoke: op.Invoke}
+		}
+		s.updates[u].unused++
+	}
+	isMalformed := func(c history.Change) bool { return c.Revision == 0 }
+	switch {
+	case op.Outcome != history.OK:
+	case slices.ContainsFunc(changesOf(&op), isMalformed):
+		s.malformed = &op
+	case newestRevision(&op) > 0:
+		s.results = append(s.results, op)
+	}
+}
+
+// changesOf returns the changes that a successful operation reveals. A read reveals none, because in some stores its
+// revision is not that of its key.
+func changesOf(op *history.Op) []history.Change {
+	switch {
+	case op.In.F == history.Follow:
+		return slices.Collect(op.Out.Value.Changes())
+	case op.Changed() && op.Out.Revision > 0:
+		return []history.Change{{Revision: op.Out.Revision, Key: op.In.Key, Value: op.In.Value}}
+	}
+	return nil
+}
+
+// newestRevision returns the highest revision that op shows the store to have reached, or 0.
+func newestRevision(op *history.Op) (newest uint64) {
+	if op.In.F != history.Follow {
+		return op.Out.Revision
+	}
+	for c := range op.Out.Value.Changes() {
+		newest = max(newest, c.Revision)
+	}
+	return newest
+}
+
+// report records that culprit contradicts other, which may be the same operation, unless an earlier violation is known.
+func (s *scan) report(summary string, culprit, other *history.Op, format string, args ...any) {
+	completeAt := max(culprit.Complete, other.Complete)
+	if s.core != nil && s.completeAt <= completeAt {
+		return
+	}
+	ops := slices.Compact([]history.Op{*other, *culprit})
+	slices.SortFunc(ops, func(a, b history.Op) int { return cmp.Compare(a.Invoke, b.Invoke) })
+	s.summary, s.completeAt = summary, completeAt
+	s.core = &checker.Core{
+		Key: culprit.In.Key, Culprit: *culprit, Ops: ops, Named: slices.Clone(ops),
+		Sentences: []string{textfmt.Sentence(fmt.Sprintf(format, args...))},
+	}
+}
+
+// checkRising compares the revision of each change with the highest one that had been seen before it began.
+func (s *scan) checkRising() {
+	var peaks []entry // each result that raised the highest revision
+	for i := range s.results {
+		op := &s.results[i]
+		seen := entry{history.Change{Revision: newestRevision(op)}, op}
+		n, _ := slices.BinarySearchFunc(peaks, op.Invoke, func(e entry, at int) int { return cmp.Compare(e.witness.Complete, at) })
+		if op.Changed() && n > 0 && seen.Revision <= peaks[n-1].Revision {
+			peak := peaks[n-1]
+			s.report(revisionFell, op, peak.witness, "%s, but %s had returned revision %d %s it began", seen,
+				peak.witness.Subject(), peak.Revision, textfmt.RelativeTime(op.Start-peak.witness.End, "before"))
+			return
+		}
+		if len(peaks) == 0 || seen.Revision > peaks[len(peaks)-1].Revision {
+			peaks = append(peaks, seen)
+		}
+	}
+}
+
+// addEntries records the changes that op reveals. Each must agree with the known entries, and have a request of its own.
+func (s *scan) addEntries(op *history.Op) {
+	for _, c := range changesOf(op) {
+		e, requests := entry{c, op}, s.updates[update{c.Key, c.Value}]
+		known, isKnown := s.entries[c.Revision]
+		switch {
+		case !s.keys[c.Key]:
+		case isKnown && known.Change == c:
+		case isKnown:
+			s.report(revisionShared, op, known.witness, "%s, but %s", e, known)
+		case requests == nil || requests.firstInvoke > op.Complete:
+			s.report(watchInvented, op, op, "%s, but no request can have made that change", e)
+		case requests.unused == 0:
+			s.report(changeRepeated, op, requests.latest.witness, "%s, but %s, and no other request can have made that change",
+				e, requests.latest)
+		default:
+			requests.unused--
+			requests.latest, s.entries[c.Revision] = e, e
+		}
+	}
+}
+
+// checkWatch verifies that op delivered the entries after its cursor in order and without gaps. revisions lists the keys
+// of s.entries in ascending order.
+func (s *scan) checkWatch(op *history.Op, revisions []uint64) {
+	cursor := op.In.Value.Cursor()
+	last := cursor.After
+	for c := range op.Out.Value.Changes() {
+		e := entry{c, op}
+		switch {
+		case c.Revision > last:
+		case last == s.cursors[cursor.Watch]:
+			s.report(watchWentBack, op, op, "%s, but it had already delivered revision %d", e, last)
+		default:
+			s.report(watchEarly, op, op, "%s, but it had asked for the changes after revision %d", e, last)
+		}
+		next, _ := slices.BinarySearch(revisions, last+1)
+		for ; next < len(revisions) && revisions[next] < c.Revision; next++ {
+			if skipped := s.entries[revisions[next]]; strings.HasPrefix(skipped.Key, op.In.Key) {
+				s.report(watchSkipped, op, skipped.witness, "%s delivered revision %d as the next after revision %d, but %s",
+					watchName(op), c.Revision, last, skipped)
+				break
+			}
+		}
+		last, s.cursors[cursor.Watch] = c.Revision, c.Revision
+		s.delivered = s.delivered || s.keys[c.Key]
+	}
+}

@@ -1,0 +1,47 @@
+package changes
+
+import (
+	"context"
+	"slices"
+
+	"senkei/checker"
+	"senkei/checker/specs"
+	"senkei/history"
+)
+
+// Registers is the linearizability of registers that clients also delete. It uses the key-value model, but is a type of
+// its own because that model also serves texts, to which the weaker promises about registers do not apply.
+type Registers struct {
+	// Watched admits lasting watches, and ignores them. They span keys, so [Log] must check them.
+	Watched bool
+}
+
+var _ checker.Keyed = Registers{}
+
+func (Registers) Name() string { return specs.KV.Property.Name() }
+
+// Model returns "" if r.Watched is set, because no certificate could cover the watches.
+func (r Registers) Model() string {
+	if r.Watched {
+		return ""
+	}
+	return specs.KV.ID
+}
+
+func (r Registers) Admit(in history.Input) error {
+	if r.Watched && in.F == history.Follow {
+		return nil
+	}
+	return specs.KV.Admit(in)
+}
+
+func (r Registers) Check(ctx context.Context, h history.History, lim checker.Limits) checker.Verdict {
+	return checker.CheckKeys(ctx, r, h, lim)
+}
+
+func (r Registers) CheckKey(ctx context.Context, key string, h history.History, lim checker.Limits) checker.Verdict {
+	if r.Watched {
+		h.Ops = slices.DeleteFunc(slices.Clone(h.Ops), func(op history.Op) bool { return op.In.F == history.Follow })
+	}
+	return specs.KV.Property.CheckKey(ctx, key, h, lim)
+}

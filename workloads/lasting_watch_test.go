@@ -1,0 +1,49 @@
+package workloads
+
+import (
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/history"
+)
+
+func TestLastingWatchesStartEverywhereAndResume(t *testing.T) {
+	g := LastingWatch().Phases(Options{Clients: 1, Nodes: 1, Keys: 1, OpsPerKey: 50}).Main
+	v := View{Free: []Client{{Node: "n1"}}, Rand: rand.New(rand.NewPCG(1, 1))}
+	revision, expected, seen := uint64(0), map[uint64]uint64{}, map[string]bool{}
+	wasCompacted := map[uint64]bool{}
+	for ; v.Now < 30*time.Second; v.Now += 10 * time.Millisecond {
+		op := history.Op{In: g.Next(v).Input, Outcome: history.OK}
+		if op.In.F == history.Write {
+			revision++
+			op.Out.Revision = revision
+		}
+		if c := op.In.Value.Cursor(); op.In.F == history.Follow {
+			switch {
+			case wasCompacted[c.Watch]:
+				require.Equal(t, expected[c.Watch], c.After)
+				seen["edge"] = true
+			case c.After == expected[c.Watch]:
+				seen["continued"] = true
+			case c.After < revision:
+				seen["past"] = true
+			case c.After > revision:
+				seen["future"] = true
+			default:
+				seen["current"] = true
+			}
+			oldest := revision / 100 * 100
+			expected[c.Watch], wasCompacted[c.Watch] = max(c.After, revision), c.After+1 < oldest
+			if wasCompacted[c.Watch] {
+				op.Out.Revision, expected[c.Watch] = oldest, oldest-1
+			} else if c.After < revision {
+				op.Out.Value = history.Changes(history.Change{Revision: revision, Key: "k1"})
+			}
+		}
+		g.Done(op)
+	}
+	require.Len(t, seen, 5)
+}
