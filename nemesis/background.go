@@ -10,15 +10,15 @@ import (
 // ordinary steps, so reports name them, and shrinking drops them.
 
 // drawBackground draws the speed of the disks, and maintenance at intervals.
-func drawBackground(d *Draws, p Profile) Schedule {
+func drawBackground(d *Draws, p Profile, slowDiskPercent int) Schedule {
 	var s Schedule
-	if d.Rand.IntN(4) == 0 && p.has("disk") {
+	if d.Rand.IntN(100) < slowDiskPercent && p.has("disk") {
 		// A simulated sync takes less than a millisecond. These are the times of network volumes and spinning disks.
 		delay := Duration(5 * time.Millisecond << d.Rand.IntN(3))
 		s = append(s, Step{For: p.Duration, Fault: Disk{Targets: everyNode, Trouble: cluster.DiskSlow, Delay: delay}})
 	}
 	for _, k := range p.maintenanceKinds() {
-		if d.Rand.IntN(3) == 0 && k.zero.Damage().Momentary {
+		if d.Rand.IntN(4) == 0 && k.zero.Damage().Momentary {
 			period := time.Duration(d.Milliseconds(300, 600)) << d.Rand.IntN(4)
 			s = append(s, Step{At: min(period, p.Duration/2), Every: p.meanSpacing(period, 1), Fault: drawSurvivable(d, p, k)})
 		}

@@ -86,12 +86,17 @@ func (p Profile) maintenanceKinds() Table {
 func (p Profile) maintenanceScenes() []scene {
 	var all []scene
 	for _, k := range p.maintenanceKinds() {
-		all = append(all, killAfter(k))
-		if k.zero.Damage().Momentary {
-			all = append(all, crashInto(k), duringCatchUp(k))
-		}
+		all = append(all, scenesOf(k)...)
 	}
 	return all
+}
+
+// scenesOf returns the scenes of one maintenance request.
+func scenesOf(k Kind) []scene {
+	if !k.zero.Damage().Momentary { // it cannot share its targets with another fault
+		return []scene{killAfter(k)}
+	}
+	return []scene{killAfter(k), crashInto(k), duringCatchUp(k)}
 }
 
 // killAfter returns a scene in which all nodes must recover from the state that a request has just left.

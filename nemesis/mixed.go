@@ -6,8 +6,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
-
-	"senkei/harness/cluster"
 )
 
 // This file draws the schedules of the profile "mixed", which is meant for hundreds of simulated runs. Each schedule has
@@ -59,13 +57,15 @@ func recoveryScene(p Profile) scene {
 	}
 }
 
-// planMixed draws a schedule of scenes, or one of random faults, with equal probability. In half of the schedules, half
-// of the faults meet a burst of load.
+// burstsMax bounds the bursts of load that a schedule adds to its faults. Each costs as much as a whole quiet run.
+const burstsMax = 3
+
+// planMixed draws a schedule. In half of the schedules, a few faults meet a burst of load.
 func planMixed(rng *rand.Rand, p Profile) (Schedule, error) {
-	s, err := drawScenesOrFaults(rng, p)
+	s, err := drawScenesOrFaults(p.sceneDraws(rng), p)
 	if rng.IntN(2) == 0 {
-		for i, step := range s {
-			if step.Fault != nil && step.Load == "" && step.For > 0 && rng.IntN(2) == 0 {
+		for _, i := range rng.Perm(len(s))[:min(len(s)/2, burstsMax)] {
+			if step := s[i]; step.Fault != nil && step.Load == "" && step.For > 0 {
 				s[i].Load = Burst
 			}
 		}
@@ -73,24 +73,22 @@ func planMixed(rng *rand.Rand, p Profile) (Schedule, error) {
 	return s, err
 }
 
-func drawScenesOrFaults(rng *rand.Rand, p Profile) (Schedule, error) {
-	d := p.sceneDraws(rng)
-	kinds := drawKinds(rng, p)
-	if len(kinds) > 0 && p.MajorityServes && p.Duration >= OutageRunTime(p.Recover) && rng.IntN(4) > 0 {
+func drawScenesOrFaults(d *Draws, p Profile) (Schedule, error) {
+	kinds := drawKinds(d.Rand, p)
+	if len(kinds) > 0 && p.MajorityServes && p.Duration >= OutageRunTime(p.Recover) && d.Rand.IntN(4) > 0 {
 		return planLastingOutage(d, p, kinds), nil
 	}
-	s := drawBackground(d, p)
-	if rng.IntN(2) == 0 {
-		for _, scenes := range [][]scene{drawScenes(d, p), scenes} {
-			if s, err := (Mix{Name: MixedProfile, scenes: scenes}).planScenes(rng, p, s); err == nil {
-				return s, nil
-			}
+	t := drawTheme(d, p)
+	s := drawBackground(d, p, t.slowDiskPercent)
+	if t.scenes != nil {
+		if s, err := (Mix{Name: MixedProfile, scenes: t.scenes}).planScenes(d.Rand, p, s); err == nil {
+			return s, nil
 		}
 	}
 	if len(kinds) == 0 {
 		return nil, errors.New("none of the faults of profile mixed is available")
 	}
-	if rng.IntN(4) == 0 {
+	if d.Rand.IntN(4) == 0 {
 		// A store that needs all its nodes must still get time to serve, and must not seem to hang.
 		outage := min(p.Duration, cmp.Or(p.Recover, p.Duration)) / 2
 		s = append(s, drawOutage(d, p, p.warmUp()+outage)...)
@@ -98,18 +96,26 @@ func drawScenesOrFaults(rng *rand.Rand, p Profile) (Schedule, error) {
 	return append(s, drawWaves(d, p, kinds)...), nil
 }
 
-// drawScenes returns the scenes of one schedule. They attack the protocol, the recovery from the disk, or the store's
-// maintenance. A single node has no protocol to attack.
-func drawScenes(d *Draws, p Profile) []scene {
-	recovery := []scene{crashPointScene, crashPointScene, recoveryScene(p)}
-	maintenance := p.maintenanceScenes()
-	switch {
-	case len(maintenance) > 0 && d.Rand.IntN(5) < 2:
-		return maintenance
-	case d.Rand.IntN(4) == 0, len(p.Nodes) == 1 && d.Rand.IntN(2) == 0:
-		return recovery
+// A theme is the part of a store that one schedule attacks.
+type theme struct {
+	scenes []scene // nil for random faults
+	// slowDiskPercent is the chance of slow disks. They widen the races between writes and the work in the background.
+	slowDiskPercent int
+}
+
+// drawTheme chooses among random faults, the protocol, the recovery from the disk, and one maintenance request.
+func drawTheme(d *Draws, p Profile) theme {
+	random := theme{nil, 15}
+	protocol := theme{scenes, 15}
+	recovery := theme{[]scene{crashPointScene, crashPointScene, recoveryScene(p)}, 60}
+	themes := []theme{random, random, random, protocol, protocol, recovery, recovery}
+	if len(p.Nodes) == 1 || !p.knowsLeader() { // most scenes of the protocol aim at a leader
+		themes = []theme{random, random, protocol, recovery, recovery}
 	}
-	return slices.Concat(scenes, recovery)
+	if requests := p.maintenanceKinds(); len(requests) > 0 && d.Rand.IntN(3) == 0 {
+		return theme{scenesOf(requests[d.Rand.IntN(len(requests))]), 40}
+	}
+	return themes[d.Rand.IntN(len(themes))]
 }
 
 // drawWaves draws faults that overlap at random. They come in waves, with a lull after each. Without lulls, a dense
@@ -170,13 +176,12 @@ func hasSurvivableFaults(k Kind) bool {
 
 // drawSurvivable draws a [Survivable] fault of kind k that can find its targets on p's cluster.
 func drawSurvivable(d *Draws, p Profile, k Kind) Fault {
-	knowsLeader := p.Offers == nil || p.Offers.Lacks(cluster.CanTellStatus) == nil
 	for {
 		f := k.Draw(d)
 		if !Survivable(f) {
 			continue
 		}
-		if knowsLeader {
+		if p.knowsLeader() {
 			return f
 		}
 		v := p.view()

@@ -133,6 +133,11 @@ func (p Profile) isValidMean(d time.Duration) bool {
 	return meanTimeLow <= d && d <= p.Duration
 }
 
+// knowsLeader reports whether the runtime can identify the leader.
+func (p Profile) knowsLeader() bool {
+	return p.Offers == nil || p.Offers.Lacks(cluster.CanTellStatus) == nil
+}
+
 // planner holds the state of the [Plan] function while it generates a schedule.
 type planner struct {
 	draws          Draws
@@ -158,7 +163,7 @@ func newPlanner(rng *rand.Rand, p Profile) *planner {
 		draws:       Draws{Rand: rng, Nodes: len(p.view().voters()), cycles: map[string][]int{}},
 		view:        p.view(),
 		kinds:       p.Kinds,
-		knowsLeader: p.Offers == nil || p.Offers.Lacks(cluster.CanTellStatus) == nil,
+		knowsLeader: p.knowsLeader(),
 		interval:    cmp.Or(p.Interval, p.meanSpacing(DefaultInterval, 1)),
 		hold:        cmp.Or(p.Hold, DefaultHold),
 		overlap:     p.Overlap,

@@ -132,6 +132,9 @@ func (inj *Injector) Vanished() []string { return inj.vanished }
 func (inj *Injector) Missed() []string { return inj.missed }
 
 func (inj *Injector) recordMiss(s *step, why error) {
+	if s.isRoutine() && s.repetition > 0 { // other faults often get in its way; the history has each failure
+		return
+	}
 	fault := cmp.Or(s.fault, s.Fault)
 	reason := strings.TrimPrefix(why.Error(), fault.String()+": ")
 	inj.missed = append(inj.missed, fmt.Sprintf("step %d at %v, %s: %s", s.id, s.At, fault, reason))

@@ -97,11 +97,12 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 	if err := d.secrets.resolve(vars, body, baseBody); err != nil {
 		return err
 	}
+	fixed := fixedVariables(body, baseBody)
 	if err := decodeTree(body, vars, d); err != nil {
 		return err
 	}
 	if baseBody == nil {
-		return d.checkChoices(vars, body)
+		return d.checkChoices(vars, fixed)
 	}
 	base, err := decodeKnown(like, baseBody, vars)
 	if err != nil {
@@ -114,7 +115,7 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 		base.Choices = nil
 	}
 	d.inherit(base)
-	return d.checkChoices(vars, body, baseBody)
+	return d.checkChoices(vars, fixed)
 }
 
 // inherit fills in the fields that d omits with those of the base.

@@ -30,7 +30,7 @@ type Options struct {
 	Cover   bool   // instrument the store for [Search.Coverage]; the reference node then gets no bug
 	// Judge judges the run in dir. It is called concurrently.
 	Judge func(ctx context.Context, dir harness.Dir) (harness.Result, error)
-	// Progress receives a line before real processes are tried.
+	// Progress receives a line before real processes are tried, and if the seeds leave something out.
 	Progress func(line string)
 }
 

@@ -50,6 +50,9 @@ var rates = []float64{20, 20, 20, 50, 50, 50, 100, 200}
 // only when a run ends, and short runs have more ends. Long ones have long logs.
 var lengths = []time.Duration{15 * time.Second, 15 * time.Second, 30 * time.Second, time.Minute}
 
+// opsMax shortens the runs with high rates, which would otherwise take most of the time.
+const opsMax = 3000
+
 // An opening is cheap, but leaves even a slow store the time to recover from its scene.
 const (
 	openingRate = 20
@@ -184,10 +187,10 @@ func (s *Search) drawLoad(rng *rand.Rand, setup runsetup.Options) (rate float64,
 	if d := s.system.Description; d != nil && d.MajorityServes() && rng.IntN(lastingOutageOneIn) == 0 {
 		return rates[0], nemesis.OutageRunTime(cmp.Or(time.Duration(setup.Recover), time.Minute))
 	}
-	return rate, length
+	return rate, min(length, time.Duration(opsMax/rate)*time.Second)
 }
 
-// takesLongValues reports whether the store passes a short run with long texts for values, and without faults. Many
+// takesLongValues reports whether the store passes the control run with long texts for values. Many
 // descriptions fit only numbers, and their stores must not be blamed for that.
 func (s *Search) takesLongValues(ctx context.Context, setup runsetup.Options) bool {
 	try, _ := s.longValues.LoadOrStore(setup.Workload, sync.OnceValue(func() bool {
@@ -195,17 +198,23 @@ func (s *Search) takesLongValues(ctx context.Context, setup runsetup.Options) bo
 		setup.Nemesis = nil
 		setup.Seed = 1
 		setup.Rate = rates[0]
+		setup.OpsPerKey = shortKeyOps
 		setup.ValueBytes = choices.ValueBytesMax
 		plan, err := setup.Plan(ctx, s.system)
 		if err != nil {
 			return false
 		}
-		r, err := s.simulate(ctx, plan.Test, nil)
+		r, err := s.simulate(ctx, plan.Test, controlFaults)
 		if err != nil {
 			return false
 		}
 		r.discard()
-		return r.Result.Checks.Status == checker.Valid
+		passes := r.Result.Checks.Status == checker.Valid
+		if !passes {
+			s.Progress(fmt.Sprintf("The workload %s writes only numbers: a run with --value-bytes %d and one kill did not pass.",
+				setup.Workload, setup.ValueBytes))
+		}
+		return passes
 	}))
 	return try.(func() bool)()
 }

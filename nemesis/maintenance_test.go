@@ -1,0 +1,92 @@
+package nemesis
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/history"
+)
+
+func maintainedProfile() Profile {
+	return Profile{
+		Nodes: []history.NodeID{"n1", "n2", "n3"}, Duration: time.Minute, Recover: 10 * time.Second,
+		Kinds: Kinds().With(
+			Definition{Name: "compact", Maintenance: true, Momentary: true},
+			Definition{Name: "evict", Maintenance: true, Targets: Follower},
+		),
+	}
+}
+
+func mixedSchedules(t *testing.T, p Profile) (all []Schedule) {
+	for seed := range uint64(60) {
+		s, err := planMixed(rand.New(rand.NewPCG(seed, 3)), p)
+		require.NoError(t, err)
+		all = append(all, s)
+	}
+	return all
+}
+
+func TestSeedsMixMaintenanceWithFaults(t *testing.T) {
+	p := maintainedProfile()
+	seen := map[string]bool{}
+	for _, s := range mixedSchedules(t, p) {
+		var text strings.Builder
+		require.NoError(t, WriteSchedule(&text, s))
+		again, err := ReadSchedule(strings.NewReader(text.String()), Kinds().With(s.Definitions()...))
+		require.NoError(t, err)
+		for i, step := range s {
+			if _, ok := step.Fault.(Maintenance); ok {
+				require.Equal(t, step.Fault, again[i].Fault)
+				seen[step.Scene] = true
+				seen["periodic"] = seen["periodic"] || step.Every > 0
+			}
+		}
+	}
+	for _, name := range append(p.MaintenanceScenes(), "compact and a crash point", "periodic") {
+		require.True(t, seen[name], name)
+	}
+}
+
+func TestSkipReachesTheBackgroundAndSecondFaults(t *testing.T) {
+	p := maintainedProfile()
+	p.Skip = Skip{"compact", "disk", "partition", "power"}
+	for _, s := range mixedSchedules(t, p) {
+		for _, kind := range s.Kinds() {
+			require.NotContains(t, p.Skip, kind)
+		}
+	}
+}
+
+func TestOnlyMaintenanceWithoutAnUndoSharesANodeWithAFault(t *testing.T) {
+	v := maintainedProfile().view()
+	v.Held = []Damage{{Nodes: v.Nodes}}
+	v.Rand = rand.New(rand.NewPCG(1, 1))
+	for _, momentary := range []bool{true, false} {
+		_, err := Definition{Name: "task", Maintenance: true, Momentary: momentary}.fault(Targets{Spec: One}).Bind(v)
+		require.Equal(t, momentary, err == nil)
+	}
+}
+
+func TestOnlyAStoreThatPromisesItMustServeWithoutAMinority(t *testing.T) {
+	hasNoExpectation := func(s Schedule) bool { return len(s[len(s)-1].Expect) == 0 }
+	p := maintainedProfile()
+	require.Empty(t, slices.DeleteFunc(mixedSchedules(t, p), hasNoExpectation))
+
+	p.MajorityServes = true
+	outages := slices.DeleteFunc(mixedSchedules(t, p), hasNoExpectation)
+	require.NotEmpty(t, outages)
+	for _, s := range outages {
+		calm := s[len(s)-1]
+		require.Equal(t, p.Duration, s[0].end())
+		require.Greater(t, calm.For, p.Recover)
+		for _, step := range s[1 : len(s)-1] {
+			require.Less(t, step.end(), calm.At)
+			require.NotContains(t, []string{"evict", "member"}, step.Fault.Kind())
+		}
+	}
+}
