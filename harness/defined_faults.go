@@ -32,6 +32,29 @@ func confirmedFaults(r Recorded) (checker.Property, error) {
 	}})
 }
 
+// acceptedMaintenance warns of maintenance requests that were due, but that the store never accepted. Seeds pass without
+// them, so a wrong request would otherwise go unnoticed.
+func acceptedMaintenance(kinds nemesis.Table) RunProperty {
+	return func(r Recorded) (checker.Property, error) {
+		applied, err := r.applied(kinds)
+		var refused []string
+		for _, d := range r.Test.Defined {
+			if d.Maintenance && slices.Contains(r.Test.Nemesis, d.Name) && !slices.Contains(applied.Kinds(), d.Name) {
+				refused = append(refused, d.Name)
+			}
+		}
+		if err != nil || len(refused) == 0 {
+			return nil, err
+		}
+		return asProperty(metadataProperty{"maintenance", func() checker.Verdict {
+			return checker.Verdict{
+				Status: checker.Valid,
+				Reason: fmt.Sprintf("Not tested, because no such request succeeded: %s.", textfmt.Enumerate(refused)),
+			}
+		}})
+	}
+}
+
 // opaqueFaults returns the run's user-defined faults whose effects Senkei cannot know. That leaves out maintenance
 // without an undo, which every correct store survives.
 func (t Test) opaqueFaults() []nemesis.Definition {

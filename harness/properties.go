@@ -85,6 +85,7 @@ func standardChecks(own []nemesis.Kind) []standardCheck {
 		{generalCheck, withoutWatches(haltsHeld(kinds))},
 		{watchCheck, unknownOutcomesWarning},
 		{generalCheck, confirmedFaults},
+		{generalCheck, acceptedMaintenance(kinds)},
 		{generalCheck, noForbiddenLines(kinds)},
 		{generalCheck, assertionsHeld},
 		{generalCheck, replicasAgree(kinds)},

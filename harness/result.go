@@ -82,3 +82,8 @@ func (r Result) findRemarks(marked []string) (remarks []string) {
 	}
 	return remarks
 }
+
+// Warnings returns the Notes that are not among the Remarks.
+func (r Result) Warnings() []string {
+	return slices.DeleteFunc(slices.Clone(r.Notes), func(note string) bool { return slices.Contains(r.Remarks, note) })
+}

@@ -54,7 +54,7 @@ func virtualResult(r *search.Run) SeedResult {
 	result := SeedResult{Seed: r.Test.Seed, Counts: simulation.Counts{
 		Operations: r.Result.Counts.Total(), OK: r.Result.Counts.OK, Leaders: r.Result.Leaders, Faults: r.Result.Faults,
 	}}
-	result.Notes = tally.Notes(r.Result.Checks, r.Result.Notes)
+	result.Notes = tally.Notes(r.Result.Checks, r.Result.Warnings())
 	result.Hash, _ = strconv.ParseUint(r.Record.Digest, 16, 64) // a finished run has a digest
 	switch tally.OutcomeOf(r.Result.Checks) {
 	case tally.Passed:

@@ -46,7 +46,7 @@ type example struct {
 
 // count adds a run to the tally, and returns its outcome given the known failures.
 func (h *Hunt) count(run tally.Run, e example, isExample bool) tally.Outcome {
-	notes := tally.Notes(e.result.Checks, e.result.Notes)
+	notes := tally.Notes(e.result.Checks, e.result.Warnings())
 	if run.Outcome == tally.Starved && len(e.result.Missed) > 0 {
 		notes = append(notes, "A fault was not applied: "+e.result.Missed[0])
 	}

@@ -22,7 +22,7 @@ import (
 var (
 	httpAddress  = flag.String("http", "", "where to serve HTTP")
 	redisAddress = flag.String("redis", "", "where to serve Redis' protocol")
-	defect       = flag.String("defect", "none", "none, forget, unsynced, slow, child, or one of those in misbehave")
+	defect       = flag.String("defect", "none", "none, forget, unsynced, slow, child, in-place, or one of those in misbehave")
 	erratic      = flag.Bool("erratic", false, "send the CPU's cycle counter, which is not simulated, so that each run differs")
 )
 
@@ -33,6 +33,7 @@ type store struct {
 	mu     sync.Mutex
 	values map[string]string
 	file   *os.File
+	dir    *os.File
 }
 
 func open() *store {
@@ -46,9 +47,9 @@ func open() *store {
 	var err error
 	s.file, err = os.OpenFile("log", os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	check(err)
-	dir, err := os.Open(".")
+	s.dir, err = os.Open(".")
 	check(err)
-	check(dir.Sync())
+	check(s.dir.Sync())
 	log.Printf("recovered %d keys", len(s.values))
 	return s
 }
@@ -75,6 +76,29 @@ func (s *store) put(key, value string) {
 		check(s.file.Sync())
 	}
 	s.values[key] = value
+}
+
+// compact rewrites the log. With the defect "in-place", a crash meanwhile loses it.
+func (s *store) compact() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	name := "log.new"
+	if *defect == "in-place" {
+		name = "log"
+	}
+	var text strings.Builder
+	for key, value := range s.values {
+		fmt.Fprintf(&text, "%s %s end\n", key, value)
+	}
+	check(s.file.Close())
+	var err error
+	s.file, err = os.Create(name)
+	check(err)
+	_, err = s.file.WriteString(text.String())
+	check(err)
+	check(s.file.Sync())
+	check(os.Rename(name, "log"))
+	check(s.dir.Sync())
 }
 
 func startChild() {
@@ -161,6 +185,7 @@ func main() {
 		}
 	}()
 	http.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, cycles) })
+	http.HandleFunc("POST /compact", func(http.ResponseWriter, *http.Request) { s.compact() })
 	http.HandleFunc("PUT /{key}", func(_ http.ResponseWriter, r *http.Request) {
 		if value, err := io.ReadAll(r.Body); err == nil {
 			s.put(r.PathValue("key"), string(value))
