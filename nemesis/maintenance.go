@@ -3,6 +3,7 @@ package nemesis
 import (
 	"context"
 	"slices"
+	"time"
 
 	"senkei/harness/cluster"
 	"senkei/history"
@@ -139,6 +140,11 @@ func crashInto(k Kind) scene {
 
 // duringCatchUp returns a scene that repeats a request while a follower catches up, perhaps from a snapshot.
 func duringCatchUp(k Kind) scene {
+	const (
+		repetitions = 30
+		// After a shorter partition, the old connections deliver all that the follower has missed.
+		connectionLife = 5 * time.Second
+	)
 	return scene{
 		id: k.Name() + " during a catch-up", kinds: []string{"partition"}, nodesMin: 3,
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
@@ -146,15 +152,11 @@ func duringCatchUp(k Kind) scene {
 			if request.definition.Targets != Leader {
 				request.Targets = Targets{Spec: SameAs(firstStep)}
 			}
-			s := Schedule{
-				{After: Events{startDelay}, For: max(d.drawLongHold(), d.absence), Load: Burst,
+			return Schedule{
+				{After: Events{startDelay}, For: max(d.drawLongHold()+connectionLife, d.absence),
 					Fault: Partition{Shape: Isolate, Targets: follower}},
-				{After: Events{OfStep(firstStep, Ends), d.drawAnyDelay(200)}, Fault: request},
+				{After: Events{OfStep(firstStep, Ends), d.drawAnyDelay(31)}, Times: repetitions, Fault: request},
 			}
-			for len(s) < sceneStepsMax {
-				s = append(s, Step{After: Events{OfStep(firstStep+len(s)-1, Over), d.drawAnyDelay(100)}, Fault: request})
-			}
-			return s
 		},
 	}
 }

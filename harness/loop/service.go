@@ -98,9 +98,8 @@ func (inj *Injector) hasNotServedFor(d time.Duration) bool {
 	return overdue && inj.scenes.current != nil && inj.Idle()
 }
 
-// isRoutine reports whether the step is maintenance that the store should take in its stride. The next scene does not
-// wait for a recovery from it.
+// isRoutine reports whether the step is maintenance that the store should take in its stride.
 func (s *step) isRoutine() bool {
 	_, isMaintenance := s.Fault.(nemesis.Maintenance)
-	return isMaintenance && s.IsMomentary() && s.Scene == ""
+	return isMaintenance && s.IsMomentary()
 }
