@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,6 +18,7 @@ import (
 	"senkei/internal/run/systems"
 	"senkei/internal/virtual/search"
 	"senkei/nemesis"
+	"senkei/workloads"
 )
 
 // This file implements "senkei sim SYSTEM", which runs a Go store on virtual time, once for each seed.
@@ -68,6 +70,9 @@ func (f *simFlags) planVirtualSweep(cmd *cobra.Command) (systems.System, search.
 		Setup: setup, Resizable: isResizable(sys, f.userNode.nodes > 0),
 		Command: storeCommandLine(cmd, "run"), First: seeds.First, Last: seeds.Last,
 	}
+	if !flags.Changed("workload") {
+		w.OtherWorkloads = search.FurtherWorkloads(sys)
+	}
 	err = w.Validate(cmd.Context(), sys)
 	f.virtual.Skip = w.Setup.Skip
 	return sys, w, err
@@ -100,6 +105,9 @@ func (f *simFlags) runVirtualSweep(cmd *cobra.Command) error {
 		return err
 	}
 	f.virtualArgs = givenFlags(cmd, "--set", "--node-arg", "--time", "--rate", "--nodes", "--skip")
+	if f.Workload == workloads.Register().Name { // f.Args leaves it out
+		f.virtualArgs = append(f.virtualArgs, givenFlags(cmd, "--workload")...)
+	}
 	options := searchOptions(errs, f.store, f.limits)
 	options.Jobs = f.jobs
 	options.Cover = f.cover != ""
@@ -117,8 +125,9 @@ func (f *simFlags) runVirtualSweep(cmd *cobra.Command) error {
 		out := json.NewEncoder(cmd.OutOrStdout())
 		return f.config().WorkVirtual(ctx, s, w, func(r sweep.SeedResult) error { return out.Encode(r) })
 	}
+	names := strings.Join(append([]string{f.Workload}, w.OtherWorkloads...), " or ")
 	fmt.Fprintf(errs, "Senkei: seeds %d to %d of %s, profile %s, workload %s, %s\n",
-		w.First, w.Last, sys.Name, f.Profile, f.Workload, textfmt.Count(f.jobs, "job"))
+		w.First, w.Last, sys.Name, f.Profile, names, textfmt.Count(f.jobs, "job"))
 	t, stop := f.followSweep(errs, sweep.Range{First: w.First, Last: w.Last}, 0)
 	err = f.config().WorkVirtual(ctx, s, w, func(r sweep.SeedResult) error {
 		t.Add(r)

@@ -6,8 +6,27 @@ promise:
   # A member answers a read once the leader has heard from a majority since (ReadIndex).
   consistency: linearizable
   revisions: store-wide
+  available: majority
   note: reads are linearizable unless a request asks for serializable ones (etcd's own API guarantees)
-vars: {port: 2379, peer_port: 2380}
+# An empty setting keeps etcd's default.
+vars:
+  port: 2379
+  peer_port: 2380
+  snapshot_count: ""
+  catchup_entries: ""
+  compaction_batch: ""
+  commit_interval: ""
+  commit_batch: ""
+  pre_vote: ""
+  spelling: "3.5"  # of two settings that 3.7 has renamed; 3.6 takes either, but not both
+choices:
+  snapshot_count: [5, 20, 100]
+  catchup_entries: [1, 10, 100]
+  compaction_batch: [1, 2, 10]
+  commit_interval: [10ms, 1s]
+  commit_batch: [2]
+  pre_vote: ["false"]
+  spelling: ["3.7"]
 nodes: 3
 ports: {client: "{{.Vars.port}}", peer: "{{.Vars.peer_port}}"}
 processes:
@@ -27,6 +46,15 @@ processes:
       - --initial-cluster-state=new
       - --logger=zap
       - --log-level=warn
+    env:  # not flags, because a version that lacks one of these only warns
+      ETCD_SNAPSHOT_COUNT: "{{.Vars.snapshot_count}}"
+      ETCD_EXPERIMENTAL_SNAPSHOT_CATCHUP_ENTRIES: '{{if eq .Vars.spelling "3.5"}}{{.Vars.catchup_entries}}{{end}}'
+      ETCD_EXPERIMENTAL_COMPACTION_BATCH_LIMIT: '{{if eq .Vars.spelling "3.5"}}{{.Vars.compaction_batch}}{{end}}'
+      ETCD_SNAPSHOT_CATCHUP_ENTRIES: '{{if eq .Vars.spelling "3.7"}}{{.Vars.catchup_entries}}{{end}}'
+      ETCD_COMPACTION_BATCH_LIMIT: '{{if eq .Vars.spelling "3.7"}}{{.Vars.compaction_batch}}{{end}}'
+      ETCD_BACKEND_BATCH_INTERVAL: "{{.Vars.commit_interval}}"
+      ETCD_BACKEND_BATCH_LIMIT: "{{.Vars.commit_batch}}"
+      ETCD_PRE_VOTE: "{{.Vars.pre_vote}}"
 ready:
   # What it says of itself needs no quorum.
   - http: POST /v3/maintenance/status
@@ -52,6 +80,35 @@ replicas:
     - {status: OK, where: {compact_revision: "-1"}, is: ok}  # never compacted
     # After a compaction, the hash also depends on its revision, on how far it has come, and on etcd's version.
     - {status: [OK, PERMISSION_DENIED], is: info}
+maintenance:
+  compact:
+    targets: one
+    steps:
+      - http: POST /v3/maintenance/status
+        body: "{}"
+        answers: [{has: header.revision, is: next, take: {revision: header.revision}}]
+      - http: POST /v3/kv/compaction
+        body: '{"revision": "{{.Taken.revision}}"}'
+        answers: [{status: 200, is: ok}, {status: 400, match: has been compacted, is: ok}]
+  defragment: {http: POST /v3/maintenance/defragment, body: "{}"}
+  transfer:
+    targets: follower
+    steps:
+      - http: POST /v3/maintenance/status
+        body: "{}"
+        answers: [{has: header.member_id, is: next, take: {id: header.member_id}}]
+      - on: leader
+        http: POST /v3/maintenance/transfer-leadership
+        body: '{"targetID": "{{.Taken.id}}"}'
+  learner:
+    # A removed member cannot return with its data, so this adds and removes one that never starts.
+    targets: one
+    steps:
+      - http: POST /v3/cluster/member/add
+        body: '{"peerURLs": ["unix://senkei-learner:0"], "isLearner": true}'
+        answers: [{status: 200, is: next, take: {id: member.ID}}]
+      - http: POST /v3/cluster/member/remove
+        body: '{"ID": "{{.Taken.id}}"}'
 objects:
   register:
     read:
