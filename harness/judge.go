@@ -14,6 +14,7 @@ import (
 	"senkei/history"
 	"senkei/history/formats"
 	"senkei/internal/base/output"
+	"senkei/internal/check/changes"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/pipeline"
 	"senkei/internal/check/violation"
@@ -174,7 +175,9 @@ func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim ch
 	for _, p := range j.properties {
 		v := h.Check(ctx, p, lim)
 		all = append(all, v)
-		j.result.Expectations = append(j.result.Expectations, v.Parts...)
+		if p.Name() != (changes.Log{}).Name() { // its parts are kinds of violation
+			j.result.Expectations = append(j.result.Expectations, v.Parts...)
+		}
 	}
 	if reason, remedy := h.Evidence.Missing(""); remedy == checker.MoreRules {
 		all = append(all, checker.Verdict{

@@ -40,7 +40,7 @@ type Log struct {
 
 func (Log) Name() string { return "revisions" }
 
-// Scan reports the violation that was complete first.
+// Scan reports the first violation of each kind, so that one bug does not hide another.
 func (l Log) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
 	s := scan{
 		keys: map[string]bool{}, updates: map[update]*attempts{}, entries: map[uint64]entry{}, cursors: map[uint64]uint64{},
@@ -65,12 +65,8 @@ func (l Log) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) c
 		}
 	}
 	switch {
-	case s.core != nil:
-		s.core.Faults = history.History{Faults: faults}.During(s.core.Ops[0].Invoke, s.completeAt)
-		s.core.Faults = violation.Touching(s.core.Faults, violation.Nodes(s.core))
-		return checker.Verdict{
-			Property: l.Name(), Status: checker.Invalid, Summary: s.summary, Reason: s.core.Sentences[0], Evidence: s.core,
-		}
+	case len(s.findings) > 0:
+		return checker.Merge(l.Name(), l.verdicts(s.findings, faults)...)
 	case s.malformed != nil:
 		return checker.Verdict{
 			Property: l.Name(), Kind: checker.NotUnderstood, Summary: checker.NothingProved,
@@ -83,6 +79,26 @@ func (l Log) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) c
 		}
 	}
 	return checker.Verdict{Property: l.Name(), Status: checker.Valid}
+}
+
+// finding is one violation.
+type finding struct {
+	summary    string
+	core       *checker.Core
+	completeAt int // the position at which its last operation completed
+}
+
+// verdicts returns a verdict for each finding, the earliest first.
+func (l Log) verdicts(findings []finding, faults []history.Span) (all []checker.Verdict) {
+	slices.SortStableFunc(findings, func(a, b finding) int { return cmp.Compare(a.completeAt, b.completeAt) })
+	for _, f := range findings {
+		during := history.History{Faults: faults}.During(f.core.Ops[0].Invoke, f.completeAt)
+		f.core.Faults = violation.Touching(during, violation.Nodes(f.core))
+		all = append(all, checker.Verdict{
+			Property: l.Name(), Status: checker.Invalid, Summary: f.summary, Reason: f.core.Sentences[0], Evidence: f.core,
+		})
+	}
+	return all
 }
 
 // update is a change without its revision.
@@ -129,11 +145,7 @@ type scan struct {
 	cursors   map[uint64]uint64 // by watch: the revision of its latest event
 	delivered bool              // some watch has delivered a change of one of the keys
 	malformed *history.Op       // a watch whose result could not be read
-
-	// The earliest violation so far, and the position at which its last operation completed.
-	summary    string
-	core       *checker.Core
-	completeAt int
+	findings  []finding         // the earliest violation of each kind so far
 }
 
 func (s *scan) collect(op history.Op) {
@@ -177,19 +189,20 @@ func newestRevision(op *history.Op) (newest uint64) {
 	return newest
 }
 
-// report records that culprit contradicts other, which may be the same operation, unless an earlier violation is known.
+// report records that culprit contradicts other, which may be the same operation.
 func (s *scan) report(summary string, culprit, other *history.Op, format string, args ...any) {
 	completeAt := max(culprit.Complete, other.Complete)
-	if s.core != nil && s.completeAt <= completeAt {
+	isSameKind := func(f finding) bool { return f.summary == summary }
+	if i := slices.IndexFunc(s.findings, isSameKind); i >= 0 && s.findings[i].completeAt <= completeAt {
 		return
 	}
 	ops := slices.Compact([]history.Op{*other, *culprit})
 	slices.SortFunc(ops, func(a, b history.Op) int { return cmp.Compare(a.Invoke, b.Invoke) })
-	s.summary, s.completeAt = summary, completeAt
-	s.core = &checker.Core{
+	core := &checker.Core{
 		Key: culprit.In.Key, Culprit: *culprit, Ops: ops, Named: slices.Clone(ops),
 		Sentences: []string{textfmt.Sentence(fmt.Sprintf(format, args...))},
 	}
+	s.findings = append(slices.DeleteFunc(s.findings, isSameKind), finding{summary, core, completeAt})
 }
 
 // checkRising compares the revision of each change with the highest one that had been seen before it began.

@@ -94,3 +94,10 @@ func TestSilentOrMalformedWatchesProveNothing(t *testing.T) {
 		require.Equal(t, checker.Unknown, Log{Watched: true}.Scan(h.ByKey(), nil).Status)
 	}
 }
+
+func TestEachKindOfViolationIsReportedOnce(t *testing.T) {
+	skipping := follow(3, `[[6,"k2",2]]`)
+	v := Log{}.Scan(inTurn(follow(9, `[[6,"k2",2]]`), skipping, skipping).ByKey(), nil)
+	require.Len(t, v.Parts, 2)
+	require.Equal(t, []string{watchEarly, watchSkipped}, []string{v.Parts[0].Summary, v.Parts[1].Summary})
+}
