@@ -2,6 +2,7 @@ package harness
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"senkei/history"
@@ -20,10 +21,11 @@ const (
 	lastEntryPause = 2 * time.Second
 )
 
-// writeLastEntries writes lastKey twice, and reads it. It does nothing unless the workload is "register", whose
-// checks can judge these operations.
+// writeLastEntries writes lastKey twice, and reads it. It does nothing unless the checks of the workload can
+// judge these operations.
 func (r *run) writeLastEntries(ctx context.Context) error {
-	if r.test.Workload != workloads.Register().Name {
+	suitable := []string{workloads.Register().Name, workloads.Delete().Name, workloads.LastingWatch().Name}
+	if !slices.Contains(suitable, r.test.Workload) {
 		return nil
 	}
 	g := &retryingWriter{}

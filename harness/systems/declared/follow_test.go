@@ -87,3 +87,9 @@ objects:
 	require.NoError(t, lastClient.Close())
 	<-closed
 }
+
+func TestOwnRegistersInheritNoPromiseAboutRevisions(t *testing.T) {
+	require.Equal(t, "store-wide", read(t, "like: etcd").Promise.Revisions.text)
+	own := "like: etcd\nobjects: {register: {write: {http: PUT /, answers: [{status: 200, is: ok}]}}}"
+	require.Empty(t, read(t, own).Promise.Revisions.text)
+}

@@ -128,6 +128,7 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 //
 //   - "system" and "about". If d omits "system", it is set to d's "like".
 //   - The note of the promise, if d sets any part of "promise".
+//   - The promise about revisions, if d has its own registers or a program, which may report other revisions.
 //   - "nodes", "ports", "processes", "ready", "quorum" and "endpoints", if d has roles.
 //   - "maintenance", if d has roles or endpoints. Nobody expects a test to compact a running cluster.
 //   - "choices", if d does not start the base's processes.
@@ -135,6 +136,9 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 func (d *Description) inherit(base *Description) {
 	if !reflect.ValueOf(d.Promise).IsZero() {
 		base.Promise.Note = Word{} // the base's note is about the base's promise, which d overrides
+	}
+	if _, own := d.Objects.get("register"); own || d.Program != nil {
+		base.Promise.Revisions = Word{}
 	}
 	base.System, base.About = Word{}, Word{}
 	if len(d.Roles) > 0 {

@@ -121,6 +121,9 @@ var table = []row{
 	{SplitsMerges, every, "xxx x.. xx x", "xxxx xxx xxx"},
 }
 
+// narrowDefects change nothing in most workloads. Those runs would only repeat the row of None.
+var narrowDefects = []Defect{Resurrects, CountsPerKey, HidesDeletes, Rewinds}
+
 // cell is one entry of the table.
 type cell struct {
 	promise
@@ -176,7 +179,11 @@ func TestDefects(t *testing.T) {
 	}
 	for i, d := range slices.Compact(defects) {
 		for j, w := range workloads.All() {
-			for _, c := range sample(cellsOf(t, d, w), i+j) {
+			cells := cellsOf(t, d, w)
+			if slices.Contains(narrowDefects, d) && !slices.ContainsFunc(cells, func(c cell) bool { return c.breaks }) {
+				continue
+			}
+			for _, c := range sample(cells, i+j) {
 				if d == SplitsForGood || d == SplitsMerges {
 					c.test.Rate, c.test.OpsPerKey = 50, 15 // a split shows best on a new key
 				}
