@@ -23,7 +23,7 @@ import (
 const (
 	revisionFell   = "the store's revision fell"
 	revisionShared = "two changes have one revision"
-	changeRepeated = "one change has two revisions"
+	changeRepeated = "a change has a second revision"
 	watchWentBack  = "a watch went back"
 	watchEarly     = "a watch began too early"
 	watchInvented  = "a watch delivered a change that nobody made"
