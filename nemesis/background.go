@@ -34,7 +34,7 @@ func OutageRunTime(recovery time.Duration) time.Duration { return recovery + 25*
 // then have none to spare, and the minority falls far behind.
 func drawOutage(d *Draws, p Profile, until time.Duration) Schedule {
 	minority := Targets{Spec: Minority}
-	faults := []Fault{Kill{minority}, Partition{Shape: Isolate, Targets: minority}}
+	faults := []Fault{Kill{minority}, Partition{Shape: Isolate, Targets: minority}, Reset{Route{Targets: minority}}}
 	f := faults[d.Rand.IntN(len(faults))]
 	if d.Nodes < 3 || !p.has(f.Kind()) {
 		return nil

@@ -138,24 +138,25 @@ func crashInto(k Kind) scene {
 	}
 }
 
-// duringCatchUp returns a scene that repeats a request while a follower catches up, perhaps from a snapshot.
+// duringCatchUp returns a scene that sends a request while a follower catches up, perhaps from a snapshot. A slow disk
+// makes the two overlap, and a restart shows what they have left on it.
 func duringCatchUp(k Kind) scene {
-	const (
-		repetitions = 30
-		// After a shorter partition, the old connections deliver all that the follower has missed.
-		connectionLife = 5 * time.Second
-	)
 	return scene{
-		id: k.Name() + " during a catch-up", kinds: []string{"partition"}, nodesMin: 3,
+		id: k.Name() + " during a catch-up", kinds: []string{"reset", "disk", "kill"}, nodesMin: 3,
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
+			same := Targets{Spec: SameAs(firstStep)}
 			request := k.Draw(d).(Maintenance)
 			if request.definition.Targets != Leader {
-				request.Targets = Targets{Spec: SameAs(firstStep)}
+				request.Targets = same
 			}
 			return Schedule{
-				{After: Events{startDelay}, For: max(d.drawLongHold()+connectionLife, d.absence),
-					Fault: Partition{Shape: Isolate, Targets: follower}},
-				{After: Events{OfStep(firstStep, Ends), d.drawAnyDelay(31)}, Times: repetitions, Fault: request},
+				// A partition would not do: the connections outlive it, and then deliver all that they have queued.
+				{After: Events{startDelay}, For: max(d.drawLongHold(), d.absence), Load: Burst,
+					Fault: Reset{Route{Targets: follower}}},
+				{After: Events{OfStep(firstStep, Ends)}, For: d.drawLongHold() + time.Second,
+					Fault: Disk{Targets: same, Trouble: cluster.DiskSlow, Delay: d.Milliseconds(50, 200)}},
+				{After: Events{OfStep(firstStep+1, Holds), d.drawAnyDelay(1000)}, Fault: request},
+				{After: Events{OfStep(firstStep+1, Over), d.drawAnyDelay(500)}, For: d.drawShortHold(), Fault: Kill{same}},
 			}
 		},
 	}

@@ -113,7 +113,7 @@ func drawTheme(d *Draws, p Profile) theme {
 		themes = []theme{random, random, protocol, recovery, recovery}
 	}
 	if requests := p.maintenanceKinds(); len(requests) > 0 && d.Rand.IntN(3) == 0 {
-		return theme{scenesOf(requests[d.Rand.IntN(len(requests))]), 40}
+		return theme{scenesOf(requests[d.Rand.IntN(len(requests))]), 0} // these scenes slow a disk by themselves
 	}
 	return themes[d.Rand.IntN(len(themes))]
 }

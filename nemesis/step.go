@@ -35,7 +35,7 @@ type Step struct {
 	// The period must be at least the fault's duration.
 	//
 	// A step that waits for events has no period. It repeats once its fault has been healed and the events
-	// have occurred again. In a scene, only the last of them must.
+	// have occurred again.
 	Times int
 	Every time.Duration
 

@@ -101,5 +101,5 @@ func (inj *Injector) hasNotServedFor(d time.Duration) bool {
 // isRoutine reports whether the step is maintenance that the store should take in its stride.
 func (s *step) isRoutine() bool {
 	_, isMaintenance := s.Fault.(nemesis.Maintenance)
-	return isMaintenance && s.IsMomentary()
+	return isMaintenance && s.IsMomentary() && s.Scene == ""
 }

@@ -25,9 +25,6 @@ func (s *step) schedule(now time.Duration) {
 	if len(s.After) == 0 {
 		s.waitStart = s.plannedStart()
 	}
-	if s.Scene != "" && s.repetition > 0 { // the scene's other steps do not come again
-		s.awaited = s.After[len(s.After)-1:]
-	}
 	s.updateDueTime()
 }
 
