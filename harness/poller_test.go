@@ -52,3 +52,14 @@ func TestRealTermsAreKept(t *testing.T) {
 	require.EqualValues(t, 7, answers[0].Term)
 	require.Zero(t, answers[1].Term)
 }
+
+func TestAFollowerMayReportAnOldTermIfReplicasAreCompared(t *testing.T) {
+	leader := answer("n1", "n1")
+	leader.Term = 60
+	p := poller{leaders: true, answers: []expect.Observation{leader, answer("n2", "n1")}}
+	require.False(t, p.allFollow(leader.Status))
+	p.termsMayLag = true
+	require.True(t, p.allFollow(leader.Status))
+	p.answers[1].Leader = "n3"
+	require.False(t, p.allFollow(leader.Status))
+}
