@@ -34,6 +34,7 @@ func TestRecoveryIsUnknownIfItCouldNotBeTested(t *testing.T) {
 		periods []Period
 	}{
 		{"no majority during a step without a fault", nil, []Period{{0, 11 * s, Lost}, {11 * s, 16 * s, Healthy}}},
+		{"the majority is lost again", nil, []Period{{0, 5 * s, Healthy}, {5 * s, 16 * s, Lost}}},
 		{"never a majority", nil, []Period{{0, 16 * s, Lost}}},
 		{"no majority after the fault", nemesis.Kill{}, []Period{{0, 4 * s, Healthy}, {4 * s, 16 * s, Lost}}},
 		{"the clients stop too soon", nemesis.Kill{}, []Period{{0, 10 * s, Lost}, {10 * s, 11 * s, Healthy}}},

@@ -173,9 +173,17 @@ func (s System) CheckSupports(w workloads.Workload) error {
 	return nil
 }
 
-// SupportedWorkloads returns the workloads that pass [System.CheckSupports], in the order of workloads.All.
+// SupportedWorkloads returns the workloads that pass [System.CheckSupports], in the order of workloads.All. It
+// leaves out those with deletes if the store promises sequential or causal consistency, whose checks cannot decide them.
 func (s System) SupportedWorkloads() []workloads.Workload {
-	return slices.DeleteFunc(workloads.All(), func(w workloads.Workload) bool { return s.CheckSupports(w) != nil })
+	promised := ""
+	if s.Description != nil {
+		promised = s.Description.Promise.Consistency.String()
+	}
+	return slices.DeleteFunc(workloads.All(), func(w workloads.Workload) bool {
+		isUndecidable := slices.Contains(w.Functions, history.Delete) && (promised == "sequential" || promised == "causal")
+		return isUndecidable || s.CheckSupports(w) != nil
+	})
 }
 
 // ParsePrograms parses the NAME=PATH values that the user gave for a flag, either "--binary" or "--upgrade".

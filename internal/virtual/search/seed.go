@@ -84,12 +84,12 @@ func (s *Search) runSeed(ctx context.Context, w Sweep, seed uint64) (*Run, error
 }
 
 // extensions lists the workloads that do all that "register" does, and more. The last does the most.
-var extensions = []workloads.Workload{workloads.Delete(), workloads.LastingWatch()}
+var extensions = []string{workloads.Delete().Name, workloads.LastingWatch().Name}
 
 // FurtherWorkloads returns the names of those extensions of the workload "register" that sys supports.
 func FurtherWorkloads(sys systems.System) (names []string) {
-	for _, w := range extensions {
-		if sys.CheckSupports(w) == nil {
+	for _, w := range sys.SupportedWorkloads() {
+		if slices.Contains(extensions, w.Name) {
 			names = append(names, w.Name)
 		}
 	}
@@ -104,8 +104,8 @@ func (w Sweep) drawWorkload(rng *rand.Rand) string {
 		return w.OtherWorkloads[rng.IntN(len(w.OtherWorkloads))]
 	}
 	for _, extension := range slices.Backward(extensions) {
-		if quarter >= 2 && slices.Contains(w.OtherWorkloads, extension.Name) {
-			return extension.Name
+		if quarter >= 2 && slices.Contains(w.OtherWorkloads, extension) {
+			return extension
 		}
 	}
 	return w.Setup.Workload

@@ -100,6 +100,15 @@ maintenance:
       - on: leader
         http: POST /v3/maintenance/transfer-leadership
         body: '{"targetID": "{{.Taken.id}}"}'
+  lease:
+    # Its expiry is a change that the leader makes by itself.
+    targets: one
+    steps:
+      - http: POST /v3/lease/grant
+        body: '{"TTL": "2"}'
+        answers: [{has: ID, is: next, take: {id: ID}}]
+      - http: POST /v3/kv/put
+        body: '{"key": "{{base64 (print "senkei-lease/" .Taken.id)}}", "lease": "{{.Taken.id}}"}'
   learner:
     # A removed member cannot return with its data, so this adds and removes one that never starts.
     targets: one

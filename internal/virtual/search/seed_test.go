@@ -1,0 +1,18 @@
+package search
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/harness/systems/declared"
+	"senkei/internal/run/systems"
+)
+
+func TestSeedsDeleteKeysOnlyWhereTheChecksCanDecide(t *testing.T) {
+	for promised, want := range map[string][]string{"linearizable": {"delete", "lasting-watch"}, "sequential": nil, "causal": nil} {
+		d, err := declared.ReadWith([]byte("like: etcd\npromise: {consistency: "+promised+"}"), "x.yaml", ".", nil)
+		require.NoError(t, err)
+		require.Equal(t, want, FurtherWorkloads(systems.FromDescription(d, declared.Options{})), promised)
+	}
+}
