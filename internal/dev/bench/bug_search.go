@@ -91,7 +91,7 @@ func (b *bugBench) build(ctx context.Context, s *bugSearch, version string) erro
 		err = errors.Join(err, os.CopyFS(dir, os.DirFS(filepath.Join(b.module, p.server))))
 	}
 	if err != nil {
-		return err
+		return fmt.Errorf("make %s from %s: %w", dir, b.module, err)
 	}
 	release := p.module + "@v" + version
 	commands := [][]string{

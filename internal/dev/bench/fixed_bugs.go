@@ -50,13 +50,13 @@ type fixedBug struct {
 
 const (
 	revisionsDiffer = `replicas have diverged|two changes have one revision|one change has two revisions|revision fell`
-	streamDamaged   = `durability|lineariz|replica`
 
 	crashed      = `fault: (kill|power|crash)\b`
 	defragmented = `fault: defragment\b`
 	compacted    = `fault: compact\b`
-	// NATS logs this if it is stopped while it replays its assignments of streams.
-	stoppedInRecovery = `JetStream not enabled for account|Stream create failed`
+	lostPower    = `fault: power\b|power: true`
+	// NATS logs nothing when it deletes the state, so this only shows a stop before the server has found its peers.
+	stoppedInRecovery = `cluster recovering state.*\n(.*\n){0,8}.*Initiating Shutdown`
 )
 
 var fixedBugs = []fixedBug{
@@ -98,23 +98,23 @@ var fixedBugs = []fixedBug{
 	},
 	{
 		project: natsProject, number: "6888", title: "kills delete the stream", affected: "2.10.22", fixed: "2.10.23",
-		signature: `data gone`, evidence: []string{crashed}, unless: `fault: power\b|power: true|` + stoppedInRecovery,
+		signature: `data gone`, evidence: []string{crashed}, unless: lostPower + "|" + stoppedInRecovery,
 	},
 	{
 		project: natsProject, number: "6061", title: "a stop in a recovery deletes Raft's state", affected: "2.10.22", fixed: "2.10.23",
-		signature: streamDamaged, evidence: []string{`fault: terminate\b`, stoppedInRecovery},
+		signature: `missing writes|^replicas`, evidence: []string{crashed, stoppedInRecovery}, unless: lostPower,
 	},
 	{
 		project: natsProject, number: "7424", title: "two catch-ups cut committed entries", affected: "2.12.0", fixed: "2.12.1",
-		signature: `WAL truncate lost commits`, unless: `fault: power\b|power: true`,
+		signature: `WAL truncate lost commits`, unless: lostPower,
 	},
 	{
 		project: natsProject, number: "7698", title: "two leaders in one term", affected: "2.12.3", fixed: "2.12.4",
-		signature: `Two leaders using the same term`, unless: `fault: power\b|power: true`,
+		signature: `Two leaders using the same term`, unless: lostPower,
 	},
 	{
 		project: raftProject, number: "606", title: "a majority elects no leader", affected: "1.7.0", fixed: "1.7.1",
-		signature: `service|recover`, evidence: []string{`rejecting pre-vote request since we have a leader`},
+		signature: `an expectation was not met`, evidence: []string{`rejecting pre-vote request since we have a leader`},
 	},
 	{project: raftProject, number: "581", title: "writes make a transfer fail", affected: "1.6.0", fixed: "1.6.1"},
 	{

@@ -1,6 +1,6 @@
 system: raftkv
 about: a small key-value server on hashicorp/raft and BoltDB
-promise: {consistency: linearizable}
+promise: {consistency: linearizable, available: majority}
 # fast_heartbeat=false avoids hashicorp/raft's issue 695. Issue 697 needs a log that is cut behind its snapshots, so
 # trailing_logs=1000000 avoids it.
 vars: {fast_heartbeat: "true", trailing_logs: 20}
