@@ -20,6 +20,9 @@ var (
 	simIsNode   bool
 )
 
+// Package internal/coverage/cfile wraps simExchange.
+//go:linkname simExchange
+
 func init() {
 	runtime.SimSetClock(abi.Boot, abi.Epoch-abi.Boot)
 	if _, simIsNode = Getenv(abi.SeedVariable); !simIsNode {

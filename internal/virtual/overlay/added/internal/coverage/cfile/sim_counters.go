@@ -4,16 +4,17 @@ package cfile
 
 import (
 	"internal/coverage/rtcov"
+	"internal/runtime/exithook"
 	"internal/runtime/syscall/linux"
 	"internal/sim/abi"
+	"runtime"
 	"strconv"
 	"syscall"
 	"unsafe"
 )
 
-// simPadding keeps other variables out of the counters' first page. The linker sorts the zeroed variables without
-// pointers by size, and ends the program's data with the counters. Nothing touches the padding, so it takes no memory.
-var simPadding [256 << 20]byte
+//go:linkname simExchange syscall.simExchange
+var simExchange func()
 
 // simShareCounters maps a file in the world's directory over the coverage counters, so that they outlive a kill. All
 // processes of a program share the file: in the mode "set", they can only store the same values.
@@ -26,11 +27,9 @@ func simShareCounters() {
 		return
 	}
 	first := uintptr(unsafe.Pointer(sections[0].Counters))
-	if gap := first - uintptr(unsafe.Pointer(&simPadding[len(simPadding)-1])); gap > pageBytes {
-		return
-	}
+	end := first + 4*uintptr(sections[0].Len)
 	start := first &^ (pageBytes - 1)
-	size := first + 4*uintptr(sections[0].Len) - start
+	size := end - start
 
 	var program uint64
 	for _, pkg := range rtcov.Meta.List {
@@ -54,13 +53,40 @@ func simShareCounters() {
 	if errno != 0 {
 		return
 	}
-	for offset := uintptr(0); offset < size; offset += 4 { // the imported packages have been initialized
-		if counter := *(*uint32)(unsafe.Pointer(start + offset)); counter != 0 {
-			*(*uint32)(unsafe.Pointer(shared + offset)) = counter
+	save := func(from, to uintptr) {
+		for at := from; at < to; at += 4 {
+			if counter := *(*uint32)(unsafe.Pointer(at)); counter != 0 {
+				*(*uint32)(unsafe.Pointer(shared + at - start)) = counter
+			}
 		}
 	}
-	linux.Syscall6(syscall.SYS_MUNMAP, shared, size, 0, 0, 0, 0)
-	linux.Syscall6(syscall.SYS_MMAP, start, size, readWrite, syscall.MAP_SHARED|syscall.MAP_FIXED, file, 0)
+	save(first, end) // the imported packages have been initialized
+
+	// The first and the last page also hold other variables, so their counters are copied instead.
+	low := min(start+pageBytes, end)
+	high := max(end&^(pageBytes-1), low)
+	if low < high {
+		linux.Syscall6(syscall.SYS_MMAP, low, high-low, readWrite, syscall.MAP_SHARED|syscall.MAP_FIXED, file, low-start)
+	}
+	simBeforeAnyEnd(func() {
+		save(first, low)
+		save(high, end)
+	})
+}
+
+// simBeforeAnyEnd has f called whenever the process may be about to end. It is killed only between its turns, and it
+// logs before it crashes.
+func simBeforeAnyEnd(f func()) {
+	exchange, log := simExchange, runtime.SimLog
+	simExchange = func() {
+		f()
+		exchange()
+	}
+	runtime.SimLog = func(text []byte) {
+		f()
+		log(text)
+	}
+	exithook.Add(exithook.Hook{F: f, RunOnFailure: true})
 }
 
 // simOpen opens or creates a real file in the world's directory. If it cannot, the descriptor is invalid.
