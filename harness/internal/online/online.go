@@ -26,6 +26,9 @@ const (
 	// are two separate budgets of this size: one for Checker.keys, and one for the snapshots that wait to be
 	// checked.
 	heldOpsMax = 1 << 16
+	// A Checker keeps retired keys while it holds at most retiredOpsMax operations. Clients read the latest keys again
+	// after a recovery, and that is where a lost write shows.
+	retiredOpsMax = heldOpsMax / 8
 	// heldTransactionsMax limits how many transactions a Checker holds in memory. It is higher than the limit
 	// for other operations (heldOpsMax). Those are checked key by key, and can be dropped once the workload is
 	// done with their key. Transactions span keys, so each check needs all of them since the start of the run.
@@ -59,6 +62,8 @@ type Checker struct {
 	keys    map[string]*activeKey // owned by the loop's goroutine; nil values mark dropped keys
 	held    int                   // number of operations in keys
 	heldMax int
+	// recent lists the retired keys that are still held, the oldest first.
+	recent []string
 	// openTxns holds the transactions that have not completed yet. Each check must include them, because
 	// other transactions may already have read their writes. The map is nil if the property is checked per
 	// key.
@@ -81,6 +86,7 @@ type activeKey struct {
 	ops     []history.Op // in order of completion
 	open    int
 	checkAt int // length of ops at which the next check is due
+	retired bool
 }
 
 // snapshot is the part of the history that one check examines.
@@ -119,7 +125,7 @@ func (s snapshot) history() history.History {
 // checker.Keyed or a promise.Transactions, the Checker does nothing.
 //
 // The optional callback retired reports whether the workload is done with a key, apart from a final read.
-// The Checker then checks that key one last time, unless it is too busy, and forgets the key.
+// The Checker then checks that key after each operation, unless it is too busy, and forgets it once it needs the room.
 //
 // To save memory, the Checker holds at most heldOpsMax operations (heldTransactionsMax for transactions). If
 // a new operation exceeds that limit, the Checker forgets the operation's key.
@@ -221,7 +227,22 @@ func (c *Checker) noteCompletion(op history.Op) {
 	if retired || due {
 		c.offer(key, k)
 	}
-	if retired || c.held > c.heldMax {
+	if retired && !k.retired {
+		k.retired = true
+		c.recent = append(c.recent, key)
+	}
+	for len(c.recent) > 0 && c.held > min(retiredOpsMax, c.heldMax) {
+		c.forget(c.recent[0])
+		c.recent = c.recent[1:]
+	}
+	if c.held > c.heldMax {
+		c.forget(key)
+	}
+}
+
+// forget drops a key for good, because a part of its history could look invalid.
+func (c *Checker) forget(key string) {
+	if k := c.keys[key]; k != nil {
 		c.held -= len(k.ops)
 		c.keys[key] = nil
 	}

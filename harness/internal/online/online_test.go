@@ -2,6 +2,7 @@ package online
 
 import (
 	"path/filepath"
+	"strconv"
 	"testing"
 	"time"
 
@@ -17,7 +18,7 @@ func newIdleChecker(retired bool) *Checker {
 	return &Checker{keys: map[string]*activeKey{}, heldMax: heldOpsMax, retired: func(string) bool { return retired }, queue: make(chan snapshot, queueMax)}
 }
 
-func TestKeyIsCheckedWhenIdleAndDroppedWhenRetired(t *testing.T) {
+func TestARetiredKeyIsCheckedUntilItsRoomIsNeeded(t *testing.T) {
 	w := newIdleChecker(true)
 	w.noteInvocation("k")
 	w.noteInvocation("k")
@@ -25,11 +26,21 @@ func TestKeyIsCheckedWhenIdleAndDroppedWhenRetired(t *testing.T) {
 	require.Empty(t, w.queue)
 	w.noteCompletion(history.Op{ID: 0, In: history.Input{Key: "k"}})
 	require.Len(t, (<-w.queue).ops, 2)
-	require.Zero(t, w.held)
 
-	w.noteInvocation("k") // a final read
-	w.noteCompletion(history.Op{In: history.Input{Key: "k"}})
-	require.Zero(t, w.held, "a key that was let go is not taken up in its middle")
+	complete := func(key string) {
+		w.noteInvocation(key)
+		w.noteCompletion(history.Op{In: history.Input{Key: key}})
+	}
+	complete("k") // a read after a recovery
+	require.Len(t, w.queue, 1)
+	require.Len(t, (<-w.queue).ops, 3)
+
+	for i := range retiredOpsMax {
+		complete(strconv.Itoa(i))
+	}
+	complete("k") // a final read
+	require.Equal(t, retiredOpsMax, w.held)
+	require.Nil(t, w.keys["k"], "a key that was let go is not taken up in its middle")
 }
 
 func TestTheOperationsHeldAndQueuedAreBounded(t *testing.T) {
