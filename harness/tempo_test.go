@@ -241,3 +241,15 @@ func TestAStepAtAFixedEndFindsTheHealedNode(t *testing.T) {
 	require.Equal(t, 3*time.Second, h.Faults[0].End.Round(10*time.Millisecond))
 	require.EqualValues(t, `["n1","n2","n3"]`, h.Faults[1].Targets)
 }
+
+func TestASparePlayFollowsOnlyAFaultThatMissedTheLeader(t *testing.T) {
+	for target, plays := range map[history.NodeID]int{"n1": 1, "n2": 2} {
+		kill := nemesis.Kill{Targets: nemesis.Targets{Names: []history.NodeID{target}}}
+		s := &sluggishStore{fake: newFake(), onlyServer: "n1", rate: 200}
+		test, _, _ := runSluggish(t, s, time.Minute, nemesis.Schedule{
+			{At: time.Second, After: nemesis.Events{"1ms"}, For: time.Second, Scene: "guess", Fault: kill},
+			{At: 2 * time.Second, After: nemesis.Events{"1ms"}, For: time.Second, Scene: "guess", Fault: kill, Spare: true},
+		})
+		require.Len(t, test.Played, plays, target)
+	}
+}

@@ -2,6 +2,7 @@ package loop
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -19,6 +20,10 @@ const (
 	// leaderGuessChanges changes.
 	leaderGuessWindow  = 300 * time.Millisecond
 	leaderGuessChanges = 12
+	// latencySamplesMin is the least number of latencies that make a mean.
+	latencySamplesMin = 3
+	// failoverTimeMin is less than most stores need to replace a leader.
+	failoverTimeMin = 250 * time.Millisecond
 )
 
 // supplyLeader guesses v.Leader for the step of a scene, or for its replay, if the store reports no leader.
@@ -61,8 +66,50 @@ func (s *service) guessLeader(candidates []history.NodeID, guessed map[history.N
 		isStale := nodes[n].last < latest.last-leaderGuessWindow && nodes[n].ordinal <= latest.ordinal-leaderGuessChanges
 		return isStale || nodes[n].ordinal == 0 && latest.ordinal > 0
 	})
-	latency := func(n history.NodeID) time.Duration { return nodes[n].fastestChange + nodes[n].fastestRead }
+	latency := func(n history.NodeID) float64 { return float64(nodes[n].fastestChange + nodes[n].fastestRead) }
+	lacksSamples := func(n history.NodeID) bool {
+		return min(nodes[n].changes.count, nodes[n].reads.count) < latencySamplesMin
+	}
+	if s.noisy && !slices.ContainsFunc(serving, lacksSamples) {
+		latency = func(n history.NodeID) float64 { return nodes[n].changes.mean() + nodes[n].reads.mean() }
+	}
 	return slices.MinFunc(serving, func(a, b history.NodeID) int {
 		return cmp.Or(cmp.Compare(guessed[a]/guessesPerNode, guessed[b]/guessesPerNode), cmp.Compare(latency(a), latency(b)))
 	})
+}
+
+// SetNoisy says that latencies are measured on a real machine. Its fastest answer is then a matter of luck, so the leader
+// is guessed from typical latencies.
+func (inj *Injector) SetNoisy(noisy bool) { inj.service.noisy = noisy }
+
+// logLatencies averages the logarithms of latencies, on which a few long waits have little effect.
+type logLatencies struct {
+	sum   float64
+	count int
+}
+
+func (l *logLatencies) add(d time.Duration) {
+	l.sum += math.Log1p(float64(d))
+	l.count++
+}
+
+func (l logLatencies) mean() float64 { return l.sum / float64(l.count) }
+
+// checkGuess notes whether an acknowledged change shows that the current scene's first fault did not hit the leader.
+func (inj *Injector) checkGuess(change history.Op) {
+	scene := inj.scenes.current
+	if scene == nil {
+		return
+	}
+	if first := scene.steps[0]; first.stage == inForce && change.Start >= first.from && change.End < first.from+failoverTimeMin {
+		scene.missedLeader = true
+	}
+}
+
+// reviseSpares drops the spare plays of the scene that has just ended, unless it missed the leader.
+func (inj *Injector) reviseSpares() {
+	ss := &inj.scenes
+	if !ss.current.missedLeader {
+		ss.pending = slices.DeleteFunc(ss.pending, func(s *scene) bool { return s.name == ss.current.name && s.steps[0].Spare })
+	}
 }

@@ -44,6 +44,8 @@ type scene struct {
 	name  string
 	at    time.Duration
 	steps []*step
+	// missedLeader is set if the store did not falter when the first fault came into force.
+	missedLeader bool
 }
 
 // sceneStats records the results of one fault scenario (a scene), over all the times that it has run. The
@@ -194,6 +196,7 @@ func (inj *Injector) updateSceneStats(now time.Duration) {
 	}
 	if !slices.ContainsFunc(a.current.steps, func(s *step) bool { return s.from == 0 || s.missedPoint }) {
 		e.complete++
+		inj.reviseSpares()
 		a.completed = append(a.completed, a.current.name)
 	}
 	for seen := range e.seen {

@@ -27,7 +27,8 @@ type service struct {
 	calmSince time.Duration
 	// servedSince is the end of the first acknowledged change that began after calmSince, or 0 if there is none.
 	servedSince time.Duration
-	changes     int // how many were acknowledged
+	changes     int  // how many were acknowledged
+	noisy       bool // see Injector.SetNoisy
 	nodes       map[history.NodeID]nodeService
 }
 
@@ -37,6 +38,7 @@ type nodeService struct {
 	ordinal int           // of the latest change, among those of all nodes
 	// Waiting only ever adds to a latency, so the least one tells best how far a request had to travel.
 	fastestChange, fastestRead time.Duration
+	changes, reads             logLatencies  // of the requests since service.servedSince
 	measuredSince              time.Duration // the value of service.calmSince that they belong to
 }
 
@@ -46,13 +48,20 @@ func (s *service) observe(op history.Op) {
 		return
 	}
 	n, took := s.nodes[op.Node], op.End-op.Start
+	isTypical := s.servedSince > 0 && op.Start >= s.servedSince // it did not wait for a recovery
 	if isRead {
+		if isTypical {
+			n.reads.add(took)
+		}
 		n.fastestRead = min(cmp.Or(n.fastestRead, took), took)
 		s.nodes[op.Node] = n
 		return
 	}
 	if n.measuredSince != s.calmSince { // the leader may be another by now
 		n = nodeService{measuredSince: s.calmSince}
+	}
+	if isTypical {
+		n.changes.add(took)
 	}
 	s.changes++
 	n.last, n.ordinal, n.fastestChange = op.End, s.changes, min(cmp.Or(n.fastestChange, took), took)

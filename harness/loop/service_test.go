@@ -29,3 +29,20 @@ func TestTheLeaderIsGuessedByItsFastestChange(t *testing.T) {
 	write("n3", 3*time.Millisecond)
 	require.EqualValues(t, "n3", s.guessLeader(all, nil), "the times before a healing do not count")
 }
+
+func TestOneLuckyAnswerDoesNotMakeARealNodeTheLeader(t *testing.T) {
+	s := service{nodes: map[history.NodeID]nodeService{}, noisy: true}
+	now := time.Second
+	ask := func(n history.NodeID, took time.Duration) {
+		for _, f := range []history.Func{history.Write, history.Read} {
+			now += took
+			s.observe(history.Op{Node: n, In: history.Input{F: f}, Outcome: history.OK, Start: now - took, End: now})
+		}
+	}
+	for range 5 {
+		ask("n1", 9*time.Millisecond)
+		ask("n2", 4*time.Millisecond)
+	}
+	ask("n1", 2*time.Millisecond)
+	require.EqualValues(t, "n2", s.guessLeader([]history.NodeID{"n1", "n2"}, nil))
+}

@@ -138,6 +138,7 @@ func (inj *Injector) observe(op history.Op) {
 		inj.recordBehaviour(string(op.In.F), op.Node)
 	}
 	if op.Changed() {
+		inj.checkGuess(op)
 		inj.Happened(nemesis.Write, op.End)
 	}
 }
