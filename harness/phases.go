@@ -167,6 +167,9 @@ func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 	readsBegan := r.cluster.Now()
 	// Time in which Senkei itself was stalled does not count against the store, so a busy machine needs more.
 	margin := finalReadsMargin + (r.cluster.Now()-healed)/10
+	if r.test.Exited {
+		margin = finalReadsMargin // no stall explains that
+	}
 	if err := r.runFinalReads(ctx, max(deadline, r.cluster.Now())+margin); err != nil {
 		return err
 	}
