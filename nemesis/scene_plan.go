@@ -127,17 +127,22 @@ func (m Mix) planScenes(rng *rand.Rand, p Profile, background Schedule) (Schedul
 // Script returns a schedule that plays the named scenes (see [Scenes]) one after the other, each as soon as the store
 // serves again. It ignores p.Duration. If a scene is not possible on the cluster, the error says why.
 func Script(rng *rand.Rand, p Profile, names ...string) (Schedule, error) {
+	return AppendScript(nil, rng, p, names...)
+}
+
+// AppendScript is like [Script], but continues the schedule s.
+func AppendScript(s Schedule, rng *rand.Rand, p Profile, names ...string) (Schedule, error) {
 	named := scenesNamed(names, p.maintenanceScenes()...)
 	if len(named) < len(names) {
 		return nil, fmt.Errorf("not all of %s are scenes", joinNames(names))
 	}
 	d := p.sceneDraws(rng)
-	var s Schedule
+	earlier := len(s)
 	for i, next := range named {
 		if err := next.lacks(p); err != nil {
 			return nil, err
 		}
-		s = next.appendTo(s, d, scriptWarmUp+time.Duration(i)*planRounding) // a new time marks a new scene
+		s = next.appendTo(s, d, scriptWarmUp+time.Duration(earlier+i)*planRounding) // a new time marks a new scene
 	}
 	return s, nil
 }

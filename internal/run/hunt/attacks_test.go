@@ -10,7 +10,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -49,7 +48,7 @@ func TestACorrectStoreMustSurviveEveryAttack(t *testing.T) {
 
 func TestEveryAttackIsTriedBeforeOneThatNeedsNoLuckIsRepeated(t *testing.T) {
 	h := newHunt()
-	require.Equal(t, []string{"hermit", "diaspora", "stampede"}, names(h.nextAttacks()))
+	require.Equal(t, []string{"aftershock", "napper", "relapse", "hermit", "diaspora"}, names(h.nextAttacks()))
 	for slices.ContainsFunc(h.attacks, func(a *Attack) bool { return a.tries == 0 }) {
 		for _, a := range h.nextAttacks() {
 			a.tries++
@@ -60,14 +59,14 @@ func TestEveryAttackIsTriedBeforeOneThatNeedsNoLuckIsRepeated(t *testing.T) {
 	for _, a := range h.attacks {
 		tries[fmt.Sprint(a.Workload, " ", a.Name, " ", a.Nodes)] = a.tries
 	}
-	require.Equal(t, 1, tries["register aftershock 3"])
+	require.Equal(t, 1, tries["register exile 3"])
 	require.Equal(t, 2, tries["register hermit 3"])
 	require.Equal(t, 3, tries["register rivals 3"])
 }
 
 func TestRunsShareTheMachineOnlyOnceALightStoreHasBeenMeasured(t *testing.T) {
 	lanes := func(sideBySide bool, measured service) int {
-		h := &Hunt{sideBySide: sideBySide, runs: []*run{{service: &serviceWatch{service: measured}}}}
+		h := &Hunt{sideBySide: sideBySide, runs: []*run{{attacks: []*Attack{{}}, service: &serviceWatch{service: measured}}}}
 		return h.lanes()
 	}
 	light := service{servedAt: time.Now(), startTime: time.Second, bestRate: 100}
@@ -80,6 +79,7 @@ func TestRunsShareTheMachineOnlyOnceALightStoreHasBeenMeasured(t *testing.T) {
 func TestRunsTakeTurnsIfASecondClusterDoesNotStart(t *testing.T) {
 	h := newHunt()
 	h.sideBySide = true
+	addServedRun(h, service{})
 	r := &run{attacks: h.nextAttacks(), service: &serviceWatch{}, hadCompany: true, err: errors.New("the subnet is taken")}
 	for _, a := range r.attacks {
 		a.tries++
@@ -92,38 +92,49 @@ func TestRunsTakeTurnsIfASecondClusterDoesNotStart(t *testing.T) {
 	require.ErrorIs(t, h.finish(t.Context(), r), r.err, "alone, it has no excuse")
 }
 
-func TestTheTruncationOfALeftoverFileIsNoCrashPoint(t *testing.T) {
-	attacks := crashAttacks(&Attack{Nodes: 3}, []cluster.DiskCallCount{
-		{Call: cluster.CallTruncate, Files: "log.new", Count: 1},
-		{Call: cluster.CallCreate, Files: "log.new", Count: 100},
-	}, 12)
-	require.NotEmpty(t, attacks)
-	for _, a := range attacks {
-		require.Equal(t, cluster.CallCreate, a.crash.Call)
+// addServedRun adds a finished run in which the store served as s says.
+func addServedRun(h *Hunt, s service) {
+	s.servedAt = time.Now()
+	h.runs = append(h.runs, &run{attacks: h.attacks[:1], service: &serviceWatch{service: s}, finished: true})
+}
+
+func TestThroughputIsMeasuredInEveryRun(t *testing.T) {
+	h := newHunt()
+	addServedRun(h, service{bestRate: 20})
+	addServedRun(h, service{bestRate: 1200})
+	require.EqualValues(t, 1200, h.throughput())
+}
+
+func TestASlowClusterIsKeptForSeveralStages(t *testing.T) {
+	h := newHunt()
+	h.record(nextRun(h, passed))
+	require.Len(t, h.nextAttacks(), 2)
+	addServedRun(h, service{startTime: time.Minute})
+	r := nextRun(h, passed)
+	require.Subset(t, names(r.attacks), []string{"stampede", "exile", "rivals"})
+	for _, a := range r.attacks {
+		require.Equal(t, "register", a.Workload)
+		require.Equal(t, 3, a.Nodes)
 	}
+
+	r.test.Played = r.test.Played[:1]
+	r.test.Time = r.plan.Test.Time
+	h.record(r)
+	require.Equal(t, r.attacks[1:], h.nextAttacks(), "those beyond the time limit keep their turn")
 }
 
-func TestCrashPointsBeginWithRareChangesOfNames(t *testing.T) {
-	attacks := crashAttacks(&Attack{Nodes: 3}, []cluster.DiskCallCount{
-		{Call: cluster.CallTruncate, Files: "log", Count: 1},
-		{Call: cluster.CallSync, Files: "meta", Count: 9},
-		{Call: cluster.CallRename, Files: "snapshot.new", Count: 400},
-	}, 12)
-	require.Equal(t, []string{
-		"kill after truncate of log", "kill after rename of snapshot.new", "power cut before sync of meta",
-		"power cut before truncate of log", "kill after sync of meta", "power cut before rename of snapshot.new",
-	}, names(attacks))
-	require.Equal(t, nemesis.Follower, attacks[0].crash.Targets.Spec, "only a node that caught up made the call")
-	require.Zero(t, attacks[1].crash.Down, "a frequent call needs no restart")
-	require.Equal(t, restartDown, attacks[2].crash.Down)
-}
+func TestAStoreThatDoesNotStartOnSenkeisDisksIsTriedWithoutThem(t *testing.T) {
+	h := newHunt()
+	h.watchesDisks = true
+	r := nextRun(h, passed)
+	r.unproven = true
+	r.err = errors.New("O_DIRECT is not supported")
+	require.NoError(t, h.finish(t.Context(), r))
+	require.False(t, h.watchesDisks)
+	require.Equal(t, []string{"napper", "relapse", "hermit", "diaspora"}, names(h.nextAttacks()))
 
-func TestACallOfEachStartIsAlsoHitWithoutARestart(t *testing.T) {
-	attacks := crashAttacks(&Attack{Nodes: 1}, []cluster.DiskCallCount{{Call: cluster.CallTruncate, Files: "log", Count: 40}}, 4)
-	require.Equal(t, []string{"kill after truncate of log, without a restart", "kill after truncate of log"}, names(attacks))
-	require.Zero(t, attacks[0].crash.Down)
-	require.Equal(t, restartDown, attacks[1].crash.Down)
-	require.True(t, attacks[0].sharesRunWith(attacks[1]))
+	r.unproven = false
+	require.ErrorIs(t, h.finish(t.Context(), r), r.err)
 }
 
 func TestEverySceneHasATitleThatFindsIt(t *testing.T) {

@@ -41,10 +41,10 @@ func (h *Hunt) missingFamilies() []family {
 	})
 }
 
-// owedAttacks returns attacks that go ahead of their turn, because their family is still missing after the openings.
+// owedAttacks returns attacks that go ahead of their turn, because their family is still missing after the opening.
 // Each does so only for its first try, because it may be waiting for a moment that never comes.
 func (h *Hunt) owedAttacks() (owed []*Attack) {
-	isOpeningDue := func(a *Attack) bool { return a.stage <= diskOpening && a.tries == 0 && !a.isRuledOut() }
+	isOpeningDue := func(a *Attack) bool { return a.stage == opening && a.tries == 0 && !a.isRuledOut() }
 	if slices.ContainsFunc(h.attacks, isOpeningDue) {
 		return nil
 	}

@@ -13,7 +13,6 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/scenename"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/tally"
 	"senkei/internal/check/signature"
@@ -62,6 +61,9 @@ type Hunt struct {
 	// sideBySide is set if several clusters of the store cannot meet, and crowded if one has failed to start beside
 	// another.
 	sideBySide, crowded bool
+	// watchesDisks is set while runs get Senkei's disks even if they need none, to learn crash points.
+	watchesDisks bool
+	diskCalls    map[int][]*diskCall // by the size of the cluster, the rarest first
 }
 
 const (
@@ -73,6 +75,9 @@ const (
 	BudgetMin = 30 * time.Second
 	// attacksPerRunMax bounds a run's length, because some violations show only when it is judged.
 	attacksPerRunMax = 8
+	// A cluster that needs slowStartTime to start is kept for the attacks of several stages, up to attacksPerSlowRunMax.
+	// They form one run, because a history is checked from an empty store on.
+	slowStartTime, attacksPerSlowRunMax = 10 * time.Second, 24
 )
 
 // Run plays attacks until one finds a new violation, the budget is used up, or ctx ends. Building the store does not count
@@ -132,23 +137,22 @@ func (h *Hunt) prepare(ctx context.Context) (runtimes.Runtime, error) {
 	// Local processes of an unknown store may have fixed ports or paths, through which two clusters would meet. So may
 	// containers that are allowed to mount a path of this machine.
 	h.sideBySide = h.System.IsReference() || plan.Runtime.Name == "docker" && len(h.Setup.ComposeAllow) == 0
-	var ownKinds []string
-	if !h.System.IsReference() {
-		for _, d := range h.System.Description.FaultDefinitions() {
-			ownKinds = append(ownKinds, d.Name)
-		}
-	}
 	if plan.Runtime.Name == harness.Virtual {
 		// The seeds choose the workloads and the sizes, so each scene is one attack.
 		h.attacks = listAttacks(supported[:1], h.Setup.NodeCount, false, nil)
 	} else {
-		h.attacks = listAttacks(supported, h.Setup.NodeCount, h.Resizable, ownKinds)
-		h.addScout()
+		h.attacks = listAttacks(supported, h.Setup.NodeCount, h.Resizable, h.ownKinds())
+		h.addMaintenance(plan.Test)
+		canCrash := plan.Runtime.Offers(h.System).Lacks(cluster.CanCrashAtCalls) == nil
+		skipsCrashes := h.Setup.Skip.Covers(nemesis.Crash{}) && h.Setup.Skip.Covers(nemesis.Crash{Power: true})
+		h.watchesDisks = canCrash && !skipsCrashes
 	}
 	for _, a := range h.attacks {
 		t := plan.Test
 		t.Nodes = h.System.Nodes(a.Nodes)
-		switch _, err := h.schedule(t, plan.Runtime, []*Attack{a}); {
+		s, err := h.schedule(t, plan.Runtime, []*Attack{a})
+		a.hitsDisks = slices.Contains(s.Needs(), cluster.CanCutPower)
+		switch {
 		case errors.Is(err, nemesis.ErrSkipped) || h.skips(a):
 			a.Status = Skipped
 		case err != nil:
@@ -165,21 +169,41 @@ func (h *Hunt) prepare(ctx context.Context) (runtimes.Runtime, error) {
 	return plan.Runtime, nil
 }
 
-// addScout adds a first crash point if the power cuts are left out, whose runs would show the nodes' disk calls.
-func (h *Hunt) addScout() {
-	if h.Setup.Skip.Covers(nemesis.Power{}) || slices.Contains(h.Setup.Skip, scenename.Of(scenename.PowerCutAllTwice)) {
-		point := nemesis.Crash{Targets: nemesis.Targets{Spec: nemesis.All}, When: "after", Call: cluster.CallWrite, Files: "*"}
-		scout := crashAttack(h.attacks[0], point, recurringCalls)
-		scout.stage = rareCrashPoints
-		scout.isScout = true
-		h.attacks = append(h.attacks, scout)
+// ownKinds returns the description's own kinds of fault. Scenes cannot use those, so the maintenance requests join them.
+func (h *Hunt) ownKinds() (names []string) {
+	if h.System.IsReference() {
+		return nil
+	}
+	definitions := h.System.Description.FaultDefinitions()
+	if len(definitions) == 0 {
+		return nil
+	}
+	for _, d := range append(definitions, h.System.Description.MaintenanceDefinitions()...) {
+		names = append(names, d.Name)
+	}
+	return names
+}
+
+// addMaintenance lists the scenes of each maintenance request, for the workload and the cluster of t.
+func (h *Hunt) addMaintenance(t harness.Test) {
+	if h.System.IsReference() {
+		return
+	}
+	for _, d := range h.System.Description.MaintenanceDefinitions() {
+		profile := nemesis.Profile{Nodes: t.Nodes, Roles: t.Roles, Kinds: nemesis.Kinds().With(d)}
+		for _, name := range profile.MaintenanceScenes() {
+			h.attacks = append(h.attacks, &Attack{
+				Name: name, Workload: t.Workload, Nodes: h.Setup.NodeCount, Status: NotReached,
+				stage: maintenance, object: h.attacks[0].object, request: d.Name,
+			})
+		}
 	}
 }
 
-// skips reports whether the user has left out a crash point, or one of the description's own faults.
+// skips reports whether the user has left out a crash point, a maintenance request, or one of the description's own faults.
 func (h *Hunt) skips(a *Attack) bool {
 	if a.crash == nil {
-		return slices.Contains(h.Setup.Skip, a.kind)
+		return slices.Contains(h.Setup.Skip, cmp.Or(a.kind, a.request))
 	}
 	name, _, _ := strings.Cut(a.Name, ", ") // a twin shares the fate of its original
 	isCovered := func(s nemesis.Step) bool { return h.Setup.Skip.Covers(s.Fault) }
@@ -211,9 +235,16 @@ func (h *Hunt) nextAttacks() []*Attack {
 	if owed := h.owedAttacks(); len(owed) > 0 {
 		possible = owed
 	}
-	first := slices.MinFunc(possible, func(a, b *Attack) int {
+	slices.SortStableFunc(possible, func(a, b *Attack) int {
 		return cmp.Or(cmp.Compare(a.turn(), b.turn()), cmp.Compare(a.tries, b.tries), cmp.Compare(a.stage, b.stage))
 	})
-	next := slices.DeleteFunc(possible, func(a *Attack) bool { return a.tries > first.tries || !a.sharesRunWith(first) })
+	first := possible[0]
+	startsSlowly := h.startTime() >= slowStartTime
+	next := slices.DeleteFunc(possible, func(a *Attack) bool {
+		return a.tries > first.tries || !a.sharesRunWith(first, startsSlowly)
+	})
+	if startsSlowly {
+		return next[:min(len(next), attacksPerSlowRunMax)]
+	}
 	return next[:min(len(next), attacksPerRunMax)]
 }

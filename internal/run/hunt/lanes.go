@@ -68,7 +68,7 @@ func (h *Hunt) playLive(ctx context.Context, runtime runtimes.Runtime) (err erro
 				other.hadCompany = other.hadCompany || len(playing) > 1
 			}
 			launches.Go(func() {
-				r.err = r.launch(running, h.launcher)
+				r.err = r.launch(running)
 				r.stopped = running.Err() != nil
 				finished <- r
 			})
@@ -87,7 +87,7 @@ func (h *Hunt) playLive(ctx context.Context, runtime runtimes.Runtime) (err erro
 			if h.hasFound() {
 				return failure
 			}
-			if r.number == 1 && !r.hasServed() || isMisunderstood(r.result.Checks) {
+			if !r.unproven && !h.hasServed() || isMisunderstood(r.result.Checks) {
 				cancel() // the description or the store is broken, and another run would show the same
 			}
 		}
@@ -95,13 +95,14 @@ func (h *Hunt) playLive(ctx context.Context, runtime runtimes.Runtime) (err erro
 }
 
 // mainPhaseLimit returns for how long the next run may begin scenes. No run gets more than a third of the budget, or
-// else a minute, so that a slow one leaves time for other attacks.
+// else a minute, so that a slow one leaves time for other attacks. But a run may always last four times as long as its
+// start.
 func (h *Hunt) mainPhaseLimit() time.Duration {
-	share := max(time.Duration(h.Setup.Time)/3, time.Minute)
+	share := max(time.Duration(h.Setup.Time)/3, time.Minute, 4*h.startTime())
 	return min(h.TimeLeft()-reserve-h.startTime(), share)
 }
 
-// lanes returns how many runs may be played at a time. The first run is alone until it has measured the store.
+// lanes returns how many runs may be played at a time. The first run is alone until the store has served for a second.
 func (h *Hunt) lanes() int {
 	if !h.sideBySide || h.crowded || h.throughput() == 0 || h.startTime() >= heavyStartTime {
 		return 1
@@ -120,12 +121,16 @@ func (h *Hunt) startTime() time.Duration {
 	return 0
 }
 
-// throughput returns the highest number of operations that succeeded within a second of the first run.
-func (h *Hunt) throughput() float64 {
-	if len(h.runs) == 0 {
-		return 0
+func (h *Hunt) hasServed() bool { return slices.ContainsFunc(h.runs, (*run).hasServed) }
+
+// throughput returns the highest number of operations that succeeded within a second of any run on the described cluster.
+func (h *Hunt) throughput() (best float64) {
+	for _, r := range h.runs {
+		if r.attacks[0].Nodes == h.Setup.NodeCount {
+			best = max(best, r.service.read().bestRate)
+		}
 	}
-	return h.runs[0].service.read().bestRate
+	return best
 }
 
 // noteSilence tells the user about the runs in which no operation has succeeded for a while.

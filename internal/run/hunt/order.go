@@ -16,10 +16,10 @@ type stage uint8
 
 const (
 	opening stage = iota
-	pacedOpening
-	diskOpening
+	fullLoad
 	lockWorkload
-	rareCrashPoints
+	likelyCrashPoints
+	maintenance
 	singleNode
 	singleNodeCrashPoints
 	longIsolation
@@ -30,6 +30,7 @@ const (
 	lateDiskScenes
 	otherCrashPoints
 	otherWorkloads
+	unlikelyCrashPoints
 	stageCount
 )
 
@@ -49,7 +50,7 @@ type stageRules struct {
 	rateMax float64
 	// forcesSnapshot keeps a follower away until it needs a snapshot; see snapshotOps.
 	forcesSnapshot bool
-	// triesEachNode repeats the scenes that hinge on the leader once for each node, if the leader is only a guess.
+	// triesEachNode repeats the scenes that hinge on the leader on the other nodes, if the leader is only a guess.
 	triesEachNode bool
 }
 
@@ -64,25 +65,26 @@ type scene struct {
 	twice bool
 }
 
-// order lists the stages. Crash points and a description's own faults join theirs once they are known.
+// order lists the stages. Crash points, maintenance and a description's own faults join theirs once they are known.
 var order = [stageCount]stageRules{
-	opening: {wait: 8, needsVolume: true, triesEachNode: true, scenes: []scene{
-		{id: scenename.IsolateLeaderReads, family: partitions, hingesOnLeader: true},
-		{id: scenename.IsolateAll, family: partitions},
-		{id: scenename.PauseFollowerBurst, family: pauses},
-	}},
-	// These need few requests, and a simple store that falls behind them elects no new leader in time.
-	pacedOpening: {wait: 8, rateMax: 80, triesEachNode: true, scenes: []scene{
+	// One attack of each family comes first, beginning with the shortest and harshest. The partitions follow each other
+	// without a restart, which could cure a deposed leader. All need few requests, and a simple store that falls behind
+	// elects no new leader in time.
+	opening: {wait: 8, rateMax: 80, triesEachNode: true, scenes: []scene{
+		{id: scenename.PowerCutAllTwice, family: powerCuts, needsDisks: true, twice: true},
 		{id: scenename.PauseLeaderReads, family: pauses, hingesOnLeader: true},
 		{id: scenename.KillAllTwice, family: kills},
+		{id: scenename.IsolateLeaderReads, family: partitions, hingesOnLeader: true},
+		{id: scenename.IsolateAll, family: partitions},
 	}},
-	// The nodes make the disk calls of a start, a catch-up and a snapshot here, from which the crash points are learned.
-	diskOpening: {needsVolume: true, scenes: []scene{
-		{id: scenename.PowerCutAllTwice, family: powerCuts, needsDisks: true, twice: true},
+	// This stage measures the store, and shows the disk calls of a catch-up and a snapshot.
+	fullLoad: {wait: 8, needsVolume: true, scenes: []scene{
+		{id: scenename.PauseFollowerBurst, family: pauses},
 		{id: scenename.KillFollowerTwice},
 	}},
 	lockWorkload:          {wait: 8, onTokens: []string{scenename.ElectRestartedFollower, scenename.KillLeaderHoldLocks}},
-	rareCrashPoints:       {needsVolume: true},
+	likelyCrashPoints:     {needsVolume: true},
+	maintenance:           {wait: 6, needsVolume: true},
 	singleNode:            {onSingleNode: []string{scenename.PowerCutAllTwice}},
 	singleNodeCrashPoints: {},
 	longIsolation: {needsVolume: true, forcesSnapshot: true, scenes: []scene{
@@ -114,8 +116,9 @@ var order = [stageCount]stageRules{
 	lateDiskScenes: {scenes: []scene{
 		{id: scenename.PowerCutMajority, family: powerCuts, needsDisks: true},
 	}},
-	otherCrashPoints: {needsVolume: true},
-	otherWorkloads:   {onOthers: []string{scenename.KillLeaderHoldLocks, scenename.KillAllTwice, scenename.IsolateLeaderReads}},
+	otherCrashPoints:    {needsVolume: true},
+	otherWorkloads:      {onOthers: []string{scenename.KillLeaderHoldLocks, scenename.KillAllTwice, scenename.IsolateLeaderReads}},
+	unlikelyCrashPoints: {needsVolume: true},
 }
 
 // scene returns the rules of the attack's scene. They are empty for any other attack.
@@ -131,7 +134,7 @@ func (a *Attack) scene() scene {
 }
 
 // turn returns the place of the attack's next try in the hunt; the lowest comes first. For example, the protocol scenes
-// of stage 8 have the turns 8, 10, 12 and so on, and the crash points of stage 4 have 4, 19 and 34.
+// of stage 8 have the turns 8, 10, 12 and so on, and the crash points of stage 3 have 3, 19 and 35.
 func (a *Attack) turn() int {
 	return int(a.stage) + a.tries*int(cmp.Or(order[a.stage].wait, stageCount))
 }

@@ -8,7 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/harness"
 	"senkei/internal/check/signature"
+	"senkei/internal/run/runsetup"
 )
 
 var (
@@ -19,7 +21,8 @@ var (
 
 // nextRun returns the hunt's next run, as if it had played all its attacks and got the verdict v.
 func nextRun(h *Hunt, v checker.Verdict) *run {
-	r := &run{attacks: h.nextAttacks(), service: &serviceWatch{}}
+	r := &run{attacks: h.nextAttacks(), service: &serviceWatch{}, plan: &runsetup.Plan{}}
+	r.plan.Test.Time = harness.Duration(time.Minute)
 	r.test.Played = names(r.attacks)
 	r.result.Checks = v
 	for _, a := range r.attacks {
@@ -40,11 +43,13 @@ func endWith(h *Hunt, verdicts ...checker.Verdict) Outcome {
 func TestAHuntIsValidOnlyAfterEveryFamily(t *testing.T) {
 	h := newHunt()
 	h.longestRun = 20 * time.Second
-	o := endWith(h, passed)
+	r := nextRun(h, passed)
+	r.test.Played = []string{"hermit", "napper"}
+	h.record(r)
+	o := endWith(h)
 	require.Equal(t, checker.Unknown, o.Status)
-	require.Regexp(t, `^played 3 of \d+ attacks .* a kill of all nodes and a power cut, and needs about --budget 3m`, o.Summary)
-	require.Equal(t, checker.Unknown, endWith(newHunt(), passed, passed).Status)
-	require.Equal(t, checker.Valid, endWith(newHunt(), passed, passed, passed).Status)
+	require.Regexp(t, `^played 2 of \d+ attacks .* a kill of all nodes and a power cut, and needs about --budget 3m`, o.Summary)
+	require.Equal(t, checker.Valid, endWith(newHunt(), passed).Status)
 }
 
 func TestAnImpossibleFamilyIsAWarning(t *testing.T) {
@@ -58,12 +63,12 @@ func TestAnImpossibleFamilyIsAWarning(t *testing.T) {
 func TestAMissingFamilyGoesAheadOfItsTurn(t *testing.T) {
 	h := newHunt()
 	h.ruleOut(func(a *Attack) bool { return slices.Contains([]string{"stampede", "napper", "sleeper"}, a.Name) }, "")
-	endWith(h, passed, passed, passed)
+	endWith(h, passed)
 	require.Equal(t, []string{"lottery"}, names(h.nextAttacks()))
 }
 
 func TestARetryMakesUpOnlyForAStarvedRun(t *testing.T) {
-	require.Equal(t, checker.Valid, endWith(newHunt(), starved, passed, passed, passed).Status)
+	require.Equal(t, checker.Valid, endWith(newHunt(), starved, passed, passed, passed, passed).Status)
 	o := endWith(newHunt(), exited, passed, passed, passed)
 	require.Equal(t, checker.Unknown, o.Status)
 	require.Contains(t, o.Summary, exited.Reason)
@@ -71,7 +76,7 @@ func TestARetryMakesUpOnlyForAStarvedRun(t *testing.T) {
 }
 
 func TestAnAttackThatAlwaysStarvesKeepsTheHuntUnknown(t *testing.T) {
-	verdicts := append(slices.Repeat([]checker.Verdict{passed}, 6), starved, starved)
+	verdicts := append([]checker.Verdict{passed, passed, passed, starved, starved}, slices.Repeat([]checker.Verdict{passed}, 3)...)
 	o := endWith(newHunt(), verdicts...)
 	require.Equal(t, checker.Unknown, o.Status)
 	require.Contains(t, o.Summary, "every try of")
@@ -95,16 +100,20 @@ func TestAStarvedRunWithASignOfAViolationKeepsTheHuntUnknown(t *testing.T) {
 
 func TestAFaultThatCannotBeInjectedIsNotBlamedOnTheBudget(t *testing.T) {
 	h := newHunt()
-	for range 2 {
-		r := nextRun(h, starved)
-		r.result.Missed = []string{"the nodes talk past the link"}
+	for range 6 {
+		r := nextRun(h, passed)
+		if slices.ContainsFunc(r.attacks, partitions.includes) {
+			r.result.Checks = starved
+			r.result.Missed = []string{"the nodes talk past the link"}
+		}
 		h.record(r)
 	}
-	o := endWith(h, passed, passed)
+	o := endWith(h)
 	require.Equal(t, checker.Unknown, o.Status)
 	require.Contains(t, o.Summary, "failed to play a partition")
+	require.Equal(t, []family{partitions}, h.missingFamilies())
 	require.NotContains(t, o.Summary, "--budget")
-	require.Contains(t, o.Warnings, "In 2 runs: A fault was not applied: the nodes talk past the link")
+	require.Contains(t, o.Warnings, "In 3 runs: A fault was not applied: the nodes talk past the link")
 }
 
 func TestAHuntGoesOnWithTheAttacksThatAFailedRunDidNotReach(t *testing.T) {

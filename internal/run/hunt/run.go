@@ -19,6 +19,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/tally"
+	"senkei/internal/run/choices"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
@@ -32,6 +33,8 @@ const (
 	// They get a share of the store's best throughput, within these bounds, so that a backlog can drain.
 	pacedShare                 = 0.25
 	pacedRateMin, pacedRateMax = 20, 400
+	// firstRate is their rate before the store has been measured. More can swamp a slow store or a busy machine.
+	firstRate = 30
 	// Locks get a trickle of requests. A node then recovers from its own log, with entries that are older than a lease,
 	// and not from the leader's snapshot.
 	lockRate, lockKeys = 30, 5
@@ -57,10 +60,11 @@ var errNoService = errors.New("the store did not serve")
 
 // run is one run of a hunt.
 type run struct {
-	number  int // counted from 1
-	attacks []*Attack
-	plan    *runsetup.Plan
-	dir     harness.Dir
+	number   int // counted from 1
+	attacks  []*Attack
+	plan     *runsetup.Plan
+	dir      harness.Dir
+	launcher runsetup.Launcher // a copy of the hunt's, with this run's settings
 	// unproven is set if the cluster is a variant that the user did not describe, and that has not served yet. A variant
 	// has another size or other disks.
 	unproven bool
@@ -92,32 +96,46 @@ func (h *Hunt) begin(ctx context.Context, attacks []*Attack, limit time.Duration
 	if err != nil {
 		return nil, err
 	}
+	r.launcher = *h.launcher
+	// The disks may be the reason why an attack is undecided.
+	r.launcher.Disks = h.watchesDisks && attacks[0].Status != Undecided || slices.ContainsFunc(attacks, (*Attack).needsDisks)
 	isSingle := attacks[0].Nodes != h.Setup.NodeCount
-	r.unproven = r.number > 1 && (isSingle || r.usesDisks()) && !slices.ContainsFunc(h.runs, r.isProvenBy)
+	r.unproven = (isSingle || r.launcher.Disks) && !slices.ContainsFunc(h.runs, r.isProvenBy)
 	if r.unproven && isSingle {
 		r.startLimit = 3*h.startTime() + singleNodeStartMargin
 	}
 	h.runs = append(h.runs, r)
-	names := textfmt.JoinNames(attacks, (*Attack).Title)
-	if attacks[0].crash != nil {
-		names = textfmt.Count(len(attacks), "crash point")
-	}
 	h.Progress(fmt.Sprintf("run %d: %s on %s: %s", r.number, plan.Test.Workload,
-		textfmt.Count(len(plan.Test.Nodes), "node"), names))
+		textfmt.Count(len(plan.Test.Nodes), "node"), describeAttacks(attacks)))
+	if chosen := plan.Test.Chosen; len(chosen) > 0 {
+		h.Progress(fmt.Sprintf("run %d: with %s", r.number, strings.Join(chosen, " ")))
+	}
 	return r, nil
 }
 
-func (r *run) usesDisks() bool { return slices.ContainsFunc(r.attacks, (*Attack).needsDisks) }
+// describeAttacks names the scenes among attacks, and counts the crash points.
+func describeAttacks(attacks []*Attack) string {
+	var names []string
+	for _, a := range attacks {
+		if a.crash == nil {
+			names = append(names, a.Title())
+		}
+	}
+	if points := len(attacks) - len(names); points > 0 {
+		names = append(names, textfmt.Count(points, "crash point"))
+	}
+	return strings.Join(names, ", ")
+}
 
 func (r *run) hasServed() bool { return !r.service.read().servedAt.IsZero() }
 
 // isProvenBy reports whether the other run has served on the same variant of the cluster.
 func (r *run) isProvenBy(other *run) bool {
-	return other.hasServed() && other.usesDisks() == r.usesDisks() && other.attacks[0].Nodes == r.attacks[0].Nodes
+	return other.hasServed() && (other.launcher.Disks || !r.launcher.Disks) && other.attacks[0].Nodes == r.attacks[0].Nodes
 }
 
 // launch carries out the run.
-func (r *run) launch(ctx context.Context, launcher *runsetup.Launcher) error {
+func (r *run) launch(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	if r.startLimit > 0 {
@@ -129,7 +147,7 @@ func (r *run) launch(ctx context.Context, launcher *runsetup.Launcher) error {
 		defer giveUp.Stop()
 	}
 	parts := harness.Parts{Workload: r.plan.Workload, Schedule: r.plan.Schedule}
-	err := launcher.Run(ctx, r.plan.Test, parts, r.dir, r.service)
+	err := r.launcher.Run(ctx, r.plan.Test, parts, r.dir, r.service)
 	if errors.Is(context.Cause(ctx), errNoService) {
 		return errNoService
 	}
@@ -165,7 +183,7 @@ func (h *Hunt) finish(ctx context.Context, r *run) (err error) {
 func (h *Hunt) finishUnstarted(r *run) error {
 	switch {
 	case r.stopped:
-	case r.number == 1, errors.Is(r.err, harness.ErrDiskFull), errors.Is(r.err, syscall.ENOSPC):
+	case !r.unproven && !h.hasServed(), errors.Is(r.err, harness.ErrDiskFull), errors.Is(r.err, syscall.ENOSPC):
 		return r.err
 	case !r.unproven && errors.Is(r.err, cluster.ErrExited):
 		// The same cluster has started before, so the description is not to blame.
@@ -184,6 +202,10 @@ func (h *Hunt) finishUnstarted(r *run) error {
 	case r.unproven:
 		h.crowded = false // the variant was to blame
 		h.ruleOutVariant(r, cmp.Or(r.err, errNoService))
+		r.tryAgain()
+		if !h.hasServed() {
+			h.began = time.Now() // only the next run can tell whether the store starts at all
+		}
 	default:
 		return r.err
 	}
@@ -197,6 +219,12 @@ func (r *run) outcome() tally.Outcome {
 		return tally.Undecided
 	}
 	return o
+}
+
+// ranOutOfTimeBefore reports whether the run met its time limit, and completed no attack from the i-th on.
+func (r *run) ranOutOfTimeBefore(i int) bool {
+	isCompleted := func(a *Attack) bool { return slices.Contains(r.test.Played, a.Name) }
+	return !slices.ContainsFunc(r.attacks[i:], isCompleted) && r.test.Time-r.test.StartUp >= r.plan.Test.Time
 }
 
 // tryAgain gives the run's attacks their turn back.
@@ -228,12 +256,15 @@ func (h *Hunt) plan(ctx context.Context, attacks []*Attack, limit time.Duration)
 	switch paced := first.isPaced() || h.System.IsRunning(); {
 	case paced && first.takesLocks():
 		setup.Rate, setup.Keys = lockRate, lockKeys
+	case paced && !h.hasServed() && !h.System.IsRunning():
+		setup.Rate = firstRate
 	case paced:
 		setup.Rate = min(max(math.Round(pacedShare*h.throughput()), pacedRateMin), pacedRateMax)
 	}
 	if most := order[first.stage].rateMax; most > 0 {
 		setup.Rate = min(setup.Rate, most)
 	}
+	h.chooseSettings(&setup.Test, attacks)
 	plan, err := setup.Plan(ctx, h.System)
 	if err != nil {
 		return nil, err
@@ -244,45 +275,63 @@ func (h *Hunt) plan(ctx context.Context, attacks []*Attack, limit time.Duration)
 	return plan, err
 }
 
+// chooseSettings draws the description's choices for a run that plays attacks. The first stages keep the defaults, and a
+// crash point gets the settings under which its call was seen.
+func (h *Hunt) chooseSettings(t *harness.Test, attacks []*Attack) {
+	if i := slices.IndexFunc(attacks, func(a *Attack) bool { return a.call != nil }); i >= 0 {
+		t.Chosen = attacks[i].call.chosen
+		for _, flag := range t.Chosen {
+			t.Set = append(slices.Clip(t.Set), strings.TrimPrefix(flag, "--set="))
+		}
+		return
+	}
+	first := attacks[0]
+	isProven := h.hasServed() && first.Nodes == h.Setup.NodeCount
+	if isProven && first.turn() > int(lockWorkload) && !h.System.IsRunning() {
+		choices.DrawSettings(rand.New(rand.NewPCG(t.Seed, 4)), t, h.System.Description)
+	}
+}
+
 // schedule returns the faults of a run that plays attacks. If one of them is impossible, the error says why.
 func (h *Hunt) schedule(t harness.Test, rt runtimes.Runtime, attacks []*Attack) (nemesis.Schedule, error) {
 	kinds, offers := systems.FaultKinds(h.System), rt.Offers(h.System)
-	var names, aimed, doubled []string
-	var crashes nemesis.Schedule
-	for i, a := range attacks {
-		switch {
-		case a.kind != "":
+	if attacks[0].kind != "" {
+		for _, a := range attacks {
 			t.Nemesis = append(t.Nemesis, a.kind)
-		case a.crash != nil:
-			crashes = a.appendCrashScene(crashes, time.Second+time.Duration(i)) // a new time marks a new scene
-		default:
-			names = append(names, a.Name)
 		}
-		if a.scene().hingesOnLeader {
-			aimed = append(aimed, a.Name)
-		}
-		if a.scene().twice {
-			doubled = append(doubled, a.Name)
-		}
-	}
-	switch {
-	case attacks[0].kind != "":
 		return harness.Plan(t, kinds, offers)
-	case len(crashes) > 0:
-		return crashes, crashes.Offered(offers)
 	}
-	rules := order[attacks[0].stage]
 	guessesLeader := offers.Lacks(cluster.CanTellStatus) != nil
-	if guessesLeader && rules.triesEachNode && len(h.runs) > 0 { // the first run stays short
-		names = append(names, slices.Repeat(aimed, len(t.Nodes)-1)...)
+	rng := rand.New(rand.NewPCG(t.Seed, 3))
+	var s nemesis.Schedule
+	for i, a := range attacks {
+		if a.crash != nil {
+			s = a.appendCrashScene(s, time.Second+time.Duration(i)) // a new time marks a new scene
+			continue
+		}
+		profile := nemesis.Profile{
+			Nodes: t.Nodes, Roles: t.Roles, Kinds: kinds, Offers: offers, Hold: time.Duration(t.Hold), Skip: t.Skip,
+		}
+		if order[a.stage].forcesSnapshot {
+			profile.Absence = h.snapshotTime()
+		}
+		triesEachNode := guessesLeader && a.scene().hingesOnLeader && order[a.stage].triesEachNode
+		plays := 1 // the run puts off the repetitions until it has played each scene once
+		if a.scene().twice {
+			plays = 2
+		} else if triesEachNode {
+			plays = len(t.Nodes)
+		}
+		for play := range plays {
+			firstStep := len(s)
+			var err error
+			if s, err = nemesis.AppendScript(s, rng, profile, a.Name); err != nil {
+				return nil, err
+			}
+			s[firstStep].Spare = triesEachNode && play > 0 && a.tries == 0
+		}
 	}
-	names = append(names, doubled...)
-	profile := nemesis.Profile{Nodes: t.Nodes, Roles: t.Roles, Kinds: kinds, Offers: offers, Hold: time.Duration(t.Hold)}
-	profile.Skip = t.Skip
-	if rules.forcesSnapshot {
-		profile.Absence = h.snapshotTime()
-	}
-	return nemesis.Script(rand.New(rand.NewPCG(t.Seed, 3)), profile, names...)
+	return s, s.Offered(offers)
 }
 
 // snapshotTime returns how long an absence should last; see snapshotOps. It returns 0 if the store is too slow for
@@ -319,7 +368,7 @@ func (h *Hunt) recordReplay(dir harness.Dir) (harness.Test, error) {
 		t.Files = map[string]string{}
 	}
 	t.Files[schedule] = text.String()
-	t.Replay = h.Command.Flag("runtime", t.Runtime).Flag("workload", t.Workload).Flag("nodes", len(t.Nodes)).
+	t.Replay = h.Command.Args(t.Chosen...).Flag("runtime", t.Runtime).Flag("workload", t.Workload).Flag("nodes", len(t.Nodes)).
 		Flag("rate", t.Rate).Flag("reads", t.Reads).Flag("keys", t.Keys).Flag("ops-per-key", t.OpsPerKey).
 		Flag("schedule", schedule).Flag("time", (end + replayTail).Round(time.Second)).String()
 	return t, dir.WriteTest(t)
@@ -329,6 +378,7 @@ func (h *Hunt) recordReplay(dir harness.Dir) (harness.Test, error) {
 func (h *Hunt) ruleOutVariant(failed *run, why error) {
 	cause, nodes := shortLine(why.Error()), failed.attacks[0].Nodes
 	if nodes == h.Setup.NodeCount {
+		h.watchesDisks = false
 		h.ruleOut((*Attack).needsDisks, "on Senkei's disks: "+cause)
 	} else {
 		h.ruleOut(func(a *Attack) bool { return a.Nodes == nodes }, "with a single node: "+cause)
@@ -358,6 +408,7 @@ func (h *Hunt) record(r *run) {
 	}
 	if outcome == tally.Starved && hasUnusedDisks(r.test) {
 		// The disk faults hit nothing, which says nothing about the run's other attacks.
+		h.watchesDisks = false
 		h.ruleOut((*Attack).needsDisks, unusedDisksReason)
 		r.tryAgain()
 		return
@@ -372,8 +423,9 @@ func (h *Hunt) record(r *run) {
 		brokeStore := failed && i == 0 && len(r.result.Faults) > 0
 		completed := slices.Contains(r.test.Played, a.Name) || a.kind != "" || brokeStore
 		a.record(outcome, completed, r.result.Checks)
-		if failed && !completed && i > 0 {
-			a.tries-- // the failure kept the run from reaching it
+		cutShort := failed || outcome == tally.Passed && r.ranOutOfTimeBefore(i)
+		if cutShort && !completed && i > 0 {
+			a.tries-- // the run did not reach it
 			continue
 		}
 		// A store that stumbles once must not make the openings wait for their next turn.
@@ -383,8 +435,9 @@ func (h *Hunt) record(r *run) {
 			a.retried = true
 		}
 	}
-	if !h.hasFound() {
-		h.learnCrashPoints(r)
+	if !h.hasFound() && len(r.test.DiskCalls) > 0 {
+		applied, _ := r.dir.Schedule(systems.FaultKinds(h.System)) // recordReplay has reported any error
+		h.learnCrashPoints(r, applied)
 	}
 }
 
@@ -392,27 +445,3 @@ const unusedDisksReason = "the nodes write nothing to their data folder"
 
 // hasUnusedDisks reports whether the recorded run t showed that no fault of a disk can affect the store.
 func hasUnusedDisks(t harness.Test) bool { return len(t.DisksUnused) > 0 && len(t.DiskCalls) == 0 }
-
-// learnCrashPoints adds the crash points for the disk calls of r, unless an earlier run on as many nodes has.
-func (h *Hunt) learnCrashPoints(r *run) {
-	first := r.attacks[0]
-	learned := slices.ContainsFunc(h.attacks, func(a *Attack) bool { return a.crash != nil && !a.isScout && a.Nodes == first.Nodes })
-	if learned || len(r.test.DiskCalls) == 0 {
-		return
-	}
-	for _, a := range crashAttacks(first, r.test.DiskCalls, h.countRestarts(r)) {
-		if h.skips(a) {
-			a.Status = Skipped
-		}
-		h.attacks = append(h.attacks, a)
-	}
-}
-
-// countRestarts returns how often a fault of r restarted a node. Its attacks must not pause nodes.
-func (h *Hunt) countRestarts(r *run) (restarts int) {
-	applied, _ := r.dir.Schedule(systems.FaultKinds(h.System)) // recordReplay has reported any error
-	for _, step := range applied {
-		restarts += len(step.Fault.Damage().Nodes)
-	}
-	return restarts
-}

@@ -22,6 +22,8 @@ type Launcher struct {
 	Runtime  runtimes.Runtime
 	Binaries binaries.Set
 	Virtual  *launch.Build // takes the place of Binaries on the runtime harness.Virtual
+	// Disks gives real nodes Senkei's disks, even if no fault needs them.
+	Disks bool
 
 	nodeArgs  []string
 	isolation string
@@ -101,7 +103,7 @@ func (l *Launcher) Run(
 	runName := runtimes.NewRunName(t.Started)
 	parts.Runtime = l.Runtime.New(runtimes.Options{
 		Run: runName, Dir: string(dir), Agent: l.Binaries.Agent, Seed: t.Seed, OpTimeout: time.Duration(t.OpTimeout),
-		Disks: live.WantDisks(parts.Schedule.Needs()), Progress: observer.Startup,
+		Disks: l.Disks || live.WantDisks(parts.Schedule.Needs()), Progress: observer.Startup,
 	})
 	began := false // whether any history was recorded
 	parts.Progress = func(s harness.Snapshot) {
