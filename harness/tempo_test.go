@@ -248,6 +248,9 @@ func TestASparePlayFollowsOnlyAFaultThatMissedTheLeader(t *testing.T) {
 		s := &sluggishStore{fake: newFake(), onlyServer: "n1", rate: 200}
 		test, _, _ := runSluggish(t, s, time.Minute, nemesis.Schedule{
 			{At: time.Second, After: nemesis.Events{"1ms"}, For: time.Second, Scene: "guess", Fault: kill},
+			// Until this step is in force, the clients only read.
+			{At: time.Second, After: nemesis.Events{"349ms"}, Scene: "guess", Load: nemesis.ReadsOnly,
+				Fault: nemesis.Kill{Targets: nemesis.Targets{Names: []history.NodeID{"n3"}}}},
 			{At: 2 * time.Second, After: nemesis.Events{"1ms"}, For: time.Second, Scene: "guess", Fault: kill, Spare: true},
 		})
 		require.Len(t, test.Played, plays, target)

@@ -46,7 +46,7 @@ type Step struct {
 	// In a scenario's steps, At holds the planned start of the whole scenario rather than of the step.
 	Scene string
 	// Spare marks the first step of a scene's repetition that is needed only if the guess at the leader was wrong: the
-	// store went on acknowledging changes at once. Schedule files do not store it.
+	// other nodes went on serving at once. Schedule files do not store it.
 	Spare bool
 
 	// Led is the node that was the leader when the injection started. It is set only in a run's record of the

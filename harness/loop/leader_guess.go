@@ -95,13 +95,16 @@ func (l *logLatencies) add(d time.Duration) {
 
 func (l logLatencies) mean() float64 { return l.sum / float64(l.count) }
 
-// checkGuess notes whether an acknowledged change shows that the current scene's first fault did not hit the leader.
-func (inj *Injector) checkGuess(change history.Op) {
+// checkGuess notes whether a successful operation suggests that the current scene's first fault did not hit the leader.
+// Reads count too, because a scene may hold back all writes.
+func (inj *Injector) checkGuess(op history.Op) {
 	scene := inj.scenes.current
 	if scene == nil {
 		return
 	}
-	if first := scene.steps[0]; first.stage == inForce && change.Start >= first.from && change.End < first.from+failoverTimeMin {
+	first := scene.steps[0]
+	cameAtOnce := first.stage == inForce && op.Start >= first.from && op.End < first.from+failoverTimeMin
+	if cameAtOnce && !slices.Contains(inj.hits[first.id], op.Node) {
 		scene.missedLeader = true
 	}
 }

@@ -136,9 +136,9 @@ func (inj *Injector) observe(op history.Op) {
 	inj.service.observe(op)
 	if op.Outcome == history.OK {
 		inj.recordBehaviour(string(op.In.F), op.Node)
+		inj.checkGuess(op)
 	}
 	if op.Changed() {
-		inj.checkGuess(op)
 		inj.Happened(nemesis.Write, op.End)
 	}
 }
