@@ -89,8 +89,10 @@ func (m Mix) Plan(rng *rand.Rand, p Profile) (Schedule, error) {
 		if m.kinds != nil && !slices.Contains(m.kinds, k.Name()) {
 			return true
 		}
-		// A crash point waits for a disk call, which other faults could keep from coming.
-		if _, isCrash := k.zero.(Crash); isCrash {
+		// A run owes each of its kinds. Other faults could keep a crash point from coming, or make the store refuse
+		// a maintenance request.
+		switch k.zero.(type) {
+		case Crash, Maintenance:
 			return true
 		}
 		lacks := p.lacks(k)

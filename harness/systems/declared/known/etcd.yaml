@@ -54,6 +54,7 @@ processes:
       ETCD_COMPACTION_BATCH_LIMIT: '{{if eq .Vars.spelling "3.7"}}{{.Vars.compaction_batch}}{{end}}'
       ETCD_BACKEND_BATCH_INTERVAL: "{{.Vars.commit_interval}}"
       ETCD_BACKEND_BATCH_LIMIT: "{{.Vars.commit_batch}}"
+      ETCD_STRICT_RECONFIG_CHECK: "false"  # or members could change only after five seconds without a fault
       ETCD_PRE_VOTE: "{{.Vars.pre_vote}}"
 ready:
   # What it says of itself needs no quorum.
