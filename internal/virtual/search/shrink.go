@@ -140,6 +140,7 @@ func (k *Shrinker) dropFaults(ctx context.Context) (bool, error) {
 	subsets, limit := subsetsOf(k.best.Schedule), seedsMax
 	if len(k.best.Schedule) <= fewFaults {
 		limit = fewSeedsMax
+		subsets = append(subsets, k.subsetsByTime()...)
 	}
 	for from, to := 0, 1; to <= limit; from, to = to, 2*to {
 		var candidates []candidate
@@ -155,6 +156,23 @@ func (k *Shrinker) dropFaults(ctx context.Context) (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+// subsetsByTime returns smaller schedules in which the faults of a scene come at their recorded times. A fault can then
+// do without the one that triggered it.
+func (k *Shrinker) subsetsByTime() []nemesis.Schedule {
+	planned := k.best.Schedule
+	applied, err := k.best.Dir.Schedule(nemesis.Kinds())
+	if err != nil || !slices.ContainsFunc(planned, func(s nemesis.Step) bool { return s.Scene != "" }) {
+		return nil
+	}
+	var timed nemesis.Schedule
+	for _, s := range applied {
+		if s.Fault != nil {
+			timed = append(timed, nemesis.Step{At: s.Start(), For: s.For, Load: s.Load, Fault: s.Fault})
+		}
+	}
+	return slices.DeleteFunc(subsetsOf(timed.Sorted()), func(s nemesis.Schedule) bool { return len(s) >= len(planned) })
 }
 
 // dropChoices is the third stage.

@@ -50,6 +50,9 @@ func open() *store {
 	s.dir, err = os.Open(".")
 	check(err)
 	check(s.dir.Sync())
+	if *defect != "unsynced" { // a killed process may have left a write unsynced, which is about to be read
+		check(s.file.Sync())
+	}
 	log.Printf("recovered %d keys", len(s.values))
 	return s
 }
