@@ -200,7 +200,8 @@ func TestAFailingNodeIsComparedWithRealProcesses(t *testing.T) {
 		"--set=defect=no-late-simulated-restart")
 	require.Contains(t, out, "Real processes differ")
 
-	out = s.run(1, "sim", goStore, "--seeds=1", "--time=12s", "--rate=60", "--profile=kill-all-twice", "--set=recover=3s",
+	// Nine in ten operations of this seed are writes.
+	out = s.run(1, "sim", goStore, "--seeds=2", "--time=12s", "--rate=35", "--profile=kill-all-twice", "--set=recover=3s",
 		"--set=defect=no-late-simulated-restart")
 	require.Equal(t, 1, strings.Count(out, "Real processes differ"), out)
 	require.NotContains(t, out, "The first build")

@@ -52,6 +52,7 @@ const (
 	revisionsDiffer = `replicas have diverged|two changes have one revision|one change has two revisions|revision fell`
 
 	crashed      = `fault: (kill|power|crash)\b`
+	powerCut     = `fault: power\b|power: true`
 	defragmented = `fault: defragment\b`
 	compacted    = `fault: compact\b`
 	lostPower    = `fault: power\b|power: true`
@@ -66,7 +67,7 @@ var fixedBugs = []fixedBug{
 	},
 	{
 		project: etcdProject, number: "20418", title: "a stale read", affected: "3.6.4", fixed: "3.6.9",
-		signature: `stale read`, evidence: []string{`ReadIndex response took too long, retrying`, `fault: (pause|stall)\b`},
+		signature: `stale read`, evidence: []string{`ReadIndex response took too long, retrying`, `fault: (pause|stall|delay)\b`},
 	},
 	{
 		project: etcdProject, number: "13766", title: "a crash skips an entry", affected: "3.5.2", fixed: "3.5.3",
@@ -91,6 +92,7 @@ var fixedBugs = []fixedBug{
 	{
 		project: etcdProject, number: "20271", title: "a defragmentation overwrites a snapshot", affected: "3.6.4", fixed: "3.6.5",
 		signature: `^node: `, evidence: []string{defragmented, `Page expected to be|failed to find database snapshot file`},
+		unless: powerCut, // after one, #22340 has the same symptom
 	},
 	{
 		project: etcdProject, number: "14571", title: "a member forgets permissions", affected: "3.5.5", fixed: "3.5.6",
