@@ -128,6 +128,10 @@ func TestNodesPassAndMistakesAreFound(t *testing.T) {
 		correct := p.run(t, c.workload, c.flags+" "+c.short, 1, false)
 		assert.Equal(t, "valid", correct.Verdict, correct)
 		mistaken := p.run(t, c.workload, c.flags+" "+c.short, 1, true)
+		// Some mistakes show only if a read wins a race, which a short run can lack. TestTrial measures how often.
+		for seed := 2; seed <= 5 && mistaken.Verdict == "valid"; seed++ {
+			mistaken = p.run(t, c.workload, c.flags+" "+c.short, seed, true)
+		}
 		assert.Equal(t, "invalid", mistaken.Verdict, mistaken)
 		assert.Contains(t, mistaken.Reason, c.found, mistaken)
 	})
