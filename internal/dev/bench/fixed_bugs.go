@@ -52,7 +52,6 @@ const (
 	revisionsDiffer = `replicas have diverged|two changes have one revision|one change has two revisions|revision fell`
 
 	crashed      = `fault: (kill|power|crash)\b`
-	powerCut     = `fault: power\b|power: true`
 	defragmented = `fault: defragment\b`
 	compacted    = `fault: compact\b`
 	lostPower    = `fault: power\b|power: true`
@@ -92,7 +91,7 @@ var fixedBugs = []fixedBug{
 	{
 		project: etcdProject, number: "20271", title: "a defragmentation overwrites a snapshot", affected: "3.6.4", fixed: "3.6.5",
 		signature: `^node: `, evidence: []string{defragmented, `Page expected to be|failed to find database snapshot file`},
-		unless: powerCut, // after one, #22340 has the same symptom
+		unless: lostPower, // after one, #22340 has the same symptom
 	},
 	{
 		project: etcdProject, number: "14571", title: "a member forgets permissions", affected: "3.5.5", fixed: "3.5.6",
