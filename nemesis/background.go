@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"slices"
 	"time"
 
 	"senkei/harness/cluster"
@@ -35,10 +36,11 @@ func OutageRunTime(recovery time.Duration) time.Duration { return recovery + 25*
 func drawOutage(d *Draws, p Profile, until time.Duration) Schedule {
 	minority := Targets{Spec: Minority}
 	faults := []Fault{Kill{minority}, Partition{Shape: Isolate, Targets: minority}, Reset{Route{Targets: minority}}}
-	f := faults[d.Rand.IntN(len(faults))]
-	if d.Nodes < 3 || !p.has(f.Kind()) {
+	faults = slices.DeleteFunc(faults, func(f Fault) bool { return !p.has(f.Kind()) })
+	if d.Nodes < 3 || len(faults) == 0 {
 		return nil
 	}
+	f := faults[d.Rand.IntN(len(faults))]
 	return Schedule{{At: p.warmUp(), For: (until - p.warmUp()).Truncate(planRounding), Fault: f}}
 }
 

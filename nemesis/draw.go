@@ -23,6 +23,7 @@ type Draws struct {
 	hold    time.Duration    // the time that the store needs to notice a fault, if its description says so
 	absence time.Duration    // see Profile.Absence
 	cycles  map[string][]int // the numbers left in each of Turn's decks, by name
+	power   *bool            // see cutsPower; nil until it is drawn
 }
 
 // Turn returns a random number in [0, n). Successive calls with the same name draw without replacement, like

@@ -94,24 +94,26 @@ func (p Profile) maintenanceScenes() []scene {
 
 // scenesOf returns the scenes of one maintenance request.
 func scenesOf(k Kind) []scene {
-	if !k.zero.Damage().Momentary { // it cannot share its targets with another fault
-		return []scene{killAfter(k)}
+	if !k.zero.Damage().Momentary { // it occupies its targets, so no crash can hit them
+		return []scene{killAfter(k), duringAbsence(k)}
 	}
 	return []scene{killAfter(k), crashInto(k), duringCatchUp(k)}
 }
 
-// killAfter returns a scene in which all nodes must recover from the state that a request has just left.
+// killAfter returns a scene in which all nodes must recover from the state that a request has just left. The
+// clients only read meanwhile, because later writes would cover that state up.
 func killAfter(k Kind) scene {
 	return scene{
 		id: k.Name() + " and a kill", kinds: []string{"kill"},
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
-			request := Step{After: Events{startDelay, Write}, Fault: k.Draw(d)}
+			request := Step{After: Events{startDelay, Write, quiesce}, Load: ReadsOnly, Fault: k.Draw(d)}
 			if !request.IsMomentary() {
 				request.For = d.drawLongHold()
 			}
 			return Schedule{
 				request,
-				{After: Events{OfStep(firstStep, Over), d.drawAnyDelay(500)}, For: d.drawShortHold(), Fault: Kill{everyNode}},
+				{After: Events{OfStep(firstStep, Over), d.drawAnyDelay(500)}, For: d.drawShortHold(), Load: ReadsOnly,
+					Fault: Kill{everyNode}},
 			}
 		},
 	}
@@ -160,6 +162,21 @@ func duringCatchUp(k Kind) scene {
 			}
 		},
 	}
+}
+
+// duringAbsence adds a request with an undo to [forgottenFollowerScene]. Its target is the absent follower, which may
+// have to learn of it from a snapshot before it is undone.
+func duringAbsence(k Kind) scene {
+	s := forgottenFollowerScene
+	s.id = k.Name() + " during an absence"
+	s.steps = func(d *Draws, startDelay Event, firstStep int) Schedule {
+		steps := forgottenFollowerScene.steps(d, startDelay, firstStep)
+		request := k.Draw(d).(Maintenance)
+		request.Targets = Targets{Spec: SameAs(firstStep)}
+		hold := steps[0].For + d.drawLongHold()
+		return append(steps, Step{After: Events{OfStep(firstStep, Holds)}, For: hold, Fault: request})
+	}
+	return s
 }
 
 // MaintenanceScenes returns the names of the scenes that mix the maintenance requests among p.Kinds with faults.

@@ -52,6 +52,14 @@ func TestSeedsMixMaintenanceWithFaults(t *testing.T) {
 	}
 }
 
+func TestAnAbsentFollowerReturnsBeforeARequestIsUndone(t *testing.T) {
+	s, err := Script(rand.New(rand.NewPCG(1, 3)), maintainedProfile(), "evict during an absence")
+	require.NoError(t, err)
+	absence, request := s[0], s[len(s)-1]
+	require.Equal(t, SameAs(1), request.Fault.(Maintenance).Targets.Spec)
+	require.Greater(t, request.For, absence.For)
+}
+
 func TestSkipReachesTheBackgroundAndSecondFaults(t *testing.T) {
 	p := maintainedProfile()
 	p.Skip = Skip{"compact", "disk", "partition", "power"}

@@ -21,49 +21,13 @@ var mixedKinds = []string{
 	"kill", "pause", "partition", "delay", "reset", "clock", "disk", "power", "terminate", "member", "transfer", "stall",
 }
 
-var crashPointScene = scene{
-	id: "crash point", kinds: []string{"crash"},
-	steps: func(d *Draws, startDelay Event, _ int) Schedule {
-		f := drawCrash(d, everyNode, 31)
-		if d.Rand.IntN(3) == 0 {
-			f.Down = d.Milliseconds(50, 200)
-			f.Terminate = !f.Power && d.Rand.IntN(3) > 0
-		}
-		return Schedule{{After: Events{startDelay, Write}, For: d.drawShortHold(), Fault: f}}
-	},
-}
-
-// drawCrash draws a crash point among the next disk calls.
-func drawCrash(d *Draws, t Targets, callsMax int) Crash {
-	return Crash{Targets: t, When: crashSides[d.Rand.IntN(2)], Power: d.Rand.IntN(2) == 0, Count: d.upTo(callsMax)}
-}
-
-// recoveryScene returns a scene in which nodes restart, and get a second fault as soon as they are ready. By then, they
-// have seldom replayed their logs or caught up.
-func recoveryScene(p Profile) scene {
-	return scene{
-		id: "fault during a recovery", kinds: []string{"kill"},
-		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
-			targets := []Targets{everyNode, {Spec: One}}[d.Rand.IntN(2)]
-			same := Targets{Spec: SameAs(firstStep)}
-			seconds := []Fault{Kill{same}, Terminate{same}, Power{same}, Pause{same}, Stall{same, stallOneInMin + d.upTo(15)}}
-			seconds = slices.DeleteFunc(seconds, func(f Fault) bool { return !p.has(f.Kind()) })
-			return Schedule{
-				{After: Events{startDelay, Write}, For: d.drawShortHold() << d.Rand.IntN(5), Fault: Kill{targets}},
-				{After: Events{OfStep(firstStep, Over), d.drawAnyDelay(2000)}, For: d.drawShortHold() << d.Rand.IntN(4),
-					Fault: seconds[d.Rand.IntN(len(seconds))]},
-			}
-		},
-	}
-}
-
 // burstsMax bounds the bursts of load that a schedule adds to its faults. Each costs as much as a whole quiet run.
 const burstsMax = 3
 
-// planMixed draws a schedule. In half of the schedules, a few faults meet a burst of load.
+// planMixed draws a schedule. In a quarter of the schedules, a few faults meet a burst of load.
 func planMixed(rng *rand.Rand, p Profile) (Schedule, error) {
 	s, err := drawScenesOrFaults(p.sceneDraws(rng), p)
-	if rng.IntN(2) == 0 {
+	if rng.IntN(4) == 0 {
 		for _, i := range rng.Perm(len(s))[:min(len(s)/2, burstsMax)] {
 			if step := s[i]; step.Fault != nil && step.Load == "" && step.For > 0 {
 				s[i].Load = Burst
@@ -103,14 +67,21 @@ type theme struct {
 	slowDiskPercent int
 }
 
-// drawTheme chooses among random faults, the protocol, the recovery from the disk, and one maintenance request.
+// drawTheme chooses among random faults, the protocol, crash points, recoveries, stalls and one maintenance request.
 func drawTheme(d *Draws, p Profile) theme {
 	random := theme{nil, 15}
 	protocol := theme{scenes, 15}
-	recovery := theme{[]scene{crashPointScene, crashPointScene, recoveryScene(p)}, 60}
-	themes := []theme{random, random, random, protocol, protocol, recovery, recovery}
-	if len(p.Nodes) == 1 || !p.knowsLeader() { // most scenes of the protocol aim at a leader
-		themes = []theme{random, random, protocol, recovery, recovery}
+	crashes := theme{[]scene{crashPointScene}, 60}
+	recovery := theme{[]scene{interruptedStartScene, recoveryScene(p), forgottenFollowerScene}, 30}
+	themes := []theme{random, random, protocol, crashes, recovery}
+	if len(p.Nodes) > 1 && p.knowsLeader() { // most scenes of the protocol aim at a leader
+		themes = append(themes, random, protocol, protocol)
+	} else {
+		themes = append(themes, crashes)
+	}
+	if stallScene.lacks(p) == nil {
+		stall := theme{[]scene{stallScene}, 15}
+		themes = append(themes, stall, stall)
 	}
 	if requests := p.maintenanceKinds(); len(requests) > 0 && d.Rand.IntN(3) == 0 {
 		return theme{scenesOf(requests[d.Rand.IntN(len(requests))]), 0} // these scenes slow a disk by themselves

@@ -40,9 +40,24 @@ func TestMixedProfileReachesEverySceneAndOnlySurvivableFaults(t *testing.T) {
 	for _, kind := range append(mixedKinds, "crash", "burst") {
 		require.Equal(t, kind != "clock", seen[kind], kind)
 	}
-	for _, s := range scenes {
+	for _, s := range append([]scene{interruptedStartScene, stallScene, forgottenFollowerScene}, scenes...) {
 		require.True(t, seen[s.id], s.id)
 	}
+}
+
+func TestAllCrashPointsOfAScheduleCutThePowerOrNone(t *testing.T) {
+	seen := map[bool]bool{}
+	for _, s := range mixedSchedules(t, maintainedProfile()) {
+		cutsPower := map[bool]bool{}
+		for _, step := range s {
+			if crash, ok := step.Fault.(Crash); ok {
+				cutsPower[crash.Power] = true
+				seen[crash.Power] = true
+			}
+		}
+		require.LessOrEqual(t, len(cutsPower), 1)
+	}
+	require.Len(t, seen, 2)
 }
 
 func TestMixedProfileUsesOnlyWhatTheClusterOffers(t *testing.T) {

@@ -33,8 +33,8 @@ func deletePhases(o Options, wrap func(Generator) Generator) Phases {
 
 // Of every purgeCycle updates, the last purgeLength are deletes. One in oldKeyInterval of those goes to any key.
 const (
-	purgeCycle     = 250
-	purgeLength    = 50
+	purgeCycle     = 125
+	purgeLength    = 35
 	oldKeyInterval = 20
 )
 

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"time"
 
 	"senkei/harness/cluster"
 	"senkei/history"
@@ -62,6 +63,9 @@ func (d *Description) MaintenanceDefinitions() []nemesis.Definition {
 	return all
 }
 
+// momentaryTimeout limits a request without an undo. A crash often takes the answer with it, and the next scene waits.
+const momentaryTimeout = 5 * time.Second
+
 // Maintain implements [cluster.Maintainable].
 func (s *System) Maintain(ctx context.Context, r cluster.MaintenanceRequest, nodes []cluster.Node) error {
 	m, ok := s.d.Maintenance.get(r.Name)
@@ -71,6 +75,11 @@ func (s *System) Maintain(ctx context.Context, r cluster.MaintenanceRequest, nod
 	procedure := &m.Procedure
 	if r.Undo {
 		procedure = m.Undo
+	}
+	if m.Undo == nil {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, momentaryTimeout)
+		defer cancel()
 	}
 	steps := procedure.steps()
 	taken := map[string]string{}

@@ -25,6 +25,8 @@ func maintain(t *testing.T, task string, undo bool) (posts []string, _ error) {
 			switch r.URL.Path {
 			case "/refuse":
 				w.WriteHeader(http.StatusConflict)
+			case "/hang":
+				<-r.Context().Done()
 			case "/die":
 				panic(http.ErrAbortHandler)
 			}
@@ -68,6 +70,16 @@ func TestMaintenanceCountsAsDoneUnlessItIsRefused(t *testing.T) {
 		require.Equal(t, row.done, err == nil, "%s: %v", row.task, err)
 		require.Len(t, posts, row.posts, row.task)
 	}
+}
+
+func TestMaintenanceStopsWaitingForAnAnswer(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for a timeout")
+	}
+	t.Parallel()
+	posts, err := maintain(t, "{steps: [{http: POST /hang}, {http: POST /b}]}", false)
+	require.Error(t, err)
+	require.Len(t, posts, 1)
 }
 
 func TestMistakesInMaintenanceAndChoicesAreExplained(t *testing.T) {

@@ -43,18 +43,25 @@ type fixedBug struct {
 	title           string
 	affected, fixed string
 
-	signature string   // matches a failure of the run; empty if no check can show the bug
+	signature string   // matches a failure's signature and reason; empty if no check can show the bug
 	evidence  []string // each matches the text of readEvidence
 	unless    string   // does not match that text; may be empty
 }
 
 const (
-	revisionsDiffer = `replicas have diverged|two changes have one revision|one change has two revisions|revision fell`
+	revisionsDiffer = `replicas have diverged|two changes have one revision|a change has a second revision|revision fell`
 
 	crashed      = `fault: (kill|power|crash)\b`
 	defragmented = `fault: defragment\b`
 	compacted    = `fault: compact\b`
 	lostPower    = `fault: power\b|power: true`
+	severalNodes = `(?m)^==> n2\.log`
+
+	compactedTooFar  = `compaction encountered error.*future revision`
+	permissionDenied = `auth: permission denied`
+	// Three other bugs also make revisions differ. That of a power cut is in examples/systems/etcd-lost-snapshot.
+	otherDivergence = compactedTooFar + "|" + permissionDenied + "|" + lostPower
+
 	// NATS logs nothing when it deletes the state, so this only shows a stop before the server has found its peers.
 	stoppedInRecovery = `cluster recovering state.*\n(.*\n){0,8}.*Initiating Shutdown`
 )
@@ -62,7 +69,7 @@ const (
 var fixedBugs = []fixedBug{
 	{
 		project: etcdProject, number: "14370", title: "a single member loses a write", affected: "3.5.0", fixed: "3.5.5",
-		signature: `missing writes, across`, unless: `(?m)^==> n2\.log`,
+		signature: `missing writes, across`, unless: severalNodes,
 	},
 	{
 		project: etcdProject, number: "20418", title: "a stale read", affected: "3.6.4", fixed: "3.6.9",
@@ -70,19 +77,19 @@ var fixedBugs = []fixedBug{
 	},
 	{
 		project: etcdProject, number: "13766", title: "a crash skips an entry", affected: "3.5.2", fixed: "3.5.3",
-		signature: revisionsDiffer, evidence: []string{crashed, `(?m)^==> n2\.log`}, unless: defragmented + "|" + compacted,
+		signature: revisionsDiffer, evidence: []string{crashed, severalNodes}, unless: defragmented + "|" + otherDivergence,
 	},
 	{
 		project: etcdProject, number: "14685", title: "a crash in a defragmentation repeats entries", affected: "3.5.5", fixed: "3.5.6",
-		signature: revisionsDiffer, evidence: []string{crashed, defragmented},
+		signature: revisionsDiffer, evidence: []string{crashed, defragmented, severalNodes}, unless: otherDivergence,
 	},
 	{
 		project: etcdProject, number: "17780", title: "a crash in a compaction lowers the revision", affected: "3.5.13", fixed: "3.5.14",
-		signature: revisionsDiffer, evidence: []string{`compaction encountered error.*future revision`},
+		signature: revisionsDiffer, evidence: []string{compactedTooFar},
 	},
 	{
 		project: etcdProject, number: "18089", title: "a watch drops a compacted delete", affected: "3.5.15", fixed: "3.5.16",
-		signature: `a watch skipped a change`, evidence: []string{compacted},
+		signature: `a watch skipped a change.*'s delete of`, evidence: []string{compacted},
 	},
 	{
 		project: etcdProject, number: "15271", title: "a watch goes back after a snapshot", affected: "3.5.7", fixed: "3.5.8",
@@ -90,12 +97,11 @@ var fixedBugs = []fixedBug{
 	},
 	{
 		project: etcdProject, number: "20271", title: "a defragmentation overwrites a snapshot", affected: "3.6.4", fixed: "3.6.5",
-		signature: `^node: `, evidence: []string{defragmented, `Page expected to be|failed to find database snapshot file`},
-		unless: lostPower, // after one, #22340 has the same symptom
+		signature: `^node: |` + revisionsDiffer, evidence: []string{defragmented}, unless: otherDivergence,
 	},
 	{
 		project: etcdProject, number: "14571", title: "a member forgets permissions", affected: "3.5.5", fixed: "3.5.6",
-		signature: revisionsDiffer, evidence: []string{`auth: permission denied`},
+		signature: revisionsDiffer, evidence: []string{permissionDenied},
 	},
 	{
 		project: natsProject, number: "6888", title: "kills delete the stream", affected: "2.10.22", fixed: "2.10.23",
@@ -127,7 +133,8 @@ var fixedBugs = []fixedBug{
 // explains reports whether a run with these failures and this evidence shows the bug.
 func (b fixedBug) explains(failures signature.Failures, evidence []byte) bool {
 	isSymptom := func(f signature.Failure) bool {
-		return f.Signature.IsViolation() && regexp.MustCompile(b.signature).MatchString(f.Signature.String())
+		text := f.Signature.String() + ": " + f.Reason
+		return f.Signature.IsViolation() && regexp.MustCompile(b.signature).MatchString(text)
 	}
 	if b.signature == "" || !slices.ContainsFunc(failures, isSymptom) {
 		return false

@@ -28,14 +28,14 @@ import (
 
 // rates are the operations per second that a seed draws from. A run's cost grows with its rate, so most are low. The
 // high ones fill logs and queues.
-var rates = []float64{20, 20, 20, 50, 50, 50, 100, 200}
+var rates = append(slices.Repeat([]float64{20}, 15), 50, 50, 50, 100, 200)
 
 // lengths are the virtual times that a seed draws from. Some violations, such as a replica that never catches up, show
 // only when a run ends, and short runs have more ends. Long ones have long logs.
 var lengths = []time.Duration{15 * time.Second, 15 * time.Second, 30 * time.Second, time.Minute}
 
-// opsMax shortens the runs with high rates, which would otherwise take most of the time.
-const opsMax = 3000
+// opsMax shortens the runs with high rates, which would otherwise take most of the time. None gets less than lengths[0].
+const opsMax = 1500
 
 // An opening is cheap, but leaves even a slow store the time to recover from its scene.
 const (
@@ -113,12 +113,14 @@ func (w Sweep) drawWorkload(rng *rand.Rand) string {
 
 // drawLoad draws the rate and the length of a run.
 func (s *Search) drawLoad(rng *rand.Rand, setup runsetup.Options) (rate float64, length time.Duration) {
-	rate = rates[rng.IntN(len(rates))]
+	rate = cmp.Or(setup.Rate, rates[rng.IntN(len(rates))])
 	length = lengths[rng.IntN(len(lengths))]
-	if d := s.system.Description; d != nil && d.MajorityServes() && rng.IntN(lastingOutageOneIn) == 0 {
+	d := s.system.Description
+	hasOutages := setup.Profile == nemesis.MixedProfile && d != nil && d.MajorityServes()
+	if hasOutages && rng.IntN(lastingOutageOneIn) == 0 {
 		return rates[0], nemesis.OutageRunTime(cmp.Or(time.Duration(setup.Recover), time.Minute))
 	}
-	return rate, min(length, time.Duration(opsMax/rate)*time.Second)
+	return rate, max(lengths[0], min(length, time.Duration(opsMax/rate)*time.Second))
 }
 
 // takesLongValues reports whether the store passes the control run with long texts for values. Many

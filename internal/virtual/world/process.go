@@ -345,8 +345,17 @@ func (p *Process) thaw(stepsLeft int) {
 	}
 }
 
+// denseStallMax is the largest oneIn of a stall that leaves the locks' rate of yields alone.
+const denseStallMax = 64
+
+// sendStall sets the chances of a freeze and of a yield. A goroutine can freeze at a lock only if it yields there. So
+// the sparser a stall is, the more locks yield, and the more of its freezes fall between two critical sections.
 func (p *Process) sendStall(oneIn int) {
-	p.send(abi.Message{Op: abi.Stall, Args: [3]int64{int64(oneIn)}})
+	yieldOneIn := int64(p.port.YieldOneIn)
+	if oneIn > denseStallMax {
+		yieldOneIn = max(1, yieldOneIn*denseStallMax/int64(oneIn))
+	}
+	p.send(abi.Message{Op: abi.Stall, Args: [3]int64{int64(oneIn), yieldOneIn}})
 }
 
 // Stalled returns the number of frozen goroutines.

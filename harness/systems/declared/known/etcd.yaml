@@ -1,5 +1,5 @@
 # etcd 3.6 over its JSON gateway. Keys and values go in base64; values are stored as JSON text.
-# An error of etcd may come after a proposal that is carried out later, so none is named here: they are info.
+# An error of etcd may come after a proposal that is carried out later, so nearly all are info.
 system: etcd
 about: etcd's key-value store, over the JSON gateway of its v3 API
 promise:
@@ -22,7 +22,7 @@ vars:
 choices:
   snapshot_count: [5, 20, 100]
   catchup_entries: [1, 10, 100]
-  compaction_batch: [1, 2, 10]
+  compaction_batch: [1, 2]
   commit_interval: [10ms, 1s]
   commit_batch: [2]
   pre_vote: ["false"]
@@ -56,10 +56,12 @@ processes:
       ETCD_BACKEND_BATCH_LIMIT: "{{.Vars.commit_batch}}"
       ETCD_STRICT_RECONFIG_CHECK: "false"  # or members could change only after five seconds without a fault
       ETCD_PRE_VOTE: "{{.Vars.pre_vote}}"
+      ETCD_BCRYPT_COST: "4"  # the cheapest
 ready:
   # What it says of itself needs no quorum.
   - http: POST /v3/maintenance/status
     body: "{}"
+    answers: [{status: 200, is: ok}, {status: 400, match: user name is empty, is: ok}]
 form:
   - on: every
     http: GET /health
@@ -89,7 +91,7 @@ maintenance:
         body: "{}"
         answers: [{has: header.revision, is: next, take: {revision: header.revision}}]
       - http: POST /v3/kv/compaction
-        body: '{"revision": "{{.Taken.revision}}"}'
+        body: '{"revision": "{{.Taken.revision}}", "physical": true}'  # answers when it is done
         answers: [{status: 200, is: ok}, {status: 400, match: has been compacted, is: ok}]
   defragment: {http: POST /v3/maintenance/defragment, body: "{}"}
   transfer:
@@ -119,6 +121,36 @@ maintenance:
         answers: [{status: 200, is: next, take: {id: member.ID}}]
       - http: POST /v3/cluster/member/remove
         body: '{"ID": "{{.Taken.id}}"}'
+  auth:
+    # Authentication is on for a while, which locks the clients out. A cluster that has a root user refuses the first step.
+    targets: one
+    on: leader
+    steps:
+      - {http: POST /v3/auth/user/add, body: '{"name": "root", "password": "senkei"}'}
+      - {http: POST /v3/auth/user/grant, body: '{"user": "root", "role": "root"}'}
+      - {http: POST /v3/auth/role/add, body: '{"name": "senkei"}'}
+      - {http: POST /v3/auth/role/grant, body: '{"name": "senkei", "perm": {"permType": "WRITE", "key": "{{base64 "senkei-auth"}}"}}'}
+      - {http: POST /v3/auth/user/add, body: '{"name": "senkei", "password": "senkei"}'}
+      - {http: POST /v3/auth/user/grant, body: '{"user": "senkei", "role": "senkei"}'}
+      - {http: POST /v3/auth/enable, body: "{}"}
+    undo:
+      steps:
+        - http: POST /v3/auth/authenticate
+          body: '{"name": "senkei", "password": "senkei"}'
+          answers: [{has: token, is: next, take: {token: token}}, {match: is not enabled|invalid user, is: ok}]
+        - http: POST /v3/kv/put  # each member allows or denies it by itself
+          headers: {Authorization: "{{.Taken.token}}"}
+          body: '{"key": "{{base64 "senkei-auth"}}"}'
+          answers: [{status: [200, 403], is: next}]
+        - http: POST /v3/auth/authenticate
+          body: '{"name": "root", "password": "senkei"}'
+          answers: [{has: token, is: next, take: {token: token}}]
+        - {http: POST /v3/auth/disable, headers: {Authorization: "{{.Taken.token}}"}, body: "{}"}
+        - {http: POST /v3/auth/user/delete, body: '{"name": "root"}'}
+        - {http: POST /v3/auth/user/delete, body: '{"name": "senkei"}'}
+        - {http: POST /v3/auth/role/delete, body: '{"role": "senkei"}'}
+clients:
+  answers: [{status: 400, match: user name is empty, is: fail}]  # during the request auth
 objects:
   register:
     read:
