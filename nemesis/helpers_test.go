@@ -88,6 +88,10 @@ func (r *recordingCluster) Limit(_ context.Context, l cluster.Limits, n ...histo
 func (r *recordingCluster) Stall(_ context.Context, oneIn int, n ...history.NodeID) error {
 	return r.note(fmt.Sprint("stall ", oneIn), n)
 }
+
+func (r *recordingCluster) StallAtLocks(_ context.Context, oneIn int, n ...history.NodeID) error {
+	return r.note(fmt.Sprint("stall locks ", oneIn), n)
+}
 func (r *recordingCluster) LoseClients(_ context.Context, lost cluster.ClientLoss, n ...history.NodeID) error {
 	return r.note(fmt.Sprint("lose clients ", lost), n)
 }
@@ -277,7 +281,8 @@ var (
 		case "cpu":
 			return CPU{anyTargets.Draw(t, kind), rapid.IntRange(1, cpuMax).Draw(t, "percent")}
 		case "stall":
-			return Stall{anyTargets.Draw(t, kind), rapid.IntRange(stallOneInMin, stallOneInMax).Draw(t, "one-in")}
+			oneIn := rapid.IntRange(stallOneInMin, stallOneInMax).Draw(t, "one-in")
+			return Stall{anyTargets.Draw(t, kind), oneIn, rapid.Bool().Draw(t, "locks")}
 		case "memory":
 			return Memory{anyTargets.Draw(t, kind), rapid.IntRange(memoryMin, memoryMax).Draw(t, "mib")}
 		case "reset":

@@ -49,7 +49,8 @@ func recoveryScene(p Profile) scene {
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			targets := drawAllOrOne(d)
 			same := Targets{Spec: SameAs(firstStep)}
-			seconds := []Fault{Kill{same}, Terminate{same}, Pause{same}, Stall{same, stallOneInMin + d.upTo(15)}}
+			stall := Stall{Targets: same, OneIn: stallOneInMin + d.upTo(15)}
+			seconds := []Fault{Kill{same}, Terminate{same}, Pause{same}, stall}
 			if d.cutsPower() {
 				seconds = append(seconds, Power{same}, Power{same})
 			}
@@ -71,7 +72,7 @@ var stallScene = scene{
 		stalled := d.Milliseconds(500, 1500)
 		return Schedule{
 			{After: Events{startDelay, Write}, For: time.Duration(stalled) + 20*time.Millisecond,
-				Fault: Stall{everyNode, 250 << d.Rand.IntN(4)}},
+				Fault: Stall{Targets: everyNode, OneIn: 16 << d.Rand.IntN(4), Locks: true}},
 			{After: Events{OfStep(firstStep, Holds), Event(stalled.String())}, For: d.drawShortHold(), Fault: Kill{everyNode}},
 		}
 	},

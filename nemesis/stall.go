@@ -14,6 +14,9 @@ type Stall struct {
 	Targets Targets `yaml:"targets" json:"targets"`
 	// OneIn sets how many goroutines stop: whenever one wakes up, it stops with a chance of 1 in OneIn.
 	OneIn int `yaml:"one-in" json:"one_in"`
+	// Locks makes OneIn choose among functions instead. A goroutine stops before it takes a lock in one of those. Code
+	// that seldom runs is then hit as often as a busy loop.
+	Locks bool `yaml:"locks,omitempty" json:"locks,omitempty"`
 }
 
 const stallOneInMin, stallOneInMax = 2, 10_000
@@ -25,6 +28,7 @@ var stallKind = Describe[Stall](Kind{
 		TargetsParameter(AnySpec...),
 		{"one-in", "a goroutine that wakes up stops with a chance of one in this number",
 			fmt.Sprint(stallOneInMin, " to ", stallOneInMax)},
+		{"locks", "choose among functions instead, and stop every goroutine that is about to take a lock in them", "true or false"},
 	},
 	Draw: func(d *Draws) Fault {
 		f := Stall{Targets: leader, OneIn: stallOneInMin + d.Rand.IntN(4<<d.Rand.IntN(6))}
@@ -40,6 +44,9 @@ func (Stall) Kind() string { return "stall" }
 
 // String returns for instance "stall: n1, one goroutine in 10".
 func (f Stall) String() string {
+	if f.Locks {
+		return fmt.Sprintf("stall: %s, at the locks of one function in %d", f.Targets, f.OneIn)
+	}
 	return fmt.Sprintf("stall: %s, one goroutine in %d", f.Targets, f.OneIn)
 }
 
@@ -55,7 +62,12 @@ func (Stall) Needs() []cluster.Capability {
 
 // Inject begins to stop goroutines.
 func (f Stall) Inject(ctx context.Context, c cluster.Cluster) error {
-	return f.apply(ctx, c, f.String(), f.OneIn)
+	if !f.Locks {
+		return f.apply(ctx, c, f.String(), f.OneIn)
+	}
+	return Hit(ctx, c, f.String(), func(staller cluster.LockStaller, ctx context.Context, nodes ...history.NodeID) error {
+		return staller.StallAtLocks(ctx, f.OneIn, nodes...)
+	}, f.Targets)
 }
 
 // Heal lets the stopped goroutines go on.
@@ -74,6 +86,9 @@ func (f Stall) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (strin
 	return inspectAll(ctx, c, f.Targets.Names, func(state cluster.Condition) (string, bool) {
 		if state.StallOneIn == 0 {
 			return "stalls no goroutine", want == Healed
+		}
+		if f.Locks {
+			return fmt.Sprintf("stalls one function in %d", state.StallOneIn), want == InForce
 		}
 		return fmt.Sprintf("stalls one goroutine in %d", state.StallOneIn), want == InForce
 	}, want.choose("stalls", "none"))

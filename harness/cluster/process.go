@@ -49,6 +49,12 @@ type Staller interface {
 	Stall(ctx context.Context, oneIn int, nodes ...history.NodeID) error
 }
 
+// LockStaller is a [Staller] that can also choose one in oneIn of a node's functions, and stop every goroutine that is
+// about to take a lock in one of them. Stall with a oneIn of 0 ends this fault too.
+type LockStaller interface {
+	StallAtLocks(ctx context.Context, oneIn int, nodes ...history.NodeID) error
+}
+
 // Motion says whether a node's processes are running, paused or stopped.
 type Motion string
 

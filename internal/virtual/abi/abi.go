@@ -135,7 +135,7 @@ const (
 	Data             // bytes arrive on a stream
 	State            // Args: what has happened to a socket, such as Ready, and for Failed the errno
 	Signal           // Args: the signal
-	Stall            // Args: one in how many goroutines freeze as they wake, or 0; one in how many locks yield
+	Stall            // Args: one in how many goroutines freeze as they wake, and functions at their locks; 0 for none
 	Dump             // asks for Dumped
 )
 

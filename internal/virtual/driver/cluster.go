@@ -35,6 +35,7 @@ var _ interface {
 	cluster.Pauser
 	cluster.Terminator
 	cluster.Staller
+	cluster.LockStaller
 	cluster.Inspector
 	cluster.Network
 	cluster.Shaper
@@ -115,7 +116,11 @@ func (c *simulatedCluster) Resume(_ context.Context, ids ...history.NodeID) erro
 }
 
 func (c *simulatedCluster) Stall(_ context.Context, oneIn int, ids ...history.NodeID) error {
-	return c.each("stall", ids, func(n *node) { n.stall(oneIn) })
+	return c.each("stall", ids, func(n *node) { n.stall(oneIn, false) })
+}
+
+func (c *simulatedCluster) StallAtLocks(_ context.Context, oneIn int, ids ...history.NodeID) error {
+	return c.each("stall", ids, func(n *node) { n.stall(oneIn, true) })
 }
 
 func (c *simulatedCluster) Stop(_ context.Context, id history.NodeID) error {

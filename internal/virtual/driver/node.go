@@ -35,6 +35,7 @@ type node struct {
 	starting   sync.Mutex // keeps two faults from starting one program twice
 	starts     int        // the number of processes that it has started
 	stallOneIn int        // see cluster.Staller
+	stallLocks bool       // see cluster.LockStaller
 	mayExit    bool       // see live.Machines.Excuse
 	crashes    []string   // the exits that Senkei neither caused nor allowed
 }
@@ -99,7 +100,7 @@ func (n *node) startPrograms() error {
 		p.current, p.stopping = process, false
 		n.starts++
 		if n.stallOneIn > 0 {
-			process.Stall(n.stallOneIn)
+			n.applyStall(process)
 		}
 		go n.watch(p, process)
 	}
@@ -179,13 +180,22 @@ func (n *node) terminate(ctx context.Context) error {
 	return nil
 }
 
-// stall implements cluster.Staller for the node.
-func (n *node) stall(oneIn int) {
+// stall implements cluster.Staller and cluster.LockStaller for the node.
+func (n *node) stall(oneIn int, atLocks bool) {
 	n.stallOneIn = oneIn
+	n.stallLocks = atLocks
 	for _, p := range n.programs {
 		if p.running() {
-			p.current.Stall(oneIn)
+			n.applyStall(p.current)
 		}
+	}
+}
+
+func (n *node) applyStall(p *world.Process) {
+	if n.stallLocks {
+		p.StallAtLocks(n.stallOneIn)
+	} else {
+		p.Stall(n.stallOneIn)
 	}
 }
 

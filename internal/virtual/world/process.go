@@ -333,6 +333,13 @@ func (p *Process) Stall(oneIn int) {
 	}
 }
 
+// StallAtLocks chooses one in oneIn of the program's functions. A goroutine freezes before it takes a lock in one of
+// them, until Stall(0).
+func (p *Process) StallAtLocks(oneIn int) {
+	p.stalled = true
+	p.send(abi.Message{Op: abi.Stall, Args: [3]int64{0, int64(oneIn)}})
+}
+
 // thaw lets the frozen goroutines go, of which half freeze again unless this is the last step.
 func (p *Process) thaw(stepsLeft int) {
 	switch w := p.host.world; {
@@ -345,17 +352,8 @@ func (p *Process) thaw(stepsLeft int) {
 	}
 }
 
-// denseStallMax is the largest oneIn of a stall that leaves the locks' rate of yields alone.
-const denseStallMax = 64
-
-// sendStall sets the chances of a freeze and of a yield. A goroutine can freeze at a lock only if it yields there. So
-// the sparser a stall is, the more locks yield, and the more of its freezes fall between two critical sections.
 func (p *Process) sendStall(oneIn int) {
-	yieldOneIn := int64(p.port.YieldOneIn)
-	if oneIn > denseStallMax {
-		yieldOneIn = max(1, yieldOneIn*denseStallMax/int64(oneIn))
-	}
-	p.send(abi.Message{Op: abi.Stall, Args: [3]int64{int64(oneIn), yieldOneIn}})
+	p.send(abi.Message{Op: abi.Stall, Args: [3]int64{int64(oneIn)}})
 }
 
 // Stalled returns the number of frozen goroutines.

@@ -20,8 +20,10 @@ var sim struct {
 	logRand        uint64 // the random stream of loggers
 	yieldOneIn     uint64
 	stallOneIn     uint64
-	ready, frozen  int // lengths of simReady and simFrozen
-	spins          int // calls of Gosched since the process was last idle
+	lockStallOneIn uint64
+	lockStallSalt  uint64 // chooses the functions whose locks stall
+	ready, frozen  int    // lengths of simReady and simFrozen
+	spins          int    // calls of Gosched since the process was last idle
 	wall, lastWall int64
 	signals        uint32   // a semaphore that wakes os/signal
 	idler          guintptr // waits in SimAwaitIdle
@@ -189,12 +191,7 @@ func simBeginStep() *g {
 	sim.ready--
 	simReady[i] = simReady[sim.ready]
 	if sim.stallOneIn != 0 && simDrawBelow(&sim.order, sim.stallOneIn) == 0 {
-		if SimCourse.Trace {
-			gp.simThawTraced = true
-			simTrace(abi.Freezes, gp)
-		}
-		simFrozen[sim.frozen].set(gp)
-		sim.frozen++
+		simFreeze(gp)
 		return nil
 	}
 	if SimCourse.TraceSteps || gp.simThawTraced {
@@ -313,6 +310,9 @@ func SimSetYield(oneIn uint64) { sim.yieldOneIn = oneIn }
 
 // SimBeforeLock sometimes lets another goroutine go first.
 func SimBeforeLock() {
+	if sim.lockStallOneIn != 0 && simIsProgram() && simIsStalledLock() {
+		mcall(simFreezeRunning)
+	}
 	if sim.yieldOneIn == 0 || !simIsProgram() {
 		return
 	}
@@ -321,15 +321,6 @@ func SimBeforeLock() {
 		mcall(simYield)
 	}
 }
-
-// SimStall thaws the frozen goroutines. From then on, one in oneIn freezes when its turn comes.
-func SimStall(oneIn uint64) {
-	sim.stallOneIn = oneIn
-	sim.ready += copy(simReady[sim.ready:], simFrozen[:sim.frozen])
-	sim.frozen = 0
-}
-
-func SimFrozen() int { return sim.frozen }
 
 // SimIsUser reports whether the caller is a user goroutine that may block. The child of a fork is not.
 //

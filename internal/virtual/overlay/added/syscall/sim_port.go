@@ -110,8 +110,7 @@ func simReceive(m abi.Message, data []byte) {
 	case abi.Signal:
 		runtime.SimSignal(uint32(m.Args[0]))
 	case abi.Stall:
-		runtime.SimStall(uint64(m.Args[0]))
-		runtime.SimSetYield(uint64(m.Args[1]))
+		runtime.SimStall(uint64(m.Args[0]), uint64(m.Args[1]))
 	case abi.Dump:
 		n := runtime.Stack(simPort.Stacks[:m.Args[0]], true)
 		simPost(abi.Message{Op: abi.Dumped, Args: [3]int64{int64(n), int64(runtime.SimFrozen())}}, nil)

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -58,6 +59,35 @@ func init() {
 		time.Sleep(50 * time.Millisecond)
 		equal(p.Stalled(), 0)
 		equal(len(h.Log()), 50)
+	}
+
+	roles["lockers"] = func([]string) {
+		for range 50 {
+			go func() {
+				var mu sync.RWMutex
+				for range time.Tick(time.Second) {
+					mu.Lock()
+					fmt.Println("locked")
+					mu.Unlock()
+				}
+			}()
+		}
+		select {}
+	}
+	scenarios["a stall at locks freezes all goroutines in a function, or none"] = func() {
+		h := host("n1")
+		p := start(h, "lockers")
+		time.Sleep(500 * time.Millisecond)
+		seen := map[int]bool{}
+		for round := range 20 {
+			p.StallAtLocks(2)
+			time.Sleep(900 * time.Millisecond)
+			seen[p.Stalled()] = true
+			p.Stall(0)
+			time.Sleep(100 * time.Millisecond)
+			equal(len(h.Log()), 50*(round+1))
+		}
+		expect(len(seen) == 2 && seen[0] && seen[50], seen)
 	}
 
 	scenarios["stacks show every goroutine of a paused process"] = func() {
