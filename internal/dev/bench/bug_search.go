@@ -53,6 +53,9 @@ func (s *bugSearch) moduleDir() string { return filepath.Join(s.dir, "module") }
 
 // search continues the search in a version until it has found the bug or spent the budget.
 func (b *bugBench) search(ctx context.Context, bug fixedBug, version string) (bugOutcome, error) {
+	if bug.signature == "" {
+		return bugOutcome{Version: version}, nil
+	}
 	s := &bugSearch{
 		Found: map[string]*sighting{}, Failures: map[string]*sighting{},
 		project: bug.project, dir: filepath.Join(b.dir, path.Base(bug.project.name)+"-"+version),

@@ -43,7 +43,7 @@ type fixedBug struct {
 	title           string
 	affected, fixed string
 
-	signature string   // matches a failure's signature and reason; empty if no check can show the bug
+	signature string   // matches a failure's signature and reason; empty if nothing would identify the bug
 	evidence  []string // each matches the text of readEvidence
 	unless    string   // does not match that text; may be empty
 }
@@ -62,7 +62,7 @@ const (
 	// Three other bugs also make revisions differ. That of a power cut is in examples/systems/etcd-lost-snapshot.
 	otherDivergence = compactedTooFar + "|" + permissionDenied + "|" + lostPower
 
-	// NATS logs nothing when it deletes the state, so this only shows a stop before the server has found its peers.
+	// This shows a stop before a server of NATS has found its peers.
 	stoppedInRecovery = `cluster recovering state.*\n(.*\n){0,8}.*Initiating Shutdown`
 )
 
@@ -109,7 +109,7 @@ var fixedBugs = []fixedBug{
 	},
 	{
 		project: natsProject, number: "6061", title: "a stop in a recovery deletes Raft's state", affected: "2.10.22", fixed: "2.10.23",
-		signature: `missing writes|^replicas`, evidence: []string{crashed, stoppedInRecovery}, unless: lostPower,
+		// NATS logs nothing when it deletes the state, and both versions lose writes for other reasons.
 	},
 	{
 		project: natsProject, number: "7424", title: "two catch-ups cut committed entries", affected: "2.12.0", fixed: "2.12.1",
