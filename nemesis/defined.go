@@ -111,7 +111,7 @@ func (d Definition) kind() Kind {
 	if d.Maintenance {
 		k.Summary = "a maintenance request of the store's description"
 	}
-	if d.Maintenance && (!d.Momentary || d.Targets == Follower || d.Targets == Followers) {
+	if d.Maintenance && (d.Name == memberKind.Name() || d.Targets == Follower || d.Targets == Followers) {
 		k.NodesMin = 2
 		k.TooFew = d.Name + " needs a second node"
 	}

@@ -60,6 +60,12 @@ func TestAnAbsentFollowerReturnsBeforeARequestIsUndone(t *testing.T) {
 	require.Greater(t, request.For, absence.For)
 }
 
+func TestASingleNodeGetsRequestsWithAnUndoButKeepsItsMember(t *testing.T) {
+	kinds := Kinds().With(Definition{Name: "freeze", Maintenance: true}, Definition{Name: "member", Maintenance: true})
+	p := Profile{Nodes: []history.NodeID{"n1"}, Kinds: kinds}
+	require.Equal(t, []string{"freeze"}, p.maintenanceKinds().Names())
+}
+
 func TestSkipReachesTheBackgroundAndSecondFaults(t *testing.T) {
 	p := maintainedProfile()
 	p.Skip = Skip{"compact", "disk", "partition", "power"}

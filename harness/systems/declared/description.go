@@ -107,6 +107,7 @@ type Stream struct {
 	Items     Word          `yaml:"items" doc:"the path of a list in each JSON value of the stream" must:"yes"`
 	Until     Ordered[Text] `yaml:"until" doc:"the values at these paths in the last item wanted, as templates; omitted in follow, whose stream stays open"`
 	Compacted Word          `yaml:"compacted" doc:"for follow: the path of the oldest revision that is left, in the JSON value which says that the wanted ones are compacted"`
+	Canceled  Word          `yaml:"canceled" doc:"for follow: the path that is true in the JSON value with which the store ends the watch, if it leaves the stream open"`
 }
 
 // Rule classifies a response. It applies if all of its conditions hold.

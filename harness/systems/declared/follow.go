@@ -76,7 +76,7 @@ func (c *client) follow(ctx context.Context, at cluster.Node, op *Operation, in 
 	if w.oldest > 0 {
 		out.Revision = w.oldest
 	}
-	if err != nil || w.oldest > 0 || w.messages == nil {
+	if err != nil || w.oldest > 0 || w.isCanceled || w.messages == nil {
 		w.close()
 		return out, err
 	}
@@ -95,9 +95,10 @@ type watchPosition struct {
 // watchConn is a connection that sends only its first request. It answers each request with the items of that
 // request's stream that have arrived since the last answer.
 type watchConn struct {
-	conn     *httpConn
-	position watchPosition
-	oldest   uint64 // the store's oldest revision, once it has said that the wanted ones are compacted
+	conn       *httpConn
+	position   watchPosition
+	oldest     uint64 // the store's oldest revision, once it has said that the wanted ones are compacted
+	isCanceled bool   // the store has ended the watch
 
 	cancel   context.CancelFunc
 	messages chan json.RawMessage // nil until the stream is open; closed when its reader returns
@@ -109,7 +110,7 @@ func (w *watchConn) send(ctx context.Context, r request) (response, error) {
 		return w.open(ctx, r)
 	}
 	items := []any{}
-	for size := 0; size < maxResponseBytes/4 && w.oldest == 0; {
+	for size := 0; size < maxResponseBytes/4 && w.oldest == 0 && !w.isCanceled; {
 		var message json.RawMessage
 		isOpen := true
 		select {
@@ -129,6 +130,12 @@ func (w *watchConn) send(ctx context.Context, r request) (response, error) {
 		items, size = append(items, more...), size+len(message)
 		if v, ok := lookupPath(doc, r.stream.compacted); ok && r.stream.compacted != "" {
 			w.oldest, _ = strconv.ParseUint(formatValue(v), 10, 64)
+		}
+		if v, ok := lookupPath(doc, r.stream.canceled); ok && r.stream.canceled != "" {
+			w.isCanceled = formatValue(v) == "true"
+		}
+		if w.isCanceled && w.oldest == 0 && len(items) == 0 {
+			return response{}, markNoEffect(fmt.Errorf("the store canceled the watch: %s", truncate(string(message))))
 		}
 	}
 	return streamResponse(items), nil

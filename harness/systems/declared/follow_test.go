@@ -40,7 +40,7 @@ objects:
   register:
     follow:
       http: GET /?after={{.Value}}&prefix={{.Key}}
-      stream: {items: events, compacted: oldest}
+      stream: {items: events, compacted: oldest, canceled: over}
       answers: [{status: 200, is: ok, value: .}]
 `), Options{OldData: true})
 	lastClient := sys.Open(at, history.OnRegister)
@@ -65,14 +65,20 @@ objects:
 	}
 
 	open(3)
-	messages <- `{"created": true}{"events": [[4, "PREFIX1", 7], [5, "PREFIX1", null]]}`
+	messages <- `{"over": false}{"events": [[4, "PREFIX1", 7], [5, "PREFIX1", null]]}`
 	out, err := await(3)
 	require.NoError(t, err)
 	require.Equal(t, history.Output{Value: `[[4,"k1",7],[5,"k1",null]]`}, out)
-	messages <- `{"oldest": "9"}`
+	messages <- `{"oldest": "9", "over": true}`
 	out, err = await(5)
 	require.NoError(t, err)
 	require.Equal(t, history.Output{Value: `[]`, Revision: 9}, out)
+	<-closed
+
+	open(8)
+	messages <- `{"over": true}`
+	_, err = await(8)
+	require.ErrorContains(t, err, "canceled the watch")
 	<-closed
 
 	open(8)

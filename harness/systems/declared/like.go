@@ -131,8 +131,9 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 //   - The promise about revisions, if d has its own registers or a program, which may report other revisions.
 //   - "nodes", "ports", "processes", "ready", "quorum" and "endpoints", if d has roles.
 //   - "maintenance", if d has roles or endpoints. Nobody expects a test to compact a running cluster.
+//   - Maintenance with an undo, if d has "clients" or "ready". Only the base's rules know the answers while it lasts.
 //   - "choices", if d does not start the base's processes.
-//   - An entry of those two whose name d uses for a fault or a variable.
+//   - An entry of "maintenance" or "choices" whose name d uses for a fault or a variable.
 func (d *Description) inherit(base *Description) {
 	if !reflect.ValueOf(d.Promise).IsZero() {
 		base.Promise.Note = Word{} // the base's note is about the base's promise, which d overrides
@@ -146,7 +147,11 @@ func (d *Description) inherit(base *Description) {
 		base.Endpoints = Endpoints{}
 	}
 	isOtherCluster := len(d.Roles) > 0 || d.IsRunning()
+	hasOwnRules := len(d.Ready) > 0 || !reflect.ValueOf(d.Clients).IsZero()
 	base.Maintenance = slices.DeleteFunc(base.Maintenance, func(m Entry[Maintenance]) bool {
+		if hasOwnRules && m.Value.Undo != nil {
+			return true
+		}
 		return isOtherCluster || slices.Contains(d.Faults.names(), m.Name.text)
 	})
 	hasOtherProcesses := isOtherCluster || len(d.Processes) > 0 || d.Compose != nil

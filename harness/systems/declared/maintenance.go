@@ -63,8 +63,9 @@ func (d *Description) MaintenanceDefinitions() []nemesis.Definition {
 	return all
 }
 
-// momentaryTimeout limits a request without an undo. A crash often takes the answer with it, and the next scene waits.
-const momentaryTimeout = 5 * time.Second
+// lastAnswerTimeout limits the wait for the last answer of a request without an undo. A crash often takes that answer
+// with it, and the next scene waits. Earlier steps get longer, because giving up there would leave the work half done.
+const lastAnswerTimeout = 5 * time.Second
 
 // Maintain implements [cluster.Maintainable].
 func (s *System) Maintain(ctx context.Context, r cluster.MaintenanceRequest, nodes []cluster.Node) error {
@@ -75,11 +76,6 @@ func (s *System) Maintain(ctx context.Context, r cluster.MaintenanceRequest, nod
 	procedure := &m.Procedure
 	if r.Undo {
 		procedure = m.Undo
-	}
-	if m.Undo == nil {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, momentaryTimeout)
-		defer cancel()
 	}
 	steps := procedure.steps()
 	taken := map[string]string{}
@@ -94,9 +90,15 @@ func (s *System) Maintain(ctx context.Context, r cluster.MaintenanceRequest, nod
 		if _, err := step.fill(scope); err != nil { // it must not pass for a lost answer
 			return s.d.redactError(err)
 		}
+		isLast := i == len(steps)-1
+		if isLast && m.Undo == nil {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, lastAnswerTimeout)
+			defer cancel()
+		}
 		a, err := s.send(ctx, at, &step.Question, scope, false)
 		if err != nil {
-			isAnswerLost := i == len(steps)-1 && !errors.Is(err, cluster.ErrNoEffect)
+			isAnswerLost := isLast && !errors.Is(err, cluster.ErrNoEffect)
 			if isAnswerLost && !r.Undo {
 				return nil
 			}

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -25,6 +26,8 @@ func maintain(t *testing.T, task string, undo bool) (posts []string, _ error) {
 			switch r.URL.Path {
 			case "/refuse":
 				w.WriteHeader(http.StatusConflict)
+			case "/slow":
+				time.Sleep(lastAnswerTimeout + time.Second)
 			case "/hang":
 				<-r.Context().Done()
 			case "/die":
@@ -72,14 +75,23 @@ func TestMaintenanceCountsAsDoneUnlessItIsRefused(t *testing.T) {
 	}
 }
 
-func TestMaintenanceStopsWaitingForAnAnswer(t *testing.T) {
+func TestMaintenanceStopsWaitingOnlyForItsLastAnswer(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it waits for a timeout")
 	}
 	t.Parallel()
-	posts, err := maintain(t, "{steps: [{http: POST /hang}, {http: POST /b}]}", false)
-	require.Error(t, err)
-	require.Len(t, posts, 1)
+	posts, err := maintain(t, "{steps: [{http: POST /slow}, {http: POST /hang}]}", false)
+	require.NoError(t, err)
+	require.Len(t, posts, 2)
+}
+
+func TestOwnClientsInheritNoRequestWithAnUndo(t *testing.T) {
+	require.Contains(t, read(t, "like: etcd").Maintenance.names(), "auth")
+	for _, own := range []string{"clients: {answers: [{status: 429, is: fail}]}", "ready: [{http: GET /health}]"} {
+		names := read(t, "like: etcd\n"+own).Maintenance.names()
+		require.Contains(t, names, "compact")
+		require.NotContains(t, names, "auth")
+	}
 }
 
 func TestMistakesInMaintenanceAndChoicesAreExplained(t *testing.T) {

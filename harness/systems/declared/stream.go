@@ -14,6 +14,7 @@ type stream struct {
 	items     string      // the path of a list in each JSON value
 	until     [][2]string // (path, value) pairs that identify the last wanted item
 	compacted string      // see Stream.Compacted
+	canceled  string      // see Stream.Canceled
 }
 
 // isLasting reports whether s, which may be nil, stays open between operations.
@@ -25,7 +26,7 @@ func (s *Stream) fill(scope any) (*stream, error) {
 		return nil, nil
 	}
 	until, err := fillPairs(s.Until, scope)
-	return &stream{items: s.Items.text, until: until, compacted: s.Compacted.text}, err
+	return &stream{items: s.Items.text, until: until, compacted: s.Compacted.text, canceled: s.Canceled.text}, err
 }
 
 // read collects the items of a streaming response. The response is a sequence of JSON messages, each of which

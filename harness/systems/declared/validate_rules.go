@@ -259,6 +259,8 @@ func (d *Description) checkStream(s *Stream) error {
 	switch {
 	case s.isLasting() && s != follow.Stream:
 		return s.Items.errorf("only the stream of a follow without steps stays open: add until")
+	case !s.isLasting() && s.Canceled.text != "":
+		return s.Canceled.errorf("canceled is for a stream that stays open: omit it, or until")
 	case !s.isLasting() && s.Compacted.text != "":
 		return s.Compacted.errorf("compacted is for a stream that stays open: omit it, or until")
 	}

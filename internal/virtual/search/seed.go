@@ -72,6 +72,7 @@ func (s *Search) runSeed(ctx context.Context, w Sweep, seed uint64) (*Run, error
 	if single {
 		alone := setup
 		alone.NodeCount = 1
+		alone.Skip = slices.Concat(setup.Skip, s.requestsWithUndo()) // they may remove the only member
 		// The user has not described this cluster, so it may well not work. The seed then gets the described one.
 		if r, err := s.runAtBearableRate(ctx, w, alone); err == nil {
 			if r.Result.Counts.OK > 0 {
@@ -81,6 +82,19 @@ func (s *Search) runSeed(ctx context.Context, w Sweep, seed uint64) (*Run, error
 		}
 	}
 	return s.runAtBearableRate(ctx, w, setup)
+}
+
+// requestsWithUndo returns the names of the store's maintenance requests that have an undo.
+func (s *Search) requestsWithUndo() (names []string) {
+	if s.system.Description == nil {
+		return nil
+	}
+	for _, d := range s.system.Description.MaintenanceDefinitions() {
+		if !d.Momentary {
+			names = append(names, d.Name)
+		}
+	}
+	return names
 }
 
 // extensions lists the workloads that do all that "register" does, and more. The last does the most.

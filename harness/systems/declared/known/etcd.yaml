@@ -122,15 +122,21 @@ maintenance:
       - http: POST /v3/cluster/member/remove
         body: '{"ID": "{{.Taken.id}}"}'
   auth:
-    # Authentication is on for a while, which locks the clients out. A cluster that has a root user refuses the first step.
+    # Authentication is on for a while, which locks the clients out. An interrupted request leaves its users behind.
     targets: one
     on: leader
     steps:
-      - {http: POST /v3/auth/user/add, body: '{"name": "root", "password": "senkei"}'}
+      - http: POST /v3/auth/user/add
+        body: '{"name": "root", "password": "senkei"}'
+        answers: [{status: 200, is: next}, {match: already exists, is: next}]
       - {http: POST /v3/auth/user/grant, body: '{"user": "root", "role": "root"}'}
-      - {http: POST /v3/auth/role/add, body: '{"name": "senkei"}'}
+      - http: POST /v3/auth/role/add
+        body: '{"name": "senkei"}'
+        answers: [{status: 200, is: next}, {match: already exists, is: next}]
       - {http: POST /v3/auth/role/grant, body: '{"name": "senkei", "perm": {"permType": "WRITE", "key": "{{base64 "senkei-auth"}}"}}'}
-      - {http: POST /v3/auth/user/add, body: '{"name": "senkei", "password": "senkei"}'}
+      - http: POST /v3/auth/user/add
+        body: '{"name": "senkei", "password": "senkei"}'
+        answers: [{status: 200, is: next}, {match: already exists, is: next}]
       - {http: POST /v3/auth/user/grant, body: '{"user": "senkei", "role": "senkei"}'}
       - {http: POST /v3/auth/enable, body: "{}"}
     undo:
@@ -185,7 +191,7 @@ objects:
       http: POST /v3/watch
       body: >-
         {"create_request": {"key": "{{base64 .Key}}", "range_end": "{{base64 (print .Key "~")}}", "start_revision": "{{sum .Value "1"}}"}}
-      stream: {items: result.events, compacted: result.compact_revision}
+      stream: {items: result.events, compacted: result.compact_revision, canceled: result.canceled}
       answers:
         - status: 200
           is: ok
