@@ -49,7 +49,8 @@ func acceptedMaintenance(kinds nemesis.Table) RunProperty {
 		return asProperty(metadataProperty{"maintenance", func() checker.Verdict {
 			return checker.Verdict{
 				Status: checker.Valid,
-				Reason: fmt.Sprintf("Not tested, because no such request succeeded: %s.", textfmt.Enumerate(refused)),
+				Reason: fmt.Sprintf("Not tested, because no such request succeeded: %s. `senkei faults try` shows the answers.",
+					textfmt.Enumerate(refused)),
 			}
 		}})
 	}

@@ -139,6 +139,39 @@ func appliedFaults(dir harness.Dir) nemesis.Schedule {
 	return slices.DeleteFunc(applied, func(s nemesis.Step) bool { return s.Fault == nil })
 }
 
+// faultLines returns a line for each applied fault. A maintenance request without an undo stands at the time when it was
+// sent, because a crash may have delayed its answer. A series of them shares a line.
+func faultLines(faults nemesis.Schedule) (lines []string) {
+	isRequest := func(s nemesis.Step) bool {
+		_, isMaintenance := s.Fault.(nemesis.Maintenance)
+		return isMaintenance && s.IsMomentary()
+	}
+	faults = slices.Clone(faults)
+	for i, step := range faults {
+		if isRequest(step) {
+			faults[i].At = step.Start()
+		}
+	}
+	for rest := faults.Sorted(); len(rest) > 0; {
+		step := rest[0]
+		count := 1
+		for isRequest(step) && count < len(rest) && rest[count].Fault.Kind() == step.Fault.Kind() {
+			count++
+		}
+		line := fmt.Sprintf("  %v: %s", step.At.Round(time.Millisecond), step.Fault)
+		switch {
+		case count > 1:
+			last := rest[count-1]
+			line += fmt.Sprintf(", and %d more until %v: %s", count-1, last.At.Round(time.Millisecond), last.Fault)
+		case !isRequest(step):
+			line += fmt.Sprintf(", for %v", step.For.Round(time.Millisecond))
+		}
+		lines = append(lines, line)
+		rest = rest[count:]
+	}
+	return lines
+}
+
 // reportShrunk prints the faults of a smaller run that is no plan, and adds them to the bug report of the original.
 func (f *replayFlags) reportShrunk(
 	ctx context.Context, stdout io.Writer, original harness.Dir, s sweep.Shrunk, faults nemesis.Schedule,
@@ -147,9 +180,7 @@ func (f *replayFlags) reportShrunk(
 		return f.finishShrunk(stdout, s)
 	}
 	lines := []string{fmt.Sprintf("Shrunk to %s in %s:", textfmt.Count(len(faults), "fault"), textfmt.Count(s.Runs, "run"))}
-	for _, step := range faults.Sorted() {
-		lines = append(lines, fmt.Sprintf("  %v: %s, for %v", step.At.Round(time.Millisecond), step.Fault, step.For.Round(time.Millisecond)))
-	}
+	lines = append(lines, faultLines(faults)...)
 	if t, _ := harness.Dir(s.Dir).ReadTest(); len(t.Chosen) > 0 { // the run has just been judged
 		lines = append(lines, "Choices:   "+strings.Join(t.Chosen, " "))
 	}
