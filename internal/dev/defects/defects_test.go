@@ -189,6 +189,9 @@ func TestDefects(t *testing.T) {
 				}
 				if d == Resurrects && slices.Contains(w.Functions, history.Delete) {
 					c.test.Rate, c.test.OpsPerKey = 100, 15 // many keys end with a delete
+					if c.name == "eventual" {
+						c.test.Rate = 400 // it proves a loss only if the same client made the key's last write
+					}
 				}
 				t.Run(string(d)+"/"+w.Name+"/"+c.name, func(t *testing.T) {
 					t.Parallel()
