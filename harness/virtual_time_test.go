@@ -89,6 +89,21 @@ func TestABurstRaisesTheRateOnlyOnVirtualTime(t *testing.T) {
 	require.InDelta(t, 600, virtual.Counts.Total(), 60)
 }
 
+func TestAFloodRaisesTheRateOnlyWhileItsFaultLasts(t *testing.T) {
+	flood := killLeader(time.Second, time.Second)
+	flood.Load = nemesis.Flood
+	dir, r := (&batchingStore{fake: newFake()}).runOn(t, "local", "", flood)
+	require.Equal(t, "valid", r.Verdict, r.Reason)
+	h, err := dir.readHistory()
+	require.NoError(t, err)
+	bySecond := map[time.Duration]int{}
+	for _, op := range h.Ops {
+		bySecond[op.Start/time.Second]++
+	}
+	require.Greater(t, bySecond[1], 100)
+	require.InDelta(t, 20, bySecond[3], 10)
+}
+
 func TestPollsThinOutOnVirtualTimeAndAreNoStall(t *testing.T) {
 	polls := func(runtime string) int {
 		dir, r := (&batchingStore{fake: newFake()}).runOn(t, runtime, "", killLeader(5*time.Second, time.Second))

@@ -12,9 +12,11 @@ const (
 	ReadsOnly Load = "reads"
 	// Burst makes each client send several requests at once.
 	Burst Load = "burst"
+	// Flood is a [Burst] for which clients with a fixed rate also send as fast as the store answers.
+	Flood Load = "flood"
 	// IdleSessions makes one client of each key fall silent after a change, such as taking a lock, until the fault
 	// is over. The client then continues its session.
 	IdleSessions Load = "idle"
 )
 
-var loads = []Load{ReadsOnly, Burst, IdleSessions}
+var loads = []Load{ReadsOnly, Burst, Flood, IdleSessions}

@@ -41,12 +41,15 @@ type steering struct {
 	injector *Injector
 	canRead  bool // the workload reads single keys
 	canBurst bool
+	canFlood bool
 	isPaced  bool    // the clients do not wait for answers
 	surge    float64 // see Loop.Steer
 
 	// The wrapped generator has a clock of its own. It read "clock" at the time askedAt, and has run at "speed" since.
 	clock, askedAt time.Duration
 	speed          float64
+	// In a flood, each success lets that clock skip to the next request. So the store's answers set the pace.
+	maySkip bool
 
 	open    map[history.Process]steeredRequest
 	changed []string        // the latest keys with an acknowledged change, oldest first
@@ -77,6 +80,7 @@ func (l *Loop) Steer(g workloads.Generator, w workloads.Workload, inj *Injector,
 		Generator: g, loop: l, injector: inj, surge: surge, speed: 1,
 		canRead:  slices.Contains(w.Functions, history.Read),
 		canBurst: w.Object == history.OnRegister && l.clients.overlap == 0 && l.starter == nil,
+		canFlood: w.Object == history.OnRegister && l.clients.overlap > 0 && l.starter == nil,
 		isPaced:  l.clients.overlap > 0,
 		open:     map[history.Process]steeredRequest{}, resting: map[string]int{}, unread: map[string]bool{},
 	}
@@ -88,7 +92,7 @@ func (s *steering) Next(v workloads.View) workloads.Next {
 	if len(s.resting) > 0 {
 		v.Free = slices.DeleteFunc(slices.Clone(v.Free), s.isResting)
 	}
-	if s.canBurst && s.loop.clients.overlap > 0 {
+	if s.canBurst && s.loop.clients.overlap > 0 || s.isFlooding(v.Now) {
 		v.Free = slices.DeleteFunc(slices.Clone(v.Free), s.hasUsedItsShare)
 	}
 	if next, ok := s.readOldKey(v); ok {
@@ -106,14 +110,20 @@ func (s *steering) Next(v workloads.View) workloads.Next {
 	return next
 }
 
-// nextAtStoresPace asks the wrapped generator, whose clock runs fast in a surge, and slowly while the store struggles to
-// recover.
+// nextAtStoresPace asks the wrapped generator, whose clock runs fast in a surge or a flood, and slowly while the store
+// struggles to recover.
 func (s *steering) nextAtStoresPace(v workloads.View) workloads.Next {
 	now := v.Now
 	s.clock += time.Duration(float64(now-s.askedAt) * s.speed)
 	s.askedAt, s.speed = now, s.speedAt(now)
 	v.Now = s.clock
 	next := s.Generator.Next(v)
+	if s.maySkip && next.Status == workloads.Pending && next.At > s.clock {
+		s.maySkip = false
+		s.clock = next.At
+		v.Now = s.clock
+		next = s.Generator.Next(v)
+	}
 	if next.At > 0 {
 		next.At = now + time.Duration(math.Ceil(float64(next.At-s.clock)/s.speed))
 	}
@@ -133,11 +143,16 @@ func (s *steering) speedAt(now time.Duration) float64 {
 	return 1
 }
 
+// isFlooding reports whether paced clients have left their pace for a [nemesis.Flood].
+func (s *steering) isFlooding(now time.Duration) bool {
+	return s.canFlood && s.injector.hasLoad(nemesis.Flood, now)
+}
+
 // followFaults brings the steering up to date with the injector.
 func (s *steering) followFaults(now time.Duration) {
 	if s.canBurst {
 		s.loop.clients.overlap = 0
-		if s.injector.hasLoad(nemesis.Burst, now) {
+		if s.injector.hasLoad(nemesis.Burst, now) || s.injector.hasLoad(nemesis.Flood, now) {
 			s.loop.clients.overlap = max(burstMax, len(s.loop.clients.bySlot))
 		}
 	}
@@ -206,6 +221,9 @@ func (s *steering) Done(op history.Op) {
 	if request.extra && s.unread[op.In.Key] && s.retries[op.In.Key] < oldKeyRetriesMax {
 		s.retries[op.In.Key]++
 		s.oldKeys = slices.Insert(s.oldKeys, 0, op.In.Key)
+	}
+	if op.Outcome == history.OK {
+		s.maySkip = s.isFlooding(op.End)
 	}
 	if op.Changed() {
 		s.noteChange(op, request.slot)

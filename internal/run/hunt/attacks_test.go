@@ -48,7 +48,7 @@ func TestACorrectStoreMustSurviveEveryAttack(t *testing.T) {
 
 func TestEveryAttackIsTriedBeforeOneThatNeedsNoLuckIsRepeated(t *testing.T) {
 	h := newHunt()
-	require.Equal(t, []string{"aftershock", "napper", "relapse", "hermit", "diaspora"}, names(h.nextAttacks()))
+	require.Equal(t, []string{"aftershock", "napper", "relapse", "stampede", "hermit", "diaspora"}, names(h.nextAttacks()))
 	for slices.ContainsFunc(h.attacks, func(a *Attack) bool { return a.tries == 0 }) {
 		for _, a := range h.nextAttacks() {
 			a.tries++
@@ -108,10 +108,10 @@ func TestThroughputIsMeasuredInEveryRun(t *testing.T) {
 func TestASlowClusterIsKeptForSeveralStages(t *testing.T) {
 	h := newHunt()
 	h.record(nextRun(h, passed))
-	require.Len(t, h.nextAttacks(), 2)
+	require.Len(t, h.nextAttacks(), 1)
 	addServedRun(h, service{startTime: time.Minute})
 	r := nextRun(h, passed)
-	require.Subset(t, names(r.attacks), []string{"stampede", "exile", "rivals"})
+	require.Subset(t, names(r.attacks), []string{"straggler", "exile", "rivals"})
 	for _, a := range r.attacks {
 		require.Equal(t, "register", a.Workload)
 		require.Equal(t, 3, a.Nodes)
@@ -120,7 +120,9 @@ func TestASlowClusterIsKeptForSeveralStages(t *testing.T) {
 	r.test.Played = r.test.Played[:1]
 	r.test.Time = r.plan.Test.Time
 	h.record(r)
-	require.Equal(t, r.attacks[1:], h.nextAttacks(), "those beyond the time limit keep their turn")
+	for _, a := range r.attacks[1:] {
+		require.Zero(t, a.tries, "those beyond the time limit keep their turn")
+	}
 }
 
 func TestAStoreThatDoesNotStartOnSenkeisDisksIsTriedWithoutThem(t *testing.T) {
@@ -131,7 +133,7 @@ func TestAStoreThatDoesNotStartOnSenkeisDisksIsTriedWithoutThem(t *testing.T) {
 	r.err = errors.New("O_DIRECT is not supported")
 	require.NoError(t, h.finish(t.Context(), r))
 	require.False(t, h.watchesDisks)
-	require.Equal(t, []string{"napper", "relapse", "hermit", "diaspora"}, names(h.nextAttacks()))
+	require.Equal(t, []string{"napper", "relapse", "stampede", "hermit", "diaspora"}, names(h.nextAttacks()))
 
 	r.unproven = false
 	require.ErrorIs(t, h.finish(t.Context(), r), r.err)

@@ -68,18 +68,18 @@ type scene struct {
 // order lists the stages. Crash points, maintenance and a description's own faults join theirs once they are known.
 var order = [stageCount]stageRules{
 	// One attack of each family comes first, beginning with the shortest and harshest. The partitions follow each other
-	// without a restart, which could cure a deposed leader. All need few requests, and a simple store that falls behind
-	// elects no new leader in time.
+	// without a restart, which could cure a deposed leader. Only the burst needs many requests, and a simple store that
+	// falls behind elects no new leader in time.
 	opening: {wait: 8, rateMax: 80, triesEachNode: true, scenes: []scene{
 		{id: scenename.PowerCutAllTwice, family: powerCuts, needsDisks: true, twice: true},
 		{id: scenename.PauseLeaderReads, family: pauses, hingesOnLeader: true},
 		{id: scenename.KillAllTwice, family: kills},
+		{id: scenename.PauseFollowerBurst, family: pauses},
 		{id: scenename.IsolateLeaderReads, family: partitions, hingesOnLeader: true},
 		{id: scenename.IsolateAll, family: partitions},
 	}},
 	// This stage measures the store, and shows the disk calls of a catch-up and a snapshot.
 	fullLoad: {wait: 8, needsVolume: true, scenes: []scene{
-		{id: scenename.PauseFollowerBurst, family: pauses},
 		{id: scenename.KillFollowerTwice},
 	}},
 	lockWorkload:          {wait: 8, onTokens: []string{scenename.ElectRestartedFollower, scenename.KillLeaderHoldLocks}},

@@ -68,7 +68,7 @@ func TestAMissingFamilyGoesAheadOfItsTurn(t *testing.T) {
 }
 
 func TestARetryMakesUpOnlyForAStarvedRun(t *testing.T) {
-	require.Equal(t, checker.Valid, endWith(newHunt(), starved, passed, passed, passed, passed).Status)
+	require.Equal(t, checker.Valid, endWith(newHunt(), starved, passed, passed, passed, passed, passed).Status)
 	o := endWith(newHunt(), exited, passed, passed, passed)
 	require.Equal(t, checker.Unknown, o.Status)
 	require.Contains(t, o.Summary, exited.Reason)
@@ -100,7 +100,7 @@ func TestAStarvedRunWithASignOfAViolationKeepsTheHuntUnknown(t *testing.T) {
 
 func TestAFaultThatCannotBeInjectedIsNotBlamedOnTheBudget(t *testing.T) {
 	h := newHunt()
-	for range 6 {
+	for range 7 {
 		r := nextRun(h, passed)
 		if slices.ContainsFunc(r.attacks, partitions.includes) {
 			r.result.Checks = starved

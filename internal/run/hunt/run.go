@@ -331,6 +331,12 @@ func (h *Hunt) schedule(t harness.Test, rt runtimes.Runtime, attacks []*Attack) 
 			s[firstStep].Spare = triesEachNode && play > 0 && a.tries == 0
 		}
 	}
+	// The rate is the hunt's own choice, so a burst may exceed it. A store that was running already may have other users.
+	for i := range s {
+		if s[i].Load == nemesis.Burst && t.Rate > 0 && !h.System.IsRunning() {
+			s[i].Load = nemesis.Flood
+		}
+	}
 	return s, s.Offered(offers)
 }
 
