@@ -190,6 +190,7 @@ func buildCached(ctx context.Context, t overlay.Target) error {
 	if cached != "" && binaries.LinkOrCopy(cached, t.Output) != nil {
 		_ = os.Remove(t.Output) // it may be half a copy
 	}
+	readInHugePages(t.Output)
 	if err := overlay.Build(ctx, t); err != nil {
 		return err
 	}
