@@ -26,9 +26,29 @@ type Dir struct{ Path, Run, Owner string }
 
 // TempDir creates a temporary directory for a run. The caller must remove it. If this process dies first, "senkei heal"
 // removes it. On error, TempDir leaves nothing behind.
-func TempDir(run string) (Dir, error) {
+func TempDir(run string) (Dir, error) { return createDir(os.TempDir(), run) }
+
+// MemoryDir is like [TempDir], but prefers a file system in memory, unless the user has set TMPDIR.
+func MemoryDir(run string) (Dir, error) {
+	if mayUseMemory() && freeMemoryBytes(sharedMemory) >= memoryBytesMin {
+		if dir, err := createDir(sharedMemory, run); err == nil {
+			return dir, nil
+		}
+	}
+	return TempDir(run)
+}
+
+const (
+	sharedMemory = "/dev/shm"
+	// memoryBytesMin rules out small machines, and containers, which get 64 MiB by default.
+	memoryBytesMin = 4 << 30
+)
+
+func mayUseMemory() bool { return os.Getenv("TMPDIR") == "" }
+
+func createDir(parent, run string) (Dir, error) {
 	name := tempPrefix + strings.ReplaceAll(run, string(filepath.Separator), "-") + "-*"
-	path, err := os.MkdirTemp("", name)
+	path, err := os.MkdirTemp(parent, name)
 	if err != nil {
 		return Dir{}, err
 	}
@@ -86,9 +106,13 @@ func (d Dir) Unmount() error {
 	return nil
 }
 
-// Dirs lists the run directories in os.TempDir.
+// Dirs lists the directories of [TempDir] and [MemoryDir].
 func Dirs() ([]Dir, error) {
 	paths, err := filepath.Glob(filepath.Join(os.TempDir(), tempPrefix+"*"))
+	if mayUseMemory() {
+		inMemory, _ := filepath.Glob(filepath.Join(sharedMemory, tempPrefix+"*")) // the pattern is valid
+		paths = append(paths, inMemory...)
+	}
 	var all []Dir
 	for _, path := range paths {
 		text, err := os.ReadFile(filepath.Join(path, ownerFile))

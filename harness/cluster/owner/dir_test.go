@@ -2,6 +2,7 @@ package owner
 
 import (
 	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -46,4 +47,23 @@ func TestUnprivilegedServerReachesItsData(t *testing.T) {
 	info, err := os.Stat(dir.Path)
 	require.NoError(t, err)
 	require.Equal(t, os.FileMode(0o711), info.Mode().Perm())
+}
+
+func TestAMemoryDirIsListed(t *testing.T) {
+	t.Setenv("TMPDIR", "")
+	dir, err := MemoryDir("test")
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, dir.Remove()) })
+	hasRoom := freeMemoryBytes(sharedMemory) >= memoryBytesMin
+	require.Equal(t, hasRoom, filepath.Dir(dir.Path) == sharedMemory)
+	all, err := Dirs()
+	require.NoError(t, err)
+	require.Contains(t, all, dir)
+}
+
+func TestAMemoryDirObeysTMPDIR(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
+	dir, err := MemoryDir("test")
+	require.NoError(t, err)
+	require.Equal(t, os.TempDir(), filepath.Dir(dir.Path))
 }

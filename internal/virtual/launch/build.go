@@ -37,9 +37,10 @@ type Build struct {
 	// Coverage adds up all runs of a build from [NewCoverBuild]. It is nil for other builds.
 	Coverage *coverage.Profile
 
-	system systems.System
-	dir    owner.Dir
-	runs   atomic.Int64
+	system  systems.System
+	dir     owner.Dir // for the executables, which a file system in memory may refuse to run
+	runsDir owner.Dir // for temporary runs and the nodes' files, whose durability is only simulated
+	runs    atomic.Int64
 
 	inputsMu sync.Mutex
 	inputs   map[string]*inputs // see inputsOf
@@ -226,5 +227,5 @@ func copyFile(w io.Writer, path string) error {
 	return nil
 }
 
-// Close removes the executables.
-func (b *Build) Close() error { return b.dir.Remove() }
+// Close removes the executables and the temporary runs.
+func (b *Build) Close() error { return errors.Join(b.dir.Remove(), b.runsDir.Remove()) }

@@ -91,9 +91,9 @@ func (b *Build) record(ctx context.Context, t harness.Test, j job.Job, outcome d
 	t.Commit = b.commit
 	ended, err := completeTest(t, outcome.Outcome, dir)
 	switch {
-	case outcome.DiskFull && strings.HasPrefix(string(dir), b.dir.Path):
+	case outcome.DiskFull && strings.HasPrefix(string(dir), b.runsDir.Path):
 		return Record{}, fmt.Errorf("record the run in %s: %w; make room, or set TMPDIR%.0w",
-			os.TempDir(), syscall.ENOSPC, harness.ErrDiskFull)
+			filepath.Dir(b.runsDir.Path), syscall.ENOSPC, harness.ErrDiskFull)
 	case outcome.DiskFull:
 		return Record{}, fmt.Errorf("%s%.0w", outcome.Err, harness.ErrDiskFull)
 	case outcome.Err != "" && ended.Unsupported == "":
@@ -201,7 +201,7 @@ func (b *Build) TempRun() (harness.Dir, error) {
 }
 
 func (b *Build) tempPath() string {
-	return filepath.Join(b.dir.Path, fmt.Sprintf("%09d", b.runs.Add(1)))
+	return filepath.Join(b.runsDir.Path, fmt.Sprintf("%09d", b.runs.Add(1)))
 }
 
 // driven is the outcome of a job, with its cost.
@@ -259,7 +259,7 @@ func (b *Build) drive(ctx context.Context, j job.Job, dir harness.Dir, progress 
 
 // saveData saves the nodes' data with the run in dir, before the scratch directory is removed.
 func (b *Build) saveData(data nodedata.Dirs, dir harness.Dir) {
-	if strings.HasPrefix(string(dir), b.dir.Path) {
+	if strings.HasPrefix(string(dir), b.runsDir.Path) {
 		nodedata.Park(string(dir), data)
 		return
 	}

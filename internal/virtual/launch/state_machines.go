@@ -24,7 +24,14 @@ import (
 func NewEmptyBuild() (*Build, error) {
 	removeAbandonedBuilds()
 	dir, err := owner.TempDir(buildName)
-	return &Build{dir: dir}, err
+	if err != nil {
+		return nil, err
+	}
+	runsDir, err := owner.MemoryDir(buildName)
+	if err != nil {
+		return nil, errors.Join(err, dir.Remove())
+	}
+	return &Build{dir: dir, runsDir: runsDir}, nil
 }
 
 func stateMachineParts(t harness.Test) (harness.Parts, error) {
