@@ -231,6 +231,8 @@ func (b *Build) drive(ctx context.Context, j job.Job, dir harness.Dir, progress 
 	// The driver needs the environment for the description's secrets. But the user's settings for Go's runtime
 	// could change the course of the run.
 	command.Env = append(os.Environ(), "GOGC=150", "GOMEMLIMIT=off", "GODEBUG=", "GOMAXPROCS=1")
+	// The harness watches the free space of TMPDIR, so that it does not blame a node for a full disk.
+	command.Env = append(command.Env, "TMPDIR="+filepath.Dir(b.runsDir.Path))
 	go func() { stdout.CloseWithError(runDriver(ctx, command, scratch)) }()
 	var outcome *job.Outcome
 	decoder := json.NewDecoder(messages)
