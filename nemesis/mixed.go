@@ -75,7 +75,8 @@ func drawTheme(d *Draws, p Profile) theme {
 	recovery := theme{[]scene{interruptedStartScene, recoveryScene(p), forgottenFollowerScene}, 30}
 	themes := []theme{random, random, protocol, crashes, recovery}
 	if len(p.Nodes) > 1 && p.knowsLeader() { // most scenes of the protocol aim at a leader
-		themes = append(themes, random, protocol, protocol)
+		stalledLeader := theme{[]scene{stalledLeaderScene}, 15}
+		themes = append(themes, random, protocol, stalledLeader)
 	} else {
 		themes = append(themes, crashes)
 	}
@@ -87,6 +88,16 @@ func drawTheme(d *Draws, p Profile) theme {
 		return theme{scenesOf(requests[d.Rand.IntN(len(requests))]), 0} // these scenes slow a disk by themselves
 	}
 	return themes[d.Rand.IntN(len(themes))]
+}
+
+// stalledLeaderScene stops most of a leader's goroutines until it has been replaced. The news of that then races with the
+// work that they had begun.
+var stalledLeaderScene = scene{
+	id: "stalled leader", kinds: []string{"stall"},
+	steps: func(d *Draws, startDelay Event, _ int) Schedule {
+		f := Stall{Targets: leader, OneIn: stallOneInMin + d.upTo(7)}
+		return Schedule{{After: Events{startDelay, Write}, For: d.drawFailoverHold(), Fault: f}}
+	},
 }
 
 // drawWaves draws faults that overlap at random. They come in waves, with a lull after each. Without lulls, a dense

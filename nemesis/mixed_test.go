@@ -40,7 +40,7 @@ func TestMixedProfileReachesEverySceneAndOnlySurvivableFaults(t *testing.T) {
 	for _, kind := range append(mixedKinds, "crash", "burst") {
 		require.Equal(t, kind != "clock", seen[kind], kind)
 	}
-	for _, s := range append([]scene{interruptedStartScene, stallScene, forgottenFollowerScene}, scenes...) {
+	for _, s := range append([]scene{interruptedStartScene, stallScene, stalledLeaderScene, forgottenFollowerScene}, scenes...) {
 		require.True(t, seen[s.id], s.id)
 	}
 }
