@@ -187,6 +187,7 @@ func (m *Method) Decode(encoded []byte) (populated, complete []byte, err error) 
 
 func (m *Method) toJSON(message proto.Message, withDefaults bool) ([]byte, error) {
 	options := protojson.MarshalOptions{UseProtoNames: true, EmitDefaultValues: withDefaults, Resolver: m.types}
+	options.AllowPartial = true // Decode has checked the required fields
 	text, err := options.Marshal(message)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
