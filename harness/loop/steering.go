@@ -41,7 +41,6 @@ type steering struct {
 	injector *Injector
 	canRead  bool // the workload reads single keys
 	canBurst bool
-	canFlood bool
 	isPaced  bool    // the clients do not wait for answers
 	surge    float64 // see Loop.Steer
 
@@ -79,8 +78,7 @@ func (l *Loop) Steer(g workloads.Generator, w workloads.Workload, inj *Injector,
 	return &steering{
 		Generator: g, loop: l, injector: inj, surge: surge, speed: 1,
 		canRead:  slices.Contains(w.Functions, history.Read),
-		canBurst: w.Object == history.OnRegister && l.clients.overlap == 0 && l.starter == nil,
-		canFlood: w.Object == history.OnRegister && l.clients.overlap > 0 && l.starter == nil,
+		canBurst: w.Object == history.OnRegister && l.starter == nil,
 		isPaced:  l.clients.overlap > 0,
 		open:     map[history.Process]steeredRequest{}, resting: map[string]int{}, unread: map[string]bool{},
 	}
@@ -92,7 +90,7 @@ func (s *steering) Next(v workloads.View) workloads.Next {
 	if len(s.resting) > 0 {
 		v.Free = slices.DeleteFunc(slices.Clone(v.Free), s.isResting)
 	}
-	if s.canBurst && s.loop.clients.overlap > 0 || s.isFlooding(v.Now) {
+	if s.isBursting(v.Now) {
 		v.Free = slices.DeleteFunc(slices.Clone(v.Free), s.hasUsedItsShare)
 	}
 	if next, ok := s.readOldKey(v); ok {
@@ -143,16 +141,23 @@ func (s *steering) speedAt(now time.Duration) float64 {
 	return 1
 }
 
-// isFlooding reports whether paced clients have left their pace for a [nemesis.Flood].
-func (s *steering) isFlooding(now time.Duration) bool {
-	return s.canFlood && s.injector.hasLoad(nemesis.Flood, now)
+// isBursting reports whether the clients send several requests at once, as fast as the store answers. Paced clients do so
+// only in a [nemesis.Flood].
+func (s *steering) isBursting(now time.Duration) bool {
+	if !s.canBurst {
+		return false
+	}
+	if s.injector.hasLoad(nemesis.Flood, now) {
+		return true
+	}
+	return !s.isPaced && s.injector.hasLoad(nemesis.Burst, now)
 }
 
 // followFaults brings the steering up to date with the injector.
 func (s *steering) followFaults(now time.Duration) {
-	if s.canBurst {
+	if s.canBurst && !s.isPaced {
 		s.loop.clients.overlap = 0
-		if s.injector.hasLoad(nemesis.Burst, now) || s.injector.hasLoad(nemesis.Flood, now) {
+		if s.isBursting(now) {
 			s.loop.clients.overlap = max(burstMax, len(s.loop.clients.bySlot))
 		}
 	}
@@ -223,7 +228,7 @@ func (s *steering) Done(op history.Op) {
 		s.oldKeys = slices.Insert(s.oldKeys, 0, op.In.Key)
 	}
 	if op.Outcome == history.OK {
-		s.maySkip = s.isFlooding(op.End)
+		s.maySkip = s.isPaced && s.isBursting(op.End)
 	}
 	if op.Changed() {
 		s.noteChange(op, request.slot)
