@@ -123,6 +123,9 @@ func TestASlowClusterIsKeptForSeveralStages(t *testing.T) {
 	for _, a := range r.attacks[1:] {
 		require.Zero(t, a.tries, "those beyond the time limit keep their turn")
 	}
+	h.record(nextRun(h, passed)) // the locks
+	h.record(nextRun(h, passed)) // the single node
+	require.Equal(t, r.attacks[1:], h.nextAttacks())
 }
 
 func TestAStoreThatDoesNotStartOnSenkeisDisksIsTriedWithoutThem(t *testing.T) {

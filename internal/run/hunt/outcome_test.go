@@ -69,7 +69,7 @@ func TestAMissingFamilyGoesAheadOfItsTurn(t *testing.T) {
 
 func TestARetryMakesUpOnlyForAStarvedRun(t *testing.T) {
 	require.Equal(t, checker.Valid, endWith(newHunt(), starved, passed, passed, passed, passed, passed).Status)
-	o := endWith(newHunt(), exited, passed, passed, passed)
+	o := endWith(newHunt(), exited, passed, passed, passed, passed, passed)
 	require.Equal(t, checker.Unknown, o.Status)
 	require.Contains(t, o.Summary, exited.Reason)
 	require.NotContains(t, o.Summary, "--budget")
@@ -87,7 +87,7 @@ func TestAStoppedRunStillShowsAnExit(t *testing.T) {
 	r := nextRun(h, exited)
 	r.stopped = true
 	h.record(r)
-	require.Equal(t, checker.Unknown, endWith(h, passed, passed, passed).Status)
+	require.Equal(t, checker.Unknown, endWith(h, passed, passed, passed, passed, passed).Status)
 }
 
 func TestAStarvedRunWithASignOfAViolationKeepsTheHuntUnknown(t *testing.T) {
@@ -95,7 +95,7 @@ func TestAStarvedRunWithASignOfAViolationKeepsTheHuntUnknown(t *testing.T) {
 	r := nextRun(h, starved)
 	r.service.service.violated = true
 	h.record(r)
-	require.Equal(t, checker.Unknown, endWith(h, passed, passed, passed).Status)
+	require.Equal(t, checker.Unknown, endWith(h, passed, passed, passed, passed, passed).Status)
 }
 
 func TestAFaultThatCannotBeInjectedIsNotBlamedOnTheBudget(t *testing.T) {
