@@ -57,6 +57,13 @@ func TestTwoLeadersNeedOneTermOfTheStore(t *testing.T) {
 	require.Empty(t, new(Facts).describeSharedTerm(polls))
 }
 
+func TestANewLeadersStaleTermIsNotShared(t *testing.T) {
+	polls := []Poll{poll(1, "n1", 1, true), poll(2, "n2", 1, true), poll(3, "n1", 2, false), poll(3, "n2", 2, true)}
+	require.Empty(t, new(Facts).describeSharedTerm(polls))
+	polls[3].Leads = false
+	require.Contains(t, new(Facts).describeSharedTerm(polls), "led term 1")
+}
+
 func TestBeliefNeedsAPollOnEachSide(t *testing.T) {
 	read := opAt(3, history.Read)
 	polls := []Poll{poll(1, "n1", 2, true), poll(2, "n2", 3, true), poll(4, "n1", 2, true)}

@@ -22,7 +22,7 @@ type Poll struct {
 func (f *Facts) describeSharedTerm(polls []Poll) string {
 	leaders := map[uint64]Poll{}
 	isLate := map[history.NodeID]bool{} // the node has answered since the failure
-	for _, o := range polls {
+	for i, o := range polls {
 		if isLate[o.Node] {
 			continue
 		}
@@ -33,12 +33,19 @@ func (f *Facts) describeSharedTerm(polls []Poll) string {
 		switch first, isTaken := leaders[o.Term]; {
 		case !isTaken:
 			leaders[o.Term] = o
-		case first.Node != o.Node:
+		case first.Node != o.Node && !mayHaveStaleTerm(o, polls[i+1:]):
 			return fmt.Sprintf("Two nodes reported that they led term %d: %s at %s, and %s at %s.",
 				o.Term, first.Node, Seconds(first.Told), o.Node, Seconds(o.Told))
 		}
 	}
 	return ""
+}
+
+// mayHaveStaleTerm reports whether a leader's next answer is that it leads a higher term. Some stores, such as etcd,
+// report the term of the last applied entry, which lags just after an election.
+func mayHaveStaleTerm(o Poll, later []Poll) bool {
+	next := slices.IndexFunc(later, func(p Poll) bool { return p.Node == o.Node })
+	return next >= 0 && later[next].Leads && later[next].Term > o.Term
 }
 
 // describeDeposed returns a sentence if op was answered by a leader that had a successor, and "" otherwise.
