@@ -47,6 +47,21 @@ var changes = []change{
 		{proc, "\nfunc wakep() {\n", "@\tif simHasOneThread() {\n\t\treturn\n\t}\n"},
 		{"runtime/lock_spinbit.go", "\nfunc lock2(l *mutex) {\n", "@\tif simTryLock(l) {\n\t\treturn\n\t}\n"},
 		{"runtime/lock_spinbit.go", "\nfunc unlock2(l *mutex) {\n", "@\tif simTryUnlock(l) {\n\t\treturn\n\t}\n"},
+		// With one P and no preemption, the most frequent atomic instructions can be plain ones.
+		{proc, "for i := 0; !gp.atomicstatus.CompareAndSwap(oldval, newval);", "for i := 0; !simSwapStatus(gp, oldval, newval);"},
+		{"internal/sync/mutex.go", "\tif atomic.CompareAndSwapInt32(&m.state, 0, mutexLocked) {\n",
+			"\tif m.state == 0 { m.state = mutexLocked\n"},
+		{"internal/sync/mutex.go", "new := atomic.AddInt32(&m.state, -mutexLocked)", "new := m.state - mutexLocked; m.state = new"},
+		{"sync/atomic/type.go", "{ return AddInt32(&x.v, delta) }", "{ x.v += delta; return x.v }"},
+	}},
+	// A select sorts its channels only to lock them without a deadlock. With one P, it is enough to prevent preemption.
+	// Shrinking a stack needs the sorted order too, but simStart turns that off.
+	{"select", "A select would arm its timers in the order of their addresses, which a log line or a collection changes.", []edit{
+		{"runtime/select.go", "\tfor i := range lockorder {\n", "\tcopy(lockorder, pollorder); if false { @"},
+		{"runtime/select.go", "\t// lock all the channels involved in the select\n", "\t}\n"},
+		{"runtime/select.go", "func sellock(scases []scase, lockorder []uint16) {", "@ acquirem(); return"},
+		{"runtime/select.go", "func selunlock(scases []scase, lockorder []uint16) {", "@ releasem(getg().m); return"},
+		{"runtime/select.go", "\tvar lastc *hchan\n", "\treleasem(getg().m); return true; @"},
 	}},
 	{"spinning", "A goroutine that waits by calling Gosched must let virtual time pass.", []edit{
 		{proc, "\nfunc Gosched() {\n", "@\tif gcphase == _GCoff && SimIsUser() {\n\t\tsim.gosched()\n\t\treturn\n\t}\n"},

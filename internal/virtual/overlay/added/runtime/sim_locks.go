@@ -2,6 +2,8 @@
 
 package runtime
 
+import "unsafe"
+
 // The runtime's own locks need no atomic instructions while the process has one thread. A lock looks the same either way,
 // so it may be held while a second thread starts.
 
@@ -29,5 +31,17 @@ func simTryUnlock(l *mutex) bool {
 	}
 	l.key = 0
 	releasem(getg().m)
+	return true
+}
+
+// simSwapStatus does the work of gp.atomicstatus.CompareAndSwap.
+//
+//go:nosplit
+func simSwapStatus(gp *g, from, to uint32) bool {
+	status := (*uint32)(unsafe.Pointer(&gp.atomicstatus))
+	if *status != from || !simHasOneThread() {
+		return gp.atomicstatus.CompareAndSwap(from, to)
+	}
+	*status = to
 	return true
 }

@@ -82,13 +82,17 @@ func simIsLogger(pc uintptr) bool {
 	}
 	for u, frame := newInlineUnwinder(f, pc-1); frame.valid(); frame = u.next(frame) {
 		name := u.srcFunc(frame).name()
+		if name == "" {
+			continue
+		}
+		// Nearly all names fail the comparison of one byte, which needs no call.
 		for _, prefix := range &simLoggers {
-			if stringslite.HasPrefix(name, prefix) {
+			if name[0] == prefix[0] && stringslite.HasPrefix(name, prefix) {
 				return true
 			}
 		}
 		for _, suffix := range &simLogWrappers {
-			if stringslite.HasSuffix(name, suffix) {
+			if name[len(name)-1] == suffix[len(suffix)-1] && stringslite.HasSuffix(name, suffix) {
 				return true
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"reflect"
 	"runtime"
 	"runtime/debug"
 	"strings"
@@ -44,6 +45,26 @@ func init() {
 		runtime.GC()
 		threads, _ := runtime.ThreadCreateProfile(nil)
 		fmt.Println(runtime.GOMAXPROCS(0), runtime.NumCPU(), threads)
+	}
+
+	scenarios["select"] = func() {
+		// The driver's clock is exact, so both timers are due at once.
+		const rounds = 100
+		lowerWins := 0
+		for range rounds {
+			lower, higher := time.After(time.Second), time.After(time.Second)
+			if reflect.ValueOf(lower).Pointer() > reflect.ValueOf(higher).Pointer() {
+				lower, higher = higher, lower
+			}
+			select {
+			case <-lower:
+				lowerWins++
+			case <-higher:
+			case <-lower: // a channel may occur twice
+				lowerWins++
+			}
+		}
+		equal(lowerWins > rounds/4 && lowerWins < rounds*9/10, true)
 	}
 
 	scenarios["stacks"] = func() {
