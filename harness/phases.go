@@ -196,7 +196,7 @@ func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 
 // nodesHaveExited reports whether every node that serves clients has exited, and will not be restarted.
 func (r *run) nodesHaveExited() bool {
-	return r.inspector != nil && r.inspector.haveExited(r.test.clientNodes())
+	return r.inspector != nil && r.inspector.haveExited(r.clientNodes)
 }
 
 // takeDiskCalls returns the nodes' disk calls since the previous call, or nil if the cluster does not see them.

@@ -53,6 +53,15 @@ var changes = []change{
 			"\tif m.state == 0 { m.state = mutexLocked\n"},
 		{"internal/sync/mutex.go", "new := atomic.AddInt32(&m.state, -mutexLocked)", "new := m.state - mutexLocked; m.state = new"},
 		{"sync/atomic/type.go", "{ return AddInt32(&x.v, delta) }", "{ x.v += delta; return x.v }"},
+		{"runtime/atomic_pointer.go", "sync_atomic_StoreUintptr((*uintptr)(unsafe.Pointer(ptr)), uintptr(new))",
+			"*(*uintptr)(unsafe.Pointer(ptr)) = uintptr(new)"},
+		{"runtime/runtime2.go", "parkingOnChan atomic.Bool", "parkingOnChan simPlain[bool]"},
+		{"runtime/runtime2.go", "selectDone      atomic.Uint32", "selectDone simPlain[uint32]"},
+		{"runtime/time.go", "astate atomic.Uint8", "astate simPlain[uint8]"},
+		{"runtime/time.go", "len atomic.Uint32", "len simPlain[uint32]"},
+		{"runtime/time.go", "minWhenHeap atomic.Int64", "minWhenHeap simPlain[int64]"},
+		{"runtime/time.go", "minWhenModified atomic.Int64", "minWhenModified simPlain[int64]"},
+		{"runtime/mheap.go", "\ts atomic.Uint8", "\ts simPlain[uint8]"},
 	}},
 	// A select sorts its channels only to lock them without a deadlock. With one P, it is enough to prevent preemption.
 	// Shrinking a stack needs the sorted order too, but simStart turns that off.

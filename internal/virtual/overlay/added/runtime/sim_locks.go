@@ -45,3 +45,21 @@ func simSwapStatus(gp *g, from, to uint32) bool {
 	*status = to
 	return true
 }
+
+// simPlain replaces the atomic type of a field that only the holder of the P writes.
+type simPlain[T comparable] struct{ value T }
+
+//go:nosplit
+func (p *simPlain[T]) Load() T { return p.value }
+
+//go:nosplit
+func (p *simPlain[T]) Store(value T) { p.value = value }
+
+//go:nosplit
+func (p *simPlain[T]) CompareAndSwap(from, to T) bool {
+	if p.value != from {
+		return false
+	}
+	p.value = to
+	return true
+}
