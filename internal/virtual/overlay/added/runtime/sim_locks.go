@@ -2,13 +2,26 @@
 
 package runtime
 
-import "unsafe"
+import (
+	"internal/goversion"
+	"unsafe"
+)
 
 // The runtime's own locks need no atomic instructions while the process has one thread. A lock looks the same either way,
 // so it may be held while a second thread starts.
 
 //go:nosplit
 func simHasOneThread() bool { return sched.mnext <= 1 }
+
+// simLocksDelta returns the amount that lock2 adds to m.locks.
+//
+//go:nosplit
+func simLocksDelta() int32 {
+	if goversion.Version >= 27 {
+		return 16 // mutexMLocksDelta
+	}
+	return 1
+}
 
 // simTryLock reports whether it has done the work of lock2.
 //
@@ -17,7 +30,7 @@ func simTryLock(l *mutex) bool {
 	if l.key != 0 || !simHasOneThread() {
 		return false
 	}
-	getg().m.locks++
+	getg().m.locks += simLocksDelta()
 	l.key = mutexLocked
 	return true
 }
@@ -30,7 +43,9 @@ func simTryUnlock(l *mutex) bool {
 		return false
 	}
 	l.key = 0
-	releasem(getg().m)
+	mp := getg().m
+	mp.locks -= simLocksDelta() - 1 // releasem subtracts the rest
+	releasem(mp)
 	return true
 }
 

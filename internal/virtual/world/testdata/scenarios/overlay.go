@@ -13,6 +13,7 @@ import (
 	"reflect"
 	"runtime"
 	"runtime/debug"
+	"runtime/pprof"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -45,6 +46,14 @@ func init() {
 		runtime.GC()
 		threads, _ := runtime.ThreadCreateProfile(nil)
 		fmt.Println(runtime.GOMAXPROCS(0), runtime.NumCPU(), threads)
+	}
+
+	// The writer of a CPU profile blocks in the kernel, so the runtime starts a second thread while it holds a lock.
+	scenarios["a node survives a CPU profile"] = func() { equal(output(host("n1"), "profile"), "survived") }
+	roles["profile"] = func([]string) {
+		check(pprof.StartCPUProfile(io.Discard))
+		time.Sleep(time.Second)
+		fmt.Println("survived")
 	}
 
 	scenarios["select"] = func() {
