@@ -8,6 +8,7 @@
 //
 //   - model defines sequential specifications, and models holds the built-in ones.
 //   - linearizable decides linearizability.
+//   - porcupinemodel is the model with which Porcupine checks the registers of a run, beside linearizable.
 //   - consistency checks weaker properties of registers.
 //   - isolation checks the isolation levels of transactions.
 //   - durability finds permanently lost writes.

@@ -27,7 +27,7 @@ import (
 // It checks the following, in this order. If several are violated, the verdict reports the first.
 //
 //   - No acknowledged write was lost.
-//   - The workload's own property holds, such as linearizability.
+//   - The workload's own property holds. If that is linearizability, Porcupine checks it too; see [SecondOpinion].
 //   - The properties in table hold. Most callers pass RunProperties().
 //
 // Judge normally streams a long history. It holds the history in memory only if a property needs all of it at
@@ -66,8 +66,12 @@ type JudgeOptions struct {
 	Annotate func(ctx context.Context, r *Result) error
 	// FuncNames gives the operations other names in the report; see [report.Report].
 	FuncNames map[history.Func]string
-	// VerdictOnly leaves out the facts and the weaker models that the verdict does not need, and writes no file.
+	// VerdictOnly leaves out the facts, the weaker models that the verdict does not need and Porcupine's second
+	// opinion, and writes no file.
 	VerdictOnly bool
+	// ConfirmViolationsOnly asks Porcupine only about the keys that Senkei's checker finds broken, and not about all.
+	// It suits a search through many runs.
+	ConfirmViolationsOnly bool
 }
 
 // JudgeWith is [Judge] with more options. If a verdict was reached, but an output could not be written, it
@@ -108,7 +112,8 @@ type runJudge struct {
 	workload   workloads.Workload // adapted to the test
 	properties []checker.Property
 
-	result Result // begun by check, and completed by write
+	byKey  checker.Verdict // on the workload's property, as far as the store promises it; set by check
+	result Result          // begun by check, and completed by write
 }
 
 // needsWholeHistory reports whether a long history must be held in memory instead of being streamed. The
@@ -141,6 +146,7 @@ func (j *runJudge) check(
 	promised := t.promiseChecker(h, p)
 	property, allowed := promised.CheckProperty(ctx, p, lim)
 	object := property
+	j.byKey = allowed
 	converges := t.convergence(p)
 	_, impliesConvergence := p.(checker.Keyed)
 	byConvergence := converges != nil && (object.Status != checker.Valid || !impliesConvergence) && len(t.Outages) == 0
@@ -150,6 +156,16 @@ func (j *runJudge) check(
 	}
 	lost := promised.CheckDurability(ctx, p, property, lim)
 	others := j.checkProperties(ctx, h, lim)
+
+	// Porcupine comes after the checks that the verdict needs, so that it cannot take their time.
+	opinion := j.askPorcupine(ctx, promised, j.byKey, lim)
+	if opinion != nil && len(opinion.Disputed) > 0 {
+		var dispute checker.Verdict
+		j.byKey, dispute = j.settleDisputes(j.byKey, opinion.Disputed)
+		allowed, others = j.byKey, append(others, dispute)
+	}
+	j.result.Porcupine = opinion
+
 	// Find out which consistency models, weaker than linearizability, the history satisfies. This comes last
 	// because it may use up the time limit.
 	//
@@ -200,15 +216,20 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 	t, h := j.test, checked.Ops
 	r := ResultOf(checked)
 	r.BrokenKeys, r.Expectations = j.result.BrokenKeys, j.result.Expectations
+	r.Porcupine, r.Algorithm = j.result.Porcupine, j.Limits.Algorithm
+	if r.Porcupine != nil {
+		r.Porcupine.summarize(r.Checks.Status, len(h.Keys()), r.Algorithm)
+	}
 	r.Observed, r.Missed = t.Observed, t.Missed
 	r.Notes = slices.Concat(r.Notes, t.problemNotes(r.Checks), t.Notes)
 	r.Notes = append(r.Notes, t.descriptionHint(r.Checks, h.Faults)...)
+	r.sortNotes(t)
 	j.dir.sign(&r, t, h.Lookup())
 	if j.VerdictOnly {
 		j.result = r
 		return nil
 	}
-	r.Remarks = r.findRemarks(t.Remarks)
+	h.Illustrate(ctx, r.Checks)
 	r.Replay = cmp.Or(j.dir.replayCommand(t, r.Checks), t.Replay)
 	r.Facts = j.gatherFacts(ctx, r, h)
 	if j.Limits.Orders {

@@ -1,8 +1,6 @@
 package harness
 
 import (
-	"slices"
-
 	"senkei/checker"
 	"senkei/checker/consistency"
 	"senkei/harness/loop"
@@ -47,6 +45,11 @@ type Result struct {
 	Replay string          `json:"replay"`
 	Report string          `json:"-"`      // path of the HTML report, if any
 	Checks checker.Verdict `json:"checks"` // the merged verdict with its parts
+	// Porcupine is Porcupine's second opinion on a run that is judged for linearizability. It is nil if Porcupine was
+	// not asked.
+	Porcupine *SecondOpinion `json:"porcupine,omitempty"`
+	// Algorithm is the one algorithm to which the check was restricted, if any.
+	Algorithm checker.Algorithm `json:"algorithm,omitempty"`
 	// Expectations holds the verdicts on the conditions that a schedule can attach to its steps, such as
 	// "commits: none". A condition that was checked three times has three verdicts, each with a Reason.
 	Expectations []checker.Verdict `json:"expectations,omitempty"`
@@ -59,31 +62,4 @@ type Result struct {
 	// Unwritten holds the error message if the result files could not be written because the disk was full. Those files
 	// are then missing or out of date.
 	Unwritten string `json:"unwritten,omitempty"`
-}
-
-// storedRemarks are the remarks of the releases that did not yet mark them.
-var storedRemarks = []string{
-	"the run was stopped at the first violation, so what is recorded is only its beginning",
-	"A replay of this run was the same, byte for byte.",
-}
-
-// findRemarks returns the notes that are marked as remarks, or that only say how an expectation was met.
-func (r Result) findRemarks(marked []string) (remarks []string) {
-	marked = slices.Concat(marked, storedRemarks)
-	for _, v := range r.Expectations {
-		if v.Status == checker.Valid {
-			marked = append(marked, v.Reason)
-		}
-	}
-	for _, note := range r.Notes {
-		if slices.Contains(marked, note) {
-			remarks = append(remarks, note)
-		}
-	}
-	return remarks
-}
-
-// Warnings returns the Notes that are not among the Remarks.
-func (r Result) Warnings() []string {
-	return slices.DeleteFunc(slices.Clone(r.Notes), func(note string) bool { return slices.Contains(r.Remarks, note) })
 }

@@ -1,18 +1,17 @@
 package harness
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"senkei/checker"
 	"senkei/harness/internal/nodelog"
 	"senkei/harness/report"
-	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
@@ -32,14 +31,11 @@ func (j *runJudge) writeFiles(ctx context.Context, h *judge.History, r *Result, 
 		return err
 	}
 	d.writeBugReport(ctx, *r)
-	if j.workload.Timeline != nil {
-		share, stop := judge.WithTimeShare(ctx, 30)
-		defer stop()
-		core := checker.CoreOf(r.Checks.Evidence)
-		err := writePage(share, d.Timeline(), func(w io.Writer) error { return j.drawTimeline(share, w, h, core, lim) })
-		if err != nil && !errors.Is(err, pipeline.ErrUnreported) {
-			return err
-		}
+	if err := j.writeDisputed(h, r.Porcupine); err != nil {
+		return err
+	}
+	if err := j.writePorcupinePicture(ctx, h, *r, lim); err != nil {
+		return err
 	}
 	shown := *r // an abandoned rendering must not share r
 	err := writePage(ctx, d.Report(), func(w io.Writer) error { return j.drawReport(w, h, shown) })
@@ -115,7 +111,15 @@ func buildReport(dir Dir, t Test, h *judge.History, r Result) report.Report {
 	if r.Facts == nil { // the result of an earlier release has no timeline
 		logs = dir.logExcerpt(t, checker.CoreOf(r.Checks.Evidence))
 	}
+	var checkers, picture string
+	if r.Porcupine != nil {
+		checkers = textfmt.Sentence(r.Porcupine.Summary)
+	}
+	if _, err := os.Stat(dir.Timeline()); err == nil {
+		picture = filepath.Base(dir.Timeline())
+	}
 	return report.Report{
+		Checkers: checkers, PorcupinePicture: picture,
 		Name: t.Name, System: t.System, Promise: t.Promise, Judged: t.Judged, Bug: t.Bug,
 		Runtime: t.Runtime, Workload: t.Workload, Nemesis: t.Nemesis, Nodes: t.Nodes, Clients: t.Clients,
 		Seed: t.Seed, Replay: t.Replay, Again: dir.replayCommand(t, r.Checks), Replayed: dir.describeReplays(),
@@ -134,38 +138,13 @@ func buildReport(dir Dir, t Test, h *judge.History, r Result) report.Report {
 // listed as an attachment.
 const quotedMax = 16 << 10
 
-// describeMissed returns a report note for each schedule step that was not applied.
+// describeMissed returns a report note for each schedule step that was not applied, however often that happened.
 func describeMissed(steps []string) []string {
 	var all []string
-	for _, s := range steps {
+	for _, s := range textfmt.CountRepeats(steps) {
 		all = append(all, "The schedule asked for what the run did not get: "+s)
 	}
 	return all
-}
-
-// drawTimeline draws the operations on one key. It picks the key of the violation core or, if there is none,
-// the key with the most operations.
-func (j *runJudge) drawTimeline(
-	ctx context.Context, w io.Writer, h *judge.History, core *checker.Core, lim checker.Limits,
-) error {
-	key, _ := h.BusiestKey()
-	if core != nil && slices.Contains(h.Keys(), core.Key) {
-		key = core.Key
-	}
-	ops, err := h.Lookup()(key)
-	if err != nil {
-		return err
-	}
-	var drawn bytes.Buffer
-	if err := j.workload.Timeline(ctx, history.History{Ops: ops, Faults: h.Faults}, lim, &drawn); err != nil {
-		return err
-	}
-	confined, err := report.Confine(drawn.Bytes())
-	if err != nil {
-		return err
-	}
-	_, err = w.Write(confined)
-	return err
 }
 
 // storeVersion returns the version of the store under test, or "" if no node logged it. The reference node has

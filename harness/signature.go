@@ -132,6 +132,9 @@ func (d Dir) sign(r *Result, t Test, lookup func(key string) ([]history.Op, erro
 		isStopped := r.NodeFailed() || len(ofService) > 0 || all.HasSymptom(dataGone)
 		all = all.With(undecidedChecks(r.Checks, isStopped)...)
 	}
+	if len(all) > 0 {
+		all = all.With(disputeOf(r.Checks)...)
+	}
 	r.setFailures(all, isPartial)
 }
 

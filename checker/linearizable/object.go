@@ -1,7 +1,12 @@
 package linearizable
 
 import (
+	"context"
+	"io"
+
+	"senkei/checker"
 	"senkei/checker/linearizable/engine"
+	"senkei/checker/linearizable/porcupine"
 	"senkei/checker/linearizable/relax"
 	"senkei/checker/linearizable/zones"
 	"senkei/checker/model"
@@ -20,6 +25,9 @@ type object struct {
 	prune     func(ops []history.Op) []history.Op
 	removable func(ops []history.Op) []bool
 	closure   func(ops []history.Op) func(part []int, most int) []int
+
+	// visualize is porcupine.Visualize for the model.
+	visualize func(ctx context.Context, lim checker.Limits, h history.History, w io.Writer) error
 }
 
 func objectOf[S comparable](m model.Model[S]) object {
@@ -31,6 +39,9 @@ func objectOf[S comparable](m model.Model[S]) object {
 		prune:     hints.Prune,
 		removable: hints.Removable,
 		closure:   hints.Closure,
+		visualize: func(ctx context.Context, lim checker.Limits, h history.History, w io.Writer) error {
+			return porcupine.Visualize(ctx, m, lim, h, w)
+		},
 	}
 	if c, ok := m.(model.Cell[S]); ok {
 		o.cell = typedCell[S]{c}

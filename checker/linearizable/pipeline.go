@@ -28,11 +28,7 @@ func (l linearizable) CheckKey(ctx context.Context, key string, h history.Histor
 	l.limits.MemoryBytes = cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes)
 	v := checker.Verdict{Property: l.Name(), Key: key, Summary: checker.NothingProved}
 	operations := len(h.Ops)
-	h.Ops = model.Read(l.model, h.Ops)
-	h, steps, err := l.prependSetup(key, h)
-	if bounded, ok := l.model.(boundedModel); ok && err == nil {
-		err = bounded.AdmitAll(h.Ops)
-	}
+	h, steps, err := l.setUp(key, h)
 	if err != nil {
 		v.Reason = fmt.Sprintf("key %s: %v", keyName(key), err)
 		return v
@@ -60,6 +56,17 @@ func (l linearizable) CheckKey(ctx context.Context, key string, h history.Histor
 		}
 	}
 	return v
+}
+
+// setUp returns the history of a key as the model reads it, after the setup steps, and the number of those steps. It
+// fails if the history is beyond the model's limits.
+func (l linearizable) setUp(key string, h history.History) (_ history.History, steps int, err error) {
+	h.Ops = model.Read(l.model, h.Ops)
+	h, steps, err = l.prependSetup(key, h)
+	if bounded, ok := l.model.(boundedModel); ok && err == nil {
+		err = bounded.AdmitAll(h.Ops)
+	}
+	return h, steps, err
 }
 
 // finding is the result of checking one key. If the answer is Illegal, the fields after outcome describe

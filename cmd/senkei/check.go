@@ -37,6 +37,10 @@ import (
 type checkLimits struct {
 	time   time.Duration
 	memory int64 // MiB
+	// algorithm is the value of --algorithm, for the commands that call algorithmFlag.
+	algorithm string
+	// isSearch is set for the many runs of a hunt or a sweep; see harness.JudgeOptions.ConfirmViolationsOnly.
+	isSearch bool
 }
 
 func (l *checkLimits) flags(cmd *cobra.Command) {
@@ -46,6 +50,16 @@ func (l *checkLimits) flags(cmd *cobra.Command) {
 	cmd.Flags().Int64Var(&l.memory, "memory", l.memory,
 		"memory limit for judging the history, in MiB, not counting the history itself; "+
 			"beyond it the verdict is unknown")
+}
+
+// algorithmFlag adds --algorithm to cmd.
+func (l *checkLimits) algorithmFlag(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&l.algorithm, "algorithm", "",
+		"decide linearizability by one algorithm only, as a cross-check: "+algorithmNames()+" (default: the quickest)")
+}
+
+func algorithmNames() string {
+	return textfmt.JoinNames(checker.Algorithms(), func(a checker.Algorithm) string { return string(a) })
 }
 
 // defaultLimits returns the flags' default values.
@@ -60,19 +74,23 @@ const (
 )
 
 func (l *checkLimits) validate() error {
+	if l.algorithm != "" && !slices.Contains(checker.Algorithms(), checker.Algorithm(l.algorithm)) {
+		return usage.Errorf("--algorithm %q: choose one of %s", l.algorithm, algorithmNames())
+	}
 	return cmp.Or(
 		usage.CheckRange("--check-time", l.time, 1, checkTimeMax),
 		usage.CheckRange("--memory", l.memory, 1, memoryMax),
 	)
 }
 
-func (l *checkLimits) checker() checker.Limits { return checker.Limits{MemoryBytes: l.memory << 20} }
+func (l *checkLimits) checker() checker.Limits {
+	return checker.Limits{MemoryBytes: l.memory << 20, Algorithm: checker.Algorithm(l.algorithm)}
+}
 
 // checkFlags holds the flags that control how a history is checked.
 type checkFlags struct {
 	checkLimits
 	workload, model string
-	algorithm       string
 	settle          time.Duration
 	level           string // isolation level, for transactions
 	certificate     output.File
@@ -156,11 +174,7 @@ func (f *checkFlags) flags(cmd *cobra.Command) {
 		"judge the file by the model `NAME`; senkei models lists them (default: register)")
 	cmd.Flags().DurationVar(&f.settle, "settle", converge.DefaultSettle,
 		"for the eventual models: how long replicas may lag after the last update or fault")
-	cmd.Flags().StringVar(&f.algorithm, "algorithm", "",
-		"judge the file by one algorithm only, as a cross-check: "+
-			textfmt.JoinNames(checker.Algorithms(), func(a checker.Algorithm) string {
-				return string(a)
-			})+" (default: the quickest)")
+	f.algorithmFlag(cmd)
 }
 
 // checkRun checks the recorded run in dir. It returns an error if the user gave a flag that applies only to
@@ -169,10 +183,9 @@ func (f checkFlags) checkRun(cmd *cobra.Command, dir harness.Dir) (checkResult, 
 	if f.settle != converge.DefaultSettle {
 		return checkResult{}, usage.Errorf("%s is a run, which has its own settle time; omit --settle", dir)
 	}
-	choosesCheck := f.model != "" || f.algorithm != ""
-	if choosesCheck || f.report.Path != "" || f.historyFlags.anySet() {
+	if f.model != "" || f.report.Path != "" || f.historyFlags.anySet() {
 		return checkResult{}, usage.Errorf("%s is a run: it is judged by its workload, and has a report. "+
-			"Omit --model, --algorithm, --report, --format, --keyed, --gaps, --order, --time-unit, --columns, "+
+			"Omit --model, --report, --format, --keyed, --gaps, --order, --time-unit, --columns, "+
 			"--map, --ignore, --unpack-ratio and --initial, which are for history files", dir)
 	}
 	return f.judgeRun(cmd.Context(), cmd.ErrOrStderr(), dir)
@@ -185,7 +198,9 @@ func (f checkFlags) judgeRun(ctx context.Context, terminal io.Writer, dir harnes
 	defer cancel()
 	ctx, shown := showCheckProgress(ctx, terminal)
 	defer shown.close()
-	o := harness.JudgeOptions{Limits: f.checker(), Certificate: harness.Output(f.certificate)}
+	o := harness.JudgeOptions{
+		Limits: f.checker(), Certificate: harness.Output(f.certificate), ConfirmViolationsOnly: f.isSearch,
+	}
 	r, err := runner.Judge(ctx, dir, f.workload, o)
 	if r.Verdict == "" {
 		return checkResult{}, err
@@ -206,10 +221,6 @@ func (f checkFlags) request(cmd *cobra.Command) (req pipeline.Request, err error
 		req.Limits = f.checkLimits.checker()
 	}
 	req.Limits.Algorithm = checker.Algorithm(f.algorithm)
-	if f.algorithm != "" && !slices.Contains(checker.Algorithms(), req.Limits.Algorithm) {
-		return req, usage.Errorf("--algorithm %q: choose one of %s",
-			f.algorithm, textfmt.JoinNames(checker.Algorithms(), func(a checker.Algorithm) string { return string(a) }))
-	}
 	req.Read.Options, err = f.historyFlags.options()
 	if err != nil {
 		return req, err
@@ -262,6 +273,7 @@ func (f checkFlags) checkFile(cmd *cobra.Command, path string) (checkResult, err
 		c.levels = &r.Levels.Report
 		return c, nil
 	}
+	c.Algorithm = req.Limits.Algorithm
 	f.printNotes(r.Notes)
 	return c, nil
 }

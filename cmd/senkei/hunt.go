@@ -99,6 +99,7 @@ func (f *huntFlags) run(cmd *cobra.Command) error {
 	}
 	printLine(out, "Senkei: hunting in %s for %v, seed %d", sys.Name, time.Duration(f.Time), f.Seed)
 	printServices(out, sys)
+	f.limits.isSearch = true
 	h := hunt.Hunt{
 		Setup: f.Options, System: sys, Store: f.store, Command: storeCommandLine(cmd, "run"),
 		KeepGoing: f.keepGoing, Known: knownFailures(cmd), SkippedCrashPoints: f.skippedCrashPoints,

@@ -33,9 +33,11 @@ func searchOptions(errs io.Writer, store string, limits checkLimits) search.Opti
 	}
 }
 
-// judgeQuietly judges the run in dir, and shows no progress.
+// judgeQuietly judges the run in dir as one of many, and shows no progress.
 func (l *checkLimits) judgeQuietly(ctx context.Context, dir harness.Dir) (harness.Result, error) {
-	result, err := checkFlags{checkLimits: *l}.judgeRun(ctx, io.Discard, dir)
+	f := checkFlags{checkLimits: *l}
+	f.isSearch = true
+	result, err := f.judgeRun(ctx, io.Discard, dir)
 	return result.Result, errors.Join(err, result.writeErr)
 }
 

@@ -15,6 +15,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/violation"
 )
 
 // This file renders a Report as Markdown. Text from the run is untrusted, so it must pass through
@@ -44,7 +45,7 @@ func Markdown(r Report) string {
 	visible := min(len(sentences), unfoldedSentences)
 	out.WriteString(paragraphs(sentences[:visible]...))
 	out.WriteString(collapsible("More about the violation", paragraphs(sentences[visible:]...)))
-	out.WriteString(paragraphs(r.Judged))
+	out.WriteString(paragraphs(r.Judged, b.Checkers))
 	out.WriteString(r.proofMarkdown())
 	if v := newFactsView(r); v != nil {
 		out.WriteString(v.markdown())
@@ -223,7 +224,7 @@ func compactJSON(path, text string) string {
 func faultLines(faults []history.Span) string {
 	var lines []string
 	for _, s := range faults[:min(len(faults), maxSentences)] {
-		line := fmt.Sprintf("%.3f s  %s", s.Start.Seconds(), clipProse(s.Text, sentenceRunes))
+		line := fmt.Sprintf("%.3f s  %s", violation.StruckAt(s).Seconds(), clipProse(s.Text, sentenceRunes))
 		if s.To != history.Never {
 			line += fmt.Sprintf(", healed at %.3f s", s.End.Seconds())
 		}

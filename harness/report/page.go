@@ -92,6 +92,8 @@ type page struct {
 	Paste        string // the text for a bug report
 	Alongside    []string
 
+	PorcupinePicture string // the name of its file
+
 	data   pageData
 	clock  clock
 	marked *highlights
@@ -202,6 +204,7 @@ func newPage(r Report) *page {
 		Replayed:     r.Replayed,
 		Alongside:    clipAll(r.Alongside, nameRunes, maxNotes),
 	}
+	p.PorcupinePicture = clip(r.PorcupinePicture, nameRunes)
 	if p.Explanation != nil && p.Explanation.Lead != "" && strings.HasPrefix(p.Banner.Reason, p.Explanation.Lead) {
 		p.Banner.Reason = "" // the explanation right below starts with the same sentence
 	}

@@ -50,6 +50,11 @@ type Report struct {
 	Snapshots, MembershipChanges int
 
 	Verdict checker.Verdict
+	// Checkers says in a sentence how far Porcupine and Senkei's checker agree. It may be empty.
+	Checkers string
+	// PorcupinePicture is the name of the file next to the page that has Porcupine's picture of one key. If the
+	// verdict has a violation on a key, it must be that key. It may be empty.
+	PorcupinePicture string
 	// CoreIsPrefix is true if the evidence was not minimized, and holds every operation up to the violation.
 	// The page then shows only the last few.
 	CoreIsPrefix bool

@@ -22,6 +22,7 @@ type banner struct {
 	Detail   string // the part of the summary that is too long for the headline
 	Reason   string
 	Remedy   string
+	Checkers string   // how far Porcupine and Senkei's checker agree
 	Advice   []string // what to do about an unknown verdict
 }
 
@@ -30,6 +31,7 @@ func newBanner(r Report) banner {
 	v := r.Verdict
 	status := v.Status.String()
 	b := banner{Class: status, Reason: clipProse(v.Reason, bannerRunes), Remedy: v.Remedy.Advice()}
+	b.Checkers = clipProse(r.Checkers, sentenceRunes)
 	b.Headline = strings.ToUpper(status[:1]) + status[1:]
 	if IsDesignFinding(v) {
 		b.Headline = "Design finding"

@@ -2,7 +2,6 @@ package porcupine
 
 import (
 	"context"
-	"fmt"
 	"hash/maphash"
 
 	"github.com/anishathalye/porcupine"
@@ -37,12 +36,23 @@ func (p *porcupineSearch) Turn(ctx context.Context, steps int, bytes int64) engi
 	if p.savedSteps < p.attemptSteps {
 		return engine.Undecided
 	}
-	b := newBudget(ctx, p.object.States(), len(p.ops), bytes)
+	states := p.object.States()
+	b := newBudget(ctx, states.Bytes, len(p.ops), bytes)
 	b.stepsLeft = p.attemptSteps
 	p.savedSteps -= p.attemptSteps
 	p.attemptSteps *= 2
-	result := porcupine.CheckOperationsTimeout(porcupineModel(b), toPorcupineOps(p.ops), 0)
+	result := porcupine.CheckOperationsTimeout(b.limit(porcupineModel(states)), toPorcupineOps(p.ops), 0)
 	return b.answer(result)
+}
+
+// Check runs Porcupine on a model that was written for it. It gives up when ctx ends, or when the search needs more
+// than the given memory. The model must not partition the history, and its states must be small and comparable.
+func Check(ctx context.Context, m porcupine.Model, ops []porcupine.Operation, bytes int64) engine.Answer {
+	b := newBudget(ctx, func() int64 { return 0 }, len(ops), bytes)
+	if b.exhausted {
+		return b.reason
+	}
+	return b.answer(porcupine.CheckOperationsTimeout(b.limit(m), ops, 0))
 }
 
 // exploreSteps limits each Porcupine search that [Visualize] runs to this many calls of the model's Step
@@ -54,9 +64,10 @@ const exploreSteps = 1 << 21
 func explore(
 	ctx context.Context, o engine.Object, ops []history.Op, bytes int64,
 ) (engine.Answer, porcupine.LinearizationInfo) {
-	b := newBudget(ctx, o.States(), len(ops), bytes)
+	states := o.States()
+	b := newBudget(ctx, states.Bytes, len(ops), bytes)
 	b.stepsLeft = exploreSteps
-	result, info := porcupine.CheckOperationsVerbose(porcupineModel(b), toPorcupineOps(ops), 0)
+	result, info := porcupine.CheckOperationsVerbose(b.limit(porcupineModel(states)), toPorcupineOps(ops), 0)
 	return b.answer(result), info
 }
 
@@ -88,19 +99,15 @@ func lastEvent(ops []history.Op) (last int) {
 	return last
 }
 
-// porcupineModel returns a Porcupine model that applies operations through b.states. The model refuses every step once
-// the budget b is exhausted.
-func porcupineModel(b *budget) porcupine.Model {
+// porcupineModel returns a Porcupine model that applies operations through states.
+func porcupineModel(states engine.States) porcupine.Model {
 	seed := maphash.MakeSeed() // affects only cache placement, never the result
 	return porcupine.Model{
 		Init: func() any { return int32(0) },
 		Step: func(state, input, _ any) (bool, any) {
-			if !b.allowStep() {
-				return false, nil
-			}
 			before := state.(int32)
-			after, ok := b.states.Step(before, input.(*history.Op))
-			if !ok || !b.charge() {
+			after, ok := states.Step(before, input.(*history.Op))
+			if !ok {
 				return false, nil
 			}
 			if after == before {
@@ -108,89 +115,10 @@ func porcupineModel(b *budget) porcupine.Model {
 			}
 			return true, after
 		},
-		Equal: func(x, y any) bool {
-			// Correct the estimate of Porcupine's memory. The Step function above charges for a new cache
-			// entry whenever it accepts an operation. Porcupine then calls Equal to see whether its cache
-			// already has that entry. If it has, nothing new is stored, so refund the charge.
-			same := x == y
-			if same {
-				b.refund()
-			}
-			return same
-		},
 		Hash:              func(state any) uint64 { return maphash.Comparable(seed, state.(int32)) },
 		DescribeOperation: func(input, _ any) string { return input.(*history.Op).String() },
 		// Porcupine's page treats the description of a state as HTML, so it must be escaped. The description of an
 		// operation is treated as plain text.
-		DescribeState: func(state any) string { return htmlEscaper.Replace(b.states.Text(state.(int32))) },
-	}
-}
-
-// budget limits the steps and memory of a Porcupine search. Once the budget is used up, every further step is refused,
-// which makes the search unwind at once. The result of such a search is discarded.
-type budget struct {
-	ctx       context.Context
-	states    engine.States
-	steps     int
-	stepsLeft int // 0 is no limit
-	bytesLeft int64
-	perEntry  int64 // upper bound on the size of a cache entry
-	exhausted bool
-	reason    engine.Answer
-}
-
-// entryBytes is an upper bound on the size of an entry in Porcupine's cache, not counting the entry's bitset.
-// It covers slice and interface headers, a slot in a half-full map, and the allocator's rounding.
-const entryBytes = 160
-
-func newBudget(ctx context.Context, states engine.States, ops int, bytes int64) *budget {
-	words := int64(ops+63) / 64
-	b := &budget{ctx: ctx, states: states, bytesLeft: bytes, perEntry: 9*words + entryBytes}
-	b.pollContext()
-	return b
-}
-
-// allowStep reports whether the search may take another step. It polls the context only periodically.
-func (b *budget) allowStep() bool {
-	const between = 256
-	b.steps++
-	if !b.exhausted && b.steps%between == 0 {
-		b.pollContext()
-	}
-	if !b.exhausted && b.steps == b.stepsLeft {
-		b.stop(engine.Undecided)
-	}
-	return !b.exhausted
-}
-
-// pollContext stops the search if the context is done.
-func (b *budget) pollContext() {
-	if a := engine.Ended(b.ctx); a != engine.Undecided {
-		b.stop(a)
-	}
-}
-
-func (b *budget) charge() bool {
-	b.bytesLeft -= b.perEntry
-	if b.bytesLeft < b.states.Bytes() {
-		b.stop(engine.OutOfMemory)
-	}
-	return !b.exhausted
-}
-
-func (b *budget) refund() { b.bytesLeft += b.perEntry }
-
-func (b *budget) stop(reason engine.Answer) { b.exhausted, b.reason = true, reason }
-
-func (b *budget) answer(result porcupine.CheckResult) engine.Answer {
-	switch {
-	case b.exhausted:
-		return b.reason
-	case result == porcupine.Ok:
-		return engine.Legal
-	case result == porcupine.Illegal:
-		return engine.Illegal
-	default:
-		panic(fmt.Sprintf("checker: Porcupine answers %q although it has no time limit", result))
+		DescribeState: func(state any) string { return htmlEscaper.Replace(states.Text(state.(int32))) },
 	}
 }

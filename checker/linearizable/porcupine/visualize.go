@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"math"
 	"strings"
 
 	"github.com/anishathalye/porcupine"
@@ -26,7 +25,8 @@ const (
 
 // Visualize writes Porcupine's own picture of one key's history, as a self-contained HTML page. h holds the
 // key's operations and all faults of the run, and the picture shows both. For a long history, only the
-// beginning is drawn, and the page says so.
+// beginning is drawn, and the page says so. If the drawn operations are not linearizable, the page opens at the
+// violation.
 //
 // Operations that cannot affect the verdict, such as failed ones, are left out.
 //
@@ -54,11 +54,29 @@ func Visualize[S comparable](
 		drawn /= 2
 	}
 	info.AddAnnotations(annotations(h.Faults, all, drawn))
-	unbounded := &budget{ctx: context.Background(), states: o.States(), bytesLeft: math.MaxInt64}
-	if err := porcupine.Visualize(porcupineModel(unbounded), info, w); err != nil {
+
+	var page strings.Builder
+	if err := porcupine.Visualize(porcupineModel(o.States()), info, &page); err != nil {
 		return fmt.Errorf("draw %d operations: %w", drawn, err)
 	}
-	return nil
+	_, err := io.WriteString(w, openAtViolation(page.String()))
+	return err
+}
+
+// openAtViolation extends the script of Porcupine's page, so that the page follows its own link "jump to first error"
+// when it has loaded. The link does nothing if the history is legal.
+func openAtViolation(page string) string {
+	const jump = `
+      addEventListener('load', () => document.querySelector('#jump-link').dispatchEvent(new Event('click')))
+    `
+	end := strings.LastIndex(page, "</script>")
+	if end < 0 {
+		return page
+	}
+
+	// Porcupine scrolls smoothly, which takes seconds on a wide page.
+	script := strings.Replace(page[:end], "behavior: 'smooth'", "behavior: 'instant'", 1)
+	return script + jump + page[end:]
 }
 
 var htmlEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", `"`, "&quot;", "'", "&#39;")

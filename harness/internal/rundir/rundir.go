@@ -133,6 +133,9 @@ func (d Dir) BugReport() string { return d.join("bug-report.md") }
 // Timeline returns the path of the page that shows one key's operations in Porcupine's visualizer.
 func (d Dir) Timeline() string { return d.join("timeline.html") }
 
+// Disputed returns the path of the history of the keys on which Porcupine and Senkei's checker disagree.
+func (d Dir) Disputed() string { return d.join("disputed.jsonl") }
+
 // NodeLogs returns the path of the directory that holds the nodes' logs.
 func (d Dir) NodeLogs() string { return d.join("nodes") }
 
@@ -160,7 +163,7 @@ const zstdSuffix = ".zst"
 func (d Dir) LinkedFiles() (names []string) {
 	paths := []string{
 		d.Timeline(), d.History(), d.Observations(), d.Replicas(), d.Evidence(), d.Schedule(), d.Trace(), d.Plan(),
-		d.MergedLog(), d.PowerCuts(),
+		d.MergedLog(), d.PowerCuts(), d.Disputed(),
 	}
 	for _, path := range paths {
 		if _, err := os.Stat(path); err == nil {

@@ -76,7 +76,9 @@ func (c Config) Save(ctx context.Context, name string, p simulation.Plan, w work
 	if run.Outcome.Class == simulation.ClassUnknown { // skip the report: its check would be undecided again
 		return dir, nil
 	}
-	_, err = harness.Judge(ctx, dir, w, harness.RunProperties(), c.Options.Limits)
+	_, err = harness.JudgeWith(ctx, dir, w, harness.JudgeOptions{
+		Properties: harness.RunProperties(), Limits: c.Options.Limits, ConfirmViolationsOnly: true,
+	})
 	return dir, err
 }
 

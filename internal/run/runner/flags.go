@@ -183,7 +183,9 @@ func Args(flags *pflag.FlagSet) []string {
 func repeatCommand(flags *pflag.FlagSet) string {
 	args := slices.DeleteFunc(Args(flags), func(arg string) bool {
 		name, _, _ := strings.Cut(arg, "=")
-		return slices.Contains([]string{"--results", "--json", "--verbose", "--discard", "--check-time", "--memory", "--known"}, name)
+		return slices.Contains([]string{
+			"--results", "--json", "--verbose", "--discard", "--check-time", "--memory", "--algorithm", "--known", "--dry-run",
+		}, name)
 	})
 	return cmdline.Senkei("run").Args(args...).String()
 }

@@ -1,0 +1,43 @@
+package linearizable
+
+import (
+	"cmp"
+	"context"
+	"io"
+
+	"senkei/checker"
+	"senkei/checker/linearizable/engine"
+	"senkei/checker/model"
+	"senkei/history"
+)
+
+// This file lets Porcupine check and draw the history of any model. Package secondopinion finds its methods by a type
+// assertion.
+
+// AskPorcupine returns Porcupine's answer on the operations of one key. Unlike CheckKey with the algorithm
+// [checker.Porcupine], it spends nothing on locating and explaining a violation.
+func (l linearizable) AskPorcupine(ctx context.Context, key string, h history.History, lim checker.Limits) engine.Answer {
+	l.limits = checker.Limits{
+		Algorithm:   checker.Porcupine,
+		MemoryBytes: cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes),
+	}
+
+	h, _, err := l.setUp(key, h)
+	if err != nil {
+		return engine.Undecided
+	}
+	return l.decide(ctx, h.Ops, 0).Answer
+}
+
+// DrawWithPorcupine writes Porcupine's picture of the operations of one key. See porcupine.Visualize.
+func (l linearizable) DrawWithPorcupine(
+	ctx context.Context, key string, h history.History, lim checker.Limits, w io.Writer,
+) error {
+	h, _, err := l.setUp(key, h)
+	if err != nil {
+		return err
+	}
+
+	h.Ops = model.Apart(model.Relevant(h.Ops))
+	return l.visualize(ctx, lim, h, w)
+}

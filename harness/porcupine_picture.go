@@ -1,0 +1,89 @@
+package harness
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"slices"
+
+	"senkei/checker"
+	"senkei/harness/report"
+	"senkei/history"
+	"senkei/internal/check/judge"
+	"senkei/internal/check/pipeline"
+	"senkei/internal/check/secondopinion"
+)
+
+// This file writes timeline.html, Porcupine's picture of one key.
+
+// writePorcupinePicture draws the key that the verdict is about, or else the busiest key. It removes the picture of an
+// earlier verdict if there is nothing to draw, or no time.
+func (j *runJudge) writePorcupinePicture(ctx context.Context, h *judge.History, r Result, lim checker.Limits) error {
+	key := keyToDraw(h, r)
+	ops, err := h.Lookup()(key)
+	if err != nil {
+		return err
+	}
+
+	// A workload may have a picture for every run. Any that is linearizable gets one for a violation.
+	paint := secondopinion.Painter(j.workload.Timeline)
+	if core := j.violationOf(key); core != nil {
+		// A store that permits some anomalies may have had them before its violation, and the picture of the whole
+		// history would blame the first of those.
+		isStrict := !j.test.guarantees().MayLag() && j.test.Crash != KeepsAcknowledged && len(j.test.Outages) == 0
+		ops = secondopinion.Excerpt(ops, core, isStrict && r.Porcupine.confirms(key))
+		if paint == nil {
+			paint = secondopinion.PainterOf(j.workload.Property, key)
+		}
+	}
+	if paint == nil || len(ops) == 0 {
+		_ = os.Remove(j.dir.Timeline()) // there may be none
+		return nil
+	}
+
+	ctx, stop := judge.WithTimeShare(ctx, 30)
+	defer stop()
+	err = writePage(ctx, j.dir.Timeline(), func(w io.Writer) error {
+		var drawn bytes.Buffer
+		if err := paint(ctx, history.History{Ops: ops, Faults: h.Faults}, lim, &drawn); err != nil {
+			return err
+		}
+		confined, err := report.Confine(drawn.Bytes())
+		if err == nil {
+			_, err = w.Write(confined)
+		}
+		return err
+	})
+	if errors.Is(err, pipeline.ErrUnreported) {
+		return nil
+	}
+	return err
+}
+
+// keyToDraw returns the key of the run's violation, or a key on which the checkers disagree, or the busiest key.
+func keyToDraw(h *judge.History, r Result) string {
+	if core := checker.CoreOf(r.Checks.Evidence); core != nil && slices.Contains(h.Keys(), core.Key) {
+		return core.Key
+	}
+	if r.Porcupine != nil && len(r.Porcupine.Disputed) > 0 {
+		return r.Porcupine.Disputed[0]
+	}
+	key, _ := h.BusiestKey()
+	return key
+}
+
+// violationOf returns the evidence that a key breaks the workload's property, or nil if there is none, or if Porcupine
+// cannot check that property.
+func (j *runJudge) violationOf(key string) *checker.Core {
+	if !secondopinion.Applies(j.workload.Property) {
+		return nil
+	}
+	for _, part := range j.byKey.Parts {
+		if part.Key == key && part.Status == checker.Invalid {
+			return checker.CoreOf(part.Evidence)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,250 @@
+package harness
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"senkei/checker"
+	"senkei/harness/internal/promise"
+	"senkei/history"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/check/judge"
+	"senkei/internal/check/secondopinion"
+	"senkei/internal/check/signature"
+)
+
+// This file asks Porcupine for its verdict on each key of a run, and compares it with that of Senkei's checker.
+
+// SecondOpinion compares Porcupine's verdicts on the keys of a run with those of Senkei's checker. It is stored in
+// result.json, so its JSON names must not change.
+type SecondOpinion struct {
+	// Summary states the outcome in a clause, such as "Porcupine and Senkei's checker agree on all 38 keys".
+	Summary string `json:"summary"`
+	// Keys counts the keys that Porcupine was asked about. These are all that Senkei's checker has decided, or only
+	// the broken ones if [JudgeOptions.ConfirmViolationsOnly] is set.
+	Keys int `json:"keys"`
+	// Accepted counts the keys that both checkers found valid, and Rejected those that both found invalid.
+	Accepted int `json:"accepted"`
+	Rejected int `json:"rejected"`
+	// Unfinished lists the keys that Porcupine could not decide within its budget. Senkei's verdict on them stands.
+	Unfinished []string `json:"unfinished,omitempty"`
+	// Disputed lists the keys on which the checkers disagree. A run that has one is never valid.
+	Disputed []string `json:"disputed,omitempty"`
+}
+
+// Porcupine's budget. Its search can take exponential time where Senkei's checker needs none, and a second opinion
+// must not cost much more than the first.
+const (
+	// porcupineTimeMin is the time that Porcupine gets for a short run, or for the violations alone.
+	porcupineTimeMin = 2 * time.Second
+	// For a longer run, it gets this percentage of the history's duration.
+	porcupineRunPercent = 10
+	// It never gets more than this percentage of the time that the check has left.
+	porcupineCheckPercent = 25
+	// porcupineBytesMax bounds its memory, as does half of the check's limit. This also ends a hopeless key within
+	// about a second, which leaves time for the other keys.
+	porcupineBytesMax = 256 << 20
+)
+
+// secondOpinionProperty names the check that fails if the two checkers disagree.
+const secondOpinionProperty = "agreement with Porcupine"
+
+// checkersDisagree is the kind of an unknown verdict on which Porcupine and Senkei's checker disagree.
+const checkersDisagree checker.Kind = "checkers-disagree"
+
+// askPorcupine lets Porcupine check the keys that own has decided. own is the verdict of Senkei's checker on the
+// workload's property, with the anomalies tolerated that the store permits. Porcupine tolerates the same ones.
+//
+// askPorcupine returns nil if there is nothing to ask.
+func (j *runJudge) askPorcupine(
+	ctx context.Context, promised promise.Checker, own checker.Verdict, lim checker.Limits,
+) *SecondOpinion {
+	p, isKeyed := j.workload.Property.(checker.Keyed)
+	if !isKeyed || !secondopinion.Applies(p) || j.VerdictOnly {
+		return nil
+	}
+	if promised.IsWeak() && own.Status != checker.Valid {
+		return nil // the run is judged by a weaker model than linearizability
+	}
+
+	asked := []checker.Status{checker.Invalid, checker.Valid} // violations first, in case the time runs out
+	limit := max(porcupineTimeMin, promised.Duration/100*porcupineRunPercent)
+	if j.ConfirmViolationsOnly {
+		asked, limit = asked[:1], porcupineTimeMin
+	}
+
+	ctx, stopShare := judge.WithTimeShare(judge.WithoutGauge(ctx), porcupineCheckPercent)
+	defer stopShare()
+	ctx, stop := context.WithTimeout(ctx, limit)
+	defer stop()
+	bytes := cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes)
+	budget := checker.Limits{MemoryBytes: min(porcupineBytesMax, (bytes+1)/2)}
+
+	opinion := &SecondOpinion{}
+	for _, status := range asked {
+		keys := keysWithStatus(own, status)
+		if len(keys) == 0 {
+			continue
+		}
+		_, theirs := promised.CheckProperty(ctx, secondopinion.Porcupine(p, keys), budget)
+		opinion.compare(keys, status, theirs)
+	}
+	if opinion.Keys == 0 {
+		return nil
+	}
+	return opinion
+}
+
+// keysWithStatus returns the keys that have the given status in v, which must be a result of [checker.MergeKeys].
+func keysWithStatus(v checker.Verdict, status checker.Status) (keys []string) {
+	for _, part := range v.Parts {
+		if part.Status == status {
+			keys = append(keys, part.Key)
+		}
+	}
+	return keys
+}
+
+// compare counts keys, which Senkei's checker gave the status own, by Porcupine's verdict on them.
+func (o *SecondOpinion) compare(keys []string, own checker.Status, porcupine checker.Verdict) {
+	theirs := map[string]checker.Status{}
+	for _, part := range porcupine.Parts {
+		theirs[part.Key] = part.Status
+	}
+
+	o.Keys += len(keys)
+	for _, key := range keys {
+		switch {
+		case theirs[key] == checker.Unknown:
+			o.Unfinished = append(o.Unfinished, key)
+		case theirs[key] != own:
+			o.Disputed = append(o.Disputed, key)
+		case own == checker.Valid:
+			o.Accepted++
+		default:
+			o.Rejected++
+		}
+	}
+}
+
+// confirms reports whether Porcupine has confirmed the verdict on a key that it was asked about. o may be nil.
+func (o *SecondOpinion) confirms(key string) bool {
+	return o != nil && !slices.Contains(o.Unfinished, key) && !slices.Contains(o.Disputed, key)
+}
+
+// settleDisputes returns the verdict own with every disputed key unknown, and a further verdict that explains the
+// dispute. One of the checkers is wrong, and nothing says which. The other keys keep their verdicts, so a violation
+// that nobody disputes still makes the run invalid.
+func (j *runJudge) settleDisputes(own checker.Verdict, disputed []string) (revised, dispute checker.Verdict) {
+	var reason string
+	parts := slices.Clone(own.Parts)
+	for i, part := range parts {
+		if !slices.Contains(disputed, part.Key) {
+			continue
+		}
+
+		accepts, rejects := "Senkei's checker", "Porcupine"
+		if part.Status == checker.Invalid {
+			accepts, rejects = rejects, accepts
+		}
+		text := fmt.Sprintf("%s accepts the history of key %s, but %s rejects it. That is a bug in one of them: "+
+			"please report it with %s, which holds the operations.",
+			accepts, checker.ListKeys([]string{part.Key}), rejects, j.dir.files().Disputed())
+		parts[i] = judge.Undecided(part.Property, part.Key, text)
+		parts[i].Kind = checkersDisagree
+		reason = cmp.Or(reason, text)
+	}
+
+	dispute = judge.Undecided(secondOpinionProperty, "", reason)
+	dispute.Kind = checkersDisagree
+	return checker.MergeKeys(own.Property, parts...), dispute
+}
+
+// disputeOf returns a failure if the checkers disagree on a key of the run. Nothing else in the run can explain that,
+// so no known failure may hide it.
+func disputeOf(run checker.Verdict) Failures {
+	for _, v := range run.Parts {
+		if v.Kind == checkersDisagree && len(v.Parts) == 0 {
+			s := Signature{Property: v.Property, Symptom: signature.Undecided}
+			return Failures{{Signature: s, Reason: v.Reason, Incidental: true}}
+		}
+	}
+	return nil
+}
+
+// summarize sets o.Summary for a run with the given status, whose history has keysInAll keys. algorithm is the one to
+// which the user has restricted Senkei's checker, if any.
+func (o *SecondOpinion) summarize(run checker.Status, keysInAll int, algorithm checker.Algorithm) {
+	both := "Porcupine and Senkei's checker"
+	if algorithm != checker.AllAlgorithms {
+		both += fmt.Sprintf(" (%s)", algorithm)
+	}
+
+	agreed := o.Accepted + o.Rejected
+	keys := countKeys(agreed, keysInAll)
+	switch {
+	case len(o.Disputed) > 0:
+		o.Summary = fmt.Sprintf("%s disagree on %s", both, checker.ListKeys(o.Disputed))
+	case algorithm == checker.Porcupine:
+		o.Summary = "Porcupine alone decided " + countKeys(o.Keys, keysInAll)
+		return
+	case agreed == 0:
+		o.Summary = fmt.Sprintf("only Senkei's checker decided: Porcupine ran out of time or memory on %s",
+			textfmt.Count(len(o.Unfinished), "key"))
+		return
+	case o.Rejected > 0 && o.Accepted == 0:
+		o.Summary = fmt.Sprintf("%s both reject %s", both, keys)
+	case o.Rejected > 0:
+		o.Summary = fmt.Sprintf("%s both reject the history, and agree on %s", both, keys)
+	case run == checker.Valid:
+		o.Summary = fmt.Sprintf("%s agree on %s", both, keys)
+	default: // under this verdict, "agree" would suggest that they found a violation
+		o.Summary = fmt.Sprintf("%s both accept %s", both, keys)
+	}
+
+	if n := len(o.Unfinished); n > 0 {
+		o.Summary += fmt.Sprintf("; Porcupine could not finish %s", textfmt.Number(n))
+	}
+}
+
+// countKeys returns a phrase such as "all 38 keys" or "2 of 38 keys".
+func countKeys(n, of int) string {
+	switch {
+	case n < of:
+		return fmt.Sprintf("%s of %s", textfmt.Number(n), textfmt.Count(of, "key"))
+	case n == 1:
+		return "the only key"
+	case n == 2:
+		return "both keys"
+	default:
+		return "all " + textfmt.Count(n, "key")
+	}
+}
+
+// writeDisputed writes the operations of the disputed keys as a history file. If there are none, it removes the file
+// of an earlier verdict.
+func (j *runJudge) writeDisputed(h *judge.History, o *SecondOpinion) error {
+	path := j.dir.files().Disputed()
+	if o == nil || len(o.Disputed) == 0 {
+		_ = os.Remove(path) // there is rarely one
+		return nil
+	}
+
+	var disputed history.History
+	lookup := h.Lookup()
+	for _, key := range o.Disputed {
+		ops, err := lookup(key)
+		if err != nil {
+			return fmt.Errorf("write %s: %w", filepath.Base(path), err)
+		}
+		disputed.Ops = append(disputed.Ops, ops...)
+	}
+	slices.SortFunc(disputed.Ops, func(a, b history.Op) int { return a.Invoke - b.Invoke })
+	return WriteFile(path, func(w io.Writer) error { return history.Encode(w, disputed) })
+}

@@ -1,0 +1,66 @@
+package secondopinion
+
+import (
+	"context"
+	"io"
+	"slices"
+
+	"senkei/checker"
+	"senkei/checker/linearizable/minimize"
+	"senkei/checker/model"
+	"senkei/checker/specs"
+	"senkei/history"
+	"senkei/internal/check/changes"
+)
+
+// Painter writes Porcupine's picture of the operations of one key, as an HTML page.
+type Painter func(ctx context.Context, h history.History, lim checker.Limits, w io.Writer) error
+
+// drawable is implemented by the properties of package linearizable.
+type drawable interface {
+	DrawWithPorcupine(ctx context.Context, key string, h history.History, lim checker.Limits, w io.Writer) error
+}
+
+// PainterOf returns the painter of a key that is checked for p, or nil if Porcupine cannot check p.
+func PainterOf(p checker.Property, key string) Painter {
+	if _, ok := p.(changes.Registers); ok {
+		p = specs.KV.Property
+	}
+	d, ok := p.(drawable)
+	if !ok {
+		return nil
+	}
+
+	return func(ctx context.Context, h history.History, lim checker.Limits, w io.Writer) error {
+		h.Ops = withoutWatches(h.Ops)
+		return d.DrawWithPorcupine(ctx, key, h, lim, w)
+	}
+}
+
+// excerptOpsMax is the most operations that lead up to the violation in a picture. Porcupine's page grows with the
+// square of their number.
+const excerptOpsMax = 1000
+
+// Excerpt returns the operations of a key that Porcupine's picture of a violation of linearizability should show.
+//
+// If withPrefix is set, these are the operations as they were known when the violation became visible, so that the
+// picture ends there. Otherwise, or if those are too many, they are only the few that prove it. Excerpt returns nil if
+// that proof needs a summary of earlier operations, which the picture cannot show.
+func Excerpt(ops []history.Op, core *checker.Core, withPrefix bool) []history.Op {
+	prefix := model.Relevant(minimize.Prefix(ops, core.Culprit))
+	switch {
+	case withPrefix && len(prefix) <= excerptOpsMax:
+		return prefix
+	case len(core.First) > 0:
+		return nil
+	default:
+		proof := slices.Clone(core.Ops)
+		slices.SortFunc(proof, func(a, b history.Op) int { return a.Invoke - b.Invoke })
+		return proof
+	}
+}
+
+// withoutWatches returns a copy of ops without the lasting watches, which span keys and have a check of their own.
+func withoutWatches(ops []history.Op) []history.Op {
+	return slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool { return op.In.F == history.Follow })
+}
