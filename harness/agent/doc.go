@@ -7,6 +7,6 @@
 //
 // The agent process serves the HTTP routes of [Handler] inside the container, and the Docker runtime calls
 // them through a [Client]. The handler filters packets through the [Kernel] interface, and runs link tests
-// through the [Tester] interface. A [Relay] tunnels connections to containers that are not directly
-// reachable.
+// through the [Tester] interface. The control port is not published: the calls reach it through a [Relay], which
+// tunnels connections through the Docker API.
 package agent

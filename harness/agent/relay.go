@@ -4,21 +4,26 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/yamux"
+
+	"senkei/harness/internal/duplex"
 )
 
 // This file implements a relay, which tunnels many TCP connections through a single byte stream. The harness
-// uses a relay to reach containers that it cannot dial directly. That happens if the Docker daemon runs on
-// another machine, because the daemon publishes the containers' ports only there.
+// sends all commands to the agents through a relay. Clients use it too if the containers cannot be dialled directly,
+// for example because the Docker daemon runs on another machine.
 //
 // The near end of a relay (Relay) runs in the harness. The far end (ServeRelay) runs in the containers'
-// network.
+// network. For each connection, the near end sends a line with the address to dial, and the far end answers with one
+// byte, the outcome of its dial. Data flows only after that.
 
 // RelayArg is the argument that makes the agent serve a relay over its standard input and output.
 const RelayArg = "relay"
@@ -26,60 +31,77 @@ const RelayArg = "relay"
 // dialTimeout limits how long ServeRelay waits to connect to an address.
 const dialTimeout = 5 * time.Second
 
+// The outcomes of a dial at the far end.
+const (
+	dialConnected byte = iota
+	dialRefused
+	dialFailed
+)
+
 func relayConfig() *yamux.Config {
 	c := yamux.DefaultConfig()
 	c.LogOutput = io.Discard // errors are returned by the affected connection anyway
+
+	// These timeouts end the whole session, and with it all control over the network faults. The session must
+	// outlast a stalled daemon or a suspended harness, so only callers give up, each on its own connection.
+	c.ConnectionWriteTimeout = 24 * time.Hour
+	c.StreamOpenTimeout = 0
 	return c
 }
 
-// ServeRelay runs the far end of a relay until the stream ends. Each relayed connection begins with
-// a line that holds the address to dial.
+// ServeRelay runs the far end of a relay until the stream ends.
 func ServeRelay(stream io.ReadWriteCloser) error {
 	session, err := yamux.Server(stream, relayConfig())
 	if err != nil {
 		return err
 	}
+
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
 	for {
 		near, err := session.Accept()
-		if errors.Is(err, io.EOF) {
+		if isEndOfStream(err) {
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		go func() {
-			defer near.Close()
-			from := bufio.NewReader(near)
-			to, err := from.ReadString('\n')
-			if err != nil {
-				return
-			}
-			far, err := net.DialTimeout("tcp", strings.TrimSpace(to), dialTimeout)
-			if err != nil {
-				return
-			}
-			pipeConns(near, from, far)
-		}()
+		running.Go(func() { serveDial(ctx, near) })
 	}
 }
 
-// pipeConns copies bytes both ways between the connections "a" and b. When either connection ends, it
-// closes both.
-//
-// fromA is the reader to use for "a". A caller that has already read from "a" through a buffer passes that
-// buffer, so that no data is lost.
-func pipeConns(a net.Conn, fromA io.Reader, b net.Conn) {
-	var running sync.WaitGroup
-	carry := func(to net.Conn, from io.Reader) {
-		_, _ = io.Copy(to, from) // on error, closing both connections informs both peers
-		_, _ = a.Close(), b.Close()
-	}
-	running.Go(func() { carry(b, fromA) })
-	running.Go(func() { carry(a, b) })
-	running.Wait()
+// isEndOfStream reports whether err means that the near end has closed the stream. A write may be the first to notice.
+func isEndOfStream(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrClosedPipe) || errors.Is(err, syscall.EPIPE)
 }
 
-// Relay tunnels local TCP connections through a single byte stream. [ServeRelay] runs at the other end of the
+// serveDial dials the address that the near end asks for, reports the outcome, and then carries the connection.
+func serveDial(ctx context.Context, near net.Conn) {
+	defer near.Close()
+
+	// The buffer holds nothing beyond the line, because the near end waits for the outcome.
+	to, err := bufio.NewReader(near).ReadString('\n')
+	if err != nil {
+		return
+	}
+
+	// A failure to report the outcome means that the session has ended, which the near end notices by itself.
+	dialer := net.Dialer{Timeout: dialTimeout}
+	far, err := dialer.DialContext(ctx, "tcp", strings.TrimSpace(to))
+	switch {
+	case err == nil:
+		_, _ = near.Write([]byte{dialConnected})
+		duplex.Join(ctx, near, far)
+	case errors.Is(err, syscall.ECONNREFUSED):
+		_, _ = near.Write([]byte{dialRefused})
+	default:
+		_, _ = near.Write([]byte{dialFailed})
+	}
+}
+
+// Relay tunnels TCP connections through a single byte stream. [ServeRelay] runs at the other end of the
 // stream, and dials the connections' destinations.
 type Relay struct {
 	session *yamux.Session
@@ -99,8 +121,52 @@ func NewRelay(stream io.ReadWriteCloser) (*Relay, error) {
 	return r, nil
 }
 
+// Dial makes the far end connect to a TCP address, and returns the connection once it is established. If the
+// destination refuses it, the error wraps [syscall.ECONNREFUSED].
+//
+// Closing the connection closes only its sending half. It ends when the destination has closed the other.
+func (r *Relay) Dial(ctx context.Context, to string) (net.Conn, error) {
+	conn, err := r.session.Open()
+	if err != nil {
+		return nil, fmt.Errorf("dial %s through the relay: %w", to, err)
+	}
+
+	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
+	err = requestDial(conn, to)
+	if interrupted := !stop(); interrupted {
+		err = ctx.Err()
+	}
+	if err != nil {
+		_ = conn.Close()
+		return nil, fmt.Errorf("dial %s through the relay: %w", to, err)
+	}
+	return conn, nil
+}
+
+// requestDial is the near end's counterpart of serveDial.
+func requestDial(conn net.Conn, to string) error {
+	if _, err := io.WriteString(conn, to+"\n"); err != nil {
+		return err
+	}
+
+	var outcome [1]byte
+	if _, err := io.ReadFull(conn, outcome[:]); err != nil {
+		return err
+	}
+	switch outcome[0] {
+	case dialConnected:
+		return nil
+	case dialRefused:
+		return syscall.ECONNREFUSED
+	default:
+		return errors.New("it is unreachable")
+	}
+}
+
 // Listen opens a local port and returns its address. For each connection to that port, the far end of the
 // relay dials the address "to".
+//
+// Deprecated: The port accepts connections even if their destination refuses them. Use [Relay.Dial].
 func (r *Relay) Listen(to string) (string, error) {
 	port, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -115,13 +181,8 @@ func (r *Relay) Listen(to string) (string, error) {
 			}
 			r.running.Go(func() {
 				defer here.Close()
-				there, err := r.session.Open()
-				if err != nil {
-					return
-				}
-				defer there.Close()
-				if _, err := io.WriteString(there, to+"\n"); err == nil {
-					pipeConns(here, here, there)
+				if there, err := r.Dial(r.ctx, to); err == nil {
+					duplex.Join(r.ctx, here, there)
 				}
 			})
 		}

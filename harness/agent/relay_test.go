@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -25,7 +26,9 @@ func TestRelayForwardsConnections(t *testing.T) {
 	t.Cleanup(server.Close)
 	here, err := relay.Listen(strings.TrimPrefix(server.URL, "http://"))
 	require.NoError(t, err)
-	nobody, err := relay.Listen("127.0.0.1:1")
+	closed := httptest.NewServer(nil)
+	closed.Close()
+	nobody, err := relay.Listen(closed.Listener.Addr().String())
 	require.NoError(t, err)
 
 	client := &http.Client{Transport: &http.Transport{}}
@@ -40,6 +43,8 @@ func TestRelayForwardsConnections(t *testing.T) {
 	}
 	_, err = client.Get("http://" + nobody)
 	require.Error(t, err)
+	_, err = relay.Dial(t.Context(), closed.Listener.Addr().String())
+	require.ErrorIs(t, err, syscall.ECONNREFUSED)
 	require.NoError(t, relay.Close())
 	require.NoError(t, <-served)
 	_, err = net.Dial("tcp", here)

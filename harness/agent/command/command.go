@@ -28,7 +28,7 @@ import (
 // receives SIGTERM or SIGINT.
 //
 // With the argument "relay", the process instead tunnels TCP connections over its standard input and output
-// (see agent.ServeRelay). The harness uses this tunnel if it cannot dial the containers directly.
+// (see agent.ServeRelay). The harness reaches the other agents through this tunnel.
 func Main() int {
 	if os.Args[len(os.Args)-1] == agent.RelayArg {
 		if err := agent.ServeRelay(stdio{os.Stdin, os.Stdout}); err != nil {

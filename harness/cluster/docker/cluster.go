@@ -25,6 +25,10 @@ import (
 // removeTimeout limits how long it may take to remove all of a run's containers, volumes and networks.
 const removeTimeout = time.Minute
 
+// maxIdleAgentConns is how many connections to one agent are kept for later commands. A partition tests many links of a
+// node at once, and each new connection costs a round trip through the daemon.
+const maxIdleAgentConns = 16
+
 // Cluster is a running set of nodes in containers. The embedded Shell runs the client operations. The fault
 // methods are in the other files of this package, such as faults.go and network.go.
 type Cluster struct {
@@ -47,8 +51,8 @@ type Cluster struct {
 	helpers        []*node          // compose services that are not nodes; faults never hit them
 	unwatchHelpers func()           // nil until watchHelpers is called
 
-	relay   *agent.Relay // nil unless ensureReachable had to start a relay
-	relayed bool         // connections go through the relay
+	relay     *agent.Relay // nil until startRelay is called
+	hasBridge bool         // the containers can be dialled directly; otherwise clients go through the relay
 
 	dir   owner.Dir  // directory that holds the fault-injecting disks
 	disks live.Disks // nil if the nodes use ordinary volumes
@@ -57,7 +61,8 @@ type Cluster struct {
 	linkTests atomic.Uint64 // number of link tests so far; provides session IDs
 	pins      atomic.Uint64 // number of images pinned so far
 	closeOnce sync.Once
-	closeErr  error // result of the first Close or Detach
+	closeErr  error                     // result of the first Close or Detach
+	kept      map[history.NodeID]string // the addresses that Detach returns
 }
 
 func newCluster(
@@ -65,10 +70,10 @@ func newCluster(
 ) *Cluster {
 	c := &Cluster{
 		cli: cli, sys: sys, object: object, run: opts.Run, runDir: opts.Dir,
-		http:  &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 4}},
 		order: slices.Clone(ids),
 		nodes: map[history.NodeID]*node{},
 	}
+	c.http = &http.Client{Transport: &http.Transport{DialContext: c.dialAgent, MaxIdleConnsPerHost: maxIdleAgentConns}}
 	for _, id := range ids {
 		c.nodes[id] = &node{
 			id:          id,
@@ -107,18 +112,18 @@ func (c *Cluster) Close() error {
 // stay paused. The [Heal] function can remove the containers after this process has exited. Calling Close
 // after Detach does nothing.
 //
-// Detach returns the nodes' client addresses, and the same errors as Close. It returns no addresses if this
-// process reached the nodes through a relay (see ensureReachable), because the relay closes.
+// Detach returns the nodes' client addresses, and the same errors as Close. These are the ports that Docker
+// publishes, so there are no addresses if the daemon runs on another machine.
 func (c *Cluster) Detach() (map[history.NodeID]string, error) {
 	c.closeOnce.Do(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), removeTimeout)
 		defer cancel()
-		c.closeErr = errors.Join(c.stop(ctx), c.dir.Keep(), c.closeConnections())
+		stopErr := c.stop(ctx)
+		var err error
+		c.kept, err = c.publishedAddresses(ctx)
+		c.closeErr = errors.Join(stopErr, err, c.dir.Keep(), c.closeConnections())
 	})
-	if c.relayed {
-		return nil, c.closeErr // the nodes were reachable only through this process
-	}
-	return c.ClientAddresses(), c.closeErr
+	return c.kept, c.closeErr
 }
 
 // stop ends all operations and returns an error for each container that exited unexpectedly.
@@ -137,7 +142,7 @@ func (c *Cluster) stop(ctx context.Context) error {
 		}
 		failed = append(failed, c.checkNetContainer(ctx, n))
 	}
-	return errors.Join(append(failed, c.releaseHelpers(ctx))...)
+	return errors.Join(append(failed, c.checkRelay(ctx), c.releaseHelpers(ctx))...)
 }
 
 // cleanUpFailedStart removes the resources of a failed start. It uses a fresh context, so that the cleanup also works
@@ -153,12 +158,19 @@ func (c *Cluster) release(ctx context.Context) error {
 	return errors.Join(err, c.disks.Close(), c.dir.Remove(), c.closeConnections())
 }
 
-// closeConnections closes the connections to the agents, the relay and the daemon.
+// closeConnections closes the connections to the agents, the relay, the nodes and the daemon.
 func (c *Cluster) closeConnections() error {
 	c.http.CloseIdleConnections()
 	var err error
 	if c.relay != nil {
 		err = c.relay.Close()
+	}
+
+	// The gates come after the relay, whose end interrupts the connections that wait for a stalled daemon.
+	for _, n := range c.nodes {
+		for _, g := range n.gates {
+			g.close()
+		}
 	}
 	return errors.Join(err, c.cli.Close())
 }

@@ -2,10 +2,13 @@
 // [Heal] removes the resources that a dead Senkei process left behind.
 //
 // A node consists of one container for each of its programs, and one "net container", much like the pause
-// container of a Kubernetes pod. The net container owns the network namespace and publishes the node's ports
-// on 127.0.0.1. It runs senkei-agent, "the agent", which injects network faults. The program containers join
-// its namespace and keep their data in a volume. A node can therefore be killed, paused and restarted without
-// losing its address or its network faults.
+// container of a Kubernetes pod. The net container owns the network namespace. It runs senkei-agent, "the agent",
+// which injects network faults. The program containers join its namespace and keep their data in a volume. A node can
+// therefore be killed, paused and restarted without losing its address or its network faults.
+//
+// One more container, the relay, carries commands from the daemon's API to the agents, whose ports are not published.
+// Clients dial a "gate" on 127.0.0.1, a proxy in this process that refuses connections while its node does not listen.
+// A request to a dead node therefore fails, as it does with local processes.
 //
 // A program that is given as a binary runs without any privileges. One that is given as an image runs as it
 // would under "docker run".

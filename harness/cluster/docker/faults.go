@@ -23,7 +23,7 @@ import (
 // not running.
 func (c *Cluster) Kill(ctx context.Context, ids ...history.NodeID) error {
 	return live.Each("kill", ids, c.nodes, func(n *node) error {
-		return n.each(func(p *program) error { return c.signal(ctx, p, "SIGKILL") })
+		return n.stopBehindGates(func(p *program) error { return c.signal(ctx, p, "SIGKILL") })
 	})
 }
 
@@ -65,6 +65,7 @@ func (c *Cluster) restartNode(ctx context.Context, n *node) error {
 	if err := c.setPower(ctx, agent.PowerOn, n.id); err != nil {
 		return err
 	}
+	n.releaseGates()
 	return n.each(func(p *program) error { return c.restart(ctx, p) })
 }
 
@@ -82,7 +83,7 @@ func (c *Cluster) restart(ctx context.Context, p *program) error {
 
 // Stop kills each program of the node that is still running.
 func (c *Cluster) Stop(ctx context.Context, id history.NodeID) error {
-	return c.nodes[id].each(func(p *program) error {
+	return c.nodes[id].stopBehindGates(func(p *program) error {
 		s, err := c.state(ctx, p)
 		if err != nil || !s.Running {
 			return err

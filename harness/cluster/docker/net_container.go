@@ -4,18 +4,17 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"maps"
 	"net"
 	"net/netip"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/network"
 	"github.com/docker/go-connections/nat"
+	"golang.org/x/sync/errgroup"
 
 	"senkei/harness/agent"
 	"senkei/harness/cluster"
@@ -26,9 +25,17 @@ import (
 // runs the agent. The agent injects the network faults. A net container lives for the whole run, so the node keeps its
 // address and its network faults when the node's programs restart.
 
-// startNets starts the net containers of all nodes and helpers, and waits until their agents answer.
+// startNets starts the net containers of all nodes and helpers, and the relay. It waits until the nodes' agents answer,
+// and opens the gates for their clients.
 func (c *Cluster) startNets(ctx context.Context, image string, progress func(string)) error {
 	token := rand.Text()
+	start := func(n *node) error {
+		if err := c.startNet(ctx, n, image, token); err != nil {
+			return fmt.Errorf("net container of %s: %w", n.id, err)
+		}
+		return nil
+	}
+
 	// Start the containers with fixed addresses first, so that the daemon does not assign one of those addresses to
 	// another container.
 	var fixed, others []*node
@@ -39,23 +46,37 @@ func (c *Cluster) startNets(ctx context.Context, image string, progress func(str
 			others = append(others, n)
 		}
 	}
-	for _, group := range [][]*node{fixed, others} {
-		err := live.SideBySide(group, func(n *node) error {
-			if err := c.startNet(ctx, n, image, token); err != nil {
-				return fmt.Errorf("net container of %s: %w", n.id, err)
-			}
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-	}
-	if err := c.ensureReachable(ctx, image, progress); err != nil {
+	if err := live.SideBySide(fixed, start); err != nil {
 		return err
 	}
-	return live.Each("net container of", c.order, c.nodes, func(n *node) error {
+
+	var relayIP netip.Addr
+	var group errgroup.Group
+	group.Go(func() error { return live.SideBySide(others, start) })
+	group.Go(func() (err error) {
+		if relayIP, err = c.startRelay(ctx, image); err != nil {
+			return fmt.Errorf("start a relay to the nodes: %w", err)
+		}
+		return nil
+	})
+	if err := group.Wait(); err != nil {
+		return err
+	}
+
+	err := live.Each("net container of", c.order, c.nodes, func(n *node) error {
 		return live.Poll(ctx, stateTimeout, statePollInterval, n.agent.Holds)
 	})
+	if err != nil {
+		return err
+	}
+
+	if !c.hasBridge {
+		progress("the nodes' network is out of reach from here: clients go through the Docker API")
+		for _, n := range c.nodes {
+			n.clients = relayIP
+		}
+	}
+	return c.openGates()
 }
 
 // startNet creates and starts the node's net container, which owns the node's network namespace and runs the
@@ -81,7 +102,8 @@ func (c *Cluster) startNet(ctx context.Context, n *node, image, token string) er
 		SecurityOpt:    []string{"no-new-privileges"},
 		ReadonlyRootfs: true,
 	}
-	for _, p := range append(slices.Collect(maps.Values(n.portNumbers)), c.agentPort) {
+	// The store's ports are published for the user, who may keep the nodes after the run; see Cluster.Detach.
+	for _, p := range n.portNumbers {
 		host.PortBindings[tcp(p)] = []nat.PortBinding{{HostIP: "127.0.0.1"}} // the daemon picks a free port
 		config.ExposedPorts[tcp(p)] = struct{}{}
 	}
@@ -97,34 +119,14 @@ func (c *Cluster) startNet(ctx context.Context, n *node, image, token string) er
 	if err := c.cli.ContainerStart(ctx, n.net, container.StartOptions{}); err != nil {
 		return err
 	}
-	n.agent.Token, n.agent.HTTP = token, c.http
-	return c.awaitPorts(ctx, n, publishTimeout)
-}
-
-// publishTimeout is how long a daemon may take to report a container's published ports. The wait is needed because
-// Docker Desktop reports the ports only some time after the container has started.
-const publishTimeout = 5 * time.Second
-
-var errUnpublished = errors.New("is not published")
-
-// awaitPorts waits up to limit for the daemon to publish a node's ports, and records their addresses.
-//
-// If the time runs out, awaitPorts sets n.unpublished and returns nil. The harness then reaches the nodes
-// through a relay instead; see ensureReachable.
-func (c *Cluster) awaitPorts(ctx context.Context, n *node, limit time.Duration) error {
-	for deadline := time.Now().Add(limit); ; time.Sleep(statePollInterval) {
-		err := c.recordAddresses(ctx, n)
-		n.unpublished = errors.Is(err, errUnpublished)
-		if !n.unpublished {
-			return err
-		}
-		if time.Now().After(deadline) {
-			return nil
-		}
+	if err := c.recordAddresses(ctx, n); err != nil {
+		return err
 	}
+	n.agent = agent.Client{Addr: addr(n.ip.String(), c.agentPort), Token: token, HTTP: c.http}
+	return nil
 }
 
-// recordAddresses stores node n's IP address and published ports. They come from the container that owns the
+// recordAddresses stores the IP addresses of node n and of its gateway. They come from the container that owns the
 // node's network namespace, and stay fixed while that container runs.
 func (c *Cluster) recordAddresses(ctx context.Context, n *node) error {
 	info, err := c.cli.ContainerInspect(ctx, n.net)
@@ -139,29 +141,12 @@ func (c *Cluster) recordAddresses(ctx context.Context, n *node) error {
 	if err != nil {
 		return fmt.Errorf("its address: %w", err)
 	}
-	// Docker forwards connections to published ports through the network's gateway. To the node, all client
-	// packets therefore seem to come from the gateway's address.
+	// The gateway is the address of the network's bridge, so it is the source of direct connections from this machine.
 	n.clients, err = netip.ParseAddr(endpoint.Gateway)
 	if err != nil {
 		return fmt.Errorf("the gateway of its network: %w", err)
 	}
-	published := func(port int) (string, error) {
-		for _, b := range info.NetworkSettings.Ports[tcp(port)] {
-			if b.HostPort != "" && b.HostPort != "0" {
-				return net.JoinHostPort(b.HostIP, b.HostPort), nil
-			}
-		}
-		return "", fmt.Errorf("port %d %w", port, errUnpublished)
-	}
-	n.ports = cluster.Ports{}
-	for name, number := range n.portNumbers {
-		var e error
-		n.ports[name], e = published(number)
-		err = errors.Join(err, e)
-	}
-	var agentErr error
-	n.agent.Addr, agentErr = published(c.agentPort)
-	return errors.Join(err, agentErr)
+	return nil
 }
 
 // chooseAgentPort returns the agents' control port. They also use the next port, and share both with the programs in

@@ -31,12 +31,11 @@ type node struct {
 	service  *services.Service // nil unless the node comes from a compose file
 	ip       netip.Addr
 	clients  netip.Addr    // source address of client packets
-	ports    cluster.Ports // addresses as seen from the harness
+	ports    cluster.Ports // addresses as seen from the harness: those of the gates
+	gates    []*gate
 	agent    agent.Client
 
 	portNumbers map[string]int // container port numbers by name
-
-	unpublished bool // the daemon has not published all of the node's ports
 
 	rules rules
 }
@@ -86,8 +85,7 @@ func (c *Cluster) state(ctx context.Context, p *program) (*container.State, erro
 // cluster.Node.Listens.
 //
 // The check runs inside the node's network namespace, where the node's agent dials the port. Dialling the
-// published port from outside would prove nothing, because Docker's proxy accepts a connection before it
-// tries to reach the container.
+// port's gate would prove nothing, because an open gate accepts a connection before it tries to reach the container.
 func (c *Cluster) listens(n *node) func(ctx context.Context, port string) error {
 	return func(ctx context.Context, port string) error { return n.agent.Listens(ctx, n.portNumbers[port]) }
 }

@@ -27,7 +27,7 @@ func TestANodeWithoutPowerIsSilentUntilItIsBack(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, started.Close()) })
 	c := started.(*Cluster)
-	// Docker's proxy would hide the difference between a reset and an end of file.
+	// The node's gate would hide the difference between a reset and an end of file.
 	address := addr(c.nodes["n1"].ip.String(), c.nodes["n1"].portNumbers["client"])
 	keepAlive := net.KeepAliveConfig{Enable: true, Idle: time.Second, Interval: time.Second, Count: 120}
 	dialer := net.Dialer{Timeout: time.Minute, KeepAliveConfig: keepAlive}

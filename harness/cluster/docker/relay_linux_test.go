@@ -20,12 +20,13 @@ func TestRelayReachesUnpublishedPorts(t *testing.T) {
 		t.Skip("only root can make a network")
 	}
 	again := exec.Command(os.Args[0], "-test.v",
-		"-test.run=^TestContract$/^on_one_cluster$/^(every_node|cutting_incoming_links)")
+		"-test.run=^TestContract$/^on_one_cluster$/^(every_node|cutting_incoming_links)|^TestARequestFailsOnlyIf")
 	again.Env = append(os.Environ(), envIsolated+"=yes")
 	again.SysProcAttr = &unix.SysProcAttr{Cloneflags: unix.CLONE_NEWNET}
 	said, err := again.CombinedOutput()
 	require.NoError(t, err, "%s", said)
 	require.Equal(t, 2, strings.Count(string(said), "        --- PASS: "), "%s", said)
+	require.Contains(t, string(said), "--- PASS: TestARequestFailsOnlyIf")
 }
 
 // envIsolated is set in the environment of a process that has no network yet.

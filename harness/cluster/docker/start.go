@@ -94,7 +94,7 @@ func (c *Cluster) createNetwork(ctx context.Context) error {
 	ctx, cancel := detachedContext(ctx)
 	defer cancel()
 	options := network.CreateOptions{Driver: "bridge", Labels: c.labels(), IPAM: c.addressPool()}
-	_, err := c.cli.NetworkCreate(ctx, c.networkName(), options)
+	created, err := c.cli.NetworkCreate(ctx, c.networkName(), options)
 	if err != nil && options.IPAM != nil {
 		return fmt.Errorf("create network %s: %w; only one network at a time can have the fixed subnet %s",
 			c.networkName(), err, c.layout.Project.Subnet)
@@ -102,6 +102,7 @@ func (c *Cluster) createNetwork(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("create network %s: %w", c.networkName(), err)
 	}
+	c.hasBridge = hasBridge(created.ID)
 	return nil
 }
 
@@ -165,7 +166,14 @@ func (c *Cluster) launches() map[history.NodeID]cluster.Launch {
 func (c *Cluster) awaitReady(ctx context.Context, n *node) error {
 	return c.While(ctx, n.id, func(ctx context.Context) error {
 		at := cluster.Node{ID: n.id, Ports: n.ports, Listens: c.listens(n)}
-		return live.Serves(ctx, c.sys, at, func(ctx context.Context) error { return c.exitError(ctx, n) }, c)
+		err := live.Serves(ctx, c.sys, at, func(ctx context.Context) error { return c.exitError(ctx, n) }, c)
+		if err != nil {
+			return err
+		}
+
+		// The readiness check may use another port than the clients.
+		n.reopenGates(ctx)
+		return nil
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/internal/loopback"
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"
 	"senkei/history"
@@ -31,7 +32,7 @@ type Cluster struct {
 	logs     string     // directory of the log files
 	dir      owner.Dir  // holds the data
 	disks    live.Disks // nil if the nodes use ordinary directories
-	reserved []port
+	reserved []loopback.Port
 	proxies  []*proxy
 
 	closeOnce sync.Once
@@ -130,7 +131,7 @@ func (c *Cluster) releaseResources() {
 		p.close()
 	}
 	for _, p := range c.reserved {
-		p.release()
+		p.Release()
 	}
 }
 

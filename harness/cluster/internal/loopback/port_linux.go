@@ -1,6 +1,6 @@
 //go:build !portable
 
-package local
+package loopback
 
 import (
 	"os"
@@ -8,29 +8,29 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// port is a TCP port of 127.0.0.1 that is reserved for one node, even while the node is dead. Without the
+// Port is a TCP port of 127.0.0.1 that is reserved for one node, even while the node is dead. Without the
 // reservation, a client that dials the dead node could reach an unrelated process. The client could even
 // connect to itself, if the kernel happened to pick the same number as its source port.
 //
 // The reservation is a socket that is bound to the port but never listens. The kernel skips a bound port when
 // it picks a free port. The node can still bind the port if it sets SO_REUSEADDR, as servers do in order to
 // restart quickly.
-type port struct {
+type Port struct {
 	fd     int
 	number int
 }
 
 // reserve fails if the port is in use, or reserved by any run.
-func reserve(number int) (port, error) {
+func reserve(number int) (Port, error) {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
-		return port{}, os.NewSyscallError("socket", err)
+		return Port{}, os.NewSyscallError("socket", err)
 	}
 	if err := bind(fd, number); err != nil {
 		_ = unix.Close(fd)
-		return port{}, err
+		return Port{}, err
 	}
-	return port{fd, number}, nil
+	return Port{fd, number}, nil
 }
 
 // bind sets SO_REUSEADDR only afterwards, because two reservations could otherwise share the port.
@@ -41,4 +41,5 @@ func bind(fd, number int) error {
 	return os.NewSyscallError("setsockopt", unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1))
 }
 
-func (p port) release() { _ = unix.Close(p.fd) }
+// Release ends the reservation.
+func (p Port) Release() { _ = unix.Close(p.fd) }

@@ -1,4 +1,4 @@
-package local
+package loopback
 
 import (
 	"net"
@@ -10,18 +10,18 @@ import (
 func TestNoTwoReservedPortsAreTheSame(t *testing.T) {
 	seen := map[string]bool{}
 	for range 200 {
-		p, err := reservePort()
+		p, err := Reserve()
 		require.NoError(t, err)
-		defer p.release()
+		defer p.Release()
 		require.False(t, seen[p.String()])
 		seen[p.String()] = true
 	}
 }
 
 func TestAReservedPortCanBeListenedOnAgainAndAgain(t *testing.T) {
-	p, err := reservePort()
+	p, err := Reserve()
 	require.NoError(t, err)
-	defer p.release()
+	defer p.Release()
 	_, err = net.Dial("tcp", p.String())
 	require.Error(t, err)
 	for range 3 {
@@ -39,8 +39,8 @@ func TestAReservedPortCanBeListenedOnAgainAndAgain(t *testing.T) {
 
 // Docker publishes ports from the ephemeral range, and takes one even if it is reserved, unless somebody listens on it.
 func TestAReservedPortIsNotEphemeral(t *testing.T) {
-	p, err := reservePort()
+	p, err := Reserve()
 	require.NoError(t, err)
-	defer p.release()
+	defer p.Release()
 	require.Less(t, p.number, 32768)
 }

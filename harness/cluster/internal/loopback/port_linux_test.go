@@ -1,6 +1,6 @@
 //go:build !portable
 
-package local
+package loopback
 
 import (
 	"testing"
@@ -10,9 +10,9 @@ import (
 )
 
 func TestAReservedPortIsNotGivenToAnybodyElse(t *testing.T) {
-	p, err := reservePort()
+	p, err := Reserve()
 	require.NoError(t, err)
-	defer p.release()
+	defer p.Release()
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	require.NoError(t, err)
 	defer unix.Close(fd)

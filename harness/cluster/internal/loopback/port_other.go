@@ -1,34 +1,35 @@
 //go:build !linux || portable
 
-package local
+package loopback
 
 import (
 	"fmt"
 	"net"
 )
 
-// port is a TCP port of 127.0.0.1 for one node. It must stay free while the node is down, so that the node
+// Port is a TCP port of 127.0.0.1 for one node. It must stay free while the node is down, so that the node
 // can restart on it. On Linux we can reserve the port (see port_linux.go). Here we rely on a convention: a run
 // claims port N by listening on port N+1 until the run ends. Other runs skip N if they cannot listen on N+1.
-type port struct {
+type Port struct {
 	claim  net.Listener
 	number int
 }
 
 // reserve fails if the port is in use, or claimed by any run.
-func reserve(number int) (port, error) {
+func reserve(number int) (Port, error) {
 	claim, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", number+1))
 	if err != nil {
-		return port{}, err
+		return Port{}, err
 	}
-	p := port{claim, number}
+	p := Port{claim, number}
 	free, err := net.Listen("tcp", p.String())
 	if err != nil {
-		p.release()
-		return port{}, err
+		p.Release()
+		return Port{}, err
 	}
 	_ = free.Close()
 	return p, nil
 }
 
-func (p port) release() { _ = p.claim.Close() }
+// Release ends the reservation.
+func (p Port) Release() { _ = p.claim.Close() }

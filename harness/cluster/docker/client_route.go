@@ -1,0 +1,112 @@
+package docker
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"time"
+
+	"senkei/harness/cluster"
+	"senkei/harness/cluster/live"
+	"senkei/history"
+)
+
+// This file connects clients to the nodes. Each port of a node has a gate on 127.0.0.1 (see gate.go). The gate dials
+// the node's container directly if this machine has the run's bridge, and otherwise through the relay (see relay.go).
+
+// openGates gives each port of each node a gate. The addresses of the nodes and the relay must be known.
+func (c *Cluster) openGates() error {
+	dial := c.relay.Dial
+	if c.hasBridge {
+		dial = dialTCP
+	}
+
+	for _, n := range c.nodes {
+		n.ports = cluster.Ports{}
+		for name, address := range n.addressesOn(n.ip.String()) {
+			g, err := newGate(func(ctx context.Context) (net.Conn, error) { return dial(ctx, address) })
+			if err != nil {
+				return fmt.Errorf("open a local port for %s: %w", n.id, err)
+			}
+			n.gates = append(n.gates, g)
+			n.ports[name] = g.address()
+		}
+	}
+	return nil
+}
+
+func dialTCP(ctx context.Context, address string) (net.Conn, error) {
+	return new(net.Dialer).DialContext(ctx, "tcp", address)
+}
+
+// hasBridge reports whether the bridge of a Docker network is an interface of this machine. It is not if the daemon
+// is remote, rootless or in a virtual machine, or if this process is in a container.
+//
+// Docker names a bridge after its network's ID. A successful dial would prove less, because a container's private
+// address may belong to something else here, such as a node of another daemon.
+func hasBridge(networkID string) bool {
+	_, err := net.InterfaceByName(fmt.Sprintf("br-%.12s", networkID))
+	return err == nil
+}
+
+// stopBehindGates refuses new connections to the node, and then calls stop. Unless that fails, they stay refused
+// until releaseGates is called.
+//
+// A gate would notice the node's death by itself, but only by accepting a request, whose outcome is then unknown. It
+// would not notice a power cut at all, because a node without power does not even refuse connections.
+func (n *node) stopBehindGates(stop func(*program) error) error {
+	for _, g := range n.gates {
+		g.hold()
+	}
+
+	err := n.each(stop)
+	if err != nil {
+		n.releaseGates()
+	}
+	return err
+}
+
+// releaseGates lets each of the node's gates open as soon as the node listens.
+func (n *node) releaseGates() {
+	for _, g := range n.gates {
+		g.release()
+	}
+}
+
+// reopenGates opens the gates of all ports on which the node listens, without waiting for their next poll.
+func (n *node) reopenGates(ctx context.Context) {
+	_ = live.SideBySide(n.gates, func(g *gate) error { return g.reopen(ctx) }) // the others keep polling
+}
+
+// publishedDialTimeout limits the test of a published port.
+const publishedDialTimeout = time.Second
+
+// publishedAddresses returns the address at which Docker publishes each node's first port. Unlike a gate, it outlives
+// this process. The result is nil if the ports are published on another machine.
+func (c *Cluster) publishedAddresses(ctx context.Context) (map[history.NodeID]string, error) {
+	addresses := map[history.NodeID]string{}
+	for id, n := range c.nodes {
+		ports := cluster.PortsOf(c.sys, id)
+		if len(ports) == 0 {
+			continue
+		}
+		info, err := c.cli.ContainerInspect(ctx, n.net)
+		if err != nil {
+			return nil, fmt.Errorf("inspect the net container of %s: %w", id, err)
+		}
+		for _, b := range info.NetworkSettings.Ports[tcp(n.portNumbers[ports[0].Name])] {
+			addresses[id] = net.JoinHostPort(b.HostIP, b.HostPort)
+		}
+	}
+	if c.hasBridge {
+		return addresses, nil
+	}
+
+	// A daemon in a virtual machine, such as Docker Desktop's, forwards its published ports to this machine.
+	for _, address := range addresses {
+		if conn, err := net.DialTimeout("tcp", address, publishedDialTimeout); err == nil {
+			return addresses, conn.Close()
+		}
+	}
+	return nil, nil
+}
