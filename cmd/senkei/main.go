@@ -28,6 +28,7 @@ import (
 	"senkei/internal/base/gocmd"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
+	"senkei/internal/base/userimage"
 	"senkei/internal/check/pipeline"
 	"senkei/internal/run/binaries"
 )
@@ -125,7 +126,7 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	case errors.Is(err, pipeline.ErrUnproved), errors.Is(err, pipeline.ErrUnreported):
 		printError("")
 		return exitUnknown
-	case errors.As(err, &damaged), errors.Is(err, gocmd.ErrNotInstalled):
+	case errors.As(err, &damaged), errors.Is(err, gocmd.ErrNotInstalled), errors.Is(err, userimage.ErrUnavailable):
 		printError("")
 		return exitUsage
 	case errors.Is(err, harness.ErrDiskFull), errors.Is(err, syscall.ENOSPC):

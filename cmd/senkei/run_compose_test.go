@@ -89,7 +89,8 @@ volumes: {filled: {}}`)
 		require.Equal(t, 0, code, output)
 	})
 	t.Run("a missing image is named", func(t *testing.T) {
-		_, output := run(t, "services: {extra: {image: senkei-test/absent}}")
+		code, output := run(t, "services: {extra: {image: senkei-test/absent}}")
+		require.Equal(t, exitUsage, code, output)
 		require.Contains(t, output, "docker pull senkei-test/absent")
 	})
 }

@@ -39,7 +39,7 @@ func buildRecipe(b services.Build) (recipe, error) {
 	if b.Inline == "" {
 		text, err := os.ReadFile(b.Dockerfile)
 		if errors.Is(err, fs.ErrNotExist) {
-			return r, fmt.Errorf("the folder %s has no %s", filepath.Dir(b.Dockerfile), filepath.Base(b.Dockerfile))
+			return r, unavailableImagef("the folder %s has no %s", filepath.Dir(b.Dockerfile), filepath.Base(b.Dockerfile))
 		}
 		if err != nil {
 			return r, err

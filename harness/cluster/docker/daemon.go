@@ -55,13 +55,26 @@ func Available(ctx context.Context) error {
 	})
 }
 
+// daemonError is an error from the first request to the daemon.
+type daemonError struct {
+	summary string
+	detail  string // follows the summary: the cause, and a remedy if one is known
+	cause   error
+}
+
+func (e daemonError) Error() string { return e.summary + ": " + e.detail }
+func (e daemonError) Unwrap() error { return e.cause }
+
+// Summary names the problem in a few words, for a caller that can do without Docker.
+func (e daemonError) Summary() string { return e.summary }
+
 // explainDaemonError explains an error from the first request to the daemon, with a remedy if one is known.
 func explainDaemonError(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
-		return fmt.Errorf("this user may not use Docker: run senkei as root or as a member of the group docker, "+
-			"or choose --runtime local (%w)", err)
+		detail := fmt.Sprintf("run senkei as root or as a member of the group docker, or choose --runtime local (%v)", err)
+		return daemonError{"this user may not use Docker", detail, err}
 	}
-	return fmt.Errorf("the Docker daemon does not answer: %w", err)
+	return daemonError{"the Docker daemon does not answer", err.Error(), err}
 }
 
 // connect returns a client for the daemon that findDaemon selects, with API version negotiation.

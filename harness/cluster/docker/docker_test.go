@@ -27,6 +27,7 @@ import (
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"
 	"senkei/history"
+	"senkei/internal/base/userimage"
 	"senkei/internal/dev/testlevel"
 )
 
@@ -136,6 +137,19 @@ func TestTwoNodes(t *testing.T) {
 
 	t.Run("have no privilege, and ports that are open on this machine only", func(t *testing.T) {
 		testUnprivileged(t, c)
+	})
+	t.Run("publish no port but those of the store", func(t *testing.T) {
+		containers, err := r.cli.ContainerList(t.Context(), container.ListOptions{
+			Filters: filters.NewArgs(filters.Arg("label", runLabel+"="+opts.Run)),
+		})
+		require.NoError(t, err)
+		var published []int
+		for _, one := range containers {
+			for _, port := range one.Ports {
+				published = append(published, int(port.PrivatePort))
+			}
+		}
+		require.ElementsMatch(t, []int{firstPort, firstPort + 1, firstPort, firstPort + 1}, published)
 	})
 	t.Run("have agents that refuse a caller without their token", func(t *testing.T) {
 		stranger := c.nodes["n1"].agent
@@ -384,11 +398,14 @@ func TestNodesStartFromAFolderAndFromAnImageWithTheirFiles(t *testing.T) {
 	_, err = New(r.options()).Start(t.Context(), imageSystem{
 		echo, cluster.Process{Image: "senkei/none:such"},
 	}, history.OnRegister, two)
-	require.ErrorContains(t, err, "image senkei/none:such: the Docker daemon does not have it, and Senkei pulls none")
+	require.ErrorContains(t, err, "docker pull senkei/none:such")
+	require.ErrorContains(t, err, "--binary echo=PATH")
+	require.ErrorIs(t, err, userimage.ErrUnavailable)
 	_, err = New(r.options()).Start(t.Context(), imageSystem{
 		echo, cluster.Process{Build: t.TempDir()},
 	}, history.OnRegister, two)
 	require.ErrorContains(t, err, "has no Dockerfile")
+	require.ErrorIs(t, err, userimage.ErrUnavailable)
 	require.Empty(t, r.leftovers(t))
 }
 

@@ -2,11 +2,11 @@ package docker
 
 import (
 	"archive/tar"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -22,6 +22,8 @@ import (
 	"github.com/docker/docker/client"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/internal/errmark"
+	"senkei/internal/base/userimage"
 	"senkei/internal/compose/services"
 )
 
@@ -65,7 +67,9 @@ func (c *Cluster) imageOf(ctx context.Context, p cluster.Process, opts Options) 
 	case p.Image != "":
 		_, err := c.cli.ImageInspect(ctx, p.Image)
 		if cerrdefs.IsNotFound(err) {
-			err = errors.New("the Docker daemon does not have it, and Senkei pulls none")
+			return "", unavailableImagef("the Docker daemon lacks the image %s, and Senkei pulls none; run\n"+
+				"  docker pull %[1]s\nor start the store from an executable, with --binary %s=PATH",
+				p.Image, cmp.Or(p.Name, c.sys.Name()))
 		}
 		if err != nil {
 			return "", fmt.Errorf("image %s: %w", p.Image, err)
@@ -84,6 +88,11 @@ func (c *Cluster) imageOf(ctx context.Context, p cluster.Process, opts Options) 
 		}
 		return c.ensureImage(ctx, r, opts.Progress)
 	}
+}
+
+// unavailableImagef formats an error that wraps userimage.ErrUnavailable.
+func unavailableImagef(format string, args ...any) error {
+	return errmark.Mark(fmt.Errorf(format, args...), userimage.ErrUnavailable)
 }
 
 // ensureImage returns the ID of the recipe's image, and creates the image if necessary. No other run can remove the
@@ -191,8 +200,8 @@ func buildImage(ctx context.Context, cli *client.Client, r recipe, ref string) e
 		return answer.Body, err
 	})
 	if err != nil {
-		err = fmt.Errorf("%w; if the Dockerfile needs another builder, build the image yourself and name it as `image`",
-			err)
+		err = unavailableImagef(
+			"%w; if the Dockerfile needs another builder, build the image yourself and name it as `image`", err)
 	}
 	return err
 }

@@ -118,7 +118,7 @@ func (c *Cluster) serviceImages(ctx context.Context, progress func(string)) (map
 	}
 	if len(pulls) > 0 {
 		slices.Sort(pulls)
-		return nil, fmt.Errorf("the Docker daemon lacks images, and Senkei pulls none; build them, or run\n  %s",
+		return nil, unavailableImagef("the Docker daemon lacks images, and Senkei pulls none; build them, or run\n  %s",
 			strings.Join(slices.Compact(pulls), "\n  "))
 	}
 	for i, s := range all {

@@ -6,6 +6,7 @@ package runtimes
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -103,7 +104,7 @@ func Choose(ctx context.Context, s systems.System, name string) (chosen Runtime,
 	if name == Auto {
 		wanted, why = "docker", "the Docker daemon answers"
 		if err := docker.Available(ctx); err != nil {
-			wanted, why = "local", err.Error()
+			wanted, why = "local", summarize(err)
 		}
 	}
 	i := slices.IndexFunc(all, func(r Runtime) bool { return r.Name == wanted })
@@ -111,4 +112,18 @@ func Choose(ctx context.Context, s systems.System, name string) (chosen Runtime,
 		return Runtime{}, "", usage.Errorf("--runtime %q: choose one of %s", name, Choices())
 	}
 	return all[i], why, nil
+}
+
+// summarizedError is an error that also has a short form.
+type summarizedError interface {
+	error
+	Summary() string
+}
+
+// summarize returns the short form of err, or its whole text if it has none.
+func summarize(err error) string {
+	if short, ok := errors.AsType[summarizedError](err); ok {
+		return short.Summary()
+	}
+	return err.Error()
 }
