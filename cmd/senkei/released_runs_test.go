@@ -43,6 +43,7 @@ var releasedRuns = map[string]map[string]int{
 		"node/store/sim/swarm-1":      1,
 	},
 	"29bf01fb": {"runs/hunted": 1, "runs/scenes": 0, "runs/simulated-lost": 1, "runs/simulated-valid": 0},
+	"079ccbc7": {"runs/explained": 1},
 }
 
 func TestReleasedRunsKeepTheirResults(t *testing.T) {
@@ -94,6 +95,7 @@ func TestReleasedFailuresAreReplayed(t *testing.T) {
 		{"251c4b5a", "node", "replay store/sim/swarm-1/failure.json", "repeated exactly", needsPython},
 		{"29bf01fb", ".", "replay runs/simulated-lost", "INVALID", needsBuild},
 		{"29bf01fb", ".", "run --replay runs/hunted --tries 1", "came back", needsBuild},
+		{"079ccbc7", ".", "replay scenario.yaml --seeds 3", "came back", needsBuild},
 	} {
 		t.Run(c.release+" "+c.command, func(t *testing.T) {
 			c.needs(t)

@@ -1,0 +1,110 @@
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/harness"
+	"senkei/history"
+	"senkei/internal/check/diagnosis"
+	"senkei/internal/check/signature"
+	"senkei/internal/run/recording"
+	"senkei/internal/run/runsetup"
+	"senkei/nemesis"
+)
+
+func TestAReleasedScenarioMeansTheSame(t *testing.T) {
+	unpackRelease(t, archiveOf("079ccbc7"))
+	r, err := recording.Open("scenario.yaml", runsetup.Options{}) // this verifies its checksum
+	require.NoError(t, err)
+
+	s := r.Scenario
+	require.Equal(t, "durability: missing writes, across a power cut", s.Failure)
+	require.Equal(t, harness.Replays{Tries: 10, Found: 10}, s.Before)
+	require.Equal(t, "5s with power", s.String())
+	require.Equal(t, []string{"defect=unsynced"}, s.Test.Set)
+	require.FileExists(t, s.Test.System)
+}
+
+func TestAReleasedDiagnosisReachesTheReport(t *testing.T) {
+	unpackRelease(t, archiveOf("079ccbc7"))
+	dir := harness.Dir("runs/explained")
+	path := filepath.Join(string(dir), "why.json")
+	stored, err := os.ReadFile(path)
+	require.NoError(t, err)
+
+	// Every field is still read.
+	why := readJSON[diagnosis.Diagnosis](t, path)
+	again, err := json.Marshal(why)
+	require.NoError(t, err)
+	require.JSONEq(t, string(stored), string(again))
+	require.Equal(t, diagnosis.Fault, why.Found)
+
+	require.NoError(t, os.Remove(dir.BugReport()))
+	requireExit(t, exitInvalid, "check", string(dir))
+	for _, report := range []string{dir.Report(), dir.BugReport()} {
+		text, err := os.ReadFile(report)
+		require.NoError(t, err)
+		require.Contains(t, string(text), "0 of 8 random continuations fail", report)
+	}
+}
+
+func TestReleasedKnownFailuresCoverTheSameRuns(t *testing.T) {
+	archives, err := filepath.Abs(archiveOf("."))
+	require.NoError(t, err)
+	archives = filepath.Dir(archives)
+	unpackRelease(t, archiveOf("079ccbc7"))
+
+	// The comment of each entry names a release and its run.
+	entries := map[string]string{}
+	for _, line := range lines(t, "known.txt")[1:] {
+		_, run, _ := strings.Cut(line, "# ")
+		entries[run] += line + "\n"
+	}
+	for name, text := range entries {
+		t.Run(name, func(t *testing.T) {
+			known, err := signature.ReadKnown(strings.NewReader(text))
+			require.NoError(t, err)
+			release, run, _ := strings.Cut(name, " ")
+			folder := strings.TrimPrefix(release, "0ade458") // the first release has no folder of its own
+			unpackRelease(t, filepath.Join(archives, folder, "stored.tar.gz"))
+
+			requireExit(t, exitInvalid, "check", run)
+			result, err := harness.Dir(run).ReadResult()
+			require.NoError(t, err)
+			var found []string
+			for _, f := range result.Failures {
+				if f.Signature.IsViolation() {
+					found = append(found, f.Entry())
+				}
+			}
+			require.ElementsMatch(t, []string(known), found)
+		})
+	}
+}
+
+func TestAReleasedLooseScheduleMeansTheSame(t *testing.T) {
+	unpackRelease(t, archiveOf("079ccbc7"))
+	run := nemesis.Profile{
+		Nodes: []history.NodeID{"n1", "n2", "n3", "n4", "n5"}, Kinds: nemesis.Kinds(), Duration: 70 * time.Second, Seed: 1,
+	}
+	want, err := os.ReadFile("loose-as-read.yaml")
+	require.NoError(t, err)
+
+	for _, name := range []string{"loose.yaml", "loose-as-read.yaml"} {
+		text, err := os.ReadFile(name)
+		require.NoError(t, err)
+		s, err := run.ReadSchedule(strings.NewReader(string(text)), nil)
+		require.NoError(t, err, name)
+
+		var read strings.Builder
+		require.NoError(t, nemesis.WriteSchedule(&read, s))
+		require.Equal(t, string(want), read.String(), name)
+	}
+}
