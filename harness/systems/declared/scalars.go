@@ -111,19 +111,22 @@ func kindOf(n ast.Node) string {
 // Flag is true, false or absent.
 type Flag struct{ Word }
 
-// UnmarshalYAML accepts true and false.
+// UnmarshalYAML accepts true and false in each of YAML's spellings, such as True and FALSE.
 func (f *Flag) UnmarshalYAML(n ast.Node) error {
 	if err := f.Word.UnmarshalYAML(n); err != nil {
 		return err
 	}
-	if f.text != "true" && f.text != "false" {
+	if !f.isTrue() && !f.isFalse() {
 		return f.errorf("%q is neither true nor false", f.text)
 	}
 	return nil
 }
 
-func (f Flag) isSet() bool  { return f.text != "" }
-func (f Flag) isTrue() bool { return f.text == "true" }
+func (f Flag) isSet() bool { return f.text != "" }
+
+// isTrue and isFalse report whether w spells a boolean of YAML 1.2.
+func (w Word) isTrue() bool  { return slices.Contains([]string{"true", "True", "TRUE"}, w.text) }
+func (w Word) isFalse() bool { return slices.Contains([]string{"false", "False", "FALSE"}, w.text) }
 
 // Duration is a positive duration, such as 500ms or 2m.
 type Duration struct {

@@ -43,7 +43,7 @@ type tlsSetup struct {
 // loadTLS validates the TLS section, and loads or generates the client's certificates.
 func (d *Description) loadTLS() error {
 	t := cmp.Or(d.Clients.TLS, &TLS{Enabled: Word{text: "false"}})
-	if t.Enabled.text == "false" && !d.Endpoints.hasTLS() {
+	if t.Enabled.isFalse() && !d.Endpoints.hasTLS() {
 		return nil
 	}
 	for _, port := range t.Ports {
@@ -53,13 +53,13 @@ func (d *Description) loadTLS() error {
 		d.tls.ports = append(d.tls.ports, port.text)
 	}
 	switch {
-	case t.Enabled.text == "false":
+	case t.Enabled.isFalse():
 		d.tls.ports = nil
 	case len(t.Ports) == 0:
 		d.tls.ports = []string{d.port(&Question{})}
 	}
 	d.tls.config = &tls.Config{ServerName: t.ServerName.text}
-	if t.Generate.text != "true" {
+	if !t.Generate.isTrue() {
 		return d.readCertificates(t)
 	}
 	if len(d.Processes) == 0 {

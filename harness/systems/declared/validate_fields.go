@@ -66,7 +66,11 @@ func checkStructTags(v reflect.Value, within string, near position) error {
 		}
 		if w, ok := v.Field(i).Interface().(Word); ok {
 			words := strings.Fields(f.Tag.Get("words"))
-			if len(words) > 0 && w.text != "" && !slices.Contains(words, w.text) {
+			word := w.text
+			if w.isTrue() || w.isFalse() {
+				word = strings.ToLower(word)
+			}
+			if len(words) > 0 && word != "" && !slices.Contains(words, word) {
 				return w.errorf("%s: unknown word %q; choose one of %s", name, w.text, strings.Join(words, ", "))
 			}
 		}

@@ -130,9 +130,9 @@ func (vars variables) inline(w Word) (source string, constant bool, err error) {
 		return strconv.Quote(value)
 	}
 	source = templateAction.ReplaceAllStringFunc(w.text, func(action string) string {
-		if m := bareCondition.FindStringSubmatch(action); m != nil && vars[m[1]] == "false" {
-			err = w.errorf(`%s is the text "false", and if takes any text for true: compare it, as in `+
-				`{{if eq .Vars.%[1]s "true"}}`, m[1])
+		if m := bareCondition.FindStringSubmatch(action); m != nil && (Word{text: vars[m[1]]}).isFalse() {
+			err = w.errorf(`%s is the text %q, and if takes any text for true: compare it, as in `+
+				`{{if eq .Vars.%[1]s "true"}}`, m[1], vars[m[1]])
 		}
 		return actionOperand.ReplaceAllStringFunc(action, replaceOperand)
 	})
