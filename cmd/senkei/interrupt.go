@@ -17,7 +17,7 @@ import (
 )
 
 // This file handles Ctrl-C, SIGTERM, a closed terminal (SIGHUP) and a closed output pipe for all commands. Each of
-// them cancels the command's context, so that it heals its faults. A second Ctrl-C or SIGTERM ends the process.
+// them cancels the command's context, so that it heals its faults. A later Ctrl-C or SIGTERM ends the process.
 //
 // Always call output.Abandon before ending the process. Deferred calls will not run, so nothing else removes
 // half-written output files.
@@ -26,6 +26,9 @@ const (
 	// exitGrace is how long exitIfStuck gives an interrupted command to stop by itself. The clock starts once
 	// nothing is left to clean up.
 	exitGrace = 900 * time.Millisecond
+	// signalEchoTime is how long further signals count as the same request as the first. A wrapper such as timeout(1)
+	// signals its child, and then the child's whole process group.
+	signalEchoTime = 500 * time.Millisecond
 	// cleanupPollInterval is how often exitIfStuck checks whether an interrupted command has finished
 	// cleaning up.
 	cleanupPollInterval = 50 * time.Millisecond
@@ -73,14 +76,11 @@ func awaitInterruption(signals, closings <-chan os.Signal) os.Signal {
 	}
 }
 
-// exitOnNextSignal waits in the background for the next Ctrl-C or SIGTERM. It then removes the temporary files, and ends
+// exitOnNextSignal waits in the background for a second request to stop. It then removes the temporary files, and ends
 // the process as if the signal had not been caught.
 func exitOnNextSignal(signals <-chan os.Signal, first os.Signal) {
 	go func() {
-		received := <-signals
-		if first == syscall.SIGHUP || first == syscall.SIGPIPE {
-			received = <-signals // that was the first request to stop, perhaps from a parent with the same output
-		}
+		received := awaitSecondRequest(signals, first)
 		output.Abandon()
 		signal.Reset(received)
 		self, err := os.FindProcess(os.Getpid())
@@ -88,6 +88,21 @@ func exitOnNextSignal(signals <-chan os.Signal, first os.Signal) {
 			os.Exit(exitUnknown)
 		}
 	}()
+}
+
+// awaitSecondRequest returns the first Ctrl-C or SIGTERM that is no echo of the first request to stop. The channel must
+// buffer only one signal.
+func awaitSecondRequest(signals <-chan os.Signal, first os.Signal) os.Signal {
+	if first == syscall.SIGHUP || first == syscall.SIGPIPE {
+		<-signals // this is the first request, perhaps from a parent with the same output
+	}
+
+	time.Sleep(signalEchoTime)
+	select {
+	case <-signals:
+	default:
+	}
+	return <-signals
 }
 
 // exitIfStuck runs after the first signal. It ends the process if the command does not stop by itself, for example

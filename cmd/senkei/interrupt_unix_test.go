@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -22,6 +23,11 @@ func TestFaultsAreHealedHoweverACommandIsCutOff(t *testing.T) {
 	// A terminal signals the whole process group, and may repeat the hang-up.
 	endings := map[string]func(group int, output *os.File){
 		"Ctrl-C": func(group int, _ *os.File) { _ = syscall.Kill(-group, syscall.SIGINT) },
+		"timeout": func(group int, _ *os.File) {
+			_ = syscall.Kill(group, syscall.SIGTERM)
+			time.Sleep(5 * time.Millisecond) // or the kernel merges the two
+			_ = syscall.Kill(-group, syscall.SIGTERM)
+		},
 		"closed terminal": func(group int, output *os.File) {
 			_ = output.Close()
 			_ = syscall.Kill(-group, syscall.SIGHUP)
@@ -69,5 +75,26 @@ faults:
 				require.Empty(t, records)
 			})
 		}
+	}
+}
+
+func TestOnlyALaterSignalIsASecondRequest(t *testing.T) {
+	for _, first := range []os.Signal{syscall.SIGTERM, syscall.SIGHUP} {
+		synctest.Test(t, func(t *testing.T) {
+			signals, second := make(chan os.Signal, 1), make(chan os.Signal, 1)
+			go func() { second <- awaitSecondRequest(signals, first) }()
+			for range 3 {
+				select { // as package signal sends
+				case signals <- syscall.SIGTERM:
+				default:
+				}
+				time.Sleep(signalEchoTime / 4)
+			}
+			time.Sleep(time.Minute)
+			require.Empty(t, second)
+
+			signals <- os.Interrupt
+			require.Equal(t, os.Interrupt, <-second)
+		})
 	}
 }
