@@ -23,6 +23,8 @@ type Availability struct {
 	Hits []Hit `json:"hits"`
 	// Recoveries is in chronological order.
 	Recoveries []Recovery `json:"recoveries"`
+	// Outages is in chronological order.
+	Outages []Outage `json:"outages,omitempty"`
 }
 
 // Service holds the availability figures for one part of a run: how many updates the clients requested, how
@@ -49,9 +51,6 @@ type Hit struct {
 }
 
 // Recovery measures how long updates stalled after a fault was injected or healed.
-//
-// A Recovery is reported only if a majority of the nodes stayed connected and free of faults until the store
-// had recovered.
 type Recovery struct {
 	Kind   string        `json:"kind"` // the kind of fault
 	Text   string        `json:"text"`
@@ -63,6 +62,23 @@ type Recovery struct {
 	// confirmed to be in effect, or after the healing began. An older update does not show a recovery, because
 	// it may have slipped through before the fault took hold.
 	Took time.Duration `json:"took"`
+	// Impaired is set unless a majority of the nodes stayed connected and free of faults until the store had
+	// recovered. The delay then need not be the store's fault.
+	Impaired bool `json:"impaired,omitempty"`
+	// Unfinished is set if the store had not recovered when the clients stopped. Took is then a lower bound.
+	Unfinished bool `json:"unfinished,omitempty"`
+}
+
+// An Outage is a period of at least a second in which clients asked in vain, and the store acknowledged no update.
+type Outage struct {
+	At   time.Duration `json:"at"` // the last acknowledgement before it, or 0
+	Took time.Duration `json:"took"`
+	// Faults describes the faults that overlap the outage. If there are none, it describes those that ended just
+	// before it, and Healed is then set.
+	Faults []string `json:"faults,omitempty"`
+	Healed bool     `json:"healed,omitempty"`
+	// Unfinished is set if the outage lasted until the clients stopped.
+	Unfinished bool `json:"unfinished,omitempty"`
 }
 
 // Visit calls v.Availability.

@@ -20,7 +20,8 @@ import (
 // free of faults. No write may succeed while the cluster is Lost, meaning that no majority can form. See
 // [Health].
 //
-// It also measures how long writes took to resume after each fault, and reports which nodes the faults hit.
+// It also lists the outages, measures how long writes took to resume after each fault, and reports which nodes the
+// faults hit.
 type Availability struct {
 	Applied nemesis.Schedule // the faults as they were actually applied
 	Periods []Period         // derived from Applied; see Periods
@@ -49,13 +50,16 @@ func (Availability) Name() string { return "availability" }
 func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) checker.Verdict {
 	s := a.collectStats(keys)
 	stalled := sumStalls(a.Observations, s.ended.markUnobserved)
-	e := &checker.Availability{Healthy: s.sum(Healthy), Lost: s.sum(Lost), Recoveries: s.recoveries(), Hits: a.hits(s)}
+	e := &checker.Availability{Healthy: s.sum(Healthy), Lost: s.sum(Lost), Hits: a.hits(s), Outages: s.outages(a.Applied)}
+	e.Recoveries = s.recoveries(e.Outages)
 	e.Caveats = s.neverRecovered()
 	if a.leaderSpared() {
 		e.Caveats = append(e.Caveats,
 			"No fault hit the leader. To test a failover, run longer, or use a schedule with `targets: leader`.")
 	}
 	e.Sentences = append(describeAvailability(e, s.sum(Unclear), a.Roles.For(a.Nodes)), e.Caveats...)
+	e.Recoveries = e.Recoveries[:min(len(e.Recoveries), recoveriesMax)]
+
 	v := checker.Verdict{Property: a.Name(), Status: checker.Valid, Evidence: e}
 	switch {
 	case e.Lost.Acknowledged > 0 && a.Voters:
@@ -127,7 +131,10 @@ type serviceStats struct {
 	counts                []checker.Service // by period
 	begun, ended          timeHistogram     // starts of writes, and their acknowledgements
 	opened, closed        timeHistogram     // starts and ends of all operations
+	unserved              timeHistogram     // see noteUnserved
 	faultEvents           []faultEvent
+	faultsEnd             time.Duration // the end of the last period or of the last fault, whichever is later
+	writes                int           // successful or not
 	lastAsked, lastServed time.Duration // start times of the last write and of the last acknowledged write
 	unbackedWrite         history.Op    // a write acknowledged in a period without a majority
 }
@@ -156,8 +163,9 @@ func (a Availability) collectStats(keys iter.Seq2[string, []history.Op]) *servic
 		faultsEnd = max(faultsEnd, step.At+step.For+bucketWidth)
 	}
 	s := &serviceStats{
-		periods: a.Periods, counts: make([]checker.Service, len(a.Periods)), begun: newTimeHistogram(0, end),
-		ended: newTimeHistogram(0, end), opened: newTimeHistogram(0, faultsEnd), closed: newTimeHistogram(0, faultsEnd),
+		periods: a.Periods, counts: make([]checker.Service, len(a.Periods)), faultsEnd: faultsEnd,
+		begun: newTimeHistogram(0, end), ended: newTimeHistogram(0, faultsEnd), unserved: newTimeHistogram(0, faultsEnd),
+		opened: newTimeHistogram(0, faultsEnd), closed: newTimeHistogram(0, faultsEnd),
 	}
 	for _, step := range a.Applied {
 		r := checker.Recovery{Kind: step.Fault.Kind(), Text: step.Fault.String(), At: step.Start()}
@@ -175,6 +183,7 @@ func (a Availability) collectStats(keys iter.Seq2[string, []history.Op]) *servic
 			if op.Ended() {
 				s.closed.add(op.End)
 			}
+			s.noteUnserved(op)
 			if !op.In.F.Looks() {
 				s.add(op)
 			}
@@ -183,14 +192,24 @@ func (a Availability) collectStats(keys iter.Seq2[string, []history.Op]) *servic
 	return s
 }
 
+// clientsEnd returns the time until which the clients kept writing. That is the end of the last period, unless the run
+// was extended for a late fault.
+func (s *serviceStats) clientsEnd() time.Duration {
+	return max(s.periods[len(s.periods)-1].To, min(s.faultsEnd, s.lastAsked))
+}
+
 // add updates the statistics with one write operation, whether or not it succeeded.
 func (s *serviceStats) add(op *history.Op) {
 	s.begun.add(op.Start)
+	if !op.In.ReadOnly() {
+		s.writes++
+	}
 	changed := op.Changed()
 	s.lastAsked = max(s.lastAsked, op.Start)
 	if changed {
 		s.lastServed = max(s.lastServed, op.Start)
 		s.ended.add(op.End)
+		s.noteRecovery(op)
 	}
 	p, inside := slices.BinarySearchFunc(s.periods, op.Start, func(p Period, at time.Duration) int {
 		switch {
@@ -221,7 +240,6 @@ func (s *serviceStats) add(op *history.Op) {
 			s.unbackedWrite = *op
 		}
 	}
-	s.noteRecovery(op)
 }
 
 // noteRecovery helps to measure how soon writes succeed again after a fault is injected or healed. op must be
@@ -270,7 +288,10 @@ const recoveriesMax = 2000
 
 // recoveries measures how long writes stalled each time that a fault was injected or healed. Either change can
 // disturb a cluster, for example by causing an election.
-func (s *serviceStats) recoveries() (all []checker.Recovery) {
+func (s *serviceStats) recoveries(outages []checker.Outage) (all []checker.Recovery) {
+	end := s.clientsEnd()
+	endsInOutage := len(outages) > 0 && outages[len(outages)-1].Unfinished
+
 	recoveredAt := time.Duration(-1) // earliest acknowledgement of a write begun after the event, or -1
 	for _, event := range slices.Backward(s.faultEvents) {
 		// The store has recovered from a fault event as soon as it acknowledges a write that began after the
@@ -280,21 +301,28 @@ func (s *serviceStats) recoveries() (all []checker.Recovery) {
 		if event.firstAck >= 0 && earlier {
 			recoveredAt = event.firstAck
 		}
-		// Report the recovery only if a healthy majority existed throughout. Otherwise the delay may not be
-		// the store's fault.
-		if recoveredAt >= 0 && slices.ContainsFunc(s.periods, func(p Period) bool {
-			return p.Health == Healthy && p.From <= event.effectiveAt && recoveredAt <= p.To
-		}) {
-			// The obvious figure to report is the time from the event to the recovery. But that can overstate
-			// the stall, because older writes that were in flight may have been acknowledged in between. So
-			// report the longest stretch of that time in which no write at all was acknowledged.
-			silence, _ := s.ended.gap(event.At, recoveredAt)
-			event.Took = min(silence, recoveredAt-event.At) // silence is rounded to bucketWidth
-			all = append(all, event.Recovery)
+
+		// If no write succeeded between the event and the end, the clients may only have stopped too soon.
+		r, until := event.Recovery, recoveredAt
+		if recoveredAt < 0 || recoveredAt > end {
+			if !endsInOutage || event.At+slowOperation > end {
+				continue
+			}
+			r.Unfinished, until = true, end
 		}
+
+		// The obvious figure to report is the time from the event to the recovery. But that can overstate
+		// the stall, because older writes that were in flight may have been acknowledged in between. So
+		// report the longest stretch of that time in which no write at all was acknowledged.
+		silence, _ := s.ended.gap(r.At, until)
+		r.Took = min(silence, until-r.At) // silence is rounded to bucketWidth
+		r.Impaired = !slices.ContainsFunc(s.periods, func(p Period) bool {
+			return p.Health == Healthy && p.From <= event.effectiveAt && until <= p.To
+		})
+		all = append(all, r)
 	}
 	slices.Reverse(all)
-	return all[:min(len(all), recoveriesMax)]
+	return all
 }
 
 // recoveryChanceMin is how long a store must have been able to serve before it is said never to have recovered. It
@@ -351,28 +379,47 @@ func describeAvailability(e *checker.Availability, unclear checker.Service, role
 		sentences = append(sentences, fmt.Sprintf("%s (%s): %s of %s writes succeeded.",
 			terms.lost, formatTime(l.Time), textfmt.Number(l.Acknowledged), textfmt.Number(l.Asked)))
 	}
-	took := map[string][]time.Duration{}
+	if text := describeRecoveries(e.Recoveries); text != "" {
+		sentences = append(sentences, text)
+	}
+	return append(sentences, describeOutages(e.Outages)...)
+}
+
+// describeRecoveries says how long writes stalled after the injections of each kind of fault. It returns "" if there
+// were none.
+func describeRecoveries(all []checker.Recovery) string {
+	byKind := map[string][]checker.Recovery{}
 	var kinds []string
-	for _, r := range e.Recoveries {
-		if !r.Healed {
-			if took[r.Kind] == nil {
-				kinds = append(kinds, r.Kind)
-			}
-			took[r.Kind] = append(took[r.Kind], r.Took)
+	for _, r := range all {
+		if r.Healed {
+			continue
 		}
+		if byKind[r.Kind] == nil {
+			kinds = append(kinds, r.Kind)
+		}
+		byKind[r.Kind] = append(byKind[r.Kind], r)
+	}
+	if len(kinds) == 0 {
+		return ""
+	}
+
+	took := func(r checker.Recovery) string {
+		if r.Unfinished {
+			return "over " + formatDelay(r.Took)
+		}
+		return formatDelay(r.Took)
 	}
 	var texts []string
 	for _, kind := range kinds {
-		all := took[kind]
-		slices.Sort(all)
-		text, most := formatDelay(all[len(all)/2]), formatDelay(all[len(all)-1])
+		sorted := byKind[kind]
+		slices.SortStableFunc(sorted, func(a, b checker.Recovery) int { return cmp.Compare(a.Took, b.Took) })
+
+		// Of two middle values, the median is the lower, so that both of two recoveries are shown.
+		text, most := took(sorted[(len(sorted)-1)/2]), took(sorted[len(sorted)-1])
 		if text != most {
 			text = fmt.Sprintf("median %s, max %s", text, most)
 		}
 		texts = append(texts, fmt.Sprintf("%s fault: %s", kind, text))
 	}
-	if len(texts) > 0 {
-		sentences = append(sentences, "First successful write after a "+strings.Join(texts, "; after a ")+".")
-	}
-	return sentences
+	return "First successful write after a " + strings.Join(texts, "; after a ") + "."
 }

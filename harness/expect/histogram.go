@@ -1,6 +1,9 @@
 package expect
 
-import "time"
+import (
+	"iter"
+	"time"
+)
 
 // This file lets the availability check count events over time, without keeping the operations in memory. An
 // event is the start or the end of a client operation. serviceStats keeps one histogram for each of these:
@@ -8,7 +11,8 @@ import "time"
 //   - the starts of writes;
 //   - the acknowledgements of writes;
 //   - the starts of all operations;
-//   - the ends of all operations.
+//   - the ends of all operations;
+//   - the moments at which an operation showed that the store did not serve.
 //
 // An empty bucket does not always mean that the store was unavailable: Senkei itself may have been stalled
 // (see sumStalls). Such a bucket is marked as unobserved, and does not count as a gap in service.
@@ -47,24 +51,37 @@ func (t timeHistogram) markUnobserved(from, to time.Duration) {
 	}
 }
 
-// gap returns the length and start of the longest part of [from, to] that has no events. The length excludes
-// any time in which Senkei itself was stalled (see markUnobserved).
-func (t timeHistogram) gap(from, to time.Duration) (longest, since time.Duration) {
-	last, blind := from, time.Duration(0)
-	for i := int((from - t.from) / bucketWidth); i <= len(t.counts); i++ { // one more, to close the last gap
-		at := min(t.from+time.Duration(i)*bucketWidth, to)
-		if i < len(t.counts) && t.counts[i] <= 0 && at < to {
-			if t.counts[i] == unobserved {
-				blind += bucketWidth
+// eventGap is an interval without events.
+type eventGap struct {
+	from, to time.Duration
+	length   time.Duration // excludes any time in which Senkei itself was stalled (see markUnobserved)
+}
+
+// gaps yields the parts of [from, to] between one event and the next, in order.
+func (t timeHistogram) gaps(from, to time.Duration) iter.Seq[eventGap] {
+	return func(yield func(eventGap) bool) {
+		last, blind := from, time.Duration(0)
+		for i := int((from - t.from) / bucketWidth); i <= len(t.counts); i++ { // one more, to close the last gap
+			at := min(t.from+time.Duration(i)*bucketWidth, to)
+			if i < len(t.counts) && t.counts[i] <= 0 && at < to {
+				if t.counts[i] == unobserved {
+					blind += bucketWidth
+				}
+				continue
 			}
-			continue
+			if !yield(eventGap{last, at, at - last - blind}) || at == to {
+				return
+			}
+			last, blind = at, 0
 		}
-		if at-last-blind > longest {
-			longest, since = at-last-blind, last
-		}
-		last, blind = at, 0
-		if at == to {
-			break
+	}
+}
+
+// gap returns the length and start of the longest of the gaps in [from, to].
+func (t timeHistogram) gap(from, to time.Duration) (longest, since time.Duration) {
+	for g := range t.gaps(from, to) {
+		if g.length > longest {
+			longest, since = g.length, g.from
 		}
 	}
 	return longest, since

@@ -67,8 +67,8 @@ func describeUntested(hits []checker.Hit) []string {
 // the leader was unknown when some fault began, the result is false.
 func (a Availability) leaderSpared() bool {
 	for _, step := range a.Applied {
-		hit := hitNodes(rebind(step.Fault, a.Nodes).Damage(), a.Nodes)
-		// Some faults, such as a ring partition, target no particular node, so hit is empty. They affect
+		hit, _ := hitNodes(rebind(step.Fault, a.Nodes).Damage(), a.Nodes)
+		// Some faults, such as a transfer of leadership, name no node and no link, so hit is empty. They affect
 		// the whole cluster, and therefore count as hitting the leader too.
 		if step.Led == "" || len(hit) == 0 || slices.Contains(hit, step.Led) {
 			return false
@@ -77,14 +77,21 @@ func (a Availability) leaderSpared() bool {
 	return len(a.Applied) > 0
 }
 
-// hitNodes returns the nodes that d damages or cuts off, sorted.
-func hitNodes(d nemesis.Damage, nodes []history.NodeID) []history.NodeID {
-	hit := slices.Concat(d.Nodes, d.Clocks, d.Disks, d.Stalled, d.Unasked)
+// hitNodes returns the nodes that d damages or cuts off, sorted. If there are none, it returns the ends of the damaged
+// links, and sets byLinksOnly: these nodes still have most of their links.
+func hitNodes(d nemesis.Damage, nodes []history.NodeID) (hit []history.NodeID, byLinksOnly bool) {
+	hit = slices.Concat(d.Nodes, d.Clocks, d.Disks, d.Stalled, d.Unasked)
 	if len(hit) == 0 && !d.Momentary {
 		hit = cutOff(d, nodes)
 	}
+	if len(hit) == 0 {
+		byLinksOnly = true
+		for _, l := range slices.Concat(d.Links, d.Shaped) {
+			hit = append(hit, l.From, l.To)
+		}
+	}
 	slices.Sort(hit)
-	return slices.Compact(hit)
+	return slices.Compact(hit), byLinksOnly
 }
 
 // role returns a label for the nodes that d damages, for use as checker.Hit.Role. The label is "leader",
@@ -94,7 +101,7 @@ func hitNodes(d nemesis.Damage, nodes []history.NodeID) []history.NodeID {
 // It returns "" if the label depends on who the leader is, and the leader is unknown.
 func role(d nemesis.Damage, roles cluster.Roles, leader history.NodeID) string {
 	nodes := roles.Nodes()
-	hit := hitNodes(d, nodes)
+	hit, byLinksOnly := hitNodes(d, nodes)
 	var supporting []string
 	hitsMain, hitsMajority := false, false
 	for _, r := range roles {
@@ -117,7 +124,7 @@ func role(d nemesis.Damage, roles cluster.Roles, leader history.NodeID) string {
 		return "all"
 	case !hitsMain:
 		return textfmt.Enumerate(supporting) + " nodes"
-	case hitsMajority:
+	case hitsMajority && !byLinksOnly:
 		return "majority"
 	case leader == "":
 		return ""
@@ -131,24 +138,25 @@ func role(d nemesis.Damage, roles cluster.Roles, leader history.NodeID) string {
 // cutOff returns the nodes that the network damage d isolates from their peers. Slow, lossy and reordering links
 // count too, not only cut ones.
 func cutOff(d nemesis.Damage, nodes []history.NodeID) []history.NodeID {
+	damaged := map[cluster.Link]bool{}
+	mark(damaged, slices.Concat(d.Links, d.Shaped))
+
 	var off []history.NodeID
 	for _, n := range nodes {
-		links := 0
-		for _, l := range slices.Concat(d.Links, d.Shaped) {
-			if l.From == n || l.To == n {
-				links++
+		outgoing, incoming := 0, 0
+		for _, peer := range nodes {
+			if damaged[cluster.Link{From: n, To: peer}] {
+				outgoing++
+			}
+			if damaged[cluster.Link{From: peer, To: n}] {
+				incoming++
 			}
 		}
-		// A node has two links per peer, one in each direction. It counts as isolated if more than half of them
-		// are cut or degraded.
-		peers := len(nodes) - 1
-		mostLinksHit := links > peers
 
-		// A one-way partition isolates a node too, although it cuts exactly half of the node's links: 4 of 8 in
-		// a cluster of five. A ring partition can also cut 4 links of a node, without isolating it. To tell the
-		// two apart, check that no other links in the cluster are cut.
-		isolatedOneWay := links == peers && len(d.Links) <= peers
-		if mostLinksHit || isolatedOneWay {
+		// A node has two links per peer, one in each direction. It counts as isolated if more than half of them
+		// are damaged, or all those of one direction.
+		peers := len(nodes) - 1
+		if outgoing+incoming > peers || max(outgoing, incoming) == peers {
 			off = append(off, n)
 		}
 	}

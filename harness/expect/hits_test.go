@@ -1,11 +1,13 @@
 package expect
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/nemesis"
 )
@@ -45,5 +47,32 @@ func TestOperationsAfterAClockJumpMeetIt(t *testing.T) {
 	for start, want := range map[time.Duration]int{500 * time.Millisecond: 0, 1500 * time.Millisecond: 1} {
 		h := history.History{Ops: []history.Op{{Outcome: history.OK, Start: start, End: start + time.Millisecond}}}
 		require.Equal(t, want, a.hits(a.collectStats(h.ByKey()))[0].Operations, start)
+	}
+}
+
+func TestAFaultOnLinksHitsTheirEnds(t *testing.T) {
+	for _, c := range []struct {
+		nodes       int
+		fault, role string // n3 leads
+	}{
+		{5, "delay, delay: 20ms, links: [n1>n2]", "followers"},
+		{3, "delay, delay: 20ms, links: [n1>n2]", "followers"},
+		{5, "delay, delay: 20ms, links: [n1>n3]", "leader"},
+		{3, "delay, delay: 20ms, targets: [n1]", "followers"},
+		{5, "delay, delay: 20ms, targets: [n1, n2]", "followers"},
+		{5, "delay, delay: 20ms, targets: [n3], direction: out", "leader"},
+		{5, "delay, delay: 20ms, targets: [n1, n2, n3, n4, n5]", "all"},
+		{3, "flap, period: 200ms, targets: [n1]", "followers"},
+		{3, "partition, shape: links, links: [n1>n2, n2>n1]", "followers"},
+		{5, "partition, shape: ring", "all"},
+	} {
+		applied, err := nemesis.ReadSchedule(strings.NewReader("- {at: 0s, for: 1s, fault: "+c.fault+"}"), nemesis.Kinds())
+		require.NoError(t, err)
+		applied[0].Led = "n3"
+		a := Availability{Applied: applied, Nodes: five[:c.nodes]}
+
+		damage := rebind(applied[0].Fault, a.Nodes).Damage()
+		require.Equal(t, c.role, role(damage, cluster.Roles{}.For(a.Nodes), "n3"), c.fault)
+		require.Equal(t, c.role == "followers", a.leaderSpared(), c.fault)
 	}
 }

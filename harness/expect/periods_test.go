@@ -69,8 +69,13 @@ func TestAvailabilityReportsGapsAndQuorumViolations(t *testing.T) {
 	e := checker.AvailabilityOf(v)
 	require.Equal(t, 1, e.Lost.Asked)
 	require.Zero(t, e.Lost.Acknowledged)
-	require.Equal(t, []time.Duration{500 * time.Millisecond, 400 * time.Millisecond, 700 * time.Millisecond}, []time.Duration{e.Recoveries[0].Took, e.Recoveries[1].Took, e.Recoveries[2].Took})
-	require.Len(t, e.Recoveries, 3, "none while the majority was down")
+	var took []time.Duration
+	for i, r := range e.Recoveries {
+		took = append(took, r.Took)
+		require.Equal(t, i == 2, r.Impaired, "only the second kill leaves no majority")
+	}
+	const ms = time.Millisecond
+	require.Equal(t, []time.Duration{500 * ms, 400 * ms, 4700 * ms, 700 * ms}, took)
 	said.Add("valid", strings.Join(v.Because(), "\n    "))
 
 	v = judge(true, append(served, write(0, 0.1, history.OK), write(9, 9.5, history.OK))...)

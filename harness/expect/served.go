@@ -17,8 +17,8 @@ import (
 // Served checks that the store serves clients again once all faults are healed. A store that stops
 // answering violates no consistency model, but has still failed.
 type Served struct {
-	// The time at which the last fault finished healing. It is 0 if some fault was never healed, or if the
-	// time is unknown.
+	// The time from which the store must recover: every fault has been healed, and usually the main phase is over.
+	// The last fault may have ended long before. Healed is 0 if some fault was never healed, or if the time is unknown.
 	Healed time.Duration
 	// The time that the store has to recover. If no operation succeeds, but the run ends before this time is
 	// up, the verdict is Unknown rather than Invalid.
@@ -48,8 +48,9 @@ func (Served) Name() string { return "service after the faults" }
 // s.Healed, if that is set.
 func (s Served) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
 	healing := -1
+	var faultsEnded time.Duration
 	for _, f := range faults {
-		healing = max(healing, f.To)
+		healing, faultsEnded = max(healing, f.To), max(faultsEnded, f.End)
 	}
 	var t outcomeTally
 	for _, ops := range keys {
@@ -66,26 +67,30 @@ func (s Served) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span
 	var busy time.Duration
 	sumStalls(s.Observations, func(from, to time.Duration) { busy += max(0, to-max(from, s.Healed)) })
 	long := s.Healed > 0 && (s.Exited || silent-busy >= s.Within)
+
+	// The store may have served between the last fault and s.Healed, so the sentences name the time that was judged.
+	since := "after the last fault ended"
+	if s.Healed > 0 {
+		since = "after " + formatTime(s.Healed)
+	}
 	switch {
 	case t.asked == 0:
-		v.Reason = fmt.Sprintf("no operation reached the store after the last fault ended; %s",
-			checker.Cause(t.unsentOp))
+		v.Reason = fmt.Sprintf("no operation reached the store %s; %s", since, checker.Cause(t.unsentOp))
 	case t.unparsed > 0 && !long:
-		v.Reason = fmt.Sprintf("it is unclear whether the store still works: after the last fault ended, the answers to %d of %d operations could not be understood; %s",
-			t.unparsed, t.asked, checker.Cause(t.lastUnparsed))
+		v.Reason = fmt.Sprintf("it is unclear whether the store still works: %s, the answers to %d of %d operations could not be understood; %s",
+			since, t.unparsed, t.asked, checker.Cause(t.lastUnparsed))
 	case t.last == 0:
 		v.Reason = fmt.Sprintf("no operation succeeded in the whole run; the clients may be sending wrong requests. %s",
 			checker.Cause(t.failed))
 	case !long:
-		v.Reason = fmt.Sprintf("no operation succeeded after the last fault ended: all %d failed, over %s",
-			t.asked, formatDelay(silent))
+		v.Reason = fmt.Sprintf("no operation succeeded %s: all %d failed, over %s", since, t.asked, formatDelay(silent))
 	case s.Doubt != "":
 		v.Reason = fmt.Sprintf("no operation succeeded after %s: all failed, over %s. %s. %s",
 			formatTime(t.last), formatDelay(silent), s.Doubt, textfmt.Capitalize(checker.Cause(t.failed)))
 	default:
 		v.Status, v.Summary = checker.Invalid, "the store never recovered, although every fault had ended"
-		undone := fmt.Sprintf("Every fault had ended by %s, and all %d operations after that failed",
-			formatTime(s.Healed), t.asked)
+		undone := fmt.Sprintf("The last fault ended at %s, and all %d operations after %s failed",
+			formatTime(faultsEnded), t.asked, formatTime(s.Healed))
 		if len(faults) == 0 {
 			v.Summary = "the store stopped serving, without any fault"
 			undone = fmt.Sprintf("All %d operations after %s failed", t.asked, formatTime(s.Healed))

@@ -74,6 +74,9 @@ func TestNoServiceAfterHealingIsInvalid(t *testing.T) {
 	v = scan(Served{Healed: healed, Within: 20 * time.Second}, run(40, first(0)))
 	require.Equal(t, checker.Unknown, v.Status, "nothing ever worked, so the clients may be wrong")
 
+	v = scan(Served{Healed: 15 * time.Second, Within: 20 * time.Second}, run(40, first(8)))
+	said.Add("it died after the fault, long before the end of the main phase", v.Reason)
+
 	dead := Served{Healed: healed, Within: 20 * time.Second, Notes: []string{"n1 exited on its own: exit status 1; its last line: no quorum"}}
 	said.Add("a node exited", scan(dead, run(40, first(4))).Reason)
 	said.Equal(t, "served")

@@ -12,14 +12,15 @@ import (
 )
 
 // availability holds the data of the page's availability section, which presents a checker.Availability. The
-// section has a plot of how long clients waited for service after each fault, and a table of which roles the
-// faults hit. The template is assets/availability.html.
+// section has a plot of the outages and of how long clients waited for service after each fault, and a table of
+// which roles the faults hit. The template is assets/availability.html.
 type availability struct {
 	Sentences []string
 
 	Height, Bottom int
 	Ticks          []recoveryTick
 	Rows           []recoveryRow
+	HasImpaired    bool // some dot is hollow
 
 	Roles []string
 	Kinds []hitRow
@@ -30,12 +31,24 @@ type recoveryTick struct {
 	Text string
 }
 
-// recoveryRow is one row of the plot of recovery times. It belongs to one fault kind, and has a dot for each
-// recovery.
+// recoveryRow is one row of the plot. It has a dot for each outage, or for each recovery from one kind of fault.
 type recoveryRow struct {
 	Name, Tone          string
 	Y, Top, Low, Median int
-	Dots                []recoveryTick
+	Dots                []recoveryDot
+}
+
+type recoveryDot struct {
+	X      int // percent of the width
+	Text   string
+	Hollow bool // see checker.Recovery.Impaired
+}
+
+// pause is a time without successful writes, before it is laid out as a dot.
+type pause struct {
+	row, tone, text string
+	took            time.Duration
+	impaired        bool
 }
 
 // hitRow counts the faults of one kind by the role of the nodes that they hit, such as the leader or the
@@ -54,7 +67,7 @@ func newAvailability(r Report) *availability {
 		return nil
 	}
 	a := &availability{Sentences: clipAll(found.Sentences, sentenceRunes, maxNotes)}
-	a.plot(found.Recoveries)
+	a.plot(pausesOf(found))
 	a.count(found.Hits)
 	return a
 }
@@ -62,12 +75,12 @@ func newAvailability(r Report) *availability {
 // recoveryScale is a logarithmic axis between two powers of ten.
 type recoveryScale struct{ least, most time.Duration }
 
-// newRecoveryScale returns the shortest axis that covers all the given recovery times. The axis never extends
+// newRecoveryScale returns the shortest axis that covers all the given pauses. The axis never extends
 // below 1 ms or above 1000 s.
-func newRecoveryScale(all []checker.Recovery) recoveryScale {
+func newRecoveryScale(all []pause) recoveryScale {
 	shortest, longest := 100*time.Second, time.Duration(0)
-	for _, r := range all {
-		shortest, longest = min(shortest, r.Took), max(longest, r.Took)
+	for _, p := range all {
+		shortest, longest = min(shortest, p.took), max(longest, p.took)
 	}
 	s := recoveryScale{least: time.Millisecond}
 	for s.least*10 <= shortest {
@@ -89,36 +102,62 @@ func (s recoveryScale) x(d time.Duration) int {
 	return margin + int(math.Round(share*(100-2*margin)))
 }
 
-// plot lays out the recovery times, with up to two rows per fault kind: one for recoveries after an
-// injection, and one for recoveries after a healing.
-func (a *availability) plot(all []checker.Recovery) {
+// plottedOutagesMax bounds the dots in the row of outages. The longest outages are kept.
+const plottedOutagesMax = 2000
+
+// pausesOf returns the pauses to plot. The outages share one row. Each fault kind has up to two: one for recoveries
+// after an injection, and one for recoveries after a healing.
+func pausesOf(found *checker.Availability) (all []pause) {
+	describe := func(took, at time.Duration, unfinished bool) string {
+		text := fmt.Sprintf("%s from %.1f s on", latency(took.Microseconds()), at.Seconds())
+		if unfinished {
+			text += ", until the clients stopped"
+		}
+		return text
+	}
+
+	outages := slices.Clone(found.Outages)
+	slices.SortStableFunc(outages, func(a, b checker.Outage) int { return cmp.Compare(b.Took, a.Took) })
+	for _, o := range outages[:min(len(outages), plottedOutagesMax)] {
+		faults := cmp.Or(textfmt.JoinClauses(o.Faults, 3), "no fault")
+		text := clip(faults, nameRunes) + ": " + describe(o.Took, o.At, o.Unfinished)
+		all = append(all, pause{row: "outages of a second or more", tone: "outage", text: text, took: o.Took})
+	}
+
+	for _, r := range found.Recoveries {
+		p := pause{row: clip(r.Kind, 14), tone: toneClass(r.Kind), took: r.Took, impaired: r.Impaired}
+		p.text = clip(r.Text, nameRunes) + ": " + describe(r.Took, r.At, r.Unfinished)
+		if r.Healed {
+			p.row += ", healed"
+		}
+		all = append(all, p)
+	}
+	return all
+}
+
+// plot lays out the pauses. Their rows appear in the order of their first use.
+func (a *availability) plot(all []pause) {
 	scale := newRecoveryScale(all)
 	took := map[string][]time.Duration{}
-	for _, r := range all {
-		name := clip(r.Kind, 14)
-		if r.Healed {
-			name += ", healed"
-		}
-		i := slices.IndexFunc(a.Rows, func(row recoveryRow) bool { return row.Name == name })
+	for _, p := range all {
+		i := slices.IndexFunc(a.Rows, func(row recoveryRow) bool { return row.Name == p.row })
 		if i < 0 {
-			if len(a.Rows) == 2*maxKinds {
+			if len(a.Rows) > 2*maxKinds {
 				continue
 			}
 			i = len(a.Rows)
 			top := i * recoveryRowHeight
-			a.Rows = append(a.Rows, recoveryRow{
-				Name: name, Tone: toneClass(r.Kind), Y: top + 27, Top: top + 18, Low: top + 36,
-			})
+			a.Rows = append(a.Rows, recoveryRow{Name: p.row, Tone: p.tone, Y: top + 27, Top: top + 18, Low: top + 36})
 		}
-		took[name] = append(took[name], r.Took)
-		a.Rows[i].Dots = append(a.Rows[i].Dots, recoveryTick{
-			scale.x(r.Took), fmt.Sprintf("%s after %s", clip(r.Text, nameRunes), latency(r.Took.Microseconds())),
-		})
+		took[p.row] = append(took[p.row], p.took)
+		a.Rows[i].Dots = append(a.Rows[i].Dots, recoveryDot{scale.x(p.took), p.text, p.impaired})
+		a.HasImpaired = a.HasImpaired || p.impaired
 	}
+
 	for i := range a.Rows {
 		times := took[a.Rows[i].Name]
 		slices.Sort(times)
-		a.Rows[i].Median = scale.x(times[len(times)/2])
+		a.Rows[i].Median = scale.x(times[(len(times)-1)/2])
 	}
 	for d := scale.least; d <= scale.most; d *= 10 {
 		text := fmt.Sprintf("%d ms", d.Milliseconds())

@@ -61,7 +61,7 @@ func TestOnlyUnmetExpectationsStandAboveTheTimeline(t *testing.T) {
 
 func TestTheAxisOfRecoveriesFitsTheData(t *testing.T) {
 	scale := func(a, b time.Duration) recoveryScale {
-		return newRecoveryScale([]checker.Recovery{{Took: a}, {Took: b}})
+		return newRecoveryScale([]pause{{took: a}, {took: b}})
 	}
 	require.Equal(t, recoveryScale{ms(10), time.Second}, scale(ms(30), ms(700)))
 	require.Equal(t, recoveryScale{ms(1), ms(10)}, scale(0, 0))
