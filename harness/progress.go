@@ -19,10 +19,17 @@ type Snapshot struct {
 	Phase   string // such as "driving" (the main phase), "healing" or "final reads"
 	Elapsed time.Duration
 	Counts  loop.Counts
-	Faults  []string // active faults
-	Led     bool     // whether the nodes report their leader
-	Leader  history.NodeID
-	Term    uint64 // 0 if the store reports none
+	Faults  []string       // active faults
+	Led     bool           // whether the nodes report their leader
+	Leader  history.NodeID // empty if the latest leader has stepped down, or does not answer
+	Term    uint64         // 0 if the store reports none
+	// Down lists the nodes that do not answer status polls. If there are no polls, it lists those that do not run.
+	Down []history.NodeID
+	// Injecting lists the faults that have begun, but are not yet confirmed.
+	Injecting []string
+	// Injected lists the faults whose injection has ended since the previous snapshot. Only ID, Kind, Start and Text
+	// are set. The Text also says if the injection failed.
+	Injected []history.Span
 	// A description of what the current phase is waiting for, such as "the nodes to agree on a leader". It is
 	// empty until the phase has lasted for slowPhaseThreshold.
 	Awaits string
@@ -173,13 +180,7 @@ func (p *progress) Due(now time.Duration) (time.Duration, error) {
 		if !p.run.test.onVirtualTime() { // there, the check at the end comes soon enough
 			p.run.checkFreeSpace()
 		}
-		p.show(Snapshot{
-			Phase: p.phase, Elapsed: now, Counts: p.run.loop.Counts(),
-			Faults: p.run.injector.InForce(), Led: p.run.poller.leaders, Leader: p.run.poller.leader,
-			Term:    p.run.poller.storeTerm(),
-			Healing: p.run.injector.Healing(), HealErrors: p.run.injector.Unhealed(),
-			Awaits: p.describeWait(now), Violations: p.violations, Noticed: noticed,
-		})
+		p.show(p.snapshot(now, noticed))
 	}
 	if p.run.test.FullDisk != "" {
 		return 0, ErrDiskFull
@@ -188,4 +189,33 @@ func (p *progress) Due(now time.Duration) (time.Duration, error) {
 		return 0, errViolated
 	}
 	return p.next, nil
+}
+
+// flush shows the faults that were injected after the last snapshot of a run.
+func (p *progress) flush() {
+	if len(p.run.faults.injected) > 0 {
+		p.show(p.snapshot(p.run.cluster.Now(), nil))
+	}
+}
+
+func (p *progress) snapshot(now time.Duration, noticed []Violation) Snapshot {
+	r := p.run
+	s := Snapshot{
+		Phase: p.phase, Elapsed: now, Counts: r.loop.Counts(), Awaits: p.describeWait(now),
+		Injecting: r.faults.underWay(), Injected: r.faults.take(), Faults: r.injector.InForce(),
+		Healing: r.injector.Healing(), HealErrors: r.injector.Unhealed(),
+		Led: r.poller.leaders, Leader: r.poller.currentLeader(), Term: r.poller.storeTerm(),
+		Violations: p.violations, Noticed: noticed,
+	}
+
+	for _, n := range r.test.Nodes {
+		isDown := slices.Contains(r.poller.silent, string(n))
+		if r.poller.status == nil && r.inspector != nil {
+			isDown = r.inspector.isHalted(n)
+		}
+		if isDown {
+			s.Down = append(s.Down, n)
+		}
+	}
+	return s
 }

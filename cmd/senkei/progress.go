@@ -26,7 +26,7 @@ const logInterval = 5 * time.Second
 const noticesMax = 10
 
 // runProgress displays a run's progress. On a terminal it redraws one line. Otherwise it prints a line
-// every logInterval.
+// every logInterval. Either way, each fault and the first violations get a line of their own.
 type runProgress struct {
 	*statusLine
 	planned    time.Duration
@@ -43,6 +43,9 @@ func newRunProgress(out io.Writer, planned time.Duration) *runProgress {
 }
 
 func (p *runProgress) show(s harness.Snapshot) {
+	for _, fault := range s.Injected {
+		p.printPermanent(fmt.Sprintf("%8.1f s  %s", fault.Start.Seconds(), textfmt.Truncate(fault.Text, sentenceRunes)))
+	}
 	for _, v := range s.Noticed {
 		p.violations++
 		if p.violations <= noticesMax {
@@ -79,9 +82,12 @@ func (p *runProgress) printViolation(v harness.Violation) {
 }
 
 // text formats the progress line. On a narrow terminal it drops the least important fields, to keep
-// the leader and the faults visible.
+// the leader, the nodes that are down and the faults visible.
 func (p *runProgress) text(s harness.Snapshot) string {
 	faults := slices.Clone(s.Faults)
+	for _, fault := range s.Injecting {
+		faults = append(faults, fault+" (under way)")
+	}
 	for _, fault := range s.Healing {
 		faults = append(faults, "healing "+fault)
 	}
@@ -89,9 +95,9 @@ func (p *runProgress) text(s harness.Snapshot) string {
 		fmt.Sprintf("%10s", p.describeTime(s.Elapsed)), s.Phase,
 		textfmt.Number(s.Counts.OK) + " ok",
 		textfmt.Number(s.Counts.Failed) + " failed", textfmt.Number(s.Counts.Unknown) + " unknown",
-		fmt.Sprintf("%.0f/s", p.rate), "", "", "", cmp.Or(strings.Join(faults, "; "), "no fault"),
+		fmt.Sprintf("%.0f/s", p.rate), "", "", "", "", cmp.Or(strings.Join(faults, "; "), "no fault"),
 	}
-	const fail, unknown, rate, leader, term, violated = 3, 4, 5, 6, 7, 8
+	const ok, fail, unknown, rate, leader, term, down, violated = 2, 3, 4, 5, 6, 7, 8, 9
 	if s.Leader != "" {
 		parts[leader] = fmt.Sprintf("leader %s", s.Leader)
 		if s.Term > 0 {
@@ -100,11 +106,14 @@ func (p *runProgress) text(s harness.Snapshot) string {
 	} else if s.Led {
 		parts[leader] = "no leader"
 	}
+	if len(s.Down) > 0 {
+		parts[down] = textfmt.JoinNames(s.Down, func(n history.NodeID) string { return string(n) }) + " down"
+	}
 	if s.Violations > 0 {
 		parts[violated] = textfmt.Count(s.Violations, "key") + " violated"
 	}
 	text := joinNonEmpty(parts)
-	for _, spare := range []int{term, rate, fail, unknown} {
+	for _, spare := range []int{term, rate, fail, unknown, ok} {
 		if p.width == 0 || utf8.RuneCountInString(text) < p.width {
 			break
 		}

@@ -12,6 +12,7 @@ import (
 	"senkei/golden"
 	"senkei/harness"
 	"senkei/harness/loop"
+	"senkei/history"
 )
 
 func TestProgressPrintsFirstViolationsAndCountsAll(t *testing.T) {
@@ -58,4 +59,26 @@ func TestANarrowTerminalShowsTheLeaderAndTheFaults(t *testing.T) {
 	s.Leader, s.Term, m.width = "n2", 12, 200
 	require.Equal(t, "  15s left  driving  30,144 ok  33 failed  1,014 unknown  0/s  leader n2  term 12  kill n4",
 		m.text(s))
+}
+
+func TestProgressShowsFaultsUnderWayAndNodesThatAreDown(t *testing.T) {
+	m := &runProgress{statusLine: &statusLine{width: 80}, planned: time.Minute}
+	s := harness.Snapshot{
+		Phase: "driving", Elapsed: 45 * time.Second, Led: true, Counts: loop.Counts{OK: 30144},
+		Down: []history.NodeID{"n1", "n2"}, Injecting: []string{"restart n1, n2"},
+	}
+	require.Equal(t, "  15s left  driving  no leader  n1, n2 down  restart n1, n2 (under way)", m.text(s))
+}
+
+func TestEachFaultLeavesALine(t *testing.T) {
+	s := harness.Snapshot{Phase: "driving", Injected: []history.Span{
+		{Start: 2 * time.Second, Text: "kill n1"}, {Start: 2100 * time.Millisecond, Text: "pause n2\x1b[2J"},
+	}}
+	for _, width := range []int{0, 80} {
+		var out bytes.Buffer
+		m := &runProgress{statusLine: &statusLine{out: &out, width: width}, planned: time.Minute}
+		m.show(s)
+		require.True(t, strings.HasPrefix(out.String(), "     2.0 s  kill n1\n     2.1 s  pause n2"), out.String())
+		require.NotContains(t, out.String(), "\x1b[2J")
+	}
 }

@@ -7,9 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"maps"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -31,9 +29,13 @@ type Moment struct {
 	Counts  loop.Counts `json:"counts"`
 	Open    int         `json:"open"` // operations in flight
 	Rate    float64     `json:"rate"` // recent successful operations per second
-	Faults  []string    `json:"faults"`
-	Leader  string      `json:"leader"`
-	Leaders int         `json:"leaders"` // number of leader changes
+	// Rates holds the successful operations per second since the run began, one figure for every RateInterval seconds.
+	Rates        []float64 `json:"rates"`
+	RateInterval float64   `json:"rate_interval"`
+	Faults       []string  `json:"faults"`  // those that are being injected, in force, or not yet healed
+	Down         []string  `json:"down"`    // the nodes that do not answer
+	Leader       string    `json:"leader"`  // empty if the latest leader has stepped down, or is down
+	Leaders      int       `json:"leaders"` // number of leader changes
 	// Violations lists the keys on which the online checker, which runs alongside the test, has found a
 	// violation. It is only an early warning: the verdict is computed later, from the whole history.
 	Violations []string `json:"violations"`
@@ -49,6 +51,8 @@ const (
 	// lineBytesMax is the maximum length of a line in the history file. Reading stops at a longer line, so
 	// the displayed totals of operations and faults leave out the rest of the file.
 	lineBytesMax = 32 << 20
+	// recentPollsBytes is how much of the end of observations.jsonl is read at first. It holds many polls of every node.
+	recentPollsBytes = 256 << 10
 )
 
 // follow tails the history of a run and calls send with a snapshot every pollInterval. It returns when the
@@ -64,7 +68,16 @@ func (s *Store) follow(ctx context.Context, r Run, send func(Moment) error) erro
 	var reading sync.WaitGroup
 	defer reading.Wait()
 	defer cancel()
-	reading.Go(func() { c.read(tailReader{ctx, file, true}) })
+	reading.Go(func() { readLines(tailReader{ctx, file, true}, c.count) })
+	// A run creates these files before it starts its nodes. Without them, the view only has less to say.
+	if probes, err := s.root.Open(r.Path + "/evidence.jsonl"); err == nil {
+		reading.Go(func() { readLines(tailReader{ctx, probes, true}, c.state.addProbe) })
+	}
+	if polls, err := s.root.Open(r.Path + "/observations.jsonl"); err == nil {
+		_, _ = polls.Seek(-recentPollsBytes, io.SeekEnd) // fails for a shorter file, which is then read whole
+		reading.Go(func() { readLines(tailReader{ctx, polls, true}, c.state.addPoll) })
+	}
+
 	var recentOK []int
 	for {
 		select {
@@ -115,7 +128,7 @@ func (s *Store) countHistory(ctx context.Context, r Run) (result harness.Result,
 		return result, true
 	}
 	c := newCounter()
-	c.read(tailReader{ctx, file, false})
+	readLines(tailReader{ctx, file, false}, c.count)
 	return harness.Result{Counts: c.m.Counts, Faults: c.faults, Leaders: c.m.Leaders,
 		Duration: harness.Duration(c.last)}, ctx.Err() == nil
 }
@@ -124,26 +137,28 @@ func (s *Store) countHistory(ctx context.Context, r Run) (result harness.Result,
 type counter struct {
 	mu      sync.Mutex
 	m       Moment
-	inForce map[int]string // descriptions of the active faults, by step
 	faults  map[string]int // number of injected faults, by kind
 	last    time.Duration  // time of the latest event
+	elected bool           // some node has led
+	rates   rateHistogram
+	state   *clusterState
 }
 
-func newCounter() *counter { return &counter{inForce: map[int]string{}, faults: map[string]int{}} }
+func newCounter() *counter {
+	return &counter{faults: map[string]int{}, rates: rateHistogram{width: time.Second}, state: newClusterState()}
+}
 
 func (c *counter) snapshot() Moment {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	m := c.m
-	m.Faults = []string{}
-	for _, step := range slices.Sorted(maps.Keys(c.inForce)) {
-		m.Faults = append(m.Faults, c.inForce[step])
-	}
+	m.Rates, m.RateInterval = c.rates.rates(), c.rates.width.Seconds()
+	c.state.describe(&m)
 	return m
 }
 
-// read counts the events that r delivers, and then closes r's file.
-func (c *counter) read(r tailReader) {
+// readLines passes each line that r delivers to add, and then closes r's file.
+func readLines(r tailReader, add func(line []byte)) {
 	defer r.file.Close()
 	from := io.Reader(r)
 	if strings.HasSuffix(r.file.Name(), ".zst") {
@@ -157,50 +172,52 @@ func (c *counter) read(r tailReader) {
 	lines := bufio.NewScanner(from)
 	lines.Buffer(nil, lineBytesMax)
 	for lines.Scan() {
-		c.count(lines.Bytes())
+		add(lines.Bytes())
 	}
+}
+
+// historyEvent mirrors some of the JSON fields that package history writes for each event. Keep the two in sync.
+type historyEvent struct {
+	Time     time.Duration
+	Process  json.RawMessage
+	Type     string
+	F        string
+	Value    json.RawMessage
+	Observed json.RawMessage // set for a refused compare-and-set, which counts as ok
+	Node     string
+	Fault    int
+	Phase    string
+	Text     string
+	Targets  []string
+	Error    string
 }
 
 // count adds one line of the history. Malformed lines are ignored, because the counts are only for
 // display.
 func (c *counter) count(line []byte) {
-	// This struct mirrors some of the JSON fields that package history writes for each event. Keep the two in
-	// sync.
-	var e struct {
-		Time     int64
-		Process  json.RawMessage
-		Type     string
-		F        string
-		Value    json.RawMessage
-		Observed json.RawMessage // set for a refused compare-and-set, which counts as ok
-		Node     string
-		Fault    int
-		Phase    string
-		Text     string
-		Error    string
-	}
+	var e historyEvent
 	if json.Unmarshal(line, &e) != nil || len(e.Process) == 0 {
 		return
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.last = max(c.last, time.Duration(e.Time))
-	c.m.Elapsed = time.Duration(e.Time).Seconds()
+	c.last = max(c.last, e.Time)
+	c.m.Elapsed = e.Time.Seconds()
+	bucket := c.rates.extend(e.Time)
+
 	byHarness := e.Process[0] == '"' // a client's process is a JSON number, not a string
+	if byHarness {
+		c.state.addEvent(e)
+	}
 	switch {
 	case byHarness && e.F == "leader":
-		if c.m.Leader != "" { // the first election does not count as a change
+		if c.elected { // the first election does not count as a change
 			c.m.Leaders++
 		}
-		c.m.Leader = e.Node
-		if term := string(e.Value); term != "0" {
-			c.m.Leader += " in term " + term
-		}
+		c.elected = true
 	case byHarness && e.Phase == "inject" && e.Error == "":
-		c.inForce[e.Fault] = e.Text
 		c.faults[e.F]++
-	case byHarness && e.Phase == "heal":
-		delete(c.inForce, e.Fault)
 	case byHarness:
 	case e.Type == "invoke":
 		c.m.Open++
@@ -210,6 +227,9 @@ func (c *counter) count(line []byte) {
 			e.Type = "ok"
 		}
 		c.m.Counts.Add(outcomes[e.Type])
+		if e.Type == "ok" {
+			c.rates.counts[bucket]++
+		}
 	}
 }
 

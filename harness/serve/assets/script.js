@@ -33,7 +33,6 @@ if (compare) {
 // A run that goes on.
 const live = document.getElementById("live");
 if (live) {
-  const rates = [];
   const put = (name, text) => { live.querySelector(`[data-is=${name}]`).textContent = text; };
   const source = new EventSource(live.dataset.from);
   source.onmessage = (e) => {
@@ -42,21 +41,52 @@ if (live) {
     for (const name of ["ok", "fail", "info"]) put(name, m.counts[name]);
     put("open", m.open);
     put("rate", Math.round(m.rate));
-    put("leader", m.leader || "none");
+    put("leader", m.leader || "no leader");
+    put("down", m.down.join(", ") || "none");
+    live.querySelector("[data-is=down]").classList.toggle("bad", m.down.length > 0);
     put("faults", m.faults.join("; ") || "none");
     put("violations", m.violations.join(", ") || "none so far");
     live.querySelector("[data-is=violations]").classList.toggle("bad", m.violations.length > 0);
-    rates.push(m.rate);
-    draw(rates.slice(-240));
+    draw(m.rates, m.rate_interval);
     if (m.over) { source.close(); setTimeout(() => location.reload(), 1500); }
   };
 }
 
-function draw(rates) {
+// roundUp returns the smallest of 1, 2, 5, 10, 20, … that is at least x.
+function roundUp(x) {
+  const power = 10 ** Math.floor(Math.log10(Math.max(x, 1)));
+  return [1, 2, 5, 10].map((factor) => factor * power).find((round) => round >= x);
+}
+
+// draw draws a bar for each rate, which covers the given number of seconds, and labels both axes.
+function draw(rates, interval) {
   const canvas = document.getElementById("rates");
+  const width = canvas.clientWidth, height = canvas.clientHeight;
+  canvas.width = width * devicePixelRatio; // this also clears the canvas
+  canvas.height = height * devicePixelRatio;
   const pen = canvas.getContext("2d");
-  const most = Math.max(...rates, 1);
-  pen.clearRect(0, 0, canvas.width, canvas.height);
-  pen.fillStyle = getComputedStyle(document.body).getPropertyValue("--accent");
-  rates.forEach((rate, i) => pen.fillRect(i * 5, canvas.height * (1 - rate / most), 4, canvas.height * rate / most));
+  pen.scale(devicePixelRatio, devicePixelRatio);
+  const style = getComputedStyle(document.body);
+  pen.font = `12px ${style.fontFamily}`;
+
+  const left = 56, right = width - 20, top = 8, bottom = height - 22;
+  const most = roundUp(Math.max(...rates, 2));
+  const seconds = Math.max(rates.length * interval, 30);
+  const x = (second) => left + (right - left) * second / seconds;
+  const y = (rate) => bottom - (bottom - top) * rate / most;
+
+  pen.textAlign = "right";
+  for (const rate of [0, most / 2, most]) {
+    pen.fillStyle = style.getPropertyValue("--line");
+    pen.fillRect(left, y(rate), right - left, 1);
+    pen.fillStyle = style.getPropertyValue("--soft");
+    pen.fillText(rate.toLocaleString("en"), left - 8, y(rate) + 4);
+  }
+  pen.textAlign = "center";
+  const step = roundUp(seconds * 70 / Math.max(right - left, 70));
+  for (let second = 0; second <= seconds; second += step) pen.fillText(`${second} s`, x(second), height - 4);
+
+  pen.fillStyle = style.getPropertyValue("--accent");
+  const bar = 0.85 * (x(interval) - left);
+  rates.forEach((rate, i) => pen.fillRect(x(i * interval), y(rate), bar, bottom - y(rate)));
 }

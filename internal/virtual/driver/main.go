@@ -16,6 +16,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
+	"senkei/history"
 	"senkei/internal/base/nodedata"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
@@ -39,7 +40,14 @@ func main() {
 	var next, nextStopCheck time.Duration
 	ctx, interrupt := context.WithCancel(context.Background())
 	stopFile := filepath.Join(os.Args[3], job.StopFile)
+	var injected []history.Span // since the last report
+	var latest harness.Snapshot
+	report := func() {
+		latest.Injected, injected = injected, nil
+		_ = out.Encode(job.Message{Snapshot: &latest}) // if nobody reads, the last message fails too
+	}
 	progress := func(s harness.Snapshot) {
+		latest, injected = s, append(injected, s.Injected...)
 		if s.Elapsed >= nextStopCheck {
 			nextStopCheck = s.Elapsed + stopCheckInterval
 			if _, err := os.Stat(stopFile); err == nil {
@@ -48,10 +56,13 @@ func main() {
 		}
 		if s.Elapsed >= next {
 			next = s.Elapsed + snapshotInterval
-			_ = out.Encode(job.Message{Snapshot: &s}) // if nobody reads, the last message fails too
+			report()
 		}
 	}
 	outcome, err := run(ctx, harness.Dir(os.Args[1]), os.Args[2], os.Args[3], progress)
+	if len(injected) > 0 {
+		report()
+	}
 	if err != nil {
 		outcome.Err = err.Error()
 		outcome.DiskFull = errors.Is(err, harness.ErrDiskFull) || errors.Is(err, syscall.ENOSPC)

@@ -1,0 +1,88 @@
+package harness
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"senkei/history"
+)
+
+// faultFeed is the injector's recorder. It writes to the history, and keeps the injections for the progress display.
+type faultFeed struct {
+	*history.Recorder
+	leader func() history.NodeID // returns "" if no node leads
+
+	injecting map[int]injection // by step
+	targets   []history.NodeID  // of the next call of Inject
+	injected  []history.Span    // since the last call of take
+}
+
+// injection is a fault that has begun, but is not yet confirmed.
+type injection struct {
+	history.Span
+	leader history.NodeID // when it began
+}
+
+func (f *faultFeed) Begin(id int, kind, text string, now time.Duration) error {
+	f.injecting[id] = injection{history.Span{ID: id, Kind: kind, Text: text, Start: now}, f.leader()}
+	return f.Recorder.Begin(id, kind, text, now)
+}
+
+func (f *faultFeed) Aim(targets []history.NodeID, links [][2]history.NodeID) {
+	f.targets = targets
+	f.Recorder.Aim(targets, links)
+}
+
+func (f *faultFeed) Inject(id int, kind, text string, value any, failure error, now time.Duration) error {
+	// A step that found no targets never began. The verdict lists it as skipped.
+	if begun, ok := f.injecting[id]; ok {
+		begun.Text = describeInjection(text, f.targets, begun.leader, failure)
+		f.injected = append(f.injected, begun.Span)
+	}
+	delete(f.injecting, id)
+	f.targets = nil
+	return f.Recorder.Inject(id, kind, text, value, failure, now)
+}
+
+// describeInjection completes a fault's description with the targets that it does not name, and says whether it hit
+// the leader.
+func describeInjection(text string, targets []history.NodeID, leader history.NodeID, failure error) string {
+	if failure != nil {
+		return fmt.Sprintf("%s failed: %s", text, strings.TrimPrefix(failure.Error(), text+": "))
+	}
+
+	words := strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",:;()→↔", r) })
+	var unnamed []string
+	for _, n := range targets {
+		if !slices.Contains(words, string(n)) {
+			unnamed = append(unnamed, string(n))
+		}
+	}
+	if len(unnamed) > 0 && len(unnamed) == len(targets) {
+		text += " on " + strings.Join(unnamed, ", ")
+	}
+
+	if slices.Contains(targets, leader) {
+		text += fmt.Sprintf(" (%s was the leader)", leader)
+	}
+	return text
+}
+
+// underWay describes the faults that are being injected, in the order of their steps.
+func (f *faultFeed) underWay() (texts []string) {
+	for _, id := range slices.Sorted(maps.Keys(f.injecting)) {
+		texts = append(texts, f.injecting[id].Text)
+	}
+	return texts
+}
+
+// take returns the injections that have ended since the previous call.
+func (f *faultFeed) take() []history.Span {
+	injected := f.injected
+	f.injected = nil
+	return injected
+}
