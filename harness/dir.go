@@ -67,11 +67,11 @@ func (d Dir) ReadResult() (Result, error) {
 	if _, missing := os.Stat(d.Report()); missing == nil {
 		r.Report = d.Report()
 	}
-	if r.Notes == nil { // earlier releases stored notes only with their checks
-		t, _ := d.ReadTest() // a result can be shown without its test
+	t, _ := d.ReadTest() // a result can be shown without its test
+	if r.Notes == nil {  // earlier releases stored notes only with their checks
 		r.Notes = append(notesOf(r.Checks), t.problemNotes(r.Checks)...)
 	}
-	r.Remarks = r.findRemarks(r.Remarks)
+	r.sortNotes(t)
 	if errors.Is(err, fs.ErrNotExist) {
 		return Result{}, err
 	}

@@ -41,7 +41,7 @@ func (r *run) runFinalReads(ctx context.Context, recoveryDeadline time.Duration)
 	// single success. A store that has not served since the healing gets no more than its time to recover.
 	for last := -1; !r.loop.Exhausted(); {
 		if r.loop.Counts().OK == last {
-			r.noteProblem("the final reads did not end, because they stopped succeeding")
+			r.noteSymptom("the final reads did not end, because they stopped succeeding")
 			break
 		}
 		last = r.loop.Counts().OK
@@ -129,11 +129,17 @@ func (r *run) warnOfStuckNodes(readsBegan time.Duration) {
 	for _, n := range r.test.clientNodes() {
 		op := r.successes.unanswered[n]
 		if op.Start >= readsBegan && r.successes.byNode[n] < readsBegan && !slices.Contains(r.downNodes(), n) {
-			r.test.Notes = append(r.test.Notes, fmt.Sprintf(
-				"Warning: %s may be stuck: it served none of the final reads, although another node did. %s",
-				n, textfmt.Sentence(checker.Cause(op))))
+			r.warnOfSymptom("%s may be stuck: it served none of the final reads, although another node did. %s",
+				n, textfmt.Sentence(checker.Cause(op)))
 		}
 	}
+}
+
+// warnOfSymptom is like noteSymptom, but adds a warning, which does not affect the verdict.
+func (r *run) warnOfSymptom(format string, args ...any) {
+	text := "Warning: " + fmt.Sprintf(format, args...)
+	r.test.Notes = append(r.test.Notes, text)
+	r.test.Symptoms = append(r.test.Symptoms, text)
 }
 
 // nodeGenerator wraps a generator so that only the clients of one node are given operations.

@@ -44,6 +44,7 @@ type nodeInspector struct {
 	inspector cluster.Inspector
 	injector  *loop.Injector
 	problem   func(format string, args ...any)
+	symptom   func(format string, args ...any) // records a problem that a node's own failure may explain
 	isSilent  func(history.NodeID) bool
 
 	inspecting bool
@@ -80,8 +81,8 @@ func newNodeInspector(r *run) *nodeInspector {
 		return nil
 	}
 	w := &nodeInspector{
-		cluster: c, inspector: inspector, injector: r.injector, problem: r.noteProblem, isSilent: r.poller.mayBeSilent,
-		nodes: map[history.NodeID]*inspectedNode{},
+		cluster: c, inspector: inspector, injector: r.injector, problem: r.noteProblem, symptom: r.noteSymptom,
+		isSilent: r.poller.mayBeSilent, nodes: map[history.NodeID]*inspectedNode{},
 	}
 	for _, n := range c.Nodes() {
 		w.nodes[n] = &inspectedNode{}
@@ -131,8 +132,13 @@ func (i *nodeInspector) finishInspection(error) error {
 			node.exits = 0
 		}
 		i.trackDowntime(n, now)
+
+		note := i.symptom
+		if node.err != nil || node.current.Place != node.previous.Place {
+			note = i.problem
+		}
 		if change := node.describeChange(touched != node.touched || held || i.expectsChanges); change != "" {
-			i.problem("%s %s by %v, and no fault did that", n, change, now.Round(time.Millisecond))
+			note("%s %s by %v, and no fault did that", n, change, now.Round(time.Millisecond))
 			i.stopped = i.stopped || change == wasStopped
 		}
 	}
@@ -156,6 +162,12 @@ func (i *nodeInspector) trackDowntime(n history.NodeID, now time.Duration) {
 		node.downtime = len(i.downtimes)
 	}
 	i.downtimes[node.downtime-1].To = now + inspectInterval
+}
+
+// isHalted reports whether the latest inspection found node n stopped or paused.
+func (i *nodeInspector) isHalted(n history.NodeID) bool {
+	motion := i.nodes[n].previous.Motion
+	return motion == cluster.Stopped || motion == cluster.Frozen
 }
 
 // hasExited reports whether a program of node n is gone, and no fault is going to restart it.
@@ -200,6 +212,10 @@ func (n *inspectedNode) describeChange(hitDuringInspection bool) string {
 	case hitDuringInspection || hitSincePrevious || n.current.Lives == before.Lives:
 	case n.current.Motion == cluster.Stopped:
 		return wasStopped
+	case n.current.Motion == cluster.Mixed && before.Motion == cluster.Mixed:
+		return "lost or restarted a process"
+	case n.current.Motion == cluster.Mixed && before.Motion != cluster.Stopped:
+		return "lost a process"
 	default:
 		return fmt.Sprintf("was restarted (%s in place of %s)", n.current.Lives, before.Lives)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/golden"
+	"senkei/harness/cluster"
 	"senkei/nemesis"
 )
 
@@ -77,4 +78,15 @@ func TestStepReusesEarlierTargets(t *testing.T) {
 	})
 	require.Len(t, h.Faults, 2)
 	require.Equal(t, "kill n1", h.Faults[1].Text)
+}
+
+func TestANodeThatLostAProcessWasNotRestarted(t *testing.T) {
+	n := inspectedNode{current: cluster.Condition{Motion: cluster.Running, Lives: "a b"}}
+	require.Empty(t, n.describeChange(false))
+
+	n.current = cluster.Condition{Motion: cluster.Mixed, Lives: "a"}
+	require.Equal(t, "lost a process", n.describeChange(false))
+
+	n.current = cluster.Condition{Motion: cluster.Running, Lives: "a c"}
+	require.Contains(t, n.describeChange(false), "was restarted")
 }

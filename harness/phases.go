@@ -160,7 +160,7 @@ func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 	case len(r.downNodes()) > 0:
 		deadline = min(deadline, r.cluster.Now()+degradedTimeout)
 	case !recovered():
-		r.noteProblem("%s within %v after the last fault was healed", r.poller.describeNoRecovery(), within)
+		r.noteSymptom("%s within %v after the last fault was healed", r.poller.describeNoRecovery(), within)
 	}
 	r.loop.Overlap(0)
 	before := r.loop.Counts().OK

@@ -18,19 +18,22 @@ import (
 // explanation.
 const exitRunes = 200
 
+// isExit reports whether a line of t.Problems says that a node exited. Such a line begins with the node's name and
+// contains " on its own". The runtimes must keep that phrase in their messages.
+func (t Test) isExit(line string) bool {
+	node, message, _ := strings.Cut(strings.TrimSpace(line), " ")
+	return strings.Contains(message, " on its own") && slices.Contains(t.Nodes, history.NodeID(node))
+}
+
 // summarizeExits lists the nodes that exited on their own, and quotes the first exit message. It returns "" if no node
 // did. Each node is listed once, because a node in a crash loop repeats the same message.
-//
-// An exit is a line of t.Problems that begins with a node's name and contains " on its own". The runtimes must keep
-// that phrase in their messages.
 func summarizeExits(t Test) string {
 	var first string
 	var same, others []string
 	for line := range strings.Lines(strings.Join(t.Problems, "\n")) {
 		node, message, _ := strings.Cut(strings.TrimSpace(line), " ")
-		isExit := strings.Contains(message, " on its own") && slices.Contains(t.Nodes, history.NodeID(node))
 		listed := slices.Contains(same, node) || slices.Contains(others, node)
-		if !isExit || listed {
+		if !t.isExit(line) || listed {
 			continue
 		}
 		if first == "" {

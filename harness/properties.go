@@ -374,5 +374,5 @@ func unknownOutcomesWarning(r Recorded) (checker.Property, error) {
 	if r.Test.Runtime == Simulated {
 		return nil, nil
 	}
-	return asProperty(runcheck.Unknowns{})
+	return asProperty(runcheck.Unknowns{OpTimeout: time.Duration(r.Test.OpTimeout)})
 }

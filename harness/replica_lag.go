@@ -65,8 +65,7 @@ func (r *run) readReplicas(ctx context.Context, deadline time.Duration) error {
 		}
 	}
 	if difference := r.lag.describeDifference(); difference != "" {
-		r.test.Notes = append(r.test.Notes, fmt.Sprintf("Warning: a replica may be stuck: %s, %v after the last fault.",
-			difference, r.test.recoveryTime()))
+		r.warnOfSymptom("a replica may be stuck: %s, %v after the last fault.", difference, r.test.recoveryTime())
 	}
 	return nil
 }

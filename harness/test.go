@@ -98,6 +98,9 @@ type Test struct {
 	Recover  Duration `json:"recover,omitzero"`
 	Seed     uint64   `json:"seed"`
 	Replay   string   `json:"replay"` // the command that repeats the run
+	// Dialect says how the run's handwritten schedule was read; see nemesis.LatestDialect. It is 0 if there is no such
+	// schedule, and in runs of dialect 1.
+	Dialect int `json:"dialect,omitempty"`
 	// WorkDir is the absolute path of the folder in which the run was started. A replay needs it to find the store's
 	// files in another checkout. It is empty in files written by older versions.
 	WorkDir string `json:"work_dir,omitempty"`
@@ -203,6 +206,9 @@ type Test struct {
 	Notes []string `json:"notes,omitempty"`
 	// Remarks lists those Notes and Problems that are no cause for a warning.
 	Remarks []string `json:"remarks,omitempty"`
+	// Symptoms lists those Notes and Problems that follow if a node or the service stops. They are no cause for a
+	// warning if the verdict reports such a failure.
+	Symptoms []string `json:"symptoms,omitempty"`
 	// Missed lists the schedule steps that were not applied, each with the reason.
 	Missed []string `json:"missed,omitempty"`
 	// If a simulation violated an invariant, this field describes the violation.

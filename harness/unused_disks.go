@@ -11,7 +11,7 @@ import (
 )
 
 // noteUnusedDisks records a problem if the run's power cuts, or its disk faults, hit none of the store's
-// data. Such faults tested nothing: the store keeps its data elsewhere, or only in memory.
+// data. Such faults may stop nodes, but they test no disk: the store keeps its data elsewhere, or only in memory.
 //
 // The disks are examined at the end of the run, because a node may create its files as late as its first write.
 func (r *run) noteUnusedDisks() {
@@ -27,7 +27,7 @@ func (r *run) noteUnusedDisks() {
 		}
 		if reason := r.explainMissedData(disks, steps); reason != "" {
 			r.test.DisksUnused = append(r.test.DisksUnused, kind)
-			r.noteProblem("the %s fault had no effect: %s", kind, reason)
+			r.noteProblem("the %s fault hit none of the store's data: %s", kind, reason)
 		}
 	}
 }
@@ -35,7 +35,7 @@ func (r *run) noteUnusedDisks() {
 // explainMissedData returns the evidence that none of the steps hit the store's data, or "" if one may have.
 func (r *run) explainMissedData(disks cluster.DiskTester, steps []nemesis.Step) string {
 	if !slices.ContainsFunc(steps, func(s nemesis.Step) bool { return mayHaveHitData(disks, s.Fault) }) {
-		return fmt.Sprintf("the nodes never wrote to the files that it hit (%s)", steps[0].Fault)
+		return fmt.Sprintf("its targets never wrote to the files that it hit (%s)", steps[0].Fault)
 	}
 	// The files may be mere markers. A value takes at least a byte, unless the store merges writes in a snapshot, which
 	// it would sync, or in a mapped page.

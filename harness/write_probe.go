@@ -79,7 +79,7 @@ func (r *run) probeWrites(ctx context.Context, deadline time.Duration) error {
 		return nil
 	}
 	if r.loop.Open() > 0 {
-		r.noteProblem("no write was tried after the faults, because the final reads did not end")
+		r.noteSymptom("no write was tried after the faults, because the final reads did not end")
 		return nil
 	}
 	g := &probeGenerator{Generator: r.resumedWorkload(), pause: probePause}
@@ -133,7 +133,7 @@ func (r *run) noteStalledWrites() {
 	}
 	since := max(calmSince, r.successes.writeEnd)
 	if isWaiting && r.successes.writeEnd > 0 && r.isOverdue(since+r.test.recoveryTime()/2) {
-		r.noteProblem("no write had succeeded for %v, although no fault was in force",
+		r.noteSymptom("no write had succeeded for %v, although no fault was in force",
 			(r.cluster.Now() - since).Round(time.Second))
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"senkei/harness"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/violation"
 )
 
 // This file turns a harness.Result into the paragraphs of a verdictText.
@@ -85,8 +86,9 @@ func (c checkResult) operationsText() *verdictText {
 		}
 		v.add(importance, "%s", textfmt.Abridge(r.Consistency.Summary(), noteRunes))
 	}
+	v.addCheckers(r)
 	c.addCounts(v, namesFault)
-	v.addAvailability(checker.AvailabilityOf(r.Checks))
+	v.addAvailability(r)
 	v.addExpectations(r.Expectations)
 	for _, part := range r.Checks.Parts {
 		switch {
@@ -156,7 +158,7 @@ func (v *verdictText) addExplanation(checks checker.Verdict) (namesFault bool) {
 		v.addFaultsInForce(faults)
 	}
 	if core != nil && len(core.Lines) > 0 {
-		v.addOperations(core)
+		v.addOperations(violation.Shown(core))
 	}
 	return len(faults) > 0
 }
@@ -209,12 +211,16 @@ func fallbackRemedy(checks checker.Verdict) string {
 	}
 }
 
-func (v *verdictText) addAvailability(a *checker.Availability) {
+func (v *verdictText) addAvailability(r harness.Result) {
+	a := checker.AvailabilityOf(r.Checks)
 	if a == nil {
 		return
 	}
+
+	// The caveats weaken a run that shows no failure. After a failure, they would only repeat it.
+	hasFailed := v.status == checker.Invalid || r.NodeFailed()
 	for _, sentence := range a.Sentences {
-		if v.status != checker.Invalid && slices.Contains(a.Caveats, sentence) {
+		if !hasFailed && slices.Contains(a.Caveats, sentence) {
 			v.warn("%s", sentence)
 		} else {
 			v.add(rankVerbose, "%s", sentence)
@@ -256,10 +262,11 @@ func (v *verdictText) addNotes(r harness.Result) {
 	if r.Unwritten != "" {
 		v.warn("The disk is full, so this verdict was not saved: %s", r.Unwritten)
 	}
-	for _, step := range r.Missed[:min(len(r.Missed), skippedStepsMax)] {
+	missed := textfmt.CountRepeats(r.Missed)
+	for _, step := range missed[:min(len(missed), skippedStepsMax)] {
 		v.warn("The run skipped %s", step)
 	}
-	if more := len(r.Missed) - skippedStepsMax; more > 0 {
+	if more := len(missed) - skippedStepsMax; more > 0 {
 		v.warn("It skipped %s of the schedule; test.json lists them all.", textfmt.Count(more, "more step"))
 	}
 	for _, note := range r.Notes {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -112,8 +113,10 @@ func TestCourseExercisesMeetTheirExpectations(t *testing.T) {
 
 func TestOnlyFirstSkippedStepsArePrinted(t *testing.T) {
 	var out strings.Builder
-	checkResult{Result: harness.Result{
-		Verdict: "unknown", Missed: slices.Repeat([]string{"step 3 at 1s, kill leader: nobody leads"}, 10_000),
-	}}.text().print(&out, false)
+	missed := slices.Repeat([]string{"step 1 at 1s, kill leader: nobody leads"}, 5)
+	for step := range 10_000 {
+		missed = append(missed, fmt.Sprintf("step %d at 1s, kill leader: nobody leads", step+2))
+	}
+	checkResult{Result: harness.Result{Verdict: "unknown", Missed: missed}}.text().print(&out, false)
 	golden.Equal(t, "missed", out.String())
 }

@@ -28,10 +28,13 @@ func newTallyText(t *tally.Tally, summary string) *verdictText {
 	return v
 }
 
-// addWarnings adds the warnings of t, except those that v has already for a single run.
+// addWarnings adds the warnings of t, except those that v gives already, as a warning on a single run or as the cause of
+// the verdict.
 func (v *verdictText) addWarnings(t *tally.Tally) {
+	given := v.paragraphs
 	for _, w := range t.Warnings() {
-		if !slices.Contains(v.paragraphs, newWarning(w.Text)) {
+		givesWarning := func(p paragraph) bool { return p.rank <= rankEssential && w.IsGivenBy(p.text) }
+		if !slices.ContainsFunc(given, givesWarning) {
 			v.warn("%s", w)
 		}
 	}
@@ -96,6 +99,7 @@ func (v *verdictText) addExample(e exampleRun) {
 	}
 	if !e.isSecondary {
 		v.addFacts(r.Facts)
+		v.addCheckers(r)
 	}
 	if !namesFault && len(r.Faults) > 0 {
 		importance := rankEssential

@@ -85,8 +85,12 @@ func (v *verdictText) addHint(format string, args ...any) {
 	v.paragraphs[len(v.paragraphs)-1].isHint = true
 }
 
+// warn appends a warning, unless v has it already.
 func (v *verdictText) warn(format string, args ...any) {
-	v.paragraphs = append(v.paragraphs, newWarning(fmt.Sprintf(format, args...)))
+	warning := newWarning(fmt.Sprintf(format, args...))
+	if !slices.Contains(v.paragraphs, warning) {
+		v.paragraphs = append(v.paragraphs, warning)
+	}
 }
 
 // newWarning labels text as a warning. A stored note may have the label already.

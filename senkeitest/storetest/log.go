@@ -36,7 +36,7 @@ func logWarnings(t testing.TB, r harness.Result) {
 	for _, note := range r.Notes {
 		t.Logf("%s", textfmt.Escape(note))
 	}
-	for _, step := range r.Missed {
+	for _, step := range textfmt.CountRepeats(r.Missed) {
 		t.Logf("The run skipped %s", textfmt.Escape(step))
 	}
 	if r.Unwritten != "" {

@@ -126,3 +126,22 @@ func Duration(d time.Duration) string {
 	}
 	return text + " " + name
 }
+
+// CountRepeats returns each distinct text once, in the order of first appearance. A text that was repeated ends in its
+// count, as in "nobody leads (3 times)".
+func CountRepeats(texts []string) (distinct []string) {
+	counts := map[string]int{}
+	for _, text := range texts {
+		if counts[text] == 0 {
+			distinct = append(distinct, text)
+		}
+		counts[text]++
+	}
+
+	for i, text := range distinct {
+		if counts[text] > 1 {
+			distinct[i] = fmt.Sprintf("%s (%s times)", text, Number(counts[text]))
+		}
+	}
+	return distinct
+}

@@ -32,8 +32,17 @@ const warningKeyRunes = 60
 
 // warningKey returns the same key for texts that give the same warning.
 func warningKey(text string) string {
-	letters := slices.DeleteFunc([]rune(text), func(r rune) bool { return !unicode.IsLetter(r) })
+	letters := lettersOf(strings.TrimPrefix(text, "Warning: "))
 	return string(letters[:min(len(letters), warningKeyRunes)])
+}
+
+func lettersOf(text string) []rune {
+	return slices.DeleteFunc([]rune(strings.ToLower(text)), func(r rune) bool { return !unicode.IsLetter(r) })
+}
+
+// IsGivenBy reports whether text gives the same warning, perhaps with other numbers and among other words.
+func (w Warning) IsGivenBy(text string) bool {
+	return strings.Contains(string(lettersOf(text)), warningKey(w.Text))
 }
 
 // addNotes adds the notes of one run.

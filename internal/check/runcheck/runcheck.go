@@ -99,7 +99,14 @@ func (g guarded) Scan(keys iter.Seq2[string, []history.Op], faults []history.Spa
 
 // Unknowns is a check that warns if many operations had an unknown outcome before the first fault was
 // injected. It only warns: its verdict is always Valid.
-type Unknowns struct{}
+type Unknowns struct {
+	// OpTimeout is how long clients wait for an answer. If it is 0, any unknown outcome may be a timeout.
+	OpTimeout time.Duration
+}
+
+// PromptUnknowns is the kind of the verdict of [Unknowns] if the outcomes were not timeouts. Some stores answer in ways
+// that leave the outcome open, and no setting changes that. The reason is then a remark, and not a warning.
+const PromptUnknowns checker.Kind = "prompt-unknowns"
 
 // The [Unknowns] check warns if the number of unknown outcomes reaches both of these thresholds. It counts
 // only the operations that ended before the first fault.
@@ -118,7 +125,7 @@ func (u Unknowns) Scan(keys iter.Seq2[string, []history.Op], faults []history.Sp
 	for _, f := range faults {
 		firstFault = min(firstFault, f.Start)
 	}
-	var total, unknown int
+	var total, unknown, timedOut int
 	var first history.Op
 	for _, ops := range keys {
 		for i := range ops {
@@ -131,15 +138,25 @@ func (u Unknowns) Scan(keys iter.Seq2[string, []history.Op], faults []history.Sp
 				continue
 			}
 			unknown++
+			if op.End-op.Start >= u.OpTimeout/2 { // the store's own timeout may be shorter than ours
+				timedOut++
+			}
 			if unknown == 1 || op.Invoke < first.Invoke {
 				first = *op
 			}
 		}
 	}
+
 	v := checker.Verdict{Property: u.Name(), Status: checker.Valid}
-	if unknown >= minUnknown && 100*unknown >= minUnknownPercent*total {
+	areMany := func(n int) bool { return n >= minUnknown && 100*n >= minUnknownPercent*total }
+	switch {
+	case areMany(timedOut):
 		v.Reason = fmt.Sprintf("Warning: %d of %d operations had an unknown outcome without any fault, which weakens the verdict. "+
 			"If they timed out, lower --rate or --clients, or raise --op-timeout. The first: %s", unknown, total, checker.Cause(first))
+	case areMany(unknown):
+		v.Kind = PromptUnknowns
+		v.Reason = fmt.Sprintf("Without any fault, %d of %d operations ended in a way that leaves their outcome unknown. "+
+			"The first: %s", unknown, total, checker.Cause(first))
 	}
 	return v
 }

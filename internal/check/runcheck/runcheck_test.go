@@ -45,3 +45,16 @@ func TestManyUnknownOutcomesWarnUnlessAFaultExplainsThem(t *testing.T) {
 	require.Empty(t, scan(Unknowns{}, nil, ops[1:]...).Reason)
 	require.Empty(t, scan(Unknowns{}, []history.Span{{Start: time.Second}}, ops...).Reason)
 }
+
+func TestOnlyTimeoutsGetAdviceOnTheRate(t *testing.T) {
+	var ops []history.Op
+	for range minUnknown {
+		ops = append(ops, write("n1", 3, 4, history.Unknown))
+	}
+	took := ops[0].End - ops[0].Start
+	require.Contains(t, scan(Unknowns{OpTimeout: took}, nil, ops...).Reason, "--rate")
+
+	prompt := scan(Unknowns{OpTimeout: 100 * took}, nil, ops...)
+	require.Equal(t, PromptUnknowns, prompt.Kind)
+	require.NotContains(t, prompt.Reason, "--rate")
+}
