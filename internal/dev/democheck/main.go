@@ -1,5 +1,5 @@
 // Command democheck verifies the run that "make demo" leaves in a directory. The run's violation must be a stale read,
-// served by a leader that a partition had cut off.
+// served by a leader that a partition had cut off, and Porcupine must reject the history too.
 package main
 
 import (
@@ -34,9 +34,15 @@ func check(dir string) (history.NodeID, error) {
 	if err != nil {
 		return "", err
 	}
-	var result struct{ Checks checker.Verdict }
+	var result struct {
+		Checks    checker.Verdict
+		Porcupine struct{ Rejected int }
+	}
 	if err := json.Unmarshal(text, &result); err != nil {
 		return "", err
+	}
+	if result.Porcupine.Rejected == 0 {
+		return "", errors.New("no key was rejected by both Porcupine and Senkei's checker")
 	}
 	core := checker.CoreOf(result.Checks.Evidence)
 	if core == nil || core.Culprit.In.F != history.Read {
