@@ -54,6 +54,7 @@ var shapeMasks = []struct {
 	{regexp.MustCompile(`\d+(,\d{3})*`), "N"},
 	{regexp.MustCompile(`changes\b`), "change"},
 	{regexp.MustCompile(`keys are`), "keys is"},
+	{regexp.MustCompile(`both keys`), "all N keys"},
 }
 
 func shapeOf(verdict []string) (shape []string) {
