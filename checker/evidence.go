@@ -87,6 +87,22 @@ type Core struct {
 	Faults []history.Span `json:"faults"`
 	// Loss is set if the violation is the loss of a known write. Culprit may then be a much later read.
 	Loss *Loss `json:"loss,omitempty"`
+	// Picture holds the operations that reports show. If it is nil, they show those of Loss, or else Ops, Named and
+	// Culprit.
+	Picture *Picture `json:"picture,omitempty"`
+}
+
+// Picture holds the operations that the explanation of a violation is about.
+type Picture struct {
+	Ops     []history.Op `json:"operations"` // in the order of invocation; includes Culprit
+	Culprit history.Op   `json:"culprit"`    // the operation that shows the violation
+	// Origins holds writes that help the reader, although the proof does not need them: those that the explanation
+	// names, and those of the values that Ops read.
+	Origins []history.Op `json:"origins,omitempty"`
+	// Notes holds sentences about the values that are read, but whose writes are not shown.
+	Notes []string `json:"notes,omitempty"`
+	// Separate is set if Ops violates another property than the rest of the [Core] does.
+	Separate bool `json:"separate,omitempty"`
 }
 
 // Loss says between which two operations an acknowledged write went missing.
@@ -96,10 +112,12 @@ type Loss struct {
 	Missed history.Op `json:"missed"` // the first operation known to miss it from then on
 	// MayBeStale is set if replicas may lag, so that the write may have been lost before Seen.
 	MayBeStale bool `json:"may_be_stale,omitempty"`
+	// Onset says where the key's history first went wrong, if that differs: Write is the last of the lost writes.
+	// The signature of the failure is derived from it.
+	Onset *Loss `json:"onset,omitempty"`
 }
 
-// Each calls f on c.Culprit and on every operation in c.Ops, c.Named and c.Refused. The function f may modify the
-// operations.
+// Each calls f on every operation in c, except those in c.First. The function f may modify the operations.
 func (c *Core) Each(f func(op *history.Op)) {
 	f(&c.Culprit)
 	for _, ops := range [][]history.Op{c.Ops, c.Named} {
@@ -110,10 +128,18 @@ func (c *Core) Each(f func(op *history.Op)) {
 	for i := range c.Refused {
 		f(&c.Refused[i].Op)
 	}
-	if c.Loss != nil {
-		f(&c.Loss.Write)
-		f(&c.Loss.Seen)
-		f(&c.Loss.Missed)
+	for l := c.Loss; l != nil; l = l.Onset {
+		f(&l.Write)
+		f(&l.Seen)
+		f(&l.Missed)
+	}
+	if p := c.Picture; p != nil {
+		f(&p.Culprit)
+		for _, ops := range [][]history.Op{p.Ops, p.Origins} {
+			for i := range ops {
+				f(&ops[i])
+			}
+		}
 	}
 }
 

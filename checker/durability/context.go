@@ -30,30 +30,16 @@ type gap struct {
 	mayBeStale bool
 }
 
-// findGap returns the time in which l.lost[0] was lost. A read counts as having seen the write if it is legal
-// with that write in place.
-func (l *lossFinder) findGap() gap {
-	write := l.lost[0]
-	var reads []history.Op
-	for _, op := range l.history.Ops {
-		if op.Looked() && op.Outcome == history.OK && op.Invoke > write.Complete && op.Invoke < l.finalRead.Invoke {
-			reads = append(reads, op)
-		}
-	}
-	reads = append(reads, l.finalRead)
-	// The earlier writes stay mandatory. An optional write may take effect at any later time, so a read of an older
-	// value would be legal too.
-	l.setOptionalWrites(slices.DeleteFunc(slices.Clone(l.acked), func(op history.Op) bool {
-		return op.Complete <= write.Complete
-	}))
-	doubt := l.doubt // the loss is proved, whatever these checks say
-	defer func() { l.doubt = doubt }()
-	misses := func(read history.Op) bool {
-		if l.ignoresModel() {
-			return l.lacks(read)(write)
-		}
-		return l.checkWithRead(read).Status == checker.Invalid
-	}
+// findGap returns the time in which a write was lost. A read counts as having seen the write if it is legal with that
+// write in place. It need not show the later writes, or those in excused.
+func (l *lossFinder) findGap(write history.Op, excused []history.Op) gap {
+	// The other earlier writes stay mandatory. An optional write may take effect at any later time, so a read of an
+	// older value would be legal too.
+	later := slices.DeleteFunc(slices.Clone(l.acked), func(op history.Op) bool { return op.Complete <= write.Complete })
+	l.setOptionalWrites(append(later, excused...))
+	l.doubt = false
+	reads := append(l.readsAfter(write), l.finalRead)
+	misses := func(read history.Op) bool { return l.misses(read, write) }
 
 	missed, ok := 0, true
 	if l.Lag > 0 {
@@ -70,6 +56,24 @@ func (l *lossFinder) findGap() gap {
 		return gap{write: write, seen: write, missed: reads[0]}
 	}
 	return gap{write: write, seen: reads[missed-1], missed: reads[missed], mayBeStale: l.Lag > 0}
+}
+
+// readsAfter returns the successful reads that began after write had ended, and before the final read.
+func (l *lossFinder) readsAfter(write history.Op) (reads []history.Op) {
+	for _, op := range l.history.Ops {
+		if op.Looked() && op.Outcome == history.OK && op.Invoke > write.Complete && op.Invoke < l.finalRead.Invoke {
+			reads = append(reads, op)
+		}
+	}
+	return reads
+}
+
+// misses reports whether read contradicts write. The caller must have made the right writes optional.
+func (l *lossFinder) misses(read, write history.Op) bool {
+	if l.ignoresModel() {
+		return l.lacks(read)(write)
+	}
+	return l.checkWithRead(read).Status == checker.Invalid
 }
 
 // bisectFirstMiss returns the index of the first read that misses the write, given that all later ones do too. Each
@@ -110,17 +114,10 @@ func scanForFirstMiss(reads []history.Op, misses func(history.Op) bool) (index i
 	return 0, true
 }
 
-// describe returns sentences about the reads around the gap, the change of leader in it and the faults in it.
-// All times are relative to the write. finalRead is the read that the explanation has named already.
-func (g gap) describe(h history.History, nodes []history.NodeID, finalRead history.Op) []string {
+// describeCauses returns sentences about the change of leader and the faults in the gap. finalRead is the last
+// operation that the explanation names.
+func (g gap) describeCauses(h history.History, nodes []history.NodeID, finalRead history.Op) []string {
 	var sentences []string
-	switch name := func(op history.Op) string { return op.Subject() + ", " + g.when(op.Start) }; {
-	case g.wasSeen():
-		sentences = []string{fmt.Sprintf("The last to agree with it was %s; the first to miss it was %s.",
-			name(g.seen), name(g.missed))}
-	case g.missed.ID != finalRead.ID && g.missed.Invoke < lastHeal(h.Faults):
-		sentences = []string{fmt.Sprintf("No read saw it; the first to miss it was %s.", name(g.missed))}
-	}
 	failover, from := g.describeFailover(h.Leaders)
 	if failover != "" {
 		sentences = append(sentences, failover)
@@ -154,12 +151,13 @@ func (g gap) loss() *checker.Loss {
 
 func (g gap) wasSeen() bool { return g.seen.Invoke != g.write.Invoke }
 
-// when relates a time to the end of the write, as in "1.5 s later".
-func (g gap) when(at time.Duration) string {
-	if at < g.write.End {
-		return textfmt.RelativeTime(g.write.End-at, "before")
+// at returns a phrase such as " at 1.500 s", with the time as the picture's axis has it. It returns "" if the history
+// has no times.
+func (g gap) at(t time.Duration) string {
+	if g.missed.End == 0 {
+		return ""
 	}
-	return textfmt.RelativeTime(at-g.write.End, "later")
+	return fmt.Sprintf(" at %.3f s", t.Seconds())
 }
 
 // describeFailover describes the change of leader that may have caused the loss, or returns "" if no leader is
@@ -173,17 +171,17 @@ func (g gap) describeFailover(leaders []history.LeaderChange) (sentence string, 
 		if next > 0 {
 			led = string(leaders[next-1].Node)
 		}
-		sentence = fmt.Sprintf("The leader was %s; %s took over %s.", led, l.Node, g.when(l.Time))
+		sentence = fmt.Sprintf("The leader was %s; %s took over%s.", led, l.Node, g.at(l.Time))
 		if led == string(l.Node) {
-			sentence = fmt.Sprintf("The leader was %s, which was elected again %s.", led, g.when(l.Time))
+			sentence = fmt.Sprintf("The leader was %s, which was elected again%s.", led, g.at(l.Time))
 		}
 	case next > 1:
 		// The change before the gap matters, because a deposed leader may still acknowledge writes.
 		l := leaders[next-1]
-		sentence = fmt.Sprintf("The leader was %s, which had taken over from %s %s.",
-			l.Node, leaders[next-2].Node, g.when(l.Time))
+		sentence = fmt.Sprintf("The leader was %s, which had taken over from %s%s.",
+			l.Node, leaders[next-2].Node, g.at(l.Time))
 		if l.Node == leaders[next-2].Node {
-			sentence = fmt.Sprintf("The leader was %s, which had been elected again %s.", l.Node, g.when(l.Time))
+			sentence = fmt.Sprintf("The leader was %s, which had been elected again%s.", l.Node, g.at(l.Time))
 		}
 		if !g.wasSeen() {
 			from = min(from, l.Position)
@@ -214,11 +212,7 @@ func (g gap) listFaults(h history.History, faults []history.Span, nodes []histor
 	slices.SortFunc(faults[:min(len(faults), faultsShownMax)], func(a, b history.Span) int { return a.From - b.From })
 	var clauses []string
 	for _, s := range faults {
-		if s.From < g.write.Complete {
-			clauses = append(clauses, s.Text+", begun "+textfmt.RelativeTime(g.write.End-s.Start, "before"))
-		} else {
-			clauses = append(clauses, s.Text+", "+g.when(s.Start))
-		}
+		clauses = append(clauses, s.Text+g.at(violation.StruckAt(s)))
 	}
 	return textfmt.JoinClauses(clauses, faultsShownMax)
 }

@@ -49,7 +49,7 @@ func TestALongListOfFaultsKeepsTheWidest(t *testing.T) {
 	nodes := []history.NodeID{"n1", "n2", "n3"}
 	h.Ops[1].Node = "n2"
 	v := durability.Check(t.Context(), linearizable.Of(models.Register{}), "x", h, nodes, checker.Limits{})
-	require.Regexp(t, "n1,n2,n3, .* later; and 4 more", strings.Join(v.Because(), " "))
+	require.Regexp(t, "n1,n2,n3 at .* s; and 4 more", strings.Join(v.Because(), " "))
 }
 
 func TestAStaleReadDoesNotDateALoss(t *testing.T) {
@@ -64,11 +64,11 @@ func TestAStaleReadDoesNotDateALoss(t *testing.T) {
 		v := durability.Replicas{Lag: lag}.Check(t.Context(), linearizable.Of(models.Register{}), "x",
 			parseHistory(t, writes+text+"+9000 p3 read\n+1 p3 = 1\n"), checker.Limits{})
 		require.Equal(t, checker.LostForGood, v.Kind)
-		return strings.Join(v.Because()[1:], " ")
+		return strings.Join(v.Because(), " ")
 	}
 	for _, lag := range []time.Duration{0, time.Second} {
 		got := explain(lag, sees+guilty+old+old+other+old)
-		require.Contains(t, got, "The last to agree with it was process 2's read", "the older value is no sighting")
+		require.Contains(t, got, "process 2's read on n1 found 2, but", "the older value is no sighting")
 		require.Contains(t, got, "In force between: partition guilty")
 		require.NotContains(t, got, "other")
 	}

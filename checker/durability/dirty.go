@@ -216,5 +216,5 @@ func (d *Dirty) describe(h history.History, write, lastRead, olderRead history.O
 		}
 	}
 	g := gap{write: lastRead, seen: lastRead, missed: olderRead}
-	d.Sentences = append(d.Sentences, g.describe(h, nil, olderRead)...)
+	d.Sentences = append(d.Sentences, g.describeCauses(h, nil, olderRead)...)
 }

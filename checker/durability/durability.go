@@ -126,10 +126,6 @@ func findGoneAnswer(key string, h history.History, nodes []history.NodeID) *chec
 	if last == nil {
 		return nil
 	}
-	sentence := fmt.Sprintf("%s was told that what was stored is gone, with %s; %s had been acknowledged %s.",
-		answer.Subject(), describeHealing(h.Faults), last.Subject(),
-		textfmt.RelativeTime(answer.Start-last.End, "before"))
-	shown := []history.Op{*last, answer}
 	g := gap{write: *last, seen: *last, missed: answer}
 	for _, op := range h.Ops { // a node that serves the key still has its data
 		if op.Outcome == history.OK && op.Invoke > g.seen.Invoke && op.Complete < answer.Invoke {
@@ -139,11 +135,35 @@ func findGoneAnswer(key string, h history.History, nodes []history.NodeID) *chec
 	if i := slices.IndexFunc(h.Ops[:at], func(op history.Op) bool { return op.IsGone() && op.Invoke > g.seen.Complete }); i >= 0 {
 		g.missed = h.Ops[i]
 	}
+
+	shown := []history.Op{*last, answer}
 	return &checker.Core{
-		Key: key, Sentences: append([]string{sentence}, g.describe(h, nodes, answer)...),
+		Key: key, Sentences: append(g.describeGone(h.Faults, answer), g.describeCauses(h, nodes, answer)...),
 		Culprit: answer, Ops: shown, Named: shown, Loss: g.loss(),
 		Faults: violation.Touching(h.During(last.Invoke, g.missed.Invoke), []history.NodeID{last.Node, answer.Node}),
 	}
+}
+
+// describeGone returns sentences about a key that disappeared in g. The first names the operations of g, and no others.
+// answer is the reply that came after the faults were healed.
+func (g gap) describeGone(faults []history.Span, answer history.Op) []string {
+	healed := "with " + describeHealing(faults)
+	headline := g.missed.Subject() + " was told that what was stored is gone"
+	if g.missed.ID == answer.ID {
+		headline += ", " + healed
+	}
+	headline += fmt.Sprintf("; %s had been acknowledged %s",
+		g.write.Subject(), textfmt.RelativeTime(g.missed.Start-g.write.End, "before"))
+	if g.wasSeen() {
+		headline += fmt.Sprintf(", and %s had succeeded since", g.seen.Subject())
+	}
+
+	sentences := []string{headline + "."}
+	if g.missed.ID != answer.ID {
+		sentences = append(sentences, textfmt.Sentence(fmt.Sprintf("%s, %s%s was told the same",
+			healed, answer.Subject(), g.at(answer.Start))))
+	}
+	return sentences
 }
 
 // lastHeal returns the position at which the last fault was healed, or -1 if there are no faults.

@@ -25,6 +25,7 @@ func TestGoneAfterHealIsViolation(t *testing.T) {
 		return history.Op{
 			Process: 3, Node: "n2", In: history.Input{F: history.Read, Key: "x"}, Outcome: history.Failed,
 			Err: "stream not found: " + history.Gone, Invoke: invoke, Complete: invoke + 1, Start: 2 * time.Second,
+			End: 2 * time.Second,
 		}
 	}
 	served := history.Op{
@@ -139,11 +140,11 @@ func TestALossNamesTheFailoverThatIsNearest(t *testing.T) {
 		"+0 cut n1\n+1 healed\n" + write + look: {"No fault was in force between."},
 		"+0 leads n1\n" + write + look:          {"The only leader seen was n1."},
 		write + "+1 leads n1\n+1 leads n2\n" + look: {"The leader was not " +
-			"known; n1 took over 1 ms later."},
+			"known; n1 took over at 0.003 s."},
 		"+0 leads n1\n+1 leads n2\n" + write + look: {"The leader was n2, which " +
-			"had taken over from n1 2 ms before."},
+			"had taken over from n1 at 0.001 s."},
 		"+0 cut n1\n+1 healed\n+0 leads n1\n" + write + "+1 leads n2\n" + look: {"The leader was n1; n2 " +
-			"took over 1 ms later.", "No fault was in force between."},
+			"took over at 0.004 s.", "No fault was in force between."},
 	} {
 		v := durability.Check(t.Context(), linearizable.Of(models.Register{}), "x", parseHistory(t, text), nil,
 			checker.Limits{})

@@ -27,7 +27,7 @@ const (
 	settleTime = time.Second
 	// togetherTime is how far apart two reads may begin, and still count as one look at the store.
 	togetherTime = 100 * time.Millisecond
-	// lostMax is the largest number of lost writes that are identified for one key.
+	// lostMax is the largest number of lost writes that identifyLost lists for one key.
 	lostMax = 10
 	// Which transfers a bank has lost is a subset-sum problem. Its search gets little memory, so that it gives up soon.
 	bankSearchBytes      = 128 << 10
@@ -56,7 +56,7 @@ type lossFinder struct {
 	// excusesRecent makes the recent writes optional too. That lengthens each search, so it is set only when needed.
 	excusesRecent bool
 
-	unasked []history.NodeID // the nodes that may still have lost[0]
+	unasked []history.NodeID // the nodes that may still have the write that the explanation names
 }
 
 // find looks for lost writes. It returns the evidence of a loss, or nil if it finds none.
@@ -85,7 +85,7 @@ func (l *lossFinder) findInOrder() *checker.Core {
 		return nil
 	}
 	l.setOptionalWrites(l.acked)
-	if l.checkWithRead(l.finalRead).Status != checker.Valid {
+	if !l.isLegal(l.finalRead) {
 		if l.doubt || l.excusesRecent || len(l.recent) == 0 {
 			return nil // lost writes cannot explain the violation
 		}
@@ -97,7 +97,7 @@ func (l *lossFinder) findInOrder() *checker.Core {
 		core = &checker.Core{Key: l.key, Culprit: l.finalRead, Ops: []history.Op{l.finalRead}}
 	}
 	l.setOptionalWrites(nil)
-	if l.checkWithRead(history.Op{ID: -1, Complete: l.finalRead.Complete}).Status != checker.Valid {
+	if !l.isLegal(history.Op{ID: -1, Complete: l.finalRead.Complete}) {
 		core.Sentences = l.describeConflict(core)
 		return core
 	}
@@ -116,13 +116,31 @@ func (l *lossFinder) findInOrder() *checker.Core {
 	return l.explain(core)
 }
 
-// explain completes the evidence that the writes in l.lost were lost.
+// explain completes the evidence that the writes in l.lost were lost. It returns nil if the final read shows them all,
+// and is illegal for another reason.
 func (l *lossFinder) explain(core *checker.Core) *checker.Core {
-	l.unasked = l.unaskedNodes()
-	g := l.findGap()
-	core.Sentences = append(l.describeLost(), g.describe(l.history, l.Nodes, l.finalRead)...)
-	core.Named = []history.Op{l.lost[0], l.finalRead}
+	defer func() { l.doubt = false }() // the loss is proved, whatever the further checks say
+	onset := l.findGap(l.lost[0], nil)
+
+	lost, isPartial := l.lost, false
+	if !l.ignoresModel() {
+		l.doubt = false
+		lost = l.confirmLost()
+		isPartial = len(l.lost) == lostMax
+	}
+	if len(lost) == 0 {
+		return nil
+	}
+
+	g := l.findShownGap(l.lastLost(lost, isPartial), lost)
+	l.unasked = l.unaskedNodes(g.write)
+	core.Sentences = slices.Concat(
+		l.describeLost(g), l.countLost(lost, isPartial), g.describeCauses(l.history, l.Nodes, l.finalRead))
+	core.Named = slices.Compact([]history.Op{g.write, g.seen, g.missed, l.finalRead})
 	core.Loss = g.loss()
+	if onset != g {
+		core.Loss.Onset = onset.loss()
+	}
 	core.Faults = slices.DeleteFunc(core.Faults, func(s history.Span) bool { return s.From > g.missed.Complete })
 	return core
 }
@@ -161,7 +179,7 @@ func (l *lossFinder) findFinalRead() bool {
 			l.recent = append(l.recent, op)
 		}
 	}
-	slices.SortFunc(l.acked, func(a, b history.Op) int { return a.Complete - b.Complete })
+	slices.SortFunc(l.acked, byCompletion)
 	return len(l.acked) > 0
 }
 
@@ -215,6 +233,11 @@ func (l *lossFinder) checkWithRead(read history.Op) checker.Verdict {
 	return v
 }
 
+// isLegal reports whether checkWithRead proves that the read is consistent with the writes.
+func (l *lossFinder) isLegal(read history.Op) bool {
+	return l.checkWithRead(read).Status == checker.Valid
+}
+
 // setOptionalWrites sets up the hypothesis that the given writes may have been lost, for checkWithRead to test.
 // It replaces any earlier hypothesis.
 func (l *lossFinder) setOptionalWrites(writes []history.Op) {
@@ -238,7 +261,7 @@ func (l *lossFinder) identifyLost() {
 		// writes one by one, find the next lost write by binary search.
 		from += sort.Search(len(l.acked)-from, func(n int) bool {
 			l.setOptionalWrites(append(slices.Clone(l.lost), l.acked[from+n+1:]...))
-			return l.checkWithRead(l.finalRead).Status != checker.Valid
+			return !l.isLegal(l.finalRead)
 		})
 		if from == len(l.acked) {
 			return
@@ -264,10 +287,10 @@ func (l *lossFinder) findFresherRead() int {
 	})
 }
 
-// unaskedNodes returns the nodes on which the missing write, l.lost[0], may still exist or arrive. A node has been
+// unaskedNodes returns the nodes on which a missing write may still exist or arrive. A node has been
 // asked only if it served a read that began after the faults were healed, and after the write's time to become visible.
-func (l *lossFinder) unaskedNodes() []history.NodeID {
-	isLate := func(read history.Op) bool { return read.Start-l.lost[0].End >= cmp.Or(l.Lag, settleTime) }
+func (l *lossFinder) unaskedNodes(write history.Op) []history.NodeID {
+	isLate := func(read history.Op) bool { return read.Start-write.End >= cmp.Or(l.Lag, settleTime) }
 	reads := append(slices.Clone(l.otherReads), l.finalRead)
 	unasked := slices.DeleteFunc(slices.Clone(l.Nodes), func(n history.NodeID) bool {
 		return slices.ContainsFunc(reads, func(read history.Op) bool { return read.Node == n && isLate(read) })
@@ -278,33 +301,71 @@ func (l *lossFinder) unaskedNodes() []history.NodeID {
 	return unasked
 }
 
-// describeLost returns sentences about the writes in l.lost.
-func (l *lossFinder) describeLost() []string {
-	first, became := l.lost[0], "lost for good"
+// describeLost returns sentences about the loss of g.write. The first names the operations of g, and no others.
+func (l *lossFinder) describeLost(g gap) []string {
+	became := "lost for good"
 	if len(l.unasked) > 0 {
 		became = "missing at the end"
 	}
-	sentences := []string{textfmt.Sentence(fmt.Sprintf(
-		"%s: %s's %s%s was acknowledged, and with %s %s's %s%s, %s, does not show it: %s",
-		became, first.Who(), first.In, first.On(), describeHealing(l.history.Faults), l.finalRead.Who(),
-		l.finalRead.In.F.Noun(), l.finalRead.On(),
-		textfmt.RelativeTime(l.finalRead.Start-first.End, "later"), describeResult(l.finalRead)))}
+	readName := func(read history.Op) string { return read.Who() + "'s " + read.In.F.Noun() + read.On() }
+	healed := "with " + describeHealing(l.history.Faults)
+
+	headline := fmt.Sprintf("%s: %s's %s%s was acknowledged, and ", became, g.write.Who(), g.write.In, g.write.On())
 	switch {
-	case len(l.unasked) == 0:
-	case l.finalRead.Start-first.End < l.Lag:
-		sentences = append(sentences, fmt.Sprintf("It may still arrive: replicas have %s to agree.", textfmt.Duration(l.Lag)))
+	case !g.wasSeen():
+	case replacesValue(g.write) || l.isSum():
+		headline += fmt.Sprintf("%s found %s, but ", readName(g.seen), g.seen.Out.Value)
 	default:
-		sentences = append(sentences, fmt.Sprintf("%s was not asked since then, and may still have it.", l.unasked[0]))
+		headline += readName(g.seen) + " showed it, but "
 	}
-	if n := len(l.lost); n > 1 {
-		count := fmt.Sprintf("%d acknowledged writes of %s are missing", n, history.ShowKey(l.key))
-		if n == lostMax {
-			count = "at least " + count
-		}
-		sentences = append(sentences, textfmt.Sentence(count+fmt.Sprintf("; the last is %s's %s",
-			l.lost[n-1].Who(), l.lost[n-1].In)))
+	if g.missed.ID == l.finalRead.ID {
+		headline += healed + " "
+	}
+	headline += fmt.Sprintf("%s, %s, does not show it: %s",
+		readName(g.missed), textfmt.RelativeTime(g.missed.Start-g.seen.End, "later"), describeResult(g.missed))
+
+	sentences := []string{textfmt.Sentence(headline)}
+	if len(l.unasked) > 0 {
+		sentences = append(sentences, l.describeUnasked(g.write))
+	}
+	if g.missed.ID != l.finalRead.ID {
+		sentences = append(sentences, textfmt.Sentence(fmt.Sprintf("%s, %s%s still does not show it: %s",
+			healed, readName(l.finalRead), g.at(l.finalRead.Start), describeResult(l.finalRead))))
 	}
 	return sentences
+}
+
+// describeUnasked returns a sentence that says why write may not be lost for good.
+func (l *lossFinder) describeUnasked(write history.Op) string {
+	switch lapse := l.finalRead.Start - write.End; {
+	case lapse < l.Lag:
+		return fmt.Sprintf("It may still arrive: replicas have %s to agree.", textfmt.Duration(l.Lag))
+	case lapse < settleTime && l.Lag == 0:
+		return fmt.Sprintf("It may still arrive: the last read began only %s it.", textfmt.RelativeTime(lapse, "after"))
+	}
+
+	node := l.unasked[0]
+	if slices.ContainsFunc(l.readsAfter(write), func(read history.Op) bool { return read.Node == node }) {
+		return fmt.Sprintf("%s answered no read late enough to rule out that it has it.", node)
+	}
+	return fmt.Sprintf("%s answered no read since then, and may still have it.", node)
+}
+
+// countLost returns sentences about the other lost writes, if there are any. isPartial says that lost may lack some.
+func (l *lossFinder) countLost(lost []history.Op, isPartial bool) []string {
+	// The search finds some writes whose loss would explain a sum, but other writes may explain it too.
+	if l.isSum() {
+		return []string{"A sum does not show its parts, so the missing changes may be others."}
+	}
+	if len(lost) == 1 {
+		return nil
+	}
+
+	count := fmt.Sprintf("%d acknowledged writes of %s are missing", len(lost), history.ShowKey(l.key))
+	if isPartial {
+		count = "at least " + count
+	}
+	return []string{textfmt.Sentence(fmt.Sprintf("%s; the first is %s's %s", count, lost[0].Who(), lost[0].In))}
 }
 
 // describeConflict returns sentences about a set of acknowledged writes that cannot all have taken effect. An
@@ -322,7 +383,7 @@ func (l *lossFinder) describeConflict(core *checker.Core) []string {
 		}
 	}
 	g := gap{write: first, seen: first, missed: core.Culprit}
-	return append(sentences, g.describe(l.history, l.Nodes, core.Culprit)...)
+	return append(sentences, g.describeCauses(l.history, l.Nodes, core.Culprit)...)
 }
 
 // describeResult returns a phrase for the value that a read returned, such as "it found 3".

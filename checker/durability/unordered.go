@@ -14,9 +14,11 @@ import (
 // whether it lacks a write.
 
 // ignoresModel reports whether the object's checker must not be used. It is safe for sums, whose order does not matter.
-func (l *lossFinder) ignoresModel() bool {
-	isSum := l.property != nil && (l.property.Model() == "counter" || l.property.Model() == "bank")
-	return l.Unordered && !isSum
+func (l *lossFinder) ignoresModel() bool { return l.Unordered && !l.isSum() }
+
+// isSum reports whether a read of the object returns a sum of the writes.
+func (l *lossFinder) isSum() bool {
+	return l.property != nil && (l.property.Model() == "counter" || l.property.Model() == "bank")
 }
 
 // findUnordered is [lossFinder.find] for [Replicas.Unordered].
@@ -29,7 +31,7 @@ func (l *lossFinder) findUnordered() *checker.Core {
 			return nil
 		}
 	}
-	l.lost = lost[:min(len(lost), lostMax)]
+	l.lost = lost
 	return l.explain(&checker.Core{Key: l.key, Culprit: l.finalRead, Ops: []history.Op{lost[0], l.finalRead}})
 }
 
@@ -51,7 +53,7 @@ func (l *lossFinder) lacks(read history.Op) func(write history.Op) bool {
 		switch {
 		case found[write.In.Value]:
 			return false
-		case write.In.F == history.Write || write.In.F == history.CAS || write.In.F == history.Delete:
+		case replacesValue(write):
 			return isOverwritten(read.Out.Value, writers, write)
 		case read.In.F == history.Poll: // a poll may stop early
 			offset, err := strconv.Atoi(string(write.Out.Value))

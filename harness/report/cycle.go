@@ -61,7 +61,9 @@ func (v *viewBuilder) drawTransactions() {
 		v.Rows = append(v.Rows, viewRow{Y: y - viewRowH/2, Name: role.Name, Sub: clip(describeClient(op), 18)})
 		v.drawBar(op, y-viewRowH/2)
 		bars[op.ID] = v.Bars[len(v.Bars)-1]
-		v.Table[len(v.Table)-1].Op = role.Name + ": " + role.Did
+		row := &v.Table[len(v.Table)-1]
+		row.Op = role.Name + ": " + role.Did
+		row.Label = row.Op
 		if n < len(v.core.Cycle) {
 			y += viewLaneH * float64(v.labelLinesBelow(n))
 		}

@@ -18,6 +18,7 @@ import (
 	"senkei/checker"
 	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/check/violation"
 )
 
 // unpack undoes pack.
@@ -163,7 +164,7 @@ func TestViolationViewKeepsOrderAndBarWidths(t *testing.T) {
 func TestTheViolationViewShowsTheViolation(t *testing.T) {
 	r := staleRead()
 	c := newClock(r.History, r.Duration)
-	d := newViolationView(checker.CoreOf(r.Verdict.Evidence), r, c)
+	d := newViolationView(violation.Shown(checker.CoreOf(r.Verdict.Evidence)), r, c)
 	require.Len(t, d.Bars, 5)
 	byLabel := map[string]viewBar{}
 	for _, b := range d.Bars {
@@ -188,7 +189,7 @@ func TestALargeCoreIsDrawnInPart(t *testing.T) {
 	r := validRun()
 	e := &checker.Core{Key: "k1", Ops: r.History.Ops[:500], Culprit: r.History.Ops[10], Faults: r.History.Faults}
 	r.Verdict = checker.Verdict{Status: checker.Invalid, Evidence: e}
-	d := newViolationView(checker.CoreOf(r.Verdict.Evidence), r, newClock(r.History, r.Duration))
+	d := newViolationView(violation.Shown(checker.CoreOf(r.Verdict.Evidence)), r, newClock(r.History, r.Duration))
 	require.Len(t, d.Bars, maxViewOps)
 	require.True(t, slices.ContainsFunc(d.Bars, func(b viewBar) bool { return b.Class == "culprit" }))
 	golden.Says(t, d.Omitted)
@@ -200,7 +201,7 @@ func TestLaterAnsweredOperationIsOpen(t *testing.T) {
 	cut := &core[0] // ok in the history, but still open in the prefix
 	cut.Outcome, cut.Complete = history.Unknown, history.Never
 	checker.CoreOf(r.Verdict.Evidence).Ops = core
-	d := newViolationView(checker.CoreOf(r.Verdict.Evidence), r, newClock(r.History, r.Duration))
+	d := newViolationView(violation.Shown(checker.CoreOf(r.Verdict.Evidence)), r, newClock(r.History, r.Duration))
 	require.Equal(t, "write 5713 open", d.Bars[0].Label)
 	require.Equal(t, "later", d.Table[0].To)
 }

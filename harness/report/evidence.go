@@ -1,10 +1,11 @@
 package report
 
 import (
-	"fmt"
+	"slices"
 
 	"senkei/checker"
 	"senkei/history"
+	"senkei/internal/check/violation"
 )
 
 // evidenceView turns a verdict's evidence into the page's explanation of the violation. It also collects the
@@ -42,14 +43,11 @@ func (v *evidenceView) Availability(*checker.Availability) {}
 // Core implements checker.EvidenceVisitor for a checker.Core, the small set of operations that proves a
 // violation. It builds the page's explanation of the violation, and marks those operations for highlighting.
 func (v *evidenceView) Core(c *checker.Core) {
-	final := c.Culprit
-	c = atMomentOfLoss(c, v.report)
-	v.explanation = newExplanation(c, v.report, v.clock)
-	if final.ID != c.Culprit.ID {
-		_, end := v.clock.op(final)
-		v.explanation.View.Omitted = fmt.Sprintf("This is the moment of loss. The write was still missing at %s, for %s.",
-			v.clock.stamp(end, 3), clip(describeClient(final), nameRunes))
+	c = violation.Shown(c)
+	if c.Loss != nil {
+		focusOnLoss(c, v.report)
 	}
+	v.explanation = newExplanation(c, v.report, v.clock)
 	if len(c.Ops) == 0 {
 		return
 	}
@@ -57,6 +55,22 @@ func (v *evidenceView) Core(c *checker.Core) {
 	if v.report.CoreIsPrefix { // the labels of a whole prefix would cover the timeline
 		v.marked.ops = []history.Op{c.Culprit}
 	}
+}
+
+// focusOnLoss reduces the reads of c to the lost element, and gives c the faults since the lost write.
+func focusOnLoss(c *checker.Core, r Report) {
+	c.Ops = slices.Clone(c.Ops)
+	for i, op := range c.Ops { // see viewBuilder.selectionLabel
+		returnsElements := op.In.F == history.Read || op.In.F == history.Drain || op.In.F == history.Poll
+		if returnsElements && slices.Contains(r.History.Ops, op) {
+			c.Ops[i], _ = op.Within(c.Parts)
+		}
+	}
+
+	faults := slices.DeleteFunc(slices.Clone(r.History.Faults), func(s history.Span) bool {
+		return s.To < c.Loss.Write.Invoke || s.Start > c.Loss.Missed.End
+	})
+	c.Faults = faults[max(0, len(faults)-maxViewBands):]
 }
 
 // explanation is the section of the page that explains a violation. It is built from a checker.Core, which is

@@ -3,10 +3,8 @@ package report
 import (
 	"fmt"
 	"net/url"
-	"slices"
 	"strings"
 
-	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/base/exchange"
 	"senkei/internal/base/textfmt"
@@ -193,29 +191,3 @@ func FactsText(f *recorded.Facts) string {
 }
 
 func linkTo(path string) string { return strings.ReplaceAll(url.PathEscape(path), "%2F", "/") }
-
-// atMomentOfLoss returns the core to draw. The proof of a lost write ends in a final read, long after the loss. So it is
-// replaced by the write and the operations between which it went missing.
-func atMomentOfLoss(c *checker.Core, r Report) *checker.Core {
-	l := c.Loss
-	if l == nil {
-		return c
-	}
-	ops := slices.CompactFunc([]history.Op{l.Write, l.Seen, l.Missed}, func(a, b history.Op) bool { return a.ID == b.ID })
-	var parts []string
-	if f := l.Write.In.F; f == history.Add || f == history.Append || f == history.Enqueue {
-		parts = []string{string(l.Write.In.Value)}
-	}
-	for i, op := range ops { // see viewBuilder.resultLabel
-		if (op.In.F == history.Read || op.In.F == history.Drain) && slices.Contains(r.History.Ops, op) {
-			ops[i], _ = op.Within(parts)
-		}
-	}
-	faults := slices.DeleteFunc(slices.Clone(r.History.Faults), func(s history.Span) bool {
-		return s.To < l.Write.Invoke || s.Start > l.Missed.End
-	})
-	return &checker.Core{
-		Key: c.Key, Parts: parts, Sentences: c.Sentences, Culprit: l.Missed, Ops: ops,
-		Faults: faults[max(0, len(faults)-maxViewBands):],
-	}
-}

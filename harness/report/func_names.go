@@ -5,6 +5,7 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
+	"senkei/internal/check/violation"
 )
 
 // withFuncNames returns a copy of r in which the operations have the names in r.FuncNames.
@@ -28,13 +29,11 @@ func (r Report) withFuncNames() Report {
 		}
 	}
 	if core := checker.CoreOf(r.Verdict.Evidence); core != nil {
-		renamed := *core
-		renamed.Ops, renamed.Named = rename(core.Ops), rename(core.Named)
-		renamed.Culprit = rename([]history.Op{core.Culprit})[0]
-		if l := core.Loss; l != nil {
-			ops := rename([]history.Op{l.Write, l.Seen, l.Missed})
-			renamed.Loss = &checker.Loss{Write: ops[0], Seen: ops[1], Missed: ops[2]}
-		}
+		renamed := *violation.Shown(core)
+		picture := *renamed.Picture
+		picture.Ops, picture.Origins = rename(picture.Ops), rename(picture.Origins)
+		picture.Culprit = rename([]history.Op{picture.Culprit})[0]
+		renamed.Picture = &picture
 		r.Verdict.Evidence = &renamed
 	}
 	return r

@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -29,7 +28,7 @@ type violationView struct {
 	Ticks                 []viewTick
 	Causes                []viewCause // the edges of the dependency cycle between transactions
 	Table                 []coreRow
-	Omitted               string // a note for the reader if some operations are not drawn
+	Omitted               string // notes for the reader on the operations that are not drawn
 	Timed                 bool
 	Badges                bool // some bar has a number or a cross
 	Begun                 bool // some fault band has a pale left end: its injection took time
@@ -72,6 +71,7 @@ type viewTick struct {
 // coreRow describes one drawn operation in words, for the table that accompanies the drawing.
 type coreRow struct {
 	Op, Who, From, To, Outcome string
+	Label                      string // Op with a mark for its outcome, for the list that replaces the drawing
 	Culprit                    bool
 	Bar                        viewBar
 }
@@ -88,26 +88,22 @@ const (
 	charWidth    = 7.4 // width of one character of the 12 px monospaced font
 )
 
-// opsToShow chooses which operations of a violation's evidence appear in the drawing. It returns at most
-// limit of them, in invocation order.
+// opsToShow returns at most limit operations of e's picture, in invocation order.
 func opsToShow(e *checker.Core, limit int) []history.Op {
-	ops := map[int]history.Op{}
-	for _, op := range e.Ops {
-		ops[op.ID] = op
-	}
-	if _, there := ops[e.Culprit.ID]; !there { // prefer the copy in e.Ops, which may be cut down to its relevant part
-		ops[e.Culprit.ID] = e.Culprit
-	}
-	must := map[int]bool{e.Culprit.ID: true}
+	// If not all operations fit, prefer the one that exposed the violation, then those that the explanation names, and
+	// those that the checker could not place in a legal order. After those, prefer the most recent.
+	rank := map[int]int{}
 	for _, r := range e.Refused {
-		must[r.Op.ID] = true
+		rank[r.Op.ID] = 1
 	}
+	for _, op := range slices.Concat(e.Named, e.Picture.Origins) {
+		rank[op.ID] = 2
+	}
+	rank[e.Culprit.ID] = 3
+
 	byInvoke := func(a, b history.Op) int { return cmp.Compare(a.Invoke, b.Invoke) }
-	// If not all operations fit, prefer the one that exposed the violation, and those that the checker could
-	// not place in a legal order. After those, prefer the most recent.
-	shown := slices.SortedStableFunc(maps.Values(ops), func(a, b history.Op) int {
-		return cmp.Or(trueFirst(must[a.ID], must[b.ID]), byInvoke(b, a))
-	})
+	shown := slices.Concat(e.Ops, e.Picture.Origins)
+	slices.SortStableFunc(shown, func(a, b history.Op) int { return cmp.Or(rank[b.ID]-rank[a.ID], byInvoke(b, a)) })
 	shown = shown[:min(len(shown), limit)]
 	slices.SortStableFunc(shown, byInvoke)
 	return shown
@@ -140,7 +136,7 @@ type viewBuilder struct {
 	decimals int // decimal places of a second needed to distinguish the events
 }
 
-// newViolationView lays out the drawing of e, which is the small set of operations that proves a violation.
+// newViolationView lays out the drawing of e, which must be a result of violation.Shown.
 // It returns nil if e has no operations.
 func newViolationView(e *checker.Core, r Report, c clock) *violationView {
 	if len(e.Ops) == 0 {
@@ -161,14 +157,16 @@ func layOutCore(e *checker.Core, r Report, c clock, limit int) *violationView {
 		violationView: &violationView{Timed: c.timed, Transactions: len(e.Cast) > 0}, ops: opsToShow(e, limit),
 		core: e, report: r, clock: c,
 	}
-	if drawn := len(s.ops); drawn < len(e.Ops) {
+	notes := clipAll(e.Picture.Notes, sentenceRunes, maxNotes)
+	if drawn, all := len(s.ops), len(e.Ops)+len(e.Picture.Origins); drawn < all {
 		whole := "core"
 		if r.CoreIsPrefix {
 			whole = "prefix"
 		}
-		s.Omitted = fmt.Sprintf("%s of %s operations of the %s are drawn.",
-			textfmt.Number(drawn), textfmt.Number(len(e.Ops)), whole)
+		notes = append(notes, fmt.Sprintf("%s of %s operations of the %s are drawn.",
+			textfmt.Number(drawn), textfmt.Number(all), whole))
 	}
+	s.Omitted = strings.Join(notes, " ")
 	s.assignBadges()
 	s.findBounds()
 	leaders := r.History.Leaders
@@ -265,20 +263,31 @@ func (v *viewBuilder) label(op history.Op) string {
 	switch {
 	case isTransaction:
 		return role.Did
+	case op.IsGone():
+		return v.resultLabel(op) + ": data gone"
 	case op.Outcome == history.Failed:
-		return label(op) + " failed"
+		return v.resultLabel(op) + " failed"
 	case op.Outcome == history.Unknown && v.succeededLater(op):
-		return label(op) + " open"
+		return v.resultLabel(op) + " open"
 	case op.Outcome == history.Unknown:
-		return label(op) + " ?"
+		return v.resultLabel(op) + " ?"
 	default:
 		return v.resultLabel(op)
 	}
 }
 
-// resultLabel is like the function label. But if the core shows only some elements of op's result, it describes the
-// whole result, as in "read → 72 elements, without 23". The selected elements alone would look like a small collection.
+// resultLabel describes op and its result. It names the key if the drawing has several.
 func (v *viewBuilder) resultLabel(op history.Op) string {
+	hasOtherKey := func(other history.Op) bool { return other.In.Key != op.In.Key && other.In.Key != "" }
+	if op.In.Key != "" && slices.ContainsFunc(v.ops, hasOtherKey) {
+		return clip(history.ShowKey(op.In.Key), nameRunes) + ": " + v.selectionLabel(op)
+	}
+	return v.selectionLabel(op)
+}
+
+// selectionLabel is like the function label. But if the core shows only some elements of op's result, it describes the
+// whole result, as in "read → 72 elements, without 23". The selected elements alone would look like a small collection.
+func (v *viewBuilder) selectionLabel(op history.Op) string {
 	whole, found := v.recorded(op)
 	isSelection := len(v.core.Parts) > 0 && found && whole.Out.Value != op.Out.Value
 	if !isSelection || op.In.F == history.Txn || !op.Out.Value.IsList() {
@@ -296,7 +305,7 @@ func (v *viewBuilder) resultLabel(op history.Op) string {
 	if len(without) > 0 {
 		text += ", without " + clip(strings.Join(without, ", "), valueRunes)
 	}
-	return clip(string(op.In.F), nameRunes) + " → " + text
+	return label(history.Op{In: op.In}) + " → " + text
 }
 
 // succeededLater reports whether op succeeded in the end. It looks in the full history, because v.core stops

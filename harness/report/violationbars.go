@@ -61,7 +61,7 @@ func (v *viewBuilder) drawBar(op history.Op, y float64) {
 
 	from, to := v.clock.op(op)
 	row := coreRow{
-		Op: v.resultLabel(op), Who: describeClient(op), From: v.clock.stamp(from, v.decimals),
+		Op: v.resultLabel(op), Label: b.Label, Who: describeClient(op), From: v.clock.stamp(from, v.decimals),
 		To: v.clock.stamp(to, v.decimals), Outcome: outcomes[op.Outcome], Culprit: culprit, Bar: b,
 	}
 	if op.Err != "" {

@@ -176,14 +176,34 @@ func (c Checker) ApplyModel(p checker.Property, verdict checker.Verdict, weaker 
 			fmt.Sprintf("the store broke its promise of %s consistency",
 				model), judged.Reason, verdict.Evidence
 		if core := checker.CoreOf(verdict.Evidence); core != nil {
-			proof := *core
-			proof.Sentences = append([]string{textfmt.Sentence(judged.Reason)}, core.Sentences...)
-			proof.Named = slices.Concat(judged.Ops, core.Named)
-			v.Evidence = &proof
+			v.Evidence = c.withWeakerViolation(*core, judged)
 		}
 	default:
 		v.Reason = fmt.Sprintf("the store promises %s consistency, and whether it kept that is not known: %s",
 			model, judged.Reason)
 	}
 	return v
+}
+
+// withWeakerViolation returns a proof that the history is not linearizable, whose explanation is the violation of a
+// weaker model instead. The two may have no operation in common, and the store has promised only the weaker model.
+func (c Checker) withWeakerViolation(proof checker.Core, judged consistency.Verdict) *checker.Core {
+	reason := textfmt.Sentence(judged.Reason)
+	if len(judged.Ops) == 0 {
+		proof.Sentences = slices.Concat([]string{reason, "These operations show only that it is not linearizable."}, proof.Sentences)
+		return &proof
+	}
+
+	ops := slices.SortedFunc(slices.Values(judged.Ops), func(a, b history.Op) int { return a.Invoke - b.Invoke })
+	ops = slices.Compact(ops)
+	last := ops[len(ops)-1]
+	for _, op := range ops {
+		if op.Outcome == history.OK && (last.Outcome != history.OK || op.Complete > last.Complete) {
+			last = op
+		}
+	}
+	proof.Picture = &checker.Picture{Ops: ops, Culprit: last, Separate: true}
+	proof.Sentences, proof.Named = []string{reason}, slices.Concat(judged.Ops, proof.Named)
+	proof.Faults = history.History{Faults: c.Faults}.During(ops[0].Invoke, last.Complete)
+	return &proof
 }

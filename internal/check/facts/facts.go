@@ -14,6 +14,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/diskloss"
 	"senkei/internal/base/exchange"
+	"senkei/internal/check/violation"
 )
 
 // Facts surrounds the failure that a verdict reports. Its texts are masked, but not escaped.
@@ -94,7 +95,7 @@ func OfCore(core *checker.Core) *Facts {
 	case core.Loss != nil:
 		f.setLoss(*core.Loss, core.Culprit)
 	default:
-		f.setProof(core)
+		f.setProof(violation.Shown(core))
 	}
 	slices.SortFunc(f.Operations, func(a, b Operation) int { return cmp.Compare(a.Op.Invoke, b.Op.Invoke) })
 	return f

@@ -58,10 +58,8 @@ func (h *History) SampleAround(violation *checker.Core) {
 	if h.InMemory() || violation == nil {
 		return
 	}
-	involved := map[int]bool{violation.Culprit.ID: true}
-	for _, op := range violation.Ops {
-		involved[op.ID] = true
-	}
+	involved := map[int]bool{}
+	violation.Each(func(op *history.Op) { involved[op.ID] = true })
 	from, to := violation.Culprit.Start-violationMargin, violation.Culprit.End+violationMargin
 	var near sampler
 	for key, ops := range h.ByKey() {

@@ -320,6 +320,7 @@ func (p plan) addDetails(ctx context.Context, r *Result, property checker.Proper
 	ctx, release := judge.GuardMemory(ctx, p.Limits)
 	defer release()
 	r.addLines(ctx, v)
+	r.Ops.Illustrate(ctx, v)
 	if !r.Ops.InMemory() && !canHold(r.Counts, p.Limits) {
 		return nil
 	}

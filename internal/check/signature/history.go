@@ -171,12 +171,13 @@ func (d *derivation) dateDisappearance(core *checker.Core) period {
 	return p
 }
 
-// dateMissingWrite returns the time from a lost write to the first operation that is known to have missed it.
+// dateMissingWrite returns the time from the first lost write to the first operation that is known to have missed it.
 func (d *derivation) dateMissingWrite(core *checker.Core) period {
 	write := witness(core, history.Op.Changed)
 	p := period{write.Start, core.Culprit.End}
 	if core.Loss != nil {
-		p.to = core.Loss.Missed.End
+		onset := cmp.Or(core.Loss.Onset, core.Loss)
+		write, p = onset.Write, period{onset.Write.Start, onset.Missed.End}
 	}
 	first := d.firstViolations[core.Key]
 	if first == nil || first.Culprit.Complete < write.Invoke {

@@ -2,6 +2,7 @@ package violation
 
 import (
 	"slices"
+	"time"
 
 	"senkei/checker"
 	"senkei/history"
@@ -44,6 +45,14 @@ func Elsewhere(faults []history.Span) string {
 		texts = append(texts, fault.Text)
 	}
 	return "In force at that time, on other nodes: " + textfmt.JoinClauses(texts, namedMax) + "."
+}
+
+// StruckAt returns the time at which a fault took effect. A crash first waits for its disk call.
+func StruckAt(fault history.Span) time.Duration {
+	if fault.Kind == "crash" {
+		return max(fault.Start, fault.SeenAt)
+	}
+	return fault.Start
 }
 
 // MayHit reports whether the fault may have hit the node: it targets that node, or no node in particular. A node

@@ -91,7 +91,10 @@ func rankOf(v checker.Verdict, faults []history.Span) rank {
 // began, predecessor picks the latest.
 func predecessor(core *checker.Core) (last history.Op, found bool) {
 	ops := core.Named
-	if len(ops) == 0 {
+	switch {
+	case core.Loss != nil:
+		ops = []history.Op{cmp.Or(core.Loss.Onset, core.Loss).Write}
+	case len(ops) == 0:
 		ops = core.Ops
 	}
 	for _, op := range ops {

@@ -1,0 +1,91 @@
+package durability_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+	"senkei/checker/durability"
+	"senkei/checker/linearizable"
+	"senkei/checker/models"
+	"senkei/history"
+	"senkei/internal/check/signature"
+)
+
+// changes returns the events of acknowledged changes with the values from first to last.
+func changes(f history.Func, first, last int) string {
+	var text strings.Builder
+	for v := first; v <= last; v++ {
+		fmt.Fprintf(&text, "+1 p0 %s %d\n+1 p0 =\n", f, v)
+	}
+	return text.String()
+}
+
+// readOf returns the events of a read that begins after the given number of milliseconds.
+func readOf(value string, after int) string {
+	return fmt.Sprintf("+%d p1 read\n+1 p1 = %s\n", after, value)
+}
+
+func TestALossIsShownByTheLastLostWrite(t *testing.T) {
+	register, set := linearizable.Of(models.Register{}), linearizable.Of(models.Set{})
+	for _, c := range []struct {
+		says     string
+		property checker.Keyed
+		text     string
+		kind     checker.Kind
+		want     string // the write, the last sighting and the first miss
+	}{
+		{"overwritten writes", register, changes("write", 1, 8) + readOf("8", 1) + readOf("null", 1) + readOf("null", 2000),
+			checker.LostForGood, "write 8, read → 8, read → nothing"},
+		{"more lost writes than are listed", register, changes("write", 1, 40) + readOf("40", 1) + readOf("3", 2000),
+			checker.LostForGood, "write 40, read → 40, read → 3"},
+		{"concurrent writes", register, "+1 p2 write 7\n" + changes("write", 8, 8) + "+1 p2 =\n" + readOf("8", 1) + readOf("null", 2000),
+			checker.LostForGood, "write 8, read → 8, read → nothing"},
+		{"elements that were lost at different times", set,
+			changes("add", 1, 2) + readOf("[2]", 1) + changes("add", 3, 4) + readOf("[2,3,4]", 1) + readOf("[2,4]", 2000),
+			checker.LostForGood, "add 3, read → [2,3,4], read → [2,4]"},
+		{"more lost elements than are listed", set, changes("add", 1, 30) + readOf("[29,30]", 2000),
+			checker.LostForGood, "add 28, add 28, read → [29,30]"},
+		{"only a recent write is missing", register, changes("write", 1, 2) + "+2000 p0 write 3\n+1 p0 =\n" + readOf("2", 1),
+			checker.MissingAtEnd, "write 3, write 3, read → 2"},
+		{"a recent write does not weaken the verdict", register, changes("write", 1, 3) + "+2000 p0 write 4\n+1 p0 =\n" + readOf("1", 1),
+			checker.LostForGood, "write 3, write 3, read → 1"},
+	} {
+		t.Run(c.says, func(t *testing.T) {
+			v := durability.Check(t.Context(), c.property, "x", parseHistory(t, c.text), nil, checker.Limits{})
+			require.Equal(t, c.kind, v.Kind, v.Reason)
+
+			l := checker.CoreOf(v.Evidence).Loss
+			var labels []string
+			for _, op := range []history.Op{l.Write, l.Seen, l.Missed} {
+				labels = append(labels, op.Label(func(s string) string { return s }))
+			}
+			require.Equal(t, c.want, strings.Join(labels, ", "))
+			require.Contains(t, v.Reason, l.Write.In.String())
+		})
+	}
+}
+
+func TestAnElementInTheWrongPlaceIsNotLost(t *testing.T) {
+	for result, want := range map[string]checker.Status{"[2,1]": checker.Valid, "[2]": checker.Invalid} {
+		h := parseHistory(t, changes("append", 1, 2)+readOf(result, 2000))
+		v := durability.Check(t.Context(), linearizable.Of(models.List{}), "x", h, nil, checker.Limits{})
+		require.Equal(t, want, v.Status, v.Reason)
+	}
+}
+
+func TestTheSignatureOfALossFollowsTheFirstLostWrite(t *testing.T) {
+	h := parseHistory(t, changes("add", 1, 1)+readOf("[]", 1000)+changes("add", 2, 2)+readOf("[]", 2000))
+	v := durability.Check(t.Context(), linearizable.Of(models.Set{}), "x", h, nil, checker.Limits{})
+	require.Contains(t, v.Reason, "add of 2")
+
+	run := signature.Run{Nodes: 1, Crashes: []signature.Crash{
+		{Fault: signature.Kill, From: 500 * time.Millisecond, To: 600 * time.Millisecond},
+		{Fault: signature.PowerCut, From: 2 * time.Second, To: 2100 * time.Millisecond},
+	}}
+	require.Equal(t, "durability: missing writes, across a kill", run.Failures(v).First().String())
+}

@@ -1,0 +1,25 @@
+package judge
+
+import (
+	"context"
+
+	"senkei/checker"
+	"senkei/internal/check/violation"
+)
+
+// Illustrate chooses the operations that reports show of the violation in v, and stores them in its evidence. If the
+// time runs out, reports show what the evidence holds by itself.
+func (h *History) Illustrate(ctx context.Context, v checker.Verdict) {
+	core := checker.CoreOf(v.Evidence)
+	if core == nil {
+		return
+	}
+	ctx, stop := WithTimeShare(ctx, 20)
+	defer stop()
+
+	proof := *core // an abandoned call must not share core
+	lookup := h.Lookup()
+	if picture, done := Await(ctx, func() *checker.Picture { return violation.Illustrate(&proof, lookup) }); done {
+		core.Picture = picture
+	}
+}

@@ -1,0 +1,161 @@
+package violation
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"senkei/checker"
+	"senkei/history"
+)
+
+// This file chooses the operations that are shown of a violation. The terminal, the report's picture, the bug report and
+// the facts all take them from [Shown].
+
+// Shown returns a copy of c that holds the operations that its explanation is about. They need not be those of the
+// proof: the proof of a lost write ends in a final read, long after the loss.
+func Shown(c *checker.Core) *checker.Core {
+	shown := *c
+	shown.Picture = cmp.Or(c.Picture, choose(c))
+	shown.Ops, shown.Culprit = shown.Picture.Ops, shown.Picture.Culprit
+	isHidden := func(op history.Op) bool { return !has(shown.Ops, op) }
+	shown.Named = slices.DeleteFunc(slices.Clone(c.Named), isHidden)
+	if c.Loss == nil && !shown.Picture.Separate {
+		return &shown
+	}
+
+	// The order and the selection of parts describe the proof.
+	shown.Order, shown.State, shown.Refused, shown.Parts = nil, "", nil, nil
+	if c.Loss != nil {
+		if in := c.Loss.Write.In; in.F == history.Add || in.F == history.Append || in.F == history.Enqueue {
+			shown.Parts = []string{string(in.Value)}
+		}
+		return &shown
+	}
+	shown.Key = shown.Culprit.In.Key
+	if slices.ContainsFunc(shown.Ops, func(op history.Op) bool { return op.In.Key != shown.Key }) {
+		shown.Key = ""
+	}
+	return &shown
+}
+
+// choose returns the picture that follows from c alone.
+func choose(c *checker.Core) *checker.Picture {
+	if l := c.Loss; l != nil {
+		return &checker.Picture{Culprit: l.Missed, Ops: distinct(l.Write, l.Seen, l.Missed)}
+	}
+	if len(c.Ops) == 0 {
+		return &checker.Picture{Culprit: c.Culprit}
+	}
+	// The copies in c.Ops come first, because they may be cut down to their relevant parts.
+	return &checker.Picture{Culprit: c.Culprit, Ops: distinct(slices.Concat(c.Ops, c.Named, []history.Op{c.Culprit})...)}
+}
+
+// Illustrate returns a picture of c that can be understood alone. It adds the writes that the first sentence names, and
+// accounts for every value that is read. lookup returns the operations on a key. If it cannot, the result is c.Picture.
+func Illustrate(c *checker.Core, lookup func(key string) ([]history.Op, error)) *checker.Picture {
+	if len(c.Ops) == 0 || len(c.Sentences) == 0 {
+		return c.Picture
+	}
+	shown := Shown(c)
+	p := &checker.Picture{Culprit: shown.Culprit, Ops: slices.Clone(shown.Ops), Separate: shown.Picture.Separate}
+
+	var keys []string
+	var recorded []history.Op
+	for _, op := range p.Ops {
+		if slices.Contains(keys, op.In.Key) {
+			continue
+		}
+		ops, err := lookup(op.In.Key)
+		if err != nil || len(ops) == 0 {
+			return c.Picture // a part of the history would make the notes untrue
+		}
+		keys = append(keys, op.In.Key)
+		if recorded == nil {
+			recorded = slices.Clip(ops) // it may be large, and is only read
+		} else {
+			recorded = append(recorded, ops...)
+		}
+	}
+
+	restoreOutcomes(p, recorded)
+	if len(c.Cast) == 0 { // the picture of transactions has a row only for each of the cast
+		addNamedWrites(p, c.Sentences[0], recorded)
+		addOrigins(p, recorded)
+	}
+	p.Notes = describeValues(p, shown, recorded)
+	return p
+}
+
+// restoreOutcomes gives back their outcomes to the operations that a check made optional, although they had ended before
+// the violation.
+func restoreOutcomes(p *checker.Picture, recorded []history.Op) {
+	optional := map[int]int{} // from an ID to an index in p.Ops
+	for i, op := range p.Ops {
+		if op.Outcome == history.Unknown {
+			optional[op.ID] = i
+		}
+	}
+	for i := range recorded {
+		if at, ok := optional[recorded[i].ID]; ok && recorded[i].Complete < p.Culprit.Complete {
+			p.Ops[at] = recorded[i]
+		}
+	}
+}
+
+// addNamedWrites adds the writes that the headline names, but the proof does not need, such as the failed write of a value
+// that was read. A model's explanation is only text, so they are recognized by their descriptions.
+func addNamedWrites(p *checker.Picture, headline string, recorded []history.Op) {
+	described := map[string]bool{}
+	for _, op := range p.Ops {
+		described[op.Request()] = true
+	}
+	add := func(op *history.Op) {
+		if op.In.F.Looks() || op.In.Value == history.Absent || !strings.Contains(headline, op.In.Value.String()) {
+			return
+		}
+		if request := op.Request(); !described[request] && mentions(headline, request) {
+			described[request] = true
+			p.Origins = append(p.Origins, *op)
+		}
+	}
+
+	// Of several equal requests, take the last one before the violation, or else the first one after it.
+	for i := len(recorded) - 1; i >= 0; i-- {
+		if recorded[i].Invoke < p.Culprit.Complete {
+			add(&recorded[i])
+		}
+	}
+	for i := range recorded {
+		if recorded[i].Invoke > p.Culprit.Complete {
+			add(&recorded[i])
+		}
+	}
+}
+
+// mentions reports whether the sentence contains the phrase, which may be capitalized, and does not end within a word.
+func mentions(sentence, phrase string) bool {
+	_, rest, found := strings.Cut(strings.ToLower(sentence), strings.ToLower(phrase))
+	next, _ := utf8.DecodeRuneInString(rest)
+	return found && !unicode.IsLetter(next) && !unicode.IsDigit(next)
+}
+
+// distinct returns the first copy of each operation, in the order of invocation.
+func distinct(ops ...history.Op) []history.Op {
+	listed := map[int]bool{}
+	var all []history.Op
+	for _, op := range ops {
+		if !listed[op.ID] {
+			listed[op.ID] = true
+			all = append(all, op)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b history.Op) int { return cmp.Compare(a.Invoke, b.Invoke) })
+	return all
+}
+
+func has(ops []history.Op, op history.Op) bool {
+	return slices.ContainsFunc(ops, func(other history.Op) bool { return other.ID == op.ID })
+}
