@@ -31,6 +31,7 @@ func TestSeedsFindABugThatNeedsASettingAndACrashInMaintenance(t *testing.T) {
 	sweep := []string{"sim", store, "--time=15s", "--rate=20", "--jobs=1", "--fail-fast"}
 	out := s.run(0, append(sweep, "--seeds=1-20", "--set=defect=none")...)
 	require.Contains(t, out, "writes only numbers", "its log cannot hold a text with a space")
+	require.Contains(t, out, "-long-values-seed-1", "the trial's report")
 
 	s.run(1, append(sweep, "--seeds=1-300")...)
 	found := s.latest()
@@ -63,5 +64,5 @@ func TestACrashPointCanTerminateARecoveringNode(t *testing.T) {
 	s := newSimulator(t)
 	schedule := writeTempFile(t, "- {at: 1s, for: 100ms, fault: crash, targets: all, call: sync, down: 100ms, terminate: true}\n")
 	s.run(0, "run", goStore, "--runtime=sim", "--schedule", schedule, "--time=5s")
-	require.Contains(t, s.read(s.latest(), "history.jsonl"), "terminate n1: n1 crashed before syncing")
+	require.Contains(t, s.read(s.latest(), "history.jsonl"), "terminate n1 before syncing")
 }

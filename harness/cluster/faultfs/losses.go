@@ -3,13 +3,17 @@
 package faultfs
 
 import (
+	"bytes"
 	"cmp"
+	"errors"
 	"hash/crc32"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+
+	"golang.org/x/sys/unix"
 
 	"senkei/internal/base/diskloss"
 )
@@ -23,10 +27,14 @@ func (d *Disk) Losses() []diskloss.Loss {
 	defer d.mu.Unlock()
 	losses := slices.Clone(d.losses)
 	rank := func(l diskloss.Loss) int {
-		if l.Kind == diskloss.Removal || l.Bytes == 0 || pidOrLock.MatchString(filepath.Base(l.Path)) {
+		switch {
+		case l.TookNoData():
+			return 2
+		case l.Kind == diskloss.Removal || l.Bytes == 0 || pidOrLock.MatchString(filepath.Base(l.Path)):
 			return 1
+		default:
+			return 0
 		}
-		return 0
 	}
 	slices.SortStableFunc(losses, func(a, b diskloss.Loss) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Path, b.Path))
@@ -46,6 +54,7 @@ type listing struct {
 	files   []namedFile // in the order of their paths
 	inodes  map[entryKey]uint64
 	byInode map[uint64][]namedFile
+	blank   map[uint64]bool // by inode; see Disk.findBlankFiles
 }
 
 func (d *Disk) list() (listing, error) {
@@ -62,6 +71,50 @@ func (d *Disk) list() (listing, error) {
 		return err
 	})
 	return l, err
+}
+
+// findBlankFiles returns the inodes of the files that have unsynced changes, and hold nothing but zeros.
+func (d *Disk) findBlankFiles(l listing) map[uint64]bool {
+	placed := map[uint64]bool{}
+	for _, c := range d.names.changes {
+		placed[c.placed.inode] = true
+	}
+
+	blank := map[uint64]bool{}
+	for _, f := range l.files {
+		log := d.contents[f.inode]
+		isUnsynced := placed[f.inode] || log != nil && len(log.changes) > 0
+		if isUnsynced && f.size > 0 && holdsOnlyZeros(filepath.Join(d.backingData, f.path)) {
+			blank[f.inode] = true
+		}
+	}
+	return blank
+}
+
+// holdsOnlyZeros reports whether path names a regular file without any other byte. It skips holes, which may be huge.
+func holdsOnlyZeros(path string) bool {
+	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	file, err := openAsOwner(path, os.O_RDONLY)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+
+	buffer := make([]byte, 8*pageBytes)
+	for at := int64(0); ; at += int64(len(buffer)) {
+		if at, err = file.Seek(at, unix.SEEK_DATA); err != nil {
+			return errors.Is(err, unix.ENXIO) // no data follows
+		}
+		n, err := file.ReadAt(buffer, at)
+		if bytes.Count(buffer[:n], []byte{0}) < n {
+			return false
+		}
+		if err != nil {
+			return errors.Is(err, io.EOF)
+		}
+	}
 }
 
 // relative returns a backing path as seen from the data directory.
@@ -95,6 +148,7 @@ func (d *Disk) noteLostNames(before listing) error {
 		loss := diskloss.Loss{
 			Kind: diskloss.Rename, Path: f.path, OldPath: after.nameNotIn(before, f.inode), Bytes: f.size,
 			Dir: f.isDir, Reverted: after.inodes[f.entry] != 0, NeverSynced: d.neverSynced[f.inode],
+			Blank: before.blank[f.inode],
 		}
 		if loss.OldPath == "" {
 			loss.Kind = diskloss.Creation

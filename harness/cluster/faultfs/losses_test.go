@@ -23,17 +23,24 @@ func describeLosses(d *Disk, p program) string {
 func TestPowerCutSaysWhatItTook(t *testing.T) {
 	d := newDirectDisk(t)
 	for want, c := range map[string]cutCase{
-		"4 bytes of `f`, not yet synced":                                        cutCases["two appends"],
-		"4 KiB of `f`, not yet synced":                                          cutCases["a hole"],
-		"the resizing of `f` from 2 bytes to 0 bytes, not yet synced":           cutCases["truncation"],
-		"the new version of `f` (1 byte), which it never synced":                cutCases["an unsynced replacement"],
-		"the removal of `f`; the whole of `g` (0 bytes), which it never synced": cutCases["unrelated names"],
-		"the rename of `f` to `g`, whose directory it had not synced since":     cutCases["a rename, an overwrite and fdatasync"],
+		"4 bytes of `f`, not yet synced":                                    cutCases["two appends"],
+		"4 KiB of `f`, not yet synced":                                      cutCases["a hole"],
+		"the resizing of `f` from 2 bytes to 0 bytes, not yet synced":       cutCases["truncation"],
+		"the new version of `f` (1 byte), which it never synced":            cutCases["an unsynced replacement"],
+		"the removal of `f`; the empty file `g`, which it never synced":     cutCases["unrelated names"],
+		"the rename of `f` to `g`, whose directory it had not synced since": cutCases["a rename, an overwrite and fdatasync"],
 		"2 bytes of `f`, which it never synced": {calls: func(p program) {
 			p.create("new", "bb")
 			p.must(p.rename("new", "f", 0))
 			p.sync(".")
 		}},
+		"the whole of `wal` (1 byte), which it never synced; the blank file `spare` (1 MiB of zeros), which it never synced": {
+			calls: func(p program) {
+				p.create("spare", "")
+				p.write("spare", 1<<20-1, "\x00")
+				p.create("wal", "a")
+			},
+		},
 		"": {synced: "same", calls: func(p program) {
 			p.write("f", 0, "same")
 			p.create("temporary", "b")

@@ -36,6 +36,7 @@ func (d *Disk) CutPower(rng *rand.Rand) error {
 		if err != nil {
 			return err
 		}
+		before.blank = d.findBlankFiles(before)
 		if seed != nil {
 			d.commitSomeNames(seed)
 		}
@@ -110,7 +111,7 @@ func (d *Disk) restoreContents(before listing, seed *damageSeed) error {
 		if names := before.byInode[inode]; len(names) > 0 {
 			loss.Path = names[0].path
 		}
-		loss.NeverSynced = d.neverSynced[inode]
+		loss.NeverSynced, loss.Blank = d.neverSynced[inode], before.blank[inode]
 		d.losses = append(d.losses, *loss)
 	}
 	return failure

@@ -51,6 +51,21 @@ type Loss struct {
 	Reverted bool `json:"reverted,omitempty"`
 	// NeverSynced is set if the program created the file, and never began to sync it or the whole disk.
 	NeverSynced bool `json:"never_synced,omitempty"`
+	// Blank is set if the file held nothing but zeros before the cut, as reserved space does.
+	Blank bool `json:"blank,omitempty"`
+}
+
+// TookNoData reports whether the loss is only that of an empty file, or of space that was never written.
+func (l Loss) TookNoData() bool {
+	isEmpty := l.Blank || l.Bytes == 0
+	switch l.Kind {
+	case Creation:
+		return isEmpty && !l.Dir && !l.Reverted
+	case Data:
+		return isEmpty && l.Size > l.SizeLeft // otherwise the cut may have brought old data back
+	default:
+		return false
+	}
 }
 
 // String returns a phrase that can follow "n2 lost", such as "4 KiB of `state.json`, which it never synced".
@@ -65,6 +80,10 @@ func (l Loss) String() string {
 		return fmt.Sprintf("the new directory `%s`", l.Path)
 	case l.Kind == Creation && l.Reverted:
 		text = fmt.Sprintf("the new version of `%s` (%s)", l.Path, Size(l.Bytes))
+	case l.Kind == Creation && l.Bytes == 0:
+		text = fmt.Sprintf("the empty file `%s`", l.Path)
+	case l.Kind == Creation && l.Blank:
+		text = fmt.Sprintf("the blank file `%s` (%s of zeros)", l.Path, Size(l.Bytes))
 	case l.Kind == Creation:
 		text = fmt.Sprintf("the whole of `%s` (%s)", l.Path, Size(l.Bytes))
 	case l.Bytes == 0:

@@ -44,10 +44,36 @@ func TestNothingAfterTheLossIsMentioned(t *testing.T) {
 	})
 	require.Equal(t, []string{
 		"Power cut at 3.000 s: n2 lost 4 KiB of `state.json`, which it never synced. It also lost changes to `LOG`.",
-		"The last attack before the failure was power-cut-majority. Its faults: pause n3 at 1.000 s; cut n2 at 3.000 s.",
+		`The last attack before the failure was the scene "power-cut-majority". Its faults: pause n3 at 1.000 s; cut n2 at 3.000 s.`,
 		"The write went missing between 2.000 s and 4.000 s.",
 		"The key was sent as `p_k1`.",
 	}, f.Sentences)
+}
+
+func TestAFileWithoutDataExplainsNoLostWrite(t *testing.T) {
+	write, read := opAt(2, history.Write), opAt(9, history.Read)
+	core := &checker.Core{Culprit: read, Ops: []history.Op{read}, Loss: &checker.Loss{Write: write, Seen: write, Missed: read}}
+	empty := diskloss.Loss{Kind: diskloss.Creation, Path: "log"}
+	reserved := diskloss.Loss{Kind: diskloss.Creation, Path: "spare", Bytes: 64 << 20, Blank: true}
+	rename := diskloss.Loss{Kind: diskloss.Rename, Path: "db", OldPath: "db.new", Bytes: 10}
+	describe := func(core *checker.Core, losses ...diskloss.Loss) string {
+		v := checker.Verdict{Status: checker.Invalid}
+		if core != nil {
+			v.Evidence = core
+		}
+		f := OfCore(core)
+		f.Describe(Run{Verdict: v, PowerCuts: []diskloss.Cut{{At: 3 * time.Second, Node: "n2", Losses: losses}}})
+		return f.Sentences[0]
+	}
+
+	require.Contains(t, describe(core, reserved, empty, rename), "n2 lost the rename of")
+	require.NotContains(t, describe(core, reserved, empty), "Power cut")
+	require.Contains(t, describe(nil, empty), "n2 lost the empty file `log`", "it may explain a failed start")
+}
+
+func TestACrashIsDatedByItsDiskCall(t *testing.T) {
+	crash := history.Span{Kind: "crash", Text: "kill n1 before syncing log", Start: time.Second, SeenAt: 3 * time.Second}
+	require.Equal(t, "kill n1 before syncing log at 3.000 s", Fault{Span: crash}.String())
 }
 
 func TestTwoLeadersNeedOneTermOfTheStore(t *testing.T) {

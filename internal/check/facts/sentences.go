@@ -14,6 +14,7 @@ import (
 	"senkei/internal/base/diskloss"
 	"senkei/internal/base/scenename"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/violation"
 )
 
 // Run holds the records of a run from which [Facts.Describe] selects.
@@ -47,6 +48,9 @@ func (f *Facts) Describe(r Run) {
 	f.PowerCuts = tail(cuts, maxPowerCuts)
 
 	core := checker.CoreOf(r.Verdict.Evidence)
+	if core != nil {
+		core = violation.Shown(core)
+	}
 	if r.PromisesNothing && core != nil {
 		f.say("The description promises no consistency, so the store may allow this.")
 	}
@@ -120,7 +124,7 @@ func (f *Facts) describeAttacks(r Run) (sentences []string) {
 		which = "The run's last attack"
 	}
 	for _, p := range slices.Backward(plays) {
-		sentences = append(sentences, fmt.Sprintf("%s was %s. Its faults: %s.",
+		sentences = append(sentences, fmt.Sprintf("%s was the scene %q. Its faults: %s.",
 			which, scenename.Of(p.Scene), strings.Join(faults[p], "; ")))
 		which = "An earlier attack"
 	}
@@ -128,13 +132,14 @@ func (f *Facts) describeAttacks(r Run) (sentences []string) {
 }
 
 // String returns a phrase such as "kill n1 at 2.500 s".
-// A fault that took long to inject, as one that awaits a crash point does, gets both times.
+// A fault that took long to inject gets both times, unless it is known when it struck.
 func (f Fault) String() string {
 	const noticeable = 250 * time.Millisecond
-	if f.Span.SeenAt-f.Span.Start > noticeable {
+	at := violation.StruckAt(f.Span)
+	if f.Span.SeenAt-at > noticeable {
 		return fmt.Sprintf("%s between %s and %s", f.Span.Text, Seconds(f.Span.Start), Seconds(f.Span.SeenAt))
 	}
-	return f.Span.Text + " at " + Seconds(f.Span.Start)
+	return f.Span.Text + " at " + Seconds(at)
 }
 
 func (f *Facts) describeLastFaults() string {
@@ -198,7 +203,8 @@ func (d Death) String() string {
 // textLog matches the usual names of logs for people, whose loss is the least telling.
 var textLog = regexp.MustCompile(`^LOG(\.old.*)?$|^(server|debug|info|error|node|app|stdout|stderr)\.log$|\.(out|pid)$`)
 
-// rankLoss returns 0 for a file that a dying node named, 2 for a text log or a file that is back, and 1 for any other.
+// rankLoss returns 0 for a file that a dying node named, 2 for a text log or a file that is back, 3 for a file that was
+// never written, and 1 for any other.
 func (f *Facts) rankLoss(l diskloss.Loss) int {
 	name := path.Base(l.Path)
 	isSeparator := func(r rune) bool { return strings.ContainsRune(" /\\\"'`=:,;()[]", r) }
@@ -206,6 +212,9 @@ func (f *Facts) rankLoss(l diskloss.Loss) int {
 		if slices.Contains(strings.FieldsFunc(d.Line, isSeparator), name) {
 			return 0
 		}
+	}
+	if l.TookNoData() {
+		return 3
 	}
 	if textLog.MatchString(name) || l.Kind == diskloss.Removal {
 		return 2
@@ -217,7 +226,11 @@ func (f *Facts) rankLoss(l diskloss.Loss) int {
 // prefers the node that died or answered wrongly, and then the first cut since a lost write was last seen, or else the latest.
 func (f *Facts) describePowerCuts(cuts []diskloss.Cut, core *checker.Core) (sentences []string) {
 	cuts = slices.DeleteFunc(slices.Clone(cuts), func(c diskloss.Cut) bool {
-		return len(c.Losses) == 0 || f.Write != nil && c.At < f.Write.Start
+		if len(c.Losses) == 0 || f.Write != nil && c.At < f.Write.Start {
+			return true
+		}
+		// A file without data may keep a node from starting, but it explains no wrong result.
+		return core != nil && f.rankLoss(c.Losses[0]) != 0 && c.Losses[0].TookNoData()
 	})
 	rankNode := func(n history.NodeID) int {
 		if f.Witness != nil && f.Witness.Node == n || len(f.Deaths) > 0 && f.Deaths[0].Node == n {

@@ -15,6 +15,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/scenename"
+	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/tally"
 	"senkei/internal/run/choices"
@@ -155,15 +156,27 @@ func (s *Search) takesLongValues(ctx context.Context, setup runsetup.Options) bo
 		if err != nil {
 			return false
 		}
-		r.discard()
-		passes := r.Result.Checks.Status == checker.Valid
-		if !passes {
-			s.Progress(fmt.Sprintf("The workload %s writes only numbers: a run with --value-bytes %d and one kill did not pass.",
-				setup.Workload, setup.ValueBytes))
+		if r.Result.Checks.Status == checker.Valid {
+			r.discard()
+			return true
 		}
-		return passes
+		s.Progress(s.describeLongValues(ctx, r))
+		return false
 	}))
 	return try.(func() bool)()
+}
+
+// describeLongValues keeps a control run with long values that did not pass, and says why it did not.
+func (s *Search) describeLongValues(ctx context.Context, r *Run) string {
+	text := fmt.Sprintf("The workload %s writes only numbers, because a trial with --value-bytes %d and one kill was %s: %s",
+		r.Test.Workload, r.Test.ValueBytes, r.Result.Checks.Status, textfmt.Sentence(tally.Reason(r.Result.Checks)))
+
+	r.Test.Name += "-long-values" // for the name of its directory
+	if err := s.keep(ctx, r, false); err != nil {
+		r.discard()
+		return text
+	}
+	return text + " Report: " + r.Dir.Report()
 }
 
 // runAtBearableRate carries out a run. If the store hardly serves at a rate that the seed drew, the run is repeated at
