@@ -77,6 +77,9 @@ func newWhyView(r Report) *whyView {
 	return v
 }
 
+// Prose splits a sentence at its backquotes, for the template.
+func (*whyView) Prose(sentence string) prose { return newProse([]string{sentence})[0] }
+
 // poolShares adds up the shares that lie within width of each other, but not across the last one with a pass.
 func poolShares(shares []diagnosis.Share, width time.Duration) []diagnosis.Share {
 	certain := len(shares)
@@ -98,7 +101,11 @@ func (r Report) whyMarkdown() string {
 	if r.Diagnosis == nil {
 		return ""
 	}
-	text := paragraphs(strings.Join(r.Diagnosis.Summary, " "))
+	var sentences []string
+	for _, s := range newProse(r.Diagnosis.Summary) {
+		sentences = append(sentences, s.markdown())
+	}
+	text := "\n" + strings.Join(sentences, " ") + "\n"
 	if details := strings.TrimSpace(r.Diagnosis.Details()); details != "" {
 		text += collapsible("The store's code at that time", "\n"+codeBlock(details))
 	}
