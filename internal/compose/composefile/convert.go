@@ -49,12 +49,7 @@ func (c *converter) project() (*services.Project, error) {
 	if len(c.parsed.Services) == 0 {
 		return nil, errors.New("it has no service to start; if all have profiles, set COMPOSE_PROFILES")
 	}
-	for _, name := range sortedKeys(c.parsed.Volumes) {
-		c.checkFields("volumes."+name+".", c.parsed.Volumes[name], volumeFields)
-		if driver := c.parsed.Volumes[name].Driver; driver != "" && driver != "local" {
-			c.refuse("volumes."+name+".driver", "is not supported: each run gets local volumes; remove it")
-		}
-	}
+	c.checkVolumes()
 	c.findCopies()
 	for _, name := range sortedKeys(c.parsed.Services) {
 		c.out.Services = append(c.out.Services, c.service(c.parsed.Services[name]))

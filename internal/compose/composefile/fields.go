@@ -41,7 +41,7 @@ var (
 	}
 	ipamFields    = fieldRules{honoured: "config driver", inert: "options"}
 	poolFields    = fieldRules{honoured: "subnet gateway", inert: "ip_range aux_addresses"}
-	volumeFields  = fieldRules{honoured: "name driver", inert: "labels"}
+	volumeFields  = fieldRules{honoured: "name driver driver_opts external", inert: "labels"} // see checkVolumes
 	fileFields    = fieldRules{honoured: "name file environment content", inert: "labels"}
 	projectFields = fieldRules{honoured: "name services networks volumes secrets configs"}
 )

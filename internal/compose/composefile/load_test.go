@@ -78,18 +78,37 @@ func TestEveryUnsupportedFieldIsNamedAtOnce(t *testing.T) {
 services:
   a: {image: x, network_mode: host, privileged: true, pid: host, cap_add: [sys_admin]}
   b: {image: x, deploy: {replicas: 3}, volumes: ["old:/data"], build: {context: ., ssh: [default]}}
-  a-net: {image: x, volumes: ["far:/data"]}
+  a-net: {image: x, volumes: ["far:/data", "twin:/twin"]}
 volumes:
-  old: {external: true}
-  far: {driver: nfs}
+  old: {driver_opts: {type: tmpfs, device: tmpfs}}
+  far: {driver_opts: {type: none, o: bind, device: ./data}}
+  twin: {driver_opts: {type: none, o: bind, device: ./data}}
 `)}})
 	for _, field := range []string{
 		"services.a.network_mode", "services.a.privileged", "services.a.pid", "services.a.cap_add",
-		"services.b.deploy.replicas", "services.b.build.ssh", "volumes.old.external",
-		"services.a-net", "volumes.far.driver",
+		"services.b.deploy.replicas", "services.b.build.ssh", "volumes.old.driver_opts",
+		"services.a-net", "volumes.twin.driver_opts",
 	} {
 		require.ErrorContains(t, err, field)
 	}
+}
+
+func TestVolumesThatLiveElsewhereAreReplaced(t *testing.T) {
+	p := load(t, folderWith(t, "compose.yaml", `
+services:
+  a: {image: x, volumes: ["bound:/1", "far:/2", "old:/3", "plain:/4"]}
+volumes:
+  bound: {driver: local, driver_opts: {type: none, o: bind, device: ./data}}
+  far: {driver: nfs}
+  old: {external: true, name: production}
+  plain: {driver: local}
+`))
+	require.Equal(t, []services.Mount{
+		{Source: "bound", Target: "/1"}, {Source: "far", Target: "/2"},
+		{Source: "old", Target: "/3"}, {Source: "plain", Target: "/4"},
+	}, p.Service("a").Mounts)
+	require.Empty(t, p.Copies)
+	require.Equal(t, []string{"New, empty volumes replace these, whose own data stays untouched: bound, far, old"}, p.Notes)
 }
 
 func TestAnUnsetVariableIsNamed(t *testing.T) {

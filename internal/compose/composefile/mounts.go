@@ -101,6 +101,37 @@ func (c *converter) danger(source string) string {
 	return ""
 }
 
+// checkVolumes checks the file's named volumes. A run gets a new local volume for each, wherever the file keeps its
+// data: in a folder, on a file server or in an external volume. It refuses only settings that a new volume would
+// betray, because they decide how long the data lives or who shares it.
+func (c *converter) checkVolumes() {
+	var relocated []string
+	byDevice := map[string]string{}
+	for _, name := range sortedKeys(c.parsed.Volumes) {
+		v, field := c.parsed.Volumes[name], "volumes."+name+"."
+		c.checkFields(field, v, volumeFields)
+
+		// The mount options tell file servers apart, as in "addr=10.0.0.1".
+		device := v.DriverOpts["o"] + " " + v.DriverOpts["device"]
+		switch {
+		case v.DriverOpts["type"] == "tmpfs":
+			c.refuse(field+"driver_opts", "keeps the data in memory, but a new volume would outlive a crash; "+
+				"use the service's tmpfs field")
+		case v.DriverOpts["device"] != "" && byDevice[device] != "":
+			c.refuse(field+"driver_opts", "shares its device with the volume %s, but two new volumes would not; "+
+				"mount one volume in both services", byDevice[device])
+		case bool(v.External) || len(v.DriverOpts) > 0 || cmp.Or(v.Driver, "local") != "local":
+			relocated = append(relocated, name)
+		}
+		byDevice[device] = name
+	}
+
+	if len(relocated) > 0 {
+		c.out.Notes = append(c.out.Notes,
+			"New, empty volumes replace these, whose own data stays untouched: "+strings.Join(relocated, ", "))
+	}
+}
+
 // findCopies fills in c.out.Copies, the host folders and files that each run must copy. A path is copied if a service
 // mounts it writable. A missing path is listed too, because Compose would create a folder there.
 func (c *converter) findCopies() {
