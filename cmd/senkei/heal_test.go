@@ -4,13 +4,17 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/harness"
 	"senkei/harness/cluster/docker"
 	"senkei/harness/cluster/owner"
 	"senkei/internal/base/testscope"
+	"senkei/internal/run/runtimes"
 )
 
 func TestHealRemovesForeignRunsOnlyByName(t *testing.T) {
@@ -35,6 +39,31 @@ func TestHealRemovesForeignRunsOnlyByName(t *testing.T) {
 	require.NoDirExists(t, far.Path)
 	require.DirExists(t, mine.Path)
 	s.senkei(0, "heal", "store/latest")
+}
+
+func TestHealTakesARunsFolder(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
+	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(os.TempDir(), "none"))
+	testscope.Enter(t)
+
+	// Two runs start in the same second. Their owners have ended, because no process has so high an ID.
+	started := time.Now()
+	_, machine, _ := strings.Cut(owner.Self(), "@")
+	leave := func(pid string) (harness.Dir, owner.Dir) {
+		left, err := owner.TempDir(runtimes.RunNamePrefix(started) + pid)
+		require.NoError(t, err)
+		ended := pid + "@" + machine
+		require.NoError(t, os.WriteFile(filepath.Join(left.Path, ".owner"), []byte(ended+" "+left.Run), 0o600))
+		folder := harness.Dir(t.TempDir())
+		require.NoError(t, folder.WriteTest(harness.Test{Started: started, Owner: ended}))
+		return folder, left
+	}
+	folder, left := leave("99999998")
+	_, other := leave("99999999")
+
+	requireExit(t, 0, "heal", string(folder))
+	require.NoDirExists(t, left.Path)
+	require.DirExists(t, other.Path)
 }
 
 func TestAKeptClusterSurvivesAHealInAnotherScope(t *testing.T) {

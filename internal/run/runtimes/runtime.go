@@ -37,8 +37,11 @@ type Options struct {
 
 // NewRunName returns a value for Options.Run. Its random part tells apart runs that start in the same second.
 func NewRunName(started time.Time) string {
-	return fmt.Sprintf("%s-%04x", started.UTC().Format("20060102-150405"), rand.Uint32N(1<<16))
+	return fmt.Sprintf("%s%04x", RunNamePrefix(started), rand.Uint32N(1<<16))
 }
+
+// RunNamePrefix returns the part of [NewRunName] that is not random.
+func RunNamePrefix(started time.Time) string { return started.UTC().Format("20060102-150405-") }
 
 // New creates the cluster.Runtime that r describes.
 //
