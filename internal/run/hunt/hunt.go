@@ -64,6 +64,7 @@ type Hunt struct {
 	// watchesDisks is set while runs get Senkei's disks even if they need none, to learn crash points.
 	watchesDisks bool
 	diskCalls    map[int][]*diskCall // by the size of the cluster, the rarest first
+	startupNotes []string            // the start-up messages that Progress has received
 }
 
 const (

@@ -24,6 +24,8 @@ const (
 	heavyStartTime = 15 * time.Second
 	// silenceNoteInterval is the time between two lines of progress on a store that does not serve.
 	silenceNoteInterval = 20 * time.Second
+	// quietStartTime is how long a cluster may take to start before the user is told about its start-up.
+	quietStartTime = 5 * time.Second
 )
 
 // playLive plays runs on real nodes, until one is invalid, the time is over, ctx ends, or nothing is left to play.
@@ -78,6 +80,7 @@ func (h *Hunt) playLive(ctx context.Context, runtime runtimes.Runtime) (err erro
 		}
 		select {
 		case <-tick.C:
+			h.noteSlowStarts(playing)
 			h.noteSilence(playing)
 		case r := <-finished:
 			playing = slices.DeleteFunc(playing, func(other *run) bool { return other == r })
@@ -133,6 +136,22 @@ func (h *Hunt) throughput() (best float64) {
 	return best
 }
 
+// noteSlowStarts passes on the start-up messages of clusters that are slow to serve, such as the reason why a node is
+// not ready. Most runs have the same messages, so each is passed on once.
+func (h *Hunt) noteSlowStarts(playing []*run) {
+	for _, r := range playing {
+		if r.hasServed() || time.Since(r.service.began) < quietStartTime {
+			continue
+		}
+		for _, line := range r.service.takeStartup() {
+			if !slices.Contains(h.startupNotes, line) {
+				h.startupNotes = append(h.startupNotes, line)
+				h.Progress(fmt.Sprintf("run %d: %s", r.number, line))
+			}
+		}
+	}
+}
+
 // noteSilence tells the user about the runs in which no operation has succeeded for a while.
 func (h *Hunt) noteSilence(playing []*run) {
 	for _, r := range playing {
@@ -156,6 +175,7 @@ type serviceWatch struct {
 	service   service
 	succeeded int
 	lap       harness.Snapshot // the start of the second that is being measured
+	startup   []string         // the messages that takeStartup has yet to return
 }
 
 // service describes how the store has served in a run so far. It is zero if no operation has succeeded.
@@ -170,6 +190,21 @@ func (w *serviceWatch) read() service {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.service
+}
+
+func (w *serviceWatch) Startup(line string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.startup = append(w.startup, line)
+}
+
+// takeStartup returns the start-up messages since its last call.
+func (w *serviceWatch) takeStartup() []string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	lines := w.startup
+	w.startup = nil
+	return lines
 }
 
 func (w *serviceWatch) Snapshot(s harness.Snapshot) {

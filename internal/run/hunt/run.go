@@ -18,6 +18,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/base/userimage"
 	"senkei/internal/batch/tally"
 	"senkei/internal/run/choices"
 	"senkei/internal/run/runsetup"
@@ -183,8 +184,14 @@ func (h *Hunt) finish(ctx context.Context, r *run) (err error) {
 func (h *Hunt) finishUnstarted(r *run) error {
 	switch {
 	case r.stopped:
+		if r.err != nil && !h.hasServed() {
+			// The error of an interrupted start says what the cluster was waiting for.
+			h.Progress(fmt.Sprintf("run %d: the cluster had not started: %s", r.number, shortLine(r.err.Error())))
+		}
 	case !r.unproven && !h.hasServed(), errors.Is(r.err, harness.ErrDiskFull), errors.Is(r.err, syscall.ENOSPC):
 		return r.err
+	case errors.Is(r.err, userimage.ErrUnavailable):
+		return r.err // no variant of the cluster can do without its image
 	case !r.unproven && errors.Is(r.err, cluster.ErrExited):
 		// The same cluster has started before, so the description is not to blame.
 		r.result.Checks = checker.Verdict{Summary: checker.NothingProved, Reason: shortLine(r.err.Error())}
