@@ -31,7 +31,7 @@ form: [{command: [touch, "{{.Addr \"client\"}}; touch other"]}]
 leader: {command: [echo, '{"leader": "n1", "term": 4}'], leader: leader, term: term}
 `)
 	err := sys.Ready(t.Context(), askedNode)
-	require.Regexp(t, `^ready in line \d+: it answered exit status 1: .*n1-4001`, err.Error())
+	require.Regexp(t, `^ready in line \d+ of .*: it answered exit status 1: .*n1-4001`, err.Error())
 	require.NotErrorIs(t, err, cluster.ErrPermanent)
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "n1-4001"), nil, 0o644))
 	require.NoError(t, sys.Ready(t.Context(), askedNode))

@@ -30,7 +30,7 @@ func (s *System) Form(ctx context.Context, nodes []cluster.Node) error {
 				continue
 			}
 			if err := s.sendFormRequest(ctx, r, members); err != nil {
-				err = fmt.Errorf("form in %s: %w", r.position().where(), s.d.storeError(err))
+				err = fmt.Errorf("form in %s: %w", s.d.fileAndLine(r.position()), s.d.storeError(err))
 				s.readiness.noteWait("the nodes to form a cluster", err)
 				return err
 			}
@@ -74,7 +74,7 @@ func (s *System) sendFormRequest(ctx context.Context, f formRequest, nodes []clu
 		scope := s.launchData(n, nodes)
 		scope.Other = string(f.other)
 		if err := s.expectOKWith(ctx, n, &f.Question, scope); err != nil {
-			return fmt.Errorf("%s: %w", n.ID, err)
+			return fmt.Errorf("%s: %w", n.ID, s.describeCheck(n, &f.Question).explainSilence(err, false))
 		}
 		return nil
 	}

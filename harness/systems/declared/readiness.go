@@ -1,10 +1,15 @@
 package declared
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"net"
+	"regexp"
+	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"senkei/harness/cluster"
@@ -35,7 +40,7 @@ type readinessReporter struct {
 // wait is the state of a start-up step that keeps failing, such as one node's readiness check.
 type wait struct {
 	since    time.Time // time of the latest report, or of the first failure if there was no report
-	reported string    // the cause that was reported last
+	reported []string  // the causes that were reported, without their port numbers
 }
 
 func (r *readinessReporter) recordSuccess(n history.NodeID) {
@@ -44,29 +49,62 @@ func (r *readinessReporter) recordSuccess(n history.NodeID) {
 	r.wasReady[n] = true
 }
 
-// recordFailure handles a failed readiness check of a node, and returns err with a more helpful message. p is
-// the position of the check in the store's YAML file.
+// readinessCheck describes a request of "ready" or "form" to one node, for messages.
+type readinessCheck struct {
+	where   string // its file and line
+	port    string // the name of the port that it asks
+	address string // on which the node should listen for that port
+}
+
+func (s *System) describeCheck(at cluster.Node, q *Question) readinessCheck {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	// The address that Senkei dials may be a proxy's, which means nothing to the user.
+	port := s.d.forNode(at.ID).port(q)
+	address := cmp.Or(s.launched[at.ID].Listen[port], at.Ports[port])
+	return readinessCheck{s.d.fileAndLine(q.position()), port, address}
+}
+
+// fileAndLine is like [position.where], but also names the description's own file, or the description if it has none.
+func (d *Description) fileAndLine(p position) string {
+	switch {
+	case p.origin != "":
+	case d.source == "":
+		return p.where() + " of the description of " + d.System.text
+	case slices.Contains(KnownNames(), d.source):
+		p.origin = d.source
+	default:
+		return p.where() + " of " + d.source
+	}
+	return p.where()
+}
+
+// recordFailure handles a failed readiness check of a node, and returns err with a more helpful message.
 //
 // If the node has never been ready, and the check keeps failing for longer than r.delay, recordFailure also
 // tells the user why Senkei is still waiting.
-func (r *readinessReporter) recordFailure(at cluster.Node, p position, err error) error {
+func (r *readinessReporter) recordFailure(n history.NodeID, check readinessCheck, err error) error {
 	r.mu.Lock()
-	wasReady := r.wasReady[at.ID]
+	wasReady := r.wasReady[n]
 	r.mu.Unlock()
-	err = explainDialError(at, err, wasReady)
+	err = check.explainSilence(err, wasReady)
 	if wasReady {
 		return err
 	}
-	err = fmt.Errorf("ready in %s: %w", p.where(), err)
-	r.noteWait(string(at.ID), err)
+	err = fmt.Errorf("ready in %s: %w", check.where, err)
+	r.noteWait(string(n), err)
 	return err
 }
+
+// portNumber matches the port of an address. Each connection has another local port, and so another error text.
+var portNumber = regexp.MustCompile(`([\d\]]):\d+\b`)
 
 // noteWait records a failed attempt at a start-up step, and may tell the user the cause. "what" names the
 // thing that Senkei is waiting for, such as a node.
 //
 // The first report comes no sooner than r.delay after the step's first failure. Later reports are at least
-// r.delay apart, and are made only if the cause has changed.
+// r.delay apart, and are made only for a new cause.
 func (r *readinessReporter) noteWait(what string, cause error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -74,34 +112,40 @@ func (r *readinessReporter) noteWait(what string, cause error) {
 		r.waits[what] = &wait{since: time.Now()}
 	}
 	pending := r.waits[what]
-	if r.report == nil || time.Since(pending.since) < r.delay || pending.reported == cause.Error() {
+	text := portNumber.ReplaceAllString(cause.Error(), "$1")
+	if r.report == nil || time.Since(pending.since) < r.delay || slices.Contains(pending.reported, text) {
 		return
 	}
-	*pending = wait{time.Now(), cause.Error()}
+	*pending = wait{time.Now(), append(pending.reported, text)}
 	r.report(textfmt.Escape(fmt.Sprintf("still waiting for %s: %v", what, cause)))
 }
 
-// explainDialError rewrites a dial error from a readiness check, so that the error names the port. It returns
-// other errors unchanged.
+// explainSilence rewrites the error of a connection that was refused or closed without an answer, so that the error
+// names the port. It returns other errors unchanged.
 //
 // The served flag says whether the node has ever been ready. A node that is running but has never been
 // ready is probably listening on the wrong port. In that case the message suggests checking the node's
 // arguments.
-func explainDialError(at cluster.Node, err error, served bool) error {
-	dial, ok := errors.AsType[*net.OpError](err)
-	if !ok || dial.Op != "dial" || dial.Addr == nil {
+func (c readinessCheck) explainSilence(err error, served bool) error {
+	failed, isNetwork := errors.AsType[*net.OpError](err)
+	switch {
+	case c.address == "":
+		return err
+	case isNetwork && failed.Op == "dial":
+		err = failed.Err
+	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE), errors.Is(err, io.EOF):
+		// A proxy, such as Docker's, accepts a connection to a dead port and then closes it. Which of these errors
+		// results is a matter of timing.
+		err = fmt.Errorf("the connection was closed%.0w", err)
+	default:
 		return err
 	}
-	for port, address := range at.Ports {
-		if address == dial.Addr.String() {
-			if served {
-				return fmt.Errorf("nothing answers at %s (port %s) any more (%w)", address, port, dial.Err)
-			}
-			return fmt.Errorf("nothing answers at %s (port %s): do its arguments use .Listen or .Port? (%w)",
-				address, port, dial.Err)
-		}
+
+	if served {
+		return fmt.Errorf("nothing answers at %s (port %s) any more (%w)", c.address, c.port, err)
 	}
-	return err
+	return fmt.Errorf("nothing answers at %s (port %s): is that its port, and do its arguments use .Listen or .Port? (%w)",
+		c.address, c.port, err)
 }
 
 // reportProgramStart reports that client programs are starting, since a program may take up to a minute to start. Only

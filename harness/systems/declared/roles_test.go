@@ -180,7 +180,7 @@ func TestFailingFormIsReportedWithLineAndCause(t *testing.T) {
 		require.Error(t, sys.Form(t.Context(), store.nodes))
 	}
 	require.Len(t, told, 1)
-	require.Contains(t, told[0], "form in line 13: s3-1: it answered 503 read-only")
+	require.Contains(t, told[0], "form in line 13 of the description of tiered: s3-1: it answered 503 read-only")
 }
 
 func TestMistakesWithRolesAreExplained(t *testing.T) {

@@ -134,7 +134,7 @@ func (s *System) Ready(ctx context.Context, at cluster.Node) error {
 	ready := s.d.forNode(at.ID).Ready
 	for i := range ready {
 		if err := s.expectOK(ctx, at, &ready[i]); err != nil {
-			return s.readiness.recordFailure(at, ready[i].position(), err)
+			return s.readiness.recordFailure(at.ID, s.describeCheck(at, &ready[i]), err)
 		}
 	}
 	s.readiness.recordSuccess(at.ID)
