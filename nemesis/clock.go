@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -106,13 +107,15 @@ func (f Clock) Inject(ctx context.Context, c cluster.Cluster) error {
 		return f.rate(ctx, c, f.String(), f.Rate)
 	}
 	return Hit(ctx, c, f.String(), func(clocks cluster.Clocks, ctx context.Context, nodes ...history.NodeID) error {
-		before, err := readClocks(ctx, c, nodes)
-		if err != nil {
+		// Jump even if a clock cannot be read, because this jump may be the one that restores it.
+		before, readErr := readClocks(ctx, c, nodes)
+		if ctx.Err() != nil {
+			return cmp.Or(readErr, ctx.Err())
+		}
+		if err := cmp.Or(clocks.Jump(ctx, time.Duration(f.Jump), nodes...), readErr); err != nil {
 			return err
 		}
-		if err := clocks.Jump(ctx, time.Duration(f.Jump), nodes...); err != nil {
-			return err
-		}
+
 		after, err := readClocks(ctx, c, nodes)
 		for i, n := range nodes {
 			if err == nil && (after[i].Ahead-before[i].Ahead-time.Duration(f.Jump)).Abs() > time.Millisecond {

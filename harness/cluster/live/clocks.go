@@ -55,6 +55,12 @@ func (c *Clocks) change(ctx context.Context, nodes []history.NodeID, change func
 		clock := change(c.clocks[n])
 		c.clocks[n] = clock
 		c.mu.Unlock()
+
+		// A child that was forked during the first pass may have inherited the old clock. After that pass, every
+		// parent has the new one.
+		if err := c.install(ctx, n, clock); err != nil {
+			return err
+		}
 		return c.install(ctx, n, clock)
 	})
 }
@@ -84,7 +90,7 @@ func (c *Clocks) While(ctx context.Context, n history.NodeID, awaitReady func(ct
 	return c.Started(ctx, n)
 }
 
-// Setting a process's clock can fail while the process is in the middle of an exec. It is therefore retried
+// Setting or reading a process's clock can fail while the process is in the middle of an exec. It is therefore retried
 // every clockRetryInterval, for up to clockTimeout.
 const (
 	clockTimeout       = time.Second
@@ -119,29 +125,53 @@ func (c *Clocks) install(ctx context.Context, n history.NodeID, clock vdso.Clock
 	return nil
 }
 
-// ReadClock reads the clock back from the processes of a node. It fails unless all the processes have the same clock.
+// ReadClock reads the clock back from the processes of a node. It fails if two of them have different skewed clocks.
+//
+// A program that the node has started since its clock was set has the true time. Such programs are ignored, unless no
+// process has a skewed clock.
 func (c *Clocks) ReadClock(ctx context.Context, n history.NodeID) (cluster.ClockReading, error) {
-	all, err := c.processes(ctx, n)
-	var clocks []vdso.Clock
-	for _, p := range all {
-		clock, e := vdso.Get(p.ID)
-		switch {
-		case e == nil:
-			clocks = append(clocks, clock)
-		case p.Lives():
-			err = errors.Join(err, e)
-		}
-	}
-	if len(clocks) == 0 {
-		err = errors.Join(err, errNoProcess)
-	} else if len(slices.Compact(clocks)) > 1 {
-		err = errors.Join(err, errors.New("its processes have different ones"))
-	}
+	clock, err := c.readClock(ctx, n)
 	if err != nil {
 		return cluster.ClockReading{}, fmt.Errorf("read the clock of %s: %w", n, err)
 	}
-	r := clocks[0].Read(vdso.TrueTime())
+	r := clock.Read(vdso.TrueTime())
 	return cluster.ClockReading{Ahead: r.Ahead, Rate: r.Percent, Strobe: r.Strobe}, nil
+}
+
+func (c *Clocks) readClock(ctx context.Context, n history.NodeID) (vdso.Clock, error) {
+	all, err := c.processes(ctx, n)
+	if err != nil {
+		return vdso.Clock{}, err
+	}
+
+	var clocks []vdso.Clock
+	for _, p := range all {
+		err := Poll(ctx, clockTimeout, clockRetryInterval, func(context.Context) error {
+			clock, err := vdso.Get(p.ID)
+			if err == nil {
+				clocks = append(clocks, clock)
+			} else if p.Lives() {
+				return err
+			}
+			return nil
+		})
+		if err != nil {
+			return vdso.Clock{}, err
+		}
+	}
+	if len(clocks) == 0 {
+		return vdso.Clock{}, errNoProcess
+	}
+
+	skewed := slices.Compact(slices.DeleteFunc(clocks, func(clock vdso.Clock) bool { return clock == vdso.Clock{} }))
+	switch len(skewed) {
+	case 0:
+		return vdso.Clock{}, nil
+	case 1:
+		return skewed[0], nil
+	default:
+		return vdso.Clock{}, errors.New("its processes have different ones")
+	}
 }
 
 var errNoProcess = errors.New("none of its processes runs")

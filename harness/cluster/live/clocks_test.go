@@ -76,3 +76,40 @@ func TestAProcessThatEndsMeanwhileNeedsNoClock(t *testing.T) {
 	require.NoError(t, err)
 	require.InDelta(t, time.Hour, r.Ahead, float64(time.Second))
 }
+
+func TestAClockJumpsBackAlthoughTheNodeHasStartedAProgram(t *testing.T) {
+	if err := vdso.Available(); err != nil {
+		t.Skip(err)
+	}
+	var all []processes.Process
+	start := func() {
+		cmd := exec.Command("sleep", "60")
+		require.NoError(t, cmd.Start())
+		t.Cleanup(func() {
+			_ = cmd.Process.Kill()
+			_ = cmd.Wait()
+		})
+		p, found := processes.Find(cmd.Process.Pid)
+		require.True(t, found)
+		all = append(all, p)
+	}
+	c := NewClocks(func(context.Context, history.NodeID) ([]processes.Process, error) { return all, nil })
+	requireAhead := func(want time.Duration) {
+		r, err := c.ReadClock(t.Context(), "n1")
+		require.NoError(t, err)
+		require.Equal(t, want, r.Ahead)
+	}
+
+	start()
+	require.NoError(t, c.Jump(t.Context(), time.Hour, "n1"))
+	start()
+	requireAhead(time.Hour)
+	require.NoError(t, c.Jump(t.Context(), -time.Hour, "n1"))
+	requireAhead(0)
+
+	// A node whose skewed processes have all been replaced has lost its fault.
+	require.NoError(t, c.Jump(t.Context(), time.Hour, "n1"))
+	all = nil
+	start()
+	requireAhead(0)
+}
