@@ -32,6 +32,15 @@ func (c *Cluster) openGates() error {
 			n.ports[name] = g.address()
 		}
 	}
+
+	// In a compose file, another service may answer on a node's behalf.
+	if c.layout != nil {
+		for _, n := range c.nodes {
+			for name := range n.ports {
+				n.ports[name] = c.nodes[c.layout.ServerOf(n.id, name)].ports[name]
+			}
+		}
+	}
 	return nil
 }
 

@@ -54,6 +54,9 @@ func stem(name string) string {
 // Images are a worse guide, because an init job or a load balancer often uses the same image as the nodes.
 func (p *Project) Groups(system string, port int) []Group {
 	candidates := slices.DeleteFunc(slices.Clone(p.Services), func(s *Service) bool { return p.IsJob(s.Name) })
+	sentinels := p.Sentinels()
+	candidates = slices.DeleteFunc(candidates, func(s *Service) bool { return slices.Contains(sentinels, s) })
+
 	groups := groupBy(candidates, func(s *Service) string { return stem(s.Name) })
 	groups = joinFirstNodes(groups)
 	groups = slices.DeleteFunc(groups, func(g Group) bool { return len(g.Services) < 2 })
@@ -69,6 +72,10 @@ func (p *Project) Groups(system string, port int) []Group {
 			cmp.Compare(len(b.Services), len(a.Services)),
 		)
 	})
+
+	if len(sentinels) > 0 {
+		groups = append(groups, Group{Name: sentinelName, Services: sentinels})
+	}
 	return groups
 }
 

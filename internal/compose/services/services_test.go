@@ -34,6 +34,11 @@ func TestNodesAreGuessedFromNames(t *testing.T) {
 		{"", "primary=pg replica1=pg replica2=pg master=other", "primary replica1 replica2"},
 		{"", "alpha=kv beta=kv gamma=kv proxy=kv grafana=g", "alpha beta gamma"},
 		{"redis", "cache=redis:7 web=mine", "cache"},
+		{"redis-sentinel", "master=redis replica=redis sentinel1=redis sentinel2=redis sentinel3=redis", "master replica"},
+		{"redis-sentinel", "master=redis sentinel1=redis sentinel2=redis slave1=redis slave2=redis", "master slave1 slave2"},
+		{"redis-sentinel", "db1=redis db2=redis s1=x/redis-sentinel s2=x/redis-sentinel s3=x/redis-sentinel", "db1 db2"},
+		// These run a server each, beside their Sentinel.
+		{"redis-sentinel", "redis-sentinel-1=both redis-sentinel-2=both ui=redisinsight", "redis-sentinel-1 redis-sentinel-2"},
 	} {
 		groups := project(c.services).Groups(c.system, 0)
 		require.Equal(t, c.want, strings.Join(groups[0].Names(), " "), c.services)
@@ -91,4 +96,26 @@ func TestLayoutErrorsNameTheRemedy(t *testing.T) {
 		_, err = NewLayout(project(names), store{port: 1}, Choice{})
 		require.ErrorContains(t, err, "start with a letter or a digit")
 	}
+}
+
+// watchedStore is a system with a port for Sentinels.
+type watchedStore struct{ store }
+
+func (watchedStore) Ports() []cluster.Port {
+	return []cluster.Port{{Name: "redis", Number: 6379}, {Name: "sentinel", Number: 26379}}
+}
+
+func TestSentinelsApartAnswerForTheServers(t *testing.T) {
+	p := project("db1=redis db2=redis db3=redis sentinel1=redis sentinel2=redis")
+	p.Service("sentinel2").Ports = []int{5000}
+	l, err := NewLayout(p, watchedStore{}, Choice{})
+	require.NoError(t, err)
+
+	require.Equal(t, []history.NodeID{"db1", "db2", "db3"}, l.Roles[0].Nodes)
+	for n, sentinel := range map[history.NodeID]history.NodeID{"db1": "sentinel1", "db2": "sentinel2", "db3": "sentinel1"} {
+		require.Equal(t, sentinel, l.ServerOf(n, "sentinel"))
+		require.Equal(t, n, l.ServerOf(n, "redis"))
+	}
+	require.Equal(t, []cluster.Port{{Name: "sentinel", Number: 26379}}, l.Ports("sentinel1"))
+	require.Equal(t, []cluster.Port{{Name: "sentinel", Number: 5000}}, l.Ports("sentinel2"))
 }

@@ -36,7 +36,8 @@ type Layout struct {
 	Data    string // see Choice.Data
 	Guessed bool   // the user did not name the nodes
 
-	ports map[history.NodeID][]cluster.Port
+	ports     map[history.NodeID][]cluster.Port
+	sentinels map[history.NodeID]history.NodeID // see pairSentinels
 }
 
 // maxNodes is the maximum number of nodes in the store under test. Supporting services do not count, such as
@@ -78,6 +79,7 @@ func NewLayout(p *Project, sys cluster.System, choice Choice) (*Layout, error) {
 			})
 		}
 	}
+	l.pairSentinels(role.Ports)
 	for _, n := range l.Roles.Nodes() {
 		if strings.HasPrefix(string(n), "-") || strings.HasPrefix(string(n), ".") {
 			return nil, fmt.Errorf("the service %s is a node, so its name goes into file names and commands; "+
@@ -130,7 +132,8 @@ func chooseStore(p *Project, groups []Group, names []string) (Group, error) {
 // example is the etcd cluster in a Patroni project.
 func isSecondTier(g, store Group) bool {
 	overlaps := slices.ContainsFunc(g.Services, func(s *Service) bool { return slices.Contains(store.Services, s) })
-	return len(g.Services) > 1 && !overlaps && !looksLikeHelper(g.Services[0])
+	isReplicated := len(g.Services) > 1 || g.Name == sentinelName
+	return isReplicated && !overlaps && !looksLikeHelper(g.Services[0])
 }
 
 func nodeIDs(services []*Service) []history.NodeID {
@@ -166,7 +169,7 @@ func numberPorts(s *Service, described []cluster.Port, chosen int) ([]cluster.Po
 	return ports, nil
 }
 
-// Ports returns the ports of node n. It returns nil if n does not serve clients.
+// Ports returns the ports of node n. It returns nil if Senkei sends n no requests.
 func (l *Layout) Ports(n history.NodeID) []cluster.Port { return l.ports[n] }
 
 // Helpers returns the services that are not nodes.
