@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -18,7 +19,7 @@ type faultFeed struct {
 
 	injecting map[int]injection // by step
 	targets   []history.NodeID  // of the next call of Inject
-	injected  []history.Span    // since the last call of take
+	injected  []history.Span    // not yet taken
 }
 
 // injection is a fault that has begun, but is not yet confirmed.
@@ -55,7 +56,7 @@ func describeInjection(text string, targets []history.NodeID, leader history.Nod
 		return fmt.Sprintf("%s failed: %s", text, strings.TrimPrefix(failure.Error(), text+": "))
 	}
 
-	words := strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",:;()→↔", r) })
+	words := strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",:;()<>", r) })
 	var unnamed []string
 	for _, n := range targets {
 		if !slices.Contains(words, string(n)) {
@@ -80,9 +81,27 @@ func (f *faultFeed) underWay() (texts []string) {
 	return texts
 }
 
-// take returns the injections that have ended since the previous call.
+// take returns the injections that have ended since the previous call, in the order in which they began. To keep that
+// order across calls, it holds back those that began after a fault that is still being injected.
 func (f *faultFeed) take() []history.Span {
-	injected := f.injected
-	f.injected = nil
-	return injected
+	slices.SortStableFunc(f.injected, func(a, b history.Span) int { return cmp.Compare(a.Start, b.Start) })
+	ready := f.injected
+	for _, pending := range f.injecting {
+		if i := slices.IndexFunc(ready, func(s history.Span) bool { return s.Start > pending.Start }); i >= 0 {
+			ready = ready[:i]
+		}
+	}
+
+	f.injected = f.injected[len(ready):]
+	return slices.Clip(ready)
+}
+
+// abandon ends the injections that the end of the run has cut short.
+func (f *faultFeed) abandon() {
+	for _, id := range slices.Sorted(maps.Keys(f.injecting)) {
+		s := f.injecting[id].Span
+		s.Text += " (not confirmed)"
+		f.injected = append(f.injected, s)
+	}
+	clear(f.injecting)
 }

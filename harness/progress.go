@@ -27,8 +27,8 @@ type Snapshot struct {
 	Down []history.NodeID
 	// Injecting lists the faults that have begun, but are not yet confirmed.
 	Injecting []string
-	// Injected lists the faults whose injection has ended since the previous snapshot. Only ID, Kind, Start and Text
-	// are set. The Text also says if the injection failed.
+	// Injected lists the faults whose injection has ended, and that no earlier snapshot listed. Only ID, Kind, Start
+	// and Text are set. The Text also says if the injection failed.
 	Injected []history.Span
 	// A description of what the current phase is waiting for, such as "the nodes to agree on a leader". It is
 	// empty until the phase has lasted for slowPhaseThreshold.
@@ -191,8 +191,9 @@ func (p *progress) Due(now time.Duration) (time.Duration, error) {
 	return p.next, nil
 }
 
-// flush shows the faults that were injected after the last snapshot of a run.
+// flush shows the faults that no snapshot has listed as injected when the run ends.
 func (p *progress) flush() {
+	p.run.faults.abandon()
 	if len(p.run.faults.injected) > 0 {
 		p.show(p.snapshot(p.run.cluster.Now(), nil))
 	}
