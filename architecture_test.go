@@ -145,6 +145,7 @@ var mayImport = map[string][]string{
 	"internal/check/runcheck":               {"history", "checker", "nemesis", "harness/cluster"},
 	"internal/run/fingerprint":              {"harness/campaign", "harness/cluster/docker", "harness/matrix", "harness/systems/declared", "internal/run/binaries", "internal/compose/composefile", "internal/compose/services", "internal/run/systems"},
 	"internal/base/gocmd":                   {},
+	"internal/dev/picturetest":              {"harness", "history", "history/formats"},
 	"internal/dev/install":                  {"harness/play/page"},
 	"internal/dev/democheck":                {"checker", "history", "internal/check/violation"},
 	"internal/dev/overlaylint":              {"internal/virtual/overlay"},

@@ -78,6 +78,13 @@ func TestAnElementInTheWrongPlaceIsNotLost(t *testing.T) {
 	}
 }
 
+func TestARefusedSwapThatTookEffectIsNoLoss(t *testing.T) {
+	h := parseHistory(t, changes("write", 1, 1)+"+1 p0 cas 2 1\n+1 p0 = 2\n+1 p0 cas 3 2\n+1 p0 =\n"+readOf("3", 2000))
+	h.Ops[1].Out.Swapped = false
+	v := durability.Check(t.Context(), linearizable.Of(models.Register{}), "x", h, nil, checker.Limits{})
+	require.Equal(t, checker.Valid, v.Status, v.Reason)
+}
+
 func TestTheSignatureOfALossFollowsTheFirstLostWrite(t *testing.T) {
 	h := parseHistory(t, changes("add", 1, 1)+readOf("[]", 1000)+changes("add", 2, 2)+readOf("[]", 2000))
 	v := durability.Check(t.Context(), linearizable.Of(models.Set{}), "x", h, nil, checker.Limits{})

@@ -49,6 +49,7 @@ type lossFinder struct {
 	acked      []history.Op           // the writes that the final read should see, sorted by completion
 	recent     []history.Op           // the writes that it need not see yet
 	expected   map[history.Value]bool // values that compare-and-sets asked to replace
+	replaced   map[history.Value]bool // values that compare-and-sets did replace
 	optional   map[int]bool           // IDs of the writes that checkWithRead lets the checker leave out
 	lost       []history.Op           // the lost writes, in the same order; empty if the writes conflict
 	doubt      bool                   // whether some check of the property was Unknown
@@ -164,10 +165,13 @@ func (l *lossFinder) findFinalRead() bool {
 	}
 	l.finalRead = reads[len(reads)-1]
 	l.otherReads = l.lastOfEachNode(reads[:len(reads)-1])
-	l.expected, l.optional = map[history.Value]bool{}, map[int]bool{}
+	l.expected, l.replaced, l.optional = map[history.Value]bool{}, map[history.Value]bool{}, map[int]bool{}
 	for _, op := range l.history.Ops {
 		if op.In.F == history.CAS {
 			l.expected[op.In.Expect] = true
+		}
+		if op.Out.Swapped {
+			l.replaced[op.In.Expect] = true
 		}
 		takes := op.In.F == history.Dequeue || op.In.F == history.Pop || op.In.F == history.Drain
 		hasSettled := op.Complete < l.finalRead.Invoke && (l.Lag > 0 || l.finalRead.Start-op.End >= settleTime)
@@ -203,21 +207,23 @@ func (l *lossFinder) lastOfEachNode(reads []history.Op) (last []history.Op) {
 func (l *lossFinder) checkWithRead(read history.Op) checker.Verdict {
 	var ops []history.Op
 	for _, op := range l.history.Ops {
+		wasWronglyRefused := op.In.F == history.CAS && op.Looked() && l.replaced[op.In.Value]
 		switch {
 		case op.ID == read.ID:
-		case op.Invoke > read.Complete, op.Looked():
+		case op.Invoke > read.Complete, op.Looked() && !wasWronglyRefused:
 			continue
 		case op.Outcome == history.Failed && !l.expected[op.In.Value]:
 			// A failed write had no effect, so drop it. The next case handles the exception: if a
 			// compare-and-set expected this write's value, dropping the write could make the compare-and-set
 			// look wrong.
 			continue
-		case l.optional[op.ID] || op.Outcome == history.Failed:
+		case l.optional[op.ID] || op.Outcome == history.Failed || wasWronglyRefused:
 			// Give this write an unknown outcome, so that the checker is free to include it or leave it out.
 			//
 			// We also do that for a failed write if a compare-and-set expected its value. Say that write(1)
 			// fails, and yet cas(1, 2) succeeds. The store has a bug, but it has not lost a write. Without
-			// write(1), the history would be illegal, and we could mistake that for a loss.
+			// write(1), the history would be illegal, and we could mistake that for a loss. The same goes for a
+			// compare-and-set that was refused, although its value was replaced later.
 			op.Outcome = history.Unknown
 			op.Out = history.Output{}
 			op.Complete = history.Never

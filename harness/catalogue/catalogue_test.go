@@ -3,6 +3,7 @@ package catalogue
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -13,7 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/golden"
+	"senkei/harness"
 	"senkei/harness/simulation"
+	"senkei/internal/dev/picturetest"
 	"senkei/internal/dev/testlevel"
 	"senkei/node/bugs"
 	"senkei/workloads"
@@ -51,6 +54,44 @@ func TestDirectedPlansTriggerTheirBugs(t *testing.T) {
 		require.Equal(t, bug.FoundBy, r.Directed, "the plan of %s; `senkei bugs find %s --plans node/bugs` looks "+
 			"for another one", r.Bug, r.Bug)
 	}
+}
+
+// TestReportsOfKnownBugsAreTrue takes bugs that clients can see, and compares the report of each failed seed with its
+// history.
+func TestReportsOfKnownBugsAreTrue(t *testing.T) {
+	senkei := buildSenkei(t, bugs.Every)
+	var pictures picturetest.Tally
+	for _, c := range []struct{ bug, profile, workload string }{
+		{"stale-leader-local-read", "lease", "register"},
+		{"read-without-round", "lease", "set"},
+		{"acknowledged-when-appended", "partition", "register"},
+		{"acknowledged-when-appended", "kill", "list-append"},
+		{"applied-before-committed", "partition", "register"},
+		{"fsync-after-ack", "power", "register"},
+		{"half-is-a-majority", "swarm", "register"},
+		{"timeout-reported-as-failure", "swarm", "register"},
+		{"lost-leadership-reported-as-failure", "swarm", "register"},
+		{"repeated-command-applied-again", "swarm", "register"},
+		{"one-session-for-all", "swarm", "register"},
+		{"failed-compare-takes-then", "swarm", "register"},
+	} {
+		t.Run(c.bug+"/"+c.workload, func(t *testing.T) {
+			results := t.ArtifactDir()
+			out, err := exec.CommandContext(t.Context(), senkei, "sim", "--blind", "--bug", c.bug, "--profile", c.profile,
+				"--workload", c.workload, "--seeds=1-20", "--keep=20", "--jobs=1", "--results", results).CombinedOutput()
+			if exit, failed := errors.AsType[*exec.ExitError](err); !failed || exit.ExitCode() > 2 {
+				require.NoError(t, err, "%s", out)
+			}
+
+			reports, err := filepath.Glob(filepath.Join(results, "*", "*", "report.html"))
+			require.NoError(t, err)
+			for _, report := range reports {
+				pictures.Check(t, harness.Dir(filepath.Dir(report)))
+			}
+		})
+	}
+	t.Log(&pictures)
+	require.NotZero(t, pictures.Total())
 }
 
 // TestDirectedPlansPassWithoutBugs runs the directed plans, which reach the rarest situations known, on the real node.

@@ -14,6 +14,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/dev/picturetest"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -153,7 +154,10 @@ func kill(at time.Duration, targets ...history.NodeID) nemesis.Schedule {
 	return nemesis.Schedule{{At: at, For: 400 * time.Millisecond, Fault: nemesis.Kill{Targets: nemesis.Targets{Names: targets}}}}
 }
 
-// run runs a workload on c, and judges it. test holds the store's promise.
+// pictures counts the violations whose reports were compared with their histories.
+var pictures picturetest.Tally
+
+// run runs a workload on c, judges it, and checks its report. test holds the store's promise.
 func (c *virtualCluster) run(t *testing.T, test harness.Test, w workloads.Workload, s nemesis.Schedule) harness.Result {
 	test.Name, test.Workload, test.Nodes, test.Nemesis, test.Direct = "defects", w.Name, nodes, s.Kinds(), true
 	if test.Rate == 0 && slices.Contains(w.Functions, history.Acquire) {
@@ -163,10 +167,11 @@ func (c *virtualCluster) run(t *testing.T, test harness.Test, w workloads.Worklo
 	test.Clients, test.Keys, test.OpsPerKey, test.Reads, test.Seed = 3, 1, cmp.Or(test.OpsPerKey, int(test.Rate)), 0.4, 1
 	w.Timeline = nil // to save time
 	test.Time, test.Recover = harness.Duration(RunTime), harness.Duration(2*time.Second)
-	dir := harness.Dir(t.TempDir())
+	dir := harness.Dir(t.ArtifactDir())
 	parts := harness.Parts{Runtime: c, System: c.system, Workload: w, Schedule: s}
 	require.NoError(t, harness.Run(t.Context(), test, parts, dir))
 	result, err := harness.Judge(t.Context(), dir, w, harness.RunProperties(), checker.Limits{})
 	require.NoError(t, err)
+	pictures.Check(t, dir)
 	return result
 }

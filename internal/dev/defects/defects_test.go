@@ -172,7 +172,18 @@ func TestEveryPromiseHasAColumn(t *testing.T) {
 	}
 }
 
+// picturesMin is the number of violations whose reports the whole table must check.
+const picturesMin = 500
+
 func TestDefects(t *testing.T) {
+	var planned, played int
+	t.Cleanup(func() { // after the parallel subtests
+		t.Log(&pictures)
+		if !testing.Short() && played == planned {
+			require.GreaterOrEqual(t, pictures.Total(), picturesMin)
+		}
+	})
+
 	var defects []Defect
 	for _, r := range table {
 		defects = append(defects, r.defect)
@@ -193,7 +204,9 @@ func TestDefects(t *testing.T) {
 						c.test.Rate = 400 // it proves a loss only if the same client made the key's last write
 					}
 				}
+				planned++
 				t.Run(string(d)+"/"+w.Name+"/"+c.name, func(t *testing.T) {
+					played++ // unless -run leaves it out
 					t.Parallel()
 					got := newCluster(NewStore(d)).run(t, c.test, w, kill(time.Second, "n2")).Checks
 					isUndefined := c.test.Level == isolation.ReadAtomic || c.test.Level == isolation.Causal

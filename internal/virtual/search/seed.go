@@ -168,8 +168,13 @@ func (s *Search) takesLongValues(ctx context.Context, setup runsetup.Options) bo
 
 // describeLongValues keeps a control run with long values that did not pass, and says why it did not.
 func (s *Search) describeLongValues(ctx context.Context, r *Run) string {
+	v := r.Result.Checks
+	reason := tally.Reason(v)
+	if v.Evidence != nil && v.Status == checker.Invalid {
+		reason = v.Summary // the explanation would quote the long values
+	}
 	text := fmt.Sprintf("The workload %s writes only numbers, because a trial with --value-bytes %d and one kill was %s: %s",
-		r.Test.Workload, r.Test.ValueBytes, r.Result.Checks.Status, textfmt.Sentence(tally.Reason(r.Result.Checks)))
+		r.Test.Workload, r.Test.ValueBytes, v.Status, textfmt.Sentence(reason))
 
 	r.Test.Name += "-long-values" // for the name of its directory
 	if err := s.keep(ctx, r, false); err != nil {
