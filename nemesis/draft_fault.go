@@ -98,6 +98,8 @@ func (d *draft) readDiskCalls() {
 			"use `fault: bitflip` for bad reads"))
 	case d.trouble() == cluster.DiskFailing && !slices.Contains(calls, cluster.CallWrite):
 		d.set("trouble", cluster.DiskUnsyncable)
+	default:
+		d.checkDiskCalls(f, calls)
 	}
 }
 
@@ -254,8 +256,19 @@ func (d *draft) checkPossible(s Step) {
 	}
 	if err := s.AmongRoles(d.file.Roles); err != nil {
 		d.fail(d.node, "%w", err)
-	} else if _, err := d.file.sampleDamage(s.Fault, nil); err != nil && len(d.references()) == 0 {
-		d.fail(d.node, "%w; choose other targets, such as `targets: one`", err)
+		return
+	}
+
+	_, err := d.file.sampleDamage(s.Fault, nil)
+	if tooMany := d.file.checkCount(targetsOf(s.Fault)); tooMany != nil {
+		err = fmt.Errorf("%s: %w", s.Fault.Kind(), tooMany)
+	}
+	if err != nil && len(d.references()) == 0 {
+		advice := "choose other targets, such as `targets: one`"
+		if _, cutsClients := s.Fault.(Clients); cutsClients {
+			advice = clientsAdvice
+		}
+		d.fail(d.node, "%w; %s", err, advice)
 	}
 }
 

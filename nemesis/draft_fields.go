@@ -86,6 +86,7 @@ func (d *draft) readStep(written []field) {
 		d.addField(f, unknownKind)
 	}
 	d.addImplied()
+	d.correctBorrowed(written)
 	d.readCountField()
 	d.readTiming()
 	d.readExpectations()
@@ -129,6 +130,9 @@ func (d *draft) readFields(n ast.Node) []field {
 		case err != nil || f.value == nil:
 			d.fail(f.key, "%.40q has no value: put a space after each colon, and lists in brackets, as in "+
 				"`targets: [n1, n2]`", f.name)
+		case isSignedRate(f.name, entries.Value()):
+			f.value = entries.Value().GetToken().Value // the decoder drops a plus sign
+			all = append(all, f)
 		case !slices.Contains(remarkFields, f.name):
 			all = append(all, f)
 		}
@@ -149,6 +153,7 @@ func (d *draft) readKind(named field, rest []field) {
 		return
 	}
 	word := named.text()
+	d.word = normalize(word)
 	for i, f := range rest {
 		if normalize(word) == "stress" && f.name == "cpu" { // the competing load, and not the share that is left
 			rest[i].name = "load"
@@ -290,6 +295,9 @@ func (d *draft) fieldAdvice(f field) string {
 	own := slices.Concat(d.parameters(), timingFields)
 	name := cmp.Or(fieldWords.find(f.name), f.name)
 	advice := cmp.Or(fieldCorrections.find(d.kind+"/"+name), fieldCorrections.find(f.name), fieldCorrections.find(name))
+	if _, unit, isNumber := splitUnit(f.text()); d.kind == "clients" && isNumber && unit == "" {
+		advice = clientsAdvice
+	}
 	if advice != "" {
 		return advice
 	}

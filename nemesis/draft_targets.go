@@ -24,6 +24,9 @@ func (d *draft) readTargets() {
 	}
 	var err error
 	d.targets, err = d.file.readTargets(f)
+	if !slices.Equal(wordsOf(f.value), wordsOf(d.targets.String())) {
+		d.reworded = true
+	}
 	if err != nil && d.heals && d.fields["kind"].text() == "member" {
 		err = fmt.Errorf("a cluster cannot grow beyond %s: raise --nodes, and begin with `fault: remove-node` for that node",
 			joinNames(d.file.Nodes))
@@ -31,6 +34,28 @@ func (d *draft) readTargets() {
 	if err != nil {
 		d.reject(f, err)
 	}
+}
+
+// checkCount returns an error if t asks for more nodes than there are to choose from.
+func (f *scheduleFile) checkCount(t Targets) error {
+	spec, role := t.Spec.cutRole()
+	count, group := spec.count()
+	if count == 0 {
+		return nil
+	}
+	nodes, err := f.view().candidates(spec, role)
+	if err != nil {
+		return err
+	}
+
+	available := len(nodes)
+	if group == countedFollowers {
+		available--
+	}
+	if count > available {
+		return fmt.Errorf("it would hit %d %s, but there are only %d", count, group, available)
+	}
+	return nil
 }
 
 // readSuccessor reads the targets of a transfer, which name the old leader or the new one.

@@ -2,15 +2,13 @@ package nemesis
 
 import (
 	"errors"
-	"fmt"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
 )
 
 // This file handles the handwritten steps whose occurrences differ: those with a range of times, with a choice of
-// faults, or with targets that take turns.
+// faults, or with targets that take turns (see draft_turns.go).
 
 // variation says how the occurrences of a step differ.
 type variation struct {
@@ -21,6 +19,8 @@ type variation struct {
 	choices []*draft      // each repetition plays one of these
 	turns   []*draft      // each repetition plays all of these, one for each target
 	stagger time.Duration // from one turn to the next
+	round   Targets       // the targets of all turns together
+	rolling bool          // a turn waits until the node of the previous one is back
 }
 
 func (v variation) isRandom() bool {
@@ -28,6 +28,15 @@ func (v variation) isRandom() bool {
 }
 
 func (v variation) varies() bool { return v.isRandom() || len(v.turns) > 0 }
+
+// variants returns d, and its choices and turns.
+func (d *draft) variants() []*draft {
+	all := append([]*draft{d}, d.turns...)
+	for _, choice := range d.choices {
+		all = append(all, choice.variants()...)
+	}
+	return all
+}
 
 // dice returns the step's own random source, so that editing another step does not change its draws.
 func (d *draft) dice() *rand.Rand { return rand.New(rand.NewPCG(d.file.Seed, uint64(d.number))) }
@@ -111,50 +120,4 @@ func (f *scheduleFile) dropRepeatedMistakes(n int) {
 		return slices.ContainsFunc(known, func(k mistake) bool { return k.line == m.line && k.column == m.column })
 	})
 	f.mistakes = f.mistakes[:n+len(fresh)]
-}
-
-// readStagger reads the time from one target's turn to the next.
-func (d *draft) readStagger() {
-	isRolling := Order(choiceOf("order", d.fields["order"].text())) == Rolling
-	every := d.fields["every"]
-	switch f := d.fields["order"]; {
-	case d.has("stagger"):
-		d.stagger = d.timeField("stagger")
-	case isRolling && d.Every > 0 && d.Every < time.Duration(len(d.file.Nodes))*time.Second:
-		d.reject(every, fmt.Errorf("it repeats the whole round: write `stagger: %s` for the time between two nodes", d.Every))
-		d.stagger = d.Every
-		d.Every = 0
-	case isRolling && (d.For > 0 || !d.takes("order")):
-		d.stagger = d.For + time.Second
-	case d.has("order") && !d.takes("order") && choiceOf("order", f.text()) == "":
-		d.reject(f, errors.New("write rolling or together"))
-	}
-	if d.stagger > 0 {
-		delete(d.fields, "order")
-		d.setDefault("targets", string(All))
-	}
-}
-
-// readTurns reads the fault of a staggered step, once for each target.
-func (d *draft) readTurns() {
-	d.readTargets()
-	names := d.file.namesOf(d.targets)
-	if _, isTimed := d.start(); !isTimed || len(names) == 0 {
-		d.fail(d.node, "only named nodes can take turns, from a fixed time: write `at`, and `targets: all` or a list "+
-			"such as `targets: [n1, n2]`")
-		return
-	}
-	var turns []*draft
-	for _, name := range names {
-		turn := *d
-		turn.fields = maps.Clone(d.fields)
-		turn.set("targets", []any{string(name)})
-		turn.readFault()
-		turns = append(turns, &turn)
-		if turn.broken {
-			break
-		}
-	}
-	*d = *turns[len(turns)-1]
-	d.turns = turns
 }

@@ -11,6 +11,13 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
+// LatestDialect numbers the current meanings of handwritten schedules; see Profile.Dialect. It grows whenever a
+// schedule that was accepted gets another meaning, or is refused.
+//
+// Dialect 1 lacks the corrections of other tools' words, lets a packet fault wait for the one that holds its links,
+// and lets no turn of a rolling step wait for the previous one.
+const LatestDialect = 2
+
 // ReadSchedule reads a handwritten schedule for a run with p's Kinds, Nodes, Roles, Offers and Duration. It accepts
 // everything that the function [ReadSchedule] does, with the same meaning, except that it never truncates a fraction.
 // It also accepts heal steps, faults without a duration, and other tools' words, and translates them into plain steps.
@@ -19,26 +26,37 @@ import (
 // Every step must pass check, which may be nil. The error lists all mistakes, one a line. If a step would begin after
 // the run's end, the error wraps a *[ShortRunError].
 func (p Profile) ReadSchedule(r io.Reader, check func(Step) error) (Schedule, error) {
+	s, _, err := p.ReadScheduleWithNotes(r, check)
+	return s, err
+}
+
+// ReadScheduleWithNotes is like [Profile.ReadSchedule]. It also returns a note for each step that its author may have
+// meant otherwise, such as one in another tool's words. The note says how the step was read.
+func (p Profile) ReadScheduleWithNotes(r io.Reader, check func(Step) error) (Schedule, []string, error) {
 	text, err := p.Kinds.readText(r)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	nodes, err := p.Kinds.parseList(text)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
+
 	p.Roles = p.Roles.For(p.Nodes)
 	f := &scheduleFile{Profile: p, ownCheck: check}
 	for _, n := range nodes {
 		f.drafts = append(f.drafts, f.readDraft(n))
 	}
+	f.restartKilledPods()
 	f.checkLength()
 	s := f.resolve()
 	f.checkReferences(s)
 	if len(f.mistakes) > 0 {
-		return nil, f.joinMistakes()
+		return nil, nil, f.joinMistakes()
 	}
-	return s, nil
+
+	f.markStacked(s)
+	return s, f.notes(), nil
 }
 
 // ShortRunError says that a run ends before some steps of its schedule begin.
@@ -58,6 +76,8 @@ type scheduleFile struct {
 	drafts   []*draft
 	mistakes []mistake
 }
+
+func (f *scheduleFile) isFirstDialect() bool { return f.Dialect == 1 }
 
 // check returns the reason why the run cannot play the step, in the caller's words if it has any.
 func (f *scheduleFile) check(s Step) error {
@@ -84,6 +104,7 @@ type draft struct {
 	node   ast.Node
 	number int // from 1
 
+	word    string // the step's word for its fault, normalized
 	kind    string
 	fields  map[string]field // by Senkei's name for the field
 	implied []string         // fields that the step's words imply, such as "trouble: full"
@@ -97,6 +118,10 @@ type draft struct {
 	open   bool // the fault has no duration
 	timed  bool // the timing has no mistake
 	broken bool // the step has a mistake
+
+	endsFault bool     // it is a heal step or restart that has ended a fault
+	reworded  bool     // the targets are written in other words than Senkei's
+	remarks   []string // for the step's note; see [draft.remark]
 }
 
 // fail records a mistake at the YAML node n.
@@ -124,7 +149,13 @@ func (d *draft) start() (time.Duration, bool) {
 func (f *scheduleFile) readDraft(n ast.Node) *draft {
 	d := &draft{file: f, node: n, number: len(f.drafts) + 1}
 	step, err := f.Kinds.step(n)
-	if err != nil || cmp.Or(checkWholeNumbers(n), f.check(step), step.AmongRoles(f.Roles), step.checkDuration()) != nil {
+	if err == nil {
+		err = cmp.Or(checkWholeNumbers(n), f.check(step), step.AmongRoles(f.Roles), step.checkDuration())
+	}
+	if err == nil && step.Fault != nil && !f.isFirstDialect() {
+		err = f.checkCount(targetsOf(step.Fault))
+	}
+	if err != nil || hasSignedRate(n) && !f.isFirstDialect() {
 		d.translate()
 		return d
 	}
@@ -193,10 +224,7 @@ func (d *draft) references() []int {
 	if n, ok := d.targets.Spec.referencedStep(); ok {
 		steps = append(steps, n)
 	}
-	if n, ok := d.targets.Spec.sparedStep(); ok {
-		steps = append(steps, n)
-	}
-	return steps
+	return append(steps, d.targets.Spec.sparedSteps()...)
 }
 
 func (f *scheduleFile) joinMistakes() error {

@@ -82,6 +82,14 @@ var looseSchedules = []string{
 	"at: 2s, for: 2s, fault: delay, delay: 50ms-150ms, loss: 5%",
 	"at: 2s, for: 2s, fault: reorder, probability: 0.3, delay: 50ms",
 	"at: 2s, kill: {targets: n1, for: 1s, graceful: true}",
+	"at: 2s, for: 2s, action: partition, source: n3, target: n4, direction: both",
+	"at: 2s, for: 1s, fault: pause, targets: followers, stagger: 2s",
+	"at: 2s, for: 1s, fault: pause, targets: majority, stagger: 2s",
+	"at: 2s, every: 9s, times: 2, for: 1s, fault: isolate, targets: leader-and-follower, stagger: 2s",
+	"at: 2s, fault: kill, targets: 2-followers, stagger: 2s; at: 9s, fault: start, targets: 2-followers",
+	"at: 2s, fault: rolling-restart, targets: [n1, n2], stagger: 3s",
+	"at: 2s, for: 2s, fault: kill, targets: 2-followers, order: rolling",
+	"at: 1s, fault: delay, delay: 30ms; at: 4s, for: 2s, fault: loss, targets: n1",
 }
 
 var mistakenSchedules = []string{
@@ -94,7 +102,7 @@ var mistakenSchedules = []string{
 	"at: 2s, fault: kill, targets: n1; at: 4s, fault: resume, targets: n1",
 	"at: 2s, fault: partition, targets: [n1, n2]; at: 4s, fault: heal, targets: n1",
 	"at: 2s, fault: partition, targets: n1; at: 4s, for: 1s, fault: partition, targets: n2",
-	"at: 2s, for: 5s, fault: latency; at: 4s, for: 5s, fault: loss",
+	"at: 2s, for: 5s, fault: flap; at: 4s, for: 5s, fault: flap",
 	"at: 2s, for: 2s, fault: loss, loss: 0.2, direction: to",
 	"at: 2s, for: 2s, fault: bandwidth, rate: 1mbps",
 	"at: 2s, for: 2s, fault: partition, targets: all",
@@ -102,7 +110,12 @@ var mistakenSchedules = []string{
 	"at: 2s, for: 2s, fault: kill, targets: n1, n2",
 	"at: 2s, for: 2s, fault: wipe, targets: [n1, n2, n3]",
 	"at: 2s, every: 2s, fault: rolling-restart",
-	"at: 2s, fault: restart, targets: followers, stagger: 1s",
+	"after: write, fault: restart, targets: followers, stagger: 1s",
+	"at: 2s, fault: kill, targets: followers; at: 4s, fault: start, targets: followers, stagger: 1s",
+	"at: 2s, for: 2s, fault: pause, targets: 5-followers",
+	"at: 2s, for: 2s, fault: clients, count: 3",
+	"at: 2s, for: 2s, fault: clients, targets: 20",
+	"at: 2s, for: 2s, fault: clients, rate: 500",
 	"at: 2s, for: 2s, fault: loss, percent: 2.5, targets: all, times: 1.5",
 	"at: 2s, for: 3s-1s, fault: [kill, pause], probability: 0.5",
 	"at: 2s, for: 2s, fault: [delay, loss]",
@@ -246,6 +259,9 @@ func TestAnyAcceptedScheduleCanBeWrittenAndReadBack(t *testing.T) {
 		}
 		back, err := ReadSchedule(strings.NewReader(formatSchedule(t, s)), Kinds(), Step.checkDuration)
 		require.NoError(t, err, picked)
+		for i := range s {
+			s[i].Written = 0 // files do not store it
+		}
 		require.Equal(t, s, back, picked)
 	}
 }

@@ -131,13 +131,20 @@ var (
 func readBandwidth(text, field string) (int, error) {
 	number, unit, ok := splitUnit(text)
 	if unit == "mbps" {
-		return 0, fmt.Errorf("mbps counts bytes in tc and Chaos Mesh, and bits elsewhere: write %vmbit or %[1]vMB/s", number)
+		return 0, ambiguousBandwidthError(number, unit)
 	}
 	factor := bandwidthUnits[cmp.Or(strings.TrimSuffix(unit, "/s"), field)]
 	if !ok || factor == 0 || factor == 1 && !isWhole(number) {
 		return 0, fmt.Errorf("%.40q is not a whole bandwidth with its unit: write one such as 256kbit or 1MB/s", text)
 	}
 	return int(math.Round(number * factor)), nil
+}
+
+// ambiguousBandwidthError returns the error for the unit "kbps" or "mbps".
+func ambiguousBandwidthError(number float64, unit string) error {
+	bytes := map[string]string{"kbps": "kB/s", "mbps": "MB/s"}[unit]
+	return fmt.Errorf("%s counts bytes in tc and Chaos Mesh, and bits elsewhere: write %v%cbit or %[2]v%[4]s",
+		unit, number, unit[0], bytes)
 }
 
 // readMemory returns an amount of memory in MiB.

@@ -31,11 +31,15 @@ type Route struct {
 	Part Part `yaml:"part,omitempty" json:"part,omitempty"`
 	// Links lists the links explicitly, instead of Targets.
 	Links []Link `yaml:"links,omitempty" json:"links,omitempty"`
+	// OnTop lets the fault share links with others that shape them. Their effects then add up; see [Stacked].
+	// Without it, the fault cannot begin until its links are free.
+	OnTop bool `yaml:"on-top,omitempty" json:"on-top,omitempty"`
 
 	// Bind sets the remaining fields.
 	boundLinks  []cluster.Link  // sorted
 	shaping     cluster.Traffic // shaping to apply to the links
 	description string          // description of the fault, for errors
+	healthy     *healthyRates   // filled by Inject, if shaping limits the bandwidth
 }
 
 // Part narrows a route to fewer links, such as a random half. See the field Route.Part.
@@ -59,6 +63,7 @@ func describeRouted[F Fault](k Kind) Kind {
 		{"part", "only the links to half of the other nodes, or to the rest, which are not yet shaped; default all",
 			joinNames(parts)},
 		{"links", "the affected links, instead of targets", "a list such as [n1>n2, n2>n1]"},
+		{"on-top", "add to other faults on the same links; steps that overlap imply it", "true"},
 	}, k.Parameters...)
 	return Describe[F](k)
 }
@@ -86,7 +91,9 @@ func (r Route) String() string {
 	return text
 }
 
-// bind returns a copy of r with its targets and links resolved to node names. It fails if
+func (r Route) route() Route { return r }
+
+// bind returns a copy of r with its targets and links resolved to node names. Unless r.OnTop is set, it fails if
 // another fault already shapes the traffic on one of those links, for example by delaying it.
 func (r Route) bind(v View) (Route, error) {
 	if err := r.Check(); err != nil {
@@ -122,13 +129,16 @@ func (r Route) bind(v View) (Route, error) {
 		if len(links) == 0 && len(v.Nodes) > 1 {
 			return r, fmt.Errorf("part: %s selects none of the links of %s", r.Part, bound.Targets)
 		}
-		bound = Route{boundLinks: links}
+		bound = Route{OnTop: r.OnTop, boundLinks: links}
 		for _, l := range bound.boundLinks {
 			bound.Links = append(bound.Links, Link(l))
 		}
 	}
 	if len(bound.boundLinks) == 0 {
 		return r, errNoLinks
+	}
+	if r.OnTop {
+		return bound, nil
 	}
 	return bound, v.checkLinksFree(bound.boundLinks, "shaped", shapedLinks)
 }
@@ -157,6 +167,7 @@ func bindLinks[F Fault](f *F, r *Route, shaping cluster.Traffic, v View) (Fault,
 	bound, err := r.bind(v)
 	*r = bound
 	r.shaping, r.description = shaping, (*f).String()
+	r.healthy = newHealthyRates(shaping.Bandwidth)
 	return Bound(*f, err)
 }
 
@@ -164,6 +175,9 @@ func bindLinks[F Fault](f *F, r *Route, shaping cluster.Traffic, v View) (Fault,
 func (r Route) Inject(ctx context.Context, c cluster.Cluster) error {
 	if len(r.boundLinks) == 0 {
 		return fmt.Errorf("%s: %w", r, ErrUnbound)
+	}
+	if err := r.healthy.measure(ctx, c, r.boundLinks, r.shaping.Bandwidth); err != nil {
+		return err
 	}
 	return With(c, r.description, func(s cluster.Shaper) error { return s.Shape(ctx, r.boundLinks, r.shaping) })
 }
@@ -173,8 +187,8 @@ func (r Route) Heal(ctx context.Context, c cluster.Cluster) error {
 	return With(c, "heal "+r.description, func(s cluster.Shaper) error { return s.Unshape(ctx, r.boundLinks) })
 }
 
-// Damage implements [Fault]. It reports the route's links as slow or unreliable, so that no other fault such as
-// Delay or Loss will use the same links. A partition may still cut them.
+// Damage implements [Fault]. It reports the route's links as slow or unreliable, so that a fault such as Delay
+// or Loss uses the same links only if it has OnTop. A partition may still cut them.
 func (r Route) Damage() Damage { return Damage{Shaped: r.boundLinks} }
 
 // Check returns an error if the route is malformed, whatever the cluster. For example, a route may not give

@@ -45,19 +45,33 @@ func (s Step) renumbered(numbers map[int]int) (Step, bool) {
 		return s, true
 	}
 	targets, _ := field.Interface().(Targets)
-	specOf := SameAs
-	old, refers := targets.Spec.referencedStep()
-	if !refers {
-		specOf = FollowerBut
-		old, refers = targets.Spec.sparedStep()
+	spec, ok := targets.Spec.renumbered(numbers)
+	if spec != targets.Spec {
+		field.Set(reflect.ValueOf(Targets{Spec: spec}))
+		s.Fault = fault.Interface().(Fault)
 	}
-	if !refers {
+	return s, ok
+}
+
+// renumbered is like [Step.renumbered], for the steps that s refers to.
+func (s Spec) renumbered(numbers map[int]int) (Spec, bool) {
+	if old, refers := s.referencedStep(); refers {
+		number, ok := numbers[old]
+		return SameAs(number), ok
+	}
+
+	spared := s.sparedSteps()
+	if len(spared) == 0 {
 		return s, true
 	}
-	number, ok := numbers[old]
-	field.Set(reflect.ValueOf(Targets{Spec: specOf(number)}))
-	s.Fault = fault.Interface().(Fault)
-	return s, ok
+	for i, old := range spared {
+		number, ok := numbers[old]
+		if !ok {
+			return s, false
+		}
+		spared[i] = number
+	}
+	return followerButAll(spared), true
 }
 
 // Earlier returns s with its start moved forward by the given time, which must be at most s.At.

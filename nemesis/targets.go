@@ -77,13 +77,33 @@ func SameAs(step int) Spec { return Spec(fmt.Sprint(stepSpecPrefix, step)) }
 const bystanderSpecPrefix = "follower-but-"
 
 // FollowerBut returns the Spec for one follower that the given step did not target.
-func FollowerBut(step int) Spec { return bystanderSpecPrefix + SameAs(step) }
+func FollowerBut(step int) Spec { return followerButAll([]int{step}) }
 
-// sparedStep returns the step of a Spec from [FollowerBut]. It returns false for any other Spec.
-func (s Spec) sparedStep() (int, bool) {
-	rest, ok := strings.CutPrefix(string(s), bystanderSpecPrefix)
-	step, isStep := Spec(rest).referencedStep()
-	return step, ok && isStep
+// followerButAll returns the Spec for one follower that none of the steps targeted, such as "follower-but-step-1-and-4".
+func followerButAll(steps []int) Spec {
+	numbers := make([]string, len(steps))
+	for i, step := range steps {
+		numbers[i] = strconv.Itoa(step)
+	}
+	return Spec(bystanderSpecPrefix + stepSpecPrefix + strings.Join(numbers, "-and-"))
+}
+
+// sparedSteps returns the steps of a Spec from followerButAll, or nil for any other Spec.
+func (s Spec) sparedSteps() []int {
+	numbers, ok := strings.CutPrefix(string(s), bystanderSpecPrefix+stepSpecPrefix)
+	if !ok {
+		return nil
+	}
+
+	var steps []int
+	for number := range strings.SplitSeq(numbers, "-and-") {
+		step, err := strconv.Atoi(number)
+		if err != nil || step < 1 {
+			return nil
+		}
+		steps = append(steps, step)
+	}
+	return steps
 }
 
 // referencedStep parses a Spec such as "step-2", which means "the nodes that step 2 of the schedule hit", and
@@ -170,7 +190,7 @@ func (t Targets) Check() error {
 		return fmt.Errorf("targets are both %q and names", t.Spec)
 	case !slices.Contains(AnySpec, spec):
 		_, repeats := t.Spec.referencedStep()
-		_, spares := t.Spec.sparedStep()
+		spares := len(t.Spec.sparedSteps()) > 0
 		count, _ := spec.count()
 		if repeats || spares || count > 0 {
 			return nil
@@ -213,12 +233,15 @@ func (t Targets) choose(v View) ([]history.NodeID, error) {
 		}
 		return requireFree(v, hit)
 	}
-	if step, ok := t.Spec.sparedStep(); ok {
-		hit, err := v.hitBy(step)
-		if err != nil {
-			return nil, err
+	if steps := t.Spec.sparedSteps(); len(steps) > 0 {
+		v.Held = slices.Clone(v.Held)
+		for _, step := range steps {
+			hit, err := v.hitBy(step)
+			if err != nil {
+				return nil, err
+			}
+			v.Held = append(v.Held, Damage{Nodes: hit})
 		}
-		v.Held = append(slices.Clone(v.Held), Damage{Nodes: hit})
 		return Targets{Spec: Follower}.choose(v)
 	}
 	if t.Spec == "" {

@@ -16,9 +16,16 @@ import (
 type occurrence struct {
 	draft   *draft
 	targets Targets
+	round   int // counts the step's repetitions
 	at, end time.Duration
 	healed  bool // another step has set the end
 	dropped bool // it is a restart that only starts stopped nodes
+}
+
+// foldedStep is a plain step, with the first of the occurrences that it stands for, if there are any.
+type foldedStep struct {
+	Step
+	first *occurrence
 }
 
 // occurrencesMax bounds the work of unrolling a schedule.
@@ -43,13 +50,20 @@ func (f *scheduleFile) resolve() Schedule {
 		if all := byDraft[d.number]; len(all) > 0 && !unsure {
 			all[0].checkMissedHealing()
 		}
-		for j, step := range d.fold(byDraft[d.number]) {
-			number := d.number
+		rounds := map[int][]int{} // the numbers of each round's steps so far
+		for j, folded := range d.fold(byDraft[d.number]) {
+			step, number := folded.Step, d.number
 			if j > 0 {
 				s = append(s, Step{})
 				number = len(s)
+				step.Written = d.number
+			}
+			if o := folded.first; o != nil {
+				step = o.draft.afterTurns(step, rounds[o.round])
+				rounds[o.round] = append(rounds[o.round], number)
 			}
 			if sequel, ok := d.sequel(step, number); ok {
+				sequel.Written = d.number
 				s = append(s, sequel)
 			}
 			if isClockJump(step.Fault) {
@@ -85,7 +99,7 @@ func (f *scheduleFile) unroll() []*occurrence {
 				return nil
 			}
 			for i, v := range d.drawVariants(rng) {
-				o := &occurrence{draft: v, targets: v.targets, at: at + time.Duration(i)*v.stagger}
+				o := &occurrence{draft: v, targets: v.targets, round: turn, at: at + time.Duration(i)*v.stagger}
 				o.end = o.at + v.For - drawUpTo(rng, v.forSpread)
 				if v.open || isClockJump(v.Fault) && v.For == 0 {
 					o.end = f.Duration
@@ -172,7 +186,8 @@ func (d *draft) ends(other *draft, on Targets) (ends bool, remaining []history.N
 		return false, nil
 	}
 	if spec := d.targets.Spec; len(d.targets.Names) == 0 {
-		return d.namesNoTargets() || spec == All || spec == other.targets.Spec || spec == SameAs(other.number), nil
+		isSameWord := spec == other.targets.Spec || spec != "" && spec == other.round.Spec
+		return d.namesNoTargets() || spec == All || isSameWord || spec == SameAs(other.number), nil
 	}
 	names := d.file.namesOf(on)
 	remaining = otherNodes(names, d.targets.Names)
@@ -206,6 +221,7 @@ func (o *occurrence) heal(active []*occurrence) (parts []*occurrence) {
 		}
 		a.end = o.at
 		a.healed = true
+		o.draft.file.drafts[o.draft.number-1].endsFault = true
 		if o.draft.restarts() {
 			o.spare(a)
 		}
@@ -281,6 +297,7 @@ func (o *occurrence) checkOverlap(a *occurrence) {
 	case d.exact && earlier.exact, isClockJump(earlier.Fault):
 	case d == earlier, d.number == earlier.number && d.stagger == 0:
 		d.fail(d.node, "nothing ends this fault before it repeats: add a duration, such as `for: %s`", d.Every/2)
+	case d.file.mayStack(earlier.Fault, d.Fault):
 	case !earlier.open && (d.file.drafts[d.number-1].isRandom() || d.file.drafts[earlier.number-1].isRandom()):
 	case !d.file.excludes(a.fault(), o.fault()):
 	case earlier.open && earlier.Every > 0: // reported as a missing duration
@@ -292,9 +309,6 @@ func (o *occurrence) checkOverlap(a *occurrence) {
 		advice := "begin at " + a.end.String() + " or later"
 		if earlier.open || earlier.Again(1) || d.Again(1) {
 			advice = "give them separate times with `at`, `for` and `times`"
-		}
-		if slices.Contains(packetKinds, d.kind) && d.kind != earlier.kind {
-			advice += ", or join both in one step like `fault: traffic, delay: 20ms, loss: 10%`"
 		}
 		d.fail(d.node, "%q of line %d holds the same nodes or links at %s: %s", earlier.Fault, earlier.line(), o.at, advice)
 	}
@@ -332,15 +346,15 @@ func (f *scheduleFile) sampleDamage(fault Fault, held []Damage) (all []Damage, e
 }
 
 // fold returns the plain steps for the occurrences of d. There is at least one, which has no fault if d injects none.
-func (d *draft) fold(all []*occurrence) []Step {
+func (d *draft) fold(all []*occurrence) []foldedStep {
 	if _, isTimed := d.start(); !isTimed {
-		return []Step{d.triggeredStep()}
+		return []foldedStep{{Step: d.triggeredStep()}}
 	}
 	isChanged := func(o *occurrence) bool { return o.healed || o.dropped || o.targets.String() != d.targets.String() }
 	if !d.open && !d.varies() && !slices.ContainsFunc(all, isChanged) {
-		return []Step{d.Step}
+		return []foldedStep{{Step: d.Step}}
 	}
-	var steps []Step
+	var steps []foldedStep
 	for _, o := range all {
 		if o.dropped {
 			continue
@@ -348,16 +362,16 @@ func (d *draft) fold(all []*occurrence) []Step {
 		step := Step{
 			At: o.at, For: o.end - o.at, FixedEnd: o.healed || d.FixedEnd, Load: d.Load, Fault: o.fault(), Expect: d.Expect,
 		}
-		if len(steps) > 0 && steps[len(steps)-1].isRepeatedBy(step, d.Every) {
+		if len(steps) > 0 && !o.draft.dependsOnTurns() && steps[len(steps)-1].isRepeatedBy(step, d.Every) {
 			last := &steps[len(steps)-1]
 			last.Times = max(last.Times, 1) + 1
 			last.Every = d.Every
 		} else {
-			steps = append(steps, step)
+			steps = append(steps, foldedStep{step, o})
 		}
 	}
 	if len(steps) == 0 {
-		return []Step{{}}
+		return []foldedStep{{}}
 	}
 	isNeeded := func(other *draft) bool { return !other.heals && slices.Contains(other.references(), d.number) }
 	if len(steps) > 1 && !d.broken && (len(d.Expect) > 0 && !d.varies() || slices.ContainsFunc(d.file.drafts, isNeeded)) {

@@ -116,7 +116,7 @@ func (t Traffic) Needs() []Capability {
 }
 
 // Shaper degrades links, for example by delaying or losing packets. Shaping is independent of Network.Cut,
-// and survives restarts of the nodes at either end. Shape must not be given a link that is already shaped.
+// and survives restarts of the nodes at either end. Shape replaces any earlier shaping of its links.
 // Unshape ignores links that are not shaped, so it is safe to repeat.
 type Shaper interface {
 	Shape(ctx context.Context, links []Link, t Traffic) error

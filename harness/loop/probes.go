@@ -34,25 +34,49 @@ func (inj *Injector) Watch(every time.Duration, report func(Look) error) {
 	inj.probeInterval, inj.onProbe = every, report
 }
 
-// injectAndConfirm injects the fault and confirms that it is in force.
-func (s *step) injectAndConfirm(ctx context.Context, c cluster.Cluster) (saw string, err error) {
-	if err := s.fault.Inject(ctx, c); err != nil {
-		return "", err
-	}
-	return nemesis.Confirm(ctx, c, s.fault, nemesis.InForce)
+// An action injects, heals or probes a fault, and returns what the probe saw.
+type action func(context.Context, cluster.Cluster) (saw string, err error)
+
+// act runs "do" as a cluster action, concurrently with the client operations. When "do" has returned, the
+// loop passes its results to done.
+func (inj *Injector) act(what string, s *step, do action, done func(saw string, failure error) error) {
+	saw := ""
+	inj.cluster.Act(&cluster.Action{
+		Name: what + " " + s.fault.String(), Timeout: faultTimeout,
+		Do: func(ctx context.Context) (err error) {
+			saw, err = do(ctx, inj.cluster)
+			if err != nil && ctx.Err() != nil && !errors.Is(err, ctx.Err()) {
+				err = fmt.Errorf("%w (%w)", err, ctx.Err())
+			}
+			return err
+		},
+		Done: func(failure error) error { return done(saw, failure) },
+	})
 }
 
-// healAndConfirm heals the fault and confirms that the fault is gone. A momentary fault, which is over as soon as it
-// has been injected, needs no confirmation.
-func (s *step) healAndConfirm(ctx context.Context, c cluster.Cluster) (saw string, err error) {
-	err = s.fault.Heal(ctx, c)
-	if err == nil && !s.fault.Damage().Momentary {
-		saw, err = nemesis.Confirm(ctx, c, s.fault, nemesis.Healed)
+// injectAndConfirm returns the action that injects f and confirms that it is in force.
+func injectAndConfirm(f nemesis.Fault) action {
+	return func(ctx context.Context, c cluster.Cluster) (string, error) {
+		if err := f.Inject(ctx, c); err != nil {
+			return "", err
+		}
+		return nemesis.Confirm(ctx, c, f, nemesis.InForce)
 	}
-	if err != nil && exitExplains(ctx, c, s.fault, err) {
-		err = fmt.Errorf("%w%.0w", err, cluster.ErrExited)
+}
+
+// healAndConfirm returns the action that heals f and confirms that it is gone. A momentary fault, which is over as soon
+// as it has been injected, needs no confirmation.
+func healAndConfirm(f nemesis.Fault) action {
+	return func(ctx context.Context, c cluster.Cluster) (saw string, err error) {
+		err = f.Heal(ctx, c)
+		if err == nil && !f.Damage().Momentary {
+			saw, err = nemesis.Confirm(ctx, c, f, nemesis.Healed)
+		}
+		if err != nil && exitExplains(ctx, c, f, err) {
+			err = fmt.Errorf("%w%.0w", err, cluster.ErrExited)
+		}
+		return saw, err
 	}
-	return saw, err
 }
 
 // A probe can fail without showing whether its fault is still in force. If that goes on for
@@ -60,10 +84,11 @@ func (s *step) healAndConfirm(ctx context.Context, c cluster.Cluster) (saw strin
 const inconclusiveTimeout = time.Minute
 
 // reportProbe passes the result of a probe to the callback that was given to Injector.Watch. saw describes
-// what the probe observed. If that text is empty and there was no error, there is nothing to report.
+// what the probe observed. If that text is empty and there was no error, there is nothing to report, except that a
+// healing is complete.
 func (inj *Injector) reportProbe(s *step, want nemesis.Wanted, saw string, failure error) error {
 	sawNothing := saw == "" && failure == nil
-	if inj.onProbe == nil || sawNothing {
+	if inj.onProbe == nil || sawNothing && want != nemesis.Healed {
 		return nil
 	}
 	return inj.onProbe(Look{
@@ -83,14 +108,21 @@ func (inj *Injector) probeIfDue(s *step, now time.Duration) time.Duration {
 	if due := s.probedAt + inj.probeInterval; due > now {
 		return due
 	}
+	if inj.isReshaping(s.fault) {
+		return now + followInterval
+	}
 	s.probing, s.probedAt = true, now
-	fault, turn := s.fault, s.repetition
+	fault, turn, reshapings := inj.stacked(s), s.repetition, s.reshapings
 	look := func(ctx context.Context, c cluster.Cluster) (string, error) {
 		return nemesis.Confirm(ctx, c, fault, nemesis.InForce)
 	}
 	inj.act("look at", s, look, func(saw string, failure error) error {
 		if s.repetition != turn {
 			return nil // the probe belongs to an earlier repetition, perhaps on other nodes
+		}
+		if s.reshapings != reshapings {
+			s.probing = false
+			return nil // the links changed under the probe
 		}
 		return inj.finishProbe(s, now, saw, failure)
 	})
@@ -113,17 +145,33 @@ func (inj *Injector) finishProbe(s *step, at time.Duration, saw string, failure 
 		return nil
 	}
 	if !errors.Is(failure, nemesis.ErrProbeMismatch) && now < s.confirmedAt+inconclusiveTimeout {
+		inj.recordUnobserved(s, at, failure)
 		return nil // inconclusive: the fault may still be in force
 	}
 	// The fault has vanished by itself. We do not know exactly when, so it counts as applied only until the
 	// last probe that still saw it. We still heal it on schedule, in case part of it remains.
 	inj.vanished = append(inj.vanished,
 		fmt.Sprintf("step %d: %v. Nobody healed it: it was seen last at %v, and no more at %v",
-			s.id, failure, s.confirmedAt.Round(time.Millisecond), now.Round(time.Millisecond)))
+			s.writtenNumber(), failure, s.confirmedAt.Round(time.Millisecond), now.Round(time.Millisecond)))
 	inj.applied = append(inj.applied, s.inForceUntil(s.confirmedAt))
 	s.stage = unhealed
 	return inj.recorder.Heal(s.id, s.fault.Kind(), s.fault.String(), s.fault, nil, now)
 }
+
+// recordUnobserved notes the step's first periodic probe that could not observe its fault. The probe began at the given
+// time. A probe may well fail while another fault hits the nodes, so that is not noted.
+func (inj *Injector) recordUnobserved(s *step, began time.Duration, failure error) {
+	hitsNodes := func(other *step) bool { return other != s && other.fault != nil && len(other.fault.Damage().Nodes) > 0 }
+	if s.unobserved || inj.anyStep(hitsNodes) || inj.recoveryBegan >= s.confirmedAt {
+		return
+	}
+	s.unobserved = true
+	inj.unobserved = append(inj.unobserved, fmt.Sprintf("Step %d may not have held throughout: at %v, %v",
+		s.writtenNumber(), began.Round(time.Millisecond), failure))
+}
+
+// Unobserved describes the faults that a probe failed to observe while they should have been in force.
+func (inj *Injector) Unobserved() []string { return inj.unobserved }
 
 // Vanished describes the faults that disappeared before they were healed.
 func (inj *Injector) Vanished() []string { return inj.vanished }
@@ -137,5 +185,8 @@ func (inj *Injector) recordMiss(s *step, why error) {
 	}
 	fault := cmp.Or(s.fault, s.Fault)
 	reason := strings.TrimPrefix(why.Error(), fault.String()+": ")
-	inj.missed = append(inj.missed, fmt.Sprintf("step %d at %v, %s: %s", s.id, s.At, fault, reason))
+	inj.missed = append(inj.missed, fmt.Sprintf("step %d at %v, %s: %s", s.writtenNumber(), s.At, fault, reason))
 }
+
+// writtenNumber returns the number by which the user knows the step.
+func (s *step) writtenNumber() int { return cmp.Or(s.Written, s.id) }

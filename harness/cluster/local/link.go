@@ -118,6 +118,8 @@ func (l *link) applyShape(t cluster.Traffic) {
 	l.shaped.Store(&shape{traffic: t})
 	if t.Flap > 0 {
 		l.flapper.replace(func(stop <-chan struct{}) { l.flap(t.Flap, stop) })
+	} else {
+		l.flapper.replace(nil)
 	}
 }
 

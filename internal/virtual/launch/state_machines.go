@@ -86,6 +86,7 @@ func plannedFaults(dir harness.Dir, t harness.Test) (nemesis.Schedule, error) {
 	for _, text := range t.Files { // the reference store has no description, so this is the schedule
 		run := nemesis.Profile{
 			Nodes: t.Nodes, Kinds: nemesis.Kinds(), Offers: offers, Duration: time.Duration(t.Time), Seed: t.Seed,
+			Dialect: max(t.Dialect, 1),
 		}
 		if faults, err := run.ReadSchedule(strings.NewReader(text), nil); err == nil {
 			return faults, nil

@@ -1,0 +1,266 @@
+package nemesis
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/goccy/go-yaml/ast"
+
+	"senkei/harness/cluster"
+)
+
+// This file handles the phrases of other tools that a word-by-word translation would get wrong. Each phrase gets the
+// meaning that it has in its tool, or is refused if Senkei has no such fault or the phrase has two meanings.
+
+// correctBorrowed corrects d.fields, which were translated from the written fields.
+func (d *draft) correctBorrowed(written []field) {
+	kind, err := d.file.Kinds.Named(d.kind)
+	if err != nil || kind.isDefined() || d.file.isFirstDialect() {
+		return
+	}
+
+	d.checkTargetChoice()
+	switch d.kind {
+	case "clock":
+		d.correctClock(written)
+	case "partition":
+		d.correctSource()
+	case "cpu":
+		d.checkCPUShare(written)
+	case "clients":
+		if d.has("count") {
+			d.refuse("count", errors.New(clientsAdvice))
+		}
+	}
+	if slices.Contains(packetKinds, d.kind) {
+		d.checkPacketUnits()
+		d.centreJitter()
+	}
+}
+
+// refuse records a mistake in a field, and drops the field so that it causes no further ones.
+func (d *draft) refuse(name string, err error) {
+	d.reject(d.fields[name], err)
+	delete(d.fields, name)
+}
+
+// clientsAdvice is for a step that takes the fault "clients" for more load.
+const clientsAdvice = "the fault `clients` cuts the clients off from the nodes in `targets`, such as `leader` or " +
+	"`2-nodes`, and adds none; for more clients, pass --clients"
+
+// checkTargetChoice refuses Jepsen's [primaries, one], which lists targets to choose from.
+func (d *draft) checkTargetChoice() {
+	words := wordsOf(d.fields["targets"].value)
+	if len(words) != 2 {
+		return
+	}
+	for i := range words {
+		words[i] = normalize(words[i])
+	}
+	if slices.Contains(words, "primaries") && slices.Contains(words, "one") {
+		d.refuse("targets", errors.New("in Jepsen this list is a choice, but here it would hit both at once: "+
+			"write a step for `leader` and one for `one`, or `leader-and-follower` for both"))
+	}
+}
+
+// The clock rates, in percent, that concern the word "drift".
+const (
+	defaultDriftRate = 110
+	driftRateMin     = 50 // a lower rate is more likely the clock's error than its speed
+)
+
+// correctClock reads a rate with a sign as a difference from the true speed, and a drift as a wrong speed.
+func (d *draft) correctClock(written []field) {
+	isDrift := strings.Contains(d.word, "drift") || slices.ContainsFunc(written, func(f field) bool {
+		return f.name == "mode" && f.text() == "drift"
+	})
+	rate, hasRate := d.fields["rate"]
+	number, unit, isNumber := splitUnit(rate.text())
+	isSigned := isNumber && strings.ContainsAny(rate.text()[:1], "+-")
+
+	switch {
+	case !hasRate && !d.has("jump") && !d.has("strobe") && isDrift:
+		d.set("rate", fmt.Sprint(defaultDriftRate, "%"))
+		d.remark("the step gives no amount: write one such as `rate: -20%`")
+	case !hasRate && (isDrift || d.fields["jump"].name == "drift"):
+		d.remark("a time makes the clock jump; for a wrong speed, write `rate: +10%`")
+	case !hasRate, rate.name == "drift" && unit == "%": // see [draft.interpret]
+	case isSigned && unit == "%":
+		rate.value = fmt.Sprint(100+number, "%")
+		d.fields["rate"] = rate
+		d.remark("a rate with a sign is added to the true speed")
+	case isSigned:
+		d.refuse("rate", fmt.Errorf("%s is unclear: write a difference such as +10%%, or a speed such as 1.1x", rate.text()))
+	case isDrift && rate.name == "rate":
+		if speed, err := readClockRate(rate.text(), rate.name); err == nil && speed < driftRateMin {
+			d.refuse("rate", fmt.Errorf("%s may be the clock's error or its speed: write `rate: +%d%%` or `speed: %[2]d%%`",
+				rate.text(), speed))
+		}
+	}
+}
+
+// isSignedRate reports whether a field gives the speed of a clock as a number with a plus sign.
+func isSignedRate(name string, value ast.Node) bool {
+	isRate := name == "rate" || fieldWords.find(name) == "rate"
+	return isRate && strings.HasPrefix(value.GetToken().Value, "+")
+}
+
+// hasSignedRate reports whether the step n has a field for which isSignedRate holds.
+func hasSignedRate(n ast.Node) bool {
+	fields, ok := n.(ast.MapNode)
+	if !ok {
+		return false
+	}
+	for entries := fields.MapRange(); entries.Next(); {
+		if isSignedRate(entries.Key().GetToken().Value, entries.Value()) {
+			return true
+		}
+	}
+	return false
+}
+
+// correctSource makes a partition from a source to a target cut one direction, as in Chaos Mesh. With the word "from",
+// the same fields mean "cut the target off from that node"; see [draft.readFarSide].
+func (d *draft) correctSource() {
+	hasSource := d.has("from") && d.fields["from"].name != "from"
+	if hasSource && d.has("targets") && !d.has("to") && !d.has("between") {
+		d.fields["to"] = d.fields["targets"]
+		delete(d.fields, "targets")
+	}
+}
+
+// checkCPUShare refuses the amounts of a CPU fault that have several meanings, or that leave the node too much.
+func (d *draft) checkCPUShare(written []field) {
+	share := d.fields["percent"]
+	if number, unit, ok := splitUnit(share.text()); ok && share.name == "limit" && unit == "" && number >= 1 && number < 10 {
+		d.refuse("percent", fmt.Errorf("%s counts processors in Kubernetes and Docker: write a share of one processor, "+
+			"such as 50%%", share.text()))
+	}
+
+	i := slices.IndexFunc(written, func(f field) bool { return f.name == "load" })
+	if i < 0 {
+		return
+	}
+	load, err := readPercent(written[i].text(), "fraction")
+	switch {
+	case err != nil: // already reported, or a load of the clients
+		return
+	case written[i].text() == "1":
+		err = errors.New("1 is 1% in Chaos Mesh, and a whole processor elsewhere: write a load from 10% to 100%")
+	case 100-load > cpuMax:
+		err = fmt.Errorf("%d%% would hardly slow the node: write a load from %d%% to 100%%", load, 100-cpuMax)
+	default:
+		d.remark("Senkei starts no competing work, but leaves the node the rest of one processor")
+		return
+	}
+	d.reject(written[i], err)
+	delete(d.fields, "percent")
+}
+
+// checkPacketUnits refuses the amounts that tc and Chaos Mesh count in other units than Senkei would.
+func (d *draft) checkPacketUnits() {
+	if gap := d.fields["stagger"]; gap.name == "gap" && !hasTimeUnit(gap.text()) {
+		d.refuse("stagger", errors.New("netem's gap counts packets, but Senkei picks packets at random: keep only the "+
+			"percentage, or write `stagger: 5s` to hit the nodes in turn"))
+	}
+
+	bandwidth := d.fields["kbps"]
+	switch number, unit, _ := splitUnit(bandwidth.text()); {
+	case bandwidth.name == "kbps": // Senkei's own field
+	case unit == "kbps":
+		d.refuse("kbps", ambiguousBandwidthError(number, unit))
+	case unit == "Kbps", unit == "Mbps", unit == "Gbps":
+		d.remark(unit + " counts bits here, and bytes in tc and Chaos Mesh")
+	}
+}
+
+// centreJitter keeps the mean delay of a step that became the fault "traffic". As in netem, its jitter was meant to go
+// up and down, whereas that of [Traffic] only adds to the delay.
+func (d *draft) centreJitter() {
+	delayField, jitterField := d.fields["delay"], d.fields["jitter"]
+	isRange := delayField.key == jitterField.key
+	if d.kind != "traffic" || d.word == "traffic" && !isRange {
+		return
+	}
+
+	delay, err1 := time.ParseDuration(delayField.text())
+	jitter, err2 := time.ParseDuration(jitterField.text())
+	if err1 == nil && err2 == nil && 0 < jitter && jitter <= delay {
+		d.set("delay", delay-jitter)
+		d.set("jitter", 2*jitter)
+	}
+}
+
+// troubledCalls gives the disk call that each trouble acts on. The others act on stored data.
+var troubledCalls = map[cluster.DiskTrouble]cluster.DiskCall{
+	cluster.DiskSlow: cluster.CallSync, cluster.DiskUnsyncable: cluster.CallSync,
+	cluster.DiskStalled: cluster.CallWrite, cluster.DiskFailing: cluster.CallWrite, cluster.DiskFull: cluster.CallWrite,
+}
+
+// checkDiskCalls refuses the field f if the step's trouble affects none of the calls that it names.
+func (d *draft) checkDiskCalls(f field, calls []cluster.DiskCall) {
+	trouble := d.trouble()
+	troubled, actsOnCalls := troubledCalls[trouble]
+	switch {
+	case trouble == "", d.file.isFirstDialect():
+	case !actsOnCalls:
+		d.reject(f, fmt.Errorf("a disk that is %s has wrong data, and no call fails: omit this field", trouble))
+	case !slices.Contains(calls, troubled):
+		d.reject(f, fmt.Errorf("a disk that is %s affects %ss, not %ss: omit this field, or write `fault: %s`",
+			trouble, troubled, calls[0], nearestDiskFault(trouble)))
+	case slices.ContainsFunc(calls, func(c cluster.DiskCall) bool { return c != troubled }) && trouble != cluster.DiskSlow:
+		d.remark(fmt.Sprintf("the fault acts on %ss", troubled))
+	}
+}
+
+// nearestDiskFault returns the word for the fault that is most like the trouble, but acts on the other disk call.
+func nearestDiskFault(trouble cluster.DiskTrouble) string {
+	switch trouble {
+	case cluster.DiskSlow:
+		return "disk-stall"
+	case cluster.DiskStalled:
+		return "slow-disk"
+	case cluster.DiskUnsyncable:
+		return "io-error"
+	default:
+		return "fsync-error"
+	}
+}
+
+// restartKilledPods turns each pod-kill and container-kill that nothing ends into a restart. Chaos Mesh kills once, and
+// Kubernetes then starts the pod again.
+func (f *scheduleFile) restartKilledPods() {
+	if f.isFirstDialect() {
+		return
+	}
+
+	// Find them all first, because a restart ends other kills.
+	var unended []*draft
+	for _, step := range f.drafts {
+		for _, d := range step.variants() {
+			if d.killsPod() && d.open && !d.wipes && !f.isEndedLater(d) {
+				unended = append(unended, d)
+			}
+		}
+	}
+	for _, d := range unended {
+		d.kind, d.open = "restart", false
+		d.Fault = Restart{Targets: d.targets}
+	}
+}
+
+func (d *draft) killsPod() bool {
+	_, kills := d.Fault.(Kill)
+	return kills && (d.word == "pod-kill" || d.word == "container-kill")
+}
+
+// isEndedLater reports whether a heal step or a restart that may come after d is meant for d's fault.
+func (f *scheduleFile) isEndedLater(d *draft) bool {
+	return slices.ContainsFunc(f.drafts, func(other *draft) bool {
+		ends, _ := other.ends(d, d.targets)
+		return ends && (other.At >= d.At || other.Again(1) || len(other.After) > 0)
+	})
+}

@@ -1,0 +1,86 @@
+package nemesis
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/golden"
+)
+
+var borrowedSchedules = []string{
+	"at: 1s, for: 4s, fault: clock-drift, rate: +25%",
+	"at: 1s, for: 4s, fault: clock, speed: -25%",
+	"at: 1s, for: 4s, fault: clock, targets: one, rate: +25",
+	"at: 1s, for: 4s, fault: drift, rate: 5%",
+	"at: 1s, for: 4s, fault: drift, speed: 5%",
+	"at: 1s, for: 4s, fault: clock, drift: -5%",
+	"at: 1s, for: 4s, fault: drift",
+	"at: 1s, for: 4s, fault: clock, mode: drift",
+	"at: 1s, for: 4s, fault: clock-drift, offset: 2s",
+	"at: 1s, action: pod-kill, mode: all",
+	"every: 10s, action: container-kill, pods: [n2]",
+	"at: 1s, for: 4s, action: pod-kill",
+	"at: 1s, action: pod-kill, pods: [n2]; at: 3s, fault: start",
+	"at: 1s, for: 4s, f: pause, targets: [one, primaries]",
+	"at: 1s, for: 4s, fault: pause, targets: [leader, random]",
+	"at: 1s, for: 4s, fault: pause, targets: minority",
+	"at: 1s, f: start",
+	"at: 1s, for: 4s, action: partition, src: n3, target: [n4, n5]",
+	"at: 1s, for: 4s, action: delay, mode: one, delay: {latency: 10ms}",
+	"at: 1s, for: 4s, fault: bandwidth, rate: 64kbps",
+	"at: 1s, for: 4s, fault: bandwidth, rate: 2Mbps",
+	"at: 1s, for: 4s, fault: netem, reorder: 10%, gap: 3",
+	"at: 1s, for: 4s, fault: netem, delay: 100ms, jitter: 10ms",
+	"at: 1s, for: 4s, fault: delay, delay: 100ms, jitter: 10ms, loss: 1%",
+	"at: 1s, for: 4s, fault: io-delay, methods: [write]",
+	"at: 1s, for: 4s, fault: io-delay, methods: [write, fsync]",
+	"at: 1s, for: 4s, fault: disk-full, methods: [fsync]",
+	"at: 1s, for: 4s, fault: bitflip, methods: [write]",
+	"at: 1s, for: 4s, fault: cpu-hog, load: 1",
+	"at: 1s, for: 4s, fault: cpu-hog, load: 5",
+	"at: 1s, for: 4s, fault: cpu-hog, load: 75",
+	"at: 1s, for: 4s, fault: cpu, limit: 2",
+	"at: 1s, fault: restart, targets: [n1, n2], stagger: 1s",
+	"at: 1s, fault: rolling-restart, targets: [n1, n2], stagger: 1s",
+	"at: 1s, for: 9s, fault: delay, targets: all, delay: 5ms; at: 3s, for: 1s, fault: delay, targets: [n1], delay: 1s",
+}
+
+func readWithNotes(p Profile, steps string) (Schedule, []string, error) {
+	return p.ReadScheduleWithNotes(strings.NewReader("- {"+strings.ReplaceAll(steps, "; ", "}\n- {")+"}\n"), nil)
+}
+
+func TestBorrowedPhrasesAreExplainedOrRefused(t *testing.T) {
+	var said golden.Sentences
+	for _, steps := range borrowedSchedules {
+		s, notes, err := readWithNotes(minuteOnFiveNodes(), steps)
+		if err != nil {
+			said.Add(steps, err)
+			continue
+		}
+		require.NotEmpty(t, notes, steps)
+		said.Add(steps, formatSchedule(t, s)+strings.Join(notes, "\n"))
+	}
+	said.Equal(t, "borrowed_schedules")
+}
+
+// Stored runs depend on these readings, so their golden file must not change.
+func TestTheFirstDialectKeepsItsReadings(t *testing.T) {
+	p := minuteOnFiveNodes()
+	p.Dialect = 1
+	var said golden.Sentences
+	for _, steps := range borrowedSchedules {
+		if s, err := readSteps(p, steps); err == nil {
+			said.Add(steps, strings.TrimSpace(formatSchedule(t, s)))
+		}
+	}
+	said.Equal(t, "first_dialect")
+}
+
+func TestSenkeisOwnWordsNeedNoNote(t *testing.T) {
+	_, notes, err := readWithNotes(minuteOnFiveNodes(), "at: 2, fault: kill, target: n1; at: 4s, fault: heal; "+
+		"at: 5s, duration: 2s, fault: loss, loss: 5%, from: n1, to: n2; at: 9s, for: 1s, fault: pause, targets: leader")
+	require.NoError(t, err)
+	require.Empty(t, notes)
+}

@@ -1,0 +1,116 @@
+package nemesis
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+
+	"senkei/harness/cluster"
+)
+
+// This file finds the packet faults of a handwritten schedule that overlap, and sets their Route.OnTop. Drawn schedules
+// and stored runs lack that field, so their faults still wait for each other.
+
+// mayStack reports whether two faults can be in force on the same link.
+func (f *scheduleFile) mayStack(a, b Fault) bool {
+	first, ok1 := a.(routed)
+	second, ok2 := b.(routed)
+	if !ok1 || !ok2 || f.isFirstDialect() {
+		return false
+	}
+	_, flaps1 := a.(Flap)
+	_, flaps2 := b.(Flap)
+	avoidsOthers := first.route().Part == Rest || second.route().Part == Rest
+	return !avoidsOthers && !(flaps1 && flaps2)
+}
+
+// markStacked sets Route.OnTop in the steps of s that may shape a link at the same time. Both steps of such a pair get
+// it, because either may be the later one: a step can wait for its targets.
+func (f *scheduleFile) markStacked(s Schedule) {
+	var shaping []int
+	for i, step := range s {
+		if _, ok := step.Fault.(routed); ok {
+			shaping = append(shaping, i)
+		}
+	}
+	slices.SortStableFunc(shaping, func(i, j int) int {
+		return cmp.Or(cmp.Compare(len(s[i].After), len(s[j].After)), cmp.Compare(s[i].At, s[j].At))
+	})
+
+	draftOf := func(i int) *draft { return f.drafts[cmp.Or(s[i].Written, i+1)-1] }
+	onTop := map[int]bool{}
+	for n, later := range shaping {
+		isExplained := false
+		for _, earlier := range shaping[:n] {
+			if isExplained && onTop[earlier] {
+				continue
+			}
+			a, b := s[earlier], s[later]
+			if !f.mayCoincide(a, b, earlier+1) || !f.mayStack(a.Fault, b.Fault) || !f.mayShareLink(a.Fault, b.Fault) {
+				continue
+			}
+			if d, other := draftOf(later), draftOf(earlier); !isExplained && d != other {
+				d.remark(fmt.Sprintf("where it meets the fault of line %d, their effects add up", other.line()))
+			}
+			onTop[earlier], onTop[later], isExplained = true, true, true
+		}
+	}
+
+	for _, i := range shaping {
+		if onTop[i] {
+			s[i].Fault = withOnTop(s[i].Fault)
+		}
+	}
+}
+
+// mayCoincide reports whether the faults of two steps can be in force at once. Step a has the given number.
+func (f *scheduleFile) mayCoincide(a, b Step, number int) bool {
+	if len(a.After) > 0 || len(b.After) > 0 {
+		follows := slices.Contains(b.After, OfStep(number, Ends)) || slices.Contains(b.After, OfStep(number, Over))
+		return !follows
+	}
+
+	for turn, at := 0, a.At; at < f.Duration && (turn == 0 || a.Again(turn)); turn, at = turn+1, at+a.Every {
+		if start, ok := b.lastStartBefore(at + a.For); ok && start+b.For > at {
+			return true
+		}
+	}
+	return false
+}
+
+// lastStartBefore returns when the last repetition of s begins, of those that begin before the given time.
+func (s Step) lastStartBefore(t time.Duration) (start time.Duration, ok bool) {
+	if s.At >= t || s.Every == 0 {
+		return s.At, s.At < t
+	}
+	start = s.At + (t-s.At-1)/s.Every*s.Every
+	if s.Times > 0 {
+		start = min(start, s.lastStart())
+	}
+	return start, true
+}
+
+// mayShareLink reports whether two faults can shape the same link. Those with listed links or nodes may be known not to.
+func (f *scheduleFile) mayShareLink(a, b Fault) bool {
+	if targetsOf(a).Spec != "" || targetsOf(b).Spec != "" || a.(routed).route().Part != "" || b.(routed).route().Part != "" {
+		return true
+	}
+	first, err1 := a.Bind(f.view())
+	second, err2 := b.Bind(f.view())
+	if err1 != nil || err2 != nil {
+		return true
+	}
+	return slices.ContainsFunc(first.Damage().Shaped, func(l cluster.Link) bool {
+		return slices.Contains(second.Damage().Shaped, l)
+	})
+}
+
+// withOnTop returns a copy of f, which embeds a Route, with Route.OnTop set.
+func withOnTop(f Fault) Fault {
+	own := reflect.New(reflect.TypeOf(f)).Elem()
+	own.Set(reflect.ValueOf(f))
+	own.FieldByName("OnTop").SetBool(true)
+	return own.Interface().(Fault)
+}

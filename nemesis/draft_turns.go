@@ -1,0 +1,137 @@
+package nemesis
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+)
+
+// This file handles the handwritten steps whose targets take turns. Each turn becomes a plain step with one target. The
+// turns of one repetition form a round.
+
+// readStagger reads the time from one target's turn to the next.
+func (d *draft) readStagger() {
+	isRolling := Order(choiceOf("order", d.fields["order"].text())) == Rolling
+	every := d.fields["every"]
+	switch f := d.fields["order"]; {
+	case d.has("stagger"):
+		d.stagger = d.timeField("stagger")
+	case isRolling && d.Every > 0 && d.Every < time.Duration(len(d.file.Nodes))*time.Second:
+		d.reject(every, fmt.Errorf("it repeats the whole round: write `stagger: %s` for the time between two nodes", d.Every))
+		d.stagger = d.Every
+		d.Every = 0
+	case isRolling && (d.For > 0 || !d.takes("order")):
+		d.stagger = d.For + time.Second
+	case d.has("order") && !d.takes("order") && choiceOf("order", f.text()) == "":
+		d.reject(f, errors.New("write rolling or together"))
+	}
+	if d.stagger > 0 {
+		d.rolling = isRolling && !d.file.isFirstDialect()
+		delete(d.fields, "order")
+		d.setDefault("targets", string(All))
+	}
+}
+
+// readTurns reads the fault of a staggered step, once for each target.
+func (d *draft) readTurns() {
+	if _, isTimed := d.start(); !isTimed {
+		d.fail(d.node, "turns begin at a fixed time: replace `after` by `at`")
+		return
+	}
+	mistakes := len(d.file.mistakes)
+	d.readTargets()
+	if len(d.file.mistakes) > mistakes {
+		return
+	}
+
+	d.round = d.targets
+	targets, err := d.turnTargets()
+	if err != nil {
+		d.reject(d.fields["targets"], err)
+		return
+	}
+
+	var turns []*draft
+	for _, target := range targets {
+		turn := *d
+		turn.fields = maps.Clone(d.fields)
+		turn.remarks = slices.Clone(d.remarks)
+		turn.set("targets", []any{target})
+		turn.readFault()
+		turns = append(turns, &turn)
+		if turn.broken {
+			break
+		}
+	}
+	*d = *turns[len(turns)-1]
+	d.turns = turns
+
+	if d.bringsNodeBack() && !d.rolling && len(turns) > 1 && d.For <= d.stagger {
+		d.remark("a turn does not wait for the previous node to return, so several can be down at once: add " +
+			"`order: rolling` to wait")
+	}
+}
+
+// turnTargets returns the target of each turn: the name of a node, or a word such as "follower".
+func (d *draft) turnTargets() ([]string, error) {
+	if names := d.file.namesOf(d.round); len(names) > 0 {
+		return asStrings(names), nil
+	}
+	_, repeats := d.round.Spec.referencedStep()
+	spares := len(d.round.Spec.sparedSteps()) > 0
+	if d.heals || d.round.IsZero() || repeats || spares {
+		return nil, errors.New("these nodes cannot take turns here: write `all`, or a list such as `[n1, n2]`")
+	}
+
+	if err := d.file.checkCount(d.round); err != nil {
+		return nil, err
+	}
+
+	v := d.file.view()
+	v.Rand, v.Leader = d.dice(), v.leaderNodes()[0]
+	drawn, err := d.round.Bind(v)
+	if err != nil {
+		return nil, err
+	}
+	spec, _ := d.round.Spec.cutRole()
+	if !spec.needsLeader() {
+		return asStrings(drawn.Names), nil
+	}
+
+	// The leader is known only during the run, so the draw gives just the number of turns.
+	targets := slices.Repeat([]string{string(Follower)}, len(drawn.Names))
+	if spec == Leader || spec == LeaderAndFollower {
+		targets[0] = string(Leader)
+	}
+	return targets, nil
+}
+
+// bringsNodeBack reports whether the step stops its target, and starts it again by itself.
+func (d *draft) bringsNodeBack() bool {
+	return !d.open && !d.wipes && (d.kind == "restart" || d.stopsProcess())
+}
+
+// dependsOnTurns reports whether d is a turn whose plain step refers to the earlier turns of its round.
+func (d *draft) dependsOnTurns() bool {
+	return d.stagger > 0 && (d.targets.Spec == Follower || d.rolling && d.bringsNodeBack())
+}
+
+// afterTurns returns the plain step s of the turn d, with its references to the earlier turns of its round. Those have
+// the given numbers.
+func (d *draft) afterTurns(s Step, earlier []int) Step {
+	if !d.dependsOnTurns() || len(earlier) == 0 {
+		return s
+	}
+
+	if targetsOf(s.Fault).Spec == Follower {
+		s.Fault = withTargets(s.Fault, Targets{Spec: followerButAll(earlier)})
+	}
+	if d.rolling && d.bringsNodeBack() && !s.FixedEnd {
+		pause := max(d.stagger-s.For, 0)
+		s.After = Events{OfStep(earlier[len(earlier)-1], Over), Event(pause.String())}
+		s.At = 0
+	}
+	return s
+}
