@@ -22,6 +22,9 @@ func recordFailedRun(cmd *cobra.Command, args []string, failure error) {
 	if store == "" || !slices.Contains([]string{"senkei run", "senkei maelstrom test"}, cmd.CommandPath()) {
 		return
 	}
+	if isDry, _ := cmd.Flags().GetBool("dry-run"); isDry {
+		return
+	}
 	path := filepath.Join(store, "latest"+failureSuffix)
 	if output.WriteFile(path, output.Bytes([]byte(escapedErrorText(args, failure)))) != nil {
 		// On a full disk, an empty file may still fit. The error is printed either way.

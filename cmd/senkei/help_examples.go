@@ -38,8 +38,9 @@ var introductions = map[string]introduction{
 			{"senkei run --time 20s", "the reference store, under random faults"},
 			{"senkei run mystore.yaml --nemesis kill,pause", "your store, under these kinds of fault"},
 			{"senkei run etcd --schedule failover.yaml", "your own faults; see senkei help schedules"},
+			{"senkei run --schedule failover.yaml --dry-run", "only print the planned faults"},
 		},
-		flags: "time schedule nemesis workload nodes runtime seed",
+		flags: "time schedule dry-run nemesis workload nodes runtime seed",
 		page:  "running",
 	},
 	"hunt": {

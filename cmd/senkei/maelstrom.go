@@ -158,7 +158,11 @@ func (f *maelstromFlags) planFaults(
 	out io.Writer, t *harness.Test, settings maelstrom.Settings,
 ) (nemesis.Schedule, error) {
 	if f.schedule != "" {
-		return runsetup.ReadScheduleFile(f.schedule, t, nemesis.Kinds(), maelstrom.Offers())
+		s, notes, err := runsetup.ReadScheduleFile(f.schedule, t, nemesis.Kinds(), maelstrom.Offers())
+		for _, note := range notes {
+			fmt.Fprintln(out, note)
+		}
+		return s, err
 	}
 	names, err := nemesis.Kinds().KindNames(t.Nemesis)
 	if err != nil {

@@ -22,9 +22,7 @@ import (
 // This file prints the output of "senkei run". Most of its verdict comes from result.go.
 
 func printRunHeader(out io.Writer, t harness.Test, why string, dir harness.Dir, verbose bool) {
-	kinds := cmp.Or(strings.Join(t.Nemesis, ", "), "no faults")
-	fmt.Fprintf(out, "Senkei: %s on %s (%s), workload %s with %d clients for %v, %s, seed %d\n",
-		describeNodes(t), cmdline.RuntimeName(t.Runtime), why, t.Workload, t.Clients, time.Duration(t.Time), kinds, t.Seed)
+	fmt.Fprintln(out, "Senkei:", describeTest(t, why))
 	if t.Bug != "" {
 		fmt.Fprintf(out, "The nodes have the bug %s\n", t.Bug)
 	}
@@ -40,6 +38,13 @@ func printRunHeader(out io.Writer, t harness.Test, why string, dir harness.Dir, 
 	if isLive && (verbose || estimateDiskUse(t) > float64(free)) {
 		fmt.Fprintln(out, describeDiskUse(t, free))
 	}
+}
+
+// describeTest describes a test in one line. why is the reason for its runtime.
+func describeTest(t harness.Test, why string) string {
+	kinds := cmp.Or(strings.Join(t.Nemesis, ", "), "no faults")
+	return fmt.Sprintf("%s on %s (%s), workload %s with %d clients for %v, %s, seed %d",
+		describeNodes(t), cmdline.RuntimeName(t.Runtime), why, t.Workload, t.Clients, time.Duration(t.Time), kinds, t.Seed)
 }
 
 // describeNodes describes a test's cluster, as in "3 × etcd" or "patroni.yaml with 3 × etcd and 3 × pg".

@@ -63,6 +63,20 @@ func Prepare(ctx context.Context, flags *pflag.FlagSet, o *runsetup.Options) (*R
 	return &Run{Plan: plan, System: sys, options: o}, nil
 }
 
+// Preview is like [Prepare], for a run that is only shown. It does not need a machine that could start the run.
+func Preview(ctx context.Context, flags *pflag.FlagSet, o *runsetup.Options) (runsetup.Preview, error) {
+	sys, err := resolve(ctx, flags, o)
+	if err != nil {
+		return runsetup.Preview{}, err
+	}
+	preview, err := o.Preview(ctx, sys)
+	if err != nil {
+		return runsetup.Preview{}, err
+	}
+	preview.Test.Replay = repeatCommand(flags)
+	return preview, nil
+}
+
 // resolve returns the system under test, and completes o from its description and from the bug catalogue.
 func resolve(ctx context.Context, flags *pflag.FlagSet, o *runsetup.Options) (systems.System, error) {
 	if o.Bug != "" {

@@ -7,18 +7,17 @@ import (
 	"slices"
 
 	"senkei/harness"
-	"senkei/history"
-	"senkei/internal/base/textfmt"
 	"senkei/internal/run/runsetup"
 )
 
-// printWarnings says where the run tests less than the user may expect.
+// printWarnings says how the schedule was read, and where the run tests less than the user may expect.
 func (r *Run) printWarnings(out io.Writer) {
-	t := r.Test
-	if len(t.Without) > 0 {
-		fmt.Fprintf(out, "The description has no %s, so the workload leaves it out\n",
-			textfmt.JoinNames(t.Without, func(f history.Func) string { return string(f) }))
+	for _, note := range r.Notes {
+		fmt.Fprintln(out, note)
 	}
+
+	t := r.Test
+
 	// The local runtime cuts the proxies between nodes, which has no effect on nodes that connect directly.
 	d := r.System.Description
 	bypassesProxies := t.Runtime == "local" && d != nil && d.TellsAddresses()

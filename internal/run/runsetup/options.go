@@ -57,6 +57,7 @@ type Options struct {
 
 	// timeFollowsSchedule lets a run grow to fit its schedule, because the user gave no --time.
 	timeFollowsSchedule bool
+	schedule            scheduleFile // ScheduleFile, once it has been read
 }
 
 // ResolveSystem returns the store under test, as chosen by --system, --set, --compose, --binary, --upgrade and
@@ -83,7 +84,11 @@ func (o *Options) ResolveSystem(ctx context.Context) (systems.System, error) {
 		return sys, usage.Errorf("a simulation builds the packages that the description names; " +
 			"omit --binary, --upgrade and --compose")
 	}
-	sys.Layout, err = o.loadCompose(ctx, sys)
+	layout, err := o.loadCompose(ctx, sys)
+	if err != nil {
+		return sys, err
+	}
+	sys, err = sys.OnLayout(layout, o.System, o.Set)
 	if err != nil {
 		return sys, err
 	}

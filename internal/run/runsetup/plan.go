@@ -20,6 +20,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/scenename"
+	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/compose/services"
 	"senkei/internal/run/runtimes"
@@ -36,6 +37,8 @@ type Plan struct {
 	Runtime  runtimes.Runtime
 	// RuntimeReason tells the user why that runtime was chosen.
 	RuntimeReason string
+	// Notes tell the user how the steps of the --schedule file were read.
+	Notes []string
 }
 
 // Plan chooses the runtime, and builds the test and its fault schedule. It returns a usage error unless the system,
@@ -44,6 +47,10 @@ type Plan struct {
 //
 // Plan does not check that the runtime is available on this machine.
 func (o *Options) Plan(ctx context.Context, sys systems.System) (*Plan, error) {
+	return o.plan(ctx, sys, thisMachine)
+}
+
+func (o *Options) plan(ctx context.Context, sys systems.System, on machine) (*Plan, error) {
 	w, err := usage.FindWorkload(o.Workload)
 	if err != nil {
 		return nil, err
@@ -62,7 +69,7 @@ func (o *Options) Plan(ctx context.Context, sys systems.System) (*Plan, error) {
 	if err := rt.CheckSupports(sys); err != nil {
 		return nil, err
 	}
-	if err := o.checkInstalled(sys, rt.Name); err != nil {
+	if err := o.checkInstalled(sys, rt.Name); err != nil && on == thisMachine {
 		return nil, err
 	}
 	t := o.newTest(sys, rt.Name)
@@ -77,12 +84,16 @@ func (o *Options) Plan(ctx context.Context, sys systems.System) (*Plan, error) {
 	if err := t.Validate(); err != nil {
 		return nil, usage.Wrap(err)
 	}
-	schedule, err := o.planFaults(&t, systems.FaultKinds(sys), rt.Offers(sys))
+	offers, err := on.offers(rt, sys)
+	if err != nil {
+		return nil, err
+	}
+	schedule, notes, err := o.planFaults(&t, systems.FaultKinds(sys), offers)
 	if err != nil {
 		return nil, err
 	}
 	o.Runtime = rt.Name
-	return &Plan{Test: t, Workload: w, Schedule: schedule, Runtime: rt, RuntimeReason: reason}, nil
+	return &Plan{Test: t, Workload: w, Schedule: schedule, Runtime: rt, RuntimeReason: reason, Notes: notes}, nil
 }
 
 // checkInstalled returns a usage error if one of the system's binaries is not installed.
@@ -149,44 +160,75 @@ func helperServices(p *services.Project, nodes []history.NodeID) (names []string
 	return names
 }
 
-// planFaults returns the run's fault schedule. The schedule comes from the --schedule file, or else is
-// generated from the seed and either --profile or --nemesis. In the --schedule and --profile cases,
+// planFaults returns the run's fault schedule, and the notes on how it was read. The schedule comes from the --schedule
+// file, or else is generated from the seed and either --profile or --nemesis. In the --schedule and --profile cases,
 // planFaults sets t.Nemesis to the schedule's fault kinds.
-func (o *Options) planFaults(t *harness.Test, kinds nemesis.Table, offers cluster.Offers) (nemesis.Schedule, error) {
+func (o *Options) planFaults(
+	t *harness.Test, kinds nemesis.Table, offers cluster.Offers,
+) (s nemesis.Schedule, notes []string, err error) {
 	if o.ScheduleFile == "" {
 		s, err := harness.Plan(*t, kinds, offers)
 		if err != nil {
 			if t.Profile != "" {
-				return nil, usage.Errorf("--profile: %w", err)
+				return nil, nil, usage.Errorf("--profile: %w", err)
 			}
-			return nil, usage.Errorf("--nemesis: %w", err)
+			return nil, nil, usage.Errorf("--nemesis: %w", err)
 		}
 		if t.Profile != "" || len(t.Skip) > 0 {
 			t.Nemesis = s.Kinds()
 		}
-		return s, nil
+		return s, nil, nil
 	}
-	s, err := readScheduleFile(o.ScheduleFile, t, kinds, offers, o.timeFollowsSchedule)
+
+	if o.schedule.path != o.ScheduleFile {
+		if o.schedule, err = loadSchedule(o.ScheduleFile); err != nil {
+			return nil, nil, err
+		}
+	}
+	s, notes, err = o.schedule.parse(t, kinds, offers, o.timeFollowsSchedule)
 	o.Time = t.Time
-	return s, err
+	return s, notes, err
 }
 
-// ReadScheduleFile reads the file given with --schedule, and sets t.Nemesis to the fault kinds in that file.
+// ReadScheduleFile reads the file given with --schedule, and sets t.Nemesis to the fault kinds in that file. It also
+// returns the notes on how the file was read.
 func ReadScheduleFile(
 	path string, t *harness.Test, kinds nemesis.Table, offers cluster.Offers,
-) (nemesis.Schedule, error) {
-	return readScheduleFile(path, t, kinds, offers, false)
+) (nemesis.Schedule, []string, error) {
+	file, err := loadSchedule(path)
+	if err != nil {
+		return nil, nil, err
+	}
+	return file.parse(t, kinds, offers, false)
 }
 
-// readScheduleFile implements ReadScheduleFile. If mayExtend is set, it raises t.Time to fit the schedule.
-func readScheduleFile(
-	path string, t *harness.Test, kinds nemesis.Table, offers cluster.Offers, mayExtend bool,
-) (nemesis.Schedule, error) {
+// scheduleFile holds the text of a schedule. It may be parsed several times, but a pipe can be read only once.
+type scheduleFile struct {
+	path string
+	text []byte
+}
+
+// scheduleBytesRead bounds the reading of a schedule. It exceeds the length that package nemesis refuses.
+const scheduleBytesRead = 2 << 20
+
+func loadSchedule(path string) (scheduleFile, error) {
 	file, err := os.Open(filepath.Clean(path))
 	if err != nil {
-		return nil, usage.Errorf("--schedule: %w", err)
+		return scheduleFile{}, usage.Errorf("--schedule: %w", err)
 	}
 	defer file.Close()
+
+	text, err := io.ReadAll(io.LimitReader(file, scheduleBytesRead))
+	if err != nil {
+		return scheduleFile{}, usage.Errorf("--schedule %s: %w", path, err)
+	}
+	return scheduleFile{path, text}, nil
+}
+
+// parse implements ReadScheduleFile. If mayExtend is set, it raises t.Time to fit the schedule.
+func (f scheduleFile) parse(
+	t *harness.Test, kinds nemesis.Table, offers cluster.Offers, mayExtend bool,
+) (nemesis.Schedule, []string, error) {
 	possible := func(step nemesis.Step) error {
 		if err := (nemesis.Schedule{step}).Offered(offers); err != nil {
 			return fmt.Errorf("on %s, %w", cmdline.RuntimeName(t.Runtime), err)
@@ -201,16 +243,20 @@ func readScheduleFile(
 	run := nemesis.Profile{
 		Nodes: t.Nodes, Roles: t.Roles, Kinds: kinds, Offers: offers, Duration: time.Duration(t.Time), Seed: t.Seed,
 	}
-	var text bytes.Buffer // the file may be a pipe
-	s, err := run.ReadSchedule(io.TeeReader(file, &text), possible)
+	s, notes, err := run.ReadScheduleWithNotes(bytes.NewReader(f.text), possible)
 	if short, ok := errors.AsType[*nemesis.ShortRunError](err); ok && mayExtend {
 		run.Duration = short.Enough
 		t.Time = harness.Duration(short.Enough)
-		s, err = run.ReadSchedule(&text, possible)
+		s, notes, err = run.ReadScheduleWithNotes(bytes.NewReader(f.text), possible)
 	}
 	if err != nil {
-		return nil, usage.Errorf("--schedule %s: %w", path, err)
+		return nil, nil, usage.Errorf("--schedule %s: %w", f.path, err)
 	}
+
 	t.Nemesis = s.Kinds()
-	return s, nil
+	t.Dialect = nemesis.LatestDialect
+	for i, note := range notes {
+		notes[i] = textfmt.Escape(filepath.Base(f.path) + ": " + note)
+	}
+	return s, notes, nil
 }
