@@ -95,7 +95,7 @@ func TestReleasedFailuresAreReplayed(t *testing.T) {
 		{"251c4b5a", "node", "replay store/sim/swarm-1/failure.json", "repeated exactly", needsPython},
 		{"29bf01fb", ".", "replay runs/simulated-lost", "INVALID", needsBuild},
 		{"29bf01fb", ".", "run --replay runs/hunted --tries 1", "came back", needsBuild},
-		{"079ccbc7", ".", "replay scenario.yaml --seeds 3", "came back", needsBuild},
+		{"079ccbc7", ".", "replay scenario.yaml --seeds 3", "10 of 10 failed before, 3 of 3 now", needsBuild},
 	} {
 		t.Run(c.release+" "+c.command, func(t *testing.T) {
 			c.needs(t)
