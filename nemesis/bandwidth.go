@@ -3,6 +3,7 @@ package nemesis
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"senkei/harness/cluster"
@@ -45,18 +46,63 @@ func (Bandwidth) Needs() []cluster.Capability {
 	return []cluster.Capability{cluster.CanLimit, cluster.CanTestLinks}
 }
 
-// Probe sends a burst of packets over each link, and measures how fast they arrive. The burst is about as
-// much data as the limited link carries in a tenth of a second. Probe does not require all packets to arrive,
-// because the nodes' own traffic competes with the burst.
+// Probe sends a burst of packets over each link, and measures how fast they arrive. Probe does not require all packets
+// to arrive, because the nodes' own traffic competes with the burst.
+//
+// A link is healed if it beats the limit. The burst may be too slow for that even on a healthy link, so it is enough
+// if the link is about as fast as it was before the fault.
 func (f Bandwidth) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
-	t := cluster.LinkTest{
-		Packets: min(max(f.Kbps/(8*bandwidthProbeBytes*10/1000), 4), 1000), Bytes: bandwidthProbeBytes,
-		Wait: 4 * time.Second,
-	}
-	return probeLinks(ctx, c, f.boundLinks, t, func(r cluster.LinkResult) bool {
+	return probeLinks(ctx, c, f.boundLinks, bandwidthTest(f.Kbps), func(r cluster.LinkResult) bool {
 		limited := r.Rate > 0 && r.Rate <= f.Kbps+f.Kbps/5 // Rate is 0 if all packets arrived at once
+		if want == Healed && f.healthy.explains(r) {
+			limited = false
+		}
 		return r.Heard > 1 && limited == bool(want)
 	}, want, fmt.Sprintf("%d kbit/s: %t", f.Kbps, want))
+}
+
+// bandwidthTest returns a burst of about as much data as a link with the given limit carries in a tenth of a second.
+func bandwidthTest(kbps int) cluster.LinkTest {
+	return cluster.LinkTest{
+		Packets: min(max(kbps/(8*bandwidthProbeBytes*10/1000), 4), 1000), Bytes: bandwidthProbeBytes,
+		Wait: 4 * time.Second,
+	}
+}
+
+const (
+	// kbpsAlwaysReached is a rate that the burst exceeds on every healthy link, even on a busy machine.
+	kbpsAlwaysReached = 4000
+	// rateNoise is the factor by which two measurements of a healthy link may differ.
+	rateNoise = 4
+)
+
+// healthyRates holds the rates of a fault's links before their bandwidth was limited. All copies of a bound fault share
+// it. It is nil if the limit is so low that no comparison is needed.
+type healthyRates struct{ links []cluster.LinkResult }
+
+func newHealthyRates(kbps int) *healthyRates {
+	if kbps <= kbpsAlwaysReached {
+		return nil
+	}
+	return new(healthyRates)
+}
+
+// measure records the rates of the links, which must not be limited yet.
+func (h *healthyRates) measure(ctx context.Context, c cluster.Cluster, links []cluster.Link, kbps int) error {
+	if h == nil {
+		return nil
+	}
+	return With(c, "measure the healthy links", func(tester cluster.LinkTester) (err error) {
+		h.links, err = tester.TestLinks(ctx, links, bandwidthTest(kbps))
+		return err
+	})
+}
+
+// explains reports whether the link of r was about as slow when it was healthy.
+func (h *healthyRates) explains(r cluster.LinkResult) bool {
+	return h != nil && slices.ContainsFunc(h.links, func(before cluster.LinkResult) bool {
+		return before.Link == r.Link && before.Rate > 0 && before.Rate <= rateNoise*r.Rate
+	})
 }
 
 func (f Bandwidth) Check() error {
