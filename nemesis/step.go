@@ -49,6 +49,11 @@ type Step struct {
 	// other nodes went on serving at once. Schedule files do not store it.
 	Spare bool
 
+	// Written is the number of the schedule file's step that this one was derived from, if that differs from its own
+	// number. For example, a clock jump with a duration yields a second step, which jumps back. Schedule files do not
+	// store it.
+	Written int
+
 	// Led is the node that was the leader when the injection started. It is set only in a run's record of the
 	// steps that it applied. A replay of that record may elect a different leader, and uses this field to
 	// redirect a fault from the original leader to the new one.
