@@ -2,40 +2,64 @@ package main
 
 import (
 	"fmt"
+	"slices"
 
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/base/textfmt"
 )
 
-// addCheckers says who has checked r: how far Porcupine agrees, or which one algorithm the user chose.
-func (v *verdictText) addCheckers(r harness.Result) {
-	var clause string
+// addCheckers says who has checked r: how far Porcupine agrees, or which one algorithm the user chose. The sentence
+// goes before the paragraph with the index next, which counts the operations if there is such a paragraph.
+func (v *verdictText) addCheckers(r harness.Result, next int) {
+	clause, short := describeCheckers(r)
+	if clause == "" {
+		return
+	}
+
+	importance := rankEssential
 	switch {
-	case r.Porcupine != nil:
-		clause = r.Porcupine.Summary
+	case v.status != checker.Valid:
+		if o := r.Porcupine; o != nil && o.Rejected == 0 && len(o.Disputed) == 0 {
+			importance = rankVerbose // the run failed for another reason than its keys
+		}
+	case v.appendClause(0, clause):
+		// A valid verdict has no line to spare, but its headline or its counts usually have room.
+		return
+	case v.appendClause(0, short) || next < len(v.paragraphs) && v.appendClause(next, short):
+		importance = rankVerbose
+	}
+
+	sentence := paragraph{rank: importance, text: textfmt.Escape(textfmt.Capitalize(clause))}
+	v.paragraphs = slices.Insert(v.paragraphs, next, sentence)
+}
+
+// describeCheckers returns a clause that says who has checked r, and a shorter one that suffices for a valid verdict.
+// Both are empty if there is nothing to say.
+func describeCheckers(r harness.Result) (clause, short string) {
+	switch o := r.Porcupine; {
+	case o != nil && r.Algorithm == checker.AllAlgorithms && len(o.Unfinished) > 0:
+		return o.Summary, fmt.Sprintf("Porcupine finished %s of %s", textfmt.Number(o.Accepted), textfmt.Count(o.Keys, "key"))
+	case o != nil && r.Algorithm == checker.AllAlgorithms:
+		return o.Summary, "Porcupine agrees on every key"
+	case o != nil:
+		clause = o.Summary
 	case r.Algorithm == checker.Porcupine:
 		clause = "checked by Porcupine alone"
 	case r.Algorithm != checker.AllAlgorithms:
 		clause = fmt.Sprintf("checked by the algorithm %s alone", r.Algorithm)
-	default:
-		return
+	}
+	return clause, clause
+}
+
+// appendClause adds a clause to paragraph i if that takes no further line, and reports whether it did.
+func (v *verdictText) appendClause(i int, clause string) bool {
+	joined := v.paragraphs[i]
+	joined.text += "; " + textfmt.Escape(clause)
+	if joined.height() > v.paragraphs[i].height() {
+		return false
 	}
 
-	// A valid verdict has no line to spare, but its headline usually has room.
-	if v.status == checker.Valid {
-		joined := v.paragraphs[0]
-		joined.text += "; " + textfmt.Escape(clause)
-		if joined.height() == v.paragraphs[0].height() {
-			v.paragraphs[0] = joined
-			return
-		}
-	}
-
-	// If a run failed for another reason than its keys, their verdicts matter least.
-	importance := rankEssential
-	if o := r.Porcupine; o != nil && v.status != checker.Valid && o.Accepted == o.Keys {
-		importance = rankVerbose
-	}
-	v.add(importance, "%s", textfmt.Capitalize(clause))
+	v.paragraphs[i] = joined
+	return true
 }

@@ -5,11 +5,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/loop"
 )
 
 func TestAVerdictSaysWhoChecked(t *testing.T) {
@@ -46,6 +48,38 @@ func TestAVerdictSaysWhoChecked(t *testing.T) {
 	// This algorithm can only find violations, and Porcupine does not stand in for it.
 	code, _, _ := senkei("check", latest, "--algorithm=windows")
 	require.Equal(t, checker.Unknown.ExitCode(), code)
+}
+
+func TestPorcupineTakesNoLineFromAValidVerdict(t *testing.T) {
+	finished := &harness.SecondOpinion{Summary: "Porcupine and Senkei's checker agree on all 38 keys", Keys: 38, Accepted: 38}
+	unfinished := &harness.SecondOpinion{
+		Summary: "Porcupine and Senkei's checker agree on 36 of 38 keys; Porcupine could not finish 2",
+		Keys:    38, Accepted: 36, Unfinished: []string{"k1", "k2"},
+	}
+
+	for _, c := range []struct {
+		summary string
+		opinion *harness.SecondOpinion
+		want    string
+	}{
+		{"the history is linearizable", finished, "linearizable; " + finished.Summary},
+		{"the history is linearizable", unfinished, "linearizable; Porcupine finished 36 of 38 keys"},
+		{"the history is linearizable, and the replicas agree", finished, "agree; Porcupine agrees on every key"},
+		{"the history is linearizable: no lost or repeated element was found", unfinished, "unknown; Porcupine finished 36 of 38 keys"},
+	} {
+		v := checkResult{Result: harness.Result{
+			Verdict: "valid", Checks: checker.Verdict{Status: checker.Valid, Summary: c.summary}, Porcupine: c.opinion,
+			Counts: loop.Counts{OK: 29_195, Failed: 1430, Unknown: 72}, Duration: harness.Duration(61600 * time.Millisecond),
+			Faults: map[string]int{"kill": 7}, Report: "report.html",
+		}}.text()
+		v.addCode(rankLink, "Try more", "senkei hunt")
+
+		var out strings.Builder
+		v.print(&out, false)
+		require.Contains(t, out.String(), c.want+"\n")
+		require.Contains(t, out.String(), "Faults: 7 kill")
+		require.Contains(t, v.String(), c.opinion.Summary, "--verbose has the whole sentence")
+	}
 }
 
 func TestARunRefusesAnUnknownAlgorithmBeforeItStarts(t *testing.T) {

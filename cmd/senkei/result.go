@@ -86,8 +86,9 @@ func (c checkResult) operationsText() *verdictText {
 		}
 		v.add(importance, "%s", textfmt.Abridge(r.Consistency.Summary(), noteRunes))
 	}
-	v.addCheckers(r)
+	counts := len(v.paragraphs)
 	c.addCounts(v, namesFault)
+	v.addCheckers(r, counts)
 	v.addAvailability(r)
 	v.addExpectations(r.Expectations)
 	for _, part := range r.Checks.Parts {

@@ -99,7 +99,7 @@ func (v *verdictText) addExample(e exampleRun) {
 	}
 	if !e.isSecondary {
 		v.addFacts(r.Facts)
-		v.addCheckers(r)
+		v.addCheckers(r, len(v.paragraphs))
 	}
 	if !namesFault && len(r.Faults) > 0 {
 		importance := rankEssential
