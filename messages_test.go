@@ -20,7 +20,7 @@ var mayReadText = map[string]string{
 	"harness/cluster/system.go: Marked":          "a caller's own sentinel errors",
 	"harness/report/svg.go: isSignificant":       "which lines of a stored trace a picture leaves out",
 	"harness/report/trace.go: familyOf":          "the kinds of messages in a stored trace",
-	"harness/problems.go: summarizeExits":        "which of a run's stored problems an explanation quotes",
+	"harness/problems.go: isExit":                "which of a run's stored problems an explanation covers",
 
 	// These compare two texts from the same source, which a rewording changes alike.
 	"checker/keys.go: BrokenKeys":                     "finds the parts that belong to the same check",
@@ -32,6 +32,7 @@ var mayReadText = map[string]string{
 	"internal/check/signature/history.go":             "finds the verdicts of given checks, also in stored results",
 	"internal/run/reproducer/shrink.go: Shrink":       "finds the failure of a given check",
 	"harness/problems.go: problemNotes":               "finds the verdict of a given check",
+	"harness/notes.go: hasStopped":                    "finds the verdict of a given check",
 	"checker/verdict.go: joinSummaries":               "avoids saying a thing twice",
 	"harness/report/page.go: newPage":                 "avoids saying a thing twice",
 	"harness/report/verdict.go: verdictRows":          "avoids saying a thing twice",

@@ -53,7 +53,8 @@ func (f *faultFeed) Inject(id int, kind, text string, value any, failure error, 
 // the leader.
 func describeInjection(text string, targets []history.NodeID, leader history.NodeID, failure error) string {
 	if failure != nil {
-		return fmt.Sprintf("%s failed: %s", text, strings.TrimPrefix(failure.Error(), text+": "))
+		cause, _, _ := strings.Cut(strings.TrimPrefix(failure.Error(), text+": "), "\n") // a log may follow
+		return fmt.Sprintf("%s failed: %s", text, cause)
 	}
 
 	words := strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",:;()<>", r) })

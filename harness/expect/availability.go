@@ -379,15 +379,14 @@ func describeAvailability(e *checker.Availability, unclear checker.Service, role
 		sentences = append(sentences, fmt.Sprintf("%s (%s): %s of %s writes succeeded.",
 			terms.lost, formatTime(l.Time), textfmt.Number(l.Acknowledged), textfmt.Number(l.Asked)))
 	}
-	if text := describeRecoveries(e.Recoveries); text != "" {
-		sentences = append(sentences, text)
-	}
-	return append(sentences, describeOutages(e.Outages)...)
+	return slices.Concat(sentences, describeRecoveries(e.Recoveries), describeOutages(e.Outages))
 }
 
-// describeRecoveries says how long writes stalled after the injections of each kind of fault. It returns "" if there
-// were none.
-func describeRecoveries(all []checker.Recovery) string {
+// kindsPerSentence keeps a sentence on recoveries short enough for the report to show it whole.
+const kindsPerSentence = 6
+
+// describeRecoveries says how long writes stalled after the injections of each kind of fault.
+func describeRecoveries(all []checker.Recovery) (sentences []string) {
 	byKind := map[string][]checker.Recovery{}
 	var kinds []string
 	for _, r := range all {
@@ -398,9 +397,6 @@ func describeRecoveries(all []checker.Recovery) string {
 			kinds = append(kinds, r.Kind)
 		}
 		byKind[r.Kind] = append(byKind[r.Kind], r)
-	}
-	if len(kinds) == 0 {
-		return ""
 	}
 
 	took := func(r checker.Recovery) string {
@@ -421,5 +417,9 @@ func describeRecoveries(all []checker.Recovery) string {
 		}
 		texts = append(texts, fmt.Sprintf("%s fault: %s", kind, text))
 	}
-	return "First successful write after a " + strings.Join(texts, "; after a ") + "."
+
+	for some := range slices.Chunk(texts, kindsPerSentence) {
+		sentences = append(sentences, "First successful write after a "+strings.Join(some, "; after a ")+".")
+	}
+	return sentences
 }
