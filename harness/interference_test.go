@@ -4,9 +4,7 @@ package harness_test
 
 import (
 	"context"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -19,17 +17,13 @@ import (
 	"senkei/harness/cluster/docker"
 	"senkei/harness/systems/node"
 	"senkei/internal/base/testscope"
-	"senkei/internal/dev/testlevel"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
 
 // TestManualContainerChangesAreDetected runs testdata/meddle.sh during a test.
 func TestManualContainerChangesAreDetected(t *testing.T) {
-	testlevel.Slow(t, testlevel.Containers)
-	if err := docker.Available(t.Context()); err != nil {
-		t.Skipf("needs Docker: %v", err)
-	}
+	agent := agentBinary(t)
 	for _, tool := range []string{"docker", "nsenter", "nft"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("needs %s to meddle with: %v", tool, err)
@@ -37,11 +31,6 @@ func TestManualContainerChangesAreDetected(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	agent := filepath.Join(t.TempDir(), "senkei-agent")
-	build := exec.Command("go", "build", "-o", agent, "senkei/cmd/senkei-agent")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0") // its container has no libraries
-	out, err := build.CombinedOutput()
-	require.NoError(t, err, string(out))
 
 	test := testOf("meddled", 3, 5*time.Minute, "partition") // it ends with ctx
 	test.Runtime = "docker"

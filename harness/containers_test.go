@@ -1,0 +1,119 @@
+//go:build !race
+
+package harness_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+	"senkei/harness"
+	"senkei/harness/cluster"
+	"senkei/harness/cluster/docker"
+	"senkei/harness/cluster/local"
+	"senkei/harness/systems/node"
+	"senkei/history"
+	"senkei/internal/base/testscope"
+	"senkei/internal/dev/testlevel"
+	"senkei/nemesis"
+	"senkei/workloads"
+)
+
+// agentBinary builds senkei-agent, and returns its path. It skips the test if containers cannot be used.
+func agentBinary(t *testing.T) string {
+	testlevel.Slow(t, testlevel.Containers)
+	if err := docker.Available(t.Context()); err != nil {
+		t.Skipf("needs Docker: %v", err)
+	}
+
+	path := filepath.Join(t.TempDir(), "senkei-agent")
+	build := exec.Command("go", "build", "-o", path, "senkei/cmd/senkei-agent")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0") // its container has no libraries
+	out, err := build.CombinedOutput()
+	require.NoError(t, err, string(out))
+	return path
+}
+
+// recordOn runs a test of the reference node on the runtime that test.Runtime names, and returns its operations. The
+// run must show no violation.
+func recordOn(t *testing.T, test harness.Test, s nemesis.Schedule) []history.Op {
+	run, timeout := "kills-"+testscope.Current()+test.Started.Format("150405.000"), time.Duration(test.OpTimeout)
+	var runtime cluster.Runtime = local.New(local.Options{Run: run, OpTimeout: timeout})
+	if test.Runtime == "docker" {
+		runtime = docker.New(docker.Options{Run: run, AgentBinary: agentBinary(t), OpTimeout: timeout})
+	}
+
+	dir, err := harness.NewDir(t.TempDir(), test.Name, test.Started)
+	require.NoError(t, err)
+	w := workloads.Register()
+	parts := harness.Parts{Runtime: runtime, System: node.System{Path: nodeBinary(t, "")}, Workload: w, Schedule: s}
+	require.NoError(t, harness.Run(t.Context(), test, parts, dir))
+
+	result, err := harness.Judge(t.Context(), dir, w, harness.RunProperties(), checker.Limits{})
+	require.NoError(t, err)
+	require.NotEqual(t, checker.Invalid, result.Checks.Status, result.Reason)
+
+	h, err := history.ReadFile(dir.History())
+	require.NoError(t, err)
+	return h.Ops
+}
+
+func killOf(n history.NodeID) nemesis.Kill {
+	return nemesis.Kill{Targets: nemesis.Targets{Names: []history.NodeID{n}}}
+}
+
+func TestADeadContainerLeavesAsFewUnknownOutcomesAsADeadProcess(t *testing.T) {
+	const clients = 6
+	unknownOn := func(runtime string) (unknown int) {
+		test := testOf("dead", 3, 5*time.Second, "kill")
+		test.Runtime, test.Clients, test.Rate = runtime, clients, 200
+		test.OpTimeout = harness.Duration(time.Minute) // a busy machine must not add timeouts
+
+		// The other nodes are left out, because their outcomes depend on whether n1 happened to lead.
+		for _, op := range recordOn(t, test, nemesis.Schedule{{At: time.Second, For: 3 * time.Second, Fault: killOf("n1")}}) {
+			if op.Node == "n1" && op.Outcome == history.Unknown {
+				unknown++
+			}
+		}
+		return unknown
+	}
+
+	// In either run, each client may have a request in flight at the kill.
+	inContainers := unknownOn("docker")
+	require.LessOrEqual(t, inContainers, 2*max(unknownOn("local"), clients))
+}
+
+func TestNoFailedWriteIsReadAfterKillsOfContainers(t *testing.T) {
+	test := testOf("kills", 3, 12*time.Second, "kill")
+	test.Runtime, test.Rate = "docker", 1000
+	var schedule nemesis.Schedule
+	for i := range 10 {
+		at := time.Duration(i+1) * time.Second
+		schedule = append(schedule, nemesis.Step{At: at, For: 200 * time.Millisecond, Fault: killOf(test.Nodes[i%3])})
+	}
+	ops := recordOn(t, test, schedule)
+
+	// The workload writes each value to a key only once.
+	type write struct {
+		key   string
+		value history.Value
+	}
+	failed := map[write]bool{}
+	for _, op := range ops {
+		if op.Outcome == history.Failed && !op.In.ReadOnly() {
+			failed[write{op.In.Key, op.In.Value}] = true
+		}
+	}
+	require.NotEmpty(t, failed)
+
+	for _, op := range ops {
+		if op.Outcome == history.OK {
+			require.False(t, failed[write{op.In.Key, op.Out.Value}], "%v saw a failed write", op)
+		}
+	}
+}
