@@ -57,7 +57,7 @@ type Node struct {
 	Ports Ports
 	// An optional function that returns nil if the node accepts connections on the named port.
 	//
-	// A runtime sets it if the addresses in the [Ports] field belong to a proxy. The proxy accepts
+	// A runtime sets it if the addresses in the [Ports] field belong to a proxy. The proxy may accept
 	// connections even while the node is down, so dialling those addresses would not show that the node is
 	// up.
 	Listens func(ctx context.Context, port string) error

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// proxiedPorts checks TCP ports that are reached through a proxy, as Docker's published ports are. The proxy
+// proxiedPorts checks TCP ports that are reached through a proxy, as those of containers are. The proxy
 // accepts a connection even if the node is paused or cut off from its clients.
 //
 // So a probe closes its half of the connection, and waits for the server to react. Nearly every server closes the
