@@ -2,6 +2,7 @@ package harness
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -14,6 +15,7 @@ import (
 	"senkei/internal/check/judge"
 	"senkei/internal/check/pipeline"
 	"senkei/internal/check/secondopinion"
+	"senkei/internal/check/violation"
 )
 
 // This file writes timeline.html, Porcupine's picture of one key.
@@ -65,7 +67,7 @@ func (j *runJudge) writePorcupinePicture(ctx context.Context, h *judge.History, 
 // keyToDraw returns the key of the run's violation, or a key on which the checkers disagree, or the busiest key.
 func keyToDraw(h *judge.History, r Result) string {
 	if core := checker.CoreOf(r.Checks.Evidence); core != nil && slices.Contains(h.Keys(), core.Key) {
-		return core.Key
+		return cmp.Or(violation.Shown(core).Key, core.Key)
 	}
 	if r.Porcupine != nil && len(r.Porcupine.Disputed) > 0 {
 		return r.Porcupine.Disputed[0]

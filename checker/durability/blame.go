@@ -8,7 +8,8 @@ import (
 	"senkei/internal/check/observed"
 )
 
-// This file chooses the write that an explanation names, once a loss is proved. Nothing here proves anything.
+// This file chooses the write that an explanation names, once the final read is known to be illegal. It also
+// keeps a write that is still there from being called lost.
 //
 // The proof stops at the first write that the final read contradicts. That write makes a poor explanation. If 1 and
 // then 8 are written, and the final read finds nothing, the reader expects to hear of the 8: the 1 had been overwritten.
@@ -39,6 +40,33 @@ func (l *lossFinder) confirmLost() []history.Op {
 
 	// An element in the wrong place makes a read illegal, but it is not lost.
 	return slices.DeleteFunc(slices.Clone(l.lost), func(write history.Op) bool { return l.shows(l.finalRead, write) })
+}
+
+// deliversAll reports whether the object is a queue or a stack that may have handed out every acknowledged element. Its
+// operations can then conflict only in other ways, as when a dequeue finds nothing while an element is waiting.
+func (l *lossFinder) deliversAll() bool {
+	delivered := map[history.Value]bool{}
+	unanswered := 0 // takes that may each have removed an element
+	for _, op := range l.history.Ops {
+		if op.Outcome == history.OK {
+			for _, v := range observed.Found(&op) {
+				delivered[v] = true
+			}
+		} else if op.Outcome == history.Unknown && (op.In.F == history.Dequeue || op.In.F == history.Pop) {
+			unanswered++
+		}
+	}
+
+	missing := 0
+	for _, op := range slices.Concat(l.acked, l.recent) {
+		if op.In.F != history.Enqueue && op.In.F != history.Push {
+			return false
+		}
+		if !delivered[op.In.Value] && op.Complete < l.finalRead.Invoke {
+			missing++
+		}
+	}
+	return missing <= unanswered
 }
 
 // lastLost returns the last write that is as certainly lost as lost[0]. isPartial says that more writes may be lost than

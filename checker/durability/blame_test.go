@@ -78,6 +78,14 @@ func TestAnElementInTheWrongPlaceIsNotLost(t *testing.T) {
 	}
 }
 
+func TestAnElementThatIsDeliveredLateIsNotLost(t *testing.T) {
+	for drained, want := range map[string]checker.Status{"[1]": checker.Valid, "[]": checker.Invalid} {
+		h := parseHistory(t, changes("enqueue", 1, 1)+"+1 p1 dequeue\n+1 p1 = null\n+2000 p1 drain\n+1 p1 = "+drained)
+		v := durability.Check(t.Context(), linearizable.Of(models.UnorderedQueue{}), "x", h, nil, checker.Limits{})
+		require.Equal(t, want, v.Status, v.Reason)
+	}
+}
+
 func TestARefusedSwapThatTookEffectIsNoLoss(t *testing.T) {
 	h := parseHistory(t, changes("write", 1, 1)+"+1 p0 cas 2 1\n+1 p0 = 2\n+1 p0 cas 3 2\n+1 p0 =\n"+readOf("3", 2000))
 	h.Ops[1].Out.Swapped = false

@@ -99,6 +99,9 @@ func (l *lossFinder) findInOrder() *checker.Core {
 	}
 	l.setOptionalWrites(nil)
 	if !l.isLegal(history.Op{ID: -1, Complete: l.finalRead.Complete}) {
+		if l.deliversAll() {
+			return nil
+		}
 		core.Sentences = l.describeConflict(core)
 		return core
 	}

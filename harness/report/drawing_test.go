@@ -48,6 +48,17 @@ func unpackColumns(t require.TestingT, text string, columns, rows int) [][]uint6
 	return all
 }
 
+func TestARowNamesTheNodeOfEachOfItsOperations(t *testing.T) {
+	write := history.Op{Node: "n1", In: history.Input{F: history.Write, Value: "1"}, Outcome: history.OK, Complete: 1}
+	read := history.Op{ID: 1, Node: "n2", In: history.Input{F: history.Read}, Outcome: history.OK, Invoke: 2, Complete: 3}
+	unknown := history.Op{ID: 2, Node: "n2", In: history.Input{F: history.Write, Value: "2"}, Invoke: 4, Complete: history.Never}
+	r := Report{History: history.History{Ops: []history.Op{write, read, unknown}}}
+	d := newViolationView(violation.Shown(&checker.Core{Ops: r.History.Ops, Culprit: read}), r, newClock(r.History, 0))
+
+	require.Equal(t, []string{"n1", "n2"}, []string{d.Rows[0].Sub, d.Rows[1].Sub})
+	require.Equal(t, "write 2 ?", d.Table[2].Label, "the list on a narrow screen marks it too")
+}
+
 func TestOperationColumnsRoundTrip(t *testing.T) {
 	r := staleRead()
 	c := newClock(r.History, r.Duration)

@@ -11,6 +11,7 @@ import (
 	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/violation"
 )
 
 // This file lays out the drawing of a core, which is the small set of operations that proves a violation (see
@@ -136,7 +137,7 @@ type viewBuilder struct {
 	decimals int // decimal places of a second needed to distinguish the events
 }
 
-// newViolationView lays out the drawing of e, which must be a result of violation.Shown.
+// newViolationView lays out the drawing of e, which must be a result of [violation.Shown].
 // It returns nil if e has no operations.
 func newViolationView(e *checker.Core, r Report, c clock) *violationView {
 	if len(e.Ops) == 0 {
@@ -173,7 +174,7 @@ func layOutCore(e *checker.Core, r Report, c clock, limit int) *violationView {
 	if len(r.leaderships(c)) > 0 {
 		leaders = nil // drawLeaderships shows when each node believed that it led instead
 	}
-	s.bands = viewBands(leaders, e.Faults, c, s.lo, s.hi)
+	s.bands = viewBands(leaders, s.faults(), c, s.lo, s.hi)
 	s.layout()
 	s.drawBands()
 	if s.Transactions {
@@ -183,6 +184,21 @@ func layOutCore(e *checker.Core, r Report, c clock, limit int) *violationView {
 	}
 	s.drawTicks()
 	return s.violationView
+}
+
+// faults returns the faults to draw: those of the core, and any others that hit a node of the drawing meanwhile. The
+// drawing may begin before the core does.
+func (v *viewBuilder) faults() []history.Span {
+	faults := slices.Clone(v.core.Faults)
+	for _, f := range v.report.History.During(v.lo, v.hi) {
+		isListed := slices.ContainsFunc(faults, func(listed history.Span) bool { return listed.From == f.From })
+		hitsNode := slices.ContainsFunc(v.ops, func(op history.Op) bool { return violation.Hits(f, op.Node) })
+		if hitsNode && !isListed && len(faults) < maxViewBands {
+			faults = append(faults, f)
+		}
+	}
+	slices.SortStableFunc(faults, func(a, b history.Span) int { return cmp.Compare(a.From, b.From) })
+	return faults
 }
 
 // assignBadges chooses the badge to show on each operation's bar.
@@ -276,13 +292,41 @@ func (v *viewBuilder) label(op history.Op) string {
 	}
 }
 
-// resultLabel describes op and its result. It names the key if the drawing has several.
+// resultLabel describes op and its result. It names the key if the drawing has several, and the revision if the
+// explanation argues with revisions.
 func (v *viewBuilder) resultLabel(op history.Op) string {
+	if op.In.F == history.Follow {
+		return followLabel(op)
+	}
+
+	text := v.selectionLabel(op)
 	hasOtherKey := func(other history.Op) bool { return other.In.Key != op.In.Key && other.In.Key != "" }
 	if op.In.Key != "" && slices.ContainsFunc(v.ops, hasOtherKey) {
-		return clip(history.ShowKey(op.In.Key), nameRunes) + ": " + v.selectionLabel(op)
+		text = clip(history.ShowKey(op.In.Key), nameRunes) + ": " + text
 	}
-	return v.selectionLabel(op)
+	namesRevision := func(sentence string) bool { return strings.Contains(sentence, "revision") }
+	if op.Out.Revision != 0 && slices.ContainsFunc(v.core.Sentences, namesRevision) {
+		text += fmt.Sprintf(" (revision %d)", op.Out.Revision)
+	}
+	return text
+}
+
+// followLabel describes one step of a lasting watch, as in "watch 2 after 40 → 41: k1 = 7, 43: k2 = nothing".
+func followLabel(op history.Op) string {
+	cursor := op.In.Value.Cursor()
+	text := fmt.Sprintf("watch %d after %d", cursor.Watch, cursor.After)
+	if op.Outcome != history.OK {
+		return text
+	}
+
+	var changes []string
+	for c := range op.Out.Value.Changes() {
+		changes = append(changes, fmt.Sprintf("%d: %s = %s", c.Revision, history.ShowKey(c.Key), c.Value))
+	}
+	if op.Out.Revision != 0 {
+		changes = append(changes, fmt.Sprintf("oldest revision %d", op.Out.Revision))
+	}
+	return text + " → " + clip(cmp.Or(strings.Join(changes, ", "), "no change"), valueRunes)
 }
 
 // selectionLabel is like the function label. But if the core shows only some elements of op's result, it describes the

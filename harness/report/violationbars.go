@@ -10,17 +10,22 @@ import (
 // This file draws the rows, the operations' bars and the axis ticks of the violation drawing. See
 // violation.go for the overall layout and the terms, and cycle.go for the rows of transactions.
 
-// drawRows draws one row per process, in the order of their first operations.
+// drawRows draws one row per process and node, in the order of their first operations. A process may change its node.
 func (v *viewBuilder) drawRows() {
-	rows := map[history.Process]float64{}
+	type session struct {
+		process history.Process
+		node    history.NodeID
+	}
+	rows := map[session]float64{}
 	y := v.Top
 	for _, op := range v.ops {
-		if _, ok := rows[op.Process]; !ok {
+		s := session{op.Process, op.Node}
+		if _, ok := rows[s]; !ok {
 			y += viewRowH
-			rows[op.Process] = y - viewRowH/2
+			rows[s] = y - viewRowH/2
 			v.Rows = append(v.Rows, v.row(op, y-viewRowH/2))
 		}
-		v.drawBar(op, rows[op.Process])
+		v.drawBar(op, rows[s])
 	}
 	v.End = y + 8
 	v.Height = v.End + 34

@@ -59,9 +59,21 @@ func (c Checker) findLossesEverywhere(ctx context.Context, p checker.Property, l
 		if core := checker.CoreOf(part.Evidence); core != nil {
 			core.Key = ""
 			core.Each(func(op *history.Op) { *op = c.Ops[op.ID] }) // show the whole transactions
+			focusOnKey(core, part.Key)
 		}
 	}
 	return v
+}
+
+// focusOnKey reduces the transactions in the picture of a loss to their steps on key. A final read of all keys would not
+// fit.
+func focusOnKey(core *checker.Core, key string) {
+	picture := violation.Shown(core).Picture
+	for i, op := range picture.Ops {
+		picture.Ops[i], _ = op.Within([]string{key})
+	}
+	core.Picture = picture
+	core.Sentences = append(core.Sentences, fmt.Sprintf("Only the transactions' steps on %s are shown.", history.ShowKey(key)))
 }
 
 // lossModel returns the model with which to look for the lost writes of p's objects, or nil if p has none. Revisions

@@ -22,21 +22,21 @@ func Shown(c *checker.Core) *checker.Core {
 	shown.Ops, shown.Culprit = shown.Picture.Ops, shown.Picture.Culprit
 	isHidden := func(op history.Op) bool { return !has(shown.Ops, op) }
 	shown.Named = slices.DeleteFunc(slices.Clone(c.Named), isHidden)
-	if c.Loss == nil && !shown.Picture.Separate {
-		return &shown
+	if shown.Picture.Separate {
+		shown.Key = shown.Culprit.In.Key
+	}
+	if slices.ContainsFunc(shown.Ops, func(op history.Op) bool { return op.In.Key != shown.Culprit.In.Key }) {
+		shown.Key = ""
 	}
 
 	// The order and the selection of parts describe the proof.
-	shown.Order, shown.State, shown.Refused, shown.Parts = nil, "", nil, nil
+	if c.Loss != nil || shown.Picture.Separate {
+		shown.Order, shown.State, shown.Refused, shown.Parts = nil, "", nil, nil
+	}
 	if c.Loss != nil {
 		if in := c.Loss.Write.In; in.F == history.Add || in.F == history.Append || in.F == history.Enqueue {
 			shown.Parts = []string{string(in.Value)}
 		}
-		return &shown
-	}
-	shown.Key = shown.Culprit.In.Key
-	if slices.ContainsFunc(shown.Ops, func(op history.Op) bool { return op.In.Key != shown.Key }) {
-		shown.Key = ""
 	}
 	return &shown
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"testing"
 	"time"
@@ -167,7 +168,9 @@ func (c *virtualCluster) run(t *testing.T, test harness.Test, w workloads.Worklo
 	test.Clients, test.Keys, test.OpsPerKey, test.Reads, test.Seed = 3, 1, cmp.Or(test.OpsPerKey, int(test.Rate)), 0.4, 1
 	w.Timeline = nil // to save time
 	test.Time, test.Recover = harness.Duration(RunTime), harness.Duration(2*time.Second)
-	dir := harness.Dir(t.ArtifactDir())
+	folder, err := os.MkdirTemp(t.ArtifactDir(), "run") // a test may make several runs
+	require.NoError(t, err)
+	dir := harness.Dir(folder)
 	parts := harness.Parts{Runtime: c, System: c.system, Workload: w, Schedule: s}
 	require.NoError(t, harness.Run(t.Context(), test, parts, dir))
 	result, err := harness.Judge(t.Context(), dir, w, harness.RunProperties(), checker.Limits{})

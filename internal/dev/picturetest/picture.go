@@ -56,6 +56,12 @@ func (r row) describes(op history.Op) bool {
 	}
 
 	label := strings.TrimPrefix(r.label, op.In.Key+": ")
+	label = strings.TrimSuffix(label, fmt.Sprintf(" (revision %d)", op.Out.Revision))
+	if op.In.F == history.Follow {
+		cursor := op.In.Value.Cursor()
+		request, _, _ := strings.Cut(label, " → ")
+		return request == fmt.Sprintf("watch %d after %d", cursor.Watch, cursor.After)
+	}
 	if m := selectionPattern.FindStringSubmatch(label); m != nil {
 		elements := slices.Collect(op.Out.Value.Elements())
 		holds := func(word string) bool { return slices.Contains(elements, history.Value(word)) }
@@ -134,7 +140,8 @@ func (p *page) checkValues() (problems []string) {
 			shown = m[2]
 		}
 		for _, found := range readBy(r.op) {
-			if !r.hasOutcome() || !containsValue(shown, found.value) {
+			isLeftOut := r.op.In.F == history.Txn && !slices.Contains(words(shown), found.key)
+			if !r.hasOutcome() || isLeftOut || !containsValue(shown, found.value) {
 				continue
 			}
 			isDrawn := slices.ContainsFunc(p.rows, func(other row) bool { return writes(other.op, found) })

@@ -31,12 +31,28 @@ var mentionPattern = regexp.MustCompile(`(?i)((?:client|process|final reader) \w
 	`(?: had)? (returned|found|replaced|(?:was|been) refused because it found|(?:still )?does not show it: it found) ` +
 	valuePattern + `(?: elements?| entries)?)?`)
 
+// clausePattern matches the other way to name an operation, as in "client 2 wrote 5 to k1".
+var clausePattern = regexp.MustCompile(`(?i)((?:client|process|final reader) \w+) (?:had )?` +
+	`(read|wrote|replaced|enqueued|added|appended) ` + valuePattern + `((?: (?:by|from|to|in) [a-z]*\d+\b)*)`)
+
+var nouns = map[string]string{
+	"read": "read", "wrote": "write", "replaced": "compare-and-set", "enqueued": "enqueue", "added": "add", "appended": "append",
+}
+
+// findMentions returns the mentions of both forms, those of mentionPattern first.
 func findMentions(sentence string) (all []mention) {
 	for _, m := range mentionPattern.FindAllStringSubmatch(sentence, -1) {
 		all = append(all, mention{
 			text: m[0], who: strings.ToLower(m[1]), noun: m[2], arguments: m[3], node: m[4], at: m[5],
 			verb: m[6] + m[7] + m[8], value: m[9],
 		})
+	}
+	for _, m := range clausePattern.FindAllStringSubmatch(sentence, -1) {
+		named := mention{text: m[0], who: strings.ToLower(m[1]), noun: nouns[m[2]], arguments: m[3] + m[4]}
+		if m[2] == "read" || m[2] == "replaced" {
+			named.verb, named.value = "found", m[3]
+		}
+		all = append(all, named)
 	}
 	return all
 }
@@ -50,7 +66,9 @@ func (m mention) fits(op history.Op) bool {
 	if op.In.F == history.Txn && m.noun != "transaction" { // a sentence may name one of its steps
 		return slices.ContainsFunc(steps(op), m.fits)
 	}
-	if m.noun != op.In.F.Noun() && m.noun != op.In.F.Noun()+"s" {
+	// Some sentences call a compare-and-set a read or a write, by its effect.
+	actsAs := op.In.F == history.CAS && !strings.Contains(m.text, "'s ") && (m.noun == "read" || m.noun == "write")
+	if m.noun != op.In.F.Noun() && m.noun != op.In.F.Noun()+"s" && !actsAs {
 		return false
 	}
 
