@@ -42,14 +42,15 @@ func agentBinary(t *testing.T) string {
 // recordOn runs a test of the reference node on the runtime that test.Runtime names, and returns its operations. The
 // run must show no violation.
 func recordOn(t *testing.T, test harness.Test, s nemesis.Schedule) []history.Op {
+	dir, err := harness.NewDir(t.TempDir(), test.Name, test.Started)
+	require.NoError(t, err)
+
 	run, timeout := "kills-"+testscope.Current()+test.Started.Format("150405.000"), time.Duration(test.OpTimeout)
-	var runtime cluster.Runtime = local.New(local.Options{Run: run, OpTimeout: timeout})
+	var runtime cluster.Runtime = local.New(local.Options{Run: run, Dir: string(dir), OpTimeout: timeout})
 	if test.Runtime == "docker" {
 		runtime = docker.New(docker.Options{Run: run, AgentBinary: agentBinary(t), OpTimeout: timeout})
 	}
 
-	dir, err := harness.NewDir(t.TempDir(), test.Name, test.Started)
-	require.NoError(t, err)
 	w := workloads.Register()
 	parts := harness.Parts{Runtime: runtime, System: node.System{Path: nodeBinary(t, "")}, Workload: w, Schedule: s}
 	require.NoError(t, harness.Run(t.Context(), test, parts, dir))
