@@ -54,12 +54,14 @@ func TestGuideWorksFromAnEmptyFolder(t *testing.T) {
 			code, stdout, stderr := senkei(words[1:]...)
 			t.Log(command, stdout, stderr)
 			codes = append(codes, code)
+			if code == exitInvalid {
+				require.Contains(t, stdout, "Signature: linearizability: stale read")
+			}
 		default:
 			out, err := exec.Command("sh", "-c", command).CombinedOutput()
 			require.NoError(t, err, "%s", out)
 		}
 	}
-	// The faulty twin serves stale reads, or loses its data when it is killed.
 	require.Equal(t, []int{0, 0, exitInvalid, 0, 0}, codes, "%q", commands)
 }
 
