@@ -47,9 +47,12 @@ const (
 	porcupineRunPercent = 10
 	// It never gets more than this percentage of the time that the check has left.
 	porcupineCheckPercent = 25
-	// porcupineBytesMax bounds its memory, as does half of the check's limit. This also ends a hopeless key within
-	// about a second, which leaves time for the other keys.
+	// porcupineBytesMax bounds its memory, as does half of the check's limit. This also ends the search of a hopeless
+	// key after about a second.
 	porcupineBytesMax = 256 << 20
+	// porcupineBytesFirst is its memory for a first round of all keys. Most need no more, and would otherwise get no
+	// turn behind a few hopeless ones.
+	porcupineBytesFirst = 16 << 20
 )
 
 // secondOpinionProperty names the check that fails if the two checkers disagree.
@@ -83,17 +86,19 @@ func (j *runJudge) askPorcupine(
 	defer stopShare()
 	ctx, stop := context.WithTimeout(ctx, limit)
 	defer stop()
-	bytes := cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes)
-	budget := checker.Limits{MemoryBytes: min(porcupineBytesMax, (bytes+1)/2)}
+	bytesMax := min(porcupineBytesMax, (cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes)+1)/2)
 
 	opinion := &SecondOpinion{}
 	for _, status := range asked {
 		keys := keysWithStatus(own, status)
-		if len(keys) == 0 {
-			continue
+		opinion.Keys += len(keys)
+		for _, bytes := range []int64{min(porcupineBytesFirst, bytesMax), bytesMax} {
+			if len(keys) > 0 && ctx.Err() == nil {
+				_, theirs := promised.CheckProperty(ctx, secondopinion.Porcupine(p, keys), checker.Limits{MemoryBytes: bytes})
+				keys = opinion.compare(keys, status, theirs)
+			}
 		}
-		_, theirs := promised.CheckProperty(ctx, secondopinion.Porcupine(p, keys), budget)
-		opinion.compare(keys, status, theirs)
+		opinion.Unfinished = append(opinion.Unfinished, keys...)
 	}
 	if opinion.Keys == 0 {
 		return nil
@@ -111,18 +116,18 @@ func keysWithStatus(v checker.Verdict, status checker.Status) (keys []string) {
 	return keys
 }
 
-// compare counts keys, which Senkei's checker gave the status own, by Porcupine's verdict on them.
-func (o *SecondOpinion) compare(keys []string, own checker.Status, porcupine checker.Verdict) {
+// compare counts keys, which Senkei's checker gave the status own, by Porcupine's verdict on them. It returns the keys
+// that Porcupine has not decided.
+func (o *SecondOpinion) compare(keys []string, own checker.Status, porcupine checker.Verdict) (undecided []string) {
 	theirs := map[string]checker.Status{}
 	for _, part := range porcupine.Parts {
 		theirs[part.Key] = part.Status
 	}
 
-	o.Keys += len(keys)
 	for _, key := range keys {
 		switch {
 		case theirs[key] == checker.Unknown:
-			o.Unfinished = append(o.Unfinished, key)
+			undecided = append(undecided, key)
 		case theirs[key] != own:
 			o.Disputed = append(o.Disputed, key)
 		case own == checker.Valid:
@@ -131,6 +136,7 @@ func (o *SecondOpinion) compare(keys []string, own checker.Status, porcupine che
 			o.Rejected++
 		}
 	}
+	return undecided
 }
 
 // confirms reports whether Porcupine has confirmed the verdict on a key that it was asked about. o may be nil.
