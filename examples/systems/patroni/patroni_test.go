@@ -92,7 +92,7 @@ func TestOnlyAsynchronousReplicationLosesWrites(t *testing.T) {
 	require.Contains(t, lossy.document, "With a quorum of etcd")
 
 	primary := regexp.MustCompile(`partition: (pg\d) cut off`).FindStringSubmatch(lossy.document)
-	loss := regexp.MustCompile(`to k\d+ on (\w+) was acknowledged, and with all faults healed [^"]*? on (\w+),`).
+	loss := regexp.MustCompile(`(?s)to k\d+ on (\w+) was acknowledged, and .*?[wW]ith all faults healed,? [^"]*? on (\w+)`).
 		FindStringSubmatch(lossy.document)
 	require.NotNil(t, primary, lossy.document)
 	require.NotNil(t, loss, lossy.document)
