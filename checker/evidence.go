@@ -101,7 +101,8 @@ type Picture struct {
 	Origins []history.Op `json:"origins,omitempty"`
 	// Notes holds sentences about the values that are read, but whose writes are not shown.
 	Notes []string `json:"notes,omitempty"`
-	// Separate is set if Ops violates another property than the rest of the [Core] does.
+	// Separate is set if Ops breaks a model of sessions, such as causal consistency. The rest of the [Core] may then
+	// prove another violation.
 	Separate bool `json:"separate,omitempty"`
 }
 

@@ -130,6 +130,10 @@ func (j *runJudge) check(
 	ctx context.Context, r *pipeline.Result, lim checker.Limits,
 ) (run, property checker.Verdict, err error) {
 	t, p, h := j.test, j.workload.Property, r.Ops
+	for i, fault := range h.Faults {
+		h.Faults[i].Text = violation.PlainCrash(fault.Text)
+	}
+
 	if t.Unsupported != "" {
 		unknown := checker.Verdict{Property: "simulation", Summary: checker.NothingProved, Reason: t.Unsupported}
 		return checker.Merge("run", unknown), unknown, nil

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"senkei/harness/cluster"
@@ -69,16 +68,11 @@ var crashKind = Describe[Crash](Kind{
 // Kind returns "crash".
 func (Crash) Kind() string { return "crash" }
 
-// String returns for instance "kill n2 after the next rename of *.new", or once the fault has happened, "kill n2 after
-// renaming snapshot.new and before writing log".
+// String returns for instance "kill n2 after the next rename of *.new", or once the fault has happened, "kill n2: n2
+// crashed after renaming snapshot.new and before writing log".
 func (f Crash) String() string {
 	text := f.halt().String()
 	if f.Point != "" {
-		if len(f.Targets.Names) == 1 { // do not name the node twice
-			if where, ok := strings.CutPrefix(f.Point, string(f.Targets.Names[0])+" crashed "); ok {
-				return text + " " + where
-			}
-		}
 		return text + ": " + f.Point
 	}
 	call := cmp.Or(string(f.Call), "disk call")

@@ -7,6 +7,7 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
+	"senkei/internal/check/violation"
 )
 
 // Sessions returns the property that every process gets the four session guarantees, whichever
@@ -38,6 +39,9 @@ func (s sessions) Check(ctx context.Context, h history.History, lim checker.Limi
 			part.Status, part.Reason = checker.Valid, ""
 		case v.Status == checker.Invalid:
 			part.Summary = fmt.Sprintf("the history does not have %s", v.Model)
+			if len(v.Ops) > 0 {
+				part.Evidence = violation.OfSessions(v.Reason, v.Ops, h.Faults)
+			}
 		case v.Status == checker.Unknown:
 			part.Summary = checker.NothingProved
 		}

@@ -64,5 +64,5 @@ func TestACrashPointCanTerminateARecoveringNode(t *testing.T) {
 	s := newSimulator(t)
 	schedule := writeTempFile(t, "- {at: 1s, for: 100ms, fault: crash, targets: all, call: sync, down: 100ms, terminate: true}\n")
 	s.run(0, "run", goStore, "--runtime=sim", "--schedule", schedule, "--time=5s")
-	require.Contains(t, s.read(s.latest(), "history.jsonl"), "terminate n1 before syncing")
+	require.Contains(t, s.read(s.latest(), "history.jsonl"), "terminate n1: n1 crashed before syncing")
 }

@@ -9,6 +9,7 @@ import (
 	"senkei/internal/base/exchange"
 	"senkei/internal/base/textfmt"
 	recorded "senkei/internal/check/facts"
+	"senkei/internal/check/violation"
 )
 
 // This file lays out the facts about a failure once, for both the page and the Markdown.
@@ -117,7 +118,7 @@ func cutLines(f *recorded.Facts) (lines []string) {
 	for _, c := range f.PowerCuts {
 		head := fmt.Sprintf("%s  %s", recorded.Seconds(c.At), c.Node)
 		if c.Point != "" {
-			lines = append(lines, head+" stopped "+c.Point)
+			lines = append(lines, head+" stopped "+violation.PlainCrash(c.Point))
 		}
 		for _, loss := range recorded.DescribeLosses(c, maxCutLosses) {
 			lines = append(lines, head+" lost "+loss)

@@ -91,20 +91,12 @@ func (d *Disk) CrashedAt() string {
 	if !g.reached {
 		return ""
 	}
-	if g.last.kind == cluster.CallWrite && g.blocked.kind == cluster.CallWrite && g.last.names[0] == g.blocked.names[0] {
-		return "between two writes to " + g.last.names[0]
-	}
-
 	var sides []string
 	if g.last.kind != "" {
 		sides = append(sides, "after "+g.last.String())
 	}
 	if g.blocked.kind != "" {
-		side := "before " + g.blocked.String()
-		if g.last.kind != "" && g.last.String() == g.blocked.String() {
-			side += " again"
-		}
-		sides = append(sides, side)
+		sides = append(sides, "before "+g.blocked.String())
 	}
 	return strings.Join(sides, " and ")
 }

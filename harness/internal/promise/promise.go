@@ -29,6 +29,7 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/changes"
 	"senkei/internal/check/judge"
+	"senkei/internal/check/violation"
 	"senkei/nemesis"
 )
 
@@ -175,8 +176,8 @@ func (c Checker) ApplyModel(p checker.Property, verdict checker.Verdict, weaker 
 		v.Status, v.Summary, v.Reason, v.Evidence = checker.Invalid,
 			fmt.Sprintf("the store broke its promise of %s consistency",
 				model), judged.Reason, verdict.Evidence
-		if core := checker.CoreOf(verdict.Evidence); core != nil {
-			v.Evidence = c.withWeakerViolation(*core, judged)
+		if core := c.explainWeakerViolation(checker.CoreOf(verdict.Evidence), judged); core != nil {
+			v.Evidence = core
 		}
 	default:
 		v.Reason = fmt.Sprintf("the store promises %s consistency, and whether it kept that is not known: %s",
@@ -185,25 +186,21 @@ func (c Checker) ApplyModel(p checker.Property, verdict checker.Verdict, weaker 
 	return v
 }
 
-// withWeakerViolation returns a proof that the history is not linearizable, whose explanation is the violation of a
-// weaker model instead. The two may have no operation in common, and the store has promised only the weaker model.
-func (c Checker) withWeakerViolation(proof checker.Core, judged consistency.Verdict) *checker.Core {
-	reason := textfmt.Sentence(judged.Reason)
+// explainWeakerViolation returns a copy of proof that is explained by the violation of a weaker model instead. The two may
+// have no operation in common, and the store has promised only the weaker model. If proof is nil, so is the result.
+func (c Checker) explainWeakerViolation(proof *checker.Core, judged consistency.Verdict) *checker.Core {
+	if proof == nil {
+		return nil
+	}
+	core := *proof
 	if len(judged.Ops) == 0 {
-		proof.Sentences = slices.Concat([]string{reason, "These operations show only that it is not linearizable."}, proof.Sentences)
-		return &proof
+		intro := []string{textfmt.Sentence(judged.Reason), "These operations break only a stronger model."}
+		core.Sentences = append(intro, proof.Sentences...)
+		return &core
 	}
 
-	ops := slices.SortedFunc(slices.Values(judged.Ops), func(a, b history.Op) int { return a.Invoke - b.Invoke })
-	ops = slices.Compact(ops)
-	last := ops[len(ops)-1]
-	for _, op := range ops {
-		if op.Outcome == history.OK && (last.Outcome != history.OK || op.Complete > last.Complete) {
-			last = op
-		}
-	}
-	proof.Picture = &checker.Picture{Ops: ops, Culprit: last, Separate: true}
-	proof.Sentences, proof.Named = []string{reason}, slices.Concat(judged.Ops, proof.Named)
-	proof.Faults = history.History{Faults: c.Faults}.During(ops[0].Invoke, last.Complete)
-	return &proof
+	weaker := violation.OfSessions(judged.Reason, judged.Ops, c.Faults)
+	core.Sentences, core.Faults, core.Picture = weaker.Sentences, weaker.Faults, weaker.Picture
+	core.Named = slices.Concat(judged.Ops, proof.Named)
+	return &core
 }

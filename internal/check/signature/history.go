@@ -56,7 +56,8 @@ func (r Run) Failures(verdicts ...checker.Verdict) Failures {
 			all = all.With(d.ofIllegalResult(v.Reason, core))
 		default:
 			s := Signature{Property: v.Property, Symptom: v.Summary}
-			if core == nil { // a user's own check may quote values
+			// A user's own check may quote values. Earlier releases had no evidence for sessions either.
+			if core == nil || core.Picture != nil && core.Picture.Separate {
 				s.Symptom = Normalize(v.Summary, nil)
 			}
 			if _, anomaly, found := strings.Cut(s.Symptom, s.Property+": "); found {

@@ -9,6 +9,7 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 )
 
 // This file chooses the operations that are shown of a violation. The terminal, the report's picture, the bug report and
@@ -39,6 +40,23 @@ func Shown(c *checker.Core) *checker.Core {
 		}
 	}
 	return &shown
+}
+
+// OfSessions returns the evidence that ops break a model of sessions, such as causal consistency, for the given reason.
+// The operations may be on several keys, and must not be empty. faults lists those of the run.
+func OfSessions(reason string, ops []history.Op, faults []history.Span) *checker.Core {
+	ops = distinct(ops...)
+	last := ops[len(ops)-1]
+	for _, op := range ops {
+		if op.Outcome == history.OK && (last.Outcome != history.OK || op.Complete > last.Complete) {
+			last = op
+		}
+	}
+	return &checker.Core{
+		Sentences: []string{textfmt.Sentence(reason)}, Culprit: last, Ops: ops,
+		Faults:  history.History{Faults: faults}.During(ops[0].Invoke, last.Complete),
+		Picture: &checker.Picture{Ops: ops, Culprit: last, Separate: true},
+	}
 }
 
 // choose returns the picture that follows from c alone.

@@ -34,6 +34,30 @@ func readTargets(fault history.Span, node history.NodeID) (hits, hasTargets bool
 	return hits, stem != "" && !truncated && containsWord(fault.Text, stem, unicode.IsDigit)
 }
 
+var (
+	crashedNode = regexp.MustCompile(`^(kill|terminate|cut the power of) ([^\s,]+): (\S+) crashed (.*)$`)
+	twoCalls    = regexp.MustCompile(`after (\w+) (.+) and before (\w+) (.+)$`)
+)
+
+// PlainCrash rewords the recorded text of a crash at a disk call, or of that call alone, for a sentence. "kill n1: n1
+// crashed after writing log and before writing log" becomes "kill n1 between two writes to log". The record itself must
+// keep its wording, because the digest of a simulated run covers it.
+func PlainCrash(text string) string {
+	if m := crashedNode.FindStringSubmatch(text); m != nil && m[2] == m[3] {
+		text = m[1] + " " + m[2] + " " + m[4]
+	}
+
+	m := twoCalls.FindStringSubmatch(text)
+	switch {
+	case m == nil || m[1] != m[3] || m[2] != m[4]:
+		return text
+	case m[1] == "writing":
+		return strings.TrimSuffix(text, m[0]) + "between two writes to " + m[2]
+	default:
+		return text + " again"
+	}
+}
+
 // twoSides matches one clause of a partition's description, and captures the two lists of nodes.
 var twoSides = regexp.MustCompile(
 	`^(?:partition: )?(?:ring, )?(.+?) (?:cut off from|no longer hears?) (.+?)(?:, but for a bridge)?(?: \(only .*\))?$`)
