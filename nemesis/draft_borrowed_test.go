@@ -65,6 +65,18 @@ func TestBorrowedPhrasesAreExplainedOrRefused(t *testing.T) {
 	said.Equal(t, "borrowed_schedules")
 }
 
+func TestARollingRoundWaitsForTheRoundBefore(t *testing.T) {
+	s, _, err := readWithNotes(minuteOnFiveNodes(),
+		"at: 1s, for: 1s, every: 10s, times: 2, fault: kill, targets: [n1, n2], order: rolling, stagger: 2s")
+	require.NoError(t, err)
+
+	var waits []Events
+	for _, step := range s {
+		waits = append(waits, step.After)
+	}
+	require.Equal(t, []Events{nil, {OfStep(1, Over), "1s"}, {OfStep(2, Over), "7s"}, {OfStep(3, Over), "1s"}}, waits)
+}
+
 // Stored runs depend on these readings, so their golden file must not change.
 func TestTheFirstDialectKeepsItsReadings(t *testing.T) {
 	p := minuteOnFiveNodes()

@@ -118,19 +118,32 @@ func (d *draft) dependsOnTurns() bool {
 	return d.stagger > 0 && (d.targets.Spec == Follower || d.rolling && d.bringsNodeBack())
 }
 
-// afterTurns returns the plain step s of the turn d, with its references to the earlier turns of its round. Those have
-// the given numbers.
-func (d *draft) afterTurns(s Step, earlier []int) Step {
-	if !d.dependsOnTurns() || len(earlier) == 0 {
+// turnHistory records the turns of one handwritten step that have become plain steps so far.
+type turnHistory struct {
+	rounds     map[int][]int // the numbers of each round's steps
+	last       int           // the number of the latest step, in any round; 0 if there is none
+	lastPlanAt time.Duration // when that step would begin if it waited for no other
+}
+
+// add records s, which has the given number, as the plain step of the turn o. It returns s with its references to the
+// earlier turns.
+func (h *turnHistory) add(o *occurrence, s Step, number int) Step {
+	earlier, previous, sincePrevious := h.rounds[o.round], h.last, s.At-h.lastPlanAt
+	h.rounds[o.round] = append(earlier, number)
+	h.last, h.lastPlanAt = number, s.At
+
+	d := o.draft
+	if !d.dependsOnTurns() {
 		return s
 	}
-
-	if targetsOf(s.Fault).Spec == Follower {
+	if targetsOf(s.Fault).Spec == Follower && len(earlier) > 0 {
 		s.Fault = withTargets(s.Fault, Targets{Spec: followerButAll(earlier)})
 	}
-	if d.rolling && d.bringsNodeBack() && !s.FixedEnd {
-		pause := max(d.stagger-s.For, 0)
-		s.After = Events{OfStep(earlier[len(earlier)-1], Over), Event(pause.String())}
+
+	// The first turn of a round waits too, because the round before may have taken longer than planned.
+	if d.rolling && d.bringsNodeBack() && !s.FixedEnd && previous > 0 {
+		pause := max(sincePrevious-s.For, 0)
+		s.After = Events{OfStep(previous, Over), Event(pause.String())}
 		s.At = 0
 	}
 	return s

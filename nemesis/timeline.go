@@ -50,7 +50,7 @@ func (f *scheduleFile) resolve() Schedule {
 		if all := byDraft[d.number]; len(all) > 0 && !unsure {
 			all[0].checkMissedHealing()
 		}
-		rounds := map[int][]int{} // the numbers of each round's steps so far
+		turns := turnHistory{rounds: map[int][]int{}}
 		for j, folded := range d.fold(byDraft[d.number]) {
 			step, number := folded.Step, d.number
 			if j > 0 {
@@ -59,8 +59,7 @@ func (f *scheduleFile) resolve() Schedule {
 				step.Written = d.number
 			}
 			if o := folded.first; o != nil {
-				step = o.draft.afterTurns(step, rounds[o.round])
-				rounds[o.round] = append(rounds[o.round], number)
+				step = turns.add(o, step, number)
 			}
 			if sequel, ok := d.sequel(step, number); ok {
 				sequel.Written = d.number
