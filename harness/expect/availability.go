@@ -131,7 +131,7 @@ type serviceStats struct {
 	counts                []checker.Service // by period
 	begun, ended          timeHistogram     // starts of writes, and their acknowledgements
 	opened, closed        timeHistogram     // starts and ends of all operations
-	unserved              timeHistogram     // see noteUnserved
+	unserved, refused     timeHistogram     // see noteUnserved
 	faultEvents           []faultEvent
 	faultsEnd             time.Duration // the end of the last period or of the last fault, whichever is later
 	writes                int           // successful or not
@@ -164,7 +164,8 @@ func (a Availability) collectStats(keys iter.Seq2[string, []history.Op]) *servic
 	}
 	s := &serviceStats{
 		periods: a.Periods, counts: make([]checker.Service, len(a.Periods)), faultsEnd: faultsEnd,
-		begun: newTimeHistogram(0, end), ended: newTimeHistogram(0, faultsEnd), unserved: newTimeHistogram(0, faultsEnd),
+		begun: newTimeHistogram(0, end), ended: newTimeHistogram(0, faultsEnd),
+		unserved: newTimeHistogram(0, faultsEnd), refused: newTimeHistogram(0, faultsEnd),
 		opened: newTimeHistogram(0, faultsEnd), closed: newTimeHistogram(0, faultsEnd),
 	}
 	for _, step := range a.Applied {

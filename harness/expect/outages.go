@@ -28,9 +28,17 @@ func (s *serviceStats) noteUnserved(op *history.Op) {
 	switch {
 	case !op.Ended() || op.End-op.Start >= slowOperation:
 		s.unserved.add(op.Start + slowOperation)
+	case op.Outcome == history.Failed && mayBeRefused(op.In.F):
+		s.refused.add(op.End)
 	case op.Outcome != history.OK && !op.In.ReadOnly():
 		s.unserved.add(op.End)
 	}
+}
+
+// mayBeRefused reports whether a store that serves may let an operation fail, as when a lock is held, a lease has
+// expired, or an account lacks the money. The history does not tell that from the failure of a dead node.
+func mayBeRefused(f history.Func) bool {
+	return f == history.Acquire || f == history.Release || f == history.Transfer
 }
 
 // outages returns the run's outages in chronological order.
@@ -39,16 +47,22 @@ func (s *serviceStats) outages(applied nemesis.Schedule) (all []checker.Outage) 
 		return nil
 	}
 
-	unservedBefore := s.unserved.cumulative()
+	unservedBefore, refusedBefore := s.unserved.cumulative(), s.refused.cumulative()
 	end := s.clientsEnd()
 	for g := range s.ended.gaps(0, end) {
-		// At a low rate, long gaps are normal. An outage needs a client that asked in vain.
-		if g.length < outageMin || unservedBefore(g.to) == unservedBefore(g.from) {
+		if g.length < outageMin {
 			continue
 		}
 
+		// At a low rate, long gaps are normal. An outage needs a client that asked in vain. A refusal may be the
+		// right answer, so it counts only under a fault.
 		o := checker.Outage{At: g.from, Took: g.length, Unfinished: g.to == end}
 		o.Faults = faultsBetween(applied, g.from, g.to)
+		wasRefused := len(o.Faults) > 0 && refusedBefore(g.to) > refusedBefore(g.from)
+		if !wasRefused && unservedBefore(g.to) == unservedBefore(g.from) {
+			continue
+		}
+
 		if len(o.Faults) == 0 {
 			// A node that returns may force an election.
 			o.Faults = faultsBetween(applied, g.from-aftermath, g.from+bucketWidth)

@@ -105,3 +105,14 @@ func TestTheShortestOfManyOutagesAreSummedUp(t *testing.T) {
 	require.Contains(t, sentences[0], "for 3.00 s")
 	require.Equal(t, "2 further outages lasted 3.0 s in all, and none longer than 2.00 s.", sentences[describedOutagesMax])
 }
+
+func TestAHeldLockIsNoOutageWithoutAFault(t *testing.T) {
+	ops := writesFailing(15, [2]int{6, 11})
+	for i := range ops {
+		ops[i].In = history.Input{F: history.Acquire}
+	}
+	require.Empty(t, measure(nil, 15*time.Second, ops).Outages)
+
+	killed := nemesis.Schedule{{At: 6 * time.Second, For: 5 * time.Second, Fault: nemesis.Kill{Targets: on(five...)}}}
+	require.Len(t, measure(killed, 15*time.Second, ops).Outages, 1)
+}
