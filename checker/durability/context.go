@@ -124,7 +124,12 @@ func (g gap) describeCauses(h history.History, nodes []history.NodeID, finalRead
 	}
 	between := h.During(from, g.missed.Complete)
 	if len(between) > 0 {
-		sentences = append(sentences, "In force between: "+g.listFaults(h, between, nodes)+".")
+		// The faults count from an earlier change of leader, if there was one. Some may have ended before the gap.
+		period := "between"
+		if len(between) > len(h.During(g.seen.Invoke, g.missed.Complete)) {
+			period = "since that election"
+		}
+		sentences = append(sentences, "In force "+period+": "+g.listFaults(h, between, nodes)+".")
 	}
 	earlier := slices.DeleteFunc(slices.Clone(h.During(g.write.Invoke, from)), func(s history.Span) bool {
 		return slices.Contains(between, s)

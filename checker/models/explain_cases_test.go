@@ -124,3 +124,13 @@ func TestExplanationOmitsUnneededRevisions(t *testing.T) {
 	require.Contains(t, story[0], "returned 380, which had been overwritten")
 	require.NotContains(t, strings.Join(story, " "), "revision")
 }
+
+func TestAWatchThatReturnsAFailedWriteNamesIt(t *testing.T) {
+	const lines = `{"process":1,"type":"invoke","f":"write","key":"k1","value":7}
+{"process":1,"type":"fail","f":"write","key":"k1","value":7}
+{"process":2,"type":"invoke","f":"watch","key":"k1","value":0}
+{"process":2,"type":"ok","f":"watch","key":"k1","value":[[3,7]]}
+`
+	require.Contains(t, explainLines(t, specs.WatchedRegister, lines)[0],
+		"returned 7 at revision 3, which nobody had stored: process 1's write of 7 failed")
+}

@@ -85,17 +85,24 @@ func explainWatchDuplicate(ops []history.Op, watch history.Op) []string {
 	for v := range watch.Out.Value.Versions() {
 		at[v.Value] = append(at[v.Value], fmt.Sprint(v.Revision))
 		written := 0
+		var failed *history.Op
 		for i := range ops {
 			op := &ops[i]
-			if op.In.Value != v.Value || op.Outcome == history.Failed || op.Invoke > watch.Complete {
+			if op.In.Value != v.Value || op.Invoke > watch.Complete {
 				continue
 			}
 			if _, may := storedValue(*op); may {
 				written++
+			} else if op.Outcome == history.Failed && !op.In.ReadOnly() {
+				failed = op
 			}
 		}
 		switch revisions := at[v.Value]; {
 		case len(revisions) <= written:
+		case written == 0 && failed != nil:
+			return asSentences(fmt.Sprintf(
+				"%s returned %s at revision %d, which nobody had stored: %s failed, and was reported to have had no effect",
+				watchName(watch), v.Value, v.Revision, failed.Request()))
 		case written == 0:
 			return asSentences(fmt.Sprintf("%s returned %s at revision %d, but nobody had written %s",
 				watchName(watch), v.Value, v.Revision, v.Value))
