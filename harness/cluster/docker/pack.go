@@ -125,8 +125,8 @@ func interpreter(binary string) (string, error) {
 		return "", err
 	}
 	if err != nil {
-		return "", fmt.Errorf("it is not a Linux executable (%w); for a script, name the interpreter as the "+
-			"binary, and the script in pack", err)
+		return "", unavailableImagef("it is not a Linux executable; for a script, pass --runtime local, or name the " +
+			"interpreter as the binary, and list the script and the interpreter's own files in pack")
 	}
 	defer exe.Close()
 	for _, p := range exe.Progs {
