@@ -68,7 +68,7 @@ func printSteps(out io.Writer, s nemesis.Schedule, end time.Duration) error {
 		step := s[i]
 		beginsScene := step.Scene != "" && (step.Scene != previous.Scene || step.At != previous.At)
 		if beginsScene {
-			fmt.Fprintf(w, "\tfrom %s\t\tscene %s:\n", step.At, scenename.Of(step.Scene))
+			fmt.Fprintf(w, "\tnot before %s\t\tscene %s:\n", step.At, scenename.Of(step.Scene))
 			step.After = step.After[1:] // the scene's own start
 		}
 		fmt.Fprintf(w, "%d\t%s\t%s\t%s\n", i+1, describeStepStart(step), describeStepLength(step, end), describeStep(step))
@@ -146,6 +146,10 @@ func printPlanCaveats(out io.Writer, p runsetup.Preview) {
 	if slices.ContainsFunc(p.Schedule, func(s nemesis.Step) bool { return s.Scene != "" }) {
 		printLine(out, "A scene waits until the store serves again, so the run may not reach them all. Once each scene "+
 			"has been played, the run prefers those that still show something new.")
+	}
+	if slices.ContainsFunc(p.Schedule, func(s nemesis.Step) bool { return s.Written > 0 }) {
+		printLine(out, "Some lines of the schedule need several steps, such as turns or a clock that jumps back. The "+
+			"further steps are numbered after the file's own.")
 	}
 	if len(p.Schedule.Kinds()) > 0 {
 		printLine(out, "Targets such as leader or one become nodes when their step begins.")
