@@ -17,6 +17,7 @@ import (
 	"senkei/internal/check/changes"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/pipeline"
+	"senkei/internal/check/secondopinion"
 	"senkei/internal/check/violation"
 	"senkei/workloads"
 )
@@ -220,9 +221,11 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 	t, h := j.test, checked.Ops
 	r := ResultOf(checked)
 	r.BrokenKeys, r.Expectations = j.result.BrokenKeys, j.result.Expectations
-	r.Porcupine, r.Algorithm = j.result.Porcupine, j.Limits.Algorithm
-	if r.Porcupine != nil {
-		r.Porcupine.summarize(r.Checks.Status, len(h.Keys()), r.Algorithm)
+	if secondopinion.Applies(j.workload.Property) {
+		r.Algorithm = j.Limits.Algorithm
+	}
+	if r.Porcupine = j.result.Porcupine; r.Porcupine != nil {
+		j.summarize(r.Porcupine, r.Checks.Status)
 	}
 	r.Observed, r.Missed = t.Observed, t.Missed
 	r.Notes = slices.Concat(r.Notes, t.problemNotes(r.Checks), t.Notes)

@@ -32,10 +32,7 @@ func (j *runJudge) writePorcupinePicture(ctx context.Context, h *judge.History, 
 	// A workload may have a picture for every run. Any that is linearizable gets one for a violation.
 	paint := secondopinion.Painter(j.workload.Timeline)
 	if core := j.violationOf(key); core != nil {
-		// A store that permits some anomalies may have had them before its violation, and the picture of the whole
-		// history would blame the first of those.
-		isStrict := !j.test.guarantees().MayLag() && j.test.Crash != KeepsAcknowledged && len(j.test.Outages) == 0
-		ops = secondopinion.Excerpt(ops, core, isStrict && r.Porcupine.confirms(key))
+		ops = j.excerpt(r, ops, core)
 		if paint == nil {
 			paint = secondopinion.PainterOf(j.workload.Property, key)
 		}
@@ -62,6 +59,25 @@ func (j *runJudge) writePorcupinePicture(ctx context.Context, h *judge.History, 
 		return nil
 	}
 	return err
+}
+
+// excerpt returns those of a key's operations that the picture of its violation shows, or nil if none would do.
+func (j *runJudge) excerpt(r Result, ops []history.Op, core *checker.Core) []history.Op {
+	// The few operations of the proof are the easiest to read. But the proof of a lost write may use an earlier write
+	// than the one that the verdict names.
+	proof := secondopinion.Proof(core)
+	explained := checker.CoreOf(r.Checks.Evidence)
+	if isLoss := explained != nil && explained.Loss != nil; proof != nil && !isLoss {
+		return proof
+	}
+
+	// A store that permits some anomalies may have had them before its violation, and a picture of all that came
+	// before would blame the first of those.
+	isStrict := !j.test.guarantees().MayLag() && j.test.Crash != KeepsAcknowledged && len(j.test.Outages) == 0
+	if prefix := secondopinion.Prefix(ops, core); prefix != nil && isStrict && r.Porcupine.confirms(core.Key) {
+		return prefix
+	}
+	return proof
 }
 
 // keyToDraw returns the key of the run's violation, or a key on which the checkers disagree, or the busiest key.

@@ -88,9 +88,19 @@ func (j *runJudge) askPorcupine(
 	defer stop()
 	bytesMax := min(porcupineBytesMax, (cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes)+1)/2)
 
+	// The history files a lasting watch under the prefix of the keys that it watches, which is no key itself.
+	lookup := promised.Lookup()
+	isOnlyWatched := func(key string) bool {
+		if !slices.Contains(j.workload.Functions, history.Follow) {
+			return false
+		}
+		ops, err := lookup(key)
+		return err == nil && !slices.ContainsFunc(ops, func(op history.Op) bool { return op.In.F != history.Follow })
+	}
+
 	opinion := &SecondOpinion{}
 	for _, status := range asked {
-		keys := keysWithStatus(own, status)
+		keys := slices.DeleteFunc(keysWithStatus(own, status), isOnlyWatched)
 		opinion.Keys += len(keys)
 		for _, bytes := range []int64{min(porcupineBytesFirst, bytesMax), bytesMax} {
 			if len(keys) > 0 && ctx.Err() == nil {
@@ -184,33 +194,44 @@ func disputeOf(run checker.Verdict) Failures {
 	return nil
 }
 
-// summarize sets o.Summary for a run with the given status, whose history has keysInAll keys. algorithm is the one to
-// which the user has restricted Senkei's checker, if any.
-func (o *SecondOpinion) summarize(run checker.Status, keysInAll int, algorithm checker.Algorithm) {
+// summarize sets o.Summary for a run with the given status.
+func (j *runJudge) summarize(o *SecondOpinion, run checker.Status) {
+	noun, total := "key", o.Keys+len(keysWithStatus(j.byKey, checker.Unknown))
+	if j.ConfirmViolationsOnly {
+		noun, total = "broken key", o.Keys
+	}
+
+	algorithm := j.Limits.Algorithm
 	both := "Porcupine and Senkei's checker"
 	if algorithm != checker.AllAlgorithms {
 		both += fmt.Sprintf(" (%s)", algorithm)
 	}
 
 	agreed := o.Accepted + o.Rejected
-	keys := countKeys(agreed, keysInAll)
+	keys := countKeys(agreed, total, noun)
 	switch {
 	case len(o.Disputed) > 0:
 		o.Summary = fmt.Sprintf("%s disagree on %s", both, checker.ListKeys(o.Disputed))
 	case algorithm == checker.Porcupine:
-		o.Summary = "Porcupine alone decided " + countKeys(o.Keys, keysInAll)
+		o.Summary = "Porcupine alone decided " + countKeys(o.Keys, total, noun)
 		return
 	case agreed == 0:
 		o.Summary = fmt.Sprintf("only Senkei's checker decided: Porcupine ran out of time or memory on %s",
-			textfmt.Count(len(o.Unfinished), "key"))
+			textfmt.Count(len(o.Unfinished), noun))
+		return
+	case o.Rejected > 0 && len(o.Unfinished) > 0:
+		o.Summary = fmt.Sprintf("%s both reject the history; Porcupine could not finish %s",
+			both, countKeys(len(o.Unfinished), total, noun))
 		return
 	case o.Rejected > 0 && o.Accepted == 0:
-		o.Summary = fmt.Sprintf("%s both reject %s", both, keys)
+		o.Summary = fmt.Sprintf("%s reject %s", both, keys)
 	case o.Rejected > 0:
 		o.Summary = fmt.Sprintf("%s both reject the history, and agree on %s", both, keys)
 	case run == checker.Valid:
 		o.Summary = fmt.Sprintf("%s agree on %s", both, keys)
-	default: // under this verdict, "agree" would suggest that they found a violation
+	case agreed == total: // under this verdict, "agree" would suggest that they found a violation
+		o.Summary = fmt.Sprintf("%s both accept %s; the verdict comes from another check", both, keys)
+	default:
 		o.Summary = fmt.Sprintf("%s both accept %s", both, keys)
 	}
 
@@ -220,16 +241,16 @@ func (o *SecondOpinion) summarize(run checker.Status, keysInAll int, algorithm c
 }
 
 // countKeys returns a phrase such as "all 38 keys" or "2 of 38 keys".
-func countKeys(n, of int) string {
+func countKeys(n, of int, noun string) string {
 	switch {
 	case n < of:
-		return fmt.Sprintf("%s of %s", textfmt.Number(n), textfmt.Count(of, "key"))
+		return fmt.Sprintf("%s of %s", textfmt.Number(n), textfmt.Count(of, noun))
 	case n == 1:
-		return "the only key"
+		return "the only " + noun
 	case n == 2:
-		return "both keys"
+		return "both " + noun + "s"
 	default:
-		return "all " + textfmt.Count(n, "key")
+		return "all " + textfmt.Count(n, noun)
 	}
 }
 

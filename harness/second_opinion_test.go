@@ -141,7 +141,7 @@ func TestASearchAsksPorcupineOnlyAboutViolations(t *testing.T) {
 
 	r := judgeRegisters(t, demoRun(t), specs.Register.Property, o)
 	require.Equal(t, &harness.SecondOpinion{
-		Summary: "Porcupine and Senkei's checker both reject 1 of 3 keys", Keys: 1, Rejected: 1,
+		Summary: "Porcupine and Senkei's checker reject the only broken key", Keys: 1, Rejected: 1,
 	}, r.Porcupine)
 
 	require.Nil(t, judgeRegisters(t, demoRun(t), passingChecker{specs.Register.Property}, o).Porcupine)

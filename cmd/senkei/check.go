@@ -14,6 +14,7 @@ import (
 	"senkei/checker"
 	"senkei/checker/certificate"
 	"senkei/checker/isolation"
+	"senkei/checker/specs"
 	"senkei/harness"
 	"senkei/harness/report"
 	"senkei/internal/base/output"
@@ -273,7 +274,9 @@ func (f checkFlags) checkFile(cmd *cobra.Command, path string) (checkResult, err
 		c.levels = &r.Levels.Report
 		return c, nil
 	}
-	c.Algorithm = req.Limits.Algorithm
+	if _, isLinearizability := specs.Named(r.Model); isLinearizability {
+		c.Algorithm = req.Limits.Algorithm
+	}
 	f.printNotes(r.Notes)
 	return c, nil
 }

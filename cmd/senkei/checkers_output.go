@@ -20,7 +20,7 @@ func (v *verdictText) addCheckers(r harness.Result, next int) {
 	importance := rankEssential
 	switch {
 	case v.status != checker.Valid:
-		if o := r.Porcupine; o != nil && o.Rejected == 0 && len(o.Disputed) == 0 {
+		if o := r.Porcupine; o != nil && len(r.BrokenKeys) == 0 && o.Rejected == 0 && len(o.Disputed) == 0 {
 			importance = rankVerbose // the run failed for another reason than its keys
 		}
 	case v.appendClause(0, clause):

@@ -82,6 +82,24 @@ func TestPorcupineTakesNoLineFromAValidVerdict(t *testing.T) {
 	}
 }
 
+func TestAVerdictClaimsNoAlgorithmThatDidNotRun(t *testing.T) {
+	out := requireExit(t, 0, "run", "--runtime=sim", "--workload=txn-append", "--time=2s", "--nemesis=none", "--seed=1",
+		"--algorithm=porcupine", "--results", t.TempDir())
+	require.NotContains(t, out, "Porcupine")
+}
+
+func TestAViolationThatPorcupineCouldNotConfirmSaysSo(t *testing.T) {
+	const summary = "only Senkei's checker decided: Porcupine ran out of time or memory on 1 key"
+	v := checkResult{Result: harness.Result{
+		Verdict: "invalid", Checks: checker.Verdict{Status: checker.Invalid, Summary: "the history is not linearizable"},
+		BrokenKeys: []string{"k1"}, Porcupine: &harness.SecondOpinion{Summary: summary, Keys: 1, Unfinished: []string{"k1"}},
+	}}.text()
+
+	var out strings.Builder
+	v.print(&out, false)
+	require.Contains(t, out.String(), summary[1:])
+}
+
 func TestARunRefusesAnUnknownAlgorithmBeforeItStarts(t *testing.T) {
 	store := filepath.Join(t.TempDir(), "store")
 	code, _, errs := senkei("run", "--algorithm=knossos", "--results", store)

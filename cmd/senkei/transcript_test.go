@@ -27,6 +27,8 @@ var variableOutput = []struct {
 	{regexp.MustCompile(`, ([0-9]+ runs/s|[0-9.]+ s a run)`), ""},
 	{regexp.MustCompile(`still running: process \d+`), "still running: process 1"},
 	{regexp.MustCompile(`(senkei-far away)-\d+`), "$1"},
+	// How many keys of a broken history Porcupine finishes depends on the machine.
+	{regexp.MustCompile(`(?m)^(Porcupine and Senkei's checker (both )?(reject|accept)|Only Senkei's checker decided).*`), "PORCUPINE'S ANSWER"},
 }
 
 // transcript collects the output of a test's commands.

@@ -115,8 +115,12 @@ func porcupineModel(states engine.States) porcupine.Model {
 			}
 			return true, after
 		},
-		Hash:              func(state any) uint64 { return maphash.Comparable(seed, state.(int32)) },
-		DescribeOperation: func(input, _ any) string { return input.(*history.Op).String() },
+		Hash: func(state any) uint64 { return maphash.Comparable(seed, state.(int32)) },
+		DescribeOperation: func(input, _ any) string {
+			// Porcupine numbers its rows by itself, so the label has to name the client.
+			op := input.(*history.Op)
+			return op.Who() + op.On() + ": " + op.String()
+		},
 		// Porcupine's page treats the description of a state as HTML, so it must be escaped. The description of an
 		// operation is treated as plain text.
 		DescribeState: func(state any) string { return htmlEscaper.Replace(states.Text(state.(int32))) },

@@ -37,27 +37,30 @@ func PainterOf(p checker.Property, key string) Painter {
 	}
 }
 
-// excerptOpsMax is the most operations that lead up to the violation in a picture. Porcupine's page grows with the
-// square of their number.
+// excerptOpsMax is the most operations that a picture of a violation shows. Porcupine's page grows with the square of
+// their number.
 const excerptOpsMax = 1000
 
-// Excerpt returns the operations of a key that Porcupine's picture of a violation of linearizability should show.
-//
-// If withPrefix is set, these are the operations as they were known when the violation became visible, so that the
-// picture ends there. Otherwise, or if those are too many, they are only the few that prove it. Excerpt returns nil if
-// that proof needs a summary of earlier operations, which the picture cannot show.
-func Excerpt(ops []history.Op, core *checker.Core, withPrefix bool) []history.Op {
-	prefix := model.Relevant(minimize.Prefix(ops, core.Culprit))
-	switch {
-	case withPrefix && len(prefix) <= excerptOpsMax:
-		return prefix
-	case len(core.First) > 0:
+// Proof returns the few operations that prove a violation of linearizability, for a picture. It returns nil if they are
+// too many, or if they need a summary of earlier operations, which the picture cannot show.
+func Proof(core *checker.Core) []history.Op {
+	if len(core.First) > 0 || len(core.Ops) > excerptOpsMax {
 		return nil
-	default:
-		proof := slices.Clone(core.Ops)
-		slices.SortFunc(proof, func(a, b history.Op) int { return a.Invoke - b.Invoke })
-		return proof
 	}
+
+	proof := slices.Clone(core.Ops)
+	slices.SortFunc(proof, func(a, b history.Op) int { return a.Invoke - b.Invoke })
+	return proof
+}
+
+// Prefix returns the operations of a key as they were known when the violation became visible, for a picture that ends
+// there. It returns nil if they are too many.
+func Prefix(ops []history.Op, core *checker.Core) []history.Op {
+	prefix := model.Relevant(minimize.Prefix(ops, core.Culprit))
+	if len(prefix) > excerptOpsMax {
+		return nil
+	}
+	return prefix
 }
 
 // withoutWatches returns a copy of ops without the lasting watches, which span keys and have a check of their own.
