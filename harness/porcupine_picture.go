@@ -31,7 +31,7 @@ func (j *runJudge) writePorcupinePicture(ctx context.Context, h *judge.History, 
 
 	// A workload may have a picture for every run. Any that is linearizable gets one for a violation.
 	paint := secondopinion.Painter(j.workload.Timeline)
-	if core := j.violationOf(key); core != nil {
+	if core := j.violationOf(key); core != nil && r.Porcupine != nil {
 		ops = j.excerpt(r, ops, core)
 		if paint == nil {
 			paint = secondopinion.PainterOf(j.workload.Property, key)
@@ -92,12 +92,8 @@ func keyToDraw(h *judge.History, r Result) string {
 	return key
 }
 
-// violationOf returns the evidence that a key breaks the workload's property, or nil if there is none, or if Porcupine
-// cannot check that property.
+// violationOf returns the evidence that a key breaks the workload's property, or nil if there is none.
 func (j *runJudge) violationOf(key string) *checker.Core {
-	if !secondopinion.Applies(j.workload.Property) {
-		return nil
-	}
 	for _, part := range j.byKey.Parts {
 		if part.Key == key && part.Status == checker.Invalid {
 			return checker.CoreOf(part.Evidence)

@@ -115,7 +115,8 @@ func buildReport(dir Dir, t Test, h *judge.History, r Result) report.Report {
 	if r.Porcupine != nil {
 		checkers = textfmt.Sentence(r.Porcupine.Summary)
 	}
-	if _, err := os.Stat(dir.Timeline()); err == nil {
+	// Under a weaker promise than linearizability, Porcupine is not asked, and its picture may blame what is allowed.
+	if _, err := os.Stat(dir.Timeline()); err == nil && r.Porcupine != nil {
 		picture = filepath.Base(dir.Timeline())
 	}
 	return report.Report{

@@ -149,9 +149,9 @@ func (o *SecondOpinion) compare(keys []string, own checker.Status, porcupine che
 	return undecided
 }
 
-// confirms reports whether Porcupine has confirmed the verdict on a key that it was asked about. o may be nil.
+// confirms reports whether Porcupine has confirmed the verdict on a key that it was asked about.
 func (o *SecondOpinion) confirms(key string) bool {
-	return o != nil && !slices.Contains(o.Unfinished, key) && !slices.Contains(o.Disputed, key)
+	return !slices.Contains(o.Unfinished, key) && !slices.Contains(o.Disputed, key)
 }
 
 // settleDisputes returns the verdict own with every disputed key unknown, and a further verdict that explains the
