@@ -31,8 +31,20 @@ func requireCheckAgrees(t *testing.T, command []string, nodeArgs ...string) stri
 	require.Equal(t, exitUnknown, code, stderr)
 	code, checked, stderr := senkei("check", run, "--json")
 	require.Zero(t, code, stderr)
-	require.JSONEq(t, ran, checked)
+	require.Equal(t, withoutPorcupinesProgress(t, ran), withoutPorcupinesProgress(t, checked))
 	return run
+}
+
+// withoutPorcupinesProgress decodes a result, except for the fields that say how many keys Porcupine finished in its
+// time. The number of keys that it was asked about stays, and so does any dispute.
+func withoutPorcupinesProgress(t *testing.T, text string) (result map[string]any) {
+	require.NoError(t, json.Unmarshal([]byte(text), &result))
+	if opinion, ok := result["porcupine"].(map[string]any); ok {
+		for _, field := range []string{"summary", "accepted", "unfinished"} {
+			delete(opinion, field)
+		}
+	}
+	return result
 }
 
 func TestRunAndCheckAgreeOnEveryWorkload(t *testing.T) {

@@ -18,22 +18,61 @@ import (
 	"testing"
 	"time"
 
+	"github.com/docker/docker/pkg/stdcopy"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"senkei/harness/agent"
 	"senkei/internal/run/binaries"
 )
 
-// lateDaemon is a Docker daemon of another architecture that reports ports late. It keeps the last image
-// that it was sent, and ends the run by refusing the first volume.
-type lateDaemon struct {
-	mu          sync.Mutex
-	network     string
-	inspections int
-	image       []byte
+// foreignDaemon is a Docker daemon of another architecture. It keeps the last image that it was sent, and ends the run
+// by refusing the first volume.
+type foreignDaemon struct {
+	ip string // of every container
+
+	mu      sync.Mutex
+	network string
+	image   []byte
 }
 
-func (d *lateDaemon) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+// startForeignDaemon returns a new daemon and its address. It also answers for the agents of all nodes.
+func startForeignDaemon(t *testing.T) (*foreignDaemon, string) {
+	// The agents' port is fixed, so each test process takes a loopback address of its own.
+	d := &foreignDaemon{ip: fmt.Sprintf("127.1.%d.%d", os.Getpid()>>7&255, 1+os.Getpid()&127)}
+	listener, err := net.Listen("tcp", net.JoinHostPort(d.ip, "61070"))
+	require.NoError(t, err)
+	agents := &httptest.Server{Listener: listener, Config: &http.Server{Handler: d}}
+	agents.Start()
+	t.Cleanup(agents.Close)
+
+	server := httptest.NewServer(d)
+	t.Cleanup(server.Close)
+	return d, server.Listener.Addr().String()
+}
+
+// serveRelay answers a request to attach to the relay's container, and runs the relay.
+func serveRelay(w http.ResponseWriter) {
+	conn, buffered, err := http.NewResponseController(w).Hijack()
+	if err != nil {
+		return
+	}
+	defer conn.Close()
+
+	fmt.Fprint(conn, "HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n")
+	_ = agent.ServeRelay(struct {
+		io.Reader
+		io.Writer
+		io.Closer
+	}{buffered, stdcopy.NewStdWriter(conn, stdcopy.Stdout), conn})
+}
+
+func (d *foreignDaemon) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if strings.HasSuffix(r.URL.Path, "/attach") {
+		serveRelay(w)
+		return
+	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	w.Header().Set("Content-Type", "application/json")
@@ -55,17 +94,8 @@ func (d *lateDaemon) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case is("/volumes/create"):
 		http.Error(w, `{"message":"the mock ends here"}`, http.StatusInternalServerError)
 	case is("/containers/net/json"):
-		d.inspections++
-		ports := map[string]any{}
-		if d.inspections > 3 { // every port leads back to this server, so it answers for the agent too
-			host, port, _ := net.SplitHostPort(r.Host)
-			for _, number := range []int{7000, 7001, 7002, 8000, 61070} {
-				ports[fmt.Sprintf("%d/tcp", number)] = []any{map[string]string{"HostIp": host, "HostPort": port}}
-			}
-		}
-		text, _ := json.Marshal(ports)
-		fmt.Fprintf(w, `{"State":{"Running":true},"NetworkSettings":{"Ports":%s,
-			"Networks":{%q:{"IPAddress":"127.0.0.2","Gateway":"127.0.0.1"}}}}`, text, d.network)
+		fmt.Fprintf(w, `{"State":{"Running":true},"NetworkSettings":{
+			"Networks":{%q:{"IPAddress":%q,"Gateway":"127.0.0.1"}}}}`, d.network, d.ip)
 	default:
 		fmt.Fprint(w, `{"Id":"net"}`)
 	}
@@ -92,12 +122,10 @@ func TestPackagedSenkeiBuildsForeignNodeImage(t *testing.T) {
 	for _, name := range []string{"senkei", "senkei-linux-riscv64"} {
 		require.NoError(t, binaries.LinkOrCopy(built, filepath.Join(dir, name)))
 	}
-	daemon := &lateDaemon{}
-	server := httptest.NewServer(daemon)
-	defer server.Close()
+	daemon, address := startForeignDaemon(t)
 	run := exec.Command(filepath.Join(dir, "senkei"), "run", "--runtime", "docker", "--nodes", "3", "--nemesis", "kill")
 	run.Dir = t.TempDir()
-	run.Env = []string{"DOCKER_HOST=tcp://" + server.Listener.Addr().String(), "HOME=" + dir, "TMPDIR=" + dir}
+	run.Env = []string{"DOCKER_HOST=tcp://" + address, "HOME=" + dir, "TMPDIR=" + dir}
 	out, _ := run.CombinedOutput()
 	require.Contains(t, string(out), "the mock ends here")
 
