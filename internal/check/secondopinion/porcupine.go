@@ -70,6 +70,10 @@ func decideRegister(ctx context.Context, _ string, h history.History, lim checke
 		return engine.Undecided
 	}
 
+	if isCrowded(ops) {
+		ops = withoutImpliedReads(ops)
+	}
+
 	bytes := cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes)
 	return porcupine.Check(ctx, porcupinemodel.Register(), porcupinemodel.Operations(ops), bytes)
 }
