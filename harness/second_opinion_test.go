@@ -52,7 +52,7 @@ func (p fixedPorcupine) AskPorcupine(context.Context, string, history.History, c
 // demoRun returns a copy of a run of "senkei demo". Of its three keys, k15 has a stale read.
 func demoRun(t *testing.T) harness.Dir {
 	dir := filepath.Join(t.TempDir(), "demo")
-	require.NoError(t, os.CopyFS(dir, os.DirFS("../cmd/senkei/testdata/demo")))
+	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata/demo")))
 	return harness.Dir(dir)
 }
 
@@ -210,10 +210,13 @@ func staleReadAfter(pairs int) (ops []history.Op) {
 func TestPorcupinesPictureOpensAtTheViolation(t *testing.T) {
 	browser := browsertest.Start(t)
 
-	// The violation is far to the right on the page, or beyond what a page can show.
-	for _, pairs := range []int{100, 1500} {
+	// The picture of a lost write shows all that came before, so that violation is far to the right on its page.
+	lostWrite := append(staleReadAfter(100)[:200], history.Op{
+		In: history.Input{F: history.Read}, Outcome: history.OK, Invoke: 5000, Complete: 5001,
+	})
+	for _, ops := range [][]history.Op{lostWrite, staleReadAfter(1500)} {
 		for _, w := range []workloads.Workload{workloads.Register(), workloads.Delete()} {
-			dir := runOf(t, harness.Test{}, staleReadAfter(pairs))
+			dir := runOf(t, harness.Test{}, ops)
 			_, err := harness.JudgeWith(t.Context(), dir, w, harness.JudgeOptions{})
 			require.NoError(t, err)
 

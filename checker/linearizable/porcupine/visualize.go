@@ -104,18 +104,18 @@ func totalLinearizationLength(info porcupine.LinearizationInfo) int {
 }
 
 // The function annotations returns the labels to draw beside the first n operations of a history. There is
-// one label for each fault in that period. If the history has more than n operations, another label says that
-// it was cut short.
+// one label for each fault in that period, and a row for each kind, because faults overlap. If the history has more
+// than n operations, another label says that it was cut short.
 func annotations(faults []history.Span, all []history.Op, n int) []porcupine.Annotation {
 	const faultColor, noteColor = "#f6c1c1", "#f3e2a0"
 	end := lastEvent(prefixOf(all, n))
 	var list []porcupine.Annotation
 	for _, s := range faults {
-		if s.From > end {
+		if s.From > end || len(all) > 0 && s.To < all[0].Invoke {
 			continue
 		}
 		list = append(list, porcupine.Annotation{
-			Tag: "faults", Start: int64(s.From), End: int64(min(s.To, end)),
+			Tag: s.Kind, Start: int64(s.From), End: int64(min(s.To, end)),
 			Description: s.Kind, Details: s.Text, BackgroundColor: faultColor,
 		})
 	}
