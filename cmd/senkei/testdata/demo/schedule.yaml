@@ -1,2 +1,2 @@
-- {at: 2.118667022s, for: 2.000257995s, led: n2, begun: 2.000004727s, fault: pause, targets: [n2]}
-- {at: 2.371697529s, for: 1.955047518s, led: n2, begun: 2.000004727s, fault: partition, shape: isolate, targets: [n2]}
+- {at: 2.105074999s, for: 2.000829735s, led: n4, begun: 2.001685454s, fault: pause, targets: [n4]}
+- {at: 2.437732726s, for: 2.000663953s, led: n4, begun: 2.001685454s, fault: partition, shape: isolate, targets: [n4]}
