@@ -96,6 +96,7 @@ func (v *verdictText) addExample(e exampleRun) {
 		namesFault = v.addExplanation(r.Checks)
 	} else if cause := cmp.Or(e.cause, tally.Reason(r.Checks)); cause != "" {
 		v.add(rankEssential, "  %s", cause)
+		v.paragraphs[len(v.paragraphs)-1].endsInQuote = r.NodeFailed()
 	}
 	if !e.isSecondary {
 		v.addFacts(r.Facts)

@@ -49,6 +49,8 @@ type paragraph struct {
 	text   string // escaped
 	isCode bool   // it holds a path or a command, which must not be wrapped
 	isHint bool   // it points to --verbose, which therefore omits it
+	// endsInQuote says that its last sentence is its point: the line with which a node died.
+	endsInQuote bool
 }
 
 // verdictText is the closing output of a command. Its first paragraph is the headline.
@@ -165,8 +167,8 @@ func (v *verdictText) abridge() []paragraph {
 	}
 	// A single sentence may end in its point, such as a node's last line, so it comes whole before the facts.
 	for _, i := range essential {
-		if text := v.paragraphs[i].text; !strings.Contains(text, ". ") {
-			extend(i, text, 0)
+		if p := v.paragraphs[i]; p.endsInQuote || !strings.Contains(p.text, ". ") {
+			extend(i, p.text, 0)
 		}
 	}
 	for _, i := range byRank[rankFact] {
