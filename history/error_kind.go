@@ -20,11 +20,14 @@ const (
 	NotAsked
 	// ErrorUnlisted means that the store reported an error of its own, for which the client has no rule.
 	ErrorUnlisted
+	// NotLeader means that a node refused the operation because only the leader serves it.
+	NotLeader
 )
 
 // errorKindNames holds the values of the field "error_kind". They are stored, and must not change.
 var errorKindNames = []string{
 	OtherError: "other", DataGone: "gone", ReplyUnclear: "unclear", NotAsked: "not-asked", ErrorUnlisted: "unlisted",
+	NotLeader: "not-leader",
 }
 
 // String returns the kind's name in a history file, such as "gone", or "" for the zero value.
@@ -41,7 +44,7 @@ func (o Op) EndedWith(kind ErrorKind) bool {
 		return false
 	case o.ErrKind != 0:
 		return o.ErrKind == kind
-	case kind == ErrorUnlisted: // no text marks it
+	case kind == ErrorUnlisted || kind == NotLeader: // no text marks them
 		return false
 	case kind == OtherError:
 		return !hasStoredMarker(o.Err, DataGone, ReplyUnclear, NotAsked)

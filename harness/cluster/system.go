@@ -203,6 +203,11 @@ var ErrNoEffect = errors.New("the operation had no effect")
 // ErrGone wraps ErrNoEffect, because the failed operation itself changed nothing.
 var ErrGone = fmt.Errorf("%s: %w", history.Gone, ErrNoEffect)
 
+// ErrNotLeader marks an operation that a node refused because only the leader serves it. Such a node is healthy.
+//
+// ErrNotLeader wraps ErrNoEffect.
+var ErrNotLeader = fmt.Errorf("the node is not the leader: %w", ErrNoEffect)
+
 // A client returns these errors when the client, not the store, is to blame for an unsuccessful operation. Such an
 // operation is not taken as evidence that the store is down.
 //
@@ -228,6 +233,8 @@ func ErrorKindOf(err error) history.ErrorKind {
 		return history.NotAsked
 	case errors.Is(err, ErrGone):
 		return history.DataGone
+	case errors.Is(err, ErrNotLeader):
+		return history.NotLeader
 	case errors.Is(err, ErrMayServe):
 		return history.ReplyUnclear
 	}

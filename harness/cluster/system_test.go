@@ -18,3 +18,12 @@ func TestMarkedReadsStoredTexts(t *testing.T) {
 	require.True(t, Marked(unsent, ErrNotAsked))
 	require.False(t, Marked(unsent, ErrMayServe))
 }
+
+func TestOnlyItsKindMarksARefusalByAFollower(t *testing.T) {
+	refused := history.Op{Outcome: OutcomeOf(ErrNotLeader), Err: ErrNotLeader.Error()}
+	require.Equal(t, history.Failed, refused.Outcome)
+	require.False(t, Marked(refused, ErrNotLeader))
+
+	refused.ErrKind = ErrorKindOf(ErrNotLeader)
+	require.True(t, Marked(refused, ErrNotLeader))
+}
