@@ -159,8 +159,9 @@ func (t *Tally) Unmatched() []string {
 	matched := map[string]bool{}
 	for _, r := range t.described {
 		for _, f := range r.Failures {
-			matched[f.Signature.String()] = true
-			matched[f.Entry()] = true
+			for _, line := range f.Lines() {
+				matched[line] = true
+			}
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(t.Known), func(entry string) bool { return matched[entry] })

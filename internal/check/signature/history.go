@@ -293,12 +293,14 @@ func (r Run) crashesIn(p period) []Crash {
 	return slices.DeleteFunc(slices.Clone(r.Crashes), func(c Crash) bool { return !p.overlaps(period{c.From, c.To}) })
 }
 
+// harshestCrash returns the class of the harshest crash in p. An ordinary power cut outranks one that broke a journal's
+// order: either may be the cause, and the signature must not suggest that real disks are safe.
 func (r Run) harshestCrash(p period) Fault {
 	if r.Nodes == 0 {
 		return ""
 	}
 	crashes := r.crashesIn(p)
-	for _, fault := range []Fault{DiskLoss, PowerCut, Kill} {
+	for _, fault := range []Fault{DiskLoss, PowerCut, UnorderedPowerCut, Kill} {
 		if slices.ContainsFunc(crashes, func(c Crash) bool { return c.Fault == fault }) {
 			return fault
 		}

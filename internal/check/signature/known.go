@@ -42,7 +42,7 @@ func ReadKnown(r io.Reader) (Known, error) {
 }
 
 // Has reports whether s is known. [Unchecked] never is, because it may stand for any failure.
-func (k Known) Has(s Signature) bool { return s != Unchecked && slices.Contains(k, s.String()) }
+func (k Known) Has(s Signature) bool { return k.Covers(Failure{Signature: s}) }
 
 // Entry returns the line that makes f known. That of an incidental failure does not cover the same failure on its own,
 // which would be another bug.
@@ -55,7 +55,27 @@ func (f Failure) Entry() string {
 
 // Covers reports whether f is known.
 func (k Known) Covers(f Failure) bool {
-	return k.Has(f.Signature) || f.Signature != Unchecked && slices.Contains(k, f.Entry())
+	return slices.ContainsFunc(f.Lines(), func(line string) bool { return slices.Contains(k, line) })
+}
+
+// Lines returns every line of a list of known failures that covers f.
+func (f Failure) Lines() (lines []string) {
+	if f.Signature == Unchecked {
+		return nil
+	}
+
+	// A store that fails at any power cut also fails at one that breaks a journal's order, but not the reverse.
+	signatures := []Signature{f.Signature}
+	if f.Signature.Fault == UnorderedPowerCut {
+		wider := f.Signature
+		wider.Fault = PowerCut
+		signatures = append(signatures, wider)
+	}
+
+	for _, s := range signatures {
+		lines = append(lines, s.String(), Failure{Signature: s, Incidental: f.Incidental}.Entry())
+	}
+	return lines
 }
 
 // New returns the failures that are not known, the violations first.

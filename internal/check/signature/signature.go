@@ -29,6 +29,9 @@ const (
 	Kill     Fault = "kill"      // the node keeps all that it wrote
 	PowerCut Fault = "power cut" // it loses what it has not synced
 	DiskLoss Fault = "disk loss" // it loses synced data too
+
+	// UnorderedPowerCut is a power cut that left a state which the journals of ext4 and XFS prevent.
+	UnorderedPowerCut Fault = "power cut that broke a journal's order"
 )
 
 // The properties that stand for several checks.
