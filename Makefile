@@ -40,7 +40,7 @@ export RAPID_SEED ?= 1
 export SCHEDULE
 
 .PHONY: FORCE help test-linearizable hunt demo test-power sim build install package image image-farm clean test \
-	test-all test-race test-toolchains lint api-check test-faults test-images test-crashes test-maelstrom test-kubernetes \
+	test-all test-race test-toolchains lint api-check test-faults test-images test-crashes test-generated test-maelstrom test-kubernetes \
 	bugs course play exercises explore bench bench-node bench-failover bench-memory bench-checker bench-history \
 	bench-isolation bench-sim bench-bugs
 
@@ -163,6 +163,10 @@ test-images: build ## start foreign stores from images like the official ones, a
 
 test-crashes: ## kill Senkei at 20 moments of a storm, heal, and look for what is left
 	SENKEI_CRASHES=20 go test -count=1 -timeout 45m -v -run TestAStormThatIsKilled ./cmd/senkei
+
+test-generated: ## judge stores with generated defects, and count the verdicts (SEEDS=1-10000 KEEP=DIR)
+	go test -C internal/dev/defects -vet=off -timeout 0 -run TestGeneratedStores $(TESTFLAGS) -seeds $(SEEDS) \
+		$(if $(KEEP),-v -keep "$(abspath $(KEEP))")
 
 RUNS ?= 20
 JOBS ?= 10

@@ -3,6 +3,9 @@
 // One table runs every defect against every workload and every promise, and another runs the correct store into
 // accidents that are not its fault. Both use virtual time. The program in server/ serves the same store over HTTP, so
 // that a sample of the cells also runs through the senkei command.
+//
+// The tables hold only the defects that somebody thought of. So [Generate] also designs stores from seeds. A
+// [GeneratedStore] records what it does, and its [Conduct] says which verdicts are allowed.
 package defects
 
 import (

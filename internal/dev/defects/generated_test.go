@@ -1,0 +1,163 @@
+package defects
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+	"senkei/harness"
+	"senkei/nemesis"
+)
+
+var (
+	seedRange = flag.String("seeds", "", "the generated stores to run, such as 17 or 1-2000")
+	keepIn    = flag.String("keep", "", "a folder in which to keep each generated run, with its report")
+)
+
+// unknownPercentMax bounds the share of correct stores whose verdict is unknown. Without it, a harness that never
+// decides would pass.
+const unknownPercentMax = 2
+
+func TestGeneratedStores(t *testing.T) {
+	first, last := seedsToRun(t)
+	counts := verdictCounts{byConduct: map[Conduct]map[checker.Status]int{}}
+	t.Cleanup(func() { // after the parallel subtests
+		fmt.Print(&counts)
+		correct := counts.byConduct[Correct]
+		if all := total(correct); all >= 100 && 100*correct[checker.Unknown] > unknownPercentMax*all {
+			t.Errorf("%d of %d correct stores are unknown; -v lists them", correct[checker.Unknown], all)
+		}
+	})
+
+	for seed := first; seed <= last; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			d := Generate(seed)
+			store, got := runGenerated(t, d)
+			conduct, reason := store.Conduct()
+			counts.add(conduct, got.Status)
+
+			text := fmt.Sprintf("seed %d: %s, and %s: %s\nrecord: %s\nverdict: %s\nrepeat: make test-generated SEEDS=%[1]d KEEP=store",
+				seed, conduct, got.Status, d, cmp.Or(reason, "all answers were right"), cmp.Or(got.Reason, got.Summary))
+			switch {
+			case !allows(conduct, got.Status):
+				t.Error(text)
+			case first == last, conduct == Correct && got.Status == checker.Unknown:
+				t.Log(text)
+			}
+		})
+	}
+}
+
+func allows(c Conduct, verdict checker.Status) bool {
+	switch c {
+	case Broken, Wrong:
+		return verdict != checker.Valid
+	case Latent, Correct:
+		return verdict != checker.Invalid
+	default:
+		return true
+	}
+}
+
+func seedsToRun(t *testing.T) (first, last uint64) {
+	switch {
+	case *seedRange != "":
+	case testing.Short():
+		return 1, 100
+	default:
+		return 1, 400
+	}
+
+	from, to, _ := strings.Cut(*seedRange, "-")
+	_, err := fmt.Sscan(from+" "+cmp.Or(to, from), &first, &last)
+	require.NoError(t, err, "-seeds takes a number, or a range such as 1-2000")
+	require.LessOrEqual(t, first, last, "-seeds")
+	return first, last
+}
+
+// runGenerated runs the design's workload and faults against its store, and returns the verdict.
+func runGenerated(t *testing.T, d Design) (*GeneratedStore, checker.Verdict) {
+	c, schedule := newGeneratedCluster(d), scheduleOf(t, d)
+	test := harness.Test{
+		Name: "generated", Runtime: harness.Virtual, Seed: d.Seed, Workload: d.Workload.Name, Nemesis: schedule.Kinds(),
+		Nodes: d.Nodes, Roles: c.Roles(), Direct: true, AsksLeader: d.Has(ClientsRedirect),
+		Promised: "linearizable", StaleReads: d.Has(LaggingReads), StoreWideRevisions: d.Seed%2 == 0,
+		Clients: d.Options.Clients, Keys: d.Options.Keys, OpsPerKey: d.Options.OpsPerKey, Rate: d.Options.Rate,
+		ValueBytes: d.Options.ValueBytes,
+		Time:       harness.Duration(MainTime), OpTimeout: harness.Duration(Timeout), Recover: harness.Duration(RecoveryTime),
+	}
+
+	dir := harness.Dir(runFolder(t, d))
+	require.NoError(t, harness.Run(t.Context(), test, harness.Parts{Runtime: c, Workload: d.Workload, Schedule: schedule}, dir))
+	options := harness.JudgeOptions{Properties: harness.RunProperties(), VerdictOnly: *keepIn == ""}
+	result, err := harness.JudgeWith(t.Context(), dir, d.Workload, options)
+	require.NoError(t, err)
+	return c.store, result.Checks
+}
+
+func runFolder(t *testing.T, d Design) string {
+	if *keepIn == "" {
+		return t.TempDir()
+	}
+	require.NoError(t, os.MkdirAll(*keepIn, 0o755))
+	folder, err := os.MkdirTemp(*keepIn, fmt.Sprintf("generated-%d-", d.Seed))
+	require.NoError(t, err)
+	t.Log("the run is in", folder)
+	return folder
+}
+
+func scheduleOf(t *testing.T, d Design) nemesis.Schedule {
+	var text strings.Builder
+	for _, f := range d.Faults {
+		fmt.Fprintf(&text, "- {at: %v, fault: %s, targets: %s", f.At, f.Kind, strings.ReplaceAll(fmt.Sprint(f.Targets), " ", ", "))
+		if f.Kind == Partition {
+			text.WriteString(", shape: isolate")
+		}
+		if f.Kind != Maintenance {
+			fmt.Fprintf(&text, ", for: %v", cmp.Or(f.For, MainTime-f.At))
+		}
+		text.WriteString("}\n")
+	}
+
+	kinds := nemesis.Kinds().With(nemesis.Definition{Name: string(Maintenance), Maintenance: true, Momentary: true})
+	s, err := nemesis.ReadSchedule(strings.NewReader(text.String()), kinds, func(nemesis.Step) error { return nil })
+	require.NoError(t, err)
+	return s
+}
+
+// verdictCounts counts the runs by the store's conduct and Senkei's verdict.
+type verdictCounts struct {
+	mu        sync.Mutex
+	byConduct map[Conduct]map[checker.Status]int
+}
+
+func (v *verdictCounts) add(c Conduct, verdict checker.Status) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.byConduct[c] == nil {
+		v.byConduct[c] = map[checker.Status]int{}
+	}
+	v.byConduct[c][verdict]++
+}
+
+func total(n map[checker.Status]int) int {
+	return n[checker.Valid] + n[checker.Unknown] + n[checker.Invalid]
+}
+
+func (v *verdictCounts) String() string {
+	const row = "%-15v %7v %7v %7v %7v\n"
+	text := fmt.Sprintf(row, "conduct", "stores", "valid", "unknown", "invalid")
+	for _, c := range []Conduct{Broken, Wrong, Doubtful, Latent, Correct} {
+		n := v.byConduct[c]
+		text += fmt.Sprintf(row, c, total(n), n[checker.Valid], n[checker.Unknown], n[checker.Invalid])
+	}
+	return text
+}
