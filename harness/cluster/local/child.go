@@ -23,7 +23,7 @@ type Child struct{ process *process }
 // Only cmd's Path, Args, Env, Dir and standard streams are used. The streams must be files.
 func StartChild(cmd *exec.Cmd, run owner.Dir) (*Child, error) {
 	cmd.Env = append(cmd.Environ(), envRun+"="+run.Run, envOwner+"="+run.Owner)
-	p, err := spawn(cmd, func(reaper int) error { return recordReaper(run.Path, reaper) })
+	p, err := spawn(cmd, nil, func(reaper int) error { return recordReaper(run.Path, reaper) })
 	if err != nil {
 		return nil, err
 	}

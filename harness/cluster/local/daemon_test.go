@@ -179,6 +179,6 @@ func TestHealKillsTheDaemonsOfADeadHarness(t *testing.T) {
 }
 
 func TestAMissingProgramIsAnErrorOfItsStart(t *testing.T) {
-	_, err := spawn(exec.Command(filepath.Join(t.TempDir(), "missing")), recordNothing)
+	_, err := spawn(exec.Command(filepath.Join(t.TempDir(), "missing")), nil, recordNothing)
 	require.ErrorIs(t, err, os.ErrNotExist)
 }

@@ -51,10 +51,10 @@ type process struct {
 }
 
 // spawn starts cmd in a session of its own. Before the program starts, it calls record with the PID of the reaper, the
-// helper process under which the program will run.
-func spawn(cmd *exec.Cmd, record func(reaper int) error) (*process, error) {
+// helper process under which the program will run. isolation may be nil.
+func spawn(cmd *exec.Cmd, isolation *child.Isolation, record func(reaper int) error) (*process, error) {
 	p := &process{done: make(chan struct{})}
-	tree, err := child.StartTree(cmd, func(pid int) error {
+	tree, err := child.StartIsolatedTree(cmd, isolation, func(pid int) error {
 		p.reaper, _ = processes.Find(pid)
 		return record(pid)
 	})

@@ -16,7 +16,7 @@ func TestChildrenThatAreStartedDuringAKillDieWithTheirParent(t *testing.T) {
 		dir := t.TempDir()
 		cmd := exec.Command("sh", "-c", "i=0; while [ $i -lt 200 ]; do sleep 20 & i=$((i+1)); done; wait")
 		cmd.Dir = dir
-		p, err := spawn(cmd, recordNothing)
+		p, err := spawn(cmd, nil, recordNothing)
 		require.NoError(t, err)
 		require.Eventually(t, func() bool { return len(processesIn(t, dir)) > 3 }, verifyTimeout, verifyInterval)
 		require.NoError(t, p.kill(t.Context()))

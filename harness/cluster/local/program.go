@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/internal/base/child"
 	"senkei/internal/base/logline"
 	"senkei/internal/base/redact"
 )
@@ -30,6 +31,7 @@ type program struct {
 	log       string // path of its log
 	runDir    string // the run's directory, where its processes are recorded
 	secrets   *redact.Redactor
+	isolation *child.Isolation // nil unless Options.Isolated is set
 
 	upgraded bool                    // the next start runs the new version
 	current  *process                // nil before the first start
@@ -67,7 +69,7 @@ func (p *program) start() error {
 	}
 	cmd.Env = p.env
 	cmd.Stdout, cmd.Stderr = log, log
-	p.current, err = spawn(cmd, func(reaper int) error { return recordReaper(p.runDir, reaper) })
+	p.current, err = spawn(cmd, p.isolation, func(reaper int) error { return recordReaper(p.runDir, reaper) })
 	if err != nil {
 		return err
 	}

@@ -120,7 +120,7 @@ func TestFailedKillResumesProcess(t *testing.T) {
 	cancel()
 	late := 0
 	for late < 3 { // a process stops only once it is scheduled, which is usually too late
-		p, err := spawn(exec.Command("sleep", "1000"), recordNothing)
+		p, err := spawn(exec.Command("sleep", "1000"), nil, recordNothing)
 		require.NoError(t, err)
 		p.kill(ended)
 		if !p.killed {
@@ -149,5 +149,5 @@ func (s failingLaunchSystem) Launch(cluster.Endpoint) cluster.Launch {
 
 func TestFailedLaunchIsReported(t *testing.T) {
 	sys := failingLaunchSystem{err: os.ErrInvalid}
-	require.ErrorIs(t, new(Cluster).prepare(new(node), sys, cluster.Endpoint{ID: "n1"}, nil), sys.err)
+	require.ErrorIs(t, new(Cluster).prepare(Options{}, new(node), sys, cluster.Endpoint{ID: "n1"}), sys.err)
 }

@@ -40,10 +40,12 @@ const (
 	eventsFD  = 4
 )
 
-// command is the program to start.
+// command is the program to start. Without a Path, the reaper only tries the isolation.
 type command struct {
 	Path, Dir string
 	Args, Env []string
+	Isolated  bool // gob might send a pointer to an empty Isolation as nil
+	Isolation Isolation
 }
 
 // event is a message from the reaper. The first event holds the program's PID, or the error that kept the program from
@@ -52,6 +54,8 @@ type event struct {
 	PID    int
 	Status syscall.WaitStatus
 	Err    *startError
+
+	IsolationErr string // why the program could not be isolated, and so was not started
 }
 
 // startError is an os.PathError that gob can encode.
@@ -76,16 +80,29 @@ type Tree struct {
 // Before the program starts, StartTree passes the reaper's PID to the callback record. If the callback saves
 // that PID, the program can be found later, even if the caller crashes.
 func StartTree(cmd *exec.Cmd, record func(reaper int) error) (*Tree, error) {
+	return StartIsolatedTree(cmd, nil, record)
+}
+
+// StartIsolatedTree is like [StartTree], but puts the program into isolation, unless that is nil. If the isolation
+// fails, the program does not start.
+func StartIsolatedTree(cmd *exec.Cmd, isolation *Isolation, record func(reaper int) error) (*Tree, error) {
 	if cmd.Err != nil {
 		return nil, cmd.Err
 	}
-	t, commands, err := startReaper(cmd)
+	t, commands, err := startReaper(cmd, isolation != nil)
+	if err != nil && isolation != nil {
+		return nil, fmt.Errorf("start a process in a new mount namespace: %w", err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("start the reaper of %s: %w", cmd.Path, err)
 	}
 	err = record(t.Reaper)
 	if err == nil {
-		err = t.run(commands, command{Path: cmd.Path, Dir: cmd.Dir, Args: cmd.Args, Env: cmd.Environ()})
+		c := command{Path: cmd.Path, Dir: cmd.Dir, Args: cmd.Args, Env: cmd.Environ()}
+		if isolation != nil {
+			c.Isolated, c.Isolation = true, *isolation
+		}
+		err = t.run(commands, c)
 	}
 	_ = commands.Close() // makes the reaper exit if it has not received a command
 	if err != nil {
@@ -98,7 +115,7 @@ func StartTree(cmd *exec.Cmd, record func(reaper int) error) (*Tree, error) {
 
 // startReaper starts a reaper with the standard streams of cmd. It also returns the pipe from which the reaper reads
 // its command.
-func startReaper(cmd *exec.Cmd) (*Tree, *os.File, error) {
+func startReaper(cmd *exec.Cmd, isolated bool) (*Tree, *os.File, error) {
 	commandsIn, commandsOut, err := os.Pipe()
 	if err != nil {
 		return nil, nil, err
@@ -119,6 +136,9 @@ func startReaper(cmd *exec.Cmd) (*Tree, *os.File, error) {
 		ExtraFiles:  []*os.File{commandsIn, eventsOut},
 		SysProcAttr: ownSession(),
 	}
+	if isolated {
+		requestNamespaces(reaper.SysProcAttr)
+	}
 	if err := reaper.Start(); err != nil {
 		return nil, nil, errors.Join(err, commandsOut.Close(), eventsIn.Close())
 	}
@@ -136,6 +156,9 @@ func (t *Tree) run(commands *os.File, c command) error {
 	}
 	if err != nil {
 		return fmt.Errorf("the reaper of %s does not answer: %w", c.Path, err)
+	}
+	if started.IsolationErr != "" {
+		return errors.New(started.IsolationErr)
 	}
 	if e := started.Err; e != nil {
 		return &os.PathError{Op: e.Op, Path: e.Path, Err: e.Errno}
@@ -223,6 +246,18 @@ func reap() error {
 	// Ignore errors in sending events. The harness may be dead, and the reaper must keep running so that "senkei heal"
 	// can find its descendants.
 	events := gob.NewEncoder(os.NewFile(eventsFD, "events"))
+	if c.Isolated {
+		// An init function runs locked to the main thread, as enter requires.
+		if err := c.Isolation.enter(); err != nil {
+			_ = events.Encode(event{IsolationErr: err.Error()})
+			return nil
+		}
+		if c.Path == "" {
+			_ = events.Encode(event{})
+			return nil
+		}
+	}
+
 	program, err := os.StartProcess(c.Path, c.Args, &os.ProcAttr{
 		Dir: c.Dir, Env: c.Env, Files: []*os.File{os.Stdin, os.Stdout, os.Stderr}, Sys: ownSession(),
 	})

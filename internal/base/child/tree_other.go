@@ -2,7 +2,10 @@
 
 package child
 
-import "os/exec"
+import (
+	"errors"
+	"os/exec"
+)
 
 // Tree is a running program and its descendants.
 type Tree struct {
@@ -19,6 +22,17 @@ func StartTree(cmd *exec.Cmd, _ func(reaper int) error) (*Tree, error) {
 		return nil, err
 	}
 	return &Tree{PID: cmd.Process.Pid, cmd: cmd}, nil
+}
+
+// CanIsolate returns an error, because an [Isolation] needs Linux.
+func CanIsolate() error { return errors.New("only Linux has mount namespaces") }
+
+// StartIsolatedTree is [StartTree] if isolation is nil, and fails otherwise.
+func StartIsolatedTree(cmd *exec.Cmd, isolation *Isolation, record func(reaper int) error) (*Tree, error) {
+	if isolation != nil {
+		return nil, CanIsolate()
+	}
+	return StartTree(cmd, record)
 }
 
 // Wait blocks until the program has exited, and returns a status such as "exit status 1". The argument is unused.

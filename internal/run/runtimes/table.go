@@ -34,7 +34,7 @@ func All() []Runtime {
 				Progress: o.Progress,
 			})
 		}},
-		localRuntime(false),
+		localRuntime(local.Options{}),
 		{harness.Simulated, alwaysAvailable, func(o Options) cluster.Runtime {
 			return simulation.Runtime(o.Seed, o.OpTimeout)
 		}},
@@ -42,14 +42,18 @@ func All() []Runtime {
 	}
 }
 
-// LocalWithPrivateDirs returns the local runtime with [local.Options.PrivateDirs].
-func LocalWithPrivateDirs() Runtime { return localRuntime(true) }
+// IsolatedLocal returns the local runtime with nodes that see the files as simulated nodes do, and so cannot change the
+// user's. inputs is [local.Options.Inputs].
+func IsolatedLocal(inputs []string) Runtime {
+	return localRuntime(local.Options{PrivateDirs: true, Isolated: true, Inputs: inputs})
+}
 
-func localRuntime(privateDirs bool) Runtime {
+// localRuntime returns the local runtime with the given options, to which each run adds its own.
+func localRuntime(base local.Options) Runtime {
 	return Runtime{"local", alwaysAvailable, func(o Options) cluster.Runtime {
-		return local.New(local.Options{
-			Run: o.Run, Dir: o.Dir, OpTimeout: o.OpTimeout, Disks: o.Disks, PrivateDirs: privateDirs,
-		})
+		options := base
+		options.Run, options.Dir, options.OpTimeout, options.Disks = o.Run, o.Dir, o.OpTimeout, o.Disks
+		return local.New(options)
 	}}
 }
 

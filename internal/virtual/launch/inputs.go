@@ -3,7 +3,6 @@ package launch
 import (
 	"crypto/x509"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -27,7 +26,7 @@ import (
 type inputs struct {
 	certificates []*x509.Certificate
 	// These are entries of the temporary folders, such as /tmp/certs for the path /tmp/certs/ca.pem.
-	existing, missing []string
+	existing []string
 }
 
 // inputsOf returns the inputs of t. It searches once for each size of cluster, so all seeds get the same.
@@ -41,18 +40,8 @@ func (b *Build) inputsOf(t harness.Test) *inputs {
 	return b.inputs[key]
 }
 
-// CleanUpAfter calls runReal, which runs t on real processes. It then removes the temporary files that the settings name
-// and that have appeared meanwhile. Later simulations would take those for inputs, and refuse to change them.
-func (b *Build) CleanUpAfter(t harness.Test, runReal func() error) error {
-	b.inputsMu.Lock()
-	defer b.inputsMu.Unlock()
-	before := findInputs(b.system, t)
-	err := runReal()
-	for _, path := range before.missing {
-		err = errors.Join(err, os.RemoveAll(path))
-	}
-	return err
-}
+// TemporaryInputs returns the entries of the real temporary folders that the nodes of t can read.
+func (b *Build) TemporaryInputs(t harness.Test) []string { return b.inputsOf(t).existing }
 
 func findInputs(sys systems.System, t harness.Test) *inputs {
 	in := &inputs{}
@@ -154,10 +143,8 @@ func (in *inputs) noteIfTemporary(path string) {
 		if !inside || slices.Contains(in.existing, entry) {
 			continue
 		}
-		switch info, err := os.Lstat(entry); {
-		case errors.Is(err, fs.ErrNotExist):
-			in.missing = append(in.missing, entry)
-		case err == nil && info.Mode()&(fs.ModeSocket|fs.ModeNamedPipe) == 0:
+		info, err := os.Lstat(entry)
+		if err == nil && info.Mode()&(fs.ModeSocket|fs.ModeNamedPipe) == 0 {
 			in.existing = append(in.existing, entry)
 		}
 	}

@@ -6,9 +6,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"senkei/harness"
-	"senkei/internal/run/systems"
 )
 
 // tempEntry creates a directory right in /tmp, whatever TMPDIR says.
@@ -33,16 +30,4 @@ func TestNodesSeeTheTemporaryFilesThatAConfigurationNames(t *testing.T) {
 		in.searchText([]byte(setting), referencesMax)
 		require.Equal(t, want, in.existing, setting)
 	}
-}
-
-func TestOnlyWhatRealProcessesLeaveIsRemoved(t *testing.T) {
-	sys, err := systems.Find(systems.Reference)
-	require.NoError(t, err)
-	input := tempEntry(t, "input")
-	output := input + ".pid"
-	b := &Build{system: sys}
-	test := harness.Test{NodeArgs: []string{"--config=" + input, "--pid=" + output}}
-	require.NoError(t, b.CleanUpAfter(test, func() error { return os.WriteFile(output, nil, 0o644) }))
-	require.DirExists(t, input)
-	require.NoFileExists(t, output)
 }

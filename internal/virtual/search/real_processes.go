@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"senkei/harness"
+	"senkei/internal/base/child"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/runsetup"
@@ -32,6 +34,13 @@ func (s *Search) buildReal(ctx context.Context, t harness.Test) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+
+	// The user has asked for a simulation, in which the store can change no real file.
+	if err := child.CanIsolate(); err != nil {
+		return fmt.Errorf("this machine cannot keep them from changing your files (%w). "+
+			"To run them all the same, use --runtime local", err)
+	}
+
 	s.Progress("A simulated node failed. Trying the same on real processes.")
 	p := &s.crossChecker.real
 	if p.launcher != nil {
@@ -41,7 +50,7 @@ func (s *Search) buildReal(ctx context.Context, t harness.Test) error {
 	var err error
 	p.packages, err = binaries.BuildAllPackages(ctx, &sys)
 	if err == nil {
-		p.launcher, err = setup.NewLauncher(ctx, sys, runtimes.LocalWithPrivateDirs())
+		p.launcher, err = setup.NewLauncher(ctx, sys, runtimes.IsolatedLocal(nil))
 	}
 	if err != nil {
 		return errors.Join(err, p.packages.Remove())
@@ -49,7 +58,7 @@ func (s *Search) buildReal(ctx context.Context, t harness.Test) error {
 	return nil
 }
 
-// runReal judges one run of local processes. It must follow buildReal.
+// runReal judges one run of isolated local processes. It must follow buildReal.
 func (s *Search) runReal(ctx context.Context, t harness.Test, faults nemesis.Schedule) (harness.Result, error) {
 	workload, err1 := usage.FindWorkload(t.Workload)
 	dir, err2 := s.build.TempRun()
@@ -57,11 +66,12 @@ func (s *Search) runReal(ctx context.Context, t harness.Test, faults nemesis.Sch
 		return harness.Result{}, err
 	}
 	launcher := s.crossChecker.real.launcher
+	launcher.Runtime = runtimes.IsolatedLocal(s.build.TemporaryInputs(t))
 	t.Runtime = launcher.Runtime.Name
 	t.Started = time.Now().UTC()
 	t.Nemesis = faults.Kinds()
 	parts := harness.Parts{Workload: workload, Schedule: faults}
-	err := s.build.CleanUpAfter(t, func() error { return launcher.Run(ctx, t, parts, dir, runsetup.Silent{}) })
+	err := launcher.Run(ctx, t, parts, dir, runsetup.Silent{})
 	if err := cmp.Or(ctx.Err(), err); err != nil {
 		return harness.Result{}, err
 	}
