@@ -169,7 +169,7 @@ var mayImport = map[string][]string{
 	"harness/report/":                       {"internal/check/facts", "history/", "checker", "checker/certificate", "checker/verify", "checker/consistency", "internal/check/violation", "internal/check/diagnosis"},
 	"harness/expect":                        {"history/", "checker", "nemesis", "harness/cluster", "internal/check/observed"},
 	"harness/loop":                          {"history/", "workloads", "nemesis", "harness/cluster"},
-	"harness/internal/rundir":               {"history/", "nemesis", "harness/expect", "harness/report", "internal/base/output"},
+	"harness/internal/rundir":               {"history/", "harness/cluster/owner", "nemesis", "harness/expect", "harness/report", "internal/base/output"},
 	"harness/internal/assertions":           {"history", "checker", "harness/cluster", "harness/internal/rundir"},
 	"harness/internal/recovery":             {"history", "checker", "harness/cluster"},
 	"harness/internal/nodelog":              {"internal/check/facts", "history", "harness/internal/rundir", "internal/base/gostack"},

@@ -8,7 +8,7 @@ import (
 // WriteDiagnosis masks the secrets in the result of "senkei why", and stores it with the run. The reports show it once
 // the run has been judged again.
 func (d Dir) WriteDiagnosis(why *diagnosis.Diagnosis) error {
-	mask := d.files().Masker()
+	mask := d.files().LiveMasker()
 	for i, sentence := range why.Summary {
 		why.Summary[i] = mask(sentence)
 	}

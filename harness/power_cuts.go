@@ -18,7 +18,7 @@ func savePowerCuts(c cluster.Cluster, dir Dir) error {
 	if len(cuts) == 0 {
 		return nil
 	}
-	mask := dir.files().Masker()
+	mask := dir.files().LiveMasker()
 	for i, cut := range cuts {
 		cuts[i].Point = mask(cut.Point)
 		for j, loss := range cut.Losses {

@@ -184,12 +184,12 @@ func Check(dir rundir.Dir, nodes []history.NodeID) checker.Verdict {
 	return v
 }
 
-// EachFailed calls do with the message of each assertion that failed on a node, until do returns false.
+// EachFailed calls do with the message of each assertion that failed on a node, until do returns false. The
+// collector has masked its secrets.
 func EachFailed(dir rundir.Dir, n history.NodeID, do func(message string) bool) {
 	text, _ := os.ReadFile(dir.NodeAssertions(n)) // Check reports an unreadable file
-	mask := dir.Masker()
 	for line := range bytes.Lines(text) {
-		if a, ok := parse(line); ok && a.failed() && !do(mask(a.Message)) {
+		if a, ok := parse(line); ok && a.failed() && !do(a.Message) {
 			return
 		}
 	}

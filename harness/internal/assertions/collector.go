@@ -67,7 +67,7 @@ func Start(
 		if err != nil {
 			return nil, err
 		}
-		f := &nodeFile{node: n, path: path, copy: dir.NodeAssertions(n), mask: dir.Masker(), seen: map[assertion]bool{}}
+		f := &nodeFile{node: n, path: path, copy: dir.NodeAssertions(n), mask: dir.LiveMasker(), seen: map[assertion]bool{}}
 		if preexisting {
 			if err := f.skipEarlierFailures(ctx, reader); err != nil {
 				return nil, err

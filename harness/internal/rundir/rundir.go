@@ -88,6 +88,9 @@ func (d Dir) Diagnosis() string { return d.join("why.json") }
 // PowerCuts returns the path of the file that says what each power cut took.
 func (d Dir) PowerCuts() string { return d.join("power-cuts.jsonl") }
 
+// Masks returns the path of the file that says where the nodes' logs hold secrets.
+func (d Dir) Masks() string { return d.join("masks.json") }
+
 // Requests returns the path of the directory that holds the raw requests and replies.
 func (d Dir) Requests() string { return d.join("requests") }
 

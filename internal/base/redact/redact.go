@@ -88,17 +88,33 @@ func (r *Redactor) Text(text string) string {
 // OccursIn reports whether data holds a whole secret. It is fast enough for a store's files, because it assumes that
 // ASCII letters and digits are not escaped.
 func (r *Redactor) OccursIn(data []byte) bool {
-	if r == nil {
-		return false
-	}
+	return r != nil && r.hasAnchor(data) && r.Text(string(data)) != string(data)
+}
+
+// hasAnchor reports whether data holds the anchor of some form, in any case.
+func (r *Redactor) hasAnchor(data []byte) bool {
 	folded := make([]byte, len(data))
 	for i, b := range data {
 		folded[i] = lower(b)
 	}
-	if !slices.ContainsFunc(r.forms, func(f form) bool { return bytes.Contains(folded, f.anchor) }) {
-		return false
+	return slices.ContainsFunc(r.forms, func(f form) bool { return bytes.Contains(folded, f.anchor) })
+}
+
+// A Match is an occurrence of a secret in a text.
+type Match struct {
+	Start, End int    // byte offsets
+	Mask       string // its replacement, such as $TOKEN
+}
+
+// Find returns the occurrences that [Redactor.Text] would mask, in order. It is quick on a text that has none.
+func (r *Redactor) Find(text string) []Match {
+	// Unless a secret is escaped or cut short, the text contains one of its anchors.
+	mayBeDisguised := strings.ContainsAny(text, `%\&…`) || strings.Contains(text, "...")
+	if r == nil || !mayBeDisguised && !r.hasAnchor([]byte(text)) {
+		return nil
 	}
-	return r.Text(string(data)) != string(data)
+	matches, _ := r.find(text, false)
+	return matches
 }
 
 // mask masks the secrets in text. If more text may follow, it stops where a secret may begin that the end of the text
@@ -107,8 +123,18 @@ func (r *Redactor) mask(text string, moreFollows bool) (masked, rest string) {
 	if r == nil {
 		return text, ""
 	}
+	matches, end := r.find(text, moreFollows)
 	var out strings.Builder
 	copied := 0
+	for _, m := range matches {
+		out.WriteString(text[copied:m.Start] + m.Mask)
+		copied = m.End
+	}
+	return out.String() + text[copied:end], text[end:]
+}
+
+// find returns the occurrences of secrets in text, and the offset at which it stopped; see mask.
+func (r *Redactor) find(text string, moreFollows bool) (matches []Match, end int) {
 	for i := 0; i < len(text); {
 		afterEllipsis := strings.HasSuffix(text[:i], "…") || strings.HasSuffix(text[:i], "… ")
 		if !afterEllipsis && !r.starts[lower(text[i])] {
@@ -117,15 +143,14 @@ func (r *Redactor) mask(text string, moreFollows bool) (masked, rest string) {
 		}
 		length, mask, unfinished := r.secretAtStart(text[i:], afterEllipsis)
 		if unfinished && moreFollows {
-			return out.String() + text[copied:i], text[i:]
+			return matches, i
 		}
 		if length > 0 {
-			out.WriteString(text[copied:i] + mask)
-			copied = i + length
+			matches = append(matches, Match{Start: i, End: i + length, Mask: mask})
 		}
 		i += max(length, 1)
 	}
-	return out.String() + text[copied:], ""
+	return matches, len(text)
 }
 
 // secretAtStart returns the length and the mask of the longest secret with which text starts, or 0 if there is none.
