@@ -16,6 +16,7 @@ import (
 // file and a function.
 var mayReadText = map[string]string{
 	"internal/check/violation/stored_texts.go":   "files that record no targets",
+	"internal/check/signature/released.go":       "results that record no kinds, and the lines of earlier releases",
 	"harness/report/verdict.go: IsDesignFinding": "results that record no kinds",
 	"harness/cluster/system.go: Marked":          "a caller's own sentinel errors",
 	"harness/report/svg.go: isSignificant":       "which lines of a stored trace a picture leaves out",
@@ -30,9 +31,7 @@ var mayReadText = map[string]string{
 	"cmd/senkei/check.go: certifyRun":                 "finds the verdict of a given check",
 	"cmd/senkei/result.go: describeOperations":        "avoids saying a thing twice",
 	"harness/facts.go: windowOf":                      "finds the verdict of a given check",
-	"harness/signature.go":                            "finds the verdicts of given checks, also in stored results",
-	"internal/check/signature/history.go":             "finds the verdicts of given checks, also in stored results",
-	"internal/run/reproducer/shrink.go: Shrink":       "finds the failure of a given check",
+	"internal/check/signature/signature.go: IsOf":     "the property of a signature is an identifier",
 	"harness/problems.go: problemNotes":               "finds the verdict of a given check",
 	"harness/notes.go: hasStopped":                    "finds the verdict of a given check",
 	"checker/verdict.go: joinSummaries":               "avoids saying a thing twice",

@@ -19,6 +19,9 @@ func NoEffect() Property { return Scanned{noEffect{}} }
 // one of its elements, is never a violation: no write was needed to put it there.
 func NoEffectFrom(initial history.Initial) Property { return Scanned{noEffect{initial}} }
 
+// failedWriteSeen is the kind of the violations of [NoEffect].
+const failedWriteSeen Kind = "failed-write-seen"
+
 type noEffect struct{ initial history.Initial }
 
 func (noEffect) Name() string { return "failed writes stay invisible" }
@@ -27,7 +30,8 @@ func (n noEffect) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) V
 	for key, ops := range keys {
 		if reason := describeReadOfFailedWrite(ops, n.initial.Of(key)); reason != "" {
 			v := Verdict{
-				Property: n.Name(), Key: key, Status: Invalid, Summary: "a failed write took effect", Reason: reason,
+				Property: n.Name(), Key: key, Status: Invalid, Kind: failedWriteSeen,
+				Summary: "a failed write took effect", Reason: reason,
 			}
 			v.Parts = []Verdict{v}
 			return v

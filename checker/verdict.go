@@ -54,11 +54,14 @@ func (s *Status) UnmarshalText(text []byte) error {
 }
 
 // Kind tells programs what a verdict found, so that they need not read its Summary or its Reason, whose
-// wording may change. Most verdicts have no kind. A property may define kinds of its own.
+// wording may change. Every Invalid verdict of a built-in property has a kind, from which the signature of the failure
+// follows. Most other verdicts have none. A property may define kinds of its own.
 type Kind string
 
 // The kinds of the built-in properties. They are stored in result.json.
 const (
+	// NotLinearizable means that no order of an object's operations is legal in its model.
+	NotLinearizable Kind = "not-linearizable"
 	// LostForGood means that an acknowledged write is on no node.
 	LostForGood Kind = "lost"
 	// MissingAtEnd means that a final read lacks an acknowledged write, which another node may still have.
@@ -83,6 +86,9 @@ type Verdict struct {
 	Key      string // set in a verdict on a single key
 	Status   Status
 	Kind     Kind
+	// Subject tells apart the violations of one Kind, as the name of an anomaly does. It is part of the failure's
+	// signature, so it must never change, nor depend on a node, a key, a value or a time.
+	Subject string
 	// Summary states the status in one line, in the property's own terms, such as "the history is
 	// not linearizable". It is empty for a valid verdict that is not worth mentioning.
 	Summary string
@@ -103,8 +109,8 @@ const NothingProved = "nothing is proved either way"
 // than Unknown, which is worse than Valid. With no parts the result is Unknown, because an unchecked history
 // is never valid.
 //
-// The kind, summary, reason and remedy come from the first part that has the worst status. If all parts are
-// valid, the summary joins their summaries instead.
+// The kind, subject, summary, reason and remedy come from the first part that has the worst status. If all parts
+// are valid, the summary joins their summaries instead.
 //
 // Only an Invalid result inherits that part's evidence. One violation refutes the whole, but one valid part
 // does not prove it.
@@ -117,8 +123,8 @@ func Merge(name string, parts ...Verdict) Verdict {
 	slices.SortStableFunc(parts, func(a, b Verdict) int { return severity(a.Status) - severity(b.Status) })
 	worst := parts[0]
 	v := Verdict{
-		Property: name, Status: worst.Status, Kind: worst.Kind, Summary: worst.Summary, Reason: worst.Reason,
-		Remedy: worst.Remedy, Parts: parts,
+		Property: name, Status: worst.Status, Kind: worst.Kind, Subject: worst.Subject, Summary: worst.Summary,
+		Reason: worst.Reason, Remedy: worst.Remedy, Parts: parts,
 	}
 	switch worst.Status {
 	case Invalid:
@@ -188,6 +194,7 @@ type verdictJSON struct {
 	Key      string        `json:"key,omitempty"`
 	Status   Status        `json:"verdict"`
 	Kind     Kind          `json:"kind,omitempty"`
+	Subject  string        `json:"subject,omitempty"`
 	Summary  string        `json:"summary,omitempty"`
 	Reason   string        `json:"reason,omitempty"`
 	Remedy   Remedy        `json:"remedy,omitempty"`
@@ -212,8 +219,8 @@ func (e *evidenceJSON) Availability(a *Availability) { e.Served = a }
 // MarshalJSON writes the verdict with its parts and its evidence.
 func (v Verdict) MarshalJSON() ([]byte, error) {
 	text := verdictJSON{
-		Property: v.Property, Key: v.Key, Status: v.Status, Kind: v.Kind, Summary: v.Summary, Reason: v.Reason,
-		Remedy: v.Remedy, Parts: v.Parts,
+		Property: v.Property, Key: v.Key, Status: v.Status, Kind: v.Kind, Subject: v.Subject, Summary: v.Summary,
+		Reason: v.Reason, Remedy: v.Remedy, Parts: v.Parts,
 	}
 	if v.Evidence != nil {
 		text.Evidence = &evidenceJSON{}
@@ -228,8 +235,8 @@ func (v *Verdict) UnmarshalJSON(data []byte) error {
 	if err := json.Unmarshal(data, &text); err != nil {
 		return err
 	}
-	*v = Verdict{Property: text.Property, Key: text.Key, Status: text.Status, Kind: text.Kind, Summary: text.Summary,
-		Reason: text.Reason, Remedy: text.Remedy, Parts: text.Parts}
+	*v = Verdict{Property: text.Property, Key: text.Key, Status: text.Status, Kind: text.Kind, Subject: text.Subject,
+		Summary: text.Summary, Reason: text.Reason, Remedy: text.Remedy, Parts: text.Parts}
 	switch e := text.Evidence; {
 	case e == nil:
 	case *e == (evidenceJSON{OrderFound: e.OrderFound}) && e.OrderFound != nil:

@@ -22,6 +22,9 @@ const (
 	assertionsProperty = "store assertions"
 )
 
+// forbiddenLine is the kind of the verdict on a line that fails the run.
+const forbiddenLine checker.Kind = "forbidden-line"
+
 // logChecksOf returns the log checks that the run's system asks for. It returns an error if the runtime does not
 // support them.
 func logChecksOf(p Parts) (cluster.LogChecks, error) {
@@ -106,7 +109,7 @@ func (r Recorded) checkLines(
 			}
 		case line != "":
 			return checker.Verdict{
-				Status: checker.Invalid, Summary: "a node logged a line that fails the run",
+				Status: checker.Invalid, Kind: forbiddenLine, Summary: "a node logged a line that fails the run",
 				Reason: fmt.Sprintf("%s logged %s.", n, line),
 			}
 		}

@@ -270,6 +270,9 @@ func repliesParsed(r Recorded) (checker.Property, error) {
 
 const invariantsProperty = "Raft invariants"
 
+// brokenInvariant is the kind of the verdict on a broken rule of the simulator.
+const brokenInvariant checker.Kind = "broken-invariant"
+
 // invariants returns a property that is violated if the simulator found a broken Raft invariant. It applies
 // only to simulated runs, where the nodes' internal state is checked independently of the history.
 func invariants(r Recorded) (checker.Property, error) {
@@ -287,7 +290,7 @@ func invariants(r Recorded) (checker.Property, error) {
 	return asProperty(metadataProperty{invariantsProperty, func() checker.Verdict {
 		if r.Test.Broken != "" {
 			return checker.Verdict{
-				Status: checker.Invalid, Summary: "Raft invariant violated: " + rule,
+				Status: checker.Invalid, Kind: brokenInvariant, Summary: "Raft invariant violated: " + rule,
 				Reason: textfmt.Sentence(sentence),
 			}
 		}

@@ -66,6 +66,14 @@ func isUnfinished(v checker.Verdict) bool {
 	return v.Status == checker.Unknown && gaveUp || slices.ContainsFunc(v.Parts, isUnfinished)
 }
 
+// formerKinds holds the kinds of the violations that earlier releases stored with only the name of their check.
+var formerKinds = map[string]checker.Kind{
+	"node logs":                forbiddenLine,
+	"store assertions":         assertions.Failed,
+	"Raft invariants":          brokenInvariant,
+	"service after the faults": expect.NoService,
+}
+
 // signStored derives the failures of a result that an earlier release wrote.
 func (d Dir) signStored(r *Result) {
 	t, _ := d.ReadTest() // the verdict alone gives a coarser signature
@@ -76,7 +84,10 @@ func (d Dir) signStored(r *Result) {
 		h, _ := history.ReadFile(d.History()) // likewise
 		return maps.Collect(h.ByKey())
 	})
-	d.sign(r, t, func(key string) ([]history.Op, error) { return byKey()[key], nil })
+
+	signed := Result{Checks: signature.WithKinds(r.Checks, formerKinds), Faults: r.Faults}
+	d.sign(&signed, t, func(key string) ([]history.Op, error) { return byKey()[key], nil })
+	r.Signature, r.Failures = signed.Signature, signed.Failures
 }
 
 // sign sets the signature and the failures of r, the result of the run in d.
@@ -93,15 +104,12 @@ func (d Dir) sign(r *Result, t Test, lookup func(key string) ([]history.Op, erro
 		switch {
 		case v.Kind == recovery.Exited || v.Kind == recovery.NoRestart:
 			ofNodes = ofNodes.With(t.exitFailures(v, ofNodes)...)
-		case v.Status != checker.Invalid, isPlan && v.Property == signature.Durability:
-		case v.Kind == recovery.Crashed || v.Property == logsProperty || v.Property == assertionsProperty:
+		case v.Status != checker.Invalid, isPlan && signature.IsLoss(v):
+		case v.Kind == recovery.Crashed || v.Kind == forbiddenLine || v.Kind == assertions.Failed:
 			ofNodes = ofNodes.With(d.loggedFailures(t, v, excusedNodes(applied))...)
-		case v.Property == expect.Served{}.Name():
-			s := Signature{Property: "service", Symptom: signature.NoService}
-			ofService = ofService.With(signature.Failure{Signature: s, Reason: v.Reason})
-		case v.Kind == recovery.ReadOnly || v.Kind == replicas.Stuck:
+		case v.Kind == expect.NoService || v.Kind == recovery.ReadOnly || v.Kind == replicas.Stuck:
 			ofService = ofService.With(signature.Run{}.Failures(v)...)
-		case v.Property != invariantsProperty && v.Kind != checker.DesignDiffers:
+		case v.Kind != brokenInvariant && v.Kind != checker.DesignDiffers:
 			ofHistory = append(ofHistory, v)
 		}
 	}
@@ -155,7 +163,7 @@ func undecidedChecks(run checker.Verdict, isStopped bool) (all Failures) {
 
 func mayStopService(f signature.Failure) bool {
 	s := f.Signature
-	return s.IsViolation() && (s.Property == signature.Node || s.Symptom == signature.DataGone || s.Symptom == signature.NoService)
+	return s.IsViolation() && (s.IsOf(signature.Node) || s.Symptom == signature.DataGone || s.Symptom == signature.NoService)
 }
 
 // crashes returns those of the applied faults that stopped nodes.
@@ -183,7 +191,7 @@ func (t Test) crashes(applied nemesis.Schedule) (all []signature.Crash) {
 func (d Dir) loggedFailures(t Test, v checker.Verdict, excused map[history.NodeID]bool) (all Failures) {
 	allowed, _ := nodelog.Compile(t.Logs.Allow) // the checks have reported a bad pattern
 	forbidden, _ := nodelog.Compile(t.Logs.Fail)
-	symptom := map[string]string{logsProperty: "forbidden line", assertionsProperty: "failed assertion"}[v.Property]
+	symptom := map[checker.Kind]string{forbiddenLine: "forbidden line", assertions.Failed: "failed assertion"}[v.Kind]
 	symptom = cmp.Or(symptom, signature.Panic)
 	for _, n := range t.Nodes {
 		add := func(message, function string) bool {
@@ -195,10 +203,10 @@ func (d Dir) loggedFailures(t Test, v checker.Verdict, excused map[history.NodeI
 			return len(all) <= failuresMax
 		}
 		switch {
-		case v.Property == assertionsProperty:
+		case v.Kind == assertions.Failed:
 			assertions.EachFailed(d.files(), n, func(message string) bool { return add(message, "") })
 		case excused[n]:
-		case v.Property == logsProperty:
+		case v.Kind == forbiddenLine:
 			nodelog.EachMatch(d.files(), n, forbidden, allowed, func(line string) bool { return add(line, "") })
 		default:
 			nodelog.EachFatal(d.files(), n, allowed, add)

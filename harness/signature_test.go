@@ -49,7 +49,7 @@ func TestAnExitIsSignedByItsLine(t *testing.T) {
 }
 
 func TestAFailureHidesNoUndecidedCheck(t *testing.T) {
-	line := checker.Verdict{Status: checker.Invalid, Property: logsProperty}
+	line := checker.Verdict{Status: checker.Invalid, Property: "node logs"}
 	crash := checker.Verdict{Status: checker.Invalid, Kind: recovery.Crashed}
 	doubt := checker.Verdict{Property: "service"}
 	thin := checker.Verdict{Property: "coverage", Kind: checker.ThinEvidence}

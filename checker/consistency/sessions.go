@@ -15,6 +15,9 @@ import (
 // 1994). It applies to register histories.
 func Sessions() checker.Property { return sessions{} }
 
+// brokenGuarantee is the kind of a violation of a session guarantee. The verdict's Property names the guarantee.
+const brokenGuarantee checker.Kind = "broken-session-guarantee"
+
 type sessions struct{}
 
 func (sessions) Name() string { return "session guarantees" }
@@ -38,6 +41,7 @@ func (s sessions) Check(ctx context.Context, h history.History, lim checker.Limi
 		case causal.Status == checker.Valid:
 			part.Status, part.Reason = checker.Valid, ""
 		case v.Status == checker.Invalid:
+			part.Kind = brokenGuarantee
 			part.Summary = fmt.Sprintf("the history does not have %s", v.Model)
 			if len(v.Ops) > 0 {
 				part.Evidence = violation.OfSessions(v.Reason, v.Ops, h.Faults)

@@ -317,7 +317,7 @@ func (fo formatter) describeCycle(c Cycle) (name string, sentences []string) {
 	return name, []string{strings.Join(parts, ", and ") + ".", end}
 }
 
-// Conventional names of cycles.
+// Conventional names of cycles. They are part of signatures, so they must not change.
 const (
 	lostUpdate     = "lost update"
 	lostAppendName = "lost append"

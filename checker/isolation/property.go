@@ -23,6 +23,9 @@ func LevelOf(p checker.Property) (Level, bool) {
 	return is.level, ok
 }
 
+// anomalyFound is the kind of a violation. Its subject is the weakest broken level and the name of the anomaly.
+const anomalyFound checker.Kind = "isolation-anomaly"
+
 type property struct{ level Level }
 
 func (p property) Name() string { return p.level.Words() }
@@ -55,7 +58,9 @@ func (r Report) Judged(op func(i int32) history.Op) checker.Verdict {
 		v.Reason = r.Levels[slices.IndexFunc(r.Levels, func(a Answer) bool { return a.Level == r.Level })].Reason
 	case checker.Invalid:
 		why := r.Why[0]
-		v.Summary = "the history violates " + r.Weakest[0].Words() + ": " + why.Name
+		v.Kind = anomalyFound
+		v.Subject = r.Weakest[0].Words() + ": " + why.Name
+		v.Summary = "the history violates " + v.Subject
 		v.Reason = strings.Join(why.Sentences, " ")
 		v.Evidence = toEvidence(op, why)
 	}

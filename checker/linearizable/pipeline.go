@@ -48,6 +48,7 @@ func (l linearizable) CheckKey(ctx context.Context, key string, h history.Histor
 		restoreRecorded(core, steps)
 		core.Sentences = append(core.Sentences, describeInitial(key, l.initial.Of(key))...)
 		v.Status, v.Summary = checker.Invalid, "the history is not linearizable"
+		v.Kind = checker.NotLinearizable
 		v.Reason, v.Evidence = core.Sentences[0], core
 	default:
 		v.Reason, v.Remedy = l.unknownReason(key, operations, steps, f.outcome)

@@ -44,6 +44,9 @@ type Availability struct {
 	OneFaultSuffices bool
 }
 
+// writeWithoutQuorum is the kind of the only violation of [Availability].
+const writeWithoutQuorum checker.Kind = "write-without-quorum"
+
 func (Availability) Name() string { return "availability" }
 
 // Scan measures availability and returns the figures as the verdict's evidence.
@@ -64,6 +67,7 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 	switch {
 	case e.Lost.Acknowledged > 0 && a.Voters:
 		v.Status, v.Summary = checker.Invalid, "writes succeeded without a quorum"
+		v.Kind = writeWithoutQuorum
 		v.Reason = fmt.Sprintf("%s's %s on %s succeeded at %s, when no node was connected to a majority",
 			s.unbackedWrite.Who(), s.unbackedWrite.In.F, s.unbackedWrite.Node, formatTime(s.unbackedWrite.End))
 		e.Sentences = append([]string{v.Reason}, e.Sentences...)

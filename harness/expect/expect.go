@@ -1,6 +1,7 @@
 package expect
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"slices"
@@ -20,6 +21,10 @@ import (
 
 // Name is the name under which Property reports its verdict.
 const Name = "expectations"
+
+// missed is the kind of the verdict on an expectation that was not met. Its subject is the expectation and the kind
+// of its step's fault, as in "leader: new (kill)".
+const missed checker.Kind = "missed-expectation"
 
 // Expectation is one condition that a step of the schedule requires of the run.
 //
@@ -99,6 +104,10 @@ func (e Expectation) check(seen runData) []checker.Verdict {
 			v = judge(e, seen, window)
 		}
 		v.Property = fmt.Sprintf("%s, step %d (%s)", e.Expectation, e.Step, window.Text)
+		if v.Status == checker.Invalid {
+			v.Kind = missed
+			v.Subject = fmt.Sprintf("%s (%s)", e.Expectation, cmp.Or(window.Kind, "no fault"))
+		}
 		verdicts = append(verdicts, v)
 	}
 	if len(verdicts) == 0 {

@@ -39,6 +39,9 @@ type Served struct {
 	Doubt string
 }
 
+// NoService is the kind of the verdict that the store never served again.
+const NoService checker.Kind = "no-service"
+
 func (Served) Name() string { return "service after the faults" }
 
 // Scan checks that some operation succeeded after the last fault was healed. It considers only operations
@@ -89,6 +92,7 @@ func (s Served) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span
 			formatTime(t.last), formatDelay(silent), s.Doubt, textfmt.Capitalize(checker.Cause(t.failed)))
 	default:
 		v.Status, v.Summary = checker.Invalid, "the store never recovered, although every fault had ended"
+		v.Kind = NoService
 		undone := fmt.Sprintf("The last fault ended at %s, and all %d operations after %s failed",
 			formatTime(faultsEnded), t.asked, formatTime(s.Healed))
 		if len(faults) == 0 {

@@ -87,9 +87,12 @@ func (j judgement) measure() figures {
 	return f
 }
 
-// ownSection is the kind of the two verdicts that results.edn reports under :stats and :availability. All other
-// verdicts are reported under :workload.
-const ownSection checker.Kind = "statistics"
+// The kinds of the two verdicts that results.edn reports under :stats and :availability. All other verdicts are
+// reported under :workload.
+const (
+	successOfEach    checker.Kind = "success-of-each" // the subject of a violation is the request that never succeeded
+	shareOfSuccesses checker.Kind = "share-of-successes"
+)
 
 // checkFigures returns the verdicts that depend only on the run's statistics.
 //
@@ -182,7 +185,7 @@ func (j judgement) wasCutShort() bool { return j.test.Ended.IsZero() || len(j.te
 //   - The run was cut short.
 //   - The kind is compare-and-set, whose expected value may simply never have matched.
 func (j judgement) checkSuccesses(f figures) checker.Verdict {
-	v := checker.Verdict{Property: "every kind of request succeeds", Status: checker.Valid, Kind: ownSection}
+	v := checker.Verdict{Property: "every kind of request succeeds", Status: checker.Valid, Kind: successOfEach}
 	for _, function := range j.workload.Functions {
 		t, request := f.byFunc[function], j.workload.RequestOf(function)
 		if t.ok > 0 {
@@ -200,6 +203,7 @@ func (j judgement) checkSuccesses(f figures) checker.Verdict {
 		}
 		if function != history.CAS && !j.wasCutShort() {
 			v.Status, v.Summary = checker.Invalid, "no "+request+" succeeded"
+			v.Subject = request
 			return v
 		}
 	}
@@ -208,7 +212,7 @@ func (j judgement) checkSuccesses(f figures) checker.Verdict {
 
 // checkAvailability checks the share of successes against Settings.Availability.
 func (j judgement) checkAvailability(f figures) checker.Verdict {
-	v := checker.Verdict{Property: "share of successes", Status: checker.Valid, Kind: ownSection}
+	v := checker.Verdict{Property: "share of successes", Status: checker.Valid, Kind: shareOfSuccesses}
 	if f.all.okFraction() >= j.record.Availability {
 		return v
 	}

@@ -106,12 +106,12 @@ func (f figures) messageEntries(c network.Counts) ednMap {
 }
 
 // workloadEntries returns the :workload section of results.edn. The section holds one verdict, which combines
-// all verdicts but those of the kind ownSection. For a set or counter workload, it also holds
+// all verdicts but those that have a section of their own. For a set or counter workload, it also holds
 // that workload's statistics.
 func (j judgement) workloadEntries(f figures, r harness.Result) ednMap {
 	var parts []checker.Verdict
 	for _, part := range r.Checks.Parts {
-		if part.Kind != ownSection {
+		if part.Kind != successOfEach && part.Kind != shareOfSuccesses {
 			parts = append(parts, part)
 		}
 	}

@@ -118,6 +118,9 @@ func (a assertion) String() string {
 	return fmt.Sprintf("%s (%s:%d)", text, a.Location.File, a.Location.Line)
 }
 
+// Failed is the kind of the verdict on a failed assertion.
+const Failed checker.Kind = "failed-assertion"
+
 // Check returns the verdict on the assertions that were collected from the nodes. The verdict is Invalid if
 // an assertion failed, and Unknown if one is unreadable or no node ever wrote an assertion file.
 //
@@ -140,7 +143,7 @@ func Check(dir rundir.Dir, nodes []history.NodeID) checker.Verdict {
 			a, ok := parse(line)
 			if ok && a.failed() {
 				return checker.Verdict{
-					Status: checker.Invalid, Summary: "an assertion of the store failed",
+					Status: checker.Invalid, Kind: Failed, Summary: "an assertion of the store failed",
 					Reason: fmt.Sprintf("On %s, the assertion %s failed. Its details are in "+
 						"nodes/%[1]s.assertions.jsonl.", n, a),
 				}

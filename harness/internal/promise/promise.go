@@ -134,6 +134,9 @@ func (c Checker) tolerateInSessions(ctx context.Context, v checker.Verdict, lim 
 	return lenient
 }
 
+// brokenPromise is the kind of a violation of a weaker model. Its subject is that model.
+const brokenPromise checker.Kind = "broken-promise"
+
 // ApplyModel adjusts a verdict for a store that promises a weaker consistency model than linearizability.
 // Such a store may break linearizability and still keep its promise. ApplyModel therefore replaces an Invalid
 // verdict with the verdict on the promised model. It returns any other verdict unchanged.
@@ -176,6 +179,10 @@ func (c Checker) ApplyModel(p checker.Property, verdict checker.Verdict, weaker 
 		v.Status, v.Summary, v.Reason, v.Evidence = checker.Invalid,
 			fmt.Sprintf("the store broke its promise of %s consistency",
 				model), judged.Reason, verdict.Evidence
+		v.Kind, v.Subject = brokenPromise, model
+		if verdict.Kind == checker.NotLinearizable { // its proof tells more than the model's name
+			v.Kind, v.Subject = checker.NotLinearizable, ""
+		}
 		if core := c.explainWeakerViolation(checker.CoreOf(verdict.Evidence), judged); core != nil {
 			v.Evidence = core
 		}

@@ -156,15 +156,13 @@ func trueFirst(a, b bool) int {
 
 // Unmatched returns the known failures that no run had.
 func (t *Tally) Unmatched() []string {
-	matched := map[string]bool{}
+	unmatched := slices.Clone(t.Known)
 	for _, r := range t.described {
 		for _, f := range r.Failures {
-			for _, line := range f.Lines() {
-				matched[line] = true
-			}
+			unmatched = slices.DeleteFunc(unmatched, f.IsCoveredBy)
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(t.Known), func(entry string) bool { return matched[entry] })
+	return unmatched
 }
 
 // Examples decides which runs to keep, so that every group has an example. The zero value has seen no run.

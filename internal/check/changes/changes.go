@@ -19,16 +19,26 @@ import (
 	"senkei/internal/check/violation"
 )
 
-// The summaries of the violations. They are part of signatures, so they must not change.
+// The kinds of the violations.
 const (
-	revisionFell   = "the store's revision fell"
-	revisionShared = "two changes have one revision"
-	changeRepeated = "a change has a second revision"
-	watchWentBack  = "a watch went back"
-	watchEarly     = "a watch began too early"
-	watchInvented  = "a watch delivered a change that nobody made"
-	watchSkipped   = "a watch skipped a change"
+	revisionFell   checker.Kind = "revision-fell"
+	revisionShared checker.Kind = "revision-shared"
+	changeRepeated checker.Kind = "change-repeated"
+	watchWentBack  checker.Kind = "watch-went-back"
+	watchEarly     checker.Kind = "watch-early"
+	watchInvented  checker.Kind = "watch-invented"
+	watchSkipped   checker.Kind = "watch-skipped"
 )
+
+var summaries = map[checker.Kind]string{
+	revisionFell:   "the store's revision fell",
+	revisionShared: "two changes have one revision",
+	changeRepeated: "a change has a second revision",
+	watchWentBack:  "a watch went back",
+	watchEarly:     "a watch began too early",
+	watchInvented:  "a watch delivered a change that nobody made",
+	watchSkipped:   "a watch skipped a change",
+}
 
 // Log is the [checker.Scanner] for revisions and lasting watches. A delete must carry a revision only if it found the key.
 type Log struct {
@@ -83,7 +93,7 @@ func (l Log) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) c
 
 // finding is one violation.
 type finding struct {
-	summary    string
+	kind       checker.Kind
 	core       *checker.Core
 	completeAt int // the position at which its last operation completed
 }
@@ -95,7 +105,8 @@ func (l Log) verdicts(findings []finding, faults []history.Span) (all []checker.
 		during := history.History{Faults: faults}.During(f.core.Ops[0].Invoke, f.completeAt)
 		f.core.Faults = violation.Touching(during, violation.Nodes(f.core))
 		all = append(all, checker.Verdict{
-			Property: l.Name(), Status: checker.Invalid, Summary: f.summary, Reason: f.core.Sentences[0], Evidence: f.core,
+			Property: l.Name(), Status: checker.Invalid, Kind: f.kind, Summary: summaries[f.kind],
+			Reason: f.core.Sentences[0], Evidence: f.core,
 		})
 	}
 	return all
@@ -190,9 +201,9 @@ func newestRevision(op *history.Op) (newest uint64) {
 }
 
 // report records that culprit contradicts other, which may be the same operation.
-func (s *scan) report(summary string, culprit, other *history.Op, format string, args ...any) {
+func (s *scan) report(kind checker.Kind, culprit, other *history.Op, format string, args ...any) {
 	completeAt := max(culprit.Complete, other.Complete)
-	isSameKind := func(f finding) bool { return f.summary == summary }
+	isSameKind := func(f finding) bool { return f.kind == kind }
 	if i := slices.IndexFunc(s.findings, isSameKind); i >= 0 && s.findings[i].completeAt <= completeAt {
 		return
 	}
@@ -202,7 +213,7 @@ func (s *scan) report(summary string, culprit, other *history.Op, format string,
 		Key: culprit.In.Key, Culprit: *culprit, Ops: ops, Named: slices.Clone(ops),
 		Sentences: []string{textfmt.Sentence(fmt.Sprintf(format, args...))},
 	}
-	s.findings = append(slices.DeleteFunc(s.findings, isSameKind), finding{summary, core, completeAt})
+	s.findings = append(slices.DeleteFunc(s.findings, isSameKind), finding{kind, core, completeAt})
 }
 
 // checkRising compares the revision of each change with the highest one that had been seen before it began.

@@ -61,7 +61,7 @@ func TestLegalLogsAreValid(t *testing.T) {
 func TestViolationsAreNamed(t *testing.T) {
 	unknown := ending(history.Unknown, put("k1", "3", 0))
 	for _, c := range []struct {
-		want string
+		want checker.Kind
 		h    history.History
 	}{
 		{revisionFell, inTurn(put("k3", "3", 5))},
@@ -77,7 +77,7 @@ func TestViolationsAreNamed(t *testing.T) {
 	} {
 		v := Log{Rising: true}.Scan(c.h.ByKey(), nil)
 		require.Equal(t, checker.Invalid, v.Status, c.want)
-		require.Equal(t, c.want, v.Summary)
+		require.Equal(t, c.want, v.Kind)
 		golden.Says(t, v.Reason)
 	}
 }
@@ -99,5 +99,5 @@ func TestEachKindOfViolationIsReportedOnce(t *testing.T) {
 	skipping := follow(3, `[[6,"k2",2]]`)
 	v := Log{}.Scan(inTurn(follow(9, `[[6,"k2",2]]`), skipping, skipping).ByKey(), nil)
 	require.Len(t, v.Parts, 2)
-	require.Equal(t, []string{watchEarly, watchSkipped}, []string{v.Parts[0].Summary, v.Parts[1].Summary})
+	require.Equal(t, []checker.Kind{watchEarly, watchSkipped}, []checker.Kind{v.Parts[0].Kind, v.Parts[1].Kind})
 }

@@ -87,13 +87,13 @@ type object struct {
 type finding struct {
 	doubt string // why the verdict is Unknown
 
-	// These fields describe a violation. summary names it, and sentence explains it. culprit is
+	// These fields describe a violation. kind names it, and sentence explains it. culprit is
 	// the operation with the wrong result, and "others" holds the operations that prove it wrong.
-	kind              checker.Kind
-	summary, sentence string
-	culprit           *history.Op
-	others            []*history.Op
-	element           history.Value // if set, the evidence shows only this element of each read
+	kind     checker.Kind
+	sentence string
+	culprit  *history.Op
+	others   []*history.Op
+	element  history.Value // if set, the evidence shows only this element of each read
 	// If Maelstrom would miss this violation, stricter says why, as in "it looks only at the final reads".
 	// Otherwise it is empty.
 	stricter string
@@ -147,7 +147,7 @@ func (p property) verdict(key string, f finding, faults []history.Span) checker.
 		if f.element != history.Absent && restrictTo(core, f.element) {
 			core.Sentences = append(core.Sentences, "Elements other than "+show(f.element)+" are not shown.")
 		}
-		v.Status, v.Summary, v.Reason, v.Evidence = checker.Invalid, f.summary, core.Sentences[0], core
+		v.Status, v.Summary, v.Reason, v.Evidence = checker.Invalid, summaries[f.kind], core.Sentences[0], core
 	case f.doubt != "":
 		v.Summary, v.Reason = checker.NothingProved, f.doubt
 	default:

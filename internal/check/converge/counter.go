@@ -121,7 +121,7 @@ func checkCounter(o object) finding {
 		bounds := adds.bounds[begun]
 		if n, _ := parseCount(read.Out.Value); !bounds.contains(n) {
 			return finding{
-				summary: "a read returned a sum that no adds explain", culprit: read,
+				kind: unexplainedSum, culprit: read,
 				sentence: fmt.Sprintf("%s returned %d, but the adds that may have taken effect by then give only %s",
 					o.name(read), n, describeRanges([]Range{bounds})),
 				stricter: "it looks only at the final reads",
@@ -172,7 +172,7 @@ func checkLastCounterReads(o object, adds counterAdds, reads []*history.Op) find
 func explainSum(o object, adds counterAdds, sums []Range, read *history.Op) finding {
 	n, _ := parseCount(read.Out.Value)
 	f := finding{
-		summary: "the counter is wrong at the end", culprit: read,
+		kind: wrongFinalSum, culprit: read,
 		sentence: fmt.Sprintf("%s's final read%s%s, %s, returned %d, but the acknowledged adds sum to %d",
 			read.Who(), o.of(), read.On(), o.quiet.describeWait(read, history.Add), n, adds.acknowledged),
 	}

@@ -120,7 +120,7 @@ func (l *logHistory) preferSkip(f finding, p poll, e entry) finding {
 		return f
 	}
 	return finding{
-		summary: "a poll skipped a message", culprit: p.op, others: slices.Concat(appends, l.mayHaveAppended(e.value)),
+		kind: skippedMessage, culprit: p.op, others: slices.Concat(appends, l.mayHaveAppended(e.value)),
 		sentence: fmt.Sprintf("the append of %s was acknowledged, but %s skipped it and returned %s instead",
 			show(s.value), l.name(p.op), show(e.value)),
 	}
@@ -135,7 +135,7 @@ func (l *logHistory) record(e entry, op *history.Op) finding {
 		l.slots[e.offset] = s
 	}
 	if s.value != e.value {
-		return l.contradiction("two messages have the same offset", *s, slot{entry: e, known: op})
+		return l.contradiction(sharedOffset, *s, slot{entry: e, known: op})
 	}
 	if op.Complete < s.known.Complete {
 		s.known = op
@@ -155,12 +155,12 @@ func (l *logHistory) describeSlot(s slot) string {
 
 // contradiction returns the violation for two observations of the log, a and b, that cannot both be true. For
 // example, they show different messages at the same offset. It blames the operation that completed later.
-func (l *logHistory) contradiction(summary string, a, b slot) finding {
+func (l *logHistory) contradiction(kind checker.Kind, a, b slot) finding {
 	if b.known.Complete < a.known.Complete {
 		a, b = b, a
 	}
 	return finding{
-		summary: summary, sentence: l.describeSlot(a) + ", but " + l.describeSlot(b), culprit: b.known,
+		kind: kind, sentence: l.describeSlot(a) + ", but " + l.describeSlot(b), culprit: b.known,
 		others: slices.Concat([]*history.Op{a.known}, l.mayHaveAppended(a.value), l.mayHaveAppended(b.value)),
 	}
 }
@@ -189,13 +189,13 @@ func (l *logHistory) checkOrigins() finding {
 		appends := origins[s.value]
 		earlier[s.value] = append(twins, s)
 		f := finding{
-			summary: "a poll returned a message that was not appended", culprit: s.known, sentence: l.describeSlot(s),
+			kind: foreignMessage, culprit: s.known, sentence: l.describeSlot(s),
 		}
 		switch {
 		case len(twins) < len(appends) && appends[len(twins)].Invoke < s.known.Complete:
 			continue
 		case len(twins) > 0:
-			f = l.contradiction("a message has more offsets than appends", twins[len(twins)-1], s)
+			f = l.contradiction(repeatedMessage, twins[len(twins)-1], s)
 			if len(twins) > 1 {
 				f.sentence += fmt.Sprintf("; that makes %d offsets, more than there were appends of it", len(twins)+1)
 			}
@@ -226,11 +226,11 @@ func (l *logHistory) checkAppendOrder() finding {
 		}
 		s := slot{entry: entry{offset, op.In.Value}, known: op}
 		if twin, ok := taken[offset]; ok { // two appends of the same message
-			return l.contradiction("two messages have the same offset", twin, s)
+			return l.contradiction(sharedOffset, twin, s)
 		}
 		if before, ok := previous[sessionOf(op)]; ok && offset < before.offset {
 			return finding{
-				summary: "the offsets of a client's appends went back", culprit: op, others: []*history.Op{before.known},
+				kind: appendWentBack, culprit: op, others: []*history.Op{before.known},
 				sentence: fmt.Sprintf("%s, but its later append of %s got offset %d",
 					l.describeSlot(before), show(s.value), offset),
 			}
@@ -275,7 +275,7 @@ func (l *logHistory) checkPoll(p poll) (f finding, onlyStartIsWrong bool) {
 	for i := 1; i < len(p.entries); i++ {
 		if before, offset := p.entries[i-1].offset, p.entries[i].offset; offset <= before {
 			return finding{
-				summary: "a poll went back", culprit: p.op,
+				kind: pollWentBack, culprit: p.op,
 				sentence: fmt.Sprintf("%s returned offset %d after offset %d", subject, offset, before),
 			}, false
 		}
@@ -283,7 +283,7 @@ func (l *logHistory) checkPoll(p poll) (f finding, onlyStartIsWrong bool) {
 	first := p.entries[0].offset
 	skip := func(s *slot, to int64) finding {
 		return finding{
-			summary: "a poll skipped a message", culprit: p.op,
+			kind: skippedMessage, culprit: p.op,
 			others:   append([]*history.Op{s.known}, l.mayHaveAppended(s.value)...),
 			sentence: fmt.Sprintf("%s, but %s skipped it and returned offset %d", l.describeSlot(*s), subject, to),
 		}
@@ -296,7 +296,7 @@ func (l *logHistory) checkPoll(p poll) (f finding, onlyStartIsWrong bool) {
 	}
 	if first < p.from {
 		return finding{
-			summary: "a poll went back", culprit: p.op, sentence: fmt.Sprintf("%s returned offset %d", subject, first),
+			kind: pollWentBack, culprit: p.op, sentence: fmt.Sprintf("%s returned offset %d", subject, first),
 		}, true
 	}
 	asked, _ := slices.BinarySearch(l.offsets, p.from)
@@ -361,7 +361,7 @@ func (l *logHistory) checkLastPolls() (result finding) {
 // it began after the replicas should have agreed. s is a message that it should have returned.
 func (l *logHistory) explainEmptyFinalPoll(p poll, s *slot) finding {
 	f := finding{
-		summary: "a message is missing at the end", culprit: p.op,
+		kind: lostMessage, culprit: p.op,
 		others: append([]*history.Op{s.known}, l.mayHaveAppended(s.value)...),
 		sentence: fmt.Sprintf("%s, but %s's final poll%s from offset %d, %s, returned nothing",
 			l.describeSlot(*s), p.op.Who(), p.op.On(), p.from, l.quiet.describeWait(p.op, history.Append)),

@@ -40,7 +40,7 @@ func checkRegister(o object) finding {
 		for _, v := range observed.Found(op) {
 			if write := writes[v]; write == nil || write.Invoke > op.Complete {
 				return finding{
-					summary: "a read returned a value that was not written", culprit: op,
+					kind: foreignValue, culprit: op,
 					sentence: fmt.Sprintf("%s found %s, which nobody had written", o.name(op), show(v)),
 				}
 			}
@@ -71,7 +71,7 @@ func checkLastRegisterReads(o object, writes map[history.Value]*history.Op, end 
 			result.doubt = differ + ", but " + o.quiet.describeWhyInconclusive(read, history.Write)
 		default:
 			return finding{
-				summary: "the replicas differ at the end", culprit: last[0], others: []*history.Op{read},
+				kind: finalValuesDiffer, culprit: last[0], others: []*history.Op{read},
 				sentence: o.quiet.describeWait(read, history.Write) + ", " + differ,
 			}
 		}

@@ -20,9 +20,6 @@ func Set(o Options) checker.Property {
 	return checker.Scanned{Scanner: property{Options: o, noun: "set", update: history.Add, check: checkSet}}
 }
 
-// lostElement is the kind of a verdict on a set whose final read lacks an element.
-const lostElement checker.Kind = "lost-element"
-
 // Loss is an element that a final read lacks.
 type Loss struct {
 	Element   history.Value
@@ -105,7 +102,7 @@ func scanSetReads(o object, t *elementTable, reads []*history.Op) (first finding
 func explainSetItem(o object, t *elementTable, read *history.Op, item int) finding {
 	v := slices.Collect(read.Out.Value.Elements())[item]
 	f := finding{
-		summary: "a read returned an element that was not added", culprit: read, element: v,
+		kind: foreignElement, culprit: read, element: v,
 		sentence: fmt.Sprintf("%s returned %s", o.name(read), show(v)),
 		stricter: "it looks only for missing elements",
 	}
@@ -122,7 +119,7 @@ func explainSetItem(o object, t *elementTable, read *history.Op, item int) findi
 		f.sentence += fmt.Sprintf(" before %s began to add it", add.Who())
 		f.others = []*history.Op{add}
 	default:
-		f.summary = "a read returned an element twice"
+		f.kind = repeatedElement
 		f.sentence += " more than once"
 	}
 	return f
@@ -196,7 +193,7 @@ func explainLoss(o object, read *history.Op, lost []*element) finding {
 		lacks += " and " + textfmt.Count(len(lost)-1, "other element")
 	}
 	return finding{
-		kind: lostElement, summary: "an element is missing at the end",
+		kind:    lostElement,
 		culprit: read, others: others, element: e.value,
 		sentence: fmt.Sprintf("%s, but %s's final read%s%s, %s, lacks %s",
 			fact, read.Who(), o.of(), read.On(), o.quiet.describeWait(read, o.add), lacks),

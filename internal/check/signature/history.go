@@ -3,7 +3,6 @@ package signature
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"senkei/checker"
@@ -39,7 +38,7 @@ func (r Run) Failures(verdicts ...checker.Verdict) Failures {
 	var losses, others []checker.Verdict
 	for _, v := range violations(verdicts) {
 		core := checker.CoreOf(v.Evidence)
-		if v.Property == Durability && core != nil {
+		if IsLoss(v) && core != nil {
 			losses = append(losses, v)
 			continue
 		}
@@ -55,16 +54,9 @@ func (r Run) Failures(verdicts ...checker.Verdict) Failures {
 		case isLinearizability(v):
 			all = all.With(d.ofIllegalResult(v.Reason, core))
 		default:
-			s := Signature{Property: v.Property, Symptom: v.Summary}
-			// A user's own check may quote values. Earlier releases had no evidence for sessions either.
-			if core == nil || core.Picture != nil && core.Picture.Separate {
-				s.Symptom = Normalize(v.Summary, nil)
-			}
-			if _, anomaly, found := strings.Cut(s.Symptom, s.Property+": "); found {
-				s.Symptom = anomaly
-			}
-			if strings.HasSuffix(s.Symptom, s.Property) { // it only says that the property does not hold
-				s.Symptom = "violated"
+			s, ok := OfKind(v)
+			if !ok {
+				s = ofSummary(v)
 			}
 			all = all.With(Failure{Signature: s, Reason: v.Reason, Incidental: len(all) > 0})
 		}
@@ -90,9 +82,14 @@ func violations(verdicts []checker.Verdict) (all []checker.Verdict) {
 	return all
 }
 
+// IsLoss reports whether v found that acknowledged writes are missing.
+func IsLoss(v checker.Verdict) bool {
+	return v.Kind == checker.LostForGood || v.Kind == checker.MissingAtEnd
+}
+
 // isLinearizability reports whether v has a proof that an object of any model is not linearizable.
 func isLinearizability(v checker.Verdict) bool {
-	return strings.HasPrefix(v.Property, "linearizable ") && checker.CoreOf(v.Evidence) != nil
+	return v.Kind == checker.NotLinearizable && checker.CoreOf(v.Evidence) != nil
 }
 
 // derivation holds the state of one call of [Run.Failures].

@@ -44,38 +44,26 @@ func ReadKnown(r io.Reader) (Known, error) {
 // Has reports whether s is known. [Unchecked] never is, because it may stand for any failure.
 func (k Known) Has(s Signature) bool { return k.Covers(Failure{Signature: s}) }
 
+const incidentalSuffix = ", beside another failure"
+
 // Entry returns the line that makes f known. That of an incidental failure does not cover the same failure on its own,
 // which would be another bug.
 func (f Failure) Entry() string {
 	if f.Incidental {
-		return f.Signature.String() + ", beside another failure"
+		return f.Signature.String() + incidentalSuffix
 	}
 	return f.Signature.String()
 }
 
 // Covers reports whether f is known.
-func (k Known) Covers(f Failure) bool {
-	return slices.ContainsFunc(f.Lines(), func(line string) bool { return slices.Contains(k, line) })
-}
+func (k Known) Covers(f Failure) bool { return slices.ContainsFunc(k, f.IsCoveredBy) }
 
-// Lines returns every line of a list of known failures that covers f.
-func (f Failure) Lines() (lines []string) {
-	if f.Signature == Unchecked {
-		return nil
+// IsCoveredBy reports whether one entry of a list makes f known.
+func (f Failure) IsCoveredBy(entry string) bool {
+	if f.Incidental {
+		entry = strings.TrimSuffix(entry, incidentalSuffix)
 	}
-
-	// A store that fails at any power cut also fails at one that breaks a journal's order, but not the reverse.
-	signatures := []Signature{f.Signature}
-	if f.Signature.Fault == UnorderedPowerCut {
-		wider := f.Signature
-		wider.Fault = PowerCut
-		signatures = append(signatures, wider)
-	}
-
-	for _, s := range signatures {
-		lines = append(lines, s.String(), Failure{Signature: s, Incidental: f.Incidental}.Entry())
-	}
-	return lines
+	return f.Signature != Unchecked && f.Signature.Matches(entry)
 }
 
 // New returns the failures that are not known, the violations first.

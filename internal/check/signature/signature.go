@@ -17,8 +17,11 @@ type Signature struct {
 	Symptom  string `json:"symptom,omitempty"`
 	// Place is the function that panicked, or the store's own message without its variable parts.
 	Place string `json:"place,omitempty"`
-	// Fault is the harshest crash across which data went missing. It is empty for other symptoms.
+	// Fault is the harshest crash across which data went missing, or before a node failed. It is empty for other
+	// symptoms, and if the crashes are not known.
 	Fault Fault `json:"fault,omitempty"`
+	// Detail is a clause that tells apart the causes of one symptom, such as the rename that a power cut undid.
+	Detail string `json:"detail,omitempty"`
 }
 
 // Fault is a class of faults that stop a node.
@@ -39,6 +42,7 @@ const (
 	Durability      = "durability"
 	Linearizability = "linearizability"
 	Node            = "node"
+	Expectations    = "expectations" // of the run's schedule
 )
 
 // The symptoms that are not the summary of a verdict.
@@ -61,29 +65,64 @@ var Unchecked = Signature{Property: "run", Symptom: "not checked to its end"}
 // IsZero reports whether s stands for no failure.
 func (s Signature) IsZero() bool { return s == Signature{} }
 
+// IsOf reports whether s has one of this package's properties, such as [Node].
+func (s Signature) IsOf(property string) bool { return s.Property == property }
+
 // IsViolation reports whether the failure makes a run invalid, and not only undecided.
 func (s Signature) IsViolation() bool {
 	return !s.IsZero() && s != Unchecked && !slices.Contains([]string{Exit, Down, Undecided}, s.Symptom)
 }
 
-// SameSymptom reports whether the signatures are equal apart from their faults.
-func (s Signature) SameSymptom(other Signature) bool {
-	s.Fault = other.Fault
-	return s == other
+// WithoutCause returns s without its fault and its detail.
+func (s Signature) WithoutCause() Signature {
+	s.Fault, s.Detail = "", ""
+	return s
 }
 
-// String returns one line, such as "durability: missing writes, across a power cut" or "node: panic: main.(*log).at".
+// SameSymptom reports whether the signatures are equal apart from their faults and details.
+func (s Signature) SameSymptom(other Signature) bool { return s.WithoutCause() == other.WithoutCause() }
+
+// String returns one line, such as "durability: missing writes, across a power cut" or
+// "node: panic: main.(*log).at, after a kill".
 func (s Signature) String() string {
-	parts := slices.DeleteFunc([]string{s.Property, s.Symptom, s.Place}, func(part string) bool { return part == "" })
-	text := strings.Join(parts, ": ")
-	switch s.Fault {
-	case "":
-		return text
-	case NoCrash:
-		return text + ", with no crash between"
+	name := joinNonEmpty(": ", s.Property, s.Symptom, s.Place)
+	return joinNonEmpty(", ", name, s.describeFault(), s.Detail)
+}
+
+func (s Signature) describeFault() string {
+	switch {
+	case s.Fault == "":
+		return ""
+	case s.IsOf(Node) && s.Fault == NoCrash:
+		return "with no crash before"
+	case s.IsOf(Node):
+		return "after a " + string(s.Fault)
+	case s.Fault == NoCrash:
+		return "with no crash between"
 	default:
-		return text + ", across a " + string(s.Fault)
+		return "across a " + string(s.Fault)
 	}
+}
+
+func joinNonEmpty(separator string, parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), separator)
+}
+
+// Matches reports whether a line that a user has kept stands for s. Besides the String of s, these do:
+//
+//   - the line for an ordinary power cut, if s needs one that broke a journal's order. The reverse would hide a
+//     failure that real disks allow;
+//   - the line that an earlier release printed for s.
+func (s Signature) Matches(line string) bool {
+	if s.String() == line || s.hadLine(line) {
+		return true
+	}
+	if s.Fault != UnorderedPowerCut {
+		return false
+	}
+
+	s.Fault = PowerCut
+	return s.Matches(line)
 }
 
 // Failure is one of the distinct failures of a run.
@@ -110,9 +149,9 @@ func (all Failures) Has(s Signature) bool {
 	return slices.ContainsFunc(all, func(f Failure) bool { return f.Signature == s })
 }
 
-// HasSymptom is like Has, but ignores the class of fault.
+// HasSymptom is like Has, but ignores the class of fault and the detail. s may come from an earlier release.
 func (all Failures) HasSymptom(s Signature) bool {
-	return slices.ContainsFunc(all, func(f Failure) bool { return f.Signature.SameSymptom(s) })
+	return slices.ContainsFunc(all, func(f Failure) bool { return f.Signature.SameSymptom(s) || f.Signature.Matches(s.String()) })
 }
 
 // With appends those of more whose signatures are new.

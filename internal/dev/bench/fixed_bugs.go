@@ -121,7 +121,7 @@ var fixedBugs = []fixedBug{
 	},
 	{
 		project: raftProject, number: "606", title: "a majority elects no leader", affected: "1.7.0", fixed: "1.7.1",
-		signature: `an expectation was not met`, evidence: []string{`rejecting pre-vote request since we have a leader`},
+		signature: `^expectations: missed `, evidence: []string{`rejecting pre-vote request since we have a leader`},
 	},
 	{project: raftProject, number: "581", title: "writes make a transfer fail", affected: "1.6.0", fixed: "1.6.1"},
 	{

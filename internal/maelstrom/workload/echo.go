@@ -38,6 +38,9 @@ func newEcho(o Options) Workload {
 // echoed is the property that the echo workload checks: each reply must contain the text of its request.
 type echoed struct{}
 
+// noEcho is the kind of the verdict on a text that did not come back.
+const noEcho checker.Kind = "no-echo"
+
 func (echoed) Name() string { return "echo" }
 
 func (e echoed) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) checker.Verdict {
@@ -62,7 +65,7 @@ func (e echoed) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) che
 	}
 	sentence := textfmt.Sentence(fmt.Sprintf("%s sent %q to %s, and %s", first.Who(), first.In.Key, first.Node, got))
 	return checker.Verdict{
-		Property: e.Name(), Status: checker.Invalid, Summary: "a text did not come back", Reason: sentence,
+		Property: e.Name(), Status: checker.Invalid, Kind: noEcho, Summary: "a text did not come back", Reason: sentence,
 		Evidence: &checker.Core{
 			Key: first.In.Key, Sentences: []string{sentence}, Culprit: *first, Ops: []history.Op{*first},
 		},

@@ -38,8 +38,8 @@ func (t *Try) setFailures(all signature.Failures, recorded string) {
 	t.failures = all
 	t.Signature = all.First().String()
 	for _, f := range all {
-		if f.Signature.String() == recorded {
-			t.Signature = recorded
+		if f.Signature.Matches(recorded) {
+			t.Signature = f.Signature.String()
 			t.CameBack = true
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"senkei/harness"
-	"senkei/harness/expect"
 	"senkei/harness/reproduce"
 	"senkei/harness/simulation"
 	"senkei/internal/base/textfmt"
@@ -67,7 +66,7 @@ func (r *Replayer) Shrink(ctx context.Context, timeLimit time.Duration, runsMax 
 	switch {
 	case target.IsZero():
 		return Shrunk{}, usage.Errorf("%s shows no violation, so there is nothing to shrink", r.original.Dir)
-	case target.Property == expect.Name:
+	case target.IsOf(signature.Expectations):
 		return Shrunk{}, usage.Errorf("%s missed an expectation of its schedule, which need not hold under fewer faults; "+
 			"shorten the schedule yourself", r.original.Dir)
 	}
