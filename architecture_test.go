@@ -171,7 +171,7 @@ var mayImport = map[string][]string{
 	"harness/loop":                          {"history/", "workloads", "nemesis", "harness/cluster"},
 	"harness/internal/rundir":               {"history/", "harness/cluster/owner", "nemesis", "harness/expect", "harness/report", "internal/base/output"},
 	"harness/internal/assertions":           {"history", "checker", "harness/cluster", "harness/internal/rundir"},
-	"harness/internal/recovery":             {"history", "checker", "harness/cluster"},
+	"harness/internal/recovery":             {"history", "checker", "harness/cluster", "workloads"},
 	"harness/internal/nodelog":              {"internal/check/facts", "history", "harness/internal/rundir", "internal/base/gostack"},
 	"harness/internal/promise":              {"history", "checker", "checker/consistency", "checker/durability", "nemesis", "internal/check/judge", "internal/check/violation", "internal/check/converge", "internal/check/observed", "internal/check/changes", "checker/specs"},
 	"harness/internal/online":               {"history", "checker", "harness/loop", "harness/internal/promise"},

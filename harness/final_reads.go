@@ -2,14 +2,12 @@ package harness
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/history"
-	"senkei/internal/base/textfmt"
 	"senkei/workloads"
 )
 
@@ -27,6 +25,8 @@ const (
 	finalReadsMargin = 2 * time.Second
 	// finalReadsPause comes before each repetition, because a node that is down refuses a read at once.
 	finalReadsPause = 100 * time.Millisecond
+	// finalReadsPauseMax is the limit to which that pause grows if only some keys cannot be read.
+	finalReadsPauseMax = 4 * time.Second
 )
 
 // runFinalReads runs the reads with which the workload ends a test. If they all fail, it repeats them until
@@ -119,27 +119,62 @@ func (r *run) readFromEachNode(ctx context.Context) error {
 	return nil
 }
 
-// warnOfStuckNodes adds a warning for each running node that has served nothing since the final reads began. A clear
-// refusal does not count, because many stores serve only on their leader. Nor is it more than a warning, because the
-// node was not given its whole time to recover.
-func (r *run) warnOfStuckNodes(readsBegan time.Duration) {
-	if !r.test.mustRecover() || r.test.AsksLeader {
-		return
+// readRemainingKeys repeats the final reads of the keys with an acknowledged update, until some node has returned
+// each. The keys that none has by the deadline are recorded in Test.Recovery.
+func (r *run) readRemainingKeys(ctx context.Context, deadline time.Duration) error {
+	if !r.test.mustRecover() {
+		return nil
 	}
-	for _, n := range r.test.clientNodes() {
-		op := r.successes.unanswered[n]
-		if op.Start >= readsBegan && r.successes.byNode[n] < readsBegan && !slices.Contains(r.downNodes(), n) {
-			r.warnOfSymptom("%s may be stuck: it served none of the final reads, although another node did. %s",
-				n, textfmt.Sentence(checker.Cause(op)))
+	deadline += finalReadsMargin
+
+	unread := r.baseline.Unread()
+	for pause := finalReadsPause; len(unread) > 0 && !r.hasDownNodes(); pause = min(2*pause, finalReadsPauseMax) {
+		isLastRound := r.isOverdue(deadline)
+		asked := r.loop.Counts().Total()
+		if err := r.readOnce(ctx, r.finalReadsOf(unread), deadline); err != nil {
+			return err
+		}
+		if r.loop.Counts().Total() == asked { // the workload has no final reads
+			return nil
+		}
+
+		// A store that returns further keys is only slow, and gets more time.
+		before := len(unread)
+		unread = r.baseline.Unread()
+		switch {
+		case len(unread) < before:
+		case isLastRound:
+			r.test.Recovery.Gaps = r.baseline.UnreadGaps(r.cluster.Now())
+			return nil
+		default:
+			if err := r.wait(ctx, phaseFinalReads, min(r.cluster.Now()+pause, deadline)); err != nil {
+				return err
+			}
 		}
 	}
+	return nil
 }
 
-// warnOfSymptom is like noteSymptom, but adds a warning, which does not affect the verdict.
-func (r *run) warnOfSymptom(format string, args ...any) {
-	text := "Warning: " + fmt.Sprintf(format, args...)
-	r.test.Notes = append(r.test.Notes, text)
-	r.test.Symptoms = append(r.test.Symptoms, text)
+// finalReadsOf returns a generator of final reads that include those of the given keys.
+func (r *run) finalReadsOf(keys []string) workloads.Generator {
+	if r.phases.FinalAfter == nil {
+		return r.phases.Final()
+	}
+	reads := make([]history.Input, len(keys))
+	for i, key := range keys {
+		reads[i] = history.Input{F: history.Read, Key: key}
+	}
+	return r.phases.FinalAfter(reads)
+}
+
+// readOnce issues the requests of g until the time "until", but for at least finalReadsMargin, and waits for their end.
+func (r *run) readOnce(ctx context.Context, g workloads.Generator, until time.Duration) error {
+	r.loop.Issue(g)
+	if err := r.drive(ctx, phaseFinalReads, max(until, r.cluster.Now()+finalReadsMargin), r.loop.Exhausted); err != nil {
+		return err
+	}
+	r.loop.Issue(nil)
+	return r.drive(ctx, phaseFinalReads, r.cluster.Now()+finalReadsTimeout, func() bool { return r.loop.Open() == 0 })
 }
 
 // nodeGenerator wraps a generator so that only the clients of one node are given operations.

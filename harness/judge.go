@@ -10,6 +10,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/internal/promise"
+	"senkei/harness/internal/recovery"
 	"senkei/harness/loop"
 	"senkei/history"
 	"senkei/history/formats"
@@ -186,6 +187,12 @@ func (j *runJudge) check(
 		allowed = promised.ApplyModel(p, object, r.Consistency)
 	}
 	j.result.BrokenKeys = checker.BrokenKeys(allowed)
+
+	// A violation in the history would only be found again.
+	isInvalid := func(v checker.Verdict) bool { return v.Status == checker.Invalid }
+	if allowed.Status == checker.Valid && !isInvalid(lost) && !slices.ContainsFunc(others, isInvalid) && !t.Ended.IsZero() {
+		others = append(others, j.checkProbeAnswers(ctx, h, lim)...)
+	}
 	run = checker.Merge("run", append([]checker.Verdict{lost, allowed}, others...)...)
 	return run, property, nil
 }
@@ -196,7 +203,7 @@ func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim ch
 	for _, p := range j.properties {
 		v := h.Check(ctx, p, lim)
 		all = append(all, v)
-		if p.Name() != (changes.Log{}).Name() { // its parts are kinds of violation
+		if p.Name() != (changes.Log{}).Name() && p.Name() != recovery.GapsProperty { // their parts are kinds of violation
 			j.result.Expectations = append(j.result.Expectations, v.Parts...)
 		}
 	}

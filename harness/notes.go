@@ -64,7 +64,7 @@ func (r *Result) sortNotes(t Test) {
 func (r Result) hasStopped() bool {
 	return r.NodeFailed() || slices.ContainsFunc(r.Checks.Parts, func(v checker.Verdict) bool {
 		isOnService := v.Property == expect.Served{}.Name() || v.Kind == recovery.ReadOnly || v.Kind == replicas.Stuck
-		return isOnService && v.Status == checker.Invalid
+		return (isOnService || recovery.IsGap(v.Kind)) && v.Status == checker.Invalid
 	})
 }
 

@@ -103,7 +103,7 @@ func (r *run) runMainPhase(ctx context.Context, s nemesis.Schedule) (calmSince t
 		r.injector.Add(step)
 	}
 	r.takeDiskCalls() // forget the calls of the first start, which never come again
-	lostANode := func() bool { return r.injector.LostANode() || r.progress.failFast && len(r.downNodes()) > 0 }
+	lostANode := func() bool { return r.injector.LostANode() || r.progress.failFast && r.hasDownNodes() }
 	nothingToLearn := func() bool {
 		if !r.test.followsStore() {
 			return false
@@ -150,21 +150,21 @@ func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 	within := r.test.recoveryTime()
 	deadline := healed + within
 	recovered := func() bool { return r.poller.hasRecovered(healed) }
-	over := func() bool { return recovered() || r.nodesHaveExited() || len(r.downNodes()) > 0 }
+	over := func() bool { return recovered() || r.nodesHaveExited() || r.hasDownNodes() }
 	if err := r.drive(ctx, phaseRecovering, deadline, over); err != nil {
 		return err
 	}
 	switch r.test.Exited = r.nodesHaveExited(); {
 	case r.test.Exited:
 		deadline = r.cluster.Now()
-	case len(r.downNodes()) > 0:
+	case r.hasDownNodes():
 		deadline = min(deadline, r.cluster.Now()+degradedTimeout)
 	case !recovered():
 		r.noteSymptom("%s within %v after the last fault was healed", r.poller.describeNoRecovery(), within)
 	}
 	r.loop.Overlap(0)
 	before := r.loop.Counts().OK
-	readsBegan := r.cluster.Now()
+	r.baseline.BeginFinalReads()
 	// Time in which Senkei itself was stalled does not count against the store, so a busy machine needs more.
 	margin := finalReadsMargin + (r.cluster.Now()-healed)/10
 	if r.test.Exited {
@@ -185,11 +185,8 @@ func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 	if err := r.awaitConvergence(ctx); err != nil {
 		return err
 	}
-	if serves {
-		if err := r.probeWrites(ctx, deadline); err != nil {
-			return err
-		}
-		r.warnOfStuckNodes(readsBegan)
+	if err := r.gatherEvidence(ctx, serves, deadline); err != nil {
+		return err
 	}
 	return r.checkNodesStayUp(ctx)
 }

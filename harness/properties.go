@@ -80,6 +80,7 @@ func standardChecks(own []nemesis.Kind) []standardCheck {
 		{quorumCheck, withoutWatches(availability(kinds))},
 		{quorumCheck, withoutWatches(servedAfterHealing)},
 		{quorumCheck, writesAfterHealing},
+		{quorumCheck, evidenceAfterHealing},
 		{generalCheck, repliesParsed},
 		{quorumCheck, withoutWatches(partitionsHeld(kinds))},
 		{generalCheck, withoutWatches(haltsHeld(kinds))},

@@ -58,6 +58,32 @@ func writesAfterHealing(r Recorded) (checker.Property, error) {
 	}})
 }
 
+// evidenceAfterHealing checks that nothing else that worked before the faults was missing after them.
+func evidenceAfterHealing(r Recorded) (checker.Property, error) {
+	gaps := r.Test.Recovery.Gaps
+	if len(gaps) == 0 {
+		return nil, nil
+	}
+	return asProperty(metadataProperty{recovery.GapsProperty, func() checker.Verdict {
+		return gaps.Verdict(r.doubtAboutGaps())
+	}})
+}
+
+// doubtAboutGaps says why the store need not be to blame if only a part of it does not work.
+func (r Recorded) doubtAboutGaps() string {
+	t := r.Test
+	if len(t.Recovery.Down) > 0 {
+		return fmt.Sprintf("The store may need %s, which was down", t.Recovery.Down[0].Node)
+	}
+	if doubt := cmp.Or(t.doubtAboutFaults(), r.doubtAboutMachine(t.Nodes)); doubt != "" {
+		return doubt
+	}
+	if !t.onVirtualTime() {
+		return "On a real clock, a busy machine or the way to the nodes may be to blame"
+	}
+	return ""
+}
+
 // servedAfterHealing checks that clients were served again after the faults were healed.
 func servedAfterHealing(r Recorded) (checker.Property, error) {
 	if r.Test.Ended.IsZero() || r.Test.endedEarly() {

@@ -42,15 +42,20 @@ func (w *lagWatcher) add(op history.Op) {
 	}
 }
 
-// readReplicas repeats the final reads on each node. If the replicas may lag and have not caught up, it gives them
-// until the deadline, and reads them once more. Replicas that still differ then get a warning.
+// readReplicas repeats the final reads on each node, and until every key has been read. If the replicas may lag, it
+// repeats them until the replicas have caught up and agree, or until the deadline.
 func (r *run) readReplicas(ctx context.Context, deadline time.Duration) error {
 	if err := r.readFromEachNode(ctx); err != nil {
+		return err
+	}
+	if err := r.readRemainingKeys(ctx, deadline); err != nil {
 		return err
 	}
 	if r.lag == nil {
 		return nil
 	}
+
+	// Only a read after the deadline can prove a write lost, so there is no use in reading before.
 	if !r.hasCaughtUp(ctx) {
 		if err := r.rereadAt(ctx, deadline); err != nil {
 			return err
@@ -59,13 +64,22 @@ func (r *run) readReplicas(ctx context.Context, deadline time.Duration) error {
 	if !r.test.mustRecover() {
 		return nil
 	}
+
 	for pause := time.Second; r.lag.describeDifference() != "" && r.cluster.Now() < deadline; pause *= 4 {
-		if err := r.rereadAt(ctx, min(r.cluster.Now()+pause, deadline)); err != nil {
+		at := min(r.cluster.Now()+pause, deadline)
+		if err := r.rereadAt(ctx, at); err != nil {
 			return err
+		}
+
+		// The replicas may have come to agree by losing a write.
+		if at < deadline && !r.hasCaughtUp(ctx) {
+			if err := r.rereadAt(ctx, deadline); err != nil {
+				return err
+			}
 		}
 	}
 	if difference := r.lag.describeDifference(); difference != "" {
-		r.warnOfSymptom("a replica may be stuck: %s, %v after the last fault.", difference, r.test.recoveryTime())
+		r.noteSymptom("a replica may be stuck: %s, %v after the last fault", difference, r.test.recoveryTime())
 	}
 	return nil
 }

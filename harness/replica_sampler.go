@@ -190,7 +190,7 @@ func (r *run) compareReplicas(ctx context.Context) error {
 		}
 	}
 	decided := func() bool {
-		if c.Violated() || len(r.downNodes()) > 0 { // the others may be unable to catch up without that node
+		if c.Violated() || r.hasDownNodes() { // the others may be unable to catch up without that node
 			return true
 		}
 		timeout := c.Within
@@ -201,7 +201,7 @@ func (r *run) compareReplicas(ctx context.Context) error {
 	}
 	err := r.drive(ctx, phaseComparing, r.cluster.Now()+2*c.Within+samplePauseMax, decided)
 	hadTime := err == nil || r.isOverdue(began+c.Within/2) // an interruption must not hide a long wait
-	if hadTime && len(r.downNodes()) == 0 {
+	if hadTime && !r.hasDownNodes() {
 		r.test.Recovery.Unsettled = s.unsettled()
 	}
 	return err

@@ -16,10 +16,7 @@ import (
 // run, so that these restarts neither change the history nor cure a failure that it would have shown.
 
 const (
-	// uptimeMin is how long the nodes must stay up after the last fault, if there was a restart. Many stores open their
-	// port before they read their files.
-	uptimeMin = 2 * time.Second
-	// suspectUptimeMin replaces uptimeMin for a node that has failed before.
+	// suspectUptimeMin is how long a node that has failed before must stay up, for its start to count.
 	suspectUptimeMin = 5 * time.Second
 	// startTimeout bounds one attempt to start a node. If it is only slow, the next attempt goes on waiting.
 	startTimeout = 10 * time.Second
@@ -40,6 +37,8 @@ func (r *run) downNodes() (down []history.NodeID) {
 	return down
 }
 
+func (r *run) hasDownNodes() bool { return len(r.downNodes()) > 0 }
+
 // checkNodesStayUp records the nodes that are down after the faults, and whether they can be started.
 func (r *run) checkNodesStayUp(ctx context.Context) error {
 	killer, err := cluster.As[cluster.Killer](r.cluster)
@@ -47,12 +46,6 @@ func (r *run) checkNodesStayUp(ctx context.Context) error {
 		return nil
 	}
 	calmSince, _ := r.injector.Stalled()
-	restarts := func(s nemesis.Step) bool { return slices.Contains(s.Fault.Needs(), cluster.CanKill) }
-	if slices.ContainsFunc(r.injector.Attempted(), restarts) {
-		if err := r.wait(ctx, phaseRestarting, calmSince+uptimeMin); err != nil {
-			return err
-		}
-	}
 	if err := r.inspectNow(ctx); err != nil {
 		return err
 	}

@@ -1,5 +1,13 @@
-// Package recovery holds the rule for recovery: after the last fault, every node starts and stays up, a write succeeds,
-// and the replicas agree. A run fills in a [Record], and the verdicts follow from it.
+// Package recovery holds the rule of evidence: what worked before the faults must work after them.
+//
+//   - Every key with an acknowledged update is read.
+//   - Each kind of operation that had an effect has one again, through each node that served it, unless only the leader
+//     serves.
+//   - Each watch delivers a final change.
+//   - Every node starts, stays up and answers, and the replicas agree.
+//
+// A [Baseline] learns from the run's operations what worked, and a [Probe] demands it again. The run fills in a
+// [Record] with whatever is missing, and the verdicts follow from that.
 package recovery
 
 import (
@@ -34,8 +42,11 @@ type Record struct {
 	Down []DownNode `json:"down,omitempty"`
 	// Downtimes lists when nodes were starting or had exited, although no fault was in force on them.
 	Downtimes []Downtime `json:"downtimes,omitempty"`
-	// Writes is set if the history does not show that the store accepted writes at the end.
+	// Writes is set if no update at all succeeded before the final reads, or none after them. In runs of earlier
+	// releases, it may also record a success.
 	Writes *WriteProbe `json:"writes,omitempty"`
+	// Gaps lists what else worked before the faults, and did not work after them.
+	Gaps Gaps `json:"gaps,omitempty"`
 	// Unsettled describes each replica that had its time to agree with the others, and did not.
 	Unsettled []string `json:"unsettled,omitempty"`
 	// Faults counts the faults whose injection began.

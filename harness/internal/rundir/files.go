@@ -26,8 +26,14 @@ func (d Dir) CreateHistory(compress bool) (*history.Recorder, error) {
 }
 
 // CreateBufferedHistory creates an uncompressed history, of which a killed process loses the end.
-func (d Dir) CreateBufferedHistory() (*history.Recorder, error) {
-	file, err := os.OpenFile(d.History(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+func (d Dir) CreateBufferedHistory() (*history.Recorder, error) { return createBuffered(d.History()) }
+
+// CreateProbe creates the file for the operations after the final reads. It is buffered, because only a run that
+// finishes is judged by them.
+func (d Dir) CreateProbe() (*history.Recorder, error) { return createBuffered(d.Probe()) }
+
+func createBuffered(path string) (*history.Recorder, error) {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
 		return nil, fmt.Errorf("begin history: %w", err)
 	}

@@ -82,6 +82,9 @@ func (d Dir) Observations() string { return d.join("observations.jsonl") }
 // injected or healed.
 func (d Dir) Evidence() string { return d.join("evidence.jsonl") }
 
+// Probe returns the path of the file that holds the operations after the final reads, in the format of a history.
+func (d Dir) Probe() string { return d.join("probe.jsonl") }
+
 // Diagnosis returns the path of the result of "senkei why".
 func (d Dir) Diagnosis() string { return d.join("why.json") }
 
@@ -165,7 +168,7 @@ const zstdSuffix = ".zst"
 // LinkedFiles returns the names of the existing files that the report links to.
 func (d Dir) LinkedFiles() (names []string) {
 	paths := []string{
-		d.Timeline(), d.History(), d.Observations(), d.Replicas(), d.Evidence(), d.Schedule(), d.Trace(), d.Plan(),
+		d.Timeline(), d.History(), d.Probe(), d.Observations(), d.Replicas(), d.Evidence(), d.Schedule(), d.Trace(), d.Plan(),
 		d.MergedLog(), d.PowerCuts(), d.Disputed(),
 	}
 	for _, path := range paths {

@@ -1,0 +1,190 @@
+package recovery
+
+import (
+	"slices"
+	"time"
+
+	"senkei/history"
+)
+
+// Clients describes how a run's clients reach the store.
+type Clients struct {
+	// Nodes lists the nodes that serve clients. Client i talks to Nodes[i%len(Nodes)].
+	Nodes []history.NodeID
+	Count int
+	// AskLeader is set if every client sends its requests to the leader, whichever node it talks to.
+	AskLeader bool
+	// Timeout is how long a client waits for an answer, or 0 if that is not known.
+	Timeout time.Duration
+	Object  history.Object
+}
+
+// Baseline learns from a run's operations what the store has been able to do. A [Probe] demands all of it again after
+// the faults.
+type Baseline struct {
+	clients Clients
+
+	kinds   map[kind]*kindRecord  // the kinds of operation that have had an effect
+	keys    map[string]*keyRecord // by the key of an operation, or of a part of a transaction
+	written []string              // the keys with an acknowledged update, oldest first
+	watches map[uint64]*watch     // by history.Cursor.Watch
+	numbers numbers
+	sharing sharing
+
+	// lastUpdate is when the latest operation that stored something ended, or 0 if there was none.
+	lastUpdate time.Duration
+	// failedUpdate is the latest request that tried to store something, in vain. Its F is empty if there was none.
+	failedUpdate history.Input
+	// isDataGone is set once a node has said that stored data no longer exists.
+	isDataGone bool
+}
+
+// kindRecord describes the operations of one kind that had an effect.
+type kindRecord struct {
+	sample history.Input // the one with the longest value, since long values take other paths through a store
+	nodes  []history.NodeID
+}
+
+// keyRecord describes the operations on one key.
+type keyRecord struct {
+	isWritten bool
+	// holders counts the acquires of a lock that may have succeeded, less the releases that certainly did.
+	holders int
+
+	// The remaining fields concern only the reads since [Baseline.BeginFinalReads].
+	isRead      bool
+	failedReads int
+	lastFailure history.Op
+}
+
+// watch is the position of a lasting watch.
+type watch struct {
+	node   history.NodeID
+	prefix string
+	cursor history.Cursor
+}
+
+// NewBaseline returns a baseline that has seen no operation.
+func NewBaseline(c Clients) *Baseline {
+	return &Baseline{
+		clients: c, kinds: map[kind]*kindRecord{}, keys: map[string]*keyRecord{}, watches: map[uint64]*watch{},
+		sharing: newSharing(c.Timeout),
+	}
+}
+
+// Add takes in a completed operation of the history.
+func (b *Baseline) Add(op history.Op) {
+	k := kindOf(op.In)
+	b.isDataGone = b.isDataGone || op.IsGone()
+	if hadEffect(op) {
+		b.addEffect(k, op)
+	} else if k.stores() && op.Outcome != history.OK {
+		b.failedUpdate = op.In
+	}
+
+	if op.In.F == history.Follow {
+		id := op.In.Value.Cursor().Watch
+		b.watches[id] = &watch{node: op.Node, prefix: op.In.Key, cursor: cursorAfter(op)}
+		return
+	}
+
+	b.sharing.add(op)
+	for _, part := range partsOf(op.In) {
+		b.addPart(part, op)
+	}
+}
+
+// addEffect records that op, of kind k, had an effect.
+func (b *Baseline) addEffect(k kind, op history.Op) {
+	record := b.kinds[k]
+	if record == nil {
+		record = &kindRecord{}
+		b.kinds[k] = record
+	}
+	if !slices.Contains(record.nodes, op.Node) {
+		record.nodes = append(record.nodes, op.Node)
+	}
+	if len(op.In.Value) >= len(record.sample.Value) {
+		record.sample = op.In
+	}
+	if k.stores() {
+		b.lastUpdate = max(b.lastUpdate, op.End)
+	}
+}
+
+// addPart records what op did to the key of one of its parts.
+func (b *Baseline) addPart(part history.Input, op history.Op) {
+	key := b.keys[part.Key]
+	if key == nil {
+		key = &keyRecord{}
+		b.keys[part.Key] = key
+		b.numbers.note(part.Key)
+	}
+	if kindOf(part).stores() {
+		b.numbers.note(string(part.Value))
+	}
+	if kindOf(part).stores() && hadEffect(op) && !key.isWritten {
+		key.isWritten = true
+		b.written = append(b.written, part.Key)
+	}
+
+	switch {
+	case op.In.F == history.Acquire && op.Outcome != history.Failed:
+		key.holders++
+	case op.In.F == history.Release && op.Outcome == history.OK:
+		key.holders = max(0, key.holders-1)
+	}
+
+	switch {
+	case op.IsGone(): // that is an answer too, which the check of durability judges
+		key.isRead = true
+	case op.Outcome != history.OK:
+		key.failedReads++
+		key.lastFailure = op
+	case op.In.F != history.Dequeue || op.Out.Value == history.Absent: // a queue is read until it is empty
+		key.isRead = true
+	}
+}
+
+// BeginFinalReads says that the faults are over, and that the operations from now on are the workload's final reads.
+func (b *Baseline) BeginFinalReads() {
+	for _, key := range b.keys {
+		key.isRead, key.failedReads = false, 0
+	}
+}
+
+// Unread returns the keys with an acknowledged update that no final read has returned yet, oldest first.
+func (b *Baseline) Unread() (keys []string) {
+	for _, key := range b.written {
+		if !b.keys[key].isRead {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// UnreadGaps describes the unread keys on which a final read has failed. until is when the run stopped trying.
+func (b *Baseline) UnreadGaps(until time.Duration) (gaps Gaps) {
+	for _, name := range b.Unread() {
+		if key := b.keys[name]; key.failedReads > 0 {
+			gap := newGap(Unreadable, key.lastFailure, key.failedReads, until)
+			gap.Keys, gap.KeyCount = []string{name}, 1
+			gaps = gaps.With(gap)
+		}
+	}
+	return gaps
+}
+
+// HasStored reports whether any operation has stored something.
+func (b *Baseline) HasStored() bool { return b.lastUpdate > 0 }
+
+// served reports whether an operation of kind k has had an effect through node n.
+func (b *Baseline) served(k kind, n history.NodeID) bool {
+	return b.kinds[k] != nil && slices.Contains(b.kinds[k].nodes, n)
+}
+
+// owes reports whether node n itself must serve operations of kind k. It need not if only the leader serves them,
+// because the leader may be another node by now.
+func (b *Baseline) owes(n history.NodeID, k kind) bool {
+	return b.served(k, n) && !b.clients.AskLeader && b.sharing.isShared(k)
+}

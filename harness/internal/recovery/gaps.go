@@ -1,0 +1,176 @@
+package recovery
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"senkei/checker"
+	"senkei/history"
+	"senkei/internal/base/textfmt"
+)
+
+// The kinds of [Gap], which are also those of their verdicts. They are stored in test.json and result.json.
+const (
+	// Unreadable means that no node returned a key with an acknowledged update.
+	Unreadable checker.Kind = "key-unreadable"
+	// NoEffect means that a kind of operation had no effect any more, through a node or on a key.
+	NoEffect checker.Kind = "operation-without-effect"
+	// MuteWatch means that a watch did not deliver a new change.
+	MuteWatch checker.Kind = "watch-mute"
+	// Silent means that a node ran, but did not answer.
+	Silent checker.Kind = "node-silent"
+)
+
+// WrongAnswer is the kind of the verdict on a [Probe] whose answers break the store's promise.
+const WrongAnswer checker.Kind = "wrong-answer-after-faults"
+
+// Gap is a gap in the evidence of a recovery: something that worked before the faults, and did not work after them.
+type Gap struct {
+	Kind checker.Kind `json:"kind"`
+	// Function is the kind of operation, in a gap of the kind NoEffect.
+	Function string `json:"function,omitempty"`
+	// Nodes lists the nodes that failed. It is empty if any node would have done.
+	Nodes []history.NodeID `json:"nodes,omitempty"`
+	// Keys lists the first of the KeyCount keys of the workload that failed. It is empty if new keys did.
+	Keys     []string `json:"keys,omitempty"`
+	KeyCount int      `json:"key_count,omitempty"`
+	Failures int      `json:"failures"`
+	// Unclear is set if the last failure may not be the store's: it was not asked, or its answer was not understood.
+	Unclear bool          `json:"unclear,omitempty"`
+	Cause   string        `json:"cause,omitempty"` // quotes the last failure
+	Until   time.Duration `json:"until"`
+}
+
+// keysMax bounds Gap.Keys.
+const keysMax = 5
+
+// newGap returns a gap for a demand that failed the given number of times, last with op.
+func newGap(what checker.Kind, op history.Op, failures int, until time.Duration) Gap {
+	g := Gap{Kind: what, Failures: failures, Until: until}
+	switch {
+	case op.Outcome != history.OK:
+		g.Cause = checker.Cause(op)
+		g.Unclear = op.EndedWith(history.ReplyUnclear) || op.EndedWith(history.NotAsked)
+	case what == MuteWatch:
+		g.Cause = op.Subject() + " succeeded, but without that change"
+	default:
+		g.Cause = op.Claim()
+	}
+	return g
+}
+
+// Gaps is a list with at most one gap for each Kind and Function.
+type Gaps []Gap
+
+// With returns the list with g merged into it.
+func (all Gaps) With(g Gap) Gaps {
+	i := slices.IndexFunc(all, func(known Gap) bool { return known.Kind == g.Kind && known.Function == g.Function })
+	if i < 0 {
+		return append(all, g)
+	}
+
+	known := &all[i]
+	for _, n := range g.Nodes {
+		if !slices.Contains(known.Nodes, n) {
+			known.Nodes = append(known.Nodes, n)
+		}
+	}
+	for _, key := range g.Keys {
+		if slices.Contains(known.Keys, key) {
+			continue
+		}
+		known.KeyCount++
+		if len(known.Keys) < keysMax {
+			known.Keys = append(known.Keys, key)
+		}
+	}
+
+	// One clear failure is enough to blame the store.
+	if known.Unclear && !g.Unclear {
+		known.Unclear, known.Cause = false, g.Cause
+	}
+	known.Failures += g.Failures
+	known.Until = max(known.Until, g.Until)
+	return all
+}
+
+// IsGap reports whether a verdict of the given kind is that on a [Gap].
+func IsGap(k checker.Kind) bool {
+	return k == Unreadable || k == NoEffect || k == MuteWatch || k == Silent
+}
+
+// GapsProperty names the check of a run's gaps.
+const GapsProperty = "evidence after the faults"
+
+// Verdict returns the verdict on a run with these gaps, which is never Valid. It has a part for each gap, and its reason
+// names them all. doubt is as for [Record.NodesVerdict].
+func (all Gaps) Verdict(doubt string) checker.Verdict {
+	var parts []checker.Verdict
+	for _, g := range all {
+		parts = append(parts, g.verdict(doubt))
+	}
+	v := checker.Merge(GapsProperty, parts...)
+
+	explained := v.Reason
+	for i, g := range all {
+		if parts[i].Reason != explained {
+			_, subject := g.describe()
+			v.Reason = subject + ". " + v.Reason
+		}
+	}
+	return v
+}
+
+func (g Gap) verdict(doubt string) checker.Verdict {
+	switch {
+	case g.Unclear:
+		doubt = "The description or the client may be at fault"
+	case g.Failures < FailuresMin:
+		doubt = "These are too few to blame the store"
+	}
+
+	summary, subject := g.describe()
+	reason := fmt.Sprintf("%s after the faults, in %s until %.1f s.",
+		subject, textfmt.Count(g.Failures, "attempt"), g.Until.Seconds())
+	if g.Cause != "" {
+		reason += " " + textfmt.Sentence(g.Cause)
+	}
+
+	v := blame(g.Kind, summary, reason, doubt)
+	v.Property = GapsProperty
+	return v
+}
+
+// describe returns the summary of the verdict on g, and the beginning of the sentence that names what is missing.
+func (g Gap) describe() (summary, subject string) {
+	nodes := textfmt.Enumerate(g.Nodes)
+	var where string
+	if len(g.Nodes) > 0 {
+		where = " through " + nodes
+	}
+
+	switch g.Kind {
+	case Unreadable:
+		return "acknowledged data could not be read again", "No node returned " + g.describeKeys()
+	case MuteWatch:
+		return "a watch stopped delivering changes", "A watch" + where + " did not deliver a new change"
+	case Silent:
+		return "a node stopped answering", nodes + " ran, but did not answer"
+	}
+
+	if g.KeyCount > 0 {
+		where += " on " + g.describeKeys()
+	}
+	return "an operation that had worked never had an effect again",
+		fmt.Sprintf("No %s%s had an effect", g.Function, where)
+}
+
+// describeKeys names the keys, as in "k1, k2 and 7 other keys".
+func (g Gap) describeKeys() string {
+	names := slices.Clone(g.Keys)
+	if others := g.KeyCount - len(g.Keys); others > 0 {
+		names = append(names, textfmt.Count(others, "other key"))
+	}
+	return textfmt.Enumerate(names)
+}

@@ -1,0 +1,318 @@
+package recovery
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"time"
+
+	"senkei/checker"
+	"senkei/history"
+)
+
+// script is a sequence of operations on one key, each of which must have an effect. Earlier steps prepare the later
+// ones. For a register, it is:
+//
+//	write 312, compare-and-set 312 to 313, read, delete, read
+//
+// A step without an effect is repeated. If that does not help, the script starts over, because the preparation may
+// have been undone: a write of unknown outcome may have landed between the write and the compare-and-set.
+type script struct {
+	steps []step
+	// node is the node that the script tests, if any. Only its pinned steps must go through that node.
+	node history.NodeID
+	// oldKey is the key of the workload that the script tests. If it is empty, each start takes a new key.
+	oldKey string
+	// watch is the lasting watch that the script tests, if any.
+	watch *watch
+
+	at       int // the position of the next step
+	furthest int // the highest value that at has had
+	via      int // the position in Clients.Nodes of the node that gets the steps that are not pinned
+	slot     int // of the client that sent the latest request; -1 before the first
+	isOpen   bool
+	due      time.Duration
+
+	key      string
+	value    history.Value // the value of the register, or the token of the lock
+	revision uint64        // of the latest change
+
+	failures    int
+	lastFailure history.Op
+	failedStep  step
+	// isUncertain is set once a request for a lock has had an unknown outcome. It may then be held or free.
+	isUncertain bool
+}
+
+type step struct {
+	kind     kind
+	isPinned bool
+	// needsOnlyAnswer is set if a refusal will do.
+	needsOnlyAnswer bool
+}
+
+const (
+	// The pause after a failure doubles from pauseMin to pauseMax.
+	pauseMin, pauseMax = 10 * time.Millisecond, time.Second
+	// A script starts over at this many failures, and whenever their number has doubled again. The time for each
+	// attempt thus grows, until it is enough for a store that lags.
+	firstRestartAt = 4
+)
+
+// steps returns the steps that use each kind of operation that has had an effect, except lasting watches.
+func (b *Baseline) steps() (steps []step) {
+	add := func(kinds ...kind) {
+		for _, k := range kinds {
+			if b.kinds[k] != nil {
+				steps = append(steps, step{kind: k})
+			}
+		}
+	}
+
+	add(storingKinds...)
+	if b.kinds[kind(history.Watch)] != nil {
+		// A watch starts just before the latest change. The second write keeps that from being revision 0, to which
+		// stores give special meanings.
+		add(kind(history.Write), kind(history.Watch))
+	}
+	add(readingKinds...)
+
+	before := len(steps)
+	add(removingKinds...)
+	if len(steps) > before {
+		add(readingKinds...)
+	}
+	return steps
+}
+
+// readSteps returns the steps of [Baseline.steps] that read a key.
+func (b *Baseline) readSteps() (steps []step) {
+	for _, k := range readingKinds {
+		if b.kinds[k] != nil {
+			steps = append(steps, step{kind: k})
+		}
+	}
+	return steps
+}
+
+func (s *script) isDone() bool { return s.at == len(s.steps) }
+
+// target returns the node to which the next step goes.
+func (s *script) target(c Clients) history.NodeID {
+	if s.steps[s.at].isPinned {
+		return s.node
+	}
+	return c.Nodes[s.via]
+}
+
+// request returns the request of the next step. It is modelled on one that had an effect in the run.
+func (s *script) request(b *Baseline) history.Input {
+	k := s.steps[s.at].kind
+	sample := b.failedUpdate
+	if record := b.kinds[k]; record != nil {
+		sample = record.sample
+	}
+	if s.key == "" {
+		s.key = cmp.Or(s.oldKey, b.newKey(sample))
+	}
+
+	in := history.Input{F: sample.F, Key: s.key}
+	switch in.F {
+	case history.Txn:
+		return b.newTransaction(sample, s.key)
+	case history.CAS:
+		in.Expect, in.Value = s.value, b.newValue(sample.Value)
+	case history.Release:
+		in.Value = s.value
+	case history.Poll:
+		in.Value = history.Int(0)
+	case history.Watch:
+		in.Value = history.Value(strconv.FormatUint(max(s.revision, 1)-1, 10))
+	case history.Follow:
+		in.Key, in.Value = s.watch.prefix, s.watch.cursor.Value()
+	default:
+		in.Value = b.newValue(sample.Value)
+	}
+	return in
+}
+
+// newKey returns a key that the run has not used, in the form of the key of sample.
+func (b *Baseline) newKey(sample history.Input) string {
+	key := partsOf(sample)[0].Key
+	if renumbered, ok := b.numbers.renumber(key); ok {
+		return renumbered
+	}
+	return key // the workload has fixed keys, and the store may know no others
+}
+
+// newValue returns a value like sample that the run has not used. Amounts need not be unique, and stay as they are.
+func (b *Baseline) newValue(sample history.Value) history.Value {
+	if b.clients.Object == history.OnCounter || b.clients.Object == history.OnBank {
+		return sample
+	}
+	value, _ := b.numbers.renumber(string(sample))
+	return history.Value(value)
+}
+
+// newTransaction returns a transaction that reads key, and then updates it if sample has an update.
+func (b *Baseline) newTransaction(sample history.Input, key string) history.Input {
+	micros := []history.Micro{{F: history.Read, Key: key}}
+	for m := range sample.Value.Micros() {
+		if m.F != history.Read {
+			micros = append(micros, history.Micro{F: m.F, Key: key, Value: b.newValue(m.Value)})
+			break
+		}
+	}
+	return history.Input{F: history.Txn, Value: history.Transaction(micros...)}
+}
+
+// complete takes in the result of the open step. It reports whether the script has come further than ever before.
+func (s *script) complete(b *Baseline, op history.Op) (progressed bool) {
+	s.isOpen = false
+	current := s.steps[s.at]
+
+	switch {
+	case current.needsOnlyAnswer && !b.sharing.timedOut(op), s.isExcusedLock(b, op):
+		s.at = len(s.steps)
+	case op.In.F == history.Follow && op.Outcome == history.OK:
+		return s.completeWatch(op)
+	case hadEffect(op):
+		s.learn(op)
+		s.at++
+	default:
+		s.fail(b, op)
+	}
+	return s.noteProgress()
+}
+
+func (s *script) noteProgress() (progressed bool) {
+	progressed = s.at > s.furthest
+	s.furthest = max(s.furthest, s.at)
+	return progressed
+}
+
+// learn records what the later steps need to know of an operation that had an effect.
+func (s *script) learn(op history.Op) {
+	switch op.In.F {
+	case history.Write, history.CAS:
+		s.value, s.revision = op.In.Value, op.Out.Revision
+	case history.Read, history.Acquire:
+		s.value = op.Out.Value
+	}
+
+	// A watch that waits for a later revision would not deliver this change, and one that keeps failing may wait for
+	// changes that have been compacted. Both start again just before the change.
+	if s.watch != nil && s.revision > 0 && (s.watch.cursor.After >= s.revision || s.failures >= firstRestartAt) {
+		s.watch.cursor.After = s.revision - 1
+	}
+}
+
+// completeWatch takes in a successful operation of a lasting watch, which must reach the script's own change.
+func (s *script) completeWatch(op history.Op) (progressed bool) {
+	before := s.watch.cursor.After
+	s.watch.cursor = cursorAfter(op)
+
+	for change := range op.Out.Value.Changes() {
+		if change.Key == s.key || s.revision > 0 && change.Revision >= s.revision {
+			s.at++
+			return s.noteProgress()
+		}
+	}
+	if hadEffect(op) && s.watch.cursor.After > before {
+		return true // it is catching up
+	}
+
+	s.noteFailure(op)
+	if s.revision > 0 && s.watch.cursor.After >= s.revision { // the change itself has been compacted
+		s.restart()
+	}
+	return false
+}
+
+// isExcusedLock reports whether op is the refusal of a lock of the workload's that may be right. Its holder may never
+// have released it, and a lease may have expired. New keys test the same operations without that doubt.
+func (s *script) isExcusedLock(b *Baseline, op history.Op) bool {
+	if s.oldKey == "" || op.Outcome != history.Failed {
+		return false
+	}
+	switch op.In.F {
+	case history.Acquire:
+		return s.isUncertain || b.keys[s.oldKey].holders > 0
+	case history.Release:
+		return s.isUncertain || b.clients.Object == history.OnLease
+	default:
+		return false
+	}
+}
+
+// fail takes in an operation without an effect, and decides where and how the script goes on.
+func (s *script) fail(b *Baseline, op history.Op) {
+	s.noteFailure(op)
+	if op.Outcome == history.Unknown {
+		s.isUncertain = true
+	}
+
+	// A node that says that only the leader serves a request has answered all that it can.
+	if op.EndedWith(history.NotLeader) {
+		s.steps[s.at].isPinned = false
+	}
+	if !s.steps[s.at].isPinned && op.Outcome != history.OK {
+		s.via = (s.via + 1) % len(b.clients.Nodes)
+	}
+
+	// Starting over would not help a watch that only lags, nor a lock that the script itself may hold.
+	isLagging := op.In.F == history.Watch && op.Outcome == history.OK
+	hasDoubled := s.failures >= firstRestartAt && s.failures&(s.failures-1) == 0
+	if hasDoubled && !isLagging && !s.testsOldLock() {
+		s.restart()
+	}
+}
+
+func (s *script) noteFailure(op history.Op) {
+	s.lastFailure, s.failedStep = op, s.steps[s.at]
+	s.due = op.End + min(pauseMin<<min(s.failures, 10), pauseMax)
+	s.failures++
+}
+
+func (s *script) restart() {
+	s.at, s.key, s.value, s.revision = 0, "", history.Absent, 0
+}
+
+func (s *script) testsOldLock() bool {
+	return s.oldKey != "" && slices.Contains(s.steps, step{kind: kind(history.Acquire)})
+}
+
+// gap describes the step that last failed. until is when the probe stopped trying.
+func (s *script) gap(until time.Duration) Gap {
+	failed := s.failedStep
+
+	var what checker.Kind
+	switch {
+	case failed.needsOnlyAnswer:
+		what = Silent
+	case failed.kind.isWatch():
+		what = MuteWatch
+	case failed.kind.isReadOnly() && s.oldKey != "":
+		what = Unreadable
+	default:
+		what = NoEffect
+	}
+
+	gap := newGap(what, s.lastFailure, s.failures, until)
+	if what == NoEffect {
+		gap.Function = string(failed.kind)
+	}
+	if failed.isPinned {
+		gap.Nodes = []history.NodeID{s.node}
+	}
+	if s.oldKey != "" {
+		gap.Keys, gap.KeyCount = []string{s.oldKey}, 1
+	}
+
+	// Some stores let only the connection that holds a lock release it, and a client replaces its connection after a
+	// failure.
+	if s.testsOldLock() && s.lastFailure.Outcome == history.Failed {
+		gap.Unclear = true
+	}
+	return gap
+}

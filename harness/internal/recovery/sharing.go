@@ -1,0 +1,122 @@
+package recovery
+
+import (
+	"time"
+
+	"senkei/history"
+)
+
+// sharing finds out whether all nodes of a store serve clients, or only its leader. Few descriptions say that, and it
+// often differs between reads and updates.
+//
+// That two nodes have served proves nothing, because the leader may have changed. The evidence is a streak: successes
+// on one key, one after another, whose node keeps changing while no request for that key is refused. In the first of
+// these histories, the nodes share the work. In the second, the leader has moved twice:
+//
+//	n1 ok, n3 ok, n3 ok, n2 ok, n1 ok
+//	n1 ok, n2 refuses, n3 ok, n1 refuses, n2 ok
+//
+// A streak stays on one key, because a sharded store has another leader for each.
+type sharing struct {
+	reads, updates streaks
+
+	// The remaining fields describe how the nodes treated the requests of the run's first moments.
+	timeout      time.Duration
+	firstSuccess time.Duration // 0 until there is one
+	refusals     int
+	timeouts     int
+}
+
+const (
+	// switchesMin is how often the node must change in a streak.
+	switchesMin = 3
+	// The refusal of a lock may only mean that it is held, and so does not end a streak. A streak that has passed
+	// over one must be complete within lockStreakMax, which is too short for a leader to move that often.
+	lockStreakMax = 750 * time.Millisecond
+	// openingTime is how long after the first success the nodes' refusals are counted.
+	openingTime = time.Second
+)
+
+// streaks holds the current streak of each key, until one of them is long enough.
+type streaks struct {
+	isShared bool
+	byKey    map[string]*streak
+}
+
+type streak struct {
+	node        history.NodeID // of the latest success
+	began, end  time.Duration
+	switches    int
+	hasRefusals bool // of a lock
+}
+
+func newSharing(timeout time.Duration) sharing {
+	return sharing{
+		reads: streaks{byKey: map[string]*streak{}}, updates: streaks{byKey: map[string]*streak{}}, timeout: timeout,
+	}
+}
+
+// isShared reports whether several nodes were seen to serve operations like those of kind k at the same time.
+func (s *sharing) isShared(k kind) bool { return s.streaksOf(k).isShared }
+
+// followersAnswer reports whether the nodes that do not serve a request say so, and do not leave it waiting.
+func (s *sharing) followersAnswer() bool {
+	return s.timeout > 0 && s.refusals >= FailuresMin && s.timeouts == 0
+}
+
+// timedOut reports whether the client gave up on op without any answer.
+func (s *sharing) timedOut(op history.Op) bool {
+	return op.Outcome != history.OK && op.End-op.Start >= s.timeout*9/10
+}
+
+func (s *sharing) streaksOf(k kind) *streaks {
+	if k.isReadOnly() {
+		return &s.reads
+	}
+	return &s.updates
+}
+
+func (s *sharing) add(op history.Op) {
+	s.streaksOf(kindOf(op.In)).add(op)
+
+	switch {
+	case op.Outcome == history.OK && s.firstSuccess == 0:
+		s.firstSuccess = op.End
+	case op.Outcome == history.OK || s.firstSuccess == 0 || op.Start > s.firstSuccess+openingTime:
+	case s.timedOut(op):
+		s.timeouts++
+	default:
+		s.refusals++
+	}
+}
+
+func (s *streaks) add(op history.Op) {
+	if s.isShared {
+		return
+	}
+	key := op.In.Key
+	current := s.byKey[key]
+
+	if op.Outcome != history.OK {
+		mayBeHeld := op.In.F == history.Acquire && op.Outcome == history.Failed && !op.EndedWith(history.NotLeader)
+		if mayBeHeld && current != nil {
+			current.hasRefusals = true
+		} else {
+			delete(s.byKey, key)
+		}
+		return
+	}
+
+	switch {
+	case current == nil, current.hasRefusals && op.End > current.began+lockStreakMax:
+		s.byKey[key] = &streak{node: op.Node, began: op.Start, end: op.End}
+	case op.Start < current.end:
+		// Around a single change of leader, concurrent operations of both leaders complete in any order.
+	default:
+		if op.Node != current.node {
+			current.switches++
+		}
+		current.node, current.end = op.Node, op.End
+		s.isShared = current.switches >= switchesMin
+	}
+}

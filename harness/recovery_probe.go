@@ -1,0 +1,136 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"senkei/harness/cluster"
+	"senkei/harness/internal/recovery"
+	"senkei/history"
+	"senkei/nemesis"
+)
+
+// This file gathers the evidence that package recovery demands, after the final reads. It first gives late failures
+// their time to show. Then it runs the probe, and waits until every node has answered a poll.
+
+const (
+	// A store may fail only some time after a fault, as when it opens its port before it reads its files. So the nodes
+	// run for soakTimeMin after a restart, before the probe begins. On virtual time, where waiting costs only the CPU
+	// time of idle nodes, they run for up to soakTimeMax after any fault.
+	soakTimeMin, soakTimeMax = 5 * time.Second, 30 * time.Second
+	// probeTimeMin is how long a demand of the probe is tried at least, even if the time to recover is over.
+	probeTimeMin = 5 * time.Second
+)
+
+const (
+	phaseSoaking = "watching the nodes"
+	phaseProbing = "probing"
+)
+
+// newBaseline returns an empty baseline for the clients of t, which work on the given object.
+func (t Test) newBaseline(object history.Object) *recovery.Baseline {
+	return recovery.NewBaseline(recovery.Clients{
+		Nodes: t.clientNodes(), Count: t.Clients, AskLeader: t.AsksLeader, Timeout: time.Duration(t.OpTimeout),
+		Object: object,
+	})
+}
+
+// gatherEvidence records in Test.Recovery what worked before the faults, and does not work by the deadline. serves says
+// whether any final read has succeeded. No operation may follow it.
+func (r *run) gatherEvidence(ctx context.Context, serves bool, deadline time.Duration) error {
+	if !r.test.mustRecover() {
+		return nil
+	}
+
+	calmSince, _ := r.injector.Stalled()
+	if err := r.drive(ctx, phaseSoaking, calmSince+r.soakTime(), r.hasDownNodes); err != nil {
+		return err
+	}
+
+	// A store that serves nothing, or has lost a node, has failed already. All that it lacks besides would follow
+	// from that.
+	began := r.cluster.Now()
+	if serves && !r.hasDownNodes() {
+		if err := r.probe(ctx, deadline); err != nil {
+			return err
+		}
+	}
+	return r.awaitAnswers(ctx, began, deadline)
+}
+
+// soakTime returns how long the nodes run after the last fault before they are probed.
+func (r *run) soakTime() time.Duration {
+	faults := r.injector.Attempted()
+	restarts := func(s nemesis.Step) bool { return slices.Contains(s.Fault.Needs(), cluster.CanKill) }
+	switch {
+	case r.test.onVirtualTime() && len(faults) > 0:
+		// The other half of the time to recover is left for a store that stumbles just then.
+		return max(soakTimeMin, min(r.test.recoveryTime()/2, soakTimeMax))
+	case r.inspector != nil && slices.ContainsFunc(faults, restarts):
+		return soakTimeMin
+	default:
+		return 0
+	}
+}
+
+// probe runs a [recovery.Probe] until the store has met all its demands, or until the deadline.
+func (r *run) probe(ctx context.Context, deadline time.Duration) (err error) {
+	if r.loop.Open() > 0 {
+		r.noteSymptom("no write was tried after the faults, because the final reads did not end")
+		return nil
+	}
+	if !r.baseline.HasStored() && len(r.injector.Attempted()) == 0 { // there is nothing to recover from
+		deadline = 0
+	}
+
+	recorder, err := r.dir.files().CreateProbe()
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, recorder.Close()) }()
+	probe := r.baseline.NewProbe(r.cluster.Now())
+	r.loop.Divert(recorder)
+	r.loop.Issue(probe)
+
+	// A store that keeps making progress is only slow, and gets more time. If operations take long to fail, there may be
+	// too few failures by the deadline, so the probe goes on until there are enough.
+	limit := func() time.Duration { return max(deadline+finalReadsMargin, probe.LastProgress()+probeTimeMin) }
+	over := func() bool {
+		return r.loop.Exhausted() || r.hasDownNodes() || probe.IsFailing() && r.isOverdue(limit())
+	}
+	err = r.drive(ctx, phaseProbing, limit()+healTimeout, over)
+
+	probe.Stop()
+	if err == nil {
+		err = r.drive(ctx, phaseProbing, r.cluster.Now()+finalReadsTimeout, func() bool { return r.loop.Open() == 0 })
+	}
+
+	// The store has not had its time if the run ended early. But an interruption must not hide a long wait.
+	switch waited := r.cluster.Now() - probe.LastProgress(); {
+	case err == nil && !r.hasDownNodes():
+		probe.Finish(&r.test.Recovery, r.cluster.Now())
+	case err != nil && probe.IsFailing() && waited >= r.test.recoveryTime()/2:
+		r.noteSymptom("operations had been failing for %v, although no fault was in force", waited.Round(time.Second))
+	}
+	return err
+}
+
+// awaitAnswers waits until each node that has ever answered a poll answers one that began after the time "since".
+// Those that do not by the deadline are recorded as silent.
+func (r *run) awaitAnswers(ctx context.Context, since, deadline time.Duration) error {
+	r.poller.resetBackoff()
+	deadline = max(deadline, since+probeTimeMin)
+	over := func() bool {
+		return len(r.poller.silentSince(since)) == 0 || r.hasDownNodes() || r.isOverdue(deadline)
+	}
+	if err := r.drive(ctx, phaseProbing, deadline+healTimeout, over); err != nil || r.hasDownNodes() {
+		return err
+	}
+
+	for _, n := range r.poller.silentSince(since) {
+		r.test.Recovery.Gaps = r.test.Recovery.Gaps.With(r.poller.gapOf(n))
+	}
+	return nil
+}
