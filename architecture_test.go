@@ -66,7 +66,7 @@ var mayImport = map[string][]string{
 	"internal/batch/seeds":                  {"harness/simulation", "workloads"},
 	"internal/base/child":                   {},
 	"internal/run/userfaults":               {"history", "harness/cluster", "harness/cluster/live", "harness/cluster/owner"},
-	"internal/base/yamltokens":              {},
+	"internal/base/yamlread":                {},
 	"internal/base/redact":                  {},
 	"internal/run/attached":                 {"history", "harness/cluster", "harness/cluster/live"},
 	"internal/batch/tally":                  {"checker", "internal/base/junit"},
@@ -235,14 +235,14 @@ var anyMayImport = []string{
 	"internal/check/signature", "internal/base/userimage",
 	"internal/base/child", "internal/base/cmdline", "internal/base/gocmd", "internal/base/redact",
 	"internal/base/diskloss", "internal/base/exchange", "internal/base/logline", "internal/base/nodedata",
-	"internal/base/diskspace", "internal/base/scenename", "internal/base/textfmt", "internal/base/yamltokens",
+	"internal/base/diskspace", "internal/base/scenename", "internal/base/textfmt", "internal/base/yamlread",
 }
 
 // pure lists the deterministic packages. They import no Senkei packages except each other, so
 // everything that they call is pure too. "x/" stands for x and everything below it, except test
 // packages.
 var pure = []string{
-	"internal/base/cmdline", "internal/base/textfmt", "internal/base/yamltokens",
+	"internal/base/cmdline", "internal/base/textfmt", "internal/base/yamlread",
 	"internal/check/violation", "internal/check/converge", "internal/check/observed", "internal/check/replicas",
 	"internal/check/changes", "internal/check/secondopinion",
 	"internal/check/signature",
@@ -466,5 +466,49 @@ func TestFilesCanBeReadInOneSitting(t *testing.T) {
 		require.NoError(t, err)
 		lines := strings.Count(string(text), "\n")
 		require.LessOrEqual(t, lines, fileLinesMax, "%s has %d lines", s.path, lines)
+	}
+}
+
+// yamlParsers lists the functions of YAML libraries that parse text, by import path. Other YAML packages are forbidden.
+var yamlParsers = map[string][]string{
+	"github.com/goccy/go-yaml": {
+		"Unmarshal", "UnmarshalWithOptions", "UnmarshalContext", "NewDecoder", "YAMLToJSON", "JSONToYAML", "PathString",
+	},
+	"github.com/goccy/go-yaml/ast":   {},
+	"github.com/goccy/go-yaml/token": {},
+	"sigs.k8s.io/yaml":               {"Unmarshal", "UnmarshalStrict", "YAMLToJSON", "YAMLToJSONStrict", "JSONToYAML"},
+}
+
+func TestOnlyOnePackageParsesYAML(t *testing.T) {
+	for _, s := range sources(t) {
+		if s.dir == "internal/base/yamlread" {
+			continue
+		}
+		forbidden := map[string][]string{} // by the local name of an import
+		for _, spec := range s.file.Imports {
+			path, _ := strconv.Unquote(spec.Path.Value)
+			if strings.Contains(path, "compose-go") {
+				require.Equal(t, "internal/compose/composefile", s.dir, "%s: only that package checks a compose file's limits", s.path)
+			}
+			if !strings.Contains(path, "yaml") || strings.HasPrefix(path, "senkei/") {
+				continue
+			}
+			parsers, isKnown := yamlParsers[path]
+			require.True(t, isKnown, "%s imports %q; use internal/base/yamlread", s.path, path)
+			name := strings.TrimPrefix(filepath.Base(path), "go-")
+			if spec.Name != nil {
+				name = spec.Name.Name
+			}
+			forbidden[name] = parsers
+		}
+
+		ast.Inspect(s.file, func(n ast.Node) bool {
+			if call, ok := n.(*ast.SelectorExpr); ok {
+				if x, ok := call.X.(*ast.Ident); ok && slices.Contains(forbidden[x.Name], call.Sel.Name) {
+					t.Errorf("%s parses YAML without limits; use internal/base/yamlread", s.set.Position(n.Pos()))
+				}
+			}
+			return true
+		})
 	}
 }

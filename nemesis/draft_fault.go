@@ -8,9 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/goccy/go-yaml/parser"
-
 	"senkei/harness/cluster"
+	"senkei/internal/base/yamlread"
 )
 
 // This file builds the fault of a handwritten step from its fields.
@@ -209,7 +208,7 @@ func (k Kind) build(values map[string]any) (Fault, error) {
 	if err != nil {
 		return nil, err
 	}
-	file, err := parser.ParseBytes(text, 0)
+	file, err := yamlread.Parse(string(text), yamlread.Limits{})
 	if err != nil {
 		return nil, errors.New("a value has characters that no field takes")
 	}

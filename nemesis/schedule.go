@@ -14,12 +14,11 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 
 	"senkei/harness/cluster"
 	"senkei/harness/schema"
-	"senkei/internal/base/yamltokens"
+	"senkei/internal/base/yamlread"
 )
 
 // This file reads, validates and writes schedule files; step.go handles the individual steps. Users write
@@ -167,11 +166,10 @@ var tabIndent = regexp.MustCompile(`(?m)^ *\t`)
 
 // parseList returns the YAML of each step. The list may stand under a single key, such as "steps".
 func (t Table) parseList(text string) ([]ast.Node, error) {
-	tokens := yamltokens.Tokenize(text)
-	if err := checkNesting(tokens); err != nil {
-		return nil, err
+	file, err := yamlread.Parse(text, scheduleLimits)
+	if exceeded, ok := errors.AsType[*yamlread.LimitError](err); ok {
+		return nil, explainLimit(exceeded)
 	}
-	file, err := parser.Parse(tokens, 0)
 	if err != nil && tabIndent.MatchString(text) {
 		return nil, fmt.Errorf("%w; indent with spaces, not tabs", withPosition(err, nil, ""))
 	}
@@ -289,49 +287,22 @@ func WriteSchedule(w io.Writer, s Schedule) error {
 	return err
 }
 
-// These limits keep a malformed file from stalling the YAML parser, which takes quadratic time in two cases:
-//
-//   - deep nesting (depthMax and columnMax)
-//   - many fields outside brackets (fieldsMax)
-//
-// checkNesting enforces the limits before parsing. No valid schedule exceeds them.
-const (
-	depthMax  = 4  // nested brackets
-	columnMax = 64 // column of a dash or colon outside brackets; this limits nesting by indentation
-	fieldsMax = 32 // fields of one step outside brackets
-)
+// scheduleLimits are limits that no valid schedule exceeds.
+var scheduleLimits = yamlread.Limits{Brackets: 4, Fields: 32, Plain: true}
 
-// checkNesting rejects text that is nested more deeply than any schedule needs. It also rejects YAML features, such as
-// aliases, that let a short text expand into a huge one.
-func checkNesting(tokens token.Tokens) error {
-	depth, fields := 0, 0
-	for _, t := range tokens {
-		line, block := t.Position.Line, false
-		switch t.Type {
-		case token.SequenceStartType, token.MappingStartType:
-			depth++
-		case token.SequenceEndType, token.MappingEndType:
-			depth--
-		case token.SequenceEntryType:
-			block, fields = depth <= 0, 0
-		case token.MappingValueType:
-			block = depth <= 0
-			if block {
-				fields++
-			}
-		case token.AnchorType, token.AliasType, token.MergeKeyType, token.MappingKeyType, token.TagType:
-			return fmt.Errorf("line %d: %q is YAML that schedules do not support: write the step out", line, t.Value)
-		}
-		tooIndented := block && t.Position.Column > columnMax
-		if depth > depthMax || tooIndented {
-			return fmt.Errorf(
-				"line %d: it is nested deeper than a step: begin each step with a dash in the first column", line)
-		}
-		if fields > fieldsMax {
-			return fmt.Errorf("line %d: no step has more than %d fields: begin each step with a dash", line, fieldsMax)
-		}
+// explainLimit words a text's excess over scheduleLimits.
+func explainLimit(exceeded *yamlread.LimitError) error {
+	switch at := exceeded.Token; exceeded.Excess {
+	case yamlread.NotPlain:
+		return fmt.Errorf("line %d: %q is YAML that schedules do not support: write the step out", at.Position.Line, at.Value)
+	case yamlread.TooDeep:
+		return fmt.Errorf("line %d: it is nested deeper than a step: begin each step with a dash in the first column",
+			at.Position.Line)
+	case yamlread.TooManyFields:
+		return fmt.Errorf("line %d: no step has more than %d fields: begin each step with a dash",
+			at.Position.Line, scheduleLimits.Fields)
 	}
-	return nil
+	return exceeded
 }
 
 // withPosition prefixes the message of err with a line and a column. It points at the bad field of the step

@@ -31,6 +31,9 @@ type foldedStep struct {
 // occurrencesMax bounds the work of unrolling a schedule.
 const occurrencesMax = 100_000
 
+// activeMax bounds the faults that are in force at once, because each occurrence is compared with all of them.
+const activeMax = 500
+
 // resolve returns the plain steps. Step n of the result is draft n, and any further steps that a draft needs come last.
 func (f *scheduleFile) resolve() Schedule {
 	s := make(Schedule, len(f.drafts))
@@ -151,6 +154,12 @@ func (f *scheduleFile) play(all []*occurrence, unsure bool) []*occurrence {
 		}
 		faults = append(faults, o)
 		active = append(active, o)
+		if len(active) > activeMax {
+			if len(f.mistakes) == 0 {
+				d.fail(d.node, "more than %d faults are in force at %s: end them sooner, or repeat them less often", activeMax, o.at)
+			}
+			return nil
+		}
 	}
 	return faults
 }

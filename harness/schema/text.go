@@ -13,9 +13,8 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/parser"
 
-	"senkei/internal/base/yamltokens"
+	"senkei/internal/base/yamlread"
 )
 
 // Read reads a value from at most bytesMax bytes of YAML. An error either names the offending line or says how to fix
@@ -41,7 +40,7 @@ func Read[T any](r io.Reader, bytesMax int64) (value T, err error) {
 
 // decode decodes the first document of a YAML text.
 func decode(text []byte, into any) error {
-	file, err := parser.Parse(yamltokens.Tokenize(string(text)), 0)
+	file, err := yamlread.Parse(string(text), yamlread.Limits{})
 	if err != nil {
 		return err
 	}

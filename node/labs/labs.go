@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/goccy/go-yaml"
+
+	"senkei/internal/base/yamlread"
 )
 
 //go:embed *.yaml
@@ -64,7 +66,7 @@ func All() ([]Lab, error) {
 			return nil, err
 		}
 		lab := Lab{Name: name}
-		if err := yaml.UnmarshalWithOptions(text, &lab, yaml.Strict()); err != nil {
+		if err := yamlread.Unmarshal(text, &lab, yaml.Strict()); err != nil {
 			return nil, fmt.Errorf("%s.yaml: %w", name, err)
 		}
 		all = append(all, lab)

@@ -3,6 +3,7 @@ package declared
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -10,21 +11,17 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/parser"
-	"github.com/goccy/go-yaml/token"
 
 	"senkei/harness/schema"
-	"senkei/internal/base/yamltokens"
+	"senkei/internal/base/yamlread"
 )
 
 // This file reads a description. ReadWith shows the stages: parse the YAML, decode it with its variables and
 // inherited fields (tree.go, like.go), resolve the roles (roles.go), and validate the result (validate.go).
 
-// Limits on a description's size, indentation and nesting depth. Nesting is limited because the YAML parser
-// takes time that is quadratic in the depth.
+// Limits on a description's size, and on the depth of its brackets.
 const (
 	maxDescriptionBytes = 1 << 20
-	maxColumn           = 128
 	maxDepth            = 16
 )
 
@@ -38,7 +35,12 @@ func ReadFileWith(path string, set map[string]string) (*Description, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := os.ReadFile(path)
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	text, err := io.ReadAll(io.LimitReader(file, maxDescriptionBytes+1)) // enough for parseTree to refuse it
 	if err != nil {
 		return nil, err
 	}
@@ -83,13 +85,9 @@ func parseTree(text []byte) (ast.Node, error) {
 	if composeServices.Match(text) {
 		return nil, errors.New("this is a compose file: name it with --compose, and its store with --system")
 	}
-	tokens := yamltokens.Tokenize(string(text))
-	if err := checkComplexity(tokens); err != nil {
-		return nil, err
-	}
-	file, err := parser.Parse(tokens, 0)
+	file, err := yamlread.Parse(string(text), yamlread.Limits{Brackets: maxDepth, Plain: true})
 	if err != nil {
-		return nil, err
+		return nil, explainLimit(err)
 	}
 	if len(file.Docs) != 1 || file.Docs[0].Body == nil {
 		return nil, fmt.Errorf("it holds %d YAML documents, not one: describe one store", len(file.Docs))
@@ -109,29 +107,20 @@ func decodeTree(body ast.Node, vars variables, d *Description) error {
 	return yaml.NodeToValue(body, d, yaml.Strict())
 }
 
-// checkComplexity rejects anchors, aliases, merge keys, tags and deep nesting. With these, a short file
-// could expand into a huge document or take very long to parse.
-func checkComplexity(tokens token.Tokens) error {
-	depth := 0
-	for _, t := range tokens {
-		at := tokenPosition(t)
-		switch t.Type {
-		case token.SequenceStartType, token.MappingStartType:
-			depth++
-		case token.SequenceEndType, token.MappingEndType:
-			depth--
-		case token.AnchorType, token.AliasType, token.MergeKeyType, token.TagType:
-			return at.errorf("%q is YAML that descriptions do not support: write it out", t.Value)
-		case token.SequenceEntryType, token.MappingValueType:
-			if depth <= 0 && at.column > maxColumn {
-				return at.errorf("it is nested too deeply: indent by two spaces")
-			}
-		}
-		if depth > maxDepth {
-			return at.errorf("it is nested deeper than any description")
-		}
+// explainLimit words an error of [yamlread.Parse] for a description.
+func explainLimit(err error) error {
+	exceeded, ok := errors.AsType[*yamlread.LimitError](err)
+	if !ok || exceeded.Token == nil {
+		return err
 	}
-	return nil
+	at := tokenPosition(exceeded.Token)
+	switch exceeded.Excess {
+	case yamlread.NotPlain:
+		return at.errorf("%q is YAML that descriptions do not support: write it out", exceeded.Token.Value)
+	case yamlread.TooDeep:
+		return at.errorf("it is nested deeper than any description")
+	}
+	return at.errorf("%s", exceeded.Advice)
 }
 
 // formatWithPosition formats err as ":line:column: message", or ": message" if it has no position.

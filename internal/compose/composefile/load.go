@@ -23,6 +23,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/sirupsen/logrus"
 
+	"senkei/internal/base/yamlread"
 	"senkei/internal/compose/services"
 )
 
@@ -73,9 +74,6 @@ func findFiles(paths []string) (files []string, env types.Mapping, err error) {
 			return nil, nil, err
 		}
 		if !info.IsDir() {
-			if info.Size() > maxFileBytes {
-				return nil, nil, fmt.Errorf("%s is longer than %d bytes, so it is no compose file", path, maxFileBytes)
-			}
 			files = append(files, path)
 			continue
 		}
@@ -156,12 +154,42 @@ func collectWarnings() (end func() []string) {
 
 // parse runs the parser. The variables in env take precedence over the .env file beside the first file.
 func parse(ctx context.Context, files []string, env types.Mapping) (*types.Project, error) {
+	for _, file := range files {
+		if err := checkLimits(file); err != nil {
+			return nil, err
+		}
+	}
 	options, err := cli.NewProjectOptions(files, cli.WithOsEnv, cli.WithEnv(env.Values()),
 		cli.WithEnvFiles(), cli.WithDotEnv, cli.WithDefaultProfiles(), withFallbackName)
 	if err != nil {
 		return nil, err
 	}
 	return options.LoadProject(ctx)
+}
+
+// checkLimits returns an error if a compose file exceeds the limits for YAML. The files that it includes or extends are
+// subject only to the parser's own limits on depth and aliases.
+func checkLimits(path string) error {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return nil // the parser refuses it
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+
+	text, err := io.ReadAll(io.LimitReader(file, maxFileBytes+1))
+	if err != nil {
+		return err
+	}
+	if len(text) > maxFileBytes {
+		return fmt.Errorf("%s is longer than %d bytes, so it is no compose file", path, maxFileBytes)
+	}
+	if err := yamlread.Check(string(text), yamlread.Limits{}); err != nil {
+		return fmt.Errorf("%s: %w", filepath.Base(path), err)
+	}
+	return nil
 }
 
 // withFallbackName names the project "project" if Compose cannot derive a name from its folder. That happens

@@ -20,6 +20,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/schema"
 	"senkei/internal/base/usage"
+	"senkei/internal/base/yamlread"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
@@ -120,7 +121,7 @@ func (s Scenario) Write(w io.Writer, folder string) error {
 // result, so it must not change.
 func (f scenarioFile) checksum(faults string) string {
 	var steps any
-	_ = yaml.Unmarshal([]byte(faults), &steps) // package nemesis has read or written them
+	_ = yamlread.Unmarshal([]byte(faults), &steps) // package nemesis has read or written them
 	parts := []any{steps}
 	for _, scene := range f.Scenes {
 		parts = append(parts, int64(scene.At), scene.Steps)
@@ -137,7 +138,7 @@ func settingsOf(t harness.Test) (settings map[string]any, _ error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := yaml.Unmarshal(text, &settings); err != nil {
+	if err := yamlread.Unmarshal(text, &settings); err != nil {
 		return nil, err
 	}
 	ofOneRun := []string{"seed", "nemesis", "replay", "version", "started", "owner", "work_dir", "files", "programs", "observed"}

@@ -1,11 +1,10 @@
-package yamltokens
+package yamlread
 
 import (
 	"encoding/json"
 	"testing"
 
 	"github.com/goccy/go-yaml"
-	"github.com/goccy/go-yaml/parser"
 	"github.com/stretchr/testify/require"
 )
 
@@ -16,7 +15,7 @@ func TestAColonWithoutASpaceIsText(t *testing.T) {
 		"a: {b: [c:1]}\nd: |\n  e:f\n":                         `{"a":{"b":["c:1"]},"d":"e:f\n"}`,
 		`{a:1}`:                                                `{"a":1}`,
 	} {
-		file, err := parser.Parse(Tokenize(text), 0)
+		file, err := Parse(text, Limits{})
 		require.NoError(t, err, text)
 		var value any
 		require.NoError(t, yaml.NodeToValue(file.Docs[0].Body, &value), text)

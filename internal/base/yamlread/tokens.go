@@ -1,8 +1,4 @@
-// Package yamltokens splits YAML into tokens, and corrects a mistake of the YAML library.
-//
-// Within braces, the library ends a key at a colon even if no space follows. So it takes the item of
-// {nodes: [db:80]} for a mapping, although YAML 1.2, §7.3.3, makes it a string.
-package yamltokens
+package yamlread
 
 import (
 	"regexp"
@@ -12,6 +8,11 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
+// This file splits YAML into tokens, and corrects a mistake of the YAML library.
+//
+// Within braces, the library ends a key at a colon even if no space follows. So it takes the item of
+// {nodes: [db:80]} for a mapping, although YAML 1.2, §7.3.3, makes it a string.
+
 // hiddenColon stands in for a colon while the library reads the text. It is a Unicode noncharacter, which is reserved
 // for such internal use.
 const hiddenColon = "\ufdd0"
@@ -19,8 +20,8 @@ const hiddenColon = "\ufdd0"
 // colons matches a run of colons with its neighbours.
 var colons = regexp.MustCompile(`["'\]}]?:+[\s,\[\]{}]?`)
 
-// Tokenize returns the tokens of a YAML text.
-func Tokenize(text string) token.Tokens {
+// tokenize returns the tokens of a YAML text.
+func tokenize(text string) token.Tokens {
 	tokens := lexer.Tokenize(text)
 	if !splitsListItem(tokens) {
 		return tokens // such as {a:1}, which the library accepts as a mapping
