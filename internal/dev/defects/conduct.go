@@ -2,7 +2,6 @@ package defects
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -108,14 +107,17 @@ func (s *GeneratedStore) wouldBeHit(c *Call) bool {
 func (s *GeneratedStore) findRepeatedDenial() string {
 	working := s.workingCalls()
 	for _, c := range s.calls {
-		if c.departure != denied || c.Err == nil || errors.Is(c.Err, errRefused) {
+		if c.departure != denied {
 			continue
 		}
 		r := s.resend(c.Request)
 		isSameKind := func(w *Call) bool {
 			return w.F == r.F && w.ReadOnly() == r.ReadOnly() && s.resend(w.Request).Node == r.Node
 		}
-		if s.isHit(r) && slices.ContainsFunc(working, isSameKind) {
+		if !s.isHit(r) || !slices.ContainsFunc(working, isSameKind) {
+			continue
+		}
+		if again := s.Serve(r); again.departure == denied {
 			return "it would still fail " + c.String()
 		}
 	}
@@ -133,7 +135,11 @@ func (s *GeneratedStore) findFailureOnNewKeys() string {
 
 	for i, c := range s.workingCalls() {
 		twin.Advance(time.Hour + time.Duration(i)*Timeout) // no two calls overlap
-		if again := twin.Serve(s.resend(c.Request)); again.departure == denied {
+		r := s.resend(c.Request)
+		if r.F == history.Follow { // the copy's revisions are not the same
+			r.Value = history.Cursor{}.Value()
+		}
+		if again := twin.Serve(r); again.departure == denied {
 			return "on new keys, it would fail " + c.String()
 		}
 	}
@@ -153,7 +159,7 @@ func (s *GeneratedStore) findUnreadableKey() string {
 	}
 
 	for _, key := range slices.Sorted(maps.Keys(changed)) {
-		in, isReadable := readOf(s.design.Workload.Object, key)
+		in, isReadable := s.design.readOf(key)
 		if !isReadable || !changed[key] {
 			continue
 		}
@@ -166,12 +172,15 @@ func (s *GeneratedStore) findUnreadableKey() string {
 	return ""
 }
 
-// readOf returns the request that reads all of a key, if its data type has one.
-func readOf(o history.Object, key string) (_ history.Input, ok bool) {
-	switch o {
+// readOf returns the request that reads a key back, if its data type has one.
+func (d Design) readOf(key string) (_ history.Input, ok bool) {
+	switch d.Workload.Object {
 	case history.OnLock, history.OnFencedLock, history.OnLease, history.OnIDs:
 		return history.Input{}, false
 	case history.OnQueue:
+		if slices.Contains(d.Options.Without, history.Drain) {
+			return history.Input{F: history.Dequeue, Key: key}, true
+		}
 		return history.Input{F: history.Drain, Key: key}, true
 	case history.OnLog:
 		return history.Input{F: history.Poll, Key: key, Value: "0"}, true

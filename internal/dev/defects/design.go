@@ -36,6 +36,10 @@ type Design struct {
 	Faults   []Fault // in order of time; they do not overlap
 	Oddities []Oddity
 	Flaw     *Flaw // nil if the store has none
+
+	// The store's promises of consistency and for crashes, in the words of a description.
+	Consistency, Crash string
+	StoreWideRevisions bool
 }
 
 // FaultKind is a kind of fault. Its end can trigger a [Flaw].
@@ -54,6 +58,8 @@ type Fault struct {
 	Targets []history.NodeID
 	At      time.Duration
 	For     time.Duration // 0 for maintenance, and for a fault that lasts until the workload ends
+
+	CutsPower bool // the kill is a power cut
 }
 
 // Oddity is a behaviour that is unusual, but correct.
@@ -67,7 +73,7 @@ const (
 	SlowWarmUp      Oddity = "slow warm-up"            // a node refuses requests for seconds after each start
 	SlowAnswers     Oddity = "slow answers"            // an answer takes up to a third of the time-out
 	LostAnswers     Oddity = "lost answers"            // a few requests time out, before or after their effect
-	Gateways        Oddity = "gateways"                // the last node has the data, and the others pass requests on
+	Gateways        Oddity = "gateways"                // the last node has the data, and the others have no disks
 	FollowersRefuse Oddity = "followers refuse"        // clients ask every node, but only the leader serves
 	FollowersRead   Oddity = "followers only read"     // the same for updates
 	ClientsRedirect Oddity = "clients find the leader" // all requests go to the leader
@@ -154,12 +160,10 @@ const (
 // Generate returns the design for a seed.
 func Generate(seed uint64) Design {
 	rng := rand.New(rand.NewPCG(seed, 0x5e4ce1))
-	d := Design{Seed: seed, Workload: drawWorkload(rng), Nodes: []history.NodeID{"n1", "n2", "n3"}}
-	if rng.IntN(10) == 0 {
-		d.Nodes = d.Nodes[:1]
-	}
+	d := Design{Seed: seed, Workload: drawWorkload(rng), Nodes: []history.NodeID{"n1", "n2", "n3", "n4", "n5"}}
+	d.Nodes = d.Nodes[:pick(rng, 1, 3, 3, 3, 3, 3, 3, 3, 3, 5)]
 	d.Options = workloads.Options{
-		Clients: 6, Keys: pick(rng, 1, 2), OpsPerKey: pick(rng, 15, 30, 60), Rate: pick(rng, 30.0, 50.0),
+		Clients: max(6, 2*len(d.Nodes)), Keys: pick(rng, 1, 2), OpsPerKey: pick(rng, 15, 30, 60), Rate: pick(rng, 30.0, 50.0),
 		ValueBytes: pick(rng, 0, 0, 0, longBytes),
 	}
 	d.Oddities = drawOddities(rng, len(d.Nodes))
@@ -171,7 +175,33 @@ func Generate(seed uint64) Design {
 			d.Options.ValueBytes = longBytes
 		}
 	}
+
+	d.drawDescription(rng)
 	return d
+}
+
+// drawDescription draws what the user tells Senkei about the store.
+func (d *Design) drawDescription(rng *rand.Rand) {
+	d.Consistency, d.StoreWideRevisions = "linearizable", rng.IntN(2) == 0
+	if rng.IntN(5) == 0 {
+		d.Options.Without = d.Workload.Spares
+	}
+	for i, f := range d.Faults {
+		d.Faults[i].CutsPower = f.Kind == Kill && rng.IntN(3) == 0
+	}
+
+	// A weaker promise takes other paths through the harness, but excuses no outage. It may excuse a wrong answer, which
+	// the record could not tell, so only stores with right answers make one.
+	mayAnswerWrongly := d.Has(LaggingReads) || d.Flaw != nil && slices.Contains([]Symptom{Empty, Stale, Garbled}, d.Flaw.Symptom)
+	if mayAnswerWrongly {
+		return
+	}
+	switch rng.IntN(6) {
+	case 0:
+		d.Consistency = pick(rng, "sequential", "causal", "eventual")
+	case 1:
+		d.Crash = pick(rng, "keeps-acknowledged", "keeps-nothing")
+	}
 }
 
 // drawWorkload draws from the registry. A workload with more kinds of operation has more that can break, and is drawn
@@ -268,7 +298,7 @@ func between(rng *rand.Rand, low, high time.Duration) time.Duration {
 
 // String describes the design in one line.
 func (d Design) String() string {
-	parts := []string{fmt.Sprintf("%s on %v", d.Workload.Name, d.Nodes)}
+	parts := []string{strings.TrimSpace(fmt.Sprintf("%s on %v, %s %s", d.Workload.Name, d.Nodes, d.Consistency, d.Crash))}
 	for _, o := range d.Oddities {
 		parts[0] += ", " + string(o)
 	}
@@ -284,6 +314,9 @@ func (d Design) String() string {
 // String returns for instance "kill [n1] at 2s for 1s".
 func (f Fault) String() string {
 	text := fmt.Sprintf("%s %v at %v", f.Kind, f.Targets, f.At)
+	if f.CutsPower {
+		text += " by a power cut"
+	}
 	switch {
 	case f.For > 0:
 		return fmt.Sprintf("%s for %v", text, f.For)

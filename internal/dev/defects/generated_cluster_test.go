@@ -37,7 +37,8 @@ func (c *generatedCluster) Now() time.Duration      { return c.events.now }
 func (c *generatedCluster) Act(a *cluster.Action)   { c.events.Act(a) }
 
 func (c *generatedCluster) Offers(cluster.System) cluster.Offers {
-	return cluster.Offer(cluster.CanKill, cluster.CanInspect, cluster.CanCutLinks, cluster.CanTestLinks)
+	return cluster.Offer(cluster.CanKill, cluster.CanInspect, cluster.CanCutLinks, cluster.CanTestLinks,
+		cluster.CanCutPower, cluster.CanTestDisks)
 }
 
 func (c *generatedCluster) Start(context.Context, cluster.System, history.Object, []history.NodeID) (cluster.Cluster, error) {
@@ -89,6 +90,20 @@ func (c *generatedCluster) Close() (err error) {
 func (c *generatedCluster) Kill(_ context.Context, targets ...history.NodeID) error {
 	c.store.Kill(targets...)
 	return nil
+}
+
+// CutPower loses nothing, because the store syncs each change.
+func (c *generatedCluster) CutPower(ctx context.Context, targets ...history.NodeID) error {
+	return c.Kill(ctx, targets...)
+}
+
+func (c *generatedCluster) TestDisk(_ context.Context, n history.NodeID, _ string) (cluster.DiskTest, error) {
+	isDiskless := c.design.Has(Gateways) && slices.Contains(c.design.ClientNodes(), n)
+	return cluster.DiskTest{Unused: isDiskless, OnlyPlainWrites: isDiskless}, nil
+}
+
+func (c *generatedCluster) ReadDisk(context.Context, history.NodeID) (cluster.DiskDamage, error) {
+	return cluster.DiskDamage{}, nil
 }
 
 func (c *generatedCluster) Restart(ctx context.Context, targets ...history.NodeID) error {

@@ -3,7 +3,6 @@ package defects
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -312,7 +311,7 @@ func (s *GeneratedStore) CutOff(n history.NodeID) {
 
 // Reconnect ends all partitions.
 func (s *GeneratedStore) Reconnect() {
-	for n := range maps.Values(s.nodes) {
+	for _, n := range s.nodes {
 		n.isCutOff = false
 	}
 	s.replaceLostLeader()

@@ -46,12 +46,10 @@ func TestGeneratedStores(t *testing.T) {
 
 			text := fmt.Sprintf("seed %d: %s, and %s: %s\nrecord: %s\nverdict: %s\nrepeat: make test-generated SEEDS=%[1]d KEEP=store",
 				seed, conduct, got.Status, d, cmp.Or(reason, "all answers were right"), cmp.Or(got.Reason, got.Summary))
-			switch {
-			case !allows(conduct, got.Status):
-				t.Error(text)
-			case first == last, conduct == Correct && got.Status == checker.Unknown:
-				t.Log(text)
+			if !allows(conduct, got.Status) {
+				t.Fatal(text)
 			}
+			t.Log(text)
 		})
 	}
 }
@@ -89,10 +87,11 @@ func runGenerated(t *testing.T, d Design) (*GeneratedStore, checker.Verdict) {
 	test := harness.Test{
 		Name: "generated", Runtime: harness.Virtual, Seed: d.Seed, Workload: d.Workload.Name, Nemesis: schedule.Kinds(),
 		Nodes: d.Nodes, Roles: c.Roles(), Direct: true, AsksLeader: d.Has(ClientsRedirect),
-		Promised: "linearizable", StaleReads: d.Has(LaggingReads), StoreWideRevisions: d.Seed%2 == 0,
+		Promised: d.Consistency, Crash: d.Crash, StaleReads: d.Has(LaggingReads), StoreWideRevisions: d.StoreWideRevisions,
 		Clients: d.Options.Clients, Keys: d.Options.Keys, OpsPerKey: d.Options.OpsPerKey, Rate: d.Options.Rate,
-		ValueBytes: d.Options.ValueBytes,
-		Time:       harness.Duration(MainTime), OpTimeout: harness.Duration(Timeout), Recover: harness.Duration(RecoveryTime),
+		ValueBytes: d.Options.ValueBytes, Without: d.Options.Without,
+		Profile: "generated", // the user did not choose the faults' targets
+		Time:    harness.Duration(MainTime), OpTimeout: harness.Duration(Timeout), Recover: harness.Duration(RecoveryTime),
 	}
 
 	dir := harness.Dir(runFolder(t, d))
@@ -117,7 +116,11 @@ func runFolder(t *testing.T, d Design) string {
 func scheduleOf(t *testing.T, d Design) nemesis.Schedule {
 	var text strings.Builder
 	for _, f := range d.Faults {
-		fmt.Fprintf(&text, "- {at: %v, fault: %s, targets: %s", f.At, f.Kind, strings.ReplaceAll(fmt.Sprint(f.Targets), " ", ", "))
+		kind := string(f.Kind)
+		if f.CutsPower {
+			kind = nemesis.Power{}.Kind()
+		}
+		fmt.Fprintf(&text, "- {at: %v, fault: %s, targets: %s", f.At, kind, strings.ReplaceAll(fmt.Sprint(f.Targets), " ", ", "))
 		if f.Kind == Partition {
 			text.WriteString(", shape: isolate")
 		}

@@ -140,11 +140,15 @@ func (s *orderSearch) extend(o object) bool {
 		if s.isPlaced[i] == 1 || c.At > firstEnd && !isTimeless {
 			continue
 		}
+		next := s.successors(o.clone(), c)
 		s.isPlaced[i] = 1
-		if slices.ContainsFunc(s.successors(o.clone(), c), s.extend) {
-			return true
-		}
+		isComplete := slices.ContainsFunc(next, s.extend)
 		s.isPlaced[i] = 0
+
+		// A read that is legal here can be moved here in any complete order. So if it leads to none, there is none.
+		if isComplete || len(next) > 0 && c.ReadOnly() {
+			return isComplete
+		}
 	}
 	return false
 }
