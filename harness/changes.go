@@ -19,10 +19,27 @@ func changeLog(r Recorded) (checker.Property, error) {
 	if !log.Rising && !log.Watched {
 		return nil, nil
 	}
+
+	// Without watches, the workload versioned-register checks the revisions of reads. A delete that finds nothing is a
+	// kind of read, so it may be stale if reads may.
+	log.ReadRevisions = log.Watched
+	log.DeleteRevisions = r.Test.DeleteRevisions && !r.Test.guarantees().MayLag()
 	return asProperty(promisedLog{log, r.Test})
 }
 
-// promisedLog withholds the verdict on a store whose promise lets it take back or reorder its changes.
+// withoutAnswerChecks returns p without the checks of what reads and deletes say about revisions, if p has them. A
+// store that has lost a write fails those too, which would give one bug two signatures.
+func withoutAnswerChecks(p checker.Property) checker.Property {
+	scanned, _ := p.(checker.Scanned)
+	log, ok := scanned.Scanner.(promisedLog)
+	if !ok {
+		return p
+	}
+	log.ReadRevisions, log.DeleteRevisions = false, false
+	return checker.Scanned{Scanner: log}
+}
+
+// promisedLog allows for a promise that lets the store take back or reorder its changes.
 type promisedLog struct {
 	changes.Log
 	test Test
@@ -30,8 +47,12 @@ type promisedLog struct {
 
 func (p promisedLog) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
 	v, t := p.Log.Scan(keys, faults), p.test
+	if v.Status == checker.Invalid && len(t.Outages) > 0 {
+		v = promise.ScanBetweenOutages(p.Log, t.outagePeriods(), keys, faults)
+	}
+
 	crashed := slices.ContainsFunc(faults, func(f history.Span) bool { return promise.IsCrash(f.Kind, t.Defined) })
-	mayRewrite := t.guarantees().IsWeak() || len(t.Outages) > 0 || t.Crash == KeepsAcknowledged && crashed
+	mayRewrite := t.guarantees().IsWeak() || t.Crash == KeepsAcknowledged && crashed
 	if v.Status == checker.Invalid && mayRewrite {
 		v = unproved("%s, which the store's promise may allow: %s", v.Summary, v.Reason)
 		v.Property = p.Name()

@@ -201,6 +201,9 @@ func (j *runJudge) check(
 func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim checker.Limits) []checker.Verdict {
 	var all []checker.Verdict
 	for _, p := range j.properties {
+		if j.byKey.Status == checker.Invalid {
+			p = withoutAnswerChecks(p)
+		}
 		v := h.Check(ctx, p, lim)
 		all = append(all, v)
 		if p.Name() != (changes.Log{}).Name() && p.Name() != recovery.GapsProperty { // their parts are kinds of violation

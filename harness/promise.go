@@ -114,10 +114,16 @@ func (t Test) promiseChecker(h *judge.History, p checker.Property) promise.Check
 	if t.AsksLeader && len(h.Leaders) > 0 { // clients read only from the last leader, so check only that node
 		c.Nodes = []history.NodeID{h.Leaders[len(h.Leaders)-1].Node}
 	}
-	for _, o := range t.Outages {
-		c.Outages = append(c.Outages, promise.Outage{From: time.Duration(o.From), To: time.Duration(o.To)})
-	}
+	c.Outages = t.outagePeriods()
 	return c
+}
+
+// outagePeriods returns t.Outages in the form that package promise takes.
+func (t Test) outagePeriods() (all []promise.Outage) {
+	for _, o := range t.Outages {
+		all = append(all, promise.Outage{From: time.Duration(o.From), To: time.Duration(o.To)})
+	}
+	return all
 }
 
 // adaptWorkload adapts a transactional workload to the test. The returned workload checks transactions

@@ -49,6 +49,8 @@ type Test struct {
 	MajorityServes bool `json:"majority_serves,omitempty"`
 	// StoreWideRevisions promises that each change of any register gets a higher revision than all before it.
 	StoreWideRevisions bool `json:"store_wide_revisions,omitempty"`
+	// DeleteRevisions is set if every delete that finds its key returns a revision.
+	DeleteRevisions bool `json:"delete_revisions,omitempty"`
 	// Direct is set if each operation contacts only one node: the one named in the history.
 	Direct bool `json:"direct,omitempty"`
 	// AsksLeader is set if clients send every operation to the leader.

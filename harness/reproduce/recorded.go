@@ -174,8 +174,8 @@ func replayParameters(t harness.Test) harness.Test {
 		// consistent store could fail every replay for an unrelated reason, and that would look like a
 		// successful reproduction.
 		Promise: t.Promise, Promised: t.Promised, Crash: t.Crash, StaleReads: t.StaleReads, Direct: t.Direct,
-		StoreWideRevisions: t.StoreWideRevisions,
-		Without:            t.Without, Isolation: t.Isolation, Level: t.Level, Judged: t.Judged,
+		StoreWideRevisions: t.StoreWideRevisions, DeleteRevisions: t.DeleteRevisions,
+		Without: t.Without, Isolation: t.Isolation, Level: t.Level, Judged: t.Judged,
 	}
 }
 

@@ -56,6 +56,27 @@ func (p *watchPool) swap(watch uint64, w *watchConn) *watchConn {
 	return previous
 }
 
+// DeletesReturnRevisions reports whether every rule by which the delete of a register is ok gives a revision. A
+// successful delete without one has then said that its key was absent.
+func (d *Description) DeletesReturnRevisions() bool {
+	register, _ := d.Objects.get(string(history.OnRegister))
+	op, ok := register.get(string(history.Delete))
+	if !ok {
+		return false
+	}
+
+	hasRevision := false
+	for _, q := range op.questions() {
+		for _, r := range d.rulesFor(q) {
+			if r.Is.text == "ok" && r.Revision.text == "" {
+				return false
+			}
+			hasRevision = hasRevision || r.Is.text == "ok"
+		}
+	}
+	return hasRevision
+}
+
 // follow performs a follow operation. It continues the watch's stream if that stands exactly at the operation's cursor.
 func (c *client) follow(ctx context.Context, at cluster.Node, op *Operation, in history.Input) (history.Output, error) {
 	cursor := in.Value.Cursor()

@@ -17,6 +17,7 @@ func (t *Trial) checkChanges(ctx context.Context) {
 	if !log.Rising && !log.Watched {
 		return
 	}
+	log.DeleteRevisions = t.d.DeletesReturnRevisions()
 	client, record := t.sys.Open(t.at, history.OnRegister), history.NewBuilder()
 	defer client.Close()
 	do := func(in history.Input) (history.Output, error) {
@@ -62,7 +63,7 @@ func (t *Trial) checkChanges(ctx context.Context) {
 	case err != nil:
 		t.reportProblem("register follow does not succeed on a healthy node: %v", err)
 	case v.Status == checker.Invalid:
-		t.reportProblem("register: %s Each change needs a revision of its own, and a delete of an absent key none", v.Reason)
+		t.reportProblem("register: %s Each change needs its revision, and a delete of an absent key none", v.Reason)
 	case v.Status == checker.Unknown:
 		t.reportProblem("register follow: %s", v.Reason)
 	case timedOut:

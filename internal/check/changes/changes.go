@@ -3,6 +3,8 @@
 // Acknowledged updates and the events of lasting watches each reveal entries of that sequence. They must agree on every
 // entry, and each watch must deliver an unbroken part of the sequence. No search is needed. Revisions may skip numbers,
 // and a watch may lag for any time, so a missing event shows only once a later one has arrived.
+//
+// One revision may change several keys, each of them once. Transactions, group commits and expiring leases do that.
 package changes
 
 import (
@@ -11,7 +13,6 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"strings"
 
 	"senkei/checker"
 	"senkei/history"
@@ -28,6 +29,9 @@ const (
 	watchEarly     checker.Kind = "watch-early"
 	watchInvented  checker.Kind = "watch-invented"
 	watchSkipped   checker.Kind = "watch-skipped"
+	watchWrongKey  checker.Kind = "watch-wrong-key"
+	readMisdated   checker.Kind = "read-misdated"
+	deleteMissed   checker.Kind = "delete-missed"
 )
 
 var summaries = map[checker.Kind]string{
@@ -38,14 +42,21 @@ var summaries = map[checker.Kind]string{
 	watchEarly:     "a watch began too early",
 	watchInvented:  "a watch delivered a change that nobody made",
 	watchSkipped:   "a watch skipped a change",
+	watchWrongKey:  "a watch delivered a change under the wrong key",
+	readMisdated:   "a read returned the wrong revision",
+	deleteMissed:   "a delete did not find a key that was there",
 }
 
-// Log is the [checker.Scanner] for revisions and lasting watches. A delete must carry a revision only if it found the key.
+// Log is the [checker.Scanner] for revisions and lasting watches.
 type Log struct {
 	// Rising demands that a change gets a higher revision than any that a client had seen before it began.
 	Rising bool
 	// Watched makes the verdict Unknown unless some watch delivered a change.
 	Watched bool
+	// ReadRevisions demands that a read returns a revision at which its key held the value read, if it returns any.
+	ReadRevisions bool
+	// DeleteRevisions demands that a delete returns a revision if it finds its key. Updates must then be linearizable.
+	DeleteRevisions bool
 }
 
 func (Log) Name() string { return "revisions" }
@@ -53,27 +64,40 @@ func (Log) Name() string { return "revisions" }
 // Scan reports the first violation of each kind, so that one bug does not hide another.
 func (l Log) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
 	s := scan{
-		keys: map[string]bool{}, updates: map[update]*attempts{}, entries: map[uint64]entry{}, cursors: map[uint64]uint64{},
+		keys: map[string]bool{}, updates: map[update]*attempts{}, entries: map[uint64][]entry{},
+		positions: map[uint64]*position{},
 	}
-	for key, ops := range keys {
-		s.keys[key] = true
+	for _, ops := range keys {
 		for _, op := range ops {
 			s.collect(op)
 		}
 	}
-	slices.SortFunc(s.results, func(a, b history.Op) int { return cmp.Compare(a.Complete, b.Complete) })
+	slices.SortFunc(s.results, byCompletion)
+
 	if l.Rising {
 		s.checkRising()
 	}
 	for i := range s.results {
 		s.addEntries(&s.results[i])
 	}
-	revisions := slices.Sorted(maps.Keys(s.entries))
+	s.revisions = slices.Sorted(maps.Keys(s.entries))
 	for i := range s.results {
 		if op := &s.results[i]; op.In.F == history.Follow {
-			s.checkWatch(op, revisions)
+			s.checkWatch(op)
 		}
 	}
+
+	// If the sequence contradicts itself, answers that contradict it are no further bug.
+	isConsistent := len(s.findings) == 0
+	if isConsistent && l.ReadRevisions {
+		s.checkReads()
+	}
+	if isConsistent && l.DeleteRevisions {
+		for _, ops := range keys {
+			s.checkDeletes(ops)
+		}
+	}
+
 	switch {
 	case len(s.findings) > 0:
 		return checker.Merge(l.Name(), l.verdicts(s.findings, faults)...)
@@ -90,6 +114,8 @@ func (l Log) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) c
 	}
 	return checker.Verdict{Property: l.Name(), Status: checker.Valid}
 }
+
+func byCompletion(a, b history.Op) int { return cmp.Compare(a.Complete, b.Complete) }
 
 // finding is one violation.
 type finding struct {
@@ -121,6 +147,7 @@ type update struct {
 // attempts counts the requests that may have made one update. Only deletes repeat in the built-in workloads.
 type attempts struct {
 	firstInvoke int
+	total       int
 	unused      int   // those that no entry needs yet
 	latest      entry // the last entry that took one
 }
@@ -151,20 +178,25 @@ func watchName(op *history.Op) string {
 type scan struct {
 	keys      map[string]bool // those of the history; a watch may also deliver changes of others
 	updates   map[update]*attempts
-	results   []history.Op      // the operations that show a revision, by completion
-	entries   map[uint64]entry  // by revision
-	cursors   map[uint64]uint64 // by watch: the revision of its latest event
-	delivered bool              // some watch has delivered a change of one of the keys
-	malformed *history.Op       // a watch whose result could not be read
-	findings  []finding         // the earliest violation of each kind so far
+	results   []history.Op         // the operations that show a revision, by completion
+	entries   map[uint64][]entry   // by revision; each has another key
+	revisions []uint64             // the keys of entries, ascending
+	positions map[uint64]*position // by watch
+	delivered bool                 // some watch has delivered a change of one of the keys
+	malformed *history.Op          // a watch whose result could not be read
+	findings  []finding            // the earliest violation of each kind so far
 }
 
 func (s *scan) collect(op history.Op) {
+	if op.In.F != history.Follow { // its key is a prefix
+		s.keys[op.In.Key] = true
+	}
 	if op.Outcome != history.Failed && !op.Looked() {
 		u := update{op.In.Key, op.In.Value}
 		if s.updates[u] == nil {
 			s.updates[u] = &attempts{firstInvoke: op.Invoke}
 		}
+		s.updates[u].total++
 		s.updates[u].unused++
 	}
 	isMalformed := func(c history.Change) bool { return c.Revision == 0 }
@@ -238,13 +270,27 @@ func (s *scan) checkRising() {
 // addEntries records the changes that op reveals. Each must agree with the known entries, and have a request of its own.
 func (s *scan) addEntries(op *history.Op) {
 	for _, c := range changesOf(op) {
+		if !s.keys[c.Key] {
+			continue
+		}
+
 		e, requests := entry{c, op}, s.updates[update{c.Key, c.Value}]
-		known, isKnown := s.entries[c.Revision]
+		requestedAt := op.Invoke
+		if op.In.F == history.Follow && requests != nil {
+			requestedAt = requests.firstInvoke
+		}
+
+		// A change cannot join a revision that was complete before its request began.
+		known := s.entries[c.Revision]
+		isKnown := slices.ContainsFunc(known, func(k entry) bool { return k.Change == c })
+		rival := slices.IndexFunc(known, func(k entry) bool {
+			return k.Change != c && (k.Key == c.Key || k.witness.Complete < requestedAt)
+		})
+
 		switch {
-		case !s.keys[c.Key]:
-		case isKnown && known.Change == c:
+		case rival >= 0:
+			s.report(revisionShared, op, known[rival].witness, "%s, but %s", e, known[rival])
 		case isKnown:
-			s.report(revisionShared, op, known.witness, "%s, but %s", e, known)
 		case requests == nil || requests.firstInvoke > op.Complete:
 			s.report(watchInvented, op, op, "%s, but no request can have made that change", e)
 		case requests.unused == 0:
@@ -252,34 +298,7 @@ func (s *scan) addEntries(op *history.Op) {
 				e, requests.latest)
 		default:
 			requests.unused--
-			requests.latest, s.entries[c.Revision] = e, e
+			requests.latest, s.entries[c.Revision] = e, append(known, e)
 		}
-	}
-}
-
-// checkWatch verifies that op delivered the entries after its cursor in order and without gaps. revisions lists the keys
-// of s.entries in ascending order.
-func (s *scan) checkWatch(op *history.Op, revisions []uint64) {
-	cursor := op.In.Value.Cursor()
-	last := cursor.After
-	for c := range op.Out.Value.Changes() {
-		e := entry{c, op}
-		switch {
-		case c.Revision > last:
-		case last == s.cursors[cursor.Watch]:
-			s.report(watchWentBack, op, op, "%s, but it had already delivered revision %d", e, last)
-		default:
-			s.report(watchEarly, op, op, "%s, but it had asked for the changes after revision %d", e, last)
-		}
-		next, _ := slices.BinarySearch(revisions, last+1)
-		for ; next < len(revisions) && revisions[next] < c.Revision; next++ {
-			if skipped := s.entries[revisions[next]]; strings.HasPrefix(skipped.Key, op.In.Key) {
-				s.report(watchSkipped, op, skipped.witness, "%s delivered revision %d as the next after revision %d, but %s",
-					watchName(op), c.Revision, last, skipped)
-				break
-			}
-		}
-		last, s.cursors[cursor.Watch] = c.Revision, c.Revision
-		s.delivered = s.delivered || s.keys[c.Key]
 	}
 }

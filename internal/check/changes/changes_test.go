@@ -42,6 +42,26 @@ func inTurn(ops ...history.Op) history.History {
 	return b.History(time.Minute)
 }
 
+// together returns the history of three changes, then a write of 3 to k1 and of 4 to k2 that overlap and both get
+// revision 7, then a write of 5 to k3 at revision 8, and then ops.
+func together(ops ...history.Op) history.History {
+	h := inTurn(append([]history.Op{put("k1", "3", 7), put("k2", "4", 7), put("k3", "5", 8)}, ops...)...)
+	overlap(h, 3)
+	return h
+}
+
+// overlap makes operation i+1 begin before operation i ends.
+func overlap(h history.History, i int) {
+	h.Ops[i].Complete, h.Ops[i+1].Invoke = h.Ops[i+1].Invoke, h.Ops[i].Complete
+}
+
+func read(key string, v history.Value, revision uint64) history.Op {
+	in := history.Input{F: history.Read, Key: key}
+	return history.Op{In: in, Out: history.Output{Value: v, Revision: revision}, Outcome: history.OK}
+}
+
+var strictLog = Log{Rising: true, Watched: true, ReadRevisions: true, DeleteRevisions: true}
+
 func TestLegalLogsAreValid(t *testing.T) {
 	compacted := follow(1, `[]`)
 	compacted.Out.Revision = 6
@@ -52,8 +72,19 @@ func TestLegalLogsAreValid(t *testing.T) {
 		"an unknown write happened": inTurn(ending(history.Unknown, put("k1", "3", 0)), follow(6, `[[7,"k1",3]]`)),
 		"a delete found nothing":    inTurn(put("k1", "", 0), put("k1", "3", 7), follow(6, `[[7,"k1",3]]`)),
 		"others use the store":      inTurn(put("x", "3", 7), put("k1", "4", 9), follow(6, `[[8,"key",0],[9,"k1",4]]`)),
+
+		"two keys share a revision":         together(follow(6, `[[7,"k2",4],[7,"k1",3],[8,"k3",5]]`)),
+		"the store's keys share a revision": inTurn(follow(4, `[[5,"ka",1],[5,"kb",1],[6,"k",2],[6,"k2",2],[7,"ka",1]]`)),
+		"a stream goes on in a revision":    together(follow(6, `[[7,"k2",4]]`), follow(7, `[]`), follow(7, `[[7,"k1",3],[8,"k3",5]]`)),
+		"a stream breaks in a revision":     together(follow(6, `[[7,"k2",4]]`), follow(7, `[[8,"k3",5]]`)),
+
+		"a read has its key's revision":   inTurn(follow(4, `[[6,"k2",2]]`), read("k2", "2", 6), read("k1", "", 4)),
+		"a read has the store's revision": inTurn(follow(4, `[[6,"k2",2]]`), read("k1", "1", 3), read("k2", "2", 9)),
+		"a value is written twice":        inTurn(put("k2", "2", 7), follow(4, `[[6,"k2",2]]`), read("k2", "2", 6)),
+		"an unknown delete came first": inTurn(
+			ending(history.Unknown, put("k2", "", 0)), put("k2", "3", 7), put("k2", "", 0), follow(4, `[[6,"k2",2]]`)),
 	} {
-		v := Log{Rising: true, Watched: true}.Scan(h.ByKey(), nil)
+		v := strictLog.Scan(h.ByKey(), nil)
 		require.Equal(t, checker.Valid, v.Status, "%s: %s", name, v.Reason)
 	}
 }
@@ -67,6 +98,7 @@ func TestViolationsAreNamed(t *testing.T) {
 		{revisionFell, inTurn(put("k3", "3", 5))},
 		{revisionFell, inTurn(unknown, follow(6, `[[9,"k1",3]]`), put("k3", "4", 8))},
 		{revisionShared, inTurn(follow(2, `[[4,"k2",2]]`))},
+		{revisionShared, inTurn(follow(2, `[[4,"k1",1]]`))},
 		{changeRepeated, inTurn(follow(6, `[[7,"k2",2]]`))},
 		{watchWentBack, inTurn(follow(4, `[[6,"k2",2]]`), follow(6, `[[6,"k2",2]]`))},
 		{watchEarly, inTurn(follow(9, `[[6,"k2",2]]`))},
@@ -74,8 +106,18 @@ func TestViolationsAreNamed(t *testing.T) {
 		{watchInvented, inTurn(follow(6, `[[7,"k1",3]]`), unknown)},
 		{watchSkipped, inTurn(follow(3, `[[6,"k2",2]]`))},
 		{watchSkipped, inTurn(unknown, put("k2", "4", 8), follow(6, `[[8,"k2",4]]`), follow(6, `[[7,"k1",3]]`))},
+		{watchSkipped, together(follow(6, `[[7,"k2",4],[8,"k3",5]]`))},
+		{watchWentBack, together(follow(6, `[[7,"k2",4],[7,"k1",3],[7,"k2",4]]`))},
+		{watchWentBack, inTurn(follow(4, `[[5,"ka",1],[5,"kb",1]]`), follow(5, `[[5,"ka",1]]`))},
+		{watchEarly, together(follow(7, `[[7,"k1",3]]`))},
+		{watchWrongKey, inTurn(follow(2, `[[4,"",null],[6,"k2",2]]`))},
+		{watchWrongKey, inTurn(follow(1, `[[2,"k1~",1],[4,"k1",null]]`))},
+		{readMisdated, inTurn(read("k2", "2", 5))},
+		{readMisdated, inTurn(read("k1", "1", 4))},
+		{deleteMissed, inTurn(put("k2", "", 0))},
+		{deleteMissed, inTurn(ending(history.Failed, put("k2", "", 0)), put("k2", "", 0), put("k2", "", 7))},
 	} {
-		v := Log{Rising: true}.Scan(c.h.ByKey(), nil)
+		v := strictLog.Scan(c.h.ByKey(), nil)
 		require.Equal(t, checker.Invalid, v.Status, c.want)
 		require.Equal(t, c.want, v.Kind)
 		golden.Says(t, v.Reason)
@@ -85,7 +127,7 @@ func TestViolationsAreNamed(t *testing.T) {
 func TestRevisionsMayFallIfConcurrentOrNotPromised(t *testing.T) {
 	h := inTurn(put("k3", "3", 5))
 	require.Equal(t, checker.Valid, Log{}.Scan(h.ByKey(), nil).Status)
-	h.Ops[2].Complete, h.Ops[3].Invoke = h.Ops[3].Invoke, h.Ops[2].Complete
+	overlap(h, 2)
 	require.Equal(t, checker.Valid, Log{Rising: true}.Scan(h.ByKey(), nil).Status)
 }
 
@@ -100,4 +142,18 @@ func TestEachKindOfViolationIsReportedOnce(t *testing.T) {
 	v := Log{}.Scan(inTurn(follow(9, `[[6,"k2",2]]`), skipping, skipping).ByKey(), nil)
 	require.Len(t, v.Parts, 2)
 	require.Equal(t, []checker.Kind{watchEarly, watchSkipped}, []checker.Kind{v.Parts[0].Kind, v.Parts[1].Kind})
+}
+
+func TestOnlyConcurrentChangesOfDifferentKeysShareARevision(t *testing.T) {
+	inSequence, ofOneKey := inTurn(put("k3", "3", 6)), inTurn(put("k2", "3", 6))
+	overlap(ofOneKey, 2)
+	require.Equal(t, revisionShared, Log{}.Scan(inSequence.ByKey(), nil).Kind)
+	require.Equal(t, revisionShared, Log{}.Scan(ofOneKey.ByKey(), nil).Kind)
+	require.Equal(t, checker.Valid, Log{Rising: true}.Scan(together().ByKey(), nil).Status)
+}
+
+func TestADeleteMayLoseItsKeyToAConcurrentOne(t *testing.T) {
+	h := inTurn(put("k2", "", 0), put("k2", "", 7))
+	overlap(h, 3)
+	require.Equal(t, checker.Valid, Log{DeleteRevisions: true}.Scan(h.ByKey(), nil).Status)
 }

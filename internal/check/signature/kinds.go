@@ -36,6 +36,9 @@ var wordsByKind = map[checker.Kind]words{
 	"watch-early":     {"revisions", "a watch began too early"},
 	"watch-invented":  {"revisions", "a watch delivered a change that nobody made"},
 	"watch-skipped":   {"revisions", "a watch skipped a change"},
+	"watch-wrong-key": {"revisions", "a watch delivered a change under the wrong key"},
+	"read-misdated":   {"revisions", "a read returned the wrong revision"},
+	"delete-missed":   {"revisions", "a delete did not find a key that was there"},
 
 	// Convergence.
 	"unexplained-sum":     {"eventual counter", "a read returned a sum that no adds explain"},

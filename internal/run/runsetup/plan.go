@@ -137,6 +137,7 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 		t.StaleReads = t.StaleReads || d.Promise.Reads.String() == "stale"
 		t.MajorityServes = t.MajorityServes || d.MajorityServes()
 		t.StoreWideRevisions = t.StoreWideRevisions || d.Promise.Revisions.String() == "store-wide"
+		t.DeleteRevisions = d.DeletesReturnRevisions()
 	}
 	if len(sys.Roles().Nodes()) > 0 || !o.namesNodes() {
 		t.Nodes = sys.Nodes(o.NodeCount)

@@ -1,0 +1,82 @@
+package promise
+
+import (
+	"iter"
+	"time"
+
+	"senkei/checker"
+	"senkei/history"
+	"senkei/internal/check/changes"
+)
+
+// ScanBetweenOutages checks revisions and lasting watches separately in each period between outages, because a store
+// that has lost its data starts a new sequence of revisions.
+//
+// The verdict is that of the first period with a violation. If there is none, one valid period is enough: another may
+// be too short for any watch to deliver a change.
+func ScanBetweenOutages(
+	log changes.Log, outages []Outage, keys iter.Seq2[string, []history.Op], faults []history.Span,
+) (verdict checker.Verdict) {
+	for period := range len(outages) + 1 {
+		v := log.Scan(keysOfPeriod(keys, outages, period), faults)
+		if v.Status == checker.Invalid || v.Kind == checker.NotUnderstood {
+			return v
+		}
+		if verdict.Status != checker.Valid {
+			verdict = v
+		}
+	}
+	return verdict
+}
+
+// keysOfPeriod applies [opsOfPeriod] to each key.
+func keysOfPeriod(keys iter.Seq2[string, []history.Op], outages []Outage, period int) iter.Seq2[string, []history.Op] {
+	return func(yield func(string, []history.Op) bool) {
+		for key, ops := range keys {
+			if period > 0 {
+				ops = withoutOldStreams(ops, outages[period-1].To)
+			}
+			if !yield(key, opsOfPeriod(ops, outages, period)) {
+				return
+			}
+		}
+	}
+}
+
+// withoutOldStreams returns ops without the operations of lasting watches whose stream may have been opened by the
+// given time. A client buffers the events of a stream, so it may report them after the node that sent them has died.
+//
+// A watch certainly opens a new stream after an error, and if it does not continue where it stood.
+func withoutOldStreams(ops []history.Op, until time.Duration) []history.Op {
+	type stream struct {
+		opened time.Duration
+		after  uint64 // the cursor with which the next operation continues it
+	}
+	streams := map[uint64]stream{} // by watch
+
+	var left []history.Op
+	for _, op := range ops {
+		if op.In.F != history.Follow {
+			left = append(left, op)
+			continue
+		}
+
+		cursor := op.In.Value.Cursor()
+		s, isOpen := streams[cursor.Watch]
+		if !isOpen || s.after != cursor.After {
+			s = stream{opened: op.Start, after: cursor.After}
+		}
+		if s.opened > until {
+			left = append(left, op)
+		}
+
+		for c := range op.Out.Value.Changes() {
+			s.after = c.Revision
+		}
+		streams[cursor.Watch] = s
+		if op.Outcome != history.OK {
+			delete(streams, cursor.Watch)
+		}
+	}
+	return left
+}
