@@ -2,26 +2,44 @@ package declared
 
 import (
 	"regexp"
+	"slices"
 
 	"github.com/goccy/go-yaml/ast"
 )
 
-// fixedFields are read once for all seeds, so they cannot depend on a seed's choices.
-var fixedFields = []string{"system", "promise", "nodes", "quorum", "times", "endpoints", "compose"}
+// These fields are read once for all seeds, so they cannot depend on a seed's choices. In particular, a process's package
+// is built only once.
+var (
+	fixedFields        = []string{"system", "promise", "nodes", "quorum", "times", "endpoints", "compose"}
+	fixedRoleFields    = []string{"count", "quorum", "like"}
+	fixedProcessFields = []string{"package", "tags"}
+)
 
 var variableUse = regexp.MustCompile(`\.Vars\.(\w+)`)
 
-// fixedVariables maps each variable that one of the fixedFields uses to that field. The trees must not be decoded yet,
-// and may be nil.
+// fixedVariables maps each variable that a fixed field uses to that field. The trees must not be decoded yet, and may be
+// nil.
 func fixedVariables(trees ...ast.Node) map[string]string {
 	fixed := map[string]string{}
-	for _, tree := range trees {
-		for _, field := range fixedFields {
-			if n := fieldNode(tree, field); n != nil {
+	noteUses := func(mapping ast.Node, fields []string) {
+		for _, field := range fields {
+			if n := fieldNode(mapping, field); n != nil {
 				for _, use := range variableUse.FindAllStringSubmatch(n.String(), -1) {
 					fixed[use[1]] = field
 				}
 			}
+		}
+	}
+
+	for _, tree := range trees {
+		noteUses(tree, fixedFields)
+		processes := slices.Clone(rowsOf(fieldNode(tree, "processes")))
+		for _, role := range rowsOf(fieldNode(tree, "roles")) {
+			noteUses(role.Value, fixedRoleFields)
+			processes = append(processes, rowsOf(fieldNode(role.Value, "processes"))...)
+		}
+		for _, process := range processes {
+			noteUses(process.Value, fixedProcessFields)
 		}
 	}
 	return fixed

@@ -113,6 +113,18 @@ func TestMistakesInMaintenanceAndChoicesAreExplained(t *testing.T) {
 	}
 }
 
+func TestChoicesCannotChangeTheBuild(t *testing.T) {
+	for text, field := range map[string]string{
+		"processes: {kv: {package: './{{.Vars.a}}'}}":                           "package",
+		"processes: {kv: {package: ., tags: ['{{.Vars.a}}']}}":                  "tags",
+		"roles: {data: {processes: {kv: {package: ., tags: ['{{.Vars.a}}']}}}}": "tags",
+		"roles: {data: {count: '{{.Vars.a}}'}}":                                 "count",
+	} {
+		_, err := Read([]byte("system: kv\nvars: {a: 1}\nchoices: {a: [3]}\n"+text), "kv.yaml", ".")
+		require.ErrorContains(t, err, "a is used in "+field+", which is the same for all seeds", text)
+	}
+}
+
 func TestARunningClusterBorrowsNoMaintenance(t *testing.T) {
 	require.Contains(t, read(t, "like: etcd").Maintenance.names(), "compact")
 	for _, text := range []string{"endpoints: [127.0.0.1:1]", "maintenance: {}", "faults: {compact: {inject: [x]}}"} {
