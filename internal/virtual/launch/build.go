@@ -4,7 +4,6 @@ package launch
 
 import (
 	"context"
-	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -14,7 +13,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -147,24 +145,6 @@ func packagesOf(sys systems.System, root string) []declared.Package {
 	return sys.Description.Packages()
 }
 
-// IsFirstBuild reports whether the user's cache lacks an earlier executable for some process of sys.
-func IsFirstBuild(sys systems.System) bool {
-	return slices.ContainsFunc(packagesOf(sys, ""), func(p declared.Package) bool {
-		_, err := os.Stat(cachePath(p.Process, p.Path))
-		return err != nil
-	})
-}
-
-// cachePath returns where the latest executable of a package is kept, or "" if the user has no cache directory.
-func cachePath(name, pkg string) string {
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		return ""
-	}
-	key := sha256.Sum256([]byte(name + "\x00" + pkg)) // one entry for all checkouts
-	return filepath.Join(cache, "senkei", "simulation", hex.EncodeToString(key[:8]))
-}
-
 // patchedFiles writes the sources of the reference node with the named bug into dir. It returns their paths, by the
 // paths of the originals.
 func patchedFiles(root, bug, dir string) (map[string]string, error) {
@@ -181,38 +161,6 @@ func readJSON[T any](path string) (T, error) {
 		err := json.NewDecoder(r).Decode(&value)
 		return value, err
 	})
-}
-
-// buildCached builds t. Go caches compiled packages, but it links anew unless the output file is up to date. So
-// buildCached starts from the previous executable of the same package, which it keeps in the user's cache directory.
-// Only Go decides whether that file is still good, and a failure of the cache only costs time.
-func buildCached(ctx context.Context, t overlay.Target) error {
-	cached := cachePath(filepath.Base(t.Output), t.Package+strings.Join(t.Flags, " "))
-	if cached != "" && binaries.LinkOrCopy(cached, t.Output) != nil {
-		_ = os.Remove(t.Output) // it may be half a copy
-	}
-	readInHugePages(t.Output)
-	if err := overlay.Build(ctx, t); err != nil {
-		return err
-	}
-	if isSameFile(cached, t.Output) {
-		return nil
-	}
-	if err := rewriteInHugePages(t.Output); err != nil || cached == "" {
-		return err
-	}
-	next := cached + "-" + rand.Text()
-	if os.MkdirAll(filepath.Dir(cached), 0o755) == nil && binaries.LinkOrCopy(t.Output, next) == nil {
-		_ = os.Rename(next, cached)
-	}
-	_ = os.Remove(next) // it remains after a failure
-	return nil
-}
-
-func isSameFile(a, b string) bool {
-	infoA, errA := os.Stat(a)
-	infoB, errB := os.Stat(b)
-	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }
 
 func copyFile(w io.Writer, path string) error {
