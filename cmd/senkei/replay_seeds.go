@@ -265,6 +265,9 @@ func (f *replayFlags) checkSave(run *recording.Run) error {
 	if err := f.saveOutput().Validate(); err != nil {
 		return usage.Wrap(err)
 	}
+	if err := run.MayReplace(f.save); err != nil {
+		return usage.Errorf("--save %s: %w; remove it or name another", f.save, err)
+	}
 	return nil
 }
 
@@ -272,6 +275,9 @@ func (f *replayFlags) checkSave(run *recording.Run) error {
 func (f *replayFlags) saveScenario(cmd *cobra.Command, run *recording.Run) (saved bool, _ error) {
 	s, err := run.KeptScenario()
 	if err != nil || s == nil || s.Before.Found == 0 {
+		return false, err
+	}
+	if err := f.checkSave(run); err != nil { // again, because the trial may have taken minutes
 		return false, err
 	}
 	s.Known = run.Known

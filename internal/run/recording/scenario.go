@@ -9,6 +9,7 @@ import (
 	"hash/crc32"
 	"io"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -281,6 +282,43 @@ func (r *Run) KeptScenario() (*Scenario, error) {
 	}
 	r.ApplyStore(&s.Test)
 	return s, nil
+}
+
+// MayReplace returns an error if the file at path holds anything but a scenario of the run's own failure, in the same
+// store. Any other scenario is the regression test of another bug.
+func (r *Run) MayReplace(path string) error {
+	if info, err := os.Stat(path); err != nil || info.Size() == 0 {
+		return nil
+	}
+	saved, err := readScenario(path)
+	switch {
+	case err != nil:
+		return errors.New("this file exists, and is no scenario that can be read")
+	case !isSameStore(saved.Test.System, r.Setup.System):
+		return fmt.Errorf("this file holds a scenario for another store (%s)", saved.Test.System)
+	case !r.hasFailure(saved.Failure):
+		return fmt.Errorf("this file holds the scenario of another failure (%s)", saved.Failure)
+	}
+	return nil
+}
+
+// hasFailure reports whether a recorded signature, perhaps in an earlier release's words, stands for [Run.Failure].
+func (r *Run) hasFailure(recorded string) bool {
+	if r.Scenario != nil {
+		return recorded == r.Scenario.Failure
+	}
+	result, _ := r.Dir.ReadResult() // a run without one has no failure
+	return r.Known.Target(result.Failures).Matches(recorded)
+}
+
+// isSameStore reports whether two values of --system name the same store.
+func isSameStore(a, b string) bool {
+	if !systems.IsDescriptionFile(a) || !systems.IsDescriptionFile(b) {
+		return a == b
+	}
+	fileA, errA := os.Stat(a)
+	fileB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(fileA, fileB)
 }
 
 // ApplyStore makes t a test of the store of r.Setup.

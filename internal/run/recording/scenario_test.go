@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/internal/run/runsetup"
 )
 
 const savedScenario = "../../../senkeitest/storetest/testdata/unsynced.yaml"
@@ -44,4 +46,23 @@ func TestAMistakeInAScenarioIsNamed(t *testing.T) {
 		_, err := parseScenario(strings.NewReader(strings.Replace(string(text), edit[0], edit[1], 1)))
 		require.ErrorContains(t, err, says)
 	}
+}
+
+func TestOnlyAScenarioOfTheSameFailureMayBeReplaced(t *testing.T) {
+	open := func() *Run {
+		r, err := Open(savedScenario, runsetup.Options{})
+		require.NoError(t, err)
+		return r
+	}
+	require.NoError(t, open().MayReplace(savedScenario))
+	require.NoError(t, open().MayReplace(filepath.Join(t.TempDir(), "new.yaml")))
+	require.ErrorContains(t, open().MayReplace("scenario_test.go"), "no scenario")
+
+	r := open()
+	r.Scenario.Failure = "linearizability: stale read"
+	require.ErrorContains(t, r.MayReplace(savedScenario), "another failure")
+
+	r = open()
+	r.Setup.System = "etcd"
+	require.ErrorContains(t, r.MayReplace(savedScenario), "another store")
 }
