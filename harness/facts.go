@@ -123,8 +123,8 @@ func (j *runJudge) discardEvidence(status checker.Status) {
 	}
 	nodedata.Discard(string(j.dir))
 	if _, err := os.Stat(files.TimelineLog()); err != nil && status == checker.Valid {
-		_ = os.RemoveAll(files.Requests()) // a leftover is harmless
-		_ = os.Remove(files.LogTimes())
+		requestlog.Remove(files.Requests())
+		_ = os.Remove(files.LogTimes()) // a leftover is harmless
 	}
 }
 

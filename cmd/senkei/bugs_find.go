@@ -1,8 +1,8 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -14,10 +14,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"senkei/harness"
 	"senkei/harness/catalogue"
 	"senkei/harness/cluster/processes"
 	"senkei/harness/simulation"
+	"senkei/internal/base/output"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/cataloguerunner"
 	"senkei/internal/batch/sweep"
@@ -69,6 +69,12 @@ is not found by the check that the catalogue names.`,
 			if f.worker {
 				return f.hunt(cmd.OutOrStdout(), all[0], seeds)
 			}
+			if f.write != "" {
+				_ = os.MkdirAll(filepath.Dir(f.write), 0o755) // Validate reports a missing folder
+			}
+			if err := f.reportFile().Validate(); err != nil {
+				return usage.Wrap(err)
+			}
 			results, err := f.huntInWorkers(cmd, all)
 			if cmd.Context().Err() != nil {
 				done := slices.DeleteFunc(results, func(r catalogue.Result) bool { return r.Bug == "" })
@@ -79,7 +85,7 @@ is not found by the check that the catalogue names.`,
 			if err != nil {
 				return err
 			}
-			return f.writeResults(cmd.OutOrStdout(), results)
+			return f.writeResults(context.WithoutCancel(cmd.Context()), cmd.OutOrStdout(), results)
 		},
 	}
 	flags := cmd.Flags()
@@ -98,6 +104,17 @@ is not found by the check that the catalogue names.`,
 	flags.BoolVar(&f.worker, "worker", false, "look for one bug in this process, and print the result as JSON")
 	_ = flags.MarkHidden("worker") // fails only for an undefined flag
 	return cmd
+}
+
+// These texts show that a file is an earlier output of "senkei bugs find"; see [output.File].
+const (
+	reportMark  = "# Known bugs\n\nThese bugs can be built into the reference node"
+	pictureMark = `font-family="sans-serif" font-size="11">` + "\n<rect"
+	planMark    = `"replay": "senkei `
+)
+
+func (f *findFlags) reportFile() output.File {
+	return output.File{Flag: "--report", Path: f.write, Mark: reportMark}
 }
 
 // hunt runs in a worker process. It simulates the seeds in s to look for the given bug, and writes the result
@@ -135,7 +152,7 @@ func (f *findFlags) huntInWorkers(cmd *cobra.Command, all []bugs.Bug) ([]catalog
 //
 // It also decides the exit code. Each bug has a stored simulation that is known to trigger it. If such a
 // simulation ran and the expected check missed the bug, the returned error makes senkei exit with exitInvalid.
-func (f *findFlags) writeResults(out io.Writer, results []catalogue.Result) error {
+func (f *findFlags) writeResults(ctx context.Context, out io.Writer, results []catalogue.Result) error {
 	pictures := strings.TrimSuffix(f.write, filepath.Ext(f.write)) // a folder next to the page
 	page, err := catalogue.Page(results, filepath.Base(pictures))
 	if err != nil {
@@ -143,21 +160,25 @@ func (f *findFlags) writeResults(out io.Writer, results []catalogue.Result) erro
 	}
 	for _, r := range results {
 		if f.write != "" && r.Picture != "" {
-			path := filepath.Join(pictures, r.Bug+".svg")
-			if err := errors.Join(os.MkdirAll(pictures, 0o755), os.WriteFile(path, []byte(r.Picture), 0o644)); err != nil {
+			picture := output.File{Flag: "--report", Path: filepath.Join(pictures, r.Bug+".svg"), Mark: pictureMark}
+			_ = os.MkdirAll(pictures, 0o755) // Write reports a missing folder
+			if err := picture.Write(ctx, output.Bytes([]byte(r.Picture))); err != nil {
 				return err
 			}
 		}
 		if r.New {
-			if err := harness.WriteJSON(filepath.Join(f.plans, r.Bug+".json"), r.Plan); err != nil {
+			plan := output.File{Flag: "--plans", Path: filepath.Join(f.plans, r.Bug+".json"), Mark: planMark}
+			text, err := json.MarshalIndent(r.Plan, "", "  ")
+			if err != nil {
+				return err
+			}
+			if err := plan.Write(ctx, output.Bytes(append(text, '\n'))); err != nil {
 				return err
 			}
 		}
 	}
-	if f.write != "" {
-		if err := os.WriteFile(f.write, []byte(page.Text), 0o644); err != nil {
-			return err
-		}
+	if err := f.reportFile().Write(ctx, output.Bytes([]byte(page.Text))); err != nil {
+		return err
 	}
 	fmt.Fprintln(out, page.Summary)
 	if page.Missed > 0 {

@@ -124,11 +124,11 @@ func (f *campaignFlags) run(cmd *cobra.Command, c campaign.Campaign) error {
 	}
 	t := merged.TallyGiven(knownFailures(cmd), len(selected)-len(merged.Done))
 	if failure == nil {
-		failure = dir.Write("result.json", merged)
+		failure = dir.Write(campaignrunner.ResultFile, merged)
 	}
 	savedAs := ""
 	if failure == nil {
-		savedAs = filepath.Join(string(dir), "result.json")
+		savedAs = filepath.Join(string(dir), campaignrunner.ResultFile)
 	}
 	if interrupted {
 		t.AddGap("the campaign was interrupted. To continue, repeat the command.")

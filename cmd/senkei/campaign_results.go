@@ -16,10 +16,6 @@ import (
 // This file implements three subcommands of "senkei campaign". "merge" combines result files, show prints
 // them, and "prepare" builds the binary for a campaign with injected bugs.
 
-// resultMark is the text with which every result file starts. It must match the first JSON fields of
-// campaign.Result. The -o flag refuses to overwrite a file whose contents lack this mark.
-const resultMark = `{"format":1,"campaign":`
-
 func campaignMergeCommand() *cobra.Command {
 	var out, corpus string
 	cmd := &cobra.Command{
@@ -30,7 +26,7 @@ a RESULT is a folder, all its .json files are read. The exit code is 1 if someth
 something is unknown or missing, or the canary was not found.`,
 		Args: usageArgs(cobra.MinimumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			output := harness.Output{Flag: "-o", Path: out, Mark: resultMark}
+			output := harness.Output{Flag: "-o", Path: out, Mark: campaignrunner.ResultMark}
 			if err := output.Validate(); err != nil {
 				return usage.Wrap(err)
 			}

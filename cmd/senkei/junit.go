@@ -18,6 +18,7 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/junit"
+	"senkei/internal/base/output"
 	"senkei/internal/base/scenename"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/tally"
@@ -99,7 +100,7 @@ func (r *junitReport) markUnfinished(cmd *cobra.Command) {
 		return
 	}
 	if writeJUnitError(cmd, r.file, errors.New("senkei ended without writing a verdict; see the job's log")) != nil {
-		_ = os.Remove(r.file.Path) // there may be no file
+		_ = output.File(r.file).Remove() // there may be no file
 	}
 }
 

@@ -28,7 +28,10 @@ func (f *simFlags) validateCover() error {
 	case f.Bug != "": // Go would instrument the files without the bug's patch
 		return usage.Errorf("--cover cannot measure a node with a known bug: leave out --bug")
 	}
-	return f.coverFile().Validate()
+	if err := f.coverFile().Validate(); err != nil {
+		return usage.Wrap(err)
+	}
+	return nil
 }
 
 // reportCoverage writes the profile, even after an interruption, and lists the largest functions that no node entered.

@@ -32,6 +32,7 @@ type imageConfig struct {
 	Config       struct {
 		Entrypoint []string
 		Env        []string
+		Labels     map[string]string
 	} `json:"config"`
 	RootFS struct {
 		Type    string   `json:"type"`
@@ -44,6 +45,7 @@ type imageConfig struct {
 func loadImage(ctx context.Context, cli *client.Client, r recipe, files archiveDigest, ref string) error {
 	config := imageConfig{Created: time.Now().UTC(), Architecture: architecture(r.files[r.entry]), OS: "linux"}
 	config.Config.Entrypoint, config.Config.Env = []string{r.entry}, r.env
+	config.Config.Labels = map[string]string{imageLabel: ref}
 	config.RootFS.Type = "layers"
 	config.RootFS.DiffIDs = []string{"sha256:" + hex.EncodeToString(files.hash)}
 	configText, err := json.Marshal(config)

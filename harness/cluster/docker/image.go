@@ -191,6 +191,7 @@ func buildImage(ctx context.Context, cli *client.Client, r recipe, ref string) e
 	err := streamToDaemon(r.writeFiles, func(context io.Reader) (io.ReadCloser, error) {
 		answer, err := cli.ImageBuild(ctx, context, build.ImageBuildOptions{
 			Tags:        []string{ref},
+			Labels:      map[string]string{imageLabel: ref},
 			Dockerfile:  r.dockerfile,
 			Target:      r.target,
 			BuildArgs:   r.args,

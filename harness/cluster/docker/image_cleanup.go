@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -26,6 +25,9 @@ const (
 	maxOldImages = 5
 	// pinTries is how often an image is made if other runs remove it before it is pinned.
 	pinTries = 3
+	// imageLabel holds the name under which Senkei made an image. An image that a user derives from it inherits the
+	// label, but has another name.
+	imageLabel = "senkei.image"
 	// The images of Senkei's own tests are named senkei-test/SCOPE/KIND.
 	testImagePrefix = "senkei-test/"
 )
@@ -78,10 +80,12 @@ func dropOldImages(ctx context.Context, cli *client.Client, name, ref string) er
 	return errors.Join(failed...)
 }
 
-// contentTagPattern matches the image names that ensureImage creates, whose tag is a hash of the contents. It
-// allows the registry prefixes that Docker and Podman may add when they list images. It does not match tags
-// that a user added.
-var contentTagPattern = regexp.MustCompile(`^(localhost/|docker.io/)?senkei(-test/[^/]+)?/[a-z]+:[0-9a-f]{12}$`)
+// isOwnTag reports whether ensureImage gave the image this name. The name's form proves nothing, because a user may tag
+// an image with a commit's hash. Docker and Podman may add a registry to the names that they list.
+func isOwnTag(img image.Summary, tag string) bool {
+	given := img.Labels[imageLabel]
+	return given != "" && slices.Contains([]string{given, "localhost/" + given, "docker.io/" + given}, tag)
+}
 
 // staleImages returns the names of the images to remove. It considers only images that ensureImage created.
 // It keeps the current image (ref) and the newest few of the rest (see maxOldImages).
@@ -92,7 +96,7 @@ func staleImages(images []image.Summary, ref string) []string {
 	var refs []string
 	for _, img := range newestFirst {
 		for _, tag := range img.RepoTags {
-			if tag != ref && contentTagPattern.MatchString(tag) {
+			if tag != ref && isOwnTag(img, tag) {
 				refs = append(refs, tag)
 			}
 		}

@@ -19,7 +19,8 @@ import (
 
 func TestOnlyOldOwnImagesAreStale(t *testing.T) {
 	built := func(i int) image.Summary {
-		return image.Summary{Created: int64(i), RepoTags: []string{fmt.Sprintf("senkei/node:%012x", i)}}
+		tag := fmt.Sprintf("senkei/node:%012x", i)
+		return image.Summary{Created: int64(i), RepoTags: []string{tag}, Labels: map[string]string{imageLabel: tag}}
 	}
 	var images []image.Summary
 	for i := range 8 {
@@ -27,8 +28,9 @@ func TestOnlyOldOwnImagesAreStale(t *testing.T) {
 	}
 	images = append(images, image.Summary{
 		Created:  -1,
-		RepoTags: []string{"senkei/node:latest", "senkei/node:mine"},
-	}, image.Summary{Created: -2})
+		RepoTags: []string{"senkei/node:latest", "senkei/node:0123456789ab"},
+		Labels:   built(0).Labels,
+	}, image.Summary{Created: -2, RepoTags: []string{"senkei/node:ba9876543210"}})
 	require.ElementsMatch(t, []string{"senkei/node:000000000000", "senkei/node:000000000001"},
 		staleImages(images, "senkei/node:000000000007"))
 	// A rebuilt image may be the oldest of all.

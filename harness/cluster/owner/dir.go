@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 )
 
@@ -46,9 +47,21 @@ const (
 
 func mayUseMemory() bool { return os.Getenv("TMPDIR") == "" }
 
+// namePrefix returns the name of a run's directory, without its random number.
+func namePrefix(run string) string {
+	return tempPrefix + strings.ReplaceAll(run, string(filepath.Separator), "-") + "-"
+}
+
+// hasOriginalName reports whether path has a name that createDir gives to a directory of the run. A user's copy of
+// such a directory has its owner file too, but another name.
+func hasOriginalName(path, run string) bool {
+	number, found := strings.CutPrefix(filepath.Base(path), namePrefix(run))
+	_, err := strconv.ParseUint(number, 10, 64)
+	return found && err == nil
+}
+
 func createDir(parent, run string) (Dir, error) {
-	name := tempPrefix + strings.ReplaceAll(run, string(filepath.Separator), "-") + "-*"
-	path, err := os.MkdirTemp(parent, name)
+	path, err := os.MkdirTemp(parent, namePrefix(run)+"*")
 	if err != nil {
 		return Dir{}, err
 	}
@@ -119,7 +132,7 @@ func Dirs() ([]Dir, error) {
 		if err != nil {
 			continue // not a run directory, or another user's
 		}
-		if id, run, ok := strings.Cut(string(text), " "); ok && isVisible(id) {
+		if id, run, ok := strings.Cut(string(text), " "); ok && isVisible(id) && hasOriginalName(path, run) {
 			all = append(all, Dir{path, run, id})
 		}
 	}

@@ -17,6 +17,7 @@ func TestTheDirectoriesOfRunsAreListedAndNoOthers(t *testing.T) {
 	require.NoError(t, err)
 	dir, err := TempDir("run")
 	require.NoError(t, err)
+	require.NoError(t, os.CopyFS(dir.Path+"-backup", os.DirFS(dir.Path)))
 	all, err := Dirs()
 	require.NoError(t, err)
 	require.Equal(t, []Dir{dir}, all)

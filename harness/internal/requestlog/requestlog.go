@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -35,6 +36,19 @@ type record struct {
 }
 
 func segmentName(first time.Duration) string { return fmt.Sprintf("%018d.jsonl.gz", first) }
+
+// Remove deletes the log in dir, and then dir itself unless it holds other files. A leftover is harmless, so errors are
+// ignored.
+func Remove(dir string) {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		first, _ := strconv.ParseInt(strings.TrimSuffix(entry.Name(), ".jsonl.gz"), 10, 64)
+		if entry.Name() == segmentName(time.Duration(first)) {
+			_ = os.Remove(filepath.Join(dir, entry.Name()))
+		}
+	}
+	_ = os.Remove(dir)
+}
 
 // Writer writes a log. No verdict depends on it, so after an error it just stops.
 type Writer struct {

@@ -35,13 +35,16 @@ func Create(store, name string, now time.Time) (Dir, error) {
 	return dir, nil
 }
 
+// nameLayout formats the time after which a run's directory is named.
+const nameLayout = "20060102T150405.000Z"
+
 // claim creates a new directory in parent, named after now. If another run has that name, it takes the next millisecond.
 func claim(parent string, now time.Time) (Dir, error) {
 	if err := os.MkdirAll(parent, 0o755); err != nil {
 		return "", err
 	}
 	for ; ; now = now.Add(time.Millisecond) {
-		path := filepath.Join(parent, now.UTC().Format("20060102T150405.000Z"))
+		path := filepath.Join(parent, now.UTC().Format(nameLayout))
 		if err := os.Mkdir(path, 0o755); !errors.Is(err, fs.ErrExist) {
 			return Dir(path), err
 		}
@@ -51,7 +54,7 @@ func claim(parent string, now time.Time) (Dir, error) {
 // MarkLatest points the link <store>/latest to d, which must be inside the directory store.
 func (d Dir) MarkLatest(store string) error {
 	latest := filepath.Join(store, "latest")
-	if info, err := os.Lstat(latest); err == nil && info.Mode().Type() != linkType {
+	if info, err := os.Lstat(latest); err == nil && (info.Mode().Type() != linkType || !leadsToRun(latest)) {
 		return fmt.Errorf("%s is not a link to a run; move it away, or choose another store", latest)
 	}
 	folder, err := filepath.Rel(store, string(d))
@@ -62,6 +65,26 @@ func (d Dir) MarkLatest(store string) error {
 		return fmt.Errorf("point %s to the run: %w", latest, err)
 	}
 	return nil
+}
+
+// leadsToRun reports whether a link may be one of MarkLatest's: it leads to a run, or to one that has been removed.
+func leadsToRun(link string) bool {
+	target, err := os.Readlink(link)
+	if err != nil {
+		return errors.Is(err, fs.ErrNotExist) // another process is replacing it
+	}
+	if _, err := time.Parse(nameLayout, filepath.Base(target)); err == nil {
+		return true // the run may not have written a file yet
+	}
+
+	if !filepath.IsAbs(target) {
+		target = filepath.Join(filepath.Dir(link), target)
+	}
+	exists := func(path string) bool {
+		_, err := os.Stat(path)
+		return err == nil
+	}
+	return !exists(target) || exists(Dir(target).Test()) || exists(Dir(target).Plan())
 }
 
 func (d Dir) join(name string) string { return filepath.Join(string(d), name) }

@@ -84,6 +84,15 @@ func (f File) Write(ctx context.Context, write func(w io.Writer) error) error {
 	return errors.Join(cancellable(out), out.Close())
 }
 
+// Remove deletes the file, if it is one that [File.Write] would replace.
+func (f File) Remove() error {
+	path, stream, err := f.target()
+	if err != nil || stream {
+		return err
+	}
+	return os.Remove(path)
+}
+
 func (f File) errorf(format string, args ...any) error {
 	return fmt.Errorf("%s %s: %s", f.Flag, f.Path, fmt.Sprintf(format, args...))
 }

@@ -17,6 +17,14 @@ import (
 // shard, and the saved runs that show the failures found.
 type Dir string
 
+const (
+	// ResultFile is the name of the merged result in a [Dir].
+	ResultFile = "result.json"
+	// ResultMark is the text with which every result file starts. It must match the first JSON fields of
+	// campaign.Result. A file that lacks it is never replaced.
+	ResultMark = `{"format":1,"campaign":`
+)
+
 // DefaultDir returns the default directory of a campaign, store/campaigns/NAME. If that directory holds a
 // different version of the campaign, DefaultDir appends part of the campaign's ID to the name. Editing a
 // campaign therefore does not overwrite its earlier results.
@@ -47,7 +55,16 @@ func (d Dir) Create(c campaign.Campaign) error {
 	if err := os.MkdirAll(filepath.Join(string(d), "shards"), 0o755); err != nil {
 		return err
 	}
-	return harness.WriteFile(filepath.Join(string(d), "campaign.yaml"), func(w io.Writer) error {
+	result := harness.Output{Flag: "--results", Path: filepath.Join(string(d), ResultFile), Mark: ResultMark}
+	if err := result.Validate(); err != nil {
+		return usage.Wrap(err)
+	}
+
+	path := filepath.Join(string(d), "campaign.yaml")
+	if _, err := os.Stat(path); err == nil {
+		return nil // it holds this campaign, and may be the user's original, with comments
+	}
+	return harness.WriteFile(path, func(w io.Writer) error {
 		_, err := w.Write(c.Text())
 		return err
 	})

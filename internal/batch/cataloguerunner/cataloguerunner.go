@@ -97,6 +97,10 @@ func openResults(path string, all []bugs.Bug) ([]catalogue.Result, *os.File, err
 		if err := lines.Decode(&r); err != nil {
 			return nil, nil, errors.Join(usage.Errorf("--results %s: %w", path, err), file.Close())
 		}
+		if r.Bug == "" {
+			foreign := usage.Errorf("--results %s: this file holds something else than results; name another", path)
+			return nil, nil, errors.Join(foreign, file.Close())
+		}
 		if i := slices.IndexFunc(all, func(b bugs.Bug) bool { return b.Name == r.Bug }); i >= 0 {
 			results[i] = r
 		}

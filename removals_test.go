@@ -1,0 +1,55 @@
+package senkei
+
+import (
+	"go/ast"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Senkei removes only what it can show that it made. A call of RemoveAll can take a whole tree of the user's, so each
+// needs a review.
+
+// reviewedRemovals gives the number of calls of RemoveAll in each file, and the proof that their trees are Senkei's.
+var reviewedRemovals = map[string]struct {
+	calls int
+	proof string
+}{
+	"cmd/senkei/view.go":                   {1, "from os.MkdirTemp"},
+	"harness/cluster/faultfs/damage.go":    {1, "in an owner.Dir"},
+	"harness/cluster/faultfs/power_cut.go": {2, "in an owner.Dir"},
+	"harness/cluster/owner/dir.go":         {2, "from os.MkdirTemp, or with its owner file and its original name"},
+	"harness/play/page/build.go":           {1, "from os.MkdirTemp"},
+	"harness/progress.go":                  {1, "from os.MkdirTemp"},
+	"internal/base/nodedata/nodedata.go":   {2, "hidden folders that this package makes for a run"},
+	"internal/run/binaries/binaries.go":    {1, "an owner.Dir"},
+	"internal/run/prover/description.go":   {1, "from os.MkdirTemp"},
+	"internal/run/prover/faults.go":        {1, "from os.MkdirTemp"},
+	"internal/virtual/launch/run.go":       {2, "in an owner.Dir"},
+	"internal/virtual/overlay/build.go":    {1, "from os.MkdirTemp"},
+	"internal/virtual/search/debug.go":     {1, "in an owner.Dir"},
+	"internal/virtual/search/replay.go":    {1, "in an owner.Dir"},
+	"internal/virtual/search/search.go":    {2, "in an owner.Dir, or just made by harness.NewDir"},
+	"node/bugs/build.go":                   {1, "from os.MkdirTemp"},
+	"node/labs/judge.go":                   {2, "from os.MkdirTemp"},
+	"senkeitest/storetest/replay.go":       {1, "from os.MkdirTemp"},
+	"senkeitest/storetest/storetest.go":    {1, "from os.MkdirTemp"},
+}
+
+func TestEveryRemovalOfATreeHasBeenReviewed(t *testing.T) {
+	for _, s := range sources(t) {
+		if under(s.dir, "internal/dev/") { // users do not run these tools
+			continue
+		}
+		calls := 0
+		ast.Inspect(s.file, func(n ast.Node) bool {
+			if x, ok := n.(*ast.SelectorExpr); ok && x.Sel.Name == "RemoveAll" {
+				calls++
+			}
+			return true
+		})
+		require.Equal(t, reviewedRemovals[filepath.ToSlash(s.path)].calls, calls,
+			"%s: show that Senkei made what it removes, and record that in reviewedRemovals", s.path)
+	}
+}
