@@ -56,10 +56,12 @@ func (r *run) saveData(dir Dir) {
 	}
 }
 
-func (j *runJudge) logs() nodelog.Logs {
-	t := j.test
+func (j *runJudge) logs() nodelog.Logs { return j.dir.logs(j.test) }
+
+// logs returns the reader of the nodes' logs of t, the test of the run in d.
+func (d Dir) logs(t Test) nodelog.Logs {
 	run := nodelog.Interval{Start: t.Started, End: t.Ended}
-	return nodelog.Logs{Dir: j.dir.files(), Nodes: t.Nodes, Run: run, Began: t.Began}
+	return nodelog.Logs{Dir: d.files(), Nodes: t.Nodes, Run: run, Began: t.Began}
 }
 
 // gatherFacts returns the facts of a failed run. For any other, it removes the files that only a failure needs.
@@ -156,7 +158,7 @@ func (j *runJudge) addDeaths(ctx context.Context, f *Facts, r Result) {
 	exits := map[history.NodeID]string{}
 	for _, exit := range slices.Backward(j.test.Recovery.Exits) {
 		if !exit.Killed {
-			exits[exit.Node] = exit.Text
+			exits[exit.Node] = lineOf(exit)
 		}
 	}
 	allowed, _ := nodelog.Compile(j.test.Logs.Allow) // the checks have reported a bad pattern

@@ -1,33 +1,27 @@
 package harness
 
 import (
-	"cmp"
-	"fmt"
 	"maps"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 
 	"senkei/checker"
 	"senkei/harness/expect"
 	"senkei/harness/internal/assertions"
-	"senkei/harness/internal/nodelog"
 	"senkei/harness/internal/promise"
 	"senkei/harness/internal/recovery"
 	"senkei/history"
-	"senkei/internal/base/logline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/replicas"
 	"senkei/internal/check/signature"
 	"senkei/nemesis"
 )
 
-// This file lists the distinct failures of a run. A verdict stops at the first panic or forbidden line, so the nodes'
-// output is searched again for all of them.
+// This file lists the distinct failures of a run.
 
-// Signature identifies a kind of failure by its Property, Symptom, Place and Fault. It is comparable, and its String is
-// one line. Its method SameSymptom compares without the Fault.
+// Signature identifies a kind of failure by its Property, Symptom, Place, Fault and Detail. It is comparable, and its
+// String is one line. Its method SameSymptom compares without the Fault and the Detail.
 type Signature = signature.Signature
 
 // Failures lists the distinct failures of a run, each with its Signature and a Reason. Its methods Has and HasSymptom
@@ -99,14 +93,15 @@ func (d Dir) sign(r *Result, t Test, lookup func(key string) ([]history.Op, erro
 	// A sweep signs a plan by its rules and its workload's property alone, and the kept run must agree.
 	isPlan := d.planPath() != ""
 	var ofHistory []checker.Verdict
-	var ofNodes, ofService Failures
+	var ofNodes []signature.NodeFailure
+	var ofService Failures
 	for _, v := range r.Checks.Parts {
 		switch {
 		case v.Kind == recovery.Exited || v.Kind == recovery.NoRestart:
-			ofNodes = ofNodes.With(t.exitFailures(v, ofNodes)...)
+			ofNodes = append(ofNodes, t.exitFailures(v, ofNodes)...)
 		case v.Status != checker.Invalid, isPlan && signature.IsLoss(v):
 		case v.Kind == recovery.Crashed || v.Kind == forbiddenLine || v.Kind == assertions.Failed:
-			ofNodes = ofNodes.With(d.loggedFailures(t, v, excusedNodes(applied))...)
+			ofNodes = append(ofNodes, d.loggedFailures(t, v, excusedNodes(applied))...)
 		case v.Kind == expect.NoService || v.Kind == recovery.ReadOnly || v.Kind == replicas.Stuck:
 			ofService = ofService.With(signature.Run{}.Failures(v)...)
 		case v.Kind != brokenInvariant && v.Kind != checker.DesignDiffers:
@@ -124,7 +119,7 @@ func (d Dir) sign(r *Result, t Test, lookup func(key string) ([]history.Op, erro
 		run.Nodes = len(t.clientNodes())
 		run.Crashes = t.crashes(applied)
 	}
-	all := run.Failures(ofHistory...).With(ofNodes...)
+	all := d.withNodeFailures(t, run, run.Failures(ofHistory...), ofNodes)
 	for _, f := range ofService {
 		f.Incidental = slices.ContainsFunc(all, mayStopService)
 		all = all.With(f)
@@ -185,66 +180,4 @@ func (t Test) crashes(applied nemesis.Schedule) (all []signature.Crash) {
 		all = append(all, c)
 	}
 	return all
-}
-
-// loggedFailures returns the panics, the forbidden lines or the failed assertions of which v reports the first.
-func (d Dir) loggedFailures(t Test, v checker.Verdict, excused map[history.NodeID]bool) (all Failures) {
-	allowed, _ := nodelog.Compile(t.Logs.Allow) // the checks have reported a bad pattern
-	forbidden, _ := nodelog.Compile(t.Logs.Fail)
-	symptom := map[checker.Kind]string{forbiddenLine: "forbidden line", assertions.Failed: "failed assertion"}[v.Kind]
-	symptom = cmp.Or(symptom, signature.Panic)
-	for _, n := range t.Nodes {
-		add := func(message, function string) bool {
-			place := cmp.Or(function, signature.Normalize(strings.TrimPrefix(message, "panic: "), t.Nodes))
-			all = all.With(signature.Failure{
-				Signature: Signature{Property: signature.Node, Symptom: symptom, Place: place},
-				Reason:    fmt.Sprintf("%s reported %q.", n, message),
-			})
-			return len(all) <= failuresMax
-		}
-		switch {
-		case v.Kind == assertions.Failed:
-			assertions.EachFailed(d.files(), n, func(message string) bool { return add(message, "") })
-		case excused[n]:
-		case v.Kind == forbiddenLine:
-			nodelog.EachMatch(d.files(), n, forbidden, allowed, func(line string) bool { return add(line, "") })
-		default:
-			nodelog.EachFatal(d.files(), n, allowed, add)
-		}
-	}
-	if len(all) == 0 { // the logs have been removed
-		return Failures{{Signature: Signature{Property: signature.Node, Symptom: symptom}, Reason: v.Reason}}
-	}
-	return all
-}
-
-// exitFailures returns the failures of the nodes that exited or stayed down, on which v is the verdict.
-func (t Test) exitFailures(v checker.Verdict, panics Failures) (all Failures) {
-	lastExits := map[history.NodeID]signature.Failure{}
-	var exits Failures
-	for _, exit := range t.Recovery.Exits {
-		f := signature.Failure{Reason: exit.Text, Incidental: len(panics) > 0}
-		f.Signature = Signature{Property: signature.Node, Symptom: signature.Exit}
-		if line := logline.Quoted(exit.Text); line != "" && !exit.Killed {
-			f.Signature.Place = signature.Normalize(line, t.Nodes)
-			if len(panics) > 0 && nodelog.IsFatal(line) {
-				f = panics[0]
-			}
-		}
-		lastExits[exit.Node] = f
-		exits = exits.With(f)
-	}
-	for _, down := range t.Recovery.Down {
-		f, exited := lastExits[down.Node]
-		if !exited || down.Start == recovery.Hangs {
-			f = signature.Failure{Signature: Signature{Property: signature.Node, Symptom: signature.Down}, Reason: v.Reason}
-			f.Incidental = len(exits) > 0 // it may wait for a peer
-		}
-		if v.Status == checker.Invalid && down.CannotStart() && f.Signature.Symptom != signature.Panic {
-			exits = slices.DeleteFunc(exits, func(exit signature.Failure) bool { return exit.Signature == f.Signature })
-			f.Signature.Symptom = signature.NoStart
-		}
-		all = all.With(f)
-	}
-	return all.With(exits...)
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -78,13 +79,11 @@ func TestReleasedKnownFailuresCoverTheSameRuns(t *testing.T) {
 			requireExit(t, exitInvalid, "check", run)
 			result, err := harness.Dir(run).ReadResult()
 			require.NoError(t, err)
-			var found []string
-			for _, f := range result.Failures {
-				if f.Signature.IsViolation() {
-					found = append(found, f.Entry())
-				}
+			violations := slices.DeleteFunc(result.Failures, func(f signature.Failure) bool { return !f.Signature.IsViolation() })
+			require.Empty(t, known.New(violations))
+			for _, entry := range known {
+				require.True(t, slices.ContainsFunc(violations, func(f signature.Failure) bool { return f.IsCoveredBy(entry) }), entry)
 			}
-			require.ElementsMatch(t, []string(known), found)
 		})
 	}
 }

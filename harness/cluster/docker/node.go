@@ -73,8 +73,10 @@ func (c *Cluster) state(ctx context.Context, p *program) (*container.State, erro
 	expectedOOM := info.State.OOMKilled && p.memoryLimited.Load()
 	excused := p.mayExit.Load() || expectedOOM
 	if !info.State.Running && !p.down.Swap(true) && !excused {
+		how, line := c.describeExit(ctx, p, info.State)
 		p.crashes = append(p.crashes, cluster.ExitError{
-			Text:   p.name + " " + c.describeExit(ctx, p, info.State),
+			Text:   p.name + " " + how,
+			Line:   line,
 			Killed: info.State.OOMKilled || info.State.ExitCode == killedExitCode,
 		})
 	}
@@ -103,16 +105,18 @@ func (c *Cluster) checkNetContainer(ctx context.Context, n *node) error {
 	return nil
 }
 
-// describeExit describes the program's exit, including its last log line.
-func (c *Cluster) describeExit(ctx context.Context, p *program, s *container.State) string {
-	how := fmt.Sprintf("stopped on its own with exit code %d", s.ExitCode)
+// describeExit describes the program's exit, including its last log line. It also returns the start of that line.
+func (c *Cluster) describeExit(ctx context.Context, p *program, s *container.State) (how, line string) {
+	how = fmt.Sprintf("stopped on its own with exit code %d", s.ExitCode)
 	if s.OOMKilled {
 		how += ", out of memory"
 	}
 	if s.Error != "" {
 		how += ", " + s.Error
 	}
-	return how + "; " + logline.QuoteFatal(func(count int) string { return c.lastLines(ctx, p, count) })
+
+	clause, line := logline.QuoteFatal(func(count int) string { return c.lastLines(ctx, p, count) })
+	return how + "; " + clause, line
 }
 
 // lastLines returns the end of the program's log for an error message, with secrets masked.

@@ -120,8 +120,11 @@ func (p *program) allCrashes() []cluster.ExitError {
 	if !crashed {
 		return p.crashes
 	}
+
+	clause, line := logline.QuoteFatal(p.lastLines)
 	return append(p.crashes, cluster.ExitError{
-		Text:   p.withName(fmt.Sprintf("exited on its own: %s; %s", status, logline.QuoteFatal(p.lastLines))),
+		Text:   p.withName(fmt.Sprintf("exited on its own: %s; %s", status, clause)),
+		Line:   line,
 		Killed: status == killedStatus,
 	})
 }

@@ -16,8 +16,8 @@ import (
 // stackLinesMax bounds the stack that is quoted with a death.
 const stackLinesMax = 30
 
-// Deaths returns the line with which each node first crashed. For a node without a crash, it returns the line that
-// exits quotes for it: the text of a cluster.ExitError, which may be cut short. Crashes come first.
+// Deaths returns the line with which each node first crashed. For a node without a crash, it returns the line whose
+// start exits holds for it, as in cluster.ExitError. Crashes come first.
 func (l Logs) Deaths(ctx context.Context, exits map[history.NodeID]string, allowed Patterns) []facts.Death {
 	sources := slices.Sorted(maps.Keys(l.readMarks()))
 	var all []facts.Death
@@ -36,7 +36,7 @@ func (l Logs) Deaths(ctx context.Context, exits map[history.NodeID]string, allow
 	}
 	for _, n := range l.Nodes {
 		// The same words may have been harmless earlier, so their last occurrence counts.
-		if quoted := logline.Quoted(exits[n]); quoted != "" {
+		if quoted := exits[n]; quoted != "" {
 			search(n, true, func(line string) bool { return strings.Contains(line, quoted) })
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"senkei/harness/internal/rundir"
 	"senkei/history"
+	"senkei/internal/base/logline"
 )
 
 // This file gives each log line a time on the run's clock. A line's own timestamp may be missing, coarse or skewed by a
@@ -198,4 +199,34 @@ func (l Logs) FirstMatch(ctx context.Context, n history.NodeID, wanted, allowed 
 		}
 	})
 	return at
+}
+
+// Quotation is the start of a line in the log of a node.
+type Quotation struct {
+	Node  history.NodeID
+	Start string
+}
+
+// Occurrences holds the times at which a node first and last logged a line.
+type Occurrences struct{ First, Last time.Duration }
+
+// Date returns when the quoted lines were logged. It leaves out those whose time Senkei did not measure.
+func (l Logs) Date(ctx context.Context, quotations []Quotation) map[Quotation]Occurrences {
+	found := map[Quotation]Occurrences{}
+	l.Each(ctx, func(line Line) {
+		text := logline.Plain(line.raw)
+		for _, q := range quotations {
+			if !line.isMeasured || q.Start == "" || !strings.Contains(text, q.Start) || l.nodeOf(line.Source) != q.Node {
+				continue
+			}
+
+			o, isRepeated := found[q]
+			if !isRepeated {
+				o.First = line.At
+			}
+			o.Last = line.At
+			found[q] = o
+		}
+	})
+	return found
 }

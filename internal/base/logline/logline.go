@@ -79,22 +79,30 @@ func continuesPanic(lines []string, i int) bool {
 	return i > 0 && rustPanic.MatchString(lines[i-1])
 }
 
-// QuoteFatal returns a clause that quotes the line that [Fatal] finds in the end of a log.
-func QuoteFatal(lastLines func(count int) string) string {
+// QuoteFatal returns a clause that quotes the line that [Fatal] finds in the end of a log, and that line's [Start].
+func QuoteFatal(lastLines func(count int) string) (clause, start string) {
 	lines := strings.Split(lastLines(TailLines), "\n")
 	index, text := Fatal(lines)
 	if index == len(lines)-1 {
-		return "its last line: " + text
+		return "its last line: " + text, Start(text)
 	}
-	return "its last error line: " + text
+	return "its last error line: " + text, Start(text)
 }
 
-var quotation = regexp.MustCompile(`; its last [a-z ]*line: …?([^…$]{1,200})`)
+// verbatimStart matches the start of a line up to the first place where it was shortened or masked.
+var verbatimStart = regexp.MustCompile(`^…?([^…$]{0,200})`)
 
-// Quoted returns the start of the log line in a stored text that ends with a clause of [QuoteFatal], or "".
+// Start returns the start of a quoted line, as far as it can be found in the log. Signatures are made of it, so its
+// length must not change.
+func Start(line string) string { return strings.TrimSpace(verbatimStart.FindStringSubmatch(line)[1]) }
+
+var quotation = regexp.MustCompile(`(?s); its last [a-z ]*line: (.*)`)
+
+// Quoted returns the [Start] of the log line in a text that ends with a clause of [QuoteFatal], or "". Earlier releases
+// stored only such a text.
 func Quoted(text string) string {
 	if match := quotation.FindStringSubmatch(text); match != nil {
-		return strings.TrimSpace(match[1])
+		return Start(match[1])
 	}
 	return ""
 }

@@ -30,6 +30,8 @@ func TestFatalFindsTheRootCause(t *testing.T) {
 
 func TestQuotedUndoesQuoteFatal(t *testing.T) {
 	for _, log := range []string{"FATAL torn", "FATAL torn\nexiting"} {
-		require.Equal(t, "FATAL torn", Quoted("n1 exited; "+QuoteFatal(func(int) string { return log })))
+		clause, start := QuoteFatal(func(int) string { return log })
+		require.Equal(t, "FATAL torn", start)
+		require.Equal(t, start, Quoted("n1 exited; "+clause))
 	}
 }

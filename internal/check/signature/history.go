@@ -48,11 +48,20 @@ func (r Run) Failures(verdicts ...checker.Verdict) Failures {
 		}
 	}
 	all := d.ofLosses(losses)
-	for _, v := range others {
-		switch core := checker.CoreOf(v.Evidence); {
-		case d.explained[core]:
-		case isLinearizability(v):
-			all = all.With(d.ofIllegalResult(v.Reason, core))
+
+	results := make([]*illegalResult, len(others))
+	for i, v := range others {
+		if core := checker.CoreOf(v.Evidence); isLinearizability(v) && !d.explained[core] {
+			results[i] = d.ofIllegalResult(v.Reason, core)
+		}
+	}
+	d.reconcile(slices.DeleteFunc(slices.Clone(results), func(r *illegalResult) bool { return r == nil }))
+
+	for i, v := range others {
+		switch {
+		case results[i] != nil:
+			all = all.With(results[i].Failure)
+		case d.explained[checker.CoreOf(v.Evidence)]:
 		default:
 			s, ok := OfKind(v)
 			if !ok {
@@ -191,11 +200,11 @@ func (d *derivation) dateMissingWrite(core *checker.Core) period {
 }
 
 // ofIllegalResult returns the failure for a violation of linearizability.
-func (d *derivation) ofIllegalResult(reason string, core *checker.Core) Failure {
+func (d *derivation) ofIllegalResult(reason string, core *checker.Core) *illegalResult {
 	ops := d.ops(core.Key)
 	missed := witness(core, func(op history.Op) bool { return misses(core.Culprit, op) })
 	p := period{missed.Start, core.Culprit.End}
-	f := Failure{Signature: Signature{Property: Linearizability}, Reason: reason}
+	f := &illegalResult{Failure: Failure{Signature: Signature{Property: Linearizability}, Reason: reason}, period: p}
 	switch {
 	case isNeverWritten(core.Culprit, ops):
 		f.Signature.Symptom = NeverWritten
@@ -204,11 +213,14 @@ func (d *derivation) ofIllegalResult(reason string, core *checker.Core) Failure 
 		f.Signature.Symptom = wrongResult(core.Culprit.In.F)
 	case core.Culprit.Looked() && isSeenAfter(missed, core.Culprit, ops):
 		f.Signature.Symptom = StaleRead
+		f.isTransient = true
 		return f
 	case d.crashesMajority(p):
 		f.Signature = Signature{Property: Durability, Symptom: MissingWrites, Fault: d.harshestCrash(p)}
+		f.survivedCrash = !d.crashesMajority(period{lastSighting(missed, core.Culprit, ops).Start, p.to})
 	default:
 		f.Signature.Symptom = StaleRead
+		f.emptyReads = d.countEmptyReads(core.Culprit, ops)
 	}
 	f.Incidental = slices.ContainsFunc(d.losses, func(l loss) bool { return l.overlaps(p) })
 	return f

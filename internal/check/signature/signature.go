@@ -47,16 +47,18 @@ const (
 
 // The symptoms that are not the summary of a verdict.
 const (
-	StaleRead     = "stale read"
-	NeverWritten  = "read of a value that nobody wrote"
-	MissingWrites = "missing writes"
-	DataGone      = "data gone" // the store itself says so
-	Panic         = "panic"
-	NoStart       = "does not start"
-	NoService     = "never recovers"
-	Exit          = "exit" // proves no violation
-	Down          = "down at the end"
-	Undecided     = "undecided" // a check is unknown in a run that has failed otherwise
+	StaleRead       = "stale read"
+	NeverWritten    = "read of a value that nobody wrote"
+	MissingWrites   = "missing writes"
+	DataGone        = "data gone" // the store itself says so
+	Panic           = "panic"
+	ForbiddenLine   = "forbidden line"
+	FailedAssertion = "failed assertion"
+	NoStart         = "does not start"
+	NoService       = "never recovers"
+	Exit            = "exit" // proves no violation
+	Down            = "down at the end"
+	Undecided       = "undecided" // a check is unknown in a run that has failed otherwise
 )
 
 // Unchecked accompanies the failures of a run that may have more, because the run or its check ended early.
@@ -149,6 +151,15 @@ func (all Failures) Has(s Signature) bool {
 	return slices.ContainsFunc(all, func(f Failure) bool { return f.Signature == s })
 }
 
+// Find returns the first failure for which a user's line stands; see [Signature.Matches].
+func (all Failures) Find(line string) (_ Failure, found bool) {
+	i := slices.IndexFunc(all, func(f Failure) bool { return f.Signature.Matches(line) })
+	if i < 0 {
+		return Failure{}, false
+	}
+	return all[i], true
+}
+
 // HasSymptom is like Has, but ignores the class of fault and the detail. s may come from an earlier release.
 func (all Failures) HasSymptom(s Signature) bool {
 	return slices.ContainsFunc(all, func(f Failure) bool { return f.Signature.SameSymptom(s) || f.Signature.Matches(s.String()) })
@@ -179,11 +190,4 @@ func (all Failures) After(s Signature) Failures {
 		return rest[:end]
 	}
 	return rest
-}
-
-// Repeats reports whether all has the failure s of an earlier run, which had the failures original. If that run was
-// stopped at a stale read, it could not yet show whether the write was lost.
-func (all Failures) Repeats(s Signature, original Failures) bool {
-	mayBeLoss := s.Symptom == StaleRead && original.Has(Unchecked)
-	return all.Has(s) || mayBeLoss && all.HasSymptom(Signature{Property: Durability, Symptom: MissingWrites})
 }

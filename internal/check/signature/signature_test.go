@@ -48,7 +48,8 @@ func crash(second int, fault signature.Fault) signature.Crash {
 
 func TestFailuresOfAHistory(t *testing.T) {
 	const (
-		stale     = "linearizability: stale read"
+		stale     = "linearizability: stale read, of an earlier state"
+		vanished  = "linearizability: stale read, of keys that vanished"
 		powerLoss = "durability: missing writes, across a power cut"
 		killLoss  = "durability: missing writes, across a kill"
 	)
@@ -94,6 +95,27 @@ func TestFailuresOfAHistory(t *testing.T) {
 			[][]history.Op{{swap(1, "a", "1"), swap(2, "a", "2"), read(5, "a", "2")}, {swap(6, "b", "3"), swap(7, "b", "4")}},
 			[]string{"linearizability: wrong compare-and-set"},
 		},
+		"keys that are empty at once until the next write have vanished": {
+			[][]history.Op{
+				{write(1, "a", "1"), read(4, "a", history.Absent), read(6, "a", history.Absent), write(7, "a", "2"), read(30, "a", "2")},
+				{write(2, "b", "3"), read(5, "b", history.Absent), write(8, "b", "4"), read(31, "b", "4")},
+			},
+			[]string{vanished},
+		},
+		"empty reads at different times are only stale": {
+			[][]history.Op{
+				{write(1, "a", "1"), read(2, "a", history.Absent), read(3, "a", history.Absent), write(4, "a", "2"), read(30, "a", "2")},
+				{write(5, "b", "3"), read(6, "b", history.Absent), write(8, "b", "4"), read(31, "b", "4")},
+			},
+			[]string{stale},
+		},
+		"a write that was read after a crash is not lost to it, if other reads are stale": {
+			[][]history.Op{
+				{write(1, "a", "1"), read(2, "a", history.Absent), read(30, "a", "1")},
+				{write(19, "b", "2"), read(21, "b", "2"), read(22, "b", history.Absent), write(23, "b", "3"), read(31, "b", "3")},
+			},
+			[]string{stale},
+		},
 		"a foreign value is not stale": {
 			[][]history.Op{{write(1, "a", "1"), read(2, "a", "7")}},
 			[]string{"linearizability: read of a value that nobody wrote"},
@@ -132,7 +154,18 @@ func TestNormalizeKeepsOnlyTheWordsOfAMessage(t *testing.T) {
 
 func TestASignatureNamesItsPropertyOnce(t *testing.T) {
 	v := checker.Verdict{
-		Status: checker.Invalid, Property: "serializability", Summary: "the history violates serializability: lost update",
+		Status: checker.Invalid, Property: "serializability", Kind: "isolation-anomaly", Subject: "serializability: lost update",
 	}
 	require.Equal(t, "serializability: lost update", signature.Run{}.Failures(v).First().String())
+}
+
+func TestASignatureOutlivesTheRewordingOfASummary(t *testing.T) {
+	for want, v := range map[string]checker.Verdict{
+		"revisions: a watch went back": {Property: "renamed", Kind: "watch-went-back"},
+		"my check: overdraft":          {Property: "my check", Kind: "mine", Subject: "overdraft"},
+	} {
+		v.Status = checker.Invalid
+		v.Summary = "reworded"
+		require.Equal(t, want, signature.Run{}.Failures(v).First().String())
+	}
 }

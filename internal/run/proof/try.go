@@ -22,6 +22,7 @@ type Try struct {
 
 	Outcome  tally.Outcome `json:"-"`
 	failures signature.Failures
+	recorded string // the signature of the recorded failure
 }
 
 // NewTry classifies the result of a run. failure is the signature of the recorded failure.
@@ -37,12 +38,15 @@ func NewTry(r harness.Result, failure string) Try {
 func (t *Try) setFailures(all signature.Failures, recorded string) {
 	t.failures = all
 	t.Signature = all.First().String()
-	for _, f := range all {
-		if f.Signature.Matches(recorded) {
-			t.Signature = f.Signature.String()
-			t.CameBack = true
-		}
+	t.recorded = recorded
+	if f, found := all.Find(recorded); found {
+		t.cameBackAs(f)
 	}
+}
+
+func (t *Try) cameBackAs(f signature.Failure) {
+	t.Signature = f.Signature.String()
+	t.CameBack = true
 }
 
 // NewPlanTry is like [NewTry] for the outcome of a plan.
@@ -91,8 +95,12 @@ func (t *Try) starve(reason string) {
 	}
 }
 
-// excuse sets t.IsKnown, or else makes t stand for its first failure that is not known.
+// excuse sets t.IsKnown, or else makes t stand for its first failure that is not known. That may be the
+// recorded failure after a milder crash.
 func (t *Try) excuse(known signature.Known) {
+	if f, found := known.Recurrence(t.failures, t.recorded); found {
+		t.cameBackAs(f)
+	}
 	if t.CameBack || len(t.failures) == 0 {
 		return
 	}

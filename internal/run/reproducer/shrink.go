@@ -72,7 +72,7 @@ func (r *Replayer) Shrink(ctx context.Context, timeLimit time.Duration, runsMax 
 	}
 	r.options.Progress(fmt.Sprintf("Shrinking %v, for at most %v; Ctrl-C ends that.", r.Recorded, timeLimit.Round(time.Second)))
 	t := r.original.Test
-	s := &shrinker{Replayer: r, deadline: time.Now().Add(timeLimit), runsMax: runsMax, failures: original.Failures}
+	s := &shrinker{Replayer: r, deadline: time.Now().Add(timeLimit), runsMax: runsMax, failures: original.Failures, known: known}
 	s.best.Target = target
 	if !t.Began.IsZero() && !t.Ended.IsZero() {
 		s.overhead = max(0, t.Ended.Sub(t.Began)-time.Duration(r.Recorded.Test.Time))
@@ -108,7 +108,8 @@ type shrinker struct {
 	deadline time.Time
 	runsMax  int
 	failures signature.Failures // of the original
-	overhead time.Duration      // the time that the latest run took beyond its main phase
+	known    signature.Known
+	overhead time.Duration // the time that the latest run took beyond its main phase
 	best     Shrunk
 }
 
@@ -117,6 +118,7 @@ type shrinker struct {
 func (s *shrinker) fails(ctx context.Context, candidate reproduce.Recorded) (bool, error) {
 	length := time.Duration(candidate.Test.Time)
 	var last proof.Try
+	target := s.best.Target // as the last try has it
 	found, tries := 0, 0
 	for ; found < shrinkFailuresNeeded && tries-found <= shrinkTriesMax-shrinkFailuresNeeded; tries++ {
 		switch needed := time.Duration(shrinkFailuresNeeded-found) * (length + s.overhead); {
@@ -138,9 +140,15 @@ func (s *shrinker) fails(ctx context.Context, candidate reproduce.Recorded) (boo
 		s.overhead = time.Since(began) - length
 		s.best.Runs++
 		result, _ := last.Dir.ReadResult() // there is none if the check ran out of time
-		if result.Failures.Repeats(s.best.Target, s.failures) {
+		f, isBack := s.known.Recurrence(result.Failures, s.best.Target.String())
+		_, isMatched := result.Failures.Find(s.best.Target.String()) // real power cuts break a journal's order by chance
+		switch {
+		case isBack:
 			found++
-		} else {
+			target = f.Signature
+		case isMatched, result.Failures.Repeats(s.best.Target, s.failures):
+			found++
+		default:
 			s.best.Others = s.best.Others.With(result.Failures.Others(s.best.Target)...)
 		}
 	}
@@ -149,6 +157,7 @@ func (s *shrinker) fails(ctx context.Context, candidate reproduce.Recorded) (boo
 	if found < shrinkFailuresNeeded {
 		return false, nil
 	}
+	s.best.Target = target
 	s.best.Dir = last.Dir
 	s.best.Text = last.Reason
 	return true, nil

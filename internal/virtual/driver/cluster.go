@@ -59,7 +59,9 @@ func (c *simulatedCluster) Close() error {
 	for _, id := range c.ids {
 		c.nodes[id].stop()
 		for _, crash := range c.nodes[id].crashes {
-			failures = append(failures, cluster.ExitError{Node: id, Text: fmt.Sprintf("%s %s", id, crash)})
+			crash.Node = id
+			crash.Text = fmt.Sprintf("%s %s", id, crash.Text)
+			failures = append(failures, crash)
 		}
 	}
 	return errors.Join(append(failures, c.world.Close())...)

@@ -32,12 +32,12 @@ type node struct {
 	awaitReady func(context.Context) error
 	secrets    *redact.Redactor
 
-	starting   sync.Mutex // keeps two faults from starting one program twice
-	starts     int        // the number of processes that it has started
-	stallOneIn int        // see cluster.Staller
-	stallLocks bool       // see cluster.LockStaller
-	mayExit    bool       // see live.Machines.Excuse
-	crashes    []string   // the exits that Senkei neither caused nor allowed
+	starting   sync.Mutex          // keeps two faults from starting one program twice
+	starts     int                 // the number of processes that it has started
+	stallOneIn int                 // see cluster.Staller
+	stallLocks bool                // see cluster.LockStaller
+	mayExit    bool                // see live.Machines.Excuse
+	crashes    []cluster.ExitError // the exits that Senkei neither caused nor allowed
 }
 
 // program is one program of a node.
@@ -111,7 +111,8 @@ func (n *node) startPrograms() error {
 func (n *node) watch(p *program, process *world.Process) {
 	<-process.Done()
 	if p.current == process && !p.stopping && !n.mayExit {
-		n.crashes = append(n.crashes, p.exitStatus("exited on its own")+"; "+logline.QuoteFatal(n.lastLines))
+		clause, line := logline.QuoteFatal(n.lastLines)
+		n.crashes = append(n.crashes, cluster.ExitError{Text: p.exitStatus("exited on its own") + "; " + clause, Line: line})
 	}
 }
 

@@ -118,7 +118,7 @@ func (s *Search) compareFailure(ctx context.Context, r *Run) finding {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	class := failureClass{r.Result.Signature, len(t.Nodes)}
+	class := failureClass{r.Result.Signature.WithoutCause(), len(t.Nodes)}
 	if _, known := c.failures[class]; !known {
 		c.failures[class] = s.compare(ctx, t, faults)
 	}

@@ -53,7 +53,7 @@ type Shrinker struct {
 	Runs    int                 // counts the runs so far
 	Stopped simulation.Stop     // why shrinking ended early, if it did
 	Known   signature.Known     // a run with several failures keeps one that is not among these
-	Target  signature.Signature // the failure that is kept
+	Target  signature.Signature // the failure that is kept, as the smallest run has it
 	Others  signature.Failures  // those that candidates had besides
 
 	best *Run
@@ -73,13 +73,22 @@ func (k *Shrinker) Shrink(ctx context.Context, recorded *Run) (*Run, error) {
 	before, _ := recorded.Dir.ReadResult() // a run that was never judged takes the failure that it has now
 	now := k.best.Result.Failures
 	k.Target = cmp.Or(k.Known.Target(before.Failures), k.Known.Target(now))
+	again, isBack := k.Known.Recurrence(now, k.Target.String())
+	if !isBack { // an earlier release did not tell the kinds of power cut apart
+		again, isBack = now.Find(k.Target.String())
+	}
 	switch {
 	case len(now) == 0:
 		return nil, usage.Errorf("this run shows no violation on the present build, so there is nothing to shrink")
-	case !now.Has(k.Target):
+	case !isBack:
 		return nil, usage.Errorf("this run had the failure %q, but has %q on the present build. To shrink that, run "+
 			"`%s`, and shrink the new run", k.Target, now.First(), cmdline.Senkei("replay", recorded.Dir))
+	case again.Signature.IsOf(signature.Expectations):
+		return nil, usage.Errorf("%s missed an expectation of its schedule, which need not hold under fewer faults; "+
+			"shorten the schedule yourself", recorded.Dir)
 	}
+	k.Target = again.Signature
+
 	err = k.shortenEnd(ctx)
 	for progress := true; err == nil && progress; {
 		progress, err = k.dropFaults(ctx)
@@ -107,12 +116,12 @@ func ShrinkTime(runTime time.Duration, faults, jobs int) time.Duration {
 	return runTime * time.Duration(2+bits.Len(uint(faults))+secondStageRuns/jobs)
 }
 
-// failsAlike reports whether r has the target. Once a run's report explains it, that of a smaller run must too.
-func (k *Shrinker) failsAlike(r *Run) bool {
-	if k.best.Result.Signature == k.Target {
-		return r.Result.Signature == k.Target
-	}
-	return r.Result.Failures.Has(k.Target)
+// failsAlike reports whether r has the target, perhaps after a milder crash, and returns its signature in r. Once a
+// run's report explains the target, that of a smaller run must too.
+func (k *Shrinker) failsAlike(r *Run) (signature.Signature, bool) {
+	f, found := k.Known.Recurrence(r.Result.Failures, k.Target.String())
+	wasExplained := k.best.Result.Signature == k.Target
+	return f.Signature, found && (!wasExplained || r.Result.Signature == f.Signature)
 }
 
 // shortenEnd is the first stage.
@@ -240,12 +249,15 @@ func (k *Shrinker) tryAll(ctx context.Context, candidates []candidate) (failed b
 		for _, r := range runs {
 			if r != nil && !failed {
 				k.Runs++
-				k.Others = k.Others.With(r.Result.Failures.Others(k.Target)...)
-			}
-			if r != nil && !failed && k.failsAlike(r) {
-				failed = true
-				k.best, r = r, k.best
-				k.Report(k.best)
+				if s, isAlike := k.failsAlike(r); isAlike {
+					failed = true
+					k.Target = s
+					k.Report(r)
+				}
+				k.Others = k.Others.With(r.Result.Failures...).Others(k.Target)
+				if failed {
+					k.best, r = r, k.best
+				}
 			}
 			if r != nil {
 				r.discard()

@@ -75,10 +75,15 @@ func TestShrinkingFollowsNoOtherFailure(t *testing.T) {
 	lossAcross := func(fault signature.Fault) *Run {
 		r := &Run{}
 		r.Result.Signature = signature.Signature{Property: signature.Durability, Fault: fault}
+		r.Result.Failures = signature.Failures{{Signature: r.Result.Signature}}
 		return r
 	}
 	k := Shrinker{best: lossAcross(signature.PowerCut)}
 	k.Target = k.best.Result.Signature
-	require.True(t, k.failsAlike(lossAcross(signature.PowerCut)))
-	require.False(t, k.failsAlike(lossAcross(signature.Kill)))
+	for fault, want := range map[signature.Fault]bool{
+		signature.PowerCut: true, signature.Kill: false, signature.UnorderedPowerCut: false,
+	} {
+		_, isAlike := k.failsAlike(lossAcross(fault))
+		require.Equal(t, want, isAlike, fault)
+	}
 }
