@@ -3,6 +3,7 @@ package harness
 import (
 	"os"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -10,6 +11,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/internal/recovery"
 	"senkei/history"
+	"senkei/internal/check/signature"
 )
 
 // storedSignatures returns the signatures of a run that an earlier release has stored with these verdicts.
@@ -46,6 +48,31 @@ func TestAnExitIsSignedByItsLine(t *testing.T) {
 	record.Down = []recovery.DownNode{{Node: "n1", Start: recovery.KeepsExiting}}
 	require.Equal(t, []string{"node: does not start: entry N is torn"}, storedSignatures(t, record, "", record.NodesVerdict("")))
 	require.Empty(t, storedSignatures(t, recovery.Record{}, "", checker.Verdict{Kind: checker.ThinEvidence}))
+}
+
+func TestAnExitIsSignedWithoutReadingItsText(t *testing.T) {
+	record := recovery.Record{Faults: 1, Exits: []cluster.ExitError{{Node: "n1", Text: "reworded", Line: "entry 7 is torn"}}}
+	require.Equal(t, []string{"node: exit: entry N is torn"}, storedSignatures(t, record, "", record.NodesVerdict("")))
+}
+
+func TestAFailureOfANodeIsDatedByItsLine(t *testing.T) {
+	d := Dir(t.TempDir())
+	require.NoError(t, os.MkdirAll(d.NodeLogs(), 0o755))
+	log := "1.000000s n1  starting\n2.000000s n1  panic: no\n6.000000s n1  starting\n7.000000s n1  panic: no\n"
+	require.NoError(t, os.WriteFile(d.MergedLog(), []byte(log), 0o644))
+	test := Test{Nodes: []history.NodeID{"n1"}}
+	run := signature.Run{Nodes: 1, Crashes: []signature.Crash{
+		{Fault: signature.Kill, From: 5 * time.Second, To: 6 * time.Second, Nodes: test.Nodes},
+	}}
+	crashBefore := func(symptom, line string) signature.Fault {
+		f := signature.NodeFailure{Node: "n1", Line: line}
+		f.Signature = Signature{Property: signature.Node, Symptom: symptom}
+		return d.withNodeFailures(test, run, nil, []signature.NodeFailure{f}).First().Fault
+	}
+
+	require.Equal(t, signature.NoCrash, crashBefore(signature.Panic, "panic: no"))
+	require.Equal(t, signature.Kill, crashBefore(signature.NoStart, "starting"), "the line was harmless at first")
+	require.Equal(t, signature.Kill, crashBefore(signature.Panic, "not in the log"))
 }
 
 func TestAFailureHidesNoUndecidedCheck(t *testing.T) {

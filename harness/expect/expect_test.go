@@ -225,6 +225,16 @@ func TestAFaultThatWasNeverInForceProvesNothing(t *testing.T) {
 	}
 }
 
+func TestAMissedExpectationHasOneSubjectForAllNodes(t *testing.T) {
+	s := newScene(growing, write(1, 1.1, history.OK), write(7, 7.1, history.OK), write(15, 15.1, history.OK))
+	for _, text := range []string{"kill n1", "kill n3"} {
+		s.history.Faults[0].Text = text
+		v := s.judge("commits: none")
+		require.Equal(t, missed, v.Kind)
+		require.Equal(t, "commits: none (kill)", v.Subject)
+	}
+}
+
 func TestDecodeToleratesTruncatedLine(t *testing.T) {
 	s := newScene(growing)
 	var file bytes.Buffer

@@ -165,3 +165,15 @@ func TestADoubtBesideAKnownFailureIsNoViolation(t *testing.T) {
 	r := run(t, Trial{Before: harness.Replays{Tries: 9, Found: 9}, Known: []string{"node"}}, Limits{Count: 40}, pass, try)
 	require.Equal(t, checker.Unknown, r.Verdict().Status)
 }
+
+func TestAFailureComesBackAfterAMilderCrashOrUnderItsReleasedLine(t *testing.T) {
+	s := harness.Signature{Property: signature.Node, Symptom: signature.Panic, Fault: signature.Kill}
+	result := harness.Result{Checks: checker.Verdict{Status: checker.Invalid}, Failures: harness.Failures{{Signature: s}}}
+	for recorded, want := range map[string]bool{
+		"node: panic": true, "node: panic, after a power cut": true, "node: panic, with no crash before": false,
+	} {
+		try := NewTry(result, recorded)
+		try.excuse(nil)
+		require.Equal(t, want, try.CameBack, recorded)
+	}
+}
