@@ -237,6 +237,10 @@ func (f checkFlags) request(cmd *cobra.Command) (req pipeline.Request, err error
 	if err != nil {
 		return req, err
 	}
+	if pipeline.HasWatches(w.Property) {
+		req.Watched = true
+		return req, nil
+	}
 	m, err := pipeline.ModelOf(w.Property)
 	req.Model = m.ID
 	if len(f.initial) == 0 {

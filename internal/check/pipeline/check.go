@@ -45,6 +45,8 @@ type Request struct {
 	Property     checker.Property
 	Model, Level string
 	Initial      history.Initial
+	// Watched admits lasting watches beside the registers, and checks them. It takes the place of Model.
+	Watched bool
 	// Settle is how long the replicas may take to converge after the last update. It applies only if the
 	// Model field names an eventually consistent model.
 	Settle time.Duration
@@ -284,6 +286,9 @@ func (p plan) judgeOperations(ctx context.Context, r *Result) error {
 	r.Model, r.Counts, r.Duration = p.spec.ID, h.Evidence.Counts, lengthOf(h)
 	guarded, release := judge.GuardMemory(search, p.Limits)
 	v := explainDirtyReads(guarded, h, property, h.Check(guarded, property, p.Limits))
+	if p.Watched {
+		v = withWatches(guarded, h, v, p.Limits)
+	}
 	release()
 	v = r.doubtIfKeyIgnored(v)
 	r.Verdict = h.Evidence.DowngradeIfVacuous(property, v)

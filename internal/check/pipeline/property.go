@@ -43,6 +43,9 @@ func (req Request) plan() (plan, error) {
 		}
 		return p, err
 	}
+	if req.Watched {
+		return p.planWatched()
+	}
 	if m, ok := findEventual(req.Model); ok {
 		return p.planEventual(m)
 	}
@@ -81,7 +84,7 @@ func ModelOf(p checker.Property) (specs.Spec, error) {
 		return specs.Spec{}, usagef("the workload has no model; it is judged by %s", p.Name())
 	}
 	if k.Model() == "" {
-		return specs.Spec{}, usagef("no model has all operations of the workload; only its whole run can be judged")
+		return specs.Spec{}, usagef("no model has all operations of the workload, so no certificate can cover them")
 	}
 	m, err := FindModel(k.Model())
 	if err != nil {
@@ -180,9 +183,13 @@ func admit(m specs.Spec, op *history.Op) error {
 // suggestModels returns advice for an error message, such as "choose --model set". The advice names each
 // model that supports all operations in h.
 func suggestModels(h *judge.History) string {
-	fit := specs.All()
+	fit, hasWatches := specs.All(), false
 	for _, ops := range h.ByKey() {
+		hasWatches = hasWatches || slices.ContainsFunc(ops, func(op history.Op) bool { return op.In.F == history.Follow })
 		fit = slices.DeleteFunc(fit, func(m specs.Spec) bool { return !m.Knows(history.History{Ops: ops}) })
+	}
+	if len(fit) == 0 && hasWatches {
+		return "choose --workload lasting-watch"
 	}
 	if len(fit) == 0 {
 		return "no model has all operations of this history"
