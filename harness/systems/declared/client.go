@@ -27,7 +27,7 @@ type Exchange struct {
 	Request string
 	Answer  string // the response, or the reason that none arrived
 	Rule    string // location of the matching rule; empty if none matched
-	Is      string // ok, absent, refused, fail, info, gone or next
+	Is      string // ok, absent, refused, fail, not-leader, info, gone or next
 	Why     string // why the outcome is info although the server responded
 
 	response   *response // nil if none arrived, and for a client program
@@ -60,26 +60,26 @@ func (c *client) Invoke(ctx context.Context, in history.Input) (history.Output, 
 	if !ok && !isStepwiseTxn {
 		return history.Output{}, fmt.Errorf("%s of a %s is not described: %w", in.F, c.object, cluster.ErrNoEffect)
 	}
-	at, err := c.target(ctx, in.F)
-	if err != nil {
-		return history.Output{}, c.s.classifyError(c.object, in.F, err)
-	}
-	var out history.Output
-	switch {
-	case isStepwiseTxn:
-		out, err = c.runTxn(ctx, at, object, in)
-	case in.F == history.Follow:
-		out, err = c.follow(ctx, at, &op, in)
-	default:
-		out, err = c.runOperation(ctx, at, &op, in)
-	}
-	if err == nil {
-		out.Value, err = normalizeResult(c.object, in, out.Value)
-	}
-	if in.F != history.Follow { // any node serves a watch, so it says nothing about the leader
-		c.noteOutcome(ctx, err)
-	}
-	return out, c.s.classifyError(c.object, in.F, err)
+
+	handle, hasHandle := c.handles[in.Key]
+	return c.invoke(ctx, in.F, func(at cluster.Node) (out history.Output, err error) {
+		switch {
+		case isStepwiseTxn:
+			out, err = c.runTxn(ctx, at, object, in)
+		case in.F == history.Follow:
+			out, err = c.follow(ctx, at, &op, in)
+		default:
+			out, err = c.runOperation(ctx, at, &op, in)
+		}
+
+		if err == nil {
+			out.Value, err = normalizeResult(c.object, in, out.Value)
+		}
+		if hasHandle && errors.Is(err, cluster.ErrNotLeader) { // the next node needs it for the same release
+			c.handles[in.Key] = handle
+		}
+		return out, c.s.classifyError(c.object, in.F, err)
+	})
 }
 
 // normalizeResult converts the value that an operation returned to the form that a history records. Only
@@ -375,6 +375,8 @@ func (r *Rule) output(a response, in history.Input) (history.Output, error) {
 	switch r.Is.text {
 	case "fail":
 		return history.Output{}, fmt.Errorf("%s: %w", summarize(a), cluster.ErrNoEffect)
+	case notLeader:
+		return history.Output{}, fmt.Errorf("%s: %w", summarize(a), cluster.ErrNotLeader)
 	case "gone":
 		return history.Output{}, fmt.Errorf("%s: %w", summarize(a), cluster.ErrGone)
 	case "absent":

@@ -118,7 +118,7 @@ type Rule struct {
 	Has      Word          `yaml:"has" doc:"a path that must be in the answer, and not null"`
 	Lacks    Word          `yaml:"lacks" doc:"a path that must not be in the answer, or be null"`
 	Where    Ordered[Text] `yaml:"where" doc:"the values required at these paths, as templates"`
-	Is       Word          `yaml:"is" doc:"ok: it happened. absent: it happened, and there was nothing. refused: the compare-and-set found another value. fail: it certainly had no effect. info: the outcome is unknown. gone: the healthy store says that the stored data no longer exists. next: go on with the next step" words:"ok absent refused fail info gone next" must:"yes"`
+	Is       Word          `yaml:"is" doc:"ok: it happened. absent: it happened, and there was nothing. refused: the compare-and-set found another value. fail: it certainly had no effect. not-leader: the same, because only the leader serves; the client tries the next node. info: the outcome is unknown. gone: the healthy store says that the stored data no longer exists. next: go on with the next step" words:"ok absent refused fail not-leader info gone next" must:"yes"`
 	Value    Word          `yaml:"value" doc:"the path of the result: names and numbers joined by dots, * for every element, . for the whole answer, header:NAME for a response header"`
 	As       Word          `yaml:"as" doc:"how the value is encoded. json: the value itself. text: a string that holds the value as JSON. string: a string that is the value. base64: such a string in base64. any: JSON, and any other text is a string that nobody wrote" words:"json text string base64 any"`
 	Each     Text          `yaml:"each" doc:"a template that builds the JSON text of a value from the field at that path, or from each match if value has a *"`
@@ -215,10 +215,13 @@ func (d *Description) Promised() string {
 func (d *Description) MajorityServes() bool { return d.Promise.Available.text == "majority" }
 
 // AsksOwnNode reports whether every operation is certain to go only to the node that its client is assigned to.
-// That is the node that the history records. The result is false in two cases:
+// That is the node that the history records. The result is false in three cases:
 //   - The YAML file tells Senkei to send every request to the leader.
+//   - A rule says not-leader, which sends the request on to other nodes.
 //   - The user supplies an external program to send the requests. That program may contact any node.
-func (d *Description) AsksOwnNode() bool { return d.Program == nil && d.Clients.Of.text != "leader" }
+func (d *Description) AsksOwnNode() bool {
+	return d.Program == nil && d.Clients.Of.text != "leader" && !d.hasNotLeaderRule()
+}
 
 // Sentence returns the system's name, guarantee and note as one sentence for reports.
 func (d *Description) Sentence() string {

@@ -131,7 +131,7 @@ func (r *Rule) overlooksStatus(a response) bool {
 		return false
 	case "ok":
 		return true
-	case "fail":
+	case "fail", notLeader:
 		return a.status >= 500
 	default:
 		aboutTheKey := []int{http.StatusNotFound, http.StatusConflict, http.StatusGone, http.StatusPreconditionFailed}

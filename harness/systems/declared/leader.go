@@ -73,14 +73,22 @@ func (s *System) leader(ctx context.Context, at cluster.Node) (history.NodeID, e
 	switch name := formatValue(v); {
 	case leader != "":
 		return leader, nil
-	case v == nil || name == "" || name == "0": // etcd reports "no leader" as 0
+	case v == nil || meansNobody(name):
 		return "", fmt.Errorf("%s knows no leader", at.ID)
 	default:
 		return "", &unclearError{
-			why:    string(at.ID) + " names a leader that is not one of the nodes",
+			why: string(at.ID) + " names a leader that is not one of the nodes (if that means nobody, let a rule " +
+				"under leader.answers say fail to it)",
 			answer: truncate(name),
 		}
 	}
+}
+
+// meansNobody reports whether a leader's name, which belongs to no node, says that there is no leader. etcd says that
+// with 0, and stores that count their nodes from 0 say it with -1.
+func meansNobody(name string) bool {
+	number, err := strconv.ParseInt(name, 10, 64)
+	return name == "" || err == nil && number <= 0
 }
 
 // rawLeaderName asks a node for the leader, and returns the name exactly as the node gave it, for use in an
@@ -124,7 +132,8 @@ func (s *System) queryLeader(ctx context.Context, at cluster.Node) (name any, st
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if self, ok := rule.lookup(a, how.Self.text); ok && how.Self.text != "" {
+	self, hasSelf := rule.lookup(a, how.Self.text)
+	if hasSelf && how.Self.text != "" && formatValue(self) != "-1" { // a node that is starting may have no ID yet
 		s.names[formatValue(self)] = at.ID
 	}
 	numbers := []struct {

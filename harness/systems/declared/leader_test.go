@@ -58,3 +58,16 @@ func TestStateRequiresAppliedIndex(t *testing.T) {
 		`leader: leader, commit: c, state: s}`, 1)), "store.yaml", ".")
 	golden.Says(t, err)
 }
+
+func TestAnOperationThatFindsNoLeaderHidesNothing(t *testing.T) {
+	d := read(t, fakeStoreDescription+"clients: {of: leader}\n")
+	for leader, want := range map[string]history.ErrorKind{
+		"null": history.OtherError, "0": history.OtherError, "-1": history.OtherError, `"-2"`: history.OtherError,
+		`"who"`: history.NotAsked,
+	} {
+		at := fixedServer(t, 200, `{"leader": `+leader+`}`, nil)
+		_, err := invoke(t, New(d, Options{}), at, history.OnRegister, writeOfOne)
+		require.Equal(t, history.Failed, cluster.OutcomeOf(err), leader)
+		require.Equal(t, want, cluster.ErrorKindOf(err), leader)
+	}
+}

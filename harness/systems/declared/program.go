@@ -87,13 +87,7 @@ func (c *programClient) Invoke(ctx context.Context, in history.Input) (history.O
 	if err := c.Start(ctx); err != nil {
 		return history.Output{}, err
 	}
-	at, err := c.target(ctx, in.F)
-	if err != nil {
-		return history.Output{}, c.s.classifyError(c.object, in.F, err)
-	}
-	out, err := c.ask(ctx, at, in)
-	c.noteOutcome(ctx, err)
-	return out, err
+	return c.invoke(ctx, in.F, func(at cluster.Node) (history.Output, error) { return c.ask(ctx, at, in) })
 }
 
 // ask has the running program perform the operation on the node "at".
@@ -152,12 +146,14 @@ func (c *programClient) interpret(message []byte, in history.Input) (out history
 		return out, is, err
 	case "fail":
 		return out, is, fmt.Errorf("%s: %w", why, cluster.ErrNoEffect)
+	case notLeader:
+		return out, is, fmt.Errorf("%s: %w", why, cluster.ErrNotLeader)
 	case "gone":
 		return out, is, fmt.Errorf("%s: %w", why, cluster.ErrGone)
 	case "info":
 		return out, is, errors.New(why)
 	default:
-		return out, "", t.unclearf("its field named is must be ok, refused, fail, info or gone")
+		return out, "", t.unclearf("its field named is must be ok, refused, fail, not-leader, info or gone")
 	}
 }
 

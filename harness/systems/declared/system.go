@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"senkei/harness/cluster"
 	"senkei/history"
@@ -32,6 +33,8 @@ type System struct {
 	forming  sync.Mutex                // guards s.formed
 	formed   int                       // number of completed requests of Description.Form, over all roles
 	dataDirs map[history.NodeID]string // known only if the nodes report assertions
+
+	likelyLeader atomic.Pointer[history.NodeID] // the node to ask first after a refusal; see not_leader.go
 
 	succeeded  sync.Map // the operations that have succeeded; see classifyError
 	claims     claimTable

@@ -2,6 +2,7 @@ package declared
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -9,7 +10,8 @@ import (
 	"senkei/history"
 )
 
-// This file chooses the node that a client asks, if clients ask the leader.
+// This file chooses the node that a client asks, if clients ask the leader. For a store that names its leader only by
+// refusing, see not_leader.go.
 //
 // A client looks for the leader again after each operation that does not succeed. But the clients of a node that has
 // served as the leader stay with it while it is merely silent. Otherwise a paused leader would wake up with no request
@@ -25,6 +27,31 @@ type route struct {
 	leader cluster.Node // cached leader, if clients send their requests to the leader
 }
 
+// askFunc performs an operation on one node.
+type askFunc func(at cluster.Node) (history.Output, error)
+
+// invoke performs an operation of type f by calling ask for the right node.
+func (r *route) invoke(ctx context.Context, f history.Func, ask askFunc) (history.Output, error) {
+	at, err := r.target(ctx, f)
+	if err != nil {
+		return history.Output{}, err
+	}
+
+	out, err := ask(at)
+	if f == history.Follow { // a watch belongs to its node, and says nothing about the leader
+		return out, err
+	}
+	r.noteOutcome(ctx, err)
+
+	if errors.Is(err, cluster.ErrNotLeader) {
+		return r.s.askOtherNodes(ctx, at, err, ask)
+	}
+	if err == nil && !f.Looks() {
+		r.s.likelyLeader.Store(&at.ID)
+	}
+	return out, err
+}
+
 // target returns the node to ask for f: the client's own node, or the leader.
 func (r *route) target(ctx context.Context, f history.Func) (cluster.Node, error) {
 	if r.s.d.Clients.Of.text != "leader" {
@@ -37,7 +64,7 @@ func (r *route) target(ctx context.Context, f history.Func) (cluster.Node, error
 	if r.leader.ID == "" {
 		id, err := r.s.leader(ctx, r.at)
 		if err != nil {
-			return cluster.Node{}, fmt.Errorf("nobody knows the leader: %w: %w", err, cluster.ErrNoEffect)
+			return cluster.Node{}, noLeaderError(err)
 		}
 		r.leader = r.s.node(id)
 	}
@@ -45,6 +72,17 @@ func (r *route) target(ctx context.Context, f history.Func) (cluster.Node, error
 		cluster.NoteRedirect(ctx, r.leader.ID)
 	}
 	return r.leader, nil
+}
+
+// noLeaderError returns the error of an operation that was not sent, because the search for the leader ended with cause.
+func noLeaderError(cause error) error {
+	err := fmt.Errorf("nobody knows the leader: %w: %w", cause, cluster.ErrNoEffect)
+
+	// If we did not understand the answer, the store may well have a leader, so this is no evidence of an outage.
+	if _, isUnclear := errors.AsType[*unclearError](cause); isUnclear || isProtocolError(cause) {
+		return fmt.Errorf("%w: %w", cluster.ErrNotAsked, err)
+	}
+	return err
 }
 
 // noteOutcome updates what is known of the leader after an operation, which ran with ctx and ended with err.

@@ -221,7 +221,7 @@ func (t *Trial) checkLeader(ctx context.Context, nodes []history.NodeID) {
 					id, l.expectOK(one, l.node(id), t.d.Leader.Claims)))
 			case status.Leader == "":
 				name := l.rawLeaderName(ctx, l.node(id))
-				ruleMayFit = ruleMayFit || !isSet(name)
+				ruleMayFit = ruleMayFit || !isSet(name) || meansNobody(name)
 				reports = append(reports,
 					fmt.Sprintf("%s names no known node: the field at %s is %s", id, t.d.Leader.Is, name))
 			default:
@@ -387,16 +387,9 @@ func (t *Trial) checkDurability(ctx context.Context) {
 				o.firstWrongFunc)
 			continue
 		}
-		client := t.sys.Open(t.at, o.object)
 		look.Key = o.key
-		op := history.Op{In: look.Input}
-		var err error
-		goal := func() string { return fmt.Sprintf("the %s %s to succeed again", o.object, look.F) }
-		t.awaitFirstAnswer(ctx, goal, func() bool {
-			op.Out, err = t.invoke(ctx, client, o.object, look.Input, healthyTimeout)
-			op.Outcome = cluster.OutcomeOf(err)
-			return op.Outcome == history.OK
-		})
+		op, err := t.readBack(ctx, o.object, look.Input)
+		client := t.sys.Open(t.at, o.object)
 		t.judgeReadBack(ctx, client, o, op, err)
 		_ = client.Close() // no request is in flight
 	}

@@ -117,17 +117,6 @@ func TestWithoutReflectionTheAdviceBeginsWithProto(t *testing.T) {
 	require.Contains(t, trial.problems[0], "counts as fail: name the .proto files")
 }
 
-func TestTheAdviceOnALeaderShowsTheLinesToAdd(t *testing.T) {
-	const section = `leader: {http: "GET /status?{{.Node}}", leader: leader}` + "\n"
-	_, told := runTrial(t, &fakeStore{onlyN2: true}, section, "")
-	_, advice, _ := strings.Cut(told, "If only the leader serves")
-	lines := strings.Split(advice, "\n")[1:3]
-	d := read(t, strings.Replace(fakeStoreDescription, section, "", 1)+
-		strings.TrimSpace(lines[0])+"\n"+strings.TrimSpace(lines[1]))
-	require.NotNil(t, d.Leader, told)
-	require.False(t, d.AsksOwnNode(), told)
-}
-
 func TestTrialSaysWhatItWaitsForAndWaitsOnlyOnce(t *testing.T) {
 	t.Parallel()
 	text := strings.Replace(fakeStoreDescription, "recover: 300ms", "recover: 1500ms", 1)

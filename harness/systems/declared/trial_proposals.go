@@ -15,7 +15,7 @@ import (
 )
 
 // This file proposes the lines that a description lacks, from the answers that a trial saw. It never proposes
-// "fail", because no answer proves that a request had no effect.
+// "fail", because no answer proves that a request had no effect. It proposes "not-leader" only on that condition.
 
 var (
 	// outcomeField matches the names of fields that commonly say how a request went.
@@ -34,6 +34,8 @@ func proposeRule(a response, f history.Func, o *triedObject) string {
 	value, hasValue := proposeValue(a, o.key, o.written)
 	looksAbsent := a.status == http.StatusNotFound || saysAbsent.MatchString(strings.Join(conditions, " ")+a.text)
 	switch {
+	case isFollowerRefusal(a):
+		return rule(notLeaderMeaning, "is: "+notLeader)
 	case f == history.Read && hasValue:
 		return rule("this is the value", "is: ok, "+value)
 	case canBeAbsent(f) && o.written == history.Absent && (looksAbsent || looksGood && o.operations == 1):
@@ -48,12 +50,11 @@ func proposeRule(a response, f history.Func, o *triedObject) string {
 
 // conditionsOf returns the conditions of a rule that fits the answer, and whether the answer looks like a success.
 func conditionsOf(a response) (conditions []string, looksGood bool) {
-	switch {
-	case a.status != 0:
-		conditions = []string{fmt.Sprintf("status: %d", a.status)}
-	case a.code != "":
-		conditions = []string{"status: " + a.code}
+	conditions = statusCondition(a)
+	if sign := followerSign(a); sign != "" {
+		return append(conditions, sign), false
 	}
+
 	if a.serverError != "" && a.code != "NOT_FOUND" && a.code != grpc.OK {
 		conditions = append(conditions, "error: "+strconv.Quote(regexp.QuoteMeta(truncate(a.serverError))))
 	}
@@ -75,6 +76,17 @@ func conditionsOf(a response) (conditions []string, looksGood bool) {
 		conditions = append(conditions, "where: {"+strings.Join(where, ", ")+"}")
 	}
 	return conditions, looksGood
+}
+
+// statusCondition returns the condition on the answer's status, or none if its protocol has no status.
+func statusCondition(a response) []string {
+	switch {
+	case a.status != 0:
+		return []string{fmt.Sprintf("status: %d", a.status)}
+	case a.code != "":
+		return []string{"status: " + a.code}
+	}
+	return nil
 }
 
 // proposeValue returns the "value" and "as" of a rule that takes want from the answer. If several fields hold it,
@@ -122,25 +134,3 @@ var (
 	// singleField matches an object with one string, and captures its name and its text.
 	singleField = regexp.MustCompile(`^\{"([^"]+)":"([^"]+)"\}\s*$`)
 )
-
-// proposeLeaderClients logs advice for a store in which only some nodes serve.
-func (t *Trial) proposeLeaderClients() {
-	switch {
-	case t.d.Program != nil:
-		t.logf("  If only the leader serves, let the client program follow it.")
-	case t.d.Leader != nil:
-		t.logf("  If only the leader serves, add:")
-		t.logf("    clients: {of: leader}")
-	default:
-		request := "http: GET /status"
-		if a := t.finalExchange().response; a != nil && a.code != "" {
-			request = "grpc: package.Service/Status"
-		}
-		t.logf("  If only the leader serves, add these lines, with the request that names the leader, and the path " +
-			"of that name in its answer:")
-		t.logf("    leader: {%s, leader: leader}", request)
-		t.logf("    clients: {of: leader}")
-		t.logf("  If a node says only whether it leads, write instead: leader: {claims: {%s, answers: "+
-			"[{where: {role: leader}, is: ok}]}}", request)
-	}
-}

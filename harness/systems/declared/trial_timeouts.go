@@ -111,7 +111,7 @@ func (d *Description) unsoundFailRules() []string {
 // failure. If so, it returns a phrase such as "a time-out (status 408 or 504)". Otherwise it returns "". Set
 // http if r applies to HTTP responses.
 func (r *Rule) ambiguousFailure(http bool) string {
-	if r.Is.text != "fail" && r.Is.text != "gone" {
+	if r.Is.text != "fail" && r.Is.text != notLeader && r.Is.text != "gone" {
 		return ""
 	}
 	for _, message := range []string{

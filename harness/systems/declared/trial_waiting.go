@@ -118,37 +118,92 @@ func (t *Trial) reportStartError(err error) bool {
 // awaitService waits until t.at accepts a change. If that node keeps refusing while another one serves, as a
 // follower may, the trial moves on to the other node.
 func (t *Trial) awaitService(ctx context.Context) {
-	others := slices.DeleteFunc(slices.Clone(cluster.RolesOf(t.cluster).ClientNodes()),
-		func(n history.NodeID) bool { return n == t.at.ID })
-	if t.stopped || len(others) == 0 || t.d.Clients.Of.text == "leader" {
+	if t.stopped || len(t.otherNodes()) == 0 || t.d.Clients.Of.text == "leader" {
 		return
 	}
-	began, refusals, server := time.Now(), 0, -1
+	began, refusals := time.Now(), 0
+	var server history.NodeID
 	var answer string
 	goal := func() string { return fmt.Sprintf("%s to accept a change%s", t.at.ID, answer) }
 	t.awaitFirstAnswer(ctx, goal, func() bool {
 		err := t.tryChange(ctx, t.at)
 		answer = t.quoteFinalExchange()
+		if asked := t.finalExchange().Node; err == nil && asked != "" {
+			t.at = t.inner().node(asked) // a not-leader rule may have led to another node, whose faults matter more
+		}
 		if err == nil || t.reportStartError(err) {
 			refusals = 0
 			return true
 		}
 		_, isUnclear := errors.AsType[*unclearError](err)
-		isRefusal := isUnclear || len(t.exchanges) > 0 && !t.finalExchange().unanswered
-		server = slices.IndexFunc(others, func(n history.NodeID) bool {
-			return isRefusal && t.tryChange(ctx, t.inner().node(n)) == nil
-		})
-		if refusals++; server < 0 {
+		server = t.findOtherServer(ctx, err)
+		if refusals++; server == "" {
 			refusals = 0
 		}
-		return refusals == refusalsMax || server < 0 && isUnclear && time.Since(began) > briefTimeout
+		return refusals == refusalsMax || server == "" && isUnclear && time.Since(began) > briefTimeout
 	})
-	if refusals == 0 || server < 0 || t.tryChange(ctx, t.at) == nil {
+	if refusals > 0 {
+		t.moveTo(ctx, server)
+	}
+}
+
+// otherNodes returns the nodes that serve clients, except for t.at.
+func (t *Trial) otherNodes() []history.NodeID {
+	return slices.DeleteFunc(slices.Clone(cluster.RolesOf(t.cluster).ClientNodes()),
+		func(n history.NodeID) bool { return n == t.at.ID })
+}
+
+// findOtherServer returns another node that accepts a change, if t.at has refused the latest operation with err.
+// Otherwise, or if there is none, it returns "".
+func (t *Trial) findOtherServer(ctx context.Context, err error) history.NodeID {
+	_, isUnclear := errors.AsType[*unclearError](err)
+	isRefusal := isUnclear || len(t.exchanges) > 0 && !t.finalExchange().unanswered
+	if !isRefusal || t.d.Clients.Of.text == "leader" {
+		return ""
+	}
+	for _, n := range t.otherNodes() {
+		if t.tryChange(ctx, t.inner().node(n)) == nil {
+			return n
+		}
+	}
+	return ""
+}
+
+// moveTo lets the trial go on with the node server, unless t.at accepts a change after all.
+func (t *Trial) moveTo(ctx context.Context, server history.NodeID) {
+	if t.tryChange(ctx, t.at) == nil {
 		return
 	}
-	t.logf("  NOTE: %s refuses changes that %s accepts%s.", t.at.ID, others[server], t.quoteFinalExchange())
+	t.logf("  NOTE: %s refuses changes that %s accepts%s.", t.at.ID, server, t.quoteFinalExchange())
 	t.proposeLeaderClients()
-	t.at = t.inner().node(others[server])
+	t.at = t.inner().node(server)
+}
+
+// readBack repeats a read after a restart until it succeeds. The election may outlast [Trial.awaitService], so it too
+// moves on from a node that keeps refusing while another one serves.
+func (t *Trial) readBack(ctx context.Context, o history.Object, in history.Input) (op history.Op, err error) {
+	op.In = in
+	refusals := 0
+	goal := func() string { return fmt.Sprintf("the %s %s to succeed again", o, in.F) }
+	t.awaitFirstAnswer(ctx, goal, func() bool {
+		client := t.sys.Open(t.at, o)
+		op.Out, err = t.invoke(ctx, client, o, in, healthyTimeout)
+		_ = client.Close() // no request is in flight
+		if op.Outcome = cluster.OutcomeOf(err); err == nil {
+			return true
+		}
+
+		server := t.findOtherServer(ctx, err)
+		if refusals++; server == "" {
+			refusals = 0
+		}
+		if refusals == refusalsMax {
+			refusals = 0
+			t.moveTo(ctx, server)
+		}
+		return false
+	})
+	return op, err
 }
 
 // tryChange sends a node the first change that the description knows, with a new key, and logs nothing.

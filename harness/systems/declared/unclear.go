@@ -20,7 +20,7 @@ import (
 // unclearError is the error for a response that cannot be interpreted.
 type unclearError struct {
 	why, answer   string
-	rule          string // one that would match the answer, if none did
+	advice        string // proposes a rule that would match the answer, if none did
 	isServerError bool   // the server itself marks the answer as an error
 	isOutage      bool   // the status says that the store is unavailable, whatever the request was
 }
@@ -50,7 +50,12 @@ func noRuleError(a response) error {
 	// A secret would not be masked once it is escaped.
 	conditions = slices.DeleteFunc(conditions, func(c string) bool { return strings.Contains(c, `\`) })
 	err := unclearf(a, reasonNoRule).(*unclearError)
-	err.rule = "{" + strings.Join(append(conditions, "is: info"), ", ") + "}"
+	meaning, is := "leaves the outcome open", "info"
+	if isFollowerRefusal(a) {
+		meaning, is = "means that "+notLeaderMeaning, notLeader
+	}
+	err.advice = fmt.Sprintf("if it %s, end the answers with {%s}", meaning,
+		strings.Join(append(conditions, "is: "+is), ", "))
 	return err
 }
 
@@ -77,8 +82,8 @@ func (s *System) classifyError(o history.Object, f history.Func, err error) erro
 	if _, worked := s.succeeded.Load(operation); ok && why.isServerError && worked {
 		return err
 	}
-	if ok && why.rule != "" {
-		err = fmt.Errorf("%w (if it leaves the outcome open, end the answers with %s)", err, why.rule)
+	if ok && why.advice != "" {
+		err = fmt.Errorf("%w (%s)", err, why.advice)
 	}
 	return mayServeError{err}
 }

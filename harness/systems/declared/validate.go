@@ -142,7 +142,8 @@ func (d *Description) checkLeader() error {
 	if l == nil {
 		if d.Clients.Of.text == "leader" {
 			return d.Clients.Of.errorf("clients cannot ask the leader unless it can be identified: write own, or " +
-				"add a line such as leader: {http: GET /status, leader: PATH}")
+				"add a line such as leader: {http: GET /status, leader: PATH}. If followers only refuse, write own, " +
+				"and let the rule for their answer say not-leader")
 		}
 		return nil
 	}

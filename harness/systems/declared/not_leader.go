@@ -1,0 +1,86 @@
+package declared
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net"
+	"slices"
+
+	"senkei/harness/cluster"
+	"senkei/history"
+)
+
+// This file finds the leader of a store whose followers refuse operations with an answer that a rule calls not-leader.
+//
+// Such an answer promises that the request had no effect, so the same operation may go to another node. Every operation
+// still asks the client's own node first. A follower that wrongly serves, or a second leader, would not show otherwise.
+
+// notLeader is the word with which a rule or a client program says that only the leader serves the request.
+const notLeader = "not-leader"
+
+// hasNotLeaderRule reports whether a rule of some operation says not-leader.
+func (d *Description) hasNotLeaderRule() bool {
+	for _, o := range d.Objects {
+		for i := range o.Value {
+			for _, q := range o.Value[i].Value.questions() {
+				if hasVerdict(q.Answers, notLeader) {
+					return true
+				}
+			}
+		}
+	}
+	return hasVerdict(d.Clients.Answers, notLeader)
+}
+
+// askOtherNodes offers an operation to each other node in turn, until one takes it up. The node "first" has refused it
+// with the error refusal, which stands if all others refuse too, or are down.
+func (s *System) askOtherNodes(
+	ctx context.Context, first cluster.Node, refusal error, ask askFunc,
+) (history.Output, error) {
+	others := s.leaderCandidates(first.ID)
+	for i, at := range others {
+		cluster.NoteRedirect(ctx, at.ID)
+		out, err := ask(at)
+
+		isSilent := cluster.OutcomeOf(err) == history.Unknown || ctx.Err() != nil
+		switch {
+		case err == nil:
+			s.likelyLeader.Store(&at.ID)
+		case isSilent: // or a paused node would hold up every operation
+			s.likelyLeader.Store(&others[(i+1)%len(others)].ID)
+		case errors.Is(err, cluster.ErrNotLeader) || isUnreachable(err):
+			continue
+		}
+		return out, err
+	}
+
+	cluster.NoteRedirect(ctx, first.ID)
+	return history.Output{}, refusal
+}
+
+// leaderCandidates returns the other nodes of n's role, in a ring that begins at the likely leader.
+func (s *System) leaderCandidates(n history.NodeID) (others []cluster.Node) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	ids := slices.Sorted(maps.Keys(s.nodes))
+	if likely := s.likelyLeader.Load(); likely != nil {
+		start, _ := slices.BinarySearch(ids, *likely)
+		ids = slices.Concat(ids[start:], ids[:start])
+	}
+
+	role := s.d.forNode(n)
+	for _, id := range ids {
+		if id != n && role.includes(id) {
+			others = append(others, s.nodes[id])
+		}
+	}
+	return others
+}
+
+// isUnreachable reports whether an operation failed because its connection could not be made or used.
+func isUnreachable(err error) bool {
+	_, isNetworkError := errors.AsType[*net.OpError](err)
+	return isNetworkError && errors.Is(err, cluster.ErrNoEffect)
+}
