@@ -28,7 +28,7 @@ func reportCampaign(cmd *cobra.Command, r campaign.Result, t *tally.Tally, saved
 		r.Campaign, s.Done, s.Shards, textfmt.Count(s.Runs, "run"), t.Total()))
 	v.addCampaignTotals(s)
 	findings := slices.DeleteFunc(campaign.Compare(s, earlier...), func(g campaign.Remembered) bool {
-		return len(earlier) == 0 && t.Known.Has(g.Failures.First())
+		return len(earlier) == 0 && t.Known.CoversFirst(g.Failures)
 	})
 	v.addFindings(findings, len(earlier) > 0)
 	groups := t.Groups()

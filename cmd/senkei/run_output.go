@@ -93,7 +93,7 @@ func (f *runFlags) reportResult(cmd *cobra.Command, system string, result checkR
 	})
 	v := result.text()
 	test := result.junitCase(system, f.junitName())
-	if all.Known.Has(result.Signature) {
+	if all.Known.CoversFirst(result.Failures) {
 		v = failedRunText(all, result)
 		result.ExitCode = all.ExitCode()
 		result.Known = outcome == tally.Known

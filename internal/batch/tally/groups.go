@@ -88,7 +88,7 @@ func (t *Tally) Groups() []Group {
 			members[k] = append(members[k], r)
 		}
 		for _, f := range t.Known.Listed(r.Failures) {
-			k := key{f.Signature, t.outcomeOf(f.Signature)}
+			k := key{f.Signature, t.outcomeOf(f)}
 			if f.Signature != r.Failures.First() {
 				r.Reason = f.Reason
 			}
@@ -111,11 +111,12 @@ func (t *Tally) Groups() []Group {
 	return groups
 }
 
-func (t *Tally) outcomeOf(s signature.Signature) Outcome {
+func (t *Tally) outcomeOf(f signature.Failure) Outcome {
+	f.Incidental = false // it stands for its group
 	switch {
-	case t.Known.Has(s):
+	case t.Known.Covers(f):
 		return Known
-	case s.IsViolation():
+	case f.Signature.IsViolation():
 		return Violated
 	}
 	return Undecided
@@ -186,7 +187,7 @@ func (e *Examples) Admit(known signature.Known, failures signature.Failures, lim
 		return false
 	}
 	first := exampleKey{failures.First(), true}
-	keep = e.kept[first] == 0 || e.kept[first] < limit && !known.Has(first.signature)
+	keep = e.kept[first] == 0 || e.kept[first] < limit && !known.CoversFirst(failures)
 	e.kept[first]++
 	for _, f := range known.Listed(failures) {
 		k := exampleKey{signature: f.Signature}

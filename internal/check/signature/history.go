@@ -204,7 +204,7 @@ func (d *derivation) ofIllegalResult(reason string, core *checker.Core) *illegal
 	ops := d.ops(core.Key)
 	missed := witness(core, func(op history.Op) bool { return misses(core.Culprit, op) })
 	p := period{missed.Start, core.Culprit.End}
-	f := &illegalResult{Failure: Failure{Signature: Signature{Property: Linearizability}, Reason: reason}, period: p}
+	f := &illegalResult{Failure: Failure{Signature: Signature{Property: Linearizability}, Reason: reason}}
 	switch {
 	case isNeverWritten(core.Culprit, ops):
 		f.Signature.Symptom = NeverWritten
@@ -217,10 +217,10 @@ func (d *derivation) ofIllegalResult(reason string, core *checker.Core) *illegal
 		return f
 	case d.crashesMajority(p):
 		f.Signature = Signature{Property: Durability, Symptom: MissingWrites, Fault: d.harshestCrash(p)}
-		f.survivedCrash = !d.crashesMajority(period{lastSighting(missed, core.Culprit, ops).Start, p.to})
+		f.follow(d.Run, missed, core.Culprit, ops)
 	default:
 		f.Signature.Symptom = StaleRead
-		f.emptyReads = d.countEmptyReads(core.Culprit, ops)
+		f.follow(d.Run, missed, core.Culprit, ops)
 	}
 	f.Incidental = slices.ContainsFunc(d.losses, func(l loss) bool { return l.overlaps(p) })
 	return f

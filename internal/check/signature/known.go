@@ -58,12 +58,15 @@ func (f Failure) Entry() string {
 // Covers reports whether f is known.
 func (k Known) Covers(f Failure) bool { return slices.ContainsFunc(k, f.IsCoveredBy) }
 
+// CoversFirst reports whether the failure that a run's verdict explains is known.
+func (k Known) CoversFirst(all Failures) bool { return len(all) > 0 && k.Covers(all[0]) }
+
 // IsCoveredBy reports whether one entry of a list makes f known.
 func (f Failure) IsCoveredBy(entry string) bool {
 	if f.Incidental {
 		entry = strings.TrimSuffix(entry, incidentalSuffix)
 	}
-	return f.Signature != Unchecked && f.Signature.Matches(entry)
+	return f.Signature != Unchecked && f.matches(entry)
 }
 
 // New returns the failures that are not known, the violations first.

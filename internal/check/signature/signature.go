@@ -133,6 +133,13 @@ type Failure struct {
 	Reason    string    `json:"reason,omitempty"` // describes one instance
 	// Incidental is set if the failure may well follow from another of the run, as an outage does from a panic.
 	Incidental bool `json:"incidental,omitempty"`
+	// Former is the line of release 079ccbc7, if that release took the failure for one of another property.
+	Former string `json:"former,omitempty"`
+}
+
+// matches reports whether a line that a user has kept stands for f.
+func (f Failure) matches(line string) bool {
+	return f.Signature.Matches(line) || f.Former != "" && f.Former == line
 }
 
 // Failures lists the failures of one run, each signature once. The first is the one that the verdict explains.
@@ -153,7 +160,7 @@ func (all Failures) Has(s Signature) bool {
 
 // Find returns the first failure for which a user's line stands; see [Signature.Matches].
 func (all Failures) Find(line string) (_ Failure, found bool) {
-	i := slices.IndexFunc(all, func(f Failure) bool { return f.Signature.Matches(line) })
+	i := slices.IndexFunc(all, func(f Failure) bool { return f.matches(line) })
 	if i < 0 {
 		return Failure{}, false
 	}
@@ -162,7 +169,7 @@ func (all Failures) Find(line string) (_ Failure, found bool) {
 
 // HasSymptom is like Has, but ignores the class of fault and the detail. s may come from an earlier release.
 func (all Failures) HasSymptom(s Signature) bool {
-	return slices.ContainsFunc(all, func(f Failure) bool { return f.Signature.SameSymptom(s) || f.Signature.Matches(s.String()) })
+	return slices.ContainsFunc(all, func(f Failure) bool { return f.Signature.SameSymptom(s) || f.matches(s.String()) })
 }
 
 // With appends those of more whose signatures are new.
@@ -171,7 +178,13 @@ func (all Failures) With(more ...Failure) Failures {
 		i := slices.IndexFunc(all, func(other Failure) bool { return other.Signature == f.Signature })
 		if i < 0 {
 			all = append(all, f)
-		} else if all[i].Incidental && !f.Incidental {
+			continue
+		}
+
+		if all[i].Former == "" || f.Former == "" { // the former line of one never covered the other
+			all[i].Former, f.Former = "", ""
+		}
+		if all[i].Incidental && !f.Incidental {
 			all[i] = f
 		}
 	}

@@ -109,10 +109,9 @@ func TestFailuresOfAHistory(t *testing.T) {
 			},
 			[]string{stale},
 		},
-		"a write that was read after a crash is not lost to it, if other reads are stale": {
+		"a key that was written after a crash is not lost to it": {
 			[][]history.Op{
-				{write(1, "a", "1"), read(2, "a", history.Absent), read(30, "a", "1")},
-				{write(19, "b", "2"), read(21, "b", "2"), read(22, "b", history.Absent), write(23, "b", "3"), read(31, "b", "3")},
+				{write(19, "b", "2"), write(21, "b", "3"), read(22, "b", history.Absent), write(23, "b", "4"), read(31, "b", "4")},
 			},
 			[]string{stale},
 		},
@@ -168,4 +167,17 @@ func TestASignatureOutlivesTheRewordingOfASummary(t *testing.T) {
 		v.Summary = "reworded"
 		require.Equal(t, want, signature.Run{}.Failures(v).First().String())
 	}
+}
+
+func TestAStaleReadMatchesTheLossThatAReleaseTookItFor(t *testing.T) {
+	ops := []history.Op{write(19, "a", "1"), read(21, "a", "1"), read(22, "a", history.Absent), write(23, "a", "2")}
+	v := specs.KV.Property.CheckKey(t.Context(), "a", history.History{Ops: ops}, checker.Limits{})
+	checker.CoreOf(v.Evidence).Named = ops[:1] // a proof need not cite the latest witness
+	run := signature.Run{Nodes: 1, Crashes: []signature.Crash{crash(20, signature.Kill)}, Ops: func(string) []history.Op { return ops }}
+	all := run.Failures(v)
+	require.Equal(t, signature.StaleRead, all.First().Symptom)
+
+	known := signature.Known{"durability: missing writes, across a kill"}
+	require.Empty(t, known.New(all))
+	require.NotEmpty(t, known.New(all.With(signature.Failure{Signature: all.First()})), "that line hid no other stale read")
 }

@@ -1,6 +1,7 @@
 package signature
 
 import (
+	"math"
 	"slices"
 
 	"senkei/history"
@@ -22,25 +23,42 @@ const emptyReadsMin = 3
 // illegalResult is the first violation of linearizability on one key.
 type illegalResult struct {
 	Failure
-	period // from the missed write to the operation that missed it
+	period // from the last sighting of the missed write to the operation that missed it
 
 	isTransient   bool // the missed write was seen again
-	survivedCrash bool // it was seen after the crash to which its loss is put down
+	survivedCrash bool // no majority crashed in the period
 	emptyReads    int  // see Run.countEmptyReads
+}
+
+// follow records what became of the write that the culprit missed.
+//
+// The proof of a violation is minimal, so it may cite a write from long before. Any write shows that a key cannot be
+// empty. To tell whether a crash took the key, we need the last operation that saw it.
+func (r *illegalResult) follow(run Run, missed, culprit history.Op, ops []history.Op) {
+	last := lastSighting(missed, culprit, ops)
+	r.period = period{last.Start, culprit.End}
+	r.isTransient = culprit.Looked() && isSeenAfter(last, culprit, ops)
+	r.survivedCrash = !run.crashesMajority(r.period)
+	if !r.isTransient {
+		r.emptyReads = run.countEmptyReads(culprit, ops)
+	}
 }
 
 // reconcile revises the failure of each key in the light of the others.
 func (d *derivation) reconcile(results []*illegalResult) {
-	// If the store is known to miss writes that it still has, and no write is known to be lost, then one more missed
-	// write is probably the same bug.
-	isTransient := func(r *illegalResult) bool { return r.isTransient }
-	if len(d.losses) == 0 && slices.ContainsFunc(results, isTransient) {
-		for _, r := range results {
-			if r.survivedCrash {
-				r.Signature = Signature{Property: Linearizability, Symptom: StaleRead}
-			} else if r.Signature.IsOf(Durability) {
-				r.Incidental = true
-			}
+	hasLoss := len(d.losses) > 0
+	hasTransient := slices.ContainsFunc(results, func(r *illegalResult) bool { return r.isTransient })
+	for _, r := range results {
+		// A cluster may still lose a write to a crash after one node has shown it again. So it takes another stale
+		// read to acquit the crash.
+		isCrashAcquitted := r.isTransient || r.survivedCrash && (d.Nodes == 1 || hasTransient)
+		switch {
+		case !r.Signature.IsOf(Durability), hasLoss:
+		case isCrashAcquitted:
+			r.Former = r.Signature.String()
+			r.Signature = Signature{Property: Linearizability, Symptom: StaleRead}
+		case hasTransient: // probably the same bug
+			r.Incidental = true
 		}
 	}
 
@@ -71,31 +89,43 @@ func (r *illegalResult) hasVanished(all []*illegalResult) bool {
 	return r.emptyReads > 0 && reads >= emptyReadsMin
 }
 
-// countEmptyReads returns how many reads found the key empty, from the culprit until the next change. In a cluster, only
-// the nodes that had shown the key before count, because any other may merely lag.
+// countEmptyReads returns how many reads found the key empty, from the culprit until it had a value again. In a cluster,
+// only the nodes that had shown the key before count, because any other may merely lag.
 func (r Run) countEmptyReads(culprit history.Op, ops []history.Op) (count int) {
 	hasShown := map[history.NodeID]bool{}
+	refilled := math.MaxInt // the position by which the key had a value again
 	for _, op := range ops {
-		isRead := op.In.F == history.Read && op.Outcome == history.OK
-		isEmpty := isRead && len(observed.Found(&op)) == 0
 		switch {
-		case op.Invoke < culprit.Invoke:
-			hasShown[op.Node] = hasShown[op.Node] || isRead && !isEmpty && op.Complete < culprit.Invoke
-		case isEmpty && (r.Nodes == 1 || hasShown[op.Node]):
-			count++
-		case op.Changed(), isRead && !isEmpty:
+		case op.Invoke > refilled, op.Invoke > culprit.Invoke && op.In.F == history.Delete:
 			return count
+		case op.Complete < culprit.Invoke:
+			hasShown[op.Node] = hasShown[op.Node] || op.Looked() && showsValue(op)
+		case isEmptyRead(op) && (r.Nodes == 1 || hasShown[op.Node]):
+			count++
+		case op.Invoke > culprit.Invoke && showsValue(op):
+			refilled = min(refilled, op.Complete)
 		}
 	}
 	return count
 }
 
-// lastSighting returns the last operation before the culprit that still found the value of missed, or else missed.
+func isEmptyRead(op history.Op) bool {
+	return op.In.F == history.Read && op.Outcome == history.OK && len(observed.Found(&op)) == 0
+}
+
+// showsValue reports whether op proves that its key held a value.
+func showsValue(op history.Op) bool {
+	return op.Outcome == history.OK && (op.Looked() || op.Changed()) && len(shownBy(op)) > 0
+}
+
+// lastSighting returns the last operation before the culprit that found the value of missed, or any value if the culprit
+// found none. It returns missed if there is no such operation.
 func lastSighting(missed, culprit history.Op, ops []history.Op) history.Op {
-	values := shownBy(missed)
 	for _, op := range slices.Backward(ops) {
-		isBetween := op.Invoke > missed.Invoke && op.Complete < culprit.Invoke
-		if isBetween && op.Outcome == history.OK && len(values) > 0 && finds(op, values) {
+		if op.Invoke <= missed.Invoke || op.Complete > culprit.Invoke || !showsValue(op) {
+			continue
+		}
+		if isEmptyRead(culprit) || showsValue(missed) && finds(op, shownBy(missed)) {
 			return op
 		}
 	}
