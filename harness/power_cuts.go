@@ -24,6 +24,8 @@ func savePowerCuts(c cluster.Cluster, dir Dir) error {
 		for j, loss := range cut.Losses {
 			cut.Losses[j].Path = mask(loss.Path)
 			cut.Losses[j].OldPath = mask(loss.OldPath)
+			cut.Losses[j].CommittedBy = mask(loss.CommittedBy)
+			cut.Losses[j].OvertakenBy = mask(loss.OvertakenBy)
 		}
 	}
 	return rundir.WriteLines(dir.files().PowerCuts(), cuts)

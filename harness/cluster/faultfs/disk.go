@@ -50,6 +50,7 @@ type Disk struct {
 	contents  map[uint64]*dataLog // by inode
 	names     nameLog
 	seq       uint64       // counts the changes of contents and names, so that a sync can tell which came before it
+	committed journalPoint // the latest change that a journal would have committed for a sync
 	openers   map[int]bool // threads that have opened something since the disk was mounted
 	device    uint64       // device number; changes with every mount
 	markInode uint64       // inode of the file that Mark wrote
@@ -79,7 +80,7 @@ func Available() error {
 	if err != nil {
 		return fmt.Errorf("disks for fault injection need FUSE, which this machine does not have: %w", err)
 	}
-	_, err = tracefs()
+	_, err = findSyncTracepoints()
 	return errors.Join(err, file.Close())
 }
 

@@ -14,6 +14,8 @@ type fsync struct {
 	span     span
 	dataOnly bool     // it is an fdatasync
 	path     []uint64 // the inode and the directories above it; nil if their names are durable
+
+	backingPath string
 }
 
 // beginSync begins a sync of the bytes s of the file or directory at path.
@@ -22,7 +24,7 @@ func (d *Disk) beginSync(inode uint64, path string, s span, dataOnly bool) *fsyn
 		d.addUsage(path, usage{syncedOrMapped: true})
 	}
 	delete(d.neverSynced, inode)
-	f := &fsync{seq: d.seq, inode: inode, span: s, dataOnly: dataOnly}
+	f := &fsync{seq: d.seq, inode: inode, span: s, dataOnly: dataOnly, backingPath: path}
 	if len(d.names.changes) == 0 || d.names.durable[inode] {
 		return f
 	}
@@ -36,12 +38,14 @@ func (d *Disk) beginSync(inode uint64, path string, s span, dataOnly bool) *fsyn
 }
 
 // finishSync makes a file's data or a directory's entries durable. Like ext4, XFS and Btrfs, it also saves the path:
-// syncing a/b/c saves the entries a, b and c. Unlike a journal, it saves no unrelated change.
+// syncing a/b/c saves the entries a, b and c. Unlike a journal, it saves no unrelated change. It
+// only notes how far a journal would have been committed.
 //
 // As on ext4, an fdatasync that has no metadata to commit does not save a rename.
 func (d *Disk) finishSync(f *fsync) {
 	savesRenames := !f.dataOnly
 	if log := d.contents[f.inode]; log != nil {
+		d.commitJournal(f, log.lastResize(f.seq))
 		metadata := log.sync(f.seq, f.span)
 		savesRenames = savesRenames || metadata
 	}
@@ -49,7 +53,7 @@ func (d *Disk) finishSync(f *fsync) {
 		return
 	}
 	complete := true
-	d.commitNames(func(c *nameChange) bool {
+	latest := d.commitNames(func(c *nameChange) bool {
 		switch {
 		case c.seq > f.seq:
 		case c.from.dir == f.inode || c.to.dir == f.inode:
@@ -62,6 +66,8 @@ func (d *Disk) finishSync(f *fsync) {
 		complete = false
 		return false
 	})
+	d.commitJournal(f, latest)
+
 	if d.names.durable == nil {
 		d.names.durable = map[uint64]bool{}
 	}

@@ -5,9 +5,12 @@ package faultfs
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -18,10 +21,12 @@ import (
 	"senkei/internal/dev/testlevel"
 )
 
-// The test accepts any listed state, so it does not matter when the kernel writes back by itself.
+var mkfsOptions = map[string][]string{"ext4": {"-q", "-b", "4096"}, "xfs": {"-q"}}
+
+// The test accepts any state of the disk with a journal, so it does not matter when the kernel writes back by itself.
 func TestRealFileSystemsLeaveOnlyStatesOfTheModel(t *testing.T) {
 	testlevel.Slow(t, testlevel.Process)
-	for kind, options := range map[string][]string{"ext4": {"-q", "-b", "4096"}, "xfs": {"-q"}} {
+	for kind, options := range mkfsOptions {
 		t.Run(kind, func(t *testing.T) {
 			image := newImage(t, kind, options)
 			for name, c := range cutCases {
@@ -38,10 +43,64 @@ func TestRealFileSystemsLeaveOnlyStatesOfTheModel(t *testing.T) {
 					states = append(states, image.program(dir).state())
 				}
 				t.Logf("%s: %q", name, states)
-				assert.Subset(t, c.states, states, name)
+				assert.Subset(t, orderedStates(name), states, name)
 			}
 		})
 	}
+}
+
+// A real file system must leave the names that it had at some moment, and none before the last commit of the model.
+func TestRealFileSystemsCommitAtLeastAsMuchAsTheModel(t *testing.T) {
+	testlevel.Slow(t, testlevel.Process)
+	for kind, options := range mkfsOptions {
+		t.Run(kind, func(t *testing.T) {
+			image := newImage(t, kind, options)
+			d := newDirectDisk(t)
+			for seed := range uint64(25) {
+				model, onImage := newProgram(t, d), image.program(fmt.Sprint(seed))
+				onImage.must(onImage.mkdir("."))
+				onImage.sync(".")
+
+				names := map[uint64][]string{d.seq: nil} // by the latest change
+				rng := rand.New(rand.NewPCG(seed, 0))
+				for range 30 {
+					call := drawCall(rng, model.files())
+					call(model)
+					call(onImage)
+					names[d.seq] = model.files()
+				}
+
+				image.cutPower()
+				maps.DeleteFunc(names, func(seq uint64, _ []string) bool { return seq < d.committed.seq })
+				assert.Contains(t, slices.Collect(maps.Values(names)), image.program(fmt.Sprint(seed)).files(), "seed %d", seed)
+			}
+		})
+	}
+}
+
+// drawCall returns a random call for a directory with the given files. Each new name is unlike all before it.
+func drawCall(rng *rand.Rand, files []string) func(program) {
+	fresh := fmt.Sprint(rng.Uint64())
+	if len(files) == 0 {
+		return func(p program) { p.create(fresh, "a") }
+	}
+
+	file := files[rng.IntN(len(files))]
+	size := rng.Int64N(3 * pageBytes)
+	calls := []func(program){
+		func(p program) { p.create(fresh, "a") },
+		func(p program) { p.create(fresh, "") },
+		func(p program) { p.must(p.rename(file, fresh, 0)) },
+		func(p program) { p.must(p.link(file, fresh)) },
+		func(p program) { p.must(p.remove(file)) },
+		func(p program) { p.write(file, 0, "b") },
+		func(p program) { p.write(file, fileAt(p.on(file)).size, "c") },
+		func(p program) { p.truncate(file, size) },
+		func(p program) { p.allocate(file, 0, 0, size+1) },
+		func(p program) { p.sync(file) },
+		func(p program) { p.syncData(file) },
+	}
+	return calls[rng.IntN(len(calls))]
 }
 
 // commitJournal syncs a new file elsewhere.

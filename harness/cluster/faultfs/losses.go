@@ -136,11 +136,8 @@ func (l listing) nameNotIn(other listing, inode uint64) string {
 }
 
 // noteLostNames records how the names differ from those before they were rolled back.
-func (d *Disk) noteLostNames(before listing) error {
-	after, err := d.list()
-	if err != nil {
-		return err
-	}
+func (d *Disk) noteLostNames(before, after listing, proof journalProof) {
+	spans := undoneSpans(d.names.changes, after)
 	for _, f := range before.files {
 		if after.has(f) {
 			continue
@@ -150,18 +147,24 @@ func (d *Disk) noteLostNames(before listing) error {
 			Dir: f.isDir, Reverted: after.inodes[f.entry] != 0, NeverSynced: d.neverSynced[f.inode],
 			Blank: before.blank[f.inode],
 		}
+		undone := spans[f.entry]
 		if loss.OldPath == "" {
 			loss.Kind = diskloss.Creation
 			loss.OldPath = d.formerName(f)
+			if log := d.contents[f.inode]; log != nil { // its unsynced data has gone with it
+				undone.last = max(undone.last, log.lastChange())
+			}
 		}
+		proof.mark(&loss, undone)
 		d.losses = append(d.losses, loss)
 	}
 	for _, f := range after.files {
 		if before.inodes[f.entry] == 0 && before.nameNotIn(after, f.inode) == "" {
-			d.losses = append(d.losses, diskloss.Loss{Kind: diskloss.Removal, Path: f.path, Bytes: f.size, Dir: f.isDir})
+			loss := diskloss.Loss{Kind: diskloss.Removal, Path: f.path, Bytes: f.size, Dir: f.isDir}
+			proof.mark(&loss, spans[f.entry])
+			d.losses = append(d.losses, loss)
 		}
 	}
-	return nil
 }
 
 // formerName returns the first name of f in the undo log, or "" if f still has it.

@@ -15,6 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 	"pgregory.net/rapid"
+
+	"senkei/internal/base/diskloss"
 )
 
 // oracle knows what a power cut may leave. It looks at the whole disk after each call, and remembers every version of
@@ -178,8 +180,14 @@ func TestSyncedDataNeverVanishes(t *testing.T) {
 					if seed := rapid.Uint64().Draw(t, "seed"); seed%4 != 0 {
 						rng = rand.New(rand.NewPCG(seed, 0))
 					}
-					require.NoError(t, d.CutPower(rng))
-					o.checkCut(rng != nil)
+					if rapid.Bool().Draw(t, "in order") {
+						require.NoError(t, d.CutPowerInOrder(rng))
+						require.False(t, diskloss.Cut{Losses: d.Losses()}.BreaksOrder(), "%+v", d.Losses())
+						o.checkCut(true) // a journal may have committed a truncation
+					} else {
+						require.NoError(t, d.CutPower(rng))
+						o.checkCut(rng != nil)
+					}
 				}
 			})
 		})

@@ -18,56 +18,77 @@ import (
 // killed.
 //
 // If rng is nil, all unsynced changes are lost. Otherwise a coin flip decides between two outcomes. Either
-// all unsynced changes are lost, or a random part of them survives, as on a real disk.
-func (d *Disk) CutPower(rng *rand.Rand) error {
+// all unsynced changes are lost, or a random part of them survives, in any order that POSIX allows.
+func (d *Disk) CutPower(rng *rand.Rand) error { return d.cutPower(rng, false) }
+
+// CutPowerInOrder is like [Disk.CutPower], but keeps the order of a journal, as ext4 and XFS do. With the same rng, it
+// does the same damage, as far as that order allows.
+func (d *Disk) CutPowerInOrder(rng *rand.Rand) error { return d.cutPower(rng, true) }
+
+func (d *Disk) cutPower(rng *rand.Rand, inOrder bool) error {
 	if !d.direct {
-		if err := d.syncs.catchUp(); err != nil {
-			return err
-		}
+		d.syncs.catchUp()
 	}
 	var seed *damageSeed
 	if rng != nil && rng.IntN(2) != 0 {
 		seed = &damageSeed{rng.Uint64()}
 	}
-	err := d.whileUnmounted(func() error {
-		d.afterNameChange()
-		d.losses = nil
-		before, err := d.list()
-		if err != nil {
-			return err
-		}
-		before.blank = d.findBlankFiles(before)
-		if seed != nil {
-			d.commitSomeNames(seed)
-		}
-		if err := d.restoreNames(before); err != nil {
-			return err
-		}
-		return d.restoreContents(before, seed)
-	})
-	if err != nil {
+	if err := d.whileUnmounted(func() error { return d.rollBack(seed, inOrder) }); err != nil {
 		return fmt.Errorf("discard the disk's unsynced writes: %w", err)
 	}
 	return nil
+}
+
+// rollBack undoes the unsynced changes that do not survive, and records the losses.
+func (d *Disk) rollBack(seed *damageSeed, inOrder bool) error {
+	d.afterNameChange()
+	d.losses = nil
+	before, err := d.list()
+	if err != nil {
+		return err
+	}
+	before.blank = d.findBlankFiles(before)
+
+	// The names come first, because a file's damage is drawn by the name that it is left with.
+	pending := slices.Clone(d.names.changes)
+	survives := d.drawNames(seed)
+	var end journalEnd
+	if inOrder {
+		survives, end = d.orderNames(survives)
+	}
+	d.commitNames(survives)
+	after, err := d.restoreNames(before)
+	if err != nil {
+		return err
+	}
+
+	files, err := d.drawTears(seed)
+	if err != nil {
+		return err
+	}
+	if inOrder {
+		d.orderSizes(files, end)
+	}
+
+	proof := d.proveJournal(pending, after, files)
+	d.noteLostNames(before, after, proof)
+	return d.restoreContents(files, before, proof)
 }
 
 // damageSeed decides which unsynced changes survive one power cut. Each file draws from a stream of its own, so that an
 // added log file or sync leaves the damage to the other files as it was.
 type damageSeed struct{ value uint64 }
 
-// stream returns the random stream with the given name, or nil if s is nil.
+// stream returns the random stream with the given name.
 func (s *damageSeed) stream(name string) *rand.Rand {
-	if s == nil {
-		return nil
-	}
 	return rand.New(rand.NewChaCha8(sha256.Sum256(fmt.Appendf(nil, "%d %s", s.value, name))))
 }
 
-// commitSomeNames picks the changes of names that survive: all, or the first few as in a journal, or any.
-func (d *Disk) commitSomeNames(seed *damageSeed) {
+// drawNames picks the changes of names that survive: all, or the first few, or any. If seed is nil, none does.
+func (d *Disk) drawNames(seed *damageSeed) func(*nameChange) bool {
 	changes := d.names.changes
-	if len(changes) == 0 {
-		return
+	if seed == nil || len(changes) == 0 {
+		return func(*nameChange) bool { return false }
 	}
 	streams := map[string]*rand.Rand{}
 	draws := map[uint64]uint64{} // by seq
@@ -80,38 +101,46 @@ func (d *Disk) commitSomeNames(seed *damageSeed) {
 	switch seed.stream("order").IntN(4) {
 	case 0:
 		firstLost := slices.MinFunc(changes, func(a, b *nameChange) int { return cmp.Compare(draws[a.seq], draws[b.seq]) })
-		d.commitNames(func(c *nameChange) bool { return c.seq < firstLost.seq })
+		return func(c *nameChange) bool { return c.seq < firstLost.seq }
 	case 1:
-		d.commitNames(func(c *nameChange) bool { return draws[c.seq]%2 == 0 })
+		return func(c *nameChange) bool { return draws[c.seq]%2 == 0 }
 	default:
-		d.commitNames(func(*nameChange) bool { return true })
+		return func(*nameChange) bool { return true }
 	}
 }
 
-// restoreContents rolls back the unsynced data of all files, and records the losses. It skips files that have been
-// deleted.
-func (d *Disk) restoreContents(before listing, seed *damageSeed) error {
-	where, failure := pathsByInode(d.path(liveDir))
+// drawTears picks what survives of each file with unsynced data. It skips files that have been deleted.
+func (d *Disk) drawTears(seed *damageSeed) ([]*tornFile, error) {
+	where, err := pathsByInode(d.path(liveDir))
+	var files []*tornFile
 	for _, inode := range inPathOrder(where) {
 		log := d.contents[inode]
 		if log == nil || len(log.changes) == 0 {
 			continue
 		}
-		name := d.relative(where[inode])
-		rng := seed.stream("data " + name)
-		if inode == d.markInode {
-			rng = nil // its loss proves the cut
+		f := &tornFile{inode: inode, path: where[inode], log: log, sizes: log.sizes(fileAt(where[inode]).size)}
+		if seed != nil && inode != d.markInode { // the loss of the mark proves the cut
+			f.tear = log.drawTear(f.sizes, seed.stream("data "+d.relative(f.path)))
 		}
-		loss, err := log.rollBack(where[inode], rng)
+		files = append(files, f)
+	}
+	return files, err
+}
+
+// restoreContents rolls back the data of the files, and records the losses.
+func (d *Disk) restoreContents(files []*tornFile, before listing, proof journalProof) (failure error) {
+	for _, f := range files {
+		loss, err := f.rollBack()
 		failure = errors.Join(failure, err)
-		if loss == nil || isWithin(where[inode], d.path(liveDir, probeDir)) {
+		if loss == nil || d.isProbe(f.path) {
 			continue
 		}
-		loss.Path = name // of a deleted file that is back
-		if names := before.byInode[inode]; len(names) > 0 {
+		loss.Path = d.relative(f.path) // of a deleted file that is back
+		if names := before.byInode[f.inode]; len(names) > 0 {
 			loss.Path = names[0].path
 		}
-		loss.NeverSynced, loss.Blank = d.neverSynced[inode], before.blank[inode]
+		loss.NeverSynced, loss.Blank = d.neverSynced[f.inode], before.blank[f.inode]
+		proof.mark(loss, f.undoneSpan())
 		d.losses = append(d.losses, *loss)
 	}
 	return failure
@@ -124,31 +153,31 @@ func (d *Disk) clearKept() error {
 	return os.Mkdir(d.path(keptDir), 0o755)
 }
 
-// restoreNames undoes all changes in the log of names, newest first, and records the losses. It uses directory
-// descriptors, because paths change meanwhile.
-func (d *Disk) restoreNames(before listing) error {
+// restoreNames undoes all changes in the log of names, newest first, and lists the names that are left. It uses
+// directory descriptors, because paths change meanwhile.
+func (d *Disk) restoreNames(before listing) (listing, error) {
 	if len(d.names.changes) == 0 {
-		return nil
+		return before, nil
 	}
 	where, err := pathsByInode(d.path(liveDir), d.path(keptDir))
 	if err != nil {
-		return err
+		return listing{}, err
 	}
 	dirs := writableDirs{}
 	defer dirs.close()
 	for _, c := range d.names.changes {
 		for _, inode := range []uint64{c.from.dir, c.to.dir} {
 			if err := dirs.open(inode, where[inode]); err != nil {
-				return err
+				return listing{}, err
 			}
 		}
 	}
 	for _, c := range slices.Backward(d.names.changes) {
 		if err := c.undo(dirs.fd(c.from.dir), dirs.fd(c.to.dir)); err != nil {
-			return fmt.Errorf("%s: %w", c.to.name, err)
+			return listing{}, fmt.Errorf("%s: %w", c.to.name, err)
 		}
 	}
-	return d.noteLostNames(before)
+	return d.list()
 }
 
 // undo reverts c, given descriptors of its directories. The later changes that depend on it must have been undone.

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"senkei/harness/cluster"
+	"senkei/internal/base/diskloss"
 	"senkei/internal/dev/testlevel"
 )
 
@@ -23,6 +24,27 @@ type cutCase struct {
 	synced string // the contents of the file "f" before the calls
 	calls  func(p program)
 	states []string // all that the model can leave; the first has no unsynced change
+}
+
+// unorderedStates lists, for some of the cutCases, those states that a journal prevents.
+var unorderedStates = map[string][]string{
+	"unrelated names":                        {""},
+	"a rename, and a synced new file":        {"f=a other="},
+	"a rename, and a synced append":          {"f=a log=b"},
+	"a rename, and an append":                {"f=a log=0", "f=a log=b"},
+	"a truncation, and a synced new file":    {"f=aa other="},
+	"an allocation, and a synced append":     {"f=a log=b"},
+	"a truncation, and a removal":            {"f=aa"},
+	"a rename, and a synced truncation":      {"f=a log="},
+	"a new file, and a synced new directory": {"f=a"},
+	"a rename, and a temporary file":         {"f=a temporary="},
+}
+
+// orderedStates returns the states that the named case can leave on a disk with a journal.
+func orderedStates(name string) []string {
+	return slices.DeleteFunc(slices.Clone(cutCases[name].states), func(state string) bool {
+		return slices.Contains(unorderedStates[name], state)
+	})
 }
 
 func (c cutCase) run(p program) {
@@ -104,6 +126,86 @@ var cutCases = map[string]cutCase{
 		p.must(p.mkdir("dir"), p.link("f", "dir/g"), p.remove("f"))
 		p.sync(".")
 	}, []string{"dir/g=a"}},
+
+	"a rename, and a synced new file": {"a", func(p program) {
+		p.must(p.rename("f", "g", 0))
+		p.save("other", "")
+	}, []string{"f=a other=", "g=a other="}},
+
+	"a rename, and a synced append": {"a", func(p program) {
+		p.save("log", "")
+		p.must(p.rename("f", "g", 0))
+		p.write("log", 0, "b")
+		p.syncData("log")
+	}, []string{"f=a log=b", "g=a log=b"}},
+
+	"an append, a rename, and a sync of the append": {"a", func(p program) {
+		p.save("log", "")
+		p.write("log", 0, "b")
+		p.must(p.rename("f", "g", 0))
+		p.syncData("log")
+	}, []string{"f=a log=b", "g=a log=b"}},
+
+	"a rename, and a synced overwrite of zeros": {"a", func(p program) {
+		p.save("log", "\x00")
+		p.must(p.rename("f", "g", 0))
+		p.write("log", 0, "b")
+		p.syncData("log")
+	}, []string{"f=a log=b", "g=a log=b"}},
+
+	"a rename, and a sync of an unchanged file": {"a", func(p program) {
+		p.save("log", "")
+		p.must(p.rename("f", "g", 0))
+		p.sync("log")
+	}, []string{"f=a log=", "g=a log="}},
+
+	"a rename, and an append": {"a", func(p program) {
+		p.save("log", "")
+		p.must(p.rename("f", "g", 0))
+		p.write("log", 0, "b")
+	}, []string{"f=a log=", "f=a log=0", "f=a log=b", "g=a log=", "g=a log=0", "g=a log=b"}},
+
+	"an append, and a synced new file": {"a", func(p program) {
+		p.write("f", 1, "b")
+		p.save("other", "")
+	}, []string{"f=a other=", "f=a0 other=", "f=ab other="}},
+
+	"a truncation, and a synced new file": {"aa", func(p program) {
+		p.truncate("f", 0)
+		p.save("other", "")
+	}, []string{"f=aa other=", "f= other="}},
+
+	"an allocation, and a synced append": {"a", func(p program) {
+		p.save("log", "")
+		p.allocate("f", 0, 0, 8192)
+		p.write("log", 0, "b")
+		p.syncData("log")
+	}, []string{"f=a log=b", "f=a0{8191} log=b"}},
+
+	"a truncation, and a removal": {"aa", func(p program) {
+		p.save("g", "")
+		p.truncate("f", 0)
+		p.must(p.remove("g"))
+	}, []string{"f=aa g=", "f= g=", "f=aa", "f="}},
+
+	"a rename, and a synced truncation": {"a", func(p program) {
+		p.save("log", "b")
+		p.must(p.rename("f", "g", 0))
+		p.truncate("log", 0)
+		p.syncData("log")
+	}, []string{"f=a log=", "g=a log="}},
+
+	"a new file, and a synced new directory": {"a", func(p program) {
+		p.create("g", "")
+		p.must(p.mkdir("dir"))
+		p.sync("dir")
+	}, []string{"f=a", "f=a g="}},
+
+	"a rename, and a temporary file": {"a", func(p program) {
+		p.must(p.rename("f", "g", 0))
+		p.create("temporary", "")
+		p.must(p.remove("temporary"))
+	}, []string{"f=a", "f=a temporary=", "g=a", "g=a temporary="}},
 }
 
 func TestPowerCutLosesUnsyncedChanges(t *testing.T) {
@@ -126,16 +228,25 @@ func TestPowerCutLosesUnsyncedChanges(t *testing.T) {
 func TestPowerCutLeavesExactlyTheListedStates(t *testing.T) {
 	testlevel.Slow(t, testlevel.Campaign)
 	d := newDirectDisk(t)
-	for name, c := range cutCases {
+	expect := func(name string, states []string, cutPower func(*rand.Rand) error) {
 		seen := map[string]bool{}
 		rng := rand.New(rand.NewPCG(1, 2))
-		for cuts := 0; cuts < 100 || len(seen) < len(c.states) && cuts < 2000; cuts++ {
+		for cuts := 0; cuts < 25 || len(seen) < len(states) && cuts < 2000; cuts++ {
 			p := newProgram(t, d)
-			c.run(p)
-			require.NoError(t, d.CutPower(rng))
-			seen[p.state()] = true
+			cutCases[name].run(p)
+			require.NoError(t, cutPower(rng))
+
+			state := p.state()
+			seen[state] = true
+			isMarked := diskloss.Cut{Losses: d.Losses()}.BreaksOrder()
+			require.Equal(t, slices.Contains(unorderedStates[name], state), isMarked, "%s: %q", name, state)
 		}
-		require.ElementsMatch(t, c.states, slices.Collect(maps.Keys(seen)), name)
+		require.ElementsMatch(t, states, slices.Collect(maps.Keys(seen)), name)
+	}
+
+	for name, c := range cutCases {
+		expect(name, c.states, d.CutPower)
+		expect(name, orderedStates(name), d.CutPowerInOrder)
 	}
 }
 

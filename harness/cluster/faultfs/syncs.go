@@ -3,155 +3,152 @@
 package faultfs
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strconv"
-	"strings"
 	"sync"
-	"sync/atomic"
-	"syscall"
 
 	"golang.org/x/sys/unix"
-
-	"senkei/harness/cluster/owner"
 )
 
 // Linux passes fsync, fdatasync and msync to a FUSE file system, but it does not pass sync and syncfs (FUSE_SYNCFS is
 // for virtiofs). If a disk knew nothing of sync and syncfs, a power cut would lose data that the program had properly
-// synced. This file therefore detects those two calls through the kernel's system call tracing.
+// synced. This file therefore detects those two calls through the kernel's tracepoints.
+//
+// It reads them with perf_event_open(2), which numbers the threads as this process sees them. The text of tracefs has the
+// numbers of the outermost PID namespace, which mean nothing in a container or under WSL.
 
-// A syncWatcher reports calls of sync(2) and syncfs(2) by any process. It uses the kernel's tracing file
-// system, tracefs.
+// A syncWatcher reports calls of sync(2) and syncfs(2) by any process.
 type syncWatcher struct {
-	instance string // directory of this watcher's trace instance
-	pipe     *os.File
-	readMu   sync.Mutex
-	onSync   func(caller, fd int) // fd is -1 for sync
-	done     chan struct{}
+	tracepoints syncTracepoints
+	rings       []*perfRing // one for each CPU
+	stopFD      int         // an eventfd that ends follow
+	done        chan struct{}
+
+	readMu sync.Mutex
+	// onSync gets a caller of 0 for a thread outside our PID namespace, as FUSE does, and an fd of -1 for sync.
+	onSync func(caller, fd int)
 }
 
-// tracefs returns the mount point of tracefs, and mounts it if necessary.
-var tracefs = sync.OnceValues(func() (string, error) {
-	const usual = "/sys/kernel/tracing"
-	there := func() bool {
-		_, err := os.Stat(filepath.Join(usual, "events/syscalls/sys_enter_syncfs"))
-		return err == nil
+// syncTracepoints describes the tracepoints at the entries of the two calls.
+type syncTracepoints struct {
+	sync, syncfs uint64 // their IDs
+	fdOffset     uint64 // of the argument of syncfs, in its record
+}
+
+// These match the format file of a tracepoint.
+var (
+	tracepointID = regexp.MustCompile(`(?m)^ID: (\d+)$`)
+	fdField      = regexp.MustCompile(`\bfd;\s+offset:(\d+);\s+size:8;`)
+)
+
+// findSyncTracepoints looks the tracepoints up in tracefs, which it mounts if necessary.
+var findSyncTracepoints = sync.OnceValues(func() (syncTracepoints, error) {
+	const tracefs = "/sys/kernel/tracing"
+	calls := filepath.Join(tracefs, "events/syscalls")
+	if _, err := os.Stat(calls); err != nil {
+		_ = unix.Mount("tracefs", tracefs, "tracefs", 0, "") // a failure shows below
 	}
-	if !there() {
-		_ = unix.Mount("tracefs", usual, "tracefs", 0, "")
+
+	var t syncTracepoints
+	var err1, err2, err3 error
+	t.sync, err1 = readNumber(filepath.Join(calls, "sys_enter_sync/format"), tracepointID)
+	t.syncfs, err2 = readNumber(filepath.Join(calls, "sys_enter_syncfs/format"), tracepointID)
+	t.fdOffset, err3 = readNumber(filepath.Join(calls, "sys_enter_syncfs/format"), fdField)
+	if errors.Join(err1, err2, err3) != nil {
+		return t, errors.New("disks for fault injection must see a program's sync calls, which needs a " +
+			"kernel that traces system calls (CONFIG_FTRACE_SYSCALLS) in " + tracefs)
 	}
-	if !there() {
-		return "", errors.New("disks for fault injection must see a program's sync calls, which needs a " +
-			"kernel that traces system calls (CONFIG_FTRACE_SYSCALLS) in " + usual)
+
+	rings, err := openPerfRings(t.sync)
+	if err != nil {
+		return t, fmt.Errorf("disks for fault injection must see a program's sync calls, which needs perf_event_open: %w", err)
 	}
-	return usual, nil
+	return t, closePerfRings(rings)
 })
 
-// instances counts the trace instances that this process has created, so that each gets a unique name. A trace instance
-// is a separate trace buffer in tracefs.
-var instances atomic.Uint64
-
-const instancePrefix = "senkei-"
+// readNumber returns the number that the pattern's group matches in a file.
+func readNumber(path string, pattern *regexp.Regexp) (uint64, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return 0, err
+	}
+	match := pattern.FindSubmatch(text)
+	if match == nil {
+		return 0, fmt.Errorf("%s has an unknown format", path)
+	}
+	return strconv.ParseUint(string(match[1]), 10, 16)
+}
 
 // watchSyncs starts a watcher that calls onSync shortly after any process on this machine calls sync(2) or
 // syncfs(2).
 func watchSyncs(onSync func(caller, fd int)) (*syncWatcher, error) {
-	root, err := tracefs()
+	t, err := findSyncTracepoints()
 	if err != nil {
 		return nil, err
 	}
-	clearInstances(root)
-	w := &syncWatcher{
-		instance: filepath.Join(root, "instances",
-			fmt.Sprintf("%s%d-%s", instancePrefix, instances.Add(1), owner.Self())),
-		onSync: onSync, done: make(chan struct{}),
-	}
-	if err := os.Mkdir(w.instance, 0o700); err != nil {
+
+	w := &syncWatcher{tracepoints: t, onSync: onSync, done: make(chan struct{})}
+	if w.rings, err = openPerfRings(t.sync, t.syncfs); err != nil {
 		return nil, fmt.Errorf("trace calls of sync: %w", err)
 	}
-	for _, setting := range [][2]string{
-		{"buffer_size_kb", "16"}, {"events/syscalls/sys_enter_sync/enable", "1"},
-		{"events/syscalls/sys_enter_syncfs/enable", "1"},
-	} {
-		err = errors.Join(err, os.WriteFile(filepath.Join(w.instance, setting[0]), []byte(setting[1]), 0))
-	}
-	if err == nil {
-		w.pipe, err = os.OpenFile(filepath.Join(w.instance, "trace_pipe"), os.O_RDONLY|syscall.O_NONBLOCK, 0)
-	}
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("trace calls of sync: %w", err), os.Remove(w.instance))
+	if w.stopFD, err = unix.Eventfd(0, unix.EFD_CLOEXEC); err != nil {
+		return nil, errors.Join(fmt.Errorf("trace calls of sync: %w", err), closePerfRings(w.rings))
 	}
 	go w.follow()
 	return w, nil
 }
 
-// clearInstances removes the trace instances (trace buffers in tracefs) that dead harness processes have left
-// behind.
-func clearInstances(root string) {
-	left, _ := filepath.Glob(filepath.Join(root, "instances", instancePrefix+"*"))
-	for _, instance := range left {
-		_, id, _ := strings.Cut(strings.TrimPrefix(filepath.Base(instance), instancePrefix), "-")
-		if owner.Gone(id) == nil {
-			_ = os.Remove(instance) // another process may have removed it already
-		}
-	}
-}
-
 // follow passes each traced call to onSync, until the watcher is closed.
 func (w *syncWatcher) follow() {
 	defer close(w.done)
-	pipe, err := w.pipe.SyscallConn()
-	if err != nil {
-		return
+	fds := []unix.PollFd{{Fd: int32(w.stopFD), Events: unix.POLLIN}}
+	for _, r := range w.rings {
+		fds = append(fds, unix.PollFd{Fd: int32(r.events[0]), Events: unix.POLLIN})
 	}
-	_ = pipe.Read(func(fd uintptr) bool {
-		w.drainTrace(int(fd))
-		return false // wait for more
-	})
+
+	for fds[0].Revents == 0 {
+		if _, err := unix.Poll(fds, -1); ignore(err, unix.EINTR) != nil {
+			return // each power cut still catches up
+		}
+		w.catchUp()
+	}
 }
 
 // catchUp returns once every call that the kernel has traced so far has been passed to onSync.
-func (w *syncWatcher) catchUp() error {
-	pipe, err := w.pipe.SyscallConn()
-	if err != nil {
-		return err
-	}
-	return pipe.Control(func(fd uintptr) { w.drainTrace(int(fd)) })
-}
-
-// syncCallPattern matches a line such as "  postgres-812   [001] .....  37.026506: sys_syncfs(fd: 1f)".
-var syncCallPattern = regexp.MustCompile(`-(\d+) +\[\d+\].*: sys_sync(?:fs\(fd: ([0-9a-f]+)\))?`)
-
-// drainTrace reads the kernel's trace pipe until it is empty, and calls onSync for each sync(2) or syncfs(2)
-// system call recorded there.
-func (w *syncWatcher) drainTrace(pipe int) {
+func (w *syncWatcher) catchUp() {
 	w.readMu.Lock()
 	defer w.readMu.Unlock()
-	text := make([]byte, 4<<10) // the kernel hands over whole lines
-	for {
-		n, err := unix.Read(pipe, text)
-		if errors.Is(err, unix.EINTR) {
-			continue
-		}
-		if err != nil || n == 0 {
-			return
-		}
-		for _, call := range syncCallPattern.FindAllStringSubmatch(string(text[:n]), -1) {
-			caller, _ := strconv.Atoi(call[1])
-			fd := int64(-1)
-			if call[2] != "" {
-				fd, _ = strconv.ParseInt(call[2], 16, 32)
+	for _, r := range w.rings {
+		hasOverflowed := r.drain(func(thread int, record []byte) {
+			fd := -1
+			if uint64(binary.NativeEndian.Uint16(record)) == w.tracepoints.syncfs { // a record begins with its ID
+				fd = int(int32(binary.NativeEndian.Uint64(record[w.tracepoints.fdOffset:])))
+				if fd < 0 {
+					return // the call fails
+				}
 			}
-			w.onSync(caller, int(fd))
+			w.onSync(thread, fd)
+		})
+		if hasOverflowed {
+			w.onSync(0, -1) // a missed call must not get a correct store blamed
 		}
 	}
 }
 
 func (w *syncWatcher) close() error {
-	err := w.pipe.Close()
+	if _, err := unix.Write(w.stopFD, binary.NativeEndian.AppendUint64(nil, 1)); err != nil {
+		return err
+	}
 	<-w.done
-	return errors.Join(err, os.Remove(w.instance))
+
+	w.readMu.Lock()
+	defer w.readMu.Unlock()
+	err := errors.Join(unix.Close(w.stopFD), closePerfRings(w.rings))
+	w.rings, w.stopFD = nil, -1
+	return err
 }

@@ -3,10 +3,13 @@
 package faultfs
 
 import (
+	"errors"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -74,6 +77,47 @@ func TestSyncOfOtherFileSystemIsIgnored(t *testing.T) {
 			require.FileExists(t, path)
 		}
 	}
+}
+
+// The kernel's own numbers for threads are those of the outermost namespace, and it may print descriptors in any base.
+func TestSyncfsIsSeenWithItsThreadAndDescriptor(t *testing.T) {
+	if err := Available(); err != nil {
+		t.Skip(err)
+	}
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	thread := unix.Gettid()
+
+	var seen []int
+	w, err := watchSyncs(func(caller, fd int) {
+		if caller == thread {
+			seen = append(seen, fd)
+		}
+	})
+	require.NoError(t, err)
+
+	// The calls fail, and so sync nothing. There are enough to wrap around the buffer.
+	var want []int
+	for fd := 1 << 20; len(want) < 1500; fd++ {
+		require.ErrorIs(t, unix.Syncfs(fd), unix.EBADF)
+		w.catchUp()
+		want = append(want, fd)
+	}
+	require.NoError(t, w.close())
+	require.Equal(t, want, seen)
+}
+
+func TestSyncsAreSeenInAPIDNamespace(t *testing.T) {
+	if err := Available(); err != nil {
+		t.Skip(err)
+	}
+	inner := exec.Command(os.Args[0], "-test.run=^TestSyncfsIsSeenWithItsThreadAndDescriptor$")
+	inner.SysProcAttr = &syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWPID}
+	output, err := inner.CombinedOutput()
+	if errors.Is(err, unix.EPERM) {
+		t.Skip(err)
+	}
+	require.NoError(t, err, "%s", output)
 }
 
 func TestPowerCutToleratesSocketsAndPipes(t *testing.T) {

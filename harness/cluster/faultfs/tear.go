@@ -39,6 +39,24 @@ type tear struct {
 	blocks  map[int64]int
 }
 
+// tornFile is a file with unsynced changes, during a power cut.
+type tornFile struct {
+	inode uint64
+	path  string
+	log   *dataLog
+	sizes []int64 // see dataLog.sizes
+	tear  tear
+}
+
+// sizeLeft returns the size with which the tear leaves the file.
+func (f *tornFile) sizeLeft() int64 {
+	p := f.tear.size
+	if p.torn > f.sizes[p.index] {
+		return min(p.torn, f.sizes[p.index+1]) // the write may have failed
+	}
+	return f.sizes[p.index]
+}
+
 // sizes returns the file's size before each change, and at last its present size.
 func (l *dataLog) sizes(present int64) []int64 {
 	var sizes []int64
@@ -68,19 +86,29 @@ func (l *dataLog) drawTear(sizes []int64, rng *rand.Rand) tear {
 // drawDataPoint picks a point for the data, given that for the size. A truncation frees blocks together with the new
 // size, so both points lie on the same side of it. But it also clears the rest of its last page, and that is data.
 func (l *dataLog) drawDataPoint(t tear, sizes []int64, rng *rand.Rand) logPoint {
-	truncates := func(index int) bool { return index < len(l.changes) && sizes[index+1] < sizes[index] }
-	first, last := t.size.index, t.size.index
-	for first > 0 && !truncates(first-1) {
-		first--
-	}
-	for last < len(l.changes) && !truncates(last) {
-		last++
-	}
+	first, last := betweenTruncations(sizes, t.size.index)
 	p := l.drawPoint(first, last, t.blockBytes, rng)
-	if truncates(p.index) && rng.IntN(2) == 0 {
+	if shrinks(sizes, p.index) && rng.IntN(2) == 0 {
 		p.torn = pagesOf(0, sizes[p.index+1]).to
 	}
 	return p
+}
+
+// shrinks reports whether the change at an index made the file shorter.
+func shrinks(sizes []int64, index int) bool {
+	return index+1 < len(sizes) && sizes[index+1] < sizes[index]
+}
+
+// betweenTruncations returns the range of indexes around the given one, inclusive, within which the file never shrank.
+func betweenTruncations(sizes []int64, index int) (first, last int) {
+	first, last = index, index
+	for first > 0 && !shrinks(sizes, first-1) {
+		first--
+	}
+	for last+1 < len(sizes) && !shrinks(sizes, last) {
+		last++
+	}
+	return first, last
 }
 
 // drawPoint picks a point whose index is between first and last, inclusive.
@@ -140,41 +168,31 @@ func (t tear) lost(index int, s span) []span {
 	return parts
 }
 
-// rollBack undoes a random part of the changes to the file at path, or all of them if rng is nil.
-// It returns the loss without a path, or nil if the file is as it was.
-func (l *dataLog) rollBack(path string, rng *rand.Rand) (*diskloss.Loss, error) {
-	file, err := openAsOwner(path, os.O_RDWR)
+// rollBack undoes the changes that the tear does not keep. It returns the loss without a path, or nil if the file is as
+// it was.
+func (f *tornFile) rollBack() (*diskloss.Loss, error) {
+	file, err := openAsOwner(f.path, os.O_RDWR)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	info, err := file.Stat()
-	if err != nil {
-		return nil, err
-	}
-	sizes := l.sizes(info.Size())
-	var t tear
-	if rng != nil {
-		t = l.drawTear(sizes, rng)
-	}
-	size := sizes[t.size.index]
-	if t.size.torn > size {
-		size = min(t.size.torn, sizes[t.size.index+1]) // the write may have failed
-	}
-	lost := l.lostSpans(t, info.Size(), size)
+
+	size, sizeLeft := f.sizes[len(f.sizes)-1], f.sizeLeft()
+	lost := f.log.lostSpans(f.tear, size, sizeLeft)
 	sum := checksum(file, lost)
-	if err := file.Truncate(size); err != nil {
+	if err := file.Truncate(sizeLeft); err != nil {
 		return nil, err
 	}
-	for i, c := range slices.Backward(l.changes) {
-		if err := t.undo(file, i, c.clip(span{0, size})); err != nil {
+	for i, c := range slices.Backward(f.log.changes) {
+		if err := f.tear.undo(file, i, c.clip(span{0, sizeLeft})); err != nil {
 			return nil, err
 		}
 	}
-	if size == info.Size() && checksum(file, lost) == sum {
+
+	if sizeLeft == size && checksum(file, lost) == sum {
 		return nil, nil
 	}
-	return newDataLoss(lost, info.Size(), size), nil
+	return newDataLoss(lost, size, sizeLeft), nil
 }
 
 // undo reverts the lost parts of c, which is the change at an index. Later changes must have been undone.

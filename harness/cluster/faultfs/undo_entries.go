@@ -3,6 +3,7 @@
 package faultfs
 
 import (
+	"iter"
 	"os"
 	"path/filepath"
 	"slices"
@@ -159,21 +160,36 @@ func (d *Disk) discardKept(c *nameChange) {
 	_ = os.Remove(c.kept) // a leftover is harmless
 }
 
-// commitNames makes the chosen changes durable, together with the earlier changes that they depend on.
+// commitNames makes the chosen changes durable, together with the earlier changes that they depend on. It returns
+// the latest of them, or 0.
 //
 // Say that a program makes the directory "old", renames "log" to "old/log", creates a new "log" and syncs it. The
 // creation needs the rename, which freed the name. The rename needs "old", or the first log would have no name left.
-func (d *Disk) commitNames(chosen func(*nameChange) bool) {
+func (d *Disk) commitNames(chosen func(*nameChange) bool) (latest uint64) {
 	l := &d.names
-	var needed prerequisites
-	for i, c := range slices.Backward(l.changes) {
-		if chosen(c) || needed.include(c) {
-			needed.addThoseOf(c)
-			d.commitName(c)
-			l.changes[i] = nil
-		}
+	for i, c := range l.withPrerequisites(chosen) {
+		latest = max(latest, c.seq)
+		d.commitName(c)
+		l.changes[i] = nil
 	}
 	l.changes = slices.DeleteFunc(l.changes, func(c *nameChange) bool { return c == nil })
+	return latest
+}
+
+// withPrerequisites yields the chosen changes and those that they depend on, newest first, each with its index.
+func (l *nameLog) withPrerequisites(chosen func(*nameChange) bool) iter.Seq2[int, *nameChange] {
+	return func(yield func(int, *nameChange) bool) {
+		var needed prerequisites
+		for i, c := range slices.Backward(l.changes) {
+			if !chosen(c) && !needed.include(c) {
+				continue
+			}
+			needed.addThoseOf(c)
+			if !yield(i, c) {
+				return
+			}
+		}
+	}
 }
 
 // prerequisites describes the earlier changes that a set of changes depends on.

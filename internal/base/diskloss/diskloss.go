@@ -53,6 +53,14 @@ type Loss struct {
 	NeverSynced bool `json:"never_synced,omitempty"`
 	// Blank is set if the file held nothing but zeros before the cut, as reserved space does.
 	Blank bool `json:"blank,omitempty"`
+
+	// At most one of these two is set, and only if the journals of ext4 and XFS prevent the state that the cut left.
+	// CommittedBy names a file whose later sync would have committed the lost change. OvertakenBy names a file whose
+	// later change survived, without a sync.
+	CommittedBy string `json:"committed_by,omitempty"`
+	OvertakenBy string `json:"overtaken_by,omitempty"`
+	// Partly is set beside one of them if a journal could still lose the file's newest version, or its data.
+	Partly bool `json:"partly,omitempty"`
 }
 
 // TookNoData reports whether the loss is only that of an empty file, or of space that was never written.
