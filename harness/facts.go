@@ -22,6 +22,7 @@ import (
 	"senkei/internal/check/facts"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/replicas"
+	"senkei/internal/check/signature"
 	"senkei/nemesis"
 )
 
@@ -85,6 +86,10 @@ func (j *runJudge) gatherFacts(ctx context.Context, r Result, h *judge.History) 
 		Verdict: r.Checks, Faults: h.Faults, Plays: t.Plays, PowerCuts: cuts, Polls: answeredPolls(polls), KeyPrefix: t.KeyPrefix,
 		PromisesNothing: t.Promised == "none",
 		IsCrash:         func(kind string) bool { return promise.IsCrash(kind, t.Defined) },
+	}
+	run.NeedsBrokenOrder = r.Signature.Fault == signature.UnorderedPowerCut
+	if t.OrderTrial != nil {
+		run.TriedCut = time.Duration(t.OrderTrial.Cut)
 	}
 	f.Describe(run)
 	if len(t.Chosen) > 0 {

@@ -118,6 +118,8 @@ func (d Dir) sign(r *Result, t Test, lookup func(key string) ([]history.Op, erro
 	if !isPlan && !t.Ended.IsZero() && (len(applied) > 0 || len(r.Faults) == 0) {
 		run.Nodes = len(t.clientNodes())
 		run.Crashes = t.crashes(applied)
+		cuts, _ := d.PowerCuts() // without them, every power cut counts as ordinary
+		classifyPowerCuts(run.Crashes, cuts)
 	}
 	all := d.withNodeFailures(t, run, run.Failures(ofHistory...), ofNodes)
 	for _, f := range ofService {
@@ -138,7 +140,7 @@ func (d Dir) sign(r *Result, t Test, lookup func(key string) ([]history.Op, erro
 	if len(all) > 0 {
 		all = all.With(disputeOf(r.Checks)...)
 	}
-	r.setFailures(all, isPartial)
+	r.setFailures(t.OrderTrial.correct(all), isPartial)
 }
 
 var dataGone = Signature{Property: signature.Durability, Symptom: signature.DataGone}

@@ -65,6 +65,8 @@ type Test struct {
 	Nodes   []history.NodeID `json:"nodes"`
 	// Skip lists the kinds of fault and the scenes that the user left out.
 	Skip nemesis.Skip `json:"skip,omitempty"`
+	// Disk is the model of the nodes' disks in a power cut: PosixDisk, which is the default, or JournalDisk.
+	Disk string `json:"disk,omitempty"`
 	// Roles assigns a role to each of the Nodes. It is empty if all nodes are alike and form one quorum.
 	Roles   cluster.Roles `json:"roles,omitempty"`
 	Clients int           `json:"clients"`
@@ -193,6 +195,8 @@ type Test struct {
 	DiskCalls []cluster.DiskCallCount `json:"disk_calls,omitempty"`
 	// DisksUnused lists the kinds of fault that hit none of the store's data. Each has an entry in Problems.
 	DisksUnused []string `json:"disks_unused,omitempty"`
+	// OrderTrial is set if a simulation has tested whether its failures need a power cut that broke a journal's order.
+	OrderTrial *OrderTrial `json:"order_trial,omitempty"`
 	// Outages lists the periods in which all nodes of some role were down. They are recorded only for
 	// in-memory stores (Crash == KeepsNothing).
 	Outages []Outage `json:"outages,omitempty"`
@@ -228,8 +232,8 @@ type Test struct {
 	Observed Observed `json:"observed"`
 }
 
-// Validate returns an error if a workload parameter is invalid.
-func (t Test) Validate() error { return t.options().Validate() }
+// Validate returns an error if a workload parameter or the model of the disks is invalid.
+func (t Test) Validate() error { return cmp.Or(t.options().Validate(), CheckDiskModel(t.Disk)) }
 
 // endedEarly reports whether the run took less time than planned, as after an interrupt. It returns false for a
 // simulated run, whose planned time is virtual and cannot be compared with the wall clock.

@@ -43,6 +43,9 @@ func checkNames(c campaign.Campaign) error {
 				return usage.Errorf("rules: %w", err)
 			}
 		}
+		if s.Disk != "" && s.System == "" {
+			return usage.Errorf("disk: it is for simulations with a system")
+		}
 		check := func() error { _, _, err := f.resolve(); return err }
 		if s.System != "" {
 			check = f.checkVirtualNames

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/harness"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/junit"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/tally"
@@ -61,7 +62,26 @@ func (v *verdictText) addGroups(t *tally.Tally, groups []tally.Group) {
 		}
 	}
 	v.addExamples(examples...)
+	if leadsWithBrokenOrder(groups) {
+		v.warn("Only POSIX allows these failures: they need a power cut that ext4 and XFS prevent. They may hide " +
+			"failures that real disks allow, which --disk journal looks for.")
+	}
 	v.listGroups(t, groups)
+}
+
+// leadsWithBrokenOrder reports whether there are new violations, and all of them need a power cut that broke a journal's
+// order. The groups must be sorted as by [tally.Tally.Groups].
+func leadsWithBrokenOrder(groups []tally.Group) bool {
+	return len(groups) > 0 && groups[0].Outcome == tally.Violated && groups[0].NeedsBrokenOrder()
+}
+
+// addJournalCommand repeats cmd on disks with a journal, if its violations all need a disk without one.
+func (v *verdictText) addJournalCommand(cmd *cobra.Command, groups []tally.Group) {
+	if !leadsWithBrokenOrder(groups) {
+		return
+	}
+	args := slices.DeleteFunc(commandLine(cmd)[1:], func(word string) bool { return strings.HasPrefix(word, "--disk=") })
+	v.addCode(rankList, "Journal", cmdline.Senkei(cmd.Name()).Args(args...).Flag("disk", harness.JournalDisk).String())
 }
 
 // listGroups lists the signatures of t's groups, in the format of a file of known failures.

@@ -53,6 +53,7 @@ func huntCommand() *cobra.Command {
 	flags.Uint64Var(&f.Seed, "seed", 0, "seed of all random choices (default: a random one, which is printed)")
 	flags.BoolVar(&f.keepGoing, "keep-going", false, "use the whole budget, and list each distinct failure")
 	runner.AddSkipFlag(flags, &f.Options)
+	runner.AddDiskFlag(flags, &f.Disk)
 	flags.StringVar(&f.store, "results", "store", resultsUsage)
 	flags.BoolVar(&f.json, "json", false, "print the result as JSON on stdout, progress on stderr")
 	f.limits.flags(cmd)
@@ -122,6 +123,7 @@ func (f *huntFlags) run(cmd *cobra.Command) error {
 		return failure
 	}
 	verdict := huntText(outcome, f.keepGoing, time.Since(began))
+	verdict.addJournalCommand(cmd, outcome.Groups)
 	test := outcome.Tally.Case(sys.Name, "hunt", verdict.String())
 	test.Message = outcome.Summary
 	recordJUnit(ctx, withGroupCases(outcome.Tally, test)...)

@@ -53,7 +53,12 @@ func huntText(o hunt.Outcome, keptGoing bool, took time.Duration) (v *verdictTex
 			v.addCode(rankVerbose, "Text for a bug report", o.Run.BugReport())
 		}
 		v.listGroups(o.Tally, o.Groups)
-		v.add(rankFigure, "Found after %.0f s and %s. --keep-going looks for more.", took.Seconds(), o.Coverage())
+		if o.JournalRuns > 0 && leadsWithBrokenOrder(o.Groups) {
+			v.add(rankEssential, "The hunt went on with --disk journal, and found no other violation in %s.",
+				textfmt.Count(o.JournalRuns, "run"))
+		} else {
+			v.add(rankFigure, "Found after %.0f s and %s. --keep-going looks for more.", took.Seconds(), o.Coverage())
+		}
 	case status == checker.Unknown:
 		v = newVerdictText(status, verdictWord(status), o.Summary)
 		if o.Result != nil {

@@ -75,6 +75,7 @@ fails, and again after it.`,
 	flags.DurationVar(&f.within, "budget", 0, "how long --seeds may take (default without N: 10m, or 30m on real nodes)")
 	flags.IntVar(&f.jobs, "jobs", runtime.NumCPU(), "how many seeds of a Go store run at once")
 	flags.Var(&knownFlag{}, "known", "with --seeds, set aside the other failures whose signatures this `FILE` lists")
+	flags.StringVar(&f.given.Disk, "disk", "", "repeat the run on this `MODEL` of disks: posix or journal (default: as recorded)")
 	flags.StringVar(&f.save, "save", "", "write the failure's scenario to this YAML `FILE`, as a regression test")
 	return cmd
 }
@@ -147,7 +148,7 @@ func (f *replayFlags) checkMode(cmd *cobra.Command, playsSeeds bool) error {
 	switch {
 	case playsSeeds:
 		return cmp.Or(refuseFlags(flags, "takes a single run, not its seeds or its scenario", "debug", "at", "stacks-at"),
-			refuseFlags(flags, "would change what counts as a failure", "blind", "rules"))
+			refuseFlags(flags, "would change what counts as a failure", "blind", "rules", "disk"))
 	case f.debug != "":
 		return refuseFlags(flags, "does not go with --debug", "stacks-at", "json", "budget")
 	}
@@ -171,7 +172,7 @@ func (f *replayFlags) open(cmd *cobra.Command, what string) (*recording.Run, err
 		refused = append(refused, "binary", "upgrade", "pack", "compose")
 	}
 	if run.Kind == recording.Planned {
-		refused = append(refused, "set")
+		refused = append(refused, "set", "disk")
 	}
 	// For a live run, the other commands have always let these flags pass.
 	if run.Kind == recording.Simulated || run.Kind == recording.Live && cmd.Name() == "replay" {

@@ -171,7 +171,9 @@ func (v *verdictText) addFacts(f *harness.Facts) {
 	}
 	for _, sentence := range slices.Concat(f.Sentences, f.Notes) {
 		importance := rankVerbose
-		if slices.Contains(f.Brief, sentence) {
+		if sentence == f.BrokenOrder {
+			importance = rankEssential
+		} else if slices.Contains(f.Brief, sentence) {
 			importance = rankFact
 		}
 		v.add(importance, "  %s", sentence)

@@ -115,6 +115,7 @@ func (f *runFlags) reportResult(cmd *cobra.Command, system string, result checkR
 		}
 	}
 	v.listGroups(all, all.Groups())
+	v.addJournalCommand(cmd, all.Groups())
 	v.addSkipped(f.Skip)
 	v.print(cmd.OutOrStdout(), isVerbose(cmd))
 	return cmp.Or(result.writeErr, err, exitWith(result.ExitCode))
@@ -126,7 +127,7 @@ func (v *verdictText) addUntried(cmd *cobra.Command, t harness.Test) {
 		return
 	}
 	if t.Runtime == harness.Virtual {
-		command := cmdline.Senkei("sim").Flag("system", t.System).Args(givenFlags(cmd, "--set", "--node-arg", "--bug", "--skip")...)
+		command := cmdline.Senkei("sim").Flag("system", t.System).Args(givenFlags(cmd, "--set", "--node-arg", "--bug", "--skip", "--disk")...)
 		v.addCode(rankExplanation, "This was one seed. To try a hundred", command.String())
 		return
 	}
@@ -141,7 +142,7 @@ func (v *verdictText) addUntried(cmd *cobra.Command, t harness.Test) {
 	if len(unplayed) > 0 {
 		untried = append(untried, fmt.Sprintf("%d of %d scenes", len(unplayed), len(scenes)))
 	}
-	command := storeCommandLine(cmd, "hunt").Args(givenFlags(cmd, "--skip")...)
+	command := storeCommandLine(cmd, "hunt").Args(givenFlags(cmd, "--skip", "--disk")...)
 	if cmd.Flags().Changed("runtime") {
 		command = command.Flag("runtime", t.Runtime)
 	}

@@ -78,7 +78,7 @@ unknown.`,
 				return f.runVirtualSweep(cmd)
 			}
 			seeds, err := parseSeeds(f.Seeds)
-			if err := cmp.Or(err, refuseFlags(cmd.Flags(), "needs a system, as in `senkei sim mystore.yaml`", "set", "node-arg", "time", "rate", "skip", "cover")); err != nil {
+			if err := cmp.Or(err, refuseFlags(cmd.Flags(), "needs a system, as in `senkei sim mystore.yaml`", "set", "node-arg", "time", "rate", "skip", "cover", "disk")); err != nil {
 				return err
 			}
 			if _, _, err := f.resolve(); err != nil {

@@ -112,6 +112,7 @@ func (f *simFlags) reportSweep(cmd *cobra.Command, t *sweep.Totals, failure erro
 		v.add(rankEssential, "%s", learned)
 	}
 	v.addGroups(&t.Tally, groups)
+	v.addJournalCommand(cmd, groups)
 	v.addSkipped(f.virtual.Skip)
 	if designRuns > 0 && designRuns == t.Tally.Total().Violated {
 		v.add(rankEssential, "If the design changed on purpose, update the design rules, "+

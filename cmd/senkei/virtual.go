@@ -79,6 +79,7 @@ func (f *replayFlags) withSearch(
 	}
 	defer s.Close()
 	recorded.SetVars(f.given.Set)
+	recorded.SetDisk(f.given.Disk)
 	if !s.IsBuildOf(recorded) {
 		printLine(cmd.ErrOrStderr(), "The store, Senkei or Go has changed since this run, so it may take another course.")
 	}

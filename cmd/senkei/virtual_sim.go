@@ -38,6 +38,7 @@ func (f *simFlags) addVirtualFlags(cmd *cobra.Command) {
 	flags.StringVar(&f.cover, "cover", "",
 		"with SYSTEM, write a Go coverage profile of all seeds to this `FILE`, and list the largest functions that none entered")
 	runner.AddSkipFlag(flags, &f.virtual)
+	runner.AddDiskFlag(flags, &f.Disk)
 	flags.Float64Var(&f.virtual.Rate, "rate", 0, "with SYSTEM, the operations per second; 0 leaves it to the seed")
 }
 
@@ -57,6 +58,7 @@ func (f *simFlags) planVirtualSweep(cmd *cobra.Command) (systems.System, search.
 	}
 	setup.System, setup.Bug, setup.Runtime = f.System, f.Bug, harness.Virtual
 	setup.Profile, setup.Workload, setup.NodeCount = f.Profile, f.Workload, cmp.Or(f.userNode.nodes, 3)
+	setup.Disk = f.Disk
 	setup.Clients, setup.Keys, setup.OpsPerKey = defaultClients, defaultKeys, defaultOpsPerKey
 	setup.OpTimeout = harness.Duration(defaultOpTimeout)
 	sys, err := setup.ResolveSystem(cmd.Context())
@@ -87,7 +89,7 @@ func (f *simFlags) checkVirtualNames() error {
 	if err1 == nil && !sys.IsReference() {
 		err1 = sys.Description.CheckVirtual()
 	}
-	if err := cmp.Or(err1, err2, err3); err != nil {
+	if err := cmp.Or(err1, err2, err3, harness.CheckDiskModel(f.Disk)); err != nil {
 		return usage.Wrap(err)
 	}
 	if f.Blind || f.Rules != "" {

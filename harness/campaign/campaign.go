@@ -53,6 +53,7 @@ type Simulation struct {
 	Seeds    string `yaml:"seeds"`              // such as 1-10000
 	Shards   int    `yaml:"shards,omitempty"`   // number of shards; 0 means 1
 	Rules    string `yaml:"rules,omitempty"`    // classes of rules to check, such as safety,liveness; empty means all
+	Disk     string `yaml:"disk,omitempty"`     // with System, the model of the disks: posix or journal
 }
 
 // Runs specifies test runs on real nodes. The embedded Matrix lists systems, workloads, faults and so on, and

@@ -120,7 +120,7 @@ func (s Simulation) Args() (args []string) {
 	}
 	for _, flag := range [][]string{
 		{"--system", s.System}, {"--profile", s.Profile}, {"--workload", s.Workload}, {"--bug", s.Bug},
-		{"--rules", strings.ReplaceAll(s.Rules, " ", "")},
+		{"--rules", strings.ReplaceAll(s.Rules, " ", "")}, {"--disk", s.Disk},
 	} {
 		if flag[1] != "" {
 			args = append(args, flag...)
@@ -145,6 +145,9 @@ func (s Simulation) Place() string {
 	}
 	if s.Blind {
 		words = append(words, "blind")
+	}
+	if s.Disk != "" {
+		words = append(words, "on "+s.Disk+" disks")
 	}
 	if s.Rules != "" {
 		words = append(words, "by the rules of "+s.Rules)

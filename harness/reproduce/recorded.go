@@ -169,7 +169,7 @@ func replayParameters(t harness.Test) harness.Test {
 		OpTimeout: t.OpTimeout, Recover: t.Recover, Seed: t.Seed, NodeArgs: t.NodeArgs, Binaries: t.Binaries,
 		Upgrades: t.Upgrades, Set: t.Set, Roles: t.Roles, AsksLeader: t.AsksLeader, Verbatim: true,
 		Compose: t.Compose, ComposeNodes: t.ComposeNodes, ComposePort: t.ComposePort, ComposeData: t.ComposeData,
-		Helpers: t.Helpers,
+		Helpers: t.Helpers, Disk: t.Disk,
 		// Check a replay against the same guarantees as the original run. With stricter guarantees, a weakly
 		// consistent store could fail every replay for an unrelated reason, and that would look like a
 		// successful reproduction.

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"slices"
 	"sync"
+	"time"
 
 	"senkei/internal/base/diskloss"
 )
@@ -17,14 +18,29 @@ const maxPowerCuts = 4096
 type powerCutLog struct {
 	mu   sync.Mutex
 	cuts []diskloss.Cut
+
+	// If hasJournal is set, the cuts from the time journalFrom on keep a journal's order.
+	hasJournal  bool
+	journalFrom time.Duration
+}
+
+// KeepJournalOrder makes the power cuts from the given time on keep the order of a journal. It must be called before the
+// first fault.
+func (d diskCluster) KeepJournalOrder(from time.Duration) {
+	d.log.hasJournal, d.log.journalFrom = true, from
 }
 
 // discardUnsynced rolls back the disk of cut.Node, which must be dead, and logs the cut with its losses.
 func (d diskCluster) discardUnsynced(cut diskloss.Cut) error {
 	disk := d.disks[cut.Node]
-	if err := disk.CutPower(newRand()); err != nil {
+	cutPower := disk.CutPower
+	if d.log.hasJournal && cut.At >= d.log.journalFrom {
+		cutPower = disk.CutPowerInOrder
+	}
+	if err := cutPower(newRand()); err != nil {
 		return err
 	}
+
 	losses := disk.Losses()
 	cut.Losses = slices.Clone(losses[:min(len(losses), diskloss.MaxLosses)])
 	cut.Omitted = len(losses) - len(cut.Losses)

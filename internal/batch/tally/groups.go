@@ -74,8 +74,11 @@ func (g Group) Title() string { return cmp.Or(g.Signature.String(), g.Outcome.St
 // IsExplained reports whether the verdict and the report of the example are about the group's failure.
 func (g Group) IsExplained() bool { return g.Example.Failures.First() == g.Signature }
 
-// Groups returns the groups, the gravest first, and then the largest. It leaves out the runs that starved, if others
-// make up for them.
+// NeedsBrokenOrder reports whether the group's failure needs a power cut that ext4 and XFS prevent.
+func (g Group) NeedsBrokenOrder() bool { return g.Signature.Fault == signature.UnorderedPowerCut }
+
+// Groups returns the groups: the gravest first, then those that real disks allow, and then the largest. It leaves out the
+// runs that starved, if others make up for them.
 func (t *Tally) Groups() []Group {
 	type key struct {
 		signature signature.Signature
@@ -103,6 +106,7 @@ func (t *Tally) Groups() []Group {
 	slices.SortFunc(groups, func(a, b Group) int {
 		return cmp.Or(
 			cmp.Compare(slices.Index(gravity, a.Outcome), slices.Index(gravity, b.Outcome)),
+			trueFirst(!a.NeedsBrokenOrder(), !b.NeedsBrokenOrder()),
 			trueFirst(a.IsExplained(), b.IsExplained()),
 			cmp.Compare(b.Runs, a.Runs),
 			cmp.Compare(a.Title(), b.Title()),

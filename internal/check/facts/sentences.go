@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -28,6 +27,10 @@ type Run struct {
 	IsCrash   func(kind string) bool // reports whether such faults end a node's processes
 	// PromisesNothing is set if the description claims no consistency.
 	PromisesNothing bool
+	// NeedsBrokenOrder is set if the failure's signature blames a power cut that broke a journal's order. TriedCut is the
+	// time of the cut with which a simulation has tested that, or 0.
+	NeedsBrokenOrder bool
+	TriedCut         time.Duration
 }
 
 // Describe selects the faults and power cuts that came before the failure, and writes the sentences. The caller must
@@ -51,6 +54,11 @@ func (f *Facts) Describe(r Run) {
 	if core != nil {
 		core = violation.Shown(core)
 	}
+	order := f.describeJournalOrder(r, cuts)
+	if r.NeedsBrokenOrder {
+		f.BrokenOrder = order
+		f.say(order)
+	}
 	if r.PromisesNothing && core != nil {
 		f.say("The description promises no consistency, so the store may allow this.")
 	}
@@ -62,6 +70,9 @@ func (f *Facts) Describe(r Run) {
 	}
 	f.say(deposed)
 	f.say(f.describePowerCuts(cuts, core)...)
+	if !r.NeedsBrokenOrder {
+		f.say(order)
+	}
 	f.say(f.describeAttacks(r)...)
 	if f.Attack == "" && f.Window != nil && (core == nil || len(core.Faults) == 0) { // the verdict may name none
 		f.say(f.describeLastFaults())
@@ -200,9 +211,6 @@ func (d Death) String() string {
 	return fmt.Sprintf("%s died after it logged this%s (%s, line %d):", d.Node, when, d.Log, d.Number)
 }
 
-// textLog matches the usual names of logs for people, whose loss is the least telling.
-var textLog = regexp.MustCompile(`^LOG(\.old.*)?$|^(server|debug|info|error|node|app|stdout|stderr)\.log$|\.(out|pid)$`)
-
 // rankLoss returns 0 for a file that a dying node named, 2 for a text log or a file that is back, 3 for a file that was
 // never written, and 1 for any other.
 func (f *Facts) rankLoss(l diskloss.Loss) int {
@@ -216,7 +224,7 @@ func (f *Facts) rankLoss(l diskloss.Loss) int {
 	if l.TookNoData() {
 		return 3
 	}
-	if textLog.MatchString(name) || l.Kind == diskloss.Removal {
+	if diskloss.IsTextLog(name) || l.Kind == diskloss.Removal {
 		return 2
 	}
 	return 1

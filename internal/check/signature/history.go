@@ -20,6 +20,7 @@ type Crash struct {
 	Fault    Fault
 	From, To time.Duration
 	Nodes    []history.NodeID
+	IsMinor  bool // it is a power cut that took nothing of importance
 }
 
 // Run holds the facts of a run that its verdicts lack. The zero value is a history of which nothing more is known.
@@ -309,6 +310,9 @@ func (r Run) harshestCrash(p period) Fault {
 		return ""
 	}
 	crashes := r.crashesIn(p)
+	if slices.ContainsFunc(crashes, func(c Crash) bool { return c.Fault == UnorderedPowerCut }) {
+		crashes = slices.DeleteFunc(crashes, func(c Crash) bool { return c.IsMinor })
+	}
 	for _, fault := range []Fault{DiskLoss, PowerCut, UnorderedPowerCut, Kill} {
 		if slices.ContainsFunc(crashes, func(c Crash) bool { return c.Fault == fault }) {
 			return fault

@@ -191,6 +191,21 @@ func (all Failures) With(more ...Failure) Failures {
 	return all
 }
 
+// NeedBrokenOrder reports whether there are violations that stand on their own, and all of them need a power cut that
+// broke a journal's order.
+func (all Failures) NeedBrokenOrder() (need bool) {
+	for _, f := range all {
+		switch {
+		case f.Incidental || !f.Signature.IsViolation():
+		case f.Signature.Fault == UnorderedPowerCut:
+			need = true
+		default:
+			return false
+		}
+	}
+	return need
+}
+
 // Others returns the failures apart from s that stand on their own.
 func (all Failures) Others(s Signature) Failures {
 	return slices.DeleteFunc(slices.Clone(all), func(f Failure) bool { return f.Incidental || f.Signature == s })

@@ -52,6 +52,9 @@ type Hunt struct {
 	// examples holds the runs that may stand for a group, by their seeds.
 	examples map[uint64]example
 	admitted [tally.Known]tally.Examples // by outcome
+	// setAside counts the violations that did not end the hunt (see setsAside), and journalRuns the runs on the disks to
+	// which it changed.
+	setAside, journalRuns int
 	// longestRun is the longest time that a run has taken, with its start and its checks.
 	longestRun time.Duration
 
@@ -212,7 +215,14 @@ func (h *Hunt) skips(a *Attack) bool {
 }
 
 // hasFound reports whether a violation ends the hunt.
-func (h *Hunt) hasFound() bool { return !h.KeepGoing && h.tally.Total().Violated > 0 }
+func (h *Hunt) hasFound() bool { return !h.KeepGoing && h.tally.Total().Violated > h.setAside }
+
+// setsAside reports whether a new violation must not end the hunt, because it needs a power cut that ext4 and XFS
+// prevent. The hunt then goes on with their kind of disk, on which that violation cannot hide another.
+func (h *Hunt) setsAside(r harness.Result) bool {
+	isUsersChoice := h.Setup.Disk != "" && h.setAside == 0
+	return !h.KeepGoing && !isUsersChoice && h.Known.New(r.Failures).NeedBrokenOrder()
+}
 
 // supportedWorkloads returns the workloads of the hunt. There is at least one.
 func (h *Hunt) supportedWorkloads() ([]workloads.Workload, error) {

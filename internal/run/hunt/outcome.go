@@ -26,6 +26,9 @@ type Outcome struct {
 	Result  *harness.Result `json:"result,omitempty"`
 	RunTime time.Duration   `json:"-"` // how long Run took, with its start and its checks
 	Tally   *tally.Tally    `json:"-"`
+	// JournalRuns counts the runs on disks with a journal, to which the hunt changed after a violation that only POSIX
+	// allows.
+	JournalRuns int `json:"journal_runs,omitempty"`
 }
 
 // Coverage says how many of the possible attacks were played, as in "18 of 29 attacks".
@@ -42,6 +45,7 @@ type example struct {
 	dir    harness.Dir
 	result harness.Result
 	took   time.Duration
+	disk   string // see harness.Test.Disk
 }
 
 // count adds a run to the tally, and returns its outcome given the known failures.
@@ -60,7 +64,17 @@ func (h *Hunt) count(run tally.Run, e example, isExample bool) tally.Outcome {
 		run.Dir = string(e.dir)
 		h.examples[run.Seed] = e
 	}
-	return h.tally.AddRun(run, notes...)
+
+	outcome := h.tally.AddRun(run, notes...)
+	if h.setAside > 0 && e.disk == harness.JournalDisk {
+		h.journalRuns++
+	}
+	if outcome == tally.Violated && h.setsAside(e.result) {
+		h.setAside++
+		h.Setup.Disk = harness.JournalDisk
+		h.Progress("only POSIX allows that violation, so the hunt goes on with --disk journal")
+	}
+	return outcome
 }
 
 // needsExample reports whether a run is the first of one of its groups. It must be asked once for each run.
@@ -116,6 +130,7 @@ func (h *Hunt) addGaps(took time.Duration) {
 func (h *Hunt) conclude() Outcome {
 	v := h.tally.Verdict()
 	o := Outcome{Report: h.tally.Summarize(h.tally.Groups()), Attacks: h.attacks, Tally: &h.tally}
+	o.JournalRuns = h.journalRuns
 	o.Skipped = slices.Concat(h.Setup.Skip, h.SkippedCrashPoints)
 	if len(o.Groups) > 0 && o.Groups[0].Outcome != tally.Known {
 		if e, ok := h.examples[o.Groups[0].Example.Seed]; ok {
@@ -132,7 +147,7 @@ func (h *Hunt) conclude() Outcome {
 		o.Summary += ", and found no violation"
 	}
 	switch {
-	case h.hasFound() && o.Result != nil && o.Groups[0].IsExplained():
+	case !h.KeepGoing && total.Violated > 0 && o.Result != nil && o.Groups[0].IsExplained():
 		o.Summary = o.Result.Checks.Summary
 	case v.Status == checker.Unknown:
 		o.Summary += ", but " + v.Reason

@@ -135,3 +135,29 @@ func TestAHuntGoesOnWithTheAttacksThatAFailedRunDidNotReach(t *testing.T) {
 		require.NotContains(t, h.conclude().Summary, "no violation")
 	}
 }
+
+func TestAHuntLeadsWithAFailureThatRealDisksAllow(t *testing.T) {
+	fail := func(h *Hunt, fault signature.Fault) []*Attack {
+		r := nextRun(h, checker.Verdict{Status: checker.Invalid})
+		r.result.Failures = signature.Failures{{Signature: signature.Signature{Property: "durability", Fault: fault}}}
+		h.record(r)
+		return r.attacks
+	}
+
+	h := newHunt()
+	attacks := fail(h, signature.UnorderedPowerCut)
+	require.False(t, h.hasFound())
+	require.Equal(t, harness.JournalDisk, h.Setup.Disk)
+	require.Equal(t, attacks, h.nextAttacks())
+	require.Equal(t, checker.Invalid, h.conclude().Status)
+
+	fail(h, signature.UnorderedPowerCut) // this run was under way
+	fail(h, signature.PowerCut)
+	require.True(t, h.hasFound())
+	require.Equal(t, signature.PowerCut, h.conclude().Groups[0].Signature.Fault)
+
+	h = newHunt()
+	h.Setup.Disk = harness.PosixDisk
+	fail(h, signature.UnorderedPowerCut)
+	require.True(t, h.hasFound())
+}

@@ -381,7 +381,11 @@ func (h *Hunt) recordReplay(dir harness.Dir) (harness.Test, error) {
 		t.Files = map[string]string{}
 	}
 	t.Files[schedule] = text.String()
-	t.Replay = h.Command.Args(t.Chosen...).Flag("runtime", t.Runtime).Flag("workload", t.Workload).Flag("nodes", len(t.Nodes)).
+	command := h.Command.Args(t.Chosen...)
+	if t.Disk != "" {
+		command = command.Flag("disk", t.Disk)
+	}
+	t.Replay = command.Flag("runtime", t.Runtime).Flag("workload", t.Workload).Flag("nodes", len(t.Nodes)).
 		Flag("rate", t.Rate).Flag("reads", t.Reads).Flag("keys", t.Keys).Flag("ops-per-key", t.OpsPerKey).
 		Flag("schedule", schedule).Flag("time", (end + replayTail).Round(time.Second)).String()
 	return t, dir.WriteTest(t)
@@ -426,9 +430,13 @@ func (h *Hunt) record(r *run) {
 		r.tryAgain()
 		return
 	}
-	e := example{dir: r.dir, result: r.result, took: time.Since(r.service.began)}
+	e := example{dir: r.dir, result: r.result, took: time.Since(r.service.began), disk: r.test.Disk}
 	run := tally.Run{Outcome: outcome, Name: fmt.Sprint("run ", r.number), Seed: h.Setup.Seed + uint64(r.number-1)}
 	outcome = h.count(run, e, h.needsExample(outcome, r.result))
+	if outcome == tally.Violated && h.setsAside(r.result) {
+		r.tryAgain() // on disks with a journal
+		return
+	}
 	failed := outcome == tally.Violated || outcome == tally.Known
 	for i, a := range r.attacks {
 		h.subjects.Add(a.subject(), outcome)

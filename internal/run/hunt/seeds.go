@@ -32,16 +32,34 @@ func (h *Hunt) playSeeds(ctx context.Context) error {
 	}
 	defer s.Close()
 	h.began = time.Now()
-	return s.Sweep(ctx, w, func(r *search.Run) error {
+	used, err := h.sweep(ctx, s, w)
+	if err != nil || h.hasFound() || h.Setup.Disk == w.Setup.Disk {
+		return err
+	}
+
+	// A violation was set aside. Begin again with the openings, on the other disks.
+	w.Setup.Disk = h.Setup.Disk
+	w.First += used
+	w.Last = w.First - 1
+	_, err = h.sweep(ctx, s, w)
+	return err
+}
+
+// sweep runs the seeds of w until the hunt ends or changes its disks. It returns how far beyond w.First it has come.
+func (h *Hunt) sweep(ctx context.Context, s *search.Search, w search.Sweep) (used uint64, _ error) {
+	earlierRuns := h.tally.Total().Runs
+	err := s.Sweep(ctx, w, func(r *search.Run) error {
+		used = max(used, r.Test.Seed-w.First+1)
 		if err := h.recordSeed(ctx, s, r); err != nil {
 			return err
 		}
-		isOver := h.TimeLeft() <= 0 && h.tally.Total().Runs >= len(w.Openings)
-		if isOver || h.hasFound() || isMisunderstood(r.Result.Checks) {
+		isOver := h.TimeLeft() <= 0 && h.tally.Total().Runs-earlierRuns >= len(w.Openings)
+		if isOver || h.hasFound() || h.Setup.Disk != w.Setup.Disk || isMisunderstood(r.Result.Checks) {
 			return seeds.ErrStop
 		}
 		return nil
 	})
+	return used, err
 }
 
 func (h *Hunt) planSweep(ctx context.Context) (search.Sweep, error) {
@@ -95,6 +113,7 @@ func (h *Hunt) recordSeed(ctx context.Context, s *search.Search, r *search.Run) 
 		r.Result.Replay = r.Test.Replay
 	}
 	h.subjects.Add("the workload "+r.Test.Workload, outcome)
-	h.count(tally.Run{Outcome: outcome, Seed: r.Test.Seed, Doubts: r.Doubts}, example{r.Dir, r.Result, took}, isExample)
+	e := example{dir: r.Dir, result: r.Result, took: took, disk: r.Test.Disk}
+	h.count(tally.Run{Outcome: outcome, Seed: r.Test.Seed, Doubts: r.Doubts}, e, isExample)
 	return err
 }

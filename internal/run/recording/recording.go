@@ -78,8 +78,8 @@ func (r *Run) ChangesRuntime() bool { return r.Kind == Live && r.Setup.Runtime !
 // Open opens the run that "what" names: a directory, a file in it, a scenario, a plan, a seed or a known bug. Its
 // errors are usage errors.
 //
-// given holds the user's changes to the recorded settings. Its System, Runtime and compose settings replace the
-// recorded ones, unless they are empty. Its Binaries, Upgrades and Set take precedence, name by name. Pack and
+// given holds the user's changes to the recorded settings. Its System, Runtime, Disk and compose settings replace
+// the recorded ones, unless they are empty. Its Binaries, Upgrades and Set take precedence, name by name. Pack and
 // ComposeAllow always apply, because a run does not record them.
 func Open(what string, given runsetup.Options) (*Run, error) {
 	r, err := identify(what)

@@ -325,6 +325,7 @@ func isSameStore(a, b string) bool {
 func (r *Run) ApplyStore(t *harness.Test) {
 	t.Runtime = r.Setup.Runtime
 	t.System = r.Setup.System
+	t.Disk = r.Setup.Disk
 	t.Set = lastValues(r.Setup.Set)
 	t.Binaries, t.Upgrades = r.Setup.Binaries, r.Setup.Upgrades
 	t.Compose, t.ComposeNodes = r.Setup.Compose, r.Setup.ComposeNodes

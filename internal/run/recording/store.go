@@ -31,11 +31,15 @@ type storeFile struct {
 
 // chooseStore sets r.Setup from the recorded settings and the given ones; see [Open].
 func (r *Run) chooseStore(given runsetup.Options) error {
+	if err := harness.CheckDiskModel(given.Disk); err != nil {
+		return usage.Wrap(err)
+	}
+
 	t := r.Test
 	r.Setup = runsetup.Options{Pack: given.Pack, ComposeAllow: given.ComposeAllow, Test: harness.Test{
 		System: cmp.Or(given.System, t.System), Runtime: cmp.Or(given.Runtime, t.Runtime),
 		Bug: t.Bug, NodeArgs: t.NodeArgs, Isolation: t.Isolation, Set: slices.Concat(t.Set, given.Set),
-		Binaries: slices.Clone(given.Binaries), Upgrades: slices.Clone(given.Upgrades),
+		Binaries: slices.Clone(given.Binaries), Upgrades: slices.Clone(given.Upgrades), Disk: cmp.Or(given.Disk, t.Disk),
 	}}
 	s := &r.Setup
 	var files []storeFile

@@ -60,6 +60,7 @@ func AddFlags(flags *pflag.FlagSet, o *runsetup.Options) {
 		"draw the faults from the profile `NAME` instead of --nemesis: "+textfmt.JoinNames(nemesis.Mixes(), mixName)+
 			"; or from a scene that senkei faults lists")
 	AddSkipFlag(flags, o)
+	AddDiskFlag(flags, &o.Disk)
 	flags.StringVar(&o.ScheduleFile, "schedule", "",
 		"a YAML `FILE` that says which fault happens when, instead of drawing it from the seed")
 	flags.StringArrayVar(&o.NodeArgs, "node-arg", nil,
@@ -79,6 +80,12 @@ func AddFlags(flags *pflag.FlagSet, o *runsetup.Options) {
 // AddSkipFlag adds the flag that leaves out faults.
 func AddSkipFlag(flags *pflag.FlagSet, o *runsetup.Options) {
 	flags.StringSliceVar((*[]string)(&o.Skip), "skip", nil, "leave out the kinds of fault and the scenes with these `NAMES`")
+}
+
+// AddDiskFlag adds the flag that chooses what a power cut may leave.
+func AddDiskFlag(flags *pflag.FlagSet, model *string) {
+	flags.StringVar(model, "disk", "", "the `MODEL` of the disks in a power cut: posix saves unsynced changes in any order, "+
+		"and journal in that of ext4 and XFS (default: posix)")
 }
 
 // AcceptAliases makes flags accept the former names of a subcommand's flags.

@@ -83,8 +83,16 @@ func (r *runtime) Start(
 		r.stacks = c.stacks()
 		r.endRun()
 	})
-	return c.Equip(c.disks.Equip(c, c)), nil
+
+	withDisks := c.disks.Equip(c, c)
+	if disks, ok := withDisks.(journalKeeper); ok && config.Probe.JournalFrom > 0 {
+		disks.KeepJournalOrder(config.Probe.JournalFrom)
+	}
+	return c.Equip(withDisks), nil
 }
+
+// journalKeeper is a cluster with fault-injecting disks.
+type journalKeeper interface{ KeepJournalOrder(from time.Duration) }
 
 // addNodes creates the hosts, writes their initial files, and returns their addresses.
 func (c *simulatedCluster) addNodes(sys cluster.System, faultyDisks bool) (map[history.NodeID]live.Address, error) {

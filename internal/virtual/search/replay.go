@@ -85,6 +85,17 @@ func (r *Run) SetVars(set []string) {
 	}
 }
 
+// SetDisk changes the model of the disks in all repetitions of r, unless model is empty.
+func (r *Run) SetDisk(model string) {
+	if model == "" {
+		return
+	}
+	r.Test.Disk = model
+	if r.Test.Replay != "" {
+		r.Test.Replay += " " + cmdline.Command{}.Flag("disk", model).String()
+	}
+}
+
 // Replay repeats a run, and keeps the new one.
 func (s *Search) Replay(ctx context.Context, recorded *Run) (*Run, error) {
 	r, err := s.repeat(ctx, recorded)

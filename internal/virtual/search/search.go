@@ -95,6 +95,9 @@ func (s *Search) try(ctx context.Context, t harness.Test, faults nemesis.Schedul
 	if err != nil {
 		return nil, err
 	}
+	if err := s.tryJournalOrder(ctx, r); err != nil {
+		return nil, err
+	}
 	if err := cmp.Or(s.doubtIfControlDiffers(ctx, r), ctx.Err()); err != nil {
 		return nil, err
 	}
@@ -110,7 +113,7 @@ func (s *Search) repeat(ctx context.Context, recorded *Run) (*Run, error) {
 	return r, r.startErr
 }
 
-// simulate is try without a cross-check.
+// simulate is try without a cross-check, and without a trial of a journal's order.
 func (s *Search) simulate(ctx context.Context, t harness.Test, faults nemesis.Schedule) (*Run, error) {
 	t.Started, t.Owner, t.Version = time.Now().UTC(), owner.Self(), s.Version
 	r := &Run{Test: t, Schedule: faults}
@@ -178,6 +181,9 @@ func editTest(dir harness.Dir, change func(*harness.Test)) error {
 // Review compares a run in which a node failed with real processes, and replays an invalid one. The run must be of the
 // search's build. Judge it again afterwards, so that its report has the findings.
 func (s *Search) Review(ctx context.Context, r *Run) error {
+	if err := s.tryJournalOrder(ctx, r); err != nil && ctx.Err() == nil {
+		return err
+	}
 	if err := s.doubtIfControlDiffers(ctx, r); err != nil {
 		return err
 	}

@@ -208,6 +208,9 @@ func (s *Search) runSetup(ctx context.Context, setup runsetup.Options, command c
 		flag, value, _ := strings.Cut(strings.TrimPrefix(choice, "--"), "=")
 		command = command.Flag(flag, value)
 	}
+	if setup.Disk != "" {
+		command = command.Flag("disk", setup.Disk)
+	}
 	if len(setup.Skip) > 0 {
 		command = command.Flag("skip", strings.Join(setup.Skip, ","))
 	}

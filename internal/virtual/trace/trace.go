@@ -11,6 +11,10 @@ type Probe struct {
 	// If Salt is not zero, the run branches after the step BranchAfter. All later choices of schedulers, programs, links
 	// and disks depend on Salt, and no further fault begins. The workload stays the same.
 	BranchAfter, Salt uint64
+	// If BranchAt is set, the run branches at the harness's first turn after that time, unless it has done so before.
+	BranchAt time.Duration
+	// If JournalFrom is set, the power cuts from that time on keep a journal's order.
+	JournalFrom time.Duration
 	// Sync lists the files and directories that are synced as the step SyncAt begins.
 	Sync   []File
 	SyncAt uint64

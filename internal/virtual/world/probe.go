@@ -36,7 +36,12 @@ type flow struct {
 }
 
 // StartRunClock says at which time of the world the clock of the probe reads zero.
-func (w *World) StartRunClock(at time.Duration) { w.began = at }
+func (w *World) StartRunClock(at time.Duration) {
+	w.began = at
+	if w.config.Probe.BranchAt > 0 {
+		w.branchAt = at + w.config.Probe.BranchAt
+	}
+}
 
 // Trace returns the observations of Config.Probe.
 func (w *World) Trace() trace.Trace {
@@ -93,6 +98,10 @@ func (w *World) beginStep() { w.reachStep(w.trace.Steps+1, w.now) }
 
 // beginDriverStep begins the step that is a turn of the driver.
 func (w *World) beginDriverStep() {
+	if w.branchAt > 0 && w.now > w.branchAt {
+		w.config.Probe.BranchAfter = min(w.config.Probe.BranchAfter, w.trace.Steps)
+	}
+
 	w.beginStep()
 	if w.isWatched(w.now, w.now) {
 		w.record(trace.Event{Kind: trace.HarnessTurn, At: w.now})

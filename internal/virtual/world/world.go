@@ -64,9 +64,10 @@ type World struct {
 	bell      bell
 	affinity  affinity
 
-	trace  trace.Trace     // its times are the world's, and its Steps is the current step
-	began  time.Duration   // see StartRunClock
-	unread map[flow]uint64 // the step of the first traced write that a node has not read yet
+	trace    trace.Trace     // its times are the world's, and its Steps is the current step
+	began    time.Duration   // see StartRunClock
+	branchAt time.Duration   // Probe.BranchAt on the world's clock; 0 until the run's clock has started
+	unread   map[flow]uint64 // the step of the first traced write that a node has not read yet
 
 	digest *xxhash.Digest
 	err    error

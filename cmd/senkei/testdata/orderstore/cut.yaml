@@ -1,0 +1,1 @@
+- {at: 1s, for: 200ms, fault: power, targets: all}

@@ -1,0 +1,89 @@
+package harness
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"senkei/harness/cluster"
+	"senkei/internal/base/diskloss"
+	"senkei/internal/check/signature"
+)
+
+// This file decides whether a failure needs a power cut that the journals of ext4 and XFS prevent.
+//
+// That some cut broke a journal's order is not enough, because the failure may have another cause. So a failure gets the
+// fault signature.UnorderedPowerCut only if no ordinary loss could be to blame (see diskloss.Classify), or if an
+// experiment shows that it needs the broken order (see OrderTrial).
+
+// The values of [Test.Disk].
+const (
+	PosixDisk   = "posix"   // unsynced changes survive a power cut in any order
+	JournalDisk = "journal" // they survive in the order of a journal, as on ext4 and XFS
+)
+
+// CheckDiskModel returns an error unless model is a value for [Test.Disk].
+func CheckDiskModel(model string) error {
+	if !slices.Contains([]string{"", PosixDisk, JournalDisk}, model) {
+		return fmt.Errorf("the model of the disks is %s or %s, not %.40q", PosixDisk, JournalDisk, model)
+	}
+	return nil
+}
+
+// journalKeeper is a cluster whose power cuts can keep a journal's order.
+type journalKeeper interface{ KeepJournalOrder(from time.Duration) }
+
+// applyDiskModel gives c the disks that t asks for. Other clusters have no power cuts, or always keep the order.
+func (t Test) applyDiskModel(c cluster.Cluster) {
+	if disks, err := cluster.As[journalKeeper](c); err == nil && t.Disk == JournalDisk {
+		disks.KeepJournalOrder(0)
+	}
+}
+
+// OrderTrial is the result of continuing a simulated run from a power cut that broke a journal's order, with and without
+// that order.
+type OrderTrial struct {
+	Cut Duration `json:"cut"` // on the run's clock
+	// Explained lists the run's failures that came back only without the order. Only their symptoms count.
+	Explained []Signature `json:"explained,omitempty"`
+}
+
+// classifyPowerCuts tells apart the power cuts among the crashes by what they took.
+func classifyPowerCuts(crashes []signature.Crash, cuts []diskloss.Cut) {
+	for i, crash := range crashes {
+		own := slices.DeleteFunc(slices.Clone(cuts), func(c diskloss.Cut) bool {
+			return c.At < crash.From || c.At > crash.To || !slices.Contains(crash.Nodes, c.Node)
+		})
+		if crash.Fault != signature.PowerCut || len(own) == 0 {
+			continue
+		}
+
+		switch diskloss.Classify(own) {
+		case diskloss.Unordered:
+			crashes[i].Fault = signature.UnorderedPowerCut
+		case diskloss.Minor:
+			crashes[i].IsMinor = true
+		}
+	}
+}
+
+// correct returns the failures with the faults that the trial has shown. It concerns only the first failure with each
+// symptom, because a continuation has no further faults. o may be nil.
+func (o *OrderTrial) correct(all Failures) (corrected Failures) {
+	if o == nil {
+		return all
+	}
+
+	for i, f := range all {
+		s := &f.Signature
+		isPowerCut := s.Fault == signature.PowerCut || s.Fault == signature.UnorderedPowerCut
+		if isPowerCut && !all[:i].HasSymptom(*s) {
+			s.Fault = signature.PowerCut
+			if slices.ContainsFunc(o.Explained, s.SameSymptom) {
+				s.Fault = signature.UnorderedPowerCut
+			}
+		}
+		corrected = corrected.With(f)
+	}
+	return corrected
+}

@@ -1,0 +1,52 @@
+package harness
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/history"
+	"senkei/internal/base/diskloss"
+	"senkei/internal/check/signature"
+)
+
+func TestOnlyACutWithoutOrdinaryLossesIsUnordered(t *testing.T) {
+	rename := diskloss.Loss{Kind: diskloss.Rename, Path: "state", Bytes: 9, CommittedBy: "wal"}
+	spare := diskloss.Loss{Kind: diskloss.Creation, Path: "spare", Bytes: 1 << 20, Blank: true, CommittedBy: "wal"}
+	tail := diskloss.Loss{Kind: diskloss.Data, Path: "wal", Bytes: 9}
+	textLog := diskloss.Loss{Kind: diskloss.Data, Path: "server.log", Bytes: 9}
+
+	for name, c := range map[string]struct {
+		n1, n2  []diskloss.Loss
+		want    signature.Fault
+		isMinor bool
+	}{
+		"a committed rename":        {n1: []diskloss.Loss{rename, spare, textLog}, want: signature.UnorderedPowerCut},
+		"and an ordinary loss":      {n1: []diskloss.Loss{rename, tail}, want: signature.PowerCut},
+		"and one on another node":   {n1: []diskloss.Loss{rename}, n2: []diskloss.Loss{tail}, want: signature.PowerCut},
+		"only a spare file and log": {n1: []diskloss.Loss{spare, textLog}, want: signature.PowerCut, isMinor: true},
+	} {
+		crashes := []signature.Crash{
+			{Fault: signature.PowerCut, From: time.Second, To: 2 * time.Second, Nodes: []history.NodeID{"n1", "n2"}},
+		}
+		classifyPowerCuts(crashes, []diskloss.Cut{
+			{At: time.Second, Node: "n1", Losses: c.n1}, {At: time.Second, Node: "n2", Losses: c.n2},
+			{At: time.Minute, Node: "n1", Losses: []diskloss.Loss{rename, tail}},
+		})
+		require.Equal(t, c.want, crashes[0].Fault, name)
+		require.Equal(t, c.isMinor, crashes[0].IsMinor, name)
+	}
+}
+
+func TestATrialDecidesOnlyTheFirstFailureWithASymptom(t *testing.T) {
+	ordinary := Signature{Property: signature.Durability, Symptom: signature.MissingWrites, Fault: signature.PowerCut}
+	unordered := ordinary
+	unordered.Fault = signature.UnorderedPowerCut
+	explains, refutes := &OrderTrial{Explained: []Signature{ordinary}}, &OrderTrial{}
+
+	require.Equal(t, Failures{{Signature: unordered}}, explains.correct(Failures{{Signature: ordinary}}))
+	require.Equal(t, Failures{{Signature: ordinary}}, refutes.correct(Failures{{Signature: unordered}}))
+	both := Failures{{Signature: unordered}, {Signature: ordinary}}
+	require.Equal(t, both, explains.correct(both))
+}

@@ -1,0 +1,44 @@
+package facts
+
+import (
+	"fmt"
+	"slices"
+
+	"senkei/internal/base/diskloss"
+)
+
+// describeJournalOrder describes a loss that ext4 and XFS prevent, and says whether the failure needs it. It returns ""
+// if the cuts since the write had no such loss of importance.
+func (f *Facts) describeJournalOrder(r Run, cuts []diskloss.Cut) string {
+	cut, loss, ok := f.findBrokenOrder(r, cuts)
+	switch {
+	case !ok && r.NeedsBrokenOrder:
+		return "Only POSIX allows this, as a power cut left a state that ext4 and XFS prevent."
+	case !ok:
+		return ""
+	case r.NeedsBrokenOrder:
+		return fmt.Sprintf("Only POSIX allows this, as %s (%s, power cut at %s).",
+			loss.DescribeOrder(), cut.Node, Seconds(cut.At))
+	}
+	return fmt.Sprintf("The power cut at %s left %s in a state that ext4 and XFS prevent, which may not be the cause. "+
+		"On %[2]s, %s. With `--disk journal`, no cut leaves such a state.", Seconds(cut.At), cut.Node, loss.DescribeOrder())
+}
+
+// findBrokenOrder returns the most telling loss that broke a journal's order, in the latest cut that has one.
+func (f *Facts) findBrokenOrder(r Run, cuts []diskloss.Cut) (diskloss.Cut, diskloss.Loss, bool) {
+	wasTried := r.NeedsBrokenOrder && r.TriedCut > 0
+	isTelling := func(l diskloss.Loss) bool {
+		return l.BreaksOrder() && (wasTried || !l.IsMinor() || f.rankLoss(l) == 0)
+	}
+
+	for _, c := range slices.Backward(cuts) {
+		isSuspect := f.Write == nil || c.At >= f.Write.Start
+		if wasTried {
+			isSuspect = c.At == r.TriedCut
+		}
+		if i := slices.IndexFunc(c.Losses, isTelling); isSuspect && i >= 0 {
+			return c, c.Losses[i], true
+		}
+	}
+	return diskloss.Cut{}, diskloss.Loss{}, false
+}

@@ -1,0 +1,131 @@
+package search
+
+import (
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"senkei/harness"
+	"senkei/internal/base/diskloss"
+	"senkei/internal/check/signature"
+	"senkei/internal/virtual/trace"
+)
+
+// This file finds out whether a failure needs a power cut that broke a journal's order.
+//
+// Repeating the seed on a disk with a journal would not tell: any repaired cut changes the course of the run, so that a
+// rare failure with another cause vanishes too. Instead, the run branches just after the cut, in pairs of continuations
+// that differ only in the order of that cut. The cut explains a failure that comes back in each pair without the order,
+// and never with it.
+
+const (
+	orderTrialCuts  = 2 // the latest cuts before the failure that are tried
+	orderTrialPairs = 2
+	// cutSettleTime lets a cut draw its damage before the run branches.
+	cutSettleTime = time.Millisecond
+)
+
+// tryJournalOrder records an experiment in r and judges r again, if a power cut before its failure broke a journal's order.
+func (s *Search) tryJournalOrder(ctx context.Context, r *Run) error {
+	cuts, err := suspectCuts(r)
+	if err != nil || len(cuts) == 0 {
+		return err
+	}
+	planned, err := read(r.Dir)
+	if err != nil {
+		return err
+	}
+	if window := r.Result.Facts.Window; window != nil {
+		planned.Test.Time = min(planned.Test.Time, harness.Duration(window.To+tailTime))
+	}
+
+	var trial harness.OrderTrial
+	for _, cut := range cuts {
+		explained, err := s.explainedBy(ctx, planned, cut, r.Result.Failures)
+		if err != nil {
+			return err
+		}
+		trial = harness.OrderTrial{Cut: harness.Duration(cut[0].At), Explained: explained}
+		if len(explained) > 0 {
+			break
+		}
+	}
+
+	if err := editTest(r.Dir, func(t *harness.Test) { t.OrderTrial = &trial }); err != nil {
+		return err
+	}
+	return s.judge(ctx, r)
+}
+
+// suspectCuts returns the cuts to try, the latest first. Each entry holds the nodes that lost power at one moment. There
+// are none if r has had its trial.
+func suspectCuts(r *Run) (suspects [][]diskloss.Cut, _ error) {
+	followsCut := func(f signature.Failure) bool {
+		return f.Signature.Fault == signature.PowerCut || f.Signature.Fault == signature.UnorderedPowerCut
+	}
+	if r.Result.Facts == nil || !slices.ContainsFunc(r.Result.Failures, followsCut) {
+		return nil, nil
+	}
+	if ended, err := r.Dir.ReadTest(); err != nil || ended.OrderTrial != nil {
+		return nil, err
+	}
+
+	cuts := r.Result.Facts.PowerCuts
+	for len(cuts) > 0 && len(suspects) < orderTrialCuts {
+		at := cuts[len(cuts)-1].At
+		first := slices.IndexFunc(cuts, func(c diskloss.Cut) bool { return c.At == at })
+		if isSuspect(cuts[first:]) {
+			suspects = append(suspects, cuts[first:])
+		}
+		cuts = cuts[:first]
+	}
+	return suspects, nil
+}
+
+// isSuspect reports whether a cut is worth a trial. A minor loss makes it so only if there is no other.
+func isSuspect(cut []diskloss.Cut) bool {
+	isMinor := diskloss.Classify(cut) == diskloss.Minor
+	return hasLoss(cut, func(l diskloss.Loss) bool { return l.BreaksOrder() && (isMinor || !l.IsMinor()) })
+}
+
+func hasLoss(cut []diskloss.Cut, matches func(diskloss.Loss) bool) bool {
+	return slices.ContainsFunc(cut, func(c diskloss.Cut) bool { return slices.ContainsFunc(c.Losses, matches) })
+}
+
+// explainedBy returns those of a run's failures that need the broken order of a cut.
+func (s *Search) explainedBy(
+	ctx context.Context, planned *Run, cut []diskloss.Cut, failures harness.Failures,
+) (explained []harness.Signature, _ error) {
+	// A journal undoes a change that has overtaken a lost one. That also cures a store that mishandles this change
+	// alone, such as a torn append. So the trial of such a cut can refute a mark, but not add one.
+	mayAddMarks := !hasLoss(cut, func(l diskloss.Loss) bool { return l.OvertakenBy != "" })
+	for _, f := range failures {
+		if mayAddMarks || f.Signature.Fault == signature.UnorderedPowerCut {
+			explained = append(explained, f.Signature)
+		}
+	}
+	isNew := func(f signature.Failure) bool { return f.Signature.IsViolation() && !failures.HasSymptom(f.Signature) }
+
+	at := cut[0].At
+	for pair := uint64(1); pair <= orderTrialPairs && len(explained) > 0; pair++ {
+		unordered := trace.Probe{BranchAfter: math.MaxInt64, BranchAt: at + cutSettleTime, Salt: pair}
+		ordered := unordered
+		ordered.JournalFrom = at
+
+		// The ordered continuation comes first, because it alone settles a failure that real disks allow.
+		r, err := s.Probe(ctx, planned.Test, planned.Schedule, ordered)
+		if err != nil || slices.ContainsFunc(r.Result.Failures, isNew) {
+			return nil, err
+		}
+		if explained = slices.DeleteFunc(explained, r.Result.Failures.HasSymptom); len(explained) == 0 {
+			break
+		}
+
+		if r, err = s.Probe(ctx, planned.Test, planned.Schedule, unordered); err != nil {
+			return nil, err
+		}
+		explained = slices.DeleteFunc(explained, func(s harness.Signature) bool { return !r.Result.Failures.HasSymptom(s) })
+	}
+	return explained, nil
+}
