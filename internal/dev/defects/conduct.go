@@ -32,7 +32,8 @@ const (
 
 // Conduct classifies the store's behaviour, and gives the reason. The store must not be used afterwards.
 func (s *GeneratedStore) Conduct() (_ Conduct, reason string) {
-	calls, hasExited := s.calls, len(s.exits) > 0
+	// The search for lasting damage changes all of these.
+	calls, hasExited, promised := s.calls, len(s.exits) > 0, contractOf(s.design)
 	staysFlawed := s.flaw.isTriggered && s.design.Flaw.Duration == 0
 
 	for _, n := range s.design.Nodes {
@@ -45,7 +46,7 @@ func (s *GeneratedStore) Conduct() (_ Conduct, reason string) {
 			return Broken, damage
 		}
 	}
-	if c := findWrongAnswer(calls, contractOf(s.design)); c != nil {
+	if c := findWrongAnswer(calls, promised); c != nil {
 		return Wrong, "no order explains the answers on the key of " + c.String()
 	}
 
