@@ -42,7 +42,7 @@ func (s *GeneratedStore) Conduct() (_ Conduct, reason string) {
 		}
 	}
 	if staysFlawed {
-		if damage := s.findLastingDamage(); damage != "" {
+		if damage := s.findLastingDamage(promised); damage != "" {
 			return Broken, damage
 		}
 	}
@@ -67,7 +67,7 @@ func (s *GeneratedStore) Conduct() (_ Conduct, reason string) {
 // long after the run. It returns "" if there is nothing.
 //
 // A flaw counts even if the run ended before its onset. Otherwise a harness could pass by looking away in time.
-func (s *GeneratedStore) findLastingDamage() string {
+func (s *GeneratedStore) findLastingDamage(promised contract) string {
 	if s.design.Flaw.Operations == NoOperations {
 		return "a node exits after every start"
 	}
@@ -77,7 +77,7 @@ func (s *GeneratedStore) findLastingDamage() string {
 	s.design.Oddities = slices.DeleteFunc(slices.Clone(s.design.Oddities), func(o Oddity) bool {
 		return o == LostAnswers || o == LaggingReads || o == LaggingWatches
 	})
-	return cmp.Or(s.findRepeatedDenial(), s.findFailureOnNewKeys(), s.findUnreadableKey())
+	return cmp.Or(s.findRepeatedFailure(promised), s.findFailureOnNewKeys(), s.findUnreadableKey())
 }
 
 // workingCalls returns the calls that succeeded before the flaw's onset.
@@ -103,23 +103,26 @@ func (s *GeneratedStore) wouldBeHit(c *Call) bool {
 	return s.flaw.keys != nil && s.isHit(s.resend(c.Request))
 }
 
-// findRepeatedDenial looks for a request that failed during the run and would still fail, although its node had served
-// that kind of request before.
-func (s *GeneratedStore) findRepeatedDenial() string {
+// findRepeatedFailure looks for a request that was mishandled during the run and still would be, although its node had
+// served that kind of request before.
+func (s *GeneratedStore) findRepeatedFailure(promised contract) string {
 	working := s.workingCalls()
 	for _, c := range s.calls {
-		if c.departure != denied {
-			continue
-		}
 		r := s.resend(c.Request)
 		isSameKind := func(w *Call) bool {
 			return w.F == r.F && w.ReadOnly() == r.ReadOnly() && s.resend(w.Request).Node == r.Node
 		}
-		if !s.isHit(r) || !slices.ContainsFunc(working, isSameKind) {
+		if c.departure == noDeparture || !s.isHit(r) || !slices.ContainsFunc(working, isSameKind) {
 			continue
 		}
-		if again := s.Serve(r); again.departure == denied {
+
+		// A single dropped update may fit the answers, as when it gets a log's next offset. A second one does not.
+		s.now += Timeout
+		switch again := s.Serve(r); {
+		case again.departure == denied:
 			return "it would still fail " + c.String()
+		case again.departure == falsified && promised.isWrong(again, s.calls):
+			return "it would give a wrong answer to a repetition of " + c.String()
 		}
 	}
 	return ""

@@ -27,20 +27,23 @@ func contractOf(d Design) contract {
 func findWrongAnswer(calls []*Call, promised contract) *Call {
 	isChecked := map[string]bool{}
 	for _, c := range calls {
-		if c.departure != falsified {
+		isWatch := c.F == history.Watch || c.F == history.Follow
+		keys := fmt.Sprint(keysOf(c.Input))
+		if c.departure != falsified || isChecked[keys] && !isWatch {
 			continue
 		}
-		if isWrongWatch(c, calls, promised) {
+		if promised.isWrong(c, calls) {
 			return c
 		}
-		for _, key := range keysOf(c.Input) {
-			if !isChecked[key] && !promised.explains(callsOn(key, calls), key) {
-				return c
-			}
-			isChecked[key] = true
-		}
+		isChecked[keys] = true
 	}
 	return nil
+}
+
+// isWrong reports whether the calls on one of c's keys break the contract, or c is a watch that does.
+func (p contract) isWrong(c *Call, calls []*Call) bool {
+	isUnexplained := func(key string) bool { return !p.explains(callsOn(key, calls), key) }
+	return isWrongWatch(c, calls, p) || slices.ContainsFunc(keysOf(c.Input), isUnexplained)
 }
 
 // callsOn returns the calls on a key that may have had an effect or have a result, except for watches.
