@@ -33,5 +33,5 @@ func TestCoverIsRefusedBeforeTheBuild(t *testing.T) {
 	profile := filepath.Join(t.TempDir(), "cover.out")
 	require.Contains(t, s.run(exitUsage, "sim", "--cover", profile), "needs a system")
 	require.Contains(t, s.run(exitUsage, "sim", "node", "--bug=fsync-after-ack", "--cover", profile), "leave out --bug")
-	require.NotContains(t, s.run(255, "sim", goStore, "--cover", t.TempDir()), "Building")
+	require.NotContains(t, s.run(exitUsage, "sim", goStore, "--cover", t.TempDir()), "Building")
 }

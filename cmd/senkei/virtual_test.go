@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
+	"senkei/internal/base/child"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/virtual/search"
 )
@@ -181,6 +182,9 @@ func TestASeedThatCannotBeSimulatedDoesNotEndASweep(t *testing.T) {
 }
 
 func TestAFailingNodeIsComparedWithRealProcesses(t *testing.T) {
+	if err := child.CanIsolate(); err != nil {
+		t.Skipf("real processes cannot be isolated here: %v", err)
+	}
 	s := newSimulator(t)
 	sweep := []string{"sim", goStore, "--seeds=1-2", "--time=20s", "--rate=50", "--profile=kill-all-twice", "--set=recover=3s"}
 	s.run(1, append(sweep, "--set=defect=no-restart")...)

@@ -32,7 +32,7 @@ func CanIsolate() error {
 // requestNamespaces makes a process start in a new mount namespace, with the right to change it.
 func requestNamespaces(a *syscall.SysProcAttr) {
 	a.Cloneflags = unix.CLONE_NEWNS
-	if os.Geteuid() == 0 {
+	if mayMount() {
 		return // in a user namespace, root could no longer read the files of other users
 	}
 
@@ -42,6 +42,13 @@ func requestNamespaces(a *syscall.SysProcAttr) {
 	a.UidMappings = []syscall.SysProcIDMap{{ContainerID: os.Geteuid(), HostID: os.Geteuid(), Size: 1}}
 	a.GidMappings = []syscall.SysProcIDMap{{ContainerID: os.Getegid(), HostID: os.Getegid(), Size: 1}}
 	a.AmbientCaps = []uintptr{unix.CAP_SYS_ADMIN}
+}
+
+// mayMount reports whether this process runs as root with the right to mount, which it lacks in most containers.
+func mayMount() bool {
+	var sets [2]unix.CapUserData
+	err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &sets[0])
+	return err == nil && os.Geteuid() == 0 && sets[0].Effective&(1<<unix.CAP_SYS_ADMIN) != 0
 }
 
 // enter rearranges the mounts of the calling process, which must have started with requestNamespaces. The calling

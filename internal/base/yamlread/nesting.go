@@ -12,7 +12,7 @@ import "github.com/goccy/go-yaml/token"
 
 const (
 	// pathBytesMax bounds the total length of the nodes' paths.
-	pathBytesMax = 128 << 20
+	pathBytesMax = 256 << 20
 	// movesMax bounds the tokens that omitted values make the parser move.
 	movesMax = 500_000_000
 	// marksMax bounds the tags and the markers of documents.
@@ -167,5 +167,7 @@ func omitsValue(t *token.Token) bool {
 	next := t.Next
 	endsEntry := next.Type == token.CollectEntryType || next.Type == token.MappingEndType || next.Type == token.SequenceEndType
 	isIndented := next.Position.Line == t.Position.Line || next.Position.Column > keyBefore(t).Position.Column
-	return endsEntry || !isIndented
+	beginsList := t.Type == token.MappingValueType && next.Type == token.SequenceEntryType &&
+		next.Position.Column == keyBefore(t).Position.Column // a list need not be indented under its key
+	return endsEntry || !isIndented && !beginsList
 }

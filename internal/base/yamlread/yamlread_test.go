@@ -61,7 +61,7 @@ func TestAnOrdinaryTextIsRead(t *testing.T) {
 		"", "# nothing", "a:\nb:\n",
 		"base: &base {a: 1}\nmore:\n  <<: *base\n  b: !!str 2\n",
 		strings.Repeat("k", 500) + ": 1",
-		lines(5000, "- a: 1\n  b:\n  - {c: [1, 2]}"),
+		lines(10_000, "- a: 1\n  b:\n  - {c: [1, 2]}"),
 		"a: |\n" + lines(1000, "  - - [[[ *a"),
 	} {
 		var value any

@@ -187,7 +187,7 @@ func checkLimits(path string) error {
 		return fmt.Errorf("%s is longer than %d bytes, so it is no compose file", path, maxFileBytes)
 	}
 	if err := yamlread.Check(string(text), yamlread.Limits{}); err != nil {
-		return fmt.Errorf("%s: %w", filepath.Base(path), err)
+		return fmt.Errorf("in %s, %w", filepath.Base(path), err)
 	}
 	return nil
 }

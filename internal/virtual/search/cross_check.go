@@ -203,9 +203,16 @@ func (s *Search) alwaysFails(ctx context.Context, t harness.Test, faults nemesis
 // that. No other run of the search may be under way.
 func (s *Search) CrossCheckStart(ctx context.Context, t harness.Test, err error) error {
 	wasRefused := errors.As(err, new(usage.Error))
-	if !errors.As(err, new(launch.StartError)) || wasRefused || s.buildReal(ctx, t) != nil {
+	if !errors.As(err, new(launch.StartError)) || wasRefused {
 		return err
 	}
+	switch buildErr := s.buildReal(ctx, t); {
+	case errors.Is(buildErr, errNotIsolated):
+		return fmt.Errorf("%w\nReal processes were not tried: %w", err, buildErr)
+	case buildErr != nil:
+		return err
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, realStartTime)
 	defer cancel()
 	result, realErr := s.runReal(ctx, plainTest(t, time.Second), nil)

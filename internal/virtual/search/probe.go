@@ -23,7 +23,7 @@ func (s *Search) Probe(ctx context.Context, t harness.Test, faults nemesis.Sched
 	if err != nil {
 		return Probed{}, err
 	}
-	r := Probed{Run: Run{Test: t, Schedule: faults, Dir: dir}}
+	r := Probed{Run: Run{Test: t, Schedule: faults, Dir: dir, temporary: dir}}
 	defer r.discard()
 	r.Record, r.Trace, err = s.build.Probe(ctx, t, faults, dir, p)
 	switch {

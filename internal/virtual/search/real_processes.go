@@ -29,6 +29,9 @@ func (p *realPrograms) remove() error {
 	return errors.Join(p.packages.Remove(), p.launcher.Close())
 }
 
+// errNotIsolated says why real processes were not started.
+var errNotIsolated = errors.New("this machine cannot keep them from changing your files")
+
 // buildReal announces a real run, and builds its programs unless an earlier call has.
 func (s *Search) buildReal(ctx context.Context, t harness.Test) error {
 	if err := ctx.Err(); err != nil {
@@ -37,8 +40,7 @@ func (s *Search) buildReal(ctx context.Context, t harness.Test) error {
 
 	// The user has asked for a simulation, in which the store can change no real file.
 	if err := child.CanIsolate(); err != nil {
-		return fmt.Errorf("this machine cannot keep them from changing your files (%w). "+
-			"To run them all the same, use --runtime local", err)
+		return fmt.Errorf("%w (%v). To run them all the same, use --runtime local", errNotIsolated, err)
 	}
 
 	s.Progress("A simulated node failed. Trying the same on real processes.")

@@ -80,14 +80,15 @@ type Run struct {
 	// Doubts holds those notes of a kept run that belong next to any mention of its failure.
 	Doubts []string
 
-	startErr error // why the cluster did not start
+	startErr  error       // why the cluster did not start
+	temporary harness.Dir // the directory in which the search recorded the run; empty for a run that it has read
 }
 
 // Violated returns the name of the first property that the run violated, or "" if it violated none.
 func (r *Run) Violated() string { return tally.ViolatedProperty(r.Result.Checks) }
 
-// discard removes the run's files. They are temporary, so Search.Close removes whatever remains.
-func (r *Run) discard() { _ = os.RemoveAll(string(r.Dir)) }
+// discard removes the run's files, unless the run was kept or is the user's. Search.Close removes whatever remains.
+func (r *Run) discard() { _ = os.RemoveAll(string(r.temporary)) }
 
 // try carries out a run in a temporary directory, and judges it. The caller must keep or discard the run.
 func (s *Search) try(ctx context.Context, t harness.Test, faults nemesis.Schedule) (*Run, error) {
@@ -121,6 +122,7 @@ func (s *Search) simulate(ctx context.Context, t harness.Test, faults nemesis.Sc
 	if r.Dir, err = s.build.TempRun(); err != nil {
 		return nil, err
 	}
+	r.temporary = r.Dir
 	r.Record, err = s.build.Run(ctx, t, faults, r.Dir, nil)
 	if errors.As(err, new(launch.StartError)) {
 		r.startErr, err = err, nil
