@@ -25,11 +25,34 @@ func (r *run) noteUnusedDisks() {
 		if len(steps) == 0 {
 			continue
 		}
-		if reason := r.explainMissedData(disks, steps); reason != "" {
+
+		switch reason := r.explainMissedData(disks, steps); {
+		case reason == "":
+		case r.test.drawsTargets() && r.hitOnlyDisklessNodes(disks, steps):
+			text := fmt.Sprintf("The %s fault hit only nodes that keep no data, so it tested no disk.", kind)
+			r.test.Notes = append(r.test.Notes, text)
+			if r.test.owesNoKindOfFault() {
+				r.test.Remarks = append(r.test.Remarks, text)
+			}
+		default:
 			r.test.DisksUnused = append(r.test.DisksUnused, kind)
 			r.noteProblem("the %s fault hit none of the store's data: %s", kind, reason)
 		}
 	}
+}
+
+// drawsTargets reports whether Senkei has chosen the faults and their targets, in a profile or in scenes.
+func (t Test) drawsTargets() bool { return t.Profile != "" || len(t.Plays) > 0 }
+
+// hitOnlyDisklessNodes reports whether the steps hit only nodes that write nothing, such as gateways, while other nodes
+// keep the data on their disks. That is bad luck, and no mistake in the description.
+func (r *run) hitOnlyDisklessNodes(disks cluster.DiskTester, steps []nemesis.Step) bool {
+	for _, s := range steps {
+		if targets, _ := diskTargets(s.Fault); mayHaveWritten(disks, targets, "") {
+			return false
+		}
+	}
+	return mayHaveWritten(disks, r.test.Nodes, "") && r.explainEmptyDisks(disks) == ""
 }
 
 // explainMissedData returns the evidence that none of the steps hit the store's data, or "" if one may have.
@@ -37,6 +60,11 @@ func (r *run) explainMissedData(disks cluster.DiskTester, steps []nemesis.Step) 
 	if !slices.ContainsFunc(steps, func(s nemesis.Step) bool { return mayHaveHitData(disks, s.Fault) }) {
 		return fmt.Sprintf("its targets never wrote to the files that it hit (%s)", steps[0].Fault)
 	}
+	return r.explainEmptyDisks(disks)
+}
+
+// explainEmptyDisks returns the evidence that the nodes' disks do not hold the store's data, or "" if they may.
+func (r *run) explainEmptyDisks(disks cluster.DiskTester) string {
 	// The files may be mere markers. A value takes at least a byte, unless the store merges writes in a snapshot, which
 	// it would sync, or in a mapped page.
 	var written int64
@@ -53,11 +81,21 @@ func (r *run) explainMissedData(disks cluster.DiskTester, steps []nemesis.Step) 
 
 // mayHaveHitData reports whether some target of f may have written to the files that f affects.
 func mayHaveHitData(disks cluster.DiskTester, f nemesis.Fault) bool {
-	targets, files := f.Damage().Nodes, ""
+	targets, files := diskTargets(f)
+	return mayHaveWritten(disks, targets, files)
+}
+
+// diskTargets returns the nodes whose disks f affects, and the pattern of the files. It is "" for all files.
+func diskTargets(f nemesis.Fault) (nodes []history.NodeID, files string) {
 	if disk, ok := f.(nemesis.Disk); ok {
-		targets, files = disk.Targets.Names, disk.Files
+		return disk.Targets.Names, disk.Files
 	}
-	return slices.ContainsFunc(targets, func(n history.NodeID) bool {
+	return f.Damage().Nodes, ""
+}
+
+// mayHaveWritten reports whether one of the nodes may have written to a file that matches the pattern.
+func mayHaveWritten(disks cluster.DiskTester, nodes []history.NodeID, files string) bool {
+	return slices.ContainsFunc(nodes, func(n history.NodeID) bool {
 		result, err := disks.TestDisk(context.Background(), n, files)
 		return err != nil || !result.Unused
 	})

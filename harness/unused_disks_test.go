@@ -41,3 +41,21 @@ func TestAMarkerFileIsNotData(t *testing.T) {
 	require.Empty(t, explain(plain(2), plain(8)))
 	require.Empty(t, explain(plain(2), cluster.DiskTest{}), "n2 has synced, or its runtime cannot tell")
 }
+
+func TestAGatewayWithoutADiskIsNoMistakeInTheDescription(t *testing.T) {
+	r := &run{test: Test{Nodes: []history.NodeID{"gateway", "store"}}}
+	r.successes.storedValues = 10
+	isBadLuck := func(f nemesis.Fault, store cluster.DiskTest) bool {
+		gateway := cluster.DiskTest{Unused: true, OnlyPlainWrites: true}
+		disks := testedDisks{results: map[history.NodeID]cluster.DiskTest{"gateway": gateway, "store": store}}
+		return r.hitOnlyDisklessNodes(disks, []nemesis.Step{{Fault: f}})
+	}
+	gateway, store := nemesis.Targets{Names: r.test.Nodes[:1]}, nemesis.Targets{Names: r.test.Nodes[1:]}
+	synced := cluster.DiskTest{}
+
+	require.True(t, isBadLuck(nemesis.Power{Targets: gateway}, synced))
+	require.True(t, isBadLuck(nemesis.Disk{Targets: gateway}, synced))
+	require.False(t, isBadLuck(nemesis.Disk{Targets: store, Files: "typo"}, synced))
+	require.False(t, isBadLuck(nemesis.Power{Targets: gateway}, cluster.DiskTest{Unused: true}), "no node has a disk")
+	require.False(t, isBadLuck(nemesis.Power{Targets: gateway}, cluster.DiskTest{OnlyPlainWrites: true, Written: 2}), "only a marker")
+}
