@@ -3,6 +3,7 @@ package harness
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"senkei/checker"
 	"senkei/internal/base/textfmt"
@@ -32,8 +33,8 @@ func confirmedFaults(r Recorded) (checker.Property, error) {
 	}})
 }
 
-// acceptedMaintenance warns of maintenance requests that were due, but that the store never accepted. Seeds pass without
-// them, so a wrong request would otherwise go unnoticed.
+// acceptedMaintenance warns of maintenance requests that were due, but that the store never accepted or answered. Seeds
+// pass without them, so a wrong request would otherwise go unnoticed.
 func acceptedMaintenance(kinds nemesis.Table) RunProperty {
 	return func(r Recorded) (checker.Property, error) {
 		applied, err := r.applied(kinds)
@@ -43,14 +44,21 @@ func acceptedMaintenance(kinds nemesis.Table) RunProperty {
 				refused = append(refused, d.Name)
 			}
 		}
-		if err != nil || len(refused) == 0 {
+
+		var warnings []string
+		if len(refused) > 0 {
+			warnings = append(warnings, fmt.Sprintf("Not tested, because no such request succeeded: %s.", textfmt.Enumerate(refused)))
+		}
+		if unanswered := r.Test.Unanswered; len(unanswered) > 0 {
+			warnings = append(warnings, fmt.Sprintf("Not tested, because no such request was answered: %s.", textfmt.Enumerate(unanswered)))
+		}
+		if err != nil || len(warnings) == 0 {
 			return nil, err
 		}
 		return asProperty(metadataProperty{"maintenance", func() checker.Verdict {
 			return checker.Verdict{
 				Status: checker.Valid,
-				Reason: fmt.Sprintf("Not tested, because no such request succeeded: %s. `senkei faults try` shows the answers.",
-					textfmt.Enumerate(refused)),
+				Reason: strings.Join(warnings, " ") + " `senkei faults try` shows the answers.",
 			}
 		}})
 	}

@@ -238,6 +238,9 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 		j.summarize(r.Porcupine, r.Checks.Status)
 	}
 	r.Observed, r.Missed = t.Observed, t.Missed
+	for _, kind := range t.Unanswered { // so that neither a summary nor the proof of a fix takes it for tested
+		delete(r.Faults, kind)
+	}
 	r.Notes = slices.Concat(r.Notes, t.problemNotes(r.Checks), t.Notes)
 	r.Notes = append(r.Notes, t.descriptionHint(r.Checks, h.Faults)...)
 	r.sortNotes(t)

@@ -191,6 +191,8 @@ type Test struct {
 	Plays []facts.Play `json:"plays,omitempty"`
 	// Played lists the scenes that were played to their end, with every fault in force.
 	Played []string `json:"played,omitempty"`
+	// Unanswered lists the kinds of maintenance request that the store got, but never answered. They do not count as tested.
+	Unanswered []string `json:"unanswered,omitempty"`
 	// DiskCalls counts the nodes' disk calls after the first success, if the nodes had Senkei's disks.
 	DiskCalls []cluster.DiskCallCount `json:"disk_calls,omitempty"`
 	// DisksUnused lists the kinds of fault that hit none of the store's data. Each has an entry in Problems.

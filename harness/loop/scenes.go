@@ -194,7 +194,7 @@ func (inj *Injector) updateSceneStats(now time.Duration) {
 	for _, n := range inj.hits[a.current.steps[0].id] {
 		e.guessed[n]++
 	}
-	if !slices.ContainsFunc(a.current.steps, func(s *step) bool { return s.from == 0 || s.missedPoint }) {
+	if !slices.ContainsFunc(a.current.steps, func(s *step) bool { return s.from == 0 || s.missedPoint || s.unanswered }) {
 		e.complete++
 		inj.reviseSpares()
 		a.completed = append(a.completed, a.current.name)

@@ -2,6 +2,7 @@ package live
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -19,5 +20,16 @@ func (s *Shell) Maintain(ctx context.Context, requests ...cluster.MaintenanceReq
 		n, _ := s.node(id) // it has an address
 		nodes = append(nodes, n)
 	}
-	return SideBySide(requests, func(r cluster.MaintenanceRequest) error { return sys.Maintain(ctx, r, nodes) })
+
+	lostAnswers, err := Gather(requests, func(r cluster.MaintenanceRequest) (lost, failure error) {
+		err := sys.Maintain(ctx, r, nodes)
+		if errors.Is(err, cluster.ErrUnanswered) {
+			return err, nil
+		}
+		return nil, err
+	})
+	if err != nil || slices.Contains(lostAnswers, nil) {
+		return err
+	}
+	return errors.Join(lostAnswers...)
 }

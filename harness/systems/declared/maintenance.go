@@ -100,7 +100,7 @@ func (s *System) Maintain(ctx context.Context, r cluster.MaintenanceRequest, nod
 		if err != nil {
 			isAnswerLost := isLast && !errors.Is(err, cluster.ErrNoEffect)
 			if isAnswerLost && !r.Undo {
-				return nil
+				return fmt.Errorf("%w: %w", cluster.ErrUnanswered, s.d.storeError(err))
 			}
 			return s.d.storeError(err)
 		}

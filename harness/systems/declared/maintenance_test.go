@@ -65,14 +65,19 @@ func TestMaintenanceCountsAsDoneUnlessItIsRefused(t *testing.T) {
 		{"{steps: [{http: POST /refuse}, {http: POST /b}]}", false, false, 1},
 		{"{steps: [{http: POST /die}, {http: POST /b}]}", false, false, 1},
 		{"{steps: [{http: POST /refuse, answers: [{status: 409, is: ok}, {status: 200, is: next}]}, {http: POST /b}]}", false, true, 1},
-		{"{http: POST /die}", false, true, 1},
 		{"{http: POST /a, undo: {http: POST /die}}", true, false, 1},
 		{"{http: POST /refuse, undo: {http: POST /a}}", true, true, 1},
 	} {
 		posts, err := maintain(t, row.task, row.undo)
 		require.Equal(t, row.done, err == nil, "%s: %v", row.task, err)
+		require.NotErrorIs(t, err, cluster.ErrUnanswered, row.task)
 		require.Len(t, posts, row.posts, row.task)
 	}
+}
+
+func TestMaintenanceTellsALostAnswerFromARefusal(t *testing.T) {
+	_, err := maintain(t, "{http: POST /die}", false)
+	require.ErrorIs(t, err, cluster.ErrUnanswered)
 }
 
 func TestMaintenanceStopsWaitingOnlyForItsLastAnswer(t *testing.T) {
@@ -81,7 +86,7 @@ func TestMaintenanceStopsWaitingOnlyForItsLastAnswer(t *testing.T) {
 	}
 	t.Parallel()
 	posts, err := maintain(t, "{steps: [{http: POST /slow}, {http: POST /hang}]}", false)
-	require.NoError(t, err)
+	require.ErrorIs(t, err, cluster.ErrUnanswered)
 	require.Len(t, posts, 2)
 }
 
