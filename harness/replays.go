@@ -16,6 +16,8 @@ type Replays struct {
 	Found int `json:"found"`
 	// Starved counts further replays, which tested too little.
 	Starved int `json:"starved,omitempty"`
+	// Other counts further replays, which failed only in other ways.
+	Other int `json:"other,omitempty"`
 	// Build identifies the store on which all of them ran, and LastSeed is the highest of their seeds. Both may be unset.
 	Build    string `json:"build,omitempty"`
 	LastSeed uint64 `json:"last_seed,omitempty"`
@@ -50,6 +52,7 @@ func (d Dir) AddReplays(more Replays) error {
 	all.Tries += more.Tries
 	all.Found += more.Found
 	all.Starved += more.Starved
+	all.Other += more.Other
 	return d.WriteReplays(all)
 }
 

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -177,10 +178,10 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Run, r *proof
 	v.add(rankEssential, "%s", strings.TrimSpace(r.String()+" "+verdict.Reason))
 	v.add(rankExplanation, "The failure: %s", run.Failure())
 	v.addTrialNotes(r)
-	isInTheWay := verdict.Status == checker.Invalid || r.Starves() || r.Tally().Total().Undecided > 0
+	isInTheWay := verdict.Status == checker.Invalid || r.Starves() || r.MayHideFailure() || r.Tally().Total().Undecided > 0
 	example := r.Example()
 	if example != nil && isInTheWay {
-		if example.Outcome != tally.Violated { // the lines above give the signatures
+		if example.Outcome != tally.Violated && example.Signature != "" { // the warnings explain the others
 			v.add(rankEssential, "  %s", example.Reason)
 		}
 		v.addCode(rankLink, "Example", string(example.Dir))
@@ -199,6 +200,8 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Run, r *proof
 		v.add(rankEssential, "One bug may fail in several ways. If this is another bug, list it for --known FILE.")
 	case r.IsMeasurement && r.Repeat != nil && r.Repeat.CameBack:
 		v.add(rankEssential, "No rate is kept until a fresh seed fails. Raise --budget, or shrink the run first.")
+	case verdict.Status == checker.Unknown && r.MayHideFailure():
+		v.add(rankEssential, "Remove the cause of those runs, or measure the failing build on more seeds.")
 	case isInTheWay:
 	case r.IsMeasurement:
 		v.add(rankEssential, "First run this on the build that failed, until a seed fails; `git stash` sets a fix aside.")
@@ -212,7 +215,7 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Run, r *proof
 }
 
 func (v *verdictText) addTrialNotes(r *proof.Result) {
-	for _, line := range append(r.OtherFailures(), r.Warnings...) {
+	for _, line := range slices.Concat(r.OtherFailures(), r.Doubts(), r.Warnings) {
 		v.warn("%s", line)
 	}
 }
@@ -227,8 +230,9 @@ func (f *replayFlags) printTrial(cmd *cobra.Command, v *verdictText, r *proof.Re
 		Verdict   checker.Status `json:"verdict"`
 		Confirmed bool           `json:"fix_confirmed"`
 		Luck      float64        `json:"luck"`
+		RateBound float64        `json:"rate_bound"`
 		*proof.Result
-	}{v.status, verdict.Status == checker.Valid, r.Luck(), r})
+	}{v.status, verdict.Status == checker.Valid, r.Luck(), r.RateBound(), r})
 }
 
 // seedsCommand returns the command that tests a fix.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -43,7 +44,7 @@ func Replay(t testing.TB, file string, set ...string) {
 		t.Fatalf("the test of %s came to no result: %v", file, err)
 		return
 	}
-	for _, line := range append(result.OtherFailures(), result.Warnings...) {
+	for _, line := range slices.Concat(result.OtherFailures(), result.Doubts(), result.Warnings) {
 		t.Logf("%s", textfmt.Escape(line))
 	}
 	verdict := result.Verdict()

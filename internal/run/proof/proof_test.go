@@ -3,6 +3,7 @@ package proof
 import (
 	"context"
 	"fmt"
+	"math"
 	"math/bits"
 	"math/rand/v2"
 	"testing"
@@ -56,7 +57,7 @@ func TestLuckAgreesWithBruteForce(t *testing.T) {
 					early++
 				}
 			}
-			require.InDelta(t, early/all, luck(harness.Replays{Tries: before, Found: found}, runs-before), 1e-12)
+			require.InDelta(t, early/all, luck(harness.Replays{Tries: before, Found: found}, harness.Replays{Tries: runs - before}), 1e-12)
 		}
 	}
 }
@@ -85,32 +86,99 @@ func TestStoppingAsSoonAsPossibleSeldomConfirmsAnUnchangedBuild(t *testing.T) {
 
 func TestOnlyEnoughCleanPassesConfirmAFix(t *testing.T) {
 	before := harness.Replays{Tries: 24, Found: 8, Build: "old"}
+	withOthers := harness.Replays{Tries: 24, Found: 8, Other: 24}
 	for says, c := range map[string]struct {
 		trial Trial
 		count int
 		tries []Try
 		want  checker.Status
 	}{
-		"8 of 24 failed before, 0 of 40 now. The chance that this is luck is 1 in 6,018.": {
+		"0 of 40 now. A rate of up to 8% is not ruled out, at 95% confidence. The chance that this is luck is 1 in 6,018.": {
 			Trial{Before: before}, 40, []Try{pass}, checker.Valid,
 		},
-		"0 of 28 now":               {Trial{Before: before, Jobs: 3}, 0, []Try{pass}, checker.Valid},
-		"takes 16 passes":           {Trial{Before: before}, 15, []Try{pass}, checker.Unknown},
-		"takes 10 passes":           {Trial{Before: harness.Replays{Tries: 50, Found: 50}}, 3, []Try{pass}, checker.Unknown},
-		"is not known":              {Trial{}, 0, []Try{pass}, checker.Unknown},
-		"the build that failed":     {Trial{Before: before, Build: "old"}, 40, []Try{pass}, checker.Unknown},
-		"hardly served":             {Trial{Before: before}, 80, []Try{pass, starved}, checker.Unknown},
-		"20 more tested too little": {Trial{Before: before}, 0, []Try{starved}, checker.Unknown},
-		"stayed undecided":          {Trial{Before: before}, 80, []Try{pass, {}}, checker.Unknown},
-		"3 of 5 now":                {Trial{Before: before, Known: []string{"durability"}}, 0, []Try{pass, same}, checker.Invalid},
-		"recorded seed still fails": {Trial{Before: before, Repeat: new(same)}, 40, []Try{pass}, checker.Invalid},
-		"in another way: node":      {Trial{Before: before}, 80, []Try{pass, other}, checker.Invalid},
-		"in a known way: node":      {Trial{Before: before, Known: []string{"node"}}, 80, []Try{pass, other}, checker.Valid},
+		"0 of 28 now":                        {Trial{Before: before, Jobs: 3}, 0, []Try{pass}, checker.Valid},
+		"takes 16 passes":                    {Trial{Before: before}, 15, []Try{pass}, checker.Unknown},
+		"takes 10 passes":                    {Trial{Before: harness.Replays{Tries: 50, Found: 50}}, 3, []Try{pass}, checker.Unknown},
+		"is not known":                       {Trial{}, 0, []Try{pass}, checker.Unknown},
+		"the build that failed":              {Trial{Before: before, Build: "old"}, 40, []Try{pass}, checker.Unknown},
+		"hardly served":                      {Trial{Before: before}, 80, []Try{pass, starved}, checker.Unknown},
+		"20 more tested too little":          {Trial{Before: before}, 0, []Try{starved}, checker.Unknown},
+		"stayed undecided":                   {Trial{Before: before}, 80, []Try{pass, {}}, checker.Unknown},
+		"3 of 5 now":                         {Trial{Before: before, Known: []string{"durability"}}, 0, []Try{pass, same}, checker.Invalid},
+		"recorded seed still fails":          {Trial{Before: before, Repeat: new(same)}, 40, []Try{pass}, checker.Invalid},
+		"in another way: node":               {Trial{Before: before}, 80, []Try{pass, other}, checker.Invalid},
+		"in a known way: node":               {Trial{Before: withOthers, Known: []string{"node"}}, 80, []Try{pass, other}, checker.Valid},
+		"may hide the failure":               {Trial{Before: before, Known: []string{"node"}}, 80, []Try{pass, other}, checker.Unknown},
+		"1 run stayed undecided":             {Trial{Before: before, Repeat: &Try{Seed: 99}}, 40, []Try{pass}, checker.Unknown},
+		"1 more failed in another way: node": {Trial{IsFailingBuild: true, Samples: []Try{other}}, 5, []Try{same}, checker.Invalid},
 	} {
 		r := run(t, c.trial, Limits{Count: c.count}, c.tries...)
 		assert.Equal(t, c.want, r.Verdict().Status, says)
 		assert.Contains(t, fmt.Sprint(r, r.Verdict().Reason, r.OtherFailures()), says)
 	}
+}
+
+func TestLuckAllowsForLaterFailures(t *testing.T) {
+	// Fisher's lady tastes eight cups, and gets at least three of four right in 17 of 70 ways.
+	require.InDelta(t, 17.0/70, luck(harness.Replays{Tries: 4, Found: 3}, harness.Replays{Tries: 4, Found: 1}), 1e-12)
+}
+
+func TestTheRateBoundIsThatOfClopperAndPearson(t *testing.T) {
+	require.InDelta(t, 1-math.Pow(0.05, 1.0/20), rateBound(harness.Replays{Tries: 20}), 1e-6)
+	require.InDelta(t, 0.2161, rateBound(harness.Replays{Tries: 20, Found: 1}), 1e-4)
+	require.InDelta(t, 1, rateBound(harness.Replays{}), 1e-6)
+	require.Equal(t, "1 in 334", formatRate(rateBound(harness.Replays{Tries: 1000})))
+}
+
+func TestAFailureInAnotherGuiseIsSeldomConfirmedAsFixed(t *testing.T) {
+	const trials = 200
+	rng := rand.New(rand.NewPCG(2, 2))
+	// play yields each try at its rate, and otherwise a pass.
+	type share struct {
+		try  Try
+		rate float64
+	}
+	play := func(shares ...share) func(context.Context, uint64) (Try, error) {
+		return func(context.Context, uint64) (Try, error) {
+			x := rng.Float64()
+			for _, s := range shares {
+				if x -= s.rate; x < 0 {
+					return s.try, nil
+				}
+			}
+			return pass, nil
+		}
+	}
+
+	for name, c := range map[string]struct {
+		before, after []share
+		least, most   int // confirmations
+	}{
+		"it now starves":        {[]share{{same, 0.1}}, []share{{starved, 0.1}}, 0, 2},
+		"it is now known":       {[]share{{same, 0.5}}, []share{{other, 0.5}}, 0, 2},
+		"fixed, as many starve": {[]share{{same, 0.4}, {starved, 0.1}}, []share{{starved, 0.1}}, 160, trials},
+		"fixed, as many known":  {[]share{{same, 0.4}, {other, 0.1}}, []share{{other, 0.1}}, 160, trials},
+	} {
+		confirmed := 0
+		for range trials {
+			measured := run(t, Trial{IsFailingBuild: true, Play: play(c.before...)}, Limits{})
+			r := run(t, Trial{Before: measured.Before, Known: []string{"node"}, Play: play(c.after...)}, Limits{})
+			if r.Verdict().Status == checker.Valid {
+				confirmed++
+			}
+		}
+		assert.True(t, c.least <= confirmed && confirmed <= c.most, "%s: %d of %d confirmed", name, confirmed, trials)
+	}
+}
+
+func TestTriesWithoutAVerdictGetAReasonAndAnExample(t *testing.T) {
+	undecided := Try{Seed: 7, Reason: "12 answers were not understood"}
+	kept := Try{Outcome: tally.Starved, Dir: "store/x", Reason: "the store hardly served"}
+	r := run(t, Trial{IsFailingBuild: true}, Limits{Count: 8}, same, undecided, starved, kept)
+	require.Equal(t, []string{
+		"2 runs had no verdict. For example, seed 7: 12 answers were not understood",
+		"4 runs tested too little. For example, store/x: the store hardly served",
+	}, r.Doubts())
 }
 
 func TestABaselineCountsNeitherTheRecordedSeedNorAnySeedTwice(t *testing.T) {

@@ -1,9 +1,11 @@
 package proof
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"senkei/checker"
 	"senkei/harness"
@@ -15,6 +17,7 @@ import (
 type Result struct {
 	Tries       []Try `json:"tries"`
 	Repeat      *Try  `json:"recorded_seed,omitempty"`
+	Samples     []Try `json:"scenario_samples,omitempty"`
 	Interrupted bool  `json:"interrupted,omitempty"`
 	// IsMeasurement is set if there was no other build to compare with. Before is then the new baseline.
 	IsMeasurement bool            `json:"measurement"`
@@ -26,12 +29,13 @@ type Result struct {
 	isFailingBuild bool
 }
 
-// all returns the tries, and last the one of the recorded seed if that failed.
+// all returns the tries and the samples, and last the try of the recorded seed unless that passed.
 func (r *Result) all() []Try {
-	if r.Repeat != nil && r.Repeat.Signature != "" {
-		return append(slices.Clip(r.Tries), *r.Repeat)
+	all := slices.Concat(r.Tries, r.Samples)
+	if r.Repeat != nil && r.Repeat.Outcome != tally.Passed {
+		all = append(all, *r.Repeat)
 	}
-	return r.Tries
+	return all
 }
 
 // Tally adds up the tries as runs. Its verdict says nothing about a fix.
@@ -48,12 +52,33 @@ func (r *Result) Tally() *tally.Tally {
 	return t
 }
 
-// Luck returns the chance that no try would have failed without a fix. It is 1 if one did, or there is no baseline.
+// isComparison reports whether there is a baseline, and the failure has not come back on a fresh seed.
+func (r *Result) isComparison() bool { return !r.IsMeasurement && r.Now.Found == 0 }
+
+// worstCase returns the counts of the tries, with those that may hide the failure as failures.
+func (r *Result) worstCase() harness.Replays {
+	hidden := hiddenTries(r.Before, r.Now)
+	return harness.Replays{Tries: r.Now.Tries + hidden, Found: r.Now.Found + hidden}
+}
+
+// Luck returns the chance of so good a result without a fix. It is 1 if a try failed, or there is no baseline.
 func (r *Result) Luck() float64 {
-	if r.IsMeasurement || r.Now.Found > 0 {
+	if !r.isComparison() {
 		return 1
 	}
-	return luck(r.Before, r.Now.Tries)
+	return max(luck(r.Before, r.Now), luck(r.Before, r.worstCase()))
+}
+
+// RateBound returns the highest rate of the failure that the tries do not rule out, with 95% confidence.
+func (r *Result) RateBound() float64 { return rateBound(r.worstCase()) }
+
+// MayHideFailure reports whether the tries that starved or failed in other ways have risen enough to account for the
+// missing failures. The limit on luck is the stricter one, because the baseline's share of such tries is only an estimate.
+func (r *Result) MayHideFailure() bool {
+	if !r.isComparison() || r.Now.Tries < r.PassesNeeded() {
+		return false
+	}
+	return hiddenTries(r.Before, r.Now) > 0 && r.Luck() > luckWanted
 }
 
 // Verdict is valid if the fix is confirmed. If it is unknown, its Reason says why.
@@ -88,6 +113,8 @@ func (r *Result) doubt() string {
 		return "The rate of the failing build is not known."
 	case r.Now.Tries < r.PassesNeeded():
 		return fmt.Sprintf("A confirmation takes %s passes.", textfmt.Number(r.PassesNeeded()))
+	case r.MayHideFailure():
+		return "More runs than before tested too little or failed in a known way, and they may hide the failure."
 	}
 	return ""
 }
@@ -114,17 +141,45 @@ func (r *Result) String() string {
 	}
 	if r.Repeat != nil && r.Repeat.CameBack && r.Now.Found == 0 {
 		text += " But the recorded seed still fails."
-	} else if r.Luck() < 1 {
-		text += fmt.Sprintf(" The chance that this is luck is %s.", formatChance(r.Luck()))
+	} else if r.isComparison() && r.Now.Tries > 0 {
+		text += fmt.Sprintf(" A rate of up to %s is not ruled out, at %.0f%% confidence. The chance that this is luck is %s.",
+			formatRate(r.RateBound()), 100*boundConfidence, formatChance(r.Luck()))
 	}
 	if r.Now.Starved > 0 {
 		text += fmt.Sprintf(" %d more tested too little.", r.Now.Starved)
 	}
-	undecided := slices.DeleteFunc(slices.Clone(r.Tries), func(t Try) bool { return t.Outcome != tally.Undecided || t.Signature != "" })
-	if len(undecided) > 0 {
+	if undecided := r.withoutFailure(tally.Undecided); len(undecided) > 0 {
 		text += fmt.Sprintf(" %d more had no verdict.", len(undecided))
 	}
 	return text
+}
+
+// withoutFailure returns the tries that have the outcome o, and no signature.
+func (r *Result) withoutFailure(o tally.Outcome) []Try {
+	return slices.DeleteFunc(r.all(), func(t Try) bool { return t.Outcome != o || t.Signature != "" })
+}
+
+// reasonRunesMax bounds the reason of a try, which may quote logs.
+const reasonRunesMax = 300
+
+// Doubts returns a line on the tries that had no verdict, and one on those that tested too little. Each line gives
+// the reason of one such try, and where to find it.
+func (r *Result) Doubts() (lines []string) {
+	for _, kind := range []struct {
+		outcome tally.Outcome
+		verb    string
+	}{{tally.Undecided, "had no verdict"}, {tally.Starved, "tested too little"}} {
+		tries := r.withoutFailure(kind.outcome)
+		if len(tries) == 0 {
+			continue
+		}
+
+		example := tries[max(0, slices.IndexFunc(tries, func(t Try) bool { return t.Dir != "" }))]
+		name := cmp.Or(string(example.Dir), fmt.Sprint("seed ", example.Seed))
+		reason := textfmt.Abridge(strings.Join(strings.Fields(example.Reason), " "), reasonRunesMax)
+		lines = append(lines, fmt.Sprintf("%s %s. For example, %s: %s", textfmt.Count(len(tries), "run"), kind.verb, name, reason))
+	}
+	return lines
 }
 
 // OtherFailures returns a line for each signature but the recorded one.

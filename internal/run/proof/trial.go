@@ -2,7 +2,8 @@
 //
 // Any change may give a run another course, so one pass proves nothing. A [Trial] therefore plays the failure's
 // scenario many times. On the failing build it measures a rate, the baseline. On another build it confirms a fix if no
-// try fails, and the baseline makes that unlikely to be luck.
+// try fails, and the baseline makes that unlikely to be luck. A try that starves or fails in a known way is no pass, and may
+// hide the failure; see hiddenTries.
 package proof
 
 import (
@@ -48,6 +49,8 @@ type Trial struct {
 	// Repeat is the try of the recorded seed, if one was made. That seed was picked because it fails, so it is not
 	// counted. But its failure rules out a fix.
 	Repeat *Try
+	// Samples holds those tries that chose the scenario, and failed in another way. They are not part of the rate either.
+	Samples []Try
 	// Play makes one try. Jobs calls of it may overlap; 0 means 1.
 	Play func(ctx context.Context, seed uint64) (Try, error)
 	Jobs int
@@ -58,11 +61,15 @@ type Trial struct {
 // Run makes the tries, and calls progress after each. As in package tally, a violation outranks a later error.
 func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (*Result, error) {
 	t.IsFailingBuild = t.isBuildOfBaseline() && (t.IsFailingBuild || t.Before.Found > 0)
-	r := &Result{Before: t.Before, Repeat: t.Repeat, failure: t.Failure, isFailingBuild: t.IsFailingBuild}
+	r := &Result{Before: t.Before, Repeat: t.Repeat, Samples: slices.Clone(t.Samples), failure: t.Failure, isFailingBuild: t.IsFailingBuild}
 	r.IsMeasurement = t.IsFailingBuild || t.Before.Found == 0
 	if r.Repeat != nil {
 		r.Repeat.excuse(t.Known)
 	}
+	for i := range r.Samples {
+		r.Samples[i].excuse(t.Known)
+	}
+
 	first := uint64(1)
 	switch {
 	case limits.Last != 0:
@@ -149,7 +156,12 @@ func (t Trial) triesLeft(r *Result, limits Limits) int {
 	case r.Now.Found >= relapsesMax:
 		return 0
 	}
-	return max(triesMin, passesNeeded(t.Before, luckWanted)) - r.Now.Tries
+
+	wanted := max(triesMin, passesNeeded(t.Before, luckWanted))
+	if r.Now.Found == 0 && r.Now.Tries >= wanted && r.MayHideFailure() {
+		wanted *= 2 // the rise may be chance, which more tries would show
+	}
+	return wanted - r.Now.Tries
 }
 
 // newBaseline combines the stored counts with those of a measurement that began at the seed first.
@@ -163,6 +175,7 @@ func (t Trial) newBaseline(now harness.Replays, first uint64) harness.Replays {
 		now.Tries += t.Before.Tries
 		now.Found += t.Before.Found
 		now.Starved += t.Before.Starved
+		now.Other += t.Before.Other
 	case now.Tries < t.Before.Tries: // the seeds may overlap, so only the larger sample counts
 		return t.Before
 	}

@@ -112,7 +112,7 @@ func (t *Try) excuse(known signature.Known) {
 	}
 }
 
-// addTo counts the try. A run that failed in another way, or is undecided, says nothing about the rate.
+// addTo counts the try. A run that starved, failed in another way or is undecided is not part of the rate.
 func (t Try) addTo(counts *harness.Replays) {
 	switch {
 	case t.CameBack:
@@ -122,5 +122,7 @@ func (t Try) addTo(counts *harness.Replays) {
 		counts.Tries++
 	case t.Outcome == tally.Starved:
 		counts.Starved++
+	case t.Signature != "":
+		counts.Other++
 	}
 }
