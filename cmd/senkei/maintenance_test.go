@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/harness"
 )
 
 const compaction = "maintenance: {compact: {http: POST /compact}}\n"
@@ -30,8 +32,7 @@ func TestSeedsFindABugThatNeedsASettingAndACrashInMaintenance(t *testing.T) {
 	store := goStoreWith(t, compaction+"choices: {defect: [in-place]}")
 	sweep := []string{"sim", store, "--time=15s", "--rate=20", "--jobs=1", "--fail-fast"}
 	out := s.run(0, append(sweep, "--seeds=1-20", "--set=defect=none")...)
-	require.Contains(t, out, "writes only numbers", "its log cannot hold a text with a space")
-	require.Contains(t, out, "-long-values-seed-1", "the trial's report")
+	require.NotContains(t, out, "Long values")
 
 	s.run(1, append(sweep, "--seeds=1-300")...)
 	found := s.latest()
@@ -58,6 +59,17 @@ func TestRefusedMaintenanceIsNotTakenForTested(t *testing.T) {
 	store := goStoreWith(t, "maintenance: {compact: {http: POST /typo}}")
 	require.Contains(t, s.run(2, "run", store, "--runtime=sim", "--nemesis=compact", "--time=10s"), "it answered 405")
 	require.Contains(t, s.run(0, "sim", store, "--seeds=1-12", "--time=15s", "--rate=20"), "no such request succeeded: compact")
+}
+
+func TestUnansweredMaintenanceIsNotTakenForTested(t *testing.T) {
+	s := newSimulator(t)
+	run := []string{"run", goStoreWith(t, compaction), "--runtime=sim", "--nemesis=compact", "--time=10s", "--seed=1"}
+	require.NotContains(t, s.run(0, run...), "no such request")
+	require.Contains(t, s.run(0, append(run, "--set=defect=mute-compaction")...), "no such request was answered: compact")
+
+	result, err := harness.Dir(s.latest()).ReadResult()
+	require.NoError(t, err)
+	require.Empty(t, result.Faults)
 }
 
 func TestACrashPointCanTerminateARecoveringNode(t *testing.T) {

@@ -100,7 +100,7 @@ func TestASweepLowersARateThatOverloadsTheStore(t *testing.T) {
 	s := newSimulator(t)
 	sweep := []string{"sim", goStore, "--set=defect=slow", "--seeds=3", "--time=15s", "--profile=calm"}
 	require.Contains(t, s.run(2, append(sweep, "--rate=100")...), "hardly served") // the rate that this seed draws
-	s.run(0, sweep...)
+	require.Contains(t, s.run(0, sweep...), "repeated with 20 operations a second")
 }
 
 func TestAFailedSeedIsReplayedAndShrunk(t *testing.T) {

@@ -91,6 +91,9 @@ func (r *Runner) shrink(
 		return "", fmt.Errorf("shrink seed %d: %w", seed, err)
 	}
 	f.Shape, f.Text = simulation.Shape(shrunk.Failure.Plan), shrunk.Text
+	for _, other := range shrunk.Others {
+		f.Text += fmt.Sprintf(" A smaller plan had another failure: %s.", other.Signature)
+	}
 	f.Plan, err = json.Marshal(shrunk.Failure)
 	return shrunk.Dir, err
 }

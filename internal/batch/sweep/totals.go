@@ -68,6 +68,9 @@ func (t *Totals) Add(result SeedResult) {
 		return
 	}
 	outcome := t.Tally.AddRun(result.run(), result.Notes...)
+	for _, text := range result.Untested {
+		t.Tally.AddWarning(tally.Warning{Text: text})
+	}
 	t.Digest += seeds.Digest(result.Seed, result.Hash)
 	t.Counts.Add(result.Counts)
 	if result.Reached != nil {

@@ -23,7 +23,7 @@ func (c Config) WorkVirtual(ctx context.Context, s *search.Search, w search.Swee
 		result := virtualResult(r)
 		var saveErr error
 		if result.Class != "" && result.Class != ClassStarved && examples.Admit(c.Known, result.Failures, c.KeepMax) {
-			saveErr = saveVirtual(ctx, s, r, &result)
+			result, saveErr = saveVirtual(ctx, s, r)
 		}
 		// The run counts even if it could not be saved.
 		if err := cmp.Or(add(result), saveErr); err != nil {
@@ -36,24 +36,27 @@ func (c Config) WorkVirtual(ctx context.Context, s *search.Search, w search.Swee
 	})
 }
 
-// saveVirtual keeps r in the store, and records in result what came of that.
-func saveVirtual(ctx context.Context, s *search.Search, r *search.Run, result *SeedResult) error {
-	switch err := s.Keep(ctx, r); {
+// saveVirtual keeps r in the store, and returns its result after the review.
+func saveVirtual(ctx context.Context, s *search.Search, r *search.Run) (SeedResult, error) {
+	err := s.Keep(ctx, r)
+	result := virtualResult(r)
+	switch {
 	case errors.Is(err, syscall.ENOSPC): // not fatal, because the seed is enough to replay the run
 		result.DiskFull = true
+		result.Dir = ""
 	case err != nil:
-		return fmt.Errorf("keep seed %d: %w", result.Seed, err)
-	default:
-		result.Dir = string(r.Dir)
+		return result, fmt.Errorf("keep seed %d: %w", result.Seed, err)
 	}
-	result.Doubts = r.Doubts
-	return nil
+	return result, nil
 }
 
 func virtualResult(r *search.Run) SeedResult {
-	result := SeedResult{Seed: r.Test.Seed, Counts: simulation.Counts{
+	result := SeedResult{Seed: r.Seed, Doubts: r.Doubts, Untested: r.Untested, Counts: simulation.Counts{
 		Operations: r.Result.Counts.Total(), OK: r.Result.Counts.OK, Leaders: r.Result.Leaders, Faults: r.Result.Faults,
 	}}
+	if r.IsKept() {
+		result.Dir = string(r.Dir)
+	}
 	result.Notes = tally.Notes(r.Result.Checks, r.Result.Warnings())
 	result.Hash, _ = strconv.ParseUint(r.Record.Digest, 16, 64) // a finished run has a digest
 	switch tally.OutcomeOf(r.Result.Checks) {

@@ -119,3 +119,11 @@ func Notes(v checker.Verdict, own []string) []string {
 	}
 	return append(slices.Clip(own), textfmt.Sentence(Reason(v)))
 }
+
+// IsMisunderstood reports whether a run is unknown because the description does not name one of the store's answers.
+// Further runs would show only the same.
+func IsMisunderstood(v checker.Verdict) bool {
+	return v.Status == checker.Unknown && slices.ContainsFunc(v.Parts, func(part checker.Verdict) bool {
+		return part.Status == checker.Unknown && part.Kind == checker.NotUnderstood
+	})
+}

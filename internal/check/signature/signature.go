@@ -211,6 +211,11 @@ func (all Failures) Others(s Signature) Failures {
 	return slices.DeleteFunc(slices.Clone(all), func(f Failure) bool { return f.Incidental || f.Signature == s })
 }
 
+// Beyond returns the failures that stand on their own, and whose symptoms are not among those seen.
+func (all Failures) Beyond(seen Failures) Failures {
+	return slices.DeleteFunc(slices.Clone(all), func(f Failure) bool { return f.Incidental || seen.HasSymptom(f.Signature) })
+}
+
 // After returns the incidental failures that directly follow the one with the signature s.
 func (all Failures) After(s Signature) Failures {
 	rest := all[slices.IndexFunc(all, func(f Failure) bool { return f.Signature == s })+1:]

@@ -24,26 +24,29 @@ var (
 	valueBytes = []int{0, 0, 0, 0, 0, 100, 700, ValueBytesMax}
 )
 
-// DrawWorkload chooses how long a register lives, the share of reads, and the size of values. It calls takesLongValues
-// before it chooses values other than numbers.
-func DrawWorkload(rng *rand.Rand, t *harness.Test, takesLongValues func() bool) {
+// DrawWorkload chooses how long a register lives, the share of reads, and the size of values.
+func DrawWorkload(rng *rand.Rand, t *harness.Test) {
 	choose(rng, t, "--ops-per-key", &t.OpsPerKey, opsPerKey)
 	choose(rng, t, "--reads", &t.Reads, readShares)
-	if choose(rng, t, "--value-bytes", &t.ValueBytes, valueBytes) && !takesLongValues() {
-		*t = Without(*t, t.Chosen[len(t.Chosen)-1])
-	}
+	choose(rng, t, "--value-bytes", &t.ValueBytes, valueBytes)
 }
 
-// choose draws a value for a setting that has its default, and reports whether it has changed the setting.
-func choose[T comparable](rng *rand.Rand, t *harness.Test, flag string, setting *T, values []T) bool {
+// WithoutLongValues takes back the size of values that [DrawWorkload] has chosen.
+func WithoutLongValues(t harness.Test) harness.Test {
+	return Without(t, formatChoice("--value-bytes", t.ValueBytes))
+}
+
+// choose draws a value for a setting that has its default.
+func choose[T comparable](rng *rand.Rand, t *harness.Test, flag string, setting *T, values []T) {
 	value := values[rng.IntN(len(values))]
 	if *setting != values[0] || value == values[0] {
-		return false
+		return
 	}
 	*setting = value
-	t.Chosen = append(slices.Clip(t.Chosen), fmt.Sprint(flag, "=", value))
-	return true
+	t.Chosen = append(slices.Clip(t.Chosen), formatChoice(flag, value))
 }
+
+func formatChoice(flag string, value any) string { return fmt.Sprint(flag, "=", value) }
 
 // DrawSettings chooses values for those variables of d that have choices, and that t does not set. The default is as
 // likely as each choice. d may be nil.

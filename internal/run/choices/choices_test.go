@@ -20,7 +20,10 @@ func drawAll(t *testing.T, given harness.Test, longValues bool) string {
 	for seed := range uint64(100) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		test := given
-		DrawWorkload(rng, &test, func() bool { return longValues })
+		DrawWorkload(rng, &test)
+		if !longValues {
+			test = WithoutLongValues(test)
+		}
 		DrawSettings(rng, &test, d)
 		all = append(all, test.Chosen...)
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"senkei/harness"
+	"senkei/internal/batch/tally"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
@@ -90,7 +91,7 @@ func (h *Hunt) playLive(ctx context.Context, runtime runtimes.Runtime) (err erro
 			if h.hasFound() {
 				return failure
 			}
-			if !r.unproven && !h.hasServed() || isMisunderstood(r.result.Checks) {
+			if !r.unproven && !h.hasServed() || tally.IsMisunderstood(r.result.Checks) {
 				cancel() // the description or the store is broken, and another run would show the same
 			}
 		}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/harness"
 )
 
 func TestASlowStartIsExplainedOnce(t *testing.T) {
@@ -34,7 +36,18 @@ func TestAnInterruptedStartGivesItsCause(t *testing.T) {
 	h := &Hunt{Progress: func(line string) { told = append(told, line) }}
 	r := &run{number: 1, service: &serviceWatch{}, stopped: true, err: fmt.Errorf("it answered 404 (%w)", context.Canceled)}
 
-	require.NoError(t, h.finishUnstarted(r))
+	require.NoError(t, h.finishUnstarted(t.Context(), r))
 	require.Len(t, told, 1)
 	require.Contains(t, told[0], "it answered 404")
+}
+
+func TestASingleNodeThatCrashesBeforeItServesIsNamed(t *testing.T) {
+	h := newHunt()
+	h.Judge = func(context.Context, harness.Dir) (harness.Result, error) {
+		return harness.Result{Failures: harness.Failures{{Reason: "n1 panicked"}}}, nil
+	}
+	r := &run{attacks: []*Attack{{Nodes: 1}}, service: &serviceWatch{}, unproven: true}
+
+	require.NoError(t, h.finishUnstarted(t.Context(), r))
+	require.Regexp(t, "A single node was not tested.*n1 panicked", h.conclude().Warnings)
 }

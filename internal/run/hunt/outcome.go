@@ -82,14 +82,6 @@ func (h *Hunt) needsExample(o tally.Outcome, r harness.Result) bool {
 	return o != tally.Passed && h.admitted[o].Admit(h.Known, r.Failures, 1)
 }
 
-// isMisunderstood reports whether a run is unknown because the description does not name one of the store's answers.
-// Further runs would show only the same.
-func isMisunderstood(v checker.Verdict) bool {
-	return v.Status == checker.Unknown && slices.ContainsFunc(v.Parts, func(part checker.Verdict) bool {
-		return part.Status == checker.Unknown && part.Kind == checker.NotUnderstood
-	})
-}
-
 // addGaps tells the tally about the required attacks that were not played in the time that the hunt took.
 func (h *Hunt) addGaps(took time.Duration) {
 	h.warnOfImpossibleFamilies()

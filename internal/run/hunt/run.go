@@ -159,7 +159,7 @@ func (r *run) launch(ctx context.Context) error {
 func (h *Hunt) finish(ctx context.Context, r *run) (err error) {
 	r.finished = true
 	if !r.hasServed() && (r.err != nil || r.unproven) {
-		return h.finishUnstarted(r)
+		return h.finishUnstarted(ctx, r)
 	}
 	r.test, err = h.recordReplay(r.dir)
 	failure := cmp.Or(r.err, err)
@@ -181,7 +181,7 @@ func (h *Hunt) finish(ctx context.Context, r *run) (err error) {
 }
 
 // finishUnstarted handles a run whose cluster did not come up.
-func (h *Hunt) finishUnstarted(r *run) error {
+func (h *Hunt) finishUnstarted(ctx context.Context, r *run) error {
 	switch {
 	case r.stopped:
 		if r.err != nil && !h.hasServed() {
@@ -203,12 +203,15 @@ func (h *Hunt) finishUnstarted(r *run) error {
 		h.Progress(fmt.Sprintf("run %d: the store did not serve beside another cluster, so runs now take turns", r.number))
 		if !r.unproven {
 			h.tally.AddWarning(tally.Warning{Text: "A cluster did not start beside another: " + shortLine(r.err.Error())})
+		} else if cause, nodeFailed := h.explainNoService(ctx, r); nodeFailed {
+			h.tally.AddWarning(tally.Warning{Text: fmt.Sprintf("A node failed before its cluster had served, in %s: %s", r.dir, cause)})
 		}
 		h.crowded = true
 		r.tryAgain()
 	case r.unproven:
 		h.crowded = false // the variant was to blame
-		h.ruleOutVariant(r, cmp.Or(r.err, errNoService))
+		cause, _ := h.explainNoService(ctx, r)
+		h.ruleOutVariant(r, cause)
 		r.tryAgain()
 		if !h.hasServed() {
 			h.began = time.Now() // only the next run can tell whether the store starts at all
@@ -217,6 +220,16 @@ func (h *Hunt) finishUnstarted(r *run) error {
 		return r.err
 	}
 	return nil
+}
+
+// explainNoService says why the cluster of r never served, and whether a node failed.
+func (h *Hunt) explainNoService(ctx context.Context, r *run) (cause string, nodeFailed bool) {
+	if r.err == nil || errors.Is(r.err, errNoService) { // the nodes may have started, and then crashed
+		if result, err := h.Judge(ctx, r.dir); err == nil && len(result.Failures) > 0 {
+			return shortLine(result.Failures[0].Reason), true
+		}
+	}
+	return shortLine(cmp.Or(r.err, errNoService).Error()), errors.Is(r.err, cluster.ErrExited)
 }
 
 // outcome classifies the run.
@@ -392,14 +405,15 @@ func (h *Hunt) recordReplay(dir harness.Dir) (harness.Test, error) {
 }
 
 // ruleOutVariant marks the attacks as impossible that need the same variant of the cluster as the run that failed.
-func (h *Hunt) ruleOutVariant(failed *run, why error) {
-	cause, nodes := shortLine(why.Error()), failed.attacks[0].Nodes
+func (h *Hunt) ruleOutVariant(failed *run, cause string) {
+	nodes := failed.attacks[0].Nodes
 	if nodes == h.Setup.NodeCount {
 		h.watchesDisks = false
-		h.ruleOut((*Attack).needsDisks, "on Senkei's disks: "+cause)
-	} else {
-		h.ruleOut(func(a *Attack) bool { return a.Nodes == nodes }, "with a single node: "+cause)
+		h.ruleOut((*Attack).needsDisks, "on Senkei's disks: "+cause) // warnOfImpossibleFamilies reports this
+		return
 	}
+	h.ruleOut(func(a *Attack) bool { return a.Nodes == nodes }, "with a single node: "+cause)
+	h.tally.AddWarning(tally.Warning{Text: "A single node was not tested, because the store did not serve on one: " + cause})
 }
 
 // shortLine fits a reason, which may quote logs, into a line of progress.

@@ -49,12 +49,12 @@ func (h *Hunt) playSeeds(ctx context.Context) error {
 func (h *Hunt) sweep(ctx context.Context, s *search.Search, w search.Sweep) (used uint64, _ error) {
 	earlierRuns := h.tally.Total().Runs
 	err := s.Sweep(ctx, w, func(r *search.Run) error {
-		used = max(used, r.Test.Seed-w.First+1)
+		used = max(used, r.Seed-w.First+1)
 		if err := h.recordSeed(ctx, s, r); err != nil {
 			return err
 		}
 		isOver := h.TimeLeft() <= 0 && h.tally.Total().Runs-earlierRuns >= len(w.Openings)
-		if isOver || h.hasFound() || h.Setup.Disk != w.Setup.Disk || isMisunderstood(r.Result.Checks) {
+		if isOver || h.hasFound() || h.Setup.Disk != w.Setup.Disk || tally.IsMisunderstood(r.Result.Checks) {
 			return seeds.ErrStop
 		}
 		return nil
@@ -86,10 +86,14 @@ func (h *Hunt) planSweep(ctx context.Context) (search.Sweep, error) {
 
 // recordSeed counts a run, and keeps it if it is the first of its group. It counts even if it cannot be kept.
 func (h *Hunt) recordSeed(ctx context.Context, s *search.Search, r *search.Run) error {
-	h.Progress(fmt.Sprintf("seed %d, %s on %s: %s, %s", r.Test.Seed, r.Test.Workload,
+	h.Progress(fmt.Sprintf("seed %d, %s on %s: %s, %s", r.Seed, r.Test.Workload,
 		textfmt.Count(len(r.Test.Nodes), "node"), r.Result.Checks.Status, textfmt.Count(r.Result.Counts.Total(), "operation")))
 	took := time.Since(r.Test.Started)
 	h.longestRun = max(h.longestRun, took)
+	for _, text := range r.Untested {
+		h.tally.AddWarning(tally.Warning{Text: text})
+	}
+
 	outcome := tally.OutcomeOf(r.Result.Checks)
 	recorded, err := r.Dir.ReadTest()
 	if outcome == tally.Starved && hasUnusedDisks(recorded) {
@@ -103,9 +107,10 @@ func (h *Hunt) recordSeed(ctx context.Context, s *search.Search, r *search.Run) 
 			a.record(outcome.Given(h.Known, r.Result.Failures), true, r.Result.Checks)
 		}
 	}
-	isExample := h.needsExample(outcome, r.Result)
+	isExample := h.needsExample(outcome, r.Result) || r.IsKept()
 	if err == nil && isExample {
 		err = s.Keep(ctx, r)
+		outcome = tally.OutcomeOf(r.Result.Checks) // its cross-check may have found a violation
 	}
 	if err != nil || !isExample { // the files are temporary
 		r.Dir = ""
@@ -114,6 +119,6 @@ func (h *Hunt) recordSeed(ctx context.Context, s *search.Search, r *search.Run) 
 	}
 	h.subjects.Add("the workload "+r.Test.Workload, outcome)
 	e := example{dir: r.Dir, result: r.Result, took: took, disk: r.Test.Disk}
-	h.count(tally.Run{Outcome: outcome, Seed: r.Test.Seed, Doubts: r.Doubts}, e, isExample)
+	h.count(tally.Run{Outcome: outcome, Seed: r.Seed, Doubts: r.Doubts}, e, isExample)
 	return err
 }

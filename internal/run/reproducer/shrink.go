@@ -151,6 +151,7 @@ func (s *shrinker) fails(ctx context.Context, candidate reproduce.Recorded) (boo
 		default:
 			s.best.Others = s.best.Others.With(result.Failures.Others(s.best.Target)...)
 		}
+		s.best.Others = s.best.Others.With(result.Failures.Beyond(s.failures)...) // it may have come along with the target
 	}
 	s.best.Decided++
 	s.options.Progress(fmt.Sprintf("  %v: the failure in %d of %d tries", candidate, found, tries))

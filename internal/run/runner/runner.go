@@ -108,12 +108,15 @@ type Frontend struct {
 	Out io.Writer // receives warnings
 	// Starting is called once the executables are built. It returns the observer of the run in dir.
 	Starting func(dir harness.Dir) runsetup.Observer
-	// Judge calls the function [Judge] within the user's limits. It may be called for several runs, and last for this one.
+	// Judge calls the function [Judge] within the user's limits. It may be called for several runs, and last for the
+	// one that Execute returns.
 	Judge func(dir harness.Dir) (harness.Result, error)
 }
 
 // Execute builds the store, records the run in a new directory under store, and judges it. A violation on virtual
 // time is replayed, and the result says whether it repeated. The directory is empty if the run did not get that far.
+//
+// If a node fails on virtual time, the result may be that of a cross-check; see [search.Search.Review].
 func (r *Run) Execute(ctx context.Context, store string, f Frontend) (harness.Dir, harness.Result, error) {
 	if r.Runtime.Name != harness.Simulated && r.Runtime.Name != harness.Virtual {
 		if err := cleanup.RemoveCrashed(ctx, f.Out); err != nil {
@@ -127,7 +130,7 @@ func (r *Run) Execute(ctx context.Context, store string, f Frontend) (harness.Di
 	defer launcher.Close()
 	var simulation *search.Search
 	if launcher.Virtual != nil {
-		simulation = r.newSearch(launcher, f)
+		simulation = r.newSearch(launcher, store, f)
 		defer simulation.Close()
 	}
 	dir, err := harness.NewDir(store, r.Test.Name, r.Test.Started)
@@ -151,16 +154,16 @@ func (r *Run) Execute(ctx context.Context, store string, f Frontend) (harness.Di
 	if err != nil || simulation == nil || !failed {
 		return dir, result, err
 	}
-	if err := simulation.Review(ctx, &search.Run{Test: r.Test, Dir: dir, Result: result}); err != nil {
-		return dir, result, err
-	}
-	result, err = f.Judge(dir)
-	return dir, result, err
+	reviewed := &search.Run{Test: r.Test, Dir: dir, Result: result}
+	err = simulation.Review(ctx, reviewed)
+	return reviewed.Dir, reviewed.Result, err
 }
 
 // newSearch returns a search on the launcher's simulation.
-func (r *Run) newSearch(launcher *runsetup.Launcher, f Frontend) *search.Search {
+func (r *Run) newSearch(launcher *runsetup.Launcher, store string, f Frontend) *search.Search {
 	return search.Of(r.System, launcher.Virtual, search.Options{
+		Store:    store,
+		Version:  r.Test.Version,
 		Judge:    func(_ context.Context, dir harness.Dir) (harness.Result, error) { return f.Judge(dir) },
 		Progress: func(line string) { fmt.Fprintln(f.Out, line) },
 	})

@@ -24,6 +24,8 @@ import (
 //     simulation is the likely cause, and every run in which a node fails becomes unknown.
 //   - The failed run itself, without its other faults. Here a difference is only a warning, because real processes
 //     seldom repeat a race.
+//
+// Neither has a kill if the user has left kills out.
 
 const (
 	controlSeeds = 3
@@ -73,9 +75,10 @@ func (c *crossChecker) appliesTo(r *Run) bool {
 
 // doubtIfControlDiffers makes r unknown if a node failed in it, and the control run fails only in the simulation.
 func (s *Search) doubtIfControlDiffers(ctx context.Context, r *Run) error {
-	if !s.crossChecker.appliesTo(r) || s.compareControl(ctx, r.Test) != realNodesDiffer {
+	if !s.crossChecker.appliesTo(r) || s.compareControl(ctx, r) != realNodesDiffer {
 		return nil
 	}
+	r.dropSimulatedCrossChecks()
 	reason := simulationSuspect + ". In this run, " + tally.Reason(r.Result.Checks)
 	if err := editTest(r.Dir, func(t *harness.Test) { t.Unsupported = reason }); err != nil {
 		return err
@@ -83,15 +86,16 @@ func (s *Search) doubtIfControlDiffers(ctx context.Context, r *Run) error {
 	return s.judge(ctx, r)
 }
 
-// compareControl compares the control run for t with real processes, if it fails in the simulation.
-func (s *Search) compareControl(ctx context.Context, t harness.Test) finding {
-	c := &s.crossChecker
+// compareControl compares the control run for r with real processes, if it fails in the simulation.
+func (s *Search) compareControl(ctx context.Context, r *Run) finding {
+	c, t := &s.crossChecker, r.Test
+	faults := withoutSkipped(controlFaults, t.Skip)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	f, known := c.controls[len(t.Nodes)]
-	if !known && s.alwaysFails(ctx, plainTest(t, controlTime), controlFaults, controlSeeds) {
+	if !known && s.alwaysFails(ctx, r, plainTest(t, controlTime), faults, controlSeeds) {
 		// In twice the time, real processes get as far even on a busy machine.
-		f = s.compare(ctx, plainTest(t, 2*controlTime), controlFaults)
+		f = s.compare(ctx, r, plainTest(t, 2*controlTime), faults)
 	}
 	c.controls[len(t.Nodes)] = f
 	return f
@@ -103,7 +107,7 @@ func (s *Search) compareFailure(ctx context.Context, r *Run) finding {
 	if !c.appliesTo(r) {
 		return finding{}
 	}
-	if f := s.compareControl(ctx, r.Test); f.text != "" {
+	if f := s.compareControl(ctx, r); f.text != "" {
 		return f
 	}
 	applied, err := r.Dir.Schedule(nemesis.Kinds())
@@ -111,29 +115,32 @@ func (s *Search) compareFailure(ctx context.Context, r *Run) finding {
 		return notCompared(err)
 	}
 	t := plainTest(r.Test, min(time.Duration(r.Test.Time), plainTimeMax))
-	faults := plainFaults(applied, time.Duration(t.Time))
+	faults := withoutSkipped(plainFaults(applied, time.Duration(t.Time)), t.Skip)
 	wasPlain := t.Time == r.Test.Time && !slices.ContainsFunc(applied, isHarsh)
-	if !wasPlain && !s.alwaysFails(ctx, t, faults, 1) {
+	if !wasPlain && !s.alwaysFails(ctx, r, t, faults, 1) {
 		return finding{}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	class := failureClass{r.Result.Signature.WithoutCause(), len(t.Nodes)}
 	if _, known := c.failures[class]; !known {
-		c.failures[class] = s.compare(ctx, t, faults)
+		c.failures[class] = s.compare(ctx, r, t, faults)
 	}
 	return c.failures[class]
 }
 
-// compare says how a plain run that failed in the simulation goes on real processes.
-func (s *Search) compare(ctx context.Context, t harness.Test, faults nemesis.Schedule) finding {
+// compare says how a plain run that failed in the simulation goes on real processes. It is a cross-check of r.
+func (s *Search) compare(ctx context.Context, r *Run, t harness.Test, faults nemesis.Schedule) finding {
 	if err := s.buildReal(ctx, t); err != nil {
 		return notCompared(err)
 	}
-	result, err := s.runReal(ctx, t, faults)
-	switch {
-	case err != nil:
+	check, err := s.runReal(ctx, t, faults)
+	if err != nil {
 		return notCompared(err)
+	}
+	r.addCrossCheck(check)
+
+	switch result := check.Result; {
 	case result.NodeFailed():
 		return realNodeFailsToo
 	case result.Counts.OK == 0:
@@ -153,6 +160,7 @@ func plainTest(t harness.Test, length time.Duration) harness.Test {
 	t.Time = harness.Duration(length)
 	t.Profile = ""
 	t.Expect = nil
+	t.Replay = ""
 	return t
 }
 
@@ -183,15 +191,21 @@ func plainFaults(applied nemesis.Schedule, end time.Duration) nemesis.Schedule {
 	return plain
 }
 
-// alwaysFails reports whether a node fails in the simulation on each of so many seeds, beginning with that of t.
-func (s *Search) alwaysFails(ctx context.Context, t harness.Test, faults nemesis.Schedule, seeds int) bool {
+// withoutSkipped returns the faults that the user has not left out.
+func withoutSkipped(faults nemesis.Schedule, skip nemesis.Skip) nemesis.Schedule {
+	return slices.DeleteFunc(slices.Clone(faults), func(step nemesis.Step) bool { return skip.Covers(step.Fault) })
+}
+
+// alwaysFails reports whether a node fails in the simulation on each of so many seeds, beginning with that of t. The runs
+// are cross-checks of r.
+func (s *Search) alwaysFails(ctx context.Context, r *Run, t harness.Test, faults nemesis.Schedule, seeds int) bool {
 	for range seeds {
-		r, err := s.simulate(ctx, t, faults)
+		check, err := s.simulate(ctx, t, faults)
 		if err != nil {
 			return false
 		}
-		r.discard()
-		if !r.Result.NodeFailed() {
+		r.addCrossCheck(check)
+		if !check.Result.NodeFailed() {
 			return false
 		}
 		t.Seed++
@@ -215,9 +229,12 @@ func (s *Search) CrossCheckStart(ctx context.Context, t harness.Test, err error)
 
 	ctx, cancel := context.WithTimeout(ctx, realStartTime)
 	defer cancel()
-	result, realErr := s.runReal(ctx, plainTest(t, time.Second), nil)
-	if realErr != nil || result.NodeFailed() {
+	check, realErr := s.runReal(ctx, plainTest(t, time.Second), nil)
+	if realErr != nil || check.Result.NodeFailed() {
 		return err
+	}
+	if check.Violated() != "" {
+		err = fmt.Errorf("%w\nA run on real processes was invalid: %s", err, briefReason(check))
 	}
 	return fmt.Errorf("%w\nReal processes do start, so the simulation may be at fault, and not the store. "+
 		"Use --runtime local", err)

@@ -42,7 +42,7 @@ func (s *Search) tryJournalOrder(ctx context.Context, r *Run) error {
 
 	var trial harness.OrderTrial
 	for _, cut := range cuts {
-		explained, err := s.explainedBy(ctx, planned, cut, r.Result.Failures)
+		explained, err := s.explainedBy(ctx, r, planned, cut)
 		if err != nil {
 			return err
 		}
@@ -93,10 +93,10 @@ func hasLoss(cut []diskloss.Cut, matches func(diskloss.Loss) bool) bool {
 	return slices.ContainsFunc(cut, func(c diskloss.Cut) bool { return slices.ContainsFunc(c.Losses, matches) })
 }
 
-// explainedBy returns those of a run's failures that need the broken order of a cut.
-func (s *Search) explainedBy(
-	ctx context.Context, planned *Run, cut []diskloss.Cut, failures harness.Failures,
-) (explained []harness.Signature, _ error) {
+// explainedBy returns those failures of r that need the broken order of a cut.
+func (s *Search) explainedBy(ctx context.Context, r, planned *Run, cut []diskloss.Cut) (explained []harness.Signature, _ error) {
+	failures := r.Result.Failures
+
 	// A journal undoes a change that has overtaken a lost one. That also cures a store that mishandles this change
 	// alone, such as a torn append. So the trial of such a cut can refute a mark, but not add one.
 	mayAddMarks := !hasLoss(cut, func(l diskloss.Loss) bool { return l.OvertakenBy != "" })
@@ -114,18 +114,18 @@ func (s *Search) explainedBy(
 		ordered.JournalFrom = at
 
 		// The ordered continuation comes first, because it alone settles a failure that real disks allow.
-		r, err := s.Probe(ctx, planned.Test, planned.Schedule, ordered)
-		if err != nil || slices.ContainsFunc(r.Result.Failures, isNew) {
+		found, err := s.branchAsCrossCheck(ctx, r, planned, ordered)
+		if err != nil || slices.ContainsFunc(found, isNew) {
 			return nil, err
 		}
-		if explained = slices.DeleteFunc(explained, r.Result.Failures.HasSymptom); len(explained) == 0 {
+		if explained = slices.DeleteFunc(explained, found.HasSymptom); len(explained) == 0 {
 			break
 		}
 
-		if r, err = s.Probe(ctx, planned.Test, planned.Schedule, unordered); err != nil {
+		if found, err = s.branchAsCrossCheck(ctx, r, planned, unordered); err != nil {
 			return nil, err
 		}
-		explained = slices.DeleteFunc(explained, func(s harness.Signature) bool { return !r.Result.Failures.HasSymptom(s) })
+		explained = slices.DeleteFunc(explained, func(s harness.Signature) bool { return !found.HasSymptom(s) })
 	}
 	return explained, nil
 }

@@ -61,11 +61,11 @@ func (s *Search) buildReal(ctx context.Context, t harness.Test) error {
 }
 
 // runReal judges one run of isolated local processes. It must follow buildReal.
-func (s *Search) runReal(ctx context.Context, t harness.Test, faults nemesis.Schedule) (harness.Result, error) {
+func (s *Search) runReal(ctx context.Context, t harness.Test, faults nemesis.Schedule) (*Run, error) {
 	workload, err1 := usage.FindWorkload(t.Workload)
 	dir, err2 := s.build.TempRun()
 	if err := errors.Join(err1, err2); err != nil {
-		return harness.Result{}, err
+		return nil, err
 	}
 	launcher := s.crossChecker.real.launcher
 	launcher.Runtime = runtimes.IsolatedLocal(s.build.TemporaryInputs(t))
@@ -75,7 +75,10 @@ func (s *Search) runReal(ctx context.Context, t harness.Test, faults nemesis.Sch
 	parts := harness.Parts{Workload: workload, Schedule: faults}
 	err := launcher.Run(ctx, t, parts, dir, runsetup.Silent{})
 	if err := cmp.Or(ctx.Err(), err); err != nil {
-		return harness.Result{}, err
+		return nil, err
 	}
-	return s.Judge(ctx, dir)
+
+	r := &Run{Test: t, Schedule: faults, Dir: dir, temporary: dir}
+	r.Result, err = s.Judge(ctx, dir)
+	return r, err
 }

@@ -113,9 +113,9 @@ func (s *Search) Stacks(ctx context.Context, recorded *Run, at time.Duration) (s
 // IsBuildOf reports whether the search runs the executables that the recorded run did.
 func (s *Search) IsBuildOf(recorded *Run) bool { return s.build.ID == recorded.Record.Build }
 
-// confirm replays the run in dir on the build that made it, and says whether the replay was the same.
-func (s *Search) confirm(ctx context.Context, dir harness.Dir) (finding, error) {
-	recorded, err := read(dir)
+// confirm replays r on the build that made it, and says whether the replay was the same.
+func (s *Search) confirm(ctx context.Context, r *Run) (finding, error) {
+	recorded, err := read(r.Dir)
 	if err != nil {
 		return finding{}, err
 	}
@@ -123,15 +123,17 @@ func (s *Search) confirm(ctx context.Context, dir harness.Dir) (finding, error) 
 	if err != nil {
 		return finding{}, err
 	}
-	defer os.RemoveAll(string(temp))
-	again, err := s.build.Run(ctx, recorded.Test, recorded.Schedule, temp, nil)
+	again := &Run{Test: recorded.Test, Schedule: recorded.Schedule, Dir: temp, temporary: temp}
+	defer r.addCrossCheck(again) // it has no failures unless it is judged
+
+	again.Record, err = s.build.Run(ctx, again.Test, again.Schedule, again.Dir, nil)
 	switch {
 	case ctx.Err() != nil:
 		return finding{text: "This run was not replayed, because Senkei was interrupted.", isDoubt: true}, nil
 	case err != nil:
 		return finding{text: fmt.Sprintf("A replay of this run failed: %v", err), isDoubt: true}, nil
-	case again.Digest != recorded.Record.Digest:
-		return finding{text: ReplayDiffered, isDoubt: true}, nil
+	case again.Record.Digest != recorded.Record.Digest:
+		return finding{text: ReplayDiffered, isDoubt: true}, s.judge(ctx, again)
 	}
 	return finding{text: "A replay of this run was the same, byte for byte."}, nil
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"reflect"
 	"slices"
+	"sync"
 	"time"
 
 	"senkei/harness"
@@ -141,8 +142,16 @@ func wholeScenario(r *Run, failure string) (*recording.Scenario, error) {
 	return new(only(recording.Scenario{Failure: failure, Test: r.Test, Faults: r.Schedule}, episodes)), err
 }
 
+// A sampler plays the variants of a scenario.
+type sampler struct {
+	*Search
+
+	mu            sync.Mutex
+	otherFailures []proof.Try // the tries that failed, but not in the recorded way
+}
+
 // chooseScenario returns a scenario for r, which has failed on the search's build.
-func (s *Search) chooseScenario(ctx context.Context, r *Run, failure string, deadline time.Time) (*recording.Scenario, error) {
+func (s *sampler) chooseScenario(ctx context.Context, r *Run, failure string, deadline time.Time) (*recording.Scenario, error) {
 	if slices.ContainsFunc(r.Schedule, func(step nemesis.Step) bool { return len(step.Expect) > 0 }) {
 		return wholeScenario(r, failure) // an expectation need not hold under other faults
 	}
@@ -188,16 +197,23 @@ func (s *Search) chooseScenario(ctx context.Context, r *Run, failure string, dea
 }
 
 // sample plays a scenario once, and discards the run.
-func (s *Search) sample(ctx context.Context, scenario recording.Scenario, seed uint64) (proof.Try, error) {
+func (s *sampler) sample(ctx context.Context, scenario recording.Scenario, seed uint64) (proof.Try, error) {
 	r, try, err := s.play(ctx, scenario, seed)
-	if err == nil {
-		r.discard()
+	if err != nil {
+		return try, err
 	}
-	return try, err
+	r.discard()
+
+	if try.Signature != "" && !try.CameBack {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.otherFailures = append(s.otherFailures, try)
+	}
+	return try, nil
 }
 
 // race returns the variant that fails most often for its virtual time, or the first if none fails by the deadline.
-func (s *Search) race(ctx context.Context, variants []recording.Scenario, deadline time.Time) (*recording.Scenario, error) {
+func (s *sampler) race(ctx context.Context, variants []recording.Scenario, deadline time.Time) (*recording.Scenario, error) {
 	type entry struct {
 		variant int
 		seed    uint64

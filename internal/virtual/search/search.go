@@ -30,7 +30,7 @@ type Options struct {
 	Cover   bool   // instrument the store for [Search.Coverage]; the reference node then gets no bug
 	// Judge judges the run in dir. It is called concurrently.
 	Judge func(ctx context.Context, dir harness.Dir) (harness.Result, error)
-	// Progress receives a line before real processes are tried, and if the seeds leave something out.
+	// Progress receives a line before real processes are tried, and before a scenario is chosen or played.
 	Progress func(line string)
 }
 
@@ -41,7 +41,7 @@ type Search struct {
 	build  *launch.Build
 
 	crossChecker crossChecker
-	longValues   sync.Map // by workload: a func() bool; see takesLongValues
+	valueProbes  sync.Map // by valueKind: a func() (*valueProbe, error); see probeValues
 }
 
 // New builds the store. The caller must close the search.
@@ -80,12 +80,22 @@ type Run struct {
 	// Doubts holds those notes of a kept run that belong next to any mention of its failure.
 	Doubts []string
 
-	startErr  error       // why the cluster did not start
-	temporary harness.Dir // the directory in which the search recorded the run; empty for a run that it has read
+	// Seed is the seed of the sweep that led to the run. It differs from Test.Seed if the run is a probe.
+	Seed uint64
+	// Untested holds a warning on each setting that the seed drew, and had to give up.
+	Untested []string
+
+	startErr    error       // why the cluster did not start
+	temporary   harness.Dir // the directory in which the search recorded the run; empty for a run that it has read
+	isKept      bool        // Dir is in the store
+	crossChecks []*Run      // the runs that were to check this one, show further failures, and have not been counted
 }
 
 // Violated returns the name of the first property that the run violated, or "" if it violated none.
 func (r *Run) Violated() string { return tally.ViolatedProperty(r.Result.Checks) }
+
+// IsKept reports whether the run is in the store.
+func (r *Run) IsKept() bool { return r.isKept }
 
 // discard removes the run's files, unless the run was kept or is the user's. Search.Close removes whatever remains.
 func (r *Run) discard() { _ = os.RemoveAll(string(r.temporary)) }
@@ -181,28 +191,41 @@ func editTest(dir harness.Dir, change func(*harness.Test)) error {
 }
 
 // Review compares a run in which a node failed with real processes, and replays an invalid one. The run must be of the
-// search's build. Judge it again afterwards, so that its report has the findings.
+// search's build, and in its store. Review judges it again, so that its report has the findings.
+//
+// If those further runs fail in other ways, r gains their failures, and may come to stand for one of them. The last call
+// of Options.Judge is for r.Dir.
 func (s *Search) Review(ctx context.Context, r *Run) error {
+	r.isKept = true
 	if err := s.tryJournalOrder(ctx, r); err != nil && ctx.Err() == nil {
 		return err
 	}
 	if err := s.doubtIfControlDiffers(ctx, r); err != nil {
 		return err
 	}
-	if err := r.note(s.compareFailure(ctx, r)); err != nil || r.Violated() == "" {
+	if err := r.note(s.compareFailure(ctx, r)); err != nil {
 		return err
 	}
-	replay, err := s.confirm(ctx, r.Dir)
-	if err != nil {
-		return err
+	if r.Violated() != "" {
+		replay, err := s.confirm(ctx, r)
+		if err != nil {
+			return err
+		}
+		if err := r.note(replay); err != nil {
+			return err
+		}
 	}
-	return r.note(replay)
+	return s.conclude(ctx, r)
 }
 
-// Keep moves a run from its temporary directory to the store, and reviews it.
+// Keep moves a run from its temporary directory to the store, and reviews it, unless it is there already. That may change
+// r.Result; see [Search.Review].
 func (s *Search) Keep(ctx context.Context, r *Run) error { return s.keep(ctx, r, true) }
 
 func (s *Search) keep(ctx context.Context, r *Run, review bool) error {
+	if r.isKept {
+		return nil
+	}
 	dir, err := harness.NewDir(s.Store, fmt.Sprintf("%s-seed-%d", r.Test.Name, r.Test.Seed), time.Now())
 	if err != nil {
 		return err
@@ -212,13 +235,25 @@ func (s *Search) keep(ctx context.Context, r *Run, review bool) error {
 		return fmt.Errorf("keep the run: %w", err)
 	}
 	r.discard()
-	r.Dir = dir
+	r.Dir, r.isKept = dir, true
+
 	if review {
-		if err := s.Review(ctx, r); err != nil {
-			return err
-		}
+		return s.Review(ctx, r)
 	}
-	result, err := s.Judge(ctx, dir) // again, because the report names its directory
+	return s.conclude(ctx, r)
+}
+
+// conclude gives a kept run its final result.
+func (s *Search) conclude(ctx context.Context, r *Run) error {
+	if err := s.rejudge(ctx, r); err != nil {
+		return err
+	}
+	return s.countCrossChecks(ctx, r)
+}
+
+// rejudge writes the report of a kept run, which names its directory and has its notes.
+func (s *Search) rejudge(ctx context.Context, r *Run) error {
+	result, err := s.Judge(ctx, r.Dir)
 	// The first verdict stands if this one ran out of time.
 	if errors.Is(err, harness.ErrCheckTimeout) {
 		return nil

@@ -3,11 +3,11 @@ package search
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"senkei/checker"
@@ -66,23 +66,73 @@ func (s *Search) runSeed(ctx context.Context, w Sweep, seed uint64) (*Run, error
 	single := rng.IntN(singleNodeOneIn) == 0 && w.Resizable
 	setup.Workload = w.drawWorkload(rng)
 	if workload, _ := usage.FindWorkload(setup.Workload); workload.Object == history.OnRegister {
-		plain := setup
-		choices.DrawWorkload(rng, &setup.Test, func() bool { return s.takesLongValues(ctx, plain) })
+		choices.DrawWorkload(rng, &setup.Test)
 	}
 	choices.DrawSettings(rng, &setup.Test, s.system.Description)
-	if single {
-		alone := setup
-		alone.NodeCount = 1
-		alone.Skip = slices.Concat(setup.Skip, s.requestsWithUndo()) // they may remove the only member
-		// The user has not described this cluster, so it may well not work. The seed then gets the described one.
-		if r, err := s.runAtBearableRate(ctx, w, alone); err == nil {
-			if r.Result.Counts.OK > 0 {
-				return r, nil
-			}
-			r.discard()
+
+	var untested []string
+	if setup.ValueBytes != w.Setup.ValueBytes {
+		failed, warning, err := s.probeValues(ctx, w, setup)
+		if failed != nil || err != nil {
+			return failed, err
+		}
+		if warning != "" {
+			setup.Test = choices.WithoutLongValues(setup.Test)
+			untested = append(untested, warning)
 		}
 	}
-	return s.runAtBearableRate(ctx, w, setup)
+
+	var r *Run
+	var err error
+	if single {
+		var warnings []string
+		r, warnings = s.runAlone(ctx, w, setup)
+		untested = append(untested, warnings...)
+	}
+	if r == nil {
+		if r, err = s.runAtBearableRate(ctx, w, setup); err != nil {
+			return nil, err
+		}
+	}
+	r.Untested = append(r.Untested, untested...)
+	return r, nil
+}
+
+// runAlone carries out a run on a single node. The user has not described that cluster, so it may well not work. runAlone
+// then returns no run, and says why in a warning.
+func (s *Search) runAlone(ctx context.Context, w Sweep, setup runsetup.Options) (_ *Run, warnings []string) {
+	const warning = "Some seeds were not tested on a single node, because the store did not serve on one: "
+	isDescribed := setup.NodeCount == 1
+	setup.NodeCount = 1
+	setup.Skip = slices.Concat(setup.Skip, s.requestsWithUndo()) // they may remove the only member
+
+	r, err := s.runAtBearableRate(ctx, w, setup)
+	switch {
+	case errors.As(err, new(usage.Error)) || ctx.Err() != nil: // the faults need more nodes
+		return nil, nil
+	case err != nil:
+		return nil, []string{warning + textfmt.Sentence(err.Error())}
+	case isDescribed || r.Result.Counts.OK > 0:
+		return r, nil
+	}
+
+	// A fault may have broken the node before its first success. If it serves without faults, it is a cluster like any other.
+	if len(r.Result.Failures) > 0 {
+		if calm, err := s.simulate(ctx, plainTest(r.Test, time.Duration(r.Test.Time)), nil); err == nil {
+			r.addCrossCheck(calm)
+			if calm.Result.Counts.OK > 0 {
+				return r, nil
+			}
+		}
+	}
+	r.discard()
+	return nil, []string{warning + textfmt.Sentence(briefReason(r))}
+}
+
+// briefReason says why r is not valid, within the room of a warning.
+func briefReason(r *Run) string {
+	const runesMax = 200
+	return textfmt.Abridge(strings.Join(strings.Fields(tally.Reason(r.Result.Checks)), " "), runesMax)
 }
 
 // requestsWithUndo returns the names of the store's maintenance requests that have an undo.
@@ -138,52 +188,6 @@ func (s *Search) drawLoad(rng *rand.Rand, setup runsetup.Options) (rate float64,
 	return rate, max(lengths[0], min(length, time.Duration(opsMax/rate)*time.Second))
 }
 
-// takesLongValues reports whether the store passes the control run with long texts for values. Many
-// descriptions fit only numbers, and their stores must not be blamed for that.
-func (s *Search) takesLongValues(ctx context.Context, setup runsetup.Options) bool {
-	try, _ := s.longValues.LoadOrStore(setup.Workload, sync.OnceValue(func() bool {
-		setup.Test = plainTest(setup.Test, controlTime)
-		setup.Nemesis = nil
-		setup.Seed = 1
-		setup.Rate = rates[0]
-		setup.OpsPerKey = shortKeyOps
-		setup.ValueBytes = choices.ValueBytesMax
-		plan, err := setup.Plan(ctx, s.system)
-		if err != nil {
-			return false
-		}
-		r, err := s.simulate(ctx, plan.Test, controlFaults)
-		if err != nil {
-			return false
-		}
-		if r.Result.Checks.Status == checker.Valid {
-			r.discard()
-			return true
-		}
-		s.Progress(s.describeLongValues(ctx, r))
-		return false
-	}))
-	return try.(func() bool)()
-}
-
-// describeLongValues keeps a control run with long values that did not pass, and says why it did not.
-func (s *Search) describeLongValues(ctx context.Context, r *Run) string {
-	v := r.Result.Checks
-	reason := tally.Reason(v)
-	if v.Evidence != nil && v.Status == checker.Invalid {
-		reason = v.Summary // the explanation would quote the long values
-	}
-	text := fmt.Sprintf("The workload %s writes only numbers, because a trial with --value-bytes %d and one kill was %s: %s",
-		r.Test.Workload, r.Test.ValueBytes, v.Status, textfmt.Sentence(reason))
-
-	r.Test.Name += "-long-values" // for the name of its directory
-	if err := s.keep(ctx, r, false); err != nil {
-		r.discard()
-		return text
-	}
-	return text + " Report: " + r.Dir.Report()
-}
-
 // runAtBearableRate carries out a run. If the store hardly serves at a rate that the seed drew, the run is repeated at
 // the lowest rate: the clients do not wait for answers, so a slow store never works off its backlog.
 func (s *Search) runAtBearableRate(ctx context.Context, w Sweep, setup runsetup.Options) (*Run, error) {
@@ -195,8 +199,15 @@ func (s *Search) runAtBearableRate(ctx context.Context, w Sweep, setup runsetup.
 		return r, nil
 	}
 	r.discard()
+
+	drawn := setup.Rate
 	setup.Rate = rates[0]
-	return s.runSetup(ctx, setup, w.Command)
+	r, err = s.runSetup(ctx, setup, w.Command)
+	if err == nil && tally.OutcomeOf(r.Result.Checks) != tally.Starved { // otherwise the rate was not the cause
+		r.Untested = append(r.Untested, fmt.Sprintf("Some seeds were repeated with %v operations a second, because the "+
+			"store hardly served at their own rate, such as %v.", setup.Rate, drawn))
+	}
+	return r, err
 }
 
 func (s *Search) runSetup(ctx context.Context, setup runsetup.Options, command cmdline.Command) (*Run, error) {

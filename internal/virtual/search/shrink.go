@@ -247,15 +247,15 @@ func (k *Shrinker) tryAll(ctx context.Context, candidates []candidate) (failed b
 			return k.Search.try(ctx, t, faults)
 		})
 		for _, r := range runs {
+			if r != nil {
+				k.Others = k.Others.With(r.AllFailures()...)
+			}
 			if r != nil && !failed {
 				k.Runs++
 				if s, isAlike := k.failsAlike(r); isAlike {
 					failed = true
 					k.Target = s
 					k.Report(r)
-				}
-				k.Others = k.Others.With(r.Result.Failures...).Others(k.Target)
-				if failed {
 					k.best, r = r, k.best
 				}
 			}
@@ -263,6 +263,7 @@ func (k *Shrinker) tryAll(ctx context.Context, candidates []candidate) (failed b
 				r.discard()
 			}
 		}
+		k.Others = k.Others.Others(k.Target)
 		if failed || err != nil {
 			return failed, err
 		}

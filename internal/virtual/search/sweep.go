@@ -45,7 +45,8 @@ func (w *Sweep) Validate(ctx context.Context, sys systems.System) error {
 }
 
 // Sweep runs the seeds of w, and passes each run to report as it ends. The calls of report do not overlap. The run's files
-// are removed when report returns, unless it has called [Search.Keep].
+// are removed when report returns, unless it has called [Search.Keep]. A run whose cross-check has found further failures
+// is kept in any case.
 //
 // A seed on which the cluster does not start is reported as unknown. It is an error only if the cluster starts on none
 // of the first few seeds.
@@ -66,7 +67,8 @@ func (s *Search) Sweep(ctx context.Context, w Sweep, report func(*Run) error) er
 			failure = cmp.Or(failure, fmt.Errorf("seed %d: %w", seed, err))
 			return failure
 		}
-		if w.isHopeless(held) { // this seed was under way
+		r.Seed = seed
+		if w.isHopeless(held) && r.Violated() == "" { // this seed was under way
 			return seeds.ErrStop
 		}
 		started = started || r.startErr == nil
@@ -79,16 +81,16 @@ func (s *Search) Sweep(ctx context.Context, w Sweep, report func(*Run) error) er
 			return nil
 		}
 		for _, r := range held {
-			temporary := *r
-			err = cmp.Or(err, report(r))
-			temporary.discard()
+			keepErr := s.keepIfCrossCheckFailed(ctx, r)
+			err = cmp.Or(err, report(r), keepErr)
+			r.discard()
 		}
 		held = nil
 		return err
 	})
 	if err == nil && len(held) > 0 {
-		first := slices.MinFunc(held, func(a, b *Run) int { return cmp.Compare(a.Test.Seed, b.Test.Seed) })
-		err = fmt.Errorf("seed %d: %w", first.Test.Seed, s.CrossCheckStart(ctx, first.Test, first.startErr))
+		first := slices.MinFunc(held, func(a, b *Run) int { return cmp.Compare(a.Seed, b.Seed) })
+		err = fmt.Errorf("seed %d: %w", first.Seed, s.CrossCheckStart(ctx, first.Test, first.startErr))
 		if s.Keep(ctx, first) == nil {
 			err = fmt.Errorf("%w\nThe logs are in %s", err, first.Dir.MergedLog())
 		}
@@ -104,7 +106,7 @@ const startsTried = 4
 func (w Sweep) isHopeless(unstarted []*Run) bool {
 	early := 0
 	for _, r := range unstarted {
-		if position := (r.Test.Seed - w.First) / max(w.Stride, 1); position < startsTried {
+		if position := (r.Seed - w.First) / max(w.Stride, 1); position < startsTried {
 			early++
 		}
 	}

@@ -37,20 +37,24 @@ func (s *Search) Trial(ctx context.Context, run *recording.Run, recorded *Run, w
 	if err != nil {
 		return proof.Trial{}, err
 	}
+	if err := s.keepIfCrossCheckFailed(ctx, again); err != nil {
+		return proof.Trial{}, err
+	}
 	repeat := proof.NewTry(again.Result, failure)
 	repeat.Seed = recorded.Test.Seed
 	isExact := again.Record.Digest == recorded.Record.Digest
 	hasBaseline := scenario != nil && scenario.Before.Found > 0
+	samples := &sampler{Search: s}
 	switch {
 	case hasBaseline:
 	case repeat.CameBack:
 		s.Progress(fmt.Sprintf("The recorded seed fails on this build. Choosing a scenario that fails often, for at most %v.",
 			within.Round(time.Second)))
-		scenario, err = s.chooseScenario(ctx, again, failure, time.Now().Add(within))
+		scenario, err = samples.chooseScenario(ctx, again, failure, time.Now().Add(within))
 	default:
 		scenario, err = wholeScenario(recorded, failure)
 	}
-	if err == nil && repeat.Signature != "" && !isExact {
+	if err == nil && repeat.Outcome != tally.Passed && !isExact {
 		err = s.keep(ctx, again, false)
 		repeat.Dir = again.Dir
 	}
@@ -59,6 +63,7 @@ func (s *Search) Trial(ctx context.Context, run *recording.Run, recorded *Run, w
 	}
 	trial := s.newTrial(run, *scenario)
 	trial.Repeat = &repeat
+	trial.Samples = samples.otherFailures
 	trial.IsFailingBuild = repeat.CameBack && (isExact || !hasBaseline)
 	return trial, nil
 }
@@ -103,6 +108,10 @@ func (s *Search) play(ctx context.Context, scenario recording.Scenario, seed uin
 	if err != nil {
 		return nil, proof.Try{}, err
 	}
+	if err := s.keepIfCrossCheckFailed(ctx, r); err != nil {
+		return nil, proof.Try{}, err
+	}
+
 	try := proof.NewTry(r.Result, scenario.Failure)
 	try.Seed = seed
 	try.RequireFaults(r.Result, scenario.Faults.Kinds())

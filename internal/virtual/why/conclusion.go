@@ -101,6 +101,9 @@ func (in *investigation) conclude(shares []diagnosis.Share, losses []*loss) diag
 	if later := in.faults[len(in.faultsBegun()):]; in.write != nil && len(later) > 0 && later[0].Start < in.write.Start {
 		say("The operations of the verdict come after further faults, so the run may have failed more than once.")
 	}
+	for _, f := range in.others {
+		say("A continuation had another failure: %s.", f.Signature)
+	}
 	if in.trace.Truncated {
 		say("The trace ends after %s events, so stacks may be missing.", textfmt.Number(trace.EventsMax))
 	}

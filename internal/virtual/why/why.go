@@ -52,6 +52,7 @@ type investigation struct {
 
 	continued harness.Test // the test of continuations, which may end earlier than the run's
 	runs      int
+	others    harness.Failures // those that continuations had, apart from the run's own
 	trace     trace.Trace
 	code      *code
 
@@ -224,6 +225,7 @@ func (in *investigation) branch(ctx context.Context, s diagnosis.Share, runs int
 		}
 		for _, r := range continuations {
 			in.runs++
+			in.others = in.others.With(r.Result.Failures.Beyond(in.run.Result.Failures)...)
 			s.At = max(0, r.Trace.BranchedAt)
 			switch outcome := tally.OutcomeOf(r.Result.Checks); {
 			case r.Result.Failures.HasSymptom(in.failure):

@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -22,9 +23,12 @@ import (
 var (
 	httpAddress  = flag.String("http", "", "where to serve HTTP")
 	redisAddress = flag.String("redis", "", "where to serve Redis' protocol")
-	defect       = flag.String("defect", "none", "none, forget, unsynced, slow, child, in-place, or one of those in misbehave")
+	defect       = flag.String("defect", "none", "none, forget, unsynced, slow, child, in-place, or one of those in misbehave and main")
 	erratic      = flag.Bool("erratic", false, "send the CPU's cycle counter, which is not simulated, so that each run differs")
 )
+
+// longBytes is the length from which the defects that end in "-long" hit a value.
+const longBytes = 1024
 
 //go:linkname cputicks runtime.cputicks
 func cputicks() int64
@@ -40,8 +44,12 @@ func open() *store {
 	s := &store{values: map[string]string{}}
 	text, _ := os.ReadFile("log")
 	for line := range strings.Lines(string(text)) {
-		if fields := strings.Fields(line); len(fields) == 3 && fields[2] == "end" && *defect != "forget" {
-			s.values[fields[0]] = fields[1]
+		// A power cut may leave zeros anywhere in a line.
+		record, isWhole := strings.CutSuffix(strings.TrimSuffix(line, "\n"), " end")
+		key, value, _ := strings.Cut(record, " ")
+		isLost := *defect == "forget-long" && len(value) > longBytes
+		if isWhole && !strings.Contains(record, "\x00") && !isLost && *defect != "forget" {
+			s.values[key] = value
 		}
 	}
 	var err error
@@ -188,9 +196,26 @@ func main() {
 		}
 	}()
 	http.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, cycles) })
-	http.HandleFunc("POST /compact", func(http.ResponseWriter, *http.Request) { s.compact() })
-	http.HandleFunc("PUT /{key}", func(_ http.ResponseWriter, r *http.Request) {
-		if value, err := io.ReadAll(r.Body); err == nil {
+	http.HandleFunc("POST /compact", func(http.ResponseWriter, *http.Request) {
+		if *defect == "mute-compaction" {
+			panic(http.ErrAbortHandler)
+		}
+		s.compact()
+	})
+	http.HandleFunc("PUT /{key}", func(w http.ResponseWriter, r *http.Request) {
+		value, err := io.ReadAll(r.Body)
+		switch isLong := len(value) > longBytes; {
+		case err != nil:
+		case isLong && *defect == "refuse-long":
+			w.WriteHeader(http.StatusRequestEntityTooLarge)
+		case isLong && *defect == "panic-long":
+			go panic("the value does not fit a page")
+		case isLong && *defect == "cut-long":
+			s.put(r.PathValue("key"), string(value[:longBytes])+`"`)
+		case *defect == "numbers-only":
+			n, _ := strconv.Atoi(string(value))
+			s.put(r.PathValue("key"), strconv.Itoa(n))
+		default:
 			s.put(r.PathValue("key"), string(value))
 		}
 	})
