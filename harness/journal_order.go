@@ -43,7 +43,7 @@ func (t Test) applyDiskModel(c cluster.Cluster) {
 // OrderTrial is the result of continuing a simulated run from a power cut that broke a journal's order, with and without
 // that order.
 type OrderTrial struct {
-	Cut Duration `json:"cut"` // on the run's clock
+	Cut Duration `json:"cut"` // on the run's clock; 0 if no cut before the first failure was worth a trial
 	// Explained lists the run's failures that came back only without the order. Only their symptoms count.
 	Explained []Signature `json:"explained,omitempty"`
 }
@@ -67,8 +67,9 @@ func classifyPowerCuts(crashes []signature.Crash, cuts []diskloss.Cut) {
 	}
 }
 
-// correct returns the failures with the faults that the trial has shown. It concerns only the first failure with each
-// symptom, because a continuation has no further faults. o may be nil.
+// correct returns the failures with the faults that the trial has shown. It withdraws the mark of each failure that the trial
+// does not explain. It adds one only to the first failure with a symptom, because a continuation has no further faults.
+// o may be nil.
 func (o *OrderTrial) correct(all Failures) (corrected Failures) {
 	if o == nil {
 		return all
@@ -76,12 +77,11 @@ func (o *OrderTrial) correct(all Failures) (corrected Failures) {
 
 	for i, f := range all {
 		s := &f.Signature
-		isPowerCut := s.Fault == signature.PowerCut || s.Fault == signature.UnorderedPowerCut
-		if isPowerCut && !all[:i].HasSymptom(*s) {
+		switch isExplained := slices.ContainsFunc(o.Explained, s.SameSymptom); {
+		case s.Fault == signature.UnorderedPowerCut && !isExplained:
 			s.Fault = signature.PowerCut
-			if slices.ContainsFunc(o.Explained, s.SameSymptom) {
-				s.Fault = signature.UnorderedPowerCut
-			}
+		case s.Fault == signature.PowerCut && isExplained && !all[:i].HasSymptom(*s):
+			s.Fault = signature.UnorderedPowerCut
 		}
 		corrected = corrected.With(f)
 	}

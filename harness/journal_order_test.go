@@ -39,7 +39,7 @@ func TestOnlyACutWithoutOrdinaryLossesIsUnordered(t *testing.T) {
 	}
 }
 
-func TestATrialDecidesOnlyTheFirstFailureWithASymptom(t *testing.T) {
+func TestATrialMarksOnlyTheFirstFailureWithASymptom(t *testing.T) {
 	ordinary := Signature{Property: signature.Durability, Symptom: signature.MissingWrites, Fault: signature.PowerCut}
 	unordered := ordinary
 	unordered.Fault = signature.UnorderedPowerCut
@@ -49,4 +49,5 @@ func TestATrialDecidesOnlyTheFirstFailureWithASymptom(t *testing.T) {
 	require.Equal(t, Failures{{Signature: ordinary}}, refutes.correct(Failures{{Signature: unordered}}))
 	both := Failures{{Signature: unordered}, {Signature: ordinary}}
 	require.Equal(t, both, explains.correct(both))
+	require.Equal(t, Failures{{Signature: ordinary}}, refutes.correct(Failures{{Signature: ordinary}, {Signature: unordered}}))
 }

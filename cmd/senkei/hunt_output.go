@@ -54,7 +54,7 @@ func huntText(o hunt.Outcome, keptGoing bool, took time.Duration) (v *verdictTex
 		}
 		v.listGroups(o.Tally, o.Groups)
 		if o.JournalRuns > 0 && leadsWithBrokenOrder(o.Groups) {
-			v.add(rankEssential, "The hunt went on with --disk journal, and found no other violation in %s.",
+			v.add(rankList, "The hunt went on with --disk journal, and found no other violation in %s.",
 				textfmt.Count(o.JournalRuns, "run"))
 		} else {
 			v.add(rankFigure, "Found after %.0f s and %s. --keep-going looks for more.", took.Seconds(), o.Coverage())

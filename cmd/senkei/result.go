@@ -171,9 +171,7 @@ func (v *verdictText) addFacts(f *harness.Facts) {
 	}
 	for _, sentence := range slices.Concat(f.Sentences, f.Notes) {
 		importance := rankVerbose
-		if sentence == f.BrokenOrder {
-			importance = rankEssential
-		} else if slices.Contains(f.Brief, sentence) {
+		if slices.Contains(f.Brief, sentence) {
 			importance = rankFact
 		}
 		v.add(importance, "  %s", sentence)

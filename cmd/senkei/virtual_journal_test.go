@@ -33,7 +33,7 @@ func TestOnlyAFailureThatNeedsABrokenOrderIsMarked(t *testing.T) {
 	// The cut also takes data that a journal does not protect, so only an experiment can tell.
 	out, fault := run("commits")
 	require.Equal(t, signature.UnorderedPowerCut, fault)
-	require.Contains(t, out, "Only POSIX allows this, as ext4 and XFS would have saved the rename to `state`")
+	require.Contains(t, out, "Only POSIX allows this, not ext4 or XFS. They would have saved the rename to `state`")
 	require.Contains(t, out, "--disk journal")
 	require.Contains(t, s.read(s.latest(), "bug-report.md"), "Only POSIX allows this")
 

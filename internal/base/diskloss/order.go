@@ -24,7 +24,8 @@ func (c Cut) BreaksOrder() bool { return slices.ContainsFunc(c.Losses, Loss.Brea
 // IsMinor reports whether the loss is unlikely to harm a store.
 func (l Loss) IsMinor() bool { return l.TookNoData() || IsTextLog(l.Path) }
 
-// DescribeOrder returns a clause on how a journal prevents the loss, or "" if it does not.
+// DescribeOrder returns a phrase that can follow "ext4 and XFS", on how they prevent the loss. It returns "" if they
+// do not.
 func (l Loss) DescribeOrder() string {
 	lost := fmt.Sprintf("the %s of `%s`", l.Kind, l.Path)
 	switch {
@@ -38,9 +39,9 @@ func (l Loss) DescribeOrder() string {
 
 	switch {
 	case l.CommittedBy != "":
-		return fmt.Sprintf("ext4 and XFS would have saved %s with the later sync of `%s`", lost, l.CommittedBy)
+		return fmt.Sprintf("would have saved %s with the later sync of `%s`", lost, l.CommittedBy)
 	case l.OvertakenBy != "":
-		return fmt.Sprintf("ext4 and XFS cannot lose %s and keep a later change of `%s`", lost, l.OvertakenBy)
+		return fmt.Sprintf("cannot lose %s and keep a later change of `%s`", lost, l.OvertakenBy)
 	}
 	return ""
 }

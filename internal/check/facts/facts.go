@@ -23,8 +23,6 @@ type Facts struct {
 	Sentences []string `json:"sentences"`
 	// Brief holds the few Sentences for a short verdict.
 	Brief []string `json:"brief,omitempty"`
-	// BrokenOrder is set if the failure needs a power cut that broke a journal's order. It is the first of the Sentences.
-	BrokenOrder string `json:"broken_order,omitempty"`
 	// Window is nil if the failure has no known moment, as when a store never serves again.
 	Window *Window `json:"window,omitempty"`
 	// Write is the write that was lost or, for a wrong read, the latest write in the proof that ended before it.

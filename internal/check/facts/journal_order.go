@@ -7,21 +7,23 @@ import (
 	"senkei/internal/base/diskloss"
 )
 
+// onlyPOSIX is short, so that even a crowded verdict has room for it.
+const onlyPOSIX = "Only POSIX allows this, not ext4 or XFS."
+
 // describeJournalOrder describes a loss that ext4 and XFS prevent, and says whether the failure needs it. It returns ""
 // if the cuts since the write had no such loss of importance.
 func (f *Facts) describeJournalOrder(r Run, cuts []diskloss.Cut) string {
 	cut, loss, ok := f.findBrokenOrder(r, cuts)
 	switch {
 	case !ok && r.NeedsBrokenOrder:
-		return "Only POSIX allows this, as a power cut left a state that ext4 and XFS prevent."
+		return onlyPOSIX
 	case !ok:
 		return ""
 	case r.NeedsBrokenOrder:
-		return fmt.Sprintf("Only POSIX allows this, as %s (%s, power cut at %s).",
-			loss.DescribeOrder(), cut.Node, Seconds(cut.At))
+		return fmt.Sprintf("%s They %s (%s, power cut at %s).", onlyPOSIX, loss.DescribeOrder(), cut.Node, Seconds(cut.At))
 	}
 	return fmt.Sprintf("The power cut at %s left %s in a state that ext4 and XFS prevent, which may not be the cause. "+
-		"On %[2]s, %s. With `--disk journal`, no cut leaves such a state.", Seconds(cut.At), cut.Node, loss.DescribeOrder())
+		"They %s. With `--disk journal`, no cut leaves such a state.", Seconds(cut.At), cut.Node, loss.DescribeOrder())
 }
 
 // findBrokenOrder returns the most telling loss that broke a journal's order, in the latest cut that has one.

@@ -56,7 +56,6 @@ func (f *Facts) Describe(r Run) {
 	}
 	order := f.describeJournalOrder(r, cuts)
 	if r.NeedsBrokenOrder {
-		f.BrokenOrder = order
 		f.say(order)
 	}
 	if r.PromisesNothing && core != nil {

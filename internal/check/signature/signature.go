@@ -196,6 +196,8 @@ func (all Failures) With(more ...Failure) Failures {
 func (all Failures) NeedBrokenOrder() (need bool) {
 	for _, f := range all {
 		switch {
+		case f.Signature.Fault == PowerCut: // even an incidental one may be a bug of its own
+			return false
 		case f.Incidental || !f.Signature.IsViolation():
 		case f.Signature.Fault == UnorderedPowerCut:
 			need = true

@@ -26,12 +26,26 @@ const (
 	cutSettleTime = time.Millisecond
 )
 
-// tryJournalOrder records an experiment in r and judges r again, if a power cut before its failure broke a journal's order.
+// tryJournalOrder records an experiment in r and judges r again, if a power cut before its failure broke a journal's
+// order. It does nothing if r has had its trial.
 func (s *Search) tryJournalOrder(ctx context.Context, r *Run) error {
-	cuts, err := suspectCuts(r)
-	if err != nil || len(cuts) == 0 {
+	hasFault := func(fault signature.Fault) bool {
+		return slices.ContainsFunc(r.Result.Failures, func(f signature.Failure) bool { return f.Signature.Fault == fault })
+	}
+	if r.Result.Facts == nil {
+		return nil
+	}
+
+	// A mark that rests on the losses alone needs a trial in any case, if only to withdraw it.
+	cuts := suspectCuts(r.Result.Facts.PowerCuts)
+	mayEarnMark := len(cuts) > 0 && hasFault(signature.PowerCut)
+	if !mayEarnMark && !hasFault(signature.UnorderedPowerCut) {
+		return nil
+	}
+	if ended, err := r.Dir.ReadTest(); err != nil || ended.OrderTrial != nil {
 		return err
 	}
+
 	planned, err := read(r.Dir)
 	if err != nil {
 		return err
@@ -58,20 +72,8 @@ func (s *Search) tryJournalOrder(ctx context.Context, r *Run) error {
 	return s.judge(ctx, r)
 }
 
-// suspectCuts returns the cuts to try, the latest first. Each entry holds the nodes that lost power at one moment. There
-// are none if r has had its trial.
-func suspectCuts(r *Run) (suspects [][]diskloss.Cut, _ error) {
-	followsCut := func(f signature.Failure) bool {
-		return f.Signature.Fault == signature.PowerCut || f.Signature.Fault == signature.UnorderedPowerCut
-	}
-	if r.Result.Facts == nil || !slices.ContainsFunc(r.Result.Failures, followsCut) {
-		return nil, nil
-	}
-	if ended, err := r.Dir.ReadTest(); err != nil || ended.OrderTrial != nil {
-		return nil, err
-	}
-
-	cuts := r.Result.Facts.PowerCuts
+// suspectCuts returns the cuts to try, the latest first. Each entry holds the nodes that lost power at one moment.
+func suspectCuts(cuts []diskloss.Cut) (suspects [][]diskloss.Cut) {
 	for len(cuts) > 0 && len(suspects) < orderTrialCuts {
 		at := cuts[len(cuts)-1].At
 		first := slices.IndexFunc(cuts, func(c diskloss.Cut) bool { return c.At == at })
@@ -80,7 +82,7 @@ func suspectCuts(r *Run) (suspects [][]diskloss.Cut, _ error) {
 		}
 		cuts = cuts[:first]
 	}
-	return suspects, nil
+	return suspects
 }
 
 // isSuspect reports whether a cut is worth a trial. A minor loss makes it so only if there is no other.

@@ -151,6 +151,15 @@ func (in *investigation) testLosses(ctx context.Context) ([]*loss, error) {
 	return losses, nil
 }
 
+// dropBystanders removes the losses of files without data, if another loss matters. Such a file seems to matter as well
+// if it shares the directory, because its repair syncs that.
+func dropBystanders(losses []*loss) []*loss {
+	if !slices.ContainsFunc(losses, func(l *loss) bool { return l.matters() && !l.TookNoData() }) {
+		return losses
+	}
+	return slices.DeleteFunc(losses, func(l *loss) bool { return l.TookNoData() })
+}
+
 // lossSection shows the losses that matter, or the latest ones if none is known to.
 func (in *investigation) lossSection(losses []*loss) diagnosis.Section {
 	section := diagnosis.Section{Title: "Not synced when the power failed"}

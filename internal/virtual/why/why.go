@@ -108,6 +108,7 @@ func (in *investigation) diagnose(ctx context.Context) (d diagnosis.Diagnosis, _
 		return d, err
 	}
 
+	losses = dropBystanders(losses)
 	d = in.conclude(b.sortedShares(), losses)
 	d.Sections = slices.DeleteFunc([]diagnosis.Section{
 		in.faultSection(), in.panicSection(), in.runningSection(), in.stalledSection(), in.lossSection(losses),
