@@ -3,7 +3,6 @@ package signature
 import (
 	"cmp"
 	"math"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -108,7 +107,8 @@ func describeLostRenames(cut diskloss.Cut, line string) string {
 
 		name := Normalize(l.Path, []history.NodeID{cut.Node})
 		all = append(all, name)
-		if strings.Contains(line, path.Base(l.Path)) {
+		file := l.Path[strings.LastIndexByte(l.Path, '/')+1:]
+		if strings.Contains(line, file) {
 			named = append(named, name)
 		}
 	}
