@@ -92,6 +92,13 @@ func (s *System) parseReplicaState(a response, scope asking) (state cluster.Repl
 	if !found || hash == nil || formatValue(hash) == "" {
 		return state, unclearf(a, "the answer has no %s", how.Hash)
 	}
+	if rule.Each.text != "" {
+		made, err := rule.expandEach(hash)
+		if err != nil {
+			return state, unclearf(a, "each makes no hash of the field at %s, as %v", how.Hash, err)
+		}
+		hash = rawText(made)
+	}
 	state.Hash = s.digest(formatValue(hash))
 	return state, nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/history"
 )
 
 func TestOnlyAClearAnswerIsAReplicaState(t *testing.T) {
@@ -48,6 +49,22 @@ func TestEtcdIsComparedOnlyBeforeItsFirstCompaction(t *testing.T) {
 		require.ErrorIs(t, err, want)
 	}
 	require.NotNil(t, knownMethod(s.d.Replicas.GRPC.text))
+}
+
+func TestNATSReplicasDifferIfOneLacksAMessage(t *testing.T) {
+	s := New(read(t, "like: nats"), Options{}).(leaderSystem)
+	stateOf := func(counts string) cluster.ReplicaState {
+		a := response{status: 200}
+		a.doc, _ = parseBody([]byte(`{"account_details": [{"stream_detail": [{"name": "KV_senkei", "state": {` + counts +
+			`, "last_seq": 9, "last_ts": "2026-01-01T00:00:00Z"}}]}]}`))
+		state, err := s.parseReplicaState(a, s.templateData(cluster.Node{}, history.Input{}))
+		require.NoError(t, err)
+		return state
+	}
+	whole := stateOf(`"messages": 3, "bytes": 90, "consumer_count": 0`)
+	require.Equal(t, whole, stateOf(`"messages": 3, "bytes": 90, "consumer_count": 1`))
+	require.NotEqual(t, whole, stateOf(`"messages": 2, "bytes": 90`))
+	require.NotEqual(t, whole, stateOf(`"messages": 3, "bytes": 89`))
 }
 
 func TestAnEmptyReplicasSectionBorrowsNone(t *testing.T) {
