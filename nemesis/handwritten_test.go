@@ -151,6 +151,15 @@ func TestAllMistakesAreReportedAtOnce(t *testing.T) {
 	said.Equal(t, "mistaken_schedules")
 }
 
+func TestAFaultThatRepeatsWithoutEndIsRefusedHoweverOftenItRepeats(t *testing.T) {
+	_, err := readSteps(minuteOnFiveNodes(), "at: 1ms, every: 1ms, fault: kill, targets: one")
+	require.ErrorContains(t, err, "nothing ends this fault before it repeats")
+
+	// Jumps of a clock do not exclude each other.
+	_, err = readSteps(minuteOnFiveNodes(), "at: 1ms, every: 10ms, fault: clock, targets: n1")
+	require.NoError(t, err)
+}
+
 func TestTabsGetACorrection(t *testing.T) {
 	_, err := minuteOnFiveNodes().ReadSchedule(strings.NewReader("- at: 1s\n\tfault: kill\n"), nil)
 	require.ErrorContains(t, err, "indent with spaces")

@@ -31,9 +31,6 @@ type foldedStep struct {
 // occurrencesMax bounds the work of unrolling a schedule.
 const occurrencesMax = 100_000
 
-// activeMax bounds the faults that are in force at once, because each occurrence is compared with all of them.
-const activeMax = 500
-
 // resolve returns the plain steps. Step n of the result is draft n, and any further steps that a draft needs come last.
 func (f *scheduleFile) resolve() Schedule {
 	s := make(Schedule, len(f.drafts))
@@ -126,40 +123,44 @@ func (f *scheduleFile) unroll() []*occurrence {
 // play goes through the occurrences in order, sets their ends, and returns those of faults. If unsure is set, it reports
 // only the mistakes that no other step could explain.
 func (f *scheduleFile) play(all []*occurrence, unsure bool) []*occurrence {
-	var faults, active []*occurrence
+	var faults []*occurrence
+	active := activeFaults{counts: map[*draft]int{}}
 	mayBeHealed := slices.ContainsFunc(f.drafts, func(d *draft) bool {
 		return d.broken && (d.heals || d.kind == "" || d.kind == "restart")
 	})
 	compared := map[[2]*draft]bool{}
 	for _, o := range all {
 		d := o.draft
-		isOver := func(a *occurrence) bool { return a.end <= o.at }
-		active = slices.DeleteFunc(active, isOver)
+		if o.at >= active.nextEnd {
+			active.expire(o.at)
+		}
 		if d.heals || d.restarts() {
 			if !unsure && !d.broken {
-				o.checkHealing(active)
+				o.checkHealing(active.all)
 			}
-			faults = append(faults, o.heal(active)...)
-			active = slices.DeleteFunc(active, isOver)
+			faults = append(faults, o.heal(active.all)...)
+			active.expire(o.at)
 		}
 		if d.heals {
 			continue
 		}
-		for _, a := range active {
-			pair := [2]*draft{a.draft, d}
-			if !o.dropped && !compared[pair] && !(a.draft.open && mayBeHealed) {
-				compared[pair] = true
-				o.checkOverlap(a)
-			}
+
+		// Two drafts are compared only once, so a fault that repeats without end costs no pass over its own occurrences.
+		needsComparing := func(earlier *draft) bool {
+			return !o.dropped && !compared[[2]*draft{earlier, d}] && !(earlier.open && mayBeHealed)
 		}
+		if active.hasDraft(needsComparing) {
+			for _, a := range active.all {
+				if needsComparing(a.draft) {
+					compared[[2]*draft{a.draft, d}] = true
+					o.checkOverlap(a)
+				}
+			}
+			active.nextEnd = 0 // checkOverlap may have ended a fault
+		}
+
 		faults = append(faults, o)
-		active = append(active, o)
-		if len(active) > activeMax {
-			if len(f.mistakes) == 0 {
-				d.fail(d.node, "more than %d faults are in force at %s: end them sooner, or repeat them less often", activeMax, o.at)
-			}
-			return nil
-		}
+		active.add(o)
 	}
 	return faults
 }
