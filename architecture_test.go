@@ -245,7 +245,7 @@ var pure = []string{
 	"internal/base/cmdline", "internal/base/textfmt", "internal/base/yamlread",
 	"internal/check/violation", "internal/check/converge", "internal/check/observed", "internal/check/replicas",
 	"internal/check/changes", "internal/check/secondopinion",
-	"internal/check/signature",
+	"internal/check/signature", "internal/base/diskloss",
 	"internal/maelstrom/protocol", "internal/maelstrom/service", "internal/maelstrom/workload",
 	"history", "history/instant", "history/internal/", "history/edn/", "history/porcupinelog", "history/table", "history/txn/", "checker/", "workloads", "nemesis", "machine",
 	"harness/cluster", "harness/cluster/sim/", "harness/schema", "harness/spelling", "harness/expect", "harness/loop", "harness/systems/reference",
@@ -258,7 +258,7 @@ var pure = []string{
 var pureImports = []string{
 	"bufio", "bytes", "cmp", "container/heap", "context", "crypto/sha256", "encoding/base64", "encoding/binary", "encoding/csv", "encoding/hex", "encoding/json", "errors", "fmt",
 	"hash/maphash", // for hash tables only: hashes differ between processes, so no output may depend on them
-	"io", "iter", "maps", "math", "math/big", "math/bits", "math/rand/v2", "reflect", "regexp", "slices", "sort", "strconv", "strings",
+	"io", "iter", "maps", "math", "math/big", "math/bits", "math/rand/v2", "reflect", "path", "regexp", "slices", "sort", "strconv", "strings",
 	"time", "unicode", "unicode/utf16", "unicode/utf8", "unique", "unsafe",
 	"github.com/anishathalye/porcupine", "github.com/cespare/xxhash/v2", "github.com/fxamacker/cbor/v2",
 	"github.com/go-json-experiment/json/jsontext",

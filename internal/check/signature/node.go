@@ -3,6 +3,7 @@ package signature
 import (
 	"cmp"
 	"math"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -107,8 +108,7 @@ func describeLostRenames(cut diskloss.Cut, line string) string {
 
 		name := Normalize(l.Path, []history.NodeID{cut.Node})
 		all = append(all, name)
-		file := l.Path[strings.LastIndexByte(l.Path, '/')+1:]
-		if strings.Contains(line, file) {
+		if strings.Contains(line, path.Base(l.Path)) {
 			named = append(named, name)
 		}
 	}

@@ -193,7 +193,7 @@ func valueFactsOf(ops []history.Op) (facts valueFacts) {
 
 // showsNodeFailure reports whether a node of r crashed, exited, or logged a line that the description forbids.
 func showsNodeFailure(r *Run) bool {
-	isOfNode := func(f signature.Failure) bool { return f.Signature.Property == signature.Node }
+	isOfNode := func(f signature.Failure) bool { return f.Signature.IsOf(signature.Node) }
 	return r.Result.NodeFailed() || slices.ContainsFunc(r.Result.Failures, isOfNode)
 }
 
