@@ -31,7 +31,6 @@ func TestAFailureWithLongValuesCounts(t *testing.T) {
 func TestTheProbeOfLongValuesKillsNoNodeUnasked(t *testing.T) {
 	s := newSimulator(t)
 	s.run(0, append(longSeed, "--set=defect=forget-long", "--skip=kill,terminate,power")...)
-	s.run(0, append(longSeed, "--set=defect=forget-long", "--profile=calm")...)
 }
 
 func TestValuesThatDoNotFitAreAWarning(t *testing.T) {

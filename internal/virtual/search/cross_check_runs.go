@@ -37,12 +37,18 @@ func (r *Run) dropSimulatedCrossChecks() {
 	r.crossChecks = slices.DeleteFunc(r.crossChecks, func(check *Run) bool { return check.Test.Runtime == harness.Virtual })
 }
 
-// keepIfCrossCheckFailed keeps r if its cross-checks have further failures, so that r.Result has them too.
-func (s *Search) keepIfCrossCheckFailed(ctx context.Context, r *Run) error {
-	if len(r.crossChecks) == 0 {
+// keepIfCrossCheckFailed keeps r if its cross-checks have further failures, so that r.Result has them too. One run for
+// each such failure is enough for the verdict, and bounds the disk space.
+func (s *Search) keepIfCrossCheckFailed(ctx context.Context, r *Run, review bool) error {
+	isFirst := false
+	for _, f := range r.AllFailures()[len(r.Result.Failures):] {
+		_, wasSeen := s.crossCheckFailures.LoadOrStore(f.Signature, true)
+		isFirst = isFirst || !wasSeen
+	}
+	if !isFirst {
 		return nil
 	}
-	return s.Keep(ctx, r)
+	return s.keep(ctx, r, review)
 }
 
 // countCrossChecks keeps the runs that were to check r, and adds their failures to r.Result. r must have been kept.

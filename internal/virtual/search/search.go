@@ -42,6 +42,8 @@ type Search struct {
 
 	crossChecker crossChecker
 	valueProbes  sync.Map // by valueKind: a func() (*valueProbe, error); see probeValues
+	// crossCheckFailures holds the signatures for which keepIfCrossCheckFailed has kept a run.
+	crossCheckFailures sync.Map
 }
 
 // New builds the store. The caller must close the search.
@@ -97,8 +99,14 @@ func (r *Run) Violated() string { return tally.ViolatedProperty(r.Result.Checks)
 // IsKept reports whether the run is in the store.
 func (r *Run) IsKept() bool { return r.isKept }
 
-// discard removes the run's files, unless the run was kept or is the user's. Search.Close removes whatever remains.
-func (r *Run) discard() { _ = os.RemoveAll(string(r.temporary)) }
+// discard removes the files of the run and of its cross-checks, unless they were kept or are the user's. Search.Close
+// removes whatever remains.
+func (r *Run) discard() {
+	_ = os.RemoveAll(string(r.temporary))
+	for _, check := range r.crossChecks {
+		check.discard()
+	}
+}
 
 // try carries out a run in a temporary directory, and judges it. The caller must keep or discard the run.
 func (s *Search) try(ctx context.Context, t harness.Test, faults nemesis.Schedule) (*Run, error) {
@@ -234,7 +242,7 @@ func (s *Search) keep(ctx context.Context, r *Run, review bool) error {
 		_ = os.RemoveAll(string(dir)) // half a run would only mislead
 		return fmt.Errorf("keep the run: %w", err)
 	}
-	r.discard()
+	_ = os.RemoveAll(string(r.temporary)) // its cross-checks are still needed
 	r.Dir, r.isKept = dir, true
 
 	if review {

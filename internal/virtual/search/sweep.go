@@ -45,8 +45,8 @@ func (w *Sweep) Validate(ctx context.Context, sys systems.System) error {
 }
 
 // Sweep runs the seeds of w, and passes each run to report as it ends. The calls of report do not overlap. The run's files
-// are removed when report returns, unless it has called [Search.Keep]. A run whose cross-check has found further failures
-// is kept in any case.
+// are removed when report returns, unless it has called [Search.Keep]. The first run whose cross-check finds some further
+// failure is kept in any case.
 //
 // A seed on which the cluster does not start is reported as unknown. It is an error only if the cluster starts on none
 // of the first few seeds.
@@ -81,7 +81,7 @@ func (s *Search) Sweep(ctx context.Context, w Sweep, report func(*Run) error) er
 			return nil
 		}
 		for _, r := range held {
-			keepErr := s.keepIfCrossCheckFailed(ctx, r)
+			keepErr := s.keepIfCrossCheckFailed(ctx, r, true)
 			err = cmp.Or(err, report(r), keepErr)
 			r.discard()
 		}

@@ -37,7 +37,7 @@ func (s *Search) Trial(ctx context.Context, run *recording.Run, recorded *Run, w
 	if err != nil {
 		return proof.Trial{}, err
 	}
-	if err := s.keepIfCrossCheckFailed(ctx, again); err != nil {
+	if err := s.keepIfCrossCheckFailed(ctx, again, false); err != nil {
 		return proof.Trial{}, err
 	}
 	repeat := proof.NewTry(again.Result, failure)
@@ -108,7 +108,7 @@ func (s *Search) play(ctx context.Context, scenario recording.Scenario, seed uin
 	if err != nil {
 		return nil, proof.Try{}, err
 	}
-	if err := s.keepIfCrossCheckFailed(ctx, r); err != nil {
+	if err := s.keepIfCrossCheckFailed(ctx, r, false); err != nil {
 		return nil, proof.Try{}, err
 	}
 
