@@ -20,6 +20,8 @@ const (
 	finalReadsTimeout = time.Minute
 	// perNodeReadTimeout bounds the time that readFromEachNode spends issuing reads to one node.
 	perNodeReadTimeout = 10 * time.Second
+	// followerReadsMax is how often it asks a node that need not serve reads, and has served none of these.
+	followerReadsMax = 20
 	// The store has a deadline for recovering from the faults. If the reads at the end of the run all fail, we
 	// keep retrying them until finalReadsMargin after that deadline, to be certain that the store missed it.
 	finalReadsMargin = 2 * time.Second
@@ -103,8 +105,16 @@ func (r *run) readFromEachNode(ctx context.Context) error {
 	nodes := r.test.clientNodes()
 	for _, n := range nodes[:min(len(nodes), r.test.Clients)] {
 		asked := r.loop.Counts().Total()
+		served := r.loop.Counts().OK
 		r.loop.Issue(nodeGenerator{r.phases.Final(), n})
-		if err := r.drive(ctx, phaseFinalReads, r.cluster.Now()+perNodeReadTimeout, r.loop.Exhausted); err != nil {
+
+		// In a store where only the leader serves, a follower would refuse for as long as it is asked.
+		mayRefuse := r.test.mustRecover() && !r.baseline.OwesReads(n)
+		over := func() bool {
+			counts := r.loop.Counts()
+			return r.loop.Exhausted() || mayRefuse && counts.OK == served && counts.Total()-asked >= followerReadsMax
+		}
+		if err := r.drive(ctx, phaseFinalReads, r.cluster.Now()+perNodeReadTimeout, over); err != nil {
 			return err
 		}
 		if r.loop.Exhausted() && r.loop.Open() == 0 && r.loop.Counts().Total() == asked {

@@ -33,7 +33,7 @@ const (
 func (t Test) newBaseline(object history.Object) *recovery.Baseline {
 	return recovery.NewBaseline(recovery.Clients{
 		Nodes: t.clientNodes(), Count: t.Clients, AskLeader: t.AsksLeader, Timeout: time.Duration(t.OpTimeout),
-		Object: object,
+		Object: object, OnVirtualTime: t.onVirtualTime(),
 	})
 }
 
@@ -100,7 +100,9 @@ func (r *run) probe(ctx context.Context, deadline time.Duration) (err error) {
 	over := func() bool {
 		return r.loop.Exhausted() || r.hasDownNodes() || probe.IsFailing() && r.isOverdue(limit())
 	}
-	err = r.drive(ctx, phaseProbing, limit()+healTimeout, over)
+	for err == nil && !over() && r.cluster.Now() < limit()+healTimeout {
+		err = r.drive(ctx, phaseProbing, limit()+healTimeout, over)
+	}
 
 	probe.Stop()
 	if err == nil {

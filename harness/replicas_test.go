@@ -94,7 +94,7 @@ func TestEqualReplicasDoNotProlongARun(t *testing.T) {
 	_, r := s.run(t, nil)
 	require.Equal(t, "valid", r.Verdict, r.Reason)
 	require.Contains(t, r.Checks.Summary, "the replicas agree")
-	require.Less(t, s.now, 4*time.Second)
+	require.Less(t, s.now, 1500*time.Millisecond+soakTimeMin+time.Second/2, "the store's clock")
 }
 
 func TestDivergedReplicasAreInvalidAndInTheReport(t *testing.T) {

@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -73,9 +74,12 @@ func TestTheLastEntriesExposeAFollowerThatTakesNone(t *testing.T) {
 
 func TestARunEndsAsSoonAsTheReplicasAgree(t *testing.T) {
 	s := &batchingStore{fake: newFake()}
-	_, r := s.runOn(t, Virtual, "")
+	dir, r := s.runOn(t, Virtual, "")
 	require.Equal(t, "valid", r.Verdict, r.Reason)
-	require.EqualValues(t, 2, s.lastWrites)
+	h, err := history.ReadFile(dir.History())
+	require.NoError(t, err)
+	isOther := func(op history.Op) bool { return op.In.Key != lastKey || op.In.F != history.Write }
+	require.Len(t, slices.DeleteFunc(h.Ops, isOther), 2)
 	require.Less(t, s.now, 11*time.Second, "the store's clock, whose main phase took 10 s")
 }
 

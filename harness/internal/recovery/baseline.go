@@ -17,6 +17,8 @@ type Clients struct {
 	// Timeout is how long a client waits for an answer, or 0 if that is not known.
 	Timeout time.Duration
 	Object  history.Object
+	// OnVirtualTime is set if waiting costs nothing.
+	OnVirtualTime bool
 }
 
 // Baseline learns from a run's operations what the store has been able to do. A [Probe] demands all of it again after
@@ -26,7 +28,7 @@ type Baseline struct {
 
 	kinds   map[kind]*kindRecord  // the kinds of operation that have had an effect
 	keys    map[string]*keyRecord // by the key of an operation, or of a part of a transaction
-	written []string              // the keys with an acknowledged update, oldest first
+	order   []string              // the keys, oldest first
 	watches map[uint64]*watch     // by history.Cursor.Watch
 	numbers numbers
 	sharing sharing
@@ -47,14 +49,25 @@ type kindRecord struct {
 
 // keyRecord describes the operations on one key.
 type keyRecord struct {
-	isWritten bool
+	isWritten bool // an update was acknowledged
 	// holders counts the acquires of a lock that may have succeeded, less the releases that certainly did.
 	holders int
+	// failures lists the kinds of operation whose latest try through some node failed.
+	failures []failure
 
 	// The remaining fields concern only the reads since [Baseline.BeginFinalReads].
 	isRead      bool
 	failedReads int
 	lastFailure history.Op
+}
+
+type failure struct {
+	kind kind
+	node history.NodeID
+}
+
+func (k *keyRecord) hasFailureOn(n history.NodeID) bool {
+	return slices.ContainsFunc(k.failures, func(f failure) bool { return f.node == n })
 }
 
 // watch is the position of a lasting watch.
@@ -117,15 +130,18 @@ func (b *Baseline) addPart(part history.Input, op history.Op) {
 	key := b.keys[part.Key]
 	if key == nil {
 		key = &keyRecord{}
-		b.keys[part.Key] = key
+		b.keys[part.Key], b.order = key, append(b.order, part.Key)
 		b.numbers.note(part.Key)
 	}
 	if kindOf(part).stores() {
 		b.numbers.note(string(part.Value))
+		key.isWritten = key.isWritten || hadEffect(op)
 	}
-	if kindOf(part).stores() && hadEffect(op) && !key.isWritten {
-		key.isWritten = true
-		b.written = append(b.written, part.Key)
+
+	attempt := failure{kindOf(op.In), op.Node}
+	key.failures = slices.DeleteFunc(key.failures, func(f failure) bool { return f == attempt })
+	if op.Outcome != history.OK {
+		key.failures = append(key.failures, attempt)
 	}
 
 	switch {
@@ -155,8 +171,8 @@ func (b *Baseline) BeginFinalReads() {
 
 // Unread returns the keys with an acknowledged update that no final read has returned yet, oldest first.
 func (b *Baseline) Unread() (keys []string) {
-	for _, key := range b.written {
-		if !b.keys[key].isRead {
+	for _, key := range b.order {
+		if b.keys[key].isWritten && !b.keys[key].isRead {
 			keys = append(keys, key)
 		}
 	}
@@ -175,8 +191,24 @@ func (b *Baseline) UnreadGaps(until time.Duration) (gaps Gaps) {
 	return gaps
 }
 
+// keysBySuspicion returns the workload's keys: first those on which a failure is left, and then the others.
+func (b *Baseline) keysBySuspicion() []string {
+	var suspects, others []string
+	for _, key := range b.order {
+		if len(b.keys[key].failures) > 0 {
+			suspects = append(suspects, key)
+		} else {
+			others = append(others, key)
+		}
+	}
+	return append(suspects, others...)
+}
+
 // HasStored reports whether any operation has stored something.
 func (b *Baseline) HasStored() bool { return b.lastUpdate > 0 }
+
+// OwesReads reports whether node n itself must serve reads after the faults.
+func (b *Baseline) OwesReads(n history.NodeID) bool { return b.pin(b.readSteps(), n) }
 
 // served reports whether an operation of kind k has had an effect through node n.
 func (b *Baseline) served(k kind, n history.NodeID) bool {

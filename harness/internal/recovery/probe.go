@@ -9,7 +9,8 @@ import (
 	"senkei/workloads"
 )
 
-// oldKeysTime is for how long a probe begins the scripts of further old keys. It bounds the cost to a healthy run.
+// On a real clock, a probe begins the scripts of further old keys only for oldKeysTime. That bounds its cost to a
+// healthy run.
 const oldKeysTime = 2 * time.Second
 
 // Probe is a generator that demands again what a [Baseline] has seen the store do. It has two stages:
@@ -57,12 +58,8 @@ func (b *Baseline) NewProbe(now time.Duration) *Probe {
 func (p *Probe) beginNodes() {
 	b := p.baseline
 	for i, n := range b.clients.Nodes {
-		steps := b.steps()
-		for j := range steps {
-			steps[j].isPinned = b.owes(n, steps[j].kind)
-		}
-		if slices.ContainsFunc(steps, func(s step) bool { return s.isPinned }) {
-			p.begin(&script{steps: steps, node: n, via: i})
+		if steps := b.steps(); b.pin(steps, n) {
+			p.begin(&script{steps: steps, via: i})
 		}
 	}
 	if len(p.scripts) == 0 {
@@ -75,7 +72,7 @@ func (p *Probe) beginNodes() {
 		return
 	}
 	for _, n := range b.clients.Nodes {
-		p.begin(&script{steps: []step{{kind: reads[0].kind, isPinned: true, needsOnlyAnswer: true}}, node: n})
+		p.begin(&script{steps: []step{{kind: reads[0].kind, node: n, needsOnlyAnswer: true}}})
 	}
 }
 
@@ -88,20 +85,46 @@ func (p *Probe) beginWatches() {
 		if b.kinds[write] == nil || !b.served(follow, w.node) {
 			continue
 		}
-		steps := []step{{kind: write}, {kind: follow, isPinned: b.owes(w.node, follow)}}
-		p.begin(&script{steps: steps, node: w.node, watch: w, via: max(0, slices.Index(b.clients.Nodes, w.node))})
+		steps := []step{{kind: write}, {kind: follow}}
+		b.pin(steps[1:], w.node)
+		p.begin(&script{steps: steps, watch: w, via: max(0, slices.Index(b.clients.Nodes, w.node))})
 	}
 }
 
-// beginOldKey begins the script of the oldest key that has had none. It first reads the key, which may have been
-// damaged since its final read.
+// beginOldKey begins the script of the next old key.
 func (p *Probe) beginOldKey() {
 	b := p.baseline
-	s := &script{steps: slices.Concat(b.readSteps(), b.steps()), oldKey: p.oldKeys[0], via: p.updater}
+	s := &script{oldKey: p.oldKeys[0], via: p.updater}
+	p.oldKeys = p.oldKeys[1:]
 	if b.sharing.updates.isShared {
 		s.via = len(p.oldKeys) % len(b.clients.Nodes) // so that all clients have work
 	}
-	p.oldKeys = p.oldKeys[1:]
+
+	// The key may have been damaged since its final read, on any node, and an update could repair it.
+	var reads []step
+	for _, n := range b.clients.Nodes {
+		if steps := b.readSteps(); b.pin(steps, n) {
+			reads = append(reads, steps...)
+		}
+	}
+	if len(reads) == 0 {
+		reads = b.readSteps()
+	}
+
+	// Updating every key through every node would take too long. A node is singled out only if it has left a failure on
+	// this key.
+	var updates []step
+	for _, n := range b.clients.Nodes {
+		if steps := b.steps(); b.keys[s.oldKey].hasFailureOn(n) && b.pin(steps, n) {
+			updates = append(updates, steps...)
+		}
+	}
+	if len(updates) == 0 {
+		updates = b.steps()
+	}
+
+	s.steps = append(reads, updates...)
+	s.mayBeHeld = b.keys[s.oldKey].holders > 0
 	p.begin(s)
 }
 
@@ -144,7 +167,7 @@ func (p *Probe) Next(v workloads.View) workloads.Next {
 func (p *Probe) advance(now time.Duration) {
 	if len(p.scripts) == 0 && !p.isSecondStage {
 		p.isSecondStage = true
-		p.oldKeys, p.oldKeysUntil = p.baseline.written, now+oldKeysTime
+		p.oldKeys, p.oldKeysUntil = p.baseline.keysBySuspicion(), now+oldKeysTime
 		p.beginWatches()
 	}
 
@@ -155,7 +178,8 @@ func (p *Probe) advance(now time.Duration) {
 			running++
 		}
 	}
-	for ; running < p.baseline.clients.Count && len(p.oldKeys) > 0 && now < p.oldKeysUntil; running++ {
+	hasTime := now < p.oldKeysUntil || p.baseline.clients.OnVirtualTime
+	for ; running < p.baseline.clients.Count && len(p.oldKeys) > 0 && hasTime; running++ {
 		p.beginOldKey()
 	}
 }

@@ -19,8 +19,6 @@ import (
 // have been undone: a write of unknown outcome may have landed between the write and the compare-and-set.
 type script struct {
 	steps []step
-	// node is the node that the script tests, if any. Only its pinned steps must go through that node.
-	node history.NodeID
 	// oldKey is the key of the workload that the script tests. If it is empty, each start takes a new key.
 	oldKey string
 	// watch is the lasting watch that the script tests, if any.
@@ -28,7 +26,7 @@ type script struct {
 
 	at       int // the position of the next step
 	furthest int // the highest value that at has had
-	via      int // the position in Clients.Nodes of the node that gets the steps that are not pinned
+	via      int // the position in Clients.Nodes of the node that gets the steps for any node
 	slot     int // of the client that sent the latest request; -1 before the first
 	isOpen   bool
 	due      time.Duration
@@ -40,13 +38,17 @@ type script struct {
 	failures    int
 	lastFailure history.Op
 	failedStep  step
-	// isUncertain is set once a request for a lock has had an unknown outcome. It may then be held or free.
-	isUncertain bool
+
+	// These fields concern a lock of the workload's; see [script.completeOldLock].
+	mayBeHeld     bool // by a client that does not know it, or never released it
+	mayBeReleased bool // by a request of unknown outcome
+	mustFree      bool // the next request is a release that precedes the step
 }
 
 type step struct {
-	kind     kind
-	isPinned bool
+	kind kind
+	// node is the node that must serve the step. If it is empty, any node will do.
+	node history.NodeID
 	// needsOnlyAnswer is set if a refusal will do.
 	needsOnlyAnswer bool
 }
@@ -85,6 +87,16 @@ func (b *Baseline) steps() (steps []step) {
 	return steps
 }
 
+// pin makes node n serve those of the steps that it owes, and reports whether there are any.
+func (b *Baseline) pin(steps []step, n history.NodeID) (isOwed bool) {
+	for i := range steps {
+		if b.owes(n, steps[i].kind) {
+			steps[i].node, isOwed = n, true
+		}
+	}
+	return isOwed
+}
+
 // readSteps returns the steps of [Baseline.steps] that read a key.
 func (b *Baseline) readSteps() (steps []step) {
 	for _, k := range readingKinds {
@@ -99,10 +111,7 @@ func (s *script) isDone() bool { return s.at == len(s.steps) }
 
 // target returns the node to which the next step goes.
 func (s *script) target(c Clients) history.NodeID {
-	if s.steps[s.at].isPinned {
-		return s.node
-	}
-	return c.Nodes[s.via]
+	return cmp.Or(s.steps[s.at].node, c.Nodes[s.via])
 }
 
 // request returns the request of the next step. It is modelled on one that had an effect in the run.
@@ -114,6 +123,10 @@ func (s *script) request(b *Baseline) history.Input {
 	}
 	if s.key == "" {
 		s.key = cmp.Or(s.oldKey, b.newKey(sample))
+	}
+
+	if s.mustFree {
+		return history.Input{F: history.Release, Key: s.key}
 	}
 
 	in := history.Input{F: sample.F, Key: s.key}
@@ -172,8 +185,10 @@ func (s *script) complete(b *Baseline, op history.Op) (progressed bool) {
 	current := s.steps[s.at]
 
 	switch {
-	case current.needsOnlyAnswer && !b.sharing.timedOut(op), s.isExcusedLock(b, op):
-		s.at = len(s.steps)
+	case current.needsOnlyAnswer && !b.sharing.timedOut(op):
+		s.at++
+	case s.testsOldLock():
+		s.completeOldLock(b, op)
 	case op.In.F == history.Follow && op.Outcome == history.OK:
 		return s.completeWatch(op)
 	case hadEffect(op):
@@ -229,34 +244,45 @@ func (s *script) completeWatch(op history.Op) (progressed bool) {
 	return false
 }
 
-// isExcusedLock reports whether op is the refusal of a lock of the workload's that may be right. Its holder may never
-// have released it, and a lease may have expired. New keys test the same operations without that doubt.
-func (s *script) isExcusedLock(b *Baseline, op history.Op) bool {
-	if s.oldKey == "" || op.Outcome != history.Failed {
-		return false
-	}
-	switch op.In.F {
-	case history.Acquire:
-		return s.isUncertain || b.keys[s.oldKey].holders > 0
-	case history.Release:
-		return s.isUncertain || b.clients.Object == history.OnLease
+// completeOldLock takes in an operation on a lock of the workload's, whose refusal may be right. A lock that may still be
+// held is freed first, as the workload itself does with one that is stuck. If the store does not allow that, the script
+// gives up. New keys test the same operations without such doubts.
+func (s *script) completeOldLock(b *Baseline, op history.Op) {
+	isLease, isRefused := b.clients.Object == history.OnLease, op.Outcome == history.Failed
+	isAcquire := op.In.F == history.Acquire
+
+	switch {
+	case s.mustFree && isRefused:
+		s.at = len(s.steps)
+	case s.mustFree && op.Outcome == history.OK:
+		s.mustFree, s.mayBeHeld = false, false
+	case op.Outcome == history.OK:
+		s.learn(op)
+		s.at++
+		s.mayBeHeld, s.mayBeReleased = false, false
+	case isRefused && !isAcquire && (isLease || s.mayBeReleased):
+		s.at++
+		s.mayBeHeld = true // if the refusal had another reason
+	case isRefused && isAcquire && s.mayBeHeld && !isLease:
+		s.mustFree = true
+	case isRefused && isAcquire && s.mayBeHeld && !b.clients.OnVirtualTime: // the lease may take long to expire
+		s.at = len(s.steps)
 	default:
-		return false
+		s.mayBeHeld = s.mayBeHeld || isAcquire && !isRefused
+		s.mayBeReleased = s.mayBeReleased || !isAcquire && !isRefused
+		s.fail(b, op)
 	}
 }
 
 // fail takes in an operation without an effect, and decides where and how the script goes on.
 func (s *script) fail(b *Baseline, op history.Op) {
 	s.noteFailure(op)
-	if op.Outcome == history.Unknown {
-		s.isUncertain = true
-	}
 
 	// A node that says that only the leader serves a request has answered all that it can.
 	if op.EndedWith(history.NotLeader) {
-		s.steps[s.at].isPinned = false
+		s.steps[s.at].node = ""
 	}
-	if !s.steps[s.at].isPinned && op.Outcome != history.OK {
+	if s.steps[s.at].node == "" && op.Outcome != history.OK {
 		s.via = (s.via + 1) % len(b.clients.Nodes)
 	}
 
@@ -279,7 +305,7 @@ func (s *script) restart() {
 }
 
 func (s *script) testsOldLock() bool {
-	return s.oldKey != "" && slices.Contains(s.steps, step{kind: kind(history.Acquire)})
+	return s.oldKey != "" && slices.ContainsFunc(s.steps, func(st step) bool { return st.kind.is(history.Acquire) })
 }
 
 // gap describes the step that last failed. until is when the probe stopped trying.
@@ -292,7 +318,7 @@ func (s *script) gap(until time.Duration) Gap {
 		what = Silent
 	case failed.kind.isWatch():
 		what = MuteWatch
-	case failed.kind.isReadOnly() && s.oldKey != "":
+	case failed.kind.isReadOnly() && s.oldKey != "" && failed.node == "":
 		what = Unreadable
 	default:
 		what = NoEffect
@@ -302,8 +328,8 @@ func (s *script) gap(until time.Duration) Gap {
 	if what == NoEffect {
 		gap.Function = string(failed.kind)
 	}
-	if failed.isPinned {
-		gap.Nodes = []history.NodeID{s.node}
+	if failed.node != "" {
+		gap.Nodes = []history.NodeID{failed.node}
 	}
 	if s.oldKey != "" {
 		gap.Keys, gap.KeyCount = []string{s.oldKey}, 1

@@ -16,7 +16,9 @@ import (
 //	n1 ok, n3 ok, n3 ok, n2 ok, n1 ok
 //	n1 ok, n2 refuses, n3 ok, n1 refuses, n2 ok
 //
-// A streak stays on one key, because a sharded store has another leader for each.
+// A streak stays on one key, because a sharded store has another leader for each. But a slow store may serve too few
+// operations on a key one after another. So it also counts if the node keeps changing, on whichever keys, before the
+// run's very first failure.
 type sharing struct {
 	reads, updates streaks
 
@@ -30,6 +32,8 @@ type sharing struct {
 const (
 	// switchesMin is how often the node must change in a streak.
 	switchesMin = 3
+	// openingSwitchesMin is how often it must change before the first failure.
+	openingSwitchesMin = 8
 	// The refusal of a lock may only mean that it is held, and so does not end a streak. A streak that has passed
 	// over one must be complete within lockStreakMax, which is too short for a leader to move that often.
 	lockStreakMax = 750 * time.Millisecond
@@ -41,6 +45,9 @@ const (
 type streaks struct {
 	isShared bool
 	byKey    map[string]*streak
+
+	opening       streak // the successes before the first failure
+	isOpeningOver bool
 }
 
 type streak struct {
@@ -91,9 +98,30 @@ func (s *sharing) add(op history.Op) {
 }
 
 func (s *streaks) add(op history.Op) {
-	if s.isShared {
-		return
+	if !s.isShared {
+		s.addToOpening(op)
 	}
+	if !s.isShared {
+		s.addToKey(op)
+	}
+}
+
+func (s *streaks) addToOpening(op history.Op) {
+	hasBegun := s.opening.node != "" // failures before that come from nodes that are still starting
+	switch {
+	case s.isOpeningOver:
+	case op.Outcome != history.OK:
+		s.isOpeningOver = hasBegun
+	case op.Node != s.opening.node:
+		if hasBegun {
+			s.opening.switches++
+		}
+		s.opening.node = op.Node
+		s.isShared = s.opening.switches >= openingSwitchesMin
+	}
+}
+
+func (s *streaks) addToKey(op history.Op) {
 	key := op.In.Key
 	current := s.byKey[key]
 
