@@ -8,8 +8,8 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/internal/recovery"
-	"senkei/history"
 	"senkei/nemesis"
+	"senkei/workloads"
 )
 
 // This file gathers the evidence that package recovery demands, after the final reads. It first gives late failures
@@ -29,11 +29,11 @@ const (
 	phaseProbing = "probing"
 )
 
-// newBaseline returns an empty baseline for the clients of t, which work on the given object.
-func (t Test) newBaseline(object history.Object) *recovery.Baseline {
+// newBaseline returns an empty baseline for a run of t with the workload w.
+func (t Test) newBaseline(w workloads.Workload) *recovery.Baseline {
 	return recovery.NewBaseline(recovery.Clients{
 		Nodes: t.clientNodes(), Count: t.Clients, AskLeader: t.AsksLeader, Timeout: time.Duration(t.OpTimeout),
-		Object: object, OnVirtualTime: t.onVirtualTime(),
+		Object: w.Object, MayLag: t.promiseFor(w.Property).Lag > 0, OnVirtualTime: t.onVirtualTime(),
 	})
 }
 
@@ -44,8 +44,7 @@ func (r *run) gatherEvidence(ctx context.Context, serves bool, deadline time.Dur
 		return nil
 	}
 
-	calmSince, _ := r.injector.Stalled()
-	if err := r.drive(ctx, phaseSoaking, calmSince+r.soakTime(), r.hasDownNodes); err != nil {
+	if err := r.drive(ctx, phaseSoaking, r.lastFaultEnd()+r.soakTime(), r.hasDownNodes); err != nil {
 		return err
 	}
 
@@ -58,6 +57,15 @@ func (r *run) gatherEvidence(ctx context.Context, serves bool, deadline time.Dur
 		}
 	}
 	return r.awaitAnswers(ctx, began, deadline)
+}
+
+// lastFaultEnd returns when the last fault was over. Routine maintenance counts too, although no scene waits for it.
+func (r *run) lastFaultEnd() time.Duration {
+	end, _ := r.injector.Stalled()
+	for _, step := range r.injector.Applied() {
+		end = max(end, min(step.At+step.For, r.cluster.Now()))
+	}
+	return end
 }
 
 // soakTime returns how long the nodes run after the last fault before they are probed.

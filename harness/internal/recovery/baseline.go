@@ -17,6 +17,8 @@ type Clients struct {
 	// Timeout is how long a client waits for an answer, or 0 if that is not known.
 	Timeout time.Duration
 	Object  history.Object
+	// MayLag is set if the store's promise lets a read miss an acknowledged update for a while.
+	MayLag bool
 	// OnVirtualTime is set if waiting costs nothing.
 	OnVirtualTime bool
 }
@@ -33,6 +35,8 @@ type Baseline struct {
 	numbers numbers
 	sharing sharing
 
+	// watchedNodes lists the nodes that have accepted a lasting watch.
+	watchedNodes []history.NodeID
 	// lastUpdate is when the latest operation that stored something ended, or 0 if there was none.
 	lastUpdate time.Duration
 	// failedUpdate is the latest request that tried to store something, in vain. Its F is empty if there was none.
@@ -98,6 +102,9 @@ func (b *Baseline) Add(op history.Op) {
 	if op.In.F == history.Follow {
 		id := op.In.Value.Cursor().Watch
 		b.watches[id] = &watch{node: op.Node, prefix: op.In.Key, cursor: cursorAfter(op)}
+		if op.Outcome == history.OK && !slices.Contains(b.watchedNodes, op.Node) {
+			b.watchedNodes = append(b.watchedNodes, op.Node)
+		}
 		return
 	}
 
@@ -208,11 +215,18 @@ func (b *Baseline) keysBySuspicion() []string {
 func (b *Baseline) HasStored() bool { return b.lastUpdate > 0 }
 
 // OwesReads reports whether node n itself must serve reads after the faults.
-func (b *Baseline) OwesReads(n history.NodeID) bool { return b.pin(b.readSteps(), n) }
+func (b *Baseline) OwesReads(n history.NodeID) bool {
+	return slices.ContainsFunc(readingKinds, func(k kind) bool { return b.owes(n, k) })
+}
 
 // served reports whether an operation of kind k has had an effect through node n.
 func (b *Baseline) served(k kind, n history.NodeID) bool {
-	return b.kinds[k] != nil && slices.Contains(b.kinds[k].nodes, n)
+	if b.kinds[k] == nil {
+		return false
+	}
+
+	// Watches lag, so one may not have had the time to deliver anything. That others did shows that it should.
+	return slices.Contains(b.kinds[k].nodes, n) || k.is(history.Follow) && slices.Contains(b.watchedNodes, n)
 }
 
 // owes reports whether node n itself must serve operations of kind k. It need not if only the leader serves them,

@@ -18,6 +18,8 @@ const (
 	NoEffect checker.Kind = "operation-without-effect"
 	// MuteWatch means that a watch did not deliver a new change.
 	MuteWatch checker.Kind = "watch-mute"
+	// StaleNode means that the reads of a store that may lag never showed a new update.
+	StaleNode checker.Kind = "update-never-shown"
 	// Silent means that a node ran, but did not answer.
 	Silent checker.Kind = "node-silent"
 )
@@ -97,7 +99,7 @@ func (all Gaps) With(g Gap) Gaps {
 
 // IsGap reports whether a verdict of the given kind is that on a [Gap].
 func IsGap(k checker.Kind) bool {
-	return k == Unreadable || k == NoEffect || k == MuteWatch || k == Silent
+	return slices.Contains([]checker.Kind{Unreadable, NoEffect, MuteWatch, StaleNode, Silent}, k)
 }
 
 // GapsProperty names the check of a run's gaps.
@@ -149,21 +151,22 @@ func (g Gap) describe() (summary, subject string) {
 	if len(g.Nodes) > 0 {
 		where = " through " + nodes
 	}
+	if g.KeyCount > 0 {
+		where += " on " + g.describeKeys()
+	}
 
 	switch g.Kind {
 	case Unreadable:
 		return "acknowledged data could not be read again", "No node returned " + g.describeKeys()
 	case MuteWatch:
 		return "a watch stopped delivering changes", "A watch" + where + " did not deliver a new change"
+	case StaleNode:
+		return "a node stopped showing new updates", "No read" + where + " showed a new update"
 	case Silent:
 		return "a node stopped answering", nodes + " ran, but did not answer"
+	default:
+		return "an operation that had worked never had an effect again", "No " + g.Function + where + " had an effect"
 	}
-
-	if g.KeyCount > 0 {
-		where += " on " + g.describeKeys()
-	}
-	return "an operation that had worked never had an effect again",
-		fmt.Sprintf("No %s%s had an effect", g.Function, where)
 }
 
 // describeKeys names the keys, as in "k1, k2 and 7 other keys".

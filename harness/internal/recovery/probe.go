@@ -13,25 +13,26 @@ import (
 // healthy run.
 const oldKeysTime = 2 * time.Second
 
-// Probe is a generator that demands again what a [Baseline] has seen the store do. It has two stages:
+// Probe is a generator that demands again what a [Baseline] has seen the store do. It has three stages:
 //
-//  1. On new keys, each kind of operation has an effect through each node that owes it.
-//  2. Each lasting watch delivers a new change, and each kind of operation has an effect on the workload's keys.
+//  1. If necessary, surveys find out whether all nodes serve, or only the leader.
+//  2. On new keys, each kind of operation has an effect through each node that owes it.
+//  3. Each lasting watch delivers a new change, and each kind of operation has an effect on the workload's keys.
 //
-// The second stage begins only once the first is complete, so that one failure is not reported for every key.
+// A stage begins only once the one before is complete, so that one failure is not reported for every key.
 //
 // A probe overwrites the workload's keys. It must therefore follow the final reads and stay out of the history, where it
 // could cover up a lost write.
 type Probe struct {
 	baseline *Baseline
-	scripts  []*script // those that have begun, and are not done
+	stages   []func(now time.Duration) // those that have not begun
+	scripts  []*script                 // those that have begun, and are not done
 	open     map[history.Process]*script
 
-	isSecondStage bool
-	oldKeys       []string      // those whose scripts have not begun
-	oldKeysUntil  time.Duration // when they are given up
+	oldKeys      []string      // those whose scripts have not begun
+	oldKeysUntil time.Duration // when they are given up, on a real clock
 
-	updater      int // the position in Clients.Nodes of the node that last stored something
+	updater      int // the position in Clients.Nodes of a node that has stored something
 	hasStored    bool
 	lastProgress time.Duration
 	isStopped    bool
@@ -43,32 +44,38 @@ func (b *Baseline) NewProbe(now time.Duration) *Probe {
 	switch {
 	case b.isDataGone:
 		// Operations on what is gone fail for good. Whether the store's promise allows that is judged elsewhere.
-		p.isSecondStage = true
 	case !b.HasStored() && b.failedUpdate.F != "":
 		// The run proves nothing. One more update tells whether the faults or the requests are to blame.
 		p.begin(&script{steps: []step{{kind: kindOf(b.failedUpdate)}}})
-		p.isSecondStage = true
 	default:
-		p.beginNodes()
+		p.stages = []func(time.Duration){p.beginSurveys, p.beginNodes, p.beginWatchesAndOldKeys}
 	}
 	return p
 }
 
-// beginNodes begins the scripts of the first stage.
-func (p *Probe) beginNodes() {
+func (p *Probe) beginSurveys(time.Duration) {
+	for _, v := range p.baseline.surveys() {
+		p.begin(v.script())
+	}
+}
+
+func (p *Probe) beginNodes(time.Duration) {
 	b := p.baseline
+	p.hasStored = false // a store may accept the survey's updates, and no more
+
+	isPinned := func(s step) bool { return s.node != "" }
 	for i, n := range b.clients.Nodes {
-		if steps := b.steps(); b.pin(steps, n) {
+		if steps := b.newKeySteps(n); slices.ContainsFunc(steps, isPinned) {
 			p.begin(&script{steps: steps, via: i})
 		}
 	}
 	if len(p.scripts) == 0 {
-		p.begin(&script{steps: b.steps()})
+		p.begin(&script{steps: b.newKeySteps("")})
 	}
 
 	// A follower need not serve, but it must not hang.
-	reads := b.readSteps()
-	if len(reads) == 0 || b.clients.AskLeader || b.sharing.isShared(reads[0].kind) || !b.sharing.followersAnswer() {
+	reads := b.stepsOf(readingKinds...)
+	if len(reads) == 0 || b.clients.AskLeader || b.sharing.reads.isShared || !b.sharing.followersAnswer() {
 		return
 	}
 	for _, n := range b.clients.Nodes {
@@ -76,60 +83,35 @@ func (p *Probe) beginNodes() {
 	}
 }
 
-// beginWatches begins a script for each lasting watch on a node whose watches have delivered a change.
-func (p *Probe) beginWatches() {
+func (p *Probe) beginWatchesAndOldKeys(now time.Duration) {
 	b := p.baseline
-	write, follow := kind(history.Write), kind(history.Follow)
+	p.oldKeys, p.oldKeysUntil = b.keysBySuspicion(), now+oldKeysTime
+
+	write, follow := b.stepsOf(kind(history.Write)), b.stepsOf(kind(history.Follow))
 	for _, id := range slices.Sorted(maps.Keys(b.watches)) {
 		w := b.watches[id]
-		if b.kinds[write] == nil || !b.served(follow, w.node) {
-			continue
+		if len(write) > 0 && b.served(kind(history.Follow), w.node) {
+			via := max(0, slices.Index(b.clients.Nodes, w.node))
+			p.begin(&script{steps: slices.Concat(write, b.pin(w.node, follow)), watch: w, via: via})
 		}
-		steps := []step{{kind: write}, {kind: follow}}
-		b.pin(steps[1:], w.node)
-		p.begin(&script{steps: steps, watch: w, via: max(0, slices.Index(b.clients.Nodes, w.node))})
 	}
 }
 
 // beginOldKey begins the script of the next old key.
 func (p *Probe) beginOldKey() {
 	b := p.baseline
-	s := &script{oldKey: p.oldKeys[0], via: p.updater}
+	key := p.oldKeys[0]
 	p.oldKeys = p.oldKeys[1:]
+
+	via := p.updater
 	if b.sharing.updates.isShared {
-		s.via = len(p.oldKeys) % len(b.clients.Nodes) // so that all clients have work
+		via = len(p.oldKeys) % len(b.clients.Nodes) // so that all nodes have their turn
 	}
-
-	// The key may have been damaged since its final read, on any node, and an update could repair it.
-	var reads []step
-	for _, n := range b.clients.Nodes {
-		if steps := b.readSteps(); b.pin(steps, n) {
-			reads = append(reads, steps...)
-		}
-	}
-	if len(reads) == 0 {
-		reads = b.readSteps()
-	}
-
-	// Updating every key through every node would take too long. A node is singled out only if it has left a failure on
-	// this key.
-	var updates []step
-	for _, n := range b.clients.Nodes {
-		if steps := b.steps(); b.keys[s.oldKey].hasFailureOn(n) && b.pin(steps, n) {
-			updates = append(updates, steps...)
-		}
-	}
-	if len(updates) == 0 {
-		updates = b.steps()
-	}
-
-	s.steps = append(reads, updates...)
-	s.mayBeHeld = b.keys[s.oldKey].holders > 0
-	p.begin(s)
+	steps := b.oldKeySteps(key, b.clients.Nodes[via])
+	p.begin(&script{steps: steps, oldKey: key, via: via, mayBeHeld: b.keys[key].holders > 0})
 }
 
 func (p *Probe) begin(s *script) {
-	s.slot = -1
 	if !s.isDone() {
 		p.scripts = append(p.scripts, s)
 	}
@@ -165,23 +147,26 @@ func (p *Probe) Next(v workloads.View) workloads.Next {
 
 // advance begins the scripts whose turn has come.
 func (p *Probe) advance(now time.Duration) {
-	if len(p.scripts) == 0 && !p.isSecondStage {
-		p.isSecondStage = true
-		p.oldKeys, p.oldKeysUntil = p.baseline.keysBySuspicion(), now+oldKeysTime
-		p.beginWatches()
+	for len(p.scripts) == 0 && len(p.stages) > 0 {
+		p.stages[0](now)
+		p.stages = p.stages[1:]
 	}
 
-	// There is one script of an old key for each client, so that a script that fails has the time for several tries.
-	running := 0
-	for _, s := range p.scripts {
-		if s.oldKey != "" {
-			running++
-		}
-	}
-	hasTime := now < p.oldKeysUntil || p.baseline.clients.OnVirtualTime
-	for ; running < p.baseline.clients.Count && len(p.oldKeys) > 0 && hasTime; running++ {
+	// There are only as many scripts of old keys as clients, so that one that fails has the time for several tries.
+	clients := p.baseline.clients
+	hasTime := now < p.oldKeysUntil || clients.OnVirtualTime
+	for hasTime && len(p.oldKeys) > 0 && p.countOldKeyScripts() < clients.Count {
 		p.beginOldKey()
 	}
+}
+
+func (p *Probe) countOldKeyScripts() (count int) {
+	for _, s := range p.scripts {
+		if s.oldKey != "" {
+			count++
+		}
+	}
+	return count
 }
 
 // clientFor returns the client that sends the next step of s, if it is free.
@@ -191,7 +176,7 @@ func (p *Probe) clientFor(s *script, free []workloads.Client) (_ workloads.Clien
 	hasOwnClient := slices.Contains(clients.Nodes[:min(len(clients.Nodes), clients.Count)], target)
 
 	// A lock is released by the client that holds it.
-	isRelease := s.steps[s.at].kind.is(history.Release) && s.slot >= 0
+	isRelease := s.steps[s.at].kind.is(history.Release)
 	needsHolder := isRelease && clients.Nodes[s.slot%len(clients.Nodes)] == target
 
 	for _, c := range free {

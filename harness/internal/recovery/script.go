@@ -13,7 +13,7 @@ import (
 // script is a sequence of operations on one key, each of which must have an effect. Earlier steps prepare the later
 // ones. For a register, it is:
 //
-//	write 312, compare-and-set 312 to 313, read, delete, read
+//	read, write 312, compare-and-set 312 to 313, read, delete, read
 //
 // A step without an effect is repeated. If that does not help, the script starts over, because the preparation may
 // have been undone: a write of unknown outcome may have landed between the write and the compare-and-set.
@@ -23,17 +23,22 @@ type script struct {
 	oldKey string
 	// watch is the lasting watch that the script tests, if any.
 	watch *watch
+	// survey is set if the script is an attempt of one, and demands nothing.
+	survey *survey
 
 	at       int // the position of the next step
 	furthest int // the highest value that at has had
 	via      int // the position in Clients.Nodes of the node that gets the steps for any node
-	slot     int // of the client that sent the latest request; -1 before the first
+	slot     int // of the client that sent the latest request
 	isOpen   bool
 	due      time.Duration
 
 	key      string
 	value    history.Value // the value of the register, or the token of the lock
 	revision uint64        // of the latest change
+
+	hasUpdated bool
+	oldValues  []history.Value // the results of the reads before that
 
 	failures    int
 	lastFailure history.Op
@@ -45,14 +50,6 @@ type script struct {
 	mustFree      bool // the next request is a release that precedes the step
 }
 
-type step struct {
-	kind kind
-	// node is the node that must serve the step. If it is empty, any node will do.
-	node history.NodeID
-	// needsOnlyAnswer is set if a refusal will do.
-	needsOnlyAnswer bool
-}
-
 const (
 	// The pause after a failure doubles from pauseMin to pauseMax.
 	pauseMin, pauseMax = 10 * time.Millisecond, time.Second
@@ -60,52 +57,6 @@ const (
 	// attempt thus grows, until it is enough for a store that lags.
 	firstRestartAt = 4
 )
-
-// steps returns the steps that use each kind of operation that has had an effect, except lasting watches.
-func (b *Baseline) steps() (steps []step) {
-	add := func(kinds ...kind) {
-		for _, k := range kinds {
-			if b.kinds[k] != nil {
-				steps = append(steps, step{kind: k})
-			}
-		}
-	}
-
-	add(storingKinds...)
-	if b.kinds[kind(history.Watch)] != nil {
-		// A watch starts just before the latest change. The second write keeps that from being revision 0, to which
-		// stores give special meanings.
-		add(kind(history.Write), kind(history.Watch))
-	}
-	add(readingKinds...)
-
-	before := len(steps)
-	add(removingKinds...)
-	if len(steps) > before {
-		add(readingKinds...)
-	}
-	return steps
-}
-
-// pin makes node n serve those of the steps that it owes, and reports whether there are any.
-func (b *Baseline) pin(steps []step, n history.NodeID) (isOwed bool) {
-	for i := range steps {
-		if b.owes(n, steps[i].kind) {
-			steps[i].node, isOwed = n, true
-		}
-	}
-	return isOwed
-}
-
-// readSteps returns the steps of [Baseline.steps] that read a key.
-func (b *Baseline) readSteps() (steps []step) {
-	for _, k := range readingKinds {
-		if b.kinds[k] != nil {
-			steps = append(steps, step{kind: k})
-		}
-	}
-	return steps
-}
 
 func (s *script) isDone() bool { return s.at == len(s.steps) }
 
@@ -185,19 +136,27 @@ func (s *script) complete(b *Baseline, op history.Op) (progressed bool) {
 	current := s.steps[s.at]
 
 	switch {
+	case s.survey != nil:
+		s.survey.complete(b, s, op)
+		return true
 	case current.needsOnlyAnswer && !b.sharing.timedOut(op):
 		s.at++
 	case s.testsOldLock():
 		s.completeOldLock(b, op)
 	case op.In.F == history.Follow && op.Outcome == history.OK:
 		return s.completeWatch(op)
-	case hadEffect(op):
+	case hadEffect(op) && !s.isStale(op):
 		s.learn(op)
 		s.at++
 	default:
 		s.fail(b, op)
 	}
 	return s.noteProgress()
+}
+
+// isStale reports whether op, the result of the open step, is a read that had to show the script's update, and did not.
+func (s *script) isStale(op history.Op) bool {
+	return s.steps[s.at].needsNewValue && op.Outcome == history.OK && slices.Contains(s.oldValues, op.Out.Value)
 }
 
 func (s *script) noteProgress() (progressed bool) {
@@ -208,6 +167,11 @@ func (s *script) noteProgress() (progressed bool) {
 
 // learn records what the later steps need to know of an operation that had an effect.
 func (s *script) learn(op history.Op) {
+	s.hasUpdated = s.hasUpdated || !op.In.ReadOnly()
+	if !s.hasUpdated {
+		s.oldValues = append(s.oldValues, op.Out.Value)
+	}
+
 	switch op.In.F {
 	case history.Write, history.CAS:
 		s.value, s.revision = op.In.Value, op.Out.Revision
@@ -286,7 +250,8 @@ func (s *script) fail(b *Baseline, op history.Op) {
 		s.via = (s.via + 1) % len(b.clients.Nodes)
 	}
 
-	// Starting over would not help a watch that only lags, nor a lock that the script itself may hold.
+	// Starting over would not help a watch that only lags, nor a lock that the script itself may hold. A read that lags
+	// is another matter, because a late write of the workload's may have brought the old value back.
 	isLagging := op.In.F == history.Watch && op.Outcome == history.OK
 	hasDoubled := s.failures >= firstRestartAt && s.failures&(s.failures-1) == 0
 	if hasDoubled && !isLagging && !s.testsOldLock() {
@@ -302,6 +267,7 @@ func (s *script) noteFailure(op history.Op) {
 
 func (s *script) restart() {
 	s.at, s.key, s.value, s.revision = 0, "", history.Absent, 0
+	s.hasUpdated, s.oldValues = false, nil
 }
 
 func (s *script) testsOldLock() bool {
@@ -318,6 +284,8 @@ func (s *script) gap(until time.Duration) Gap {
 		what = Silent
 	case failed.kind.isWatch():
 		what = MuteWatch
+	case failed.needsNewValue && s.lastFailure.Outcome == history.OK:
+		what = StaleNode
 	case failed.kind.isReadOnly() && s.oldKey != "" && failed.node == "":
 		what = Unreadable
 	default:

@@ -18,7 +18,7 @@ import (
 //
 // A streak stays on one key, because a sharded store has another leader for each. But a slow store may serve too few
 // operations on a key one after another. So it also counts if the node keeps changing, on whichever keys, before the
-// run's very first failure.
+// run's very first failure. If the history shows neither, a [survey] decides.
 type sharing struct {
 	reads, updates streaks
 
@@ -34,9 +34,6 @@ const (
 	switchesMin = 3
 	// openingSwitchesMin is how often it must change before the first failure.
 	openingSwitchesMin = 8
-	// The refusal of a lock may only mean that it is held, and so does not end a streak. A streak that has passed
-	// over one must be complete within lockStreakMax, which is too short for a leader to move that often.
-	lockStreakMax = 750 * time.Millisecond
 	// openingTime is how long after the first success the nodes' refusals are counted.
 	openingTime = time.Second
 )
@@ -51,10 +48,9 @@ type streaks struct {
 }
 
 type streak struct {
-	node        history.NodeID // of the latest success
-	began, end  time.Duration
-	switches    int
-	hasRefusals bool // of a lock
+	node     history.NodeID // of the latest success
+	end      time.Duration  // likewise
+	switches int
 }
 
 func newSharing(timeout time.Duration) sharing {
@@ -122,22 +118,12 @@ func (s *streaks) addToOpening(op history.Op) {
 }
 
 func (s *streaks) addToKey(op history.Op) {
-	key := op.In.Key
-	current := s.byKey[key]
-
-	if op.Outcome != history.OK {
-		mayBeHeld := op.In.F == history.Acquire && op.Outcome == history.Failed && !op.EndedWith(history.NotLeader)
-		if mayBeHeld && current != nil {
-			current.hasRefusals = true
-		} else {
-			delete(s.byKey, key)
-		}
-		return
-	}
-
+	current := s.byKey[op.In.Key]
 	switch {
-	case current == nil, current.hasRefusals && op.End > current.began+lockStreakMax:
-		s.byKey[key] = &streak{node: op.Node, began: op.Start, end: op.End}
+	case op.Outcome != history.OK:
+		delete(s.byKey, op.In.Key)
+	case current == nil:
+		s.byKey[op.In.Key] = &streak{node: op.Node, end: op.End}
 	case op.Start < current.end:
 		// Around a single change of leader, concurrent operations of both leaders complete in any order.
 	default:

@@ -1,0 +1,109 @@
+package recovery
+
+import (
+	"slices"
+
+	"senkei/history"
+)
+
+// This file composes the steps of a probe's scripts from the kinds of operation that have had an effect.
+
+// step is one operation of a [script].
+type step struct {
+	kind kind
+	// node is the node that must serve the step. If it is empty, any node will do.
+	node history.NodeID
+	// needsOnlyAnswer is set if a refusal will do.
+	needsOnlyAnswer bool
+	// needsNewValue is set for a read that must return something else than the reads before the script's first update.
+	needsNewValue bool
+}
+
+// stepsOf returns a step for each of the kinds that has had an effect.
+func (b *Baseline) stepsOf(kinds ...kind) (steps []step) {
+	for _, k := range kinds {
+		if b.kinds[k] != nil {
+			steps = append(steps, step{kind: k})
+		}
+	}
+	return steps
+}
+
+// pin returns the steps, of which node n must serve those that it owes.
+func (b *Baseline) pin(n history.NodeID, steps []step) []step {
+	steps = slices.Clone(steps)
+	for i := range steps {
+		if b.owes(n, steps[i].kind) {
+			steps[i].node = n
+		}
+	}
+	return steps
+}
+
+// readsThrough returns the steps that read a key through each of the nodes that owes that. If none does, any node may
+// serve them.
+func (b *Baseline) readsThrough(nodes ...history.NodeID) (steps []step) {
+	reads := b.stepsOf(readingKinds...)
+	for _, n := range nodes {
+		if b.OwesReads(n) {
+			steps = append(steps, b.pin(n, reads)...)
+		}
+	}
+	if len(steps) == 0 {
+		return reads
+	}
+	return steps
+}
+
+// updatesThrough returns the steps that use every kind of operation through node n, except lasting watches. The updates
+// are read back through the given readers.
+func (b *Baseline) updatesThrough(n history.NodeID, readers ...history.NodeID) []step {
+	steps := b.pin(n, b.stepsOf(storingKinds...))
+	if b.kinds[kind(history.Watch)] != nil {
+		// A watch starts just before the latest change. The second write keeps that from being revision 0, to which
+		// stores give special meanings.
+		steps = append(steps, b.pin(n, b.stepsOf(kind(history.Write), kind(history.Watch)))...)
+	}
+
+	// The checker rejects a stale read, unless the store may lag. Then the script itself waits for the update to show.
+	// It cannot do so by a poll, which may return only the beginning of a log.
+	for _, read := range b.readsThrough(readers...) {
+		read.needsNewValue = b.clients.MayLag && b.HasStored() && !read.kind.is(history.Poll)
+		steps = append(steps, read)
+	}
+
+	if removals := b.stepsOf(removingKinds...); len(removals) > 0 {
+		steps = slices.Concat(steps, b.pin(n, removals), b.readsThrough(n))
+	}
+	return steps
+}
+
+// newKeySteps returns the steps that test node n on a new key.
+func (b *Baseline) newKeySteps(n history.NodeID) []step {
+	return append(b.readsThrough(n), b.updatesThrough(n, n)...)
+}
+
+// oldKeySteps returns the steps that test one of the workload's keys.
+//
+// They first read the key through every node, because it may have been damaged since its final read, and an update
+// could repair it. Updating it through every node too would take too long. So they use the nodes that have left a failure
+// on the key or, if none has, node n.
+func (b *Baseline) oldKeySteps(key string, n history.NodeID) []step {
+	all := b.clients.Nodes
+	updaters := slices.DeleteFunc(slices.Clone(all), func(n history.NodeID) bool {
+		return !b.keys[key].hasFailureOn(n) || !b.sharing.updates.isShared
+	})
+	if len(updaters) == 0 {
+		updaters = []history.NodeID{n}
+	}
+
+	steps := b.readsThrough(all...)
+	for _, updater := range updaters {
+		readers := []history.NodeID{updater}
+		if b.clients.MayLag {
+			readers = all
+		}
+		steps = append(steps, b.updatesThrough(updater, readers...)...)
+	}
+	return steps
+}
