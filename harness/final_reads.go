@@ -7,6 +7,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/internal/recovery"
 	"senkei/history"
 	"senkei/workloads"
 )
@@ -137,7 +138,7 @@ func (r *run) readRemainingKeys(ctx context.Context, deadline time.Duration) err
 	}
 	deadline += finalReadsMargin
 
-	unread := r.baseline.Unread()
+	unread, began := r.baseline.Unread(), r.cluster.Now()
 	for pause := finalReadsPause; len(unread) > 0 && !r.hasDownNodes(); pause = min(2*pause, finalReadsPauseMax) {
 		isLastRound := r.isOverdue(deadline)
 		asked := r.loop.Counts().Total()
@@ -147,6 +148,7 @@ func (r *run) readRemainingKeys(ctx context.Context, deadline time.Duration) err
 		if r.loop.Counts().Total() == asked { // the workload has no final reads
 			return nil
 		}
+		r.test.Recovery.Rereads = recovery.Period{From: began, To: r.cluster.Now()}
 
 		// A store that returns further keys is only slow, and gets more time.
 		before := len(unread)

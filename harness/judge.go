@@ -149,6 +149,9 @@ func (j *runJudge) check(
 	for _, d := range t.Recovery.Downtimes {
 		h.Evidence.Restarts = append(h.Evidence.Restarts, history.Span{Start: d.From, End: d.To})
 	}
+	if rereads := t.Recovery.Rereads; rereads.To > 0 { // only the keys that had failed were asked for
+		h.Evidence.Restarts = append(h.Evidence.Restarts, history.Span{Start: rereads.From, End: rereads.To})
+	}
 	promised := t.promiseChecker(h, p)
 	property, allowed := promised.CheckProperty(ctx, p, lim)
 	object := property

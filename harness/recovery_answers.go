@@ -46,7 +46,7 @@ func (j *runJudge) checkProbeAnswers(ctx context.Context, h *judge.History, lim 
 			continue
 		}
 		return []checker.Verdict{{
-			Property: probeAnswersProperty, Status: checker.Invalid, Kind: recovery.WrongAnswer,
+			Property: probeAnswersProperty, Status: checker.Invalid, Kind: recovery.WrongAnswer, Subject: string(v.Kind),
 			Summary: "the store gave a wrong answer after the final reads",
 			Reason:  fmt.Sprintf("%s The operations after the final reads are in %s.", v.Reason, filepath.Base(path)),
 		}}

@@ -244,13 +244,14 @@ func TestAStoreThatFaultsKeptDownProvesLittle(t *testing.T) {
 	require.Equal(t, checker.MoreService, r.Checks.Remedy, r.Reason)
 }
 
-func TestAReplicaThatStaysStaleGetsAWarning(t *testing.T) {
+func TestAReplicaThatStaysStaleIsNotValid(t *testing.T) {
 	test := fragileTest
 	test.StaleReads = true
-	for _, stuck := range []bool{false, true} {
+	for stuck, want := range map[bool]string{false: "valid", true: "unknown"} {
 		_, r, err := (&fragileStore{stuck: stuck}).run(t, test, killFragile)
 		require.NoError(t, err)
-		require.Equal(t, stuck, strings.Contains(strings.Join(r.Notes, " "), "a replica may be stuck"), r.Notes)
+		require.Equal(t, want, r.Verdict, r.Reason)
+		require.Equal(t, stuck, strings.Contains(r.Reason, "a replica may be stuck"), r.Reason)
 	}
 }
 
@@ -260,14 +261,6 @@ func TestANodeIsNotBlamedWhileItsPeerIsStarting(t *testing.T) {
 		_, r, err := (&fragileStore{needsPeer: true, hangsUntil: hangsUntil}).run(t, fragileTest, killBoth)
 		require.NoError(t, err)
 		require.Equal(t, want, r.Verdict, r.Reason)
-	}
-}
-
-func TestANodeThatNeverServesAgainGetsAWarning(t *testing.T) {
-	for _, deadlocked := range []bool{false, true} {
-		_, r, err := (&fragileStore{deadlocked: deadlocked}).run(t, fragileTest, killFragile)
-		require.NoError(t, err)
-		require.Equal(t, deadlocked, strings.Contains(strings.Join(r.Notes, " "), "n2 may be stuck"), r.Notes)
 	}
 }
 

@@ -102,7 +102,7 @@ func (d Dir) sign(r *Result, t Test, lookup func(key string) ([]history.Op, erro
 		case v.Status != checker.Invalid, isPlan && signature.IsLoss(v):
 		case v.Kind == recovery.Crashed || v.Kind == forbiddenLine || v.Kind == assertions.Failed:
 			ofNodes = append(ofNodes, d.loggedFailures(t, v, excusedNodes(applied))...)
-		case v.Kind == expect.NoService || v.Kind == recovery.ReadOnly || v.Kind == replicas.Stuck:
+		case v.Kind == expect.NoService || v.Kind == recovery.ReadOnly || v.Kind == replicas.Stuck || recovery.IsGap(v.Kind):
 			ofService = ofService.With(signature.Run{}.Failures(v)...)
 		case v.Kind != brokenInvariant && v.Kind != checker.DesignDiffers:
 			ofHistory = append(ofHistory, v)

@@ -26,7 +26,8 @@ type Clients struct {
 // Baseline learns from a run's operations what the store has been able to do. A [Probe] demands all of it again after
 // the faults.
 type Baseline struct {
-	clients Clients
+	clients    Clients
+	nameClient func(*history.Op) // as the verdict on the history does
 
 	kinds   map[kind]*kindRecord  // the kinds of operation that have had an effect
 	keys    map[string]*keyRecord // by the key of an operation, or of a part of a transaction
@@ -85,12 +86,13 @@ type watch struct {
 func NewBaseline(c Clients) *Baseline {
 	return &Baseline{
 		clients: c, kinds: map[kind]*kindRecord{}, keys: map[string]*keyRecord{}, watches: map[uint64]*watch{},
-		sharing: newSharing(c.Timeout),
+		sharing: newSharing(c.Timeout), nameClient: history.NameClients(c.Count, len(c.Nodes)),
 	}
 }
 
 // Add takes in a completed operation of the history.
 func (b *Baseline) Add(op history.Op) {
+	b.nameClient(&op)
 	k := kindOf(op.In)
 	b.isDataGone = b.isDataGone || op.IsGone()
 	if hadEffect(op) {

@@ -114,11 +114,11 @@ func (all Gaps) Verdict(doubt string) checker.Verdict {
 	}
 	v := checker.Merge(GapsProperty, parts...)
 
-	explained := v.Reason
-	for i, g := range all {
-		if parts[i].Reason != explained {
-			_, subject := g.describe()
-			v.Reason = subject + ". " + v.Reason
+	// The reason so far explains only the gap that decides the verdict.
+	for _, g := range all {
+		if g.Kind != v.Kind || g.Function != v.Subject {
+			_, missing := g.describe()
+			v.Reason += " " + missing + " either."
 		}
 	}
 	return v
@@ -132,20 +132,20 @@ func (g Gap) verdict(doubt string) checker.Verdict {
 		doubt = "These are too few to blame the store"
 	}
 
-	summary, subject := g.describe()
+	summary, missing := g.describe()
 	reason := fmt.Sprintf("%s after the faults, in %s until %.1f s.",
-		subject, textfmt.Count(g.Failures, "attempt"), g.Until.Seconds())
+		missing, textfmt.Count(g.Failures, "attempt"), g.Until.Seconds())
 	if g.Cause != "" {
 		reason += " " + textfmt.Sentence(g.Cause)
 	}
 
 	v := blame(g.Kind, summary, reason, doubt)
-	v.Property = GapsProperty
+	v.Property, v.Subject = GapsProperty, g.Function
 	return v
 }
 
 // describe returns the summary of the verdict on g, and the beginning of the sentence that names what is missing.
-func (g Gap) describe() (summary, subject string) {
+func (g Gap) describe() (summary, missing string) {
 	nodes := textfmt.Enumerate(g.Nodes)
 	var where string
 	if len(g.Nodes) > 0 {

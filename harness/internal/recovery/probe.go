@@ -195,6 +195,7 @@ func (p *Probe) clientFor(s *script, free []workloads.Client) (_ workloads.Clien
 func (p *Probe) Done(op history.Op) {
 	s := p.open[op.Process]
 	delete(p.open, op.Process)
+	p.baseline.nameClient(&op)
 
 	if kindOf(op.In).stores() && hadEffect(op) {
 		p.hasStored, p.updater = true, s.via

@@ -13,7 +13,7 @@ import (
 // A survey demands nothing. It only decides which nodes owe that kind of operation.
 type survey struct {
 	steps      []step           // for one turn of one node
-	candidates []history.NodeID // the nodes that have served them, and not failed in the survey
+	candidates []history.NodeID // the nodes that have not failed in the survey
 }
 
 // surveys returns the surveys that the history calls for: one of reads, one of updates, both or neither.
@@ -27,7 +27,14 @@ func (b *Baseline) surveys() (all []*survey) {
 		if len(steps) == 0 || b.clients.AskLeader || b.sharing.isShared(steps[0].kind) {
 			continue
 		}
-		all = append(all, &survey{steps: steps, candidates: slices.Clone(b.kinds[steps[0].kind].nodes)})
+
+		// A node may never have been asked, since some clients only read. But if followers leave requests waiting, it
+		// would take too long to ask them all.
+		candidates := b.clients.Nodes
+		if b.sharing.timeouts > 0 {
+			candidates = b.kinds[steps[0].kind].nodes
+		}
+		all = append(all, &survey{steps: steps, candidates: slices.Clone(candidates)})
 	}
 	return all
 }

@@ -64,6 +64,14 @@ var wordsByKind = map[checker.Kind]words{
 	"no-service":           {"service", NoService},
 	"read-only":            {"writes after the faults", "the store never accepted another write"},
 
+	// The evidence after the faults.
+	"key-unreadable":            {"recovery", "a key cannot be read"},
+	"operation-without-effect":  {"recovery", "no {} has an effect"},
+	"watch-mute":                {"recovery", "a watch delivers nothing"},
+	"update-never-shown":        {"recovery", "reads never show an update"},
+	"node-silent":               {"recovery", "a node does not answer"},
+	"wrong-answer-after-faults": {"recovery", "a wrong answer: {}"},
+
 	// Maelstrom's workloads.
 	"no-echo":            {"echo", "a text did not come back"},
 	"success-of-each":    {"every kind of request succeeds", "no {} succeeded"},

@@ -1,0 +1,63 @@
+package recovery
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/history"
+)
+
+func TestANewValueKeepsTheFormAndTheLengthOfAnOldOne(t *testing.T) {
+	var n numbers
+	for _, seen := range []string{"k7", "311", `" 17...."`} {
+		n.note(seen)
+	}
+	for _, c := range [][2]string{{"k7", "k312"}, {"5", "313"}, {`" 17...."`, `" 314..."`}} {
+		got, ok := n.renumber(c[0])
+		require.True(t, ok)
+		require.Equal(t, c[1], got)
+	}
+
+	_, ok := n.renumber("fixed")
+	require.False(t, ok)
+}
+
+func TestOnlyAStreakShowsThatNodesShareTheWork(t *testing.T) {
+	// Each word is a write: its key, its node, and a "!" if it was refused.
+	for writes, want := range map[string]bool{
+		"a1 a3 a3 a2 a1":                 true,
+		"a1 b2 c3 d1 e2 f3 g1 h2 i3":     true,  // before any failure
+		"a1 a2! a3 a1! a2 a3! a1":        false, // the leader moves
+		"a1 a2! b2 a1 b2 a1 b2 a1 b2 a1": false, // each key has its own leader
+	} {
+		s := newSharing(time.Second)
+		for i, word := range strings.Fields(writes) {
+			op := history.Op{
+				In: history.Input{F: history.Write, Key: word[:1]}, Node: history.NodeID("n" + word[1:2]),
+				Outcome: history.OK, Start: time.Duration(2 * i), End: time.Duration(2*i + 1),
+			}
+			if strings.HasSuffix(word, "!") {
+				op.Outcome = history.Failed
+			}
+			s.add(op)
+		}
+		require.Equal(t, want, s.isShared(kind(history.Write)), writes)
+		require.False(t, s.isShared(kind(history.Read)), writes)
+	}
+}
+
+func TestTheVerdictNamesEveryGap(t *testing.T) {
+	var gaps Gaps
+	for _, key := range strings.Fields("k1 k2 k3 k4 k5 k6 k7") {
+		gaps = gaps.With(Gap{Kind: Unreadable, Keys: []string{key}, KeyCount: 1, Failures: 1})
+	}
+	gaps = gaps.With(Gap{Kind: MuteWatch, Nodes: []history.NodeID{"n2"}, Failures: FailuresMin})
+
+	v := gaps.Verdict("")
+	require.Len(t, v.Parts, 2)
+	require.Contains(t, v.Reason, "k1, k2, k3, k4, k5 and 2 other keys")
+	require.Contains(t, v.Reason, "A watch through n2")
+}

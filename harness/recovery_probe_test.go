@@ -1,0 +1,142 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+	"senkei/harness/cluster"
+	"senkei/harness/internal/recovery"
+	"senkei/history"
+	"senkei/nemesis"
+	"senkei/workloads"
+)
+
+// damagedStore is a fake cluster that a kill leaves damaged. The tables of package defects try far more kinds of damage.
+// These tests are about what the verdict then says.
+type damagedStore struct {
+	*fake
+	// fails says which requests fail, given the time since the restart.
+	fails func(since time.Duration, n history.NodeID, in history.Input) bool
+	// forgets says when reads find nothing.
+	forgets func(since time.Duration) bool
+	// deadlocked is a node that answers no poll after the restart of another.
+	deadlocked history.NodeID
+
+	restartedAt time.Duration
+}
+
+func (s *damagedStore) Start(context.Context, cluster.System, history.Object, []history.NodeID) (cluster.Cluster, error) {
+	return s, nil
+}
+
+func (s *damagedStore) Restart(ctx context.Context, nodes ...history.NodeID) error {
+	s.restartedAt = s.now
+	return s.fake.Restart(ctx, nodes...)
+}
+
+func (s *damagedStore) Status(ctx context.Context, n history.NodeID) (cluster.Status, error) {
+	if n == s.deadlocked && s.restartedAt > 0 && s.now > s.restartedAt+time.Second {
+		return cluster.Status{}, context.DeadlineExceeded
+	}
+	return s.fake.Status(ctx, n)
+}
+
+func (s *damagedStore) Invoke(p history.Process, n history.NodeID, in history.Input) {
+	isRestarted, since := s.restartedAt > 0, s.now-s.restartedAt
+	s.dead, s.refusal = isRestarted && s.fails != nil && s.fails(since, n, in), errors.New("500 bad checksum")
+	if isRestarted && s.forgets != nil && s.forgets(since) && in.ReadOnly() {
+		in.Key = "none"
+	}
+	s.fake.Invoke(p, n, in)
+}
+
+// run returns the result of a run on the given runtime, in which n1 is down from 2 s to 3 s.
+func (s *damagedStore) run(t *testing.T, runtime string) (Dir, Result) {
+	s.fake = newFake()
+	test := Test{
+		Runtime: runtime, Nodes: s.Nodes(), Clients: 3, Keys: 1, OpsPerKey: 30, Rate: 60, Seed: 1,
+		Time: Duration(4 * time.Second), Recover: Duration(20 * time.Second),
+	}
+	parts := Parts{
+		Runtime: s, Workload: workloads.Register(),
+		Schedule: nemesis.Schedule{{At: 2 * time.Second, For: time.Second, Fault: killFragile}},
+	}
+	parts.Workload.Timeline = nil // to save time
+
+	dir, err := NewDir(t.TempDir(), "damaged", time.Now())
+	require.NoError(t, err)
+	require.NoError(t, Run(t.Context(), test, parts, dir))
+	r, err := Judge(t.Context(), dir, parts.Workload, RunProperties(), checker.Limits{})
+	require.NoError(t, err)
+	return dir, r
+}
+
+func TestMissingEvidenceIsNamedAndOnVirtualTimeAFailure(t *testing.T) {
+	for signature, c := range map[string]struct {
+		store damagedStore
+		names string
+	}{
+		"recovery: a key cannot be read": {
+			damagedStore{fails: func(_ time.Duration, _ history.NodeID, in history.Input) bool { return in.Key == "k2" }},
+			"No node returned k2 after the faults",
+		},
+		"recovery: no cas has an effect": {
+			damagedStore{fails: func(_ time.Duration, _ history.NodeID, in history.Input) bool { return in.F == history.CAS }},
+			"No cas ",
+		},
+		"recovery: no write has an effect": {
+			damagedStore{fails: func(_ time.Duration, n history.NodeID, in history.Input) bool {
+				return n == "n2" && !in.ReadOnly()
+			}},
+			"No write through n2 had an effect",
+		},
+		"recovery: a node does not answer": {damagedStore{deadlocked: "n3"}, "n3 "},
+	} {
+		t.Run(signature, func(t *testing.T) {
+			virtual, live := c.store, c.store
+
+			_, r := virtual.run(t, Virtual)
+			require.Equal(t, "invalid", r.Verdict, r.Reason)
+			require.Equal(t, signature, r.Signature.String())
+			require.Contains(t, r.Reason, c.names)
+
+			_, r = live.run(t, "local")
+			require.Equal(t, "unknown", r.Verdict, r.Reason)
+			require.Contains(t, r.Reason, c.names)
+		})
+	}
+}
+
+func TestAStoreHasItsTimeToRecoverEachKey(t *testing.T) {
+	s := damagedStore{fails: func(since time.Duration, _ history.NodeID, in history.Input) bool {
+		return in.Key == "k2" && since < 15*time.Second
+	}}
+	_, r := s.run(t, Virtual)
+	require.Equal(t, "valid", r.Verdict, r.Reason)
+}
+
+func TestAHealthyRunOnARealClockEndsSoonAfterItsSoak(t *testing.T) {
+	s := damagedStore{}
+	_, r := s.run(t, "local")
+	require.Equal(t, "valid", r.Verdict, r.Reason)
+	require.Less(t, s.now, s.restartedAt+soakTimeMin+3*time.Second, "the store's clock")
+}
+
+func TestAWrongAnswerToTheProbeIsAViolation(t *testing.T) {
+	s := damagedStore{forgets: func(since time.Duration) bool { return since > 4*time.Second }}
+	dir, r := s.run(t, "local")
+	require.Equal(t, "invalid", r.Verdict, r.Reason)
+	require.Equal(t, recovery.WrongAnswer, r.Checks.Kind)
+
+	// Earlier releases stored no probe.
+	require.NoError(t, os.Remove(dir.files().Probe()))
+	r, err := Judge(t.Context(), dir, workloads.Register(), RunProperties(), checker.Limits{})
+	require.NoError(t, err)
+	require.Equal(t, "valid", r.Verdict, r.Reason)
+}
