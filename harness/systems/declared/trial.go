@@ -53,7 +53,7 @@ type Trial struct {
 	probes   int          // how many keys tryChange has used
 	at       cluster.Node // node that receives the requests
 	tried    []triedObject
-	reported map[string]bool // functions (and "leader") whose problem has been reported
+	reported map[string]bool // functions, and topics such as "leader", that have been reported
 
 	minLatency map[operationKind]time.Duration
 	hasServed  bool // an operation of a script has succeeded

@@ -175,7 +175,10 @@ func (t *Trial) moveTo(ctx context.Context, server history.NodeID) {
 		return
 	}
 	t.logf("  NOTE: %s refuses changes that %s accepts%s.", t.at.ID, server, t.quoteFinalExchange())
-	t.proposeLeaderClients()
+	if !t.reported["followers"] {
+		t.reported["followers"] = true
+		t.proposeLeaderClients()
+	}
 	t.at = t.inner().node(server)
 }
 
