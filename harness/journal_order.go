@@ -80,7 +80,8 @@ func (o *OrderTrial) correct(all Failures) (corrected Failures) {
 		switch isExplained := slices.ContainsFunc(o.Explained, s.SameSymptom); {
 		case s.Fault == signature.UnorderedPowerCut && !isExplained:
 			s.Fault = signature.PowerCut
-		case s.Fault == signature.PowerCut && isExplained && !all[:i].HasSymptom(*s):
+		case f.Incidental && s.Fault == "": // its line is the same beside any failure
+		case s.MayNeedBrokenOrder() && isExplained && !all[:i].HasSymptom(*s):
 			s.Fault = signature.UnorderedPowerCut
 		}
 		corrected = corrected.With(f)

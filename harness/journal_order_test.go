@@ -51,3 +51,12 @@ func TestATrialMarksOnlyTheFirstFailureWithASymptom(t *testing.T) {
 	require.Equal(t, both, explains.correct(both))
 	require.Equal(t, Failures{{Signature: ordinary}}, refutes.correct(Failures{{Signature: ordinary}, {Signature: unordered}}))
 }
+
+func TestAMarkedOutageIsStillCoveredByItsPlainLine(t *testing.T) {
+	plain := Signature{Property: "service", Symptom: signature.NoService}
+	marked := (&OrderTrial{Explained: []Signature{plain}}).correct(Failures{{Signature: plain}}).First()
+
+	require.Equal(t, signature.UnorderedPowerCut, marked.Fault)
+	require.True(t, signature.Known{plain.String()}.Has(marked))
+	require.False(t, signature.Known{marked.String()}.Has(plain))
+}

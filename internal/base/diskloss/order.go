@@ -22,7 +22,10 @@ func (l Loss) BreaksOrder() bool { return l.CommittedBy != "" || l.OvertakenBy !
 func (c Cut) BreaksOrder() bool { return slices.ContainsFunc(c.Losses, Loss.BreaksOrder) }
 
 // IsMinor reports whether the loss is unlikely to harm a store.
-func (l Loss) IsMinor() bool { return l.TookNoData() || IsTextLog(l.Path) }
+func (l Loss) IsMinor() bool {
+	isEmptyFileBack := l.Kind == Removal && l.Bytes == 0 && !l.Dir
+	return l.TookNoData() || isEmptyFileBack || IsTextLog(l.Path)
+}
 
 // DescribeOrder returns a phrase that can follow "ext4 and XFS", on how they prevent the loss. It returns "" if they
 // do not.

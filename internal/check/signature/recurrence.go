@@ -38,7 +38,7 @@ func (s Signature) needsLessThan(line string) bool {
 	switch {
 	case s.IsOf(Node) && s.Fault.rank() >= 0:
 		harsher = faultsByRank[s.Fault.rank():]
-	case s.Fault == PowerCut: // lost writes are dated well enough for a kill to be another bug
+	case s.Fault == s.ordinaryFault(): // lost writes are dated well enough for a kill to be another bug
 		harsher = []Fault{UnorderedPowerCut}
 	}
 

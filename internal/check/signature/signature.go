@@ -17,8 +17,8 @@ type Signature struct {
 	Symptom  string `json:"symptom,omitempty"`
 	// Place is the function that panicked, or the store's own message without its variable parts.
 	Place string `json:"place,omitempty"`
-	// Fault is the harshest crash across which data went missing, or before a node failed. It is empty for other
-	// symptoms, and if the crashes are not known.
+	// Fault is the harshest crash across which data went missing, or before a node failed. It is empty if the
+	// crashes are not known, and for other symptoms unless they need an UnorderedPowerCut.
 	Fault Fault `json:"fault,omitempty"`
 	// Detail is a clause that tells apart the causes of one symptom, such as the rename that a power cut undid.
 	Detail string `json:"detail,omitempty"`
@@ -123,8 +123,21 @@ func (s Signature) Matches(line string) bool {
 		return false
 	}
 
-	s.Fault = PowerCut
+	s.Fault = s.ordinaryFault()
 	return s.Matches(line)
+}
+
+// ordinaryFault returns the fault that s has after an ordinary power cut. Most symptoms name none.
+func (s Signature) ordinaryFault() Fault {
+	if s.IsOf(Durability) || s.IsOf(Node) {
+		return PowerCut
+	}
+	return ""
+}
+
+// MayNeedBrokenOrder reports whether s can get the fault [UnorderedPowerCut], if an experiment shows that it needs one.
+func (s Signature) MayNeedBrokenOrder() bool {
+	return s.Fault == PowerCut || s.IsViolation() && s.Fault == s.ordinaryFault()
 }
 
 // Failure is one of the distinct failures of a run.

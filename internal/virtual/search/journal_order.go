@@ -29,17 +29,16 @@ const (
 // tryJournalOrder records an experiment in r and judges r again, if a power cut before its failure broke a journal's
 // order. It does nothing if r has had its trial.
 func (s *Search) tryJournalOrder(ctx context.Context, r *Run) error {
-	hasFault := func(fault signature.Fault) bool {
-		return slices.ContainsFunc(r.Result.Failures, func(f signature.Failure) bool { return f.Signature.Fault == fault })
-	}
 	if r.Result.Facts == nil {
 		return nil
 	}
 
 	// A mark that rests on the losses alone needs a trial in any case, if only to withdraw it.
 	cuts := suspectCuts(r.Result.Facts.PowerCuts)
-	mayEarnMark := len(cuts) > 0 && hasFault(signature.PowerCut)
-	if !mayEarnMark && !hasFault(signature.UnorderedPowerCut) {
+	needsTrial := func(f signature.Failure) bool {
+		return f.Signature.Fault == signature.UnorderedPowerCut || len(cuts) > 0 && f.Signature.MayNeedBrokenOrder()
+	}
+	if !slices.ContainsFunc(r.Result.Failures, needsTrial) {
 		return nil
 	}
 	if ended, err := r.Dir.ReadTest(); err != nil || ended.OrderTrial != nil {
