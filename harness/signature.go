@@ -122,7 +122,11 @@ func (d Dir) sign(r *Result, t Test, lookup func(key string) ([]history.Op, erro
 		classifyPowerCuts(run.Crashes, cuts)
 	}
 	all := d.withNodeFailures(t, run, run.Failures(ofHistory...), ofNodes)
+	isAllGone := all.HasSymptom(dataGone) || ofService.Has(noService)
 	for _, f := range ofService {
+		if isAllGone && f.Signature.IsOf(signature.Recovery) { // naming the parts that do not work would add nothing
+			continue
+		}
 		f.Incidental = slices.ContainsFunc(all, mayStopService)
 		all = all.With(f)
 	}
@@ -143,7 +147,10 @@ func (d Dir) sign(r *Result, t Test, lookup func(key string) ([]history.Op, erro
 	r.setFailures(t.OrderTrial.correct(all), isPartial)
 }
 
-var dataGone = Signature{Property: signature.Durability, Symptom: signature.DataGone}
+var (
+	dataGone  = Signature{Property: signature.Durability, Symptom: signature.DataGone}
+	noService = Signature{Property: "service", Symptom: signature.NoService}
+)
 
 // undecidedChecks returns a failure for each check that alone would leave the run undecided, so that a known failure does
 // not hide it. If a node or the service has stopped, that explains all but answers that the description does not cover.

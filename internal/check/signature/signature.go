@@ -42,6 +42,7 @@ const (
 	Durability      = "durability"
 	Linearizability = "linearizability"
 	Node            = "node"
+	Recovery        = "recovery"     // something that worked before the faults does not work after them
 	Expectations    = "expectations" // of the run's schedule
 )
 
