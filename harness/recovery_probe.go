@@ -33,7 +33,7 @@ const (
 func (t Test) newBaseline(w workloads.Workload) *recovery.Baseline {
 	return recovery.NewBaseline(recovery.Clients{
 		Nodes: t.clientNodes(), Count: t.Clients, AskLeader: t.AsksLeader, Timeout: time.Duration(t.OpTimeout),
-		Object: w.Object, MayLag: t.promiseFor(w.Property).Lag > 0, OnVirtualTime: t.onVirtualTime(),
+		Object: w.Object, Lag: t.promiseFor(w.Property).Lag, OnVirtualTime: t.onVirtualTime(),
 	})
 }
 

@@ -17,8 +17,8 @@ type Clients struct {
 	// Timeout is how long a client waits for an answer, or 0 if that is not known.
 	Timeout time.Duration
 	Object  history.Object
-	// MayLag is set if the store's promise lets a read miss an acknowledged update for a while.
-	MayLag bool
+	// Lag is for how long the store's promise lets a read miss an acknowledged update.
+	Lag time.Duration
 	// OnVirtualTime is set if waiting costs nothing.
 	OnVirtualTime bool
 }
@@ -44,6 +44,8 @@ type Baseline struct {
 	failedUpdate history.Input
 	// isDataGone is set once a node has said that stored data no longer exists.
 	isDataGone bool
+	// canFreeLocks is set once a probe has seen the store release a lock for a client that did not hold it.
+	canFreeLocks bool
 }
 
 // kindRecord describes the operations of one kind that had an effect.

@@ -73,13 +73,20 @@ func (p *Probe) beginNodes(time.Duration) {
 		p.begin(&script{steps: b.newKeySteps("")})
 	}
 
+	// The workload leaves locks held. Whether their refusals can be judged depends on whether they can be freed.
+	lock := b.stepsOf(kind(history.Acquire), kind(history.Release))
+	if len(lock) == 2 && b.clients.Object != history.OnLease && b.clients.Count > 1 {
+		lock[1].isForced = true
+		p.begin(&script{steps: lock})
+	}
+
 	// A follower need not serve, but it must not hang.
-	reads := b.stepsOf(readingKinds...)
-	if len(reads) == 0 || b.clients.AskLeader || b.sharing.reads.isShared || !b.sharing.followersAnswer() {
+	known := b.stepsOf(slices.Concat(readingKinds, storingKinds)...)
+	if len(known) == 0 || b.clients.AskLeader || b.sharing.isShared(known[0].kind) || !b.sharing.followersAnswer() {
 		return
 	}
 	for _, n := range b.clients.Nodes {
-		p.begin(&script{steps: []step{{kind: reads[0].kind, node: n, needsOnlyAnswer: true}}})
+		p.begin(&script{steps: []step{{kind: known[0].kind, node: n, needsOnlyAnswer: true}}})
 	}
 }
 
@@ -175,15 +182,15 @@ func (p *Probe) clientFor(s *script, free []workloads.Client) (_ workloads.Clien
 	target := s.target(clients)
 	hasOwnClient := slices.Contains(clients.Nodes[:min(len(clients.Nodes), clients.Count)], target)
 
-	// A lock is released by the client that holds it.
-	isRelease := s.steps[s.at].kind.is(history.Release)
-	needsHolder := isRelease && clients.Nodes[s.slot%len(clients.Nodes)] == target
+	// A lock is released by the client that holds it, unless the release is forced.
+	isRelease, isForced := s.steps[s.at].kind.is(history.Release), s.steps[s.at].isForced
+	needsHolder := isRelease && !isForced && clients.Nodes[s.slot%len(clients.Nodes)] == target
 
 	for _, c := range free {
-		if needsHolder && c.Slot != s.slot {
+		if needsHolder && c.Slot != s.slot || isForced && c.Slot == s.slot {
 			continue
 		}
-		if c.Node == target || !hasOwnClient {
+		if c.Node == target || !hasOwnClient || isForced {
 			c.Node = target
 			return c, true
 		}
@@ -216,7 +223,7 @@ func (p *Probe) LastProgress() time.Duration { return p.lastProgress }
 
 // IsFailing reports whether some demand has been refused often enough to blame the store, once its time is up.
 func (p *Probe) IsFailing() bool {
-	return slices.ContainsFunc(p.scripts, func(s *script) bool { return s.failures >= FailuresMin })
+	return slices.ContainsFunc(p.scripts, func(s *script) bool { return s.failures >= FailuresMin && !s.isWithinLag })
 }
 
 // Finish adds the demands that the store has not met to the record. until is when the probe ended.
@@ -225,7 +232,7 @@ func (p *Probe) Finish(r *Record, until time.Duration) {
 	writes := WriteProbe{LastWrite: b.lastUpdate, Succeeded: p.hasStored, Until: until}
 
 	for _, s := range p.scripts {
-		if s.failures == 0 { // the clients were busy with scripts that failed
+		if s.failures == 0 || s.isWithinLag { // the probe ended because of another script
 			continue
 		}
 		gap := s.gap(until)

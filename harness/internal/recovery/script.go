@@ -38,11 +38,15 @@ type script struct {
 	revision uint64        // of the latest change
 
 	hasUpdated bool
-	oldValues  []history.Value // the results of the reads before that
+	updatedAt  time.Duration   // when the latest update ended
+	oldValues  []history.Value // the results of the reads before the first update
+	offset     history.Value   // of the entry that the script has appended to a log, if the store returned it
 
 	failures    int
 	lastFailure history.Op
 	failedStep  step
+	// isWithinLag is set if the latest failure was a stale read that the store's promise still allowed.
+	isWithinLag bool
 
 	// These fields concern a lock of the workload's; see [script.completeOldLock].
 	mayBeHeld     bool // by a client that does not know it, or never released it
@@ -76,7 +80,7 @@ func (s *script) request(b *Baseline) history.Input {
 		s.key = cmp.Or(s.oldKey, b.newKey(sample))
 	}
 
-	if s.mustFree {
+	if s.mustFree || s.steps[s.at].isForced {
 		return history.Input{F: history.Release, Key: s.key}
 	}
 
@@ -89,7 +93,7 @@ func (s *script) request(b *Baseline) history.Input {
 	case history.Release:
 		in.Value = s.value
 	case history.Poll:
-		in.Value = history.Int(0)
+		in.Value = cmp.Or(s.offset, history.Int(0)) // a poll from 0 may stop before the new entry
 	case history.Watch:
 		in.Value = history.Value(strconv.FormatUint(max(s.revision, 1)-1, 10))
 	case history.Follow:
@@ -141,6 +145,9 @@ func (s *script) complete(b *Baseline, op history.Op) (progressed bool) {
 		return true
 	case current.needsOnlyAnswer && !b.sharing.timedOut(op):
 		s.at++
+	case current.isForced && op.Outcome != history.Unknown:
+		b.canFreeLocks = op.Outcome == history.OK
+		s.at++
 	case s.testsOldLock():
 		s.completeOldLock(b, op)
 	case op.In.F == history.Follow && op.Outcome == history.OK:
@@ -156,7 +163,14 @@ func (s *script) complete(b *Baseline, op history.Op) (progressed bool) {
 
 // isStale reports whether op, the result of the open step, is a read that had to show the script's update, and did not.
 func (s *script) isStale(op history.Op) bool {
-	return s.steps[s.at].needsNewValue && op.Outcome == history.OK && slices.Contains(s.oldValues, op.Out.Value)
+	switch {
+	case !s.steps[s.at].needsNewValue || op.Outcome != history.OK:
+		return false
+	case op.In.F == history.Poll:
+		return s.offset != history.Absent && op.Out.Value == history.List()
+	default:
+		return slices.Contains(s.oldValues, op.Out.Value)
+	}
 }
 
 func (s *script) noteProgress() (progressed bool) {
@@ -167,7 +181,9 @@ func (s *script) noteProgress() (progressed bool) {
 
 // learn records what the later steps need to know of an operation that had an effect.
 func (s *script) learn(op history.Op) {
-	s.hasUpdated = s.hasUpdated || !op.In.ReadOnly()
+	if !op.In.ReadOnly() {
+		s.hasUpdated, s.updatedAt = true, op.End
+	}
 	if !s.hasUpdated {
 		s.oldValues = append(s.oldValues, op.Out.Value)
 	}
@@ -177,6 +193,8 @@ func (s *script) learn(op history.Op) {
 		s.value, s.revision = op.In.Value, op.Out.Revision
 	case history.Read, history.Acquire:
 		s.value = op.Out.Value
+	case history.Append:
+		s.offset = op.Out.Value
 	}
 
 	// A watch that waits for a later revision would not deliver this change, and one that keeps failing may wait for
@@ -209,21 +227,28 @@ func (s *script) completeWatch(op history.Op) (progressed bool) {
 }
 
 // completeOldLock takes in an operation on a lock of the workload's, whose refusal may be right. A lock that may still be
-// held is freed first, as the workload itself does with one that is stuck. If the store does not allow that, the script
+// held is freed first, as the workload itself does with one that is stuck. If the store never allows that, the script
 // gives up. New keys test the same operations without such doubts.
 func (s *script) completeOldLock(b *Baseline, op history.Op) {
 	isLease, isRefused := b.clients.Object == history.OnLease, op.Outcome == history.Failed
 	isAcquire := op.In.F == history.Acquire
 
 	switch {
-	case s.mustFree && isRefused:
+	case s.mustFree && isRefused && !b.canFreeLocks:
 		s.at = len(s.steps)
+	case s.mustFree && isRefused: // then it should not be held
+		s.mustFree = false
+		s.fail(b, op)
 	case s.mustFree && op.Outcome == history.OK:
 		s.mustFree, s.mayBeHeld = false, false
 	case op.Outcome == history.OK:
 		s.learn(op)
 		s.at++
 		s.mayBeHeld, s.mayBeReleased = false, false
+	case isRefused && !isAcquire && isLease && b.clients.OnVirtualTime: // it may have expired, but not every time
+		s.fail(b, op)
+		s.at--
+		s.mayBeHeld = true
 	case isRefused && !isAcquire && (isLease || s.mayBeReleased):
 		s.at++
 		s.mayBeHeld = true // if the refusal had another reason
@@ -240,7 +265,9 @@ func (s *script) completeOldLock(b *Baseline, op history.Op) {
 
 // fail takes in an operation without an effect, and decides where and how the script goes on.
 func (s *script) fail(b *Baseline, op history.Op) {
+	isStale := s.isStale(op)
 	s.noteFailure(op)
+	s.isWithinLag = isStale && op.Start < s.updatedAt+b.clients.Lag
 
 	// A node that says that only the leader serves a request has answered all that it can.
 	if op.EndedWith(history.NotLeader) {
@@ -251,8 +278,8 @@ func (s *script) fail(b *Baseline, op history.Op) {
 	}
 
 	// Starting over would not help a watch that only lags, nor a lock that the script itself may hold. A read that lags
-	// is another matter, because a late write of the workload's may have brought the old value back.
-	isLagging := op.In.F == history.Watch && op.Outcome == history.OK
+	// gets one new start, because a late write of the workload's may have brought the old value back.
+	isLagging := op.In.F == history.Watch && op.Outcome == history.OK || isStale && s.failures > firstRestartAt
 	hasDoubled := s.failures >= firstRestartAt && s.failures&(s.failures-1) == 0
 	if hasDoubled && !isLagging && !s.testsOldLock() {
 		s.restart()
@@ -260,14 +287,14 @@ func (s *script) fail(b *Baseline, op history.Op) {
 }
 
 func (s *script) noteFailure(op history.Op) {
-	s.lastFailure, s.failedStep = op, s.steps[s.at]
+	s.lastFailure, s.failedStep, s.isWithinLag = op, s.steps[s.at], false
 	s.due = op.End + min(pauseMin<<min(s.failures, 10), pauseMax)
 	s.failures++
 }
 
 func (s *script) restart() {
 	s.at, s.key, s.value, s.revision = 0, "", history.Absent, 0
-	s.hasUpdated, s.oldValues = false, nil
+	s.hasUpdated, s.oldValues, s.offset = false, nil, history.Absent
 }
 
 func (s *script) testsOldLock() bool {

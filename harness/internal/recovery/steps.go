@@ -17,6 +17,8 @@ type step struct {
 	needsOnlyAnswer bool
 	// needsNewValue is set for a read that must return something else than the reads before the script's first update.
 	needsNewValue bool
+	// isForced is set for a release by another client than the holder. The store may refuse it.
+	isForced bool
 }
 
 // stepsOf returns a step for each of the kinds that has had an effect.
@@ -66,14 +68,18 @@ func (b *Baseline) updatesThrough(n history.NodeID, readers ...history.NodeID) [
 	}
 
 	// The checker rejects a stale read, unless the store may lag. Then the script itself waits for the update to show.
-	// It cannot do so by a poll, which may return only the beginning of a log.
 	for _, read := range b.readsThrough(readers...) {
-		read.needsNewValue = b.clients.MayLag && b.HasStored() && !read.kind.is(history.Poll)
+		read.needsNewValue = b.clients.Lag > 0 && b.HasStored()
 		steps = append(steps, read)
 	}
 
 	if removals := b.stepsOf(removingKinds...); len(removals) > 0 {
 		steps = slices.Concat(steps, b.pin(n, removals), b.readsThrough(n))
+	}
+
+	// Locks and IDs cannot be read. Only a second round shows that the store has kept the updates of the first.
+	if len(b.stepsOf(readingKinds...)) == 0 {
+		steps = slices.Repeat(steps, 2)
 	}
 	return steps
 }
@@ -99,11 +105,7 @@ func (b *Baseline) oldKeySteps(key string, n history.NodeID) []step {
 
 	steps := b.readsThrough(all...)
 	for _, updater := range updaters {
-		readers := []history.NodeID{updater}
-		if b.clients.MayLag {
-			readers = all
-		}
-		steps = append(steps, b.updatesThrough(updater, readers...)...)
+		steps = append(steps, b.updatesThrough(updater, all...)...)
 	}
 	return steps
 }
