@@ -145,7 +145,7 @@ func (s *script) complete(b *Baseline, op history.Op) (progressed bool) {
 		return true
 	case current.needsOnlyAnswer && !b.sharing.timedOut(op):
 		s.at++
-	case current.isForced && op.Outcome != history.Unknown:
+	case current.isForced:
 		b.canFreeLocks = op.Outcome == history.OK
 		s.at++
 	case s.testsOldLock():
@@ -232,10 +232,9 @@ func (s *script) completeWatch(op history.Op) (progressed bool) {
 func (s *script) completeOldLock(b *Baseline, op history.Op) {
 	isLease, isRefused := b.clients.Object == history.OnLease, op.Outcome == history.Failed
 	isAcquire := op.In.F == history.Acquire
+	isStillHeld := isAcquire && isRefused && s.mayBeHeld
 
 	switch {
-	case s.mustFree && isRefused && !b.canFreeLocks:
-		s.at = len(s.steps)
 	case s.mustFree && isRefused: // then it should not be held
 		s.mustFree = false
 		s.fail(b, op)
@@ -252,9 +251,9 @@ func (s *script) completeOldLock(b *Baseline, op history.Op) {
 	case isRefused && !isAcquire && (isLease || s.mayBeReleased):
 		s.at++
 		s.mayBeHeld = true // if the refusal had another reason
-	case isRefused && isAcquire && s.mayBeHeld && !isLease:
+	case isStillHeld && b.canFreeLocks:
 		s.mustFree = true
-	case isRefused && isAcquire && s.mayBeHeld && !b.clients.OnVirtualTime: // the lease may take long to expire
+	case isStillHeld && !(isLease && b.clients.OnVirtualTime): // on a real clock, a lease may take too long to expire
 		s.at = len(s.steps)
 	default:
 		s.mayBeHeld = s.mayBeHeld || isAcquire && !isRefused
