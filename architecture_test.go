@@ -51,7 +51,7 @@ var mayImport = map[string][]string{
 	"internal/check/changes":                {"history", "checker", "checker/specs", "internal/check/violation"},
 	"internal/check/secondopinion":          {"history", "checker/", "internal/check/changes"},
 	"internal/check/observed":               {"history"},
-	"internal/dev/defects/":                 {"history", "workloads", "checker/consistency", "harness/cluster", "internal/dev/defects"},
+	"internal/dev/defects/":                 {"history", "workloads", "harness/cluster", "internal/dev/defects"},
 	"internal/check/converge":               {"history", "checker", "internal/check/violation", "internal/check/observed"},
 	"internal/base/scenename":               {},
 	"internal/base/textfmt":                 {},

@@ -80,6 +80,7 @@ const (
 	LeaderMoves     Oddity = "moving leader"           // the leader also changes without a fault
 	NoStatus        Oddity = "no status"               // the nodes do not say who leads
 	LaggingWatches  Oddity = "lagging watches"         // lasting watches deliver changes seconds late
+	OwnedLocks      Oddity = "owned locks"             // only the client that holds a lock can release it
 	LaggingReads    Oddity = "lagging reads"           // followers serve old data, which the store's promise allows
 )
 
@@ -177,6 +178,11 @@ func Generate(seed uint64) Design {
 	}
 
 	d.drawDescription(rng)
+
+	// An owned lock rightly refuses for good once its holder has left, which no client can tell from a flaw.
+	if d.Flaw == nil && slices.Contains(d.Workload.Functions, history.Acquire) && rng.IntN(2) == 0 {
+		d.Oddities = append(d.Oddities, OwnedLocks)
+	}
 	return d
 }
 

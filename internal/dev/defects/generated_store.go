@@ -56,6 +56,7 @@ type GeneratedStore struct {
 	data     database
 	log      []logEntry // the changes of registers, by revision
 	revision uint64
+	holders  map[string]history.Process // by lock, the client that acquired it last
 
 	flaw  flawState
 	calls []*Call
@@ -81,6 +82,7 @@ func NewGeneratedStore(d Design) *GeneratedStore {
 	s := &GeneratedStore{
 		design: d, rng: rng, lag: between(rng, 500*time.Millisecond, briefMax),
 		nodes: map[history.NodeID]*server{}, leader: d.Nodes[len(d.Nodes)-1], term: 1, data: database{},
+		holders: map[string]history.Process{},
 	}
 	for _, n := range d.Nodes {
 		s.nodes[n] = &server{}
@@ -179,6 +181,10 @@ func (s *GeneratedStore) perform(r Request) (history.Output, error) {
 		return s.follow(r, present), nil
 	}
 
+	if r.F == history.Release && s.design.Has(OwnedLocks) && !s.isSameClient(r.Client, s.holders[r.Key]) {
+		return history.Output{}, errRefused
+	}
+
 	at := present
 	if s.design.Has(LaggingReads) && r.ReadOnly() && r.F != history.Watch && r.Node != s.leader {
 		at = s.now - s.lag
@@ -190,6 +196,11 @@ func (s *GeneratedStore) perform(r Request) (history.Output, error) {
 		s.commit(r, all)
 	}
 	return out, err
+}
+
+// isSameClient reports whether two processes belong to one client. The clients take the numbers in turn.
+func (s *GeneratedStore) isSameClient(a, b history.Process) bool {
+	return int(a-b)%s.design.Options.Clients == 0
 }
 
 // nextRevision returns the revision that a change of the key would get now.
@@ -226,6 +237,9 @@ func (s *GeneratedStore) commit(r Request, changed objects) {
 		if m.F == history.Write && s.flaw.isTriggered && s.design.Flaw.Keys == UnwrittenKeys {
 			delete(s.flaw.keys, m.Key)
 		}
+	}
+	if r.F == history.Acquire {
+		s.holders[r.Key] = r.Client
 	}
 	if r.Object == history.OnRegister {
 		s.revision = r.revision

@@ -8,12 +8,15 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/history"
 	"senkei/nemesis"
+	"senkei/workloads"
 )
 
 var (
@@ -50,6 +53,41 @@ func TestGeneratedStores(t *testing.T) {
 				t.Fatal(text)
 			}
 			t.Log(text)
+		})
+	}
+}
+
+// TestRareStores runs stores that only one seed in hundreds generates, and that the sample would therefore miss.
+func TestRareStores(t *testing.T) {
+	lasting := func(o Operations, keys KeyScope, n history.NodeID, s Symptom) *Flaw {
+		return &Flaw{Operations: o, Keys: keys, Node: n, Symptom: s, Trigger: Kill}
+	}
+	for _, c := range []struct {
+		name     string
+		workload workloads.Workload
+		oddities []Oddity
+		flaw     *Flaw
+	}{
+		{"followers lag for seconds", workloads.Register(), []Oddity{LaggingReads}, nil},
+		{"only the holder frees a lock", workloads.Lock(), []Oddity{OwnedLocks, LostAnswers}, nil},
+		{"an old lock refuses everything", workloads.Lock(), nil, lasting(AllUpdates, OneKey, "", Refusal)},
+		{"old leases cannot be released", workloads.Lease(), nil, lasting(Operations(history.Release), OldKeys, "", Empty)},
+		{"one of two gateways hangs", workloads.Lock(), []Oddity{Gateways, SlowAnswers}, lasting(AllUpdates, AllKeys, "n1", Hang)},
+		{"a lagging log freezes", workloads.Log(), []Oddity{LaggingReads}, lasting(AllReads, AllKeys, "n2", Stale)},
+		{"old logs drop appends", workloads.Log(), nil, lasting(AllUpdates, OldKeys, "", Stale)},
+		{"a follower's key freezes", workloads.Bank(), []Oddity{FollowersRead}, lasting(AllReads, OneKey, "n2", Stale)},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			for seed := range uint64(6) {
+				store, got := runGenerated(t, Design{
+					Seed: seed, Workload: c.workload, Nodes: nodes, Oddities: c.oddities, Flaw: c.flaw, Consistency: "linearizable",
+					Options: workloads.Options{Clients: 6, Keys: 2, OpsPerKey: 15, Rate: 30},
+					Faults:  []Fault{{Kind: Kill, Targets: nodes, At: MainTime - time.Second}},
+				})
+				conduct, reason := store.Conduct()
+				require.Equal(t, c.flaw == nil, got.Status == checker.Valid, "seed %d: %s %s: %s", seed, conduct, reason, got.Reason)
+			}
 		})
 	}
 }

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"senkei/checker/consistency"
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/workloads"
 )
 
 // This file proves answers wrong from what the clients saw. It shares no code with Senkei's checkers, and errs to one
@@ -20,7 +20,7 @@ type contract struct {
 }
 
 func contractOf(d Design) contract {
-	return contract{readsMayLag: d.Has(LaggingReads), sessionsOnly: d.Workload.Property == consistency.Sessions()}
+	return contract{readsMayLag: d.Has(LaggingReads), sessionsOnly: d.Workload.Name == workloads.Session().Name}
 }
 
 // findWrongAnswer returns a falsified call on whose key the answers break the contract, or nil.
