@@ -22,8 +22,8 @@ func (f *Facts) describeJournalOrder(r Run, cuts []diskloss.Cut) string {
 	case r.NeedsBrokenOrder:
 		return fmt.Sprintf("%s They %s (%s, power cut at %s).", onlyPOSIX, loss.DescribeOrder(), cut.Node, Seconds(cut.At))
 	}
-	return fmt.Sprintf("The power cut at %s left %s in a state that ext4 and XFS prevent, which may not be the cause. "+
-		"They %s. With `--disk journal`, no cut leaves such a state.", Seconds(cut.At), cut.Node, loss.DescribeOrder())
+	return fmt.Sprintf("ext4 and XFS prevent part of what %s lost at %s, so try `--disk journal`. "+
+		"They %s, but the failure may have another cause.", cut.Node, Seconds(cut.At), loss.DescribeOrder())
 }
 
 // findBrokenOrder returns the most telling loss that broke a journal's order, in the latest cut that has one.
