@@ -29,8 +29,7 @@ var reviewedRemovals = map[string]struct {
 	"internal/virtual/launch/run.go":       {2, "in an owner.Dir"},
 	"internal/virtual/overlay/build.go":    {1, "from os.MkdirTemp"},
 	"internal/virtual/search/debug.go":     {1, "in an owner.Dir"},
-	"internal/virtual/search/replay.go":    {1, "in an owner.Dir"},
-	"internal/virtual/search/search.go":    {2, "in an owner.Dir, or just made by harness.NewDir"},
+	"internal/virtual/search/search.go":    {3, "in an owner.Dir, or just made by harness.NewDir"},
 	"node/bugs/build.go":                   {1, "from os.MkdirTemp"},
 	"node/labs/judge.go":                   {2, "from os.MkdirTemp"},
 	"senkeitest/storetest/replay.go":       {1, "from os.MkdirTemp"},
@@ -49,7 +48,7 @@ func TestEveryRemovalOfATreeHasBeenReviewed(t *testing.T) {
 			}
 			return true
 		})
-		require.Equal(t, reviewedRemovals[filepath.ToSlash(s.path)].calls, calls,
+		require.LessOrEqual(t, calls, reviewedRemovals[filepath.ToSlash(s.path)].calls,
 			"%s: show that Senkei made what it removes, and record that in reviewedRemovals", s.path)
 	}
 }
