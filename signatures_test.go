@@ -18,22 +18,33 @@ import (
 	"senkei/internal/check/signature"
 )
 
+// kindsWithoutWords lists the kinds that need no row in internal/check/signature/kinds.go.
+var kindsWithoutWords = []string{
+	// These are signed with further facts of the run.
+	"not-linearizable", "lost", "missing", "node-crashed", "node-exited", "no-restart", "forbidden-line",
+	"failed-assertion", "broken-invariant", "design",
+	// These are no violations.
+	"checkers-disagree", "interrupted", "measurement", "no-answer", "not-understood", "prompt-unknowns", "run-problems",
+	"thin-evidence",
+}
+
 // Users keep signatures in their files. So a line of this golden file may be added, but never changed or removed.
-// A kind without a signature here is that of no violation, or is signed with further facts of the run.
 func TestKindsAndTheirSignaturesStayTheSame(t *testing.T) {
 	var lines []string
 	for _, s := range sources(t) {
 		for _, kind := range constantsOfType(s, "checker", "Kind") {
-			v := checker.Verdict{Property: "CHECK", Kind: checker.Kind(kind)}
-			if _, isListed := signature.OfKind(v); isListed {
-				v.Subject = "SUBJECT"
-			}
-			signed, _ := signature.OfKind(v)
-			if signed.Symptom == "" {
+			if slices.Contains(kindsWithoutWords, kind) {
 				lines = append(lines, kind+"\n")
-			} else {
-				lines = append(lines, fmt.Sprintf("%-26s %s\n", kind, signed))
+				continue
 			}
+
+			v := checker.Verdict{Property: "CHECK", Kind: checker.Kind(kind)}
+			if _, hasRow := signature.OfKind(v); !hasRow {
+				t.Errorf("%s: the kind %s needs a row in internal/check/signature/kinds.go", s.path, kind)
+			}
+			v.Subject = "SUBJECT"
+			signed, _ := signature.OfKind(v)
+			lines = append(lines, fmt.Sprintf("%-26s %s\n", kind, signed))
 		}
 		for _, anomaly := range constantsOfType(s, "isolation", "Anomaly") {
 			lines = append(lines, "subject of isolation-anomaly: "+anomaly+"\n")
