@@ -38,10 +38,6 @@ func TestReleasedLinesMatchWhatTheyMatched(t *testing.T) {
 		"linearizability: stale read": {
 			{Property: signature.Linearizability, Symptom: signature.StaleRead, Detail: "of keys that vanished"},
 		},
-		"writes after the faults: the store never accepted another write": {
-			{Property: signature.Recovery, Symptom: "no write has an effect"},
-			{Property: signature.Recovery, Symptom: "no cas has an effect"},
-		},
 		expectation: {missed("recovers-within: 300ms (kill)")},
 	} {
 		for _, s := range signatures {

@@ -2,7 +2,6 @@ package signature
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 
 	"senkei/checker"
@@ -55,30 +54,11 @@ func ofSummary(v checker.Verdict) Signature {
 // formerExpectation matches a line such as "leader: new, step 2 (kill n3): an expectation was not met".
 var formerExpectation = regexp.MustCompile(`^(.+?), step \d+ \(.*\): an expectation was not met$`)
 
-// formerReadOnly is the line for a store in which no kind of update succeeded after the faults. Today each kind has a
-// line of its own.
-const formerReadOnly = "writes after the faults: the store never accepted another write"
-
-var (
-	withoutEffect     = regexp.MustCompile(`^no (.+) has an effect$`)
-	readingOperations = []string{"read", "poll", "read-only txn"}
-)
-
-// isUpdateWithoutEffect reports whether a symptom of [Recovery] follows if the store accepts no updates.
-func isUpdateWithoutEffect(symptom string) bool {
-	match := withoutEffect.FindStringSubmatch(symptom)
-	return match != nil && !slices.Contains(readingOperations, match[1])
-}
-
 // hadLine reports whether release 079ccbc7 may have printed line for a failure that has the signature s today.
 func (s Signature) hadLine(line string) bool {
 	if s.IsOf(Expectations) {
 		match := formerExpectation.FindStringSubmatch(line)
 		return match != nil && strings.HasPrefix(s.Symptom, "missed "+match[1]+" (")
-	}
-
-	if s.IsOf(Recovery) && line == formerReadOnly {
-		return isUpdateWithoutEffect(s.Symptom)
 	}
 
 	// That release knew no details, and named no crash before the failure of a node.
