@@ -18,31 +18,39 @@ const readAttemptsMax = 5
 type finalReads struct {
 	waiting []attempt
 	open    map[history.Process]attempt
+	// dequeuesMax bounds the elements taken from one queue, since a broken queue may never become empty.
+	dequeuesMax int
 }
 
 // attempt is one try at a request. Attempts are numbered from 1.
 type attempt struct {
 	input  history.Input
 	number int
+	taken  int // the elements that earlier dequeues of the key have returned
 }
 
 // FinalReads returns a generator that reads each key once, for use as a workload's final phase. A read that does not
 // succeed is retried, up to five attempts in all.
-func FinalReads(keys []string) Generator { return finalRequests(keys, history.Input{F: history.Read}) }
+func FinalReads(keys []string) Generator {
+	return finalRequests(keys, history.Input{F: history.Read}, 0)
+}
 
-// finalRequests is like FinalReads, but sends the given request for each key instead of a read.
-func finalRequests(keys []string, in history.Input) Generator {
+// finalRequests is like FinalReads, but sends the given request for each key instead of a read. If that is a
+// dequeue, it is repeated until the queue is empty or has returned dequeuesMax elements.
+func finalRequests(keys []string, in history.Input, dequeuesMax int) Generator {
 	all := make([]history.Input, len(keys))
 	for i, key := range keys {
 		all[i] = in
 		all[i].Key = key
 	}
-	return finalInputs(all)
+	return newFinalReads(all, dequeuesMax)
 }
 
 // finalInputs returns a final-phase generator that sends each of the given requests.
-func finalInputs(all []history.Input) Generator {
-	f := &finalReads{open: map[history.Process]attempt{}}
+func finalInputs(all []history.Input) Generator { return newFinalReads(all, 0) }
+
+func newFinalReads(all []history.Input, dequeuesMax int) Generator {
+	f := &finalReads{open: map[history.Process]attempt{}, dequeuesMax: dequeuesMax}
 	for _, in := range all {
 		f.waiting = append(f.waiting, attempt{input: in, number: 1})
 	}
@@ -71,10 +79,12 @@ func (f *finalReads) Done(op history.Op) {
 	switch {
 	case !ours:
 	case op.Outcome != history.OK && a.number < readAttemptsMax:
-		f.waiting = append(f.waiting, attempt{input: a.input, number: a.number + 1})
+		f.waiting = append(f.waiting, attempt{input: a.input, number: a.number + 1, taken: a.taken})
 	case op.Outcome == history.OK && op.In.F == history.Dequeue && op.Out.Value != history.Absent:
 		// The store is a queue, and may hold more elements. Keep dequeuing until it is empty.
-		f.waiting = append(f.waiting, attempt{input: a.input, number: 1})
+		if a.taken+1 < f.dequeuesMax {
+			f.waiting = append(f.waiting, attempt{input: a.input, number: 1, taken: a.taken + 1})
+		}
 	}
 }
 

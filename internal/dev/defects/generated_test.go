@@ -75,6 +75,7 @@ func TestRareStores(t *testing.T) {
 		{"one of two gateways hangs", workloads.Lock(), []Oddity{Gateways, SlowAnswers}, lasting(AllUpdates, AllKeys, "n1", Hang)},
 		{"a lagging log freezes", workloads.Log(), []Oddity{LaggingReads}, lasting(AllReads, AllKeys, "n2", Stale)},
 		{"old logs drop appends", workloads.Log(), nil, lasting(AllUpdates, OldKeys, "", Stale)},
+		{"a queue never becomes empty", workloads.Queue(), nil, lasting(Operations(history.Dequeue), AllKeys, "", Stale)},
 		{"a follower's key freezes", workloads.Bank(), []Oddity{FollowersRead}, lasting(AllReads, OneKey, "n2", Stale)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -82,7 +83,7 @@ func TestRareStores(t *testing.T) {
 			for seed := range uint64(6) {
 				store, got := runGenerated(t, Design{
 					Seed: seed, Workload: c.workload, Nodes: nodes, Oddities: c.oddities, Flaw: c.flaw, Consistency: "linearizable",
-					Options: workloads.Options{Clients: 6, Keys: 2, OpsPerKey: 15, Rate: 30},
+					Options: workloads.Options{Clients: 6, Keys: 2, OpsPerKey: 15, Rate: 30, Without: c.workload.Spares},
 					Faults:  []Fault{{Kind: Kill, Targets: nodes, At: MainTime - time.Second}},
 				})
 				conduct, reason := store.Conduct()
