@@ -81,12 +81,10 @@ func (p *Probe) beginNodes(time.Duration) {
 	}
 
 	// A follower need not serve, but it must not hang.
-	known := b.stepsOf(slices.Concat(readingKinds, storingKinds)...)
-	if len(known) == 0 || b.clients.AskLeader || b.sharing.isShared(known[0].kind) || !b.sharing.followersAnswer() {
-		return
-	}
-	for _, n := range b.clients.Nodes {
-		p.begin(&script{steps: []step{{kind: known[0].kind, node: n, needsOnlyAnswer: true}}})
+	for _, k := range b.kindsToAnswer() {
+		for _, n := range b.clients.Nodes {
+			p.begin(&script{steps: []step{{kind: k, node: n, needsOnlyAnswer: true}}})
+		}
 	}
 }
 

@@ -62,6 +62,12 @@ func newSharing(timeout time.Duration) sharing {
 // isShared reports whether several nodes were seen to serve operations like those of kind k at the same time.
 func (s *sharing) isShared(k kind) bool { return s.streaksOf(k).isShared }
 
+// seemsShared reports whether several nodes took turns at operations like those of kind k before the first failure,
+// although perhaps too briefly for a proof, and none was left waiting.
+func (s *sharing) seemsShared(k kind) bool {
+	return s.timeout > 0 && s.timeouts == 0 && s.streaksOf(k).opening.switches >= switchesMin
+}
+
 // followersAnswer reports whether the nodes that do not serve a request say so, and do not leave it waiting.
 func (s *sharing) followersAnswer() bool {
 	return s.timeout > 0 && s.refusals >= FailuresMin && s.timeouts == 0

@@ -31,6 +31,25 @@ func (b *Baseline) stepsOf(kinds ...kind) (steps []step) {
 	return steps
 }
 
+// kindsToAnswer returns the kinds of operation that perhaps only the leader serves, but that the other nodes are known
+// not to leave waiting: at most one that reads, and one that stores.
+func (b *Baseline) kindsToAnswer() (kinds []kind) {
+	reads, updates := b.stepsOf(readingKinds...), b.stepsOf(storingKinds...)
+	for _, steps := range [][]step{reads, updates} {
+		if len(steps) == 0 || b.clients.AskLeader || b.sharing.isShared(steps[0].kind) {
+			continue
+		}
+
+		// A follower that refuses reads may still hold updates back until it leads.
+		k := steps[0].kind
+		isRefused := b.sharing.followersAnswer() && (k.isReadOnly() || len(reads) == 0)
+		if isRefused || b.sharing.seemsShared(k) {
+			kinds = append(kinds, k)
+		}
+	}
+	return kinds
+}
+
 // pin returns the steps, of which node n must serve those that it owes.
 func (b *Baseline) pin(n history.NodeID, steps []step) []step {
 	steps = slices.Clone(steps)
