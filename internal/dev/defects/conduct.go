@@ -46,7 +46,7 @@ func (s *GeneratedStore) Conduct() (_ Conduct, reason string) {
 			return Broken, damage
 		}
 	}
-	if c := findWrongAnswer(calls, promised); c != nil {
+	if c := promised.findWrongAnswer(calls, calls); c != nil {
 		return Wrong, "no order explains the answers on the key of " + c.String()
 	}
 
@@ -107,6 +107,7 @@ func (s *GeneratedStore) wouldBeHit(c *Call) bool {
 // served that kind of request before.
 func (s *GeneratedStore) findRepeatedFailure(promised contract) string {
 	working := s.workingCalls()
+	var falsifiedAgain []*Call
 	for _, c := range s.calls {
 		r := s.resend(c.Request)
 		isSameKind := func(w *Call) bool {
@@ -116,14 +117,18 @@ func (s *GeneratedStore) findRepeatedFailure(promised contract) string {
 			continue
 		}
 
-		// A single dropped update may fit the answers, as when it gets a log's next offset. A second one does not.
 		s.now += Timeout
-		switch again := s.Serve(r); {
-		case again.departure == denied:
+		switch again := s.Serve(r); again.departure {
+		case denied:
 			return "it would still fail " + c.String()
-		case again.departure == falsified && promised.isWrong(again, s.calls):
-			return "it would give a wrong answer to a repetition of " + c.String()
+		case falsified:
+			falsifiedAgain = append(falsifiedAgain, again)
 		}
+	}
+
+	// A single dropped update may fit the answers, as when it gets a log's next offset. A second one does not.
+	if c := promised.findWrongAnswer(falsifiedAgain, s.calls); c != nil {
+		return fmt.Sprintf("it would go on giving wrong answers to a %s of %v on %s", c.F, keysOf(c.Input), c.Node)
 	}
 	return ""
 }
@@ -147,7 +152,7 @@ func (s *GeneratedStore) findFailureOnNewKeys() string {
 			return "on new keys, it would fail " + c.String()
 		}
 	}
-	if findWrongAnswer(twin.calls, contract{}) != nil {
+	if (contract{}).findWrongAnswer(twin.calls, twin.calls) != nil {
 		return "on new keys, it would give wrong answers"
 	}
 	return ""

@@ -83,6 +83,6 @@ func TestRightAnswersAreNeverProvedWrong(t *testing.T) {
 		for _, c := range store.calls {
 			c.departure = falsified // so that every answer is examined
 		}
-		require.Nil(t, findWrongAnswer(store.calls, contractOf(d)), "seed %d: %s", seed, d)
+		require.Nil(t, contractOf(d).findWrongAnswer(store.calls, store.calls), "seed %d: %s", seed, d)
 	}
 }

@@ -23,27 +23,25 @@ func contractOf(d Design) contract {
 	return contract{readsMayLag: d.Has(LaggingReads), sessionsOnly: d.Workload.Name == workloads.Session().Name}
 }
 
-// findWrongAnswer returns a falsified call on whose key the answers break the contract, or nil.
-func findWrongAnswer(calls []*Call, promised contract) *Call {
+// findWrongAnswer returns one of the suspects that was falsified, and on whose key the calls break the contract. It
+// returns nil if there is none.
+func (p contract) findWrongAnswer(suspects, calls []*Call) *Call {
 	isChecked := map[string]bool{}
-	for _, c := range calls {
-		isWatch := c.F == history.Watch || c.F == history.Follow
-		keys := fmt.Sprint(keysOf(c.Input))
-		if c.departure != falsified || isChecked[keys] && !isWatch {
+	for _, c := range suspects {
+		if c.departure != falsified {
 			continue
 		}
-		if promised.isWrong(c, calls) {
+		if isWrongWatch(c, calls, p) {
 			return c
 		}
-		isChecked[keys] = true
+		for _, key := range keysOf(c.Input) {
+			if !isChecked[key] && !p.explains(callsOn(key, calls), key) {
+				return c
+			}
+			isChecked[key] = true
+		}
 	}
 	return nil
-}
-
-// isWrong reports whether the calls on one of c's keys break the contract, or c is a watch that does.
-func (p contract) isWrong(c *Call, calls []*Call) bool {
-	isUnexplained := func(key string) bool { return !p.explains(callsOn(key, calls), key) }
-	return isWrongWatch(c, calls, p) || slices.ContainsFunc(keysOf(c.Input), isUnexplained)
 }
 
 // callsOn returns the calls on a key that may have had an effect or have a result, except for watches.
@@ -139,7 +137,7 @@ func (s *orderSearch) extend(o object) bool {
 
 	for i, c := range s.calls {
 		// With lagging reads, transactions are only serializable, so that none is bound to its time.
-		isTimeless := s.readsMayLag && (c.ReadOnly() || c.F == history.Txn)
+		isTimeless := s.readsMayLag && (c.F == history.Txn || c.ReadOnly())
 		if s.isPlaced[i] == 1 || c.At > firstEnd && !isTimeless {
 			continue
 		}
