@@ -22,7 +22,7 @@ import (
 var kindsWithoutWords = []string{
 	// These are signed with further facts of the run.
 	"not-linearizable", "lost", "missing", "node-crashed", "node-exited", "no-restart", "forbidden-line",
-	"failed-assertion", "broken-invariant", "design",
+	"failed-assertion", "broken-invariant", "design", "wrong-answer-after-faults",
 	// These are no violations.
 	"checkers-disagree", "interrupted", "measurement", "no-answer", "not-understood", "prompt-unknowns", "run-problems",
 	"thin-evidence",

@@ -17,6 +17,7 @@ type faultFeed struct {
 	*history.Recorder
 	leader func() history.NodeID // returns "" if no node leads
 
+	hasBegun  bool              // some fault has
 	injecting map[int]injection // by step
 	targets   []history.NodeID  // of the next call of Inject
 	injected  []history.Span    // not yet taken
@@ -29,6 +30,7 @@ type injection struct {
 }
 
 func (f *faultFeed) Begin(id int, kind, text string, now time.Duration) error {
+	f.hasBegun = true
 	f.injecting[id] = injection{history.Span{ID: id, Kind: kind, Text: text, Start: now}, f.leader()}
 	return f.Recorder.Begin(id, kind, text, now)
 }

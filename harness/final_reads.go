@@ -9,6 +9,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/internal/recovery"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 	"senkei/workloads"
 )
 
@@ -132,13 +133,19 @@ func (r *run) readFromEachNode(ctx context.Context) error {
 
 // readRemainingKeys repeats the final reads of the keys with an acknowledged update, until some node has returned
 // each. The keys that none has by the deadline are recorded in Test.Recovery.
-func (r *run) readRemainingKeys(ctx context.Context, deadline time.Duration) error {
+func (r *run) readRemainingKeys(ctx context.Context, deadline time.Duration) (err error) {
 	if !r.test.mustRecover() {
 		return nil
 	}
 	deadline += finalReadsMargin
 
 	unread, began := r.baseline.Unread(), r.cluster.Now()
+	defer func() { // an interruption must not hide a long wait
+		if waited := r.cluster.Now() - began; err != nil && waited >= r.test.recoveryTime()/2 {
+			r.noteSymptom("no node had returned %s for %v after the faults", textfmt.JoinFirst(unread, 5), waited.Round(time.Second))
+		}
+	}()
+
 	for pause := finalReadsPause; len(unread) > 0 && !r.hasDownNodes(); pause = min(2*pause, finalReadsPauseMax) {
 		isLastRound := r.isOverdue(deadline)
 		asked := r.loop.Counts().Total()

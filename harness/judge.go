@@ -114,8 +114,9 @@ type runJudge struct {
 	workload   workloads.Workload // adapted to the test
 	properties []checker.Property
 
-	byKey  checker.Verdict // on the workload's property, as far as the store promises it; set by check
-	result Result          // begun by check, and completed by write
+	byKey        checker.Verdict // on the workload's property, as far as the store promises it; set by check
+	wrongAnswers wrongAnswers    // set by check
+	result       Result          // begun by check, and completed by write
 }
 
 // needsWholeHistory reports whether a long history must be held in memory instead of being streamed. The
@@ -247,7 +248,7 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 	r.Notes = slices.Concat(r.Notes, t.problemNotes(r.Checks), t.Notes)
 	r.Notes = append(r.Notes, t.descriptionHint(r.Checks, h.Faults)...)
 	r.sortNotes(t)
-	j.dir.sign(&r, t, h.Lookup())
+	j.dir.sign(&r, t, h.Lookup(), j.wrongAnswers)
 	if j.VerdictOnly {
 		j.result = r
 		return nil

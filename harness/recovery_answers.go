@@ -26,8 +26,14 @@ const probeAnswersProperty = "answers after the faults"
 // that would exceed it are left out.
 const probeContextOpsMax = 100_000
 
-// checkProbeAnswers returns a verdict if the probe's answers contradict the history h, or could not be read. The store
-// must have kept its promise in h itself.
+// wrongAnswers holds the violations among the probe's answers. The zero value means that there are none.
+type wrongAnswers struct {
+	verdicts []checker.Verdict
+	extended *judge.History // the history to which they refer
+}
+
+// checkProbeAnswers returns a verdict if the probe's answers contradict the history h, or could not be read. It also sets
+// j.wrongAnswers. The store must have kept its promise in h itself.
 func (j *runJudge) checkProbeAnswers(ctx context.Context, h *judge.History, lim checker.Limits) []checker.Verdict {
 	path := j.dir.files().Probe()
 	extended, err := j.extendWithProbe(h, path)
@@ -35,23 +41,33 @@ func (j *runJudge) checkProbeAnswers(ctx context.Context, h *judge.History, lim 
 		return nil
 	}
 	if err != nil {
-		v := unproved("%v", err)
-		v.Property = probeAnswersProperty
-		return []checker.Verdict{v}
+		return unprovedAnswers(err.Error())
 	}
 
 	// Only a violation counts. The history has given the evidence that a valid verdict needs.
-	for _, v := range j.checkExtended(ctx, judge.Hold(extended), lim) {
-		if v.Status != checker.Invalid {
-			continue
-		}
-		return []checker.Verdict{{
-			Property: probeAnswersProperty, Status: checker.Invalid, Kind: recovery.WrongAnswer, Subject: string(v.Kind),
-			Summary: "the store gave a wrong answer after the final reads",
-			Reason:  fmt.Sprintf("%s The operations after the final reads are in %s.", v.Reason, filepath.Base(path)),
-		}}
+	held := judge.Hold(extended)
+	violations := slices.DeleteFunc(j.checkExtended(ctx, held, lim), func(v checker.Verdict) bool {
+		return v.Status != checker.Invalid
+	})
+	if len(violations) == 0 {
+		return nil
 	}
-	return nil
+
+	reason := fmt.Sprintf("%s The operations after the final reads are in %s.", violations[0].Reason, filepath.Base(path))
+	if !isBuiltIn(j.workload) {
+		return unprovedAnswers(reason + " " + ownWorkloadDoubt + ".")
+	}
+
+	// The verdict has no evidence, because the report can picture only operations of the history.
+	j.wrongAnswers = wrongAnswers{violations, held}
+	return []checker.Verdict{{
+		Property: probeAnswersProperty, Status: checker.Invalid, Kind: recovery.WrongAnswer,
+		Summary: "the store gave a wrong answer after the final reads", Reason: reason,
+	}}
+}
+
+func unprovedAnswers(reason string) []checker.Verdict {
+	return []checker.Verdict{{Property: probeAnswersProperty, Summary: checker.NothingProved, Reason: reason}}
 }
 
 // extendWithProbe returns the operations of the probe at path, after those of h on the same keys.

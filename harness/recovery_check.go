@@ -14,6 +14,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/nemesis"
+	"senkei/workloads"
 )
 
 // This file judges how the store came back from the faults. Packages recovery and expect find the failures. What is
@@ -69,6 +70,15 @@ func evidenceAfterHealing(r Recorded) (checker.Property, error) {
 	}})
 }
 
+// ownWorkloadDoubt applies to a workload that is not built in. The probe makes up its own requests, and knows nothing of
+// the rules that such a workload keeps.
+const ownWorkloadDoubt = "Senkei made up these requests, and they may not suit your workload"
+
+func isBuiltIn(w workloads.Workload) bool {
+	_, err := workloads.Named(w.Name)
+	return err == nil
+}
+
 // doubtAboutGaps says why the store need not be to blame if only a part of it does not work.
 func (r Recorded) doubtAboutGaps() string {
 	t := r.Test
@@ -77,6 +87,9 @@ func (r Recorded) doubtAboutGaps() string {
 	}
 	if doubt := cmp.Or(t.doubtAboutFaults(), r.doubtAboutMachine(t.Nodes)); doubt != "" {
 		return doubt
+	}
+	if !isBuiltIn(r.Workload) {
+		return ownWorkloadDoubt
 	}
 	if !t.onVirtualTime() {
 		return "On a real clock, a busy machine or the way to the nodes may be to blame"

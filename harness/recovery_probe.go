@@ -8,6 +8,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/internal/recovery"
+	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -35,6 +36,17 @@ func (t Test) newBaseline(w workloads.Workload) *recovery.Baseline {
 		Nodes: t.clientNodes(), Count: t.Clients, AskLeader: t.AsksLeader, Timeout: time.Duration(t.OpTimeout),
 		Object: w.Object, Lag: t.promiseFor(w.Property).Lag, OnVirtualTime: t.onVirtualTime(),
 	})
+}
+
+// addToBaseline passes a completed operation of the history on to the baseline.
+func (r *run) addToBaseline(op history.Op) {
+	if !r.test.mustRecover() {
+		return
+	}
+	if r.faults.hasBegun {
+		r.baseline.BeginFaults()
+	}
+	r.baseline.Add(op)
 }
 
 // gatherEvidence records in Test.Recovery what worked before the faults, and does not work by the deadline. serves says
@@ -108,8 +120,12 @@ func (r *run) probe(ctx context.Context, deadline time.Duration) (err error) {
 	over := func() bool {
 		return r.loop.Exhausted() || r.hasDownNodes() || probe.IsFailing() && r.isOverdue(limit())
 	}
-	for err == nil && !over() && r.cluster.Now() < limit()+healTimeout {
-		err = r.drive(ctx, phaseProbing, limit()+healTimeout, over)
+	hardLimit := func() time.Duration { return limit() + r.test.recoveryTime() + healTimeout }
+	for err == nil && !over() && r.cluster.Now() < hardLimit() {
+		err = r.drive(ctx, phaseProbing, hardLimit(), over)
+	}
+	if err == nil && !over() {
+		r.noteSymptom("the operations after the final reads did not end")
 	}
 
 	probe.Stop()

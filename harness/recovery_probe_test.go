@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"strconv"
 	"testing"
 	"time"
 
@@ -56,11 +57,16 @@ func (s *damagedStore) Invoke(p history.Process, n history.NodeID, in history.In
 	s.fake.Invoke(p, n, in)
 }
 
-// run returns the result of a run on the given runtime, in which n1 is down from 2 s to 3 s.
+// run returns the result of [runWithAKill] with one client for each node.
 func (s *damagedStore) run(t *testing.T, runtime string) (Dir, Result) {
 	s.fake = newFake()
+	return runWithAKill(t, s, s.Nodes(), runtime, 3)
+}
+
+// runWithAKill returns the result of a run as if on the named runtime, in which n1 is down from 2 s to 3 s.
+func runWithAKill(t *testing.T, s cluster.Runtime, nodes []history.NodeID, runtime string, clients int) (Dir, Result) {
 	test := Test{
-		Runtime: runtime, Nodes: s.Nodes(), Clients: 3, Keys: 1, OpsPerKey: 30, Rate: 60, Seed: 1,
+		Runtime: runtime, Nodes: nodes, Clients: clients, Keys: 1, OpsPerKey: 30, Rate: 60, Seed: 1,
 		Time: Duration(4 * time.Second), Recover: Duration(20 * time.Second),
 	}
 	parts := Parts{
@@ -84,7 +90,7 @@ func TestMissingEvidenceIsNamedAndOnVirtualTimeAFailure(t *testing.T) {
 	}{
 		"recovery: a key cannot be read": {
 			damagedStore{fails: func(_ time.Duration, _ history.NodeID, in history.Input) bool { return in.Key == "k2" }},
-			"No node returned k2 after the faults",
+			"No node returned k2 at the end of the run",
 		},
 		"recovery: no cas has an effect": {
 			damagedStore{fails: func(_ time.Duration, _ history.NodeID, in history.Input) bool { return in.F == history.CAS }},
@@ -113,6 +119,56 @@ func TestMissingEvidenceIsNamedAndOnVirtualTimeAFailure(t *testing.T) {
 	}
 }
 
+// restrictedStore is a fake cluster that refuses some requests by design, from its start on.
+type restrictedStore struct {
+	damagedStore
+	refuses func(s *fake, n history.NodeID, in history.Input) bool
+}
+
+func (s *restrictedStore) Start(context.Context, cluster.System, history.Object, []history.NodeID) (cluster.Cluster, error) {
+	return s, nil
+}
+
+func (s *restrictedStore) Invoke(p history.Process, n history.NodeID, in history.Input) {
+	s.dead = s.refuses(s.fake, n, in)
+	s.fake.Invoke(p, n, in)
+}
+
+func TestTheProbeDemandsNothingThatNeverWorked(t *testing.T) {
+	number := func(key string) int {
+		n, err := strconv.Atoi(key[1:])
+		require.NoError(t, err)
+		return n
+	}
+	updates := map[string]int{}
+
+	for name, refuses := range map[string]func(*fake, history.NodeID, history.Input) bool{
+		"a read of an empty key is an error": func(s *fake, _ history.NodeID, in history.Input) bool {
+			return in.ReadOnly() && s.values[in.Key] == history.Absent
+		},
+		"each key lives on two nodes": func(s *fake, n history.NodeID, in history.Input) bool {
+			return n == s.Nodes()[number(in.Key)%3]
+		},
+		"an old leader passes requests on": func(s *fake, n history.NodeID, _ history.Input) bool {
+			return n == "n3" || n == "n2" && s.now < 3*time.Second || n == "n1" && s.now > 5*time.Second
+		},
+		"only some keys exist": func(_ *fake, _ history.NodeID, in history.Input) bool { return number(in.Key) > 40 },
+		"a key can be full": func(_ *fake, _ history.NodeID, in history.Input) bool {
+			if !in.ReadOnly() {
+				updates[in.Key]++
+			}
+			return !in.ReadOnly() && updates[in.Key] > 6
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := &restrictedStore{refuses: refuses}
+			s.fake = newFake()
+			_, r := runWithAKill(t, s, s.Nodes(), Virtual, 6)
+			require.Equal(t, "valid", r.Verdict, r.Reason)
+		})
+	}
+}
+
 func TestAStoreHasItsTimeToRecoverEachKey(t *testing.T) {
 	s := damagedStore{fails: func(since time.Duration, _ history.NodeID, in history.Input) bool {
 		return in.Key == "k2" && since < 15*time.Second
@@ -133,6 +189,7 @@ func TestAWrongAnswerToTheProbeIsAViolation(t *testing.T) {
 	dir, r := s.run(t, "local")
 	require.Equal(t, "invalid", r.Verdict, r.Reason)
 	require.Equal(t, recovery.WrongAnswer, r.Checks.Kind)
+	require.Contains(t, r.Signature.String(), "linearizability: stale read")
 
 	// Earlier releases stored no probe.
 	require.NoError(t, os.Remove(dir.files().Probe()))

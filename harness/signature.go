@@ -80,12 +80,12 @@ func (d Dir) signStored(r *Result) {
 	})
 
 	signed := Result{Checks: signature.WithKinds(r.Checks, formerKinds), Faults: r.Faults}
-	d.sign(&signed, t, func(key string) ([]history.Op, error) { return byKey()[key], nil })
+	d.sign(&signed, t, func(key string) ([]history.Op, error) { return byKey()[key], nil }, wrongAnswers{})
 	r.Signature, r.Failures = signed.Signature, signed.Failures
 }
 
 // sign sets the signature and the failures of r, the result of the run in d.
-func (d Dir) sign(r *Result, t Test, lookup func(key string) ([]history.Op, error)) {
+func (d Dir) sign(r *Result, t Test, lookup func(key string) ([]history.Op, error), probe wrongAnswers) {
 	if r.Checks.Status != checker.Invalid && !r.NodeFailed() {
 		return
 	}
@@ -104,6 +104,9 @@ func (d Dir) sign(r *Result, t Test, lookup func(key string) ([]history.Op, erro
 			ofNodes = append(ofNodes, d.loggedFailures(t, v, excusedNodes(applied))...)
 		case v.Kind == expect.NoService || v.Kind == recovery.ReadOnly || v.Kind == replicas.Stuck || recovery.IsGap(v.Kind):
 			ofService = ofService.With(signature.Run{}.Failures(v)...)
+		case v.Kind == recovery.WrongAnswer && probe.extended != nil:
+			// A bug has the same signature whether the workload met it or the probe.
+			ofHistory, lookup = append(ofHistory, probe.verdicts...), probe.extended.Lookup()
 		case v.Kind != brokenInvariant && v.Kind != checker.DesignDiffers:
 			ofHistory = append(ofHistory, v)
 		}

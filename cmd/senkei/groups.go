@@ -63,7 +63,7 @@ func (v *verdictText) addGroups(t *tally.Tally, groups []tally.Group) {
 	}
 	v.addExamples(examples...)
 	if leadsWithBrokenOrder(groups) {
-		v.warn("Only POSIX allows these failures: they need a power cut that ext4 and XFS prevent. They may hide " +
+		v.warn("Only POSIX allows these failures: they need a state that ext4 and XFS never leave. They may hide " +
 			"failures that real disks allow, which --disk journal looks for.")
 	}
 	v.listGroups(t, groups)

@@ -106,6 +106,9 @@ func (s Served) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span
 		}
 		v.Reason = fmt.Sprintf("The last operation succeeded at %s. %s, for %s.",
 			formatTime(t.last), undone, formatDelay(silent))
+		if t.failed.Err != "" && len(s.Notes) == 0 { // notes quote the nodes themselves
+			v.Reason += " " + textfmt.Sentence(checker.Cause(t.failed))
+		}
 	}
 	if v.Status == checker.Invalid || t.last == 0 {
 		for _, note := range s.Notes {

@@ -33,8 +33,15 @@ type Baseline struct {
 	keys    map[string]*keyRecord // by the key of an operation, or of a part of a transaction
 	order   []string              // the keys, oldest first
 	watches map[uint64]*watch     // by history.Cursor.Watch
-	numbers numbers
 	sharing sharing
+
+	keyNumbers, valueNumbers numbers
+	// restrictions is set when a probe begins.
+	restrictions restrictions
+	// hasFaults is set once the first fault has begun.
+	hasFaults bool
+	// readsEmptyKeys is set once a key without a value has been read. Some stores take that for an error.
+	readsEmptyKeys bool
 
 	// watchedNodes lists the nodes that have accepted a lasting watch.
 	watchedNodes []history.NodeID
@@ -52,6 +59,7 @@ type Baseline struct {
 type kindRecord struct {
 	sample history.Input // the one with the longest value, since long values take other paths through a store
 	nodes  []history.NodeID
+	lastAt map[history.NodeID]time.Duration // when the latest one ended
 }
 
 // keyRecord describes the operations on one key.
@@ -61,6 +69,7 @@ type keyRecord struct {
 	holders int
 	// failures lists the kinds of operation whose latest try through some node failed.
 	failures []failure
+	accesses accesses
 
 	// The remaining fields concern only the reads since [Baseline.BeginFinalReads].
 	isRead      bool
@@ -113,6 +122,9 @@ func (b *Baseline) Add(op history.Op) {
 	}
 
 	b.sharing.add(op)
+	if !b.hasFaults {
+		b.sharing.addEarly(op)
+	}
 	for _, part := range partsOf(op.In) {
 		b.addPart(part, op)
 	}
@@ -122,12 +134,13 @@ func (b *Baseline) Add(op history.Op) {
 func (b *Baseline) addEffect(k kind, op history.Op) {
 	record := b.kinds[k]
 	if record == nil {
-		record = &kindRecord{}
+		record = &kindRecord{lastAt: map[history.NodeID]time.Duration{}}
 		b.kinds[k] = record
 	}
 	if !slices.Contains(record.nodes, op.Node) {
 		record.nodes = append(record.nodes, op.Node)
 	}
+	record.lastAt[op.Node] = op.End
 	if len(op.In.Value) >= len(record.sample.Value) {
 		record.sample = op.In
 	}
@@ -142,12 +155,17 @@ func (b *Baseline) addPart(part history.Input, op history.Op) {
 	if key == nil {
 		key = &keyRecord{}
 		b.keys[part.Key], b.order = key, append(b.order, part.Key)
-		b.numbers.note(part.Key)
+		b.keyNumbers.note(part.Key)
 	}
 	if kindOf(part).stores() {
-		b.numbers.note(string(part.Value))
+		b.valueNumbers.note(string(part.Value))
 		key.isWritten = key.isWritten || hadEffect(op)
 	}
+
+	if op.In.F == history.Read && op.Outcome == history.OK && op.Out.Value == history.Absent {
+		b.readsEmptyKeys = true
+	}
+	key.accesses.add(op, !b.hasFaults)
 
 	attempt := failure{kindOf(op.In), op.Node}
 	key.failures = slices.DeleteFunc(key.failures, func(f failure) bool { return f == attempt })
@@ -173,8 +191,12 @@ func (b *Baseline) addPart(part history.Input, op history.Op) {
 	}
 }
 
+// BeginFaults says that the first fault has begun.
+func (b *Baseline) BeginFaults() { b.hasFaults = true }
+
 // BeginFinalReads says that the faults are over, and that the operations from now on are the workload's final reads.
 func (b *Baseline) BeginFinalReads() {
+	b.sharing.discountHandovers(b.clients.Nodes)
 	for _, key := range b.keys {
 		key.isRead, key.failedReads = false, 0
 	}
@@ -217,6 +239,18 @@ func (b *Baseline) keysBySuspicion() []string {
 
 // HasStored reports whether any operation has stored something.
 func (b *Baseline) HasStored() bool { return b.lastUpdate > 0 }
+
+// lastSuccess returns when an operation of kind k last had an effect through node n, or through any if n is empty.
+func (b *Baseline) lastSuccess(k kind, n history.NodeID) (at time.Duration) {
+	if record := b.kinds[k]; record != nil {
+		for _, node := range record.nodes {
+			if n == "" || n == node {
+				at = max(at, record.lastAt[node])
+			}
+		}
+	}
+	return at
+}
 
 // OwesReads reports whether node n itself must serve reads after the faults.
 func (b *Baseline) OwesReads(n history.NodeID) bool {

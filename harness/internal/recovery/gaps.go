@@ -3,6 +3,7 @@ package recovery
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"senkei/checker"
@@ -42,6 +43,10 @@ type Gap struct {
 	Unclear bool          `json:"unclear,omitempty"`
 	Cause   string        `json:"cause,omitempty"` // quotes the last failure
 	Until   time.Duration `json:"until"`
+	// MayBeFull is set if an old key refused updates, as it would in a store that limits the size of a key.
+	MayBeFull bool `json:"may_be_full,omitempty"`
+	// LastSuccess is when such an operation last had an effect in the history, or 0 if the gap is of another kind.
+	LastSuccess time.Duration `json:"last_success,omitempty"`
 }
 
 // keysMax bounds Gap.Keys.
@@ -92,7 +97,9 @@ func (all Gaps) With(g Gap) Gaps {
 	if known.Unclear && !g.Unclear {
 		known.Unclear, known.Cause = false, g.Cause
 	}
+	known.MayBeFull = known.MayBeFull && g.MayBeFull
 	known.Failures += g.Failures
+	known.LastSuccess = max(known.LastSuccess, g.LastSuccess)
 	known.Until = max(known.Until, g.Until)
 	return all
 }
@@ -128,15 +135,17 @@ func (g Gap) verdict(doubt string) checker.Verdict {
 	switch {
 	case g.Unclear:
 		doubt = "The description or the client may be at fault"
+	case g.MayBeFull:
+		doubt = "If the store limits what one key can hold, lower --ops-per-key"
 	case g.Failures < FailuresMin:
 		doubt = "These are too few to blame the store"
 	}
 
 	summary, missing := g.describe()
-	reason := fmt.Sprintf("%s after the faults, in %s until %.1f s.",
-		missing, textfmt.Count(g.Failures, "attempt"), g.Until.Seconds())
-	if g.Cause != "" {
-		reason += " " + textfmt.Sentence(g.Cause)
+	reason := fmt.Sprintf("%s at the end of the run, in %s until %.1f s: %s.",
+		missing, textfmt.Count(g.Failures, "attempt"), g.Until.Seconds(), strings.TrimSuffix(g.Cause, "."))
+	if g.LastSuccess > 0 {
+		reason += fmt.Sprintf(" The last one succeeded at %.1f s.", g.LastSuccess.Seconds())
 	}
 
 	v := blame(g.Kind, summary, reason, doubt)
@@ -165,7 +174,7 @@ func (g Gap) describe() (summary, missing string) {
 	case Silent:
 		return "a node stopped answering", nodes + " ran, but did not answer"
 	default:
-		return "an operation that had worked never had an effect again", "No " + g.Function + where + " had an effect"
+		return "the operation " + g.Function + " stopped working", "No " + g.Function + where + " had an effect"
 	}
 }
 

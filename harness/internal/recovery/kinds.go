@@ -59,6 +59,12 @@ func hadEffect(op history.Op) bool {
 	}
 }
 
+// isRoutineRefusal reports whether op failed as it may in any store: a lock was held, or a transaction conflicted with
+// another.
+func isRoutineRefusal(op history.Op) bool {
+	return op.Outcome == history.Failed && (op.In.F == history.Acquire || op.In.F == history.Txn)
+}
+
 // partsOf returns the requests on single keys of which in consists.
 func partsOf(in history.Input) (parts []history.Input) {
 	if in.F != history.Txn {

@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// numbers makes keys and values that a run has not used yet, in the form of those that it has. Every workload numbers
-// its keys and values, so a new one is an old one with a higher number: k7 becomes k312, and " 17...." becomes
-// " 313....". The checkers depend on values being unique.
+// numbers makes keys or values that a run has not used yet, in the form of those that it has. Every workload numbers
+// them, so a new one is an old one with the next number, as a longer run would have it: k7 becomes k12, and " 17...."
+// becomes " 313...". The checkers depend on values being unique.
 type numbers struct{ highest int64 }
 
 // note records the number in a key or a value.

@@ -40,6 +40,7 @@ type Probe struct {
 
 // NewProbe returns a probe that begins at the given time. The baseline takes no further operations.
 func (b *Baseline) NewProbe(now time.Duration) *Probe {
+	b.restrictions = b.findRestrictions()
 	p := &Probe{baseline: b, open: map[history.Process]*script{}, lastProgress: now}
 	switch {
 	case b.isDataGone:
@@ -233,7 +234,7 @@ func (p *Probe) Finish(r *Record, until time.Duration) {
 		if s.failures == 0 || s.isWithinLag { // the probe ended because of another script
 			continue
 		}
-		gap := s.gap(until)
+		gap := s.gap(b, until)
 		if p.hasStored || !s.failedStep.kind.stores() {
 			r.Gaps = r.Gaps.With(gap)
 			continue

@@ -76,8 +76,9 @@ func (s *script) request(b *Baseline) history.Input {
 	if record := b.kinds[k]; record != nil {
 		sample = record.sample
 	}
+	s.key = cmp.Or(s.key, s.oldKey)
 	if s.key == "" {
-		s.key = cmp.Or(s.oldKey, b.newKey(sample))
+		s.key = b.newKey(sample)
 	}
 
 	if s.mustFree || s.steps[s.at].isForced {
@@ -107,7 +108,7 @@ func (s *script) request(b *Baseline) history.Input {
 // newKey returns a key that the run has not used, in the form of the key of sample.
 func (b *Baseline) newKey(sample history.Input) string {
 	key := partsOf(sample)[0].Key
-	if renumbered, ok := b.numbers.renumber(key); ok {
+	if renumbered, ok := b.keyNumbers.renumber(key); ok {
 		return renumbered
 	}
 	return key // the workload has fixed keys, and the store may know no others
@@ -118,7 +119,7 @@ func (b *Baseline) newValue(sample history.Value) history.Value {
 	if b.clients.Object == history.OnCounter || b.clients.Object == history.OnBank {
 		return sample
 	}
-	value, _ := b.numbers.renumber(string(sample))
+	value, _ := b.valueNumbers.renumber(string(sample))
 	return history.Value(value)
 }
 
@@ -144,6 +145,8 @@ func (s *script) complete(b *Baseline, op history.Op) (progressed bool) {
 		s.survey.complete(b, s, op)
 		return true
 	case current.needsOnlyAnswer && !b.sharing.timedOut(op):
+		s.at++
+	case current.mayFail && op.Outcome != history.OK:
 		s.at++
 	case current.isForced:
 		b.canFreeLocks = op.Outcome == history.OK
@@ -191,8 +194,10 @@ func (s *script) learn(op history.Op) {
 	switch op.In.F {
 	case history.Write, history.CAS:
 		s.value, s.revision = op.In.Value, op.Out.Revision
-	case history.Read, history.Acquire:
+	case history.Read:
 		s.value = op.Out.Value
+	case history.Acquire:
+		s.value = cmp.Or(op.Out.Value, op.In.Value) // a token, or else the owner
 	case history.Append:
 		s.offset = op.Out.Value
 	}
@@ -301,7 +306,7 @@ func (s *script) testsOldLock() bool {
 }
 
 // gap describes the step that last failed. until is when the probe stopped trying.
-func (s *script) gap(until time.Duration) Gap {
+func (s *script) gap(b *Baseline, until time.Duration) Gap {
 	failed := s.failedStep
 
 	var what checker.Kind
@@ -322,6 +327,9 @@ func (s *script) gap(until time.Duration) Gap {
 	if what == NoEffect {
 		gap.Function = string(failed.kind)
 	}
+	if what == NoEffect && s.oldKey == "" {
+		gap.LastSuccess = b.lastSuccess(failed.kind, failed.node)
+	}
 	if failed.node != "" {
 		gap.Nodes = []history.NodeID{failed.node}
 	}
@@ -331,8 +339,8 @@ func (s *script) gap(until time.Duration) Gap {
 
 	// Some stores let only the connection that holds a lock release it, and a client replaces its connection after a
 	// failure.
-	if s.testsOldLock() && s.lastFailure.Outcome == history.Failed {
-		gap.Unclear = true
-	}
+	isRefused := s.lastFailure.Outcome == history.Failed
+	gap.Unclear = gap.Unclear || isRefused && s.testsOldLock()
+	gap.MayBeFull = isRefused && s.oldKey != "" && failed.kind.stores()
 	return gap
 }

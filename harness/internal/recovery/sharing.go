@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"slices"
 	"time"
 
 	"senkei/history"
@@ -18,7 +19,10 @@ import (
 //
 // A streak stays on one key, because a sharded store has another leader for each. But a slow store may serve too few
 // operations on a key one after another. So it also counts if the node keeps changing, on whichever keys, before the
-// run's very first failure. If the history shows neither, a [survey] decides.
+// run's very first failure.
+//
+// An old leader may pass requests on for a while, and so make a streak with the new one. Streaks therefore do not count
+// if a node refused everything before the first fault. If the history leaves the question open, a [survey] decides.
 type sharing struct {
 	reads, updates streaks
 
@@ -40,11 +44,16 @@ const (
 
 // streaks holds the current streak of each key, until one of them is long enough.
 type streaks struct {
-	isShared bool
-	byKey    map[string]*streak
+	isShared     bool
+	isDiscounted bool // see [sharing.discountHandovers]
+	byKey        map[string]*streak
 
 	opening       streak // the successes before the first failure
 	isOpeningOver bool
+
+	// Before the first fault, these nodes served, and the others failed so often.
+	earlyServers  []history.NodeID
+	earlyFailures map[history.NodeID]int
 }
 
 type streak struct {
@@ -54,8 +63,33 @@ type streak struct {
 }
 
 func newSharing(timeout time.Duration) sharing {
-	return sharing{
-		reads: streaks{byKey: map[string]*streak{}}, updates: streaks{byKey: map[string]*streak{}}, timeout: timeout,
+	return sharing{reads: newStreaks(), updates: newStreaks(), timeout: timeout}
+}
+
+func newStreaks() streaks {
+	return streaks{byKey: map[string]*streak{}, earlyFailures: map[history.NodeID]int{}}
+}
+
+// addEarly takes in an operation that completed before the first fault.
+func (s *sharing) addEarly(op history.Op) {
+	streaks := s.streaksOf(kindOf(op.In))
+	switch {
+	case slices.Contains(streaks.earlyServers, op.Node), isRoutineRefusal(op):
+	case op.Outcome == history.OK:
+		streaks.earlyServers = append(streaks.earlyServers, op.Node)
+		delete(streaks.earlyFailures, op.Node)
+	case len(streaks.earlyServers) > 0:
+		streaks.earlyFailures[op.Node]++
+	}
+}
+
+// discountHandovers withdraws the evidence of the streaks if one of the nodes only refused before the first fault.
+func (s *sharing) discountHandovers(nodes []history.NodeID) {
+	for _, streaks := range []*streaks{&s.reads, &s.updates} {
+		onlyRefused := func(n history.NodeID) bool { return streaks.earlyFailures[n] >= FailuresMin }
+		if slices.ContainsFunc(nodes, onlyRefused) {
+			streaks.isShared, streaks.isDiscounted = false, true
+		}
 	}
 }
 
@@ -100,6 +134,9 @@ func (s *sharing) add(op history.Op) {
 }
 
 func (s *streaks) add(op history.Op) {
+	if s.isDiscounted {
+		return
+	}
 	if !s.isShared {
 		s.addToOpening(op)
 	}

@@ -17,6 +17,8 @@ type step struct {
 	needsOnlyAnswer bool
 	// needsNewValue is set for a read that must return something else than the reads before the script's first update.
 	needsNewValue bool
+	// mayFail is set for the read of a key without a value, if the store may take that for an error.
+	mayFail bool
 	// isForced is set for a release by another client than the holder. The store may refuse it.
 	isForced bool
 }
@@ -61,12 +63,20 @@ func (b *Baseline) pin(n history.NodeID, steps []step) []step {
 	return steps
 }
 
-// readsThrough returns the steps that read a key through each of the nodes that owes that. If none does, any node may
+// pinOnKey is like pin, for steps on the given key. It is empty for a new key.
+func (b *Baseline) pinOnKey(n history.NodeID, key string, steps []step) []step {
+	if !b.holds(n, key) {
+		return steps
+	}
+	return b.pin(n, steps)
+}
+
+// readsThrough returns the steps that read key through each of the nodes that owes that. If none does, any node may
 // serve them.
-func (b *Baseline) readsThrough(nodes ...history.NodeID) (steps []step) {
+func (b *Baseline) readsThrough(key string, nodes ...history.NodeID) (steps []step) {
 	reads := b.stepsOf(readingKinds...)
 	for _, n := range nodes {
-		if b.OwesReads(n) {
+		if b.OwesReads(n) && b.holds(n, key) {
 			steps = append(steps, b.pin(n, reads)...)
 		}
 	}
@@ -76,24 +86,33 @@ func (b *Baseline) readsThrough(nodes ...history.NodeID) (steps []step) {
 	return steps
 }
 
-// updatesThrough returns the steps that use every kind of operation through node n, except lasting watches. The updates
-// are read back through the given readers.
-func (b *Baseline) updatesThrough(n history.NodeID, readers ...history.NodeID) []step {
-	steps := b.pin(n, b.stepsOf(storingKinds...))
+// emptyReadsThrough is like readsThrough, for a key that may have no value.
+func (b *Baseline) emptyReadsThrough(key string, nodes ...history.NodeID) []step {
+	steps := b.readsThrough(key, nodes...)
+	for i := range steps {
+		steps[i].mayFail = !b.readsEmptyKeys
+	}
+	return steps
+}
+
+// updatesThrough returns the steps that use every kind of operation on key through node n, except lasting watches. The
+// updates are read back through the given readers.
+func (b *Baseline) updatesThrough(n history.NodeID, key string, readers ...history.NodeID) []step {
+	steps := b.pinOnKey(n, key, b.stepsOf(storingKinds...))
 	if b.kinds[kind(history.Watch)] != nil {
 		// A watch starts just before the latest change. The second write keeps that from being revision 0, to which
 		// stores give special meanings.
-		steps = append(steps, b.pin(n, b.stepsOf(kind(history.Write), kind(history.Watch)))...)
+		steps = append(steps, b.pinOnKey(n, key, b.stepsOf(kind(history.Write), kind(history.Watch)))...)
 	}
 
 	// The checker rejects a stale read, unless the store may lag. Then the script itself waits for the update to show.
-	for _, read := range b.readsThrough(readers...) {
+	for _, read := range b.readsThrough(key, readers...) {
 		read.needsNewValue = b.clients.Lag > 0 && b.HasStored()
 		steps = append(steps, read)
 	}
 
 	if removals := b.stepsOf(removingKinds...); len(removals) > 0 {
-		steps = slices.Concat(steps, b.pin(n, removals), b.readsThrough(n))
+		steps = slices.Concat(steps, b.pinOnKey(n, key, removals), b.emptyReadsThrough(key, n))
 	}
 
 	// Locks and IDs cannot be read. Only a second round shows that the store has kept the updates of the first.
@@ -105,7 +124,7 @@ func (b *Baseline) updatesThrough(n history.NodeID, readers ...history.NodeID) [
 
 // newKeySteps returns the steps that test node n on a new key.
 func (b *Baseline) newKeySteps(n history.NodeID) []step {
-	return append(b.readsThrough(n), b.updatesThrough(n, n)...)
+	return append(b.emptyReadsThrough("", n), b.updatesThrough(n, "", n)...)
 }
 
 // oldKeySteps returns the steps that test one of the workload's keys.
@@ -122,9 +141,16 @@ func (b *Baseline) oldKeySteps(key string, n history.NodeID) []step {
 		updaters = []history.NodeID{n}
 	}
 
-	steps := b.readsThrough(all...)
+	steps := b.readsThrough(key, all...)
+	if !b.keys[key].isWritten {
+		steps = b.emptyReadsThrough(key, all...)
+	}
+	if b.restrictions.limitsKeys {
+		return steps
+	}
+
 	for _, updater := range updaters {
-		steps = append(steps, b.updatesThrough(updater, all...)...)
+		steps = append(steps, b.updatesThrough(updater, key, all...)...)
 	}
 	return steps
 }

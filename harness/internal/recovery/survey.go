@@ -7,12 +7,13 @@ import (
 )
 
 // survey finds out whether the nodes share a kind of operation, if the history has left that open. It sends operations
-// on one new key to two nodes in turn. If all succeed, neither node serves merely as the leader. If one fails, the survey
+// on one key to two nodes in turn. If all succeed, neither node serves merely as the leader. If one fails, the survey
 // begins again without that node.
 //
 // A survey demands nothing. It only decides which nodes owe that kind of operation.
 type survey struct {
 	steps      []step           // for one turn of one node
+	key        string           // of the workload; if empty, each attempt takes a new key
 	candidates []history.NodeID // the nodes that have not failed in the survey
 }
 
@@ -34,14 +35,21 @@ func (b *Baseline) surveys() (all []*survey) {
 		if b.sharing.timeouts > 0 {
 			candidates = b.kinds[steps[0].kind].nodes
 		}
-		all = append(all, &survey{steps: steps, candidates: slices.Clone(candidates)})
+		v := &survey{steps: steps, candidates: slices.Clone(candidates)}
+
+		// Some stores take the read of a new key for an error.
+		isWritten := func(key string) bool { return b.keys[key].isWritten }
+		if i := slices.IndexFunc(b.order, isWritten); i >= 0 && steps[0].kind.isReadOnly() && !b.readsEmptyKeys {
+			v.key = b.order[i]
+		}
+		all = append(all, v)
 	}
 	return all
 }
 
 // script returns the survey's next attempt. It has no steps if fewer than two nodes are left.
 func (v *survey) script() *script {
-	s := &script{survey: v}
+	s := &script{survey: v, key: v.key}
 	if len(v.candidates) < 2 {
 		return s
 	}

@@ -22,7 +22,7 @@ func (f *Facts) describeJournalOrder(r Run, cuts []diskloss.Cut) string {
 	case r.NeedsBrokenOrder:
 		return fmt.Sprintf("%s They %s (%s, power cut at %s).", onlyPOSIX, loss.DescribeOrder(), cut.Node, Seconds(cut.At))
 	}
-	return fmt.Sprintf("ext4 and XFS prevent part of what %s lost at %s, so try `--disk journal`. "+
+	return fmt.Sprintf("ext4 and XFS would have kept part of what %s lost at %s, so try `--disk journal`. "+
 		"They %s, but the failure may have another cause.", cut.Node, Seconds(cut.At), loss.DescribeOrder())
 }
 

@@ -65,12 +65,11 @@ var wordsByKind = map[checker.Kind]words{
 	"read-only":            {"writes after the faults", "the store never accepted another write"},
 
 	// The evidence after the faults.
-	"key-unreadable":            {"recovery", "a key cannot be read"},
-	"operation-without-effect":  {"recovery", "no {} has an effect"},
-	"watch-mute":                {"recovery", "a watch delivers nothing"},
-	"update-never-shown":        {"recovery", "reads never show an update"},
-	"node-silent":               {"recovery", "a node does not answer"},
-	"wrong-answer-after-faults": {"recovery", "a wrong answer: {}"},
+	"key-unreadable":           {"recovery", "a key cannot be read"},
+	"operation-without-effect": {"recovery", "no {} has an effect"},
+	"watch-mute":               {"recovery", "a watch delivers nothing"},
+	"update-never-shown":       {"recovery", "reads never show an update"},
+	"node-silent":              {"recovery", "a node does not answer"},
 
 	// Maelstrom's workloads.
 	"no-echo":            {"echo", "a text did not come back"},
