@@ -42,7 +42,7 @@ type script struct {
 	oldValues  []history.Value // the results of the reads before the first update
 	offset     history.Value   // of the entry that the script has appended to a log, if the store returned it
 
-	failures    int
+	failures    int // since the script last came further
 	lastFailure history.Op
 	failedStep  step
 	// isWithinLag is set if the latest failure was a stale read that the store's promise still allowed.
@@ -176,10 +176,14 @@ func (s *script) isStale(op history.Op) bool {
 	}
 }
 
+// noteProgress reports whether the script has come further than ever before. If so, its failures are forgotten.
+// Otherwise a store that fails only now and then would have ever fewer tries for each later step.
 func (s *script) noteProgress() (progressed bool) {
-	progressed = s.at > s.furthest
-	s.furthest = max(s.furthest, s.at)
-	return progressed
+	if s.at <= s.furthest {
+		return false
+	}
+	s.furthest, s.failures = s.at, 0
+	return true
 }
 
 // learn records what the later steps need to know of an operation that had an effect.
