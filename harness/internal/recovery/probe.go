@@ -203,6 +203,11 @@ func (p *Probe) Done(op history.Op) {
 	delete(p.open, op.Process)
 	p.baseline.nameClient(&op)
 
+	// A script that has started over must not lose the failure for which the probe was stopped to a read that only lags.
+	if p.isStopped && s.isStale(op) {
+		return
+	}
+
 	if kindOf(op.In).stores() && hadEffect(op) {
 		p.hasStored, p.updater = true, s.via
 	}
