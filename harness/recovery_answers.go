@@ -133,14 +133,17 @@ func (j *runJudge) checkExtended(ctx context.Context, extended *judge.History, l
 	promised := j.test.promiseChecker(extended, p)
 	lim.Orders = false
 
-	// Of what the weak models forbid, convergence covers the answers that are wrong at any time.
 	if !promised.IsWeak() || promise.IsTransactional(p) {
 		_, allowed := promised.CheckProperty(ctx, p, lim)
 		all = append(all, allowed)
-	} else if converges := (promise.Promise{Model: consistency.Eventual}).Convergence(p, promised.Lag); converges != nil {
-		if len(j.test.Outages) == 0 {
-			all = append(all, promised.CheckConvergence(ctx, converges, lim))
-		}
+	}
+
+	// Of what the weak models forbid, convergence covers the answers that are wrong at any time. The session guarantees
+	// need it too, because they say nothing about a value that nobody wrote.
+	converges := promise.Promise{Model: consistency.Eventual}.Convergence(p, j.test.recoveryTime())
+	isWeak := promised.IsWeak() || p == consistency.Sessions()
+	if isWeak && converges != nil && len(j.test.Outages) == 0 {
+		all = append(all, promised.CheckConvergence(ctx, converges, lim))
 	}
 
 	if log, _ := changeLog(j.dir.recorded(j.test, j.workload)); log != nil { // it reads no file, and cannot fail

@@ -62,12 +62,16 @@ func (a *accesses) add(op history.Op, isEarly bool) {
 
 // findRestrictions returns the restrictions that the history shows.
 func (b *Baseline) findRestrictions() (r restrictions) {
+	hasReads := len(b.stepsOf(readingKinds...)) > 0
 	for _, name := range b.order {
 		a := b.keys[name].accesses
 		r.limitsKeys = r.limitsKeys || a.failedUpdates >= FailuresMin
 
 		// The final reads ask every node for every key, so a node that merely stumbled has served the key since.
 		for _, failed := range a.failedEarly {
+			if failed.isUpdate && hasReads { // followers may refuse updates of any key, so reads tell better
+				continue
+			}
 			hasServed := slices.ContainsFunc(a.served, func(served access) bool { return served.node == failed.node })
 			r.placesKeys = r.placesKeys || !hasServed && len(a.served) > 0 && b.servesAnyKey(failed.node)
 		}

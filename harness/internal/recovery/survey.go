@@ -8,13 +8,14 @@ import (
 
 // survey finds out whether the nodes share a kind of operation, if the history has left that open. It sends operations
 // on one key to two nodes in turn. If all succeed, neither node serves merely as the leader. If one fails, the survey
-// begins again without that node.
+// begins again. It leaves out a node that has failed twice.
 //
 // A survey demands nothing. It only decides which nodes owe that kind of operation.
 type survey struct {
 	steps      []step           // for one turn of one node
 	key        string           // of the workload; if empty, each attempt takes a new key
-	candidates []history.NodeID // the nodes that have not failed in the survey
+	candidates []history.NodeID // the nodes that have not failed twice
+	failedOnce []history.NodeID
 }
 
 // surveys returns the surveys that the history calls for: one of reads, one of updates, both or neither.
@@ -66,7 +67,10 @@ func (v *survey) script() *script {
 func (v *survey) complete(b *Baseline, s *script, op history.Op) {
 	current := s.steps[s.at]
 	if !hadEffect(op) {
-		v.candidates = slices.DeleteFunc(v.candidates, func(n history.NodeID) bool { return n == current.node })
+		if slices.Contains(v.failedOnce, current.node) {
+			v.candidates = slices.DeleteFunc(v.candidates, func(n history.NodeID) bool { return n == current.node })
+		}
+		v.failedOnce = append(v.failedOnce, current.node)
 		*s = *v.script()
 		return
 	}
