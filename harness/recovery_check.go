@@ -66,6 +66,9 @@ func evidenceAfterHealing(r Recorded) (checker.Property, error) {
 		return nil, nil
 	}
 	return asProperty(metadataProperty{recovery.GapsProperty, func() checker.Verdict {
+		if r.Test.Recovery.Unreliable {
+			return gaps.ThinVerdict()
+		}
 		return gaps.Verdict(r.doubtAboutGaps())
 	}})
 }

@@ -55,6 +55,7 @@ func (r *run) gatherEvidence(ctx context.Context, serves bool, deadline time.Dur
 	if !r.test.mustRecover() {
 		return nil
 	}
+	r.test.Recovery.Unreliable = r.baseline.IsUnreliable()
 
 	if err := r.drive(ctx, phaseSoaking, r.lastFaultEnd()+r.soakTime(), r.hasDownNodes); err != nil {
 		return err

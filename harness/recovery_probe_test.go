@@ -169,6 +169,19 @@ func TestTheProbeDemandsNothingThatNeverWorked(t *testing.T) {
 	}
 }
 
+func TestTheGapsOfAStoreThatHardlyServesProveNothing(t *testing.T) {
+	requests := 0
+	s := &restrictedStore{refuses: func(*fake, history.NodeID, history.Input) bool {
+		requests++
+		return requests%17 != 0
+	}}
+	s.fake = newFake()
+
+	_, r := runWithAKill(t, s, s.Nodes(), Virtual, 6)
+	require.Equal(t, "unknown", r.Verdict, r.Reason)
+	require.True(t, hasPart(r, checker.Unknown, checker.ThinEvidence), r.Reason)
+}
+
 func TestAStoreHasItsTimeToRecoverEachKey(t *testing.T) {
 	s := damagedStore{fails: func(since time.Duration, _ history.NodeID, in history.Input) bool {
 		return in.Key == "k2" && since < 15*time.Second

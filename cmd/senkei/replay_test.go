@@ -50,7 +50,7 @@ func TestEveryKindOfRunOpensInAnotherCheckout(t *testing.T) {
 		exact  = "The run repeated exactly"
 	)
 	// The cells are exit codes. "senkei view" always gives 0. Shrinking gets one run, which cannot confirm a smaller
-	// run on real nodes.
+	// run on real nodes. It refuses a run that only missed an expectation.
 	for _, c := range []struct {
 		kind, record          string
 		check, replay, shrink int
@@ -63,7 +63,7 @@ func TestEveryKindOfRunOpensInAnotherCheckout(t *testing.T) {
 		{"simulated seed", "sim --system gostore.yaml --time 15s --rate 20 --stop-at-first --jobs 1" + forget, 1, 1, 0, exact},
 		{"planned", "sim --node python3\tfirst.py --nodes 2 --profile write --seeds 1-20", 1, 1, 0, exact},
 		{"planned and valid", "replay 1 --profile calm", 0, 0, 254, exact},
-		{"reference", "run --runtime sim --seed 1 --time 8s --rate 200 --schedule unmet.yaml", 1, 1, 0, exact},
+		{"reference", "run --runtime sim --seed 1 --time 8s --rate 200 --schedule unmet.yaml", 1, 1, 254, exact},
 		{"reference and valid", "run --runtime sim --seed 1 --time 10s --rate 200", 0, 0, 254, exact},
 		{"Maelstrom", "maelstrom test -w unique-ids --bin node --node-count 1 --time-limit 1 --rate 100 --seed 1 -- 42",
 			1, 254, 254, "senkei maelstrom test"},

@@ -10,13 +10,21 @@ import (
 	"senkei/internal/base/child"
 )
 
+// Isolation keeps the nodes from changing any file outside the cluster's temporary directory, as in a simulation. Each
+// node gets a /tmp, /var/tmp and /dev/shm of its own, and all other files are read-only. This needs mount namespaces;
+// without them, the nodes do not start.
+type Isolation struct {
+	// Inputs lists the files and directories in the real /tmp, /var/tmp and /dev/shm that the nodes can still read.
+	Inputs []string
+}
+
 // sharedTempDirs are the directories that programs use for temporary files, whatever TMPDIR says.
 var sharedTempDirs = []string{"/tmp", "/var/tmp", "/dev/shm"}
 
 // makeIsolation returns the view of the file system for the processes of a node, and creates the directories that
-// replace sharedTempDirs in it. It returns nil unless [Options.Isolated] is set.
+// replace sharedTempDirs in it. It returns nil unless [Options.Isolation] is set.
 func (c *Cluster) makeIsolation(o Options, id history.NodeID, programs []cluster.Process) (*child.Isolation, error) {
-	if !o.Isolated {
+	if o.Isolation == nil {
 		return nil, nil
 	}
 	runDir, err := filepath.Abs(c.dir.Path)
@@ -37,7 +45,7 @@ func (c *Cluster) makeIsolation(o Options, id history.NodeID, programs []cluster
 	}
 
 	// The private directories would hide any input or executable that lies in a shared one.
-	visible := slices.Clone(o.Inputs)
+	visible := slices.Clone(o.Isolation.Inputs)
 	for _, p := range programs {
 		visible = append(visible, p.Binary, p.Upgrade)
 	}

@@ -29,7 +29,7 @@ func TestAnIsolatedNodeClearsOnlyItsOwnTemporaryFolder(t *testing.T) {
 	sys := newScript(fmt.Sprintf(`rm -rf %[1]s && mkdir %[1]s && touch %[1]s/made "$HOME/made" &&
 		grep mine %[2]s/file && ! rm -f %[2]s/file && echo $$ >pid && exec sleep 1000`, spool, input))
 	t.Setenv("TMPDIR", t.TempDir())
-	options := Options{Dir: t.TempDir(), Run: t.Name(), PrivateDirs: true, Isolated: true, Inputs: []string{input}}
+	options := Options{Dir: t.TempDir(), Run: t.Name(), PrivateDirs: true, Isolation: &Isolation{Inputs: []string{input}}}
 	c, err := New(options).Start(t.Context(), sys, history.OnRegister, []history.NodeID{"n1"})
 	require.NoError(t, err)
 	require.NoError(t, c.Close())

@@ -31,7 +31,7 @@ type program struct {
 	log       string // path of its log
 	runDir    string // the run's directory, where its processes are recorded
 	secrets   *redact.Redactor
-	isolation *child.Isolation // nil unless Options.Isolated is set
+	isolation *child.Isolation // nil unless Options.Isolation is set
 
 	upgraded bool                    // the next start runs the new version
 	current  *process                // nil before the first start

@@ -36,6 +36,7 @@ type Baseline struct {
 	sharing sharing
 
 	keyNumbers, valueNumbers numbers
+	reliability              reliability
 	// restrictions is set when a probe begins.
 	restrictions restrictions
 	// hasFaults is set once the first fault has begun.
@@ -97,7 +98,8 @@ type watch struct {
 func NewBaseline(c Clients) *Baseline {
 	return &Baseline{
 		clients: c, kinds: map[kind]*kindRecord{}, keys: map[string]*keyRecord{}, watches: map[uint64]*watch{},
-		sharing: newSharing(c.Timeout), nameClient: history.NameClients(c.Count, len(c.Nodes)),
+		reliability: reliability{hasJustFailed: map[access]bool{}},
+		sharing:     newSharing(c.Timeout), nameClient: history.NameClients(c.Count, len(c.Nodes)),
 	}
 }
 
@@ -121,6 +123,7 @@ func (b *Baseline) Add(op history.Op) {
 		return
 	}
 
+	b.reliability.add(op)
 	b.sharing.add(op)
 	if !b.hasFaults {
 		b.sharing.addEarly(op)

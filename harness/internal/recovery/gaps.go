@@ -131,6 +131,15 @@ func (all Gaps) Verdict(doubt string) checker.Verdict {
 	return v
 }
 
+// ThinVerdict is the verdict on the gaps of a store that failed most requests throughout the run.
+func (all Gaps) ThinVerdict() checker.Verdict {
+	_, missing := all[0].describe()
+	return checker.Verdict{
+		Kind: checker.ThinEvidence, Summary: checker.NothingProved, Remedy: checker.MoreService,
+		Reason: "the store hardly served: most requests failed throughout the run. " + missing + " at its end",
+	}
+}
+
 func (g Gap) verdict(doubt string) checker.Verdict {
 	switch {
 	case g.Unclear:

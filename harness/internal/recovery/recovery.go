@@ -47,6 +47,8 @@ type Record struct {
 	Writes *WriteProbe `json:"writes,omitempty"`
 	// Gaps lists what else worked before the faults, and did not work after them.
 	Gaps Gaps `json:"gaps,omitempty"`
+	// Unreliable is set if the store failed most requests throughout the run, so that Gaps may be chance.
+	Unreliable bool `json:"unreliable,omitempty"`
 	// Rereads is the period in which the final reads were repeated, because some keys had not been returned yet.
 	Rereads Period `json:"rereads,omitzero"`
 	// Unsettled describes each replica that had its time to agree with the others, and did not.

@@ -45,7 +45,7 @@ func All() []Runtime {
 // IsolatedLocal returns the local runtime with nodes that see the files as simulated nodes do, and so cannot change the
 // user's. inputs is [local.Options.Inputs].
 func IsolatedLocal(inputs []string) Runtime {
-	return localRuntime(local.Options{PrivateDirs: true, Isolated: true, Inputs: inputs})
+	return localRuntime(local.Options{PrivateDirs: true, Isolation: &local.Isolation{Inputs: inputs}})
 }
 
 // localRuntime returns the local runtime with the given options, to which each run adds its own.
