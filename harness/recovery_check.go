@@ -52,6 +52,9 @@ func writesAfterHealing(r Recorded) (checker.Property, error) {
 		return nil, nil
 	}
 	return asProperty(metadataProperty{"writes after the faults", func() checker.Verdict {
+		if r.Test.Recovery.Unreliable && probe.LastWrite > 0 {
+			return recovery.ThinVerdict("No write succeeded")
+		}
 		if down := r.Test.Recovery.Down; len(down) > 0 {
 			return probe.Verdict(fmt.Sprintf("The store may need %s, which was down", down[0].Node))
 		}
@@ -67,7 +70,7 @@ func evidenceAfterHealing(r Recorded) (checker.Property, error) {
 	}
 	return asProperty(metadataProperty{recovery.GapsProperty, func() checker.Verdict {
 		if r.Test.Recovery.Unreliable {
-			return gaps.ThinVerdict()
+			return recovery.ThinVerdict(gaps[0].Missing())
 		}
 		return gaps.Verdict(r.doubtAboutGaps())
 	}})

@@ -124,16 +124,21 @@ func (all Gaps) Verdict(doubt string) checker.Verdict {
 	// The reason so far explains only the gap that decides the verdict.
 	for _, g := range all {
 		if g.Kind != v.Kind || g.Function != v.Subject {
-			_, missing := g.describe()
-			v.Reason += " " + missing + " either."
+			v.Reason += " " + g.Missing() + " either."
 		}
 	}
 	return v
 }
 
-// ThinVerdict is the verdict on the gaps of a store that failed most requests throughout the run.
-func (all Gaps) ThinVerdict() checker.Verdict {
-	_, missing := all[0].describe()
+// Missing returns a clause that names what is missing, such as "No node returned k2".
+func (g Gap) Missing() string {
+	_, missing := g.describe()
+	return missing
+}
+
+// ThinVerdict is the verdict on a store that failed most requests throughout the run, and so may have left a gap by
+// chance. missing is as from [Gap.Missing].
+func ThinVerdict(missing string) checker.Verdict {
 	return checker.Verdict{
 		Kind: checker.ThinEvidence, Summary: checker.NothingProved, Remedy: checker.MoreService,
 		Reason: "the store hardly served: most requests failed throughout the run. " + missing + " at its end",
