@@ -23,7 +23,7 @@ import (
 	"senkei/internal/check/converge"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/pipeline"
-	"senkei/internal/run/runner"
+	"senkei/internal/run/runcommand"
 )
 
 // This file implements "senkei check", which handles two kinds of input:
@@ -65,7 +65,7 @@ func algorithmNames() string {
 
 // defaultLimits returns the flags' default values.
 func defaultLimits() checkLimits {
-	return checkLimits{time: runner.DefaultCheckTime, memory: runner.DefaultMemoryMiB}
+	return checkLimits{time: runcommand.DefaultCheckTime, memory: runcommand.DefaultMemoryMiB}
 }
 
 // The largest values that --check-time and --memory accept: 30 days and 16 TiB.
@@ -202,7 +202,7 @@ func (f checkFlags) judgeRun(ctx context.Context, terminal io.Writer, dir harnes
 	o := harness.JudgeOptions{
 		Limits: f.checker(), Certificate: harness.Output(f.certificate), ConfirmViolationsOnly: f.isSearch,
 	}
-	r, err := runner.Judge(ctx, dir, f.workload, o)
+	r, err := runcommand.Judge(ctx, dir, f.workload, o)
 	if r.Verdict == "" {
 		return checkResult{}, err
 	}

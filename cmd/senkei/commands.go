@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/internal/base/cmdline"
-	"senkei/internal/run/runner"
+	"senkei/internal/run/runcommand"
 )
 
 // A commandGroup is one section of "senkei help all".
@@ -62,7 +62,7 @@ func addCommands(root *cobra.Command) {
 		name := subcommandName(cmd)
 		cmd.Example = formatExamples(introductions[name].examples)
 		addKnownFlag(cmd)
-		runner.AcceptAliases(cmd.Flags(), name)
+		runcommand.AcceptAliases(cmd.Flags(), name)
 		if cmdline.TakesSystem(name) {
 			addSystemArgument(cmd)
 		}

@@ -15,7 +15,7 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/scenename"
 	"senkei/internal/base/usage"
-	"senkei/internal/run/runner"
+	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/nemesis"
 )
@@ -33,7 +33,7 @@ func (f *runFlags) printPlan(cmd *cobra.Command) error {
 	if err := f.limits.validate(); err != nil {
 		return err
 	}
-	preview, err := runner.Preview(cmd.Context(), cmd.Flags(), &f.Options)
+	preview, err := runcommand.Preview(cmd.Context(), cmd.Flags(), &f.Options)
 	if err != nil {
 		return err
 	}

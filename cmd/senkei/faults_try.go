@@ -15,16 +15,16 @@ import (
 	"senkei/harness/proving"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
-	"senkei/internal/run/prover"
-	"senkei/internal/run/runner"
+	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
+	"senkei/internal/run/setupcheck"
 	"senkei/internal/run/systems"
 )
 
 // This file implements "senkei faults try", which checks that fault injection works. On each runtime, it
 // starts a small cluster, injects and heals each kind of fault once, and prints the effect that it saw.
-// Package prover does the injecting and measuring.
+// Package setupcheck does the injecting and measuring.
 
 // tryFlags are the flags of "senkei faults try".
 type tryFlags struct {
@@ -41,7 +41,7 @@ func tryFaultsCommand() *cobra.Command {
 		RunE:  func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
 	}
 	flags := cmd.Flags()
-	runner.AddSystemFlags(flags, &f.Options)
+	runcommand.AddSystemFlags(flags, &f.Options)
 	flags.StringSliceVar(&f.runtimes, "runtime", []string{"docker", "local", "sim"},
 		"where the nodes run, one runtime after the other: "+runtimes.Choices())
 	flags.StringSliceVar(&f.kinds, "nemesis", nil, "`KINDS` of faults, as senkei faults lists them (default: all)")
@@ -87,7 +87,7 @@ func (f *tryFlags) run(cmd *cobra.Command) error {
 			return err
 		}
 		addRow := func(r proving.Row) { table.add(rt.Name, r) }
-		if err := prover.Faults(ctx, sys, rt, f.NodeCount, kinds, addRow); err != nil {
+		if err := setupcheck.Faults(ctx, sys, rt, f.NodeCount, kinds, addRow); err != nil {
 			return err
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/run/cleanup"
 	"senkei/internal/run/hunt"
-	"senkei/internal/run/runner"
+	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
@@ -40,7 +40,7 @@ func huntCommand() *cobra.Command {
 		RunE:  func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
 	}
 	flags := cmd.Flags()
-	runner.AddSystemFlags(flags, &f.Options)
+	runcommand.AddSystemFlags(flags, &f.Options)
 	flags.DurationVar((*time.Duration)(&f.Time), "budget", 5*time.Minute, "how long to hunt, 30s or more; the last run is played to its end")
 	flags.StringVar(&f.Runtime, "runtime", runtimes.Auto, "where the nodes run: auto, docker, local, or sim for Go programs")
 	flags.IntVar(&f.NodeCount, "nodes", 3, "how many nodes, 1 to 9; without it, the description's own number, and also 1")
@@ -52,8 +52,8 @@ func huntCommand() *cobra.Command {
 	flags.StringVar(&f.Bug, "bug", "", "build the reference node with the known bug `NAME`; the hunt gets no hint of it")
 	flags.Uint64Var(&f.Seed, "seed", 0, "seed of all random choices (default: a random one, which is printed)")
 	flags.BoolVar(&f.keepGoing, "keep-going", false, "use the whole budget, and list each distinct failure")
-	runner.AddSkipFlag(flags, &f.Options)
-	runner.AddDiskFlag(flags, &f.Disk)
+	runcommand.AddSkipFlag(flags, &f.Options)
+	runcommand.AddDiskFlag(flags, &f.Disk)
 	flags.StringVar(&f.store, "results", "store", resultsUsage)
 	flags.BoolVar(&f.json, "json", false, "print the result as JSON on stdout, progress on stderr")
 	f.limits.flags(cmd)

@@ -14,7 +14,7 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/recording"
-	"senkei/internal/run/runner"
+	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 )
 
@@ -85,12 +85,12 @@ func (f *replayFlags) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.given.System, "system", "", "the store's description (default: the run's, in the current checkout)")
 	flags.StringVar(&f.given.Runtime, "runtime", "", "repeat the operations on local or docker nodes (default: as recorded)")
-	flags.StringArrayVar(&f.given.Set, "set", nil, runner.SetUsage)
+	flags.StringArrayVar(&f.given.Set, "set", nil, runcommand.SetUsage)
 	flags.BoolVar(&f.json, "json", false, "print the result as JSON on stdout, progress on stderr")
 	flags.StringArrayVar(&f.given.Binaries, "binary", nil, "start a process from another executable, as `NAME=PATH`")
 	flags.StringArrayVar(&f.given.Upgrades, "upgrade", nil, "upgrade a process to another executable, as `NAME=PATH`")
 	flags.BoolVar(&f.given.Pack, "pack", false, "run this machine's binaries in containers, as senkei run --pack does")
-	runner.AddComposeFlags(flags, &f.given)
+	runcommand.AddComposeFlags(flags, &f.given)
 }
 
 // replay implements "senkei run --replay".

@@ -14,13 +14,13 @@ import (
 	"senkei/internal/base/child"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/binaries"
-	"senkei/internal/run/runner"
+	"senkei/internal/run/runcommand"
 )
 
 // commandLine reconstructs cmd's arguments for another senkei process.
 func commandLine(cmd *cobra.Command, args ...string) []string {
 	words := append(strings.Fields(cmd.CommandPath())[1:], args...)
-	return append(words, runner.Args(cmd.Flags())...)
+	return append(words, runcommand.Args(cmd.Flags())...)
 }
 
 // rerunWithBug runs cmd again in a senkei binary whose node has the named bug. It returns a non-zero exit

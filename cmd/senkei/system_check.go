@@ -10,10 +10,10 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
-	"senkei/internal/run/prover"
-	"senkei/internal/run/runner"
+	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
+	"senkei/internal/run/setupcheck"
 )
 
 // systemCommand returns "senkei system", whose subcommands work with store descriptions.
@@ -54,10 +54,10 @@ func systemCheckCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return checkSystem(cmd, o, args[0]) },
 	}
 	cmd.Flags().StringVar(&o.Runtime, "runtime", runtimes.Auto, "where the node runs: "+runtimes.Choices())
-	cmd.Flags().StringArrayVar(&o.Set, "set", nil, runner.SetUsage)
+	cmd.Flags().StringArrayVar(&o.Set, "set", nil, runcommand.SetUsage)
 	cmd.Flags().StringArrayVar(&o.Binaries, "binary", nil,
 		"start a process from a local executable, as `NAME=PATH`; may be given several times")
-	runner.AddComposeFlags(cmd.Flags(), &o)
+	runcommand.AddComposeFlags(cmd.Flags(), &o)
 	return cmd
 }
 
@@ -78,7 +78,7 @@ func checkSystem(cmd *cobra.Command, o runsetup.Options, name string) error {
 	if err != nil {
 		return err
 	}
-	wrong, suspect, err := prover.CheckDescription(ctx, sys, rt, out, func() {
+	wrong, suspect, err := setupcheck.CheckDescription(ctx, sys, rt, out, func() {
 		fmt.Fprintf(out, "%s on %s (%s)\n", sys.Name, cmdline.RuntimeName(rt.Name), why)
 		printServices(out, sys)
 	})

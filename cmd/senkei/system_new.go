@@ -16,7 +16,7 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/compose/composefile"
-	"senkei/internal/run/runner"
+	"senkei/internal/run/runcommand"
 	"senkei/internal/run/scaffold"
 	"senkei/internal/run/systems"
 )
@@ -46,7 +46,7 @@ simulated; --package chooses one even if there is a compose file.`,
 	}
 	cmd.Flags().StringVar(&f.compose, "compose", "", "start from this compose `FILE` (default: the one beside FILE)")
 	cmd.Flags().StringVar(&f.goPackage, "package", "", "start from the Go main package in this `FOLDER`")
-	cmd.Flags().StringArrayVar(&f.allow, "compose-allow", nil, runner.ComposeAllowUsage)
+	cmd.Flags().StringArrayVar(&f.allow, "compose-allow", nil, runcommand.ComposeAllowUsage)
 	cmd.Flags().StringArrayVar(&f.protos, "proto", nil,
 		"draft gRPC calls from this .proto `FILE` (default: one below FILE's folder that reads keys)")
 	cmd.Flags().StringVar(&f.reflect, "reflect", "", "draft gRPC calls by asking the running server at `HOST:PORT`")

@@ -13,7 +13,7 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/sweep"
-	"senkei/internal/run/runner"
+	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
 	"senkei/internal/virtual/search"
@@ -30,15 +30,15 @@ const defaultVirtualSeeds = "1-100"
 func (f *simFlags) addVirtualFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.System, "system", "", "simulate the Go programs of this store, unchanged: "+goSystems)
-	flags.StringArrayVar(&f.virtual.Set, "set", nil, runner.SetUsage)
+	flags.StringArrayVar(&f.virtual.Set, "set", nil, runcommand.SetUsage)
 	flags.StringArrayVar(&f.virtual.NodeArgs, "node-arg", nil,
 		"with the SYSTEM node, a flag for every node; may be given several times")
 	flags.DurationVar((*time.Duration)(&f.virtual.Time), "time", 0,
 		"with SYSTEM, the virtual time of each run; 0 leaves it to the seed")
 	flags.StringVar(&f.cover, "cover", "",
 		"with SYSTEM, write a Go coverage profile of all seeds to this `FILE`, and list the largest functions that none entered")
-	runner.AddSkipFlag(flags, &f.virtual)
-	runner.AddDiskFlag(flags, &f.Disk)
+	runcommand.AddSkipFlag(flags, &f.virtual)
+	runcommand.AddDiskFlag(flags, &f.Disk)
 	flags.Float64Var(&f.virtual.Rate, "rate", 0, "with SYSTEM, the operations per second; 0 leaves it to the seed")
 }
 

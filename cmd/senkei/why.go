@@ -20,7 +20,7 @@ import (
 	"senkei/internal/check/diagnosis"
 	"senkei/internal/check/judge"
 	"senkei/internal/run/recording"
-	"senkei/internal/run/runner"
+	"senkei/internal/run/runcommand"
 	"senkei/internal/run/systems"
 	"senkei/internal/virtual/search"
 	"senkei/internal/virtual/why"
@@ -157,7 +157,7 @@ func (f *replayFlags) diagnose(ctx context.Context, out io.Writer, s *search.Sea
 func (l *checkLimits) judgeWithoutReports(ctx context.Context, dir harness.Dir) (harness.Result, error) {
 	ctx, cancel := judge.WithTimeLimit(ctx, l.time)
 	defer cancel()
-	return runner.Judge(ctx, dir, "", harness.JudgeOptions{Limits: l.checker(), VerdictOnly: true})
+	return runcommand.Judge(ctx, dir, "", harness.JudgeOptions{Limits: l.checker(), VerdictOnly: true})
 }
 
 func (f *replayFlags) printNoDiagnosis(cmd *cobra.Command, run *search.Run, reason string) error {

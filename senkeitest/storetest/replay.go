@@ -19,7 +19,7 @@ import (
 	"senkei/internal/run/proof"
 	"senkei/internal/run/recording"
 	"senkei/internal/run/reproducer"
-	"senkei/internal/run/runner"
+	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/virtual/search"
 )
@@ -69,7 +69,7 @@ func playScenario(t testing.TB, file string, set []string, store string) (*proof
 	case run.Scenario == nil:
 		return nil, errors.New("it is no scenario; write one with `senkei replay RUN --save FILE`")
 	case run.Test.Runtime == harness.Simulated && !binaries.ActivateBug(run.Test.Bug):
-		return nil, runner.ErrBugNotBuilt
+		return nil, runcommand.ErrBugNotBuilt
 	}
 	trial, build, err := openTrial(ctx, run, store, testLog{t: t}.Startup)
 	if err != nil {

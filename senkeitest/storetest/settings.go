@@ -11,7 +11,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster"
-	"senkei/internal/run/runner"
+	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 )
@@ -30,11 +30,11 @@ func newSettings(sys cluster.System) *settings {
 	s := &settings{flags: pflag.NewFlagSet("storetest", pflag.ContinueOnError)}
 	s.Given = sys
 	s.flags.SetOutput(io.Discard)
-	runner.AddFlags(s.flags, &s.Options)
-	runner.AcceptAliases(s.flags, "run")
+	runcommand.AddFlags(s.flags, &s.Options)
+	runcommand.AcceptAliases(s.flags, "run")
 	s.flags.StringVar(&s.store, "results", "", "")
-	s.flags.DurationVar(&s.checkTime, "check-time", runner.DefaultCheckTime, "")
-	s.flags.Uint32Var(&s.memoryMiB, "memory", runner.DefaultMemoryMiB, "")
+	s.flags.DurationVar(&s.checkTime, "check-time", runcommand.DefaultCheckTime, "")
+	s.flags.Uint32Var(&s.memoryMiB, "memory", runcommand.DefaultMemoryMiB, "")
 	return s
 }
 

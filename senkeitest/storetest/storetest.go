@@ -17,7 +17,7 @@ import (
 	"senkei/history"
 	"senkei/internal/check/judge"
 	"senkei/internal/run/binaries"
-	"senkei/internal/run/runner"
+	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 )
 
@@ -72,7 +72,7 @@ func RunFlags(t testing.TB, sys cluster.System, flags ...string) harness.Result 
 // run carries out the run, and fails t unless its verdict is valid.
 func (s *settings) run(t testing.TB, advice map[checker.Remedy]string) harness.Result {
 	t.Helper()
-	r, err := runner.Prepare(t.Context(), s.flags, &s.Options)
+	r, err := runcommand.Prepare(t.Context(), s.flags, &s.Options)
 	if err != nil {
 		t.Fatalf("the test of %s came to no result: %v", s.System, err)
 		return harness.Result{}
@@ -99,7 +99,7 @@ func (s *settings) run(t testing.TB, advice map[checker.Remedy]string) harness.R
 }
 
 // execute records and judges the run. Without --results, it keeps only the files of a failed run.
-func (s *settings) execute(t testing.TB, r *runner.Run) (harness.Result, error) {
+func (s *settings) execute(t testing.TB, r *runcommand.Prepared) (harness.Result, error) {
 	store := s.store
 	if store == "" {
 		var err error
@@ -107,7 +107,7 @@ func (s *settings) execute(t testing.TB, r *runner.Run) (harness.Result, error) 
 			return harness.Result{}, err
 		}
 	}
-	dir, result, err := r.Execute(t.Context(), store, runner.Frontend{
+	dir, result, err := r.Execute(t.Context(), store, runcommand.Frontend{
 		Out:      testLog{t: t},
 		Starting: func(harness.Dir) runsetup.Observer { return testLog{t: t} },
 		Judge:    func(dir harness.Dir) (harness.Result, error) { return s.judge(t.Context(), dir) },
@@ -123,5 +123,5 @@ func (s *settings) judge(ctx context.Context, dir harness.Dir) (harness.Result, 
 	ctx, cancel := judge.WithTimeLimit(ctx, s.checkTime)
 	defer cancel()
 	limits := checker.Limits{MemoryBytes: int64(s.memoryMiB) << 20}
-	return runner.Judge(ctx, dir, "", harness.JudgeOptions{Limits: limits})
+	return runcommand.Judge(ctx, dir, "", harness.JudgeOptions{Limits: limits})
 }

@@ -1,4 +1,4 @@
-package prover
+package setupcheck
 
 import (
 	"cmp"

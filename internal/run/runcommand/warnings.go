@@ -1,4 +1,4 @@
-package runner
+package runcommand
 
 import (
 	"fmt"
@@ -11,7 +11,7 @@ import (
 )
 
 // printWarnings says how the schedule was read, and where the run tests less than the user may expect.
-func (r *Run) printWarnings(out io.Writer) {
+func (r *Prepared) printWarnings(out io.Writer) {
 	for _, note := range r.Notes {
 		fmt.Fprintln(out, note)
 	}

@@ -1,6 +1,6 @@
-// Package runner is "senkei run" without its terminal. The command and package storetest both call [AddFlags],
-// [Prepare] and [Run.Execute], so the same flags give them the same run and the same verdict.
-package runner
+// Package runcommand is "senkei run" without its terminal. The command and package storetest both call [AddFlags],
+// [Prepare] and [Prepared.Execute], so the same flags give them the same run and the same verdict.
+package runcommand
 
 import (
 	"cmp"
@@ -29,8 +29,8 @@ const (
 	DefaultMemoryMiB = 1024
 )
 
-// Run is a run that is planned, but has not started.
-type Run struct {
+// Prepared is a run that is planned, but has not started.
+type Prepared struct {
 	*runsetup.Plan
 	System systems.System
 
@@ -43,7 +43,7 @@ var ErrBugNotBuilt = errors.New("only the senkei command can simulate a bug with
 
 // Prepare chooses values for the flags that the user did not set, validates all of them, and plans the run. The flags
 // must have been bound to o by [AddFlags].
-func Prepare(ctx context.Context, flags *pflag.FlagSet, o *runsetup.Options) (*Run, error) {
+func Prepare(ctx context.Context, flags *pflag.FlagSet, o *runsetup.Options) (*Prepared, error) {
 	sys, err := resolve(ctx, flags, o)
 	if err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func Prepare(ctx context.Context, flags *pflag.FlagSet, o *runsetup.Options) (*R
 	}
 	plan.Test.Replay = repeatCommand(flags)
 	o.RecordInputs(&plan.Test, sys)
-	return &Run{Plan: plan, System: sys, options: o}, nil
+	return &Prepared{Plan: plan, System: sys, options: o}, nil
 }
 
 // Preview is like [Prepare], for a run that is only shown. It does not need a machine that could start the run.
@@ -117,7 +117,7 @@ type Frontend struct {
 // time is replayed, and the result says whether it repeated. The directory is empty if the run did not get that far.
 //
 // If a node fails on virtual time, the result may be that of a cross-check; see [search.Search.Review].
-func (r *Run) Execute(ctx context.Context, store string, f Frontend) (harness.Dir, harness.Result, error) {
+func (r *Prepared) Execute(ctx context.Context, store string, f Frontend) (harness.Dir, harness.Result, error) {
 	if r.Runtime.Name != harness.Simulated && r.Runtime.Name != harness.Virtual {
 		if err := cleanup.RemoveCrashed(ctx, f.Out); err != nil {
 			return "", harness.Result{}, err
@@ -160,7 +160,7 @@ func (r *Run) Execute(ctx context.Context, store string, f Frontend) (harness.Di
 }
 
 // newSearch returns a search on the launcher's simulation.
-func (r *Run) newSearch(launcher *runsetup.Launcher, store string, f Frontend) *search.Search {
+func (r *Prepared) newSearch(launcher *runsetup.Launcher, store string, f Frontend) *search.Search {
 	return search.Of(r.System, launcher.Virtual, search.Options{
 		Store:    store,
 		Version:  r.Test.Version,

@@ -1,7 +1,7 @@
-// Package prover starts a small, short-lived cluster to test the set-up of a run, rather than the store. [Faults]
+// Package setupcheck starts a small, short-lived cluster to test the set-up of a run, rather than the store. [Faults]
 // checks that faults take effect, for "senkei faults try". [CheckDescription] checks that the YAML file that
 // describes a store matches how the store really behaves, for "senkei system check". Neither records a history.
-package prover
+package setupcheck
 
 import (
 	"cmp"
