@@ -47,6 +47,15 @@ func playsOf(s nemesis.Schedule) (plays []facts.Play) {
 	return plays
 }
 
+// withSceneNames returns stored plays with the names that Senkei prints for their scenes.
+func withSceneNames(stored []facts.Play) (plays []facts.Play) {
+	for _, p := range stored {
+		p.Scene = nemesis.SceneName(p.Scene)
+		plays = append(plays, p)
+	}
+	return plays
+}
+
 // saveData copies the data of real nodes, for [Judge] to keep or discard.
 func (r *run) saveData(dir Dir) {
 	t := r.test
@@ -83,7 +92,8 @@ func (j *runJudge) gatherFacts(ctx context.Context, r Result, h *judge.History) 
 	cuts, err1 := j.dir.PowerCuts()
 	polls, err2 := files.ReadObservations()
 	run := facts.Run{
-		Verdict: r.Checks, Faults: h.Faults, Plays: t.Plays, PowerCuts: cuts, Polls: answeredPolls(polls), KeyPrefix: t.KeyPrefix,
+		Verdict: r.Checks, Faults: h.Faults, Plays: withSceneNames(t.Plays), PowerCuts: cuts,
+		Polls: answeredPolls(polls), KeyPrefix: t.KeyPrefix,
 		PromisesNothing: t.Promised == "none",
 		IsCrash:         func(kind string) bool { return promise.IsCrash(kind, t.Defined) },
 	}

@@ -42,7 +42,7 @@ func drawSchedule(t Test, all nemesis.Table, offers cluster.Offers) (nemesis.Sch
 		MajorityServes: t.MajorityServes && t.Clients >= 2*len(t.Nodes),
 	}
 	if t.Profile != "" {
-		mix, err := nemesis.FindMix(t.Profile)
+		mix, err := all.FindMix(t.Profile)
 		if err != nil {
 			return nil, err
 		}

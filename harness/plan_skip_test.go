@@ -7,7 +7,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/history"
-	"senkei/internal/base/scenename"
 	"senkei/nemesis"
 )
 
@@ -21,7 +20,7 @@ func TestNoDrawnScheduleHasWhatIsSkipped(t *testing.T) {
 				s, err := Plan(test, nemesis.Kinds(), nil)
 				require.NoError(t, err)
 				for _, step := range s {
-					if scenename.Of(step.Scene) == name || step.Fault != nil && (nemesis.Skip{name}).Covers(step.Fault) {
+					if nemesis.SceneName(step.Scene) == name || step.Fault != nil && (nemesis.Skip{name}).Covers(step.Fault) {
 						n++
 					}
 				}

@@ -10,7 +10,6 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
-	"senkei/internal/base/scenename"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -76,7 +75,7 @@ func TestScenesAbandonMissingTriggers(t *testing.T) {
 	for i := range 200 {
 		step := nemesis.Step{At: time.Duration(i) * time.Second, For: time.Second, Fault: kill, Scene: "sudden", After: nemesis.Events{"1ms"}}
 		if i%2 == 0 {
-			step.Scene, step.After = scenename.KillLeaderUncommitted, nemesis.Events{nemesis.Uncommitted}
+			step.Scene, step.After = nemesis.SceneID("kill-leader-uncommitted"), nemesis.Events{nemesis.Uncommitted}
 		}
 		s = append(s, step)
 	}

@@ -13,7 +13,6 @@ import (
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/history"
-	"senkei/internal/base/scenename"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -94,15 +93,15 @@ func TestAStoreThatNeverServesGetsNoFaults(t *testing.T) {
 
 func TestASceneWaitsUntilTheStoreServesAgain(t *testing.T) {
 	s := &sluggishStore{fake: newFake(), afterRestart: 30 * time.Second}
-	test, _, h := runSluggish(t, s, time.Hour, playScenes(t, scenename.KillMajority, scenename.KillMajority))
-	require.Equal(t, []string{scenename.KillMajority, scenename.KillMajority}, test.Played)
+	test, _, h := runSluggish(t, s, time.Hour, playScenes(t, "kill-majority", "kill-majority"))
+	require.Equal(t, []string{nemesis.SceneID("kill-majority"), nemesis.SceneID("kill-majority")}, test.Played)
 	require.Greater(t, h.Faults[1].Start, h.Faults[0].End+30*time.Second)
 	require.Less(t, s.now, 100*time.Second, "the run ends once its scenes are played")
 }
 
 func TestPacedClientsSlowDownWhileTheStoreStrugglesToRecover(t *testing.T) {
 	s := &sluggishStore{fake: newFake(), afterRestart: 20 * time.Second, rate: 200}
-	_, _, h := runSluggish(t, s, time.Hour, playScenes(t, scenename.KillMajority, scenename.KillMajority))
+	_, _, h := runSluggish(t, s, time.Hour, playScenes(t, "kill-majority", "kill-majority"))
 	rate := func(from, to time.Duration) float64 {
 		n := 0
 		for _, op := range h.Ops {
@@ -118,7 +117,7 @@ func TestPacedClientsSlowDownWhileTheStoreStrugglesToRecover(t *testing.T) {
 
 func TestNoFurtherSceneRevivesAStoreThatStoppedServing(t *testing.T) {
 	s := &sluggishStore{fake: newFake(), afterRestart: time.Hour}
-	test, r, h := runSluggish(t, s, time.Hour, playScenes(t, scenename.KillMajority, scenename.KillMajority))
+	test, r, h := runSluggish(t, s, time.Hour, playScenes(t, "kill-majority", "kill-majority"))
 	require.Equal(t, "invalid", r.Verdict, r.Reason)
 	require.Len(t, h.Faults, 1)
 	require.Empty(t, test.Played)
@@ -128,7 +127,7 @@ func TestNoFurtherSceneRevivesAStoreThatStoppedServing(t *testing.T) {
 func TestARunEndsAtANodeThatPanicsAtEveryStart(t *testing.T) {
 	s := &sluggishStore{fake: newFake(), failFast: true, log: "panic: torn vote\n"}
 	s.restarting = cluster.ErrExited
-	_, r, h := runSluggish(t, s, time.Hour, playScenes(t, scenename.KillLeaderHoldLocks, scenename.KillLeaderHoldLocks))
+	_, r, h := runSluggish(t, s, time.Hour, playScenes(t, "kill-leader-hold-locks", "kill-leader-hold-locks"))
 	require.Equal(t, "invalid", r.Verdict, r.Reason)
 	require.Len(t, h.Faults, 1)
 	require.Less(t, s.now, recoveryTimeout)
@@ -213,7 +212,7 @@ func TestWithoutALeaderAScenePlaysOnEachNodeInTurn(t *testing.T) {
 	test := Test{Name: "leaderless", Nodes: f.Nodes(), Clients: 6, Keys: 1, OpsPerKey: 100, Time: Duration(time.Hour), Seed: 1}
 	dir, err := NewDir(t.TempDir(), test.Name, time.Now())
 	require.NoError(t, err)
-	schedule := playScenes(t, slices.Repeat([]string{scenename.KillLeaderHoldLocks}, 6)...)
+	schedule := playScenes(t, slices.Repeat([]string{"kill-leader-hold-locks"}, 6)...)
 	require.NoError(t, Run(t.Context(), test, Parts{Runtime: &leaderless{fake: f}, Workload: workloads.Register(), Schedule: schedule}, dir))
 	h, err := history.ReadFile(dir.History())
 	require.NoError(t, err)

@@ -24,6 +24,9 @@ type Draws struct {
 	absence time.Duration    // see Profile.Absence
 	cycles  map[string][]int // the numbers left in each of Turn's decks, by name
 	power   *bool            // see cutsPower; nil until it is drawn
+
+	// canHave reports whether the cluster can have a built-in kind of fault. It is set only for scenes.
+	canHave func(kind string) bool
 }
 
 // Turn returns a random number in [0, n). Successive calls with the same name draw without replacement, like

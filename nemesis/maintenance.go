@@ -83,15 +83,6 @@ func (p Profile) maintenanceKinds() Table {
 	})
 }
 
-// maintenanceScenes returns the scenes of each maintenance request. Their names begin with that of the request.
-func (p Profile) maintenanceScenes() []scene {
-	var all []scene
-	for _, k := range p.maintenanceKinds() {
-		all = append(all, scenesOf(k)...)
-	}
-	return all
-}
-
 // scenesOf returns the scenes of one maintenance request.
 func scenesOf(k Kind) []scene {
 	if !k.zero.Damage().Momentary { // it occupies its targets, so no crash can hit them
@@ -104,7 +95,10 @@ func scenesOf(k Kind) []scene {
 // clients only read meanwhile, because later writes would cover that state up.
 func killAfter(k Kind) scene {
 	return scene{
-		id: k.Name() + " and a kill", kinds: []string{"kill"},
+		name:    k.Name() + " and a kill",
+		summary: "all nodes are killed right after the maintenance request, while the clients only read",
+		request: k.Name(),
+		kinds:   []string{"kill"},
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			request := Step{After: Events{startDelay, Write, quiesce}, Load: ReadsOnly, Fault: k.Draw(d)}
 			if !request.IsMomentary() {
@@ -124,7 +118,10 @@ func killAfter(k Kind) scene {
 func crashInto(k Kind) scene {
 	const callsMax = 63
 	return scene{
-		id: k.Name() + " and a crash point", kinds: []string{"crash"},
+		name:    k.Name() + " and a crash point",
+		summary: "nodes crash at one of the disk calls of the maintenance request",
+		request: k.Name(),
+		kinds:   []string{"crash"},
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			request := k.Draw(d).(Maintenance)
 			crash := drawCrash(d, everyNode, callsMax)
@@ -144,7 +141,11 @@ func crashInto(k Kind) scene {
 // makes the two overlap, and a restart shows what they have left on it.
 func duringCatchUp(k Kind) scene {
 	return scene{
-		id: k.Name() + " during a catch-up", kinds: []string{"reset", "disk", "kill"}, nodesMin: 3,
+		name:     k.Name() + " during a catch-up",
+		summary:  "a follower catches up on a slow disk during the maintenance request, and is then killed",
+		request:  k.Name(),
+		kinds:    []string{"reset", "disk", "kill"},
+		nodesMin: 3,
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			same := Targets{Spec: SameAs(firstStep)}
 			request := k.Draw(d).(Maintenance)
@@ -168,7 +169,9 @@ func duringCatchUp(k Kind) scene {
 // have to learn of it from a snapshot before it is undone.
 func duringAbsence(k Kind) scene {
 	s := forgottenFollowerScene
-	s.id = k.Name() + " during an absence"
+	s.name = k.Name() + " during an absence"
+	s.summary = "the maintenance request targets a follower that is cut off, while the other nodes restart"
+	s.request = k.Name()
 	s.steps = func(d *Draws, startDelay Event, firstStep int) Schedule {
 		steps := forgottenFollowerScene.steps(d, startDelay, firstStep)
 		request := k.Draw(d).(Maintenance)
@@ -183,8 +186,10 @@ func duringAbsence(k Kind) scene {
 // [Script] accepts them.
 func (p Profile) MaintenanceScenes() []string {
 	var names []string
-	for _, s := range p.maintenanceScenes() {
-		names = append(names, s.id)
+	for _, k := range p.maintenanceKinds() {
+		for _, s := range scenesOf(k) {
+			names = append(names, s.name)
+		}
 	}
 	return names
 }

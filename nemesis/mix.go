@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"senkei/internal/base/profilename"
-	"senkei/internal/base/scenename"
 )
 
 // Mix is a named recipe for generating schedules. It says which kinds of fault occur, how often they occur,
@@ -25,14 +24,16 @@ type Mix struct {
 	scenes []scene
 	// ordered makes the first round of scenes follow the order of the list, so that a short run gets the first ones.
 	ordered bool
+	// isOwnKind is set if the mix has one kind of fault, which comes from a Definition.
+	isOwnKind bool
 }
 
 // DefaultMix is the name of the mix that a run on real nodes gets if the user chooses no faults.
 const DefaultMix = "default"
 
 var defaultScenes = []string{
-	scenename.IsolateLeaderReads, scenename.KillAllTwice, scenename.KillPausePartition, scenename.PauseLeaderReads,
-	scenename.KillFollowerTwice, scenename.KillLeaderHoldLocks, scenename.IsolateLeaderLong, scenename.PauseFollowerBurst,
+	"isolate-leader-reads", "kill-all-twice", "kill-pause-partition", "pause-leader-reads",
+	"kill-follower-twice", "kill-leader-hold-locks", "isolate-leader-long", "pause-follower-burst",
 }
 
 // Mixes returns the built-in mixes of faults, such as "partitions" and "crashes". Each one is a recipe for
@@ -51,9 +52,9 @@ func Mixes() []Mix {
 		{Name: "storm", Summary: "every available fault, often several at once",
 			interval: time.Second, hold: 2 * time.Second, overlap: 60},
 		{Name: "adaptive", Summary: "faults at moments of the protocol: entries not yet committed, " +
-			"a change just acknowledged, members changing", scenes: scenes},
+			"a change just acknowledged, members changing", scenes: protocolScenes},
 		{Name: DefaultMix, Summary: "the scenes that find most, among those that need only kills, pauses and partitions",
-			scenes: scenesNamed(defaultScenes), ordered: true},
+			scenes: Table(nil).scenesNamed(defaultScenes), ordered: true},
 		{Name: MixedProfile, Summary: "for many simulated runs: each seed has either scenes, or a few kinds of fault " +
 			"that overlap"},
 	}
@@ -61,14 +62,29 @@ func Mixes() []Mix {
 
 // FindMix looks up a recipe for random fault schedules by name. It accepts the general recipes from [Mixes],
 // such as "crashes", and those from [Scenes], which each repeat one short fault scenario. The error lists the
-// valid names.
-func FindMix(name string) (Mix, error) {
-	var names []string
-	for _, m := range append(Mixes(), Scenes()...) {
-		if profilename.Equal(m.Name, scenename.ID(name)) {
+// valid names. [Table.FindMix] also knows the names that come from a store's description.
+func FindMix(name string) (Mix, error) { return Table(nil).FindMix(name) }
+
+// FindMix is like the function [FindMix], but for a store with the kinds of fault in t. It accepts the name of every
+// attack: a scene that [Table.FindScene] knows, or a kind that comes from a [Definition].
+func (t Table) FindMix(name string) (Mix, error) {
+	for _, m := range Mixes() {
+		if profilename.Equal(m.Name, name) {
 			return m, nil
 		}
-		names = append(names, scenename.Of(m.Name))
+	}
+	if m, ok := t.FindScene(name); ok {
+		return m, nil
+	}
+
+	// Scenes cannot use a description's own faults, so a hunt plays each as an attack under the name of its kind.
+	if k, err := t.Named(name); err == nil && k.isDefined() {
+		return Mix{Name: name, Summary: k.Summary, kinds: []string{name}, isOwnKind: true}, nil
+	}
+
+	var names []string
+	for _, m := range append(Mixes(), t.Scenes()...) {
+		names = append(names, SceneName(m.Name))
 	}
 	return Mix{}, fmt.Errorf("profile %.40q is unknown; choose one of %s", name, strings.Join(names, ", "))
 }
@@ -93,7 +109,9 @@ func (m Mix) Plan(rng *rand.Rand, p Profile) (Schedule, error) {
 		// a maintenance request.
 		switch k.zero.(type) {
 		case Crash, Maintenance:
-			return true
+			if !m.isOwnKind {
+				return true
+			}
 		}
 		lacks := p.lacks(k)
 		if lacks != nil {

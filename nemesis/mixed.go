@@ -70,9 +70,9 @@ type theme struct {
 // drawTheme chooses among random faults, the protocol, crash points, recoveries, stalls and one maintenance request.
 func drawTheme(d *Draws, p Profile) theme {
 	random := theme{nil, 15}
-	protocol := theme{scenes, 15}
+	protocol := theme{protocolScenes, 15}
 	crashes := theme{[]scene{crashPointScene}, 60}
-	recovery := theme{[]scene{interruptedStartScene, recoveryScene(p), forgottenFollowerScene}, 30}
+	recovery := theme{[]scene{interruptedStartScene, recoveryScene, forgottenFollowerScene}, 30}
 	themes := []theme{random, random, protocol, crashes, recovery}
 	if len(p.Nodes) > 1 && p.knowsLeader() { // most scenes of the protocol aim at a leader
 		stalledLeader := theme{[]scene{stalledLeaderScene}, 15}
@@ -88,16 +88,6 @@ func drawTheme(d *Draws, p Profile) theme {
 		return theme{scenesOf(requests[d.Rand.IntN(len(requests))]), 0} // these scenes slow a disk by themselves
 	}
 	return themes[d.Rand.IntN(len(themes))]
-}
-
-// stalledLeaderScene stops most of a leader's goroutines until it has been replaced. The news of that then races with the
-// work that they had begun.
-var stalledLeaderScene = scene{
-	id: "stalled leader", kinds: []string{"stall"},
-	steps: func(d *Draws, startDelay Event, _ int) Schedule {
-		f := Stall{Targets: leader, OneIn: stallOneInMin + d.upTo(7)}
-		return Schedule{{After: Events{startDelay, Write}, For: d.drawFailoverHold(), Fault: f}}
-	},
 }
 
 // drawWaves draws faults that overlap at random. They come in waves, with a lull after each. Without lulls, a dense

@@ -40,8 +40,8 @@ func TestMixedProfileReachesEverySceneAndOnlySurvivableFaults(t *testing.T) {
 	for _, kind := range append(mixedKinds, "crash", "burst") {
 		require.Equal(t, kind != "clock", seen[kind], kind)
 	}
-	for _, s := range append([]scene{interruptedStartScene, stallScene, stalledLeaderScene, forgottenFollowerScene}, scenes...) {
-		require.True(t, seen[s.id], s.id)
+	for _, s := range builtInScenes {
+		require.True(t, seen[s.storedName()], s.name)
 	}
 }
 

@@ -5,10 +5,17 @@ import (
 	"time"
 )
 
-// This file holds the scenes of the profile "mixed" that aim at a node's recovery from its disk or from its peers.
+// This file holds the scenes that aim at a node's recovery: from its disk, from its peers, or after a stall.
+
+// recoveryScenes lists the scenes of this file. The profile "mixed" chooses among them by theme; see drawTheme.
+var recoveryScenes = []scene{
+	crashPointScene, interruptedStartScene, recoveryScene, stalledLeaderScene, stallScene, forgottenFollowerScene,
+}
 
 var crashPointScene = scene{
-	id: "crash point", kinds: []string{"crash"},
+	name:    "crash point",
+	summary: "all nodes crash at one of their next disk calls",
+	kinds:   []string{"crash"},
 	steps: func(d *Draws, startDelay Event, _ int) Schedule {
 		return Schedule{{After: Events{startDelay, Write}, For: d.drawShortHold(), Fault: drawCrash(d, everyNode, 31)}}
 	},
@@ -16,7 +23,9 @@ var crashPointScene = scene{
 
 // interruptedStartScene kills nodes, and stops them again at one of the disk calls of their start.
 var interruptedStartScene = scene{
-	id: "crash point in a start", kinds: []string{"crash"},
+	name:    "crash point in a start",
+	summary: "nodes are killed, and crash again at one of the disk calls of their start",
+	kinds:   []string{"crash"},
 	steps: func(d *Draws, startDelay Event, _ int) Schedule {
 		f := drawCrash(d, drawAllOrOne(d), 31)
 		f.Down = d.Milliseconds(50, 200)
@@ -41,33 +50,48 @@ func (d *Draws) cutsPower() bool {
 	return *d.power
 }
 
-// recoveryScene returns a scene in which nodes restart, and get a second fault as soon as they are ready. By then, they
-// have seldom replayed their logs or caught up.
-func recoveryScene(p Profile) scene {
-	return scene{
-		id: "fault during a recovery", kinds: []string{"kill"},
-		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
-			targets := drawAllOrOne(d)
-			same := Targets{Spec: SameAs(firstStep)}
-			stall := Stall{Targets: same, OneIn: stallOneInMin + d.upTo(15)}
-			seconds := []Fault{Kill{same}, Terminate{same}, Pause{same}, stall}
-			if d.cutsPower() {
-				seconds = append(seconds, Power{same}, Power{same})
-			}
-			seconds = slices.DeleteFunc(seconds, func(f Fault) bool { return !p.has(f.Kind()) })
-			return Schedule{
-				{After: Events{startDelay, Write}, For: d.drawShortHold() << d.Rand.IntN(5), Fault: Kill{targets}},
-				{After: Events{OfStep(firstStep, Over), d.drawAnyDelay(2000)}, For: d.drawShortHold() << d.Rand.IntN(4),
-					Fault: seconds[d.Rand.IntN(len(seconds))]},
-			}
-		},
-	}
+// recoveryScene restarts nodes, and gives them a second fault as soon as they are ready. By then, they have seldom
+// replayed their logs or caught up.
+var recoveryScene = scene{
+	name:    "fault during a recovery",
+	summary: "nodes restart, and get a second fault as soon as they are ready",
+	kinds:   []string{"kill"},
+	steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
+		targets := drawAllOrOne(d)
+		same := Targets{Spec: SameAs(firstStep)}
+		stall := Stall{Targets: same, OneIn: stallOneInMin + d.upTo(15)}
+		seconds := []Fault{Kill{same}, Terminate{same}, Pause{same}, stall}
+		if d.cutsPower() {
+			seconds = append(seconds, Power{same}, Power{same})
+		}
+		seconds = slices.DeleteFunc(seconds, func(f Fault) bool { return !d.canHave(f.Kind()) })
+
+		return Schedule{
+			{After: Events{startDelay, Write}, For: d.drawShortHold() << d.Rand.IntN(5), Fault: Kill{targets}},
+			{After: Events{OfStep(firstStep, Over), d.drawAnyDelay(2000)}, For: d.drawShortHold() << d.Rand.IntN(4),
+				Fault: seconds[d.Rand.IntN(len(seconds))]},
+		}
+	},
+}
+
+// stalledLeaderScene stops most of a leader's goroutines until it has been replaced. The news of that then races with the
+// work that they had begun.
+var stalledLeaderScene = scene{
+	name:    "stalled leader",
+	summary: "most goroutines of the leader stop until it has been replaced",
+	kinds:   []string{"stall"},
+	steps: func(d *Draws, startDelay Event, _ int) Schedule {
+		f := Stall{Targets: leader, OneIn: stallOneInMin + d.upTo(7)}
+		return Schedule{{After: Events{startDelay, Write}, For: d.drawFailoverHold(), Fault: f}}
+	},
 }
 
 // stallScene kills nodes in which some goroutines have stopped halfway. The others have had time to flush the
 // half-changed state, which no crash point between two disk calls would leave.
 var stallScene = scene{
-	id: "stall and a kill", kinds: []string{"stall", "kill"},
+	name:    "stall and a kill",
+	summary: "some goroutines of every node stop halfway, and then all nodes are killed",
+	kinds:   []string{"stall", "kill"},
 	steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 		stalled := d.Milliseconds(500, 1500)
 		return Schedule{
@@ -81,7 +105,10 @@ var stallScene = scene{
 // forgottenFollowerScene restarts the other nodes while a follower is cut off. They forget the entries that they kept in
 // memory for it, so that even a short absence may end with a snapshot.
 var forgottenFollowerScene = scene{
-	id: "restarts behind a follower's back", kinds: []string{"reset", "kill"}, nodesMin: 3,
+	name:     "restarts behind a follower's back",
+	summary:  "the other nodes restart while a follower is cut off",
+	kinds:    []string{"reset", "kill"},
+	nodesMin: 3,
 	steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 		absent := d.drawFailoverHold()
 		late := Events{OfStep(firstStep, Holds), Event((absent - 500*time.Millisecond).String())}

@@ -9,13 +9,17 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/internal/base/scenename"
 )
 
-// A scene is a short sequence of faults that aims at one moment of the protocol, such as an election. To add
-// a scene, name it in package scenename, append it to the scenes list, and give it a place in the hunt's order.
+// A scene is a short sequence of faults that aims at one moment, such as an election. To add a scene, see
+// scene_registry.go.
 type scene struct {
-	id, summary  string
+	// name is what Senkei prints, such as "isolate-all". Runs store the id instead, such as "diaspora", if the scene has
+	// one. Every input accepts both, so neither may change (see docs/compatibility.md).
+	name, id string
+	summary  string
+
+	request      string   // the maintenance request that the scene sends, if any
 	kinds        []string // kinds of fault that the scene requires
 	optionalKind string   // a kind that it plays only if there are enough nodes
 	nodesMin     int      // 0 if the kinds of fault decide
@@ -33,17 +37,8 @@ type scene struct {
 	steps func(d *Draws, startDelay Event, firstStep int) Schedule
 }
 
-// Scenes returns the built-in fault scenarios. A scenario is a short sequence of faults that protocol events
-// trigger, such as "kill the leader, then cut off its successor". Each is returned as a [Mix] that repeats the
-// scenario for the whole run. Its Name is the one that runs store, such as "diaspora". [FindMix] and [Script] also accept
-// the name that Senkei prints, such as "isolate-all".
-func Scenes() []Mix {
-	var all []Mix
-	for _, s := range scenes {
-		all = append(all, Mix{Name: s.id, Summary: s.summary, scenes: []scene{s}})
-	}
-	return all
-}
+// storedName returns the name by which schedules and stored runs know the scene.
+func (s scene) storedName() string { return cmp.Or(s.id, s.name) }
 
 // sceneTime is the mean time from the start of one scene (a short sequence of faults) to the start of the
 // next. Very long runs use a longer time; see Profile.meanSpacing.
@@ -56,22 +51,20 @@ const sceneTime = 3500 * time.Millisecond
 // have.
 const sceneStepsMax = 4
 
-// scenesNamed returns the scenes with these names, in the order of the names. It skips unknown names.
-func scenesNamed(names []string, more ...scene) []scene {
-	all := slices.Concat(scenes, more)
-	var named []scene
-	for _, name := range names {
-		if i := slices.IndexFunc(all, func(s scene) bool { return s.id == scenename.ID(name) }); i >= 0 {
-			named = append(named, all[i])
-		}
-	}
-	return named
-}
-
 // lacks returns the reason why the scene cannot be played on the cluster that p describes, or nil if it can.
 func (s scene) lacks(p Profile) error {
-	if slices.Contains(p.Skip, scenename.Of(s.id)) || slices.Contains(p.Skip, s.optionalKind) {
+	if p.Skip.CoversScene(s.name) || slices.Contains(p.Skip, s.optionalKind) {
 		return ErrSkipped
+	}
+
+	if s.request != "" {
+		request, err := p.Kinds.Named(s.request)
+		if err == nil {
+			err = p.lacks(request)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", s.request, err)
+		}
 	}
 	for _, name := range s.kinds {
 		kind, err := p.Kinds.Named(name)
@@ -108,7 +101,7 @@ func (m Mix) planScenes(rng *rand.Rand, p Profile, background Schedule) (Schedul
 		}
 	}
 	if len(possible) == 0 {
-		return nil, fmt.Errorf("profile %s is not possible here: %w", scenename.Of(m.Name), why)
+		return nil, fmt.Errorf("profile %s is not possible here: %w", SceneName(m.Name), why)
 	}
 	d := p.sceneDraws(rng)
 	mean := p.meanSpacing(sceneTime, sceneStepsMax)
@@ -124,7 +117,7 @@ func (m Mix) planScenes(rng *rand.Rand, p Profile, background Schedule) (Schedul
 	return s, nil
 }
 
-// Script returns a schedule that plays the named scenes (see [Scenes]) one after the other, each as soon as the store
+// Script returns a schedule that plays the named scenes (see [Table.FindScene]) one after the other, each as soon as the store
 // serves again. It ignores p.Duration. If a scene is not possible on the cluster, the error says why.
 func Script(rng *rand.Rand, p Profile, names ...string) (Schedule, error) {
 	return AppendScript(nil, rng, p, names...)
@@ -132,7 +125,7 @@ func Script(rng *rand.Rand, p Profile, names ...string) (Schedule, error) {
 
 // AppendScript is like [Script], but continues the schedule s.
 func AppendScript(s Schedule, rng *rand.Rand, p Profile, names ...string) (Schedule, error) {
-	named := scenesNamed(names, p.maintenanceScenes()...)
+	named := p.Kinds.scenesNamed(names)
 	if len(named) < len(names) {
 		return nil, fmt.Errorf("not all of %s are scenes", joinNames(names))
 	}
@@ -154,7 +147,7 @@ func (p Profile) sceneDraws(rng *rand.Rand) *Draws {
 	voters := p.view().voters()
 	return &Draws{
 		Rand: rng, Nodes: len(voters), voters: voters, candidates: p.view().leaderNodes(), hold: p.Hold,
-		absence: p.Absence, cycles: map[string][]int{},
+		absence: p.Absence, cycles: map[string][]int{}, canHave: p.has,
 	}
 }
 
@@ -163,7 +156,7 @@ func (s scene) appendTo(schedule Schedule, d *Draws, at time.Duration) Schedule 
 	// Start the scene after a random delay, so that it does not always find the cluster in the same state.
 	startDelay := d.drawDelay(0, 500)
 	for i, step := range s.steps(d, startDelay, len(schedule)+1) {
-		step.At, step.Scene = at, s.id
+		step.At, step.Scene = at, s.storedName()
 		// A schedule file cannot give a step both a start time and triggers. So express the start time as one
 		// more delay in front of the first step's triggers: "wait 200ms, then for a write" becomes "wait 12s,
 		// then 200ms, then for a write".

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"senkei/history"
-	"senkei/internal/base/scenename"
 )
 
 var (
@@ -44,11 +43,12 @@ func Crown(hit, next int, after ...Event) Schedule {
 // crownLag is how long the other follower misses entries in [Crown], and crownElection how long the leader is down.
 const crownLag, crownElection = 400 * time.Millisecond, 2500 * time.Millisecond
 
-// scenes lists the built-in fault sequences (see the scene type). The fault profile "adaptive" uses them
-// all.
-var scenes = []scene{
+// protocolScenes lists the scenes that aim at moments of a replication protocol. The profile "adaptive" plays them all,
+// and so does a hunt. Changing the list changes the schedules of "adaptive" and "mixed".
+var protocolScenes = []scene{
 	{
-		id:          scenename.KillLeaderUncommitted,
+		name:        "kill-leader-uncommitted",
+		id:          "unsent",
 		summary:     "the leader dies with entries that it has appended and not committed",
 		kinds:       []string{"kill"},
 		needsStatus: true,
@@ -57,7 +57,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:      scenename.DropAcksKillLeader,
+		name:    "drop-acks-kill-leader",
+		id:      "unheard",
 		summary: "the others get the entries, but the leader does not hear that; then it dies",
 		kinds:   []string{"partition", "kill"},
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
@@ -70,7 +71,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:          scenename.IsolateNewLeader,
+		name:        "isolate-new-leader",
+		id:          "newcomer",
 		summary:     "a new leader is cut off as soon as it has acknowledged its first change",
 		kinds:       []string{"kill", "partition"},
 		needsStatus: true,
@@ -83,7 +85,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:      scenename.KillMajority,
+		name:    "kill-majority",
+		id:      "blackout",
 		summary: "a majority dies within a second of an acknowledgement",
 		kinds:   []string{"kill"},
 		steps: func(d *Draws, startDelay Event, _ int) Schedule {
@@ -94,7 +97,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:      scenename.PowerCutMajority,
+		name:    "power-cut-majority",
+		id:      "outage",
 		summary: "a majority loses its power within a second of an acknowledgement",
 		kinds:   []string{"power"},
 		steps: func(d *Draws, startDelay Event, _ int) Schedule {
@@ -105,7 +109,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:      scenename.PartitionMemberChange,
+		name:    "partition-member-change",
+		id:      "rebuilding",
 		summary: "links are cut while members change",
 		kinds:   []string{"member", "partition"},
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
@@ -117,7 +122,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:      scenename.PauseIsolateLeader,
+		name:    "pause-isolate-leader",
+		id:      "sleeper",
 		summary: "the leader is paused, cut off meanwhile, and wakes up believing that it still leads",
 		kinds:   []string{"pause", "partition"},
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
@@ -139,7 +145,8 @@ var scenes = []scene{
 	// The delay must be long enough for B to be elected. It must also outlast the clients' timeout, because a
 	// client that is stuck in a write to A cannot send the read in step 3.
 	{
-		id: scenename.DelayAcksToLeader,
+		name: "delay-acks-to-leader",
+		id:   "echo",
 		summary: "messages to the leader are late, " +
 			"so it still gets old answers when the others already follow a new leader",
 		kinds:    []string{"delay", "partition"},
@@ -163,7 +170,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:      scenename.LagFollowerKillLeader,
+		name:    "lag-follower-kill-leader",
+		id:      "latecomer",
 		summary: "the leader dies as a follower returns that has missed much",
 		kinds:   []string{"partition", "kill"},
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
@@ -175,7 +183,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:      scenename.TransferToLaggingNode,
+		name:    "transfer-to-lagging-node",
+		id:      "heir",
 		summary: "a node returns that has missed much, and the leadership is handed to it at once",
 		kinds:   []string{"partition", "transfer"},
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
@@ -188,7 +197,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:      scenename.IsolateLeaderKillNext,
+		name:    "isolate-leader-kill-next",
+		id:      "leftovers",
 		summary: "an old leader returns with entries that no other node has, and the new leader dies",
 		kinds:   []string{"partition", "kill"},
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
@@ -201,7 +211,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:      scenename.DelayAllKillLeader,
+		name:    "delay-all-kill-leader",
+		id:      "rivals",
 		summary: "the leader dies while messages are so late that several campaign",
 		kinds:   []string{"delay", "kill"},
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
@@ -217,7 +228,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:       scenename.RestartOneKillLeader,
+		name:     "restart-one-kill-leader",
+		id:       "blink",
 		summary:  "a node restarts within a moment of the leader's death",
 		kinds:    []string{"kill"},
 		nodesMin: 2,
@@ -230,19 +242,22 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:      scenename.KillAllTwice,
+		name:    "kill-all-twice",
+		id:      "relapse",
 		summary: "all nodes are killed at once, and again while they recover",
 		kinds:   []string{"kill"},
 		steps:   twice(Kill{everyNode}),
 	},
 	{
-		id:      scenename.PowerCutAllTwice,
+		name:    "power-cut-all-twice",
+		id:      "aftershock",
 		summary: "all nodes lose their power at once, and again while they recover",
 		kinds:   []string{"power"},
 		steps:   twice(Power{everyNode}),
 	},
 	{
-		id:      scenename.IsolateLeaderReads,
+		name:    "isolate-leader-reads",
+		id:      "hermit",
 		summary: "the leader is cut off and gets only reads, while the others get writes",
 		kinds:   []string{"partition"},
 		steps: func(d *Draws, startDelay Event, _ int) Schedule {
@@ -253,7 +268,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:      scenename.PauseLeaderReads,
+		name:    "pause-leader-reads",
+		id:      "napper",
 		summary: "the leader is paused while the others move on, and wakes up cut off, to a queue of reads",
 		kinds:   []string{"pause", "partition"},
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
@@ -266,7 +282,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:       scenename.KillFollowerTwice,
+		name:     "kill-follower-twice",
+		id:       "straggler",
 		summary:  "a follower misses enough to need a snapshot, and is killed again while it catches up",
 		kinds:    []string{"kill", "partition"},
 		nodesMin: 3,
@@ -279,7 +296,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:      scenename.IsolateLeaderLong,
+		name:    "isolate-leader-long",
+		id:      "exile",
 		summary: "the leader is cut off for many election timeouts, and then returns",
 		kinds:   []string{"partition"},
 		steps: func(d *Draws, startDelay Event, _ int) Schedule {
@@ -290,7 +308,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:       scenename.IsolateAll,
+		name:     "isolate-all",
+		id:       "diaspora",
 		summary:  "every node is cut off from every other, so the followers return with high terms and old logs",
 		kinds:    []string{"partition"},
 		nodesMin: 3,
@@ -302,7 +321,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:       scenename.PauseFollowerBurst,
+		name:     "pause-follower-burst",
+		id:       "stampede",
 		summary:  "a burst of load meets a paused follower, which is then made to lead",
 		kinds:    []string{"pause", "partition", "kill"},
 		nodesMin: 3,
@@ -313,7 +333,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:      scenename.KillLeaderHoldLocks,
+		name:    "kill-leader-hold-locks",
+		id:      "holdout",
 		summary: "clients keep their sessions, and their locks, across the leader's death and return",
 		kinds:   []string{"kill"},
 		steps: func(d *Draws, startDelay Event, _ int) Schedule {
@@ -329,7 +350,8 @@ var scenes = []scene{
 	//  3. n1 is cut off as n3 returns. n2 has the longer log, so it must win, and clients see its state.
 	//  4. n2 is cut off, and clients see the state of a node that never restarted again.
 	{
-		id:       scenename.ElectRestartedFollower,
+		name:     "elect-restarted-follower",
+		id:       "regent",
 		summary:  "a follower restarts, is made to lead, and is deposed again",
 		kinds:    []string{"kill", "partition"},
 		nodesMin: 3,
@@ -345,7 +367,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:       scenename.DelayFollowerBurst,
+		name:     "delay-follower-burst",
+		id:       "backlog",
 		summary:  "under a burst of load, messages to a follower come very late, and overtake each other",
 		kinds:    []string{"delay", "partition", "kill"},
 		nodesMin: 3,
@@ -358,7 +381,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		id:           scenename.KillPausePartition,
+		name:         "kill-pause-partition",
+		id:           "lottery",
 		summary:      "a kill, a pause and a partition, each with random targets",
 		kinds:        []string{"kill", "pause"},
 		optionalKind: "partition",

@@ -19,7 +19,7 @@ func TestTheDefaultPlaysItsScenesInOrderWithoutALeaderOrDisks(t *testing.T) {
 	require.NoError(t, err)
 	var names []string
 	for _, step := range s {
-		names = append(names, step.Scene)
+		names = append(names, SceneName(step.Scene))
 	}
 	require.Equal(t, defaultScenes, slices.Compact(names)[:len(defaultScenes)])
 }

@@ -3,6 +3,7 @@ package nemesis
 import (
 	"errors"
 	"slices"
+	"strings"
 )
 
 // Skip lists kinds of fault and scenes that a drawn schedule must not have. A scene is also
@@ -26,6 +27,12 @@ func (s Skip) Covers(f Fault) bool {
 func (s Skip) CoversKind(k Kind) bool {
 	_, isCrash := k.zero.(Crash)
 	return slices.Contains(s, k.Name()) || isCrash && s.Covers(Kill{}) && s.Covers(Power{})
+}
+
+// CoversScene reports whether the scene with this name is left out by name. The name of a [CrashScene] also covers the
+// same crash point without a restart.
+func (s Skip) CoversScene(name string) bool {
+	return slices.Contains(s, name) || slices.Contains(s, strings.TrimSuffix(name, withoutRestart))
 }
 
 // Adapt returns a crash point that stops its targets in a way that is not left out, if there is one.

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"senkei/harness/spelling"
-	"senkei/internal/base/scenename"
 )
 
 // This file lists the words that a handwritten schedule may use besides Senkei's own. Many come from Jepsen and Chaos
@@ -335,9 +334,9 @@ func (t Table) Meaning(word string) (kind string, fields []string, err error) {
 	if meaning := t.compoundMeaning(plain); meaning != nil {
 		return meaning[0], meaning[1:], nil
 	}
-	if len(scenesNamed([]string{word})) > 0 {
+	if _, isScene := t.findScene(word); isScene {
 		return "", nil, fmt.Errorf("%s is a scene: play it with --profile, or copy its steps from `senkei faults show %s`",
-			word, scenename.Of(word))
+			word, SceneName(word))
 	}
 	_, err = t.Named(word)
 	if near := nearest(plain, append(t.Names(), faultWords.words()...)); near != "" {

@@ -13,7 +13,6 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/scenename"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
@@ -68,7 +67,7 @@ func printSteps(out io.Writer, s nemesis.Schedule, end time.Duration) error {
 		step := s[i]
 		beginsScene := step.Scene != "" && (step.Scene != previous.Scene || step.At != previous.At)
 		if beginsScene {
-			fmt.Fprintf(w, "\tnot before %s\t\tscene %s:\n", step.At, scenename.Of(step.Scene))
+			fmt.Fprintf(w, "\tnot before %s\t\tscene %s:\n", step.At, nemesis.SceneName(step.Scene))
 			step.After = step.After[1:] // the scene's own start
 		}
 		fmt.Fprintf(w, "%d\t%s\t%s\t%s\n", i+1, describeStepStart(step), describeStepLength(step, end), describeStep(step))

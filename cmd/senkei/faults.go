@@ -14,7 +14,6 @@ import (
 
 	"senkei/history"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/scenename"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
@@ -37,7 +36,7 @@ func faultsCommand() *cobra.Command {
 	cmd.PersistentFlags().StringVar(&name, "system", name, "the store under test: "+systems.Choices())
 	cmd.AddCommand(tryFaultsCommand(), &cobra.Command{
 		Use: "show NAME...", Short: "Explain a fault or a scene, with steps for a schedule",
-		Args: usageArgs(cobra.MinimumNArgs(1)), ValidArgs: append(nemesis.Kinds().Names(), sceneNames()...),
+		Args: usageArgs(cobra.MinimumNArgs(1)), ValidArgs: append(nemesis.Kinds().Names(), sceneNames(nemesis.Kinds())...),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := systems.Find(name)
 			if err != nil {
@@ -104,18 +103,36 @@ func listFaults(ctx context.Context, out io.Writer, s systems.System) error {
 		first, _, _ = strings.Cut(first, ":")
 		fmt.Fprintf(w, "\t%s\n", first)
 	}
-	fmt.Fprintln(w, "\nScenes, which hunts and --profile play:")
-	for pair := range slices.Chunk(sceneNames(), 2) {
-		fmt.Fprintf(w, "  %s\n", strings.Join(pair, "\t "))
-	}
+	listScenes(w, systems.FaultKinds(s))
 	fmt.Fprintln(w, "\nFor details: `senkei faults show NAME`")
 	return w.Flush()
 }
 
-func sceneNames() []string {
+// listScenes prints the names of the scenes. A name of several words gets a line of its own, with the quotes that it
+// needs in a shell.
+func listScenes(w io.Writer, kinds nemesis.Table) {
+	var words, phrases []string
+	for _, name := range sceneNames(kinds) {
+		if strings.Contains(name, " ") {
+			phrases = append(phrases, name)
+		} else {
+			words = append(words, name)
+		}
+	}
+
+	fmt.Fprintln(w, "\nScenes, which hunts and --profile play:")
+	for pair := range slices.Chunk(words, 2) {
+		fmt.Fprintf(w, "  %s\n", strings.Join(pair, "\t "))
+	}
+	for _, phrase := range phrases {
+		fmt.Fprintf(w, "  %q\n", phrase)
+	}
+}
+
+func sceneNames(kinds nemesis.Table) []string {
 	var names []string
-	for _, scene := range nemesis.Scenes() {
-		names = append(names, scenename.Of(scene.Name))
+	for _, scene := range kinds.Scenes() {
+		names = append(names, nemesis.SceneName(scene.Name))
 	}
 	slices.Sort(names)
 	return names
@@ -129,8 +146,8 @@ const healSteps = `- {at: 8s, fault: heal}
 // showWord explains a kind of fault, another word for one, a scene or a profile.
 func showWord(ctx context.Context, out io.Writer, s systems.System, word string) error {
 	kinds := systems.FaultKinds(s)
-	if mix, err := nemesis.FindMix(word); err == nil && !slices.Contains(kinds.Names(), word) {
-		return showMix(out, mix)
+	if mix, err := kinds.FindMix(word); err == nil && !slices.Contains(kinds.Names(), word) {
+		return showMix(out, mix, kinds)
 	}
 	name, fields, err := kinds.Meaning(word)
 	if err != nil {
@@ -155,18 +172,27 @@ func showWord(ctx context.Context, out io.Writer, s systems.System, word string)
 }
 
 // showMix prints a profile's summary. For a scene, it adds the steps of one play.
-func showMix(out io.Writer, mix nemesis.Mix) error {
-	name := scenename.Of(mix.Name)
+func showMix(out io.Writer, mix nemesis.Mix, kinds nemesis.Table) error {
+	name := nemesis.SceneName(mix.Name)
 	fmt.Fprintf(out, "%s: %s\n\nTo play it: `%s`\n", name, mix.Summary, cmdline.Senkei("run").Flag("profile", name))
-	if !slices.Contains(sceneNames(), name) {
+	if _, isScene := kinds.FindScene(name); !isScene {
 		return nil
 	}
-	three := nemesis.Profile{Nodes: []history.NodeID{"n1", "n2", "n3"}, Kinds: nemesis.Kinds()}
+
+	// A built-in scene is shown with the built-in faults, even if the description replaces one of them.
+	if _, isBuiltIn := nemesis.Kinds().FindScene(name); isBuiltIn {
+		kinds = nemesis.Kinds()
+	}
+	three := nemesis.Profile{Nodes: []history.NodeID{"n1", "n2", "n3"}, Kinds: kinds}
 	steps, err := nemesis.Script(rand.New(rand.NewPCG(1, 1)), three, name)
 	if err != nil {
-		return err
+		return usage.Errorf("the scene cannot be played: %w", err)
 	}
-	fmt.Fprintf(out, "JSON and stored runs call this scene %s.\n\nOne play on three nodes, as a schedule:\n", mix.Name)
+
+	if mix.Name != name {
+		fmt.Fprintf(out, "JSON and stored runs call this scene %s.\n", mix.Name)
+	}
+	fmt.Fprint(out, "\nOne play on three nodes, as a schedule:\n")
 	return nemesis.WriteSchedule(asCode(out), steps)
 }
 

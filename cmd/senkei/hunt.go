@@ -25,11 +25,10 @@ import (
 // huntFlags are the flags of "senkei hunt".
 type huntFlags struct {
 	runsetup.Options
-	store              string
-	json               bool
-	keepGoing          bool
-	skippedCrashPoints []string
-	limits             checkLimits
+	store     string
+	json      bool
+	keepGoing bool
+	limits    checkLimits
 }
 
 func huntCommand() *cobra.Command {
@@ -82,8 +81,6 @@ func (f *huntFlags) resolve(cmd *cobra.Command) (systems.System, error) {
 	budgetMin := hunt.BudgetMin
 	if f.Runtime == harness.Virtual {
 		budgetMin = time.Second
-	} else {
-		f.skippedCrashPoints = f.CutCrashPoints()
 	}
 	return sys, cmp.Or(usage.CheckRange("--budget", time.Duration(f.Time), budgetMin, 24*time.Hour), f.Check(sys),
 		f.limits.validate())
@@ -103,7 +100,7 @@ func (f *huntFlags) run(cmd *cobra.Command) error {
 	f.limits.isSearch = true
 	h := hunt.Hunt{
 		Setup: f.Options, System: sys, Store: f.store, Command: storeCommandLine(cmd, "run"),
-		KeepGoing: f.keepGoing, Known: knownFailures(cmd), SkippedCrashPoints: f.skippedCrashPoints,
+		KeepGoing: f.keepGoing, Known: knownFailures(cmd),
 		Resizable: isResizable(sys, cmd.Flags().Changed("nodes")),
 		Judge: func(_ context.Context, dir harness.Dir) (harness.Result, error) {
 			result, err := judgeAfterRun(cmd, dir, f.limits)

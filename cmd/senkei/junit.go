@@ -19,10 +19,10 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/junit"
 	"senkei/internal/base/output"
-	"senkei/internal/base/scenename"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/tally"
 	"senkei/internal/run/systems"
+	"senkei/nemesis"
 )
 
 // This file implements the --junit flag, which writes a command's verdict as JUnit XML for CI servers.
@@ -209,7 +209,7 @@ func (r *junitReport) complete(command string, outcome error, took time.Duration
 
 // junitName returns the name of the test case of "senkei run".
 func (f *runFlags) junitName() string {
-	faults := cmp.Or(f.ScheduleFile, scenename.Of(f.Profile), strings.Join(f.Nemesis, ","), "none")
+	faults := cmp.Or(f.ScheduleFile, nemesis.SceneName(f.Profile), strings.Join(f.Nemesis, ","), "none")
 	name := fmt.Sprintf("%s on %s, faults: %s", f.Workload, cmdline.RuntimeName(f.Runtime), faults)
 	if f.Bug != "" {
 		name += ", bug: " + f.Bug
@@ -219,7 +219,7 @@ func (f *runFlags) junitName() string {
 
 // junitCase returns a test case for the verdict of "senkei sim", with report and the warnings as its details.
 func (f *simFlags) junitCase(t *tally.Tally, report string) junit.Case {
-	name := fmt.Sprintf("%s, profile %s", f.Workload, scenename.Of(f.Profile))
+	name := fmt.Sprintf("%s, profile %s", f.Workload, nemesis.SceneName(f.Profile))
 	c := t.Case(cmp.Or(f.userNode.command, f.System, systems.Reference), name, report)
 	c.Details = append(c.Details, t.WarningLines()...)
 	return c

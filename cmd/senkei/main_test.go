@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/internal/dev/testlevel"
+	"senkei/nemesis"
 )
 
 // senkei runs one command line.
@@ -256,6 +257,6 @@ func TestFaultsShowsScenesByEitherName(t *testing.T) {
 	byName, _ := s.senkei(0, "faults", "show", "kill-all-twice")
 	_, byID, _ := senkei("faults", "show", "relapse")
 	require.Equal(t, byName, byID)
-	code, _, stderr := senkei(append([]string{"faults", "show"}, sceneNames()...)...)
+	code, _, stderr := senkei(append([]string{"faults", "show"}, sceneNames(nemesis.Kinds())...)...)
 	require.Zero(t, code, stderr)
 }

@@ -84,7 +84,7 @@ func (f *simFlags) planVirtualSweep(cmd *cobra.Command) (systems.System, search.
 // simulated.
 func (f *simFlags) checkVirtualNames() error {
 	sys, err1 := systems.Find(f.System)
-	_, err2 := nemesis.FindMix(f.Profile)
+	_, err2 := systems.FaultKinds(sys).FindMix(f.Profile)
 	_, err3 := usage.FindWorkload(f.Workload)
 	if err1 == nil && !sys.IsReference() {
 		err1 = sys.Description.CheckVirtual()

@@ -9,7 +9,6 @@ import (
 	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/base/diskloss"
-	"senkei/internal/base/scenename"
 )
 
 func opAt(second int, f history.Func) history.Op {
@@ -38,7 +37,7 @@ func TestNothingAfterTheLossIsMentioned(t *testing.T) {
 			{ID: 1, Text: "pause n3", Start: time.Second}, {ID: 2, Text: "cut n2", Start: 3 * time.Second},
 			{ID: 3, Text: "cut n1", Start: 6 * time.Second},
 		},
-		Plays:     []Play{{scenename.PowerCutMajority, 1, 2}, {scenename.KillAllTwice, 3, 3}},
+		Plays:     []Play{{"power-cut-majority", 1, 2}, {"kill-all-twice", 3, 3}},
 		PowerCuts: []diskloss.Cut{{At: 3 * time.Second, Node: "n2", Losses: losses}, {At: 6 * time.Second, Node: "n1", Losses: losses}},
 		Polls:     []Poll{poll(1, "n1", 1, true), poll(5, "n2", 1, false), poll(7, "n2", 1, true)},
 	})

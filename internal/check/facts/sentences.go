@@ -11,7 +11,6 @@ import (
 	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/base/diskloss"
-	"senkei/internal/base/scenename"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/violation"
 )
@@ -20,7 +19,7 @@ import (
 type Run struct {
 	Verdict   checker.Verdict
 	Faults    []history.Span
-	Plays     []Play
+	Plays     []Play // with the names that Senkei prints for their scenes
 	PowerCuts []diskloss.Cut
 	Polls     []Poll
 	KeyPrefix string
@@ -38,7 +37,7 @@ type Run struct {
 func (f *Facts) Describe(r Run) {
 	for _, s := range r.Faults {
 		if f.isInTime(s.Start) {
-			f.Attack = scenename.Of(r.playOf(s).Scene)
+			f.Attack = r.playOf(s).Scene
 			f.Faults = append(f.Faults, Fault{s, f.Attack})
 		}
 	}
@@ -135,7 +134,7 @@ func (f *Facts) describeAttacks(r Run) (sentences []string) {
 	}
 	for _, p := range slices.Backward(plays) {
 		sentences = append(sentences, fmt.Sprintf("%s was the scene %q. Its faults: %s.",
-			which, scenename.Of(p.Scene), strings.Join(faults[p], "; ")))
+			which, p.Scene, strings.Join(faults[p], "; ")))
 		which = "An earlier attack"
 	}
 	return sentences

@@ -6,7 +6,6 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
-	"senkei/internal/base/scenename"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/tally"
 	"senkei/nemesis"
@@ -48,7 +47,7 @@ func (a *Attack) Title() string {
 	if a.kind != "" {
 		return a.kind
 	}
-	return scenename.Of(a.Name)
+	return nemesis.SceneName(a.Name)
 }
 
 // subject names the attack's series in Hunt.subjects.

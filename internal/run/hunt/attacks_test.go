@@ -10,7 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/run/systems"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -29,10 +31,17 @@ func newHunt() *Hunt {
 	return h
 }
 
-func TestEverySceneIsAnAttackOnTheMainWorkload(t *testing.T) {
+func TestEverySceneOfTheProtocolIsAnAttackOnTheMainWorkload(t *testing.T) {
 	var scenes []string
-	for _, s := range nemesis.Scenes() {
-		scenes = append(scenes, s.Name)
+	adaptive, err := nemesis.FindMix("adaptive")
+	require.NoError(t, err)
+	profile := nemesis.Profile{Nodes: []history.NodeID{"n1", "n2", "n3"}, Kinds: nemesis.Kinds(), Duration: time.Hour}
+	schedule, err := adaptive.Plan(rand.New(rand.NewPCG(1, 1)), profile)
+	require.NoError(t, err)
+	for _, step := range schedule {
+		if !slices.Contains(scenes, step.Scene) {
+			scenes = append(scenes, step.Scene)
+		}
 	}
 	require.ElementsMatch(t, scenes, names(listAttacks([]workloads.Workload{workloads.Register()}, 3, false, nil)))
 }
@@ -147,6 +156,17 @@ func TestEverySceneHasATitleThatFindsIt(t *testing.T) {
 		require.NotEqual(t, a.Name, a.Title())
 		mix, err := nemesis.FindMix(a.Title())
 		require.NoError(t, err)
+		require.Equal(t, a.Name, mix.Name)
+	}
+}
+
+func TestEveryAttackHasANameThatIsAProfile(t *testing.T) {
+	h := newMaintainedHunt(t)
+	learn(h, renames("received", 1), renames("snap-*", 400), cluster.DiskCallCount{Call: cluster.CallSync, Files: "meta", Count: 9})
+	require.Subset(t, names(h.attacks), []string{"defrag and a kill", "kill after rename of snap-*, without a restart"})
+	for _, a := range h.attacks {
+		mix, isScene := systems.FaultKinds(h.System).FindScene(a.Title())
+		require.True(t, isScene, a.Title())
 		require.Equal(t, a.Name, mix.Name)
 	}
 }

@@ -2,7 +2,6 @@ package hunt
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -22,15 +21,6 @@ const (
 	diskCallsMax = 256
 	// recurringCalls is the diskCall.surplus from which a call is taken to be part of ordinary work.
 	recurringCalls = 30
-	// catchUpDown is how long a node stays down before a crash point that only a catch-up reaches.
-	catchUpDown = nemesis.Duration(3 * time.Second)
-	// crashHold is how long nodes stay down after a crash point, and failoverHold how long the leader does.
-	crashHold, failoverHold = 200 * time.Millisecond, 2 * time.Second
-	// bystanderHold is how long one follower stays down while another crashes and recovers.
-	bystanderHold = 4 * time.Second
-	// settleDelay is the time between the steps of a crash point's scene.
-	settleDelay nemesis.Event = "500ms"
-	restartDown               = nemesis.Duration(100 * time.Millisecond)
 )
 
 // diskCall describes one kind of call on clusters of one size. Its Count is the highest of any run.
@@ -230,72 +220,24 @@ func crashRank(a *Attack) int {
 
 // attacks returns the attacks at f's point with and without a restart. The first is the likelier to reach it.
 func (c *diskCall) attacks(f nemesis.Crash) (likely, twin *Attack) {
-	how := "kill"
-	if f.Power {
-		how = "power cut"
+	attack := func(crash nemesis.Crash) *Attack {
+		return &Attack{
+			Name: nemesis.CrashScene{Crash: crash}.Name(), Workload: c.seenIn.Workload, Nodes: c.seenIn.Nodes,
+			Status: NotReached, stage: otherCrashPoints, object: c.seenIn.object, crash: &crash, call: c,
+		}
 	}
-	starting := Attack{
-		Name: fmt.Sprintf("%s %s %s of %s", how, f.When, f.Call, f.Files), Workload: c.seenIn.Workload,
-		Nodes: c.seenIn.Nodes, Status: NotReached, stage: otherCrashPoints, object: c.seenIn.object, crash: new(f), call: c,
+	running := attack(f)
+	starting := attack(f.InRestart())
+	if c.Count < c.seenIn.Nodes { // not every node made the call
+		starting = attack(f.InCatchUp())
 	}
-	starting.crash.Down = restartDown
-	if c.Count < starting.Nodes { // not every node made the call
-		starting.crash.Targets.Spec = nemesis.Follower
-		starting.crash.Down = catchUpDown
-	}
-	running := starting
-	running.Name += ", without a restart"
-	running.crash = &f
 	if c.isOrdinary() {
-		return &running, &starting
+		return running, starting
 	}
-	return &starting, &running
+	return starting, running
 }
 
 // appendCrashScene appends the scene that plays a crash point to s. It does not begin before the time "at".
-//
-// Damage to one follower shows only when that node leads, so it is made to after its crash; see
-// [nemesis.Crown]. A change of names that is not just part of a start gets both: first one follower crashes there,
-// and then all nodes.
-//
-// Where the call is part of ordinary work, the other follower goes down even before the crash. Nothing commits then
-// without the crashed node, so the leader cannot get far enough ahead to repair it with a snapshot.
 func (a *Attack) appendCrashScene(s nemesis.Schedule, at time.Duration) nemesis.Schedule {
-	after := nemesis.Events{nemesis.Write}
-	add := func(f nemesis.Fault, hold time.Duration) {
-		s = append(s, nemesis.Step{At: at, After: after, For: hold, Scene: a.Name, Fault: f})
-		after = nemesis.Events{nemesis.OfStep(len(s), nemesis.Over), settleDelay}
-	}
-	one, all := *a.crash, *a.crash
-	one.Targets.Spec, all.Targets.Spec = nemesis.Follower, nemesis.All
-	changesNames := crashRank(a) == 0
-	comesByItself := a.call.recurs() && a.crash.Down == 0 && len(a.call.requests) == 0
-	switch {
-	case a.crash.Targets.Spec == nemesis.Follower:
-		add(one, crashHold)
-		for _, step := range nemesis.Crown(len(s), len(s)+1, after...) {
-			after = step.After
-			add(step.Fault, step.For)
-		}
-		return s
-	case a.Nodes >= 3 && changesNames && comesByItself:
-		add(nemesis.Kill{Targets: one.Targets}, bystanderHold)
-		bystander := len(s)
-		after = nemesis.Events{nemesis.OfStep(bystander, nemesis.Holds)}
-		add(one, crashHold)
-		after = nemesis.Events{nemesis.OfStep(bystander, nemesis.Ends)}
-		add(nemesis.Kill{Targets: nemesis.Targets{Spec: nemesis.Leader}}, failoverHold)
-	}
-	add(all, crashHold)
-	if all.Down == 0 {
-		pointIsSet := nemesis.Events{nemesis.OfStep(len(s), nemesis.Begins), "10ms"}
-		for _, request := range a.call.requests {
-			s = append(s, nemesis.Step{At: at, After: pointIsSet, Scene: a.Name, Fault: request})
-		}
-	}
-	// Damaged files may be read back well once, and go wrong only after further writes.
-	if changesNames && all.Down == 0 {
-		add(nemesis.Kill{Targets: all.Targets}, crashHold)
-	}
-	return s
+	return nemesis.CrashScene{Crash: *a.crash, Recurs: a.call.recurs(), Requests: a.call.requests}.AppendTo(s, a.Nodes, at)
 }

@@ -53,7 +53,7 @@ func TestCrashPointsBeginWithARunningStoresChangesOfNames(t *testing.T) {
 		"power cut before sync of meta",
 	}, names(points))
 	require.Zero(t, points[0].crash.Down)
-	require.Equal(t, restartDown, points[1].crash.Down)
+	require.Equal(t, nemesis.Duration(100*time.Millisecond), points[1].crash.Down)
 	require.Equal(t, nemesis.Follower, points[2].crash.Targets.Spec, "only a node that caught up made the call")
 	require.Subset(t, names(h.attacks), []string{"kill after rename of snapshot", "kill after rename of CURRENT, without a restart"})
 }

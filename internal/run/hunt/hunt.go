@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"senkei/harness"
@@ -34,9 +33,7 @@ type Hunt struct {
 	// KeepGoing makes the hunt go on after a violation. It always does after one that is Known.
 	KeepGoing bool
 	Known     signature.Known
-	// SkippedCrashPoints names crash points to leave out, besides those that Setup.Skip covers.
-	SkippedCrashPoints []string
-	Store              string // the folder for the runs
+	Store     string // the folder for the runs
 	// Command is the "senkei run" command line that names the store. A run's replay command extends it.
 	Command cmdline.Command
 	// Judge judges the run in dir.
@@ -209,9 +206,8 @@ func (h *Hunt) skips(a *Attack) bool {
 	if a.crash == nil {
 		return slices.Contains(h.Setup.Skip, cmp.Or(a.kind, a.request))
 	}
-	name, _, _ := strings.Cut(a.Name, ", ") // a twin shares the fate of its original
 	isCovered := func(s nemesis.Step) bool { return h.Setup.Skip.Covers(s.Fault) }
-	return slices.Contains(h.SkippedCrashPoints, name) || slices.ContainsFunc(a.appendCrashScene(nil, 0), isCovered)
+	return h.Setup.Skip.CoversScene(a.Name) || slices.ContainsFunc(a.appendCrashScene(nil, 0), isCovered)
 }
 
 // hasFound reports whether a violation ends the hunt.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"senkei/history"
-	"senkei/internal/base/scenename"
+	"senkei/nemesis"
 	"senkei/workloads"
 )
 
@@ -56,7 +56,7 @@ type stageRules struct {
 
 // scene holds the rules for one scene, which apply in every stage that plays it.
 type scene struct {
-	id             string
+	name           string
 	family         family // the required fault that it plays, if any
 	needsDisks     bool
 	hingesOnLeader bool
@@ -71,53 +71,53 @@ var order = [stageCount]stageRules{
 	// without a restart, which could cure a deposed leader. Only the burst needs many requests, and a simple store that
 	// falls behind elects no new leader in time.
 	opening: {wait: 8, rateMax: 80, triesEachNode: true, scenes: []scene{
-		{id: scenename.PowerCutAllTwice, family: powerCuts, needsDisks: true, twice: true},
-		{id: scenename.PauseLeaderReads, family: pauses, hingesOnLeader: true},
-		{id: scenename.KillAllTwice, family: kills},
-		{id: scenename.PauseFollowerBurst, family: pauses},
-		{id: scenename.IsolateLeaderReads, family: partitions, hingesOnLeader: true},
-		{id: scenename.IsolateAll, family: partitions},
+		{name: "power-cut-all-twice", family: powerCuts, needsDisks: true, twice: true},
+		{name: "pause-leader-reads", family: pauses, hingesOnLeader: true},
+		{name: "kill-all-twice", family: kills},
+		{name: "pause-follower-burst", family: pauses},
+		{name: "isolate-leader-reads", family: partitions, hingesOnLeader: true},
+		{name: "isolate-all", family: partitions},
 	}},
 	// This stage measures the store, and shows the disk calls of a catch-up and a snapshot.
 	fullLoad: {wait: 8, needsVolume: true, scenes: []scene{
-		{id: scenename.KillFollowerTwice},
+		{name: "kill-follower-twice"},
 	}},
-	lockWorkload:          {wait: 8, onTokens: []string{scenename.ElectRestartedFollower, scenename.KillLeaderHoldLocks}},
+	lockWorkload:          {wait: 8, onTokens: []string{"elect-restarted-follower", "kill-leader-hold-locks"}},
 	likelyCrashPoints:     {needsVolume: true},
 	maintenance:           {wait: 6, needsVolume: true},
-	singleNode:            {onSingleNode: []string{scenename.PowerCutAllTwice}},
+	singleNode:            {onSingleNode: []string{"power-cut-all-twice"}},
 	singleNodeCrashPoints: {},
 	longIsolation: {needsVolume: true, forcesSnapshot: true, scenes: []scene{
-		{id: scenename.LagFollowerKillLeader},
-		{id: scenename.IsolateLeaderLong, family: partitions},
+		{name: "lag-follower-kill-leader"},
+		{name: "isolate-leader-long", family: partitions},
 	}},
 	protocolScenes: {wait: 2, scenes: []scene{
-		{id: scenename.IsolateLeaderKillNext},
-		{id: scenename.PauseIsolateLeader, family: pauses},
-		{id: scenename.DropAcksKillLeader},
-		{id: scenename.DelayAllKillLeader},
-		{id: scenename.TransferToLaggingNode},
-		{id: scenename.RestartOneKillLeader},
-		{id: scenename.DelayFollowerBurst},
-		{id: scenename.DelayAcksToLeader},
+		{name: "isolate-leader-kill-next"},
+		{name: "pause-isolate-leader", family: pauses},
+		{name: "drop-acks-kill-leader"},
+		{name: "delay-all-kill-leader"},
+		{name: "transfer-to-lagging-node"},
+		{name: "restart-one-kill-leader"},
+		{name: "delay-follower-burst"},
+		{name: "delay-acks-to-leader"},
 	}},
 	ownFaults: {},
 	// The requests for a new kind of object have not been sent yet, so even a short run may show much.
-	otherObjects: {onNewObject: []string{scenename.KillAllTwice}},
+	otherObjects: {onNewObject: []string{"kill-all-twice"}},
 	lateScenes: {needsVolume: true, scenes: []scene{
-		{id: scenename.KillLeaderUncommitted},
-		{id: scenename.IsolateNewLeader},
-		{id: scenename.KillMajority},
-		{id: scenename.PartitionMemberChange},
-		{id: scenename.KillLeaderHoldLocks},
-		{id: scenename.ElectRestartedFollower, twice: true},
-		{id: scenename.KillPausePartition, family: pauses},
+		{name: "kill-leader-uncommitted"},
+		{name: "isolate-new-leader"},
+		{name: "kill-majority"},
+		{name: "partition-member-change"},
+		{name: "kill-leader-hold-locks"},
+		{name: "elect-restarted-follower", twice: true},
+		{name: "kill-pause-partition", family: pauses},
 	}},
 	lateDiskScenes: {scenes: []scene{
-		{id: scenename.PowerCutMajority, family: powerCuts, needsDisks: true},
+		{name: "power-cut-majority", family: powerCuts, needsDisks: true},
 	}},
 	otherCrashPoints:    {needsVolume: true},
-	otherWorkloads:      {onOthers: []string{scenename.KillLeaderHoldLocks, scenename.KillAllTwice, scenename.IsolateLeaderReads}},
+	otherWorkloads:      {onOthers: []string{"kill-leader-hold-locks", "kill-all-twice", "isolate-leader-reads"}},
 	unlikelyCrashPoints: {needsVolume: true},
 }
 
@@ -125,7 +125,7 @@ var order = [stageCount]stageRules{
 func (a *Attack) scene() scene {
 	for _, rules := range order {
 		for _, s := range rules.scenes {
-			if s.id == a.Name && a.kind == "" {
+			if s.name == a.Title() && a.kind == "" {
 				return s
 			}
 		}
@@ -158,7 +158,7 @@ func listAttacks(all []workloads.Workload, nodes int, resizable bool, ownKinds [
 			for _, id := range order[s].scenesFor(all, i) {
 				if !listed[id] {
 					listed[id] = true
-					add(s, nodes, id, "")
+					add(s, nodes, nemesis.SceneID(id), "")
 				}
 			}
 		}
@@ -167,7 +167,7 @@ func listAttacks(all []workloads.Workload, nodes int, resizable bool, ownKinds [
 		}
 		if resizable && nodes > 1 {
 			for _, id := range order[singleNode].onSingleNode {
-				add(singleNode, 1, id, "")
+				add(singleNode, 1, nemesis.SceneID(id), "")
 			}
 		}
 		for _, kind := range ownKinds {
@@ -191,7 +191,7 @@ func (r stageRules) scenesFor(all []workloads.Workload, i int) []string {
 		return append(ids, r.onOthers...)
 	}
 	for _, s := range r.scenes {
-		ids = append(ids, s.id)
+		ids = append(ids, s.name)
 	}
 	return ids
 }

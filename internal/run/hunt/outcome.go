@@ -123,7 +123,7 @@ func (h *Hunt) conclude() Outcome {
 	v := h.tally.Verdict()
 	o := Outcome{Report: h.tally.Summarize(h.tally.Groups()), Attacks: h.attacks, Tally: &h.tally}
 	o.JournalRuns = h.journalRuns
-	o.Skipped = slices.Concat(h.Setup.Skip, h.SkippedCrashPoints)
+	o.Skipped = h.Setup.Skip
 	if len(o.Groups) > 0 && o.Groups[0].Outcome != tally.Known {
 		if e, ok := h.examples[o.Groups[0].Example.Seed]; ok {
 			o.Run = e.dir

@@ -19,7 +19,6 @@ import (
 	"senkei/harness/systems/declared"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/scenename"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/compose/services"
@@ -121,7 +120,7 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 	t := o.Test
 	t.Name = sys.Name + "-" + o.Workload
 	t.Runtime = runtime
-	t.Profile = scenename.ID(t.Profile)
+	t.Profile = nemesis.SceneID(t.Profile)
 	t.Started = time.Now().UTC()
 	t.Owner = owner.Self()
 	if o.Bug != "" {

@@ -2,50 +2,28 @@ package runsetup
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"senkei/harness/spelling"
-	"senkei/internal/base/scenename"
 	"senkei/internal/base/usage"
 	"senkei/nemesis"
 )
-
-// crashPointName matches the names that a hunt gives its crash points.
-var crashPointName = regexp.MustCompile(`^(kill|power cut) (before|after) (create|write|sync|truncate|rename|remove) of .`)
-
-// CutCrashPoints removes the names of single crash points from o.Skip, and returns them.
-func (o *Options) CutCrashPoints() (names []string) {
-	o.Skip = slices.DeleteFunc(o.Skip, func(name string) bool {
-		if crashPointName.MatchString(name) {
-			names = append(names, name)
-		}
-		return crashPointName.MatchString(name)
-	})
-	return names
-}
 
 // resolveSkip checks the words of --skip, and replaces them with the names that Senkei prints.
 func (o *Options) resolveSkip(kinds nemesis.Table) error {
 	if len(o.Skip) > 0 && o.ScheduleFile != "" {
 		return usage.Errorf("--skip applies to drawn faults; remove the steps from %s instead", o.ScheduleFile)
 	}
-	names := kinds.Names()
-	for _, scene := range nemesis.Scenes() {
-		names = append(names, scenename.Of(scene.Name))
-	}
+
 	var skip nemesis.Skip
-	for _, word := range o.Skip {
-		name := scenename.Of(strings.TrimSpace(word))
-		if name == "none" {
+	for _, word := range rejoinSceneNames(o.Skip, kinds) {
+		if strings.TrimSpace(word) == "none" {
 			continue
 		}
-		if kind, err := kinds.KindNames([]string{name}); err == nil && !slices.Contains(names, name) {
-			name = kind[0]
-		}
-		if !slices.Contains(names, name) {
-			return unknownSkipError(word, kinds, names)
+		name, ok := findSkipName(strings.TrimSpace(word), kinds)
+		if !ok {
+			return unknownSkipError(word, kinds)
 		}
 		skip = append(skip, name)
 	}
@@ -53,10 +31,45 @@ func (o *Options) resolveSkip(kinds nemesis.Table) error {
 	return nil
 }
 
-func unknownSkipError(word string, kinds nemesis.Table, names []string) error {
-	if crashPointName.MatchString(word) {
-		return usage.Errorf("--skip %.60q: only a hunt on real nodes names its crash points; use --skip crash", word)
+// rejoinSceneNames undoes the flag's split at a comma that is part of a scene's name, as in "kill after rename of log,
+// without a restart".
+func rejoinSceneNames(words []string, kinds nemesis.Table) (joined []string) {
+	for _, word := range words {
+		if last := len(joined) - 1; last >= 0 {
+			whole := strings.TrimSpace(joined[last]) + ", " + strings.TrimSpace(word)
+			if _, isScene := kinds.FindScene(whole); isScene {
+				joined[last] = whole
+				continue
+			}
+		}
+		joined = append(joined, word)
 	}
+	return joined
+}
+
+// findSkipName returns the name that Senkei prints for a kind of fault or a scene.
+func findSkipName(word string, kinds nemesis.Table) (name string, ok bool) {
+	if slices.Contains(kinds.Names(), word) {
+		return word, true
+	}
+	if _, isScene := kinds.FindScene(word); isScene {
+		return nemesis.SceneName(word), true
+	}
+
+	// The word may be a synonym of a kind.
+	meant, err := kinds.KindNames([]string{word})
+	if err != nil || !slices.Contains(kinds.Names(), meant[0]) {
+		return "", false
+	}
+	return meant[0], true
+}
+
+func unknownSkipError(word string, kinds nemesis.Table) error {
+	names := kinds.Names()
+	for _, scene := range kinds.Scenes() {
+		names = append(names, nemesis.SceneName(scene.Name))
+	}
+
 	near, _, _ := kinds.Meaning(word) // the word may name a variant of a kind
 	if !slices.Contains(names, near) {
 		near = spelling.Nearest(word, names)

@@ -14,7 +14,6 @@ import (
 	"senkei/harness"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/scenename"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/tally"
@@ -231,7 +230,7 @@ func (s *Search) runSetup(ctx context.Context, setup runsetup.Options, command c
 	}
 	t := plan.Test
 	setup.RecordInputs(&t, s.system)
-	t.Replay = command.Flag("runtime", t.Runtime).Flag("profile", scenename.Of(t.Profile)).
+	t.Replay = command.Flag("runtime", t.Runtime).Flag("profile", nemesis.SceneName(t.Profile)).
 		Flag("workload", t.Workload).
 		Flag("nodes", len(t.Nodes)).Flag("rate", t.Rate).Flag("time", time.Duration(t.Time)).Flag("seed", t.Seed).String()
 	return s.try(ctx, t, plan.Schedule)
