@@ -51,7 +51,7 @@ var layers = []layer{
 		purpose: "runs those nodes on virtual time",
 		packages: []string{
 			"harness/cluster/sim/", "harness/simulation/", "harness/systems/reference", "harness/play/",
-			"internal/batch/seeds",
+			"internal/batch/seedloop",
 		},
 	},
 	{

@@ -98,7 +98,7 @@ func JudgeWith(ctx context.Context, dir Dir, w workloads.Workload, o JudgeOption
 			Prepare: history.NameClients(t.Clients, len(t.clientNodes())),
 		},
 		Property: w.Property, Limits: o.Limits, Certificate: output.File(o.Certificate),
-		Run: &pipeline.Run{Check: j.check, Write: j.write},
+		Run: &pipeline.RunStages{Check: j.check, Write: j.write},
 	})
 	if err != nil {
 		return Result{}, err
@@ -128,7 +128,7 @@ func (j *runJudge) needsWholeHistory() bool {
 	return judge.NeedsWhole(j.workload.Property) || slices.ContainsFunc(j.properties, judge.NeedsWhole)
 }
 
-// check implements pipeline.Run.Check.
+// check implements pipeline.RunStages.Check.
 func (j *runJudge) check(
 	ctx context.Context, r *pipeline.Result, lim checker.Limits,
 ) (run, property checker.Verdict, err error) {
@@ -230,7 +230,7 @@ func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim ch
 	return append(all, more...)
 }
 
-// write implements pipeline.Run.Write.
+// write implements pipeline.RunStages.Write.
 func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim checker.Limits) error {
 	t, h := j.test, checked.Ops
 	r := ResultOf(checked)

@@ -9,7 +9,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/batch/seeds"
+	"senkei/internal/batch/seedloop"
 	"senkei/node/bugs"
 	"senkei/node/bugs/chosen"
 	"senkei/workloads"
@@ -44,7 +44,7 @@ type Result struct {
 	Picture string              `json:"picture,omitempty"` // SVG of the plan's trace, for bugs that have a story
 
 	Runs   int            `json:"runs"`
-	Digest uint64         `json:"digest"` // checksum of all runs; see seeds.Digest
+	Digest uint64         `json:"digest"` // checksum of all runs; see seedloop.Digest
 	Found  map[string]int `json:"found"`  // number of failed runs, by class of failure
 	// The number of failures of each kind that a black-box test would have found. Such a test cannot see the
 	// nodes' internal state, so it notices only these:
@@ -168,21 +168,21 @@ func (h *hunter) runSavedPlan() error {
 	chosen.Put(h.number)
 	r := &h.result
 	r.Plan = given
-	return seeds.Runner{
+	return seedloop.Runner{
 		Last: savedPlanTriesMax - 1, Options: h.options,
 		Source: func(offset uint64) (simulation.Plan, workloads.Workload, error) {
 			plan := given.Plan
 			plan.Seed += offset
 			return plan, w, nil
 		},
-		After: func(run *seeds.Run) error {
+		After: func(run *seedloop.Run) error {
 			r.Directed = run.Outcome.Class
 			r.Tries++
 			if r.Directed != h.bug.FoundBy {
 				return nil
 			}
 			h.drawPicture(run.Plan, w)
-			return seeds.ErrStop
+			return seedloop.ErrStop
 		},
 	}.Run(context.Background())
 }
@@ -191,18 +191,18 @@ func (h *hunter) runSavedPlan() error {
 //
 // It returns the shortest run that produced the expected class of failure (Bug.FoundBy), or nil if none did.
 // A run's length is its number of simulator events.
-func (h *hunter) search() (shortest *seeds.Run, err error) {
+func (h *hunter) search() (shortest *seedloop.Run, err error) {
 	if h.Enough <= 0 {
 		return nil, nil
 	}
 	began, r := h.CPU(), &h.result
-	record := func(run *seeds.Run) error {
+	record := func(run *seedloop.Run) error {
 		if run.Err != nil {
 			return run.Err
 		}
 		o := run.Outcome
 		r.Runs++
-		r.Digest += seeds.Digest(run.Seed, o.Hash)
+		r.Digest += seedloop.Digest(run.Seed, o.Hash)
 		if chosen.Reached() {
 			r.Called++
 		}
@@ -222,13 +222,13 @@ func (h *hunter) search() (shortest *seeds.Run, err error) {
 			shortest = run
 		}
 		if Total(r.Found) >= h.Enough {
-			return seeds.ErrStop
+			return seedloop.ErrStop
 		}
 		return nil
 	}
-	err = seeds.Runner{
+	err = seedloop.Runner{
 		First: h.First, Last: h.Last, Source: h.plans, Options: h.options,
-		Before: func(*seeds.Run) { chosen.Put(h.number) }, // compareWithoutBug turns the bug off
+		Before: func(*seedloop.Run) { chosen.Put(h.number) }, // compareWithoutBug turns the bug off
 		After:  record,
 	}.Run(context.Background())
 	return shortest, err
@@ -247,9 +247,9 @@ func (h *hunter) searchBlackBox() error {
 	if len(r.Blind) > 0 {
 		return nil
 	}
-	return seeds.Runner{
+	return seedloop.Runner{
 		First: h.First + uint64(r.Runs), Last: h.Last, Source: h.plans, Options: blind,
-		After: func(run *seeds.Run) error {
+		After: func(run *seedloop.Run) error {
 			if run.Err != nil {
 				return run.Err
 			}
@@ -258,7 +258,7 @@ func (h *hunter) searchBlackBox() error {
 				return nil
 			}
 			r.Blind[run.Outcome.Blind]++
-			return seeds.ErrStop
+			return seedloop.ErrStop
 		},
 	}.Run(context.Background())
 }

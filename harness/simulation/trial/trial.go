@@ -14,7 +14,7 @@ import (
 
 	"senkei/harness/simulation"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/seeds"
+	"senkei/internal/batch/seedloop"
 	"senkei/workloads"
 )
 
@@ -83,14 +83,14 @@ func (t *Trial) Run(ctx context.Context) (simulation.Counts, *Failed) {
 		lowest *Failed
 	)
 	t.coverage = &coverage{}
-	runner := seeds.Runner{
+	runner := seedloop.Runner{
 		First: t.First, Last: t.Last, Jobs: cmp.Or(t.Jobs, runtime.GOMAXPROCS(0)), Options: t.Options,
 		Source: func(seed uint64) (simulation.Plan, workloads.Workload, error) {
 			p, err := t.Plan(seed)
 			return p, t.Workload, err
 		},
-		Before: func(run *seeds.Run) { run.Options.Node = t.coverage.observe(run.Plan, run.Options.Node) },
-		After: func(run *seeds.Run) error {
+		Before: func(run *seedloop.Run) { run.Options.Node = t.coverage.observe(run.Plan, run.Options.Node) },
+		After: func(run *seedloop.Run) error {
 			result := Failed{Seed: run.Seed, Plan: run.Plan, Outcome: run.Outcome, Err: run.Err}
 			if needsRerun(run) {
 				result.Difference = simulation.Repeats(run.Plan, t.Workload, t.Options)
@@ -111,7 +111,7 @@ func (t *Trial) Run(ctx context.Context) (simulation.Counts, *Failed) {
 			if lowest == nil || result.Seed < lowest.Seed {
 				lowest = &result
 			}
-			return seeds.ErrStop
+			return seedloop.ErrStop
 		},
 	}
 	_ = runner.Run(ctx) // the only possible error is that of ctx
@@ -120,7 +120,7 @@ func (t *Trial) Run(ctx context.Context) (simulation.Counts, *Failed) {
 
 // needsRerun reports whether a run should be repeated to check that the node is deterministic. Every failed run is
 // repeated, unless it failed by flooding the network. Of the runs that passed, only a sample is repeated.
-func needsRerun(run *seeds.Run) bool {
+func needsRerun(run *seedloop.Run) bool {
 	if run.Err != nil || run.Outcome.Class == "flood" {
 		return false
 	}

@@ -11,7 +11,7 @@ import (
 	"senkei/harness/cluster/processes"
 	"senkei/harness/simulation"
 	"senkei/internal/base/usage"
-	"senkei/internal/batch/seeds"
+	"senkei/internal/batch/seedloop"
 	"senkei/internal/batch/sweep"
 	"senkei/internal/batch/tally"
 	"senkei/internal/batch/worker"
@@ -119,7 +119,7 @@ func (r *Runner) runPlans(ctx context.Context, plans []string, d *campaign.Done)
 		w, err = r.FindWorkload(current.Plan.Workload)
 		return current.Plan, w, err
 	}
-	record := func(run *seeds.Run) error {
+	record := func(run *seedloop.Run) error {
 		if run.Err != nil {
 			return run.Err
 		}
@@ -139,9 +139,9 @@ func (r *Runner) runPlans(ctx context.Context, plans []string, d *campaign.Done)
 		addFinding(d, int(run.Seed), o.Class != simulation.ClassUnknown, f, "")
 		return nil
 	}
-	runner := seeds.Runner{
+	runner := seedloop.Runner{
 		First: 1, Last: uint64(len(plans)), Source: load, Options: r.PlanOptions, After: record,
-		Before: func(run *seeds.Run) {
+		Before: func(run *seedloop.Run) {
 			run.Options.Blind, run.Options.Rules = current.Blind, current.Rules
 			run.Options.Marks = &t.Marks
 		},

@@ -13,7 +13,7 @@ import (
 
 	"senkei/harness/cluster/sim"
 	"senkei/harness/simulation"
-	"senkei/internal/batch/seeds"
+	"senkei/internal/batch/seedloop"
 	"senkei/internal/batch/tally"
 	"senkei/internal/batch/worker"
 	"senkei/internal/check/signature"
@@ -71,7 +71,7 @@ func (t *Totals) Add(result SeedResult) {
 	for _, text := range result.Untested {
 		t.Tally.AddWarning(tally.Warning{Text: text})
 	}
-	t.Digest += seeds.Digest(result.Seed, result.Hash)
+	t.Digest += seedloop.Digest(result.Seed, result.Hash)
 	t.Counts.Add(result.Counts)
 	if result.Reached != nil {
 		t.Survey.Take(result.Seed, result.Reached)

@@ -10,7 +10,7 @@ import (
 
 	"senkei/harness/simulation"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/seeds"
+	"senkei/internal/batch/seedloop"
 	"senkei/internal/batch/tally"
 	"senkei/internal/virtual/search"
 )
@@ -30,7 +30,7 @@ func (c Config) WorkVirtual(ctx context.Context, s *search.Search, w search.Swee
 			return err
 		}
 		if c.stopsAt(result) {
-			return seeds.ErrStop
+			return seedloop.ErrStop
 		}
 		return nil
 	})

@@ -12,7 +12,7 @@ import (
 	"senkei/harness/cluster/processes"
 	"senkei/harness/simulation"
 	"senkei/internal/base/usage"
-	"senkei/internal/batch/seeds"
+	"senkei/internal/batch/seedloop"
 	"senkei/internal/batch/tally"
 	"senkei/internal/batch/worker"
 	"senkei/internal/check/signature"
@@ -106,7 +106,7 @@ func (c Config) Work(ctx context.Context, out io.Writer, all Range, index, jobs 
 	var coverage marks.Counts
 	var examples tally.Examples
 	saved := 0
-	report := func(run *seeds.Run) error {
+	report := func(run *seedloop.Run) error {
 		if run.Err != nil {
 			return run.Err
 		}
@@ -130,14 +130,14 @@ func (c Config) Work(ctx context.Context, out io.Writer, all Range, index, jobs 
 		}
 		// The parent ends all workers at the first failure, but by then this one could have saved another run.
 		if c.stopsAt(result) {
-			return seeds.ErrStop
+			return seedloop.ErrStop
 		}
 		return nil
 	}
-	runner := seeds.Runner{
+	runner := seedloop.Runner{
 		First: all.First + uint64(index), Last: all.Last, Stride: uint64(jobs),
 		Source: source, Options: c.Options, After: report,
-		Before: func(run *seeds.Run) {
+		Before: func(run *seedloop.Run) {
 			run.Options.Marks = &coverage
 			if c.Learns() {
 				run.Options.Reached = simulation.Reached{}

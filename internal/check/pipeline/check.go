@@ -1,6 +1,6 @@
 // Package pipeline checks a history from start to finish, and is the only code path that does so. It reads
 // the history, chooses the property from the content, checks it within one budget of time and memory, and
-// writes every output from a single Result. A recorded run adds its own checks and files as a [Run].
+// writes every output from a single Result. A recorded run adds its own checks and files as [RunStages].
 //
 // A long history is streamed, and read again if an explanation needs line numbers or all operations at once.
 // Start at [Check].
@@ -59,12 +59,12 @@ type Request struct {
 	// the violation. Finding those operations requires a second read of the file.
 	Evidence bool
 
-	Run *Run // nil for a history file
+	Run *RunStages // nil for a history file
 }
 
-// Run holds the stages that a recorded run adds to the check of its history. They share the check's budget.
-// A request with a Run must have a Property.
-type Run struct {
+// RunStages holds the stages that a recorded run adds to the check of its history. They share the check's budget.
+// A request with such stages must have a Property.
+type RunStages struct {
 	// Check takes the place of the plain check of Request.Property. It returns the verdict on the whole run,
 	// and that on the property alone, which a certificate proves. It may set r.Consistency.
 	Check func(ctx context.Context, r *Result, lim checker.Limits) (run, property checker.Verdict, err error)

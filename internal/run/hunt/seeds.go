@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/seeds"
+	"senkei/internal/batch/seedloop"
 	"senkei/internal/batch/tally"
 	"senkei/internal/virtual/search"
 	"senkei/nemesis"
@@ -55,7 +55,7 @@ func (h *Hunt) sweep(ctx context.Context, s *search.Search, w search.Sweep) (use
 		}
 		isOver := h.TimeLeft() <= 0 && h.tally.Total().Runs-earlierRuns >= len(w.Openings)
 		if isOver || h.hasFound() || h.Setup.Disk != w.Setup.Disk || tally.IsMisunderstood(r.Result.Checks) {
-			return seeds.ErrStop
+			return seedloop.ErrStop
 		}
 		return nil
 	})

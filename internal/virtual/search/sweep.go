@@ -9,7 +9,7 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/batch/seeds"
+	"senkei/internal/batch/seedloop"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
 )
@@ -52,13 +52,13 @@ func (w *Sweep) Validate(ctx context.Context, sys systems.System) error {
 // of the first few seeds.
 //
 // After an error, no seed begins, but those under way are still reported. To stop in that way without an error,
-// report returns [seeds.ErrStop].
+// report returns [seedloop.ErrStop].
 func (s *Search) Sweep(ctx context.Context, w Sweep, report func(*Run) error) error {
 	var reporting sync.Mutex
-	var failure error // seeds.Each would drop it if a lower seed stops the sweep
+	var failure error // seedloop.Each would drop it if a lower seed stops the sweep
 	var held []*Run   // the runs that did not start, until one does
 	started := false
-	err := seeds.Each(ctx, w.Offset, w.Last-w.First, w.Stride, s.Jobs, func(offset uint64) error {
+	err := seedloop.Each(ctx, w.Offset, w.Last-w.First, w.Stride, s.Jobs, func(offset uint64) error {
 		seed := w.First + offset
 		r, err := s.runSeed(ctx, w, seed)
 		reporting.Lock()
@@ -69,14 +69,14 @@ func (s *Search) Sweep(ctx context.Context, w Sweep, report func(*Run) error) er
 		}
 		r.Seed = seed
 		if w.isHopeless(held) && r.Violated() == "" { // this seed was under way
-			return seeds.ErrStop
+			return seedloop.ErrStop
 		}
 		started = started || r.startErr == nil
 		held = append(held, r)
 		switch {
 		case started:
 		case w.isHopeless(held):
-			return seeds.ErrStop
+			return seedloop.ErrStop
 		default:
 			return nil
 		}

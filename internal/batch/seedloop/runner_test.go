@@ -1,4 +1,4 @@
-package seeds
+package seedloop
 
 import (
 	"context"

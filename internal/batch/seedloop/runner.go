@@ -1,4 +1,4 @@
-// Package seeds runs a range of seeds in the simulator. Each seed yields a plan, which is the input of one
+// Package seedloop runs a range of seeds in the simulator. Each seed yields a plan, which is the input of one
 // simulated run.
 //
 // Senkei uses the package to run "senkei sim", to replay a campaign's stored plans, to search for known bugs,
@@ -6,7 +6,7 @@
 //
 // Package simtest imports this package, so this package must not start processes or depend on the command
 // line.
-package seeds
+package seedloop
 
 import (
 	"context"
