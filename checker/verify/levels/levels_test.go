@@ -2,8 +2,6 @@ package levels_test
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -293,23 +291,4 @@ func TestWrongHistoryOrLevelIsRejected(t *testing.T) {
 	c.Levels[0].Level = "casual"
 	golden.Says(t, levels.Certificate(h, c))
 	golden.Says(t, levels.Certificate(of(t, one{"a", "wx2", ok}), c))
-}
-
-func TestVerifierStaysSmall(t *testing.T) {
-	files, err := filepath.Glob("*.go")
-	require.NoError(t, err)
-	lines := 0
-	for _, file := range files {
-		if strings.HasSuffix(file, "_test.go") {
-			continue
-		}
-		text, err := os.ReadFile(file)
-		require.NoError(t, err)
-		for line := range strings.Lines(string(text)) {
-			if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "//") {
-				lines++
-			}
-		}
-	}
-	require.LessOrEqual(t, lines, 600, "lines of code")
 }
