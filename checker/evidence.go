@@ -1,6 +1,10 @@
 package checker
 
-import "senkei/history"
+import (
+	"time"
+
+	"senkei/history"
+)
 
 // The JSON names of the types in this file are stored in result.json, and must not change (see docs/compatibility.md).
 
@@ -188,4 +192,26 @@ func AvailabilityOf(v Verdict) *Availability {
 		found = AvailabilityOf(v.Parts[i])
 	}
 	return found
+}
+
+// RecoveryGap is a gap in the evidence of a recovery: something that worked before the faults, and did not work after
+// them. It is stored in test.json.
+type RecoveryGap struct {
+	Kind Kind `json:"kind"`
+	// Function is the kind of operation, in a gap of the kind "operation-without-effect".
+	Function string `json:"function,omitempty"`
+	// Nodes lists the nodes that failed. It is empty if any node would have done.
+	Nodes []history.NodeID `json:"nodes,omitempty"`
+	// Keys lists the first of the KeyCount keys of the workload that failed. It is empty if new keys did.
+	Keys     []string `json:"keys,omitempty"`
+	KeyCount int      `json:"key_count,omitempty"`
+	Failures int      `json:"failures"`
+	// Unclear is set if the last failure may not be the store's: it was not asked, or its answer was not understood.
+	Unclear bool          `json:"unclear,omitempty"`
+	Cause   string        `json:"cause,omitempty"` // quotes the last failure
+	Until   time.Duration `json:"until"`
+	// MayBeFull is set if an old key refused updates, as it would in a store that limits the size of a key.
+	MayBeFull bool `json:"may_be_full,omitempty"`
+	// LastSuccess is when such an operation last had an effect in the history, or 0 if the gap is of another kind.
+	LastSuccess time.Duration `json:"last_success,omitempty"`
 }

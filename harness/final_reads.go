@@ -7,7 +7,6 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
-	"senkei/harness/internal/recovery"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/workloads"
@@ -155,7 +154,7 @@ func (r *run) readRemainingKeys(ctx context.Context, deadline time.Duration) (er
 		if r.loop.Counts().Total() == asked { // the workload has no final reads
 			return nil
 		}
-		r.test.Recovery.Rereads = recovery.Period{From: began, To: r.cluster.Now()}
+		r.test.Recovery.Rereads = history.Period{From: began, To: r.cluster.Now()}
 
 		// A store that returns further keys is only slow, and gets more time.
 		before := len(unread)

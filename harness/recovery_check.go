@@ -64,13 +64,13 @@ func writesAfterHealing(r Recorded) (checker.Property, error) {
 
 // evidenceAfterHealing checks that nothing else that worked before the faults was missing after them.
 func evidenceAfterHealing(r Recorded) (checker.Property, error) {
-	gaps := r.Test.Recovery.Gaps
+	gaps := recovery.Gaps(r.Test.Recovery.Gaps)
 	if len(gaps) == 0 {
 		return nil, nil
 	}
 	return asProperty(metadataProperty{recovery.GapsProperty, func() checker.Verdict {
 		if r.Test.Recovery.Unreliable {
-			return recovery.ThinVerdict(gaps[0].Missing())
+			return recovery.ThinVerdict(recovery.Missing(gaps[0]))
 		}
 		return gaps.Verdict(r.doubtAboutGaps())
 	}})

@@ -157,7 +157,7 @@ func (r *run) awaitAnswers(ctx context.Context, since, deadline time.Duration) e
 	}
 
 	for _, n := range r.poller.silentSince(since) {
-		r.test.Recovery.Gaps = r.test.Recovery.Gaps.With(r.poller.gapOf(n))
+		r.test.Recovery.Gaps = recovery.Gaps(r.test.Recovery.Gaps).With(r.poller.gapOf(n))
 	}
 	return nil
 }

@@ -121,6 +121,12 @@ func (s Span) Moved(by int) Span {
 	return s
 }
 
+// Period is a stretch of time on the run's clock.
+type Period struct {
+	From time.Duration `json:"from"`
+	To   time.Duration `json:"to"`
+}
+
 // LeaderChange records that the harness saw a node lead in a new term. In a history file, it is an event of
 // the [Monitor] process.
 type LeaderChange struct {

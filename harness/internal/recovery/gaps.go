@@ -28,26 +28,8 @@ const (
 // WrongAnswer is the kind of the verdict on a [Probe] whose answers break the store's promise.
 const WrongAnswer checker.Kind = "wrong-answer-after-faults"
 
-// Gap is a gap in the evidence of a recovery: something that worked before the faults, and did not work after them.
-type Gap struct {
-	Kind checker.Kind `json:"kind"`
-	// Function is the kind of operation, in a gap of the kind NoEffect.
-	Function string `json:"function,omitempty"`
-	// Nodes lists the nodes that failed. It is empty if any node would have done.
-	Nodes []history.NodeID `json:"nodes,omitempty"`
-	// Keys lists the first of the KeyCount keys of the workload that failed. It is empty if new keys did.
-	Keys     []string `json:"keys,omitempty"`
-	KeyCount int      `json:"key_count,omitempty"`
-	Failures int      `json:"failures"`
-	// Unclear is set if the last failure may not be the store's: it was not asked, or its answer was not understood.
-	Unclear bool          `json:"unclear,omitempty"`
-	Cause   string        `json:"cause,omitempty"` // quotes the last failure
-	Until   time.Duration `json:"until"`
-	// MayBeFull is set if an old key refused updates, as it would in a store that limits the size of a key.
-	MayBeFull bool `json:"may_be_full,omitempty"`
-	// LastSuccess is when such an operation last had an effect in the history, or 0 if the gap is of another kind.
-	LastSuccess time.Duration `json:"last_success,omitempty"`
-}
+// Gap is declared in a public package because harness.Test stores it.
+type Gap = checker.RecoveryGap
 
 // keysMax bounds Gap.Keys.
 const keysMax = 5
@@ -117,27 +99,27 @@ const GapsProperty = "evidence after the faults"
 func (all Gaps) Verdict(doubt string) checker.Verdict {
 	var parts []checker.Verdict
 	for _, g := range all {
-		parts = append(parts, g.verdict(doubt))
+		parts = append(parts, gapVerdict(g, doubt))
 	}
 	v := checker.Merge(GapsProperty, parts...)
 
 	// The reason so far explains only the gap that decides the verdict.
 	for _, g := range all {
 		if g.Kind != v.Kind || g.Function != v.Subject {
-			v.Reason += " " + g.Missing() + " either."
+			v.Reason += " " + Missing(g) + " either."
 		}
 	}
 	return v
 }
 
-// Missing returns a clause that names what is missing, such as "No node returned k2".
-func (g Gap) Missing() string {
-	_, missing := g.describe()
+// Missing returns a clause that names what is missing in g, such as "No node returned k2".
+func Missing(g Gap) string {
+	_, missing := describeGap(g)
 	return missing
 }
 
 // ThinVerdict is the verdict on a store that failed most requests throughout the run, and so may have left a gap by
-// chance. missing is as from [Gap.Missing].
+// chance. missing is as from [Missing].
 func ThinVerdict(missing string) checker.Verdict {
 	return checker.Verdict{
 		Kind: checker.ThinEvidence, Summary: checker.NothingProved, Remedy: checker.MoreService,
@@ -145,7 +127,7 @@ func ThinVerdict(missing string) checker.Verdict {
 	}
 }
 
-func (g Gap) verdict(doubt string) checker.Verdict {
+func gapVerdict(g Gap, doubt string) checker.Verdict {
 	switch {
 	case g.Unclear:
 		doubt = "The description or the client may be at fault"
@@ -155,7 +137,7 @@ func (g Gap) verdict(doubt string) checker.Verdict {
 		doubt = "These are too few to blame the store"
 	}
 
-	summary, missing := g.describe()
+	summary, missing := describeGap(g)
 	reason := fmt.Sprintf("%s at the end of the run, in %s until %.1f s: %s.",
 		missing, textfmt.Count(g.Failures, "attempt"), g.Until.Seconds(), strings.TrimSuffix(g.Cause, "."))
 	if g.LastSuccess > 0 {
@@ -167,20 +149,20 @@ func (g Gap) verdict(doubt string) checker.Verdict {
 	return v
 }
 
-// describe returns the summary of the verdict on g, and the beginning of the sentence that names what is missing.
-func (g Gap) describe() (summary, missing string) {
+// describeGap returns the summary of the verdict on g, and the beginning of the sentence that names what is missing.
+func describeGap(g Gap) (summary, missing string) {
 	nodes := textfmt.Enumerate(g.Nodes)
 	var where string
 	if len(g.Nodes) > 0 {
 		where = " through " + nodes
 	}
 	if g.KeyCount > 0 {
-		where += " on " + g.describeKeys()
+		where += " on " + describeKeys(g)
 	}
 
 	switch g.Kind {
 	case Unreadable:
-		return "acknowledged data could not be read again", "No node returned " + g.describeKeys()
+		return "acknowledged data could not be read again", "No node returned " + describeKeys(g)
 	case MuteWatch:
 		return "a watch stopped delivering changes", "A watch" + where + " did not deliver a new change"
 	case StaleNode:
@@ -192,8 +174,8 @@ func (g Gap) describe() (summary, missing string) {
 	}
 }
 
-// describeKeys names the keys, as in "k1, k2 and 7 other keys".
-func (g Gap) describeKeys() string {
+// describeKeys names the keys of g, as in "k1, k2 and 7 other keys".
+func describeKeys(g Gap) string {
 	names := slices.Clone(g.Keys)
 	if others := g.KeyCount - len(g.Keys); others > 0 {
 		names = append(names, textfmt.Count(others, "other key"))

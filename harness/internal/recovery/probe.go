@@ -241,7 +241,7 @@ func (p *Probe) Finish(r *Record, until time.Duration) {
 		}
 		gap := s.gap(b, until)
 		if p.hasStored || !s.failedStep.kind.stores() {
-			r.Gaps = r.Gaps.With(gap)
+			r.Gaps = Gaps(r.Gaps).With(gap)
 			continue
 		}
 

@@ -46,11 +46,11 @@ type Record struct {
 	// releases, it may also record a success.
 	Writes *WriteProbe `json:"writes,omitempty"`
 	// Gaps lists what else worked before the faults, and did not work after them.
-	Gaps Gaps `json:"gaps,omitempty"`
+	Gaps []Gap `json:"gaps,omitempty"`
 	// Unreliable is set if the store failed most requests throughout the run, so that Gaps may be chance.
 	Unreliable bool `json:"unreliable,omitempty"`
 	// Rereads is the period in which the final reads were repeated, because some keys had not been returned yet.
-	Rereads Period `json:"rereads,omitzero"`
+	Rereads history.Period `json:"rereads,omitzero"`
 	// Unsettled describes each replica that had its time to agree with the others, and did not.
 	Unsettled []string `json:"unsettled,omitempty"`
 	// Faults counts the faults whose injection began.
@@ -79,12 +79,6 @@ const (
 
 // CannotStart reports whether the node has had all its time to start, in vain.
 func (d DownNode) CannotStart() bool { return d.Start == KeepsExiting || d.Start == Hangs }
-
-// Period is a stretch of time on the run's clock.
-type Period struct {
-	From time.Duration `json:"from"`
-	To   time.Duration `json:"to"`
-}
 
 // Downtime is a period in which a node was not up.
 type Downtime struct {
