@@ -26,8 +26,9 @@ const (
 )
 
 // check compares the module at root with the release snapshots in dir, and returns one line per problem. There are
-// three kinds of problem: an incompatible change that accepted.txt does not list, a line of accepted.txt that matches
-// no change, and a public package that is neither in a release nor in new-packages.txt.
+// four kinds of problem: an incompatible change that accepted.txt does not list, a line of accepted.txt that matches
+// no change, a public package that is neither in a release nor in new-packages.txt, and a new exposure of an internal
+// type.
 func check(root, dir string) ([]string, error) {
 	accepted, err := readList(filepath.Join(dir, acceptedFile))
 	if err != nil {
@@ -49,12 +50,15 @@ func check(root, dir string) ([]string, error) {
 		return nil, err
 	}
 
+	var releases []*types.Package
 	var differences []string
 	for _, path := range snapshots {
 		released, err := readSnapshot(path)
 		if err != nil {
 			return nil, err
 		}
+		releases = append(releases, released)
+
 		release := strings.TrimSuffix(filepath.Base(path), snapshotSuffix)
 		for _, change := range incompatibleChanges(released, current) {
 			differences = append(differences, release+" "+change)
@@ -79,7 +83,7 @@ func check(root, dir string) ([]string, error) {
 				fmt.Sprintf("package %s is new: move it under internal/, or list it in %s", path, newPackagesFile))
 		}
 	}
-	return problems, nil
+	return append(problems, newExposures(releases, current)...), nil
 }
 
 // incompatibleChanges compares the module's current API with a released one. It returns one message for each

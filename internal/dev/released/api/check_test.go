@@ -1,6 +1,7 @@
 package main
 
 import (
+	"go/types"
 	"maps"
 	"os"
 	"path/filepath"
@@ -37,6 +38,19 @@ var release = files{
 	"b/b.go":          `package b; import ("m/a"; "m/internal/i"); func Run(a.Plan) i.Result`,
 	"empty/e.go":      "package empty",
 	"internal/i/i.go": "package i; type Result struct{ OK bool }; func Helper()",
+}
+
+// problemsAfter returns the problems that check finds in release after some changes.
+func problemsAfter(t *testing.T, released *types.Package, changes files) []string {
+	changed := maps.Clone(release)
+	maps.Copy(changed, changes)
+	dir := changed.write(t)
+	require.NoError(t, os.Mkdir(filepath.Join(dir, snapshotDir), 0o755))
+	require.NoError(t, writeSnapshot(filepath.Join(dir, snapshotDir, "v1"+snapshotSuffix), released))
+
+	problems, err := check(dir, dir)
+	require.NoError(t, err)
+	return problems
 }
 
 func TestCheck(t *testing.T) {
@@ -93,15 +107,7 @@ func TestCheck(t *testing.T) {
 			[]string{"accepted.txt lists a difference that does not exist: v1 m/a.Max: removed"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			changed := maps.Clone(release)
-			maps.Copy(changed, c.changes)
-			dir := changed.write(t)
-			require.NoError(t, os.Mkdir(filepath.Join(dir, snapshotDir), 0o755))
-			require.NoError(t, writeSnapshot(filepath.Join(dir, snapshotDir, "v1"+snapshotSuffix), released))
-
-			problems, err := check(dir, dir)
-			require.NoError(t, err)
-			require.Equal(t, c.want, problems)
+			require.Equal(t, c.want, problemsAfter(t, released, c.changes))
 		})
 	}
 }

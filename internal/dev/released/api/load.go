@@ -76,5 +76,10 @@ func hardErrors(p *packages.Package) error {
 
 // importable reports whether another module may import p.
 func importable(p *types.Package) bool {
-	return p.Name() != "main" && !slices.Contains(strings.Split(p.Path(), "/"), "internal")
+	return p.Name() != "main" && !isInternalPath(p.Path())
+}
+
+// isInternalPath reports whether an import path lies in a directory named internal.
+func isInternalPath(path string) bool {
+	return slices.Contains(strings.Split(path, "/"), "internal")
 }
