@@ -1,6 +1,16 @@
 package senkei
 
-import "testing"
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 // This file states which packages may import which. docs/architecture.md shows the same layers, and purity_test.go
 // lists the packages that must be deterministic.
@@ -48,7 +58,7 @@ var layers = []layer{
 	},
 	{
 		name:    "simulator",
-		purpose: "runs those nodes on virtual time",
+		purpose: "runs reference nodes or users' own nodes on virtual time",
 		packages: []string{
 			"harness/cluster/sim/", "harness/simulation/", "harness/systems/reference", "harness/play/",
 			"internal/batch/seedloop",
@@ -100,7 +110,7 @@ var prohibitions = []prohibition{
 		only: []string{"node/", "machine/", "history/", "internal/base/"},
 	},
 	{
-		rule: "a second opinion shares no model or search with the first",
+		rule: "a second opinion shares no search with the first",
 		from: []string{"checker/verify/", "checker/porcupinemodel"},
 		only: []string{"checker/verify/", "checker/certificate", "checker/model", "history/", "internal/base/"},
 	},
@@ -128,5 +138,30 @@ func TestPackagesImportNoHigherLayer(t *testing.T) {
 func TestPackagesRespectTheProhibitions(t *testing.T) {
 	for _, problem := range checkProhibitions(importsOf(sources(t)), prohibitions) {
 		t.Error(problem)
+	}
+}
+
+func TestTheMapShowsTheLayers(t *testing.T) {
+	page, err := os.ReadFile("docs/architecture.md")
+	require.NoError(t, err)
+	shown := regexp.MustCompile(`(?m)^\| \*\*.*`).FindAllString(string(page), -1)
+
+	var rows []string
+	for _, l := range slices.Backward(layers) {
+		rows = append(rows, fmt.Sprintf("| **%s** | %s | `%s` |", l.name, l.purpose, strings.Join(l.packages, "`, `")))
+	}
+	require.Equal(t, rows, shown)
+}
+
+func TestTheMapNamesOnlyPathsThatExist(t *testing.T) {
+	page, err := os.ReadFile("docs/architecture.md")
+	require.NoError(t, err)
+
+	paths := regexp.MustCompile("`(\\w+/[\\w/.*]+)`").FindAllStringSubmatch(string(page), -1)
+	require.NotEmpty(t, paths)
+	for _, path := range paths {
+		matches, err := filepath.Glob(strings.TrimSuffix(path[1], "/"))
+		require.NoError(t, err)
+		require.NotEmpty(t, matches, "docs/architecture.md names %s, which does not exist", path[1])
 	}
 }
