@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,7 +12,6 @@ import (
 	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
-	"senkei/internal/run/binaries"
 	"senkei/node/bugs"
 )
 
@@ -71,18 +69,4 @@ func bugsShowCommand() *cobra.Command {
 			return nil
 		},
 	}
-}
-
-// selectBugs returns the named bugs, or all bugs if names is empty.
-func selectBugs(names []string) ([]bugs.Bug, error) {
-	all, err := bugs.All()
-	if err != nil || len(names) == 0 {
-		return all, err
-	}
-	for _, name := range names {
-		if err := binaries.CheckBug(name); err != nil {
-			return nil, err
-		}
-	}
-	return slices.DeleteFunc(all, func(b bugs.Bug) bool { return !slices.Contains(names, b.Name) }), nil
 }

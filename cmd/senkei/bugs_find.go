@@ -2,26 +2,17 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"io"
-	"os"
-	"path/filepath"
 	"runtime"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"senkei/harness/catalogue"
-	"senkei/harness/cluster/processes"
 	"senkei/harness/simulation"
-	"senkei/internal/base/output"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/cataloguerunner"
 	"senkei/internal/batch/sweep"
-	"senkei/internal/batch/worker"
 	"senkei/node/bugs"
 )
 
@@ -50,7 +41,7 @@ func bugsFindCommand() *cobra.Command {
 seeds of the default mix of profiles and workloads look for it. The exit code is 1 if a directed plan
 is not found by the check that the catalogue names.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			all, err := selectBugs(args)
+			all, err := cataloguerunner.Select(args)
 			if err != nil {
 				return err
 			}
@@ -67,25 +58,9 @@ is not found by the check that the catalogue names.`,
 				}
 			}
 			if f.worker {
-				return f.hunt(cmd.OutOrStdout(), all[0], seeds)
+				return f.search(seeds).Work(cmd.OutOrStdout(), all[0].Name)
 			}
-			if f.write != "" {
-				_ = os.MkdirAll(filepath.Dir(f.write), 0o755) // Validate reports a missing folder
-			}
-			if err := f.reportFile().Validate(); err != nil {
-				return usage.Wrap(err)
-			}
-			results, err := f.huntInWorkers(cmd, all)
-			if cmd.Context().Err() != nil {
-				done := slices.DeleteFunc(results, func(r catalogue.Result) bool { return r.Bug == "" })
-				fmt.Fprintf(cmd.OutOrStdout(), "Interrupted after %d of %d bugs. With --results FILE, "+
-					"the same command continues from there.\n", len(done), len(all))
-				return exitStatus(exitUnknown)
-			}
-			if err != nil {
-				return err
-			}
-			return f.writeResults(context.WithoutCancel(cmd.Context()), cmd.OutOrStdout(), results)
+			return f.run(cmd, all)
 		},
 	}
 	flags := cmd.Flags()
@@ -106,83 +81,45 @@ is not found by the check that the catalogue names.`,
 	return cmd
 }
 
-// These texts show that a file is an earlier output of "senkei bugs find"; see [output.File].
-const (
-	reportMark  = "# Known bugs\n\nThese bugs can be built into the reference node"
-	pictureMark = `font-family="sans-serif" font-size="11">` + "\n<rect"
-	planMark    = `"replay": "senkei `
-)
-
-func (f *findFlags) reportFile() output.File {
-	return output.File{Flag: "--report", Path: f.write, Mark: reportMark}
-}
-
-// hunt runs in a worker process. It simulates the seeds in s to look for the given bug, and writes the result
-// to out as JSON. This binary must have been built with the bug.
-func (f *findFlags) hunt(out io.Writer, bug bugs.Bug, s sweep.Range) error {
-	worker.TuneRuntime()
-	order := catalogue.Order{
-		Bug: bug.Name, First: s.First, Last: s.Last, Enough: f.enough, Corpus: f.corpus, CPU: processes.Used,
-	}
-	if f.directed {
-		order.Last = 0
+// search returns the search that the flags describe.
+func (f *findFlags) search(seeds sweep.Range) cataloguerunner.Search {
+	s := cataloguerunner.Search{
+		First: seeds.First, Last: seeds.Last, DirectedOnly: f.directed, Enough: f.enough, Corpus: f.corpus,
 	}
 	if f.plans != "" {
-		order.Shrink = f.shrink
+		s.PlanTime = f.shrink
 	}
-	result, err := catalogue.Hunt(order)
-	if err != nil {
-		return err
-	}
-	return json.NewEncoder(out).Encode(result)
+	return s
 }
 
-// huntInWorkers starts a worker process for each bug, and prints a line as each worker finishes.
-func (f *findFlags) huntInWorkers(cmd *cobra.Command, all []bugs.Bug) ([]catalogue.Result, error) {
+// run starts a worker process for each bug, prints a line as each worker finishes, and then the summary.
+func (f *findFlags) run(cmd *cobra.Command, all []bugs.Bug) error {
+	ctx, out := cmd.Context(), cmd.OutOrStdout()
+	outputs := cataloguerunner.Outputs{Report: f.write, Plans: f.plans}
+	if err := outputs.Prepare(); err != nil {
+		return err
+	}
+
 	pace := pace{began: time.Now()}
-	return cataloguerunner.Run(cmd.Context(), all, cataloguerunner.Options{
+	results, err := cataloguerunner.Run(ctx, all, cataloguerunner.Options{
 		Args: commandLine(cmd), Jobs: f.jobs, ResultsFile: f.results,
 		OnResult: func(finished int, bug bugs.Bug, r catalogue.Result) {
 			fmt.Fprintf(cmd.ErrOrStderr(), "%d of %d%s: %s\n", finished, len(all), pace.advance(len(all)-finished), r.Line(bug))
 		},
 	})
-}
-
-// writeResults writes the files that --plans and --report ask for, and prints the summary.
-//
-// It also decides the exit code. Each bug has a stored simulation that is known to trigger it. If such a
-// simulation ran and the expected check missed the bug, the returned error makes senkei exit with exitInvalid.
-func (f *findFlags) writeResults(ctx context.Context, out io.Writer, results []catalogue.Result) error {
-	pictures := strings.TrimSuffix(f.write, filepath.Ext(f.write)) // a folder next to the page
-	page, err := catalogue.Page(results, filepath.Base(pictures))
+	if ctx.Err() != nil {
+		fmt.Fprintf(out, "Interrupted after %d of %d bugs. With --results FILE, the same command continues from there.\n",
+			cataloguerunner.Finished(results), len(all))
+		return exitStatus(exitUnknown)
+	}
 	if err != nil {
 		return err
 	}
-	for _, r := range results {
-		if f.write != "" && r.Picture != "" {
-			picture := output.File{Flag: "--report", Path: filepath.Join(pictures, r.Bug+".svg"), Mark: pictureMark}
-			_ = os.MkdirAll(pictures, 0o755) // Write reports a missing folder
-			if err := picture.Write(ctx, output.Bytes([]byte(r.Picture))); err != nil {
-				return err
-			}
-		}
-		if r.New {
-			plan := output.File{Flag: "--plans", Path: filepath.Join(f.plans, r.Bug+".json"), Mark: planMark}
-			text, err := json.MarshalIndent(r.Plan, "", "  ")
-			if err != nil {
-				return err
-			}
-			if err := plan.Write(ctx, output.Bytes(append(text, '\n'))); err != nil {
-				return err
-			}
-		}
-	}
-	if err := f.reportFile().Write(ctx, output.Bytes([]byte(page.Text))); err != nil {
+
+	summary, status, err := outputs.Write(context.WithoutCancel(ctx), results)
+	if err != nil {
 		return err
 	}
-	fmt.Fprintln(out, page.Summary)
-	if page.Missed > 0 {
-		return exitStatus(exitInvalid)
-	}
-	return nil
+	fmt.Fprintln(out, summary)
+	return exitWith(status.ExitCode())
 }

@@ -2,9 +2,7 @@ package main
 
 import (
 	"cmp"
-	"path/filepath"
 	"runtime"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -12,7 +10,6 @@ import (
 	"senkei/harness/simulation"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/campaignrunner"
-	"senkei/internal/run/fingerprint"
 )
 
 // campaignCommand returns "senkei campaign". A campaign is a YAML file that describes many tests. It is split
@@ -68,7 +65,7 @@ uses. If you interrupt the command, the Job continues, and the same command find
 			if f.on == onKubernetes && !hasKubernetes {
 				return rerunWithKubernetes(cmd, args[0])
 			}
-			c, err := readCampaign(args[0])
+			c, err := campaignrunner.ReadCampaign(args[0])
 			if err != nil {
 				return err
 			}
@@ -85,76 +82,46 @@ uses. If you interrupt the command, the Job continues, and the same command find
 	return cmd
 }
 
-// run runs the shards that --shard selects, on this machine or on Kubernetes. It then merges the results into
-// result.json and prints a summary.
-//
-// A shard is skipped if it has a saved result from the same campaign and the same Senkei version. On this machine,
-// the shard's inputs, such as the binaries, must be unchanged too (see fingerprint.OfShard).
+// run runs the shards that --shard selects, on this machine or on Kubernetes, and prints the verdict on them.
 func (f *campaignFlags) run(cmd *cobra.Command, c campaign.Campaign) error {
 	share, ok := campaign.ParseShare(f.share)
 	if !ok {
 		return usage.Errorf("--shard %q: write two numbers such as 3/8, the first 1 to the second", f.share)
 	}
-	dir := campaignrunner.Dir(f.dir)
-	if dir == "" {
-		dir = campaignrunner.DefaultDir(c)
-	}
-	if err := dir.Create(c); err != nil {
+	session, err := campaignrunner.NewSession(c, version, campaignrunner.Dir(f.dir), share)
+	if err != nil {
 		return err
 	}
-	selected := slices.DeleteFunc(c.Shards(), func(s campaign.Shard) bool { return !share.Has(s.Number) })
-	progress := newCampaignProgress(cmd.ErrOrStderr(), len(selected))
+
+	progress := newCampaignProgress(cmd.ErrOrStderr(), len(session.Shards))
 	work := f.runLocally
 	if f.on == onKubernetes {
 		work = f.runOnPods
 	}
-	all, failure := work(cmd, c, dir, selected, progress)
+	results, failure := work(cmd, session, progress)
 	progress.stop()
-	out := cmd.OutOrStdout()
-	interrupted := failure != nil && cmd.Context().Err() != nil
-	if interrupted && f.on == onKubernetes {
-		printLine(out, "The Job continues. To end it: kubectl delete job %s", campaign.JobName(c))
+	if failure != nil && cmd.Context().Err() != nil && f.on == onKubernetes {
+		printLine(cmd.OutOrStdout(), "The Job continues. To end it: kubectl delete job %s", campaign.JobName(c))
 	}
-	if failure != nil && !interrupted && len(all) == 0 {
-		return failure
-	}
-	merged, err := campaign.Merge(append(all, campaign.NewResult(c, version))...)
-	if err != nil {
+
+	conclusion, err := session.Conclude(cmd.Context(), results, failure, knownFailures(cmd))
+	if conclusion == nil {
 		return err
 	}
-	t := merged.TallyGiven(knownFailures(cmd), len(selected)-len(merged.Done))
-	if failure == nil {
-		failure = dir.Write(campaignrunner.ResultFile, merged)
-	}
-	savedAs := ""
-	if failure == nil {
-		savedAs = filepath.Join(string(dir), campaignrunner.ResultFile)
-	}
-	if interrupted {
-		t.AddGap("the campaign was interrupted. To continue, repeat the command.")
-		failure = nil
-	}
-	return cmp.Or(t.Abort(failure), reportCampaign(cmd, merged, t, savedAs))
+	return cmp.Or(err, reportCampaign(cmd, conclusion.Result, conclusion.Tally, conclusion.SavedAs))
 }
 
-// runLocally runs the shards on this machine, and returns the result of each.
+// runLocally runs the session's shards on this machine, and returns the result of each.
 func (f *campaignFlags) runLocally(
-	cmd *cobra.Command, c campaign.Campaign, dir campaignrunner.Dir, selected []campaign.Shard, progress *campaignProgress,
-) (all []campaign.Result, err error) {
+	cmd *cobra.Command, s campaignrunner.Session, progress *campaignProgress,
+) ([]campaign.Result, error) {
 	limits := defaultLimits()
-	runner := &campaignrunner.Runner{
-		Campaign: c, Dir: dir, Jobs: f.jobs, Version: version,
-		PlanOptions:  simulation.Options{Limits: limits.checker(), CheckTime: limits.time},
-		FindWorkload: usage.FindWorkload,
-		Fingerprint:  fingerprint.OfShard,
-		OnSweep:      progress.followSweep,
-		OnResult:     progress.addResult,
+	plans := simulation.Options{Limits: limits.checker(), CheckTime: limits.time}
+	runner, err := campaignrunner.NewRunner(s.Campaign, s.Dir, s.Version, f.jobs, plans)
+	if err != nil {
+		return nil, err
 	}
-	if c.Runs != nil {
-		runner.MatrixOptions, err = campaignrunner.MatrixOptions(c.Runs.Matrix)
-		if err != nil {
-			return nil, err
-		}
-	}
-	return runner.Run(cmd.Context(), selected)
+
+	runner.OnSweep, runner.OnResult = progress.followSweep, progress.addResult
+	return runner.Run(cmd.Context(), s.Shards)
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -11,11 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/harness/campaign"
-	"senkei/harness/matrix"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/sweep"
+	"senkei/internal/batch/campaignrunner"
 	"senkei/internal/batch/tally"
-	"senkei/node/marks"
 )
 
 // This file prints the verdict on a campaign.
@@ -27,9 +24,7 @@ func reportCampaign(cmd *cobra.Command, r campaign.Result, t *tally.Tally, saved
 	v := newTallyText(t, fmt.Sprintf("campaign %s, %d of %d shards, %s: %s",
 		r.Campaign, s.Done, s.Shards, textfmt.Count(s.Runs, "run"), t.Total()))
 	v.addCampaignTotals(s)
-	findings := slices.DeleteFunc(campaign.Compare(s, earlier...), func(g campaign.Remembered) bool {
-		return len(earlier) == 0 && t.Known.CoversFirst(g.Failures)
-	})
+	findings := campaignrunner.Findings(s, t.Known, earlier...)
 	v.addFindings(findings, len(earlier) > 0)
 	groups := t.Groups()
 	if len(findings) == 0 { // a new failure may still have followed a known one
@@ -42,7 +37,7 @@ func reportCampaign(cmd *cobra.Command, r campaign.Result, t *tally.Tally, saved
 	v.addCode(rankLink, "Result", savedAs)
 	// A comparison is asked for to see every finding.
 	v.print(cmd.OutOrStdout(), isVerbose(cmd) || len(earlier) > 0)
-	recordJUnit(cmd.Context(), withGroupCases(t, t.Case("campaign", r.Campaign, v.String()))...)
+	recordJUnit(cmd.Context(), t.WholeAndGroupCases(t.Case("campaign", r.Campaign, v.String()), explainGroup)...)
 	return exitWith(t.ExitCode())
 }
 
@@ -54,7 +49,7 @@ func (v *verdictText) addCampaignTotals(s campaign.Summary) {
 		v.add(rankFigure, "Canary: %s", s.Canary)
 	}
 	if len(s.Marks) > 0 {
-		v.addCoverage(unreachedMarks(s))
+		v.addCoverage(campaignrunner.UnreachedMarks(s))
 	}
 	for _, p := range s.Parts {
 		text := fmt.Sprintf("  %s: %s, %s, digest %016x",
@@ -70,10 +65,10 @@ func (v *verdictText) addCampaignTotals(s campaign.Summary) {
 // groupsMax limits how many groups of findings a verdict lists.
 const groupsMax = 50
 
-// addFindings adds the groups of findings, the violations first. If they were compared with earlier ones, each is
-// marked as new, known, gone or back.
+// addFindings adds the groups of findings. If they were compared with earlier ones, each is marked as new, known, gone
+// or back.
 func (v *verdictText) addFindings(groups []campaign.Remembered, compared bool) {
-	byOutcome := map[tally.Outcome][]exampleRun{}
+	var all []exampleRun
 	for _, g := range groups {
 		kind := cmp.Or(g.Failures.First().String(), ruleOf(g.Finder))
 		title := fmt.Sprintf("%s: %s on %s, %s", kind, g.Shape, g.Place, textfmt.Count(g.Runs, "run"))
@@ -83,15 +78,10 @@ func (v *verdictText) addFindings(groups []campaign.Remembered, compared bool) {
 		if g.Rest > 0 {
 			title += fmt.Sprintf(", and %d not shrunk", g.Rest)
 		}
-		outcome := sweep.SeedResult{Class: g.Finder}.Outcome()
-		if g.Finder == string(matrix.Failed) {
-			outcome = tally.Undecided
-		}
-		byOutcome[outcome] = append(byOutcome[outcome], exampleRun{
+		all = append(all, exampleRun{
 			title: title, cause: textfmt.Abridge(g.Text, noteRunes), replay: g.Replay, dir: g.Kept,
 		})
 	}
-	all := slices.Concat(byOutcome[tally.Violated], byOutcome[tally.Undecided], byOutcome[tally.Starved])
 	v.addExamples(all[:min(len(all), groupsMax)]...)
 	if more := len(all) - groupsMax; more > 0 {
 		v.add(rankEssential, "The result has %s.", textfmt.Count(more, "more group"))
@@ -113,15 +103,4 @@ func (v *verdictText) addShardProblems(s campaign.Summary) {
 	for _, b := range s.Broken {
 		v.warn("Restarted: shard %d: %s", b.Number, strings.Join(b.Why, "; "))
 	}
-}
-
-// unreachedMarks returns the coverage marks (see package marks) that are compiled into this binary but that
-// no shard reached.
-func unreachedMarks(s campaign.Summary) (missing []marks.Mark) {
-	for _, m := range marks.All() {
-		if s.Marks[m.String()] == 0 {
-			missing = append(missing, m)
-		}
-	}
-	return missing
 }

@@ -101,7 +101,8 @@ func (f *campaignFlags) runShard(cmd *cobra.Command, c campaign.Campaign, number
 	if err := dir.Create(c); err != nil {
 		return err
 	}
-	done, err := f.runLocally(cmd, c, dir, all[number-1:number], &campaignProgress{}) // a pod shows no progress
+	session := campaignrunner.Session{Campaign: c, Version: version, Dir: dir, Shards: all[number-1 : number]}
+	done, err := f.runLocally(cmd, session, &campaignProgress{}) // a pod shows no progress
 	if err != nil {
 		return err
 	}

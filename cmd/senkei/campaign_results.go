@@ -44,7 +44,7 @@ something is unknown or missing, or the canary was not found.`,
 			if err := campaignrunner.WriteCorpus(corpus, whole); err != nil {
 				return err
 			}
-			return reportCampaign(cmd, whole, whole.TallyGiven(knownFailures(cmd), whole.Shards-len(whole.Done)), "")
+			return reportCampaign(cmd, whole, campaignrunner.TallyAll(whole, knownFailures(cmd)), "")
 		},
 	}
 	cmd.Flags().StringVarP(&out, "output", "o", "", "write the combined result to this file")
@@ -73,7 +73,7 @@ func campaignShowCommand() *cobra.Command {
 				earlier = append(earlier, r.Summary())
 			}
 			campaign.ByTime(earlier)
-			return reportCampaign(cmd, now, now.TallyGiven(knownFailures(cmd), now.Shards-len(now.Done)), "", earlier...)
+			return reportCampaign(cmd, now, campaignrunner.TallyAll(now, knownFailures(cmd)), "", earlier...)
 		},
 	}
 }
@@ -85,7 +85,7 @@ func campaignPrepareCommand() *cobra.Command {
 		Short: "Build a senkei with the bugs of a campaign, for machines without Go",
 		Args:  usageArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := readCampaign(args[0])
+			c, err := campaignrunner.ReadCampaign(args[0])
 			if err != nil || len(c.Bugs()) == 0 {
 				return err
 			}

@@ -11,7 +11,6 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/junit"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/tally"
 	"senkei/internal/check/signature"
@@ -155,32 +154,12 @@ func failedRunText(t *tally.Tally, r checkResult) *verdictText {
 	return v
 }
 
-// groupCases returns a test case for each of t's groups. whole is the case for the verdict on all runs, which is returned
-// too unless a group accounts for that verdict.
-func groupCases(t *tally.Tally, groups []tally.Group, whole junit.Case) (cases []junit.Case) {
-	for _, g := range groups {
-		var report verdictText
-		example := exampleOf(g)
-		report.addExample(example)
-		c := junit.Case{Class: whole.Class, Name: whole.Name + ": " + g.Title(), Message: example.title}
-		c.Details = append(strings.Split(report.String(), "\n"), t.WarningLines()...)
-		t.Grade(&c, g.Example.Series, g.Outcome)
-		cases = append(cases, c)
-	}
-	if !slices.ContainsFunc(cases, func(c junit.Case) bool { return c.Status == whole.Status }) {
-		cases = append(cases, whole)
-	}
-	return cases
-}
-
-// withGroupCases returns whole, and then a case for each group, unless the only group is the subject of whole.
-func withGroupCases(t *tally.Tally, whole junit.Case) []junit.Case {
-	groups := t.Groups()
-	if len(groups) == 1 && groups[0].Outcome != tally.Known {
-		return []junit.Case{whole}
-	}
-	others := slices.DeleteFunc(groupCases(t, groups, whole), func(c junit.Case) bool { return c.Name == whole.Name })
-	return append([]junit.Case{whole}, others...)
+// explainGroup is the [tally.Explainer] of all commands.
+func explainGroup(g tally.Group) (message, report string) {
+	var v verdictText
+	example := exampleOf(g)
+	v.addExample(example)
+	return example.title, v.String()
 }
 
 // addSkipped says what --skip has left out.

@@ -123,7 +123,7 @@ func (f *huntFlags) run(cmd *cobra.Command) error {
 	verdict.addJournalCommand(cmd, outcome.Groups)
 	test := outcome.Tally.Case(sys.Name, "hunt", verdict.String())
 	test.Message = outcome.Summary
-	recordJUnit(ctx, withGroupCases(outcome.Tally, test)...)
+	recordJUnit(ctx, outcome.Tally.WholeAndGroupCases(test, explainGroup)...)
 	if outcome.ExitCode == exitInvalid && outcome.Run != "" {
 		printLine(asCode(out), "Found a violation: %s", outcome.Run)
 		f.shrinkFound(cmd, out, outcome, h.TimeLeft())

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/junit"
@@ -67,14 +67,14 @@ func withJUnit(cmd *cobra.Command) *cobra.Command {
 		cmd.SetContext(context.WithValue(cmd.Context(), junitReportKey{}, report))
 		began := time.Now()
 		outcome := run(cmd, args)
-		_, isVerdict := errors.AsType[exitStatus](outcome)
-		judged := outcome == nil || isVerdict
+		end := endOf(cmd, outcome, time.Since(began))
+		judged := end.Err == nil
 		if report.delegated && judged {
 			return outcome
 		}
 		write := report.write
 		if write == nil || !judged {
-			cases := report.complete(cmd.Name(), outcome, time.Since(began))
+			cases := end.Complete(report.cases)
 			write = func(w io.Writer) error { return junit.Write(w, suiteName(cmd), cases) }
 		}
 		// Ignore cancellation, so that the file is written even if the command was interrupted.
@@ -169,42 +169,19 @@ func delegateJUnit(ctx context.Context) []string {
 	return []string{"--junit=" + report.file.Path}
 }
 
-// complete returns the test cases to write for a command that has ended. outcome is the error that the
-// command returned, and took is how long it ran.
-//
-// The result starts with the cases that the command recorded. A case for the command as a whole is added if:
-//
-//   - the command recorded no cases, or
-//   - it failed with an error that is not a verdict, or
-//   - its verdict is invalid or unknown, and no recorded case says so.
-//
-// If no case has a duration, the first case is given the duration of the whole command.
-func (r *junitReport) complete(command string, outcome error, took time.Duration) []junit.Case {
-	cases := r.cases
-	own := junit.Case{Class: "senkei", Name: command, Status: junit.Passed}
+// endOf describes the end of cmd for its JUnit file. outcome is the error that it returned.
+func endOf(cmd *cobra.Command, outcome error, took time.Duration) junit.Command {
+	end := junit.Command{Name: cmd.Name(), Took: took}
 	code, isVerdict := errors.AsType[exitStatus](outcome)
 	switch {
 	case outcome == nil:
+		end.Status = checker.Valid
 	case !isVerdict:
-		own = junit.FromError(own.Class, own.Name, outcome, 0)
+		end.Err = outcome
 	case code == exitInvalid:
-		own.Status = junit.Failed
-		own.Type = "violation"
-		own.Message = "a violation was found; see the job's log"
-	default:
-		own.Status = junit.Errored
-		own.Type = "unknown"
-		own.Message = "no verdict was reached; see the job's log"
+		end.Status = checker.Invalid
 	}
-	shown := slices.ContainsFunc(cases, func(c junit.Case) bool { return c.Status == own.Status })
-	unexplained := outcome != nil && (!shown || !isVerdict)
-	if len(cases) == 0 || unexplained {
-		cases = append(cases, own)
-	}
-	if !slices.ContainsFunc(cases, func(c junit.Case) bool { return c.Time > 0 }) {
-		cases[0].Time = took
-	}
-	return cases
+	return end
 }
 
 // junitName returns the name of the test case of "senkei run".

@@ -3,11 +3,7 @@
 package main
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -51,7 +47,7 @@ func (f *podFlags) manifest(cmd *cobra.Command, file string) error {
 	if err != nil {
 		return err
 	}
-	c, err := readCampaign(file)
+	c, err := campaignrunner.ReadCampaign(file)
 	if err != nil {
 		return err
 	}
@@ -80,11 +76,11 @@ func (f *campaignFlags) attach(cmd *cobra.Command, job string) error {
 	return f.run(cmd, c)
 }
 
-// runOnPods runs the selected shards as a Kubernetes Job, and returns their results. If dir has a shard's result
-// from the same campaign and the same Senkei version, that result is returned, and the shard is not run again.
+// runOnPods runs the session's shards as a Kubernetes Job, and returns their results. It leaves out the shards that have
+// a stored result.
 func (f *campaignFlags) runOnPods(
-	cmd *cobra.Command, c campaign.Campaign, dir campaignrunner.Dir, selected []campaign.Shard, progress *campaignProgress,
-) (all []campaign.Result, err error) {
+	cmd *cobra.Command, s campaignrunner.Session, progress *campaignProgress,
+) ([]campaign.Result, error) {
 	o, err := f.options()
 	if err != nil {
 		return nil, err
@@ -93,43 +89,33 @@ func (f *campaignFlags) runOnPods(
 	if err != nil {
 		return nil, usage.Wrap(err)
 	}
-	want := campaign.NewResult(c, version)
-	done, missing := map[int]campaign.Result{}, campaign.Numbers{}
-	for _, s := range selected {
-		r, err := dir.Read(campaignrunner.FileName(s.Number), want)
-		switch {
-		case errors.Is(err, fs.ErrNotExist):
-			missing = append(missing, s.Number)
-			continue
-		case err != nil:
-			return nil, err
-		}
-		done[s.Number] = r
+
+	collector, missing, err := s.Collect()
+	if err != nil {
+		return nil, err
+	}
+	stored := collector.Results()
+	for _, r := range stored {
 		progress.addResult(r)
 	}
-	if len(done) > 0 { // the image behind the tag may have changed, which cannot be checked from here
+	if len(stored) > 0 { // the image behind the tag may have changed, which cannot be checked from here
 		progress.printPermanent(fmt.Sprintf("Reusing the results of %d of %d shards, without checking that the image "+
-			"is still the same. If it has changed, remove %s or choose another --results.", len(done), len(selected), dir))
+			"is still the same. If it has changed, remove %s or choose another --results.", len(stored), len(s.Shards), s.Dir))
 	}
-	progress.printPermanent(fmt.Sprintf("Job %s in the namespace %s", campaign.JobName(c), cluster.Namespace))
-	err = cluster.Run(cmd.Context(), c, missing, o, want, kubernetes.Listener{
+
+	progress.printPermanent(fmt.Sprintf("Job %s in the namespace %s", campaign.JobName(s.Campaign), cluster.Namespace))
+	err = cluster.Run(cmd.Context(), s.Campaign, missing, o, campaign.NewResult(s.Campaign, s.Version), kubernetes.Listener{
 		Ended: func(r campaign.Result) error {
-			number := r.Done[0].Number
-			if before, twice := done[number]; twice {
-				r, err = campaign.Merge(before, r)
-				if err != nil {
-					return err
-				}
-			} else {
+			isFirst, err := collector.Add(r)
+			if isFirst {
 				progress.addResult(r)
 			}
-			done[number] = r
-			return dir.Write(campaignrunner.FileName(number), r)
+			return err
 		},
 		Progress: progress.setPods,
 		Tell:     progress.printPermanent,
 	})
-	return slices.Collect(maps.Values(done)), err
+	return collector.Results(), err
 }
 
 // setPods records the number of running pods.

@@ -25,7 +25,7 @@ func (f *campaignFlags) attach(cmd *cobra.Command, job string) error {
 }
 
 func (f *campaignFlags) runOnPods(
-	*cobra.Command, campaign.Campaign, campaignrunner.Dir, []campaign.Shard, *campaignProgress,
+	*cobra.Command, campaignrunner.Session, *campaignProgress,
 ) ([]campaign.Result, error) {
 	return nil, errors.New("this senkei was built without Kubernetes")
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"senkei/checker"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
@@ -124,17 +124,17 @@ failure is shrunk and can be opened in the player.`,
 			if err != nil {
 				return err
 			}
+
+			status, needsClusters := labrunner.Grade(found, seeds != "")
+			printLabGrade(out, found, status, needsClusters)
 			switch {
+			case needsClusters:
+				return runLabClusters(cmd, w, found, seeds, nodes)
 			case found != nil && !found.Differs:
-				return printLabFinding(out, w, *found)
-			case found != nil:
-				return checkLabDifference(cmd, w, *found, seeds, nodes)
-			case seeds == "":
-				fmt.Fprintln(out, "VALID: your code follows every rule of the lab")
-				return nil
+				return errors.Join(printUnwritten(out, w), exitStatus(status.ExitCode()))
+			default:
+				return exitWith(status.ExitCode())
 			}
-			fmt.Fprintln(out, "Your code follows every rule of the lab. Now it runs in clusters.")
-			return runLabClusters(cmd, w, seeds, nodes)
 		}),
 	}
 	cmd.Flags().StringVar(&seeds, "seeds", "1-300", "which seeds to simulate, such as 7 or 1-10000; empty for none")
@@ -142,24 +142,42 @@ failure is shrunk and can be opened in the player.`,
 	return cmd
 }
 
-// printLabFinding prints why the user's solution to a lab did not pass: it broke a rule, did not compile, or could
-// not be judged. It also prints how many functions the user has yet to write. It returns the exit code as an error.
-func printLabFinding(out io.Writer, w labs.Work, f labs.Finding) error {
-	heading, code := "INVALID", exitInvalid
-	if f.Unknown {
-		heading, code = "UNKNOWN", exitUnknown
+// printLabGrade prints what the lab's scripts found, which may be nil, and the results of [labrunner.Grade] for it.
+func printLabGrade(out io.Writer, found *labs.Finding, status checker.Status, needsClusters bool) {
+	switch {
+	case found == nil && needsClusters:
+		fmt.Fprintln(out, "Your code follows every rule of the lab. Now it runs in clusters.")
+	case found == nil:
+		fmt.Fprintln(out, "VALID: your code follows every rule of the lab")
+
+	case found.Differs:
+		fmt.Fprintf(out, "note: your code acts unlike the real code, which may be harmless. "+
+			"The first difference is at this rule. %s\n", found.Rule)
+		printFindingDetails(out, *found)
+		if needsClusters {
+			fmt.Fprintln(out, "No script found a broken rule. Now your code runs in clusters.")
+		} else {
+			fmt.Fprintln(out,
+				`UNKNOWN: only simulated clusters can show whether the difference does harm. Check again without --seeds "".`)
+		}
+
+	default:
+		what := "this rule is broken. " + found.Rule
+		if found.Rule == "" {
+			what = "it does not compile"
+		}
+		fmt.Fprintf(out, "%s: %s\n", verdictWord(status), what)
+		printFindingDetails(out, *found)
 	}
-	what := "this rule is broken. " + f.Rule
-	if f.Rule == "" {
-		what = "it does not compile"
-	}
-	fmt.Fprintf(out, "%s: %s\n", heading, what)
-	printFindingDetails(out, f)
+}
+
+// printUnwritten prints how many functions the user has yet to write.
+func printUnwritten(out io.Writer, w labs.Work) error {
 	left, err := w.Empty()
 	if len(left) > 0 {
 		fmt.Fprintf(out, "%s still to write.\n", textfmt.Count(len(left), "function"))
 	}
-	return errors.Join(err, exitStatus(code))
+	return err
 }
 
 // printFindingDetails prints the details of a finding.
@@ -172,68 +190,33 @@ func printFindingDetails(out io.Writer, f labs.Finding) {
 	}
 }
 
-// checkLabDifference judges a student's solution to a Raft exercise, in the case where the scripted tests found
-// no error, but saw the solution behave differently from Senkei's own code.
-//
-// To find out whether the difference does harm, it simulates whole clusters of the student's code with the
-// given seeds. With no seeds, the verdict is unknown.
-func checkLabDifference(cmd *cobra.Command, w labs.Work, f labs.Finding, seeds string, nodes bool) error {
-	out := cmd.OutOrStdout()
-	fmt.Fprintf(out, "note: your code acts unlike the real code, which may be harmless. "+
-		"The first difference is at this rule. %s\n", f.Rule)
-	printFindingDetails(out, f)
-	if seeds == "" {
-		fmt.Fprintln(out,
-			`UNKNOWN: only simulated clusters can show whether the difference does harm. Check again without --seeds "".`)
-		return exitStatus(exitUnknown)
-	}
-	fmt.Fprintln(out, "No script found a broken rule. Now your code runs in clusters.")
-	err := runLabClusters(cmd, w, seeds, nodes)
-	if errors.Is(err, exitStatus(exitInvalid)) {
-		fmt.Fprintf(out, "\nINVALID: a cluster failed with your code. Look first at this rule, "+
-			"where it begins to differ. %s\n", f.Rule)
-		printFindingDetails(out, f)
-	}
-	return err
-}
-
-// runLabClusters builds the user's solution to a lab, and tests it in simulated clusters. If nodes is true,
-// it then tests the solution on real nodes too.
-func runLabClusters(cmd *cobra.Command, w labs.Work, seeds string, nodes bool) error {
+// runLabClusters builds the user's solution to a lab, tests it in clusters, and prints the verdict. difference is the
+// place at which the solution first acts unlike the real code, or nil.
+func runLabClusters(cmd *cobra.Command, w labs.Work, difference *labs.Finding, seeds string, realNodes bool) error {
 	out := cmd.OutOrStdout()
 	solution, err := labrunner.Build(cmd.Context(), w, labrunner.Options{
-		RealNodes: nodes,
-		Exec:      func(path, dir string, args ...string) error { return runSenkei(cmd, path, dir, args...) },
+		RealNodes:  realNodes,
+		Exec:       func(path, dir string, args ...string) error { return runSenkei(cmd, path, dir, args...) },
+		IsExitCode: func(err error) bool { return errors.As(err, new(exitStatus)) },
 	})
 	if err != nil {
 		return err
 	}
-	failure, err := solution.Simulate(seeds)
-	if failure != "" {
-		return cmp.Or(shrinkLabFailure(out, w, solution, failure), err)
-	}
-	if err != nil {
-		return err
-	}
-	if nodes {
-		if err := solution.RunRealNodes(); err != nil {
-			return err
-		}
-	}
-	fmt.Fprintf(out, "\nVALID: your code follows every rule of the lab, and its clusters survived. "+
-		"(Coverage marks that you left out are never reached.)\n"+
-		"Compare with the real code: %s\n", cmdline.Senkei("lab solve", w.Dir))
-	return nil
-}
 
-// shrinkLabFailure shrinks a failure that the simulation of a lab saved, and prints the "senkei play" command that
-// shows the result. It ignores the exit code of "senkei shrink", which only repeats the verdict.
-func shrinkLabFailure(out io.Writer, w labs.Work, solution labrunner.Solution, failure string) error {
-	fmt.Fprintln(out, "\nThe first failure, shrunk:")
-	smaller, err := solution.Shrink(failure)
-	if err != nil && !errors.As(err, new(exitStatus)) {
-		return err
+	shrunk, err := solution.RunClusters(seeds, func() { fmt.Fprintln(out, "\nThe first failure, shrunk:") })
+	if shrunk != "" {
+		fmt.Fprintf(out, "\nWatch it with your own code: cd %s && bin/%s\n", textfmt.ShellQuote(w.Dir), cmdline.Senkei("play", shrunk))
 	}
-	fmt.Fprintf(out, "\nWatch it with your own code: cd %s && bin/%s\n", textfmt.ShellQuote(w.Dir), cmdline.Senkei("play", smaller))
-	return nil
+
+	switch {
+	case err == nil:
+		fmt.Fprintf(out, "\nVALID: your code follows every rule of the lab, and its clusters survived. "+
+			"(Coverage marks that you left out are never reached.)\n"+
+			"Compare with the real code: %s\n", cmdline.Senkei("lab solve", w.Dir))
+	case difference != nil && errors.Is(err, exitStatus(exitInvalid)):
+		fmt.Fprintf(out, "\nINVALID: a cluster failed with your code. Look first at this rule, "+
+			"where it begins to differ. %s\n", difference.Rule)
+		printFindingDetails(out, *difference)
+	}
+	return err
 }

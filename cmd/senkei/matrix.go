@@ -2,24 +2,18 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
-	"slices"
-	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"senkei/harness"
 	"senkei/harness/matrix"
-	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/campaignrunner"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
-	"senkei/node/bugs"
 )
 
 // This file implements "senkei matrix", which runs every combination of several systems, workloads, faults
@@ -69,7 +63,7 @@ The exit code is 255 if Senkei failed in a run, or 253 if the disk was full; els
 
 func (f *matrixFlags) run(cmd *cobra.Command, args []string) error {
 	ctx, out := cmd.Context(), textOutput(cmd)
-	m, err := f.read(args)
+	m, err := campaignrunner.ReadMatrix(f.matrix, args...)
 	if err != nil {
 		return err
 	}
@@ -84,19 +78,17 @@ func (f *matrixFlags) run(cmd *cobra.Command, args []string) error {
 	if err := page.Validate(); err != nil {
 		return usage.Wrap(err)
 	}
+
 	options.Known = knownFailures(cmd)
 	options.Parallel = f.jobs
 	options.Dir = filepath.Join(f.store, m.Name)
 	options.Tell = newCellPrinter(out, isVerbose(cmd))
-	all, err := matrix.Run(ctx, m, options)
-	t := matrix.Tally(all)
-	if err != nil {
-		if ctx.Err() != nil {
-			t.AddGap("interrupted after %s. To continue, repeat the command.", textfmt.Count(len(all), "run"))
-			err = nil
-		}
-		return cmp.Or(t.Abort(err), reportMatrix(cmd, m.Name, all, t))
+	all, endedEarly := matrix.Run(ctx, m, options)
+	t, err := campaignrunner.TallyMatrix(ctx, all, endedEarly)
+	if endedEarly != nil {
+		return cmp.Or(err, reportMatrix(cmd, m.Name, all, t))
 	}
+
 	fmt.Fprintln(out)
 	if err := matrix.Summarize(out, all); err != nil {
 		return err
@@ -105,53 +97,15 @@ func (f *matrixFlags) run(cmd *cobra.Command, args []string) error {
 	if err := page.Write(ctx, func(w io.Writer) error { return matrix.WritePage(w, m.Name, all) }); err != nil {
 		return err
 	}
+
 	verdict := reportMatrix(cmd, m.Name, all, t)
-	switch err := campaignrunner.RunError(all...); {
-	case errors.Is(err, syscall.ENOSPC):
+	switch campaignrunner.ObstacleOf(all) {
+	case campaignrunner.DiskFull:
 		return exitStatus(exitDiskFull)
-	case err != nil:
+	case campaignrunner.RunFailed:
 		return exitStatus(exitFailed)
-	case matrix.Worst(all) == matrix.NotOffered:
+	case campaignrunner.NothingOffered:
 		return exitStatus(exitUsage)
 	}
 	return verdict
-}
-
-// read loads the matrix file, if any, and overrides its fields with the flags.
-func (f *matrixFlags) read(args []string) (matrix.Matrix, error) {
-	m := matrix.Matrix{Name: "matrix"}
-	if len(args) > 0 {
-		var err error
-		m, err = usage.ReadFile(args[0], "a matrix in YAML", matrix.Read)
-		if err != nil {
-			return m, err
-		}
-		m.Name = cmp.Or(m.Name, strings.TrimSuffix(filepath.Base(args[0]), filepath.Ext(args[0])))
-	}
-	given := f.matrix
-	m.Name = cmp.Or(given.Name, m.Name)
-	m.Seeds = cmp.Or(given.Seeds, m.Seeds)
-	m.Time = cmp.Or(given.Time, m.Time)
-	for _, axis := range []struct{ given, of *[]string }{
-		{&given.Systems, &m.Systems}, {&given.Bugs, &m.Bugs}, {&given.Workloads, &m.Workloads}, {&given.Faults, &m.Faults},
-		{&given.Runtimes, &m.Runtimes}, {&given.Arguments, &m.Arguments},
-	} {
-		if len(*axis.given) > 0 {
-			*axis.of = *axis.given
-		}
-	}
-	if slices.Equal(m.Bugs, []string{"all"}) {
-		all, err := bugs.All()
-		if err != nil {
-			return m, err
-		}
-		m.Bugs = nil
-		for _, bug := range all {
-			m.Bugs = append(m.Bugs, bug.Name)
-		}
-	}
-	if err := m.Validate(); err != nil {
-		return m, usage.Wrap(err)
-	}
-	return m, nil
 }

@@ -3,13 +3,13 @@ package main
 import (
 	"fmt"
 	"io"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"senkei/harness/matrix"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/batch/campaignrunner"
 	"senkei/internal/batch/tally"
 )
 
@@ -47,14 +47,9 @@ func reportMatrix(cmd *cobra.Command, name string, all []matrix.Outcome, t *tall
 	return finishTally(cmd, t, t.Groups(), nil)
 }
 
-// matrixText returns the verdict on a matrix. It adds a gap to t for the runs that came to no verdict.
+// matrixText returns the verdict on a matrix. t is its tally.
 func matrixText(name string, all []matrix.Outcome, t *tally.Tally) *verdictText {
-	failed := slices.DeleteFunc(slices.Clone(all), func(o matrix.Outcome) bool { return o.Status != matrix.Failed })
-	if len(failed) > 0 {
-		t.AddGap("Senkei could not carry out %s", textfmt.Count(len(failed), "run"))
-	} else if len(all) > 0 && t.Total().Runs == 0 {
-		t.AddGap("no combination is offered here")
-	}
+	failed := campaignrunner.FailedRuns(all)
 	v := newTallyText(t, fmt.Sprintf("%s of the matrix %q: %s", textfmt.Count(t.Total().Runs, "run"), name, t.Total()))
 	violated := t.Total().Violated > 0
 	if len(failed) > 0 && !violated {

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"path/filepath"
 	"runtime"
 	"strings"
 	"text/tabwriter"
@@ -14,7 +13,6 @@ import (
 	"senkei/harness/campaign"
 	"senkei/harness/cluster/sim"
 	"senkei/harness/simulation"
-	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/sweep"
 	"senkei/internal/check/signature"
@@ -23,8 +21,8 @@ import (
 )
 
 // This file defines "senkei sim" and its flags. The command runs one simulated cluster for each seed in a
-// range. The work is in sim_sweep.go for the reference node, and in sim_user_node.go for a user's node
-// program.
+// range. Package sweep does the work. sim_sweep.go prints it for the reference node, and sim_user_node.go for a
+// user's node program.
 
 // simFlags holds the flags of "senkei sim". The "replay" and shrink commands share some of them.
 type simFlags struct {
@@ -144,16 +142,12 @@ func profileList(all []simulation.Profile) string {
 
 // resolve validates the flags and resolves the profile and the workload.
 func (f *simFlags) resolve() (simulation.Profile, workloads.Workload, error) {
-	if f.Blind && f.rules != 0 {
-		return simulation.Profile{}, workloads.Workload{}, usage.Errorf("--blind checks no rules: " +
-			"leave out --blind or --rules")
-	}
-	if err := f.limits.validate(); err != nil {
+	if err := cmp.Or(sweep.CheckRules(f.Blind, f.rules), f.limits.validate()); err != nil {
 		return simulation.Profile{}, workloads.Workload{}, err
 	}
-	profile, err := simulation.FindProfile(f.Profile)
+	profile, err := sweep.FindProfile(f.Profile)
 	if err != nil {
-		return profile, workloads.Workload{}, usage.Errorf("--profile: %w", err)
+		return profile, workloads.Workload{}, err
 	}
 	profile, err = f.userNode.adaptProfile(profile)
 	if err != nil {
@@ -173,27 +167,6 @@ func parseSeeds(text string) (sweep.Range, error) {
 			"the smaller first and at most %d apart", text, seedsMax)
 	}
 	return sweep.Range{First: first, Last: last}, nil
-}
-
-// replayInstructions tells the user how to reproduce a failed seed. Normally that is a command that replays
-// the seed.
-//
-// With --corpus, the seed is not enough to reproduce the run, because the run may be a mutation of a plan
-// from the corpus, and the corpus can change. The command then replays the saved failure.json instead, if
-// there is one.
-func (f *simFlags) replayInstructions(first sweep.SeedResult) string {
-	switch {
-	case f.System != "" && first.Dir != "":
-		return cmdline.Senkei("replay", first.Dir).String()
-	case f.System != "":
-		return cmdline.Senkei("sim").Flag("seeds", first.Seed).Args(f.Args()...).Args(f.virtualArgs...).String()
-	case f.corpus == "":
-		return f.withNodeFlags(sweep.ReplayCommand(fmt.Sprint(first.Seed), f.Simulation)).String()
-	case first.Dir != "":
-		return sweep.ReplayCommand(filepath.Join(first.Dir, "failure.json"), campaign.Simulation{}).String()
-	default:
-		return "the same seeds with a larger --keep, and " + f.corpus + " as it was"
-	}
 }
 
 // rulesFlag is the pflag.Value of --rules, which selects the classes of rules that the simulator checks:
@@ -221,7 +194,7 @@ func (f *simFlags) config() sweep.Config {
 	return sweep.Config{
 		Simulation: f.Simulation, Options: f.options(), NodeCommand: f.userNode.command,
 		Store: f.store, KeepMax: f.keepMax, Corpus: f.corpus, StopAtFirst: f.stopAtFirst, Version: version,
-		Known: f.known,
+		Known: f.known, NodeCount: f.userNode.nodes, SystemArgs: f.virtualArgs,
 	}
 }
 

@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"io"
 	"strings"
@@ -14,7 +13,6 @@ import (
 	"senkei/harness/cluster/sim"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/sweep"
-	"senkei/internal/batch/tally"
 	"senkei/internal/run/binaries"
 	"senkei/node/marks"
 )
@@ -33,15 +31,7 @@ func (f *simFlags) runSweep(cmd *cobra.Command, all sweep.Range) error {
 	fmt.Fprintf(errs, "Senkei: seeds %d to %d of the profile %s, workload %s, %s\n",
 		all.First, all.Last, f.Profile, f.Workload, textfmt.Count(f.jobs, "job"))
 	t, stop := f.followSweep(errs, all, 0)
-	ctx, cancel := context.WithCancel(cmd.Context())
-	defer cancel()
-	if f.stopAtFirst {
-		t.OnViolation = cancel
-	}
-	err = t.RunWorkers(ctx, path, commandLine(cmd), f.jobs)
-	if ctx.Err() != nil {
-		err = nil // the workers failed only because they were stopped
-	}
+	err = f.config().RunWorkers(cmd.Context(), t, path, commandLine(cmd), f.jobs)
 	stop()
 	return f.reportSweep(cmd, t, err)
 }
@@ -49,8 +39,7 @@ func (f *simFlags) runSweep(cmd *cobra.Command, all sweep.Range) error {
 // followSweep returns the totals of a new sweep, and shows their progress until stop is called. limit is the
 // time after which no seed starts, or 0.
 func (f *simFlags) followSweep(errs io.Writer, all sweep.Range, limit time.Duration) (_ *sweep.Totals, stop func()) {
-	t := &sweep.Totals{Began: time.Now(), Planned: all.Count()}
-	t.Tally.Known = f.known
+	t := f.config().NewTotals(all)
 	return t, newStatusLine(errs).follow(10*time.Second, func(ended bool) string { return sweepProgressText(t, limit, ended) })
 }
 
@@ -80,8 +69,7 @@ func sweepProgressText(t *sweep.Totals, limit time.Duration, ended bool) string 
 // reportSweep prints the result of a sweep that has ended, with failure if that is not nil. It returns the exit code as
 // an error. If all seeds ran, the same seeds, flags and code give the same text.
 //
-// With --corpus, reportSweep has a side effect: it may add plans from this sweep to the corpus. See
-// sweep.Config.Learns.
+// With --corpus, reportSweep has a side effect; see [sweep.Config.ExtendCorpus].
 func (f *simFlags) reportSweep(cmd *cobra.Command, t *sweep.Totals, failure error) error {
 	ctx, out := cmd.Context(), textOutput(cmd)
 	failure = t.Finish(ctx, failure)
@@ -89,27 +77,23 @@ func (f *simFlags) reportSweep(cmd *cobra.Command, t *sweep.Totals, failure erro
 	if failure != nil && runs == 0 {
 		return failure
 	}
-	groups, designRuns := f.groupsOf(t)
-	recordJUnit(ctx, groupCases(&t.Tally, groups, f.junitCase(&t.Tally, t.Tally.Verdict().Summary))...)
+
+	groups, designRuns := f.config().Groups(t)
+	recordJUnit(ctx, t.Tally.GroupCases(groups, f.junitCase(&t.Tally, t.Tally.Verdict().Summary), explainGroup)...)
 	if len(groups) > 0 && groups[0].Example.Dir != "" {
 		f.markLatest(cmd, harness.Dir(groups[0].Example.Dir))
 	}
-	learned := ""
-	if config := f.config(); config.Learns() && runs == t.Planned {
-		before, added, err := config.Learn(&t.Survey)
-		if err == nil {
-			learned = fmt.Sprintf("Corpus: %d plans, %d new", before, added)
-		}
-		failure = cmp.Or(failure, t.Tally.Abort(err))
-	}
+	growth, err := f.config().ExtendCorpus(t)
+	failure = cmp.Or(failure, err)
+
 	v := newTallyText(&t.Tally, fmt.Sprintf("%s of the profile %s: %s%s",
 		textfmt.Count(runs, "run"), f.Profile, t.Tally.Total(), formatDesignOnly(designRuns)))
 	f.addTotals(v, t)
-	if f.System == "" && len(groups) == 0 && runs == t.Planned {
+	if f.System == "" && len(groups) == 0 && t.IsComplete() {
 		v.addCoverage(t.Marks.Missing())
 	}
-	if learned != "" {
-		v.add(rankEssential, "%s", learned)
+	if growth != nil {
+		v.add(rankEssential, "Corpus: %d plans, %d new", growth.Before, growth.Added)
 	}
 	v.addGroups(&t.Tally, groups)
 	v.addJournalCommand(cmd, groups)
@@ -163,12 +147,3 @@ func (v *verdictText) addCoverage(missing []marks.Mark) {
 // ruleOf returns the name of the rule that failures of the given class break, such as "no node panics" for
 // the class "panic".
 func ruleOf(class string) string { return sim.Finding{Class: class}.Rule() }
-
-// groupsOf is [sweep.Totals.Groups], with the commands that replay the examples.
-func (f *simFlags) groupsOf(t *sweep.Totals) (groups []tally.Group, designRuns int) {
-	groups, designRuns = t.Groups()
-	for i, g := range groups {
-		groups[i].Example.Replay = f.replayInstructions(sweep.SeedResult{Seed: g.Example.Seed, Dir: g.Example.Dir})
-	}
-	return groups, designRuns
-}

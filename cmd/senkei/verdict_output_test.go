@@ -15,6 +15,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/matrix"
 	"senkei/history"
+	"senkei/internal/batch/campaignrunner"
 )
 
 // shownLines returns the lines of the last verdict in output as a terminal of 100 columns shows them, without the
@@ -121,7 +122,9 @@ func TestAMatrixEndsInItsVerdict(t *testing.T) {
 		matrix.Valid: "VALID", matrix.Violation: "INVALID", matrix.Unknown: "UNKNOWN", matrix.Failed: "UNKNOWN",
 	} {
 		all := []matrix.Outcome{{Status: matrix.Valid}, {Status: status}}
-		require.Regexp(t, "^\n"+headline+": ", printShort(matrixText("m", all, matrix.Tally(all))))
+		whole, err := campaignrunner.TallyMatrix(t.Context(), all, nil)
+		require.NoError(t, err)
+		require.Regexp(t, "^\n"+headline+": ", printShort(matrixText("m", all, whole)))
 	}
 	all := []matrix.Outcome{{Status: matrix.Violation, Reason: "a write is lost", Run: "runs/1"}}
 	interrupted := matrix.Tally(all)

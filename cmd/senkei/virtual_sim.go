@@ -80,24 +80,6 @@ func (f *simFlags) planVirtualSweep(cmd *cobra.Command) (systems.System, search.
 	return sys, w, err
 }
 
-// checkVirtualNames returns an error if a campaign's simulation names a store, a profile or a workload that cannot be
-// simulated.
-func (f *simFlags) checkVirtualNames() error {
-	sys, err1 := systems.Find(f.System)
-	_, err2 := systems.FaultKinds(sys).FindMix(f.Profile)
-	_, err3 := usage.FindWorkload(f.Workload)
-	if err1 == nil && !sys.IsReference() {
-		err1 = sys.Description.CheckVirtual()
-	}
-	if err := cmp.Or(err1, err2, err3, harness.CheckDiskModel(f.Disk)); err != nil {
-		return usage.Wrap(err)
-	}
-	if f.Blind || f.Rules != "" {
-		return usage.Errorf("system %s: blind and rules are for simulations without a system", f.System)
-	}
-	return nil
-}
-
 // runVirtualSweep runs the seeds, and prints their tally. A worker of a campaign runs only its share of them, and prints
 // each result as JSON.
 func (f *simFlags) runVirtualSweep(cmd *cobra.Command) error {

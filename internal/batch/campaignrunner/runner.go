@@ -24,6 +24,7 @@ import (
 	"senkei/internal/batch/sweep"
 	"senkei/internal/batch/tally"
 	"senkei/internal/run/binaries"
+	"senkei/internal/run/fingerprint"
 	"senkei/workloads"
 )
 
@@ -46,6 +47,22 @@ type Runner struct {
 
 	withBugs       string // path of a senkei with all bugs; set on first use
 	removeWithBugs func() // removes that binary
+}
+
+// NewRunner returns a runner for the campaign c that shows no progress. It runs stored plans with the given options.
+func NewRunner(c campaign.Campaign, dir Dir, version string, jobs int, plans simulation.Options) (*Runner, error) {
+	r := &Runner{
+		Campaign: c, Dir: dir, Jobs: jobs, Version: version, PlanOptions: plans,
+		FindWorkload: usage.FindWorkload, Fingerprint: fingerprint.OfShard,
+		OnSweep: func(*sweep.Totals) {}, OnResult: func(campaign.Result) {},
+	}
+	if c.Runs == nil {
+		return r, nil
+	}
+
+	var err error
+	r.MatrixOptions, err = MatrixOptions(c.Runs.Matrix)
+	return r, err
 }
 
 // Run runs the shards in order, and returns their results. If it fails, it returns the results so far along

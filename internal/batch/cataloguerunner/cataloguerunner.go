@@ -22,6 +22,21 @@ import (
 	"senkei/node/bugs"
 )
 
+// Select returns the named bugs, or all bugs if names is empty.
+func Select(names []string) ([]bugs.Bug, error) {
+	all, err := bugs.All()
+	if err != nil || len(names) == 0 {
+		return all, err
+	}
+
+	for _, name := range names {
+		if err := binaries.CheckBug(name); err != nil {
+			return nil, err
+		}
+	}
+	return slices.DeleteFunc(all, func(b bugs.Bug) bool { return !slices.Contains(names, b.Name) }), nil
+}
+
 // Options configures Run.
 type Options struct {
 	// Args is the command line of a worker. Run appends the bug's name and --worker.
@@ -51,12 +66,7 @@ func Run(ctx context.Context, all []bugs.Bug, o Options) ([]catalogue.Result, er
 	defer file.Close()
 
 	var mu sync.Mutex // guards finished and file
-	finished := 0
-	for _, r := range results {
-		if r.Bug != "" {
-			finished++
-		}
-	}
+	finished := Finished(results)
 	workers, ctx := errgroup.WithContext(ctx)
 	workers.SetLimit(o.Jobs)
 	for i, bug := range all {
@@ -81,6 +91,16 @@ func Run(ctx context.Context, all []bugs.Bug, o Options) ([]catalogue.Result, er
 		})
 	}
 	return results, workers.Wait()
+}
+
+// Finished counts the results of [Run] that are not zero.
+func Finished(results []catalogue.Result) (count int) {
+	for _, r := range results {
+		if r.Bug != "" {
+			count++
+		}
+	}
+	return count
 }
 
 // openResults opens the results file for appending, and reads the results that it already holds. It returns

@@ -24,18 +24,20 @@ const rules = "safety,liveness"
 
 // Options are the settings of [Build].
 type Options struct {
-	// RealNodes also builds the executables that [Solution.RunRealNodes] needs.
+	// RealNodes lets [Solution.RunClusters] end with a run on real nodes, whose executables are then built too.
 	RealNodes bool
 	// Exec runs the executable at path, with dir as its working directory. It returns an error unless the exit code
 	// is 0. The methods of [Solution] pass that error on.
 	Exec func(path, dir string, args ...string) error
+	// IsExitCode reports whether an error of Exec only stands for an exit code, and not for a failure to run.
+	IsExitCode func(error) bool
 }
 
 // Solution is a student's solution, built into a senkei binary.
 type Solution struct {
-	dir    string // of the working copy
-	senkei string // path of the binary
-	exec   func(path, dir string, args ...string) error
+	dir     string // of the working copy
+	senkei  string // path of the binary
+	options Options
 }
 
 // Build compiles the solution in the working copy w.
@@ -48,16 +50,16 @@ func Build(ctx context.Context, w labs.Work, o Options) (Solution, error) {
 	if err != nil {
 		return Solution{}, err
 	}
-	return Solution{dir: w.Dir, senkei: filepath.Join(bin, "senkei"), exec: o.Exec}, nil
+	return Solution{dir: w.Dir, senkei: filepath.Join(bin, "senkei"), options: o}, nil
 }
 
-func (s Solution) run(args ...string) error { return s.exec(s.senkei, s.dir, args...) }
+func (s Solution) run(args ...string) error { return s.options.Exec(s.senkei, s.dir, args...) }
 
-// Simulate runs the solution in simulated clusters, one for each of the seeds, such as "1-300".
+// simulate runs the solution in simulated clusters, one for each of the seeds, such as "1-300".
 //
-// If the simulation fails, Simulate returns its error together with the path of a failure.json that it saved, or ""
+// If the simulation fails, simulate returns its error together with the path of a failure.json that it saved, or ""
 // if it saved none. The path is relative to the working copy. Of several files, it returns the first by name.
-func (s Solution) Simulate(seeds string) (failure string, err error) {
+func (s Solution) simulate(seeds string) (failure string, err error) {
 	began := time.Now()
 	simErr := s.run("sim", "--seeds", seeds, "--keep", "1", "--rules", rules)
 	if simErr == nil {
@@ -69,18 +71,6 @@ func (s Solution) Simulate(seeds string) (failure string, err error) {
 	}
 	return failure, simErr
 }
-
-// Shrink minimizes a failure that [Solution.Simulate] found, and returns the path of the smaller failure.json.
-//
-// The path is set even if there is an error, because an error is normal here. The smaller run still fails, and
-// "senkei shrink" reports that with a nonzero exit code.
-func (s Solution) Shrink(failure string) (smaller string, err error) {
-	err = s.run("shrink", failure, "--runs", "300", "--rules", rules)
-	return filepath.Join(filepath.Dir(failure)+"-shrunk", "failure.json"), err
-}
-
-// RunRealNodes tests the solution on real nodes for 20 seconds.
-func (s Solution) RunRealNodes() error { return s.run("run", "--time", "20s") }
 
 // firstFailureSince looks under dir for a failure.json that was saved since the time began. This excludes
 // the files from earlier checks of the lab. It returns the file's path relative to dir, or "" if there is no

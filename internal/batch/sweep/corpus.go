@@ -57,6 +57,24 @@ func (c Config) source() (simulation.Corpus, simulation.Source, error) {
 	}), err
 }
 
+// Growth says how a sweep has changed its corpus.
+type Growth struct{ Before, Added int }
+
+// ExtendCorpus lets the corpus learn from the sweep t, which has ended. It returns nil if the corpus was left alone.
+// A failure to extend it is treated as by [tally.Tally.Abort].
+func (c Config) ExtendCorpus(t *Totals) (*Growth, error) {
+	// Timing decides which seeds an incomplete sweep has run, and must not decide what the corpus holds.
+	if !c.Learns() || !t.IsComplete() {
+		return nil, nil
+	}
+
+	before, added, err := c.Learn(&t.Survey)
+	if err != nil {
+		return nil, t.Tally.Abort(err)
+	}
+	return &Growth{before, added}, nil
+}
+
 // Learn extends the corpus after a sweep, with the plans that reached new coverage. s records what the
 // sweep's runs covered. Learn returns the old size of the corpus, and the number of plans added.
 func (c Config) Learn(s *simulation.Survey) (before, added int, err error) {

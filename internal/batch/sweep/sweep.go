@@ -1,15 +1,19 @@
 // Package sweep runs a seed sweep in worker processes. A sweep simulates one cluster for each seed of a range.
 //
-// The parent process calls Totals.RunWorkers. Each worker is a "senkei sim --worker" process that calls Config.Work.
+// The parent process calls Config.RunWorkers. Each worker is a "senkei sim --worker" process that calls Config.Work.
 // With n workers, each one runs every n-th seed, and prints a SeedResult for each of its seeds. The tally's counts and
 // digest depend only on the seeds and the code. They do not depend on the number of workers or the order of their
 // results.
+//
+// Two kinds of sweep need no workers, because their nodes are processes already: [Config.WorkVirtual] for a Go store,
+// and [UserNodeSweep] for a user's node program.
 package sweep
 
 import (
 	"senkei/harness/campaign"
+	"senkei/harness/cluster/sim"
 	"senkei/harness/simulation"
-	"senkei/internal/base/cmdline"
+	"senkei/internal/base/usage"
 	"senkei/internal/check/signature"
 )
 
@@ -19,6 +23,9 @@ type Config struct {
 	campaign.Simulation
 	Options     simulation.Options
 	NodeCommand string // starts a user's node; empty for the reference node
+	NodeCount   int    // how many of the user's nodes there are; 0 leaves it to the profile
+	// SystemArgs holds the flags that shape the runs of a System, beyond those of the Simulation.
+	SystemArgs  []string
 	Store       string // directory for failed runs
 	KeepMax     int    // how many failed runs a worker saves
 	Corpus      string // directory of plans to mutate; empty for none
@@ -27,19 +34,28 @@ type Config struct {
 	Version     string // Senkei's version, which saved runs record
 }
 
+// CheckRules returns a usage error if a simulation is to check some rules, and also to be blind.
+func CheckRules(blind bool, rules sim.RuleClass) error {
+	if blind && rules != 0 {
+		return usage.Errorf("--blind checks no rules: leave out --blind or --rules")
+	}
+	return nil
+}
+
+// FindProfile returns the profile with the given name. Its error is a usage error.
+func FindProfile(name string) (simulation.Profile, error) {
+	profile, err := simulation.FindProfile(name)
+	if err != nil {
+		return profile, usage.Errorf("--profile: %w", err)
+	}
+	return profile, nil
+}
+
 // Range is a range of seeds, both ends included.
 type Range struct{ First, Last uint64 }
 
 // Count returns the number of seeds.
 func (r Range) Count() int { return int(r.Last-r.First) + 1 }
-
-// ReplayCommand returns the command that replays a seed or a file.
-func ReplayCommand(seedOrFile string, s campaign.Simulation) cmdline.Command {
-	if s.System != "" {
-		return cmdline.Senkei("sim").Flag("seeds", seedOrFile).Args(s.Args()...)
-	}
-	return cmdline.Senkei("replay", seedOrFile).Args(s.Args()...)
-}
 
 // Shrunk is the output of "senkei shrink --json".
 //

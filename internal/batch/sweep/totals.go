@@ -37,6 +37,28 @@ type Totals struct {
 	CPU       time.Duration // processor time used by the workers that have ended
 }
 
+// NewTotals returns the totals of a sweep over the given seeds that begins now.
+func (c Config) NewTotals(all Range) *Totals {
+	t := &Totals{Began: time.Now(), Planned: all.Count()}
+	t.Tally.Known = c.Known
+	return t
+}
+
+// RunWorkers is [Totals.RunWorkers], but heeds c.StopAtFirst. Being stopped, by that or by ctx, is no error.
+func (c Config) RunWorkers(ctx context.Context, t *Totals, path string, args []string, jobs int) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if c.StopAtFirst {
+		t.OnViolation = cancel
+	}
+
+	err := t.RunWorkers(ctx, path, args, jobs)
+	if ctx.Err() != nil {
+		return nil // the workers failed only because they were stopped
+	}
+	return err
+}
+
 // RunWorkers starts the given number of worker processes, and adds their results to t. Each worker runs the senkei
 // binary at path with args, followed by the --jobs and --worker flags. RunWorkers returns when all workers have ended.
 // If a worker fails, the others are stopped.
@@ -99,6 +121,9 @@ func (t *Totals) Progress() (runs, violations int, cpu time.Duration) {
 	total := t.Tally.Total()
 	return total.Runs, total.Violated + total.Known, t.CPU
 }
+
+// IsComplete reports whether every planned seed has run.
+func (t *Totals) IsComplete() bool { return t.Tally.Total().Runs == t.Planned }
 
 // Finish records how the sweep ended: by an interrupt of ctx, with err, or normally. It returns the error that the
 // command should fail with; see [tally.Tally.Abort].

@@ -2,6 +2,7 @@ package tally
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"senkei/internal/base/junit"
@@ -33,4 +34,38 @@ func (t *Tally) Grade(c *junit.Case, series string, o Outcome) {
 	default:
 		c.Status, c.Type = junit.Errored, "unknown"
 	}
+}
+
+// Explainer returns the message and the text of the test case for a group.
+type Explainer func(Group) (message, report string)
+
+// GroupCases returns a test case for each of t's groups. whole is the case for the verdict on all runs, which is returned
+// too unless a group accounts for that verdict.
+func (t *Tally) GroupCases(groups []Group, whole junit.Case, explain Explainer) []junit.Case {
+	var cases []junit.Case
+	for _, g := range groups {
+		message, report := explain(g)
+		c := junit.Case{Class: whole.Class, Name: whole.Name + ": " + g.Title(), Message: message}
+		c.Details = append(strings.Split(report, "\n"), t.WarningLines()...)
+		t.Grade(&c, g.Example.Series, g.Outcome)
+		cases = append(cases, c)
+	}
+
+	isAccountedFor := slices.ContainsFunc(cases, func(c junit.Case) bool { return c.Status == whole.Status })
+	if !isAccountedFor {
+		cases = append(cases, whole)
+	}
+	return cases
+}
+
+// WholeAndGroupCases is like [Tally.GroupCases], but always begins with whole.
+func (t *Tally) WholeAndGroupCases(whole junit.Case, explain Explainer) []junit.Case {
+	// A single new failure is the subject of whole already.
+	groups := t.Groups()
+	if len(groups) == 1 && groups[0].Outcome != Known {
+		return []junit.Case{whole}
+	}
+
+	others := slices.DeleteFunc(t.GroupCases(groups, whole, explain), func(c junit.Case) bool { return c.Name == whole.Name })
+	return append([]junit.Case{whole}, others...)
 }
