@@ -9,6 +9,7 @@ import (
 
 	"senkei/internal/base/cmdline"
 	"senkei/internal/run/recording"
+	"senkei/internal/run/runresult"
 	"senkei/internal/run/runsetup"
 )
 
@@ -28,7 +29,7 @@ func TestFailedRunIsRecordedUnderEitherFlagName(t *testing.T) {
 	for _, flag := range []string{"--results", "--store"} {
 		dir := t.TempDir()
 		senkei("run", "--bogus=1", flag, dir)
-		require.FileExists(t, dir+"/latest"+failureSuffix)
+		require.FileExists(t, dir+"/latest"+runresult.FailureSuffix)
 	}
 }
 

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"io"
 	"slices"
 	"strings"
@@ -14,7 +13,6 @@ import (
 	"senkei/checker"
 	"senkei/checker/certificate"
 	"senkei/checker/isolation"
-	"senkei/checker/specs"
 	"senkei/harness"
 	"senkei/harness/report"
 	"senkei/internal/base/output"
@@ -24,6 +22,7 @@ import (
 	"senkei/internal/check/judge"
 	"senkei/internal/check/pipeline"
 	"senkei/internal/run/runcommand"
+	"senkei/internal/run/runresult"
 )
 
 // This file implements "senkei check", which handles two kinds of input:
@@ -206,7 +205,7 @@ func (f checkFlags) judgeRun(ctx context.Context, terminal io.Writer, dir harnes
 	if r.Verdict == "" {
 		return checkResult{}, err
 	}
-	return checkResult{Result: r, writeErr: err}, nil
+	return checkResult{Result: r, WriteErr: err}, nil
 }
 
 // request validates the flags, and converts them into the argument of pipeline.Check.
@@ -237,50 +236,23 @@ func (f checkFlags) request(cmd *cobra.Command) (req pipeline.Request, err error
 	if err != nil {
 		return req, err
 	}
-	if pipeline.HasWatches(w.Property) {
-		req.Watched = true
-		return req, nil
-	}
-	m, err := pipeline.ModelOf(w.Property)
-	req.Model = m.ID
-	if len(f.initial) == 0 {
-		req.Initial = checker.InitialOf(w.Property)
-	}
+	err = req.UseWorkload(w.Property, len(f.initial) > 0)
 	return req, err
 }
 
 // checkFile checks the history file at path, and shows the progress on standard error.
-//
-// It removes its temporary files before it returns, instead of leaving that to the caller. The caller goes on to
-// print the result, and if the output is a closed pipe, that kills the process before any cleanup can run.
 func (f checkFlags) checkFile(cmd *cobra.Command, path string) (checkResult, error) {
 	req, err := f.request(cmd)
 	if err != nil {
 		return checkResult{}, err
 	}
+
 	ctx, cancel := judge.WithTimeLimit(cmd.Context(), f.time)
 	defer cancel()
 	ctx, shown := showCheckProgress(ctx, cmd.ErrOrStderr())
-	r, err := pipeline.Check(ctx, path, req)
+	c, err := runresult.CheckFile(ctx, path, req, reportCommand(cmd, path))
 	shown.close()
-	if err != nil {
-		return checkResult{}, err
-	}
-	c := checkResult{
-		Result: harness.ResultOf(r), Model: r.Model, Input: &r.Account, Reservation: r.Reservation,
-		reading: r.Reading(), writeErr: errors.Join(r.Unwritten, r.Close()),
-	}
-	if r.Unwritten == nil {
-		c.Report = f.report.Path
-		c.reportCommand = reportCommand(cmd, path)
-	}
-	if r.Levels != nil {
-		c.levels = &r.Levels.Report
-		return c, nil
-	}
-	if _, isLinearizability := specs.Named(r.Model); isLinearizability {
-		c.Algorithm = req.Limits.Algorithm
-	}
-	f.printNotes(r.Notes)
-	return c, nil
+
+	f.printNotes(c.FileNotes)
+	return checkResult(c), err
 }

@@ -8,33 +8,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/checker"
-	"senkei/checker/isolation"
-	"senkei/harness"
 	"senkei/harness/report"
-	"senkei/history/formats"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/junit"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/run/runresult"
 )
 
-// checkResult is the result of a run or of a history file, as a command shows it. Its exported fields are the
-// output of --json, so their JSON names must not change.
-type checkResult struct {
-	harness.Result
-	Model string           `json:"model,omitempty"`
-	Input *formats.Account `json:"input,omitempty"`
-	// Reservation is a caveat to a verdict of "valid". If Senkei ignored a part of the file that might have
-	// changed the verdict, this text says which part. Otherwise it is empty.
-	Reservation string `json:"reservation,omitempty"`
-	// Known is set if the file of --known lists all failures of the run.
-	Known bool `json:"known,omitempty"`
-
-	reading string            // how the file was read; empty for a run
-	levels  *isolation.Report // set if the file was checked against isolation levels
-	// reportCommand is the command that writes a report of the file. It is empty for a run.
-	reportCommand string
-	writeErr      error // the error from writing the report or the certificate
-}
+// checkResult adds the methods that print a result.
+type checkResult runresult.Checked
 
 // headline returns the words that a printed result begins with.
 func (c checkResult) headline() string {
@@ -52,7 +34,7 @@ func (c checkResult) headline() string {
 func (c checkResult) junitCase(class, name string) junit.Case {
 	test := junit.FromVerdict(class, name, c.Checks, 0)
 	test.Details = strings.Split(c.text().String(), "\n")
-	if c.Input != nil && c.levels == nil { // the terminal has these notes on standard error
+	if c.Input != nil && c.Levels == nil { // the terminal has these notes on standard error
 		test.Details = append(test.Details, c.Notes...)
 	}
 	return test
@@ -61,7 +43,7 @@ func (c checkResult) junitCase(class, name string) junit.Case {
 // text returns the result as a verdict to print.
 func (c checkResult) text() *verdictText {
 	text := c.operationsText
-	if c.levels != nil {
+	if c.Levels != nil {
 		text = c.levelsText
 	}
 	v := text()
@@ -73,14 +55,14 @@ func (c checkResult) text() *verdictText {
 	v.addCode(rankLink, "Reproduce", c.Replay)
 	v.addWhy(c.Result)
 	if c.Report == "" && v.status == checker.Invalid {
-		v.addCode(rankLink, "For a report", c.reportCommand)
+		v.addCode(rankLink, "For a report", c.ReportCommand)
 	}
 	return v
 }
 
 // levelsText returns the text of a result on isolation levels, without its links.
 func (c checkResult) levelsText() *verdictText {
-	levels := *c.levels
+	levels := *c.Levels
 	levels.Notes = nil
 	// The lines are the headline, the explanations, the conclusions on the levels, and the count of transactions.
 	lines := levels.Lines()
@@ -101,11 +83,11 @@ func (c checkResult) levelsText() *verdictText {
 			v.add(rankEssential, "%s", line)
 		}
 	}
-	for _, note := range c.levels.Notes {
+	for _, note := range c.Levels.Notes {
 		v.add(rankWarning, "note: %s", note)
 	}
 	v.add(rankEssential, "%s: %s committed, %s aborted, %s unknown; %s", lines[len(lines)-1],
-		textfmt.Number(c.Counts.OK), textfmt.Number(c.Counts.Failed), textfmt.Number(c.Counts.Unknown), c.reading)
+		textfmt.Number(c.Counts.OK), textfmt.Number(c.Counts.Failed), textfmt.Number(c.Counts.Unknown), c.Reading)
 	return v
 }
 
@@ -140,17 +122,8 @@ func (c checkResult) print(cmd *cobra.Command, asJSON bool) error {
 	out := cmd.OutOrStdout()
 	if !asJSON {
 		c.text().print(out, isVerbose(cmd))
-		return cmp.Or(c.writeErr, exitWith(c.ExitCode))
+		return cmp.Or(c.WriteErr, exitWith(c.ExitCode))
 	}
-	// The struct below embeds checkResult and, through this alias, isolation.Report. Both have the JSON
-	// fields "verdict" and "notes", and encoding/json might drop those or pick the wrong ones. So the struct
-	// overrides them with fields of its own.
-	type levels = isolation.Report
-	err := harness.EncodeJSON(asCode(out), struct {
-		Verdict string `json:"verdict"`
-		checkResult
-		*levels
-		Notes []string `json:"notes,omitempty"`
-	}{c.Verdict, c, c.levels, c.Notes})
-	return cmp.Or(err, c.writeErr, exitWith(c.ExitCode))
+	err := runresult.Checked(c).WriteJSON(asCode(out))
+	return cmp.Or(err, c.WriteErr, exitWith(c.ExitCode))
 }

@@ -9,18 +9,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"senkei/checker/specs"
 	"senkei/harness"
 	"senkei/history"
 	"senkei/history/formats"
-	"senkei/history/txn"
-	"senkei/history/txn/files"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
+	"senkei/internal/run/convert"
 )
 
-// This file implements "senkei convert", which reads a history and writes it in another format. The formats
-// themselves are defined in package formats, and a new one is added there.
+// This file implements "senkei convert", which reads a history and writes it in another format. Package convert
+// does the work.
 
 func convertCommand() *cobra.Command {
 	var from historyFlags
@@ -32,11 +30,7 @@ func convertCommand() *cobra.Command {
 		Long:  "Write a history file in another format. The FILE - is standard input.",
 		Args:  usageArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			format, err := formats.All().Find(to)
-			if err != nil &&
-				!slices.ContainsFunc(formats.ForTransactions(), func(f formats.Transactional) bool {
-					return f.Name == to
-				}) {
+			if err := convert.CheckFormat(to); err != nil {
 				return usage.Errorf("--to: %w", err)
 			}
 			path, _, err := locate(args[0])
@@ -47,7 +41,7 @@ func convertCommand() *cobra.Command {
 			if err := out.Validate(); err != nil {
 				return usage.Wrap(err)
 			}
-			encode, err := from.encoder(cmd.Context(), path, to, format)
+			encode, err := from.encoder(cmd.Context(), path, to)
 			if err != nil {
 				return err
 			}
@@ -80,58 +74,19 @@ func convertCommand() *cobra.Command {
 	return cmd
 }
 
-// encoder reads the history at path, and returns a function that writes it in the requested format. The
-// function may be called more than once.
-func (flags historyFlags) encoder(
-	ctx context.Context, path, to string, format formats.Format,
-) (func(io.Writer) error, error) {
-	initial, err := parseInitial(flags.initial)
+// encoder reads the history at path as the flags say, and returns its encoder for the named format.
+func (flags historyFlags) encoder(ctx context.Context, path, to string) (convert.Encoder, error) {
+	initial, err := flags.givenInitial()
 	if err != nil {
 		return nil, err
 	}
-	in, err := flags.read(ctx, path, false)
+	options, err := flags.options()
 	if err != nil {
 		return nil, err
 	}
-	defer in.Close()
-	flags.printNotes(in.Notes)
-	untimed := in.Transactions != nil && !in.Transactions.Timed
-	if format.Encode == nil || untimed {
-		return flags.transactionEncoder(in.Transactions, path, to)
-	}
-	h, err := in.Whole(ctx)
-	if err != nil {
-		return nil, err
-	}
-	h, err = withFirstWrites(h, initial)
-	if err != nil {
-		return nil, err
-	}
-	return func(w io.Writer) error { return format.Encode(w, h) }, nil
-}
-
-// withFirstWrites returns h, preceded by writes that set the initial values. It returns a usage error if h's model
-// has no write operation, as with a queue.
-//
-// The operations alone do not always tell which model h has. Appends and reads fit both a string, which can be
-// written, and a list, which cannot. In that case the type of the initial value picks the model: "a" means a
-// string and is accepted, while [1] means a list and gives the error.
-func withFirstWrites(h history.History, initial history.Initial) (history.History, error) {
-	written := initial.Written(h)
-	if specs.Register.Knows(h) {
-		return written, nil
-	}
-	isJudged := slices.ContainsFunc(specs.All(), func(m specs.Spec) bool { return m.Knows(written) })
-	for _, m := range specs.All() {
-		_, err := m.Beginning(initial)
-		lacksWrites := m.Knows(h) && !m.Knows(written)
-		isIntended := err == nil || !isJudged
-		if lacksWrites && isIntended {
-			return h, usage.Errorf("--initial: the model %s has no writes that could set an initial value; "+
-				"pass --initial to senkei check instead", m.ID)
-		}
-	}
-	return written, nil
+	return convert.Read(ctx, convert.Request{
+		Path: path, Options: options, To: to, Initial: initial, OnNotes: flags.printNotes,
+	})
 }
 
 // historyWriter returns the writer to which a converted history should be printed.
@@ -143,40 +98,6 @@ func historyWriter(out io.Writer) io.Writer {
 		return out
 	}
 	return withoutEscaping(out)
-}
-
-// transactionEncoder returns a function that writes the transactions in h, without their start and end times. "to"
-// is the name of the output format, and path is the input file's name, for error messages.
-//
-// If the input file holds something other than transactions, pass a nil h. The result is then a usage error.
-func (flags historyFlags) transactionEncoder(h *txn.History, path, to string) (func(io.Writer) error, error) {
-	all := formats.ForTransactions()
-	at := slices.IndexFunc(all, func(f formats.Transactional) bool { return f.Name == to })
-	if len(flags.initial) > 0 {
-		return nil, usage.Errorf("--initial: the keys of transactions start empty; omit it")
-	}
-	if h == nil {
-		return nil, usage.Errorf("%s cannot be written as %s, which holds only transactions on registers; "+
-			"choose another format", path, to)
-	}
-	switch {
-	case at >= 0:
-		noted := false
-		return func(w io.Writer) error {
-			notes, err := all[at].Encode(w, h)
-			if !noted && err == nil {
-				flags.printNotes(notes)
-			}
-			noted = true
-			return err
-		}, nil
-	case to == "jsonl", to == "edn":
-		return func(w io.Writer) error { return files.WriteEvents(w, h, to == "edn") }, nil
-	default:
-		return func(io.Writer) error {
-			return &history.UnwritableError{Text: "the history has no times; choose jsonl or edn"}
-		}, nil
-	}
 }
 
 // printNotes prints notes to standard error. Notes say, for example, which input was skipped or what was

@@ -1,34 +1,16 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"time"
 
 	"senkei/harness"
-)
-
-// Sizes in bytes, for estimating a run's disk usage:
-//
-//   - operationBytes is one operation as JSON Lines. It is rounded up from 246, measured in real runs.
-//   - packedOperationBytes is the same after zstd compression. It is rounded up from about 30.
-//   - observationBytes is one second of one node's answers to status polls.
-const (
-	operationBytes       = 250
-	packedOperationBytes = 35
-	observationBytes     = 2000
-	// unboundedRate is the throughput assumed, in operations per second, when --rate is not set.
-	unboundedRate = 5000
+	"senkei/internal/base/diskspace"
 )
 
 // estimateDiskUse returns the bytes that the record of the test t will need.
 func estimateDiskUse(t harness.Test) float64 {
-	each := float64(operationBytes)
-	if t.Compress {
-		each = packedOperationBytes
-	}
-	seconds := time.Duration(t.Time).Seconds()
-	return seconds * (cmp.Or(t.Rate, unboundedRate)*each + float64(len(t.Nodes)*observationBytes))
+	return diskspace.Recording{Time: time.Duration(t.Time), Rate: t.Rate, Nodes: len(t.Nodes), Compressed: t.Compress}.Bytes()
 }
 
 // describeDiskUse returns a line that says how much disk space the test t will need, and how much is
@@ -36,7 +18,7 @@ func estimateDiskUse(t harness.Test) float64 {
 func describeDiskUse(t harness.Test, free uint64) string {
 	as := ""
 	if t.Rate == 0 {
-		as = fmt.Sprintf(" at %d operations a second", unboundedRate)
+		as = fmt.Sprintf(" at %d operations a second", diskspace.UnboundedRate)
 	}
 	needed := estimateDiskUse(t)
 	text := fmt.Sprintf("Disk: the history may need %s%s; %s are free",

@@ -12,6 +12,7 @@ import (
 
 	"senkei/golden"
 	"senkei/harness"
+	"senkei/internal/run/runresult"
 	"senkei/nemesis"
 )
 
@@ -50,7 +51,7 @@ func TestADryRunRefusesAScheduleAsARunDoes(t *testing.T) {
 	code, _, stderr := senkei(append(args, "--dry-run")...)
 	require.Equal(t, wantCode, code)
 	require.Equal(t, want, stderr)
-	require.NoFileExists(t, "store/latest"+failureSuffix)
+	require.NoFileExists(t, "store/latest"+runresult.FailureSuffix)
 }
 
 func TestADryRunNeedsNoDocker(t *testing.T) {

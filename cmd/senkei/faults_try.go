@@ -5,10 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"slices"
-	"strings"
 	"text/tabwriter"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -78,31 +75,19 @@ func (f *tryFlags) run(cmd *cobra.Command) error {
 		}
 	}
 	table := newFaultTable(cmd.OutOrStdout(), sys.Name, f.json)
-	for _, name := range f.runtimes {
-		if ctx.Err() != nil {
-			break
-		}
-		rt, _, err := runtimes.Choose(ctx, sys, name)
-		if err != nil {
-			return err
-		}
-		addRow := func(r proving.Row) { table.add(rt.Name, r) }
-		if err := setupcheck.Faults(ctx, sys, rt, f.NodeCount, kinds, addRow); err != nil {
-			return err
-		}
+	if err := setupcheck.FaultsOnRuntimes(ctx, sys, f.runtimes, f.NodeCount, kinds, table.add); err != nil {
+		return err
 	}
 	return table.end(ctx)
 }
 
 // faultTable prints each row as it arrives, and keeps totals for the summary.
 type faultTable struct {
-	out      io.Writer
-	w        *tabwriter.Writer
-	system   string
-	json     bool
-	failures int
-	rows     int
-	injects  []time.Duration
+	out    io.Writer
+	w      *tabwriter.Writer
+	system string
+	json   bool
+	totals setupcheck.FaultTotals
 }
 
 func newFaultTable(out io.Writer, system string, asJSON bool) *faultTable {
@@ -114,85 +99,50 @@ func newFaultTable(out io.Writer, system string, asJSON bool) *faultTable {
 	return t
 }
 
-// faultRow is the JSON form of a row. Times are in milliseconds.
-//
-// It is the output of --json, which users' scripts read, so the JSON names must not change.
-type faultRow struct {
-	Runtime     string  `json:"runtime"`
-	System      string  `json:"system"`
-	Kind        string  `json:"kind"`
-	Fault       string  `json:"fault"`
-	Unsupported string  `json:"unsupported,omitempty"`
-	Failed      string  `json:"failed,omitempty"`
-	Inject      float64 `json:"inject_ms"`
-	See         float64 `json:"see_ms"`
-	Heal        float64 `json:"heal_ms"`
-	SeeHealed   float64 `json:"see_healed_ms"`
-	Saw         string  `json:"saw,omitempty"`
-	SawHealed   string  `json:"saw_healed,omitempty"`
-}
-
 func (t *faultTable) add(runtime string, r proving.Row) {
-	t.rows++
-	if !r.Passes() {
-		t.failures++
-	} else if r.Unsupported == nil {
-		t.injects = append(t.injects, r.Inject)
-	}
+	t.totals.Add(r)
+	row := setupcheck.NewFaultRow(runtime, t.system, r)
 	if t.json {
-		_ = json.NewEncoder(asCode(t.out)).Encode(faultRow{
-			runtime, t.system, r.Kind, r.Fault, errorLine(r.Unsupported), errorLine(r.Failed),
-			milliseconds(r.Inject), milliseconds(r.See), milliseconds(r.Heal), milliseconds(r.SeeHealed),
-			r.Saw, r.SawHealed,
-		})
+		_ = json.NewEncoder(asCode(t.out)).Encode(row)
 		return
 	}
-	text := r.Saw
-	if r.SawHealed != "" {
-		text += "; healed: " + r.SawHealed
+
+	text := row.Saw
+	if row.SawHealed != "" {
+		text += "; healed: " + row.SawHealed
 	}
-	times := fmt.Sprintf("%.1f ms\t%.1f ms\t%.1f ms\t%.1f ms",
-		milliseconds(r.Inject), milliseconds(r.See), milliseconds(r.Heal), milliseconds(r.SeeHealed))
+	times := fmt.Sprintf("%.1f ms\t%.1f ms\t%.1f ms\t%.1f ms", row.Inject, row.See, row.Heal, row.SeeHealed)
 	switch {
 	case r.Unsupported != nil:
-		times, text = "-\t-\t-\t-", "unsupported: "+errorLine(r.Unsupported)
+		times, text = "-\t-\t-\t-", "unsupported: "+row.Unsupported
 	case r.Failed != nil:
-		text = "FAILED: " + errorLine(r.Failed)
+		text = "FAILED: " + row.Failed
 	case r.Momentary:
-		times = fmt.Sprintf("%.1f ms\t%.1f ms\t-\t-", milliseconds(r.Inject), milliseconds(r.See))
+		times = fmt.Sprintf("%.1f ms\t%.1f ms\t-\t-", row.Inject, row.See)
 	}
-	fmt.Fprintf(t.w, "%s\t%s\t%s\t%s\t%s\n", runtime, t.system, r.Fault, times, text)
+	fmt.Fprintf(t.w, "%s\t%s\t%s\t%s\t%s\n", runtime, t.system, row.Fault, times, text)
 	t.w.Flush()
-}
-
-func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
-
-func errorLine(err error) string {
-	if err == nil {
-		return ""
-	}
-	return strings.ReplaceAll(err.Error(), "\n", "; ")
 }
 
 // end prints the totals below the table, and returns the command's exit code as an exitStatus error.
 func (t *faultTable) end(ctx context.Context) error {
+	faults, failures := textfmt.Count(t.totals.Rows, "fault"), t.totals.Failures
 	if ctx.Err() != nil {
 		if !t.json {
-			fmt.Fprintf(t.out, "\nInterrupted after %s, %d failed\n", textfmt.Count(t.rows, "fault"), t.failures)
+			fmt.Fprintf(t.out, "\nInterrupted after %s, %d failed\n", faults, failures)
 		}
 		return exitStatus(exitUnknown)
 	}
-	slices.Sort(t.injects)
+
 	if !t.json {
-		fmt.Fprintf(t.out, "\n%s, %d tried, %d failed", textfmt.Count(t.rows, "fault"),
-			len(t.injects)+t.failures, t.failures)
-		if len(t.injects) > 0 {
+		fmt.Fprintf(t.out, "\n%s, %d tried, %d failed", faults, t.totals.Tried(), failures)
+		if median, longest, ok := t.totals.InjectTimes(); ok {
 			fmt.Fprintf(t.out, "; time to inject: median %.1f ms, max %.1f ms",
-				milliseconds(t.injects[len(t.injects)/2]), milliseconds(t.injects[len(t.injects)-1]))
+				setupcheck.Milliseconds(median), setupcheck.Milliseconds(longest))
 		}
 		fmt.Fprintln(t.out)
 	}
-	if t.failures > 0 {
+	if failures > 0 {
 		return exitStatus(exitFailed)
 	}
 	return nil

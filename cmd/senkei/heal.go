@@ -4,18 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"senkei/harness"
 	"senkei/harness/cluster/owner"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/cleanup"
-	"senkei/internal/run/runtimes"
 )
 
 // healCommand returns "senkei heal", which removes the containers, processes and mounts that earlier runs left behind.
@@ -33,7 +29,7 @@ RUN is a run's folder, or the name that its containers and temporary folders hav
 		Args: usageArgs(cobra.ArbitraryArgs),
 		RunE: func(cmd *cobra.Command, runs []string) error {
 			out := cmd.OutOrStdout()
-			judge, err := healJudge(runs)
+			judge, err := cleanup.JudgeOf(runs)
 			if err != nil {
 				return err
 			}
@@ -48,39 +44,6 @@ RUN is a run's folder, or the name that its containers and temporary folders hav
 			return err
 		},
 	}
-}
-
-// healJudge returns the judge that selects the given runs, or all runs if none is given. Each is a name or a folder.
-func healJudge(runs []string) (*owner.Judge, error) {
-	var recorded []harness.Test
-	for _, run := range runs {
-		if history, isRun, _ := harness.Locate(run); isRun {
-			run = filepath.Dir(history)
-		}
-		if t, err := harness.Dir(run).ReadTest(); err == nil {
-			recorded = append(recorded, t)
-		}
-	}
-	dirs, err := owner.Dirs()
-	if err != nil && len(recorded) > 0 {
-		return nil, err
-	}
-
-	// A folder does not record its run's name, but it does record the process that played it, and so does the run's
-	// temporary directory. Without that directory, the time at which the run started must do.
-	isRecorded := func(name string) bool {
-		return slices.ContainsFunc(recorded, func(t harness.Test) bool {
-			if i := slices.IndexFunc(dirs, func(d owner.Dir) bool { return d.Run == name }); i >= 0 {
-				return dirs[i].Owner == t.Owner
-			}
-			return strings.HasPrefix(name, runtimes.RunNamePrefix(t.Started))
-		})
-	}
-	return &owner.Judge{
-		Scope: func(name string) bool { return len(runs) == 0 || slices.Contains(runs, name) || isRecorded(name) },
-		// Another machine's run may have started in the same second, so only a name declares a run over.
-		Over: len(runs) > 0 && len(recorded) == 0,
-	}, nil
 }
 
 // printSparedRuns lists the runs that "senkei heal" left alone, with the reasons. It also prints a command to

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"io"
 	"maps"
 	"slices"
@@ -121,14 +120,11 @@ func (flags historyFlags) options() (o formats.Options, err error) {
 	return o, nil
 }
 
-// read loads a history into memory from the file at path, or from standard input.
-//
-// By default, a history of transactions is loaded as a txn.History, which is more compact. If operations is
-// true, it is loaded like any other history, with one history.Op per transaction.
-func (flags historyFlags) read(ctx context.Context, path string, operations bool) (*pipeline.Input, error) {
-	o, err := flags.options()
-	if err != nil {
-		return nil, err
+// givenInitial returns the values of --initial, or nil if that flag was not given.
+func (flags historyFlags) givenInitial() (*history.Initial, error) {
+	if len(flags.initial) == 0 {
+		return nil, nil
 	}
-	return pipeline.Read(ctx, path, pipeline.ReadOptions{Options: o, Operations: operations, Hold: true})
+	initial, err := parseInitial(flags.initial)
+	return &initial, err
 }

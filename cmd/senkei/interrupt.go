@@ -10,8 +10,6 @@ import (
 	"syscall"
 	"time"
 
-	"senkei/harness/cluster/owner"
-	"senkei/harness/cluster/processes"
 	"senkei/internal/base/output"
 	"senkei/internal/run/cleanup"
 )
@@ -117,11 +115,11 @@ func exitIfStuck(args []string, first os.Signal) {
 	isRun := len(args) > 1 && args[1] == "run"
 	switch {
 	case first == syscall.SIGPIPE:
-		if !isRun && !needsCleanup() {
+		if !isRun && !cleanup.IsPending() {
 			output.Abandon()
 			os.Exit(exitOutputClosed)
 		}
-	case isRun || needsCleanup():
+	case isRun || cleanup.IsPending():
 		fmt.Fprintln(os.Stderr,
 			"\nsenkei: stopping. Another Ctrl-C stops at once; then remove what is left with `senkei heal`")
 	default:
@@ -132,21 +130,11 @@ func exitIfStuck(args []string, first os.Signal) {
 		return
 	}
 	for idleSince := time.Now(); time.Since(idleSince) < exitGrace; time.Sleep(cleanupPollInterval) {
-		if needsCleanup() {
+		if cleanup.IsPending() {
 			idleSince = time.Now()
 		}
 	}
 	output.Abandon()
 	fmt.Fprintln(os.Stderr, "senkei: stopped; no file was left half-written")
 	os.Exit(exitUnknown)
-}
-
-// needsCleanup reports whether this process still has something to clean up: a child process, a user's fault, or the
-// temporary directory of a cluster or a build. Cleanup removes that directory last, so as long as it exists,
-// cleanup has not finished.
-func needsCleanup() bool {
-	family, _ := processes.Family(os.Getpid()) // on error, assume there are no children
-	dirs, _ := owner.Dirs()
-	isOurs := func(d owner.Dir) bool { return d.Owner == owner.Self() && !d.Kept() }
-	return len(family) > 1 || slices.ContainsFunc(dirs, isOurs) || cleanup.HoldsFaults()
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/junit"
@@ -172,14 +171,10 @@ func delegateJUnit(ctx context.Context) []string {
 // endOf describes the end of cmd for its JUnit file. outcome is the error that it returned.
 func endOf(cmd *cobra.Command, outcome error, took time.Duration) junit.Command {
 	end := junit.Command{Name: cmd.Name(), Took: took}
-	code, isVerdict := errors.AsType[exitStatus](outcome)
-	switch {
-	case outcome == nil:
-		end.Status = checker.Valid
-	case !isVerdict:
+	if code, isVerdict := errors.AsType[exitStatus](outcome); isVerdict {
+		end.ExitCode = int(code)
+	} else {
 		end.Err = outcome
-	case code == exitInvalid:
-		end.Status = checker.Invalid
 	}
 	return end
 }

@@ -2,11 +2,8 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"io"
 	"net"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -16,15 +13,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/harness"
-	"senkei/harness/cluster/owner"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
 	"senkei/internal/maelstrom"
 	"senkei/internal/maelstrom/protocol"
-	"senkei/internal/run/cleanup"
+	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
-	"senkei/nemesis"
 )
 
 // This file implements "senkei maelstrom", which tests programs that were written for Jepsen's Maelstrom.
@@ -112,75 +106,29 @@ func (f *maelstromFlags) run(cmd *cobra.Command, t harness.Test, settings maelst
 	if f.json {
 		out = cmd.ErrOrStderr()
 	}
-	t.Seed, t.Started, t.Owner, t.Version = f.seed, time.Now().UTC(), owner.Self(), version
-	t.Replay = f.commandLine(cmd, settings.Args)
-	schedule, err := f.planFaults(out, &t, settings)
-	if err != nil {
-		return err
-	}
-	if err := cleanup.RemoveCrashed(ctx, out); err != nil {
-		return err
-	}
-	dir, err := harness.NewDir(f.store, t.Name, t.Started)
-	if err != nil {
-		return err
-	}
-	printLine(out, "Senkei: %d × %s, workload %s with %s for %v, %s, seed %d", len(t.Nodes), t.System, t.Workload,
-		textfmt.Count(t.Clients, "client"), time.Duration(t.Time),
-		cmp.Or(strings.Join(t.Nemesis, ", "), "no faults"), t.Seed)
-	printLine(out, "Recording to %s", dir)
+	t.Seed, t.Version, t.Replay = f.seed, version, f.commandLine(cmd, settings.Args)
 
-	meter := newRunProgress(out, time.Duration(t.Time))
-	err = maelstrom.Run(ctx, t, settings, schedule, dir, f.hooks(meter))
-	meter.finish()
-	if errors.As(err, new(maelstrom.NodeError)) {
-		// A node failed. Check the history so far anyway, so that the run has a report. The verdict is
-		// ignored, and the command returns the node's failure.
-		_, _ = judgeAfterRun(cmd, dir, f.limits)
-		return fmt.Errorf("%w\nThe logs of all nodes are in %s", err, dir.NodeLogs())
-	}
-	if err != nil {
-		return err
-	}
-	result, err := judgeAfterRun(cmd, dir, f.limits)
+	var result checkResult
+	run := runcommand.Maelstrom{Test: t, Settings: settings, ScheduleFile: f.schedule}
+	err := run.Execute(ctx, f.store, runcommand.MaelstromFrontend{
+		Out: out,
+		Starting: func(t harness.Test, dir harness.Dir) (maelstrom.Hooks, func()) {
+			printLine(out, "Senkei: %d × %s, workload %s with %s for %v, %s, seed %d", len(t.Nodes), t.System, t.Workload,
+				textfmt.Count(t.Clients, "client"), time.Duration(t.Time),
+				cmp.Or(strings.Join(t.Nemesis, ", "), "no faults"), t.Seed)
+			printLine(out, "Recording to %s", dir)
+			meter := newRunProgress(out, time.Duration(t.Time))
+			return f.hooks(meter), meter.finish
+		},
+		Judge: func(dir harness.Dir) (err error) {
+			result, err = judgeAfterRun(cmd, dir, f.limits)
+			return err
+		},
+	})
 	if err != nil {
 		return err
 	}
 	return result.print(cmd, f.json)
-}
-
-// planFaults returns the run's fault schedule. It reads the --schedule file if there is one, and otherwise
-// generates random faults of the kinds in --nemesis.
-//
-// Some kinds, such as partitions, need several nodes. If the cluster has only one node, planFaults removes
-// those kinds from t.Nemesis. As in Maelstrom, this is not an error.
-func (f *maelstromFlags) planFaults(
-	out io.Writer, t *harness.Test, settings maelstrom.Settings,
-) (nemesis.Schedule, error) {
-	if f.schedule != "" {
-		s, notes, err := runsetup.ReadScheduleFile(f.schedule, t, nemesis.Kinds(), maelstrom.Offers())
-		for _, note := range notes {
-			fmt.Fprintln(out, note)
-		}
-		return s, err
-	}
-	names, err := nemesis.Kinds().KindNames(t.Nemesis)
-	if err != nil {
-		return nil, usage.Errorf("--nemesis: %w", err)
-	}
-	t.Nemesis = slices.DeleteFunc(names, func(name string) bool {
-		kind, err := nemesis.Kinds().Named(name)
-		needsLinks := err == nil && len(t.Nodes) == 1 && kind.Takes(1) != nil
-		if needsLinks {
-			printLine(out, "A single node has no links, so the run has no %s", name)
-		}
-		return needsLinks
-	})
-	s, err := maelstrom.Plan(*t, settings)
-	if err != nil {
-		return nil, usage.Errorf("--nemesis: %w", err)
-	}
-	return s, nil
 }
 
 // hooks returns callbacks that show the run's progress on meter. They also print the nodes' log lines and

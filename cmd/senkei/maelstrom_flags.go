@@ -2,12 +2,6 @@ package main
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,8 +19,6 @@ import (
 	"senkei/internal/maelstrom"
 	"senkei/internal/maelstrom/network"
 	"senkei/internal/maelstrom/workload"
-	"senkei/internal/run/systems"
-	"senkei/nemesis"
 )
 
 // maelstromFlags are the flags of "senkei maelstrom test". Most of them take their names and meanings from Maelstrom's
@@ -54,7 +46,6 @@ type maelstromFlags struct {
 
 // Upper bounds on the flags of "senkei maelstrom test".
 const (
-	maelstromNodesMax   = 200
 	maelstromClientsMax = 10_000
 	secondsPerDay       = 24 * 60 * 60
 )
@@ -74,7 +65,7 @@ func (f *maelstromFlags) add(cmd *cobra.Command) {
 	flags.IntVar(&f.latency, "latency", 0, "the mean delay of a message between servers, in `MILLISECONDS`")
 	flags.StringVar(&f.distribution, "latency-dist", string(network.Constant),
 		"how the delay varies: "+textfmt.JoinNames(network.Distributions, distributionName))
-	flags.StringSliceVar(&f.nemesis, "nemesis", nil, "`KINDS` of faults: "+strings.Join(maelstromFaults(), ", "))
+	flags.StringSliceVar(&f.nemesis, "nemesis", nil, "`KINDS` of faults: "+strings.Join(maelstrom.FaultNames(), ", "))
 	flags.Float64Var(&f.nemesisInterval, "nemesis-interval", 10,
 		"mean `SECONDS` of each fault and of the gap between faults; less if the run is short")
 	flags.StringVar(&f.options.Topology, "topology", "grid",
@@ -103,17 +94,6 @@ func (f *maelstromFlags) add(cmd *cobra.Command) {
 
 func distributionName(d network.Distribution) string { return string(d) }
 
-// maelstromFaults returns the names of the kinds of fault that can be injected into a Maelstrom run.
-func maelstromFaults() (names []string) {
-	offers := maelstrom.Offers()
-	for _, kind := range nemesis.Kinds() {
-		if offers.Lacks(kind.Needs()...) == nil {
-			names = append(names, kind.Name())
-		}
-	}
-	return names
-}
-
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
 // resolve validates the flags, and returns the test that they describe. The args parameter holds the command-line
@@ -139,27 +119,26 @@ func (f *maelstromFlags) resolve(args []string) (t harness.Test, s maelstrom.Set
 	if err != nil {
 		return t, s, usage.Wrap(err)
 	}
-	interval := harness.Duration(seconds(f.nemesisInterval))
-	t = harness.Test{
-		Name: w.Name, System: filepath.Base(f.program), Runtime: harness.Maelstrom, Workload: w.Name, Direct: true,
-		Nodes: s.Workload.Nodes, Nemesis: f.nemesis, Hold: interval, Interval: interval,
-		Time: harness.Duration(seconds(f.timeLimit)), OpTimeout: harness.Duration(w.Timeout(s.Latency.Mean)),
-		Keys: 1, OpsPerKey: 1, // these workloads choose their own keys
-	}
+
+	t = maelstrom.NewTest(f.program, w, s)
+	t.Nemesis, t.Time = f.nemesis, harness.Duration(seconds(f.timeLimit))
+	t.Hold = harness.Duration(seconds(f.nemesisInterval))
+	t.Interval = t.Hold
+
 	var errs [4]error
-	s.Program, errs[0] = findProgram(f.program)
+	s.Program, errs[0] = maelstrom.FindProgram(f.program)
 	s.Availability, errs[1] = parseAvailability(f.availability)
 	t.Clients, errs[2] = parseConcurrency(f.concurrency, len(t.Nodes))
 	if w.Object == history.OnStore {
-		t.Level, errs[3] = strongestLevel(f.models)
+		t.Level, errs[3] = maelstrom.StrongestLevel(f.models)
 	}
 	return t, s, cmp.Or(errs[:]...)
 }
 
 func (f *maelstromFlags) validate() error {
 	for _, name := range f.nemesis {
-		if !slices.Contains(maelstromFaults(), name) {
-			return usage.Errorf("--nemesis %q: choose from %s", name, strings.Join(maelstromFaults(), ", "))
+		if !slices.Contains(maelstrom.FaultNames(), name) {
+			return usage.Errorf("--nemesis %q: choose from %s", name, strings.Join(maelstrom.FaultNames(), ", "))
 		}
 	}
 	if f.schedule != "" && len(f.nemesis) > 0 {
@@ -175,7 +154,7 @@ func (f *maelstromFlags) validate() error {
 		}
 	}
 	return cmp.Or(
-		usage.CheckRange("--node-count", cmp.Or(f.nodeCount, 1), 1, maelstromNodesMax),
+		usage.CheckRange("--node-count", cmp.Or(f.nodeCount, 1), 1, maelstrom.NodesMax),
 		checkNumber("--time-limit", f.timeLimit, 0.01, secondsPerDay),
 		checkNumber("--settle", f.settle, 0.01, 50), // the harness gives up on final reads after a minute
 		checkNumber("--nemesis-interval", f.nemesisInterval, 0.1, secondsPerDay),
@@ -196,54 +175,9 @@ func checkNumber(flag string, value, low, high float64) error {
 	return usage.Errorf("%s %g: choose a number from %g to %g", flag, value, low, high)
 }
 
-// nodeNames returns the node names that Maelstrom would use. A node count overrides all other flags, and its names
-// start at n0. The default is Jepsen's five nodes, n1 to n5.
-func (f *maelstromFlags) nodeNames() (names []history.NodeID, err error) {
-	if f.nodeCount > 0 {
-		for i := range f.nodeCount {
-			names = append(names, history.NodeID(fmt.Sprintf("n%d", i)))
-		}
-		return names, nil
-	}
-	var listed []string
-	if f.nodesFile != "" {
-		text, err := os.ReadFile(f.nodesFile)
-		if err != nil {
-			return nil, usage.Errorf("--nodes-file: %w", err)
-		}
-		listed = strings.Fields(strings.TrimPrefix(string(text), "\ufeff"))
-	}
-	for _, name := range slices.Concat(listed, f.nodes, f.singleNodes) {
-		names = append(names, history.NodeID(strings.TrimSpace(name)))
-	}
-	if len(names) == 0 && f.nodesFile == "" {
-		return systems.NodeNames(5), nil
-	}
-	if len(names) == 0 || len(names) > maelstromNodesMax {
-		return nil, usage.Errorf("%d nodes are named: name from 1 to %d", len(names), maelstromNodesMax)
-	}
-	if err := network.CheckNodeNames(names); err != nil {
-		return nil, usage.Wrap(err)
-	}
-	return names, nil
-}
-
-// findProgram returns the absolute path of --bin. Like Maelstrom, it does not search PATH.
-func findProgram(name string) (string, error) {
-	if name == "" {
-		return "", usage.Errorf("--bin is missing: name the program that runs a node")
-	}
-	path, err := filepath.Abs(name)
-	if err == nil {
-		path, err = exec.LookPath(path)
-	}
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return "", usage.Errorf("--bin %s: there is no such file", name)
-	case err != nil:
-		return "", usage.Errorf("--bin %s: it is not an executable file; a script needs `chmod +x` and a #! line", name)
-	}
-	return path, nil
+// nodeNames returns the nodes that the flags choose.
+func (f *maelstromFlags) nodeNames() ([]history.NodeID, error) {
+	return maelstrom.NodeChoice{Count: f.nodeCount, File: f.nodesFile, Names: slices.Concat(f.nodes, f.singleNodes)}.Nodes()
 }
 
 func parseAvailability(text string) (float64, error) {
@@ -271,29 +205,6 @@ func parseConcurrency(text string, nodes int) (int, error) {
 		clients *= nodes
 	}
 	return clients, usage.CheckRange("--concurrency", clients, 1, maelstromClientsMax)
-}
-
-// strongestLevel parses the isolation levels named in --consistency-models, and returns the strongest. It
-// returns a usage error if no level implies all the others. The names are interpreted as in Elle.
-func strongestLevel(names []string) (isolation.Level, error) {
-	var levels []isolation.Level
-	for _, name := range names {
-		level, err := isolation.ParseLevel(strings.TrimSpace(name))
-		if err != nil {
-			return "", usage.Errorf("--consistency-models takes the same names as %w", err)
-		}
-		if level == isolation.ReadCommitted {
-			level = isolation.PL2 // in Elle, "read committed" means Adya's PL-2
-		}
-		levels = append(levels, level)
-	}
-	for _, level := range levels {
-		if !slices.ContainsFunc(levels, func(other isolation.Level) bool { return !level.Implies(other) }) {
-			return level, nil
-		}
-	}
-	return "", usage.Errorf("--consistency-models %q: name one level, or several of which one implies the others",
-		strings.Join(names, ","))
 }
 
 // commandLine returns the shell command that repeats this run, including its seed. args holds the arguments

@@ -10,8 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
-
-	"senkei/checker/isolation"
 )
 
 func TestALinkNamedMaelstromIsTheCommand(t *testing.T) {
@@ -74,14 +72,6 @@ func TestAPastedDashGetsAWarning(t *testing.T) {
 	require.NoError(t, cmd.ParseFlags([]string{"–-nemesis", "partition", "—rate", "-", "--", "–own"}))
 	warnOfPastedDashes(cmd, cmd.Flags().Args())
 	require.Regexp(t, `^Warning: "–-nemesis" looks like a flag.*\nWarning: "—rate" .*\n$`, stderr.String())
-}
-
-func TestEllesReadCommittedIsAdyas(t *testing.T) {
-	level, err := strongestLevel([]string{"read-uncommitted", "read-committed"})
-	require.NoError(t, err)
-	require.Equal(t, isolation.PL2, level)
-	_, err = strongestLevel([]string{"serializable", "strong-snapshot-isolation"})
-	require.Error(t, err)
 }
 
 // sameIDNode answers every generate with its first argument.

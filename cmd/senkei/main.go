@@ -31,6 +31,7 @@ import (
 	"senkei/internal/base/userimage"
 	"senkei/internal/check/pipeline"
 	"senkei/internal/run/binaries"
+	"senkei/internal/run/runresult"
 )
 
 // Exit codes. A command exits with 0 if the verdict is valid, or if a certificate is verified. The codes are part of
@@ -179,4 +180,16 @@ func usageArgs(check cobra.PositionalArgs) cobra.PositionalArgs {
 		}
 		return nil
 	}
+}
+
+// recordFailedRun saves the error of a command that should have recorded a run. It does nothing for other commands.
+func recordFailedRun(cmd *cobra.Command, args []string, failure error) {
+	store, _ := findFlag(cmd, args, "results")
+	if store == "" || !slices.Contains([]string{"senkei run", "senkei maelstrom test"}, cmd.CommandPath()) {
+		return
+	}
+	if isDry, _ := cmd.Flags().GetBool("dry-run"); isDry {
+		return
+	}
+	runresult.RecordFailure(store, escapedErrorText(args, failure))
 }

@@ -1,27 +1,22 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"net/http"
-	"os"
-	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"senkei/harness/play"
-	"senkei/harness/play/page"
 	"senkei/harness/simulation"
 	"senkei/internal/base/usage"
-	"senkei/internal/run/binaries"
-	"senkei/node/bugs"
+	"senkei/internal/run/player"
+	"senkei/machine/program"
 )
 
 // This file implements "senkei play". The "player" is a single HTML page that simulates a Raft cluster in the
-// browser, using the reference node's own code. This file finds or builds that page, and serves it on a
-// loopback address. For a user's node program, see play_user_node.go.
+// browser, using the reference node's own code. Package player provides that page, and this file serves it on a
+// loopback address.
 
 func playCommand() *cobra.Command {
 	var bug, listen, node string
@@ -52,11 +47,11 @@ writes. If there is none, or it lacks the bug that you ask for, one is built fro
 				}
 				return playUserNode(cmd, listen, node, saved)
 			}
-			text, err := playerPage(cmd.Context(), bug)
+			text, err := player.FindPage(cmd.Context(), bug, embeddedPage)
 			if err != nil {
 				return err
 			}
-			return servePlayer(cmd, listen, bug, saved, pageHandler(text))
+			return servePlayer(cmd, listen, bug, saved, player.PageHandler(text))
 		},
 	}
 	cmd.Flags().StringVar(&bug, "bug", "", "build the known bug `NAME` into the node; senkei bugs lists them")
@@ -80,70 +75,32 @@ func readSavedRun(args []string) (saved *play.Saved, command string, err error) 
 	return &play.Saved{Bug: f.Bug, Plan: f.Plan}, f.Node, nil
 }
 
-// pageFile is the name of the player's HTML file, which "make play" puts next to the senkei executable.
-const pageFile = "senkei-play.html"
-
-// playerPage returns the player's HTML page, with the named bug compiled into its node code. An empty name
-// means no bug. It tries three sources in order, and uses the first that has a matching page: the page
-// embedded in this binary, the pageFile next to this binary, and a fresh build.
-func playerPage(ctx context.Context, bug string) ([]byte, error) {
-	if bug == "" {
-		if text, err := embeddedPage(); text != nil || err != nil {
-			return text, err
-		}
-	}
-	if path := binaries.Sibling(pageFile); path != "" {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return nil, err
-		}
-		if bytes.Contains(text, []byte(`data-bug="`+bug+`"`)) {
-			return text, nil
-		}
-	}
-	return buildPage(ctx, bug)
-}
-
-// buildPage builds the player's page from Senkei's source tree.
-func buildPage(ctx context.Context, bug string) ([]byte, error) {
-	root, err := binaries.SourceRoot()
-	if err != nil {
-		return nil, err
-	}
-	if bug != "" {
-		if _, err := bugs.Get(bug); err != nil {
-			return nil, usage.Errorf("--bug: %w", err)
-		}
-	}
-	return page.Build(ctx, root, bug)
-}
-
 // servePlayer serves the player until the context ends. It prints an address that opens the player with the given bug
 // and saved run.
 func servePlayer(cmd *cobra.Command, address, bug string, saved *play.Saved, pages http.Handler) error {
-	var parts []string
-	if bug != "" {
-		parts = append(parts, "bug="+bug)
+	fragment, err := player.Fragment(bug, saved)
+	if err != nil {
+		return err
 	}
-	if saved != nil {
-		packed, err := play.Pack(*saved)
-		if err != nil {
-			return err
-		}
-		parts = append(parts, "s="+packed)
-	}
-	return serveOnLoopback(cmd, address, strings.TrimSuffix("#"+strings.Join(parts, "&"), "#"), pages)
+	return serveOnLoopback(cmd, address, fragment, pages)
 }
 
-func pageHandler(text []byte) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		isRead := r.Method == http.MethodGet || r.Method == http.MethodHead
-		if r.URL.Path != "/" || !isRead {
-			http.NotFound(w, r)
-			return
-		}
-		w.Header().Set("Content-Type", "text/html; charset=utf-8")
-		w.Header().Set("Cache-Control", "no-store")
-		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(text))
-	})
+// playUserNode implements "senkei play --node".
+func playUserNode(cmd *cobra.Command, address, command string, saved *play.Saved) error {
+	host, err := program.New(command)
+	if err != nil {
+		return usage.Errorf("--node %q: %w", command, err)
+	}
+	defer host.Close()
+	defer context.AfterFunc(cmd.Context(), host.Interrupt)() // kill the program on Ctrl-C, in case it hangs
+	host.Said = cmd.ErrOrStderr()
+	if err := host.Try(); err != nil {
+		return usage.Errorf("--node: %w", err)
+	}
+
+	pages, err := player.UserNodeHandler(play.Node{New: host.Node, Command: command}, version)
+	if err != nil {
+		return err
+	}
+	return servePlayer(cmd, address, "", saved, pages)
 }

@@ -11,10 +11,9 @@ import (
 
 	"senkei/harness/browsertest"
 	"senkei/harness/play"
-	"senkei/harness/play/page"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/run/player"
 	"senkei/machine/program"
-	"senkei/workloads"
 )
 
 // startUserNodePlayer serves the player for a Raft node written in Python.
@@ -24,12 +23,9 @@ func startUserNodePlayer(t *testing.T) *httptest.Server {
 	host, err := program.New(command)
 	require.NoError(t, err)
 	t.Cleanup(host.Close)
-	player, err := play.New(1, play.Node{New: host.Node, Command: command}, workloads.Named)
+	pages, err := player.UserNodeHandler(play.Node{New: host.Node, Command: command}, "")
 	require.NoError(t, err)
-	text, err := page.Asking(command)
-	require.NoError(t, err)
-	server := httptest.NewServer(userNodeHandler(text,
-		&play.Caller{Player: player, Made: workloads.Register().Property}))
+	server := httptest.NewServer(pages)
 	t.Cleanup(server.Close)
 	return server
 }

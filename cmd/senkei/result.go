@@ -17,6 +17,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/violation"
+	"senkei/internal/run/runresult"
 )
 
 // This file turns a harness.Result into the paragraphs of a verdictText.
@@ -75,7 +76,7 @@ func (c checkResult) operationsText() *verdictText {
 	}
 	namesFault := v.addExplanation(r.Checks)
 	v.addFacts(r.Facts)
-	if remedy := runRemedy(r); remedy != "" && c.Input == nil && r.Report != "" {
+	if remedy := runresult.RunRemedy(r); remedy != "" && c.Input == nil && r.Report != "" {
 		v.add(rankEssential, "  %s", remedy)
 	}
 	if showsConsistency(r) {
@@ -119,8 +120,8 @@ func (c checkResult) addCounts(v *verdictText, namesFault bool) {
 	if len(c.Faults) == 0 {
 		text += describeEvents(c.Result)
 	}
-	if c.reading != "" {
-		text += "; " + c.reading
+	if c.Reading != "" {
+		text += "; " + c.Reading
 	}
 	importance := rankEssential
 	if namesFault {
@@ -187,29 +188,6 @@ func (v *verdictText) addFaultsInForce(faults []history.Span) {
 		texts = append(texts, textfmt.Abridge(fault.Text, sentenceRunes))
 	}
 	v.add(rankEssential, "  In force at that time: %s.", textfmt.JoinClauses(texts, namedFaultsMax))
-}
-
-// runRemedy is like fallbackRemedy, but points to skipped steps, which a longer run may skip too.
-func runRemedy(r harness.Result) string {
-	remedy := fallbackRemedy(r.Checks)
-	if remedy != "" && r.Checks.Kind == checker.ThinEvidence && len(r.Missed) > 0 {
-		return "See below why the run skipped a step. If it only lacked time, run longer."
-	}
-	return remedy
-}
-
-// fallbackRemedy returns advice for an undecided run whose checks give none, and "" for any other run.
-func fallbackRemedy(checks checker.Verdict) string {
-	switch {
-	case checks.Status != checker.Unknown || checks.Remedy != "":
-		return ""
-	case checks.Kind == checker.Interrupted:
-		return "Repeat the run, and let it end."
-	case checks.Kind == checker.ThinEvidence:
-		return "Run longer, or with a higher --rate."
-	default:
-		return "Look for the cause in the report and in the nodes' logs, then repeat the run."
-	}
 }
 
 func (v *verdictText) addAvailability(r harness.Result) {

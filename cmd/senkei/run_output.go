@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,8 +14,8 @@ import (
 	"senkei/internal/base/diskspace"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/tally"
+	"senkei/internal/run/runresult"
 	"senkei/internal/run/systems"
-	"senkei/nemesis"
 )
 
 // This file prints the output of "senkei run". Most of its verdict comes from result.go.
@@ -87,16 +86,11 @@ func (p runPrinter) Finished(int64) { p.meter.finish() }
 
 // reportResult prints the verdict on the run in dir, records its test case, and returns the exit code as an error.
 func (f *runFlags) reportResult(cmd *cobra.Command, system string, result checkResult, dir harness.Dir) (err error) {
-	all := &tally.Tally{Known: knownFailures(cmd)}
-	outcome := all.AddRun(tally.Run{
-		Outcome: tally.OutcomeOf(result.Checks), Failures: result.Failures, Seed: f.Seed, Dir: string(dir),
-	})
+	all, outcome := (*runresult.Checked)(&result).SetAsideKnown(knownFailures(cmd), f.Seed, dir)
 	v := result.text()
 	test := result.junitCase(system, f.junitName())
 	if all.Known.CoversFirst(result.Failures) {
 		v = failedRunText(all, result)
-		result.ExitCode = all.ExitCode()
-		result.Known = outcome == tally.Known
 		test = all.Case(test.Class, test.Name, v.String())
 		test.Message = all.Groups()[0].Title()
 		all.Grade(&test, "", outcome)
@@ -118,7 +112,7 @@ func (f *runFlags) reportResult(cmd *cobra.Command, system string, result checkR
 	v.addJournalCommand(cmd, all.Groups())
 	v.addSkipped(f.Skip)
 	v.print(cmd.OutOrStdout(), isVerbose(cmd))
-	return cmp.Or(result.writeErr, err, exitWith(result.ExitCode))
+	return cmp.Or(result.WriteErr, err, exitWith(result.ExitCode))
 }
 
 // addUntried adds the faults that the valid run of t did not try, and the command that tries them.
@@ -131,21 +125,10 @@ func (v *verdictText) addUntried(cmd *cobra.Command, t harness.Test) {
 		v.addCode(rankExplanation, "This was one seed. To try a hundred", command.String())
 		return
 	}
-	var untried []string
-	for _, k := range [][2]string{{"partition", "partitions"}, {"power", "power cuts"}, {"crash", "crash points"}} {
-		if !slices.Contains(t.Nemesis, k[0]) {
-			untried = append(untried, k[1])
-		}
-	}
-	scenes := nemesis.Scenes()
-	unplayed := slices.DeleteFunc(slices.Clone(scenes), func(m nemesis.Mix) bool { return slices.Contains(t.Played, m.Name) })
-	if len(unplayed) > 0 {
-		untried = append(untried, fmt.Sprintf("%d of %d scenes", len(unplayed), len(scenes)))
-	}
 	command := storeCommandLine(cmd, "hunt").Args(givenFlags(cmd, "--skip", "--disk")...)
 	if cmd.Flags().Changed("runtime") {
 		command = command.Flag("runtime", t.Runtime)
 	}
-	v.add(rankVerbose, "Not tried: %s.", textfmt.Enumerate(append(untried, "other workloads")))
+	v.add(rankVerbose, "Not tried: %s.", textfmt.Enumerate(runresult.Untried(t)))
 	v.addCode(rankExplanation, "Try more", command.String())
 }

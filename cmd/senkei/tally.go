@@ -10,6 +10,7 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/tally"
+	"senkei/internal/run/runresult"
 )
 
 // This file holds the paragraphs that the verdicts on many runs share.
@@ -124,7 +125,7 @@ func (v *verdictText) addExample(e exampleRun) {
 }
 
 func (v *verdictText) addRemedy(checks checker.Verdict) {
-	if remedy := cmp.Or(checks.Remedy.Advice(), fallbackRemedy(checks)); remedy != "" {
+	if remedy := cmp.Or(checks.Remedy.Advice(), runresult.FallbackRemedy(checks)); remedy != "" {
 		v.add(rankEssential, "  %s", remedy)
 	}
 }

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"bufio"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -12,12 +10,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/checker/certificate"
-	"senkei/checker/verify"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/check/certcheck"
-	"senkei/internal/check/pipeline"
 )
 
 // verifyCommand returns "senkei verify". A certificate is a file with the evidence for a verdict. Package
@@ -37,51 +33,33 @@ leaves something unknown.`,
 			if err != nil {
 				return usage.Wrap(err)
 			}
-			var initial *history.Initial // nil without --initial
-			if len(from.initial) > 0 {
-				given, err := parseInitial(from.initial)
-				if err != nil {
-					return err
-				}
-				initial = &given
+			initial, err := from.givenInitial()
+			if err != nil {
+				return err
 			}
 			file, err := os.Open(args[1])
 			if err != nil {
 				return usage.Errorf("%w; `senkei check --certificate FILE` writes a certificate", err)
 			}
 			defer file.Close()
-			in := bufio.NewReader(file)
-			ofTransactions := certificate.OfTransactions(in)
-			input, err := from.read(cmd.Context(), path, !ofTransactions)
+			options, err := from.options()
 			if err != nil {
 				return err
 			}
-			missing, err := input.MissingEvidence(cmd.Context(), "")
-			if err := errors.Join(err, input.Close()); err != nil {
-				return err
-			}
-			from.printNotes(input.Notes)
-			if ofTransactions {
-				return verifyTransactions(cmd.OutOrStdout(), path, input.Transactions, in, initial, missing)
-			}
-			c, h, err := certcheck.Operations(in, input.Ops.History, initial)
-			if _, wrong := errors.AsType[pipeline.UsageError](err); wrong {
-				return err
-			}
-			if errors.Is(err, certificate.ErrVersion) {
-				return usage.Wrap(err)
-			}
-			if err := printProof(cmd.OutOrStdout(), h, c, err); err != nil {
-				return err
-			}
-			violated := slices.ContainsFunc(c.Keys, func(k certificate.Key) bool {
-				return k.Status == certificate.Invalid
+
+			r, err := certcheck.Verify(cmd.Context(), certcheck.Request{
+				Path: path, Options: options, Certificate: file, Initial: initial,
 			})
-			if reason, _ := input.Ops.Evidence.Missing(c.Model); reason != "" && !violated {
-				printLine(cmd.OutOrStdout(), "  unknown: %s", reason)
-				return exitStatus(exitUnknown)
+			from.printNotes(r.Notes)
+			if err != nil {
+				return err
 			}
-			return nil
+			if r.OfTransactions {
+				printLevelsProof(cmd.OutOrStdout(), path, r)
+			} else {
+				printProof(cmd.OutOrStdout(), r)
+			}
+			return exitWith(r.Status.ExitCode())
 		},
 	}
 	from.flags(cmd)
@@ -90,17 +68,18 @@ leaves something unknown.`,
 	return cmd
 }
 
-// printProof prints the outcome of verifying c, where err is the verifier's error or nil. It returns the exit
-// code as an error.
-func printProof(out io.Writer, h history.History, c certificate.Certificate, err error) error {
-	if errors.Is(err, verify.ErrTooLarge) {
-		fmt.Fprintf(out, "\nUNKNOWN: one part of the certificate cannot be verified; the rest is right: %v\n", err)
-		return exitStatus(exitUnknown)
+// printProof prints the outcome of verifying a certificate of linearizability.
+func printProof(out io.Writer, r certcheck.Result) {
+	if r.Status == certcheck.Rejected {
+		fmt.Fprintf(out, "\nREJECTED: the certificate is wrong: %v\n", r.Problem)
+		return
 	}
-	if err != nil {
-		fmt.Fprintf(out, "\nREJECTED: the certificate is wrong: %v\n", err)
-		return exitStatus(exitInvalid)
+	if r.Problem != nil {
+		fmt.Fprintf(out, "\nUNKNOWN: one part of the certificate cannot be verified; the rest is right: %v\n", r.Problem)
+		return
 	}
+
+	c := r.Keys
 	counts, ordered := map[certificate.Status]int{}, 0
 	for _, k := range c.Keys {
 		counts[k.Status]++
@@ -111,6 +90,7 @@ func printProof(out io.Writer, h history.History, c certificate.Certificate, err
 	} else {
 		fmt.Fprintln(out, "\nUNKNOWN: the certificate claims nothing")
 	}
+
 	printInitialValues(out, c.Keys)
 	if n := counts[certificate.Valid]; n > 0 {
 		fmt.Fprintf(out, "  valid: %s, with %s in a legal order\n",
@@ -118,9 +98,10 @@ func printProof(out io.Writer, h history.History, c certificate.Certificate, err
 	}
 	for _, k := range c.Keys {
 		if k.Status == certificate.Invalid {
-			printViolation(out, h, k)
+			printViolation(out, r.Operations, k)
 		}
 	}
+
 	i := slices.IndexFunc(c.Keys, func(k certificate.Key) bool { return k.Status == certificate.Unknown })
 	switch {
 	case len(c.Keys) == 0:
@@ -128,10 +109,9 @@ func printProof(out io.Writer, h history.History, c certificate.Certificate, err
 	case i >= 0:
 		printLine(out, "  unknown: %s; the first%s: %s",
 			textfmt.Count(counts[certificate.Unknown], "key"), onKey(c.Keys[i].Key), c.Keys[i].Reason)
-	default:
-		return nil
+	case r.MissingEvidence != "":
+		printLine(out, "  unknown: %s", r.MissingEvidence)
 	}
-	return exitStatus(exitUnknown)
 }
 
 // printInitialValues prints the keys' initial values.

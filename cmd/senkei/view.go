@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,6 +15,7 @@ import (
 	"senkei/harness/report"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
+	"senkei/internal/run/runresult"
 )
 
 func viewCommand() *cobra.Command {
@@ -35,7 +35,7 @@ directory. Most flags say how to read and judge a file.`,
 			if err := j.validate(); err != nil {
 				return err
 			}
-			switch failure := failureAfter(path); {
+			switch failure := runresult.FailureAfter(path); {
 			case failure != "" && markdown:
 				_, err := fmt.Fprint(asCode(cmd.OutOrStdout()), report.MarkdownOfError(failure))
 				return err
@@ -92,23 +92,13 @@ func (f *checkFlags) loadResult(cmd *cobra.Command, path string) (checkResult, h
 		}
 		f.report.Path = filepath.Join(dir, "report.html")
 		result, err := f.checkFile(cmd, file)
-		err = errors.Join(err, result.writeErr)
+		err = errors.Join(err, result.WriteErr)
 		if err != nil {
 			_ = os.RemoveAll(dir) // the directory is empty
 		}
 		return result, "", err
 	}
 	dir := harness.Dir(path)
-	stored, err := dir.ReadResult()
-	result := checkResult{Result: stored}
-	if os.IsNotExist(err) {
-		if _, noRun := dir.ReadTest(); errors.Is(noRun, fs.ErrNotExist) {
-			return result, dir, usage.Errorf("there is no run in %s; start one with `senkei run`", dir)
-		}
-		return result, dir, usage.Errorf("%s has not been judged; do so with `%s`", dir, cmdline.Senkei("check", dir))
-	}
-	if err != nil {
-		return result, dir, usage.Wrap(err)
-	}
-	return result, dir, nil
+	stored, err := runresult.ReadStored(dir)
+	return checkResult(stored), dir, err
 }

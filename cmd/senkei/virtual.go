@@ -38,7 +38,7 @@ func (l *checkLimits) judgeQuietly(ctx context.Context, dir harness.Dir) (harnes
 	f := checkFlags{checkLimits: *l}
 	f.isSearch = true
 	result, err := f.judgeRun(ctx, io.Discard, dir)
-	return result.Result, errors.Join(err, result.writeErr)
+	return result.Result, errors.Join(err, result.WriteErr)
 }
 
 // printBuilding tells the user why nothing seems to happen before a simulation.

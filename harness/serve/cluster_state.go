@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"senkei/internal/base/faultstage"
 )
 
 // clusterState tracks the faults, the leader and the nodes that are down, for the live view. It is safe for concurrent
@@ -24,19 +26,11 @@ type clusterState struct {
 }
 
 type liveFault struct {
-	stage   faultStage
+	stage   faultstage.Stage
 	since   time.Duration // when it reached the stage
 	text    string
 	stopped []string // the nodes that it certainly stops while it is in force
 }
-
-type faultStage uint8
-
-const (
-	injecting faultStage = iota
-	inForce
-	healing
-)
 
 // haltingKinds are the kinds of fault whose targets answer nothing. Polls alone would miss those targets that
 // cannot be polled.
@@ -63,20 +57,20 @@ func (c *clusterState) addEvent(e historyEvent) {
 		c.leader, c.term = e.Node, string(e.Value)
 		return
 	case e.Phase == "begin":
-		f.stage = injecting
+		f.stage = faultstage.Injecting
 	case e.Phase == "inject" && e.Error == "":
-		f.stage = inForce
+		f.stage = faultstage.InForce
 		if slices.Contains(haltingKinds, e.F) {
 			f.stopped = e.Targets
 		}
 	case e.Phase == "inject":
 		// A failed injection is undone, unless it never began.
-		if before, ok := c.faults[e.Fault]; !ok || before.stage != injecting {
+		if before, ok := c.faults[e.Fault]; !ok || before.stage != faultstage.Injecting {
 			return
 		}
-		f.stage = healing
+		f.stage = faultstage.Healing
 	case e.Phase == "heal":
-		f.stage = healing
+		f.stage = faultstage.Healing
 	default:
 		return
 	}
@@ -120,15 +114,11 @@ func (c *clusterState) describe(m *Moment) {
 	for _, step := range slices.Sorted(maps.Keys(c.faults)) {
 		f := c.faults[step]
 		healedAt, wasHealed := c.healedAt[step]
-		switch {
-		case f.stage == injecting:
-			m.Faults = append(m.Faults, f.text+" (under way)")
-		case f.stage == inForce:
-			m.Faults = append(m.Faults, f.text)
-			m.Down = append(m.Down, f.stopped...)
-		case !wasHealed || healedAt < f.since:
-			m.Faults = append(m.Faults, "healing "+f.text)
+		if f.stage == faultstage.Healing && wasHealed && healedAt >= f.since {
+			continue
 		}
+		m.Faults = append(m.Faults, f.stage.Describe(f.text))
+		m.Down = append(m.Down, f.stopped...)
 	}
 
 	for _, p := range c.polls {

@@ -1,4 +1,4 @@
-// Package diskspace measures the free space of file systems.
+// Package diskspace measures the free space of file systems, and estimates how much of it a run needs.
 package diskspace
 
 // fullBytes is the free space below which a file system counts as full. A write that fails may leave a few blocks.

@@ -9,10 +9,10 @@ import (
 
 // Command describes a command that has ended.
 type Command struct {
-	Name   string
-	Status checker.Status // its verdict, if Err is nil
-	Err    error          // why it reached no verdict
-	Took   time.Duration
+	Name     string
+	ExitCode int   // of its verdict, if Err is nil
+	Err      error // why it reached no verdict
+	Took     time.Duration
 }
 
 // Complete returns the test cases to write for c, given those that it has recorded. They must agree with its exit code.
@@ -43,9 +43,9 @@ func (c Command) ownCase() Case {
 	switch {
 	case c.Err != nil:
 		return FromError(own.Class, own.Name, c.Err, 0)
-	case c.Status == checker.Valid:
+	case c.ExitCode == checker.Valid.ExitCode():
 		own.Status = Passed
-	case c.Status == checker.Invalid:
+	case c.ExitCode == checker.Invalid.ExitCode():
 		own.Status, own.Type, own.Message = Failed, "violation", "a violation was found; see the job's log"
 	default:
 		own.Status, own.Type, own.Message = Errored, "unknown", "no verdict was reached; see the job's log"

@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"senkei/checker"
 )
 
 func TestTheCasesOfACommandAgreeWithItsExitCode(t *testing.T) {
@@ -16,11 +14,11 @@ func TestTheCasesOfACommandAgreeWithItsExitCode(t *testing.T) {
 		recorded []Case
 		want     []Status
 	}{
-		{Command{Status: checker.Valid}, nil, []Status{Passed}},
-		{Command{Status: checker.Valid}, []Case{{Status: Skipped}}, []Status{Skipped}},
-		{Command{Status: checker.Invalid}, failed, []Status{Failed}},
-		{Command{Status: checker.Invalid}, passed, []Status{Passed, Failed}},
-		{Command{Status: checker.Unknown}, passed, []Status{Passed, Errored}},
+		{Command{ExitCode: 0}, nil, []Status{Passed}},
+		{Command{ExitCode: 0}, []Case{{Status: Skipped}}, []Status{Skipped}},
+		{Command{ExitCode: 1}, failed, []Status{Failed}},
+		{Command{ExitCode: 1}, passed, []Status{Passed, Failed}},
+		{Command{ExitCode: 2}, passed, []Status{Passed, Errored}},
 		{Command{Err: errors.New("no space")}, []Case{{Status: Errored}}, []Status{Errored, Errored}},
 	} {
 		var got []Status

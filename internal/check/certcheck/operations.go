@@ -1,6 +1,6 @@
 // Package certcheck reads a certificate and verifies it against a history, for "senkei verify". Packages
 // checker/verify and checker/verify/levels check the evidence itself. This package also finds the certificate's
-// model, and compares the certificate's initial values with those that the user gave with --initial.
+// model, and compares the certificate's initial values with those that the user gave with --initial. Start at [Verify].
 package certcheck
 
 import (
@@ -14,7 +14,7 @@ import (
 	"senkei/internal/check/pipeline"
 )
 
-// Operations reads a certificate of linearizability from "in", and verifies it against h. If "initial" is not nil,
+// operations reads a certificate of linearizability from "in", and verifies it against h. If "initial" is not nil,
 // the certificate must assume those initial values.
 //
 // It returns the certificate, and the history that the certificate's operation IDs refer to. Normally that is
@@ -23,7 +23,7 @@ import (
 //
 // The error is a pipeline.UsageError if "initial" does not fit the model. It wraps certificate.ErrVersion if the
 // format is unknown, and verify.ErrTooLarge if a part cannot be verified. Any other error rejects the certificate.
-func Operations(
+func operations(
 	in io.Reader, h history.History, initial *history.Initial,
 ) (certificate.Certificate, history.History, error) {
 	c, err := certificate.Decode(in, h)

@@ -14,12 +14,12 @@ import (
 	"senkei/internal/base/usage"
 )
 
-// Transactions reads a certificate of isolation levels from "in", and verifies it against h. If "initial" is not
+// transactions reads a certificate of isolation levels from "in", and verifies it against h. If "initial" is not
 // nil, the certificate must assume those initial values.
 //
 // The error is a usage.Error if the certificate's format is unknown, or if "initial" does not fit the history. Any
 // other error rejects the certificate.
-func Transactions(in io.Reader, h *txn.History, initial *history.Initial) (certificate.Transactions, error) {
+func transactions(in io.Reader, h *txn.History, initial *history.Initial) (certificate.Transactions, error) {
 	c, err := certificate.DecodeTransactions(in, h)
 	if errors.Is(err, certificate.ErrVersion) {
 		return c, usage.Wrap(err)

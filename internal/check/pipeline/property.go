@@ -265,3 +265,23 @@ func describeKeys(keys []string) string {
 	}
 	return text
 }
+
+// UseWorkload makes req judge a history file as a run of a workload with the property p is judged. The workload's initial
+// values apply too, unless keepInitial is set.
+func (req *Request) UseWorkload(p checker.Property, keepInitial bool) error {
+	if HasWatches(p) {
+		req.Watched = true
+		return nil
+	}
+
+	// A model, unlike the property itself, can be named in a certificate.
+	m, err := ModelOf(p)
+	if err != nil {
+		return err
+	}
+	req.Model = m.ID
+	if !keepInitial {
+		req.Initial = checker.InitialOf(p)
+	}
+	return nil
+}

@@ -9,11 +9,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"slices"
 	"strings"
 
 	"senkei/harness/cluster/docker"
 	"senkei/harness/cluster/local"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/cluster/processes"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/userfaults"
 )
@@ -29,8 +32,15 @@ func Heal(ctx context.Context, out io.Writer, judge *owner.Judge) (int, error) {
 	return healed + removed, errors.Join(healErr, removeErr)
 }
 
-// HoldsFaults reports whether this process has yet to heal a custom fault.
-func HoldsFaults() bool { return userfaults.Held() }
+// IsPending reports whether this process still has something to clean up: a child process, a custom fault, or the
+// temporary directory of a cluster or a build. That directory is removed last, so as long as it exists, cleanup has not
+// finished.
+func IsPending() bool {
+	family, _ := processes.Family(os.Getpid()) // on error, assume there are no children
+	dirs, _ := owner.Dirs()
+	isOurs := func(d owner.Dir) bool { return d.Owner == owner.Self() && !d.Kept() }
+	return len(family) > 1 || slices.ContainsFunc(dirs, isOurs) || userfaults.Held()
+}
 
 // RemoveCrashed removes what earlier runs left behind when their senkei process died. It spares the clusters
 // that were kept on purpose.

@@ -20,6 +20,27 @@ import (
 	"senkei/nemesis"
 )
 
+// FaultsOnRuntimes calls [Faults] for each of the named runtimes in turn, until ctx ends. report also gets the name of
+// each row's runtime.
+func FaultsOnRuntimes(
+	ctx context.Context, sys systems.System, runtimeNames []string, nodeCount int, kinds nemesis.Table,
+	report func(runtime string, r proving.Row),
+) error {
+	for _, name := range runtimeNames {
+		if ctx.Err() != nil {
+			break
+		}
+		rt, _, err := runtimes.Choose(ctx, sys, name)
+		if err != nil {
+			return err
+		}
+		if err := Faults(ctx, sys, rt, nodeCount, kinds, func(r proving.Row) { report(rt.Name, r) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Faults starts a cluster of nodeCount nodes, and injects and heals each of the given kinds of fault once. Package
 // proving does the injecting and measuring. Faults passes the result of each attempt to report.
 //
