@@ -11,13 +11,11 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/cleanup"
 	"senkei/internal/run/hunt"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
-	"senkei/internal/run/systems"
 )
 
 // This file implements "senkei hunt". Package hunt chooses and plays the attacks.
@@ -59,31 +57,34 @@ func huntCommand() *cobra.Command {
 	return cmd
 }
 
-// resolve completes and validates the flags, and returns the store under test.
-func (f *huntFlags) resolve(cmd *cobra.Command) (systems.System, error) {
-	if f.Runtime == harness.Simulated { // a hunt simulates whole programs, also those of the reference store
-		f.Runtime = harness.Virtual
-	}
-	sys, err := f.ResolveSystem(cmd.Context())
-	if err != nil {
-		return sys, err
-	}
-	f.Clients, f.Keys, f.OpsPerKey = defaultClients, defaultKeys, defaultOpsPerKey
-	f.OpTimeout, f.Version = harness.Duration(defaultOpTimeout), version
-	if err := f.ApplyDefaults(sys, runsetup.Explicit{NodeCount: cmd.Flags().Changed("nodes"), Nemesis: true}); err != nil {
-		return sys, err
-	}
+// newHunt returns the hunt that the flags describe.
+func (f *huntFlags) newHunt(cmd *cobra.Command) (*hunt.Hunt, error) {
+	f.Version = version
 	if !cmd.Flags().Changed("seed") {
+		var err error
 		if f.Seed, err = runsetup.DefaultSeed(); err != nil {
-			return sys, err
+			return nil, err
 		}
 	}
-	budgetMin := hunt.BudgetMin
-	if f.Runtime == harness.Virtual {
-		budgetMin = time.Second
+
+	h, err := hunt.New(cmd.Context(), hunt.Settings{
+		Setup: f.Options, NodesGiven: cmd.Flags().Changed("nodes"), KeepGoing: f.keepGoing, Known: knownFailures(cmd),
+		Store: f.store, Command: storeCommandLine(cmd, "run"),
+	})
+	if err := cmp.Or(err, f.limits.validate()); err != nil {
+		return nil, err
 	}
-	return sys, cmp.Or(usage.CheckRange("--budget", time.Duration(f.Time), budgetMin, 24*time.Hour), f.Check(sys),
-		f.limits.validate())
+
+	// Only a run on real nodes is judged for long enough to show the progress of its checks.
+	f.limits.isSearch = true
+	h.Judge = f.limits.judgeQuietly
+	if !h.IsSimulated() {
+		h.Judge = func(_ context.Context, dir harness.Dir) (harness.Result, error) {
+			result, err := judgeAfterRun(cmd, dir, f.limits)
+			return result.Result, err
+		}
+	}
+	return h, nil
 }
 
 func (f *huntFlags) run(cmd *cobra.Command) error {
@@ -91,53 +92,44 @@ func (f *huntFlags) run(cmd *cobra.Command) error {
 	if f.json {
 		out = cmd.ErrOrStderr()
 	}
-	sys, err := f.resolve(cmd)
+	h, err := f.newHunt(cmd)
 	if err != nil {
 		return err
 	}
-	printLine(out, "Senkei: hunting in %s for %v, seed %d", sys.Name, time.Duration(f.Time), f.Seed)
-	printServices(out, sys)
-	f.limits.isSearch = true
-	h := hunt.Hunt{
-		Setup: f.Options, System: sys, Store: f.store, Command: storeCommandLine(cmd, "run"),
-		KeepGoing: f.keepGoing, Known: knownFailures(cmd),
-		Resizable: isResizable(sys, cmd.Flags().Changed("nodes")),
-		Judge: func(_ context.Context, dir harness.Dir) (harness.Result, error) {
-			result, err := judgeAfterRun(cmd, dir, f.limits)
-			return result.Result, err
-		},
-	}
-	if f.Runtime == harness.Virtual {
-		h.Judge = f.limits.judgeQuietly
-		printBuilding(out, sys)
+
+	printLine(out, "Senkei: hunting in %s for %v, seed %d", h.System.Name, h.Budget(), f.Seed)
+	printServices(out, h.System)
+	if h.IsSimulated() {
+		printBuilding(out, h.System)
 	} else if err := cleanup.RemoveCrashed(ctx, out); err != nil {
 		return err
 	}
-	stop := followHunt(out, &h, isVerbose(cmd))
+
+	stop := followHunt(out, h, isVerbose(cmd))
 	outcome, failure := h.Run(ctx)
 	stop()
-	if outcome.Tally == nil {
+	if outcome.Tally == nil { // no run has ended
 		return failure
 	}
+
 	verdict := huntText(outcome, f.keepGoing, time.Since(began))
 	verdict.addJournalCommand(cmd, outcome.Groups)
-	test := outcome.Tally.Case(sys.Name, "hunt", verdict.String())
+	test := outcome.Tally.Case(h.System.Name, "hunt", verdict.String())
 	test.Message = outcome.Summary
 	recordJUnit(ctx, outcome.Tally.WholeAndGroupCases(test, explainGroup)...)
+
+	// Shrinking takes a while, so the run is named before it. The verdict comes last.
 	if outcome.ExitCode == exitInvalid && outcome.Run != "" {
 		printLine(asCode(out), "Found a violation: %s", outcome.Run)
-		f.shrinkFound(cmd, out, outcome, h.TimeLeft())
+	}
+	if outcome.Shrinking != nil {
+		f.shrinkFound(cmd, out, outcome)
 	}
 	verdict.print(out, isVerbose(cmd))
 	if f.json {
 		failure = cmp.Or(failure, harness.EncodeJSON(asCode(cmd.OutOrStdout()), outcome))
 	}
 	return cmp.Or(failure, exitWith(outcome.Tally.ExitCode()))
-}
-
-// isResizable reports whether a search may also try a single node of the store.
-func isResizable(sys systems.System, nodesGiven bool) bool {
-	return !nodesGiven && len(sys.Roles().Nodes()) == 0
 }
 
 // storeFlags are the flags that name a store and where it runs.

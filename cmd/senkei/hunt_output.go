@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/harness"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/hunt"
 )
@@ -35,7 +34,7 @@ func followHunt(out io.Writer, h *hunt.Hunt, verbose bool) (stop func()) {
 		mu.Lock()
 		defer mu.Unlock()
 		end = time.Now().Add(h.TimeLeft())
-		if h.Setup.Runtime == harness.Virtual && !verbose {
+		if h.IsSimulated() && !verbose {
 			doing = line
 			return
 		}

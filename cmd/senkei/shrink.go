@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -21,7 +20,6 @@ import (
 	"senkei/internal/check/signature"
 	"senkei/internal/run/hunt"
 	"senkei/internal/run/recording"
-	"senkei/internal/run/reproducer"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
 	"senkei/internal/virtual/search"
@@ -88,30 +86,13 @@ func (f *replayFlags) shrinkCommandLine(dir harness.Dir) cmdline.Command {
 	return cmdline.Senkei("shrink", dir).Args(f.knownArgs...)
 }
 
-// foundShrinkTimeMax bounds the estimate up to which a hunt shrinks on real nodes, while the user waits.
-const foundShrinkTimeMax = 2 * time.Minute
-
-// shrinkSetupTime allows for building the store again.
-const shrinkSetupTime = 10 * time.Second
-
-// shrinkFound shrinks the violation that a hunt found, if that can finish in the time that the hunt has left. The
-// violation stands whether or not a smaller run is found, so errors are only printed.
-func (h *huntFlags) shrinkFound(cmd *cobra.Command, out io.Writer, o hunt.Outcome, left time.Duration) {
-	faults := len(appliedFaults(o.Run))
-	if faults == 0 || cmd.Context().Err() != nil {
-		return
-	}
-	needed := reproducer.ShrinkTime(o.RunTime, faults)
-	limit := min(left, foundShrinkTimeMax)
-	if h.Runtime == harness.Virtual {
-		limit = left
-		needed = search.ShrinkTime(o.RunTime, faults, runtime.NumCPU())
-	}
-	needed += shrinkSetupTime
-	f := replayFlags{simFlags: simFlags{store: h.store, limits: h.limits}, within: min(left, 2*limit), out: out}
+// shrinkFound shrinks the violation that a hunt found, or prints the command for that if the hunt has too little time
+// left. The violation stands whether or not a smaller run is found, so errors are only printed.
+func (h *huntFlags) shrinkFound(cmd *cobra.Command, out io.Writer, o hunt.Outcome) {
+	f := replayFlags{simFlags: simFlags{store: h.store, limits: h.limits}, within: o.Shrinking.Budget, out: out}
 	f.setKnown(cmd)
-	if needed > limit {
-		printLine(asCode(out), "To shrink it, which may take %v: %s", needed.Round(shrinkSetupTime), f.shrinkCommandLine(o.Run))
+	if o.Shrinking.Budget == 0 {
+		printLine(asCode(out), "To shrink it, which may take %v: %s", o.Shrinking.Estimate, f.shrinkCommandLine(o.Run))
 		return
 	}
 	run, err := recording.Open(string(o.Run), runsetup.Options{Pack: h.Pack, ComposeAllow: h.ComposeAllow})

@@ -69,7 +69,7 @@ func (f *simFlags) planVirtualSweep(cmd *cobra.Command) (systems.System, search.
 		return sys, search.Sweep{}, err
 	}
 	w := search.Sweep{
-		Setup: setup, Resizable: isResizable(sys, f.userNode.nodes > 0),
+		Setup: setup, Resizable: f.userNode.nodes <= 0 && sys.IsResizable(),
 		Command: storeCommandLine(cmd, "run"), First: seeds.First, Last: seeds.Last,
 	}
 	if !flags.Changed("workload") {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/nemesis"
 )
@@ -47,32 +48,31 @@ func (c *diskCall) rank() int {
 	return recurringCalls - c.surplus
 }
 
-// learnCrashPoints takes in the disk calls of r, which applied the given faults.
-// It then replaces the crash points that have not been tried.
-func (h *Hunt) learnCrashPoints(r *run, applied nemesis.Schedule) {
-	first, calls := r.attacks[0], r.test.DiskCalls
+// learnCrashPoints takes in the disk calls of a recorded run, which played the attack "first" and applied the given
+// faults. It then replaces the crash points that have not been tried.
+func (h *liveHunt) learnCrashPoints(first *Attack, recorded harness.Test, applied nemesis.Schedule) {
 	known := h.diskCalls[first.Nodes]
 	restarts := countRestarts(applied)
-	for _, c := range calls {
+	for _, c := range recorded.DiskCalls {
+		surplus := c.Count - restarts
 		i := slices.IndexFunc(known, func(k *diskCall) bool { return k.Call == c.Call && k.Files == c.Files })
 		switch {
 		case i >= 0:
-			if !known[i].recurs() && c.Count-restarts >= recurringCalls {
-				known[i].chosen = r.test.Chosen
+			// The call may recur only with this run's settings.
+			if !known[i].recurs() && surplus >= recurringCalls {
+				known[i].chosen = recorded.Chosen
 			}
 			known[i].Count = max(known[i].Count, c.Count)
-			known[i].surplus = max(known[i].surplus, c.Count-restarts)
-		case len(known) < diskCallsMax && !truncatesLeftovers(c, calls):
+			known[i].surplus = max(known[i].surplus, surplus)
+		case len(known) < diskCallsMax && !truncatesLeftovers(c, recorded.DiskCalls):
 			known = append(known, &diskCall{
-				DiskCallCount: c, seenIn: first, surplus: c.Count - restarts, chosen: r.test.Chosen, requests: requestsOf(applied),
+				DiskCallCount: c, seenIn: first, surplus: surplus, chosen: recorded.Chosen, requests: requestsOf(applied),
 			})
 		}
 	}
 	slices.SortStableFunc(known, func(a, b *diskCall) int { return a.Count - b.Count })
-	if h.diskCalls == nil {
-		h.diskCalls = map[int][]*diskCall{}
-	}
 	h.diskCalls[first.Nodes] = known
+
 	if first.Nodes == h.Setup.NodeCount {
 		h.replaceCrashPoints(first.Nodes, crashAttacks(known))
 	} else {
@@ -107,11 +107,12 @@ func countRestarts(applied nemesis.Schedule) (restarts int) {
 }
 
 // replaceCrashPoints puts points in the place of the untried crash points for clusters of the given size.
-func (h *Hunt) replaceCrashPoints(nodes int, points []*Attack) {
+func (h *liveHunt) replaceCrashPoints(nodes int, points []*Attack) {
 	isPoint := func(a *Attack) bool { return a.crash != nil && a.Nodes == nodes }
 	h.attacks = slices.DeleteFunc(h.attacks, func(a *Attack) bool {
-		return isPoint(a) && a.tries == 0 && a.Status == NotReached
+		return isPoint(a) && a.isUntried() && a.Status == NotReached
 	})
+
 	listed := map[string]bool{}
 	inStage := map[stage]int{}
 	for _, a := range h.attacks {
@@ -120,16 +121,20 @@ func (h *Hunt) replaceCrashPoints(nodes int, points []*Attack) {
 			inStage[a.stage]++
 		}
 	}
+
 	for _, a := range points {
 		if listed[a.Name] {
 			continue
 		}
+
+		// A store that gives its files random names must not hold up the later stages for ever.
 		if a.stage == likelyCrashPoints && inStage[a.stage] >= 2*likelyCrashPointsMax {
 			a.stage = otherCrashPoints
 		}
 		inStage[a.stage]++
+
 		if h.skips(a) {
-			a.Status = Skipped
+			a.becomeSkipped()
 		}
 		h.attacks = append(h.attacks, a)
 	}

@@ -3,14 +3,13 @@ package hunt
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/run/systems"
@@ -22,26 +21,25 @@ func renames(files string, count int) cluster.DiskCallCount {
 }
 
 // learn shows h a run in which three nodes restarted once, and made the given calls.
-func learn(h *Hunt, calls ...cluster.DiskCallCount) {
-	r := &run{attacks: h.attacks[:1]}
-	r.test.DiskCalls = calls
+func learn(h *liveHunt, calls ...cluster.DiskCallCount) {
 	all := nemesis.Targets{Names: []history.NodeID{"n1", "n2", "n3"}}
-	h.learnCrashPoints(r, nemesis.Schedule{{Fault: nemesis.Kill{Targets: all}}, {Fault: nemesis.Pause{Targets: all}}})
+	applied := nemesis.Schedule{{Fault: nemesis.Kill{Targets: all}}, {Fault: nemesis.Pause{Targets: all}}}
+	h.learnCrashPoints(h.attacks[0], harness.Test{DiskCalls: calls}, applied)
 }
 
-func untried(h *Hunt, s stage) []*Attack {
-	return slices.DeleteFunc(slices.Clone(h.attacks), func(a *Attack) bool { return a.stage != s || a.tries > 0 })
+func untried(h *liveHunt, s stage) []*Attack {
+	return slices.DeleteFunc(slices.Clone(h.attacks), func(a *Attack) bool { return a.stage != s || !a.isUntried() })
 }
 
 func TestTheTruncationOfALeftoverFileIsNoCrashPoint(t *testing.T) {
-	h := newHunt()
+	h := newHunt(t)
 	learn(h, cluster.DiskCallCount{Call: cluster.CallTruncate, Files: "log.new", Count: 1},
 		cluster.DiskCallCount{Call: cluster.CallCreate, Files: "log.new", Count: 100})
 	require.Equal(t, []string{"kill after create of log.new, without a restart"}, names(untried(h, likelyCrashPoints)))
 }
 
 func TestCrashPointsBeginWithARunningStoresChangesOfNames(t *testing.T) {
-	h := newHunt()
+	h := newHunt(t)
 	learn(h, renames("received", 1), renames("CURRENT", 3),
 		cluster.DiskCallCount{Call: cluster.CallSync, Files: "meta", Count: 9}, renames("snapshot", 400))
 	points := untried(h, likelyCrashPoints)
@@ -59,51 +57,38 @@ func TestCrashPointsBeginWithARunningStoresChangesOfNames(t *testing.T) {
 }
 
 func TestLaterRunsAddCrashPoints(t *testing.T) {
-	h := newHunt()
+	h := newHunt(t)
 	learn(h, renames("log", 3))
-	untried(h, likelyCrashPoints)[0].tries++
+	untried(h, likelyCrashPoints)[0].beginTry()
 	learn(h, renames("snapshot", 40), renames("log", 43))
 	require.Equal(t, []string{"kill after rename of snapshot, without a restart", "kill after rename of log, without a restart"},
 		names(untried(h, likelyCrashPoints)))
-	require.Len(t, h.attacks, len(newHunt().attacks)+2*4)
+	require.Len(t, h.attacks, len(newHunt(t).attacks)+2*4)
 }
 
 func TestRandomFileNamesDoNotHoldUpTheScenes(t *testing.T) {
-	h := newHunt()
+	h := newHunt(t)
 	for i := range 50 {
 		for _, a := range untried(h, likelyCrashPoints) {
-			a.tries++
+			a.beginTry()
 		}
 		learn(h, renames(fmt.Sprint("tmp", i), 100-i))
 	}
 	require.Empty(t, untried(h, likelyCrashPoints))
 }
 
-// newMaintainedHunt returns a hunt in a store with a maintenance request and choices.
-func newMaintainedHunt(t *testing.T) *Hunt {
-	text, err := os.ReadFile("testdata/quarry/quarry.yaml")
-	require.NoError(t, err)
-	text = append(text, "maintenance: {defrag: {http: POST /defrag}}\nchoices: {bug: [a, b]}\n"...)
-	path := filepath.Join(t.TempDir(), "quarry.yaml")
-	require.NoError(t, os.WriteFile(path, text, 0o644))
-	h := newHunt()
-	h.System, err = systems.Find(path)
-	require.NoError(t, err)
-	h.Setup.Nodes = h.System.Nodes(3)
-	h.addMaintenance(h.Setup.Test)
-	addServedRun(h, service{})
-	return h
-}
+const maintenanceAndChoices = "maintenance: {defrag: {http: POST /defrag}}\nchoices: {bug: [a, b]}\n"
 
 func TestACrashPointRepeatsTheRequestAndTheSettingsThatShowedItsCall(t *testing.T) {
-	h := newMaintainedHunt(t)
-	r := &run{attacks: untried(h, maintenance)}
-	r.test.DiskCalls = []cluster.DiskCallCount{renames("db.tmp", 1)}
-	r.test.Chosen = []string{"--set=bug=b"}
-	profile := nemesis.Profile{Nodes: h.Setup.Nodes, Kinds: systems.FaultKinds(h.System)}
-	applied, err := nemesis.Script(rand.New(rand.NewPCG(1, 1)), profile, names(r.attacks)...)
+	f := newFakeHunt(t, behaves)
+	f.describe(t, maintenanceAndChoices)
+	h := f.listed(t)
+	requests := untried(h, maintenance)
+	recorded := harness.Test{DiskCalls: []cluster.DiskCallCount{renames("db.tmp", 1)}, Chosen: []string{"--set=bug=b"}}
+	profile := nemesis.Profile{Nodes: h.System.Nodes(3), Kinds: systems.FaultKinds(h.System)}
+	applied, err := nemesis.Script(rand.New(rand.NewPCG(1, 1)), profile, names(requests)...)
 	require.NoError(t, err)
-	h.learnCrashPoints(r, applied)
+	h.learnCrashPoints(requests[0], recorded, applied)
 
 	points := untried(h, likelyCrashPoints)
 	s := points[0].appendCrashScene(nil, time.Second)
@@ -115,17 +100,18 @@ func TestACrashPointRepeatsTheRequestAndTheSettingsThatShowedItsCall(t *testing.
 	require.Equal(t, []string{"bug=b"}, test.Set)
 }
 
-func TestOnlyLaterRunsDrawChoices(t *testing.T) {
-	h := newMaintainedHunt(t)
-	drawn := func(s stage) (all []string) {
-		for seed := range uint64(20) {
-			test := h.Setup.Test
-			test.Seed = seed
-			h.chooseSettings(&test, untried(h, s))
-			all = append(all, test.Set...)
-		}
-		return all
-	}
-	require.Empty(t, drawn(opening))
-	require.Subset(t, drawn(protocolScenes), []string{"bug=a", "bug=b"})
+func TestTheDiskCallsOfARunBecomeCrashPoints(t *testing.T) {
+	f := newFakeHunt(t, func(r *fakeRun) { r.diskCalls = []cluster.DiskCallCount{renames("CURRENT", 3)} })
+	require.Equal(t, Played, statusOf(f.run(t), "kill after rename of CURRENT"))
+}
+
+func TestASkippedCrashPointIsNotPlayed(t *testing.T) {
+	const point = "kill after rename of CURRENT"
+	f := newFakeHunt(t, func(r *fakeRun) { r.diskCalls = []cluster.DiskCallCount{renames("CURRENT", 3)} })
+	f.Setup.Skip = nemesis.Skip{point}
+	o := f.run(t)
+	require.Equal(t, Skipped, statusOf(o, point))
+	require.Equal(t, Skipped, statusOf(o, point+", without a restart"))
+	require.Empty(t, f.runsWith(point))
+	require.Equal(t, []string{point}, o.Skipped)
 }

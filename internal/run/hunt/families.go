@@ -41,37 +41,20 @@ func (h *Hunt) missingFamilies() []family {
 	})
 }
 
-// owedAttacks returns attacks that go ahead of their turn, because their family is still missing after the opening.
-// Each does so only for its first try, because it may be waiting for a moment that never comes.
-func (h *Hunt) owedAttacks() (owed []*Attack) {
-	isOpeningDue := func(a *Attack) bool { return a.stage == opening && a.tries == 0 && !a.isRuledOut() }
-	if slices.ContainsFunc(h.attacks, isOpeningDue) {
-		return nil
-	}
-	for _, f := range h.missingFamilies() {
-		members := h.members(f)
-		untried := slices.IndexFunc(members, func(a *Attack) bool { return a.tries == 0 })
-		if untried >= 0 && !slices.ContainsFunc(members, h.isPlaying) {
-			owed = append(owed, members[untried])
-		}
-	}
-	return owed
-}
-
-func (h *Hunt) isPlaying(a *Attack) bool {
-	return slices.ContainsFunc(h.runs, func(r *run) bool { return !r.finished && slices.Contains(r.attacks, a) })
-}
-
 // warnOfImpossibleFamilies adds a warning for each family that the verdict does not cover.
 func (h *Hunt) warnOfImpossibleFamilies() {
 	for _, f := range families {
-		i := slices.IndexFunc(h.attacks, func(a *Attack) bool { return f.includes(a) && a.Status == Impossible })
-		if i >= 0 && len(h.members(f)) == 0 {
-			text := fmt.Sprintf("%s is impossible here, and was not tested (%s).", f.name, h.attacks[i].Reason)
-			h.tally.AddWarning(tally.Warning{Text: text})
+		if len(h.members(f)) > 0 {
+			continue
 		}
-		isSkipped := i < 0 && len(h.members(f)) == 0 && slices.ContainsFunc(h.attacks, f.includes)
-		if isSkipped && !slices.Contains(h.Setup.Skip, f.ownKind) {
+
+		impossible := slices.IndexFunc(h.attacks, func(a *Attack) bool { return f.includes(a) && a.Status == Impossible })
+		isListed := slices.ContainsFunc(h.attacks, f.includes)
+		switch {
+		case impossible >= 0:
+			text := fmt.Sprintf("%s is impossible here, and was not tested (%s).", f.name, h.attacks[impossible].Reason)
+			h.tally.AddWarning(tally.Warning{Text: text})
+		case isListed && !slices.Contains(h.Setup.Skip, f.ownKind): // the user skipped it without naming it
 			h.tally.AddWarning(tally.Warning{Text: "--skip also leaves out every attack with " + f.name + "."})
 		}
 	}

@@ -1,53 +1,75 @@
 package hunt
 
 import (
-	"context"
-	"fmt"
+	"errors"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness"
+	"senkei/checker"
+	"senkei/harness/cluster"
 )
 
-func TestASlowStartIsExplainedOnce(t *testing.T) {
-	var told []string
-	h := &Hunt{Progress: func(line string) { told = append(told, line) }}
-	starting := func(number int, began time.Time, line string) *run {
-		r := &run{number: number, service: &serviceWatch{began: began}}
-		r.service.Startup(line)
-		return r
-	}
-	const cause = "still waiting for n1: it answered 404"
-	playing := []*run{
-		starting(1, time.Now().Add(time.Hour), "starting 3 nodes"),
-		starting(2, time.Now().Add(-time.Hour), cause),
-		starting(3, time.Now().Add(-time.Hour), cause),
-	}
+func TestRunsShareTheMachineOnlyOnceALightStoreHasBeenMeasured(t *testing.T) {
+	light := newSideBySideHunt(t, func(r *fakeRun) { r.startTime = 5 * time.Second })
+	light.run(t)
+	require.Equal(t, lanesMax, light.mostAtATime(1))
+	require.Greater(t, light.runs[1].began.Sub(light.runs[0].began), 6*time.Second)
 
-	h.noteSlowStarts(playing)
-	h.noteSlowStarts(playing)
-	require.Equal(t, []string{"run 2: " + cause}, told)
+	heavy := newSideBySideHunt(t, func(r *fakeRun) { r.startTime = heavyStartTime })
+	heavy.run(t)
+	require.Equal(t, 1, heavy.mostAtATime(1))
 }
 
-func TestAnInterruptedStartGivesItsCause(t *testing.T) {
-	var told []string
-	h := &Hunt{Progress: func(line string) { told = append(told, line) }}
-	r := &run{number: 1, service: &serviceWatch{}, stopped: true, err: fmt.Errorf("it answered 404 (%w)", context.Canceled)}
-
-	require.NoError(t, h.finishUnstarted(t.Context(), r))
-	require.Len(t, told, 1)
-	require.Contains(t, told[0], "it answered 404")
+func TestLocalProcessesOfAnUnknownStoreTakeTurns(t *testing.T) {
+	f := newFakeHunt(t, behaves)
+	f.run(t)
+	require.Equal(t, 1, f.mostAtATime(1))
 }
 
-func TestASingleNodeThatCrashesBeforeItServesIsNamed(t *testing.T) {
-	h := newHunt()
-	h.Judge = func(context.Context, harness.Dir) (harness.Result, error) {
-		return harness.Result{Failures: harness.Failures{{Reason: "n1 panicked"}}}, nil
-	}
-	r := &run{attacks: []*Attack{{Nodes: 1}}, service: &serviceWatch{}, unproven: true}
+func TestContainersShareTheMachineUnlessTheyMayMountItsPaths(t *testing.T) {
+	h := newHunt(t)
+	h.Setup.Runtime = "docker"
+	require.Equal(t, sideBySide, h.firstLaneMode())
+	h.Setup.ComposeAllow = []string{"/data"}
+	require.Equal(t, exclusive, h.firstLaneMode())
+}
 
-	require.NoError(t, h.finishUnstarted(t.Context(), r))
-	require.Regexp(t, "A single node was not tested.*n1 panicked", h.conclude().Warnings)
+func TestRunsTakeTurnsIfASecondClusterDoesNotStart(t *testing.T) {
+	f := newSideBySideHunt(t, func(r *fakeRun) {
+		if r.neighbors > 0 {
+			r.startErr = errors.New("the subnet is taken")
+		}
+	})
+	o := f.run(t)
+	require.Equal(t, checker.Valid, o.Status)
+	require.Contains(t, o.Warnings, "Warning: A cluster did not start beside another: the subnet is taken")
+	require.Equal(t, 1, f.mostAtATime(4))
+	require.Equal(t, f.runs[1].scenes, f.runs[3].scenes, "the attacks have kept their turn")
+}
+
+func TestRunsTakeTurnsIfANodeExitsBesideAnotherCluster(t *testing.T) {
+	f := newSideBySideHunt(t, inRuns(func(r *fakeRun) { r.startErr = cluster.ErrExited }, 2))
+	require.Equal(t, checker.Unknown, f.run(t).Status)
+	require.Equal(t, 1, f.mostAtATime(4))
+}
+
+func TestRunsShareTheMachineAgainIfTheVariantWasToBlame(t *testing.T) {
+	f := newSideBySideHunt(t, func(r *fakeRun) {
+		if len(r.test.Nodes) == 1 {
+			r.startErr = errors.New("no quorum")
+		}
+	})
+	f.run(t)
+	require.Len(t, f.said("runs now take turns"), 1)
+
+	lastSingle := 0
+	for _, r := range f.runs {
+		if len(r.test.Nodes) == 1 {
+			lastSingle = r.number
+		}
+	}
+	require.Zero(t, f.runs[lastSingle-1].neighbors)
+	require.Equal(t, lanesMax, f.mostAtATime(lastSingle))
 }

@@ -123,9 +123,14 @@ var order = [stageCount]stageRules{
 
 // scene returns the rules of the attack's scene. They are empty for any other attack.
 func (a *Attack) scene() scene {
+	if a.kind != "" {
+		return scene{}
+	}
+
+	name := a.Title()
 	for _, rules := range order {
 		for _, s := range rules.scenes {
-			if s.name == a.Title() && a.kind == "" {
+			if s.name == name {
 				return s
 			}
 		}
@@ -136,16 +141,16 @@ func (a *Attack) scene() scene {
 // turn returns the place of the attack's next try in the hunt; the lowest comes first. For example, the protocol scenes
 // of stage 8 have the turns 8, 10, 12 and so on, and the crash points of stage 3 have 3, 19 and 35.
 func (a *Attack) turn() int {
-	return int(a.stage) + a.tries*int(cmp.Or(order[a.stage].wait, stageCount))
+	return int(a.stage) + a.turnsUsed()*int(cmp.Or(order[a.stage].wait, stageCount))
 }
 
 // isPaced reports whether the attack's next try has clients that do not wait for answers; see pacedShare. Such tries
 // alternate with tries at full speed.
-func (a *Attack) isPaced() bool { return order[a.stage].needsVolume == (a.tries%2 == 1) }
+func (a *Attack) isPaced() bool { return order[a.stage].needsVolume == (a.turnsUsed()%2 == 1) }
 
-// listAttacks returns the attacks that are known before any run. The first of the workloads is the main one. If
+// orderedAttacks returns the attacks that are known before any run. The first of the workloads is the main one. If
 // resizable is false, every attack has the given number of nodes.
-func listAttacks(all []workloads.Workload, nodes int, resizable bool, ownKinds []string) []*Attack {
+func orderedAttacks(all []workloads.Workload, nodes int, resizable bool, ownKinds []string) []*Attack {
 	var attacks []*Attack
 	for i, w := range all {
 		add := func(s stage, nodes int, name, kind string) {
@@ -153,21 +158,25 @@ func listAttacks(all []workloads.Workload, nodes int, resizable bool, ownKinds [
 				Name: name, Workload: w.Name, Nodes: nodes, Status: NotReached, stage: s, object: w.Object, kind: kind,
 			})
 		}
-		listed := map[string]bool{} // a workload gets a scene only in the first stage that has it
+
+		// A workload gets a scene only in the first stage that has it.
+		listed := map[string]bool{}
 		for s := range stageCount {
-			for _, id := range order[s].scenesFor(all, i) {
-				if !listed[id] {
-					listed[id] = true
-					add(s, nodes, nemesis.SceneID(id), "")
+			for _, name := range order[s].scenesFor(all, i) {
+				if !listed[name] {
+					listed[name] = true
+					add(s, nodes, nemesis.SceneID(name), "")
 				}
 			}
 		}
+
+		// Only the main workload also meets a single node, and the description's own faults.
 		if i > 0 {
 			continue
 		}
 		if resizable && nodes > 1 {
-			for _, id := range order[singleNode].onSingleNode {
-				add(singleNode, 1, nemesis.SceneID(id), "")
+			for _, name := range order[singleNode].onSingleNode {
+				add(singleNode, 1, nemesis.SceneID(name), "")
 			}
 		}
 		for _, kind := range ownKinds {
@@ -177,23 +186,23 @@ func listAttacks(all []workloads.Workload, nodes int, resizable bool, ownKinds [
 	return attacks
 }
 
-// scenesFor returns the scenes that the stage plays on the workload all[i].
-func (r stageRules) scenesFor(all []workloads.Workload, i int) []string {
-	var ids []string
+// scenesFor returns the names of the scenes that the stage plays on the workload all[i].
+func (r stageRules) scenesFor(all []workloads.Workload, i int) (names []string) {
 	hasSameObject := func(w workloads.Workload) bool { return w.Object == all[i].Object }
 	switch {
 	case i == slices.IndexFunc(all, hasTokens):
-		ids = append(ids, r.onTokens...)
+		names = append(names, r.onTokens...)
 	case i > 0 && i == slices.IndexFunc(all, hasSameObject):
-		ids = append(ids, r.onNewObject...)
+		names = append(names, r.onNewObject...)
 	}
+
 	if i > 0 {
-		return append(ids, r.onOthers...)
+		return append(names, r.onOthers...)
 	}
 	for _, s := range r.scenes {
-		ids = append(ids, s.name)
+		names = append(names, s.name)
 	}
-	return ids
+	return names
 }
 
 // hasTokens reports whether w takes locks with fencing tokens, which are state that no other workload touches.

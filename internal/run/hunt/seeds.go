@@ -33,12 +33,12 @@ func (h *Hunt) playSeeds(ctx context.Context) error {
 	defer s.Close()
 	h.began = time.Now()
 	used, err := h.sweep(ctx, s, w)
-	if err != nil || h.hasFound() || h.Setup.Disk == w.Setup.Disk {
+	if err != nil || h.phase != searchingOnJournal {
 		return err
 	}
 
 	// A violation was set aside. Begin again with the openings, on the other disks.
-	w.Setup.Disk = h.Setup.Disk
+	w.Setup.Disk = h.disk
 	w.First += used
 	w.Last = w.First - 1
 	_, err = h.sweep(ctx, s, w)
@@ -54,7 +54,7 @@ func (h *Hunt) sweep(ctx context.Context, s *search.Search, w search.Sweep) (use
 			return err
 		}
 		isOver := h.TimeLeft() <= 0 && h.tally.Total().Runs-earlierRuns >= len(w.Openings)
-		if isOver || h.hasFound() || h.Setup.Disk != w.Setup.Disk || tally.IsMisunderstood(r.Result.Checks) {
+		if isOver || h.phase == found || h.disk != w.Setup.Disk || tally.IsMisunderstood(r.Result.Checks) {
 			return seedloop.ErrStop
 		}
 		return nil
@@ -64,7 +64,7 @@ func (h *Hunt) sweep(ctx context.Context, s *search.Search, w search.Sweep) (use
 
 func (h *Hunt) planSweep(ctx context.Context) (search.Sweep, error) {
 	w := search.Sweep{
-		Setup: h.Setup, Command: h.Command, Resizable: h.Resizable,
+		Setup: h.Setup, Command: h.Command, Resizable: h.isResizable(),
 		First: h.Setup.Seed, Last: h.Setup.Seed - 1, // all seeds
 	}
 	w.Setup.Profile = nemesis.MixedProfile
@@ -107,7 +107,7 @@ func (h *Hunt) recordSeed(ctx context.Context, s *search.Search, r *search.Run) 
 			a.record(outcome.Given(h.Known, r.Result.Failures), true, r.Result.Checks)
 		}
 	}
-	isExample := h.needsExample(outcome, r.Result) || r.IsKept()
+	isExample := h.admitExample(outcome, r.Result) || r.IsKept()
 	if err == nil && isExample {
 		err = s.Keep(ctx, r)
 		outcome = tally.OutcomeOf(r.Result.Checks) // its cross-check may have found a violation
@@ -119,6 +119,8 @@ func (h *Hunt) recordSeed(ctx context.Context, s *search.Search, r *search.Run) 
 	}
 	h.subjects.Add("the workload "+r.Test.Workload, outcome)
 	e := example{dir: r.Dir, result: r.Result, took: took, disk: r.Test.Disk}
-	h.count(tally.Run{Outcome: outcome, Seed: r.Seed, Doubts: r.Doubts}, e, isExample)
+	if h.count(tally.Run{Outcome: outcome, Seed: r.Seed, Doubts: r.Doubts}, e, isExample) == tally.Violated {
+		h.noteViolation(r.Result.Failures)
+	}
 	return err
 }

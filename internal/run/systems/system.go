@@ -147,6 +147,9 @@ func FaultKinds(all ...System) nemesis.Table {
 	return kinds
 }
 
+// IsResizable reports whether the system can have any number of nodes, because its description does not name them.
+func (s System) IsResizable() bool { return len(s.Roles().Nodes()) == 0 }
+
 // MissingOptionalFuncs returns the kinds of operation that the system does not support, but that the workload
 // w can do without.
 func (s System) MissingOptionalFuncs(w workloads.Workload) []history.Func {
