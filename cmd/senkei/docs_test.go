@@ -107,6 +107,39 @@ func TestDocsNameEveryTableEntry(t *testing.T) {
 	}
 }
 
+// releaseRow matches a row of the table of releases in docs/compatibility.md, and captures the start of its commit.
+var releaseRow = regexp.MustCompile("(?m)^\\| \\d+ \\| `([0-9a-f]{7})[0-9a-f]*` \\|$")
+
+func TestOnlyTheCompatibilityPageNamesTheCommitsOfReleases(t *testing.T) {
+	const compatibility = "docs/compatibility.md"
+	releases := releaseRow.FindAllStringSubmatch(readDocs(t)[compatibility], -1)
+	require.GreaterOrEqual(t, len(releases), 5)
+
+	root := os.DirFS(repository)
+	require.NoError(t, fs.WalkDir(root, ".", func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && (path == ".git" || entry.Name() == "store"): // a run's bug report names Senkei's version
+			return fs.SkipDir
+		case !strings.HasSuffix(path, ".md"):
+			return nil
+		}
+
+		text, err := fs.ReadFile(root, path)
+		allowed := 0
+		if path == compatibility {
+			allowed = 1
+		}
+		for _, release := range releases {
+			commit := release[1]
+			require.Equal(t, allowed, strings.Count(string(text), commit),
+				"%s names the commit %s; write the release's number instead", path, commit)
+		}
+		return err
+	}))
+}
+
 // shownCommand matches a command on a page, either in a code block or inline.
 var shownCommand = regexp.MustCompile("(?m)(?:^[ $]*|^- run: |`|&& |\\| )(?:bin/)?senkei ([^`\n]*)")
 
