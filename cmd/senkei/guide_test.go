@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -33,6 +34,35 @@ func savedFiles(page string) map[string]string {
 		files[found[1]] = found[2]
 	}
 	return files
+}
+
+// quotedSourceLine matches a line of main.go as "senkei why" prints it, and captures its number and its code.
+var quotedSourceLine = regexp.MustCompile(`(?m)main\.go:(\d+)  \| (.*?)(?:  <- .*)?$`)
+
+func TestGuideQuotesTheExampleStoreAsItIs(t *testing.T) {
+	page, err := os.ReadFile("../../docs/diagnose.md")
+	require.NoError(t, err)
+	source, err := os.ReadFile("../../examples/gostore/main.go")
+	require.NoError(t, err)
+
+	sourceLines := strings.Split(string(source), "\n")
+	quotes := quotedSourceLine.FindAllStringSubmatch(string(page), -1)
+	require.NotEmpty(t, quotes)
+	for _, quote := range quotes {
+		number, err := strconv.Atoi(quote[1])
+		require.NoError(t, err)
+		require.Equal(t, quote[2], strings.TrimSpace(sourceLines[number-1]), "line %d", number)
+	}
+
+	// The fix only adds lines, so the store still has its bug if the other lines of the diff are adjacent.
+	var unfixed strings.Builder
+	for line := range strings.Lines(codeBlocks(string(page), "diff")[0]) {
+		if unchanged, ok := strings.CutPrefix(line, " "); ok {
+			unfixed.WriteString(unchanged)
+		}
+	}
+	require.NotEmpty(t, unfixed.String())
+	require.Contains(t, string(source), unfixed.String())
 }
 
 func TestGuideWorksFromAnEmptyFolder(t *testing.T) {
