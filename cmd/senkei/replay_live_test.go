@@ -4,7 +4,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -23,9 +22,11 @@ func runProgram(t *testing.T, dir, program string, args ...string) (code int, ou
 func TestLiveViolationReplaysAndShrinksToABundle(t *testing.T) {
 	binary, store := builtSenkei(t), t.TempDir()
 	schedule := writeTempFile(t, "- {at: 1s, for: 500ms, every: 1s, fault: pause, targets: follower}\n")
-	// Two clients that swap the same value both succeed, whatever else happens.
-	code, out := runProgram(t, ".", binary, "run", "--runtime", "local", "--nodes", "3", "--bug", "compared-before-appended",
-		"--schedule", schedule, "--time", "3s", "--results", store)
+
+	// The node takes most adds of ten clients for repeats of each other, and drops them. So every try loses elements
+	// for good, however busy the machine is.
+	code, out := runProgram(t, ".", binary, "run", "--runtime", "local", "--nodes", "3", "--bug", "one-session-for-all",
+		"--workload", "set", "--rate", "100", "--schedule", schedule, "--time", "3s", "--results", store)
 	require.Equal(t, exitInvalid, code, out)
 	found, err := filepath.EvalSymlinks(filepath.Join(store, "latest"))
 	require.NoError(t, err)
@@ -34,22 +35,17 @@ func TestLiveViolationReplaysAndShrinksToABundle(t *testing.T) {
 	require.FileExists(t, filepath.Join(found, "replays.json"),
 		"the count is of the run that was found, not of the latest")
 
-	code, out = runProgram(t, ".", binary, "shrink", found, "--budget", "40s", "--results", store)
+	// Three runs confirm the first smaller run. A limit on time would depend on the machine.
+	code, out = runProgram(t, ".", binary, "shrink", found, "--runs", "3", "--results", store)
 	require.Equal(t, 0, code, out)
+	require.Contains(t, out, "the failure in 3 of 3 tries")
 	bundles, err := filepath.Glob(filepath.Join(store, "*", "*", "reproduce.sh"))
 	require.NoError(t, err)
 	require.Len(t, bundles, 1)
+
 	elsewhere := filepath.Join(t.TempDir(), "bundle")
 	require.NoError(t, os.Rename(filepath.Dir(bundles[0]), elsewhere))
-	// Shrinking accepts a run that fails in only three tries of five, so a try of the bundle may pass, or show
-	// another symptom of the bug first.
-	for range 20 {
-		code, out := runProgram(t, t.TempDir(), filepath.Join(elsewhere, "reproduce.sh"), "--tries", "1", "--results", t.TempDir())
-		if strings.Contains(out, "came back in 1 of 1") {
-			require.Equal(t, exitInvalid, code, out)
-			return
-		}
-		require.Contains(t, []int{0, exitInvalid, exitUnknown}, code, out)
-	}
-	t.Fatal("the bundle never showed the violation")
+	code, out = runProgram(t, t.TempDir(), filepath.Join(elsewhere, "reproduce.sh"), "--tries", "3", "--results", t.TempDir())
+	require.Equal(t, exitInvalid, code, out)
+	require.Contains(t, out, "came back in 3 of 3 tries")
 }

@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
@@ -53,6 +54,9 @@ func TestWorkflowsPassActionlint(t *testing.T) {
 	require.Contains(t, out, `"test" is not defined`)
 }
 
+// smallestBudget is the shortest hunt that Senkei accepts on real nodes.
+const smallestBudget = 30 * time.Second
+
 // A runner imitates a CI machine that has checked out the store of docs/extending/quorum.
 type runner struct {
 	t         *testing.T
@@ -60,6 +64,7 @@ type runner struct {
 	temp      string
 	senkei    string // the source tree, which stands in for the reader's copy
 	env       map[string]string
+	budget    time.Duration // of the job's hunt
 }
 
 // An outcome is the result of a job, as its CI server would see it.
@@ -74,7 +79,7 @@ type outcome struct {
 func newRunner(t *testing.T, bin string, broken bool) *runner {
 	root, err := filepath.Abs(repository)
 	require.NoError(t, err)
-	r := &runner{t: t, workspace: t.TempDir(), temp: t.TempDir(), senkei: root}
+	r := &runner{t: t, workspace: t.TempDir(), temp: t.TempDir(), senkei: root, budget: smallestBudget}
 	r.env = map[string]string{"PATH": os.Getenv("PATH")}
 	require.NoError(t, os.Symlink(bin, filepath.Join(r.temp, "bin")))
 	require.NoError(t, os.Symlink(bin, filepath.Join(r.workspace, ".senkei-bin")))
@@ -96,11 +101,11 @@ func newRunner(t *testing.T, bin string, broken bool) *runner {
 	return r
 }
 
-// setVariables applies a job's variables, and gives its hunt the smallest budget.
+// setVariables applies a job's variables, and gives its hunt the runner's budget.
 func (r *runner) setVariables(variables map[string]string) {
 	maps.Copy(r.env, variables)
 	require.Contains(r.t, variables, "HUNT_BUDGET")
-	r.env["HUNT_BUDGET"] = "30s"
+	r.env["HUNT_BUDGET"] = r.budget.String()
 	r.env["SENKEI_SEED"] = "1"
 }
 
@@ -221,16 +226,23 @@ func TestJobsJudgeAStoreAndKeepTheReport(t *testing.T) {
 		t.Run(server+"/Correct", func(t *testing.T) {
 			r := newRunner(t, bin, false)
 			o := job(r)
-			require.Contains(t, o.junit, `failures="0"`)
-			require.Regexp(t, `^\*\*(Valid|Unknown)`, o.summary)
-			require.NotEmpty(t, r.reports(o))
 
-			// On a busy machine, so short a hunt may not reach its required faults. It is then unknown.
-			isUnknown := !strings.Contains(o.junit, `errors="0"`)
-			require.Equal(t, isUnknown, o.failed)
-			if isUnknown {
+			// On a busy machine, so short a hunt may not reach its required faults. The job must then fail, and
+			// pass with more time, as its message advises.
+			for strings.Contains(o.junit, "needs about --budget") && r.budget < 8*smallestBudget {
+				require.True(t, o.failed)
+				require.Contains(t, o.junit, `failures="0" errors="1"`)
 				require.Contains(t, o.junit, "found no violation")
+				longer := 2 * r.budget
+				r = newRunner(t, bin, false)
+				r.budget = longer
+				o = job(r)
 			}
+
+			require.False(t, o.failed)
+			require.Contains(t, o.junit, `failures="0" errors="0"`)
+			require.Regexp(t, `^\*\*Valid`, o.summary)
+			require.NotEmpty(t, r.reports(o))
 		})
 		t.Run(server+"/Broken", func(t *testing.T) {
 			r := newRunner(t, bin, true)
