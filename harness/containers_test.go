@@ -3,9 +3,6 @@
 package harness_test
 
 import (
-	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -20,6 +17,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/testscope"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/dev/testprogram"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -31,12 +29,7 @@ func agentBinary(t *testing.T) string {
 		t.Skipf("needs Docker: %v", err)
 	}
 
-	path := filepath.Join(t.TempDir(), "senkei-agent")
-	build := exec.Command("go", "build", "-o", path, "senkei/cmd/senkei-agent")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0") // its container has no libraries
-	out, err := build.CombinedOutput()
-	require.NoError(t, err, string(out))
-	return path
+	return testprogram.Build(t, "senkei/cmd/senkei-agent")
 }
 
 // recordOn runs a test of the reference node on the runtime that test.Runtime names, and returns its operations. The

@@ -16,6 +16,7 @@ import (
 
 	"senkei/internal/base/testscope"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/dev/testprogram"
 	"senkei/internal/run/runsetup"
 )
 
@@ -37,26 +38,10 @@ func seededRand(t *testing.T) *rand.Rand {
 	return rand.New(rand.NewPCG(seed, 0))
 }
 
-// buildDir receives the senkei binary, if a test needs one.
-var buildDir string
-
-// buildSenkei builds the command once for all tests, as make does.
-var buildSenkei = sync.OnceValues(func() (string, error) {
-	path := filepath.Join(buildDir, "senkei")
-	build := exec.Command("go", "build", "-ldflags=-s -w", "-o", path, ".")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%w: %s", err, out)
-	}
-	return path, nil
-})
-
 // builtSenkei returns the path of a real senkei binary, which a test can kill and measure.
 func builtSenkei(t *testing.T) string {
 	testlevel.Slow(t, testlevel.Process)
-	path, err := buildSenkei()
-	require.NoError(t, err)
-	return path
+	return testprogram.Build(t, "senkei/cmd/senkei")
 }
 
 // liveRun returns a command that runs local processes for a few seconds, and keeps its files under store.

@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"senkei/harness/cluster/live"
 	"senkei/harness/systems/node"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/dev/testprogram"
 	"senkei/internal/run/hunt"
 	"senkei/internal/run/runsetup"
 )
@@ -23,8 +23,7 @@ func quarry(t *testing.T, bug string) []string {
 	testlevel.Slow(t, testlevel.Build)
 	const source = "../../internal/run/hunt/testdata/quarry"
 	dir := t.TempDir()
-	out, err := exec.Command("go", "build", "-o", dir, source).CombinedOutput()
-	require.NoError(t, err, "%s", out)
+	testprogram.BuildIn(t, dir, "senkei/internal/run/hunt/testdata/quarry")
 	return []string{
 		"--system", source + "/quarry.yaml", "--binary", "quarry=" + filepath.Join(dir, "quarry"), "--set", "bug=" + bug,
 		"--runtime", "local", "--seed", "1", "--store", filepath.Join(dir, "store"),

@@ -15,6 +15,7 @@ import (
 )
 
 func TestFaultsAreHealedHoweverACommandIsCutOff(t *testing.T) {
+	binary := builtSenkei(t)
 	commands := map[string][]string{
 		"run":        {"run", "--system", "live.yaml", "--schedule", "faults.yaml", "--time", "10m", "--rate", "20"},
 		"faults try": {"faults", "try", "--system", "live.yaml"},
@@ -55,7 +56,7 @@ faults:
 				output, input, err := os.Pipe()
 				require.NoError(t, err)
 				defer output.Close()
-				cmd := exec.Command(builtSenkei(t), args...)
+				cmd := exec.Command(binary, args...)
 				cmd.Dir, cmd.Stdout, cmd.Stderr = s.folder, input, input
 				cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 				require.NoError(t, cmd.Start())

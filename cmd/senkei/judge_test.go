@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"html"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/dev/testprogram"
 	"senkei/internal/maelstrom/workload"
 	"senkei/workloads"
 )
@@ -68,9 +68,7 @@ func TestRunAndCheckAgreeOnEveryWorkload(t *testing.T) {
 
 func TestRunAndCheckAgreeOnEveryMaelstromWorkload(t *testing.T) {
 	testlevel.Slow(t, testlevel.Build)
-	node := filepath.Join(t.TempDir(), "node.exe")
-	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", node, "senkei/examples/maelstrom").CombinedOutput()
-	require.NoError(t, err, "%s", out)
+	node := testprogram.Build(t, "senkei/examples/maelstrom")
 	for _, name := range workload.Names() {
 		t.Run(name, func(t *testing.T) {
 			command := strings.Fields("maelstrom test --node-count 1 --concurrency 2 --time-limit 2 --rate 100 " +

@@ -16,6 +16,7 @@ import (
 	"senkei/harness/report"
 	"senkei/harness/simulation"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/dev/testprocess"
 )
 
 // TestMain lets the test binary act as senkei, because campaigns and matrices start their own
@@ -25,13 +26,7 @@ func TestMain(m *testing.M) {
 	if hasCommand || filepath.Base(os.Args[0]) == "senkei" {
 		os.Exit(execute(context.Background(), os.Args[1:], os.Stdout, os.Stderr))
 	}
-	var err error
-	if buildDir, err = os.MkdirTemp("", "senkei-test-"); err != nil {
-		panic(err)
-	}
-	code := m.Run()
-	_ = os.RemoveAll(buildDir)
-	os.Exit(code)
+	os.Exit(testprocess.Run(m))
 }
 
 func TestSweepOutputIsIndependentOfJobs(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/dev/testprogram"
 )
 
 var (
@@ -63,10 +63,7 @@ var challenges = []challenge{
 type programs struct{ senkei, node string }
 
 func build(t *testing.T) programs {
-	dir := t.TempDir()
-	output, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", dir, "senkei/cmd/senkei", ".").CombinedOutput()
-	require.NoError(t, err, "%s", output)
-	return programs{filepath.Join(dir, "senkei"), filepath.Join(dir, "maelstrom")}
+	return programs{testprogram.Build(t, "senkei/cmd/senkei"), testprogram.Build(t, "senkei/examples/maelstrom")}
 }
 
 // result is the outcome of one run.

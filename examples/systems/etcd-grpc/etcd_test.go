@@ -5,13 +5,13 @@ import (
 	"bytes"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/systems/declared"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/dev/testprogram"
 )
 
 func TestDescriptionIsShort(t *testing.T) {
@@ -28,9 +28,7 @@ func TestOnlySerializableReadsAreStale(t *testing.T) {
 	if _, err := exec.LookPath("etcd"); err != nil {
 		t.Skip("etcd is not installed")
 	}
-	senkei := filepath.Join(t.TempDir(), "senkei")
-	built, err := exec.Command("go", "build", "-o", senkei, "senkei/cmd/senkei").CombinedOutput()
-	require.NoError(t, err, "%s", built)
+	senkei := testprogram.Build(t, "senkei/cmd/senkei")
 
 	t.Run("check", func(t *testing.T) {
 		t.Parallel()

@@ -17,6 +17,7 @@ import (
 
 	"senkei/harness/systems/declared"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/dev/testprogram"
 )
 
 func TestDescriptionIsShort(t *testing.T) {
@@ -66,9 +67,7 @@ func TestOnlyAsynchronousReplicationLosesWrites(t *testing.T) {
 		t.Skip("postgresql is not installed")
 	}
 	dir := t.TempDir()
-	senkei := filepath.Join(dir, "senkei")
-	built, err := exec.Command("go", "build", "-o", senkei, "senkei/cmd/senkei").CombinedOutput()
-	require.NoError(t, err, "%s", built)
+	senkei := testprogram.BuildIn(t, dir, "senkei/cmd/senkei")
 
 	var outcomes [2]outcome
 	var failures [2]error

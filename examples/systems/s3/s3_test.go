@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/dev/testprogram"
 )
 
 // Fake credentials. Each contains the word "confidential", which must not appear in any output.
@@ -34,9 +35,7 @@ type tester struct {
 }
 
 func newTester(t *testing.T, token string) tester {
-	binary := filepath.Join(t.TempDir(), "senkei")
-	built, err := exec.Command("go", "build", "-o", binary, "senkei/cmd/senkei").CombinedOutput()
-	require.NoError(t, err, "%s", built)
+	binary := testprogram.Build(t, "senkei/cmd/senkei")
 	return tester{binary, append(os.Environ(),
 		"AWS_ACCESS_KEY_ID="+accessKey, "AWS_SECRET_ACCESS_KEY="+secretKey, "AWS_SESSION_TOKEN="+token)}
 }

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/dev/testprogram"
 	"senkei/senkeitest/storetest"
 )
 
@@ -65,9 +66,7 @@ const campaign = "{name: pair, simulations: [{system: pair.yaml, profile: relaps
 
 func TestEveryCommandAgreesOnEveryFailure(t *testing.T) {
 	testlevel.Slow(t, testlevel.Build)
-	senkei := filepath.Join(t.TempDir(), "senkei")
-	out, err := exec.Command("go", "build", "-o", senkei, "senkei/cmd/senkei").CombinedOutput()
-	require.NoError(t, err, "%s", out)
+	senkei := testprogram.Build(t, "senkei/cmd/senkei")
 	play := func(c command, f failure) {
 		t.Run(c.name+"/"+f.name, func(t *testing.T) { playCell(t, senkei, c, f) })
 	}

@@ -20,6 +20,7 @@ import (
 	"senkei/harness/cluster/docker"
 	"senkei/harness/cluster/faultfs"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/dev/testprogram"
 	"senkei/workloads"
 )
 
@@ -41,10 +42,9 @@ type project string
 
 func buildProject(t *testing.T) project {
 	folder := t.TempDir()
-	build := exec.Command("go", "build", "-o", folder, "./server", "senkei/cmd/senkei", "senkei/cmd/senkei-agent")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	out, err := build.CombinedOutput()
-	require.NoError(t, err, "%s", out)
+	for _, pkg := range []string{"senkei/internal/dev/defects/server", "senkei/cmd/senkei", "senkei/cmd/senkei-agent"} {
+		testprogram.BuildIn(t, folder, pkg)
+	}
 	return project(folder)
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"senkei/harness/cluster/docker"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/dev/testprogram"
 )
 
 func run(t *testing.T, name string, args ...string) string {
@@ -36,9 +37,9 @@ func TestAnImageThatStartsAsRootAndGivesThatUpServesThroughAKill(t *testing.T) {
 	require.Contains(t, run(t, "docker", "run", "--rm", "like-official/redis", "sh", "-c", "id -u"), "0\n")
 
 	dir := t.TempDir()
-	senkei, schedule := filepath.Join(dir, "senkei"), filepath.Join(dir, "schedule.yaml")
-	run(t, "go", "build", "-o", senkei, "senkei/cmd/senkei")
-	run(t, "go", "build", "-o", senkei+"-agent", "senkei/cmd/senkei-agent")
+	senkei := testprogram.BuildIn(t, dir, "senkei/cmd/senkei")
+	testprogram.BuildIn(t, dir, "senkei/cmd/senkei-agent")
+	schedule := filepath.Join(dir, "schedule.yaml")
 	require.NoError(t, os.WriteFile(schedule, []byte("- {at: 2s, for: 1s, fault: kill, targets: all}\n"), 0o644))
 	said := run(t, senkei, "run", "--system", "redis.yaml", "--runtime", "docker", "--schedule", schedule, "--time", "6s",
 		"--clients", "3", "--rate", "50", "--store", filepath.Join(dir, "store"))
