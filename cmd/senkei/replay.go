@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"io"
 	"runtime"
 	"time"
@@ -14,12 +15,13 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/recording"
+	"senkei/internal/run/replay"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 )
 
-// This file implements "senkei replay" and "senkei run --replay". Package recording tells the kind of the run. Each
-// kind has a file that replays and shrinks it: replay_live.go, replay_plan.go and virtual.go.
+// This file implements "senkei replay" and "senkei run --replay". Package replay does the work. What a replay prints
+// depends on the kind of the run: see replay_live.go, replay_simulated.go and replay_plan.go.
 
 // replayFlags are the flags of the commands that replay or shrink a run.
 type replayFlags struct {
@@ -125,11 +127,11 @@ func (f *replayFlags) replay(cmd *cobra.Command, what string) error {
 	case f.debug != "":
 		return f.replayInDebugger(cmd, run)
 	case run.Kind == recording.Live:
-		return f.replayLive(cmd, run)
+		return f.withSession(cmd, run, f.replayLive)
 	case run.Kind == recording.Planned:
 		return f.withPlan(cmd, run, f.replayPlan)
 	}
-	return f.withSearch(cmd, run, f.replaySimulated)
+	return f.withSession(cmd, run, f.replaySimulated)
 }
 
 func (f *replayFlags) checkRanges() error {
@@ -157,7 +159,7 @@ func (f *replayFlags) checkMode(cmd *cobra.Command, playsSeeds bool) error {
 }
 
 // open opens a run, and refuses the flags that do not apply to its kind.
-func (f *replayFlags) open(cmd *cobra.Command, what string) (*recording.Run, error) {
+func (f *replayFlags) open(cmd *cobra.Command, what string) (*recording.Recording, error) {
 	f.chooseOutput(cmd)
 	run, err := recording.Open(what, f.given)
 	if err != nil {
@@ -185,7 +187,33 @@ func (f *replayFlags) open(cmd *cobra.Command, what string) (*recording.Run, err
 		f.limits.validate())
 }
 
-func (f *replayFlags) progress(line string) { printLine(f.out, "%s", line) }
+// withSession builds the store of run, and passes the session to use. If the nodes run in this process, and this binary
+// lacks their bug, another one runs cmd.
+func (f *replayFlags) withSession(
+	cmd *cobra.Command, run *recording.Recording, use func(*cobra.Command, *replay.Session) error,
+) error {
+	if run.Kind == recording.Planned {
+		return f.withPlanSession(cmd, run, use)
+	}
+
+	options := runnerOptions(f.out, f.store, f.limits)
+	options.Progress = func(line string) { printLine(f.out, "%s", line) } // a countdown may take the place of f.out
+
+	session, err := replay.Open(cmd.Context(), run, replay.Options{
+		Options:     options,
+		Aside:       func(line string) { printLine(cmd.ErrOrStderr(), "%s", line) },
+		JudgeBranch: f.limits.judgeWithoutReports,
+		Jobs:        cmp.Or(f.jobs, runtime.NumCPU()),
+	})
+	if errors.Is(err, runcommand.ErrBugNotBuilt) {
+		return rerunWithBug(cmd, run.Test.Bug, cmd.Flags().Args()...)
+	}
+	if err != nil {
+		return err
+	}
+	defer session.Close()
+	return use(cmd, session)
+}
 
 func (f *replayFlags) chooseOutput(cmd *cobra.Command) {
 	f.out = cmd.OutOrStdout()

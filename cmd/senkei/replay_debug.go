@@ -7,21 +7,22 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/internal/run/recording"
+	"senkei/internal/run/replay"
 	"senkei/internal/virtual/delve"
-	"senkei/internal/virtual/search"
 )
 
 // stopTolerance is how far from --at a stop may be without an explanation.
 const stopTolerance = 10 * time.Millisecond
 
 // replayInDebugger implements "senkei replay --debug". It gives no verdict.
-func (f *replayFlags) replayInDebugger(cmd *cobra.Command, run *recording.Run) error {
+func (f *replayFlags) replayInDebugger(cmd *cobra.Command, run *recording.Recording) error {
 	path, err := delve.Find(cmd.Context())
 	if err != nil {
 		return err
 	}
-	return f.withSearch(cmd, run, func(cmd *cobra.Command, s *search.Search, recorded *search.Run) error {
-		build, stop, err := s.PrepareDebug(cmd.Context(), recorded, f.debug, f.at)
+	return f.withSession(cmd, run, func(cmd *cobra.Command, s *replay.Session) error {
+		recorded := s.Recorded
+		build, stop, err := s.Simulator.PrepareDebug(cmd.Context(), recorded, f.debug, f.at)
 		if err != nil {
 			return err
 		}
@@ -47,7 +48,7 @@ func (f *replayFlags) replayInDebugger(cmd *cobra.Command, run *recording.Run) e
 			defer debuggerOwnsCtrlC.Store(false)
 			return session.Attach(ctx, pid)
 		}
-		digest, err := build.Debug(cmd.Context(), recorded.Test, recorded.Schedule, stop, attach)
+		digest, err := build.Debug(cmd.Context(), recorded.Spec, stop, attach)
 		if err == nil && !f.printCourse(recorded, digest) {
 			printLine(f.out, "That is expected if you killed the node, or changed a variable.")
 		}

@@ -23,8 +23,8 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/sweep"
 	"senkei/internal/run/binaries"
-	"senkei/internal/run/proof"
 	"senkei/internal/run/recording"
+	"senkei/internal/run/replay"
 	"senkei/node/bugs"
 	"senkei/workloads"
 )
@@ -34,7 +34,7 @@ import (
 
 // withPlan loads the plan of run, and passes it to use. If this binary lacks the plan's bug, another one runs cmd.
 func (f *replayFlags) withPlan(
-	cmd *cobra.Command, run *recording.Run, use func(*cobra.Command, simulation.Failure, workloads.Workload) error,
+	cmd *cobra.Command, run *recording.Recording, use func(*cobra.Command, simulation.Failure, workloads.Workload) error,
 ) error {
 	given, w, err := f.loadFailure(run)
 	if err != nil {
@@ -54,7 +54,7 @@ func (f *replayFlags) withPlan(
 }
 
 // loadFailure returns the plan of run, and its workload. The plan of a seed has no recorded outcome.
-func (f *replayFlags) loadFailure(run *recording.Run) (simulation.Failure, workloads.Workload, error) {
+func (f *replayFlags) loadFailure(run *recording.Recording) (simulation.Failure, workloads.Workload, error) {
 	what := run.Plan
 	profile, w, err := f.resolve()
 	if err != nil {
@@ -91,7 +91,7 @@ func (f *replayFlags) loadFailure(run *recording.Run) (simulation.Failure, workl
 }
 
 // readPlan reads the plan of run from its file, or else takes that of the known bug that run names.
-func readPlan(run *recording.Run) (simulation.Failure, error) {
+func readPlan(run *recording.Recording) (simulation.Failure, error) {
 	if run.Dir != "" {
 		return usage.ReadFile(run.Plan, "a failure.json or a seed", simulation.ReadFailure)
 	}
@@ -142,31 +142,16 @@ func (f *replayFlags) replayPlan(cmd *cobra.Command, given simulation.Failure, w
 	return result.print(cmd, f.json)
 }
 
-// withPlanTrial passes to use the trial of a failed plan. Its operations and faults stay, and each seed draws new
-// latencies and timeouts.
-func (f *replayFlags) withPlanTrial(cmd *cobra.Command, run *recording.Run, use trialFunc) error {
+// withPlanSession is withSession for a failed plan.
+func (f *replayFlags) withPlanSession(
+	cmd *cobra.Command, run *recording.Recording, use func(*cobra.Command, *replay.Session) error,
+) error {
 	return f.withPlan(cmd, run, func(_ *cobra.Command, given simulation.Failure, w workloads.Workload) error {
-		failure := run.Failure()
-		if f.planRun == "" || failure == "" {
+		if f.planRun == "" || run.Target().IsZero() {
 			return usage.Errorf("--seeds needs the directory of a failed run; `%s` records one if the plan fails",
 				cmdline.Senkei("replay", run.Name()))
 		}
-		before, err := run.Dir.ReadReplays()
-		if err != nil {
-			return err
-		}
-		again := simulation.Run(given.Plan, w, f.options())
-		repeat := proof.NewPlanTry(given.Plan, again, failure)
-		isExact := given.Hash == simulation.FormatHash(again.Hash)
-		play := func(_ context.Context, seed uint64) (proof.Try, error) {
-			plan := given.Plan
-			plan.Seed = seed
-			return proof.NewPlanTry(plan, simulation.Run(plan, w, f.options()), failure), nil
-		}
-		return use(proof.Trial{
-			Failure: failure, Before: before, IsFailingBuild: repeat.CameBack && (isExact || before.Found == 0),
-			Repeat: &repeat, Play: play, Keep: run.Dir.WriteReplays,
-		}, time.Now())
+		return use(cmd, replay.OpenPlan(run, given, w, f.options()))
 	})
 }
 
@@ -219,7 +204,7 @@ func showShrinking(ctx context.Context, errs io.Writer, options *simulation.Opti
 // shrinkPlan minimizes a failed simulation: it searches for a smaller plan that still fails in the same way. It
 // saves the smaller plan in a run directory, and prints its steps.
 func (f *replayFlags) shrinkPlan(cmd *cobra.Command, given simulation.Failure, w workloads.Workload) error {
-	ctx, cancel := context.WithTimeout(cmd.Context(), cmp.Or(f.within, shrinkPlanTime))
+	ctx, cancel := context.WithTimeout(cmd.Context(), f.within)
 	defer cancel()
 	began := time.Now()
 	options := f.options()

@@ -21,20 +21,14 @@ import (
 	"senkei/internal/batch/tally"
 	"senkei/internal/run/proof"
 	"senkei/internal/run/recording"
-	"senkei/internal/virtual/search"
+	"senkei/internal/run/replay"
 )
 
-// This file implements "senkei replay --seeds" and --save. Package proof has the rule, and each kind of run supplies a
-// trial.
+// This file implements "senkei replay --seeds" and --save. Package replay prepares the trial, and package proof has
+// the rule.
 
 // autoSeeds is the value of a bare --seeds.
 const autoSeeds = "auto"
-
-// The default budgets of a bare --seeds.
-const (
-	seedsSimulatedTime = 10 * time.Minute
-	seedsLiveTime      = 30 * time.Minute
-)
 
 // replayOperand returns the run among the arguments, and the value of --seeds. That value is optional, so pflag takes
 // the 40 of "--seeds 40" for an argument.
@@ -71,7 +65,7 @@ func parseTrialSeeds(text string) (proof.Limits, error) {
 }
 
 // replaySeeds runs the trial of a run or a scenario, and saves the scenario if asked to.
-func (f *replayFlags) replaySeeds(cmd *cobra.Command, run *recording.Run) error {
+func (f *replayFlags) replaySeeds(cmd *cobra.Command, run *recording.Recording) error {
 	if cmd.Flags().Changed("tries") && cmp.Or(f.seeds, autoSeeds) == autoSeeds {
 		f.seeds = strconv.Itoa(f.tries)
 	}
@@ -83,7 +77,7 @@ func (f *replayFlags) replaySeeds(cmd *cobra.Command, run *recording.Run) error 
 	switch {
 	case run.ChangesRuntime():
 		return usage.Errorf("rates on different runtimes cannot be compared; omit --runtime")
-	case run.Kind != recording.Planned && run.Failure() == "":
+	case run.Kind != recording.Planned && run.Target().IsZero():
 		return usage.Errorf("%s shows no failure; name the run that failed", run.Dir)
 	}
 	if f.save != "" && f.seeds == "" {
@@ -94,40 +88,22 @@ func (f *replayFlags) replaySeeds(cmd *cobra.Command, run *recording.Run) error 
 	if latest, err := filepath.EvalSymlinks(filepath.Join(f.store, "latest")); err == nil {
 		defer f.markLatest(cmd, harness.Dir(latest)) // so that the same command works before and after the fix
 	}
-	prove := func(trial proof.Trial, began time.Time) error {
-		budget := seedsSimulatedTime
-		if run.Kind == recording.Live {
-			budget = seedsLiveTime
-		}
-		if f.within > 0 || limits == (proof.Limits{}) {
-			limits.Deadline = began.Add(cmp.Or(f.within, budget))
-		}
-		trial.Known = run.Known
-		return f.prove(cmd, run, trial, limits)
+
+	// A given number of seeds takes as long as it takes.
+	o := replay.TrialOptions{Budget: f.within, NeedsScenario: f.save != ""}
+	if limits == (proof.Limits{}) {
+		o.Budget = cmp.Or(f.within, replay.TrialTime(run))
 	}
-	switch {
-	case run.Kind == recording.Live:
-		return f.withLiveTrial(cmd, run, prove)
-	case run.Kind == recording.Planned:
-		return f.withPlanTrial(cmd, run, prove)
-	case run.Scenario != nil:
-		return f.withScenarioTrial(cmd, run, prove)
-	}
-	return f.withSearch(cmd, run, func(cmd *cobra.Command, s *search.Search, recorded *search.Run) error {
-		began := time.Now()
-		s.Jobs = min(s.Jobs, f.jobs)
-		trial, err := s.Trial(cmd.Context(), run, recorded, cmp.Or(f.within, seedsSimulatedTime)/4)
+	return f.withSession(cmd, run, func(cmd *cobra.Command, s *replay.Session) error {
+		trial, err := s.Trial(cmd.Context(), o)
 		if err != nil {
 			return err
 		}
-		return prove(trial, began)
+		return f.prove(cmd, run, trial, limits)
 	})
 }
 
-// A trialFunc runs a trial. The budget counts from the given time, at which the store had been built.
-type trialFunc func(trial proof.Trial, began time.Time) error
-
-func (f *replayFlags) prove(cmd *cobra.Command, run *recording.Run, trial proof.Trial, limits proof.Limits) error {
+func (f *replayFlags) prove(cmd *cobra.Command, run *recording.Recording, trial *proof.Trial, limits proof.Limits) error {
 	result, err := f.runTrial(cmd, run, trial, limits)
 	if err != nil {
 		return err
@@ -149,7 +125,9 @@ func (f *replayFlags) prove(cmd *cobra.Command, run *recording.Run, trial proof.
 }
 
 // runTrial runs a trial, and shows its progress. Tries on real nodes are slow and all kept, so each gets a line.
-func (f *replayFlags) runTrial(cmd *cobra.Command, run *recording.Run, trial proof.Trial, limits proof.Limits) (*proof.Result, error) {
+func (f *replayFlags) runTrial(
+	cmd *cobra.Command, run *recording.Recording, trial *proof.Trial, limits proof.Limits,
+) (*proof.Result, error) {
 	line := newStatusLine(cmd.ErrOrStderr())
 	defer line.erase()
 	began := time.Now()
@@ -163,7 +141,7 @@ func (f *replayFlags) runTrial(cmd *cobra.Command, run *recording.Run, trial pro
 		}
 		switch {
 		case run.Kind == recording.Live:
-			printLine(f.out, "  %s: %s  %s", position, describeTry(r.Tries[n-1], trial.Failure != ""), r.Tries[n-1].Dir)
+			printLine(f.out, "  %s: %s  %s", position, describeTry(r.Tries[n-1], !trial.Target.IsZero()), r.Tries[n-1].Dir)
 		case line.width > 0 || time.Since(shown) > 10*time.Second:
 			shown = time.Now()
 			line.redraw(fmt.Sprintf("  Run %s: the failure came back in %d", position, r.Now.Found))
@@ -172,11 +150,11 @@ func (f *replayFlags) runTrial(cmd *cobra.Command, run *recording.Run, trial pro
 }
 
 // proofText returns the verdict on a fix, with the next step.
-func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Run, r *proof.Result) *verdictText {
+func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Recording, r *proof.Result) *verdictText {
 	verdict := r.Verdict()
 	v := newVerdictText(verdict.Status, verdictWord(verdict.Status), verdict.Summary)
 	v.add(rankEssential, "%s", strings.TrimSpace(r.String()+" "+verdict.Reason))
-	v.add(rankExplanation, "The failure: %s", run.Failure())
+	v.add(rankExplanation, "The failure: %s", run.Target().Line)
 	v.addTrialNotes(r)
 	isInTheWay := verdict.Status == checker.Invalid || r.Starves() || r.MayHideFailure() || r.Tally().Total().Undecided > 0
 	example := r.Example()
@@ -256,7 +234,7 @@ func (f *replayFlags) saveOutput() harness.Output {
 	return harness.Output{Flag: "--save", Path: f.save, Mark: recording.ScenarioMark}
 }
 
-func (f *replayFlags) checkSave(run *recording.Run) error {
+func (f *replayFlags) checkSave(run *recording.Recording) error {
 	switch {
 	case f.save == "":
 		return nil
@@ -276,7 +254,7 @@ func (f *replayFlags) checkSave(run *recording.Run) error {
 }
 
 // saveScenario writes the run's scenario to the file of --save, if its rate is known.
-func (f *replayFlags) saveScenario(cmd *cobra.Command, run *recording.Run) (saved bool, _ error) {
+func (f *replayFlags) saveScenario(cmd *cobra.Command, run *recording.Recording) (saved bool, _ error) {
 	s, err := run.KeptScenario()
 	if err != nil || s == nil || s.Before.Found == 0 {
 		return false, err

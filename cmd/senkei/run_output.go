@@ -68,7 +68,7 @@ func printServices(out io.Writer, s systems.System) {
 	}
 }
 
-// runPrinter is the runsetup.Observer that prints a run's progress.
+// runPrinter is the experiment.Observer that prints a run's progress.
 type runPrinter struct {
 	out   io.Writer
 	meter *runProgress

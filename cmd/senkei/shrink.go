@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -13,24 +15,19 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/harness"
+	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/sweep"
 	"senkei/internal/check/signature"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/hunt"
 	"senkei/internal/run/recording"
+	"senkei/internal/run/replay"
 	"senkei/internal/run/runsetup"
-	"senkei/internal/run/systems"
-	"senkei/internal/virtual/search"
+	"senkei/internal/run/shrink"
 	"senkei/nemesis"
-)
-
-// The default time limits of "senkei shrink".
-const (
-	shrinkPlanTime      = time.Minute
-	shrinkSimulatedTime = 5 * time.Minute
-	shrinkLiveTime      = 30 * time.Minute
 )
 
 // shrinkRunsMax bounds --runs.
@@ -56,17 +53,23 @@ tries each smaller schedule on several seeds. In a plan, it drops single operati
 			}
 			f.setKnown(cmd)
 			run, err := f.open(cmd, args[0])
-			switch {
-			case err != nil:
+			if err != nil {
 				return err
-			case run.Kind == recording.Live:
-				return f.shrinkLive(cmd.Context(), cmd.OutOrStdout(), run)
+			}
+			f.within = cmp.Or(f.within, replay.ShrinkTime(run))
+
+			switch {
 			case run.Kind == recording.Planned && len(f.known) > 0:
 				return usage.Errorf("a plan always keeps its first failure; omit --known")
 			case run.Kind == recording.Planned:
 				return f.withPlan(cmd, run, f.shrinkPlan)
 			}
-			return f.withSearch(cmd, run, f.shrinkSimulated)
+
+			small, err := f.shrink(cmd, run)
+			if err != nil || small == nil || run.Kind == recording.Live || f.json {
+				return err
+			}
+			return checkResult{Result: small.Result}.print(cmd, false)
 		},
 	}
 	f.addFlags(cmd)
@@ -95,29 +98,81 @@ func (h *huntFlags) shrinkFound(cmd *cobra.Command, out io.Writer, o hunt.Outcom
 		printLine(asCode(out), "To shrink it, which may take %v: %s", o.Shrinking.Estimate, f.shrinkCommandLine(o.Run))
 		return
 	}
+
 	run, err := recording.Open(string(o.Run), runsetup.Options{Pack: h.Pack, ComposeAllow: h.ComposeAllow})
-	switch {
-	case err != nil:
-	case run.Kind == recording.Live:
-		f.store = filepath.Join(string(o.Run), "shrink")
-		ctx, cancel := context.WithTimeout(cmd.Context(), f.within)
-		defer cancel()
-		err = f.shrinkLive(ctx, out, run)
-	default:
-		err = f.withSearch(cmd, run, func(cmd *cobra.Command, s *search.Search, found *search.Run) error {
-			_, err := f.shrinkFaults(cmd, s, found)
-			return err
-		})
+	if err == nil {
+		if run.Kind == recording.Live {
+			f.store = filepath.Join(string(o.Run), "shrink")
+		}
+		_, err = f.shrink(cmd, run)
 	}
 	if _, isPrinted := errors.AsType[exitStatus](err); err != nil && !isPrinted {
 		printLine(out, "The run was not shrunk: %v", err)
 	}
 }
 
-// appliedFaults returns the faults that came into force in a run. It returns none if they cannot be read.
-func appliedFaults(dir harness.Dir) nemesis.Schedule {
-	applied, _ := dir.Schedule(systems.FaultKinds())
-	return slices.DeleteFunc(applied, func(s nemesis.Step) bool { return s.Fault == nil })
+// shrink shrinks a run that is no plan for f.within, and prints the faults that are left. It returns the smallest run,
+// unless there is none, or another senkei has done the work.
+func (f *replayFlags) shrink(cmd *cobra.Command, run *recording.Recording) (small *experiment.Run, _ error) {
+	run.Known = f.known
+	if err := replay.CheckShrinkable(run); err != nil {
+		return nil, err
+	}
+
+	err := f.withSession(cmd, run, func(cmd *cobra.Command, s *replay.Session) error {
+		stop := f.showShrinkCountdown(f.within)
+		result, err := s.Shrink(cmd.Context(), f.within, f.shrinkRuns)
+		stop()
+		if err != nil {
+			return err
+		}
+		small = result.Best
+
+		for _, r := range result.Overstayed {
+			printLine(f.out, "Warning: %s. The run is in %s", r.BriefReason(), r.Dir)
+		}
+		if run.Kind == recording.Live {
+			return f.printShrunkLive(cmd, s, result)
+		}
+		if !result.IsSmallerThan(s.Recorded) {
+			return f.reportUnshrunk(cmd.OutOrStdout(), summarizeShrunk(result))
+		}
+		return f.reportShrunk(cmd.Context(), cmd.OutOrStdout(), run.Dir, summarizeShrunk(result))
+	})
+	return small, err
+}
+
+// summarizeShrunk returns a result in the form of --json.
+func summarizeShrunk(r shrink.Result) sweep.Shrunk {
+	summary := sweep.Shrunk{Runs: r.Runs, Stopped: r.Stopped, Signature: r.Target, Others: r.Others}
+	if r.Best != nil {
+		summary.Dir = string(r.Best.Dir)
+		summary.Text = cmp.Or(r.Best.Result.Checks.Summary, r.Best.BriefReason())
+	}
+	return summary
+}
+
+// printShrunkLive reports on shrinking a run on real nodes, and bundles the smaller run.
+func (f *replayFlags) printShrunkLive(cmd *cobra.Command, s *replay.Session, r shrink.Result) error {
+	original := s.Recording.Dir
+	if err := f.reportShrunk(cmd.Context(), cmd.OutOrStdout(), original, summarizeShrunk(r)); err != nil {
+		return err
+	}
+
+	switch {
+	case r.Best == nil && r.Stopped == "":
+		printLine(asCode(f.out), "%s To see how often the whole run fails: %s", r.ExplainNone(), cmdline.Senkei("replay", original))
+	case r.Best == nil:
+		printLine(asCode(f.out), "%s To go on: %s", r.ExplainNone(), f.shrinkCommandLine(original))
+	case r.Stopped != simulation.Interrupted:
+		if err := s.Bundle(r); err != nil {
+			return err
+		}
+		printLine(asCode(f.out), "To try it on another %s/%s machine, copy that folder and run its reproduce.sh.",
+			runtime.GOOS, runtime.GOARCH)
+		return nil
+	}
+	return exitStatus(exitUnknown)
 }
 
 // faultLines returns a line for each applied fault. A maintenance request without an undo stands at the time when it was
@@ -154,12 +209,12 @@ func faultLines(faults nemesis.Schedule) (lines []string) {
 }
 
 // reportShrunk prints the faults of a smaller run that is no plan, and adds them to the bug report of the original.
-func (f *replayFlags) reportShrunk(
-	ctx context.Context, stdout io.Writer, original harness.Dir, s sweep.Shrunk, faults nemesis.Schedule,
-) error {
+func (f *replayFlags) reportShrunk(ctx context.Context, stdout io.Writer, original harness.Dir, s sweep.Shrunk) error {
 	if s.Dir == "" {
 		return f.finishShrunk(stdout, s)
 	}
+
+	faults := shrink.AppliedFaults(harness.Dir(s.Dir))
 	lines := []string{fmt.Sprintf("Shrunk to %s in %s:", textfmt.Count(len(faults), "fault"), textfmt.Count(s.Runs, "run"))}
 	lines = append(lines, faultLines(faults)...)
 	if t, _ := harness.Dir(s.Dir).ReadTest(); len(t.Chosen) > 0 { // the run has just been judged

@@ -13,6 +13,8 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/sweep"
+	"senkei/internal/run/experiment"
+	"senkei/internal/run/experiment/simrunner"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
@@ -92,28 +94,30 @@ func (f *simFlags) runVirtualSweep(cmd *cobra.Command) error {
 	if f.Workload == workloads.Register().Name { // f.Args leaves it out
 		f.virtualArgs = append(f.virtualArgs, givenFlags(cmd, "--workload")...)
 	}
-	options := searchOptions(errs, f.store, f.limits)
-	options.Jobs = f.jobs
-	options.Cover = f.cover != ""
+	loop := &experiment.Loop{Jobs: f.jobs}
 	if f.worker >= 0 {
 		w.Offset, w.Stride = uint64(f.worker), uint64(f.jobs)
-		options.Jobs = 1
+		loop.Jobs = 1
 	}
+
 	printBuilding(errs, sys)
-	s, err := search.New(ctx, sys, f.Bug, options)
+	options := simrunner.Options{Options: runnerOptions(errs, f.store, f.limits), Cover: f.cover != "", ReviewsKeptRuns: true}
+	s, err := simrunner.New(ctx, sys, w.Setup.Test, options)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
+	loop.Runner = s
+
 	if f.worker >= 0 {
 		out := json.NewEncoder(cmd.OutOrStdout())
-		return f.config().WorkVirtual(ctx, s, w, func(r sweep.SeedResult) error { return out.Encode(r) })
+		return f.config().WorkVirtual(ctx, loop, sys, w, func(r sweep.SeedResult) error { return out.Encode(r) })
 	}
 	names := strings.Join(append([]string{f.Workload}, w.OtherWorkloads...), " or ")
 	fmt.Fprintf(errs, "Senkei: seeds %d to %d of %s, profile %s, workload %s, %s\n",
 		w.First, w.Last, sys.Name, f.Profile, names, textfmt.Count(f.jobs, "job"))
 	t, stop := f.followSweep(errs, sweep.Range{First: w.First, Last: w.Last}, 0)
-	err = f.config().WorkVirtual(ctx, s, w, func(r sweep.SeedResult) error {
+	err = f.config().WorkVirtual(ctx, loop, sys, w, func(r sweep.SeedResult) error {
 		t.Add(r)
 		return nil
 	})

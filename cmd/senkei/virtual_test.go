@@ -14,7 +14,7 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/child"
 	"senkei/internal/dev/testlevel"
-	"senkei/internal/virtual/search"
+	"senkei/internal/run/experiment/simrunner"
 )
 
 const goStore = "testdata/gostore/gostore.yaml"
@@ -143,7 +143,7 @@ func TestAReportSaysIfTheReplayDiffers(t *testing.T) {
 		"--set=defect=forget", "--set=erratic=true")
 	result, err := harness.Dir(s.latest()).ReadResult()
 	require.NoError(t, err)
-	require.Contains(t, result.Notes, search.ReplayDiffered)
+	require.Contains(t, result.Notes, simrunner.ReplayDiffered)
 }
 
 func TestAHuntOnVirtualTimeStopsAtAViolation(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"path/filepath"
 	"time"
 
@@ -19,10 +18,12 @@ import (
 	"senkei/internal/batch/tally"
 	"senkei/internal/check/diagnosis"
 	"senkei/internal/check/judge"
+	"senkei/internal/run/experiment"
+	"senkei/internal/run/experiment/simrunner"
 	"senkei/internal/run/recording"
+	"senkei/internal/run/replay"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/systems"
-	"senkei/internal/virtual/search"
 	"senkei/internal/virtual/why"
 )
 
@@ -73,9 +74,9 @@ func (f *replayFlags) why(cmd *cobra.Command, what string) error {
 	if err != nil {
 		return err
 	}
-	return f.withSearch(cmd, run, func(cmd *cobra.Command, s *search.Search, recorded *search.Run) error {
-		recorded.Result = result
-		return f.whySimulated(cmd, s, recorded)
+	return f.withSession(cmd, run, func(cmd *cobra.Command, s *replay.Session) error {
+		s.Recorded.Result = result
+		return f.whySimulated(cmd, s)
 	})
 }
 
@@ -113,45 +114,39 @@ func howToSimulate(dir harness.Dir, t harness.Test) []string {
 	return []string{limit + " To find the failure in a simulation:", hunt.String()}
 }
 
-func (f *replayFlags) whySimulated(cmd *cobra.Command, s *search.Search, run *search.Run) error {
-	ctx, cancel := context.WithTimeout(cmd.Context(), f.within)
-	defer cancel()
-	d, err := f.diagnose(ctx, cmd.ErrOrStderr(), s, run)
-	if errors.Is(err, why.ErrDiffers) {
-		recorded := run
-		if run, err = s.Replay(cmd.Context(), recorded); err != nil {
-			return err
-		}
-		if !run.Result.Failures.HasSymptom(recorded.Result.Signature) {
-			return f.printNoDiagnosis(cmd, recorded, "the run now takes another course, without this failure. That proves no fix. "+
-				fmt.Sprintf("Go back to the sources that failed, or look for it again with: %s --seeds", cmdline.Senkei("replay", recorded.Dir)))
-		}
-		printLine(f.out, "The run took another course, but failed alike. What follows is about %s", run.Dir)
-		d, err = f.diagnose(ctx, cmd.ErrOrStderr(), s, run)
-	}
-	if errors.Is(err, why.ErrDiffers) {
-		return f.printNoDiagnosis(cmd, run, "the run cannot be branched. "+search.ReplayDiffered)
-	}
+func (f *replayFlags) whySimulated(cmd *cobra.Command, s *replay.Session) error {
+	ctx := cmd.Context()
+	folders, err := s.Simulator.Sources(ctx)
 	if err != nil {
 		return err
 	}
+
+	s.SetBudget(f.within)
+	end := s.Loop.Deadline
+	line := showCountdown(cmd.ErrOrStderr(), func() string { return "Branching: at most " + textfmt.TimeLeft(time.Until(end)) })
+	run, d, err := why.Diagnose(ctx, s.Loop, s.Recorded, folders)
+	line.close()
+
+	if run != s.Recorded {
+		printLine(f.out, "The run took another course, but failed alike. What follows is about %s", run.Dir)
+	}
+	switch {
+	case errors.Is(err, why.ErrGone):
+		return f.printNoDiagnosis(cmd, run, "the run now takes another course, without this failure. That proves no fix. "+
+			fmt.Sprintf("Go back to the sources that failed, or look for it again with: %s --seeds", cmdline.Senkei("replay", run.Dir)))
+	case errors.Is(err, why.ErrDiffers):
+		return f.printNoDiagnosis(cmd, run, "the run cannot be branched. "+simrunner.ReplayDiffered)
+	case err != nil:
+		return err
+	}
+
 	if d.Runs > 0 {
 		err = run.Dir.WriteDiagnosis(&d)
 	}
 	if err == nil {
-		_, err = s.Judge(context.WithoutCancel(ctx), run.Dir) // writes the reports
+		_, err = f.limits.judgeQuietly(context.WithoutCancel(ctx), run.Dir) // writes the reports
 	}
 	return cmp.Or(f.printDiagnosis(cmd, run.Dir, run.Result, d), err)
-}
-
-// diagnose branches the run, and shows the time that is left meanwhile.
-func (f *replayFlags) diagnose(ctx context.Context, out io.Writer, s *search.Search, run *search.Run) (diagnosis.Diagnosis, error) {
-	s.Judge = f.limits.judgeWithoutReports
-	defer func() { s.Judge = f.limits.judgeQuietly }()
-	end, _ := ctx.Deadline()
-	line := showCountdown(out, func() string { return "Branching: at most " + textfmt.TimeLeft(time.Until(end)) })
-	defer line.close()
-	return why.Diagnose(ctx, s, run)
 }
 
 func (l *checkLimits) judgeWithoutReports(ctx context.Context, dir harness.Dir) (harness.Result, error) {
@@ -160,7 +155,7 @@ func (l *checkLimits) judgeWithoutReports(ctx context.Context, dir harness.Dir) 
 	return runcommand.Judge(ctx, dir, "", harness.JudgeOptions{Limits: l.checker(), VerdictOnly: true})
 }
 
-func (f *replayFlags) printNoDiagnosis(cmd *cobra.Command, run *search.Run, reason string) error {
+func (f *replayFlags) printNoDiagnosis(cmd *cobra.Command, run *experiment.Run, reason string) error {
 	d := diagnosis.Diagnosis{Found: diagnosis.Nothing, Summary: []string{"Found nothing: " + reason}}
 	return cmp.Or(f.printDiagnosis(cmd, run.Dir, run.Result, d), exitWith(exitUnknown))
 }

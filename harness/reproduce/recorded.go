@@ -71,7 +71,7 @@ func newRecorded(t harness.Test, h history.History, applied nemesis.Schedule, co
 	// A replay takes its expectations from the test, so it has no use for a step without a fault.
 	applied = slices.DeleteFunc(applied, func(s nemesis.Step) bool { return s.Fault == nil })
 	end := mainPhaseEnd(t, h.Ops, applied)
-	r := Recorded{Test: replayParameters(t), Violation: Violation{At: end}}
+	r := Recorded{Test: verbatimSettings(t), Violation: Violation{At: end}}
 	r.Test.Time = harness.Duration(end)
 	client := func(op history.Op) int { return int(op.Process) % t.Clients }
 	if core != nil {
@@ -160,23 +160,22 @@ func renumberExpectations(
 	return all
 }
 
-// replayParameters returns the parameters of t that a replay needs, without the outcome of the original run.
-// A new field of harness.Test reaches replays only if it is copied here.
-func replayParameters(t harness.Test) harness.Test {
-	return harness.Test{
-		Name: t.Name, System: t.System, Runtime: t.Runtime, Bug: t.Bug, Workload: t.Workload, Nemesis: t.Nemesis,
-		Nodes: t.Nodes, Clients: t.Clients, Keys: t.Keys, OpsPerKey: t.OpsPerKey, Rate: t.Rate, Time: t.Time,
-		OpTimeout: t.OpTimeout, Recover: t.Recover, Seed: t.Seed, NodeArgs: t.NodeArgs, Binaries: t.Binaries,
-		Upgrades: t.Upgrades, Set: t.Set, Roles: t.Roles, AsksLeader: t.AsksLeader, Verbatim: true,
-		Compose: t.Compose, ComposeNodes: t.ComposeNodes, ComposePort: t.ComposePort, ComposeData: t.ComposeData,
-		Helpers: t.Helpers, Disk: t.Disk,
-		// Check a replay against the same guarantees as the original run. With stricter guarantees, a weakly
-		// consistent store could fail every replay for an unrelated reason, and that would look like a
-		// successful reproduction.
-		Promise: t.Promise, Promised: t.Promised, Crash: t.Crash, StaleReads: t.StaleReads, Direct: t.Direct,
-		StoreWideRevisions: t.StoreWideRevisions, DeleteRevisions: t.DeleteRevisions,
-		Without: t.Without, Isolation: t.Isolation, Level: t.Level, Judged: t.Judged,
-	}
+// verbatimSettings returns the settings for a replay of the run that t describes.
+//
+// They include its promises. With stricter ones, a weakly consistent store could fail every replay for an unrelated
+// reason, and that would look like a successful reproduction.
+func verbatimSettings(t harness.Test) harness.Test {
+	t = t.Settings()
+	t.Verbatim = true
+
+	// The faults are the recorded ones, and are neither drawn nor read from a file.
+	t.Profile = ""
+	t.Dialect = 0
+
+	// A replay runs to its end, and leaves no nodes behind.
+	t.FailFast = false
+	t.Discard = false
+	return t
 }
 
 // String describes the size of the run.

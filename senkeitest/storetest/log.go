@@ -10,12 +10,13 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
 )
 
 // testLog passes a run's warnings and progress to the log of a test.
 type testLog struct {
-	runsetup.Silent
+	experiment.Silent
 	t testing.TB
 }
 

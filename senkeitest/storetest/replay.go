@@ -1,9 +1,7 @@
 package storetest
 
 import (
-	"context"
 	"errors"
-	"io"
 	"os"
 	"runtime"
 	"slices"
@@ -15,13 +13,11 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/run/binaries"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/proof"
 	"senkei/internal/run/recording"
-	"senkei/internal/run/reproducer"
-	"senkei/internal/run/runcommand"
+	"senkei/internal/run/replay"
 	"senkei/internal/run/runsetup"
-	"senkei/internal/virtual/search"
 )
 
 // Replay is a regression test. It plays the scenario that "senkei replay RUN --save FILE" wrote, on as many seeds as
@@ -68,40 +64,32 @@ func playScenario(t testing.TB, file string, set []string, store string) (*proof
 		return nil, err
 	case run.Scenario == nil:
 		return nil, errors.New("it is no scenario; write one with `senkei replay RUN --save FILE`")
-	case run.Test.Runtime == harness.Simulated && !binaries.ActivateBug(run.Test.Bug):
-		return nil, runcommand.ErrBugNotBuilt
 	}
-	trial, build, err := openTrial(ctx, run, store, testLog{t: t}.Startup)
+
+	options := experiment.Options{Store: store, Judge: newSettings(nil).judge, Progress: testLog{t: t}.Startup}
+	session, err := replay.Open(ctx, run, replay.Options{Options: options, Jobs: runtime.GOMAXPROCS(0)})
 	if err != nil {
 		return nil, err
 	}
-	defer build.Close()
-	trial.Known = run.Known
-	var limits proof.Limits
-	if test, ok := t.(*testing.T); ok {
-		if deadline, ok := test.Deadline(); ok { // a test that times out cleans nothing up
-			limits.Deadline = deadline.Add(-time.Until(deadline) / 10)
-		}
+	defer session.Close()
+
+	trial, err := session.Trial(ctx, replay.TrialOptions{Budget: budgetOf(t)})
+	if err != nil {
+		return nil, err
 	}
-	return trial.Run(ctx, limits, func(*proof.Result) {})
+	return trial.Run(ctx, proof.Limits{}, func(*proof.Result) {})
 }
 
-// openTrial builds the store of a scenario. The caller must close the build.
-func openTrial(ctx context.Context, run *recording.Run, store string, log func(string)) (proof.Trial, io.Closer, error) {
-	judge := newSettings(nil).judge
-	if run.Kind == recording.Live {
-		r, err := reproducer.Open(run, reproducer.Options{Store: store, Judge: judge, Progress: log})
-		if err != nil {
-			return proof.Trial{}, nil, err
-		}
-		trial, err := r.ScenarioTrial(ctx)
-		return trial, r, err
+// budgetOf returns most of the time that t has left, because a test that times out cleans nothing up. It returns 0 if t
+// has no deadline.
+func budgetOf(t testing.TB) time.Duration {
+	test, ok := t.(*testing.T)
+	if !ok {
+		return 0
 	}
-	sys, err := run.ResolveSystem(ctx, log)
-	if err != nil {
-		return proof.Trial{}, nil, err
+	deadline, ok := test.Deadline()
+	if !ok {
+		return 0
 	}
-	options := search.Options{Store: store, Jobs: runtime.GOMAXPROCS(0), Judge: judge, Progress: log}
-	s, trial, err := search.OpenScenario(ctx, run, sys, options)
-	return trial, s, err
+	return time.Until(deadline) / 10 * 9
 }

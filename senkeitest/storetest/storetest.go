@@ -17,8 +17,8 @@ import (
 	"senkei/history"
 	"senkei/internal/check/judge"
 	"senkei/internal/run/binaries"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/runcommand"
-	"senkei/internal/run/runsetup"
 )
 
 // packageDir is the directory of the package under test, in which "go test" starts.
@@ -109,7 +109,7 @@ func (s *settings) execute(t testing.TB, r *runcommand.Prepared) (harness.Result
 	}
 	dir, result, err := r.Execute(t.Context(), store, runcommand.Frontend{
 		Out:      testLog{t: t},
-		Starting: func(harness.Dir) runsetup.Observer { return testLog{t: t} },
+		Starting: func(harness.Dir) experiment.Observer { return testLog{t: t} },
 		Judge:    func(dir harness.Dir) (harness.Result, error) { return s.judge(t.Context(), dir) },
 	})
 	passed := err == nil && result.ExitCode == 0

@@ -10,35 +10,38 @@ import (
 
 	"senkei/harness/simulation"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/seedloop"
 	"senkei/internal/batch/tally"
+	"senkei/internal/run/experiment"
+	"senkei/internal/run/systems"
 	"senkei/internal/virtual/search"
 )
 
 // WorkVirtual runs the seeds of a Go store, and passes each result to add. It saves the first c.KeepMax failures of
 // each signature.
-func (c Config) WorkVirtual(ctx context.Context, s *search.Search, w search.Sweep, add func(SeedResult) error) error {
+func (c Config) WorkVirtual(
+	ctx context.Context, loop *experiment.Loop, sys systems.System, w search.Sweep, add func(SeedResult) error,
+) error {
 	var examples tally.Examples
-	return s.Sweep(ctx, w, func(r *search.Run) error {
+	return w.Run(ctx, loop, sys, func(r *search.SeedRun) error {
 		result := virtualResult(r)
 		var saveErr error
 		if result.Class != "" && result.Class != ClassStarved && examples.Admit(c.Known, result.Failures, c.KeepMax) {
-			result, saveErr = saveVirtual(ctx, s, r)
+			result, saveErr = saveVirtual(ctx, loop.Runner, r)
 		}
 		// The run counts even if it could not be saved.
 		if err := cmp.Or(add(result), saveErr); err != nil {
 			return err
 		}
 		if c.stopsAt(result) {
-			return seedloop.ErrStop
+			return experiment.ErrStop
 		}
 		return nil
 	})
 }
 
 // saveVirtual keeps r in the store, and returns its result after the review.
-func saveVirtual(ctx context.Context, s *search.Search, r *search.Run) (SeedResult, error) {
-	err := s.Keep(ctx, r)
+func saveVirtual(ctx context.Context, runner experiment.Runner, r *search.SeedRun) (SeedResult, error) {
+	err := runner.Keep(ctx, r.Run)
 	result := virtualResult(r)
 	switch {
 	case errors.Is(err, syscall.ENOSPC): // not fatal, because the seed is enough to replay the run
@@ -50,7 +53,7 @@ func saveVirtual(ctx context.Context, s *search.Search, r *search.Run) (SeedResu
 	return result, nil
 }
 
-func virtualResult(r *search.Run) SeedResult {
+func virtualResult(r *search.SeedRun) SeedResult {
 	result := SeedResult{Seed: r.Seed, Doubts: r.Doubts, Untested: r.Untested, Counts: simulation.Counts{
 		Operations: r.Result.Counts.Total(), OK: r.Result.Counts.OK, Leaders: r.Result.Leaders, Faults: r.Result.Faults,
 	}}
@@ -58,12 +61,12 @@ func virtualResult(r *search.Run) SeedResult {
 		result.Dir = string(r.Dir)
 	}
 	result.Notes = tally.Notes(r.Result.Checks, r.Result.Warnings())
-	result.Hash, _ = strconv.ParseUint(r.Record.Digest, 16, 64) // a finished run has a digest
+	result.Hash, _ = strconv.ParseUint(r.Digest, 16, 64) // a finished run has a digest
 	switch tally.OutcomeOf(r.Result.Checks) {
 	case tally.Passed:
 		return result
 	case tally.Violated:
-		result.Class = r.Violated()
+		result.Class = tally.ViolatedProperty(r.Result.Checks)
 	case tally.Starved:
 		result.Class = ClassStarved
 	default:

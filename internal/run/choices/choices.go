@@ -1,5 +1,5 @@
 // Package choices lets a seed vary the settings of a run: the store's own, as its description allows, and the shape of
-// the workload. Each choice is recorded in harness.Test.Chosen, as the flag of "senkei run" that makes it.
+// the workload. A run records which settings its seed has moved, so that shrinking can move them back.
 package choices
 
 import (
@@ -12,6 +12,35 @@ import (
 	"senkei/harness/systems/declared"
 	"senkei/internal/run/runsetup"
 )
+
+// Choice is a setting that a seed has moved away from its default.
+type Choice struct {
+	Flag  string // of "senkei run", without its dashes
+	Value string
+}
+
+// The flags of the choices. The value of setFlag is NAME=VALUE, for a variable of the store's description.
+const (
+	opsPerKeyFlag  = "ops-per-key"
+	readsFlag      = "reads"
+	valueBytesFlag = "value-bytes"
+	setFlag        = "set"
+)
+
+// String returns the form in which harness.Test.Chosen stores c, such as "--reads=0.9".
+func (c Choice) String() string { return "--" + c.Flag + "=" + c.Value }
+
+// Of returns the choices of a run. It is the only reader of their stored form.
+func Of(t harness.Test) []Choice {
+	var all []Choice
+	for _, stored := range t.Chosen {
+		flag, value, _ := strings.Cut(strings.TrimPrefix(stored, "--"), "=")
+		all = append(all, Choice{flag, value})
+	}
+	return all
+}
+
+func record(t *harness.Test, c Choice) { t.Chosen = append(slices.Clip(t.Chosen), c.String()) }
 
 // ValueBytesMax is the length of the longest values that a seed draws.
 const ValueBytesMax = 4096
@@ -26,27 +55,27 @@ var (
 
 // DrawWorkload chooses how long a register lives, the share of reads, and the size of values.
 func DrawWorkload(rng *rand.Rand, t *harness.Test) {
-	choose(rng, t, "--ops-per-key", &t.OpsPerKey, opsPerKey)
-	choose(rng, t, "--reads", &t.Reads, readShares)
-	choose(rng, t, "--value-bytes", &t.ValueBytes, valueBytes)
+	choose(rng, t, opsPerKeyFlag, &t.OpsPerKey, opsPerKey)
+	choose(rng, t, readsFlag, &t.Reads, readShares)
+	choose(rng, t, valueBytesFlag, &t.ValueBytes, valueBytes)
 }
 
 // WithoutLongValues takes back the size of values that [DrawWorkload] has chosen.
 func WithoutLongValues(t harness.Test) harness.Test {
-	return Without(t, formatChoice("--value-bytes", t.ValueBytes))
+	return Without(t, Choice{valueBytesFlag, fmt.Sprint(t.ValueBytes)})
 }
 
 // choose draws a value for a setting that has its default.
 func choose[T comparable](rng *rand.Rand, t *harness.Test, flag string, setting *T, values []T) {
+	// Draw in any case, so that a given setting does not change the seed's other choices.
 	value := values[rng.IntN(len(values))]
 	if *setting != values[0] || value == values[0] {
 		return
 	}
-	*setting = value
-	t.Chosen = append(slices.Clip(t.Chosen), formatChoice(flag, value))
-}
 
-func formatChoice(flag string, value any) string { return fmt.Sprint(flag, "=", value) }
+	*setting = value
+	record(t, Choice{flag, fmt.Sprint(value)})
+}
 
 // DrawSettings chooses values for those variables of d that have choices, and that t does not set. The default is as
 // likely as each choice. d may be nil.
@@ -58,26 +87,36 @@ func DrawSettings(rng *rand.Rand, t *harness.Test, d *declared.Description) {
 		prefix := c.Name.String() + "="
 		isSet := slices.ContainsFunc(t.Set, func(pair string) bool { return strings.HasPrefix(pair, prefix) })
 		if i := rng.IntN(len(c.Value) + 1); i < len(c.Value) && !isSet {
-			pair := prefix + c.Value[i].String()
-			t.Set = append(slices.Clip(t.Set), pair)
-			t.Chosen = append(slices.Clip(t.Chosen), "--set="+pair)
+			RepeatSettings(t, Choice{setFlag, prefix + c.Value[i].String()})
 		}
 	}
 }
 
-// Without returns t with the given elements of t.Chosen moved back to their defaults.
-func Without(t harness.Test, chosen ...string) harness.Test {
-	for _, choice := range chosen {
-		t.Chosen = remove(t.Chosen, choice)
-		switch flag, value, _ := strings.Cut(choice, "="); flag {
-		case "--ops-per-key":
+// RepeatSettings gives t choices that [DrawSettings] has made for another run.
+func RepeatSettings(t *harness.Test, chosen ...Choice) {
+	for _, c := range chosen {
+		if c.Flag != setFlag {
+			panic(fmt.Sprintf("choices: %v is no setting of the store", c))
+		}
+		t.Set = append(slices.Clip(t.Set), c.Value)
+		record(t, c)
+	}
+}
+
+// Without returns t with the given choices moved back to their defaults.
+func Without(t harness.Test, chosen ...Choice) harness.Test {
+	for _, c := range chosen {
+		t.Chosen = remove(t.Chosen, c.String())
+
+		switch c.Flag {
+		case opsPerKeyFlag:
 			t.OpsPerKey = opsPerKey[0]
-		case "--reads":
+		case readsFlag:
 			t.Reads = readShares[0]
-		case "--value-bytes":
+		case valueBytesFlag:
 			t.ValueBytes = valueBytes[0]
-		case "--set":
-			t.Set = remove(t.Set, value)
+		case setFlag:
+			t.Set = remove(t.Set, c.Value)
 		}
 	}
 	return t

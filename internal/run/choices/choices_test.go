@@ -27,7 +27,7 @@ func drawAll(t *testing.T, given harness.Test, longValues bool) string {
 		DrawSettings(rng, &test, d)
 		all = append(all, test.Chosen...)
 
-		test = Without(test, test.Chosen...)
+		test = Without(test, Of(test)...)
 		require.Empty(t, test.Chosen)
 		test.Chosen = nil
 		require.Equal(t, given, test)

@@ -19,6 +19,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/check/signature"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
@@ -183,7 +184,7 @@ func (f *fakeHunt) judge(_ context.Context, dir harness.Dir) (harness.Result, er
 	return f.results[dir], nil
 }
 
-func (f *fakeHunt) launch(ctx context.Context, plan *runsetup.Plan, disks bool, dir harness.Dir, o runsetup.Observer) error {
+func (f *fakeHunt) launch(ctx context.Context, plan *runsetup.Plan, disks bool, dir harness.Dir, o experiment.Observer) error {
 	r := &fakeRun{
 		number: int(plan.Test.Seed-f.Setup.Seed) + 1, test: plan.Test, schedule: plan.Schedule, disks: disks, began: time.Now(),
 		startTime: time.Second, rate: 1000, sceneTime: 5 * time.Second, result: harness.Result{Checks: passed},
@@ -217,7 +218,7 @@ func (f *fakeHunt) launch(ctx context.Context, plan *runsetup.Plan, disks bool, 
 }
 
 // play lets the run's time pass, and records it.
-func (r *fakeRun) play(ctx context.Context, dir harness.Dir, o runsetup.Observer) error {
+func (r *fakeRun) play(ctx context.Context, dir harness.Dir, o experiment.Observer) error {
 	if r.startup != "" {
 		o.Startup(r.startup)
 	}

@@ -21,6 +21,7 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/tally"
 	"senkei/internal/check/signature"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
@@ -166,10 +167,10 @@ func (h *Hunt) buildAndPlayLive(ctx context.Context, runtime runtimes.Runtime) e
 	// Each run swaps the standard logger's output and restores it, but runs end in any order.
 	defer systems.CountUnsolicitedResponses()()
 
-	launch := func(ctx context.Context, plan *runsetup.Plan, disks bool, dir harness.Dir, o runsetup.Observer) error {
-		own := *launcher
-		own.Disks = disks
-		return own.Run(ctx, plan.Test, harness.Parts{Workload: plan.Workload, Schedule: plan.Schedule}, dir, o)
+	launch := func(ctx context.Context, plan *runsetup.Plan, disks bool, dir harness.Dir, o experiment.Observer) error {
+		spec := plan.Spec()
+		spec.Disks = disks
+		return launcher.Run(ctx, spec, dir, o)
 	}
 	return newLiveHunt(h, launch).play(ctx)
 }

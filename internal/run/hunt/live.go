@@ -10,6 +10,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/internal/batch/tally"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
 	"senkei/nemesis"
 )
@@ -25,7 +26,7 @@ const (
 )
 
 // launchFunc carries out a run, and records it in dir. If disks is set, the nodes get Senkei's disks.
-type launchFunc func(ctx context.Context, plan *runsetup.Plan, disks bool, dir harness.Dir, o runsetup.Observer) error
+type launchFunc func(ctx context.Context, plan *runsetup.Plan, disks bool, dir harness.Dir, o experiment.Observer) error
 
 // liveHunt is a hunt on real nodes. A run is expensive there, so each plays chosen attacks, and what it shows about the
 // store shapes the next.

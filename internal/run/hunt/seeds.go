@@ -8,8 +8,9 @@ import (
 	"time"
 
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/seedloop"
 	"senkei/internal/batch/tally"
+	"senkei/internal/run/experiment"
+	"senkei/internal/run/experiment/simrunner"
 	"senkei/internal/virtual/search"
 	"senkei/nemesis"
 )
@@ -23,10 +24,8 @@ func (h *Hunt) playSeeds(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	options := search.Options{
-		Store: h.Store, Jobs: runtime.NumCPU(), Version: h.Setup.Version, Judge: h.Judge, Progress: h.Progress,
-	}
-	s, err := search.New(ctx, h.System, h.Setup.Bug, options)
+	options := experiment.Options{Store: h.Store, Version: h.Setup.Version, Judge: h.Judge, Progress: h.Progress}
+	s, err := simrunner.New(ctx, h.System, h.Setup.Test, simrunner.Options{Options: options, ReviewsKeptRuns: true})
 	if err != nil {
 		return err
 	}
@@ -46,16 +45,15 @@ func (h *Hunt) playSeeds(ctx context.Context) error {
 }
 
 // sweep runs the seeds of w until the hunt ends or changes its disks. It returns how far beyond w.First it has come.
-func (h *Hunt) sweep(ctx context.Context, s *search.Search, w search.Sweep) (used uint64, _ error) {
-	earlierRuns := h.tally.Total().Runs
-	err := s.Sweep(ctx, w, func(r *search.Run) error {
+func (h *Hunt) sweep(ctx context.Context, s experiment.Runner, w search.Sweep) (used uint64, _ error) {
+	loop := &experiment.Loop{Runner: s, Jobs: runtime.NumCPU(), Deadline: time.Now().Add(h.TimeLeft())}
+	err := w.Run(ctx, loop, h.System, func(r *search.SeedRun) error {
 		used = max(used, r.Seed-w.First+1)
 		if err := h.recordSeed(ctx, s, r); err != nil {
 			return err
 		}
-		isOver := h.TimeLeft() <= 0 && h.tally.Total().Runs-earlierRuns >= len(w.Openings)
-		if isOver || h.phase == found || h.disk != w.Setup.Disk || tally.IsMisunderstood(r.Result.Checks) {
-			return seedloop.ErrStop
+		if h.phase == found || h.disk != w.Setup.Disk || tally.IsMisunderstood(r.Result.Checks) {
+			return experiment.ErrStop
 		}
 		return nil
 	})
@@ -85,10 +83,10 @@ func (h *Hunt) planSweep(ctx context.Context) (search.Sweep, error) {
 }
 
 // recordSeed counts a run, and keeps it if it is the first of its group. It counts even if it cannot be kept.
-func (h *Hunt) recordSeed(ctx context.Context, s *search.Search, r *search.Run) error {
-	h.Progress(fmt.Sprintf("seed %d, %s on %s: %s, %s", r.Seed, r.Test.Workload,
-		textfmt.Count(len(r.Test.Nodes), "node"), r.Result.Checks.Status, textfmt.Count(r.Result.Counts.Total(), "operation")))
-	took := time.Since(r.Test.Started)
+func (h *Hunt) recordSeed(ctx context.Context, s experiment.Runner, r *search.SeedRun) error {
+	h.Progress(fmt.Sprintf("seed %d, %s on %s: %s, %s", r.Seed, r.Spec.Test.Workload,
+		textfmt.Count(len(r.Spec.Test.Nodes), "node"), r.Result.Checks.Status, textfmt.Count(r.Result.Counts.Total(), "operation")))
+	took := time.Since(r.Spec.Test.Started)
 	h.longestRun = max(h.longestRun, took)
 	for _, text := range r.Untested {
 		h.tally.AddWarning(tally.Warning{Text: text})
@@ -109,16 +107,16 @@ func (h *Hunt) recordSeed(ctx context.Context, s *search.Search, r *search.Run) 
 	}
 	isExample := h.admitExample(outcome, r.Result) || r.IsKept()
 	if err == nil && isExample {
-		err = s.Keep(ctx, r)
+		err = s.Keep(ctx, r.Run)
 		outcome = tally.OutcomeOf(r.Result.Checks) // its cross-check may have found a violation
 	}
 	if err != nil || !isExample { // the files are temporary
 		r.Dir = ""
 		r.Result.Report = ""
-		r.Result.Replay = r.Test.Replay
+		r.Result.Replay = r.Spec.Test.Replay
 	}
-	h.subjects.Add("the workload "+r.Test.Workload, outcome)
-	e := example{dir: r.Dir, result: r.Result, took: took, disk: r.Test.Disk}
+	h.subjects.Add("the workload "+r.Spec.Test.Workload, outcome)
+	e := example{dir: r.Dir, result: r.Result, took: took, disk: r.Spec.Test.Disk}
 	if h.count(tally.Run{Outcome: outcome, Seed: r.Seed, Doubts: r.Doubts}, e, isExample) == tally.Violated {
 		h.noteViolation(r.Result.Failures)
 	}

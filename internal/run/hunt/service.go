@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"senkei/harness"
-	"senkei/internal/run/runsetup"
+	"senkei/internal/run/experiment"
 )
 
 // This file measures how a store on real nodes serves: how long it takes to start, and how fast it is.
@@ -35,9 +35,9 @@ func (h *liveHunt) throughput() (best float64) {
 	return best
 }
 
-// serviceWatch is a runsetup.Observer that measures how the store serves. Any goroutine may call read.
+// serviceWatch is a experiment.Observer that measures how the store serves. Any goroutine may call read.
 type serviceWatch struct {
-	runsetup.Silent
+	experiment.Silent
 	began time.Time
 
 	mu        sync.Mutex

@@ -5,9 +5,7 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/internal/run/reproducer"
-	"senkei/internal/run/systems"
-	"senkei/internal/virtual/search"
+	"senkei/internal/run/shrink"
 )
 
 // This file decides whether a hunt shrinks the violation that it has found.
@@ -33,21 +31,15 @@ func (h *Hunt) planShrinking(o Outcome) *Shrinking {
 		return nil
 	}
 
-	faults := 0
-	applied, _ := o.Run.Schedule(systems.FaultKinds()) // a schedule that cannot be read cannot be shrunk
-	for _, step := range applied {
-		if step.Fault != nil {
-			faults++
-		}
-	}
+	faults := len(shrink.AppliedFaults(o.Run))
 	if faults == 0 {
 		return nil
 	}
 
 	left := h.TimeLeft()
-	needed, limit := reproducer.ShrinkTime(o.runTime, faults), min(left, liveShrinkTimeMax)
+	needed, limit := shrink.LiveTime(o.runTime, faults), min(left, liveShrinkTimeMax)
 	if h.IsSimulated() {
-		needed, limit = search.ShrinkTime(o.runTime, faults, runtime.NumCPU()), left
+		needed, limit = shrink.SimulatedTime(o.runTime, faults, runtime.NumCPU()), left
 	}
 	needed += shrinkSetupTime
 

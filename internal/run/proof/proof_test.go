@@ -1,12 +1,15 @@
 package proof
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
 	"math/bits"
 	"math/rand/v2"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -15,29 +18,45 @@ import (
 	"senkei/harness"
 	"senkei/internal/batch/tally"
 	"senkei/internal/check/signature"
+	"senkei/internal/run/experiment"
+	"senkei/internal/run/experiment/experimenttest"
+	"senkei/nemesis"
 )
 
-func failed(property string) Try {
-	s := harness.Signature{Property: property}
-	return NewTry(harness.Result{
-		Checks: checker.Verdict{Status: checker.Invalid}, Signature: s, Failures: harness.Failures{{Signature: s}},
-	}, "durability")
-}
+type outcome = experimenttest.Outcome
 
 var (
-	pass    = Try{Status: checker.Valid, Outcome: tally.Passed}
-	starved = Try{Outcome: tally.Starved}
-	same    = failed("durability")
-	other   = failed("node")
+	pass      = experimenttest.Passes()
+	starved   = experimenttest.Starves()
+	undecided = experimenttest.Undecided("12 answers were not understood")
+	same      = experimenttest.Fails(harness.Signature{Property: "durability"})
+	other     = experimenttest.Fails(harness.Signature{Property: "node"})
+
+	target = experiment.Target{Line: "durability"}
 )
 
-// run runs a trial whose seeds take turns among the tries, unless it has its own Play.
-func run(t *testing.T, trial Trial, limits Limits, tries ...Try) *Result {
-	trial.Failure = "durability"
-	trial.Keep = func(harness.Replays) error { return nil }
-	if trial.Play == nil {
-		trial.Play = func(_ context.Context, seed uint64) (Try, error) { return tries[int(seed)%len(tries)], nil }
+func knowing(known ...string) experiment.Target { return experiment.Target{Known: known} }
+
+// tryOf returns the try of a run with the given outcome.
+func tryOf(o outcome, seed uint64) Try {
+	return newTry(&experiment.Run{Spec: experiment.Spec{}.WithSeed(seed), Result: o.Result}, target)
+}
+
+// loopOn returns a loop on a fake store.
+func loopOn(store func(experiment.Spec) outcome) *experiment.Loop {
+	return &experiment.Loop{Runner: &experimenttest.Runner{Store: store}}
+}
+
+// run runs a trial whose seeds take turns among the outcomes, unless it has its own runner.
+func run(t *testing.T, trial Trial, limits Limits, outcomes ...outcome) *Result {
+	trial.Target.Line = target.Line
+	trial.SaveBaseline = func(experiment.Spec, harness.Replays) error { return nil }
+	trial.Loop = cmp.Or(trial.Loop, &experiment.Loop{})
+	if trial.Loop.Runner == nil {
+		inTurn := func(spec experiment.Spec) outcome { return outcomes[int(spec.Test.Seed)%len(outcomes)] }
+		trial.Loop.Runner = &experimenttest.Runner{Store: inTurn}
 	}
+
 	r, err := trial.Run(t.Context(), limits, func(*Result) {})
 	require.NoError(t, err)
 	return r
@@ -65,17 +84,17 @@ func TestLuckAgreesWithBruteForce(t *testing.T) {
 func TestStoppingAsSoonAsPossibleSeldomConfirmsAnUnchangedBuild(t *testing.T) {
 	const trials = 2000
 	rng := rand.New(rand.NewPCG(1, 1))
-	play := func(context.Context, uint64) (Try, error) {
+	play := func(experiment.Spec) outcome {
 		if rng.IntN(5) == 0 {
-			return same, nil
+			return same
 		}
-		return pass, nil
+		return pass
 	}
 	for _, limits := range []Limits{{}, {Count: 24}} {
 		confirmed := 0
 		for range trials {
-			measured := run(t, Trial{IsFailingBuild: true, Play: play}, limits)
-			r := run(t, Trial{Before: measured.Before, Play: play}, Limits{Count: min(100, measured.PassesNeeded())})
+			measured := run(t, Trial{IsFailingBuild: true, Loop: loopOn(play)}, limits)
+			r := run(t, Trial{Before: measured.Before, Loop: loopOn(play)}, Limits{Count: min(100, measured.PassesNeeded())})
 			if r.Verdict().Status == checker.Valid {
 				confirmed++
 			}
@@ -90,27 +109,27 @@ func TestOnlyEnoughCleanPassesConfirmAFix(t *testing.T) {
 	for says, c := range map[string]struct {
 		trial Trial
 		count int
-		tries []Try
+		tries []outcome
 		want  checker.Status
 	}{
 		"0 of 40 now. A rate of up to 8% is not ruled out, at 95% confidence. The chance that this is luck is 1 in 6,018.": {
-			Trial{Before: before}, 40, []Try{pass}, checker.Valid,
+			Trial{Before: before}, 40, []outcome{pass}, checker.Valid,
 		},
-		"0 of 28 now":                        {Trial{Before: before, Jobs: 3}, 0, []Try{pass}, checker.Valid},
-		"takes 16 passes":                    {Trial{Before: before}, 15, []Try{pass}, checker.Unknown},
-		"takes 10 passes":                    {Trial{Before: harness.Replays{Tries: 50, Found: 50}}, 3, []Try{pass}, checker.Unknown},
-		"is not known":                       {Trial{}, 0, []Try{pass}, checker.Unknown},
-		"the build that failed":              {Trial{Before: before, Build: "old"}, 40, []Try{pass}, checker.Unknown},
-		"hardly served":                      {Trial{Before: before}, 80, []Try{pass, starved}, checker.Unknown},
-		"20 more tested too little":          {Trial{Before: before}, 0, []Try{starved}, checker.Unknown},
-		"stayed undecided":                   {Trial{Before: before}, 80, []Try{pass, {}}, checker.Unknown},
-		"3 of 5 now":                         {Trial{Before: before, Known: []string{"durability"}}, 0, []Try{pass, same}, checker.Invalid},
-		"recorded seed still fails":          {Trial{Before: before, Repeat: new(same)}, 40, []Try{pass}, checker.Invalid},
-		"in another way: node":               {Trial{Before: before}, 80, []Try{pass, other}, checker.Invalid},
-		"in a known way: node":               {Trial{Before: withOthers, Known: []string{"node"}}, 80, []Try{pass, other}, checker.Valid},
-		"may hide the failure":               {Trial{Before: before, Known: []string{"node"}}, 80, []Try{pass, other}, checker.Unknown},
-		"1 run stayed undecided":             {Trial{Before: before, Repeat: &Try{Seed: 99}}, 40, []Try{pass}, checker.Unknown},
-		"1 more failed in another way: node": {Trial{IsFailingBuild: true, Samples: []Try{other}}, 5, []Try{same}, checker.Invalid},
+		"0 of 28 now":                        {Trial{Before: before, Loop: &experiment.Loop{Jobs: 3}}, 0, []outcome{pass}, checker.Valid},
+		"takes 16 passes":                    {Trial{Before: before}, 15, []outcome{pass}, checker.Unknown},
+		"takes 10 passes":                    {Trial{Before: harness.Replays{Tries: 50, Found: 50}}, 3, []outcome{pass}, checker.Unknown},
+		"is not known":                       {Trial{}, 0, []outcome{pass}, checker.Unknown},
+		"the build that failed":              {Trial{Before: before, Build: "old"}, 40, []outcome{pass}, checker.Unknown},
+		"hardly served":                      {Trial{Before: before}, 80, []outcome{pass, starved}, checker.Unknown},
+		"20 more tested too little":          {Trial{Before: before}, 0, []outcome{starved}, checker.Unknown},
+		"stayed undecided":                   {Trial{Before: before}, 80, []outcome{pass, undecided}, checker.Unknown},
+		"3 of 5 now":                         {Trial{Before: before, Target: knowing("durability")}, 0, []outcome{pass, same}, checker.Invalid},
+		"recorded seed still fails":          {Trial{Before: before, Repeat: new(tryOf(same, 0))}, 40, []outcome{pass}, checker.Invalid},
+		"in another way: node":               {Trial{Before: before}, 80, []outcome{pass, other}, checker.Invalid},
+		"in a known way: node":               {Trial{Before: withOthers, Target: knowing("node")}, 80, []outcome{pass, other}, checker.Valid},
+		"may hide the failure":               {Trial{Before: before, Target: knowing("node")}, 80, []outcome{pass, other}, checker.Unknown},
+		"1 run stayed undecided":             {Trial{Before: before, Repeat: &Try{Seed: 99}}, 40, []outcome{pass}, checker.Unknown},
+		"1 more failed in another way: node": {Trial{IsFailingBuild: true, Samples: []Try{tryOf(other, 0)}}, 5, []outcome{same}, checker.Invalid},
 	} {
 		r := run(t, c.trial, Limits{Count: c.count}, c.tries...)
 		assert.Equal(t, c.want, r.Verdict().Status, says)
@@ -135,18 +154,18 @@ func TestAFailureInAnotherGuiseIsSeldomConfirmedAsFixed(t *testing.T) {
 	rng := rand.New(rand.NewPCG(2, 2))
 	// play yields each try at its rate, and otherwise a pass.
 	type share struct {
-		try  Try
+		try  outcome
 		rate float64
 	}
-	play := func(shares ...share) func(context.Context, uint64) (Try, error) {
-		return func(context.Context, uint64) (Try, error) {
+	play := func(shares ...share) func(experiment.Spec) outcome {
+		return func(experiment.Spec) outcome {
 			x := rng.Float64()
 			for _, s := range shares {
 				if x -= s.rate; x < 0 {
-					return s.try, nil
+					return s.try
 				}
 			}
-			return pass, nil
+			return pass
 		}
 	}
 
@@ -161,8 +180,8 @@ func TestAFailureInAnotherGuiseIsSeldomConfirmedAsFixed(t *testing.T) {
 	} {
 		confirmed := 0
 		for range trials {
-			measured := run(t, Trial{IsFailingBuild: true, Play: play(c.before...)}, Limits{})
-			r := run(t, Trial{Before: measured.Before, Known: []string{"node"}, Play: play(c.after...)}, Limits{})
+			measured := run(t, Trial{IsFailingBuild: true, Loop: loopOn(play(c.before...))}, Limits{})
+			r := run(t, Trial{Before: measured.Before, Target: knowing("node"), Loop: loopOn(play(c.after...))}, Limits{})
 			if r.Verdict().Status == checker.Valid {
 				confirmed++
 			}
@@ -172,13 +191,66 @@ func TestAFailureInAnotherGuiseIsSeldomConfirmedAsFixed(t *testing.T) {
 }
 
 func TestTriesWithoutAVerdictGetAReasonAndAnExample(t *testing.T) {
-	undecided := Try{Seed: 7, Reason: "12 answers were not understood"}
-	kept := Try{Outcome: tally.Starved, Dir: "store/x", Reason: "the store hardly served"}
-	r := run(t, Trial{IsFailingBuild: true}, Limits{Count: 8}, same, undecided, starved, kept)
+	r := run(t, Trial{IsFailingBuild: true}, Limits{Count: 8}, same, undecided, starved, starved)
 	require.Equal(t, []string{
-		"2 runs had no verdict. For example, seed 7: 12 answers were not understood",
-		"4 runs tested too little. For example, store/x: the store hardly served",
+		"2 runs had no verdict. For example, store/seed-1: 12 answers were not understood",
+		"4 runs tested too little. For example, store/seed-2: the store hardly served",
 	}, r.Doubts())
+
+	r = run(t, Trial{Repeat: new(tryOf(undecided, 7))}, Limits{Count: 1}, pass)
+	require.Equal(t, []string{"1 run had no verdict. For example, seed 7: 12 answers were not understood"}, r.Doubts())
+}
+
+func TestATrialKeepsOneRunOfEachKindThatDoesNotPass(t *testing.T) {
+	trial := Trial{Loop: &experiment.Loop{}}
+	run(t, trial, Limits{Count: 40}, pass, same, other, starved)
+	require.Len(t, trial.Loop.Runner.(*experimenttest.Runner).Kept(), 3)
+}
+
+func TestOneSlowSeedDoesNotCostATrialItsRate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		loop := loopOn(func(spec experiment.Spec) outcome {
+			o := same
+			o.Takes = time.Second
+			if spec.Test.Seed == 2 {
+				o.Takes = 24 * time.Hour
+			}
+			return o
+		})
+		loop.Jobs = 2
+		loop.Deadline = time.Now().Add(3 * time.Minute)
+		spec := experiment.Spec{Test: harness.Test{Runtime: harness.Virtual}}
+
+		r := run(t, Trial{Loop: loop, Spec: spec, IsFailingBuild: true}, Limits{})
+		require.Equal(t, loop.Deadline, time.Now())
+		require.Equal(t, baselineFailures-1, r.Before.Found)
+		require.Equal(t, []string{"1 run had no verdict. For example, store/seed-2: seed 2 overstayed the budget, and was " +
+			"ended after 3m0s; its busiest node was n2"}, r.Doubts())
+	})
+}
+
+func TestTheFailingBuildIsKnownByItsRecordedSeed(t *testing.T) {
+	baseline := harness.Replays{Tries: 9, Found: 9}
+	for name, c := range map[string]struct {
+		now                  outcome
+		digest               string
+		before               harness.Replays
+		isFailing, isExample bool
+	}{
+		"it repeats":                   {same, "recorded", baseline, true, false},
+		"it fails on another course":   {same, "other", harness.Replays{}, true, true},
+		"the same, after a baseline":   {same, "other", baseline, false, true},
+		"it passes":                    {pass, "other", harness.Replays{}, false, false},
+		"it fails, but in another way": {other, "other", harness.Replays{}, false, true},
+	} {
+		c.now.Edit = func(r *experiment.Run) { r.Digest = c.digest }
+		trial := &Trial{Target: target, Before: c.before, Loop: loopOn(func(experiment.Spec) outcome { return c.now })}
+
+		_, err := trial.RepeatRecorded(t.Context(), &experiment.Run{Digest: "recorded"})
+		require.NoError(t, err)
+		assert.Equal(t, c.isFailing, trial.IsFailingBuild, name)
+		assert.Equal(t, c.isExample, trial.Repeat.Dir != "", name)
+	}
 }
 
 func TestABaselineCountsNeitherTheRecordedSeedNorAnySeedTwice(t *testing.T) {
@@ -193,22 +265,25 @@ func TestABaselineCountsNeitherTheRecordedSeedNorAnySeedTwice(t *testing.T) {
 }
 
 func TestAPassWithoutItsFaultsProvesNothing(t *testing.T) {
-	for kind, want := range map[string]tally.Outcome{"kill": tally.Passed, "power": tally.Starved} {
-		try := pass
-		try.RequireFaults(harness.Result{Faults: map[string]int{"kill": 1}}, []string{kind})
-		require.Equal(t, want, try.Outcome)
+	all := nemesis.Targets{Spec: nemesis.All}
+	for want, fault := range map[tally.Outcome]nemesis.Fault{
+		tally.Passed: nemesis.Kill{Targets: all}, tally.Starved: nemesis.Power{Targets: all},
+	} {
+		r := &experiment.Run{Spec: experiment.Spec{Faults: nemesis.Schedule{{Fault: fault}}}, Result: pass.Result}
+		r.Result.Faults = map[string]int{"kill": 1}
+		require.Equal(t, want, newTry(r, target).requiringFaults(r).Outcome)
 	}
 }
 
 func TestAViolationOutranksAnErrorInALaterTry(t *testing.T) {
-	for first, want := range map[*Try]error{&same: nil, &pass: harness.ErrDiskFull} {
-		play := func(_ context.Context, seed uint64) (Try, error) {
-			if seed > 1 {
-				return Try{}, harness.ErrDiskFull
+	for first, want := range map[*outcome]error{&same: nil, &pass: harness.ErrDiskFull} {
+		store := func(spec experiment.Spec) outcome {
+			if spec.Test.Seed > 1 {
+				return outcome{Err: harness.ErrDiskFull}
 			}
-			return *first, nil
+			return *first
 		}
-		_, err := Trial{Play: play}.Run(t.Context(), Limits{Count: 3}, func(*Result) {})
+		_, err := Trial{Loop: loopOn(store)}.Run(t.Context(), Limits{Count: 3}, func(*Result) {})
 		require.ErrorIs(t, err, want)
 	}
 }
@@ -216,8 +291,8 @@ func TestAViolationOutranksAnErrorInALaterTry(t *testing.T) {
 func TestAnInterruptedTrialConfirmsNothing(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
-	trial := Trial{Failure: "durability", Before: harness.Replays{Tries: 9, Found: 9}}
-	trial.Play = func(context.Context, uint64) (Try, error) { return pass, nil }
+	trial := Trial{Target: target, Before: harness.Replays{Tries: 9, Found: 9}}
+	trial.Loop = loopOn(func(experiment.Spec) outcome { return pass })
 	r, err := trial.Run(ctx, Limits{Count: 99}, func(r *Result) {
 		if len(r.Tries) == 50 {
 			interrupt()
@@ -228,20 +303,17 @@ func TestAnInterruptedTrialConfirmsNothing(t *testing.T) {
 }
 
 func TestADoubtBesideAKnownFailureIsNoViolation(t *testing.T) {
-	try := failed("node")
-	try.failures = try.failures.With(signature.Failure{Signature: signature.Unchecked})
-	r := run(t, Trial{Before: harness.Replays{Tries: 9, Found: 9}, Known: []string{"node"}}, Limits{Count: 40}, pass, try)
+	doubtful := experimenttest.Fails(harness.Signature{Property: "node"}, signature.Unchecked)
+	r := run(t, Trial{Before: harness.Replays{Tries: 9, Found: 9}, Target: knowing("node")}, Limits{Count: 40}, pass, doubtful)
 	require.Equal(t, checker.Unknown, r.Verdict().Status)
 }
 
 func TestAFailureComesBackAfterAMilderCrashOrUnderItsReleasedLine(t *testing.T) {
 	s := harness.Signature{Property: signature.Node, Symptom: signature.Panic, Fault: signature.Kill}
-	result := harness.Result{Checks: checker.Verdict{Status: checker.Invalid}, Failures: harness.Failures{{Signature: s}}}
+	r := &experiment.Run{Result: experimenttest.Fails(s).Result}
 	for recorded, want := range map[string]bool{
 		"node: panic": true, "node: panic, after a power cut": true, "node: panic, with no crash before": false,
 	} {
-		try := NewTry(result, recorded)
-		try.excuse(nil)
-		require.Equal(t, want, try.CameBack, recorded)
+		require.Equal(t, want, newTry(r, experiment.Target{Line: recorded}).CameBack, recorded)
 	}
 }

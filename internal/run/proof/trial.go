@@ -10,11 +10,11 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/harness/cluster/live"
+	"senkei/internal/batch/tally"
+	"senkei/internal/run/experiment"
 )
 
 // These decide how many tries a trial makes if the user gives no number.
@@ -27,49 +27,74 @@ const (
 // ReservedSeed is the first of the seeds on which scenarios are chosen. No trial counts them.
 const ReservedSeed = 1 << 40
 
-// Limits bounds a trial. With the zero value, it makes as many tries as its verdict needs.
+// Limits says which tries a trial makes. With the zero value, it makes as many as its verdict needs.
 type Limits struct {
-	Count       int       // of tries
-	First, Last uint64    // the seeds, if Last is not 0
-	Deadline    time.Time // no try begins after it, except the first
+	Count       int    // of tries
+	First, Last uint64 // the seeds, if Last is not 0
 }
 
 // Trial plays a scenario many times on one build.
 type Trial struct {
-	// Failure is the signature of the recorded failure, or empty if the run had none.
-	Failure string
-	// Known lists other failures that do not stand in the way of a fix. It never excuses Failure.
-	Known []string
+	// Loop has the build and the budget. The first try begins even if the budget is used up.
+	Loop *experiment.Loop
+	// Spec is the scenario. Each try gives it another seed, unless it repeats recorded operations.
+	Spec experiment.Spec
+	// Target is the recorded failure. It is zero if the run had none.
+	Target experiment.Target
+
 	// Before is the stored baseline. Without a failure in it, there is none.
 	Before harness.Replays
+	// SaveBaseline stores a new baseline for the scenario. It is nil if the baseline cannot change.
+	SaveBaseline func(scenario experiment.Spec, baseline harness.Replays) error
+
 	// IsFailingBuild is set if the build is known to be the one that failed.
 	IsFailingBuild bool
 	// Build identifies the build, or is empty. The build of the baseline is a failing one too.
 	Build string
+
 	// Repeat is the try of the recorded seed, if one was made. That seed was picked because it fails, so it is not
 	// counted. But its failure rules out a fix.
 	Repeat *Try
-	// Samples holds those tries that chose the scenario, and failed in another way. They are not part of the rate either.
+	// Samples holds those tries that chose the scenario, and failed in another way or overstayed the budget. They are not
+	// part of the rate either.
 	Samples []Try
-	// Play makes one try. Jobs calls of it may overlap; 0 means 1.
-	Play func(ctx context.Context, seed uint64) (Try, error)
-	Jobs int
-	// Keep stores a new baseline. It is nil if the baseline cannot change.
-	Keep func(harness.Replays) error
+}
+
+// RepeatRecorded makes a simulated run again, to learn whether the trial is on the build that failed. It sets t.Repeat and
+// t.IsFailingBuild, and needs t.Before. The caller must discard the new run.
+func (t *Trial) RepeatRecorded(ctx context.Context, recorded *experiment.Run) (*experiment.Run, error) {
+	again, err := t.Loop.Once(ctx, recorded.Spec)
+	if err != nil {
+		return nil, err
+	}
+	if err := t.Loop.KeepIfCrossCheckFailed(ctx, again); err != nil {
+		return nil, err
+	}
+
+	// An exact repetition shows nothing that the recorded run does not.
+	isExact := again.Digest == recorded.Digest
+	if !isExact && newTry(again, t.Target).Outcome != tally.Passed {
+		if err := t.Loop.Runner.Keep(ctx, again); err != nil {
+			return nil, err
+		}
+	}
+	t.Repeat = new(newTry(again, t.Target))
+
+	// A build on which the run takes another course has changed. If there is a baseline, the change may be an attempt at a
+	// fix, whose tries must not be added to that baseline.
+	t.IsFailingBuild = t.Repeat.CameBack && (isExact || t.Before.Found == 0)
+	return again, nil
 }
 
 // Run makes the tries, and calls progress after each. As in package tally, a violation outranks a later error.
 func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (*Result, error) {
 	t.IsFailingBuild = t.isBuildOfBaseline() && (t.IsFailingBuild || t.Before.Found > 0)
-	r := &Result{Before: t.Before, Repeat: t.Repeat, Samples: slices.Clone(t.Samples), failure: t.Failure, isFailingBuild: t.IsFailingBuild}
-	r.IsMeasurement = t.IsFailingBuild || t.Before.Found == 0
-	if r.Repeat != nil {
-		r.Repeat.excuse(t.Known)
-	}
-	for i := range r.Samples {
-		r.Samples[i].excuse(t.Known)
+	r := &Result{
+		Before: t.Before, Repeat: t.Repeat, Samples: t.Samples, IsMeasurement: t.IsFailingBuild || t.Before.Found == 0,
+		failure: t.Target.Line, isFailingBuild: t.IsFailingBuild,
 	}
 
+	// More tries of the baseline's build extend the baseline, so they take seeds that it has not had.
 	first := uint64(1)
 	switch {
 	case limits.Last != 0:
@@ -77,38 +102,38 @@ func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (
 	case t.isBuildOfBaseline():
 		first = t.Before.LastSeed + 1
 	}
-	next := first
-	for {
-		var batch []uint64
-		for size := min(max(t.Jobs, 1), t.triesLeft(r, limits)); len(batch) < size; next++ {
-			if limits.Last != 0 && next > limits.Last {
-				break
+
+	p := &player{Trial: t, limits: limits, result: r, nextSeed: first}
+	err := experiment.Play(ctx, t.Loop, experiment.Series[uint64]{
+		Next: p.next,
+		Play: p.play,
+		Owed: 1,
+		Done: func(_ uint64, run *experiment.Run, err error) error {
+			p.underWay--
+			if err := cmp.Or(err, ctx.Err()); err != nil {
+				return err
 			}
-			if t.Repeat == nil || next != t.Repeat.Seed {
-				batch = append(batch, next)
-			}
-		}
-		if len(batch) == 0 {
-			break
-		}
-		err := t.playAll(ctx, batch, r, progress)
-		if ctx.Err() != nil {
-			r.Interrupted = true
-			break
-		}
-		if err != nil && r.Tally().Verdict().Status != checker.Invalid {
-			return r, err
-		}
-		if err != nil {
-			r.Warnings = append(r.Warnings, "The replay ended early: "+err.Error())
-			break
-		}
+			err = p.count(ctx, run)
+			progress(r)
+			return err
+		},
+	})
+	slices.SortStableFunc(r.Tries, func(a, b Try) int { return cmp.Compare(a.Seed, b.Seed) })
+
+	switch {
+	case ctx.Err() != nil:
+		r.Interrupted = true
+	case err != nil && r.Tally().Verdict().Status != checker.Invalid:
+		return r, err
+	case err != nil:
+		r.Warnings = append(r.Warnings, "The replay ended early: "+err.Error())
 	}
+
 	r.Now.Build = t.Build
-	r.Now.LastSeed = next - 1
-	if r.IsMeasurement && t.Failure != "" && t.Keep != nil {
+	r.Now.LastSeed = p.nextSeed - 1
+	if r.IsMeasurement && !t.Target.IsZero() && t.SaveBaseline != nil {
 		r.Before = t.newBaseline(r.Now, first)
-		if err := t.Keep(r.Before); err != nil {
+		if err := t.SaveBaseline(t.Spec, r.Before); err != nil {
 			r.Before = t.Before
 			r.Warnings = append(r.Warnings, "This count was not saved with the run: "+err.Error())
 		}
@@ -117,32 +142,76 @@ func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (
 }
 
 func (t Trial) isBuildOfBaseline() bool {
-	return t.IsFailingBuild || t.Build != "" && t.Build == t.Before.Build
+	return t.IsFailingBuild || (t.Build != "" && t.Build == t.Before.Build)
 }
 
-func (t Trial) playAll(ctx context.Context, seeds []uint64, r *Result, progress func(*Result)) error {
-	tries, err := live.Gather(seeds, func(seed uint64) (*Try, error) {
-		try, err := t.Play(ctx, seed)
-		if err := cmp.Or(err, ctx.Err()); err != nil {
-			return nil, err
-		}
-		try.excuse(t.Known)
-		return &try, nil
-	})
-	for _, try := range slices.DeleteFunc(tries, func(try *Try) bool { return try == nil }) {
-		r.Tries = append(r.Tries, *try)
-		try.addTo(&r.Now)
-		progress(r)
+// player holds the state of one call to [Trial.Run].
+type player struct {
+	Trial
+	limits Limits
+	result *Result
+
+	nextSeed uint64
+	underWay int
+	examples []tryKind // the kinds of which a run has been kept
+}
+
+// tryKind groups the tries of which the user needs to see only one.
+type tryKind struct {
+	outcome   tally.Outcome
+	signature string
+}
+
+// next returns the seed of the next try, if the verdict needs one whatever becomes of those under way.
+func (p *player) next() (seed uint64, ok bool) {
+	if p.underWay >= p.triesLeft(p.result, p.limits) {
+		return 0, false
 	}
+
+	seed = p.nextSeed
+	if p.Repeat != nil && seed == p.Repeat.Seed {
+		seed++
+	}
+	if p.limits.Last != 0 && seed > p.limits.Last {
+		return 0, false
+	}
+
+	p.nextSeed = seed + 1
+	p.underWay++
+	return seed, true
+}
+
+func (p *player) play(ctx context.Context, seed uint64) (*experiment.Run, error) {
+	if p.Spec.Test.Verbatim {
+		seed = p.Spec.Test.Seed
+	}
+	return p.Loop.Runner.Run(ctx, p.Spec.WithSeed(seed), experiment.Silent{})
+}
+
+// count adds a run to the result, even if it cannot be kept. It keeps the first run of each kind that does not pass.
+func (p *player) count(ctx context.Context, run *experiment.Run) error {
+	defer run.Discard()
+	err := p.Loop.KeepIfCrossCheckFailed(ctx, run)
+	try := newTry(run, p.Target).requiringFaults(run)
+
+	kind := tryKind{try.Outcome, try.Signature}
+	if err == nil && try.Outcome != tally.Passed && !slices.Contains(p.examples, kind) {
+		p.examples = append(p.examples, kind)
+		err = p.Loop.Runner.Keep(ctx, run)
+		if run.IsKept() {
+			try.Dir = run.Dir
+		}
+	}
+
+	p.result.Tries = append(p.result.Tries, try)
+	try.addTo(&p.result.Now)
 	return err
 }
 
-// triesLeft returns how many more tries may begin at once.
+// triesLeft returns how many more tries the result needs at least.
 func (t Trial) triesLeft(r *Result, limits Limits) int {
 	played := len(r.Tries)
 	switch {
-	case played > 0 && !limits.Deadline.IsZero() && time.Now().After(limits.Deadline):
-		return 0
 	case limits.Last != 0:
 		return TriesMax
 	case limits.Count > 0:

@@ -3,9 +3,8 @@ package proof
 import (
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/harness/simulation"
 	"senkei/internal/batch/tally"
-	"senkei/internal/check/signature"
+	"senkei/internal/run/experiment"
 )
 
 // Try is the outcome of one run of a scenario. Its JSON is part of the output of "senkei replay --json".
@@ -20,96 +19,70 @@ type Try struct {
 	// IsKnown is set if the try has only other failures, all of them known. It then counts neither way.
 	IsKnown bool `json:"known,omitempty"`
 
-	Outcome  tally.Outcome `json:"-"`
-	failures signature.Failures
-	recorded string // the signature of the recorded failure
+	Outcome tally.Outcome `json:"-"`
 }
 
-// NewTry classifies the result of a run. failure is the signature of the recorded failure.
-func NewTry(r harness.Result, failure string) Try {
-	try := Try{Status: r.Checks.Status, Reason: r.Checks.Summary, Outcome: tally.OutcomeOf(r.Checks)}
-	if try.Status == checker.Unknown {
-		try.Reason = tally.Reason(r.Checks)
+// newTry classifies a run by how it compares with the recorded failure.
+func newTry(run *experiment.Run, target experiment.Target) Try {
+	verdict, failures := run.Result.Checks, run.Result.Failures
+	try := Try{
+		Status: verdict.Status, Reason: verdict.Summary, Signature: failures.First().String(),
+		Outcome: tally.OutcomeOf(verdict),
 	}
-	try.setFailures(r.Failures, failure)
-	return try
-}
+	if verdict.Status == checker.Unknown {
+		try.Reason = tally.Reason(verdict)
+	}
+	if run.IsKept() {
+		try.Dir = run.Dir
+	}
+	if !run.Spec.Test.Verbatim {
+		try.Seed = run.Spec.Test.Seed
+	}
 
-func (t *Try) setFailures(all signature.Failures, recorded string) {
-	t.failures = all
-	t.Signature = all.First().String()
-	t.recorded = recorded
-	if f, found := all.Find(recorded); found {
-		t.cameBackAs(f)
+	// This comes before the known failures, which never excuse the recorded one.
+	if f, likeness := target.Match(failures); likeness >= experiment.SameFailure {
+		try.Signature = f.Signature.String()
+		try.CameBack = true
+		return try
 	}
-}
+	if len(failures) == 0 {
+		return try
+	}
 
-func (t *Try) cameBackAs(f signature.Failure) {
-	t.Signature = f.Signature.String()
-	t.CameBack = true
-}
-
-// NewPlanTry is like [NewTry] for the outcome of a plan.
-func NewPlanTry(p simulation.Plan, o simulation.Outcome, failure string) Try {
-	try := Try{Seed: p.Seed, Reason: o.Text()}
-	switch o.Class {
-	case simulation.ClassUnknown:
-	case "":
-		try.Status = checker.Valid
-		try.Outcome = tally.Passed
-	default:
-		try.Status = checker.Invalid
-		try.Outcome = tally.Violated
-		try.setFailures(o.Failures(), failure)
-	}
-	if 2*o.Counts.GivenUp > len(p.Faults) {
-		try.starve("most faults could not be injected")
-	}
-	if len(p.Operations) > 0 && o.Counts.OK == 0 {
-		try.starve("no operation succeeded")
+	// The try stands for its first failure that is not known.
+	try.Outcome = try.Outcome.Given(target.Known, failures)
+	try.IsKnown = try.Outcome == tally.Known
+	if fresh := target.Known.New(failures); len(fresh) > 0 && fresh[0] != failures[0] {
+		try.Signature = fresh[0].Entry()
+		try.Reason = fresh[0].Reason
 	}
 	return try
 }
 
-// RequireFaults turns a pass into a starved try if its run r got no fault of one of the kinds, or missed many of its
-// steps.
-func (t *Try) RequireFaults(r harness.Result, kinds []string) {
-	applied := 0
-	for _, kind := range kinds {
-		applied += r.Faults[kind]
-		if r.Faults[kind] == 0 {
-			t.starve("no fault of the kind " + kind + " took effect")
-		}
+// requiringFaults turns a pass into a starved try if its run got no fault of one of the planned kinds, or missed many of
+// its steps. Such a run does not test the scenario.
+func (t Try) requiringFaults(run *experiment.Run) Try {
+	if t.Outcome != tally.Passed {
+		return t
 	}
-	if 2*len(r.Missed) > applied {
-		t.starve("the run skipped " + r.Missed[0])
-	}
-}
-
-// starve records that a try proves nothing, if it has passed.
-func (t *Try) starve(reason string) {
-	if t.Outcome == tally.Passed {
+	starved := func(reason string) Try {
 		t.Status = checker.Unknown
 		t.Outcome = tally.Starved
 		t.Reason = reason
+		return t
 	}
-}
 
-// excuse sets t.IsKnown, or else makes t stand for its first failure that is not known. That may be the
-// recorded failure after a milder crash.
-func (t *Try) excuse(known signature.Known) {
-	if f, found := known.Recurrence(t.failures, t.recorded); found {
-		t.cameBackAs(f)
+	applied := 0
+	for _, kind := range run.Spec.Faults.Kinds() {
+		if run.Result.Faults[kind] == 0 {
+			return starved("no fault of the kind " + kind + " took effect")
+		}
+		applied += run.Result.Faults[kind]
 	}
-	if t.CameBack || len(t.failures) == 0 {
-		return
+	if missed := run.Result.Missed; 2*len(missed) > applied {
+		return starved("the run skipped " + missed[0])
 	}
-	t.Outcome = t.Outcome.Given(known, t.failures)
-	t.IsKnown = t.Outcome == tally.Known
-	if fresh := known.New(t.failures); len(fresh) > 0 && fresh[0] != t.failures[0] {
-		t.Signature = fresh[0].Entry()
-		t.Reason = fresh[0].Reason
-	}
+	return t
 }
 
 // addTo counts the try. A run that starved, failed in another way or is undecided is not part of the rate.

@@ -25,7 +25,7 @@ type locator struct {
 	aroundRun  []string // the folders above the run, the nearest first
 }
 
-func (r *Run) newLocator() (locator, error) {
+func (r *Recording) newLocator() (locator, error) {
 	workDir, err1 := os.Getwd()
 	dir, err2 := filepath.Abs(string(r.Dir))
 	l := locator{

@@ -1,5 +1,6 @@
 // Package recording opens a recorded run of any kind, for the commands that replay or shrink it. It tells how the run
 // can be repeated, and finds the store's files in the current checkout. Start at [Open].
+// Package replay builds the store, and makes the runs.
 package recording
 
 import (
@@ -14,6 +15,7 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/check/signature"
 	"senkei/internal/run/binaries"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
 )
@@ -22,13 +24,12 @@ import (
 type Kind uint8
 
 const (
-	// Live is a run on real nodes, also one of a hunt, a matrix, a campaign or storetest. Package reproducer repeats
-	// its operations and faults.
+	// Live is a run on real nodes, also one of a hunt, a matrix, a campaign or storetest. A replay repeats its
+	// operations and faults.
 	Live Kind = iota
 	// Planned is a plan for the simulator of state machines, or its seed. Package simulation runs it.
 	Planned
-	// Simulated is a run of the harness on virtual time. Its settings and its seed decide its course, and package
-	// search repeats it.
+	// Simulated is a run of the harness on virtual time. Its input decides its course.
 	Simulated
 )
 
@@ -38,8 +39,8 @@ const (
 	PlanFile    = "plan.json"
 )
 
-// Run is a recorded run.
-type Run struct {
+// Recording is a recorded run, or the file of a scenario.
+type Recording struct {
 	Kind Kind
 	// Dir is the run's directory, without links: each replay moves store/latest. For a plan's file it is the folder
 	// around it, and for a seed or a known bug it is empty.
@@ -56,24 +57,32 @@ type Run struct {
 	// Known lists the other failures that the user knows of. The caller may add to it.
 	Known signature.Known
 
-	file string // of Scenario
+	file  string           // of Scenario
+	given runsetup.Options // the user's changes; see Open
 }
 
 // Name returns an operand for "senkei replay" that names the run.
-func (r *Run) Name() string { return cmp.Or(r.file, r.Plan, string(r.Dir)) }
+func (r *Recording) Name() string { return cmp.Or(r.file, r.Plan, string(r.Dir)) }
 
-// Failure returns the signature of the run's first failure that is not known, or else of its first. It returns "" if
-// there is none, or the run was never judged.
-func (r *Run) Failure() string {
-	if r.Scenario != nil {
-		return r.Scenario.Failure
+// Result returns the run's latest result. It is zero if the run was never judged, or there is no run.
+func (r *Recording) Result() harness.Result {
+	if r.Dir == "" {
+		return harness.Result{}
 	}
 	result, _ := r.Dir.ReadResult()
-	return r.Known.Target(result.Failures).String()
+	return result
+}
+
+// Target returns the run's first failure that is not known, or else its first. It is zero if there is none.
+func (r *Recording) Target() experiment.Target {
+	if r.Scenario != nil {
+		return experiment.Target{Line: r.Scenario.Failure, Known: r.Known}
+	}
+	return experiment.NewTarget(r.Result().Failures, r.Known)
 }
 
 // ChangesRuntime reports whether the run is repeated on another runtime than it was recorded on.
-func (r *Run) ChangesRuntime() bool { return r.Kind == Live && r.Setup.Runtime != r.Test.Runtime }
+func (r *Recording) ChangesRuntime() bool { return r.Kind == Live && r.Setup.Runtime != r.Test.Runtime }
 
 // Open opens the run that "what" names: a directory, a file in it, a scenario, a plan, a seed or a known bug. Its
 // errors are usage errors.
@@ -81,7 +90,7 @@ func (r *Run) ChangesRuntime() bool { return r.Kind == Live && r.Setup.Runtime !
 // given holds the user's changes to the recorded settings. Its System, Runtime, Disk and compose settings replace
 // the recorded ones, unless they are empty. Its Binaries, Upgrades and Set take precedence, name by name. Pack and
 // ComposeAllow always apply, because a run does not record them.
-func Open(what string, given runsetup.Options) (*Run, error) {
+func Open(what string, given runsetup.Options) (*Recording, error) {
 	r, err := identify(what)
 	if err != nil {
 		return nil, usage.Wrap(err)
@@ -106,6 +115,7 @@ func Open(what string, given runsetup.Options) (*Run, error) {
 	if r.Kind == Planned {
 		return r, nil
 	}
+	r.given = given
 	return r, r.chooseStore(given)
 }
 
@@ -127,13 +137,13 @@ func isSimulation(runtime string) bool {
 }
 
 // identify returns the run that "what" names, without its Setup.
-func identify(what string) (*Run, error) {
+func identify(what string) (*Recording, error) {
 	if _, err := strconv.ParseUint(what, 10, 63); err == nil && !isFile(filepath.Join(what, "test.json")) {
-		return &Run{Kind: Planned, Plan: what}, nil
+		return &Recording{Kind: Planned, Plan: what}, nil
 	}
 	info, err := os.Stat(what)
 	if err != nil && isKnownBug(what) {
-		return &Run{Kind: Planned, Plan: what}, nil
+		return &Recording{Kind: Planned, Plan: what}, nil
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w; name the directory of a run, a failure.json or a seed", err)
@@ -141,7 +151,7 @@ func identify(what string) (*Run, error) {
 	if !info.IsDir() && IsScenarioName(what) {
 		return openScenario(what)
 	}
-	r := &Run{Dir: resolveLinks(what)}
+	r := &Recording{Dir: resolveLinks(what)}
 	if !info.IsDir() {
 		r.Dir = resolveLinks(filepath.Dir(what))
 		if name := filepath.Base(what); !slices.Contains(runFiles, name) || !isFile(r.path("test.json")) {
@@ -170,9 +180,11 @@ func identify(what string) (*Run, error) {
 func isKnownBug(name string) bool { return name != "" && binaries.CheckBug(name) == nil }
 
 // runFiles are the files that stand for the run around them. Any other file is taken for a plan.
-var runFiles = []string{"test.json", "result.json", "simulation.json", "history.jsonl", "report.html", "bug-report.md"}
+var runFiles = []string{
+	experiment.InputFile, "test.json", "result.json", "simulation.json", "history.jsonl", "report.html", "bug-report.md",
+}
 
-func (r *Run) path(name string) string { return filepath.Join(string(r.Dir), name) }
+func (r *Recording) path(name string) string { return filepath.Join(string(r.Dir), name) }
 
 // resolveLinks returns the directory that a link such as store/latest points to. Any other path is returned as it is.
 func resolveLinks(path string) harness.Dir {

@@ -131,7 +131,7 @@ func TestAnInstalledProgramStaysWhereItIs(t *testing.T) {
 func TestAPlanFindsTheProgramOfItsNodes(t *testing.T) {
 	in := tree(t)
 	t.Chdir(in("empty"))
-	r := Run{Dir: harness.Dir(in("new/store/run"))}
+	r := Recording{Dir: harness.Dir(in("new/store/run"))}
 	command, err := r.NodeCommand("python3 node.py --loss 0.5")
 	require.NoError(t, err)
 	require.Equal(t, `python3 "`+in("new/node.py")+`" --loss 0.5`, command)
@@ -156,6 +156,6 @@ func TestAReplayTakesTheTimeToRecoverFromThePresentDescription(t *testing.T) {
 		require.NoError(t, os.WriteFile(path, []byte(fmt.Sprintf(description, "kv")+times), 0o644))
 		sys, err := systems.Find(path)
 		require.NoError(t, err)
-		require.Equal(t, harness.Duration(want), TimeToRecover(recorded, sys))
+		require.Equal(t, harness.Duration(want), timeToRecover(recorded, sys))
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"senkei/harness/schema"
 	"senkei/internal/base/usage"
 	"senkei/internal/base/yamlread"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
@@ -33,8 +34,7 @@ type Scenario struct {
 	Failure string          // the signature
 	Before  harness.Replays // how often the failing build failed
 	Known   []string        // the signatures of other failures, which do not stand in the way of a fix
-	Test    harness.Test
-	Faults  nemesis.Schedule
+	experiment.Spec
 }
 
 const (
@@ -135,14 +135,16 @@ func (f scenarioFile) checksum(faults string) string {
 
 // settingsOf returns the fields of t that all runs of a scenario share.
 func settingsOf(t harness.Test) (settings map[string]any, _ error) {
-	text, err := json.Marshal(t)
+	text, err := json.Marshal(t.Settings())
 	if err != nil {
 		return nil, err
 	}
 	if err := yamlread.Unmarshal(text, &settings); err != nil {
 		return nil, err
 	}
-	ofOneRun := []string{"seed", "nemesis", "replay", "version", "started", "owner", "work_dir", "files", "programs", "observed"}
+
+	// Each run gets its own seed, and the faults give their kinds. JSON has the other four even when they are empty.
+	ofOneRun := []string{"seed", "nemesis", "replay", "version", "started", "observed"}
 	maps.DeleteFunc(settings, func(name string, _ any) bool { return slices.Contains(ofOneRun, name) })
 	return settings, nil
 }
@@ -243,6 +245,7 @@ func parseSettings(settings map[string]any) (t harness.Test, _ error) {
 	}
 	_, err = usage.FindWorkload(t.Workload)
 	options := runsetup.Options{Test: t, NodeCount: len(t.Nodes)}
+	options.Skip = nil                              // it may name the store's own faults, and has had its effect on the scenario's
 	reference, _ := systems.Find(systems.Reference) // the ranges are the same for every store
 	return t, cmp.Or(err, options.Check(reference), t.Validate())
 }
@@ -253,7 +256,7 @@ func IsScenarioName(path string) bool {
 }
 
 // openScenario returns the run that stands for a scenario's file.
-func openScenario(path string) (*Run, error) {
+func openScenario(path string) (*Recording, error) {
 	s, err := readScenario(path)
 	if err != nil {
 		return nil, err
@@ -262,15 +265,15 @@ func openScenario(path string) (*Run, error) {
 		return nil, fmt.Errorf("%s: this scenario has never failed, so it tests nothing", path)
 	}
 	s.Before.Build = ""
-	r := &Run{Scenario: s, Test: s.Test, Known: s.Known, file: path}
+	r := &Recording{Scenario: s, Test: s.Test, Known: s.Known, file: path}
 	if isSimulation(s.Test.Runtime) {
 		r.Kind = Simulated
 	}
 	return r, nil
 }
 
-// KeptScenario returns the scenario that is kept for [Run.Failure], or nil. It applies to the store of r.Setup.
-func (r *Run) KeptScenario() (*Scenario, error) {
+// KeptScenario returns the scenario that is kept for [Recording.Target], or nil. It applies to the store of r.Setup.
+func (r *Recording) KeptScenario() (*Scenario, error) {
 	s := r.Scenario
 	if s == nil && isFile(r.path(scenarioName)) {
 		var err error
@@ -278,16 +281,17 @@ func (r *Run) KeptScenario() (*Scenario, error) {
 			return nil, err
 		}
 	}
-	if s == nil || s.Failure != r.Failure() {
+	if s == nil || s.Failure != r.Target().Line {
 		return nil, nil
 	}
-	r.ApplyStore(&s.Test)
+	r.applyStore(&s.Test)
+	s.FollowsLeader = r.Kind == Live
 	return s, nil
 }
 
 // MayReplace returns an error if the file at path holds anything but a scenario of the run's own failure, in the same
 // store. Any other scenario is the regression test of another bug.
-func (r *Run) MayReplace(path string) error {
+func (r *Recording) MayReplace(path string) error {
 	if info, err := os.Stat(path); err != nil || info.Size() == 0 {
 		return nil
 	}
@@ -303,13 +307,12 @@ func (r *Run) MayReplace(path string) error {
 	return nil
 }
 
-// hasFailure reports whether a recorded signature, perhaps in an earlier release's words, stands for [Run.Failure].
-func (r *Run) hasFailure(recorded string) bool {
+// hasFailure reports whether a recorded signature, perhaps in an earlier release's words, stands for [Recording.Target].
+func (r *Recording) hasFailure(recorded string) bool {
 	if r.Scenario != nil {
 		return recorded == r.Scenario.Failure
 	}
-	result, _ := r.Dir.ReadResult() // a run without one has no failure
-	return r.Known.Target(result.Failures).Matches(recorded)
+	return r.Target().Signature().Matches(recorded)
 }
 
 // isSameStore reports whether two values of --system name the same store.
@@ -322,38 +325,12 @@ func isSameStore(a, b string) bool {
 	return errA == nil && errB == nil && os.SameFile(fileA, fileB)
 }
 
-// ApplyStore makes t a test of the store of r.Setup.
-func (r *Run) ApplyStore(t *harness.Test) {
-	t.Runtime = r.Setup.Runtime
-	t.System = r.Setup.System
-	t.Disk = r.Setup.Disk
-	t.Set = lastValues(r.Setup.Set)
-	t.Binaries, t.Upgrades = r.Setup.Binaries, r.Setup.Upgrades
-	t.Compose, t.ComposeNodes = r.Setup.Compose, r.Setup.ComposeNodes
-	t.ComposePort, t.ComposeData = r.Setup.ComposePort, r.Setup.ComposeData
-}
-
-// lastValues drops each NAME=VALUE that a later one overrides.
-func lastValues(set []string) (kept []string) {
-	for _, pair := range set {
-		name, _, _ := strings.Cut(pair, "=")
-		kept = slices.DeleteFunc(kept, func(earlier string) bool { return strings.HasPrefix(earlier, name+"=") })
-		kept = append(kept, pair)
-	}
-	return kept
-}
-
-// Keeper returns the function that keeps s with the run, together with a baseline. It returns nil for a scenario's own
-// file, which never changes.
-func (r *Run) Keeper(s Scenario) func(harness.Replays) error {
-	if r.Scenario != nil {
+// KeepScenario keeps spec with the run as the scenario of its failure, together with a baseline. It does nothing for a
+// scenario's own file, which never changes, or without a try.
+func (r *Recording) KeepScenario(spec experiment.Spec, before harness.Replays) error {
+	if r.Scenario != nil || before.Tries == 0 {
 		return nil
 	}
-	return func(before harness.Replays) error {
-		s.Before = before
-		if before.Tries == 0 {
-			return nil
-		}
-		return harness.WriteFile(r.path(scenarioName), func(w io.Writer) error { return s.Write(w, string(r.Dir)) })
-	}
+	s := Scenario{Failure: r.Target().Line, Before: before, Spec: spec}
+	return harness.WriteFile(r.path(scenarioName), func(w io.Writer) error { return s.Write(w, string(r.Dir)) })
 }

@@ -49,7 +49,7 @@ func TestAMistakeInAScenarioIsNamed(t *testing.T) {
 }
 
 func TestOnlyAScenarioOfTheSameFailureMayBeReplaced(t *testing.T) {
-	open := func() *Run {
+	open := func() *Recording {
 		r, err := Open(savedScenario, runsetup.Options{})
 		require.NoError(t, err)
 		return r

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -12,8 +13,10 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/binaries"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
@@ -26,11 +29,11 @@ type storeFile struct {
 	flag   string
 	path   string
 	accept func(path string) bool
-	use    func(path string) // puts the file's present path into Run.Setup
+	use    func(path string) // puts the file's present path into Recording.Setup
 }
 
 // chooseStore sets r.Setup from the recorded settings and the given ones; see [Open].
-func (r *Run) chooseStore(given runsetup.Options) error {
+func (r *Recording) chooseStore(given runsetup.Options) error {
 	if err := harness.CheckDiskModel(given.Disk); err != nil {
 		return usage.Wrap(err)
 	}
@@ -38,7 +41,7 @@ func (r *Run) chooseStore(given runsetup.Options) error {
 	t := r.Test
 	r.Setup = runsetup.Options{Pack: given.Pack, ComposeAllow: given.ComposeAllow, Test: harness.Test{
 		System: cmp.Or(given.System, t.System), Runtime: cmp.Or(given.Runtime, t.Runtime),
-		Bug: t.Bug, NodeArgs: t.NodeArgs, Isolation: t.Isolation, Set: slices.Concat(t.Set, given.Set),
+		Bug: t.Bug, NodeArgs: t.NodeArgs, Isolation: t.Isolation, Set: overridden(t.Set, given.Set),
 		Binaries: slices.Clone(given.Binaries), Upgrades: slices.Clone(given.Upgrades), Disk: cmp.Or(given.Disk, t.Disk),
 	}}
 	s := &r.Setup
@@ -60,6 +63,53 @@ func (r *Run) chooseStore(given runsetup.Options) error {
 	return r.relocate(files, given.System != "")
 }
 
+// overridden returns the recorded variables that are not given, followed by the given ones. Each is NAME=VALUE.
+func overridden(recorded, given []string) []string {
+	isGiven := func(pair string) bool {
+		name, _, _ := strings.Cut(pair, "=")
+		return slices.ContainsFunc(given, func(other string) bool { return strings.HasPrefix(other, name+"=") })
+	}
+	return append(slices.DeleteFunc(slices.Clone(recorded), isGiven), given...)
+}
+
+// Adapt returns spec as a run on the store of r.Setup, which [Recording.ResolveSystem] has returned as sys.
+func (r *Recording) Adapt(spec experiment.Spec, sys systems.System) experiment.Spec {
+	t := &spec.Test
+	r.applyStore(t)
+	t.Recover = timeToRecover(*t, sys)
+
+	// A run that its own command does not repeat is repeated from the files of this checkout.
+	if t.Replay == "" {
+		r.Setup.RecordInputs(t, sys)
+		return spec
+	}
+
+	t.WorkDir, _ = os.Getwd() // a replay can do without it
+	for _, pair := range r.given.Set {
+		t.Replay += " " + cmdline.Command{}.Flag("set", pair).String()
+	}
+	if r.given.Disk != "" {
+		t.Replay += " " + cmdline.Command{}.Flag("disk", r.given.Disk).String()
+	}
+	return spec
+}
+
+// applyStore makes t a test of the store of r.Setup.
+func (r *Recording) applyStore(t *harness.Test) {
+	t.Runtime = r.Setup.Runtime
+	t.System = r.Setup.System
+	t.Disk = r.Setup.Disk
+	t.Set = r.Setup.Set
+
+	t.Binaries = r.Setup.Binaries
+	t.Upgrades = r.Setup.Upgrades
+
+	t.Compose = r.Setup.Compose
+	t.ComposeNodes = r.Setup.ComposeNodes
+	t.ComposePort = r.Setup.ComposePort
+	t.ComposeData = r.Setup.ComposeData
+}
+
 // programFiles returns the recorded programs, each written as NAME=PATH, whose names are not among the chosen ones.
 func programFiles(flag string, recorded []string, chosen *[]string) []storeFile {
 	var files []storeFile
@@ -77,7 +127,7 @@ func programFiles(flag string, recorded []string, chosen *[]string) []storeFile 
 
 // describesStore reports whether path may be the run's description. Many stores call theirs system.yaml. A malformed
 // file counts, so that the user sees its error, and not a replay of another checkout.
-func (r *Run) describesStore(path string) bool {
+func (r *Recording) describesStore(path string) bool {
 	if !isFile(path) {
 		return false
 	}
@@ -86,7 +136,7 @@ func (r *Run) describesStore(path string) bool {
 }
 
 // relocate finds the files. If the user has named a description, only the current checkout counts.
-func (r *Run) relocate(files []storeFile, hasDescription bool) error {
+func (r *Recording) relocate(files []storeFile, hasDescription bool) error {
 	l, err := r.newLocator()
 	if err != nil {
 		return err
@@ -139,7 +189,7 @@ var (
 )
 
 // NodeCommand returns the recorded command of a plan's nodes, with the paths that its files have now.
-func (r *Run) NodeCommand(recorded string) (string, error) {
+func (r *Recording) NodeCommand(recorded string) (string, error) {
 	l, err := r.newLocator()
 	command := commandWord.ReplaceAllStringFunc(recorded, func(word string) string {
 		path := strings.Trim(word, `"'`)
@@ -162,7 +212,7 @@ func (r *Run) NodeCommand(recorded string) (string, error) {
 }
 
 // ResolveSystem returns the store of r.Setup. It passes to report the lines that say what a replay builds and starts.
-func (r *Run) ResolveSystem(ctx context.Context, report func(line string)) (systems.System, error) {
+func (r *Recording) ResolveSystem(ctx context.Context, report func(line string)) (systems.System, error) {
 	if r.Warning != "" {
 		report(r.Warning)
 	}
@@ -188,9 +238,9 @@ func (r *Run) ResolveSystem(ctx context.Context, report func(line string)) (syst
 	return sys, nil
 }
 
-// TimeToRecover returns Test.Recover for a replay of the recorded test on sys. The present description takes
+// timeToRecover returns Test.Recover for a replay of the recorded test on sys. The present description takes
 // precedence, because the verdict on a slow store advises raising its times.recover.
-func TimeToRecover(recorded harness.Test, sys systems.System) harness.Duration {
+func timeToRecover(recorded harness.Test, sys systems.System) harness.Duration {
 	timed, err := cluster.SystemAs[cluster.Timed](sys.Unconfigured(""))
 	if err != nil {
 		return recorded.Recover
@@ -198,7 +248,7 @@ func TimeToRecover(recorded harness.Test, sys systems.System) harness.Duration {
 	return cmp.Or(harness.Duration(timed.Times().Recover), recorded.Recover)
 }
 
-func (r *Run) describeReference() string {
+func (r *Recording) describeReference() string {
 	if r.Setup.Runtime == harness.Virtual || r.Setup.Bug != "" && r.Kind == Live {
 		if root, err := binaries.SourceRoot(); err == nil {
 			return "Building the reference node from " + root
@@ -207,7 +257,7 @@ func (r *Run) describeReference() string {
 	return "Store: the reference node of this senkei"
 }
 
-func (r *Run) describe(sys systems.System) []string {
+func (r *Recording) describe(sys systems.System) []string {
 	origin := "which Senkei knows"
 	if systems.IsDescriptionFile(r.Setup.System) {
 		origin = "described in " + absolute(r.Setup.System)

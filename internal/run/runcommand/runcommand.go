@@ -18,9 +18,10 @@ import (
 	"senkei/internal/maelstrom"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/cleanup"
+	"senkei/internal/run/experiment"
+	"senkei/internal/run/experiment/simrunner"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
-	"senkei/internal/virtual/search"
 )
 
 // The default limits for judging a history.
@@ -107,7 +108,7 @@ func resolve(ctx context.Context, flags *pflag.FlagSet, o *runsetup.Options) (sy
 type Frontend struct {
 	Out io.Writer // receives warnings
 	// Starting is called once the executables are built. It returns the observer of the run in dir.
-	Starting func(dir harness.Dir) runsetup.Observer
+	Starting func(dir harness.Dir) experiment.Observer
 	// Judge calls the function [Judge] within the user's limits. It may be called for several runs, and last for the
 	// one that Execute returns.
 	Judge func(dir harness.Dir) (harness.Result, error)
@@ -116,7 +117,7 @@ type Frontend struct {
 // Execute builds the store, records the run in a new directory under store, and judges it. A violation on virtual
 // time is replayed, and the result says whether it repeated. The directory is empty if the run did not get that far.
 //
-// If a node fails on virtual time, the result may be that of a cross-check; see [search.Search.Review].
+// If a node fails on virtual time, the result may be that of a cross-check; see [simrunner.Runner.Review].
 func (r *Prepared) Execute(ctx context.Context, store string, f Frontend) (harness.Dir, harness.Result, error) {
 	if r.Runtime.Name != harness.Simulated && r.Runtime.Name != harness.Virtual {
 		if err := cleanup.RemoveCrashed(ctx, f.Out); err != nil {
@@ -128,9 +129,9 @@ func (r *Prepared) Execute(ctx context.Context, store string, f Frontend) (harne
 		return "", harness.Result{}, err
 	}
 	defer launcher.Close()
-	var simulation *search.Search
+	var simulation *simrunner.Runner
 	if launcher.Virtual != nil {
-		simulation = r.newSearch(launcher, store, f)
+		simulation = r.newReviewer(launcher, store, f)
 		defer simulation.Close()
 	}
 	dir, err := harness.NewDir(store, r.Test.Name, r.Test.Started)
@@ -139,10 +140,9 @@ func (r *Prepared) Execute(ctx context.Context, store string, f Frontend) (harne
 	}
 	observer := f.Starting(dir)
 	r.printWarnings(f.Out)
-	parts := harness.Parts{Workload: r.Workload, Schedule: r.Schedule}
-	if err := launcher.Run(ctx, r.Test, parts, dir, responseWarner{observer, f.Out}); err != nil {
+	if err := launcher.Run(ctx, r.Spec(), dir, responseWarner{observer, f.Out}); err != nil {
 		if simulation != nil {
-			err = simulation.CrossCheckStart(ctx, r.Test, err)
+			err = simulation.CrossCheckStart(ctx, r.Spec(), err)
 		}
 		return dir, harness.Result{}, err
 	}
@@ -154,19 +154,19 @@ func (r *Prepared) Execute(ctx context.Context, store string, f Frontend) (harne
 	if err != nil || simulation == nil || !failed {
 		return dir, result, err
 	}
-	reviewed := &search.Run{Test: r.Test, Dir: dir, Result: result}
+	reviewed := &experiment.Run{Spec: r.Spec(), Dir: dir, Result: result}
 	err = simulation.Review(ctx, reviewed)
 	return reviewed.Dir, reviewed.Result, err
 }
 
-// newSearch returns a search on the launcher's simulation.
-func (r *Prepared) newSearch(launcher *runsetup.Launcher, store string, f Frontend) *search.Search {
-	return search.Of(r.System, launcher.Virtual, search.Options{
+// newReviewer returns the runner for those further runs on the launcher's simulation that check a failed one.
+func (r *Prepared) newReviewer(launcher *runsetup.Launcher, store string, f Frontend) *simrunner.Runner {
+	return simrunner.Of(r.System, launcher.Virtual, simrunner.Options{Options: experiment.Options{
 		Store:    store,
 		Version:  r.Test.Version,
 		Judge:    func(_ context.Context, dir harness.Dir) (harness.Result, error) { return f.Judge(dir) },
 		Progress: func(line string) { fmt.Fprintln(f.Out, line) },
-	})
+	}})
 }
 
 // Judge checks the recorded run in dir by the named workload, or by its own if the name is empty. If only an output

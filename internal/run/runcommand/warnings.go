@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"senkei/harness"
-	"senkei/internal/run/runsetup"
+	"senkei/internal/run/experiment"
 )
 
 // printWarnings says how the schedule was read, and where the run tests less than the user may expect.
@@ -29,7 +29,7 @@ func (r *Prepared) printWarnings(out io.Writer) {
 
 // responseWarner adds a warning about unsolicited HTTP responses to an observer.
 type responseWarner struct {
-	runsetup.Observer
+	experiment.Observer
 	out io.Writer
 }
 

@@ -22,6 +22,7 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/compose/services"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
@@ -39,6 +40,9 @@ type Plan struct {
 	// Notes tell the user how the steps of the --schedule file were read.
 	Notes []string
 }
+
+// Spec returns the input of the run.
+func (p *Plan) Spec() experiment.Spec { return experiment.Spec{Test: p.Test, Faults: p.Schedule} }
 
 // Plan chooses the runtime, and builds the test and its fault schedule. It returns a usage error unless the system,
 // the workload, the runtime and the faults all support each other. On success, it sets o.Runtime to the chosen

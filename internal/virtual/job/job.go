@@ -43,41 +43,52 @@ type Step struct {
 // New returns the job that runs t under the faults of s. It leaves out the fields of t that differ between a run and
 // its replay.
 func New(t harness.Test, s nemesis.Schedule) (Job, error) {
-	t.Name, t.Replay, t.Version, t.Owner = "", "", "", ""
-	t.Started, t.Files, t.Programs = time.Time{}, nil, nil
-	t.WorkDir = ""
-	t.Unquoted = nil
-	t.Commit = ""
+	t = t.Settings()
+	t.Name = ""
 	t.Defined = s.Definitions()
-	j := Job{Test: t}
-	for _, step := range s {
-		var text strings.Builder
-		if err := nemesis.WriteSchedule(&text, nemesis.Schedule{step}); err != nil {
-			return Job{}, err
-		}
-		j.Steps = append(j.Steps, Step{strings.TrimSpace(text.String()), step.Scene, harness.Duration(step.At)})
-	}
-	return j, nil
+
+	steps, err := EncodeSchedule(s)
+	return Job{Test: t, Steps: steps}, err
 }
 
 // Schedule returns the faults of j.
-func (j Job) Schedule() (nemesis.Schedule, error) {
-	if len(j.Steps) == 0 {
+func (j Job) Schedule() (nemesis.Schedule, error) { return DecodeSchedule(j.Steps, j.Test.Defined) }
+
+// EncodeSchedule returns a planned schedule in the form that is stored.
+func EncodeSchedule(s nemesis.Schedule) ([]Step, error) {
+	var steps []Step
+	for _, step := range s {
+		var text strings.Builder
+		if err := nemesis.WriteSchedule(&text, nemesis.Schedule{step}); err != nil {
+			return nil, err
+		}
+		steps = append(steps, Step{strings.TrimSpace(text.String()), step.Scene, harness.Duration(step.At)})
+	}
+	return steps, nil
+}
+
+// DecodeSchedule is the inverse of [EncodeSchedule]. defined holds the users' own faults that the steps name.
+func DecodeSchedule(steps []Step, defined []nemesis.Definition) (nemesis.Schedule, error) {
+	if len(steps) == 0 {
 		return nil, nil
 	}
+
+	// The steps refer to each other by number, so they are read as one file.
 	var text strings.Builder
-	for _, step := range j.Steps {
+	for _, step := range steps {
 		fmt.Fprintln(&text, step.YAML)
 	}
-	s, err := nemesis.ReadSchedule(strings.NewReader(text.String()), nemesis.Kinds().With(j.Test.Defined...))
+	s, err := nemesis.ReadSchedule(strings.NewReader(text.String()), nemesis.Kinds().With(defined...))
 	if err != nil {
 		return nil, err
 	}
-	if len(s) != len(j.Steps) {
-		return nil, fmt.Errorf("%d entries of steps hold %d steps", len(j.Steps), len(s))
+	if len(s) != len(steps) {
+		return nil, fmt.Errorf("%d entries of steps hold %d steps", len(steps), len(s))
 	}
-	for i, step := range j.Steps {
-		s[i].Scene, s[i].At = step.Scene, time.Duration(step.At)
+
+	for i, step := range steps {
+		s[i].Scene = step.Scene
+		s[i].At = time.Duration(step.At)
 	}
 	return s, nil
 }

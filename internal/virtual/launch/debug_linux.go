@@ -15,10 +15,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"senkei/harness"
 	"senkei/internal/base/usage"
+	"senkei/internal/run/experiment"
 	"senkei/internal/virtual/job"
-	"senkei/nemesis"
 )
 
 // launcherFlag makes this executable the launcher of a node that will be debugged:
@@ -44,8 +43,8 @@ func init() {
 
 // Debug repeats a run, and hands a process to debug at the stop. Afterwards the run goes on to its end, and Debug
 // returns its digest. The run is not kept, because the user may have tampered with it.
-func (b *Build) Debug(ctx context.Context, t harness.Test, s nemesis.Schedule, stop Stop, debug Debugger) (string, error) {
-	j, err1 := b.newJob(t, s)
+func (b *Build) Debug(ctx context.Context, spec experiment.Spec, stop Stop, debug Debugger) (string, error) {
+	j, err1 := b.newJob(spec)
 	dir, err2 := b.TempRun()
 	self, err3 := os.Executable()
 	if err := errors.Join(err1, err2, err3); err != nil {

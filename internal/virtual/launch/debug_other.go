@@ -6,11 +6,10 @@ import (
 	"context"
 	"errors"
 
-	"senkei/harness"
-	"senkei/nemesis"
+	"senkei/internal/run/experiment"
 )
 
 // Debug needs Linux, like every simulation of Go programs.
-func (*Build) Debug(context.Context, harness.Test, nemesis.Schedule, Stop, Debugger) (string, error) {
+func (*Build) Debug(context.Context, experiment.Spec, Stop, Debugger) (string, error) {
 	return "", errors.ErrUnsupported
 }

@@ -21,14 +21,14 @@ import (
 	"senkei/internal/base/nodedata"
 	"senkei/internal/base/redact"
 	"senkei/internal/base/usage"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/systems"
 	"senkei/internal/virtual/job"
 	"senkei/internal/virtual/trace"
-	"senkei/nemesis"
 )
 
-// Record is the content of a run's simulation.json, from which the run can be replayed. The JSON names must not change
-// (see docs/compatibility.md).
+// Record is the content of a run's simulation.json, with which a replay is compared. The JSON names must not change (see
+// docs/compatibility.md).
 type Record struct {
 	Job   job.Job `json:"job"`
 	Build string  `json:"build"` // see Build.ID
@@ -49,40 +49,39 @@ type StartError struct{ error }
 
 func (e StartError) Unwrap() error { return e.error }
 
-// Run carries out the test t under the faults of s, and records it in dir, as harness.Run does. It calls progress,
-// unless that is nil, as virtual time passes.
+// Outcome is what a run yields besides its files.
+type Outcome struct {
+	Digest string      // as in Record
+	Trace  trace.Trace // the observations of the spec's probe
+	// Busiest describes the node that had used the most CPU time when the context ended. It is empty if the run came to
+	// its end.
+	Busiest string
+}
+
+// Run stores spec in dir, carries it out, and records it there, as harness.Run does. It calls progress, unless that is
+// nil, as virtual time passes.
 //
 // If a node makes a call that cannot be simulated, the run ends, and Test.Unsupported makes its verdict unknown. If that
 // happens before the cluster is up, Run also returns a [StartError] around a usage error.
 func (b *Build) Run(
-	ctx context.Context, t harness.Test, s nemesis.Schedule, dir harness.Dir, progress func(harness.Snapshot),
-) (Record, error) {
-	j, err := b.newJob(t, s)
+	ctx context.Context, spec experiment.Spec, dir harness.Dir, progress func(harness.Snapshot),
+) (Outcome, error) {
+	j, err := b.newJob(spec)
 	if err != nil {
-		return Record{}, err
+		return Outcome{}, err
 	}
-	outcome, err := b.drive(ctx, j, dir, progress)
-	if err != nil && ctx.Err() == nil {
-		return Record{}, err
+	if err := spec.Save(dir); err != nil {
+		return Outcome{}, err
 	}
-	return b.record(ctx, t, j, outcome, dir)
-}
 
-// Probe is like Run, but makes an experiment on the run, and also returns its observations.
-func (b *Build) Probe(
-	ctx context.Context, t harness.Test, s nemesis.Schedule, dir harness.Dir, p trace.Probe,
-) (Record, trace.Trace, error) {
-	j, err := b.newJob(t, s)
-	if err != nil {
-		return Record{}, trace.Trace{}, err
+	// An interrupted driver may not get to report, but what it has recorded is still a run.
+	ended, err := b.drive(ctx, j, dir, progress)
+	if err != nil && ctx.Err() == nil {
+		return Outcome{}, err
 	}
-	j.Probe = &p
-	outcome, err := b.drive(ctx, j, dir, nil)
-	if err != nil {
-		return Record{}, trace.Trace{}, err
-	}
-	record, err := b.record(ctx, t, j, outcome, dir)
-	return record, outcome.Trace, err
+
+	record, err := b.record(ctx, spec.Test, j, ended, dir)
+	return Outcome{Digest: record.Digest, Trace: ended.Trace, Busiest: ended.busiest}, err
 }
 
 // record completes the directory of a run that the driver has ended.
@@ -118,9 +117,12 @@ func (b *Build) record(ctx context.Context, t harness.Test, j job.Job, outcome d
 	return record, StartError{errors.New(outcome.Err)}
 }
 
-func (b *Build) newJob(t harness.Test, s nemesis.Schedule) (job.Job, error) {
-	t.Nemesis = s.Kinds()
-	j, err := job.New(t, s)
+func (b *Build) newJob(spec experiment.Spec) (job.Job, error) {
+	t := spec.Test
+	t.Nemesis = spec.Faults.Kinds()
+	j, err := job.New(t, spec.Faults)
+	j.Probe = spec.Probe
+
 	if t.Runtime == harness.Virtual {
 		in := b.inputsOf(t)
 		j.Date = startDate(b.system, in.certificates)
@@ -153,11 +155,10 @@ func completeTest(t harness.Test, outcome job.Outcome, dir harness.Dir) (harness
 	if err != nil {
 		return ended, err
 	}
-	ended.Name, ended.System, ended.Replay, ended.Version, ended.Owner = t.Name, t.System, t.Replay, t.Version, t.Owner
-	ended.Started, ended.Files, ended.Programs = t.Started, t.Files, t.Programs
-	ended.WorkDir = t.WorkDir
-	ended.Unquoted = t.Unquoted
-	ended.Commit = t.Commit
+	ended = ended.WithProvenance(t)
+	ended.Name = t.Name
+	ended.System = t.System
+
 	if outcome.Unsupported != "" {
 		ended.Unsupported = outcome.Unsupported
 		ended.Interrupted, ended.Problems = false, nil // these only follow from the way in which the driver ends the run
@@ -171,8 +172,8 @@ func completeTest(t harness.Test, outcome job.Outcome, dir harness.Dir) (harness
 }
 
 // Stacks repeats a run until the given time on its clock, and returns the stacks of the nodes' goroutines.
-func (b *Build) Stacks(ctx context.Context, t harness.Test, s nemesis.Schedule, at time.Duration) (string, error) {
-	j, err := b.newJob(t, s)
+func (b *Build) Stacks(ctx context.Context, spec experiment.Spec, at time.Duration) (string, error) {
+	j, err := b.newJob(spec)
 	if err != nil {
 		return "", err
 	}
@@ -207,7 +208,8 @@ func (b *Build) tempPath() string {
 // driven is the outcome of a job, with its cost.
 type driven struct {
 	job.Outcome
-	cpu time.Duration
+	cpu     time.Duration
+	busiest string // see Outcome.Busiest
 }
 
 // drive runs the driver on j, which records the run in dir.
@@ -233,7 +235,12 @@ func (b *Build) drive(ctx context.Context, j job.Job, dir harness.Dir, progress 
 	command.Env = append(os.Environ(), "GOGC=150", "GOMEMLIMIT=off", "GODEBUG=", "GOMAXPROCS=1")
 	// The harness watches the free space of TMPDIR, so that it does not blame a node for a full disk.
 	command.Env = append(command.Env, "TMPDIR="+filepath.Dir(b.runsDir.Path))
-	go func() { stdout.CloseWithError(runDriver(ctx, command, scratch)) }()
+	var busiest string // may be read once the pipe is closed
+	go func() {
+		var err error
+		busiest, err = runDriver(ctx, command, scratch)
+		stdout.CloseWithError(err)
+	}()
 	var outcome *job.Outcome
 	decoder := json.NewDecoder(messages)
 	for err == nil {
@@ -248,7 +255,8 @@ func (b *Build) drive(ctx context.Context, j job.Job, dir harness.Dir, progress 
 	}
 	_, _ = io.Copy(io.Discard, messages) // wait for the driver's end, even after bad output
 	if outcome == nil {
-		return driven{}, errors.Join(ctx.Err(), fmt.Errorf("the driver of the simulation failed: %w\n%s", err, &stderr))
+		err = fmt.Errorf("the driver of the simulation failed: %w\n%s", err, &stderr)
+		return driven{busiest: busiest}, errors.Join(ctx.Err(), err)
 	}
 	if b.Coverage != nil && !outcome.DiskFull {
 		if err := b.Coverage.Add(scratch); err != nil {
@@ -256,7 +264,8 @@ func (b *Build) drive(ctx context.Context, j job.Job, dir harness.Dir, progress 
 		}
 	}
 	b.saveData(outcome.Data, dir)
-	return driven{*outcome, command.ProcessState.UserTime() + command.ProcessState.SystemTime()}, nil
+	cpu := command.ProcessState.UserTime() + command.ProcessState.SystemTime()
+	return driven{Outcome: *outcome, cpu: cpu, busiest: busiest}, nil
 }
 
 // saveData saves the nodes' data with the run in dir, before the scratch directory is removed.
@@ -283,16 +292,26 @@ func CopyRun(temporary, dir harness.Dir) error {
 // stopGrace is how long an interrupted driver may take to write the logs and the schedule of its run.
 const stopGrace = 5 * time.Second
 
-// runDriver runs the driver to its end. If ctx ends first, it asks the driver to stop, and ends it after stopGrace.
-func runDriver(ctx context.Context, command *exec.Cmd, scratch string) error {
+// runDriver runs the driver to its end. If ctx ends first, it asks the driver to stop, ends it after stopGrace, and says
+// which node was the busiest.
+func runDriver(ctx context.Context, command *exec.Cmd, scratch string) (busiest string, _ error) {
 	if err := ctx.Err(); err != nil {
-		return err
+		return "", err
 	}
 	running, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()
-	defer context.AfterFunc(ctx, func() {
+
+	measured := make(chan string, 1)
+	forget := context.AfterFunc(ctx, func() {
+		measured <- busiestNode(scratch) // first, because the nodes end with the run
+
 		_ = os.WriteFile(filepath.Join(scratch, job.StopFile), nil, 0o644) // if this fails, the timer ends the driver
 		time.AfterFunc(stopGrace, end)
-	})()
-	return child.RunWorker(running, command)
+	})
+
+	err := child.RunWorker(running, command)
+	if wasInTime := forget(); !wasInTime {
+		busiest = <-measured
+	}
+	return busiest, err
 }

@@ -8,12 +8,14 @@ import (
 	"sync/atomic"
 
 	"senkei/checker"
+	"senkei/harness"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/tally"
 	"senkei/internal/check/signature"
 	"senkei/internal/run/choices"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
 	"senkei/nemesis"
 )
@@ -39,6 +41,8 @@ const (
 	probeSeed = 1
 	// shortTextBytes is a length of text that no store refuses for its size.
 	shortTextBytes = 8
+	// probeOpsPerKey retires keys early, so that a lost write is not overwritten.
+	probeOpsPerKey = 10
 )
 
 // valueKind identifies the seeds that share one probe.
@@ -49,18 +53,20 @@ type valueKind struct {
 
 // A valueProbe says how the store takes long values.
 type valueProbe struct {
-	warning string              // set if the store or its description does not fit them
-	failed  atomic.Pointer[Run] // the run that counts, until a seed has taken it
+	warning string                         // set if the store or its description does not fit them
+	failed  atomic.Pointer[experiment.Run] // the run that counts, until a seed has taken it
 }
 
 // probeValues returns a warning if the values of setup do not fit the store. It returns a run if that must be reported in
 // the place of the seed.
-func (s *Search) probeValues(ctx context.Context, w Sweep, setup runsetup.Options) (failed *Run, warning string, _ error) {
+func (s *sweeper) probeValues(
+	ctx context.Context, setup runsetup.Options,
+) (failed *experiment.Run, warning string, _ error) {
 	// A store that takes the longest values takes all. One that refuses them may still take those of this seed.
 	for _, bytes := range []int{choices.ValueBytesMax, setup.ValueBytes} {
 		kind := valueKind{setup.Workload, bytes}
 		once, _ := s.valueProbes.LoadOrStore(kind, sync.OnceValues(func() (*valueProbe, error) {
-			return s.newValueProbe(ctx, w, kind)
+			return s.newValueProbe(ctx, kind)
 		}))
 		probe, err := once.(func() (*valueProbe, error))()
 		if err != nil {
@@ -74,8 +80,8 @@ func (s *Search) probeValues(ctx context.Context, w Sweep, setup runsetup.Option
 }
 
 // newValueProbe plays the probe, and applies the table above.
-func (s *Search) newValueProbe(ctx context.Context, w Sweep, kind valueKind) (*valueProbe, error) {
-	r, values, err := s.playProbe(ctx, w, kind, nil)
+func (s *sweeper) newValueProbe(ctx context.Context, kind valueKind) (*valueProbe, error) {
+	r, values, err := s.playProbe(ctx, kind, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -84,9 +90,9 @@ func (s *Search) newValueProbe(ctx context.Context, w Sweep, kind valueKind) (*v
 	isRefused := !values.acknowledged || tally.OutcomeOf(v) == tally.Starved
 	switch {
 	case v.Status == checker.Valid:
-		r.discard()
-		return s.probeRecovery(ctx, w, kind)
-	case showsNodeFailure(r) || values.unsupported:
+		r.Discard()
+		return s.probeRecovery(ctx, kind)
+	case showsNodeFailure(r) || values.unsupported || r.HasOverstayed():
 		return failedProbe(r), nil
 	case v.Status == checker.Unknown && (isRefused || tally.IsMisunderstood(v)):
 		return unfitProbe(r), nil
@@ -96,45 +102,45 @@ func (s *Search) newValueProbe(ctx context.Context, w Sweep, kind valueKind) (*v
 
 	// No value came back whole. Either the store damages long values, or it takes every text for a number, or the
 	// description does. A short text tells these apart.
-	short, values, err := s.playProbe(ctx, w, valueKind{kind.workload, shortTextBytes}, nil)
+	short, values, err := s.playProbe(ctx, valueKind{kind.workload, shortTextBytes}, nil)
 	switch {
 	case err != nil:
 		return nil, err
 	case showsNodeFailure(short) || values.readBack:
-		r.addCrossCheck(short)
+		r.AddCrossCheck(short)
 		return failedProbe(r), nil
 	}
-	short.discard()
+	short.Discard()
 	return unfitProbe(r), nil
 }
 
 // probeRecovery kills all nodes of a store that takes long values, if the sweep's own seeds may do so.
-func (s *Search) probeRecovery(ctx context.Context, w Sweep, kind valueKind) (*valueProbe, error) {
-	faults := withoutSkipped(controlFaults, w.Setup.Skip)
-	if w.Setup.Profile != nemesis.MixedProfile || len(faults) == 0 {
+func (s *sweeper) probeRecovery(ctx context.Context, kind valueKind) (*valueProbe, error) {
+	faults := experiment.Spec{Test: s.Setup.Test}.Control().Faults
+	if s.Setup.Profile != nemesis.MixedProfile || len(faults) == 0 {
 		return &valueProbe{}, nil
 	}
 
-	r, _, err := s.playProbe(ctx, w, kind, faults)
+	r, _, err := s.playProbe(ctx, kind, faults)
 	if err != nil {
 		return nil, err
 	}
 	if o := tally.OutcomeOf(r.Result.Checks); o == tally.Passed || o == tally.Starved {
-		r.discard()
+		r.Discard()
 		return &valueProbe{}, nil
 	}
 	return failedProbe(r), nil
 }
 
-func failedProbe(r *Run) *valueProbe {
+func failedProbe(r *experiment.Run) *valueProbe {
 	probe := &valueProbe{}
 	probe.failed.Store(r)
 	return probe
 }
 
 // unfitProbe discards r.
-func unfitProbe(r *Run) *valueProbe {
-	r.discard()
+func unfitProbe(r *experiment.Run) *valueProbe {
+	r.Discard()
 	return &valueProbe{warning: describeUnfitValues(r)}
 }
 
@@ -145,13 +151,16 @@ type valueFacts struct {
 	unsupported  bool // the run could not be simulated, and so says nothing about values
 }
 
-// playProbe carries out a short run with the settings of w, and none that a seed has drawn. The caller must keep or
+// playProbe carries out a short run with the settings of the sweep, and none that a seed has drawn. The caller must keep or
 // discard it.
-func (s *Search) playProbe(ctx context.Context, w Sweep, kind valueKind, faults nemesis.Schedule) (*Run, valueFacts, error) {
-	setup := w.Setup
-	setup.Test = plainTest(setup.Test, controlTime)
+func (s *sweeper) playProbe(
+	ctx context.Context, kind valueKind, faults nemesis.Schedule,
+) (*experiment.Run, valueFacts, error) {
+	setup := s.Setup
+	setup.Time = harness.Duration(experiment.ControlTime)
+	setup.Profile = ""
 	setup.Nemesis = nil
-	setup.Seed, setup.Rate, setup.OpsPerKey = probeSeed, rates[0], shortKeyOps
+	setup.Seed, setup.Rate, setup.OpsPerKey = probeSeed, rates[0], probeOpsPerKey
 	setup.Workload, setup.ValueBytes = kind.workload, kind.bytes
 	plan, err := setup.Plan(ctx, s.system)
 	if err != nil {
@@ -160,12 +169,12 @@ func (s *Search) playProbe(ctx context.Context, w Sweep, kind valueKind, faults 
 	setup.RecordInputs(&plan.Test, s.system)
 	plan.Test.Name += "-long-values" // for the name of its directory
 
-	r, err := s.try(ctx, plan.Test, faults)
-	if err != nil {
-		return nil, valueFacts{}, err
+	r, err := s.run(ctx, plan.Spec().WithFaults(faults))
+	if err != nil || r.HasOverstayed() {
+		return r, valueFacts{}, err
 	}
 	text := fmt.Sprintf("This run tried texts of %d bytes as values, ahead of the seeds.", kind.bytes)
-	if err := r.note(finding{text: text}); err != nil {
+	if err := r.AddRemark(text); err != nil {
 		return nil, valueFacts{}, err
 	}
 
@@ -192,18 +201,18 @@ func valueFactsOf(ops []history.Op) (facts valueFacts) {
 }
 
 // showsNodeFailure reports whether a node of r crashed, exited, or logged a line that the description forbids.
-func showsNodeFailure(r *Run) bool {
+func showsNodeFailure(r *experiment.Run) bool {
 	isOfNode := func(f signature.Failure) bool { return f.Signature.IsOf(signature.Node) }
 	return r.Result.NodeFailed() || slices.ContainsFunc(r.Result.Failures, isOfNode)
 }
 
 // describeUnfitValues returns the warning on a probe whose values the store or its description does not fit.
-func describeUnfitValues(r *Run) string {
+func describeUnfitValues(r *experiment.Run) string {
 	reason := r.Result.Checks.Summary // the explanation of a violation would quote the long values
 	if r.Result.Checks.Status == checker.Unknown {
-		reason = briefReason(r)
+		reason = r.BriefReason()
 	}
-	flags := cmdline.Command{}.Flag("workload", r.Test.Workload).Flag("value-bytes", r.Test.ValueBytes).Flag("nemesis", "none")
+	flags := cmdline.Command{}.Flag("workload", r.Spec.Test.Workload).Flag("value-bytes", r.Spec.Test.ValueBytes).Flag("nemesis", "none")
 	return fmt.Sprintf("Long values were not tested, because they were refused or not understood. A run with %s is %s: %s",
 		flags, r.Result.Checks.Status, textfmt.Sentence(reason))
 }

@@ -18,6 +18,7 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/tally"
 	"senkei/internal/run/choices"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
@@ -49,93 +50,89 @@ const singleNodeOneIn = 6
 // lastingOutageOneIn says how many seeds there are for each one that is long enough to outlast the time to recover.
 const lastingOutageOneIn = 10
 
-// runSeed draws the open settings of w from the seed, and carries out the run.
-func (s *Search) runSeed(ctx context.Context, w Sweep, seed uint64) (*Run, error) {
-	rng := rand.New(rand.NewPCG(seed, 4)) // the workload has stream 1 of the seed, and the faults have stream 3
-	setup := w.Setup
-	setup.Seed = seed
+// runSeed draws the open settings of the sweep from a seed, and carries out the run. It adds to seed.Untested.
+//
+// The order of the draws decides the run of each seed, and so must not change.
+func (s *sweeper) runSeed(ctx context.Context, seed *SeedRun) (*experiment.Run, error) {
+	rng := rand.New(rand.NewPCG(seed.Seed, 4)) // the workload has stream 1 of the seed, and the faults have stream 3
+	setup := s.Setup
+	setup.Seed = seed.Seed
+
 	rate, length := s.drawLoad(rng, setup)
 	setup.Rate = cmp.Or(setup.Rate, rate)
 	setup.Time = cmp.Or(setup.Time, harness.Duration(length))
-	if offset := seed - w.First; offset < uint64(len(w.Openings)) {
-		setup.Profile = w.Openings[offset]
-		setup.Rate, setup.Time = openingRate, harness.Duration(openingTime)
-		return s.runSetup(ctx, setup, w.Command)
+
+	if offset := seed.Seed - s.First; offset < uint64(len(s.Openings)) {
+		setup.Profile = s.Openings[offset]
+		setup.Rate = openingRate
+		setup.Time = harness.Duration(openingTime)
+		return s.runSetup(ctx, setup)
 	}
-	single := rng.IntN(singleNodeOneIn) == 0 && w.Resizable
-	setup.Workload = w.drawWorkload(rng)
+
+	isAlone := rng.IntN(singleNodeOneIn) == 0 && s.Resizable
+	setup.Workload = s.drawWorkload(rng)
 	if workload, _ := usage.FindWorkload(setup.Workload); workload.Object == history.OnRegister {
 		choices.DrawWorkload(rng, &setup.Test)
 	}
 	choices.DrawSettings(rng, &setup.Test, s.system.Description)
 
-	var untested []string
-	if setup.ValueBytes != w.Setup.ValueBytes {
-		failed, warning, err := s.probeValues(ctx, w, setup)
+	if setup.ValueBytes != s.Setup.ValueBytes {
+		failed, warning, err := s.probeValues(ctx, setup)
 		if failed != nil || err != nil {
 			return failed, err
 		}
 		if warning != "" {
 			setup.Test = choices.WithoutLongValues(setup.Test)
-			untested = append(untested, warning)
+			seed.Untested = append(seed.Untested, warning)
 		}
 	}
 
-	var r *Run
-	var err error
-	if single {
-		var warnings []string
-		r, warnings = s.runAlone(ctx, w, setup)
-		untested = append(untested, warnings...)
-	}
-	if r == nil {
-		if r, err = s.runAtBearableRate(ctx, w, setup); err != nil {
-			return nil, err
+	if isAlone {
+		if r := s.runAlone(ctx, seed, setup); r != nil {
+			return r, nil
 		}
 	}
-	r.Untested = append(r.Untested, untested...)
-	return r, nil
+	return s.runAtBearableRate(ctx, seed, setup)
 }
 
 // runAlone carries out a run on a single node. The user has not described that cluster, so it may well not work. runAlone
-// then returns no run, and says why in a warning.
-func (s *Search) runAlone(ctx context.Context, w Sweep, setup runsetup.Options) (_ *Run, warnings []string) {
-	const warning = "Some seeds were not tested on a single node, because the store did not serve on one: "
+// then returns no run, and says why in seed.Untested.
+func (s *sweeper) runAlone(ctx context.Context, seed *SeedRun, setup runsetup.Options) *experiment.Run {
+	giveUp := func(reason string) *experiment.Run {
+		const warning = "Some seeds were not tested on a single node, because the store did not serve on one: "
+		seed.Untested = append(seed.Untested, warning+textfmt.Sentence(reason))
+		return nil
+	}
+
 	isDescribed := setup.NodeCount == 1
 	setup.NodeCount = 1
 	setup.Skip = slices.Concat(setup.Skip, s.requestsWithUndo()) // they may remove the only member
 
-	r, err := s.runAtBearableRate(ctx, w, setup)
+	r, err := s.runAtBearableRate(ctx, seed, setup)
 	switch {
 	case errors.As(err, new(usage.Error)) || ctx.Err() != nil: // the faults need more nodes
-		return nil, nil
+		return nil
 	case err != nil:
-		return nil, []string{warning + textfmt.Sentence(err.Error())}
-	case isDescribed || r.Result.Counts.OK > 0:
-		return r, nil
+		return giveUp(err.Error())
+	case isDescribed || r.Result.Counts.OK > 0 || r.HasOverstayed():
+		return r
 	}
 
 	// A fault may have broken the node before its first success. If it serves without faults, it is a cluster like any other.
 	if len(r.Result.Failures) > 0 {
-		if calm, err := s.simulate(ctx, plainTest(r.Test, time.Duration(r.Test.Time)), nil); err == nil {
-			r.addCrossCheck(calm)
+		if calm, err := s.run(ctx, r.Spec.Plain(time.Duration(r.Spec.Test.Time), nil)); err == nil {
+			r.AddCrossCheck(calm)
 			if calm.Result.Counts.OK > 0 {
-				return r, nil
+				return r
 			}
 		}
 	}
-	r.discard()
-	return nil, []string{warning + textfmt.Sentence(briefReason(r))}
-}
-
-// briefReason says why r is not valid, within the room of a warning.
-func briefReason(r *Run) string {
-	const runesMax = 200
-	return textfmt.Abridge(strings.Join(strings.Fields(tally.Reason(r.Result.Checks)), " "), runesMax)
+	r.Discard()
+	return giveUp(r.BriefReason())
 }
 
 // requestsWithUndo returns the names of the store's maintenance requests that have an undo.
-func (s *Search) requestsWithUndo() (names []string) {
+func (s *sweeper) requestsWithUndo() (names []string) {
 	if s.system.Description == nil {
 		return nil
 	}
@@ -176,7 +173,7 @@ func (w Sweep) drawWorkload(rng *rand.Rand) string {
 }
 
 // drawLoad draws the rate and the length of a run.
-func (s *Search) drawLoad(rng *rand.Rand, setup runsetup.Options) (rate float64, length time.Duration) {
+func (s *sweeper) drawLoad(rng *rand.Rand, setup runsetup.Options) (rate float64, length time.Duration) {
 	rate = cmp.Or(setup.Rate, rates[rng.IntN(len(rates))])
 	length = lengths[rng.IntN(len(lengths))]
 	d := s.system.Description
@@ -189,49 +186,60 @@ func (s *Search) drawLoad(rng *rand.Rand, setup runsetup.Options) (rate float64,
 
 // runAtBearableRate carries out a run. If the store hardly serves at a rate that the seed drew, the run is repeated at
 // the lowest rate: the clients do not wait for answers, so a slow store never works off its backlog.
-func (s *Search) runAtBearableRate(ctx context.Context, w Sweep, setup runsetup.Options) (*Run, error) {
-	r, err := s.runSetup(ctx, setup, w.Command)
-	if err != nil || w.Setup.Rate != 0 || setup.Rate == rates[0] {
+func (s *sweeper) runAtBearableRate(ctx context.Context, seed *SeedRun, setup runsetup.Options) (*experiment.Run, error) {
+	r, err := s.runSetup(ctx, setup)
+	mayLowerRate := s.Setup.Rate == 0 && setup.Rate != rates[0]
+	if err != nil || !mayLowerRate {
 		return r, err
 	}
 	if v := r.Result.Checks; tally.OutcomeOf(v) != tally.Starved || v.Remedy != checker.MoreService {
 		return r, nil
 	}
-	r.discard()
+	r.Discard()
 
 	drawn := setup.Rate
 	setup.Rate = rates[0]
-	r, err = s.runSetup(ctx, setup, w.Command)
+	r, err = s.runSetup(ctx, setup)
 	if err == nil && tally.OutcomeOf(r.Result.Checks) != tally.Starved { // otherwise the rate was not the cause
-		r.Untested = append(r.Untested, fmt.Sprintf("Some seeds were repeated with %v operations a second, because the "+
-			"store hardly served at their own rate, such as %v.", setup.Rate, drawn))
+		seed.Untested = append(seed.Untested, fmt.Sprintf("Some seeds were repeated with %v operations a second, because "+
+			"the store hardly served at their own rate, such as %v.", setup.Rate, drawn))
 	}
 	return r, err
 }
 
-func (s *Search) runSetup(ctx context.Context, setup runsetup.Options, command cmdline.Command) (*Run, error) {
+// runSetup plans the faults of a seed, and carries out its run.
+func (s *sweeper) runSetup(ctx context.Context, setup runsetup.Options) (*experiment.Run, error) {
+	command := s.Command
 	if n := runsetup.DecidableOpsPerKey(setup.Workload, setup.OpsPerKey); n != setup.OpsPerKey {
 		setup.OpsPerKey = n
 		command = command.Flag("ops-per-key", n)
 	}
-	for _, choice := range setup.Chosen {
-		flag, value, _ := strings.Cut(strings.TrimPrefix(choice, "--"), "=")
-		command = command.Flag(flag, value)
-	}
-	if setup.Disk != "" {
-		command = command.Flag("disk", setup.Disk)
-	}
-	if len(setup.Skip) > 0 {
-		command = command.Flag("skip", strings.Join(setup.Skip, ","))
-	}
+
 	plan, err := setup.Plan(ctx, s.system)
 	if err != nil {
 		return nil, err
 	}
-	t := plan.Test
-	setup.RecordInputs(&t, s.system)
-	t.Replay = command.Flag("runtime", t.Runtime).Flag("profile", nemesis.SceneName(t.Profile)).
-		Flag("workload", t.Workload).
-		Flag("nodes", len(t.Nodes)).Flag("rate", t.Rate).Flag("time", time.Duration(t.Time)).Flag("seed", t.Seed).String()
-	return s.try(ctx, t, plan.Schedule)
+	setup.RecordInputs(&plan.Test, s.system)
+	plan.Test.Replay = repeatCommand(command, plan.Test).String()
+	return s.run(ctx, plan.Spec())
+}
+
+// repeatCommand extends the command that names the store to the one that makes the run t.
+func repeatCommand(command cmdline.Command, t harness.Test) cmdline.Command {
+	for _, c := range choices.Of(t) {
+		command = command.Flag(c.Flag, c.Value)
+	}
+	if t.Disk != "" {
+		command = command.Flag("disk", t.Disk)
+	}
+	if len(t.Skip) > 0 {
+		command = command.Flag("skip", strings.Join(t.Skip, ","))
+	}
+	return command.Flag("runtime", t.Runtime).Flag("profile", nemesis.SceneName(t.Profile)).Flag("workload", t.Workload).
+		Flag("nodes", len(t.Nodes)).Flag("rate", t.Rate).Flag("time", time.Duration(t.Time)).Flag("seed", t.Seed)
+}
+
+// run makes one of the runs of a seed.
+func (s *sweeper) run(ctx context.Context, spec experiment.Spec) (*experiment.Run, error) {
+	return s.loop.Runner.Run(ctx, spec, experiment.Silent{})
 }

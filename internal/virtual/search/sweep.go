@@ -1,15 +1,20 @@
+// Package search looks for violations in a Go store on virtual time, for "senkei sim --system" and "senkei hunt". It
+// draws the settings of each seed (seed.go), finds out whether the store takes long values (long_values.go), and plays
+// the seeds on an [experiment.Loop].
 package search
 
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
 
+	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/batch/seedloop"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
 )
@@ -28,7 +33,8 @@ type Sweep struct {
 	// The seeds are First+Offset, First+Offset+Stride and so on, up to Last. A Stride of 0 means 1. After the
 	// largest seed comes 0.
 	First, Last, Offset, Stride uint64
-	// Openings names scenes. The first seeds play one each, on the described cluster and with the main workload.
+	// Openings names scenes. The first seeds play one each, on the described cluster and with the main workload. They
+	// do so even after the loop's deadline.
 	Openings []string
 }
 
@@ -44,71 +50,134 @@ func (w *Sweep) Validate(ctx context.Context, sys systems.System) error {
 	return err
 }
 
-// Sweep runs the seeds of w, and passes each run to report as it ends. The calls of report do not overlap. The run's files
-// are removed when report returns, unless it has called [Search.Keep]. The first run whose cross-check finds some further
-// failure is kept in any case.
-//
-// A seed on which the cluster does not start is reported as unknown. It is an error only if the cluster starts on none
-// of the first few seeds.
-//
-// After an error, no seed begins, but those under way are still reported. To stop in that way without an error,
-// report returns [seedloop.ErrStop].
-func (s *Search) Sweep(ctx context.Context, w Sweep, report func(*Run) error) error {
-	var reporting sync.Mutex
-	var failure error // seedloop.Each would drop it if a lower seed stops the sweep
-	var held []*Run   // the runs that did not start, until one does
-	started := false
-	err := seedloop.Each(ctx, w.Offset, w.Last-w.First, w.Stride, s.Jobs, func(offset uint64) error {
-		seed := w.First + offset
-		r, err := s.runSeed(ctx, w, seed)
-		reporting.Lock()
-		defer reporting.Unlock()
-		if err != nil {
-			failure = cmp.Or(failure, fmt.Errorf("seed %d: %w", seed, err))
-			return failure
-		}
-		r.Seed = seed
-		if w.isHopeless(held) && r.Violated() == "" { // this seed was under way
-			return seedloop.ErrStop
-		}
-		started = started || r.startErr == nil
-		held = append(held, r)
-		switch {
-		case started:
-		case w.isHopeless(held):
-			return seedloop.ErrStop
-		default:
-			return nil
-		}
-		for _, r := range held {
-			keepErr := s.keepIfCrossCheckFailed(ctx, r, true)
-			err = cmp.Or(err, report(r), keepErr)
-			r.discard()
-		}
-		held = nil
-		return err
-	})
-	if err == nil && len(held) > 0 {
-		first := slices.MinFunc(held, func(a, b *Run) int { return cmp.Compare(a.Seed, b.Seed) })
-		err = fmt.Errorf("seed %d: %w", first.Seed, s.CrossCheckStart(ctx, first.Test, first.startErr))
-		if s.Keep(ctx, first) == nil {
-			err = fmt.Errorf("%w\nThe logs are in %s", err, first.Dir.MergedLog())
-		}
-	}
-	return cmp.Or(err, failure)
+// SeedRun is the run that stands for one seed of a sweep.
+type SeedRun struct {
+	*experiment.Run
+	// Seed differs from that of the run's spec if a probe of long values has taken the seed's place.
+	Seed uint64
+	// Untested holds a warning on each setting that the seed drew, and had to give up.
+	Untested []string
 }
 
 // startsTried is how many seeds a sweep tries before it gives up on a cluster that does not start.
 const startsTried = 4
 
+// Run plays the seeds of w on the store sys, until they or the loop's budget are used up.
+//
+// It passes each run to report as it ends. The run's files are removed when report returns, unless it has kept them. A
+// seed on which the cluster does not start is reported as unknown. It is an error only if the cluster starts on none of
+// the first few seeds.
+//
+// After an error, no seed begins, but those under way are still reported. To stop in that way without an error, report
+// returns [experiment.ErrStop].
+func (w Sweep) Run(ctx context.Context, loop *experiment.Loop, sys systems.System, report func(*SeedRun) error) error {
+	s := &sweeper{Sweep: w, loop: loop, system: sys, offset: w.Offset, hasSeeds: w.Offset <= w.Last-w.First}
+
+	err := experiment.Play(ctx, loop, experiment.Series[*SeedRun]{
+		Next: s.nextSeed,
+		Play: s.runSeed,
+		Owed: max(len(w.Openings), startsTried),
+		Done: func(seed *SeedRun, run *experiment.Run, err error) error {
+			if err != nil {
+				return fmt.Errorf("seed %d: %w", seed.Seed, err)
+			}
+			seed.Run = run
+			return s.finishSeed(ctx, seed, report)
+		},
+	})
+	if err == nil && len(s.held) > 0 {
+		return s.explainNoStart(ctx)
+	}
+	return err
+}
+
+// sweeper holds the state of one call to [Sweep.Run].
+type sweeper struct {
+	Sweep
+	loop   *experiment.Loop
+	system systems.System
+
+	offset   uint64 // of the next seed, from First
+	hasSeeds bool   // that seed is in the range
+
+	// Until the cluster has started once, the description may be to blame, and the runs are held back.
+	hasStarted bool
+	held       []*SeedRun
+
+	valueProbes sync.Map // by valueKind: a func() (*valueProbe, error); see probeValues
+}
+
+func (s *sweeper) nextSeed() (*SeedRun, bool) {
+	if !s.hasSeeds {
+		return nil, false
+	}
+	seed := &SeedRun{Seed: s.First + s.offset}
+
+	stride := max(s.Stride, 1)
+	s.hasSeeds = s.Last-seed.Seed >= stride // a subtraction, because the sum may overflow
+	s.offset += stride
+	return seed, true
+}
+
+// finishSeed reports a seed, and those that were held back, once the cluster is known to start.
+func (s *sweeper) finishSeed(ctx context.Context, seed *SeedRun, report func(*SeedRun) error) error {
+	// This seed was under way when the sweep gave up. Only a violation is worth more than the reason for that.
+	if s.isHopeless() && seed.Result.Checks.Status != checker.Invalid {
+		return experiment.ErrStop
+	}
+
+	s.held = append(s.held, seed)
+	s.hasStarted = s.hasStarted || seed.StartErr == nil
+	if !s.hasStarted {
+		if s.isHopeless() {
+			return experiment.ErrStop
+		}
+		return nil
+	}
+
+	var failure, stop error
+	for _, r := range s.held {
+		keepErr := s.loop.KeepIfCrossCheckFailed(ctx, r.Run)
+		err := report(r)
+		if errors.Is(err, experiment.ErrStop) {
+			stop, err = err, nil
+		}
+		failure = cmp.Or(failure, err, keepErr)
+		r.Discard()
+	}
+	s.held = nil
+	return cmp.Or(failure, stop)
+}
+
 // isHopeless reports whether the runs that did not start include the sweep's first few. Later seeds do not count,
 // because with many jobs, they may fail sooner than a good one ends.
-func (w Sweep) isHopeless(unstarted []*Run) bool {
+func (s *sweeper) isHopeless() bool {
 	early := 0
-	for _, r := range unstarted {
-		if position := (r.Seed - w.First) / max(w.Stride, 1); position < startsTried {
+	for _, r := range s.held {
+		if position := (r.Seed - s.First) / max(s.Stride, 1); position < startsTried {
 			early++
 		}
 	}
 	return early == startsTried
+}
+
+// startChecker is a runner that can try on real processes what did not start in the simulation.
+type startChecker interface {
+	CrossCheckStart(ctx context.Context, spec experiment.Spec, err error) error
+}
+
+// explainNoStart returns the error of a sweep whose cluster never started, and keeps its first run for the logs.
+func (s *sweeper) explainNoStart(ctx context.Context) error {
+	first := slices.MinFunc(s.held, func(a, b *SeedRun) int { return cmp.Compare(a.Seed, b.Seed) })
+
+	err := first.StartErr
+	if runner, ok := s.loop.Runner.(startChecker); ok {
+		err = runner.CrossCheckStart(ctx, first.Spec, err)
+	}
+	err = fmt.Errorf("seed %d: %w", first.Seed, err)
+
+	if s.loop.Runner.Keep(ctx, first.Run) == nil {
+		err = fmt.Errorf("%w\nThe logs are in %s", err, first.Dir.MergedLog())
+	}
+	return err
 }

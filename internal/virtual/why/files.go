@@ -241,7 +241,7 @@ func (in *investigation) dropHeldChanges() {
 // file that the lost write may have gone to, or that a dying node names, come first, and then the largest.
 func (in *investigation) removalSection(losses []*loss) diagnosis.Section {
 	section := diagnosis.Section{Title: "Calls that discarded data, perhaps rightly"}
-	isLoss := in.failure.IsOf(signature.Durability) || len(in.deaths()) > 0
+	isLoss := in.failure.Signature().IsOf(signature.Durability) || len(in.deaths()) > 0
 	if !isLoss || slices.ContainsFunc(losses, (*loss).matters) {
 		return section
 	}

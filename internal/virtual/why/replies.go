@@ -97,7 +97,7 @@ func holds(message trace.Event, text string) bool {
 // replySection shows the goroutine that sent the reply to op, the one that woke it, and so on. The sender is often only
 // a library's writer, or a proxy for another node.
 func (in *investigation) replySection(op *history.Op) diagnosis.Section {
-	if op == nil || in.failure.Symptom == signature.DataGone { // then no single operation went wrong
+	if op == nil || in.failure.Signature().Symptom == signature.DataGone { // then no single operation went wrong
 		return diagnosis.Section{}
 	}
 	label := op.Label(func(value string) string { return textfmt.Truncate(value, valueRunesMax) })

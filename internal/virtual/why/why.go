@@ -15,18 +15,20 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/harness/cluster/live"
 	"senkei/history"
 	"senkei/internal/batch/tally"
 	"senkei/internal/check/diagnosis"
 	"senkei/internal/check/facts"
-	"senkei/internal/check/judge"
-	"senkei/internal/virtual/search"
+	"senkei/internal/run/experiment"
 	"senkei/internal/virtual/trace"
 )
 
-// ErrDiffers means that the run does not repeat, so that no experiment on it means anything.
-var ErrDiffers = errors.New("the run does not repeat exactly")
+var (
+	// ErrDiffers means that the run does not repeat, so that no experiment on it means anything.
+	ErrDiffers = errors.New("the run does not repeat exactly")
+	// ErrGone means that the run takes another course on the present build, and does not have its failure there.
+	ErrGone = errors.New("the run no longer fails")
+)
 
 const (
 	// The bisection ends after runsMax continuations, or when it has used searchPercent of the time.
@@ -42,15 +44,15 @@ const (
 
 // investigation holds what is known about one failed run.
 type investigation struct {
-	search  *search.Search
-	run     *search.Run
-	failure harness.Signature
+	loop    *experiment.Loop
+	run     *experiment.Run
+	failure experiment.Target
 	ops     []history.Op
 	faults  []history.Span
 	// read is the operation that showed the failure, and write the one that it missed. Either may be nil.
 	read, write *history.Op
 
-	continued harness.Test // the test of continuations, which may end earlier than the run's
+	continued experiment.Spec // that of continuations, which may end earlier than the run's
 	runs      int
 	others    harness.Failures // those that continuations had, apart from the run's own
 	trace     trace.Trace
@@ -63,48 +65,81 @@ type investigation struct {
 	lastChance time.Duration
 }
 
-// Diagnose investigates a failed run, which must have its Result. If ctx ends, it returns what it has found by then.
-func Diagnose(ctx context.Context, s *search.Search, r *search.Run) (diagnosis.Diagnosis, error) {
-	in := &investigation{search: s, run: r, failure: r.Result.Signature, continued: r.Test}
-	d, err := in.diagnose(ctx)
-	if err != nil && ctx.Err() != nil {
-		return diagnosis.Diagnosis{
-			Found: diagnosis.Nothing, Summary: []string{"Found nothing: the time was too short to repeat the run. Raise --budget."},
-		}, nil
+// Diagnose investigates a failed run, which must have its Result. folders holds the sources of the store's packages; see
+// launch.Build.Sources. If ctx ends or the loop's budget is used up, Diagnose returns what it has found by then.
+//
+// The store may have changed since the run. If the run then takes another course but still fails, Diagnose keeps the new
+// run, and investigates that. It returns the run that it has investigated last, even with an error.
+func Diagnose(
+	ctx context.Context, loop *experiment.Loop, recorded *experiment.Run, folders map[string]string,
+) (*experiment.Run, diagnosis.Diagnosis, error) {
+	d, err := investigate(ctx, loop, recorded, folders)
+	if !errors.Is(err, ErrDiffers) {
+		return recorded, d, err
 	}
-	return d, err
+
+	again, err := loop.Repeat(ctx, recorded)
+	switch {
+	case err != nil:
+		return recorded, d, err
+	case again.HasOverstayed():
+		return recorded, outOfTime(), nil
+	case !targetOf(recorded).IsIn(again, experiment.SameSymptom):
+		return recorded, d, ErrGone
+	}
+
+	d, err = investigate(ctx, loop, again, folders)
+	return again, d, err
 }
 
-func (in *investigation) diagnose(ctx context.Context) (d diagnosis.Diagnosis, _ error) {
-	h, err := history.ReadFile(in.run.Dir.History())
+// targetOf returns the failure that the verdict on r explains.
+func targetOf(r *experiment.Run) experiment.Target {
+	return experiment.NewTarget(r.Result.Failures, nil).MovedTo(r.Result.Signature)
+}
+
+func outOfTime() diagnosis.Diagnosis {
+	const text = "Found nothing: the time was too short to repeat the run. Raise --budget."
+	return diagnosis.Diagnosis{Found: diagnosis.Nothing, Summary: []string{text}}
+}
+
+// isCutShort reports whether err only says that there is no time for further runs.
+func isCutShort(ctx context.Context, err error) bool {
+	return errors.Is(err, experiment.ErrOutOfTime) || (err != nil && ctx.Err() != nil)
+}
+
+// investigate branches a run that must repeat exactly.
+func investigate(
+	ctx context.Context, loop *experiment.Loop, r *experiment.Run, folders map[string]string,
+) (d diagnosis.Diagnosis, _ error) {
+	h, err := history.ReadFile(r.Dir.History())
 	if err != nil {
 		return d, err
 	}
-	in.faults = h.Faults
-	in.ops = h.Ops
-	proof := facts.OfCore(checker.CoreOf(in.run.Result.Checks.Evidence))
-	in.read, in.write = proof.Witness, proof.Write
-	folders, err := in.search.Sources(ctx)
-	if err != nil {
-		return d, err
+	proof := facts.OfCore(checker.CoreOf(r.Result.Checks.Evidence))
+	in := &investigation{
+		loop: loop, run: r, failure: targetOf(r), continued: r.Spec, code: newCode(folders),
+		ops: h.Ops, faults: h.Faults, read: proof.Witness, write: proof.Write,
 	}
-	in.code = newCode(folders)
-	if err := in.retrace(ctx, in.replyWindows()); err != nil {
+
+	// Without this first trace there is nothing to say. Each later step may be cut short, and only makes the answer
+	// more exact.
+	if err := in.retrace(ctx, in.replyWindows()); isCutShort(ctx, err) {
+		return outOfTime(), nil
+	} else if err != nil {
 		return d, err
 	}
 
-	searching, stop := judge.WithTimeShare(ctx, searchPercent)
-	defer stop()
 	b := newBisection(in.trace.Steps, in.landmarks())
-	if err := in.bisect(searching, b); err != nil && searching.Err() == nil {
+	if err := in.bisectInTime(ctx, b); err != nil && !isCutShort(ctx, err) {
 		return d, err
 	}
 	in.chooseStep(b)
-	if err := in.retrace(ctx, append(in.replyWindows(), in.stepWindows()...)); err != nil && ctx.Err() == nil {
+	if err := in.retrace(ctx, append(in.replyWindows(), in.stepWindows()...)); err != nil && !isCutShort(ctx, err) {
 		return d, err
 	}
+
 	losses, err := in.testLosses(ctx)
-	if err != nil && ctx.Err() == nil {
+	if err != nil && !isCutShort(ctx, err) {
 		return d, err
 	}
 
@@ -122,18 +157,23 @@ func (in *investigation) diagnose(ctx context.Context) (d diagnosis.Diagnosis, _
 
 // retrace repeats the run, and replaces in.trace.
 func (in *investigation) retrace(ctx context.Context, windows []trace.Window) error {
-	in.runs++
-	r, err := in.search.Probe(ctx, in.run.Test, in.run.Schedule, trace.Probe{Trace: true, Windows: windows})
-	if err != nil {
-		return err
-	}
-	if r.Record.Digest != in.run.Record.Digest {
-		return ErrDiffers
-	}
-	in.trace = r.Trace
-	in.dropHeldChanges()
-	in.code.setStacks(r.Trace.Stacks)
-	return nil
+	traced := in.run.Spec.WithProbe(trace.Probe{Trace: true, Windows: windows})
+
+	return in.loop.Each(ctx, []experiment.Spec{traced}, func(r *experiment.Run) error {
+		defer r.Discard()
+		in.runs++
+		switch {
+		case r.HasOverstayed():
+			return experiment.ErrOutOfTime
+		case r.Digest != in.run.Digest:
+			return ErrDiffers
+		}
+
+		in.trace = r.Trace
+		in.dropHeldChanges()
+		in.code.setStacks(r.Trace.Stacks)
+		return nil
+	})
 }
 
 // landmarks returns the first step, and the steps on either side of each fault and each kill.
@@ -146,6 +186,15 @@ func (in *investigation) landmarks() []uint64 {
 	}
 	slices.Sort(steps)
 	return slices.Compact(steps)
+}
+
+// bisectInTime bisects within its share of the budget, so that the later steps have time too.
+func (in *investigation) bisectInTime(ctx context.Context, b *bisection) error {
+	if in.loop.Deadline.IsZero() {
+		return in.bisect(ctx, b)
+	}
+	share := time.Until(in.loop.Deadline) / 100 * searchPercent
+	return in.loop.Within(share, func() error { return in.bisect(ctx, b) })
 }
 
 func (in *investigation) bisect(ctx context.Context, b *bisection) error {
@@ -198,12 +247,12 @@ func (in *investigation) shorten(ctx context.Context, b *bisection) error {
 	if !ok {
 		return nil
 	}
-	in.continued.Time = min(in.continued.Time, harness.Duration(shown.At+tailTime))
+	in.continued = in.continued.EndingAt(shown.At + tailTime)
 	share, err := in.branch(ctx, b.share(shown.Step), firstFailures, trace.Probe{})
 	if share.Failed == firstFailures && share.At == shown.At {
 		b.update(share)
 	} else {
-		in.continued = in.run.Test
+		in.continued = in.run.Spec
 	}
 	return err
 }
@@ -212,33 +261,32 @@ func (in *investigation) shorten(ctx context.Context, b *bisection) error {
 func (in *investigation) branch(ctx context.Context, s diagnosis.Share, runs int, p trace.Probe) (diagnosis.Share, error) {
 	const oddMultiplier = 0xd1342543de82ef95 // so a salt is never zero
 	p.BranchAfter = s.Step
-	var probes []trace.Probe
+	var continuations []experiment.Spec
 	for i := range runs {
 		p.Salt = (s.Step<<16 + uint64(s.Runs()+i) + 1) * oddMultiplier
-		probes = append(probes, p)
+		continuations = append(continuations, in.continued.WithProbe(p))
 	}
-	for batch := range slices.Chunk(probes, in.search.Jobs) {
-		continuations, err := live.Gather(batch, func(p trace.Probe) (search.Probed, error) {
-			return in.search.Probe(ctx, in.continued, in.run.Schedule, p)
-		})
-		if err != nil {
-			return s, err
+
+	err := in.loop.Each(ctx, continuations, func(r *experiment.Run) error {
+		defer r.Discard()
+		in.runs++
+		if r.HasOverstayed() {
+			return experiment.ErrOutOfTime
 		}
-		for _, r := range continuations {
-			in.runs++
-			in.others = in.others.With(r.Result.Failures.Beyond(in.run.Result.Failures)...)
-			s.At = max(0, r.Trace.BranchedAt)
-			switch outcome := tally.OutcomeOf(r.Result.Checks); {
-			case r.Result.Failures.HasSymptom(in.failure):
-				s.Failed++
-			case outcome == tally.Passed, outcome == tally.Starved: // it starves for lack of its faults
-				s.Passed++
-			default:
-				s.Other++
-			}
+		in.others = in.others.With(r.Result.Failures.Beyond(in.run.Result.Failures)...)
+		s.At = max(0, r.Trace.BranchedAt)
+
+		switch outcome := tally.OutcomeOf(r.Result.Checks); {
+		case in.failure.IsIn(r, experiment.SameSymptom):
+			s.Failed++
+		case outcome == tally.Passed, outcome == tally.Starved: // it starves for lack of its faults
+			s.Passed++
+		default:
+			s.Other++
 		}
-	}
-	return s, nil
+		return nil
+	})
+	return s, err
 }
 
 // hasMoment reports whether the search has found both bounds.

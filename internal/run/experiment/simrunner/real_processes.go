@@ -1,19 +1,17 @@
-package search
+package simrunner
 
 import (
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"senkei/harness"
 	"senkei/internal/base/child"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/binaries"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
-	"senkei/nemesis"
 )
 
 // realPrograms holds the simulated packages, built as ordinary programs for cross-checks.
@@ -33,7 +31,7 @@ func (p *realPrograms) remove() error {
 var errNotIsolated = errors.New("this machine cannot keep them from changing your files")
 
 // buildReal announces a real run, and builds its programs unless an earlier call has.
-func (s *Search) buildReal(ctx context.Context, t harness.Test) error {
+func (s *Runner) buildReal(ctx context.Context, t harness.Test) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -61,24 +59,22 @@ func (s *Search) buildReal(ctx context.Context, t harness.Test) error {
 }
 
 // runReal judges one run of isolated local processes. It must follow buildReal.
-func (s *Search) runReal(ctx context.Context, t harness.Test, faults nemesis.Schedule) (*Run, error) {
-	workload, err1 := usage.FindWorkload(t.Workload)
-	dir, err2 := s.build.TempRun()
-	if err := errors.Join(err1, err2); err != nil {
+func (s *Runner) runReal(ctx context.Context, spec experiment.Spec) (*experiment.Run, error) {
+	dir, err := s.build.TempRun()
+	if err != nil {
 		return nil, err
 	}
+
 	launcher := s.crossChecker.real.launcher
-	launcher.Runtime = runtimes.IsolatedLocal(s.build.TemporaryInputs(t))
-	t.Runtime = launcher.Runtime.Name
-	t.Started = time.Now().UTC()
-	t.Nemesis = faults.Kinds()
-	parts := harness.Parts{Workload: workload, Schedule: faults}
-	err := launcher.Run(ctx, t, parts, dir, runsetup.Silent{})
+	launcher.Runtime = runtimes.IsolatedLocal(s.build.TemporaryInputs(spec.Test))
+	spec.Test.Runtime = launcher.Runtime.Name
+	r := &experiment.Run{Spec: s.Stamp(spec), Dir: dir, Temporary: dir}
+
+	err = launcher.Run(ctx, r.Spec, dir, experiment.Silent{})
 	if err := cmp.Or(ctx.Err(), err); err != nil {
 		return nil, err
 	}
 
-	r := &Run{Test: t, Schedule: faults, Dir: dir, temporary: dir}
 	r.Result, err = s.Judge(ctx, dir)
 	return r, err
 }

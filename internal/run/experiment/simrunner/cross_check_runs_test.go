@@ -1,4 +1,4 @@
-package search
+package simrunner
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"senkei/harness"
 	"senkei/internal/batch/tally"
 	"senkei/internal/check/signature"
+	"senkei/internal/run/experiment"
 )
 
 var (
@@ -20,7 +21,7 @@ var (
 )
 
 // keepWithCrossCheck keeps a run with one failure, whose cross-check had another.
-func keepWithCrossCheck(t *testing.T, own, other signature.Signature) (*Search, *Run) {
+func keepWithCrossCheck(t *testing.T, own, other signature.Signature) (*Runner, *experiment.Run) {
 	failures := map[uint64]signature.Signature{1: own, 2: other} // by seed
 	judge := func(_ context.Context, dir harness.Dir) (harness.Result, error) {
 		test, err := dir.ReadTest()
@@ -31,17 +32,18 @@ func keepWithCrossCheck(t *testing.T, own, other signature.Signature) (*Search, 
 		}
 		return result, err
 	}
-	s := &Search{Options: Options{Store: t.TempDir(), Judge: judge}}
-	play := func(seed uint64) *Run {
-		r := &Run{Test: harness.Test{Name: "store", Seed: seed}, Dir: harness.Dir(t.TempDir())}
-		require.NoError(t, r.Dir.WriteTest(r.Test))
+	s := &Runner{Options: Options{Options: experiment.Options{Store: t.TempDir(), Judge: judge}}}
+	play := func(seed uint64) *experiment.Run {
+		dir := harness.Dir(t.TempDir())
+		r := &experiment.Run{Spec: experiment.Spec{Test: harness.Test{Name: "store", Seed: seed}}, Dir: dir, Temporary: dir}
+		require.NoError(t, r.Dir.WriteTest(r.Spec.Test))
 		require.NoError(t, s.judge(t.Context(), r))
 		return r
 	}
 
 	r := play(1)
-	r.addCrossCheck(play(2))
-	require.NoError(t, s.keep(t.Context(), r, false))
+	r.AddCrossCheck(play(2))
+	require.NoError(t, s.Keep(t.Context(), r))
 	return s, r
 }
 

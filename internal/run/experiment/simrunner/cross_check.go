@@ -1,4 +1,4 @@
-package search
+package simrunner
 
 import (
 	"context"
@@ -8,15 +8,17 @@ import (
 	"sync"
 	"time"
 
+	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/batch/tally"
+	"senkei/internal/run/experiment"
 	"senkei/internal/virtual/launch"
 	"senkei/nemesis"
 )
 
-// A node that crashes, or cannot restart, may be the victim of a flaw in the simulation. So before a search blames the
+// A node that crashes, or cannot restart, may be the victim of a flaw in the simulation. So before a runner blames the
 // store, it looks for a plain run that fails too, and repeats that on real processes. A plain run has no other faults
 // than kills and restarts, which mean the same on both runtimes. There are two candidates:
 //
@@ -29,15 +31,10 @@ import (
 
 const (
 	controlSeeds = 3
-	controlTime  = 4 * time.Second
 	plainTimeMax = time.Minute // real processes take as long as the run lasts
 	// realStartTime bounds the wait for real processes that may never get ready.
 	realStartTime = 20 * time.Second
 )
-
-var controlFaults = nemesis.Schedule{{
-	At: 2 * time.Second, For: time.Second / 2, Fault: nemesis.Kill{Targets: nemesis.Targets{Spec: nemesis.All}},
-}}
 
 // The results of a cross-check, as the run reports them.
 var (
@@ -49,10 +46,8 @@ var (
 const simulationSuspect = "the simulation may be at fault, and not the store: a node fails in every simulated run " +
 	"with one plain kill, but not on real processes. Use --runtime local"
 
-// crossChecker holds the results of a search's cross-checks, and the real programs.
+// crossChecker holds the results of a runner's cross-checks, and the real programs.
 type crossChecker struct {
-	passed bool // the search repeats a node's failure that has been cross-checked already
-
 	mu       sync.Mutex      // is held during a cross-check
 	controls map[int]finding // by the number of nodes; empty if the control run passes in the simulation
 	failures map[failureClass]finding
@@ -69,83 +64,93 @@ func newCrossChecker() crossChecker {
 	return crossChecker{controls: map[int]finding{}, failures: map[failureClass]finding{}}
 }
 
-func (c *crossChecker) appliesTo(r *Run) bool {
-	return !c.passed && r.Test.Runtime == harness.Virtual && r.Result.NodeFailed()
+// needsCrossCheck reports whether a node of r has failed in a simulation of real programs.
+func (s *Runner) needsCrossCheck(r *experiment.Run) bool {
+	return !s.IsCrossChecked && r.Spec.Test.Runtime == harness.Virtual && r.Result.NodeFailed()
 }
 
 // doubtIfControlDiffers makes r unknown if a node failed in it, and the control run fails only in the simulation.
-func (s *Search) doubtIfControlDiffers(ctx context.Context, r *Run) error {
-	if !s.crossChecker.appliesTo(r) || s.compareControl(ctx, r) != realNodesDiffer {
+func (s *Runner) doubtIfControlDiffers(ctx context.Context, r *experiment.Run) error {
+	if !s.needsCrossCheck(r) || s.compareControl(ctx, r) != realNodesDiffer {
 		return nil
 	}
-	r.dropSimulatedCrossChecks()
+
+	// The simulation itself is in doubt now, so its other runs prove nothing either.
+	r.CrossChecks = slices.DeleteFunc(r.CrossChecks, func(check *experiment.Run) bool { return check.Spec.IsSimulated() })
+
 	reason := simulationSuspect + ". In this run, " + tally.Reason(r.Result.Checks)
-	if err := editTest(r.Dir, func(t *harness.Test) { t.Unsupported = reason }); err != nil {
+	if err := r.EditTest(func(t *harness.Test) { t.Unsupported = reason }); err != nil {
 		return err
 	}
 	return s.judge(ctx, r)
 }
 
 // compareControl compares the control run for r with real processes, if it fails in the simulation.
-func (s *Search) compareControl(ctx context.Context, r *Run) finding {
-	c, t := &s.crossChecker, r.Test
-	faults := withoutSkipped(controlFaults, t.Skip)
+func (s *Runner) compareControl(ctx context.Context, r *experiment.Run) finding {
+	c := &s.crossChecker
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	f, known := c.controls[len(t.Nodes)]
-	if !known && s.alwaysFails(ctx, r, plainTest(t, controlTime), faults, controlSeeds) {
+
+	nodes := len(r.Spec.Test.Nodes)
+	control := r.Spec.Control()
+	f, isKnown := c.controls[nodes]
+	if !isKnown && s.alwaysFails(ctx, r, control, controlSeeds) {
 		// In twice the time, real processes get as far even on a busy machine.
-		f = s.compare(ctx, r, plainTest(t, 2*controlTime), faults)
+		f = s.compare(ctx, r, control.Plain(2*experiment.ControlTime, control.Faults))
 	}
-	c.controls[len(t.Nodes)] = f
+	c.controls[nodes] = f
 	return f
 }
 
 // compareFailure compares r with real processes, if a node failed in it and that needs no other faults than kills.
-func (s *Search) compareFailure(ctx context.Context, r *Run) finding {
-	c := &s.crossChecker
-	if !c.appliesTo(r) {
+func (s *Runner) compareFailure(ctx context.Context, r *experiment.Run) finding {
+	if !s.needsCrossCheck(r) {
 		return finding{}
 	}
 	if f := s.compareControl(ctx, r); f.text != "" {
 		return f
 	}
+
 	applied, err := r.Dir.Schedule(nemesis.Kinds())
 	if err != nil {
 		return notCompared(err)
 	}
-	t := plainTest(r.Test, min(time.Duration(r.Test.Time), plainTimeMax))
-	faults := withoutSkipped(plainFaults(applied, time.Duration(t.Time)), t.Skip)
-	wasPlain := t.Time == r.Test.Time && !slices.ContainsFunc(applied, isHarsh)
-	if !wasPlain && !s.alwaysFails(ctx, r, t, faults, 1) {
+	length := min(time.Duration(r.Spec.Test.Time), plainTimeMax)
+	plain := r.Spec.Plain(length, plainFaults(applied, length))
+
+	// Real processes can be compared only if the plain run fails in the simulation too.
+	wasPlain := plain.Test.Time == r.Spec.Test.Time && !slices.ContainsFunc(applied, isHarsh)
+	if !wasPlain && !s.alwaysFails(ctx, r, plain, 1) {
 		return finding{}
 	}
+
+	c := &s.crossChecker
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	class := failureClass{r.Result.Signature.WithoutCause(), len(t.Nodes)}
-	if _, known := c.failures[class]; !known {
-		c.failures[class] = s.compare(ctx, r, t, faults)
+	class := failureClass{r.Result.Signature.WithoutCause(), len(plain.Test.Nodes)}
+	if _, isKnown := c.failures[class]; !isKnown {
+		c.failures[class] = s.compare(ctx, r, plain)
 	}
 	return c.failures[class]
 }
 
 // compare says how a plain run that failed in the simulation goes on real processes. It is a cross-check of r.
-func (s *Search) compare(ctx context.Context, r *Run, t harness.Test, faults nemesis.Schedule) finding {
-	if err := s.buildReal(ctx, t); err != nil {
+func (s *Runner) compare(ctx context.Context, r *experiment.Run, plain experiment.Spec) finding {
+	if err := s.buildReal(ctx, plain.Test); err != nil {
 		return notCompared(err)
 	}
-	check, err := s.runReal(ctx, t, faults)
+	check, err := s.runReal(ctx, plain)
 	if err != nil {
 		return notCompared(err)
 	}
-	r.addCrossCheck(check)
+	r.AddCrossCheck(check)
 
 	switch result := check.Result; {
 	case result.NodeFailed():
 		return realNodeFailsToo
 	case result.Counts.OK == 0:
 		return notCompared(errors.New("they served no operation"))
-	case len(result.Faults) == 0 && len(faults) > 0:
+	case len(result.Faults) == 0 && len(plain.Faults) > 0:
 		return notCompared(errors.New("no fault reached them"))
 	}
 	return realNodesDiffer
@@ -153,15 +158,6 @@ func (s *Search) compare(ctx context.Context, r *Run, t harness.Test, faults nem
 
 func notCompared(why error) finding {
 	return finding{text: textfmt.Sentence("The failure could not be tried on real processes: " + why.Error()), isDoubt: true}
-}
-
-// plainTest returns the settings of t for a plain run of the given length.
-func plainTest(t harness.Test, length time.Duration) harness.Test {
-	t.Time = harness.Duration(length)
-	t.Profile = ""
-	t.Expect = nil
-	t.Replay = ""
-	return t
 }
 
 // isHarsh reports whether a plain run cannot have the step.
@@ -191,36 +187,31 @@ func plainFaults(applied nemesis.Schedule, end time.Duration) nemesis.Schedule {
 	return plain
 }
 
-// withoutSkipped returns the faults that the user has not left out.
-func withoutSkipped(faults nemesis.Schedule, skip nemesis.Skip) nemesis.Schedule {
-	return slices.DeleteFunc(slices.Clone(faults), func(step nemesis.Step) bool { return skip.Covers(step.Fault) })
-}
-
-// alwaysFails reports whether a node fails in the simulation on each of so many seeds, beginning with that of t. The runs
-// are cross-checks of r.
-func (s *Search) alwaysFails(ctx context.Context, r *Run, t harness.Test, faults nemesis.Schedule, seeds int) bool {
+// alwaysFails reports whether a node fails in the simulation on each of so many seeds, beginning with that of spec. The
+// runs are cross-checks of r.
+func (s *Runner) alwaysFails(ctx context.Context, r *experiment.Run, spec experiment.Spec, seeds int) bool {
 	for range seeds {
-		check, err := s.simulate(ctx, t, faults)
+		check, err := s.simulate(ctx, spec)
 		if err != nil {
 			return false
 		}
-		r.addCrossCheck(check)
+		r.AddCrossCheck(check)
 		if !check.Result.NodeFailed() {
 			return false
 		}
-		t.Seed++
+		spec = spec.WithSeed(spec.Test.Seed + 1)
 	}
 	return true
 }
 
-// CrossCheckStart returns err, the error of a run of t. If the cluster did not start, but real processes do, it adds
-// that. No other run of the search may be under way.
-func (s *Search) CrossCheckStart(ctx context.Context, t harness.Test, err error) error {
+// CrossCheckStart returns err, the error of a run of spec. If the cluster did not start, but real processes do, it
+// adds that. No other run of the runner may be under way.
+func (s *Runner) CrossCheckStart(ctx context.Context, spec experiment.Spec, err error) error {
 	wasRefused := errors.As(err, new(usage.Error))
 	if !errors.As(err, new(launch.StartError)) || wasRefused {
 		return err
 	}
-	switch buildErr := s.buildReal(ctx, t); {
+	switch buildErr := s.buildReal(ctx, spec.Test); {
 	case errors.Is(buildErr, errNotIsolated):
 		return fmt.Errorf("%w\nReal processes were not tried: %w", err, buildErr)
 	case buildErr != nil:
@@ -229,12 +220,12 @@ func (s *Search) CrossCheckStart(ctx context.Context, t harness.Test, err error)
 
 	ctx, cancel := context.WithTimeout(ctx, realStartTime)
 	defer cancel()
-	check, realErr := s.runReal(ctx, plainTest(t, time.Second), nil)
+	check, realErr := s.runReal(ctx, spec.Plain(time.Second, nil))
 	if realErr != nil || check.Result.NodeFailed() {
 		return err
 	}
-	if check.Violated() != "" {
-		err = fmt.Errorf("%w\nA run on real processes was invalid: %s", err, briefReason(check))
+	if check.Result.Checks.Status == checker.Invalid {
+		err = fmt.Errorf("%w\nA run on real processes was invalid: %s", err, check.BriefReason())
 	}
 	return fmt.Errorf("%w\nReal processes do start, so the simulation may be at fault, and not the store. "+
 		"Use --runtime local", err)

@@ -1,4 +1,4 @@
-package search
+package simrunner
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/diskloss"
 	"senkei/internal/check/signature"
+	"senkei/internal/run/experiment"
 	"senkei/internal/virtual/trace"
 )
 
@@ -28,7 +29,7 @@ const (
 
 // tryJournalOrder records an experiment in r and judges r again, if a power cut before its failure broke a journal's
 // order. It does nothing if r has had its trial.
-func (s *Search) tryJournalOrder(ctx context.Context, r *Run) error {
+func (s *Runner) tryJournalOrder(ctx context.Context, r *experiment.Run) error {
 	if r.Result.Facts == nil {
 		return nil
 	}
@@ -45,12 +46,9 @@ func (s *Search) tryJournalOrder(ctx context.Context, r *Run) error {
 		return err
 	}
 
-	planned, err := read(r.Dir)
-	if err != nil {
-		return err
-	}
+	planned := r.Spec
 	if window := r.Result.Facts.Window; window != nil {
-		planned.Test.Time = min(planned.Test.Time, harness.Duration(window.To+tailTime))
+		planned = planned.EndingAt(window.To + experiment.TailTime)
 	}
 
 	var trial harness.OrderTrial
@@ -65,7 +63,7 @@ func (s *Search) tryJournalOrder(ctx context.Context, r *Run) error {
 		}
 	}
 
-	if err := editTest(r.Dir, func(t *harness.Test) { t.OrderTrial = &trial }); err != nil {
+	if err := r.EditTest(func(t *harness.Test) { t.OrderTrial = &trial }); err != nil {
 		return err
 	}
 	return s.judge(ctx, r)
@@ -95,7 +93,9 @@ func hasLoss(cut []diskloss.Cut, matches func(diskloss.Loss) bool) bool {
 }
 
 // explainedBy returns those failures of r that need the broken order of a cut.
-func (s *Search) explainedBy(ctx context.Context, r, planned *Run, cut []diskloss.Cut) (explained []harness.Signature, _ error) {
+func (s *Runner) explainedBy(
+	ctx context.Context, r *experiment.Run, planned experiment.Spec, cut []diskloss.Cut,
+) (explained []harness.Signature, _ error) {
 	failures := r.Result.Failures
 
 	// A journal undoes a change that has overtaken a lost one. That also cures a store that mishandles this change
@@ -115,7 +115,7 @@ func (s *Search) explainedBy(ctx context.Context, r, planned *Run, cut []disklos
 		ordered.JournalFrom = at
 
 		// The ordered continuation comes first, because it alone settles a failure that real disks allow.
-		found, err := s.branchAsCrossCheck(ctx, r, planned, ordered)
+		found, err := s.branchAsCrossCheck(ctx, r, planned.WithProbe(ordered))
 		if err != nil || slices.ContainsFunc(found, isNew) {
 			return nil, err
 		}
@@ -123,10 +123,22 @@ func (s *Search) explainedBy(ctx context.Context, r, planned *Run, cut []disklos
 			break
 		}
 
-		if found, err = s.branchAsCrossCheck(ctx, r, planned, unordered); err != nil {
+		if found, err = s.branchAsCrossCheck(ctx, r, planned.WithProbe(unordered)); err != nil {
 			return nil, err
 		}
 		explained = slices.DeleteFunc(explained, func(s harness.Signature) bool { return !found.HasSymptom(s) })
 	}
 	return explained, nil
+}
+
+// branchAsCrossCheck plays a continuation of r, and returns its failures. Those that r lacks count with r.
+func (s *Runner) branchAsCrossCheck(ctx context.Context, r *experiment.Run, spec experiment.Spec) (harness.Failures, error) {
+	branch, err := s.simulate(ctx, spec)
+	if err != nil {
+		return nil, err
+	}
+
+	err = branch.AddDoubt("This run branched off another one at random, so a replay takes another course.")
+	r.AddCrossCheck(branch)
+	return branch.Result.Failures, err
 }

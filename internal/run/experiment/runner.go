@@ -1,0 +1,88 @@
+package experiment
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"senkei/checker"
+	"senkei/harness"
+	"senkei/harness/cluster/owner"
+)
+
+// Runner makes runs on one build of one store. Its methods may be called concurrently.
+type Runner interface {
+	// Run carries out spec and judges it. The caller must keep or discard the run. A runner passes its context
+	// through [Limit], so that a [Loop] can end a run that overstays the budget.
+	//
+	// An error means that the run came to no verdict: Senkei failed, real nodes did not start, or ctx ended. If such a
+	// run is in the store, Run returns it together with the error.
+	Run(ctx context.Context, spec Spec, observer Observer) (*Run, error)
+
+	// Keep moves a run to the store, unless it is there already. That may change its Result: the failures of its
+	// cross-checks then count as its own.
+	Keep(ctx context.Context, run *Run) error
+
+	// Close removes the build, and the runs that were not kept.
+	Close() error
+}
+
+// Observer follows the progress of a run.
+type Observer interface {
+	// KeyPrefix receives the common prefix of the keys that the run will leave behind in the store, so that the
+	// user can find them later. It is called before the run starts, and only if there is such a prefix.
+	KeyPrefix(prefix string)
+	// Startup receives a line of text whenever the start of the cluster advances.
+	Startup(line string)
+	// Snapshot receives the state of the run, repeatedly, once the history is being recorded.
+	Snapshot(harness.Snapshot)
+	// Finished is called when the run is over, even if it has failed. unsolicited is the number of HTTP responses
+	// that the store sent without a request.
+	Finished(unsolicited int64)
+}
+
+// Silent is an Observer that ignores everything.
+type Silent struct{}
+
+func (Silent) KeyPrefix(string)          {}
+func (Silent) Startup(string)            {}
+func (Silent) Snapshot(harness.Snapshot) {}
+func (Silent) Finished(int64)            {}
+
+// Judge checks the run in dir, and writes its reports. It may be called concurrently.
+type Judge func(ctx context.Context, dir harness.Dir) (harness.Result, error)
+
+// Options are what every runner needs from its command.
+type Options struct {
+	Store   string // the folder for the runs that are kept
+	Version string // of Senkei
+	Judge   Judge
+	// Progress receives a line before each step that takes a while, such as a build.
+	Progress func(line string)
+}
+
+// Stamp returns spec as the input of a run that this process begins now.
+func (o Options) Stamp(spec Spec) Spec {
+	spec.Test.Version = o.Version
+	spec.Test.Started = time.Now().UTC()
+	spec.Test.Owner = owner.Self()
+
+	// The run must apply each kind that its test names, and a derived spec may have lost some.
+	spec.Test.Nemesis = spec.Faults.Kinds()
+	return spec
+}
+
+// Check sets run.Result. A check that runs out of time is no error, but makes the run undecided.
+func (judge Judge) Check(ctx context.Context, run *Run) error {
+	result, err := judge(ctx, run.Dir)
+
+	// A run that was ended by force may have left files that cannot be read to their end.
+	isUndecided := errors.Is(err, harness.ErrCheckTimeout) || (err != nil && run.HasOverstayed())
+	if isUndecided && ctx.Err() == nil {
+		result.Checks = checker.Verdict{Summary: checker.NothingProved, Reason: err.Error()}
+		err = nil
+	}
+
+	run.SetResult(result)
+	return err
+}

@@ -1,0 +1,109 @@
+package proof
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/harness"
+	"senkei/history"
+	"senkei/internal/run/experiment"
+	"senkei/nemesis"
+)
+
+const recordedSeed = 7
+
+// failedRun returns a run of eight faults, of which the fourth is a pause, and says that all of them took effect.
+func failedRun() (experiment.Spec, course) {
+	spec := experiment.Spec{Test: harness.Test{
+		Runtime: harness.Virtual, Seed: recordedSeed, Time: harness.Duration(2 * time.Minute), OpsPerKey: 400,
+	}}
+	leader := nemesis.Targets{Spec: nemesis.Leader}
+
+	var spans []history.Span
+	for i := range 8 {
+		step := nemesis.Step{At: time.Duration(i+1) * 10 * time.Second, For: time.Second, Fault: nemesis.Kill{Targets: leader}}
+		if i == 3 {
+			step.Fault = nemesis.Pause{Targets: leader}
+		}
+		spec.Faults = append(spec.Faults, step)
+		spans = append(spans, history.Span{ID: i + 1, Start: step.At, End: step.At + step.For})
+	}
+	return spec, newCourse(spec, spans, nil)
+}
+
+// needsPause is a store that fails in every run with a pause.
+func needsPause(spec experiment.Spec) outcome {
+	if slices.Contains(spec.Faults.Kinds(), "pause") {
+		return same
+	}
+	return pass
+}
+
+func TestTheScenarioIsTheCheapestVariantThatFails(t *testing.T) {
+	trial := &Trial{Target: target, Loop: loopOn(needsPause)}
+	spec, c := failedRun()
+	require.NoError(t, trial.chooseScenario(t.Context(), spec, c))
+
+	require.Equal(t, []string{"pause"}, trial.Spec.Faults.Kinds())
+	require.EqualValues(t, 8*time.Second, trial.Spec.Test.Time)
+}
+
+func TestAScenarioIsChosenOnSeedsThatNoTrialCounts(t *testing.T) {
+	store := func(spec experiment.Spec) outcome {
+		if seed := spec.Test.Seed; seed != recordedSeed && seed < ReservedSeed {
+			t.Errorf("seed %d is not reserved", seed)
+		}
+		return needsPause(spec)
+	}
+	spec, c := failedRun()
+	require.NoError(t, (&Trial{Target: target, Loop: loopOn(store)}).chooseScenario(t.Context(), spec, c))
+}
+
+func TestAScenarioWithAnExpectationKeepsAllItsFaults(t *testing.T) {
+	trial := &Trial{Target: target, Loop: loopOn(func(experiment.Spec) outcome { return same })}
+	spec, c := failedRun()
+	spec.Faults[0].Expect = nemesis.Expectations{{Of: nemesis.ExpectLeader}}
+
+	require.NoError(t, trial.chooseScenario(t.Context(), spec, c))
+	require.Equal(t, spec.Faults, trial.Spec.Faults)
+}
+
+func TestAnotherFailureWhileChoosingIsReported(t *testing.T) {
+	store := func(spec experiment.Spec) outcome {
+		if spec.Test.Seed == ReservedSeed {
+			return other
+		}
+		return needsPause(spec)
+	}
+	trial := &Trial{Target: target, Loop: loopOn(store)}
+	spec, c := failedRun()
+
+	require.NoError(t, trial.chooseScenario(t.Context(), spec, c))
+	require.Len(t, trial.Samples, 1)
+	require.Equal(t, "node", trial.Samples[0].Signature)
+}
+
+func TestASlowSeedEndsTheChoiceOnTimeWithTheBestScenarioSoFar(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store := func(spec experiment.Spec) outcome {
+			o := needsPause(spec)
+			if spec.Test.Seed == ReservedSeed {
+				o.Takes = 24 * time.Hour
+			}
+			return o
+		}
+		trial := &Trial{Target: target, Loop: loopOn(store)}
+		trial.Loop.Deadline = time.Now().Add(45 * time.Second)
+		spec, c := failedRun()
+
+		require.NoError(t, trial.chooseScenario(t.Context(), spec, c))
+		require.Equal(t, trial.Loop.Deadline, time.Now())
+		require.Len(t, trial.Spec.Faults, 4)
+		require.Len(t, trial.Samples, 1)
+		require.Contains(t, trial.Samples[0].Reason, "overstayed")
+	})
+}

@@ -1,0 +1,86 @@
+package launch
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+	"time"
+
+	"senkei/harness"
+	"senkei/internal/run/experiment"
+	"senkei/nemesis"
+)
+
+// ReadRun returns the input of the simulated run in dir, and its record. The record lacks a digest if the run was cut
+// short.
+func ReadRun(dir harness.Dir) (experiment.Spec, Record, error) {
+	ended, err := dir.ReadTest()
+	if err != nil {
+		return experiment.Spec{}, Record{}, err
+	}
+
+	// "senkei run" writes no record for state machines, whose history alone gives the digest.
+	record, recordErr := ReadRecord(dir)
+	isRecordMissing := errors.Is(recordErr, fs.ErrNotExist)
+	if recordErr != nil && !isRecordMissing {
+		return experiment.Spec{}, Record{}, recordErr
+	}
+	if isRecordMissing && ended.Runtime == harness.Simulated {
+		if record.Digest, err = digest("", dir); err != nil {
+			return experiment.Spec{}, Record{}, err
+		}
+	}
+
+	spec, err := experiment.ReadSpec(dir)
+	switch {
+	case !errors.Is(err, fs.ErrNotExist):
+	case !isRecordMissing:
+		spec, err = specOfJob(dir, record)
+	case ended.Runtime == harness.Simulated:
+		spec.Test = ended.Settings()
+		spec.Faults, err = plannedFaults(dir, ended)
+	default:
+		err = recordErr
+	}
+
+	spec.Test = spec.Test.WithProvenance(ended)
+	spec.Test.Name = ended.Name
+	return spec, record, err
+}
+
+// The functions below reconstruct the input of a run whose release stored none.
+
+// specOfJob returns the input that the driver got.
+func specOfJob(dir harness.Dir, record Record) (experiment.Spec, error) {
+	faults, err := record.Job.Schedule()
+	if err != nil {
+		return experiment.Spec{}, fmt.Errorf("%s: %w", dir.Simulation(), err)
+	}
+	return experiment.Spec{Test: record.Job.Test, Faults: faults}, nil
+}
+
+// plannedFaults reads or draws the schedule of a run of state machines again.
+func plannedFaults(dir harness.Dir, t harness.Test) (nemesis.Schedule, error) {
+	parts, err := stateMachineParts(t)
+	if err != nil {
+		return nil, err
+	}
+	offers := parts.Runtime.Offers(parts.System)
+
+	for _, text := range t.Files { // the reference store has no description, so this is the schedule
+		run := nemesis.Profile{
+			Nodes: t.Nodes, Kinds: nemesis.Kinds(), Offers: offers, Duration: time.Duration(t.Time), Seed: t.Seed,
+			Dialect: max(t.Dialect, 1),
+		}
+		if faults, err := run.ReadSchedule(strings.NewReader(text), nil); err == nil {
+			return faults, nil
+		}
+		return nemesis.ReadSchedule(strings.NewReader(text), run.Kinds) // older releases accepted fractions
+	}
+
+	if strings.Contains(t.Replay, "--schedule") { // it was a pipe, or too large to keep
+		return dir.Schedule(nemesis.Kinds())
+	}
+	return harness.Plan(t, nemesis.Kinds(), offers)
+}
