@@ -82,8 +82,10 @@ var mayLackKind = map[string]string{
 	"internal/batch/tally":     "verdicts on many runs",
 	"internal/run/proof":       "verdicts on many runs",
 
-	"internal/check/converge/converge.go": "every finding has a kind",
-	"internal/maelstrom/figures.go":       "its verdicts have a kind whatever their status",
+	"internal/run/experiment/experimenttest": "a fake, whose runs come with their signatures",
+	"internal/run/replay/plan.go":            "the outcome of a plan comes with its signatures",
+	"internal/check/converge/converge.go":    "every finding has a kind",
+	"internal/maelstrom/figures.go":          "its verdicts have a kind whatever their status",
 }
 
 func TestEveryViolationHasAKind(t *testing.T) {

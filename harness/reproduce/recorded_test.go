@@ -24,7 +24,7 @@ func TestReplayIsJudgedByTheSamePromise(t *testing.T) {
 	run := promise
 	run.Problems = []string{"n1 crashed"}
 	promise.Verbatim = true
-	require.Equal(t, promise, replayParameters(run))
+	require.Equal(t, promise, verbatimSettings(run))
 }
 
 // stoppedRun returns a run of a hunt that stopped at a violation after 3 s, long before its planned end.
