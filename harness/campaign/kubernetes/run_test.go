@@ -23,8 +23,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 	"k8s.io/apimachinery/pkg/types"
-	batchfake "k8s.io/client-go/kubernetes/typed/batch/v1/fake"
-	corefake "k8s.io/client-go/kubernetes/typed/core/v1/fake"
+	"k8s.io/client-go/gentype"
 	"k8s.io/client-go/rest"
 	restfake "k8s.io/client-go/rest/fake"
 	clienttesting "k8s.io/client-go/testing"
@@ -76,16 +75,33 @@ func newFakeCluster(t *testing.T, shards int) *fakeCluster {
 	})
 	fake.AddReactor("create", "jobs", w.runJob)
 	fake.AddReactor("*", "*", clienttesting.ObjectReaction(w.tracker))
-	w.cluster = &Cluster{
-		Namespace: "ns", jobs: (&batchfake.FakeBatchV1{Fake: fake}).Jobs("ns"),
-		pods: podsWithLogs{(&corefake.FakeCoreV1{Fake: fake}).Pods("ns"), w},
-	}
+	w.cluster = &Cluster{Namespace: "ns", jobs: fakeJobs(fake), pods: podsWithLogs{fakePods(fake), w}}
 	return w
+}
+
+// fakeJobs and fakePods use client-go's generic fake. Its typed fakes import every API group, which is more code to
+// compile than all of Senkei.
+func fakeJobs(fake *clienttesting.Fake) jobs {
+	group := batchv1.SchemeGroupVersion
+	return gentype.NewFakeClient(fake, "ns", group.WithResource("jobs"), group.WithKind("Job"),
+		func() *batchv1.Job { return &batchv1.Job{} })
+}
+
+type fakePodClient = gentype.FakeClientWithList[*corev1.Pod, *corev1.PodList]
+
+func fakePods(fake *clienttesting.Fake) *fakePodClient {
+	group := corev1.SchemeGroupVersion
+	return gentype.NewFakeClientWithList(fake, "ns", group.WithResource("pods"), group.WithKind("Pod"),
+		func() *corev1.Pod { return &corev1.Pod{} },
+		func() *corev1.PodList { return &corev1.PodList{} },
+		func(to, from *corev1.PodList) { to.ListMeta = from.ListMeta },
+		func(list *corev1.PodList) []*corev1.Pod { return gentype.ToPointerSlice(list.Items) },
+		func(list *corev1.PodList, items []*corev1.Pod) { list.Items = gentype.FromPointerSlice(items) })
 }
 
 // podsWithLogs gives each pod its own log, which client-go's fake does not.
 type podsWithLogs struct {
-	pods
+	*fakePodClient
 	*fakeCluster
 }
 
