@@ -12,6 +12,7 @@ BUG      ?=
 COUNT    ?= 1
 PACKAGES ?= ./...
 TESTFLAGS ?=
+SLOW     ?=
 BENCH    ?=
 SEEDS    ?= 1-10000
 PROFILE  ?= swarm
@@ -26,9 +27,11 @@ ALOUD    := @internal/dev/packaging/with-progress.sh
 # On a Mac and on Windows, containers take executables of their own.
 OTHER    := $(if $(filter-out linux,$(shell go env GOHOSTOS)),-linux-$(shell go env GOHOSTARCH))
 
-# `make lint` vets, so the tests need not. The compiler and the linker are faster if they collect garbage
+# `make lint` vets, so the tests need not. The compiler, the linker and the linters are faster if they collect garbage
 # less often; the tests get the default again.
-GOTEST    = GOGC=400 go run ./internal/dev/testrun -exec 'env GOGC=100' -vet=off -timeout 45m -count=$(COUNT) $(TESTFLAGS)
+GOTEST    = GOGC=400 go run ./internal/dev/testrun -exec 'env GOGC=100' -vet=off -timeout 45m -count=$(COUNT)
+# Tests often wait, so more packages run at a time than there are processors.
+AT_A_TIME = $(shell expr $$(getconf _NPROCESSORS_ONLN) + $(if $(SLOW),3,1))
 
 # Every target compiles with the same flags, and senkei passes them on to its own builds, so all share one build cache.
 # The executables are stripped, so debug information would be compiled in vain.
@@ -40,7 +43,7 @@ export RAPID_SEED ?= 1
 export SCHEDULE
 
 .PHONY: FORCE help test-linearizable hunt demo test-power sim build install package image image-farm clean test \
-	test-all test-race test-toolchains lint api-check test-faults test-images test-crashes test-generated test-maelstrom test-kubernetes \
+	test-all test-race test-toolchains lint api-check release-check test-faults test-images test-crashes test-generated test-maelstrom test-kubernetes \
 	bugs course play exercises explore bench bench-node bench-failover bench-memory bench-checker bench-history \
 	bench-isolation bench-sim bench-bugs
 
@@ -106,18 +109,21 @@ clean: ## remove what was built; recorded runs stay
 ##@ Test Senkei itself
 
 test: ## the quick tests of every package; needs only Go (PACKAGES=./nemesis COUNT=10)
-	@$(GOTEST) -short -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) $(PACKAGES)
+##   SLOW=1 adds the slow ones, as test-all does
+	@$(GOTEST) $(if $(SLOW),,-short) -p $(AT_A_TIME) $(TESTFLAGS) $(PACKAGES)
 
 test-all: ## all tests, with long random campaigns, browsers, the course and containers
-	@$(GOTEST) $(PACKAGES)
+	@$(MAKE) --no-print-directory test SLOW=1
 
 # The packages that start goroutines, themselves or through a test server.
 CONCURRENT = $(shell grep -lE '^\s*go [A-Za-z_]|\.Go\b|\.AfterFunc\b|httptest\.New' \
 	$$(go list -f '{{.Dir}}/*.go' $(PACKAGES)) | xargs -n1 dirname | sort -u)
 
 test-race: export CGO_ENABLED = 1
+# A program with the race detector would sleep for a second before it exits.
+test-race: export GORACE = atexit_sleep_ms=0
 test-race: ## the packages that start goroutines, under the race detector; needs a C compiler
-	@$(GOTEST) -race -short $(CONCURRENT)
+	@$(GOTEST) -race -short -p $(AT_A_TIME) $(TESTFLAGS) $(CONCURRENT)
 
 TOOLCHAINS = $(shell grep '^var toolchains' internal/virtual/overlay/toolchain.go | grep -o 'go1[0-9.]*')
 test-toolchains: ## the simulation's suites on each other Go release that it supports
@@ -133,17 +139,24 @@ STATICCHECK = -modfile=internal/dev/tools/go.mod staticcheck
 # The simulation's test programs, which ./... leaves out.
 SIMULATED   = $(if $(filter linux-amd64,$(shell go env GOOS)-$(shell go env GOARCH)),$(wildcard ./internal/virtual/*/testdata/*/))
 
+lint: export GOGC = 400
+lint: export GOMEMLIMIT = 4GiB
 lint: ## gofmt, go vet and staticcheck; flake8 and mypy for Python
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "run gofmt -w on these files"; exit 1; }
 	go vet ./... $(SIMULATED)
+	go vet -tags kubernetes ./cmd/senkei
+	for module in bench packaging; do go vet -C internal/dev/$$module ./... || exit 1; done
 	go tool $(STATICCHECK) ./... $(SIMULATED)
 	go run ./internal/dev/overlaylint "$$(go tool -n $(STATICCHECK))"
 	flake8 --max-line-length 100 examples/python docs/course/raft
-	for program in examples/python/*.py docs/course/raft/*.py; do mypy --strict --cache-dir /dev/null $$program || exit 1; done
+	for folder in examples/python docs/course/raft; do mypy --strict --cache-dir /dev/null $$folder/*.py || exit 1; done
 
 api-check: ## compare every importable package with every release (docs/compatibility.md)
 	go test -C internal/dev/released/api .
 	go run -C internal/dev/released/api .
+
+release-check: ## what .ci/run leaves out: other platforms and Go releases, packages, installs, long searches
+	.ci/release-check
 
 # The reference node, a store that is linked statically, and one that needs the libraries of its system,
 # whose redis-server must be installed.
