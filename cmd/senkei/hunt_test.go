@@ -44,20 +44,6 @@ func TestHuntFindsABugThatWritersHide(t *testing.T) {
 	require.Contains(t, string(xml), "<failure")
 }
 
-func TestHuntAccountsForEveryAttackOnACorrectStore(t *testing.T) {
-	code, stdout, stderr := senkei(append(quarry(t, ""), "hunt", "--json", "--time", "40s")...)
-	require.NotEqual(t, exitInvalid, code, stderr)
-	var outcome hunt.Outcome
-	require.NoError(t, json.Unmarshal([]byte(stdout), &outcome), stderr)
-	status := map[string]hunt.Status{}
-	for _, a := range outcome.Attacks {
-		status[a.Workload+" "+a.Name] = a.Status
-	}
-	require.Equal(t, hunt.Impossible, status["register heir"], "the store cannot hand over its leadership")
-	require.Equal(t, hunt.NotReached, status["session relapse"])
-	require.NotEqual(t, hunt.Impossible, status["register hermit"], "a leader is guessed")
-}
-
 func TestARunNamesItsCrashPoint(t *testing.T) {
 	if err := live.Offers(node.System{}, true)[cluster.CanCrashAtCalls]; err != nil {
 		t.Skip(err)

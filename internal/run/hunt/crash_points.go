@@ -7,6 +7,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster"
+	"senkei/internal/run/choices"
 	"senkei/nemesis"
 )
 
@@ -31,7 +32,7 @@ type diskCall struct {
 	// surplus is the most by which the calls of a run outnumbered its restarts. Those were probably made by running nodes.
 	surplus int
 	// The store may make the call only with the settings that its run chose, or only for that run's maintenance.
-	chosen   []string
+	chosen   []choices.Choice
 	requests []nemesis.Fault
 }
 
@@ -60,13 +61,13 @@ func (h *liveHunt) learnCrashPoints(first *Attack, recorded harness.Test, applie
 		case i >= 0:
 			// The call may recur only with this run's settings.
 			if !known[i].recurs() && surplus >= recurringCalls {
-				known[i].chosen = recorded.Chosen
+				known[i].chosen = choices.Of(recorded)
 			}
 			known[i].Count = max(known[i].Count, c.Count)
 			known[i].surplus = max(known[i].surplus, surplus)
 		case len(known) < diskCallsMax && !truncatesLeftovers(c, recorded.DiskCalls):
 			known = append(known, &diskCall{
-				DiskCallCount: c, seenIn: first, surplus: surplus, chosen: recorded.Chosen, requests: requestsOf(applied),
+				DiskCallCount: c, seenIn: first, surplus: surplus, chosen: choices.Of(recorded), requests: requestsOf(applied),
 			})
 		}
 	}

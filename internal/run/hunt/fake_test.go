@@ -1,13 +1,16 @@
 package hunt
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,7 +23,7 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/check/signature"
 	"senkei/internal/run/experiment"
-	"senkei/internal/run/runsetup"
+	"senkei/internal/run/experiment/experimenttest"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
 )
@@ -76,8 +79,13 @@ type fakeHunt struct {
 	Settings
 	script func(*fakeRun)
 	lacks  []cluster.Capability // of the machine
+	// hasRealOffers gives the fake the capabilities that this machine has for the store.
+	hasRealOffers bool
 	// interruptAfter, if set, is when the user presses Ctrl-C.
 	interruptAfter time.Duration
+
+	runner experimenttest.Runner
+	dirs   atomic.Int64 // counts the directories of runs
 
 	mu       sync.Mutex
 	runs     []*fakeRun
@@ -151,7 +159,7 @@ func (f *fakeHunt) tryToRun(t *testing.T) (o Outcome, err error) {
 }
 
 // prepare returns the hunt with its attacks listed.
-func (f *fakeHunt) prepare(ctx context.Context, t *testing.T) (*liveHunt, error) {
+func (f *fakeHunt) prepare(ctx context.Context, t *testing.T) (*Hunt, error) {
 	h, err := New(ctx, f.Settings)
 	require.NoError(t, err)
 	h.Judge = f.judge
@@ -160,14 +168,17 @@ func (f *fakeHunt) prepare(ctx context.Context, t *testing.T) (*liveHunt, error)
 	plan, err := h.chooseRuntime(ctx)
 	require.NoError(t, err)
 	h.offers = f.offers(h.System)
-	return newLiveHunt(h, f.launch), h.listAttacks(plan.Test)
+	if f.hasRealOffers {
+		h.offers = plan.Runtime.Offers(h.System)
+	}
+	return h, h.listAttacks(plan.Test)
 }
 
 // listed returns the hunt as it is before its first run.
 func (f *fakeHunt) listed(t *testing.T) *liveHunt {
 	h, err := f.prepare(t.Context(), t)
 	require.NoError(t, err)
-	return h
+	return newLiveHunt(h)
 }
 
 func (f *fakeHunt) play(ctx context.Context, t *testing.T) (Outcome, error) {
@@ -175,7 +186,8 @@ func (f *fakeHunt) play(ctx context.Context, t *testing.T) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	return h.end(ctx, h.play(ctx))
+	f.runner.Store = f.begin
+	return h.end(ctx, h.play(ctx, &f.runner))
 }
 
 func (f *fakeHunt) judge(_ context.Context, dir harness.Dir) (harness.Result, error) {
@@ -184,9 +196,10 @@ func (f *fakeHunt) judge(_ context.Context, dir harness.Dir) (harness.Result, er
 	return f.results[dir], nil
 }
 
-func (f *fakeHunt) launch(ctx context.Context, plan *runsetup.Plan, disks bool, dir harness.Dir, o experiment.Observer) error {
+// begin is the store of the fake runner.
+func (f *fakeHunt) begin(spec experiment.Spec) experimenttest.Outcome {
 	r := &fakeRun{
-		number: int(plan.Test.Seed-f.Setup.Seed) + 1, test: plan.Test, schedule: plan.Schedule, disks: disks, began: time.Now(),
+		number: int(spec.Test.Seed-f.Setup.Seed) + 1, test: spec.Test, schedule: spec.Faults, disks: spec.Disks,
 		startTime: time.Second, rate: 1000, sceneTime: 5 * time.Second, result: harness.Result{Checks: passed},
 	}
 	for _, step := range r.schedule {
@@ -196,25 +209,39 @@ func (f *fakeHunt) launch(ctx context.Context, plan *runsetup.Plan, disks bool, 
 	}
 	r.sceneLimit = len(r.scenes)
 
-	// No two runs act at the same instant, so that a hunt always takes the same course.
-	offset := time.Nanosecond << (r.number % 20)
-	time.Sleep(offset)
-	defer time.Sleep(offset)
+	// A hunt reads the files of its runs, so each gets a directory.
+	var ended *experiment.Run
+	edit := func(run *experiment.Run) {
+		ended = run
+		run.Dir = harness.Dir(filepath.Join(f.Store, fmt.Sprint("run-", f.dirs.Add(1))))
+		if spec.IsSimulated() {
+			run.Temporary = run.Dir
+		}
+	}
 
-	f.mu.Lock()
-	r.neighbors = f.underWay
-	f.underWay++
-	f.runs = append(f.runs, r)
-	f.script(r)
-	f.mu.Unlock()
+	during := func(ctx context.Context, o experiment.Observer) error {
+		// No two runs act at the same instant, so that a hunt always takes the same course.
+		offset := time.Nanosecond << (r.number % 20)
+		time.Sleep(offset)
+		defer time.Sleep(offset)
 
-	err := r.play(ctx, dir, o)
+		f.mu.Lock()
+		r.began, r.neighbors = time.Now(), f.underWay
+		f.underWay++
+		f.runs = append(f.runs, r)
+		f.script(r)
+		f.mu.Unlock()
 
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.underWay--
-	f.results[dir] = r.result
-	return err
+		err := r.play(ctx, ended.Dir, o)
+		ended.Result = r.result
+
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.underWay--
+		f.results[ended.Dir] = r.result
+		return err
+	}
+	return experimenttest.Outcome{Edit: edit, During: during}
 }
 
 // play lets the run's time pass, and records it.
@@ -262,14 +289,18 @@ func (r *fakeRun) play(ctx context.Context, dir harness.Dir, o experiment.Observ
 	if r.disks && r.disksUnused {
 		recorded.DisksUnused = []string{"n1"}
 	}
-	if err := dir.WriteTest(recorded); err != nil {
-		return err
-	}
-	kill := "- {at: 1s, for: 1s, fault: kill, targets: [n1]}\n"
-	if err := os.WriteFile(filepath.Join(string(dir), "schedule.yaml"), []byte(kill), 0o644); err != nil {
-		return err
-	}
-	return r.err
+	return cmp.Or(writeRun(dir, recorded), r.err)
+}
+
+// writeRun writes the files of a run that applied one kill.
+func writeRun(dir harness.Dir, t harness.Test) error {
+	test, err := json.Marshal(t)
+	return cmp.Or(
+		err,
+		os.MkdirAll(string(dir), 0o755),
+		os.WriteFile(filepath.Join(string(dir), "test.json"), test, 0o644),
+		os.WriteFile(filepath.Join(string(dir), "schedule.yaml"), []byte("- {at: 1s, for: 1s, fault: kill, targets: [n1]}"), 0o644),
+	)
 }
 
 // sleep reports whether d has passed before ctx ended.

@@ -24,14 +24,14 @@ func alwaysStarved(tries tally.Counts) bool {
 	return tries.Runs >= starvedTriesMin && tries.Starved == tries.Runs
 }
 
-// addGaps tells the tally what the hunt has left untested in the time that it took.
-func (h *Hunt) addGaps(took time.Duration) {
+// addGaps tells the tally what the hunt has left untested.
+func (h *Hunt) addGaps() {
 	h.warnOfImpossibleFamilies()
 	h.addStarvingGaps()
 
 	// After an undecided run, more time would not help.
 	if h.tally.Total().Undecided == 0 {
-		h.addFamilyGap(took)
+		h.addFamilyGap()
 	}
 }
 
@@ -52,7 +52,7 @@ func (h *Hunt) addStarvingGaps() {
 
 // addFamilyGap makes the hunt unknown if it has not played each possible [family], or no attack at all. It names the
 // budget that the hunt needs, unless the attacks starve, which more time would not change.
-func (h *Hunt) addFamilyGap(took time.Duration) {
+func (h *Hunt) addFamilyGap() {
 	subjects := h.subjects.Series()
 	keepsStarving := func(a *Attack) bool { return subjects[a.subject()].Starved >= starvedTriesMin }
 
@@ -70,6 +70,7 @@ func (h *Hunt) addFamilyGap(took time.Duration) {
 	case len(missing) > 0 || !slices.ContainsFunc(h.attacks, (*Attack).wasPlayed):
 		// Each family may take a run of its own, and the runs so far may have been shortened to fit the budget.
 		runs := max(len(missing), 1)
+		took := h.Budget() - h.TimeLeft()
 		needed := max(took, h.Budget()) + time.Duration(runs)*2*h.longestRun + reserve
 		h.tally.AddGap("the hunt has yet to play %s, and needs about --budget %.0fm for that",
 			unplayed, math.Ceil(needed.Minutes()))

@@ -44,14 +44,18 @@ func TestAFamilyThatIsSkippedWithAnotherIsAWarning(t *testing.T) {
 
 func TestAHuntAccountsForEveryAttack(t *testing.T) {
 	f := newFakeHunt(t, behaves)
-	f.Setup.Time = harness.Duration(time.Minute)
+	f.Setup.Time = harness.Duration(40 * time.Second)
 	f.Setup.Skip = nemesis.Skip{"isolate-all"}
-	f.lacks = append(nemesis.Transfer{}.Needs(), cluster.CanTellStatus)
-	o := f.run(t)
-	require.Equal(t, Played, statusOf(o, "isolate-leader-reads"), "a leader is guessed")
-	require.Equal(t, Skipped, statusOf(o, "isolate-all"))
-	require.Equal(t, Impossible, statusOf(o, "transfer-to-lagging-node"))
-	require.Equal(t, NotReached, o.Attacks[len(o.Attacks)-1].Status)
+	f.hasRealOffers = true
+
+	status := map[string]Status{}
+	for _, a := range f.run(t).Attacks {
+		status[a.Workload+" "+a.Title()] = a.Status
+	}
+	require.Equal(t, Played, status["register isolate-leader-reads"], "a leader is guessed")
+	require.Equal(t, Skipped, status["register isolate-all"])
+	require.Equal(t, Impossible, status["register transfer-to-lagging-node"], "the store cannot hand over its leadership")
+	require.Equal(t, NotReached, status["session kill-all-twice"])
 }
 
 func TestARetryMakesUpOnlyForAStarvedRun(t *testing.T) {

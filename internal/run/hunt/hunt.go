@@ -22,6 +22,8 @@ import (
 	"senkei/internal/batch/tally"
 	"senkei/internal/check/signature"
 	"senkei/internal/run/experiment"
+	"senkei/internal/run/experiment/liverunner"
+	"senkei/internal/run/experiment/simrunner"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
@@ -54,13 +56,13 @@ type Hunt struct {
 	Settings
 	System systems.System
 	// Judge judges the run in dir.
-	Judge func(ctx context.Context, dir harness.Dir) (harness.Result, error)
+	Judge experiment.Judge
 	// Progress receives a line of text at the start and at the end of each run, and while a store does not serve.
 	Progress func(line string)
 
 	offers  cluster.Offers // of the runtime
 	attacks []*Attack
-	began   time.Time // of the budget
+	loop    experiment.Loop // owns the budget
 	phase   phase
 	// disk is the model of the disks for the next run. It is Setup.Disk, unless the hunt has set a violation aside.
 	disk string
@@ -115,11 +117,20 @@ func (h *Hunt) IsSimulated() bool { return h.Setup.Runtime == harness.Virtual }
 // Budget returns the time for the whole hunt.
 func (h *Hunt) Budget() time.Duration { return time.Duration(h.Setup.Time) }
 
-// TimeLeft returns the part of the budget that has not been used.
-func (h *Hunt) TimeLeft() time.Duration { return h.Budget() - time.Since(h.began) }
+// TimeLeft returns the part of the budget that has not been used. It is negative once the budget is exceeded.
+func (h *Hunt) TimeLeft() time.Duration {
+	if h.loop.Deadline.IsZero() { // the store is being built
+		return h.Budget()
+	}
+	return time.Until(h.loop.Deadline)
+}
+
+// startBudget gives the hunt its whole budget, from now on.
+func (h *Hunt) startBudget() { h.loop.Deadline = time.Now().Add(h.Budget()) }
 
 // Run plays attacks until one finds a new violation, the budget is used up, or ctx ends. Building the store does not count
-// towards the budget. Nor does the budget cut a run short: a store that is slow to recover may be about to fail.
+// towards the budget. The last runs are played to their end, because a store that is slow to recover may be about to
+// fail. Only one that takes far too long is ended, and counts as undecided; see [experiment.Loop].
 //
 // An error means that the hunt could not be carried on. The outcome then has the runs so far, if there are any.
 func (h *Hunt) Run(ctx context.Context) (Outcome, error) {
@@ -132,10 +143,15 @@ func (h *Hunt) Run(ctx context.Context) (Outcome, error) {
 		return Outcome{}, err
 	}
 
-	if h.IsSimulated() {
-		return h.end(ctx, h.playSeeds(ctx))
+	runner, err := h.openRunner(ctx, plan.Runtime)
+	if err != nil {
+		return h.end(ctx, err)
 	}
-	return h.end(ctx, h.buildAndPlayLive(ctx, plan.Runtime))
+	defer runner.Close()
+
+	// Each live run swaps the standard logger's output and restores it, but runs end in any order.
+	defer systems.CountUnsolicitedResponses()()
+	return h.end(ctx, h.play(ctx, runner))
 }
 
 // chooseRuntime sets Setup.Runtime to one that is available. It returns the plan of a run without faults on the main
@@ -156,23 +172,30 @@ func (h *Hunt) chooseRuntime(ctx context.Context) (*runsetup.Plan, error) {
 	return plan, plan.Runtime.CheckAvailable(ctx)
 }
 
-// buildAndPlayLive builds the store, and plays runs on real nodes.
-func (h *Hunt) buildAndPlayLive(ctx context.Context, runtime runtimes.Runtime) error {
+// openRunner builds the store.
+func (h *Hunt) openRunner(ctx context.Context, runtime runtimes.Runtime) (experiment.Runner, error) {
+	options := experiment.Options{Store: h.Store, Version: h.Setup.Version, Judge: h.Judge, Progress: h.Progress}
+	if h.IsSimulated() {
+		return simrunner.New(ctx, h.System, h.Setup.Test, simrunner.Options{Options: options, ReviewsKeptRuns: true})
+	}
+
+	// Runs on real nodes are judged when the loop hands them over; see liveHunt.judge.
+	options.Judge = func(context.Context, harness.Dir) (harness.Result, error) { return harness.Result{}, nil }
 	launcher, err := h.Setup.NewLauncher(ctx, h.System, runtime)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	defer launcher.Close()
+	return &liverunner.Runner{Launcher: launcher, Options: options}, nil
+}
 
-	// Each run swaps the standard logger's output and restores it, but runs end in any order.
-	defer systems.CountUnsolicitedResponses()()
-
-	launch := func(ctx context.Context, plan *runsetup.Plan, disks bool, dir harness.Dir, o experiment.Observer) error {
-		spec := plan.Spec()
-		spec.Disks = disks
-		return launcher.Run(ctx, spec, dir, o)
+// play makes all runs of the hunt on runner.
+func (h *Hunt) play(ctx context.Context, runner experiment.Runner) error {
+	h.loop.Runner = runner
+	h.startBudget()
+	if h.IsSimulated() {
+		return h.playSeeds(ctx)
 	}
-	return newLiveHunt(h, launch).play(ctx)
+	return newLiveHunt(h).playRuns(ctx)
 }
 
 // end returns the results of [Hunt.Run], once the runs have ended with err.
@@ -186,7 +209,7 @@ func (h *Hunt) end(ctx context.Context, err error) (Outcome, error) {
 	case err != nil:
 		err = h.tally.Abort(err)
 	default:
-		h.addGaps(time.Since(h.began))
+		h.addGaps()
 	}
 
 	o := h.conclude()

@@ -4,19 +4,16 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
 	"time"
 
-	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/internal/batch/tally"
 	"senkei/internal/run/experiment"
-	"senkei/internal/run/runsetup"
 	"senkei/nemesis"
 )
 
-// This file has the loop of a hunt on real nodes. Only the launch of a run has a goroutine of its own. Planning, judging
-// and the list of attacks stay with the caller.
+// This file decides when the runs of a hunt on real nodes begin and end. Only [run.play] has a goroutine of its own.
+// Planning, judging and the list of attacks stay with the caller, so they need no lock.
 
 const (
 	// reserve is the part of the budget in which no scene begins. It is for healing, final reads and judging.
@@ -25,16 +22,13 @@ const (
 	runTimeMin = 5 * time.Second
 )
 
-// launchFunc carries out a run, and records it in dir. If disks is set, the nodes get Senkei's disks.
-type launchFunc func(ctx context.Context, plan *runsetup.Plan, disks bool, dir harness.Dir, o experiment.Observer) error
-
 // liveHunt is a hunt on real nodes. A run is expensive there, so each plays chosen attacks, and what it shows about the
 // store shapes the next.
 type liveHunt struct {
 	*Hunt
-	launch launchFunc
 
 	runs     []*run // in the order in which they began
+	playing  []*run // those of runs that are under way
 	laneMode laneMode
 	// watchesDisks is set while runs get Senkei's disks even if they need none, to learn crash points.
 	watchesDisks bool
@@ -42,74 +36,72 @@ type liveHunt struct {
 	startupNotes []string            // the start-up messages that Progress has received
 }
 
-func newLiveHunt(h *Hunt, launch launchFunc) *liveHunt {
+func newLiveHunt(h *Hunt) *liveHunt {
 	canCrash := h.offers.Lacks(cluster.CanCrashAtCalls) == nil
 	skipsCrashes := h.Setup.Skip.Covers(nemesis.Crash{}) && h.Setup.Skip.Covers(nemesis.Crash{Power: true})
 	return &liveHunt{
-		Hunt: h, launch: launch, laneMode: h.firstLaneMode(),
-		watchesDisks: canCrash && !skipsCrashes, diskCalls: map[int][]*diskCall{},
+		Hunt: h, laneMode: h.firstLaneMode(), watchesDisks: canCrash && !skipsCrashes, diskCalls: map[int][]*diskCall{},
 	}
 }
 
-// play plays runs until one is invalid, the time is over, ctx ends, or nothing is left to play.
-func (h *liveHunt) play(ctx context.Context) error {
-	h.began = time.Now()
-	var launches sync.WaitGroup
-	defer launches.Wait()
-	running, cancel := context.WithCancel(ctx)
-	defer cancel()
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
+// playRuns plays runs until one is invalid, the time is over, ctx ends, or nothing is left to play.
+func (h *liveHunt) playRuns(ctx context.Context) error {
+	// Once the hunt is over, the runs under way are stopped: on real nodes, they could take minutes.
+	running, stopRuns := context.WithCancel(ctx)
+	defer stopRuns()
 
-	// After an error, the other runs are stopped but still judged, because a violation outranks it.
-	var failure error
-	fail := func(err error) {
-		failure = cmp.Or(failure, err)
-		cancel()
+	var planErr error
+	next := func() (*run, bool) {
+		r, err := h.beginNextRun(ctx)
+		if err != nil {
+			planErr = err
+			stopRuns()
+		}
+		return r, r != nil
 	}
 
-	var playing []*run
-	finished := make(chan *run, lanesMax)
-	for {
-		for running.Err() == nil && len(playing) < h.lanes() {
-			attacks := h.nextAttacks()
-			limit := h.mainPhaseLimit()
-			if len(attacks) == 0 || limit < runTimeMin {
-				break
-			}
-			r, err := h.begin(ctx, attacks, limit, playing)
-			if err != nil {
-				fail(err)
-				break
-			}
-			playing = append(playing, r)
-			launches.Go(func() {
-				r.err = r.launch(running, h.launch)
-				r.stopped = running.Err() != nil
-				finished <- r
-			})
-		}
-		if len(playing) == 0 {
-			return failure
-		}
+	done := func(r *run, ended *experiment.Run, err error) error {
+		h.playing = slices.DeleteFunc(h.playing, func(other *run) bool { return other == r })
 
-		select {
-		case <-tick.C:
-			h.noteSlowStarts(playing)
-			h.noteSilence(playing)
-		case r := <-finished:
-			playing = slices.DeleteFunc(playing, func(other *run) bool { return other == r })
-			if err := h.finish(ctx, r); err != nil {
-				fail(err)
-			}
-			if h.phase == found {
-				return failure
-			}
-			if h.showsBrokenSetup(r) {
-				cancel()
-			}
+		// The runs that a violation has stopped are not worth the wait for their checks. Those that an error has stopped
+		// are judged, because a violation outranks the error.
+		if h.phase == found {
+			return experiment.ErrStop
 		}
+		err = h.finish(ctx, r, ended, err)
+
+		if err == nil && h.phase != found && !h.showsBrokenSetup(r) {
+			return nil
+		}
+		stopRuns()
+		return cmp.Or(err, experiment.ErrStop)
 	}
+
+	h.loop.Jobs = lanesMax
+	err := experiment.Play(running, &h.loop, experiment.Series[*run]{
+		Next: next,
+		Play: func(ctx context.Context, r *run) (*experiment.Run, error) { return r.play(ctx, h.loop.Runner) },
+		Done: done,
+		Tick: func() {
+			h.noteSlowStarts()
+			h.noteSilence()
+		},
+	})
+	return cmp.Or(planErr, err)
+}
+
+// beginNextRun returns nil if no run is to begin now.
+func (h *liveHunt) beginNextRun(ctx context.Context) (*run, error) {
+	limit := h.mainPhaseLimit()
+	if len(h.playing) >= h.lanes() || limit < runTimeMin {
+		return nil, nil
+	}
+
+	attacks := h.nextAttacks()
+	if len(attacks) == 0 {
+		return nil, nil
+	}
+	return h.begin(ctx, attacks, limit)
 }
 
 // showsBrokenSetup reports whether the description or the store is so broken that another run would only show the same

@@ -66,6 +66,22 @@ func TestTheBudgetDoesNotCutShortAStoreThatIsSlowToRecover(t *testing.T) {
 	require.Greater(t, f.took, 2*time.Minute)
 }
 
+func TestARunThatHangsIsEndedAndKeptAsUndecided(t *testing.T) {
+	f := newFakeHunt(t, inRuns(func(r *fakeRun) { r.sceneTime = 24 * time.Hour }, 2))
+	o := f.run(t)
+	require.Equal(t, checker.Unknown, o.Status)
+	require.Contains(t, o.Summary, "seed 2 overstayed the budget")
+	require.DirExists(t, string(o.Run))
+	require.Less(t, f.took, time.Hour)
+}
+
+func TestARunRecordsTheCommandThatRepeatsIt(t *testing.T) {
+	o := newFakeHunt(t, losesWrites).run(t)
+	recorded, err := o.Run.ReadTest()
+	require.NoError(t, err)
+	require.Regexp(t, `^senkei run .*--workload.register .*--schedule.*schedule.yaml.* --time.7s$`, recorded.Replay)
+}
+
 func TestABudgetMustAllowARun(t *testing.T) {
 	f := newFakeHunt(t, behaves)
 	f.Setup.Time = harness.Duration(liveBudgetMin - time.Second)

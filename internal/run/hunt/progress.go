@@ -28,7 +28,7 @@ func (h *liveHunt) note(r *run, format string, args ...any) {
 }
 
 func (h *liveHunt) noteBeginning(r *run) {
-	t := r.plan.Test
+	t := r.spec.Test
 	h.note(r, "%s on %s: %s", t.Workload, textfmt.Count(len(t.Nodes), "node"), describeAttacks(r.attacks))
 	if len(t.Chosen) > 0 {
 		h.note(r, "with %s", strings.Join(t.Chosen, " "))
@@ -57,15 +57,15 @@ func (h *liveHunt) noteVerdict(r *run) {
 	}
 
 	// A hunt that stops at its first violation describes that in its verdict.
-	if !r.plan.Test.FailFast && !r.result.Signature.IsZero() {
+	if !r.spec.Test.FailFast && !r.result.Signature.IsZero() {
 		h.note(r, "%s", r.result.Signature)
 	}
 }
 
 // noteSlowStarts passes on the start-up messages of clusters that are slow to serve, such as the reason why a node is
 // not ready. Most runs have the same messages, so each is passed on once.
-func (h *liveHunt) noteSlowStarts(playing []*run) {
-	for _, r := range playing {
+func (h *liveHunt) noteSlowStarts() {
+	for _, r := range h.playing {
 		if r.hasServed() || time.Since(r.service.began) < quietStartTime {
 			continue
 		}
@@ -79,8 +79,8 @@ func (h *liveHunt) noteSlowStarts(playing []*run) {
 }
 
 // noteSilence tells the user about the runs in which no operation has succeeded for a while.
-func (h *liveHunt) noteSilence(playing []*run) {
-	for _, r := range playing {
+func (h *liveHunt) noteSilence() {
+	for _, r := range h.playing {
 		since, text := r.service.began, "still waiting for the cluster to start and serve, after"
 		if servedAt := r.service.read().servedAt; !servedAt.IsZero() {
 			since, text = servedAt, "no operation has succeeded for"

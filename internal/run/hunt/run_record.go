@@ -28,7 +28,7 @@ func (h *liveHunt) record(r *run) {
 	}
 
 	e := example{dir: r.dir, result: r.result, took: time.Since(r.service.began), disk: r.test.Disk}
-	counted := tally.Run{Outcome: outcome, Name: fmt.Sprint("run ", r.number), Seed: r.plan.Test.Seed}
+	counted := tally.Run{Outcome: outcome, Name: fmt.Sprint("run ", r.number), Seed: r.spec.Test.Seed}
 	outcome = h.count(counted, e, h.admitExample(outcome, r.result))
 	if outcome == tally.Violated {
 		if isSetAside := h.noteViolation(r.result.Failures); isSetAside {
@@ -90,6 +90,6 @@ func (r *run) hasCompleted(a *Attack) bool { return slices.Contains(r.test.Playe
 
 // ranOutOfTimeBefore reports whether the run met its time limit, and completed no attack from the i-th on.
 func (r *run) ranOutOfTimeBefore(i int) bool {
-	metLimit := r.test.Time-r.test.StartUp >= r.plan.Test.Time
+	metLimit := r.test.Time-r.test.StartUp >= r.spec.Test.Time
 	return metLimit && !slices.ContainsFunc(r.attacks[i:], r.hasCompleted)
 }

@@ -5,12 +5,12 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"senkei/harness"
 	"senkei/history"
 	"senkei/internal/run/choices"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
 )
 
@@ -37,8 +37,8 @@ const (
 	absenceReads                 = 0.1
 )
 
-// planRun returns the run that plays attacks. No scene begins after the time limit.
-func (h *liveHunt) planRun(ctx context.Context, attacks []*Attack, limit time.Duration) (*runsetup.Plan, error) {
+// planRun returns the input of the run that plays attacks. No scene begins after the time limit.
+func (h *liveHunt) planRun(ctx context.Context, attacks []*Attack, limit time.Duration) (experiment.Spec, error) {
 	first, setup := attacks[0], h.Setup
 	setup.Workload, setup.NodeCount = first.Workload, first.Nodes
 	setup.Seed += uint64(len(h.runs))
@@ -58,13 +58,13 @@ func (h *liveHunt) planRun(ctx context.Context, attacks []*Attack, limit time.Du
 	h.chooseSettings(&setup.Test, attacks)
 	plan, err := setup.Plan(ctx, h.System)
 	if err != nil {
-		return nil, err
+		return experiment.Spec{}, err
 	}
 	setup.RecordInputs(&plan.Test, h.System)
 
 	plan.Schedule, err = h.schedule(plan.Test, attacks, h.snapshotTime())
 	plan.Test.Nemesis = plan.Schedule.Kinds()
-	return plan, err
+	return plan.Spec(), err
 }
 
 // chooseLoad sets the keys, the reads and the rate of a run whose first attack is a.
@@ -96,10 +96,7 @@ func (h *liveHunt) chooseLoad(t *harness.Test, a *Attack) {
 func (h *liveHunt) chooseSettings(t *harness.Test, attacks []*Attack) {
 	// A crash point gets the settings under which its call was seen.
 	if i := slices.IndexFunc(attacks, func(a *Attack) bool { return a.call != nil }); i >= 0 {
-		t.Chosen = attacks[i].call.chosen
-		for _, flag := range t.Chosen {
-			t.Set = append(slices.Clip(t.Set), strings.TrimPrefix(flag, "--set="))
-		}
+		choices.RepeatSettings(t, attacks[i].call.chosen...)
 		return
 	}
 

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"senkei/harness"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/tally"
 	"senkei/internal/run/experiment"
-	"senkei/internal/run/experiment/simrunner"
 	"senkei/internal/virtual/search"
 	"senkei/nemesis"
 )
@@ -24,14 +24,9 @@ func (h *Hunt) playSeeds(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	options := experiment.Options{Store: h.Store, Version: h.Setup.Version, Judge: h.Judge, Progress: h.Progress}
-	s, err := simrunner.New(ctx, h.System, h.Setup.Test, simrunner.Options{Options: options, ReviewsKeptRuns: true})
-	if err != nil {
-		return err
-	}
-	defer s.Close()
-	h.began = time.Now()
-	used, err := h.sweep(ctx, s, w)
+
+	h.loop.Jobs = runtime.NumCPU()
+	used, err := h.sweep(ctx, w)
 	if err != nil || h.phase != searchingOnJournal {
 		return err
 	}
@@ -40,33 +35,17 @@ func (h *Hunt) playSeeds(ctx context.Context) error {
 	w.Setup.Disk = h.disk
 	w.First += used
 	w.Last = w.First - 1
-	_, err = h.sweep(ctx, s, w)
+	_, err = h.sweep(ctx, w)
 	return err
 }
 
-// sweep runs the seeds of w until the hunt ends or changes its disks. It returns how far beyond w.First it has come.
-func (h *Hunt) sweep(ctx context.Context, s experiment.Runner, w search.Sweep) (used uint64, _ error) {
-	loop := &experiment.Loop{Runner: s, Jobs: runtime.NumCPU(), Deadline: time.Now().Add(h.TimeLeft())}
-	err := w.Run(ctx, loop, h.System, func(r *search.SeedRun) error {
-		used = max(used, r.Seed-w.First+1)
-		if err := h.recordSeed(ctx, s, r); err != nil {
-			return err
-		}
-		if h.phase == found || h.disk != w.Setup.Disk || tally.IsMisunderstood(r.Result.Checks) {
-			return experiment.ErrStop
-		}
-		return nil
-	})
-	return used, err
-}
-
+// planSweep returns a sweep over all seeds, from the hunt's own on.
 func (h *Hunt) planSweep(ctx context.Context) (search.Sweep, error) {
-	w := search.Sweep{
-		Setup: h.Setup, Command: h.Command, Resizable: h.isResizable(),
-		First: h.Setup.Seed, Last: h.Setup.Seed - 1, // all seeds
-	}
+	w := search.Sweep{Setup: h.Setup, Command: h.Command, Resizable: h.isResizable(), First: h.Setup.Seed}
+	w.Last = w.First - 1 // after the largest seed comes 0
 	w.Setup.Profile = nemesis.MixedProfile
 	w.Setup.Time, w.Setup.Rate = 0, 0 // each seed draws its own
+
 	supported, err := h.supportedWorkloads()
 	if err != nil {
 		return w, err
@@ -75,6 +54,7 @@ func (h *Hunt) planSweep(ctx context.Context) (search.Sweep, error) {
 	for _, other := range supported[1:] {
 		w.OtherWorkloads = append(w.OtherWorkloads, other.Name)
 	}
+
 	for _, f := range h.missingFamilies() {
 		w.Openings = append(w.Openings, h.members(f)[0].Name)
 	}
@@ -82,43 +62,77 @@ func (h *Hunt) planSweep(ctx context.Context) (search.Sweep, error) {
 	return w, err
 }
 
+// sweep runs the seeds of w until the hunt ends or changes its disks. It returns how far beyond w.First it has come.
+func (h *Hunt) sweep(ctx context.Context, w search.Sweep) (used uint64, _ error) {
+	err := w.Run(ctx, &h.loop, h.System, func(r *search.SeedRun) error {
+		used = max(used, r.Seed-w.First+1)
+		if err := h.recordSeed(ctx, r); err != nil {
+			return err
+		}
+
+		hasChangedDisks := h.disk != w.Setup.Disk
+		if h.phase == found || hasChangedDisks || tally.IsMisunderstood(r.Result.Checks) {
+			return experiment.ErrStop
+		}
+		return nil
+	})
+	return used, err
+}
+
 // recordSeed counts a run, and keeps it if it is the first of its group. It counts even if it cannot be kept.
-func (h *Hunt) recordSeed(ctx context.Context, s experiment.Runner, r *search.SeedRun) error {
-	h.Progress(fmt.Sprintf("seed %d, %s on %s: %s, %s", r.Seed, r.Spec.Test.Workload,
-		textfmt.Count(len(r.Spec.Test.Nodes), "node"), r.Result.Checks.Status, textfmt.Count(r.Result.Counts.Total(), "operation")))
-	took := time.Since(r.Spec.Test.Started)
+func (h *Hunt) recordSeed(ctx context.Context, r *search.SeedRun) error {
+	planned := r.Spec.Test
+	h.Progress(fmt.Sprintf("seed %d, %s on %s: %s, %s", r.Seed, planned.Workload, textfmt.Count(len(planned.Nodes), "node"),
+		r.Result.Checks.Status, textfmt.Count(r.Result.Counts.Total(), "operation")))
+	took := time.Since(planned.Started)
 	h.longestRun = max(h.longestRun, took)
 	for _, text := range r.Untested {
 		h.tally.AddWarning(tally.Warning{Text: text})
 	}
 
-	outcome := tally.OutcomeOf(r.Result.Checks)
 	recorded, err := r.Dir.ReadTest()
+	if r.HasOverstayed() { // it was ended by force, and may lack files
+		err = nil
+	}
+
+	// A run whose disk faults hit nothing says nothing about the store, and is not counted.
+	outcome := tally.OutcomeOf(r.Result.Checks)
 	if outcome == tally.Starved && hasUnusedDisks(recorded) {
 		h.ruleOut((*Attack).needsDisks, unusedDisksReason)
 		return nil
 	}
-	for _, a := range h.attacks {
-		// An opening that breaks the store cannot be played to its end.
-		brokeStore := a.Name == recorded.Profile && !r.Result.Signature.IsZero() && len(r.Result.Faults) > 0
-		if a.Nodes == len(recorded.Nodes) && (slices.Contains(recorded.Played, a.Name) || brokeStore) {
-			a.record(outcome.Given(h.Known, r.Result.Failures), true, r.Result.Checks)
-		}
-	}
+	h.recordScenes(recorded, r.Result)
+
 	isExample := h.admitExample(outcome, r.Result) || r.IsKept()
 	if err == nil && isExample {
-		err = s.Keep(ctx, r.Run)
+		err = h.loop.Runner.Keep(ctx, r.Run)
 		outcome = tally.OutcomeOf(r.Result.Checks) // its cross-check may have found a violation
 	}
-	if err != nil || !isExample { // the files are temporary
-		r.Dir = ""
-		r.Result.Report = ""
-		r.Result.Replay = r.Spec.Test.Replay
+
+	// The files of any other run are temporary, so nothing may point to them.
+	e := example{dir: r.Dir, result: r.Result, took: took, disk: planned.Disk}
+	if err != nil || !isExample {
+		e.dir = ""
+		e.result.Report = ""
+		e.result.Replay = planned.Replay
 	}
-	h.subjects.Add("the workload "+r.Spec.Test.Workload, outcome)
-	e := example{dir: r.Dir, result: r.Result, took: took, disk: r.Spec.Test.Disk}
+
+	h.subjects.Add("the workload "+planned.Workload, outcome)
 	if h.count(tally.Run{Outcome: outcome, Seed: r.Seed, Doubts: r.Doubts}, e, isExample) == tally.Violated {
 		h.noteViolation(r.Result.Failures)
 	}
 	return err
+}
+
+// recordScenes updates the status of the attacks that a simulated run happened to play.
+func (h *Hunt) recordScenes(recorded harness.Test, result harness.Result) {
+	outcome := tally.OutcomeOf(result.Checks).Given(h.Known, result.Failures)
+	for _, a := range h.attacks {
+		// An opening that breaks the store cannot be played to its end.
+		brokeStore := a.Name == recorded.Profile && !result.Signature.IsZero() && len(result.Faults) > 0
+		completed := slices.Contains(recorded.Played, a.Name) || brokeStore
+		if completed && a.Nodes == len(recorded.Nodes) {
+			a.record(outcome, true, result.Checks)
+		}
+	}
 }

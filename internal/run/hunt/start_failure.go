@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"syscall"
-	"time"
 
 	"senkei/checker"
 	"senkei/harness"
@@ -94,7 +93,7 @@ func (h *liveHunt) finishUnstarted(ctx context.Context, r *run) error {
 
 		// Only the next run can tell whether the store starts at all, so it gets the whole budget.
 		if !h.hasServed() {
-			h.began = time.Now()
+			h.startBudget()
 		}
 	}
 	return nil

@@ -2,6 +2,7 @@
 package experimenttest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -24,6 +25,10 @@ type Outcome struct {
 	Takes time.Duration
 	// Snapshots are passed to the run's observer as it begins.
 	Snapshots []harness.Snapshot
+	// During, if set, takes the place of Takes and Err. It lasts as long as the run, may call the observer meanwhile, and must
+	// return when ctx ends. Only its error is that of Run, so that it can mimic real nodes, which give a verdict on an
+	// interrupted run.
+	During func(ctx context.Context, observer experiment.Observer) error
 	// Err is the error of Run, which returns the run too.
 	Err error
 	// Edit, if set, fills in further fields of the run, such as its Digest.
@@ -94,24 +99,28 @@ func (f *Runner) Run(ctx context.Context, spec experiment.Spec, observer experim
 		observer.Snapshot(snapshot)
 	}
 
-	if outcome.Takes > 0 {
-		limited, stop := experiment.Limit(ctx, spec)
-		defer stop()
+	limited, stop := experiment.Limit(ctx, spec)
+	defer stop()
 
+	var err error
+	if outcome.During != nil {
+		err = outcome.During(limited, observer)
+	} else if outcome.Takes > 0 {
 		select {
 		case <-time.After(outcome.Takes):
 		case <-limited.Done():
 		}
-		if experiment.IsOverstayed(limited) {
-			run.Result = harness.Result{}
-			run.MarkOverstayed(BusiestNode)
-		}
 	}
 
-	if err := ctx.Err(); err != nil {
+	if experiment.IsOverstayed(limited) {
+		err = nil
+		run.Result = harness.Result{}
+		run.MarkOverstayed(BusiestNode)
+	}
+	if outcome.During != nil {
 		return run, err
 	}
-	return run, outcome.Err
+	return run, cmp.Or(ctx.Err(), outcome.Err)
 }
 
 // Keep implements [experiment.Runner]. The run's directory becomes "store/seed-N", unless it has one in the store.
