@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,6 +18,8 @@ import (
 var mayReadText = map[string]string{
 	"internal/check/violation/stored_texts.go":   "files that record no targets",
 	"internal/check/signature/released.go":       "results that record no kinds, and the lines of earlier releases",
+	"harness/stored_texts.go":                    "runs that record a fact only within a text",
+	"harness/notes.go: Warnings":                 "a stored result marks its remarks by repeating them",
 	"harness/report/verdict.go: IsDesignFinding": "results that record no kinds",
 	"harness/cluster/system.go: Marked":          "a caller's own sentinel errors",
 	"harness/report/svg.go: isSignificant":       "which lines of a stored trace a picture leaves out",
@@ -26,22 +29,15 @@ var mayReadText = map[string]string{
 	"internal/dev/picturetest/sentences.go":      "a test that reads a report as a person would",
 
 	// These compare two texts from the same source, which a rewording changes alike.
-	"checker/keys.go: BrokenKeys":                     "finds the parts that belong to the same check",
-	"cmd/senkei/verify.go: subVerdict":                "finds the verdict of a given check",
-	"cmd/senkei/check.go: certifyRun":                 "finds the verdict of a given check",
-	"cmd/senkei/result.go: describeOperations":        "avoids saying a thing twice",
-	"harness/facts.go: windowOf":                      "finds the verdict of a given check",
-	"internal/check/signature/signature.go: IsOf":     "the property of a signature is an identifier",
-	"harness/problems.go: problemNotes":               "finds the verdict of a given check",
-	"harness/notes.go: hasStopped":                    "finds the verdict of a given check",
-	"checker/verdict.go: joinSummaries":               "avoids saying a thing twice",
-	"harness/report/page.go: newPage":                 "avoids saying a thing twice",
-	"harness/report/verdict.go: verdictRows":          "avoids saying a thing twice",
-	"harness/report/verdict.go: newWeakerModels":      "avoids saying a thing twice",
-	"harness/systems/declared/readiness.go: noteWait": "avoids saying a thing twice",
-	"nemesis/fault.go: With":                          "avoids saying a thing twice",
-	"cmd/senkei/faults.go: listFaults":                "shortens a line for display",
-	"internal/base/redact/redact.go: Error":           "masks secrets",
+	"checker/keys.go: BrokenKeys":                 "finds the parts that belong to the same check",
+	"internal/check/signature/signature.go: IsOf": "the property of a signature is an identifier",
+	"checker/verdict.go: joinSummaries":           "avoids saying a thing twice",
+	"harness/report/page.go: newPage":             "avoids saying a thing twice",
+	"harness/report/verdict.go: verdictRows":      "avoids saying a thing twice",
+	"harness/report/verdict.go: newWeakerModels":  "avoids saying a thing twice",
+	"nemesis/fault.go: With":                      "avoids saying a thing twice",
+	"cmd/senkei/faults.go: listFaults":            "shortens a line for display",
+	"internal/base/redact/redact.go: Error":       "masks secrets",
 
 	// These read what other programs wrote.
 	"harness/systems/declared/template.go: templateErrorText": "text/template",
@@ -59,17 +55,26 @@ var mayReadText = map[string]string{
 }
 
 func TestNoCodeDependsOnTheWordingOfAMessage(t *testing.T) {
+	unused := maps.Clone(mayReadText)
 	for _, s := range sources(t) {
 		for _, decl := range s.file.Decls {
 			f, ok := decl.(*ast.FuncDecl)
 			if !ok || !readsMessage(f) {
 				continue
 			}
+
 			place := s.path + ": " + f.Name.Name
 			if mayReadText[s.path] == "" && mayReadText[place] == "" {
 				t.Errorf("%s compares or searches a message; give the fact a field or a kind", place)
 			}
+			delete(unused, s.path)
+			delete(unused, place)
 		}
+	}
+
+	// An exception that outlives its code would excuse the next function of that name.
+	for place := range unused {
+		t.Errorf("%s reads no message; remove it from mayReadText", place)
 	}
 }
 
@@ -82,6 +87,7 @@ func TestTheSearchForCodeThatReadsMessagesFindsIt(t *testing.T) {
 		`_ = strings.Contains(text, "cut off from")`:        true,
 		`_ = twoSides.FindStringSubmatch(fault.Text)`:       true,
 		`_ = slices.Contains(skipped, v.Property)`:          true,
+		`_ = slices.Contains(r.Remarks, note)`:              true,
 		`_ = p.Name() == "known outcomes"`:                  true,
 		`_ = v.Summary == "" || v.Kind == checker.NoAnswer`: false,
 		`_ = errors.Is(reply.Err, ErrGone)`:                 false,
@@ -117,7 +123,7 @@ func readsMessage(code ast.Node) bool {
 		case *ast.CallExpr:
 			f, ok := n.Fun.(*ast.SelectorExpr)
 			if ok && (searchFunction.MatchString(f.Sel.Name) || regexpMethod.MatchString(f.Sel.Name)) {
-				operands, fields = n.Args, append(fields, "Err", "Text")
+				operands, fields = n.Args, append(fields, "Err", "Text", "Broken", "Remarks", "Symptoms", "Brief", "Caveats")
 			}
 		}
 		if slices.ContainsFunc(operands, func(e ast.Expr) bool { return isMessage(e, fields) }) {

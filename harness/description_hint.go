@@ -14,7 +14,7 @@ import (
 // can look just like a violation, but needs no fault. So the hint is given if v has a violation before the first fault.
 func (t Test) descriptionHint(v checker.Verdict, faults []history.Span) []string {
 	isFile := slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(t.System))
-	if !isFile || t.Promise == "" || !isViolatedWithoutFaults(v, faults) {
+	if !isFile || !t.isDescribed() || !isViolatedWithoutFaults(v, faults) {
 		return nil
 	}
 	return []string{fmt.Sprintf("No fault was needed for this, so the description may be wrong. To test it, run: %s",

@@ -188,7 +188,7 @@ func (j *runJudge) windowOf(ctx context.Context, v checker.Verdict, deaths []fac
 		c, _ := j.test.compareSamples(j.dir) // the check has reported any error
 		w.From, w.To = c.Divergence()
 	case j.test.Recovery.Unsurvivable != "": // the verdict may have excused the first node that failed
-	case len(v.Parts) > 0 && v.Parts[0].Property == logsProperty:
+	case len(v.Parts) > 0 && v.Parts[0].Kind == forbiddenLine:
 		w.To = j.firstForbiddenLine(ctx)
 		w.From = w.To
 	case len(deaths) == 0:

@@ -9,6 +9,7 @@ import (
 	"senkei/harness/internal/recovery"
 	"senkei/internal/check/replicas"
 	"senkei/internal/check/runcheck"
+	"senkei/internal/check/signature"
 )
 
 // This file decides which notes of a result are warnings. The terminal, the reports, hunts and sweeps all take their
@@ -62,10 +63,15 @@ func (r *Result) sortNotes(t Test) {
 
 // hasStopped reports whether a check found that a node, a replica or the whole service stopped.
 func (r Result) hasStopped() bool {
-	return r.NodeFailed() || slices.ContainsFunc(r.Checks.Parts, func(v checker.Verdict) bool {
-		isOnService := v.Property == expect.Served{}.Name() || v.Kind == recovery.ReadOnly || v.Kind == replicas.Stuck
-		return (isOnService || recovery.IsGap(v.Kind)) && v.Status == checker.Invalid
+	checks := signature.WithKinds(r.Checks, formerKinds) // an earlier release may have stored the result
+	return r.NodeFailed() || slices.ContainsFunc(checks.Parts, func(v checker.Verdict) bool {
+		return v.Status == checker.Invalid && isOutage(v.Kind)
 	})
+}
+
+// isOutage reports whether a violation of the given kind means that the service, or a part of it, has stopped.
+func isOutage(k checker.Kind) bool {
+	return k == expect.NoService || k == recovery.ReadOnly || k == replicas.Stuck || recovery.IsGap(k)
 }
 
 // reasonQuotes reports whether the reason of a verdict that is not valid contains the whole note. A long reason does

@@ -127,7 +127,7 @@ func (t Test) summarizeProblems() string {
 // problemNotes returns the run's problems, each statement on a line, unless the reason of its verdict v lists them
 // whole.
 func (t Test) problemNotes(v checker.Verdict) (notes []string) {
-	isFromHealthCheck := len(v.Parts) > 0 && v.Parts[0].Property == healthProperty
+	isFromHealthCheck := len(v.Parts) > 0 && listsProblems(v.Parts[0])
 	if isFromHealthCheck && v.Kind != "" && len(t.allProblems()) <= reasonBytesMax {
 		return nil
 	}
@@ -135,4 +135,9 @@ func (t Test) problemNotes(v checker.Verdict) (notes []string) {
 		notes = append(notes, splitStatements(problem)...)
 	}
 	return notes
+}
+
+// listsProblems reports whether v is one of the verdicts of [harnessHealth] whose reason gives the run's problems.
+func listsProblems(v checker.Verdict) bool {
+	return v.Kind == runHadProblems || v.Kind == checker.Interrupted || v.Remedy == checker.DataOnDisk
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"iter"
 	"slices"
-	"strings"
 	"time"
 
 	"senkei/checker"
@@ -221,7 +220,7 @@ func availability(kinds nemesis.Table) RunProperty {
 		if err != nil {
 			return nil, err
 		}
-		periods := expect.PeriodsOfRoles(r.Test.withDowntimes(applied), r.Test.roles(), time.Duration(r.Test.Time))
+		periods := expect.PeriodsWithDowntimes(applied, r.Test.downtimes(), r.Test.roles(), time.Duration(r.Test.Time))
 		seen, err := r.pollsShowingStalls()
 		if err != nil {
 			return nil, err
@@ -260,10 +259,7 @@ func partitionsHeld(kinds nemesis.Table) RunProperty {
 // It applies only to a store with a YAML description, because the description's parsing rules may have
 // mistakes. The replies of Senkei's own node are always parsable.
 func repliesParsed(r Recorded) (checker.Property, error) {
-	// Test.Promise is the text in which a YAML description states the store's guarantees. It is empty if the
-	// store has no description.
-	hasDescription := r.Test.Promise != ""
-	if !hasDescription {
+	if !r.Test.isDescribed() {
 		return nil, nil
 	}
 	return asProperty(expect.Understood{})
@@ -280,19 +276,19 @@ func invariants(r Recorded) (checker.Property, error) {
 	if r.Test.Runtime != Simulated {
 		return nil, nil
 	}
-	rule, sentence, _ := strings.Cut(r.Test.Broken, ": ")
+	rule := r.Test.brokenRule()
 	if r.Test.DesignOnly {
 		return asProperty(metadataProperty{report.DesignProperty, func() checker.Verdict {
 			return checker.Verdict{
-				Status: checker.Invalid, Kind: checker.DesignDiffers, Summary: rule, Reason: textfmt.Sentence(sentence),
+				Status: checker.Invalid, Kind: checker.DesignDiffers, Summary: rule.Name, Reason: textfmt.Sentence(rule.Reason),
 			}
 		}})
 	}
 	return asProperty(metadataProperty{invariantsProperty, func() checker.Verdict {
 		if r.Test.Broken != "" {
 			return checker.Verdict{
-				Status: checker.Invalid, Kind: brokenInvariant, Summary: "Raft invariant violated: " + rule,
-				Reason: textfmt.Sentence(sentence),
+				Status: checker.Invalid, Kind: brokenInvariant, Summary: "Raft invariant violated: " + rule.Name,
+				Reason: textfmt.Sentence(rule.Reason),
 			}
 		}
 		if r.Test.LivenessUnjudged {

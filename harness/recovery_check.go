@@ -13,7 +13,6 @@ import (
 	"senkei/harness/internal/recovery"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/nemesis"
 	"senkei/workloads"
 )
 
@@ -202,13 +201,10 @@ func (r Recorded) doubtAboutMachine(nodes []history.NodeID) string {
 	return ""
 }
 
-// withDowntimes returns the applied faults, and a step for each time that a node was starting or had exited. These
-// times are rough. So the steps are CPU limits, under which a node counts neither as healthy nor as certainly down.
-func (t Test) withDowntimes(applied nemesis.Schedule) nemesis.Schedule {
-	all := slices.Clone(applied)
+// downtimes returns the times at which a node was starting or had exited.
+func (t Test) downtimes() (all []expect.Downtime) {
 	for _, d := range t.Recovery.Downtimes {
-		impaired := nemesis.CPU{Targets: nemesis.Targets{Names: []history.NodeID{d.Node}}}
-		all = append(all, nemesis.Step{At: d.From, For: d.To - d.From, Fault: impaired})
+		all = append(all, expect.Downtime(d))
 	}
 	return all
 }

@@ -50,6 +50,9 @@ func (t Test) Settings() Test {
 	t.Remarks = nil
 	t.Symptoms = nil
 	t.Broken = ""
+	t.BrokenRule = ""
+	t.BrokenMessage = ""
+	t.BrokenAt = 0
 	t.DesignOnly = false
 	t.LivenessUnjudged = false
 	return t

@@ -13,7 +13,6 @@ import (
 	"senkei/harness/internal/recovery"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/replicas"
 	"senkei/internal/check/signature"
 	"senkei/nemesis"
 )
@@ -102,7 +101,7 @@ func (d Dir) sign(r *Result, t Test, lookup func(key string) ([]history.Op, erro
 		case v.Status != checker.Invalid, isPlan && signature.IsLoss(v):
 		case v.Kind == recovery.Crashed || v.Kind == forbiddenLine || v.Kind == assertions.Failed:
 			ofNodes = append(ofNodes, d.loggedFailures(t, v, excusedNodes(applied))...)
-		case v.Kind == expect.NoService || v.Kind == recovery.ReadOnly || v.Kind == replicas.Stuck || recovery.IsGap(v.Kind):
+		case isOutage(v.Kind):
 			ofService = ofService.With(signature.Run{}.Failures(v)...)
 		case v.Kind == recovery.WrongAnswer && probe.extended != nil:
 			// A bug has the same signature whether the workload met it or the probe.
@@ -134,7 +133,7 @@ func (d Dir) sign(r *Result, t Test, lookup func(key string) ([]history.Op, erro
 		all = all.With(f)
 	}
 	if t.Broken != "" {
-		all = signature.OfRule(t.Broken, all)
+		all = signature.OfRule(t.brokenRule(), all)
 	}
 	if i := slices.IndexFunc(all, func(f signature.Failure) bool { return f.Signature.IsViolation() }); i > 0 {
 		all = Failures{all[i]}.With(all...)

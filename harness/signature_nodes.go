@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"senkei/checker"
-	"senkei/harness/cluster"
 	"senkei/harness/internal/assertions"
 	"senkei/harness/internal/nodelog"
 	"senkei/harness/internal/recovery"
@@ -62,9 +61,6 @@ func (d Dir) loggedFailures(t Test, v checker.Verdict, excused map[history.NodeI
 	}
 	return all
 }
-
-// lineOf returns the start of the log line with which a node exited. Earlier releases stored it only within the text.
-func lineOf(exit cluster.ExitError) string { return cmp.Or(exit.Line, logline.Quoted(exit.Text)) }
 
 // exitFailures returns the failures of the nodes that exited or stayed down, on which v is the verdict. logged holds
 // the failures in their output.

@@ -31,6 +31,8 @@ type Test struct {
 	System string `json:"system"`
 	// The system's own statement of its guarantees, as free text for people to read. It may be empty.
 	Promise string `json:"promise,omitempty"`
+	// Described is set if the system has a YAML description. In files written by older versions, only a Promise shows that.
+	Described bool `json:"described,omitempty"`
 	// The consistency model that the system promises, as named in package consistency. The run is checked
 	// against that model. If the field is empty or "none", the run is checked against the workload's own
 	// property, such as linearizability.
@@ -221,6 +223,11 @@ type Test struct {
 	Missed []string `json:"missed,omitempty"`
 	// If a simulation violated an invariant, this field describes the violation.
 	Broken string `json:"broken,omitempty"`
+	// These fields hold the facts that Broken describes: the invariant's name, what violated it, and when. They are
+	// unset in files written by older versions.
+	BrokenRule    string   `json:"broken_rule,omitempty"`
+	BrokenMessage string   `json:"broken_message,omitempty"`
+	BrokenAt      Duration `json:"broken_at,omitzero"`
 	// DesignOnly is set if the violated invariant (see Broken) is only a design rule. Senkei's own Raft node
 	// then deviated from its design, but no violation of safety or liveness was seen.
 	DesignOnly bool `json:"design_only,omitempty"`

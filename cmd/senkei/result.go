@@ -167,15 +167,12 @@ func (v *verdictText) addExplanation(checks checker.Verdict) (namesFault bool) {
 
 // addFacts adds what a failed run recorded. f may be nil.
 func (v *verdictText) addFacts(f *harness.Facts) {
-	if f == nil {
-		return
-	}
-	for _, sentence := range slices.Concat(f.Sentences, f.Notes) {
+	for _, fact := range runresult.FactsOf(f) {
 		importance := rankVerbose
-		if slices.Contains(f.Brief, sentence) {
+		if fact.Weight == runresult.Brief {
 			importance = rankFact
 		}
-		v.add(importance, "  %s", sentence)
+		v.add(importance, "  %s", fact.Text)
 	}
 }
 
@@ -196,13 +193,11 @@ func (v *verdictText) addAvailability(r harness.Result) {
 		return
 	}
 
-	// The caveats weaken a run that shows no failure. After a failure, they would only repeat it.
-	hasFailed := v.status == checker.Invalid || r.NodeFailed()
-	for _, sentence := range a.Sentences {
-		if !hasFailed && slices.Contains(a.Caveats, sentence) {
-			v.warn("%s", sentence)
+	for _, s := range runresult.AvailabilityOf(r) {
+		if s.Weight == runresult.Warning {
+			v.warn("%s", s.Text)
 		} else {
-			v.add(rankVerbose, "%s", sentence)
+			v.add(rankVerbose, "%s", s.Text)
 		}
 	}
 	for _, role := range targetRoles(a.Hits) {
@@ -248,11 +243,11 @@ func (v *verdictText) addNotes(r harness.Result) {
 	if more := len(missed) - skippedStepsMax; more > 0 {
 		v.warn("It skipped %s of the schedule; test.json lists them all.", textfmt.Count(more, "more step"))
 	}
-	for _, note := range r.Notes {
-		if slices.Contains(r.Remarks, note) {
-			v.add(rankVerbose, "%s", textfmt.Sentence(note))
+	for _, note := range runresult.NotesOf(r) {
+		if note.Weight == runresult.Warning {
+			v.warn("%s", note.Text)
 		} else {
-			v.warn("%s", note)
+			v.add(rankVerbose, "%s", textfmt.Sentence(note.Text))
 		}
 	}
 }

@@ -91,7 +91,7 @@ func (d Done) addTo(t *tally.Tally) {
 		}
 	}
 	for text, runs := range d.Warnings {
-		t.AddWarning(tally.Warning{Text: text, Runs: runs})
+		t.AddWarning(tally.WarningOfNote(text, runs))
 	}
 }
 

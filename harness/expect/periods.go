@@ -49,16 +49,36 @@ func Periods(applied nemesis.Schedule, nodes []history.NodeID, end time.Duration
 // PeriodsOfRoles is like [Periods], but for a store that has several kinds of node, such as storage nodes and
 // proxies.
 func PeriodsOfRoles(applied nemesis.Schedule, roles cluster.Roles, end time.Duration) []Period {
+	return PeriodsWithDowntimes(applied, nil, roles, end)
+}
+
+// Downtime is an interval in which a node was starting or had exited, although no fault was in force on it. Its times
+// are rough. So the node then counts neither as healthy nor as certainly down.
+type Downtime struct {
+	Node     history.NodeID
+	From, To time.Duration
+}
+
+// PeriodsWithDowntimes is like [PeriodsOfRoles], but also heeds the nodes' downtimes.
+func PeriodsWithDowntimes(applied nemesis.Schedule, downtimes []Downtime, roles cluster.Roles, end time.Duration) []Period {
 	nodes := roles.Nodes()
 	steps := slices.Clone(applied)
-	bounds := []time.Duration{0, end}
 	for i, s := range steps {
 		steps[i].Fault = rebind(s.Fault, nodes)
+	}
+	slices.SortStableFunc(steps, func(a, b nemesis.Step) int { return cmp.Compare(a.Start(), b.Start()) })
+
+	// The health can change only at these times.
+	bounds := []time.Duration{0, end}
+	for _, s := range steps {
 		bounds = append(bounds, min(s.Start(), end), min(s.At, end), min(s.At+s.For, end))
+	}
+	for _, d := range downtimes {
+		bounds = append(bounds, min(d.From, end), min(d.To, end))
 	}
 	slices.Sort(bounds)
 	bounds = slices.Compact(bounds)
-	slices.SortStableFunc(steps, func(a, b nemesis.Step) int { return cmp.Compare(a.Start(), b.Start()) })
+
 	var periods []Period
 	var inForce nemesis.Schedule
 	changed := false // membership may have changed, so the size of a majority is uncertain
@@ -68,7 +88,8 @@ func PeriodsOfRoles(applied nemesis.Schedule, roles cluster.Roles, end time.Dura
 			changed = changed || len(steps[0].Fault.Damage().Removed) > 0 || steps[0].Fault.Damage().Momentary
 		}
 		inForce = slices.DeleteFunc(inForce, func(s nemesis.Step) bool { return s.At+s.For <= from })
-		p := Period{From: from, To: bounds[i+1], Health: healthAt(inForce, from, roles)}
+
+		p := Period{From: from, To: bounds[i+1], Health: healthAt(inForce, downtimes, from, roles)}
 		if changed && p.Health == Lost {
 			p.Health = Unclear
 		}
@@ -93,8 +114,8 @@ func rebind(f nemesis.Fault, nodes []history.NodeID) nemesis.Fault {
 	return again
 }
 
-// healthAt returns the cluster's health at the given time, under the faults in force.
-func healthAt(inForce nemesis.Schedule, at time.Duration, roles cluster.Roles) Health {
+// healthAt returns the cluster's health at the given time, under the faults in force and any downtimes of that time.
+func healthAt(inForce nemesis.Schedule, downtimes []Downtime, at time.Duration, roles cluster.Roles) Health {
 	down, touched := map[history.NodeID]bool{}, map[history.NodeID]bool{}
 	cut, bad := map[cluster.Link]bool{}, map[cluster.Link]bool{}
 	removed := map[history.NodeID]bool{}
@@ -108,6 +129,12 @@ func healthAt(inForce nemesis.Schedule, at time.Duration, roles cluster.Roles) H
 			mark(cut, d.Links)
 		}
 	}
+	for _, d := range downtimes {
+		if d.From <= at && at < d.To {
+			touched[d.Node] = true
+		}
+	}
+
 	connectedDespite := func(broken map[cluster.Link]bool) func(a, b history.NodeID) bool {
 		return func(a, b history.NodeID) bool {
 			return !broken[cluster.Link{From: a, To: b}] && !broken[cluster.Link{From: b, To: a}]

@@ -118,7 +118,7 @@ func (o Outcome) Failures() signature.Failures {
 	if o.Finding == nil {
 		return seen
 	}
-	return signature.OfRule(o.Finding.String(), seen)
+	return signature.OfRule(signature.NewBrokenRule(o.Finding.Rule(), o.Finding.Text, o.Finding.At), seen)
 }
 
 // Text describes the failure, or returns "" if there was none. If clients saw an anomaly and an internal rule was

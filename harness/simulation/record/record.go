@@ -27,6 +27,7 @@ func Of(p simulation.Plan, o simulation.Outcome, t *sim.Trace) harness.Simulated
 		test.Problems = []string{o.Finding.Text}
 	default:
 		test.Broken, test.DesignOnly = o.Finding.String(), o.Finding.IsDesign()
+		test.BrokenRule, test.BrokenMessage, test.BrokenAt = o.Finding.Rule(), o.Finding.Text, harness.Duration(o.Finding.At)
 	}
 	return harness.SimulatedRun{Test: test, History: o.History, Schedule: o.Applied, Trace: diagram(p, o, t)}
 }

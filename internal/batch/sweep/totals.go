@@ -91,7 +91,7 @@ func (t *Totals) Add(result SeedResult) {
 	}
 	outcome := t.Tally.AddRun(result.run(), result.Notes...)
 	for _, text := range result.Untested {
-		t.Tally.AddWarning(tally.Warning{Text: text})
+		t.Tally.AddWarning(tally.WarningOfNote(text, 0))
 	}
 	t.Digest += seedloop.Digest(result.Seed, result.Hash)
 	t.Counts.Add(result.Counts)

@@ -62,7 +62,7 @@ type Tally struct {
 	described []Run
 	series    map[string]Counts
 	gaps      []string
-	warnings  map[string]Warning // by warningKey
+	warnings  map[string]Warning // by topic
 }
 
 // Add adds one run of the named series, with the notes of its result.

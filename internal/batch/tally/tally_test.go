@@ -3,6 +3,7 @@ package tally
 import (
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -77,4 +78,14 @@ func TestWarningsThatDifferInNumbersAreMerged(t *testing.T) {
 	all.Add("", Passed, "n3 was not compared.", "Stood still for 2.5 s.")
 	all.Add("", Starved, "Stood still for 1,000 s.", "Stood still for 3 s.")
 	require.Equal(t, []string{"In 2 runs: Stood still for 1,000 s.", "In 1 run: n3 was not compared."}, all.WarningLines())
+}
+
+func TestWarningsAreMergedByTopicAndNotByWording(t *testing.T) {
+	opening := strings.Repeat("the same words ", 10)
+	var all Tally
+	all.AddWarning(Warning{Topic: "start", Text: "n1 did not start."})
+	all.AddWarning(Warning{Topic: "start", Text: "One node stayed down."})
+	all.AddWarning(Warning{Text: opening + "on pauses"})
+	all.AddWarning(Warning{Text: opening + "on kills"})
+	require.Len(t, all.Warnings(), 3)
 }

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"unicode"
 
 	"senkei/internal/base/textfmt"
 )
@@ -14,9 +13,11 @@ import (
 // A Warning qualifies a verdict without changing it.
 type Warning struct {
 	Text string
-	// Runs counts the runs with this text, or with one that differs only in its numbers. It is 0 for a warning on
-	// the work as a whole.
+	// Runs counts the runs that have this warning. It is 0 for a warning on the work as a whole.
 	Runs int
+	// Topic identifies the warning. A tally shows one text for each topic, so a warning needs one if it may recur with
+	// other details. If Topic is empty, the whole text stands for it.
+	Topic string
 }
 
 func (w Warning) String() string {
@@ -27,46 +28,30 @@ func (w Warning) String() string {
 	return fmt.Sprintf("In %s: %s", textfmt.Count(w.Runs, "run"), text)
 }
 
-// warningKeyRunes is the length of the prefix that tells warnings apart. The rest often quotes the store.
-const warningKeyRunes = 60
-
-// warningKey returns the same key for texts that give the same warning.
-func warningKey(text string) string {
-	letters := lettersOf(strings.TrimPrefix(text, "Warning: "))
-	return string(letters[:min(len(letters), warningKeyRunes)])
-}
-
-func lettersOf(text string) []rune {
-	return slices.DeleteFunc([]rune(strings.ToLower(text)), func(r rune) bool { return !unicode.IsLetter(r) })
-}
-
-// IsGivenBy reports whether text gives the same warning, perhaps with other numbers and among other words.
-func (w Warning) IsGivenBy(text string) bool {
-	return strings.Contains(string(lettersOf(text)), warningKey(w.Text))
-}
-
-// addNotes adds the notes of one run.
+// addNotes adds the notes of one run, which counts once for each topic.
 func (t *Tally) addNotes(notes []string) {
 	var seen []string
 	for _, note := range notes {
-		if key := warningKey(note); !slices.Contains(seen, key) {
-			seen = append(seen, key)
-			t.AddWarning(Warning{Text: note, Runs: 1})
+		w := WarningOfNote(note, 1)
+		if !slices.Contains(seen, w.Topic) {
+			seen = append(seen, w.Topic)
+			t.AddWarning(w)
 		}
 	}
 }
 
-// AddWarning adds w, or merges it with a like warning.
+// AddWarning adds w, or merges it with the warning that has the same topic.
 func (t *Tally) AddWarning(w Warning) {
 	if t.warnings == nil {
 		t.warnings = map[string]Warning{}
 	}
-	key := warningKey(w.Text)
-	if like, ok := t.warnings[key]; ok {
+
+	topic := cmp.Or(w.Topic, w.Text)
+	if like, ok := t.warnings[topic]; ok {
 		w.Text = min(w.Text, like.Text) // so that the order of the runs does not matter
 		w.Runs += like.Runs
 	}
-	t.warnings[key] = w
+	t.warnings[topic] = w
 }
 
 // Warnings returns the warnings, those of the most runs first.

@@ -1,9 +1,11 @@
 package signature
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"senkei/history"
 	"senkei/internal/base/textfmt"
@@ -55,17 +57,29 @@ func Normalize(message string, nodes []history.NodeID) string {
 	return textfmt.Truncate(strings.Join(strings.Fields(message), " "), messageRunesMax)
 }
 
-// OfRule returns the failures of a simulated plan that broke a rule of the simulator. finding is the rule and its
-// violation, as in "leader completeness (I3): n2 lacks entry 7 (at 2s)". seen holds the failures that clients saw.
-func OfRule(finding string, seen Failures) Failures {
-	rule, text, _ := strings.Cut(finding, ": ")
-	s := Signature{Property: rule}
-	if rule == NoPanics {
-		message, _, _ := strings.Cut(text, "\n")
+// BrokenRule is a violation of one of the simulator's rules.
+type BrokenRule struct {
+	Name    string // such as "leader completeness (I3)"
+	Message string // such as "n2 lacks entry 7", or the message of a panic
+	Reason  string // the message with its time, for people
+}
+
+// NewBrokenRule returns the violation of the named rule at the given virtual time.
+func NewBrokenRule(name, message string, at time.Duration) BrokenRule {
+	return BrokenRule{Name: name, Message: message, Reason: fmt.Sprintf("%s (at %v)", message, at.Round(time.Millisecond))}
+}
+
+// OfRule returns the failures of a simulated plan that broke a rule. seen holds the failures that clients saw.
+func OfRule(rule BrokenRule, seen Failures) Failures {
+	s := Signature{Property: rule.Name}
+	if rule.Name == NoPanics {
+		// The signatures in users' files end before a panic's stack, and before any place or time in brackets.
+		message, _, _ := strings.Cut(rule.Message, "\n")
 		message, _, _ = strings.Cut(message, " (at ")
 		s.Place = Normalize(message, nil)
 	}
-	all := Failures{{Signature: s, Reason: text}}
+
+	all := Failures{{Signature: s, Reason: rule.Reason}}
 	for _, f := range seen {
 		f.Incidental = true
 		all = append(all, f)

@@ -87,7 +87,7 @@ func (h *Hunt) recordSeed(ctx context.Context, r *search.SeedRun) error {
 	took := time.Since(planned.Started)
 	h.longestRun = max(h.longestRun, took)
 	for _, text := range r.Untested {
-		h.tally.AddWarning(tally.Warning{Text: text})
+		h.tally.AddWarning(tally.WarningOfNote(text, 0))
 	}
 
 	recorded, err := r.Dir.ReadTest()

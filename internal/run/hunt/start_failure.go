@@ -102,13 +102,14 @@ func (h *liveHunt) finishUnstarted(ctx context.Context, r *run) error {
 // warnOfCrowding keeps the failure of r in the verdict, because the run is not counted, and its retry may pass.
 func (h *liveHunt) warnOfCrowding(ctx context.Context, r *run) {
 	if r.standing == trusted {
-		h.tally.AddWarning(tally.Warning{Text: "A cluster did not start beside another: " + shortLine(r.err.Error())})
+		text := "A cluster did not start beside another: " + shortLine(r.err.Error())
+		h.tally.AddWarning(tally.Warning{Topic: "crowded start", Text: text})
 		return
 	}
 
 	if cause, nodeFailed := h.explainNoService(ctx, r); nodeFailed {
 		text := fmt.Sprintf("A node failed before its cluster had served, in %s: %s", r.dir, cause)
-		h.tally.AddWarning(tally.Warning{Text: text})
+		h.tally.AddWarning(tally.Warning{Topic: "early node failure", Text: text})
 	}
 }
 

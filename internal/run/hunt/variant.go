@@ -66,7 +66,8 @@ func (h *liveHunt) ruleOutVariant(v variant, cause string) {
 	}
 
 	h.ruleOut(func(a *Attack) bool { return a.Nodes == v.nodes }, "with a single node: "+cause)
-	h.tally.AddWarning(tally.Warning{Text: "A single node was not tested, because the store did not serve on one: " + cause})
+	text := "A single node was not tested, because the store did not serve on one: " + cause
+	h.tally.AddWarning(tally.Warning{Topic: "single node", Text: text})
 }
 
 // giveUpDisks goes on without Senkei's disks. [Hunt.warnOfImpossibleFamilies] tells the user.

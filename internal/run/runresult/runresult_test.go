@@ -63,3 +63,14 @@ func TestALaterResultSupersedesAFailedAttempt(t *testing.T) {
 	require.NoError(t, os.Chtimes(result, later, later))
 	require.Empty(t, FailureAfter(latest))
 }
+
+func TestACaveatIsAWarningOnlyIfTheRunShowsNoFailure(t *testing.T) {
+	a := &checker.Availability{Sentences: []string{"a figure", "a caveat"}, Caveats: []string{"a caveat"}}
+	statements := func(status checker.Status) []Statement {
+		parts := []checker.Verdict{{Status: checker.Valid, Evidence: a}, {Status: status}}
+		return AvailabilityOf(harness.Result{Checks: checker.Merge("run", parts...)})
+	}
+
+	require.Equal(t, []Statement{{"a figure", Detail}, {"a caveat", Warning}}, statements(checker.Valid))
+	require.Equal(t, []Statement{{"a figure", Detail}, {"a caveat", Detail}}, statements(checker.Invalid))
+}

@@ -132,6 +132,7 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 	}
 	t.Direct = t.Direct || sys.IsReference()
 	if d := sys.Description; d != nil {
+		t.Described = true
 		t.Promise = cmp.Or(t.Promise, d.Sentence())
 		t.Promised = cmp.Or(t.Promised, d.Promise.Consistency.String())
 		t.Direct = d.AsksOwnNode()
