@@ -37,7 +37,7 @@ func reportCampaign(cmd *cobra.Command, r campaign.Result, t *tally.Tally, saved
 	v.addCode(rankLink, "Result", savedAs)
 	// A comparison is asked for to see every finding.
 	v.print(cmd.OutOrStdout(), isVerbose(cmd) || len(earlier) > 0)
-	recordJUnit(cmd.Context(), t.WholeAndGroupCases(t.Case("campaign", r.Campaign, v.String()), explainGroup)...)
+	recordJUnit(cmd.Context(), tally.WholeAndGroupCases(t, t.Case("campaign", r.Campaign, v.String()), explainGroup)...)
 	return exitWith(t.ExitCode())
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/batch/tally"
 	"senkei/internal/run/cleanup"
 	"senkei/internal/run/hunt"
 	"senkei/internal/run/runcommand"
@@ -116,7 +117,7 @@ func (f *huntFlags) run(cmd *cobra.Command) error {
 	verdict.addJournalCommand(cmd, outcome.Groups)
 	test := outcome.Tally.Case(h.System.Name, "hunt", verdict.String())
 	test.Message = outcome.Summary
-	recordJUnit(ctx, outcome.Tally.WholeAndGroupCases(test, explainGroup)...)
+	recordJUnit(ctx, tally.WholeAndGroupCases(outcome.Tally, test, explainGroup)...)
 
 	// Shrinking takes a while, so the run is named before it. The verdict comes last.
 	if outcome.ExitCode == exitInvalid && outcome.Run != "" {

@@ -13,6 +13,7 @@ import (
 	"senkei/harness/cluster/sim"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/sweep"
+	"senkei/internal/batch/tally"
 	"senkei/internal/run/binaries"
 	"senkei/node/marks"
 )
@@ -79,7 +80,7 @@ func (f *simFlags) reportSweep(cmd *cobra.Command, t *sweep.Totals, failure erro
 	}
 
 	groups, designRuns := f.config().Groups(t)
-	recordJUnit(ctx, t.Tally.GroupCases(groups, f.junitCase(&t.Tally, t.Tally.Verdict().Summary), explainGroup)...)
+	recordJUnit(ctx, tally.GroupCases(&t.Tally, groups, f.junitCase(&t.Tally, t.Tally.Verdict().Summary), explainGroup)...)
 	if len(groups) > 0 && groups[0].Example.Dir != "" {
 		f.markLatest(cmd, harness.Dir(groups[0].Example.Dir))
 	}

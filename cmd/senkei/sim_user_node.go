@@ -139,7 +139,7 @@ func (f *simFlags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
 	if len(groups) > 0 {
 		summary = fmt.Sprintf("%d runs of the profile %s: %s", runs, f.Profile, totals.Tally.Total())
 	}
-	recordJUnit(ctx, totals.Tally.GroupCases(groups, f.junitCase(&totals.Tally, summary), explainGroup)...)
+	recordJUnit(ctx, tally.GroupCases(&totals.Tally, groups, f.junitCase(&totals.Tally, summary), explainGroup)...)
 
 	v := newTallyText(&totals.Tally, summary)
 	if runs < totals.Planned && ctx.Err() == nil {

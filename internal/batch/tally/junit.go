@@ -41,7 +41,7 @@ type Explainer func(Group) (message, report string)
 
 // GroupCases returns a test case for each of t's groups. whole is the case for the verdict on all runs, which is returned
 // too unless a group accounts for that verdict.
-func (t *Tally) GroupCases(groups []Group, whole junit.Case, explain Explainer) []junit.Case {
+func GroupCases(t *Tally, groups []Group, whole junit.Case, explain Explainer) []junit.Case {
 	var cases []junit.Case
 	for _, g := range groups {
 		message, report := explain(g)
@@ -58,14 +58,14 @@ func (t *Tally) GroupCases(groups []Group, whole junit.Case, explain Explainer) 
 	return cases
 }
 
-// WholeAndGroupCases is like [Tally.GroupCases], but always begins with whole.
-func (t *Tally) WholeAndGroupCases(whole junit.Case, explain Explainer) []junit.Case {
+// WholeAndGroupCases is like [GroupCases], but always begins with whole.
+func WholeAndGroupCases(t *Tally, whole junit.Case, explain Explainer) []junit.Case {
 	// A single new failure is the subject of whole already.
 	groups := t.Groups()
 	if len(groups) == 1 && groups[0].Outcome != Known {
 		return []junit.Case{whole}
 	}
 
-	others := slices.DeleteFunc(t.GroupCases(groups, whole, explain), func(c junit.Case) bool { return c.Name == whole.Name })
+	others := slices.DeleteFunc(GroupCases(t, groups, whole, explain), func(c junit.Case) bool { return c.Name == whole.Name })
 	return append([]junit.Case{whole}, others...)
 }

@@ -14,7 +14,7 @@ func TestTheWholeGetsACaseUnlessAGroupAccountsForItsVerdict(t *testing.T) {
 		all := Tally{Known: known}
 		all.AddRun(Run{Outcome: Violated, Failures: loss})
 		explain := func(Group) (string, string) { return "", "" }
-		for _, c := range all.GroupCases(all.Groups(), all.Case("", "sweep", ""), explain) {
+		for _, c := range GroupCases(&all, all.Groups(), all.Case("", "sweep", ""), explain) {
 			names = append(names, c.Name)
 		}
 		return names
