@@ -18,7 +18,7 @@ import (
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
-	"senkei/internal/virtual/search"
+	"senkei/internal/virtual/seedsearch"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -45,7 +45,7 @@ func (f *simFlags) addVirtualFlags(cmd *cobra.Command) {
 }
 
 // planVirtualSweep validates the flags, and returns the store and its sweep.
-func (f *simFlags) planVirtualSweep(cmd *cobra.Command) (systems.System, search.Sweep, error) {
+func (f *simFlags) planVirtualSweep(cmd *cobra.Command) (systems.System, seedsearch.Sweep, error) {
 	flags, setup := cmd.Flags(), f.virtual
 	if !flags.Changed("seeds") {
 		f.Seeds = defaultVirtualSeeds
@@ -56,7 +56,7 @@ func (f *simFlags) planVirtualSweep(cmd *cobra.Command) (systems.System, search.
 	seeds, err := parseSeeds(f.Seeds)
 	if err := cmp.Or(err, usage.CheckRange("--jobs", f.jobs, 1, 256), f.limits.validate(), f.validateCover(),
 		refuseFlags(flags, "does not apply to a system of Go programs", "node", "corpus", "blind", "rules")); err != nil {
-		return systems.System{}, search.Sweep{}, err
+		return systems.System{}, seedsearch.Sweep{}, err
 	}
 	setup.System, setup.Bug, setup.Runtime = f.System, f.Bug, harness.Virtual
 	setup.Profile, setup.Workload, setup.NodeCount = f.Profile, f.Workload, cmp.Or(f.userNode.nodes, 3)
@@ -68,14 +68,14 @@ func (f *simFlags) planVirtualSweep(cmd *cobra.Command) (systems.System, search.
 		err = setup.ApplyDefaults(sys, runsetup.Explicit{NodeCount: f.userNode.nodes > 0, Nemesis: true, Rate: true})
 	}
 	if err != nil {
-		return sys, search.Sweep{}, err
+		return sys, seedsearch.Sweep{}, err
 	}
-	w := search.Sweep{
+	w := seedsearch.Sweep{
 		Setup: setup, Resizable: f.userNode.nodes <= 0 && sys.IsResizable(),
 		Command: storeCommandLine(cmd, "run"), First: seeds.First, Last: seeds.Last,
 	}
 	if !flags.Changed("workload") {
-		w.OtherWorkloads = search.FurtherWorkloads(sys)
+		w.OtherWorkloads = seedsearch.FurtherWorkloads(sys)
 	}
 	err = w.Validate(cmd.Context(), sys)
 	f.virtual.Skip = w.Setup.Skip

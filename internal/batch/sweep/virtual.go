@@ -13,16 +13,16 @@ import (
 	"senkei/internal/batch/tally"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/systems"
-	"senkei/internal/virtual/search"
+	"senkei/internal/virtual/seedsearch"
 )
 
 // WorkVirtual runs the seeds of a Go store, and passes each result to add. It saves the first c.KeepMax failures of
 // each signature.
 func (c Config) WorkVirtual(
-	ctx context.Context, loop *experiment.Loop, sys systems.System, w search.Sweep, add func(SeedResult) error,
+	ctx context.Context, loop *experiment.Loop, sys systems.System, w seedsearch.Sweep, add func(SeedResult) error,
 ) error {
 	var examples tally.Examples
-	return w.Run(ctx, loop, sys, func(r *search.SeedRun) error {
+	return w.Run(ctx, loop, sys, func(r *seedsearch.SeedRun) error {
 		result := virtualResult(r)
 		var saveErr error
 		if result.Class != "" && result.Class != ClassStarved && examples.Admit(c.Known, result.Failures, c.KeepMax) {
@@ -40,7 +40,7 @@ func (c Config) WorkVirtual(
 }
 
 // saveVirtual keeps r in the store, and returns its result after the review.
-func saveVirtual(ctx context.Context, runner experiment.Runner, r *search.SeedRun) (SeedResult, error) {
+func saveVirtual(ctx context.Context, runner experiment.Runner, r *seedsearch.SeedRun) (SeedResult, error) {
 	err := runner.Keep(ctx, r.Run)
 	result := virtualResult(r)
 	switch {
@@ -53,7 +53,7 @@ func saveVirtual(ctx context.Context, runner experiment.Runner, r *search.SeedRu
 	return result, nil
 }
 
-func virtualResult(r *search.SeedRun) SeedResult {
+func virtualResult(r *seedsearch.SeedRun) SeedResult {
 	result := SeedResult{Seed: r.Seed, Doubts: r.Doubts, Untested: r.Untested, Counts: simulation.Counts{
 		Operations: r.Result.Counts.Total(), OK: r.Result.Counts.OK, Leaders: r.Result.Leaders, Faults: r.Result.Faults,
 	}}

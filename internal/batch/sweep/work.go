@@ -32,7 +32,7 @@ type SeedResult struct {
 	Notes    []string           `json:"notes,omitempty"` // see harness.Result.Notes
 	Failures signature.Failures `json:"failures,omitempty"`
 	Doubts   []string           `json:"doubts,omitempty"`   // see experiment.Run.Doubts
-	Untested []string           `json:"untested,omitempty"` // see search.SeedRun.Untested
+	Untested []string           `json:"untested,omitempty"` // see seedsearch.SeedRun.Untested
 	// DiskFull is set if the run could not be saved because the disk was full.
 	DiskFull bool `json:"disk_full,omitempty"`
 	// Reached is the run's code coverage: the branches of the node's code that it executed. The parent

@@ -10,5 +10,5 @@
 //   - A [Target] is a recorded failure, and says whether another run has the same one.
 //
 // The policies live in other packages, and see nothing of a run but these parts: shrink looks for a smaller run, proof
-// tests a fix, why branches a failed run, search draws the runs of a sweep, and hunt chooses attacks.
+// tests a fix, why branches a failed run, seedsearch draws the runs of a sweep, and hunt chooses attacks.
 package experiment

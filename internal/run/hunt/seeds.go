@@ -11,7 +11,7 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/tally"
 	"senkei/internal/run/experiment"
-	"senkei/internal/virtual/search"
+	"senkei/internal/virtual/seedsearch"
 	"senkei/nemesis"
 )
 
@@ -40,8 +40,8 @@ func (h *Hunt) playSeeds(ctx context.Context) error {
 }
 
 // planSweep returns a sweep over all seeds, from the hunt's own on.
-func (h *Hunt) planSweep(ctx context.Context) (search.Sweep, error) {
-	w := search.Sweep{Setup: h.Setup, Command: h.Command, Resizable: h.isResizable(), First: h.Setup.Seed}
+func (h *Hunt) planSweep(ctx context.Context) (seedsearch.Sweep, error) {
+	w := seedsearch.Sweep{Setup: h.Setup, Command: h.Command, Resizable: h.isResizable(), First: h.Setup.Seed}
 	w.Last = w.First - 1 // after the largest seed comes 0
 	w.Setup.Profile = nemesis.MixedProfile
 	w.Setup.Time, w.Setup.Rate = 0, 0 // each seed draws its own
@@ -63,8 +63,8 @@ func (h *Hunt) planSweep(ctx context.Context) (search.Sweep, error) {
 }
 
 // sweep runs the seeds of w until the hunt ends or changes its disks. It returns how far beyond w.First it has come.
-func (h *Hunt) sweep(ctx context.Context, w search.Sweep) (used uint64, _ error) {
-	err := w.Run(ctx, &h.loop, h.System, func(r *search.SeedRun) error {
+func (h *Hunt) sweep(ctx context.Context, w seedsearch.Sweep) (used uint64, _ error) {
+	err := w.Run(ctx, &h.loop, h.System, func(r *seedsearch.SeedRun) error {
 		used = max(used, r.Seed-w.First+1)
 		if err := h.recordSeed(ctx, r); err != nil {
 			return err
@@ -80,7 +80,7 @@ func (h *Hunt) sweep(ctx context.Context, w search.Sweep) (used uint64, _ error)
 }
 
 // recordSeed counts a run, and keeps it if it is the first of its group. It counts even if it cannot be kept.
-func (h *Hunt) recordSeed(ctx context.Context, r *search.SeedRun) error {
+func (h *Hunt) recordSeed(ctx context.Context, r *seedsearch.SeedRun) error {
 	planned := r.Spec.Test
 	h.Progress(fmt.Sprintf("seed %d, %s on %s: %s, %s", r.Seed, planned.Workload, textfmt.Count(len(planned.Nodes), "node"),
 		r.Result.Checks.Status, textfmt.Count(r.Result.Counts.Total(), "operation")))

@@ -1,7 +1,7 @@
-// Package search looks for violations in a Go store on virtual time, for "senkei sim --system" and "senkei hunt". It
+// Package seedsearch looks for violations in a Go store on virtual time, for "senkei sim --system" and "senkei hunt". It
 // draws the settings of each seed (seed.go), finds out whether the store takes long values (long_values.go), and plays
 // the seeds on an [experiment.Loop].
-package search
+package seedsearch
 
 import (
 	"cmp"
