@@ -63,7 +63,8 @@ type Series[T any] struct {
 	// begins, but those under way still reach it.
 	Done func(try T, run *Run, err error) error
 
-	// Owed is the number of tries that begin even after the deadline, because there is no verdict without them.
+	// Owed is the number of tries that begin even after the deadline, because there is no verdict without them. Once a
+	// run has overstayed, none is owed any more: the others would probably overstay too.
 	Owed int
 
 	// Tick, if set, is called each second while tries are under way. Next is then asked again too.
@@ -129,6 +130,9 @@ func Play[T any](ctx context.Context, l *Loop, series Series[T]) error {
 
 		case r := <-results:
 			underWay--
+			if r.run != nil && r.run.HasOverstayed() {
+				series.Owed = 0
+			}
 			err := cmp.Or(r.err, l.settle(ctx, r.run, r.took))
 
 			err = series.Done(r.try, r.run, err)

@@ -2,5 +2,5 @@
 
 package launch
 
-// busiestNode finds no node, because only Linux can simulate Go programs.
-func busiestNode(string) string { return "" }
+// runningNodes finds none, because only Linux can simulate Go programs.
+func runningNodes(string) map[int]processUse { return nil }

@@ -301,17 +301,23 @@ func runDriver(ctx context.Context, command *exec.Cmd, scratch string) (busiest 
 	running, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()
 
-	measured := make(chan string, 1)
-	forget := context.AfterFunc(ctx, func() {
-		measured <- busiestNode(scratch) // first, because the nodes end with the run
+	ended := make(chan error, 1)
+	go func() { ended <- child.RunWorker(running, command) }()
 
-		_ = os.WriteFile(filepath.Join(scratch, job.StopFile), nil, 0o644) // if this fails, the timer ends the driver
-		time.AfterFunc(stopGrace, end)
-	})
-
-	err := child.RunWorker(running, command)
-	if wasInTime := forget(); !wasInTime {
-		busiest = <-measured
+	meter := newCPUMeter(scratch)
+	samples := time.NewTicker(cpuSampleInterval)
+	defer samples.Stop()
+	for ctx.Err() == nil {
+		select {
+		case err := <-ended:
+			return "", err
+		case <-samples.C:
+		case <-ctx.Done():
+		}
+		meter.sample()
 	}
-	return busiest, err
+
+	_ = os.WriteFile(filepath.Join(scratch, job.StopFile), nil, 0o644) // if this fails, the timer ends the driver
+	defer time.AfterFunc(stopGrace, end).Stop()
+	return meter.busiest(), <-ended
 }

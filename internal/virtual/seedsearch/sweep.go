@@ -34,7 +34,7 @@ type Sweep struct {
 	// largest seed comes 0.
 	First, Last, Offset, Stride uint64
 	// Openings names scenes. The first seeds play one each, on the described cluster and with the main workload. They
-	// do so even after the loop's deadline.
+	// do so even after the loop's deadline, unless a run has overstayed it.
 	Openings []string
 }
 

@@ -3,6 +3,7 @@ package seedsearch
 import (
 	"errors"
 	"math"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -149,6 +150,19 @@ func TestTheOpeningsArePlayedEvenWithoutTime(t *testing.T) {
 	reported, err := play(t, w, sys, &experiment.Loop{Deadline: time.Now()}, passes)
 	require.NoError(t, err)
 	require.Len(t, reported, len(w.Openings))
+}
+
+func TestNoOpeningIsOwedOnceOneHasOverstayed(t *testing.T) {
+	w, sys := newSweep(t, 1, 100)
+	w.Openings = slices.Repeat([]string{nemesis.Scenes()[0].Name}, 6)
+
+	synctest.Test(t, func(t *testing.T) {
+		loop := &experiment.Loop{Jobs: 2, Deadline: time.Now().Add(time.Minute)}
+		reported, err := play(t, w, sys, loop, func(experiment.Spec) outcome { return outcome{Takes: 24 * time.Hour} })
+		require.NoError(t, err)
+		require.Len(t, reported, 2)
+		require.Equal(t, loop.Deadline, time.Now())
+	})
 }
 
 func TestOneSlowSeedDoesNotDefeatTheBudgetOfASweep(t *testing.T) {
