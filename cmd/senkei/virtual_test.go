@@ -148,9 +148,10 @@ func TestAReportSaysIfTheReplayDiffers(t *testing.T) {
 
 func TestAHuntOnVirtualTimeStopsAtAViolation(t *testing.T) {
 	s := newSimulator(t)
-	out := s.run(1, "hunt", "--runtime=sim", "--system", goStore, "--set=defect=forget", "--seed=1", "--verbose")
+	// The violation ends the hunt long before its budget, which only ensures that there is time to shrink.
+	out := s.run(1, "hunt", "--runtime=sim", "--system", goStore, "--set=defect=forget", "--seed=1", "--budget=1h", "--verbose")
 	require.Contains(t, out, "Text for a bug report")
-	require.Regexp(t, "Shrunk to [1-5] fault|none failed alike|To shrink it", out) // the seeds run side by side, so any of the first few may win
+	require.Contains(t, out, "Shrunk to 1 fault")
 }
 
 func TestWhatCannotBeSimulatedIsNoViolation(t *testing.T) {
