@@ -27,9 +27,9 @@ ALOUD    := @internal/dev/packaging/with-progress.sh
 # On a Mac and on Windows, containers take executables of their own.
 OTHER    := $(if $(filter-out linux,$(shell go env GOHOSTOS)),-linux-$(shell go env GOHOSTARCH))
 
-# `make lint` vets, so the tests need not. The compiler, the linker and the linters are faster if they collect garbage
-# less often; the tests get the default again.
-GOTEST    = GOGC=400 go run ./internal/dev/testrun -exec 'env GOGC=100' -vet=off -timeout 45m -count=$(COUNT)
+# `make lint` vets, so the tests need not. The compiler, the linker, the linters and the tests are all faster if
+# they collect garbage less often.
+GOTEST    = GOGC=400 go run ./internal/dev/testrun -vet=off -timeout 45m -count=$(COUNT)
 # Tests often wait, so more packages run at a time than there are processors.
 AT_A_TIME = $(shell expr $$(getconf _NPROCESSORS_ONLN) + $(if $(SLOW),3,1))
 

@@ -17,6 +17,7 @@ var reviewedRemovals = map[string]struct {
 	proof string
 }{
 	"cmd/senkei/view.go":                         {1, "from os.MkdirTemp"},
+	"harness/cluster/clustertest/system.go":      {1, "from os.MkdirTemp"},
 	"harness/cluster/faultfs/damage.go":          {1, "in an owner.Dir"},
 	"harness/cluster/faultfs/power_cut.go":       {2, "in an owner.Dir"},
 	"harness/cluster/owner/dir.go":               {2, "from os.MkdirTemp, or with its owner file and its original name"},

@@ -69,6 +69,7 @@ func TestIntractableHistoryIsUnknownWithinItsLimits(t *testing.T) {
 	writeHopelessQueue(t, file)
 	command := exec.CommandContext(t.Context(), binary, "check", file, "--model", "fifo-queue", "--memory", "256",
 		"--check-time", limit.String())
+	command.Env = append(command.Environ(), "GOGC=100") // as a user has it; make raises it
 	out, err := command.CombinedOutput()
 	var exit *exec.ExitError
 	require.ErrorAs(t, err, &exit, "%s", out)

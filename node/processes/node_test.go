@@ -70,6 +70,7 @@ func (n *node) start() {
 	n.cmd = exec.Command(path, append([]string{
 		"--id", string(n.id), "--peer-listen", n.peer, "--client-listen", n.client, "--data", n.data,
 	}, n.args...)...)
+	n.cmd.Env = append(n.cmd.Environ(), "GOGC=100") // make raises it, and a test measures the memory
 	n.cmd.Stdout, n.cmd.Stderr = says, says
 	n.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	require.NoError(n.t, n.cmd.Start())

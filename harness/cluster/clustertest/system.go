@@ -10,7 +10,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"senkei/harness/cluster"
@@ -34,29 +36,37 @@ const (
 func System(t testing.TB) cluster.System {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "echonode")
+	binary, err := buildEchonode()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	// One more byte changes the hash of the second version, but not its behaviour.
+	next := path + "-new"
+	err = errors.Join(os.WriteFile(path, binary, 0o755), os.WriteFile(next, slices.Concat(binary, []byte{0}), 0o755))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return cluster.Upgradable(system{path}, map[string]string{"echo": next})
+}
+
+// buildEchonode returns the contents of the echonode executable. It links the program once for all tests.
+var buildEchonode = sync.OnceValues(func() ([]byte, error) {
+	dir, err := os.MkdirTemp("", "echonode-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+
+	path := filepath.Join(dir, "echonode")
 	build := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", path,
 		"senkei/harness/cluster/clustertest/echonode")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build echonode: %v\n%s", err, out)
+		return nil, fmt.Errorf("build echonode: %w\n%s", err, out)
 	}
-	return cluster.Upgradable(system{path}, map[string]string{"echo": writeSecondVersion(t, path)})
-}
-
-// writeSecondVersion writes a second version of a binary and returns its path. It appends one byte, which changes
-// the file's hash but not its behaviour.
-func writeSecondVersion(t testing.TB, path string) string {
-	t.Helper()
-	binary, err := os.ReadFile(path)
-	if err == nil {
-		path += "-new"
-		err = os.WriteFile(path, append(binary, 0), 0o755)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
+	return os.ReadFile(path)
+})
 
 type system struct{ path string }
 
