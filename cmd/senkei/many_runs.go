@@ -39,6 +39,13 @@ func printBuilding(out io.Writer, sys systems.System) {
 	printLine(out, "Building %s for the simulation.%s", sys.Name, hint)
 }
 
+// printOverstayed names the runs that the budget has ended, for a command whose verdict does not count them.
+func printOverstayed(out io.Writer, loop *experiment.Loop) {
+	for _, r := range loop.Overstayed {
+		printLine(out, "Warning: %s. The run is in %s", r.BriefReason(), r.Dir)
+	}
+}
+
 // refuseFlags returns a usage error if the user has set one of the named flags. why completes its sentence.
 func refuseFlags(flags *pflag.FlagSet, why string, names ...string) error {
 	for _, name := range names {

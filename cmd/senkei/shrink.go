@@ -123,14 +123,12 @@ func (f *replayFlags) shrink(cmd *cobra.Command, run *recording.Recording) (smal
 		stop := f.showShrinkCountdown(f.within)
 		result, err := s.Shrink(cmd.Context(), f.within, f.shrinkRuns)
 		stop()
+		printOverstayed(f.out, s.Loop)
 		if err != nil {
 			return err
 		}
 		small = result.Best
 
-		for _, r := range result.Overstayed {
-			printLine(f.out, "Warning: %s. The run is in %s", r.BriefReason(), r.Dir)
-		}
 		if run.Kind == recording.Live {
 			return f.printShrunkLive(cmd, s, result)
 		}

@@ -126,6 +126,7 @@ func (f *replayFlags) whySimulated(cmd *cobra.Command, s *replay.Session) error 
 	line := showCountdown(cmd.ErrOrStderr(), func() string { return "Branching: at most " + textfmt.TimeLeft(time.Until(end)) })
 	run, d, err := why.Diagnose(ctx, s.Loop, s.Recorded, folders)
 	line.close()
+	printOverstayed(f.out, s.Loop)
 
 	if run != s.Recorded {
 		printLine(f.out, "The run took another course, but failed alike. What follows is about %s", run.Dir)

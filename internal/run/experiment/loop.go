@@ -26,6 +26,9 @@ type Loop struct {
 	// Deadline is the end of the budget, or zero if there is none. A policy may move it between two tries.
 	Deadline time.Time
 
+	// Overstayed holds the runs that the budget has ended. They are in the store.
+	Overstayed []*Run
+
 	ended int           // the tries that have ended by themselves
 	spent time.Duration // by those tries
 
@@ -158,6 +161,7 @@ func (l *Loop) withAllowance(ctx context.Context) context.Context {
 // settle keeps a run that has overstayed. Any other try counts towards the usual time. run is nil after some errors.
 func (l *Loop) settle(ctx context.Context, run *Run, took time.Duration) error {
 	if run != nil && run.HasOverstayed() {
+		l.Overstayed = append(l.Overstayed, run)
 		return l.Runner.Keep(ctx, run)
 	}
 

@@ -54,7 +54,7 @@ func (h *Hunt) becomeSearchingOnJournal() {
 }
 
 func (h *Hunt) becomeFound() {
-	if h.phase == found {
+	if h.phase != searching && h.phase != searchingOnJournal {
 		panic(illegalTransition("the hunt", h.phase, found))
 	}
 	h.phase = found

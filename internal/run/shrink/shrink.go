@@ -44,8 +44,6 @@ type Result struct {
 
 	Target signature.Signature // the failure that was kept, as Best has it
 	Others signature.Failures  // those that candidates had besides
-	// Overstayed holds the runs that the budget has ended. They are in the store.
-	Overstayed []*experiment.Run
 }
 
 // IsSmallerThan reports whether the best run of [Simulated] has fewer faults or choices than the recorded one.
@@ -88,10 +86,6 @@ func (s *shrinker) runsLeft(wanted int) int {
 
 // noteOthers records what the user should know about a run of a candidate, apart from the target.
 func (s *shrinker) noteOthers(run *experiment.Run, hasTarget bool) {
-	if run.HasOverstayed() {
-		s.Overstayed = append(s.Overstayed, run)
-	}
-
 	// The failures that came along with the target in the recorded run are no news.
 	others := run.AllFailures()
 	if hasTarget {

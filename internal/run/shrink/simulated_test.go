@@ -262,11 +262,12 @@ func TestASlowCandidateDoesNotDefeatTheBudget(t *testing.T) {
 		}
 		began := time.Now()
 
-		r, err := shrinkOn(t.Context(), &experiment.Loop{Deadline: began.Add(time.Minute)}, store, withPauses(), quiet)
+		loop := &experiment.Loop{Deadline: began.Add(time.Minute)}
+		r, err := shrinkOn(t.Context(), loop, store, withPauses(), quiet)
 		require.NoError(t, err)
 		require.Equal(t, time.Minute, time.Since(began))
 		require.Equal(t, simulation.OutOfTime, r.Stopped)
 		require.Len(t, r.Best.Spec.Faults, 12)
-		require.Len(t, r.Overstayed, 1)
+		require.Len(t, loop.Overstayed, 1)
 	})
 }

@@ -39,6 +39,7 @@ func ReadRun(dir harness.Dir) (experiment.Spec, Record, error) {
 		spec, err = specOfJob(dir, record)
 	case ended.Runtime == harness.Simulated:
 		spec.Test = ended.Settings()
+		spec.Test.Expect = nil // the faults have them, and a scenario would renumber only those
 		spec.Faults, err = plannedFaults(dir, ended)
 	default:
 		err = recordErr

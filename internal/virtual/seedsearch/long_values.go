@@ -106,7 +106,7 @@ func (s *sweeper) newValueProbe(ctx context.Context, kind valueKind) (*valueProb
 	switch {
 	case err != nil:
 		return nil, err
-	case showsNodeFailure(short) || values.readBack:
+	case showsNodeFailure(short) || values.readBack || short.HasOverstayed(): // in doubt, the failure counts
 		r.AddCrossCheck(short)
 		return failedProbe(r), nil
 	}

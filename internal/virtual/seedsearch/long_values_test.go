@@ -41,6 +41,8 @@ func TestOnlyValuesThatDoNotFitAreLeftOut(t *testing.T) {
 	refuse := withHistory(t, experimenttest.Starves(), "fail", "")
 	damage := withHistory(t, experimenttest.Fails(lostWrite), "ok", "te")
 
+	overstay := outcome{Edit: func(r *experiment.Run) { r.MarkOverstayed("") }}
+
 	for name, c := range map[string]struct {
 		short, long, longAfterKill outcome
 		wantViolation, wantLeftOut bool
@@ -49,6 +51,7 @@ func TestOnlyValuesThatDoNotFitAreLeftOut(t *testing.T) {
 		"it refuses them":              {pass, refuse, refuse, false, true},
 		"it damages them":              {pass, damage, damage, true, false},
 		"it loses them in a kill":      {pass, pass, damage, true, false},
+		"a short text overstays":       {overstay, damage, damage, true, false},
 		"it takes no text for a value": {damage, damage, damage, false, true},
 	} {
 		w, sys := newSweep(t, 1, 12)

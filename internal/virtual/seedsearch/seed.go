@@ -122,7 +122,7 @@ func (s *sweeper) runAlone(ctx context.Context, seed *SeedRun, setup runsetup.Op
 	if len(r.Result.Failures) > 0 {
 		if calm, err := s.run(ctx, r.Spec.Plain(time.Duration(r.Spec.Test.Time), nil)); err == nil {
 			r.AddCrossCheck(calm)
-			if calm.Result.Counts.OK > 0 {
+			if calm.Result.Counts.OK > 0 || calm.HasOverstayed() { // in doubt, the failure counts
 				return r
 			}
 		}

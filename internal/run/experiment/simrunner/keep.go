@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"time"
 
 	"senkei/checker"
@@ -24,13 +25,34 @@ func (s *Runner) Keep(ctx context.Context, r *experiment.Run) error {
 	if r.IsKept() {
 		return nil
 	}
+	if r.HasOverstayed() {
+		return s.keepOverstayed(ctx, r)
+	}
+
+	if err := s.moveToStore(r); err != nil {
+		return err
+	}
+	if s.ReviewsKeptRuns {
+		return s.Review(ctx, r)
+	}
+	return s.conclude(ctx, r)
+}
+
+// keepOverstayed keeps a run that the budget has ended. It gets no review, which would repeat it and overstay again.
+func (s *Runner) keepOverstayed(ctx context.Context, r *experiment.Run) error {
+	// The user may have named the link store/latest as the run to shrink, and will do so again with a larger budget.
+	link := filepath.Join(s.Store, "latest")
+	if latest, err := os.Readlink(link); err == nil && filepath.IsLocal(latest) {
+		defer func() { _ = harness.Dir(filepath.Join(s.Store, latest)).MarkLatest(s.Store) }()
+	}
 	if err := s.moveToStore(r); err != nil {
 		return err
 	}
 
-	// A review repeats the run, which would overstay again.
-	if s.ReviewsKeptRuns && !r.HasOverstayed() {
-		return s.Review(ctx, r)
+	if r.Result.Checks.Status == checker.Invalid {
+		if err := r.AddDoubt("This run was not replayed, because it overstayed the budget."); err != nil {
+			return err
+		}
 	}
 	return s.conclude(ctx, r)
 }

@@ -78,7 +78,7 @@ func (s *Runner) Run(ctx context.Context, spec experiment.Spec, observer experim
 	}
 
 	err = s.judge(ctx, r)
-	if err == nil && spec.Probe == nil && !r.HasOverstayed() {
+	if err == nil && spec.Probe == nil {
 		err = s.checkSimulation(ctx, r)
 	}
 	if err := cmp.Or(err, ctx.Err()); err != nil {
@@ -91,8 +91,11 @@ func (s *Runner) Run(ctx context.Context, spec experiment.Spec, observer experim
 // checkSimulation makes the further runs that may change the verdict on r, because they show the simulation's share in
 // its failure.
 func (s *Runner) checkSimulation(ctx context.Context, r *experiment.Run) error {
-	if err := s.tryJournalOrder(ctx, r); err != nil {
-		return err
+	// The trial of a journal's order repeats the run, which would overstay again. The control run is a short one.
+	if !r.HasOverstayed() {
+		if err := s.tryJournalOrder(ctx, r); err != nil {
+			return err
+		}
 	}
 	return s.doubtIfControlDiffers(ctx, r)
 }

@@ -1,0 +1,32 @@
+package simrunner
+
+import (
+	"context"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/harness"
+	"senkei/internal/run/experiment"
+)
+
+func TestARunThatOverstayedDoesNotBecomeTheLatest(t *testing.T) {
+	judge := func(context.Context, harness.Dir) (harness.Result, error) { return harness.Result{}, nil }
+	s := &Runner{Options: Options{Options: experiment.Options{Store: t.TempDir(), Judge: judge}}}
+
+	for seed, overstays := range []bool{false, true} {
+		dir := harness.Dir(t.TempDir())
+		r := &experiment.Run{Spec: experiment.Spec{Test: harness.Test{Name: "store", Seed: uint64(seed)}}, Dir: dir, Temporary: dir}
+		require.NoError(t, dir.WriteTest(r.Spec.Test))
+		if overstays {
+			r.MarkOverstayed("n1")
+		}
+		require.NoError(t, s.Keep(t.Context(), r))
+		require.True(t, r.IsKept())
+	}
+
+	latest, err := harness.Dir(filepath.Join(s.Store, "latest")).ReadTest()
+	require.NoError(t, err)
+	require.Zero(t, latest.Seed)
+}
