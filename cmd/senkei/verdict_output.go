@@ -189,6 +189,17 @@ func (v *verdictText) abridge() []paragraph {
 			room -= shown[i].height()
 		}
 	}
+
+	// A sentence that was cut at its colon may be a bare label, such as "Lost for good." If its line has room, it says
+	// where the rest is.
+	for _, i := range byRank[rankEssential] {
+		firstSentence := textfmt.Abridgements(v.paragraphs[i].text)[0]
+		isLabel := strings.HasPrefix(firstSentence, strings.TrimSuffix(shown[i].text, ".")+":")
+		hinted := paragraph{text: strings.TrimSuffix(shown[i].text, ".") + ": --verbose prints the details."}
+		if isLabel && hinted.height() == shown[i].height() {
+			shown[i].text = hinted.text
+		}
+	}
 	return slices.DeleteFunc(shown, func(p paragraph) bool { return p.text == "" })
 }
 

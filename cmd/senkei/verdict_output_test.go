@@ -174,6 +174,17 @@ func TestACauseWithoutAnEndPointsToVerbose(t *testing.T) {
 	requireShortVerdict(t, exitUnknown, printShort(v))
 }
 
+func TestACauseThatIsCutToItsLabelPointsToVerbose(t *testing.T) {
+	for words, want := range map[int]string{
+		2:   "  Lost for good: word word.\n",
+		290: "  Lost for good: --verbose prints the details.\n",
+	} {
+		v := newVerdictText(checker.Invalid, "INVALID", "a write is lost")
+		v.add(rankEssential, "  Lost for good:%s.", strings.Repeat(" word", words))
+		require.Contains(t, printShort(v), want)
+	}
+}
+
 func TestEveryVerdictCommandTakesVerbose(t *testing.T) {
 	for _, name := range verdictCommands {
 		cmd, _, err := newRoot().Find(strings.Fields(name))
