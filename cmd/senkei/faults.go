@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"senkei/harness/spelling"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
@@ -151,6 +152,11 @@ func showWord(ctx context.Context, out io.Writer, s systems.System, word string)
 	}
 	name, fields, err := kinds.Meaning(word)
 	if err != nil {
+		// err suggests only faults. They also come first here, so that "kil" does not lead to a scene.
+		scenes := sceneNames(kinds)
+		if near := spelling.Nearest(word, append(kinds.Names(), scenes...)); slices.Contains(scenes, near) {
+			return usage.Errorf("%w; did you mean the scene %s?", err, near)
+		}
 		return usage.Errorf("%w; `senkei faults` also lists the scenes", err)
 	}
 	if name != word {

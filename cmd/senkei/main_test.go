@@ -252,6 +252,12 @@ func TestFaultsShowsRuntimeSupport(t *testing.T) {
 	s.senkei(exitUsage, "faults", "show", "kil")
 }
 
+func TestFaultsSuggestsTheSceneThatWasMisspelt(t *testing.T) {
+	code, _, stderr := senkei("faults", "show", "kill-all-twise")
+	require.Equal(t, exitUsage, code)
+	require.Contains(t, stderr, "kill-all-twice?")
+}
+
 func TestFaultsShowsScenesByEitherName(t *testing.T) {
 	s := newTranscript(t)
 	byName, _ := s.senkei(0, "faults", "show", "kill-all-twice")
