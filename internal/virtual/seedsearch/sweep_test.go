@@ -142,6 +142,29 @@ func TestASingleNodeThatDoesNotServeGivesWayToTheDescribedCluster(t *testing.T) 
 		"It waits for its peers.")
 }
 
+func TestASingleNodesFailureCountsIfItsCalmRunOverstays(t *testing.T) {
+	w, sys := newSweep(t, 1, 20)
+	w.Resizable = true
+	failsBeforeItServes := experimenttest.Fails(lostWrite)
+	failsBeforeItServes.Edit = func(r *experiment.Run) { r.Result.Counts.OK = 0 }
+	overstays := outcome{Edit: func(r *experiment.Run) {
+		r.Result.Counts.OK = 0
+		r.MarkOverstayed("n1")
+	}}
+
+	reported, err := play(t, w, sys, &experiment.Loop{}, func(spec experiment.Spec) outcome {
+		switch {
+		case len(spec.Test.Nodes) > 1:
+			return experimenttest.Passes()
+		case len(spec.Faults) == 0:
+			return overstays
+		}
+		return failsBeforeItServes
+	})
+	require.NoError(t, err)
+	require.True(t, slices.ContainsFunc(reported, func(r *SeedRun) bool { return r.Result.Failures.Has(lostWrite) }))
+}
+
 func TestTheOpeningsArePlayedEvenWithoutTime(t *testing.T) {
 	w, sys := newSweep(t, 1, 100)
 	for range 6 {
