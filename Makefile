@@ -31,7 +31,7 @@ OTHER    := $(if $(filter-out linux,$(shell go env GOHOSTOS)),-linux-$(shell go 
 # they collect garbage less often.
 GOTEST    = GOGC=400 go run ./internal/dev/testrun -vet=off -timeout 45m -count=$(COUNT)
 # Tests often wait, so more packages run at a time than there are processors.
-AT_A_TIME = $(shell expr $$(getconf _NPROCESSORS_ONLN) + $(if $(SLOW),3,1))
+AT_A_TIME = $(shell expr $$(getconf _NPROCESSORS_ONLN) + $(if $(SLOW),2,1))
 
 # Every target compiles with the same flags, and senkei passes them on to its own builds, so all share one build cache.
 # The executables are stripped, so debug information would be compiled in vain.
