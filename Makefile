@@ -36,7 +36,11 @@ AT_A_TIME = $(shell expr $$(getconf _NPROCESSORS_ONLN) + $(if $(SLOW),2,1))
 # Every target compiles with the same flags, and senkei passes them on to its own builds, so all share one build cache.
 # The executables are stripped, so debug information would be compiled in vain.
 export CGO_ENABLED = 0
-export GOFLAGS := -trimpath -gcflags=all=-dwarf=false $(shell go env GOFLAGS)
+# A user's workspace and GOFLAGS are meant for another module, so only flags that cannot break this one are passed on.
+export GOWORK = off
+export GO111MODULE = on
+export GOFLAGS := -trimpath -gcflags=all=-dwarf=false \
+	$(filter -tags=portable -tags=kubernetes -p=% -modcacherw -buildvcs=false -timeout=%,$(shell go env GOFLAGS))
 # Property tests draw the same cases in every run. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
 # The shell reads the path from the environment, so that it needs no quoting.
@@ -87,11 +91,11 @@ INSTALLED  = $(DESTDIR)$(patsubst ~/%,$(HOME)/%,$(PREFIX))
 
 install: ## install senkei with completions, man pages and licences (PREFIX=/usr/local DESTDIR=)
 	$(ALOUD) "senkei with its completions and man pages" \
-		env GOWORK=off go run ./internal/dev/install --version $(VERSION) --prefix "$(INSTALLED)"
+		go run ./internal/dev/install --version $(VERSION) --prefix "$(INSTALLED)"
 	@echo "Installed $(INSTALLED)/bin/senkei"
 
 package: ## write packages for Linux, macOS and Windows into dist/ (PLATFORMS=linux/amd64,darwin/arm64)
-	$(ALOUD) "the packages in dist/" env GOWORK=off go run -C internal/dev/packaging . \
+	$(ALOUD) "the packages in dist/" go run -C internal/dev/packaging . \
 		--root ../../.. --version $(VERSION) --to ../../../dist $(if $(PLATFORMS),--platforms $(PLATFORMS))
 
 image: build ## build the images senkei/node and senkei/agent

@@ -7,15 +7,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"senkei/internal/base/gocmd"
 )
-
-// moduleLine identifies Senkei's go.mod.
-var moduleLine = regexp.MustCompile(`(?m)^module senkei$`)
 
 // FindRoot returns the root of Senkei's source tree. It looks for Senkei's go.mod in dir, and then in each parent of
 // dir.
@@ -25,9 +21,9 @@ func FindRoot(dir string) (string, error) {
 		return "", err
 	}
 	for root := start; ; root = filepath.Dir(root) {
-		text, err := os.ReadFile(filepath.Join(root, "go.mod"))
+		isRoot, err := gocmd.IsSourceRoot(root)
 		switch {
-		case err == nil && moduleLine.Match(text):
+		case isRoot:
 			return root, nil
 		case err != nil && !errors.Is(err, fs.ErrNotExist):
 			return "", err

@@ -124,7 +124,6 @@ func (w Work) build(ctx context.Context, pkg, out string, args ...string) error 
 		return err
 	}
 	defer os.Remove(overlay)
-	args = append(args, gocmd.CacheFlags()...)
 	command := gocmd.Command(ctx, w.Root, append(args, "-o", out, "-overlay", overlay, "./"+pkg)...)
 	output, err := command.CombinedOutput()
 	var exit *exec.ExitError

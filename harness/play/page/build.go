@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 
+	"senkei/internal/base/gocmd"
 	"senkei/node/bugs"
 )
 
@@ -61,7 +61,7 @@ func compile(ctx context.Context, root, bug string) (program, error) {
 	if err != nil {
 		return program{}, err
 	}
-	goroot, err := exec.CommandContext(ctx, "go", "env", "GOROOT").Output()
+	goroot, err := gocmd.Command(ctx, root, "env", "GOROOT").Output()
 	if err != nil {
 		return program{}, fmt.Errorf("ask the Go tool for its root: %w", err)
 	}

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"senkei/harness/cluster/owner"
+	"senkei/internal/base/gocmd"
 	"senkei/internal/base/usage"
 	"senkei/node/bugs"
 )
@@ -41,7 +42,7 @@ func BuildWithKubernetes(ctx context.Context, root string) (path string, remove 
 		return "", nil, err
 	}
 	path = filepath.Join(dir.Path, Host.FileName("senkei"))
-	if err := bugs.Build(ctx, root, "", "./cmd/senkei", path, "GOFLAGS=-tags=kubernetes"); err != nil {
+	if err := bugs.Build(ctx, root, "", "./cmd/senkei", path, gocmd.TagsVariable(ctx, root, "kubernetes")); err != nil {
 		_ = dir.Remove() // the build's error matters more
 		return "", nil, err
 	}

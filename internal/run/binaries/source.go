@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"sync"
 
-	"senkei/internal/base/gocmd"
 	"senkei/internal/base/usage"
 	"senkei/node/bugs"
 )
@@ -53,11 +52,11 @@ func SourceRoot() (string, error) {
 }
 
 var unpackEmbedded = sync.OnceValues(func() (string, error) {
-	cache, err := gocmd.SourceCache()
+	cache, err := os.UserCacheDir()
 	if err != nil {
 		return "", err
 	}
-	return unpack(EmbeddedSource, cache)
+	return unpack(EmbeddedSource, filepath.Join(cache, "senkei", "source"))
 })
 
 // unpack writes tree into a folder of cache that is named after its contents, and returns that folder. It restores

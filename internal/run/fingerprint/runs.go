@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -123,8 +122,7 @@ func addPackage(ctx context.Context, inputs *Set, p declared.Package) {
 	if tags != "" {
 		inputs.AddValue("tags of "+p.Process, tags)
 	}
-	list := exec.CommandContext(ctx, "go", "list", "-deps", "-tags="+tags, "-f", format, p.Path)
-	list.Dir = p.Dir
+	list := gocmd.Command(ctx, p.Dir, "list", "-buildvcs=false", "-deps", "-tags="+tags, "-f", format, p.Path)
 	out, _ := list.Output() // if this fails, so does the build
 	modules := strings.Split(strings.TrimSpace(string(out)), "\n")
 	slices.Sort(modules)
