@@ -75,6 +75,7 @@ var introductions = map[string]introduction{
 		examples: []example{
 			{"senkei view --open", "the report of the last run"},
 			{"senkei view store/latest --markdown", "a summary for a pull request"},
+			{"senkei view hunt.xml --markdown", "a whole hunt, from its --junit file"},
 			{"senkei view history.jsonl --open", "a history from another tool"},
 		},
 		flags: "open markdown",

@@ -12,7 +12,6 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/resultsdir"
-	"senkei/internal/batch/tally"
 	"senkei/internal/run/cleanup"
 	"senkei/internal/run/hunt"
 	"senkei/internal/run/runcommand"
@@ -116,9 +115,7 @@ func (f *huntFlags) run(cmd *cobra.Command) error {
 
 	verdict := huntText(outcome, f.keepGoing, time.Since(began))
 	verdict.addJournalCommand(cmd, outcome.Groups)
-	test := outcome.Tally.Case(h.System.Name, "hunt", verdict.String())
-	test.Message = outcome.Summary
-	recordJUnit(ctx, tally.WholeAndGroupCases(outcome.Tally, test, explainGroup)...)
+	recordJUnit(ctx, huntCases(h.System.Name, outcome, verdict)...)
 
 	// Shrinking takes a while, so the run is named before it. The verdict comes last.
 	if outcome.ExitCode == exitInvalid && outcome.Run != "" {

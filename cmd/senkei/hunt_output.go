@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/internal/base/junit"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/batch/tally"
 	"senkei/internal/run/hunt"
 )
 
@@ -58,6 +60,7 @@ func huntText(o hunt.Outcome, keptGoing bool, took time.Duration) (v *verdictTex
 		} else {
 			v.add(rankFigure, "Found after %.0f s and %s. --keep-going looks for more.", took.Seconds(), o.Coverage())
 		}
+		v.listAttacks(o)
 	case status == checker.Unknown:
 		v = newVerdictText(status, verdictWord(status), o.Summary)
 		if o.Result != nil {
@@ -77,9 +80,30 @@ func huntText(o hunt.Outcome, keptGoing bool, took time.Duration) (v *verdictTex
 	return v
 }
 
+// huntCases returns the JUnit cases of a hunt in the named system. The first holds the whole verdict.
+func huntCases(system string, o hunt.Outcome, v *verdictText) []junit.Case {
+	whole := o.Tally.Case(system, "hunt", v.String())
+	whole.Message = o.Summary
+	whole.Warnings = v.warnings()
+	return tally.WholeAndGroupCases(o.Tally, whole, explainGroup)
+}
+
 // addAttacks counts the attacks that were not played, and lists the status of each for --verbose.
 func (v *verdictText) addAttacks(o hunt.Outcome) {
-	var unplayed []string
+	if unplayed := strings.Join(v.listAttacks(o), ", "); unplayed != "" {
+		v.addHint("Other attacks: %s. --verbose lists them.", unplayed)
+		v.add(rankVerbose, "Attacks that were not played: %s.", unplayed)
+	}
+
+	isUnreached := func(a *hunt.Attack) bool { return a.Status == hunt.NotReached }
+	if o.Status == checker.Valid && slices.ContainsFunc(o.Attacks, isUnreached) {
+		v.add(rankExplanation, "A larger --budget reaches more.")
+	}
+}
+
+// listAttacks lists the status of each attack for --verbose. It returns the counts of those that were not played, such
+// as "3 not reached".
+func (v *verdictText) listAttacks(o hunt.Outcome) (unplayed []string) {
 	for _, status := range []hunt.Status{hunt.Played, hunt.Undecided, hunt.NotReached, hunt.Impossible, hunt.Skipped} {
 		var groups []string // the attacks of a group have the same workload, size and reason
 		names := map[string][]string{}
@@ -114,11 +138,5 @@ func (v *verdictText) addAttacks(o hunt.Outcome) {
 			}
 		}
 	}
-	if len(unplayed) > 0 {
-		v.add(rankEssential, "Other attacks: %s. --verbose lists them.", strings.Join(unplayed, ", "))
-	}
-	isUnreached := func(a *hunt.Attack) bool { return a.Status == hunt.NotReached }
-	if o.Status == checker.Valid && slices.ContainsFunc(o.Attacks, isUnreached) {
-		v.add(rankExplanation, "A larger --budget reaches more.")
-	}
+	return unplayed
 }

@@ -78,3 +78,24 @@ func TestSummaryNamesTheErrorOfTheLastRun(t *testing.T) {
 	}
 	require.Contains(t, summaryAfter(0), "**Valid")
 }
+
+func TestSummaryOfAHuntThatCouldNotStartIsNoPass(t *testing.T) {
+	t.Chdir(t.TempDir())
+	summaryAfter := func(want int, command string) string {
+		code, _, stderr := senkei(strings.Fields(command + " --junit junit.xml")...)
+		require.Equal(t, want, code, stderr)
+		code, summary, stderr := senkei("view", "--markdown", "junit.xml")
+		require.Zero(t, code, stderr)
+		return summary
+	}
+	for _, mistake := range []string{"missing.yaml", "--no-such-flag", "--budget=1s"} {
+		require.Contains(t, summaryAfter(0, "sim --seeds 1 --jobs 1"), "### senkei sim passed\n")
+		summary := summaryAfter(exitUsage, "hunt "+mistake)
+		require.Contains(t, summary, "### senkei hunt came to no verdict\n")
+		require.Contains(t, summary, strings.TrimSuffix(mistake, "=1s"))
+	}
+
+	code, _, stderr := senkei("view", "junit.xml")
+	require.Equal(t, exitUsage, code)
+	require.Contains(t, stderr, "--markdown")
+}

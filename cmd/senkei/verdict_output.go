@@ -130,6 +130,16 @@ func (v *verdictText) String() string {
 	return strings.TrimSpace(text.String())
 }
 
+// warnings returns the lines of [verdictText.String] that are warnings.
+func (v *verdictText) warnings() (lines []string) {
+	for _, p := range v.paragraphs {
+		if p.rank == rankWarning {
+			lines = append(lines, p.text)
+		}
+	}
+	return lines
+}
+
 // abridge returns the paragraphs that fit the limit, and the warnings.
 func (v *verdictText) abridge() []paragraph {
 	room := otherLinesMax

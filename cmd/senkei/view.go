@@ -14,6 +14,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/report"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/base/junit"
 	"senkei/internal/base/resultsdir"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/runresult"
@@ -26,7 +27,8 @@ func viewCommand() *cobra.Command {
 		Use:   "view [RUN|FILE]",
 		Short: "Show the result of a run, by default the last one, or that of a history file",
 		Long: `Show the result of a run, or judge a history file and write its report into a temporary
-directory. Most flags say how to read and judge a file.`,
+directory. Most flags say how to read and judge a file. With --markdown, FILE may also be
+the --junit file of a command, such as a whole hunt.`,
 		Args: usageArgs(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := filepath.Join(resultsdir.Default(), "latest")
@@ -35,6 +37,9 @@ directory. Most flags say how to read and judge a file.`,
 			}
 			if err := j.validate(); err != nil {
 				return err
+			}
+			if junit.IsFile(path) {
+				return printJUnitSummary(cmd, path, markdown)
 			}
 			switch failure := runresult.FailureAfter(path); {
 			case failure != "" && markdown:
@@ -80,6 +85,19 @@ directory. Most flags say how to read and judge a file.`,
 		"print a Markdown summary, for a pull request, a CI job or a bug report")
 	cmd.Flags().BoolVar(&open, "open", false, "open the report in the browser")
 	return cmd
+}
+
+// printJUnitSummary prints the JUnit file at path as Markdown, which is the only form in which view shows one.
+func printJUnitSummary(cmd *cobra.Command, path string, markdown bool) error {
+	if !markdown {
+		return usage.Errorf("%s is a JUnit file; `%s` summarizes it", path, cmdline.Senkei("view", "--markdown", path))
+	}
+	suite, err := harness.ReadFile(path, junit.Read)
+	if err != nil {
+		return usage.Wrap(err)
+	}
+	_, err = fmt.Fprint(asCode(cmd.OutOrStdout()), suite.Markdown())
+	return err
 }
 
 // loadResult returns the result to show for path. If path is a run directory, it reads the saved result and

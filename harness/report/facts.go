@@ -7,6 +7,7 @@ import (
 
 	"senkei/history"
 	"senkei/internal/base/exchange"
+	"senkei/internal/base/markdown"
 	"senkei/internal/base/textfmt"
 	recorded "senkei/internal/check/facts"
 	"senkei/internal/check/violation"
@@ -48,8 +49,8 @@ func (prose) IsCode(i int) bool { return i%2 == 1 }
 func (p prose) markdown() string {
 	whole := strings.Join(p, "`")
 	for i, piece := range p {
-		if !p.IsCode(i) && escapeMarkdown(piece) != piece {
-			return escapeMarkdown(whole)
+		if !p.IsCode(i) && markdown.Escape(piece) != piece {
+			return markdown.Escape(whole)
 		}
 	}
 	return whole
@@ -159,11 +160,11 @@ func (v *factsView) markdown() string {
 		fmt.Fprintf(&out, "* %s\n", s.markdown())
 	}
 	for _, b := range v.Blocks {
-		body := "\n" + codeBlock(strings.Join(b.Lines, "\n"))
+		body := "\n" + markdown.CodeBlock(strings.Join(b.Lines, "\n"))
 		if b.Folded {
-			out.WriteString(collapsible(b.Title, body))
+			out.WriteString(markdown.Collapsible(b.Title, body))
 		} else {
-			out.WriteString(paragraphs(b.Title+":") + body)
+			out.WriteString(markdown.Paragraphs(b.Title+":") + body)
 		}
 	}
 	for _, s := range v.Notes {
@@ -171,7 +172,7 @@ func (v *factsView) markdown() string {
 	}
 	var links []string
 	for _, name := range v.Files {
-		links = append(links, fmt.Sprintf("[%s](%s)", escapeMarkdown(name), linkTo(name)))
+		links = append(links, fmt.Sprintf("[%s](%s)", markdown.Escape(name), linkTo(name)))
 	}
 	if len(links) > 0 {
 		fmt.Fprintf(&out, "\nIn the run's directory: %s.\n", strings.Join(links, ", "))

@@ -14,12 +14,13 @@ import (
 	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/base/markdown"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/violation"
 )
 
 // This file renders a Report as Markdown. Text from the run is untrusted, so it must pass through
-// escapeMarkdown or codeBlock.
+// package markdown.
 
 // These limits keep the Markdown summary short. It shows the first unfoldedSentences sentences, and hides the
 // rest in a collapsed section. It hides a whole table of operations if that has more than unfoldedOperations
@@ -37,68 +38,48 @@ const (
 func Markdown(r Report) string {
 	var out strings.Builder
 	b := newBanner(r)
-	fmt.Fprintf(&out, "**%s**\n", escapeMarkdown(b.Headline))
+	fmt.Fprintf(&out, "**%s**\n", markdown.Escape(b.Headline))
 	sentences := []string{b.Reason, b.Remedy}
 	if core := checker.CoreOf(r.Verdict.Evidence); core != nil {
 		sentences = clipAll(core.Sentences, sentenceRunes, maxSentences)
 	}
 	visible := min(len(sentences), unfoldedSentences)
-	out.WriteString(paragraphs(sentences[:visible]...))
-	out.WriteString(collapsible("More about the violation", paragraphs(sentences[visible:]...)))
-	out.WriteString(paragraphs(r.Judged, b.Checkers))
+	out.WriteString(markdown.Paragraphs(sentences[:visible]...))
+	out.WriteString(markdown.Collapsible("More about the violation", markdown.Paragraphs(sentences[visible:]...)))
+	out.WriteString(markdown.Paragraphs(r.Judged, b.Checkers))
 	out.WriteString(r.proofMarkdown())
 	if v := newFactsView(r); v != nil {
 		out.WriteString(v.markdown())
-		out.WriteString(paragraphs(clipProse(r.Promise, sentenceRunes)))
+		out.WriteString(markdown.Paragraphs(clipProse(r.Promise, sentenceRunes)))
 	}
 	out.WriteString(r.whyMarkdown())
-	out.WriteString(paragraphs(r.Activity))
+	out.WriteString(markdown.Paragraphs(r.Activity))
 	if about := r.describeSetup(); about != "" {
-		fmt.Fprintf(&out, "\nTested: %s\n", escapeMarkdown(about))
+		fmt.Fprintf(&out, "\nTested: %s\n", markdown.Escape(about))
 	}
 	notes := clipAll(r.Notes, sentenceRunes, maxNotes)
 	visible = min(len(notes), unfoldedNotes)
-	out.WriteString(paragraphs(notes[:visible]...))
-	out.WriteString(collapsible("More notes", paragraphs(notes[visible:]...)))
+	out.WriteString(markdown.Paragraphs(notes[:visible]...))
+	out.WriteString(markdown.Collapsible("More notes", markdown.Paragraphs(notes[visible:]...)))
 
 	if r.Verdict.Status == checker.Valid {
 		// The run passed, so the command to repeat it is enough. Only a failure needs full instructions.
 		if r.Replay != "" {
-			out.WriteString(collapsible("How to repeat it", "\n"+codeBlock(r.Replay)))
+			out.WriteString(markdown.Collapsible("How to repeat it", "\n"+markdown.CodeBlock(r.Replay)))
 		}
 		return out.String()
 	}
 	if r.Facts == nil {
-		out.WriteString(collapsible("Faults and logs", r.faultsAndLogs()))
+		out.WriteString(markdown.Collapsible("Faults and logs", r.faultsAndLogs()))
 	}
-	out.WriteString(collapsible("How to reproduce it", r.reproduction()+r.exactReplay()))
+	out.WriteString(markdown.Collapsible("How to reproduce it", r.reproduction()+r.exactReplay()))
 	return out.String()
 }
 
 // MarkdownOfError is the summary of a run that came to no verdict, because of the error with the given text.
 func MarkdownOfError(text string) string {
 	lines := clipAll(strings.Split(text, "\n"), bannerRunes, maxSentences)
-	return "**Error: the run came to no verdict**\n\n" + codeBlock(strings.Join(lines, "\n"))
-}
-
-// paragraphs makes a paragraph of each sentence that is not empty.
-func paragraphs(sentences ...string) string {
-	var out strings.Builder
-	for _, s := range sentences {
-		if s != "" {
-			fmt.Fprintf(&out, "\n%s\n", escapeMarkdown(s))
-		}
-	}
-	return out.String()
-}
-
-// collapsible hides body behind a title, or returns "" if body is empty. The title is not escaped. The body must
-// begin with a blank line, or it is not rendered as Markdown.
-func collapsible(title, body string) string {
-	if body == "" {
-		return ""
-	}
-	return fmt.Sprintf("\n<details><summary>%s</summary>\n%s\n</details>\n", title, body)
+	return "**Error: the run came to no verdict**\n\n" + markdown.CodeBlock(strings.Join(lines, "\n"))
 }
 
 // proofMarkdown lists the operations that show the violation.
@@ -107,25 +88,25 @@ func (r Report) proofMarkdown() string {
 	if e == nil || e.View == nil {
 		return ""
 	}
-	list := "\n" + codeBlock(e.View.text())
+	list := "\n" + markdown.CodeBlock(e.View.text())
 	if len(e.View.Table) > unfoldedOperations {
-		return collapsible("The operations", list+paragraphs(e.View.Omitted))
+		return markdown.Collapsible("The operations", list+markdown.Paragraphs(e.View.Omitted))
 	}
-	return "\nThe operations:\n" + list + paragraphs(e.View.Omitted)
+	return "\nThe operations:\n" + list + markdown.Paragraphs(e.View.Omitted)
 }
 
 // faultsAndLogs lists the faults and the nodes' log lines at the time of the violation.
 func (r Report) faultsAndLogs() string {
 	var out strings.Builder
 	if core := checker.CoreOf(r.Verdict.Evidence); core != nil && len(core.Faults) > 0 {
-		fmt.Fprintf(&out, "\nThe faults:\n\n%s", codeBlock(faultLines(core.Faults, r.Lasting)))
+		fmt.Fprintf(&out, "\nThe faults:\n\n%s", markdown.CodeBlock(faultLines(core.Faults, r.Lasting)))
 		if slices.ContainsFunc(core.Faults, func(s history.Span) bool { return s.Kind == "power" }) {
 			out.WriteString("\nA power cut kills the node. Its disk keeps what was synced, and may lose everything else.\n")
 		}
 	}
 	if len(r.Logs) > 0 {
 		fmt.Fprintf(&out, "\nThe nodes' last log lines before the violation:\n\n%s",
-			codeBlock(strings.Join(r.Logs, "\n")))
+			markdown.CodeBlock(strings.Join(r.Logs, "\n")))
 	}
 	return out.String()
 }
@@ -141,7 +122,7 @@ func (r Report) exactReplay() string {
 		"original time:"
 	const warning = "\nA pass of these commands proves no fix, because any change can make a run miss the bug. " +
 		"Run the last one with `--seeds`, before the fix and after it.\n"
-	return "\n" + intro + "\n\n" + codeBlock(r.Again) + paragraphs(r.Replayed) + warning
+	return "\n" + intro + "\n\n" + markdown.CodeBlock(r.Again) + markdown.Paragraphs(r.Replayed) + warning
 }
 
 // reproduction returns instructions for repeating the run, for a reader who has nothing but this text. The
@@ -155,7 +136,7 @@ func (r Report) reproduction() string {
 		"If it is not attached, ask the author of this report for it.\n")
 	folder := "an empty folder"
 	if r.Bug != "" {
-		fmt.Fprintf(&out, "\nThe bug %s was put into Senkei's own node on purpose. To build such a node, you need Go.\n", escapeMarkdown(r.Bug))
+		fmt.Fprintf(&out, "\nThe bug %s was put into Senkei's own node on purpose. To build such a node, you need Go.\n", markdown.Escape(r.Bug))
 	}
 	isSimulated := r.Runtime == "virtual"
 	needsSources := r.System != "node" && (isSimulated || slices.Contains(r.Programs, "go"))
@@ -182,11 +163,11 @@ func (r Report) reproduction() string {
 		return name
 	}
 	for _, path := range r.Binaries {
-		fmt.Fprintf(&out, "\nCopy this program of the store into %s: %s\n", folder, escapeMarkdown(local(path)))
+		fmt.Fprintf(&out, "\nCopy this program of the store into %s: %s\n", folder, markdown.Escape(local(path)))
 	}
 	for _, path := range r.Attached {
 		fmt.Fprintf(&out, "\nCopy this file, which belongs to the report, into %s: %s\n",
-			folder, escapeMarkdown(local(path)))
+			folder, markdown.Escape(local(path)))
 	}
 	if len(r.Programs) > 0 {
 		version := ""
@@ -194,11 +175,11 @@ func (r Report) reproduction() string {
 			version = fmt.Sprintf(" This run tested %s %s.", r.System, r.Store)
 		}
 		fmt.Fprintf(&out, "\nInstall %s on your PATH.%s\n",
-			escapeMarkdown(strings.Join(r.Programs, " and ")), escapeMarkdown(version))
+			markdown.Escape(strings.Join(r.Programs, " and ")), markdown.Escape(version))
 	}
 	for _, path := range slices.Sorted(maps.Keys(r.Files)) {
 		fmt.Fprintf(&out, "\nSave this as %s:\n\n%s",
-			escapeMarkdown(local(path)), codeBlock(compactJSON(path, r.Files[path])))
+			markdown.Escape(local(path)), markdown.CodeBlock(compactJSON(path, r.Files[path])))
 	}
 	as := ""
 	hasDiskFaults := slices.ContainsFunc(r.Nemesis, func(kind string) bool {
@@ -207,7 +188,7 @@ func (r Report) reproduction() string {
 	if r.Runtime == "local" && hasDiskFaults {
 		as = " as root on Linux, because the nodes get disks of their own through FUSE"
 	}
-	fmt.Fprintf(&out, "\nThen run this%s:\n\n%s", as, codeBlock(command))
+	fmt.Fprintf(&out, "\nThen run this%s:\n\n%s", as, markdown.CodeBlock(command))
 	return out.String()
 }
 
@@ -268,33 +249,4 @@ func (v *violationView) text() string {
 	}
 	_ = columns.Flush() // writing to a strings.Builder cannot fail
 	return trailing.ReplaceAllString(out.String(), "")
-}
-
-// escapeMarkdown makes Markdown render s literally. If s contains a character that is special to Markdown or
-// to an issue tracker, it is wrapped in a code span.
-func escapeMarkdown(s string) string {
-	if !strings.ContainsAny(s, "\\`*_[]<#@~|&$\n") {
-		return s
-	}
-	fence := strings.Repeat("`", 1+longestRun(s, '`'))
-	return fence + " " + strings.ReplaceAll(s, "\n", " ") + " " + fence
-}
-
-// codeBlock wraps s in a code block, with a fence longer than any run of backquotes in s.
-func codeBlock(s string) string {
-	fence := strings.Repeat("`", max(3, 1+longestRun(s, '`')))
-	return fmt.Sprintf("%stext\n%s\n%s\n", fence, strings.TrimRight(s, "\n"), fence)
-}
-
-// longestRun is the length of the longest run of a character.
-func longestRun(s string, of rune) int {
-	most, run := 0, 0
-	for _, r := range s {
-		run++
-		if r != of {
-			run = 0
-		}
-		most = max(most, run)
-	}
-	return most
 }

@@ -10,6 +10,7 @@ import (
 
 	"senkei/checker"
 	"senkei/golden"
+	"senkei/internal/base/markdown"
 )
 
 func TestBugReportContent(t *testing.T) {
@@ -51,9 +52,9 @@ func TestMarkdownEscapesStoreText(t *testing.T) {
 		"names_with_lines and #12":      "` names_with_lines and #12 `",
 		"n1>n2 was late, and no markup": "n1>n2 was late, and no markup",
 	} {
-		require.Equal(t, shown, escapeMarkdown(said))
+		require.Equal(t, shown, markdown.Escape(said))
 	}
-	require.Equal(t, "````text\n```\n````\n", codeBlock("```"))
+	require.Equal(t, "````text\n```\n````\n", markdown.CodeBlock("```"))
 }
 
 func TestMarkdownFoldsLongMaterial(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"senkei/internal/base/markdown"
 	"senkei/internal/check/diagnosis"
 )
 
@@ -107,10 +108,10 @@ func (r Report) whyMarkdown() string {
 	}
 	text := "\n" + strings.Join(sentences, " ") + "\n"
 	if places := strings.TrimSpace(r.Diagnosis.PlacesText()); places != "" {
-		text += "\nWhere to look, the likeliest first:\n\n" + codeBlock(places)
+		text += "\nWhere to look, the likeliest first:\n\n" + markdown.CodeBlock(places)
 	}
 	if details := strings.TrimSpace(r.Diagnosis.Details()); details != "" {
-		text += collapsible("The store's code at that time", "\n"+codeBlock(details))
+		text += markdown.Collapsible("The store's code at that time", "\n"+markdown.CodeBlock(details))
 	}
 	return text
 }

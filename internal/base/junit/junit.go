@@ -1,4 +1,5 @@
-// Package junit writes verdicts as JUnit XML, the format in which CI servers read test results.
+// Package junit writes verdicts as JUnit XML, the format in which CI servers read test results. It also
+// summarizes such a file as Markdown.
 //
 // Only a valid verdict is a pass. A violation is a failure. An unknown verdict, like an error of Senkei
 // itself, is an error: it proves nothing, and a CI server must not show it in green.
@@ -39,6 +40,7 @@ type Case struct {
 	Type        string   // kind of failure or error, such as "violation" or "unknown"
 	Message     string   // one line
 	Details     []string // further lines
+	Warnings    []string // those of the lines that qualify the verdict, which a summary shows first
 	Time        time.Duration
 }
 
@@ -68,12 +70,8 @@ func Write(w io.Writer, name string, cases []Case) error {
 	var total time.Duration
 	for _, c := range cases {
 		total += c.Time
-		details := make([]string, len(c.Details))
-		for i, line := range c.Details {
-			details[i] = clean(line)
-		}
-		test := xmlCase{Class: clean(c.Class), Name: clean(c.Name), Seconds: seconds(c.Time)}
-		problem := &xmlProblem{Type: clean(c.Type), Message: clean(c.Message), Text: strings.Join(details, "\n")}
+		test := xmlCase{Class: clean(c.Class), Name: clean(c.Name), Seconds: seconds(c.Time), Warnings: joinLines(c.Warnings)}
+		problem := &xmlProblem{Type: clean(c.Type), Message: clean(c.Message), Text: joinLines(c.Details)}
 		switch c.Status {
 		case Passed:
 			test.Output = problem.Text
@@ -106,6 +104,14 @@ const lineRunes = 2000
 // lineRunes.
 func clean(line string) string { return textfmt.Abridge(textfmt.Escape(line), lineRunes) }
 
+func joinLines(lines []string) string {
+	cleaned := make([]string, len(lines))
+	for i, line := range lines {
+		cleaned[i] = clean(line)
+	}
+	return strings.Join(cleaned, "\n")
+}
+
 // seconds formats a duration as a decimal number of seconds. It never uses an exponent, because JUnit's schema does not
 // allow one.
 func seconds(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', 3, 64) }
@@ -122,13 +128,14 @@ type xmlSuite struct {
 }
 
 type xmlCase struct {
-	Class   string      `xml:"classname,attr"`
-	Name    string      `xml:"name,attr"`
-	Seconds string      `xml:"time,attr"`
-	Failure *xmlProblem `xml:"failure"`
-	Error   *xmlProblem `xml:"error"`
-	Skipped *xmlProblem `xml:"skipped"`
-	Output  string      `xml:"system-out,omitempty"`
+	Class    string      `xml:"classname,attr"`
+	Name     string      `xml:"name,attr"`
+	Seconds  string      `xml:"time,attr"`
+	Failure  *xmlProblem `xml:"failure"`
+	Error    *xmlProblem `xml:"error"`
+	Skipped  *xmlProblem `xml:"skipped"`
+	Output   string      `xml:"system-out,omitempty"`
+	Warnings string      `xml:"system-err,omitempty"`
 }
 
 type xmlProblem struct {

@@ -125,7 +125,7 @@ func (f File) target() (path string, stream bool, err error) {
 			return "", false, f.errorf("it is the file %s that is being read; name another", input)
 		}
 	}
-	if info.Size() > 0 && !f.hasMark() {
+	if info.Size() > 0 && !f.HasMark() {
 		return "", false, f.errorf("this file exists and was not written by Senkei; remove it or name another")
 	}
 	path, err = resolve(f.Path)
@@ -140,7 +140,8 @@ func resolve(path string) (string, error) {
 	return filepath.Abs(path)
 }
 
-func (f File) hasMark() bool {
+// HasMark reports whether the file exists, and has f.Mark near its beginning.
+func (f File) HasMark() bool {
 	if f.Mark == "" {
 		return false
 	}
