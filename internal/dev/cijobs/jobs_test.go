@@ -15,6 +15,9 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
 
+	"senkei/harness/cluster"
+	"senkei/harness/cluster/live"
+	"senkei/harness/systems/node"
 	"senkei/internal/dev/testlevel"
 )
 
@@ -44,7 +47,9 @@ func TestWorkflowsPassActionlint(t *testing.T) {
 		return string(out), err
 	}
 	workflow := yamlBlock(t, "ci.md", "GitHub Actions")
-	withSim := workflow + yamlBlock(t, "ci.md", "Simulate as well")
+	const summaryStep = "      - name: Write the job summary\n"
+	require.Contains(t, workflow, summaryStep)
+	withSim := strings.Replace(workflow, summaryStep, yamlBlock(t, "ci.md", "Simulate as well")+summaryStep, 1)
 	for _, text := range []string{workflow, withSim, yamlBlock(t, "campaigns.md", "Share the work")} {
 		out, err := lint(text)
 		require.NoError(t, err, out)
@@ -54,8 +59,8 @@ func TestWorkflowsPassActionlint(t *testing.T) {
 	require.Contains(t, out, `"test" is not defined`)
 }
 
-// smallestBudget is the shortest hunt that Senkei accepts on real nodes.
-const smallestBudget = 30 * time.Second
+// smallestBudget is about the shortest hunt that plays all required faults.
+const smallestBudget = time.Minute
 
 // A runner imitates a CI machine that has checked out the store of docs/extending/quorum.
 type runner struct {
@@ -65,6 +70,8 @@ type runner struct {
 	senkei    string // the source tree, which stands in for the reader's copy
 	env       map[string]string
 	budget    time.Duration // of the job's hunt
+	// isUnprivileged is set once the steps no longer run as root; see dropRoot.
+	isUnprivileged bool
 }
 
 // An outcome is the result of a job, as its CI server would see it.
@@ -74,12 +81,20 @@ type outcome struct {
 	artifacts      []string // paths in the workspace
 }
 
-// newRunner prepares the workspace. In a broken store, each node takes itself for a majority.
-// The folders that the jobs install to are links to bin, so that Senkei is linked only once.
-func newRunner(t *testing.T, bin string, broken bool) *runner {
+// A defect replaces the match of a pattern in a file of the store. The zero value is none.
+type defect struct{ file, pattern, replacement string }
+
+var (
+	noQuorum = defect{"store.yaml", `-peers=.*`, `-peers={{.Listen "peer"}}`} // each node takes itself for a majority
+	noSync   = defect{"copies.go", `all\.file\.Sync\(\)`, "error(nil)"}
+)
+
+// newRunner prepares the workspace. The folders that the jobs install to are links to bin, so that Senkei is linked only
+// once.
+func newRunner(t *testing.T, bin string, d defect) *runner {
 	root, err := filepath.Abs(repository)
 	require.NoError(t, err)
-	r := &runner{t: t, workspace: t.TempDir(), temp: t.TempDir(), senkei: root, budget: smallestBudget}
+	r := &runner{t: t, workspace: publicTempDir(t), temp: publicTempDir(t), senkei: root}
 	r.env = map[string]string{"PATH": os.Getenv("PATH")}
 	require.NoError(t, os.Symlink(bin, filepath.Join(r.temp, "bin")))
 	require.NoError(t, os.Symlink(bin, filepath.Join(r.workspace, ".senkei-bin")))
@@ -91,9 +106,9 @@ func newRunner(t *testing.T, bin string, broken bool) *runner {
 	for _, name := range []string{"main.go", "copies.go", "store.yaml"} {
 		files[name] = readFile(t, root, "docs/extending/quorum", name)
 	}
-	if broken {
-		peers := regexp.MustCompile(`-peers=.*`)
-		files["store.yaml"] = peers.ReplaceAllString(files["store.yaml"], `-peers={{.Listen "peer"}}`)
+	if d.file != "" {
+		require.Regexp(t, d.pattern, files[d.file])
+		files[d.file] = regexp.MustCompile(d.pattern).ReplaceAllString(files[d.file], d.replacement)
 	}
 	for name, text := range files {
 		require.NoError(t, os.WriteFile(filepath.Join(r.workspace, name), []byte(text), 0o644))
@@ -111,7 +126,11 @@ func (r *runner) setVariables(variables map[string]string) {
 
 // shell runs a script in the workspace, and reports whether it succeeded.
 func (r *runner) shell(script string) bool {
-	cmd := exec.Command("bash", "-e", "-o", "pipefail", "-c", script)
+	args := []string{"bash", "-e", "-o", "pipefail", "-c", fakeSudo + "\n" + script}
+	if r.isUnprivileged {
+		args = append(strings.Fields(becomeNobody), args...)
+	}
+	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Dir, cmd.Env = r.workspace, os.Environ()
 	for name, value := range r.env {
 		cmd.Env = append(cmd.Env, name+"="+value)
@@ -127,8 +146,8 @@ func (r *runner) github() outcome {
 		Env  map[string]string
 		Jobs map[string]struct {
 			Steps []struct {
-				If, Uses, Run string
-				With          struct{ Repository, Path string }
+				ID, If, Uses, Run string
+				With              struct{ Repository, Path string }
 			}
 		}
 	}
@@ -144,6 +163,9 @@ func (r *runner) github() outcome {
 		if o.failed && !strings.HasPrefix(step.If, "always()") {
 			continue
 		}
+		if step.ID == "test" {
+			r.dropRoot() // the builds before it need the caches of the user who runs the tests
+		}
 		switch {
 		case step.With.Repository != "":
 			require.NoError(r.t, os.Symlink(r.senkei, filepath.Join(r.workspace, step.With.Path)))
@@ -157,9 +179,9 @@ func (r *runner) github() outcome {
 			}
 		}
 	}
-	require.Contains(r.t, o.artifacts, "senkei-junit.xml")
+	require.True(r.t, r.shell(`test -z "$(find senkei-runs ! -user "$(id -u)")"`), "later steps must own the runs")
 	o.summary = readFile(r.t, r.env["GITHUB_STEP_SUMMARY"])
-	o.junit = readFile(r.t, r.workspace, "senkei-junit.xml")
+	o.junit = readFile(r.t, r.workspace, "senkei-runs/hunt.xml")
 	return o
 }
 
@@ -188,14 +210,23 @@ func (r *runner) gitlab() outcome {
 	r.setVariables(job.Variables)
 	r.env["CI_PROJECT_DIR"], r.env["SENKEI_REPOSITORY"] = r.workspace, r.senkei
 
-	o := outcome{failed: !r.shell(fakeGit + "\n" + strings.Join(job.Script, "\n"))}
+	// The hunt may not mount disks, as in a container that is not privileged.
+	script := strings.Join(job.Script, "\n")
+	if os.Geteuid() == 0 {
+		require.Contains(r.t, script, "\nsenkei hunt ")
+		script = strings.Replace(script, "\nsenkei hunt ", "\nchown 65534 senkei-runs\n"+becomeNobody+" senkei hunt ", 1)
+	}
+	o := outcome{failed: !r.shell(fakeGit + "\n" + script)}
 	require.True(r.t, r.shell(strings.Join(job.AfterScript, "\n")))
 	if !o.failed || job.Artifacts.When == "always" {
 		o.artifacts = job.Artifacts.Paths
 	}
 	require.Contains(r.t, o.artifacts, "senkei-summary.md")
 	o.summary = readFile(r.t, r.workspace, "senkei-summary.md")
-	o.junit = readFile(r.t, r.workspace, job.Artifacts.Reports.JUnit)
+	reports, err := filepath.Glob(filepath.Join(r.workspace, job.Artifacts.Reports.JUnit))
+	require.NoError(r.t, err)
+	require.Len(r.t, reports, 1)
+	o.junit = readFile(r.t, reports[0])
 	return o
 }
 
@@ -215,42 +246,55 @@ func TestJobsJudgeAStoreAndKeepTheReport(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("the jobs need a Unix shell")
 	}
-	for _, tool := range []string{"bash", "make"} {
+	tools := []string{"bash", "make"}
+	if os.Geteuid() == 0 {
+		tools = append(tools, "setpriv")
+	}
+	for _, tool := range tools {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("needs %s", tool)
 		}
 	}
-	bin := t.TempDir()
-	jobs := map[string]func(*runner) outcome{"GitHub": (*runner).github, "GitLab": (*runner).gitlab}
-	for server, job := range jobs {
-		t.Run(server+"/Correct", func(t *testing.T) {
-			r := newRunner(t, bin, false)
-			o := job(r)
+	bin := publicTempDir(t)
+	noPowerCuts := live.Offers(node.System{}, true)[cluster.CanCutPower]
 
-			// On a busy machine, so short a hunt may not reach its required faults. The job must then fail, and
-			// pass with more time, as its message advises.
-			for strings.Contains(o.junit, "needs about --budget") && r.budget < 8*smallestBudget {
-				require.True(t, o.failed)
-				require.Contains(t, o.junit, `failures="0" errors="1"`)
-				require.Contains(t, o.junit, "found no violation")
-				longer := 2 * r.budget
-				r = newRunner(t, bin, false)
-				r.budget = longer
-				o = job(r)
+	// play runs a job, and requires a report among its artifacts. On a busy machine, so short a hunt may not reach its
+	// required faults. The job must then fail, and come to a verdict with more time, as its message advises.
+	play := func(t *testing.T, job func(*runner) outcome, d defect) outcome {
+		for budget := smallestBudget; ; budget *= 2 {
+			r := newRunner(t, bin, d)
+			r.budget = budget
+			o := job(r)
+			if !strings.Contains(o.junit, "needs about --budget") || budget >= 4*smallestBudget {
+				require.NotEmpty(t, r.reports(o))
+				return o
 			}
-
-			require.False(t, o.failed)
-			require.Contains(t, o.junit, `failures="0" errors="0"`)
-			require.Regexp(t, `^\*\*Valid`, o.summary)
-			require.NotEmpty(t, r.reports(o))
-		})
-		t.Run(server+"/Broken", func(t *testing.T) {
-			r := newRunner(t, bin, true)
-			o := job(r)
 			require.True(t, o.failed)
-			require.Regexp(t, `^\*\*Invalid`, o.summary)
-			require.Contains(t, o.junit, `failures="1" errors="0"`)
-			require.NotEmpty(t, r.reports(o))
-		})
+			require.Contains(t, o.junit, `failures="0" errors="1"`)
+			require.Regexp(t, `^### senkei hunt came to no verdict\n`, o.summary)
+		}
 	}
+	requirePass := func(t *testing.T, o outcome, cutsPower bool) {
+		require.False(t, o.failed)
+		require.Contains(t, o.junit, `failures="0" errors="0"`)
+		require.Regexp(t, `^### senkei hunt passed\n\n\*\*VALID: played`, o.summary)
+		require.Contains(t, o.summary, "\nNot reached:\n")
+		require.Equal(t, !cutsPower, strings.Contains(o.summary, "Warning: a power cut is impossible here"), o.summary)
+	}
+	requireViolation := func(t *testing.T, o outcome) {
+		require.True(t, o.failed)
+		require.Regexp(t, `^### senkei hunt failed\n`, o.summary)
+		require.Contains(t, o.summary, "\nReproduce: senkei ")
+		require.Regexp(t, `failures="[1-9]" errors="0"`, o.junit)
+	}
+
+	t.Run("GitHub/Correct", func(t *testing.T) { requirePass(t, play(t, (*runner).github, defect{}), noPowerCuts == nil) })
+	t.Run("GitHub/NoSync", func(t *testing.T) {
+		if noPowerCuts != nil {
+			t.Skip(noPowerCuts)
+		}
+		requireViolation(t, play(t, (*runner).github, noSync))
+	})
+	t.Run("GitLab/Correct", func(t *testing.T) { requirePass(t, play(t, (*runner).gitlab, defect{}), false) })
+	t.Run("GitLab/NoQuorum", func(t *testing.T) { requireViolation(t, play(t, (*runner).gitlab, noQuorum)) })
 }
