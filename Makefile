@@ -141,7 +141,7 @@ test-toolchains: ## the simulation's suites on each other Go release that it sup
 
 STATICCHECK = -modfile=internal/dev/tools/go.mod staticcheck
 # The simulation's test programs, which ./... leaves out.
-SIMULATED   = $(if $(filter linux-amd64,$(shell go env GOOS)-$(shell go env GOARCH)),$(wildcard ./internal/virtual/*/testdata/*/))
+SIMULATED   = $(if $(filter linux-amd64 linux-arm64,$(shell go env GOOS)-$(shell go env GOARCH)),$(wildcard ./internal/virtual/*/testdata/*/))
 
 lint: export GOGC = 400
 lint: export GOMEMLIMIT = 4GiB

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -12,6 +11,7 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/virtual/overlay"
 )
 
 func readJSON[T any](t *testing.T, path string) (value T) {
@@ -83,8 +83,8 @@ func TestReleasedFailuresAreReplayed(t *testing.T) {
 	t.Setenv("SENKEI_SOURCE", source)
 	needsBuild := func(t *testing.T) {
 		testlevel.Slow(t, testlevel.Build)
-		if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
-			t.Skip("needs Linux on x86-64")
+		if err := overlay.CheckHost(); err != nil {
+			t.Skip(err)
 		}
 	}
 	for _, c := range []struct {

@@ -3,7 +3,6 @@ package storetest_test
 import (
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"senkei/harness/cluster/docker"
 	"senkei/harness/systems/declared"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/virtual/overlay"
 	"senkei/senkeitest/storetest"
 )
 
@@ -55,8 +55,8 @@ func TestADescriptionIsBuiltAndRunsWithoutCAS(t *testing.T) {
 
 func TestASimulatedPowerCutFindsAMissingSync(t *testing.T) {
 	testlevel.Slow(t, testlevel.Build)
-	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
-		t.Skip("needs Linux on x86-64")
+	if err := overlay.CheckHost(); err != nil {
+		t.Skip(err)
 	}
 	schedule := writeFile(t, "power.yaml", "[{at: 2s, for: 500ms, fault: power, targets: all}]")
 	flags := []string{

@@ -49,8 +49,11 @@ func run(staticcheck string) error {
 	if err := linkMissing(installed, root); err != nil {
 		return err
 	}
-	// The arguments of a system call are numbers, so the overlay cannot avoid converting them to pointers.
-	return errors.Join(lint(root, "go", "vet", "-unsafeptr=false"), lint(root, staticcheck, "-tests=false"))
+	for _, arch := range overlay.Architectures {
+		// The arguments of a system call are numbers, so the overlay cannot avoid converting them to pointers.
+		err = errors.Join(err, lint(root, arch, "go", "vet", "-unsafeptr=false"), lint(root, arch, staticcheck, "-tests=false"))
+	}
+	return err
 }
 
 // linkMissing gives the tree to a symbolic link for each file or directory that only the tree from has.
@@ -84,9 +87,9 @@ var (
 )
 
 // lint runs a linter. It returns its output as an error, apart from the findings in Go's own files.
-func lint(root, linter string, args ...string) error {
+func lint(root, arch, linter string, args ...string) error {
 	cmd := exec.Command(linter, append(args, "-tags=faketime", "runtime", "syscall")...)
-	cmd.Env = append(os.Environ(), "GOROOT="+root, "GOTOOLCHAIN=local", "GOOS=linux", "GOARCH=amd64")
+	cmd.Env = append(os.Environ(), "GOROOT="+root, "GOTOOLCHAIN=local", "GOOS=linux", "GOARCH="+arch)
 	output, err := cmd.CombinedOutput()
 	if len(output) == 0 {
 		return err
@@ -98,7 +101,7 @@ func lint(root, linter string, args ...string) error {
 		}
 	}
 	if ours.Len() > 0 {
-		return fmt.Errorf("%s, on internal/virtual/overlay/added:\n%s", filepath.Base(linter), &ours)
+		return fmt.Errorf("%s, on internal/virtual/overlay/added for %s:\n%s", filepath.Base(linter), arch, &ours)
 	}
 	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"runtime"
 
 	"senkei/harness"
 	"senkei/harness/cluster"
@@ -13,6 +12,7 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
 	"senkei/internal/virtual/job"
+	"senkei/internal/virtual/overlay"
 )
 
 // virtualRuntime stands for the runtime that simulates unchanged Go programs. That runtime lives in another process,
@@ -27,12 +27,7 @@ func (virtualRuntime) Start(context.Context, cluster.System, history.Object, []h
 	return nil, usage.Errorf("only senkei run, sim, hunt and system check simulate Go programs: choose --runtime local")
 }
 
-func virtualAvailable(context.Context) error {
-	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
-		return errors.New("the simulation of Go programs needs Linux on x86-64")
-	}
-	return nil
-}
+func virtualAvailable(context.Context) error { return overlay.CheckHost() }
 
 // CanSimulate reports whether this machine can simulate the Go programs of s.
 func CanSimulate(ctx context.Context, s systems.System) bool {

@@ -4,6 +4,10 @@
 // process runs until all its goroutines are blocked, or until a system call needs an answer, and hands back with
 // Port.Out filled.
 //
+// The two may run on different CPUs, and arm64 reorders plain loads and stores. So each side writes the port before it
+// changes Port.Turn atomically, and reads it only after it has seen the other's change, or a byte or the end of the pipe
+// IdleFD. No other field needs to be atomic.
+//
 // The overlay compiles this package into the standard library, below package runtime, so it may import only unsafe.
 package abi
 

@@ -1,6 +1,6 @@
-//go:build !linux || !amd64
+//go:build !linux || !(amd64 || arm64)
 
 package launch
 
-// busyFunction finds none, because only Linux on x86-64 can simulate Go programs.
+// busyFunction finds none, because this machine cannot simulate Go programs.
 func busyFunction(int) string { return "" }

@@ -17,6 +17,7 @@ import (
 // This file gets executables into the page cache in huge pages. Recent versions of Linux then also map them so, which
 // spares each start of a process hundreds of page faults.
 
+// hugePageBytes is the size of a huge page if pages have 4 KiB. With larger ones, the copy gains nothing and does no harm.
 const hugePageBytes = 2 << 20
 
 // rewriteInHugePages replaces a newly linked executable by a copy that is written one huge page at a time.

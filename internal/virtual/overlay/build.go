@@ -42,6 +42,7 @@ type Target struct {
 	Package string // a main package: an import path, or a directory relative to Dir
 	Tests   bool   // build the tests of Package, which may then be any package
 	Output  string
+	Arch    string // a GOARCH; empty for this machine's
 	Tags    []string
 	Flags   []string // further flags for go build
 	// Replace is an overlay of the caller's own. It maps absolute paths to the files that stand in for them.
@@ -56,6 +57,11 @@ func (t Target) name() string {
 	return t.Package
 }
 
+// platform returns the variables that make the go command build for the target.
+func (t Target) platform() []string {
+	return []string{"GOOS=linux", "GOARCH=" + cmp.Or(t.Arch, runtime.GOARCH)}
+}
+
 // Refusal says why a program cannot be simulated, and what to do about it.
 type Refusal struct{ Reason string }
 
@@ -63,11 +69,22 @@ func (r *Refusal) Error() string { return r.Reason }
 
 func refuse(format string, args ...any) error { return &Refusal{fmt.Sprintf(format, args...)} }
 
+// Architectures lists the values of GOARCH that the overlay supports.
+var Architectures = []string{"amd64", "arm64"}
+
+// CheckHost returns a *[Refusal] unless this machine can simulate Go programs.
+func CheckHost() error {
+	if runtime.GOOS != "linux" || !slices.Contains(Architectures, runtime.GOARCH) {
+		return refuse("simulating a Go program needs Linux on x86-64 or arm64, and this is %s/%s", runtime.GOOS, runtime.GOARCH)
+	}
+	return nil
+}
+
 // Build compiles t. The go command's cache makes a repeated build cheap. The error is a *[Refusal] if the machine, the
 // Go installation or the program's use of cgo stands in the way.
 func Build(ctx context.Context, t Target) error {
-	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
-		return refuse("simulating a Go program needs Linux on x86-64, and this is %s/%s", runtime.GOOS, runtime.GOARCH)
+	if err := CheckHost(); err != nil {
+		return err
 	}
 	executable, err := filepath.Abs(t.Output)
 	if err != nil {
@@ -92,7 +109,7 @@ func Build(ctx context.Context, t Target) error {
 		return nil
 	}
 	tags := gocmd.TagsVariable(ctx, t.Dir, strings.Join(t.Tags, ","))
-	cgo := gocmd.FindCgo(ctx, t.Dir, t.Package, err, "GOOS=linux", "GOARCH=amd64", tags)
+	cgo := gocmd.FindCgo(ctx, t.Dir, t.Package, err, append(t.platform(), tags)...)
 	if cgo != nil && !errors.Is(err, syscall.ENOSPC) {
 		return refuse("%s cannot be simulated: %v", t.name(), cgo)
 	}
@@ -106,7 +123,8 @@ func command(ctx context.Context, t Target, scratch string, verb ...string) (*ex
 	if err != nil {
 		return nil, err
 	}
-	cmd := goCommand(ctx, t.Dir, verb...)
+	cmd := gocmd.Command(ctx, t.Dir, verb...)
+	cmd.Env = append(cmd.Env, t.platform()...)
 	if installed.isDownloaded() {
 		link := filepath.Join(scratch, "goroot") // with -trimpath, the build cache does not depend on this path
 		if err := os.Symlink(installed.GOROOT, link); err != nil {
@@ -198,12 +216,6 @@ func writeOverlay(dir string, files, more map[string]string) (string, error) {
 	}
 	index := filepath.Join(dir, "overlay.json")
 	return index, os.WriteFile(index, text, 0o644)
-}
-
-func goCommand(ctx context.Context, dir string, args ...string) *exec.Cmd {
-	cmd := gocmd.Command(ctx, dir, args...)
-	cmd.Env = append(cmd.Env, "GOOS=linux", "GOARCH=amd64")
-	return cmd
 }
 
 // output runs a go command, and returns its standard output. The error includes its complaints.

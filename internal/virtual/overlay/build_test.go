@@ -3,7 +3,6 @@ package overlay
 import (
 	"os"
 	"path/filepath"
-	"runtime"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -21,9 +20,9 @@ func requireRefusal(t *testing.T, err error, reason string) {
 }
 
 func skipUnlessSupported(t *testing.T) {
-	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
-		requireRefusal(t, Build(t.Context(), Target{}), "needs Linux on x86-64")
-		t.Skip("the overlay needs Linux on x86-64")
+	if err := CheckHost(); err != nil {
+		requireRefusal(t, Build(t.Context(), Target{}), "needs Linux on x86-64 or arm64")
+		t.Skip(err)
 	}
 }
 

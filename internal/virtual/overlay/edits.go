@@ -156,10 +156,13 @@ var changes = []change{
 			"RawSyscall6(trap, a1, a2, a3, a4, a5, a6)"),
 		// Package syscall leaves the standard output to the runtime, which takes it for a log. That of a client program is none.
 		{"syscall/syscall_unix.go", "if faketime && (fd == 1 || fd == 2) {", "if fd == 1 && !simFiles[1].output || fd == 2 {"},
+		// The go command takes the files of one architecture, so the overlay is the same for all.
 		disable("syscall/zsyscall_linux_amd64.go", "func Getpid() (pid int)", "simPID"),
 		{"syscall/asm_linux_amd64.s", "TEXT ·rawSyscallNoError(SB),NOSPLIT,$0-48\n", "@\tJMP ·simSyscallNoError(SB)\n"},
 		{"syscall/asm_linux_amd64.s", "TEXT ·gettimeofday(SB),NOSPLIT,$0-16\n",
 			"@\tJMP ·simGettimeofday(SB)\nTEXT unusedGettimeofday<>(SB),NOSPLIT,$0-16\n"},
+		disable("syscall/zsyscall_linux_arm64.go", "func Getpid() (pid int)", "simPID"),
+		{"syscall/asm_linux_arm64.s", "TEXT ·rawSyscallNoError(SB),NOSPLIT,$0-48\n", "@\tJMP ·simSyscallNoError(SB)\n"},
 	}},
 	{"poller", "Goroutines wait for simulated sockets, and never for real descriptors.", []edit{
 		disable("runtime/netpoll.go", "func netpollGenericInit()", ""),

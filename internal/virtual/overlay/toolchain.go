@@ -24,7 +24,7 @@ type installation struct{ GOROOT, GOMODCACHE, GOVERSION, GOMOD string }
 
 func findGo(ctx context.Context, dir string) (installation, error) {
 	var found installation
-	text, err := output(goCommand(ctx, dir, "env", "-json", "GOROOT", "GOMODCACHE", "GOVERSION", "GOMOD"))
+	text, err := output(gocmd.Command(ctx, dir, "env", "-json", "GOROOT", "GOMODCACHE", "GOVERSION", "GOMOD"))
 	if errors.Is(err, gocmd.ErrNotInstalled) {
 		return found, refuse("simulating a Go program needs the go command, which is not in PATH; install %s", releases())
 	}

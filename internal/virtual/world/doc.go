@@ -1,5 +1,5 @@
 // Package world runs unchanged Go programs on simulated hosts, so that a seed repeats every byte that they exchange.
-// It needs Linux on x86-64, but neither root nor containers.
+// It needs Linux on x86-64 or arm64, but neither root nor containers.
 //
 // Each program is built by package overlay, and is a real process with real files. Its clock, its random numbers, the
 // order of its goroutines and its sockets are simulated. Computing takes no virtual time. Processes take turns,

@@ -51,13 +51,15 @@ var systemFiles = map[string]string{
 	"proc/self/limits": "Limit  Soft Limit  Hard Limit  Units\nMax address space  unlimited  unlimited  bytes\n" +
 		fmt.Sprintf("Max open files  %d  %[1]d  files\n", abi.OpenFilesMax),
 	"proc/self/mountinfo": "1 1 8:0 / / rw - ext4 /dev/sda rw\n",
-	"proc/self/stat": "1 (program) R 1 1 1 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 0 1073741824 16384" +
+	"proc/self/stat": fmt.Sprint("1 (program) R 1 1 1 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 0 1073741824 ", pagesIn(64<<20)) +
 		strings.Repeat(" 0", 28) + "\n",
-	"proc/self/statm":  "262144 16384 0 0 0 16384 0\n",
+	"proc/self/statm":  fmt.Sprintf("%d %d 0 0 0 %[2]d 0\n", pagesIn(1<<30), pagesIn(64<<20)),
 	"proc/self/status": "Name:\tprogram\nState:\tR (running)\nVmSize:\t1048576 kB\nVmRSS:\t65536 kB\nThreads:\t1\n",
 
 	"sys/devices/system/cpu/online": "0\n",
 }
+
+func pagesIn(bytes int) int { return bytes / os.Getpagesize() }
 
 func writeSystemFiles(dir string) error {
 	for _, name := range slices.Sorted(maps.Keys(systemFiles)) {

@@ -15,6 +15,8 @@ func readClock(clock int32) time.Duration {
 	return time.Duration(now.Nano())
 }
 
+func isNow(seconds int64) bool { return time.Since(time.Unix(seconds, 0)).Abs() < 2*time.Minute }
+
 // sleepFully repeats a sleep that a signal of Go's runtime has interrupted.
 func sleepFully(sleep func() error) error {
 	for {
@@ -26,13 +28,12 @@ func sleepFully(sleep func() error) error {
 
 func init() {
 	cases["all wall clocks agree"] = func() {
-		isNow := func(seconds int64) bool { return time.Since(time.Unix(seconds, 0)).Abs() < 2*time.Minute }
 		var viaSyscall syscall.Timeval
 		check(syscall.Gettimeofday(&viaSyscall))
 		var viaUnix unix.Timeval
 		check(unix.Gettimeofday(&viaUnix))
 		show("gettimeofday", isNow(viaSyscall.Sec), isNow(viaUnix.Sec))
-		show("time", isNow(int64(must(rawCall(unix.SYS_TIME)))))
+		show("time", isNow(int64(must(syscall.Time(nil)))))
 		show("clock_gettime", isNow(int64(readClock(unix.CLOCK_REALTIME).Seconds())))
 		show("resolution", unix.ClockGetres(unix.CLOCK_REALTIME, new(unix.Timespec)))
 		show("no such clock", unix.ClockGettime(99, new(unix.Timespec)))

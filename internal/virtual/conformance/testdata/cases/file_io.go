@@ -39,7 +39,7 @@ func init() {
 		show("readv", must(unix.Readv(fd, parts)), parts)
 		show("preadv", must(unix.Preadv(fd, parts, 12)), parts)
 		show("pread", must(unix.Pread(fd, parts[0], 0)), parts[0])
-		show("readahead", unix.Fadvise(fd, 0, 0, unix.FADV_WILLNEED))
+		show("readahead", unix.Fadvise(fd, 0, 0, unix.FADV_WILLNEED), errorOf(rawCall(unix.SYS_READAHEAD, fd, 0, 4)))
 	}
 	cases["the position follows every call"] = func() {
 		fd := openWith("file", "0123456789", unix.O_RDWR)
@@ -56,7 +56,7 @@ func init() {
 		show("file", quotedFile("file"))
 	}
 	cases["overwrites of whole pages"] = func() {
-		const page = 4096
+		const page = 4096 // of a B-tree, which may be smaller than the kernel's
 		fd := openWith("file", "", unix.O_RDWR)
 		mapped := must(unix.Mmap(fd, 0, page, unix.PROT_READ, unix.MAP_SHARED))
 		fill := byte('a')
@@ -151,7 +151,7 @@ func init() {
 		show("after close", unix.FcntlFlock(uintptr(other), unix.F_OFD_SETLK, &lock), unix.Flock(other, unix.LOCK_EX))
 	}
 	cases["mappings of a file"] = func() {
-		const page, readWrite = 4096, unix.PROT_READ | unix.PROT_WRITE
+		const readWrite = unix.PROT_READ | unix.PROT_WRITE
 		fd := openWith("file", "0123456789", unix.O_RDWR)
 		shared := must(unix.Mmap(fd, 0, 2*page, readWrite, unix.MAP_SHARED|unix.MAP_POPULATE))
 		show("read into it", must(unix.Pread(fd, shared[:2], 8)), quotedFile("file"))

@@ -25,8 +25,11 @@ import (
 )
 
 // cases holds the cases by name. Each starts in an empty working directory, and prints what it observes. Its output on
-// Linux must not depend on the machine, the user or the load.
+// Linux must not depend on the user or the load, nor on more of the machine than its architecture and page size.
 var cases = map[string]func(){}
+
+// page is the size of the kernel's pages.
+var page = os.Getpagesize()
 
 func main() {
 	log.SetFlags(0)

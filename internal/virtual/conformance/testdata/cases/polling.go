@@ -59,10 +59,9 @@ func init() {
 
 	cases["polling takes time"] = func() {
 		r, w := newPipe()
-		request := []unix.PollFd{{Fd: int32(r), Events: unix.POLLIN}}
 		start := time.Now()
-		n := uninterrupted(func() (int, error) { return rawCall(unix.SYS_POLL, unsafe.Pointer(&request[0]), 1, 20) })
-		show("timeout", n, time.Since(start) >= 20*time.Millisecond)
+		events := pollOne(r, unix.POLLIN, &unix.Timespec{Nsec: 20e6})
+		show("timeout", events, time.Since(start) >= 20*time.Millisecond)
 		time.AfterFunc(10*time.Millisecond, func() { check(sendText(w, "x")) })
 		for eventsOf(r) == 0 {
 		}
@@ -88,12 +87,12 @@ func init() {
 		show("in turn", nextEvent(poller, 0), nextEvent(poller, 0), nextEvent(poller, 0))
 		show("removed", control(unix.EPOLL_CTL_DEL, a, 0), unix.Close(b), nextEvent(poller, 0))
 
-		outer := must(rawCall(unix.SYS_EPOLL_CREATE, 1))
+		outer := must(unix.EpollCreate1(0))
 		check(unix.EpollCtl(outer, unix.EPOLL_CTL_ADD, poller, &unix.EpollEvent{Events: unix.EPOLLIN}))
 		show("loop", control(unix.EPOLL_CTL_ADD, outer, 0))
 		show("nested", control(unix.EPOLL_CTL_ADD, a, unix.EPOLLIN), nextEvent(outer, -1))
 		check(unix.Close(outer))
-		show("closed", errorOf(rawCall(unix.SYS_EPOLL_WAIT, outer, unsafe.Pointer(new(unix.EpollEvent)), 1)))
+		show("closed", errorOf(rawCall(unix.SYS_EPOLL_PWAIT, outer, unsafe.Pointer(new(unix.EpollEvent)), 1)))
 	}
 
 	cases["each write to a pipe is an edge"] = func() {
@@ -132,7 +131,7 @@ func init() {
 		show("full", add(fd, 1<<64-1), add(fd, 1<<64-2), add(fd, 1), eventsOf(fd))
 		show("mistakes", sendText(fd, "x"), unix.Listen(fd, 1))
 		show("semaphore", take(must(unix.Eventfd(2, unix.EFD_SEMAPHORE))))
-		blocking := must(rawCall(unix.SYS_EVENTFD, 0))
+		blocking := must(unix.Eventfd(0, 0))
 		time.AfterFunc(time.Millisecond, func() { check(add(blocking, 9)) })
 		show("blocking", take(blocking))
 	}
@@ -151,7 +150,7 @@ func init() {
 	}
 
 	cases["watching its own files"] = func() {
-		fmt.Println(errorOf(unix.InotifyAddWatch(must(rawCall(unix.SYS_INOTIFY_INIT)), ".", unix.IN_MODIFY)))
+		fmt.Println(errorOf(unix.InotifyAddWatch(must(unix.InotifyInit1(0)), ".", unix.IN_MODIFY)))
 	}
 }
 

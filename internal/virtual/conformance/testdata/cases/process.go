@@ -62,7 +62,7 @@ func init() {
 	cases["process IDs"] = func() {
 		show("all routes agree", unix.Getpid() == os.Getpid(), must(rawCall(unix.SYS_GETPID)) == os.Getpid())
 		show("on the parent too", unix.Getppid() == os.Getppid())
-		show("group", must(rawCall(unix.SYS_GETPGRP)) == must(unix.Getpgid(0)), errorOf(unix.Getpgid(unusedPID)))
+		show("group", must(unix.Getpgid(os.Getpid())) == must(unix.Getpgid(0)), errorOf(unix.Getpgid(unusedPID)))
 		show("session", errorOf(unix.Getsid(0)))
 		show("signal 0", unix.Kill(unix.Getpid(), 0), unix.Kill(unix.Getppid(), 0), unix.Kill(unusedPID, 0))
 		show("through package os", must(os.FindProcess(unusedPID)).Signal(syscall.Signal(0)))
@@ -143,8 +143,8 @@ func init() {
 	}
 
 	cases["results of raw calls"] = func() {
-		memory := must(unix.Mmap(-1, 0, 8192, unix.PROT_READ, unix.MAP_PRIVATE|unix.MAP_ANON))
-		_, second, errno := unix.Syscall6(unix.SYS_MREMAP, uintptr(unsafe.Pointer(&memory[0])), 8192, 4096, 0, 0, 0)
+		memory := must(unix.Mmap(-1, 0, 2*page, unix.PROT_READ, unix.MAP_PRIVATE|unix.MAP_ANON))
+		_, second, errno := unix.Syscall6(unix.SYS_MREMAP, uintptr(unsafe.Pointer(&memory[0])), uintptr(2*page), uintptr(page), 0, 0, 0)
 		show("success", second, errno)
 		first, second, errno := unix.Syscall(unix.SYS_CLOSE, 999, 0, 7)
 		show("failure", int(first), second, errno)
@@ -153,7 +153,7 @@ func init() {
 	}
 
 	cases["resident pages"] = func() {
-		memory := must(unix.Mmap(-1, 0, 4096, unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON))
+		memory := must(unix.Mmap(-1, 0, page, unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON))
 		memory[0] = 1
 		var pages [2]byte
 		must(rawCall(unix.SYS_MINCORE, unsafe.Pointer(&memory[0]), 1, unsafe.Pointer(&pages)))
@@ -166,6 +166,7 @@ func init() {
 		show("uname", unix.ByteSliceToString(name.Sysname[:]), unix.ByteSliceToString(name.Machine[:]))
 		var info unix.Sysinfo_t
 		check(unix.Sysinfo(&info))
+		show("page size", page)
 		show("sysinfo", info.Totalram > info.Freeram, info.Uptime > 0)
 		fields := func(path string) []string { return strings.Fields(string(must(os.ReadFile(path)))) }
 		for _, file := range []string{"meminfo", "cpuinfo", "stat", "version", "self/status", "self/limits", "net/dev"} {

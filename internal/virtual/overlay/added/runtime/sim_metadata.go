@@ -7,6 +7,7 @@ import "unsafe"
 // The allocator's metadata lies in chunks that are too small for huge pages. It would cost each process hundreds of page
 // faults, so this file cuts the chunks from huge pages.
 
+// simHugePageBytes is the size of a huge page if pages have 4 KiB. With larger ones, the chunks stay in ordinary pages.
 const simHugePageBytes = 2 << 20
 
 // simMetadata is the unused rest of the latest huge page.

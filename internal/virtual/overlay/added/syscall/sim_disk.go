@@ -14,7 +14,7 @@ import (
 
 const (
 	simSectorBytes = 512
-	simPageBytes   = 4096
+	simBlockBytes  = 4096 // of the simulated file system, whatever the size of the kernel's pages
 )
 
 var (

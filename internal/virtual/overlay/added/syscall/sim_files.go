@@ -135,7 +135,7 @@ func (t *simTrap) runOnFiles() (int, Errno) {
 		const ext4, blocks = 0xef53, 1 << 24
 		_, errno := t.real()
 		*(*Statfs_t)(t.pointer(1)) = Statfs_t{
-			Type: ext4, Bsize: 4096, Frsize: 4096, Namelen: 255,
+			Type: ext4, Bsize: simBlockBytes, Frsize: simBlockBytes, Namelen: 255,
 			Blocks: blocks, Bfree: blocks / 2, Bavail: blocks / 2, Files: blocks, Ffree: blocks / 2,
 		}
 		return 0, errno
@@ -236,9 +236,8 @@ func (t *simTrap) controlFile() (int, Errno) {
 		t.args[2] = t.args[2]&^simOwnFlags | O_NONBLOCK // see open
 	case F_GETFL:
 		const onlyAtOpen = O_CLOEXEC | O_CREAT | O_EXCL | O_NOCTTY | O_TRUNC
-		const largeFile = 0x8000 // the kernel's O_LARGEFILE
 		if known {
-			return int(*file.flags&^onlyAtOpen | largeFile), 0
+			return int(*file.flags&^onlyAtOpen | simLargeFile), 0
 		}
 	}
 	return t.real()

@@ -16,8 +16,6 @@ var simPID = abi.FirstPID
 // simParentPID is the ID of every node's parent, init, which ignores signals.
 const simParentPID = 1
 
-const sysGetcpu = 309
-
 // runOnMachine handles the calls that concern neither files nor sockets. It reports whether t was one of them.
 func (t *simTrap) runOnMachine() (n int, errno Errno, handled bool) {
 	switch t.number {
@@ -85,7 +83,7 @@ func (t *simTrap) runOnMachine() (n int, errno Errno, handled bool) {
 		copy(name[0][:], "Linux")
 		copy(name[1][:], simPort.Hostname[:])
 		copy(name[2][:], abi.KernelRelease)
-		copy(name[4][:], "x86_64")
+		copy(name[4][:], abi.Machine)
 		simStore(t, 0, name)
 	case SYS_MINCORE:
 		errno = t.findResidentPages()
@@ -197,8 +195,7 @@ func (t *simTrap) findResidentPages() Errno {
 	if _, errno := t.real(); errno != 0 {
 		return errno
 	}
-	pageSize := uintptr(Getpagesize())
-	pages := unsafe.Slice((*byte)(t.pointer(2)), (t.args[1]+pageSize-1)/pageSize)
+	pages := unsafe.Slice((*byte)(t.pointer(2)), simPageEnd(t.args[1])/simPageBytes)
 	for i := range pages {
 		pages[i] = 1
 	}
@@ -257,17 +254,6 @@ func (t *simTrap) sleep() Errno {
 	runtime.SimSleep(duration)
 	return 0
 }
-
-const (
-	sysNameToHandleAt        = 303
-	sysSeccomp               = 317
-	sysMemfdCreate           = 319
-	sysBpf                   = 321
-	sysUserfaultfd           = 323
-	sysMembarrier            = 324
-	sysIoUringSetup          = 425
-	sysLandlockCreateRuleset = 444
-)
 
 // simMissingFeature returns the error of a call on a Linux that was built without the call's feature, or 0 if the
 // feature is not optional. A portable program expects these errors. Any other call must be refused instead, or the

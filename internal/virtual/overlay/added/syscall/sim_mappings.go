@@ -34,6 +34,9 @@ const (
 	simDirtyPagesMax = 8192
 )
 
+// simPageBytes is the size of the real kernel's pages, which is up to abi.ChunkMax on arm64.
+var simPageBytes = uintptr(Getpagesize())
+
 func simPageEnd(address uintptr) uintptr { return (address + simPageBytes - 1) &^ (simPageBytes - 1) }
 
 func simMappingAt(address uintptr) *simMapping {
@@ -80,7 +83,7 @@ func simUnprotect(page uintptr) bool {
 	}
 	offset := m.offsetOf(page)
 	if size := simSizeOf(m.fd); offset < size { // otherwise the store raises SIGBUS
-		length := min(simPageBytes, size-offset)
+		length := min(int64(simPageBytes), size-offset)
 		old := unsafe.Slice((*byte)(unsafe.Add(nil, page)), length)
 		simPost(abi.Message{Op: abi.DiskStored, FD: int32(m.fd), Args: [3]int64{offset, length, size}}, old)
 	}

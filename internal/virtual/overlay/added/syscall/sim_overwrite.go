@@ -11,6 +11,8 @@ import (
 
 // A B-tree overwrites the same few pages at each commit. This file copies such writes into a hidden shared mapping of the
 // file, which has the same effect as pwrite and needs no system call.
+//
+// A page here is a block of the file system. The mapping begins at offset 0, so the kernel's pages may be larger.
 
 // simCachedPages is how many pages at the start of a file can be overwritten through a mapping.
 const simCachedPages = 1 << 14
@@ -26,9 +28,9 @@ var simPageCaches []*simPageCache
 
 // simWholePages returns the pages that a write fills. ok is false if it fills a part of one, or ends beyond the cache.
 func simWholePages(offset, length int64) (first, end int64, ok bool) {
-	first = offset / simPageBytes
-	end = first + length/simPageBytes
-	return first, end, offset%simPageBytes == 0 && length%simPageBytes == 0 && end <= simCachedPages
+	first = offset / simBlockBytes
+	end = first + length/simBlockBytes
+	return first, end, offset%simBlockBytes == 0 && length%simBlockBytes == 0 && end <= simCachedPages
 }
 
 // simCachePages notes that the kernel has written the given bytes through fd.
@@ -64,7 +66,7 @@ func simCachedBytes(fd uintptr, offset, length int64) []byte {
 		}
 	}
 	if c.memory == nil {
-		const size = simCachedPages * simPageBytes
+		const size = simCachedPages * simBlockBytes
 		address, _, errno := linux.Syscall6(SYS_MMAP, 0, size, PROT_READ|PROT_WRITE, MAP_SHARED, fd, 0)
 		if errno != 0 {
 			return nil

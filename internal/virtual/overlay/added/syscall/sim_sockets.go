@@ -56,10 +56,7 @@ var (
 	simNextSocket  int32 = abi.FirstSocket
 )
 
-const (
-	simSocketFlags = SOCK_NONBLOCK | SOCK_CLOEXEC
-	simSendmmsg    = 307
-)
+const simSocketFlags = SOCK_NONBLOCK | SOCK_CLOEXEC
 
 func (s *simSocket) isTCP() bool { return s.family == AF_INET && s.kind == SOCK_STREAM }
 
@@ -306,7 +303,7 @@ func (d *simSocketDescriptor) run(t *simTrap) (int, Errno) {
 func simIsSocketCall(number uintptr) bool {
 	switch number {
 	case SYS_BIND, SYS_CONNECT, SYS_LISTEN, SYS_ACCEPT, SYS_ACCEPT4, SYS_SHUTDOWN, SYS_GETSOCKNAME, SYS_GETPEERNAME,
-		SYS_GETSOCKOPT, SYS_SETSOCKOPT, SYS_SENDTO, SYS_RECVFROM, SYS_SENDMSG, SYS_RECVMSG, simSendmmsg, SYS_RECVMMSG:
+		SYS_GETSOCKOPT, SYS_SETSOCKOPT, SYS_SENDTO, SYS_RECVFROM, SYS_SENDMSG, SYS_RECVMSG, sysSendmmsg, SYS_RECVMMSG:
 		return true
 	}
 	return false
@@ -358,7 +355,7 @@ func (s *simSocket) runSocketCall(t *simTrap) (int, Errno) {
 		return s.sendMessage((*Msghdr)(t.pointer(1)), int(t.args[2]))
 	case SYS_RECVMSG:
 		return s.receiveMessage((*Msghdr)(t.pointer(1)), int(t.args[2]))
-	case simSendmmsg, SYS_RECVMMSG:
+	case sysSendmmsg, SYS_RECVMMSG:
 		return s.transferMessages(t)
 	}
 	return t.refuse()

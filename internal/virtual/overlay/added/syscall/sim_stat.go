@@ -82,9 +82,9 @@ func (t *simTrap) stat(i int) (int, Errno) {
 	stat.Mtim = NsecToTimespec(times.modified)
 	stat.Ctim = stat.Mtim
 	if stat.Mode&S_IFMT == S_IFDIR {
-		stat.Size = simPageBytes
+		stat.Size = simBlockBytes
 	}
-	stat.Blksize = simPageBytes
+	stat.Blksize = simBlockBytes
 	stat.Blocks = (stat.Size + simSectorBytes - 1) / simSectorBytes
 	return 0, 0
 }

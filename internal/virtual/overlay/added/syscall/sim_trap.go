@@ -25,14 +25,15 @@ type simTrap struct {
 func simSyscall(number, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2 uintptr, err Errno) {
 	t := simTrap{number: number, args: [6]uintptr{a1, a2, a3, a4, a5, a6}}
 	t.lo, t.hi = runtime.SimStack()
+	second := t.args[simSecondResult] // run may change the arguments
 	n, err := t.run()
 	if err != 0 {
 		return ^uintptr(0), 0, err
 	}
-	return uintptr(n), a3, 0 // the second result is the third argument's register, which the kernel preserves
+	return uintptr(n), second, 0
 }
 
-// The next four functions stand in for assembly that would enter the kernel or the vDSO directly.
+// The next three functions stand in for assembly that would enter the kernel directly.
 
 //go:nosplit
 func simSyscallNoError(number, a1, a2, a3 uintptr) (r1, r2 uintptr) {
@@ -50,12 +51,6 @@ func simUnixSyscallNoError(number, a1, a2, a3 uintptr) (r1, r2 uintptr) {
 //go:linkname simUnixRawSyscallNoError golang.org/x/sys/unix.RawSyscallNoError
 func simUnixRawSyscallNoError(number, a1, a2, a3 uintptr) (r1, r2 uintptr) {
 	return simSyscallNoError(number, a1, a2, a3)
-}
-
-//lint:ignore U1000 assembly jumps here
-func simGettimeofday(now *Timeval) Errno {
-	_, _, errno := RawSyscall(SYS_GETTIMEOFDAY, uintptr(unsafe.Pointer(now)), 0, 0)
-	return errno
 }
 
 //go:nosplit
@@ -105,10 +100,14 @@ func (t *simTrap) refuse() (int, Errno) {
 	return 0, simRefuse("the system call " + abi.SyscallNames[t.number])
 }
 
+// Newer system calls have the same number on every architecture.
 const (
-	sysSyncfs, sysRenameat2, sysGetrandom, sysCopyFileRange = 306, 316, 318, 326
-	sysStatx, sysPidfdOpen, sysOpenat2, sysFaccessat2       = 332, 434, 437, 439
-	sysFchmodat2                                            = 452
+	sysIoUringSetup          = 425
+	sysPidfdOpen             = 434
+	sysOpenat2               = 437
+	sysFaccessat2            = 439
+	sysLandlockCreateRuleset = 444
+	sysFchmodat2             = 452
 )
 
 func (t *simTrap) run() (int, Errno) {

@@ -71,5 +71,5 @@ func simAnonymousBytes() int64 {
 	shared, _, _ := stringslite.Cut(rest, " ")
 	residentPages, _ := strconv.ParseInt(resident, 10, 64)
 	sharedPages, _ := strconv.ParseInt(shared, 10, 64)
-	return (residentPages - sharedPages) * int64(Getpagesize())
+	return (residentPages - sharedPages) * int64(simPageBytes)
 }

@@ -17,7 +17,8 @@ import (
 	"senkei/harness/cluster"
 )
 
-const page = 4096
+// page is the size of the kernel's pages.
+var page = os.Getpagesize()
 
 func mapShared(file *os.File, length int) []byte {
 	return must(unix.Mmap(int(file.Fd()), 0, length, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED))
@@ -48,7 +49,7 @@ func init() {
 		file := save("moved", "old")
 		memory = mapShared(file, 2*page)
 		copy(memory, "new")
-		check(file.Truncate(100 * page))
+		check(file.Truncate(int64(100 * page)))
 		check(file.Close())
 		memory = must(unix.Mremap(memory, 100*page, unix.MREMAP_MAYMOVE))
 		copy(memory[99*page:], "far")
@@ -186,7 +187,7 @@ func writeAtRandom() (synced string) {
 	for range 40 {
 		fd := int(writers[rand.IntN(len(writers))].Fd())
 		size := must(file.Stat()).Size()
-		at := rand.Int64N(size + page)
+		at := rand.Int64N(size + int64(page))
 		data := bytes.Repeat([]byte{byte(rand.Int())}, 1+rand.IntN(1<<rand.IntN(19)))
 		switch rand.IntN(13) {
 		case 0:
@@ -212,7 +213,7 @@ func writeAtRandom() (synced string) {
 			check(unix.Msync(memory, unix.MS_SYNC))
 			synced = checksum("file")
 		default: // as a B-tree does
-			must(file.WriteAt(bytes.Repeat(data[:1], page), rand.Int64N(2)*page))
+			must(file.WriteAt(bytes.Repeat(data[:1], page), rand.Int64N(2)*int64(page)))
 		}
 	}
 	return synced

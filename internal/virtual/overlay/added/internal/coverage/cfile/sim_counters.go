@@ -21,11 +21,11 @@ var simExchange func()
 //
 // Package senkei/internal/virtual/coverage reads the files. If anything fails here, the program runs without them.
 func simShareCounters() {
-	const pageBytes = 4096
 	sections := getCovCounterList()
 	if _, isNode := syscall.Getenv(abi.SeedVariable); !isNode || len(sections) != 1 {
 		return
 	}
+	pageBytes := uintptr(syscall.Getpagesize())
 	first := uintptr(unsafe.Pointer(sections[0].Counters))
 	end := first + 4*uintptr(sections[0].Len)
 	start := first &^ (pageBytes - 1)

@@ -1,3 +1,5 @@
+//go:build amd64 || arm64
+
 package launch
 
 import (
@@ -118,8 +120,8 @@ func sampleStack(thread int) (addresses []uint64) {
 	}
 
 	// Go keeps frame pointers: each points to the previous one, which the return address follows.
-	addresses = append(addresses, registers.Rip)
-	for frame := registers.Rbp; frame != 0 && len(addresses) < sampleFramesMax; {
+	addresses = append(addresses, registers.PC())
+	for frame := framePointer(&registers); frame != 0 && len(addresses) < sampleFramesMax; {
 		var words [16]byte
 		if _, err := unix.PtracePeekData(thread, uintptr(frame), words[:]); err != nil {
 			break

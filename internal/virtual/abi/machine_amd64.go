@@ -1,5 +1,8 @@
 package abi
 
+// Machine is the name of the architecture in uname.
+const Machine = "x86_64"
+
 // SyscallNames holds the names of the system calls of Linux on x86-64, by number. Unused numbers have none.
 var SyscallNames = [...]string{
 	0: "read", "write", "open", "close", "stat", "fstat", "lstat", "poll", "lseek", "mmap", "mprotect", "munmap",
