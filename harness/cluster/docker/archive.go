@@ -8,7 +8,6 @@ import (
 	"debug/elf"
 	"encoding/hex"
 	"encoding/json"
-	"fmt"
 	"io"
 	"path"
 	"runtime"
@@ -16,6 +15,8 @@ import (
 	"time"
 
 	"github.com/docker/docker/client"
+
+	"senkei/internal/base/dockerapi"
 )
 
 // This file makes images from local files, without a Dockerfile or a builder. It sends the daemon an archive
@@ -45,7 +46,7 @@ type imageConfig struct {
 func loadImage(ctx context.Context, cli *client.Client, r recipe, files archiveDigest, ref string) error {
 	config := imageConfig{Created: time.Now().UTC(), Architecture: architecture(r.files[r.entry]), OS: "linux"}
 	config.Config.Entrypoint, config.Config.Env = []string{r.entry}, r.env
-	config.Config.Labels = map[string]string{imageLabel: ref}
+	config.Config.Labels = map[string]string{dockerapi.ImageLabel: ref}
 	config.RootFS.Type = "layers"
 	config.RootFS.DiffIDs = []string{"sha256:" + hex.EncodeToString(files.hash)}
 	configText, err := json.Marshal(config)
@@ -60,7 +61,7 @@ func loadImage(ctx context.Context, cli *client.Client, r recipe, files archiveD
 	if err != nil {
 		return err
 	}
-	return streamToDaemon(func(w io.Writer) error {
+	return dockerapi.Stream(func(w io.Writer) error {
 		tw := tar.NewWriter(w)
 		for name, text := range map[string][]byte{"manifest.json": manifest, configName: configText} {
 			if err := writeEntry(tw, &tar.Header{Name: name, Mode: 0o644}, text); err != nil {
@@ -102,48 +103,4 @@ func parentDirs(files []string) []string {
 	}
 	slices.Sort(folders)
 	return slices.Compact(folders)
-}
-
-// streamToDaemon sends a request with a streamed body to the daemon, and returns any error that the daemon
-// reports.
-//
-// The write callback produces the body. The ask callback sends the request with that body, and returns
-// the response's body. The two run concurrently, connected by a pipe.
-func streamToDaemon(write func(io.Writer) error, ask func(body io.Reader) (io.ReadCloser, error)) error {
-	body, w := io.Pipe()
-	sent := make(chan struct{})
-	go func() {
-		defer close(sent)
-		w.CloseWithError(write(w))
-	}()
-	// Unblock the writer if the daemon has stopped reading.
-	defer func() { body.Close(); <-sent }()
-	answer, err := ask(body)
-	if err != nil {
-		return err
-	}
-	defer answer.Close()
-	return firstStreamError(answer)
-}
-
-// firstStreamError reads the daemon's JSON progress stream and returns the first error in it. The daemon
-// reports such errors in the body of a 200 response.
-func firstStreamError(answer io.Reader) error {
-	for lines := json.NewDecoder(answer); ; {
-		var line struct {
-			Error  string                    `json:"error"` // newer daemons leave this empty, and send only errorDetail
-			Detail *struct{ Message string } `json:"errorDetail"`
-		}
-		err := lines.Decode(&line)
-		switch {
-		case err == io.EOF:
-			return nil
-		case err != nil:
-			return fmt.Errorf("read the daemon's answer: %w", err)
-		case line.Detail != nil:
-			return fmt.Errorf("%s", cmp.Or(line.Detail.Message, line.Error, "the daemon gave no reason"))
-		case line.Error != "":
-			return fmt.Errorf("%s", line.Error)
-		}
-	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/golden"
+	"senkei/internal/base/dockerapi"
 )
 
 // home gives the test an empty home directory with no daemon configured, and returns its path.
@@ -125,22 +126,9 @@ func TestSSHHostIsRejectedWithWorkaround(t *testing.T) {
 	golden.Says(t, Available(t.Context()))
 }
 
-func TestFallbackSocket(t *testing.T) {
-	home := home(t)
-	missing := "unix://" + filepath.Join(home, "missing")
-	run := filepath.Join(home, "run")
-	require.NoError(t, os.MkdirAll(filepath.Join(home, ".docker", "run", "docker.sock"), 0o700)) // no socket
-	podman := listen(t, run, "podman/podman.sock", fakeDaemon("linux"))
-	require.Equal(t, podman, fallbackSocket(missing, home, run))
-	rootless := listen(t, run, "docker.sock", fakeDaemon("linux"))
-	require.Equal(t, rootless, fallbackSocket(missing, home, run))
-	require.Empty(t, fallbackSocket(podman, home, run), "the usual socket exists")
-	require.Empty(t, fallbackSocket("npipe:////./pipe/docker_engine", home, run))
-}
-
 func TestPermissionErrorSuggestsFix(t *testing.T) {
 	refused := &net.OpError{Op: "dial", Err: os.NewSyscallError("connect", fs.ErrPermission)}
-	golden.Says(t, explainDaemonError(refused))
+	golden.Says(t, dockerapi.ExplainError(refused))
 }
 
 func TestDisksAreNotOfferedWhereTheDaemonDoesNotSeeThem(t *testing.T) {
@@ -157,7 +145,7 @@ func TestDisksAreNotOfferedWhereTheDaemonDoesNotSeeThem(t *testing.T) {
 				}
 				fmt.Fprintf(w, `{"Name":"v","Mountpoint":%q}`, mountpoint)
 			})))
-		err := withDaemon(t.Context(), checkSharesFiles)
+		err := dockerapi.WithDaemon(t.Context(), checkSharesFiles)
 		if want == "" {
 			require.NoError(t, err)
 		} else {

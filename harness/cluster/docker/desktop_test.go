@@ -20,7 +20,3 @@ func TestTLSVerifyAloneUsesTheDefaultCertificates(t *testing.T) {
 	put(t, string(ca), home, ".docker", "ca.pem")
 	require.NoError(t, Available(t.Context()))
 }
-
-func TestAnErrorDetailFailsAnImageLoad(t *testing.T) {
-	require.EqualError(t, firstStreamError(strings.NewReader(`{"errorDetail":{"message":"disk full"}}`)), "disk full")
-}

@@ -27,6 +27,7 @@ import (
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"
 	"senkei/history"
+	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/userimage"
 	"senkei/internal/dev/testlevel"
 )
@@ -69,7 +70,7 @@ func newRuns(t testing.TB) *runs {
 	if err := Available(t.Context()); err != nil {
 		t.Skipf("needs Docker: %v", err)
 	}
-	cli, err := connect()
+	cli, err := dockerapi.Connect()
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, cli.Close()) })
 	agent, err := agentBinary()
@@ -90,10 +91,10 @@ func (r *runs) options() Options {
 func (r *runs) leftovers(t testing.TB) []string {
 	t.Helper()
 	ctx := context.Background()
-	f := filters.NewArgs(filters.Arg("label", ownerLabel))
+	f := filters.NewArgs(filters.Arg("label", dockerapi.OwnerLabel))
 	var found []string
 	keep := func(kind, name string, labels map[string]string) {
-		if strings.HasPrefix(labels[runLabel], r.prefix) {
+		if strings.HasPrefix(labels[dockerapi.RunLabel], r.prefix) {
 			found = append(found, kind+" "+name)
 		}
 	}
@@ -140,7 +141,7 @@ func TestTwoNodes(t *testing.T) {
 	})
 	t.Run("publish no port but those of the store", func(t *testing.T) {
 		containers, err := r.cli.ContainerList(t.Context(), container.ListOptions{
-			Filters: filters.NewArgs(filters.Arg("label", runLabel+"="+opts.Run)),
+			Filters: filters.NewArgs(filters.Arg("label", dockerapi.RunLabel+"="+opts.Run)),
 		})
 		require.NoError(t, err)
 		var published []int
@@ -312,9 +313,9 @@ func (r *runs) orphan(t *testing.T, like *Cluster, owner string) string {
 	t.Helper()
 	ctx := context.Background()
 	name := fmt.Sprintf("senkei-%s-orphan", r.options().Run)
-	labels := map[string]string{runLabel: r.prefix}
+	labels := map[string]string{dockerapi.RunLabel: r.prefix}
 	if owner != "" {
-		labels[ownerLabel] = owner
+		labels[dockerapi.OwnerLabel] = owner
 	}
 	_, err := r.cli.VolumeCreate(ctx, volume.CreateOptions{Name: name, Labels: labels})
 	require.NoError(t, err)

@@ -23,6 +23,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/internal/errmark"
+	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/userimage"
 	"senkei/internal/compose/services"
 )
@@ -102,7 +103,7 @@ func (c *Cluster) ensureImage(ctx context.Context, r recipe, progress func(strin
 	if err != nil {
 		return "", fmt.Errorf("image %s: %w", r.name, err)
 	}
-	r.name = scopedImageName(r.name)
+	r.name = dockerapi.ScopedImageName(r.name)
 	ref := r.name + ":" + r.tag(files)
 	for try := 1; ; try++ {
 		made, err := makeImage(ctx, c.cli, r, files, ref, progress)
@@ -117,7 +118,7 @@ func (c *Cluster) ensureImage(ctx context.Context, r recipe, progress func(strin
 			return "", fmt.Errorf("pin image %s: %w", ref, err)
 		}
 		if made {
-			if err := dropOldImages(ctx, c.cli, r.name, ref); err != nil {
+			if err := dockerapi.DropOldImages(ctx, c.cli, r.name, ref); err != nil {
 				return "", fmt.Errorf("remove old images %s: %w", r.name, err)
 			}
 		}
@@ -188,10 +189,10 @@ func (r recipe) tag(files archiveDigest) string {
 // buildImage builds the recipe's Dockerfile with the daemon's classic builder, which lacks
 // BuildKit's features.
 func buildImage(ctx context.Context, cli *client.Client, r recipe, ref string) error {
-	err := streamToDaemon(r.writeFiles, func(context io.Reader) (io.ReadCloser, error) {
+	err := dockerapi.Stream(r.writeFiles, func(context io.Reader) (io.ReadCloser, error) {
 		answer, err := cli.ImageBuild(ctx, context, build.ImageBuildOptions{
 			Tags:        []string{ref},
-			Labels:      map[string]string{imageLabel: ref},
+			Labels:      map[string]string{dockerapi.ImageLabel: ref},
 			Dockerfile:  r.dockerfile,
 			Target:      r.target,
 			BuildArgs:   r.args,

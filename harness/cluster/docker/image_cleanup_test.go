@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/testscope"
 )
 
@@ -32,7 +33,7 @@ func TestACachedImageThatARunIsAboutToUseIsNotRemoved(t *testing.T) {
 	r := newRuns(t)
 	testscope.Enter(t)
 	var ids []string
-	for i := range maxOldImages + 1 {
+	for i := range dockerapi.MaxOldImages + 1 {
 		id, end := r.imageFor(t, fmt.Sprint(i))
 		end()
 		cached, _ := r.imageFor(t, fmt.Sprint(i))
@@ -43,17 +44,4 @@ func TestACachedImageThatARunIsAboutToUseIsNotRemoved(t *testing.T) {
 	for _, id := range ids {
 		require.Equal(t, id, ImageID(t.Context(), id))
 	}
-}
-
-func TestOnlyTheDeveloperRemovesTheImagesOfEndedTests(t *testing.T) {
-	const tag = ":0123456789ab"
-	const ofEnded = testImagePrefix + "2000000000-1/packed" + tag // no system has such a PID
-	ofRunning := scopedImageName(packedImage) + tag
-	require.False(t, isTestLeftover(ofEnded))
-	require.False(t, isTestLeftover(ofRunning))
-
-	t.Setenv(testscope.Variable, "")
-	require.True(t, isTestLeftover(ofEnded))
-	require.False(t, isTestLeftover(ofRunning))
-	require.False(t, isTestLeftover(packedImage+tag))
 }

@@ -9,36 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/docker/docker/api/types/image"
 	"github.com/stretchr/testify/require"
 
 	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/history"
 )
-
-func TestOnlyOldOwnImagesAreStale(t *testing.T) {
-	built := func(i int) image.Summary {
-		tag := fmt.Sprintf("senkei/node:%012x", i)
-		return image.Summary{Created: int64(i), RepoTags: []string{tag}, Labels: map[string]string{imageLabel: tag}}
-	}
-	var images []image.Summary
-	for i := range 8 {
-		images = append(images, built(i))
-	}
-	images = append(images, image.Summary{
-		Created:  -1,
-		RepoTags: []string{"senkei/node:latest", "senkei/node:0123456789ab"},
-		Labels:   built(0).Labels,
-	}, image.Summary{Created: -2, RepoTags: []string{"senkei/node:ba9876543210"}})
-	require.ElementsMatch(t, []string{"senkei/node:000000000000", "senkei/node:000000000001"},
-		staleImages(images, "senkei/node:000000000007"))
-	// A rebuilt image may be the oldest of all.
-	require.ElementsMatch(t, []string{"senkei/node:000000000001", "senkei/node:000000000002"},
-		staleImages(images, "senkei/node:000000000000"))
-	require.Empty(t, staleImages(images[:maxOldImages], "senkei/node:000000000000"))
-	require.Empty(t, staleImages(nil, "senkei/node:000000000000"))
-}
 
 func TestOnlyExecutablesArePacked(t *testing.T) {
 	script := filepath.Join(t.TempDir(), "script")

@@ -19,6 +19,7 @@ import (
 	"senkei/harness/cluster/owner"
 	"senkei/harness/cluster/vdso"
 	"senkei/history"
+	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/testscope"
 	"senkei/internal/dev/testlevel"
 )
@@ -64,7 +65,7 @@ func TestHealLeavesTheRunsOfOtherMachinesThatShareTheDaemon(t *testing.T) {
 		fmt.Sprintf("%d:1", os.Getpid()), // as version 0ade458 wrote it
 		"12@0b5e8ba2-0000-4000-8000-000000000000.4026531836:77",
 	} {
-		daemon.labels = map[string]string{runLabel: "theirs", ownerLabel: far}
+		daemon.labels = map[string]string{dockerapi.RunLabel: "theirs", dockerapi.OwnerLabel: far}
 		judge := &owner.Judge{Scope: func(string) bool { return true }}
 		removed, err := Heal(t.Context(), judge, func(line string) { t.Error(line) })
 		require.NoError(t, err)
@@ -73,7 +74,7 @@ func TestHealLeavesTheRunsOfOtherMachinesThatShareTheDaemon(t *testing.T) {
 		require.Len(t, judge.Spared(), 1)
 		golden.Says(t, fmt.Sprint("case ", i, ": ", judge.Spared()[0].Why))
 	}
-	daemon.labels[ownerLabel] = deadOwner()
+	daemon.labels[dockerapi.OwnerLabel] = deadOwner()
 	removed, err := Heal(t.Context(), &owner.Judge{Scope: func(string) bool { return true }}, func(string) {})
 	require.NoError(t, err)
 	require.Equal(t, 3, removed)
@@ -86,7 +87,7 @@ func TestRemoteContainerHasNoLocalProcesses(t *testing.T) {
 	sys := clustertest.System(t) // before the home changes, and Go's build cache with it
 	folder := home(t)
 	t.Setenv("DOCKER_HOST", listen(t, folder, "daemon", &sharedDaemon{pid: os.Getpid()}))
-	cli, err := connect()
+	cli, err := dockerapi.Connect()
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = cli.Close() })
 	c := newCluster(cli, sys, history.OnRegister, Options{Run: "far"}, []history.NodeID{"n1"})

@@ -16,6 +16,7 @@ import (
 
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"
+	"senkei/internal/base/dockerapi"
 )
 
 // Heal is the Docker part of the cleanup command, "senkei heal". It removes the containers, networks and volumes
@@ -24,13 +25,15 @@ import (
 // Heal logs each removal, and returns the number of resources removed. It ignores resources that lack Senkei's
 // owner label, such as containers that the user started from a compose file.
 func Heal(ctx context.Context, judge *owner.Judge, log func(string)) (int, error) {
-	cli, err := connect()
+	cli, err := dockerapi.Connect()
 	if err != nil {
 		return 0, err
 	}
 	defer cli.Close()
-	orphaned := func(labels map[string]string) bool { return judge.Condemns(labels[runLabel], labels[ownerLabel]) }
-	return remove(ctx, cli, map[string]string{ownerLabel: ""}, orphaned, log)
+	orphaned := func(labels map[string]string) bool {
+		return judge.Condemns(labels[dockerapi.RunLabel], labels[dockerapi.OwnerLabel])
+	}
+	return remove(ctx, cli, map[string]string{dockerapi.OwnerLabel: ""}, orphaned, log)
 }
 
 // remove removes the resources that carry all the given labels and that the selected callback accepts. A

@@ -13,6 +13,7 @@ import (
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"
 	"senkei/history"
+	"senkei/internal/base/dockerapi"
 )
 
 // Options configures a Runtime.
@@ -48,7 +49,7 @@ func New(opts Options) *Runtime {
 	return &Runtime{
 		opts: opts,
 		checkVisibility: sync.OnceValue(func() error {
-			return withDaemon(context.Background(), checkProcessVisibility)
+			return dockerapi.WithDaemon(context.Background(), checkProcessVisibility)
 		}),
 	}
 }
@@ -92,7 +93,7 @@ func (r *Runtime) Start(
 	if err := r.Offers(sys).Lacks(); err != nil {
 		return nil, err
 	}
-	cli, err := connect()
+	cli, err := dockerapi.Connect()
 	if err != nil {
 		return nil, err
 	}

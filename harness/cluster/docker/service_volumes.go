@@ -18,6 +18,7 @@ import (
 	apiversions "github.com/docker/docker/api/types/versions"
 	"github.com/docker/docker/api/types/volume"
 
+	"senkei/internal/base/dockerapi"
 	"senkei/internal/compose/services"
 )
 
@@ -100,7 +101,7 @@ func (c *Cluster) upload(ctx context.Context, container string, write func(*tar.
 		}
 		return tw.Close()
 	}
-	return streamToDaemon(writeArchive, func(archive io.Reader) (io.ReadCloser, error) {
+	return dockerapi.Stream(writeArchive, func(archive io.Reader) (io.ReadCloser, error) {
 		return io.NopCloser(strings.NewReader("")), c.copyTo(ctx, container, "/", archive)
 	})
 }

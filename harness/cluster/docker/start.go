@@ -13,6 +13,7 @@ import (
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"
 	"senkei/history"
+	"senkei/internal/base/dockerapi"
 )
 
 // This file starts a cluster. A system is described either by a cluster.Launch (see launch.go) or by a
@@ -47,16 +48,11 @@ const (
 	inactiveSuffix = "-other" // the container for the program version that is not selected
 )
 
-// These labels mark the containers, networks and volumes that a run creates. The function Heal finds the leftovers of
-// earlier runs by their labels, so renaming a label would hide the leftovers of older versions of Senkei.
-const (
-	runLabel   = "senkei.run"
-	ownerLabel = "senkei.owner"
-	nodeLabel  = "senkei.node"
-)
+// nodeLabel names the node to which a container or a volume belongs.
+const nodeLabel = "senkei.node"
 
 func (c *Cluster) labels() map[string]string {
-	return map[string]string{runLabel: c.run, ownerLabel: owner.Self()}
+	return map[string]string{dockerapi.RunLabel: c.run, dockerapi.OwnerLabel: owner.Self()}
 }
 
 func (c *Cluster) nodeLabels(n *node) map[string]string {

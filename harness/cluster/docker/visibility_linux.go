@@ -9,6 +9,8 @@ import (
 
 	"github.com/docker/docker/client"
 	"golang.org/x/sys/unix"
+
+	"senkei/internal/base/dockerapi"
 )
 
 // This file checks whether this process can see the processes in containers. Clock faults need that, because they write
@@ -22,7 +24,7 @@ import (
 func checkProcessVisibility(ctx context.Context, cli *client.Client) error {
 	daemon, err := cli.Info(ctx)
 	if err != nil {
-		return explainDaemonError(err)
+		return dockerapi.ExplainError(err)
 	}
 	var system unix.Utsname
 	var memory unix.Sysinfo_t
