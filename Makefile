@@ -46,7 +46,7 @@ export RAPID_SEED ?= 1
 # The shell reads the path from the environment, so that it needs no quoting.
 export SCHEDULE
 
-.PHONY: FORCE help test-linearizable hunt demo test-power sim build install package image image-farm clean test \
+.PHONY: FORCE help test-linearizable hunt demo test-power sim build install package image image-farm image-go clean test \
 	test-all test-race test-toolchains lint api-check release-check test-faults test-images test-crashes test-generated test-maelstrom test-kubernetes \
 	bugs course play exercises explore bench bench-node bench-failover bench-memory bench-checker bench-history \
 	bench-isolation bench-sim bench-bugs
@@ -106,6 +106,12 @@ image-farm: build ## build the image senkei/senkei for pods (CAMPAIGN=FILE puts 
 	$(if $(OTHER),$(ALOUD) bin/linux env GOOS=linux $(BUILD) bin/linux/ ./cmd/senkei ./cmd/senkei-node)
 	$(if $(CAMPAIGN),$(ALOUD) "a senkei with the bugs of $(CAMPAIGN)" bin/senkei campaign prepare $(CAMPAIGN) $(if $(OTHER),--linux -o bin/linux))
 	$(ALOUD) "the image senkei/senkei" env DOCKER_BUILDKIT=0 docker build -q $(if $(OTHER),--build-arg BIN=bin/linux) --target senkei -t senkei/senkei .
+
+GO_IMAGE ?= golang:$(patsubst go%,%,$(shell go env GOVERSION))
+image-go: build ## build the image senkei/go, which simulates Go stores without privileges (GO_IMAGE=golang:VERSION)
+	$(if $(OTHER),$(ALOUD) bin/linux env GOOS=linux $(BUILD) bin/linux/ ./cmd/senkei ./cmd/senkei-node)
+	$(ALOUD) "the image senkei/go" env DOCKER_BUILDKIT=0 docker build -q --build-arg ON=$(OTHER) \
+		$(if $(OTHER),--build-arg BIN=bin/linux) --build-arg GO_IMAGE=$(GO_IMAGE) --target go -t senkei/go .
 
 clean: ## remove what was built; recorded runs stay
 	rm -rf bin

@@ -58,18 +58,31 @@ func notifyInterrupt() (ctx context.Context, ended func() bool) {
 // debuggerOwnsCtrlC is set while a debugger has the terminal. Ctrl-C then halts the debugged node, and not Senkei.
 var debuggerOwnsCtrlC atomic.Bool
 
+// signalReceiver is set while another senkei carries out the command; see forwardSignals.
+var signalReceiver atomic.Pointer[func(os.Signal) error]
+
+// forwardSignals passes all requests to stop to send, until the returned function is called. The receiver then answers
+// them as this process would, and this one says nothing. If send fails, this process takes the request itself.
+func forwardSignals(send func(os.Signal) error) (stop func()) {
+	signalReceiver.Store(&send)
+	return func() { signalReceiver.Store(nil) }
+}
+
 // awaitInterruption returns the first signal that must stop the command.
 func awaitInterruption(signals, closings <-chan os.Signal) os.Signal {
 	for {
+		var received os.Signal
 		select {
-		case received := <-signals:
-			if received != os.Interrupt || !debuggerOwnsCtrlC.Load() {
-				return received
-			}
-		case received := <-closings:
-			if received != syscall.SIGPIPE || isOutputClosed() { // a write to a dead node raises SIGPIPE too
-				return received
-			}
+		case received = <-signals:
+		case received = <-closings:
+		}
+
+		switch send := signalReceiver.Load(); {
+		case received == syscall.SIGPIPE && !isOutputClosed(): // a write to a dead node raises it too
+		case received == os.Interrupt && debuggerOwnsCtrlC.Load():
+		case send != nil && received != syscall.SIGPIPE && (*send)(received) == nil:
+		default:
+			return received
 		}
 	}
 }

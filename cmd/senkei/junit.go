@@ -68,7 +68,7 @@ func withJUnit(cmd *cobra.Command) *cobra.Command {
 		outcome := run(cmd, args)
 		end := endOf(cmd, outcome, time.Since(began))
 		judged := end.Err == nil
-		if report.delegated && judged {
+		if report.delegated && judged || needsContainer(outcome) {
 			return outcome
 		}
 		write := report.write

@@ -93,6 +93,7 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root.SetErr(stderr)
 	ctx = context.WithValue(ctx, typedArgsKey{}, args)
 	cmd, err := root.ExecuteContextC(pipeline.WithCollectorControl(ctx))
+	err = continueInContainer(cmd, args, err)
 	if isUsageError(err) || errors.As(err, new(*history.LineError)) {
 		err = cmp.Or(findMisplaced(cmd), err)
 	}

@@ -83,7 +83,7 @@ func checkSystem(cmd *cobra.Command, o runsetup.Options, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(rt.CheckSupports(sys), rt.CheckAvailable(ctx)); err != nil {
+	if err := cmp.Or(rt.CheckSupports(sys), rt.CheckReady(ctx, sys)); err != nil {
 		return err
 	}
 

@@ -20,9 +20,11 @@ type testLog struct {
 	t testing.TB
 }
 
-func (l testLog) Write(line []byte) (int, error) {
-	l.Startup(strings.TrimSuffix(string(line), "\n"))
-	return len(line), nil
+func (l testLog) Write(text []byte) (int, error) {
+	for line := range strings.Lines(string(text)) {
+		l.Startup(strings.TrimSuffix(line, "\n"))
+	}
+	return len(text), nil
 }
 
 func (l testLog) Startup(line string) { l.t.Logf("%s", textfmt.Escape(line)) }

@@ -18,6 +18,7 @@ import (
 	"senkei/internal/run/recording"
 	"senkei/internal/run/replay"
 	"senkei/internal/run/runsetup"
+	"senkei/internal/virtual/simcontainer"
 )
 
 // Replay is a regression test. It plays the scenario that "senkei replay RUN --save FILE" wrote, on as many seeds as
@@ -34,26 +35,40 @@ func Replay(t testing.TB, file string, set ...string) {
 		t.Fatalf("storetest: %v", err)
 		return
 	}
+
+	isFixed := false
 	result, err := playScenario(t, file, set, store)
+	if needed, ok := errors.AsType[*simcontainer.NeededError](err); ok {
+		isFixed, err = replayInContainer(t, needed, file, set, store)
+	} else if err == nil {
+		isFixed = reportTrial(t, result)
+	}
+
 	if err != nil {
 		_ = os.Remove(store) // if it is empty
 		t.Fatalf("the test of %s came to no result: %v", file, err)
-		return
+	} else if isFixed {
+		_ = os.RemoveAll(store) // best effort: leftovers are in the temporary directory
 	}
+}
+
+// reportTrial logs the result of a scenario, and fails t unless the failure is gone.
+func reportTrial(t testing.TB, result *proof.Result) (isFixed bool) {
+	t.Helper()
 	for _, line := range slices.Concat(result.OtherFailures(), result.Doubts(), result.Warnings) {
 		t.Logf("%s", textfmt.Escape(line))
 	}
 	verdict := result.Verdict()
 	if verdict.Status == checker.Valid {
-		_ = os.RemoveAll(store) // best effort: leftovers are in the temporary directory
 		t.Logf("%v", result)
-		return
+		return true
 	}
 	if try := result.Example(); try != nil {
 		t.Logf("%s\nReport: %s\nReproduce: %s", textfmt.Escape(try.Reason), try.Dir.Report(),
 			inDir(".", cmdline.Senkei("replay", try.Dir).String()))
 	}
 	t.Errorf("%s: %s. %v %s", strings.ToUpper(verdict.Status.String()), verdict.Summary, result, verdict.Reason)
+	return false
 }
 
 func playScenario(t testing.TB, file string, set []string, store string) (*proof.Result, error) {

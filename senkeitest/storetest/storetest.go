@@ -5,6 +5,7 @@ package storetest
 import (
 	"cmp"
 	"context"
+	"errors"
 	"os"
 	"strings"
 	"testing"
@@ -19,6 +20,7 @@ import (
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runcommand"
+	"senkei/internal/virtual/simcontainer"
 )
 
 // packageDir is the directory of the package under test, in which "go test" starts.
@@ -73,20 +75,29 @@ func RunFlags(t testing.TB, sys cluster.System, flags ...string) harness.Result 
 func (s *settings) run(t testing.TB, advice map[checker.Remedy]string) harness.Result {
 	t.Helper()
 	r, err := runcommand.Prepare(t.Context(), s.flags, &s.Options)
-	if err != nil {
+	needed, needsContainer := errors.AsType[*simcontainer.NeededError](err)
+	if err != nil && !needsContainer {
 		t.Fatalf("the test of %s came to no result: %v", s.System, err)
 		return harness.Result{}
 	}
-	again := repeatTest(t, r.Test.Seed)
+
+	again := repeatTest(t, s.Seed)
 	hasCommand := s.Given == nil || declared.OriginOf(s.Given).Source != ""
-	if !hasCommand {
-		r.Test.Replay = again
+	var command string
+	execute := func(store string) (harness.Result, error) { return s.executeInContainer(t, needed, store) }
+	if !needsContainer {
+		if !hasCommand {
+			r.Test.Replay = again
+		}
+		command = r.Test.Replay
+		execute = func(store string) (harness.Result, error) { return s.execute(t, r, store) }
 	}
-	result, err := s.execute(t, r)
+
+	result, err := s.withStore(execute)
 	logWarnings(t, result)
 	repeat := "Again: " + again
-	if hasCommand {
-		repeat += "\nReproduce: " + inDir(".", cmp.Or(result.Replay, r.Test.Replay))
+	if command = cmp.Or(result.Replay, command); hasCommand && command != "" {
+		repeat += "\nReproduce: " + inDir(".", command)
 	}
 	if result.ExitCode != 0 {
 		t.Errorf("%s: %s\n  %s\nReport: %s\n%s", strings.ToUpper(result.Verdict), result.Checks.Summary,
@@ -98,24 +109,32 @@ func (s *settings) run(t testing.TB, advice map[checker.Remedy]string) harness.R
 	return result
 }
 
-// execute records and judges the run. Without --results, it keeps only the files of a failed run.
-func (s *settings) execute(t testing.TB, r *runcommand.Prepared) (harness.Result, error) {
-	store := s.store
-	if store == "" {
-		var err error
-		if store, err = os.MkdirTemp("", "senkei-storetest-"); err != nil {
-			return harness.Result{}, err
-		}
+// withStore calls execute with the folder for its run. Without --results, it keeps only the files of a failed run.
+func (s *settings) withStore(execute func(store string) (harness.Result, error)) (harness.Result, error) {
+	if s.store != "" {
+		return execute(s.store)
 	}
-	dir, result, err := r.Execute(t.Context(), store, runcommand.Frontend{
+	store, err := os.MkdirTemp("", "senkei-storetest-")
+	if err != nil {
+		return harness.Result{}, err
+	}
+
+	result, err := execute(store)
+	if err == nil && result.ExitCode == 0 {
+		_ = os.RemoveAll(store) // best effort: leftovers are in the temporary directory
+	} else {
+		_ = os.Remove(store) // if it is empty
+	}
+	return result, err
+}
+
+// execute records and judges the run.
+func (s *settings) execute(t testing.TB, r *runcommand.Prepared, store string) (harness.Result, error) {
+	_, result, err := r.Execute(t.Context(), store, runcommand.Frontend{
 		Out:      testLog{t: t},
 		Starting: func(harness.Dir) experiment.Observer { return testLog{t: t} },
 		Judge:    func(dir harness.Dir) (harness.Result, error) { return s.judge(t.Context(), dir) },
 	})
-	passed := err == nil && result.ExitCode == 0
-	if s.store == "" && (passed || dir == "") {
-		_ = os.RemoveAll(store) // best effort: leftovers are in the temporary directory
-	}
 	return result, err
 }
 

@@ -63,8 +63,13 @@ type daemonError struct {
 func (e daemonError) Error() string { return e.summary + ": " + e.detail }
 func (e daemonError) Unwrap() error { return e.cause }
 
-// Summary names the problem in a few words, for a caller that can do without Docker.
-func (e daemonError) Summary() string { return e.summary }
+// Summarize names the problem behind an error of [Available] in a few words, for a caller that has its own remedy.
+func Summarize(err error) string {
+	if short, ok := errors.AsType[daemonError](err); ok {
+		return short.summary
+	}
+	return err.Error()
+}
 
 // ExplainError explains an error from the first request to the daemon, with a remedy if one is known.
 func ExplainError(err error) error {

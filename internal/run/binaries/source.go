@@ -43,7 +43,16 @@ func SourceRoot() (string, error) {
 	if EmbeddedSource == nil {
 		return "", usage.Errorf("%w; set SENKEI_SOURCE to a clone of Senkei's repository", err)
 	}
-	root, err = unpackEmbedded()
+	return UnpackedSource()
+}
+
+// UnpackedSource unpacks [EmbeddedSource] into the user's cache folder, and returns its root. The name of that folder is
+// a hash of the files.
+func UnpackedSource() (string, error) {
+	if EmbeddedSource == nil {
+		return "", errors.New("this senkei does not carry its source")
+	}
+	root, err := unpackEmbedded()
 	if err != nil {
 		return "", usage.Errorf("unpack Senkei's source: %w; it needs a writable cache folder (on Linux, "+
 			"XDG_CACHE_HOME), or SENKEI_SOURCE set to a clone of its repository", err)

@@ -110,6 +110,11 @@ func New(ctx context.Context, s Settings) (*Hunt, error) {
 
 	h := &Hunt{Settings: s, System: sys, disk: setup.Disk, examples: map[uint64]example{}}
 	h.tally.Known = s.Known
+	if h.IsSimulated() { // it may need a container, which must be known before the hunt is announced
+		if _, err := h.chooseRuntime(ctx); err != nil {
+			return nil, err
+		}
+	}
 	return h, nil
 }
 
@@ -171,7 +176,7 @@ func (h *Hunt) chooseRuntime(ctx context.Context) (*runsetup.Plan, error) {
 		return nil, err
 	}
 	h.Setup.Runtime = plan.Runtime.Name
-	return plan, plan.Runtime.CheckAvailable(ctx)
+	return plan, plan.Runtime.CheckReady(ctx, h.System)
 }
 
 // openRunner builds the store.

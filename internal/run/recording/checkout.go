@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"senkei/internal/base/checkout"
 	"senkei/internal/virtual/launch"
 )
 
@@ -29,8 +30,8 @@ func (r *Recording) newLocator() (locator, error) {
 	workDir, err1 := os.Getwd()
 	dir, err2 := filepath.Abs(string(r.Dir))
 	l := locator{
-		workDir: workDir, oldWorkDir: r.Test.WorkDir, current: checkoutFolders(workDir),
-		aroundRun: ancestors(filepath.Dir(dir)),
+		workDir: workDir, oldWorkDir: r.Test.WorkDir, current: checkout.Folders(workDir),
+		aroundRun: checkout.Ancestors(filepath.Dir(dir)),
 	}
 	// Older versions recorded no working directory, but a simulation has the absolute path of its description.
 	if record, err := launch.ReadRecord(r.Dir); err == nil && l.oldWorkDir == "" {
@@ -58,7 +59,7 @@ func (l locator) find(path string, accept func(string) bool) (_ move, found bool
 	here, isHere := l.search(l.current, path, accept)
 	beside, isBeside := l.search(l.aroundRun, path, accept)
 	// In a folder that holds both the original checkout and a copy, the run belongs to the one around it.
-	holdsBoth := isHere && isBeside && here.from == here.to && contains(l.workDir, beside.to)
+	holdsBoth := isHere && isBeside && here.from == here.to && checkout.Contains(l.workDir, beside.to)
 	if isHere && !holdsBoth {
 		return here, true
 	}
@@ -67,7 +68,7 @@ func (l locator) find(path string, accept func(string) bool) (_ move, found bool
 
 // search looks for the recorded path in each of the folders, and returns the first match.
 func (l locator) search(folders []string, path string, accept func(string) bool) (_ move, found bool) {
-	origins := ancestors(filepath.Dir(l.original(path)))
+	origins := checkout.Ancestors(filepath.Dir(l.original(path)))
 	slices.Reverse(origins)
 	if !filepath.IsAbs(path) && !filepath.IsLocal(path) { // it begins with ".."
 		origins = slices.Insert(origins, 0, filepath.Clean(l.oldWorkDir))
@@ -84,7 +85,7 @@ func (l locator) search(folders []string, path string, accept func(string) bool)
 
 // widen returns the move of the whole checkout: if /ci/kv/test is now /src/test, then /ci/kv is /src.
 func widen(m move) move {
-	for !isRoot(m.from) && filepath.Base(m.from) == filepath.Base(m.to) && len(checkoutFolders(m.to)) > 1 {
+	for !isRoot(m.from) && filepath.Base(m.from) == filepath.Base(m.to) && len(checkout.Folders(m.to)) > 1 {
 		m = move{filepath.Dir(m.from), filepath.Dir(m.to)}
 	}
 	return m
@@ -97,8 +98,8 @@ func (l locator) apply(m move, path string) string {
 		return path
 	}
 	moved := l.original(path)
-	isInside := contains(m.from, moved) && !(filepath.IsAbs(path) && isRoot(m.from))
-	followsWorkDir := !filepath.IsAbs(path) && contains(m.from, l.oldWorkDir)
+	isInside := checkout.Contains(m.from, moved) && !(filepath.IsAbs(path) && isRoot(m.from))
+	followsWorkDir := !filepath.IsAbs(path) && checkout.Contains(m.from, l.oldWorkDir)
 	if rest, err := filepath.Rel(m.from, moved); err == nil && (isInside || followsWorkDir) {
 		moved = filepath.Join(m.to, rest)
 	}
@@ -109,35 +110,7 @@ func (l locator) apply(m move, path string) string {
 	return moved
 }
 
-// checkoutFolders returns dir and the folders above it, up to the root of its repository, or else of its Go module.
-func checkoutFolders(dir string) []string {
-	all := ancestors(dir)
-	for _, marker := range []string{".git", "go.mod"} {
-		for i, folder := range all {
-			if exists(filepath.Join(folder, marker)) {
-				return all[:i+1]
-			}
-		}
-	}
-	return all[:1]
-}
-
-// ancestors returns dir and the folders above it, the nearest first.
-func ancestors(dir string) []string {
-	all := []string{dir}
-	for !isRoot(dir) {
-		dir = filepath.Dir(dir)
-		all = append(all, dir)
-	}
-	return all
-}
-
 func isRoot(dir string) bool { return filepath.Dir(dir) == dir }
-
-func contains(folder, path string) bool {
-	rest, err := filepath.Rel(folder, path)
-	return err == nil && filepath.IsLocal(rest)
-}
 
 func exists(path string) bool {
 	_, err := os.Stat(path)

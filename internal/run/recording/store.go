@@ -3,6 +3,7 @@ package recording
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/systems/declared"
+	"senkei/internal/base/checkout"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/binaries"
@@ -21,6 +23,7 @@ import (
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
+	"senkei/internal/virtual/simcontainer"
 )
 
 // This file chooses the store on which a run is repeated, and tells the user which one it is.
@@ -151,7 +154,7 @@ func (r *Recording) relocate(files []storeFile, hasDescription bool) error {
 	}
 	for i, f := range files {
 		path := l.apply(m, f.path)
-		isElsewhere := filepath.IsAbs(path) && !contains(l.current[len(l.current)-1], path)
+		isElsewhere := filepath.IsAbs(path) && !checkout.Contains(l.current[len(l.current)-1], path)
 		switch {
 		case !exists(path):
 			return usage.Errorf("this run needs %s, which is not there; go to the checkout that has it, or pass %s",
@@ -171,7 +174,7 @@ func (r *Recording) relocate(files []storeFile, hasDescription bool) error {
 // a replay never mixes two checkouts.
 func (l locator) findCheckout(files []storeFile, description string) (m move) {
 	for _, f := range files {
-		wasInside := !filepath.IsAbs(f.path) || contains(l.oldWorkDir, f.path)
+		wasInside := !filepath.IsAbs(f.path) || checkout.Contains(l.oldWorkDir, f.path)
 		if !wasInside && f.path != description {
 			continue
 		}
@@ -195,7 +198,7 @@ func (r *Recording) NodeCommand(recorded string) (string, error) {
 	command := commandWord.ReplaceAllStringFunc(recorded, func(word string) string {
 		path := strings.Trim(word, `"'`)
 		isProgram := programPath.MatchString(path)
-		isInstalled := filepath.IsAbs(path) && !contains(l.oldWorkDir, path)
+		isInstalled := filepath.IsAbs(path) && !checkout.Contains(l.oldWorkDir, path)
 		mayBeProgram := strings.Contains(path, "/") && !isInstalled
 		if isHere := !filepath.IsAbs(path) && exists(path); isHere || !isProgram && !mayBeProgram {
 			return word
@@ -214,21 +217,14 @@ func (r *Recording) NodeCommand(recorded string) (string, error) {
 
 // ResolveSystem returns the store of r.Setup. It passes to report the lines that say what a replay builds and starts.
 func (r *Recording) ResolveSystem(ctx context.Context, report func(line string)) (systems.System, error) {
-	if r.Warning != "" {
+	sys, err := r.resolveSystem(ctx)
+	if r.Warning != "" && !errors.As(err, new(*simcontainer.NeededError)) { // the container repeats it
 		report(r.Warning)
-	}
-	sys, err := r.Setup.ResolveSystem(ctx)
-	if err != nil {
-		return sys, fmt.Errorf("%w\nTo repeat the run on another description, pass --system FILE", err)
-	}
-	rt, _, err := runtimes.Choose(ctx, sys, r.Setup.Runtime)
-	if err == nil {
-		err = rt.CheckSupports(sys)
 	}
 	if err != nil {
 		return sys, err
 	}
-	r.Setup.Runtime = rt.Name
+
 	if sys.IsReference() {
 		report(r.describeReference())
 		return sys, nil
@@ -237,6 +233,21 @@ func (r *Recording) ResolveSystem(ctx context.Context, report func(line string))
 		report(line)
 	}
 	return sys, nil
+}
+
+// resolveSystem finds the store, and sets r.Setup.Runtime to a runtime that is ready to start it.
+func (r *Recording) resolveSystem(ctx context.Context) (systems.System, error) {
+	sys, err := r.Setup.ResolveSystem(ctx)
+	if err != nil {
+		return sys, fmt.Errorf("%w\nTo repeat the run on another description, pass --system FILE", err)
+	}
+	rt, _, err := runtimes.Choose(ctx, sys, r.Setup.Runtime)
+	if err != nil {
+		return sys, err
+	}
+
+	r.Setup.Runtime = rt.Name
+	return sys, cmp.Or(rt.CheckSupports(sys), rt.CheckReady(ctx, sys))
 }
 
 // timeToRecover returns Test.Recover for a replay of the recorded test on sys. The present description takes

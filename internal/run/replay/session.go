@@ -5,7 +5,6 @@
 package replay
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -156,7 +155,7 @@ func (s *Session) openLive(ctx context.Context) error {
 	if err := spec.Faults.Offered(rt.Offers(s.system)); err != nil {
 		return usage.Errorf("on %s, %w", rt.Name, err)
 	}
-	if err := cmp.Or(s.system.CheckSupports(workload), rt.CheckAvailable(ctx)); err != nil {
+	if err := s.system.CheckSupports(workload); err != nil {
 		return err
 	}
 

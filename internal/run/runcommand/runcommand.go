@@ -56,7 +56,7 @@ func Prepare(ctx context.Context, flags *pflag.FlagSet, o *runsetup.Options) (*P
 	if plan.Runtime.Name == harness.Simulated && !binaries.ActivateBug(o.Bug) {
 		return nil, ErrBugNotBuilt
 	}
-	if err := plan.Runtime.CheckAvailable(ctx); err != nil {
+	if err := plan.Runtime.CheckReady(ctx, sys); err != nil {
 		return nil, err
 	}
 	plan.Test.Replay = repeatCommand(flags)

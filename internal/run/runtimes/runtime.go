@@ -12,6 +12,7 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/userfaults"
+	"senkei/internal/virtual/simcontainer"
 )
 
 // Runtime is a row of the table of runtimes.
@@ -64,6 +65,19 @@ func (r Runtime) Offers(s systems.System) cluster.Offers {
 func (r Runtime) CheckAvailable(ctx context.Context) error {
 	if err := r.Available(ctx); err != nil {
 		return usage.Errorf("--runtime %s: %w", cmdline.RuntimeName(r.Name), err)
+	}
+	return nil
+}
+
+// CheckReady is [Runtime.CheckAvailable] for a command that is about to start the nodes of s. If they are Go programs
+// that this machine simulates in a container, the error is a *[simcontainer.NeededError], and the whole command runs again
+// there. So a command calls this before it prints or records anything.
+func (r Runtime) CheckReady(ctx context.Context, s systems.System) error {
+	if err := r.CheckAvailable(ctx); err != nil {
+		return err
+	}
+	if r.Name == harness.Virtual && simcontainer.IsNeeded() {
+		return &simcontainer.NeededError{System: s}
 	}
 	return nil
 }

@@ -6,7 +6,6 @@ package runtimes
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
@@ -16,6 +15,7 @@ import (
 	"senkei/harness/cluster/local"
 	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/usage"
 	"senkei/internal/run/attached"
 	"senkei/internal/run/systems"
@@ -108,7 +108,7 @@ func Choose(ctx context.Context, s systems.System, name string) (chosen Runtime,
 	if name == Auto {
 		wanted, why = "docker", "the Docker daemon answers"
 		if err := docker.Available(ctx); err != nil {
-			wanted, why = "local", summarize(err)
+			wanted, why = "local", dockerapi.Summarize(err)
 		}
 	}
 	i := slices.IndexFunc(all, func(r Runtime) bool { return r.Name == wanted })
@@ -116,18 +116,4 @@ func Choose(ctx context.Context, s systems.System, name string) (chosen Runtime,
 		return Runtime{}, "", usage.Errorf("--runtime %q: choose one of %s", name, Choices())
 	}
 	return all[i], why, nil
-}
-
-// summarizedError is an error that also has a short form.
-type summarizedError interface {
-	error
-	Summary() string
-}
-
-// summarize returns the short form of err, or its whole text if it has none.
-func summarize(err error) string {
-	if short, ok := errors.AsType[summarizedError](err); ok {
-		return short.Summary()
-	}
-	return err.Error()
 }

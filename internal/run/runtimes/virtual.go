@@ -12,7 +12,7 @@ import (
 	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
 	"senkei/internal/virtual/job"
-	"senkei/internal/virtual/overlay"
+	"senkei/internal/virtual/simcontainer"
 )
 
 // virtualRuntime stands for the runtime that simulates unchanged Go programs. That runtime lives in another process,
@@ -27,7 +27,12 @@ func (virtualRuntime) Start(context.Context, cluster.System, history.Object, []h
 	return nil, usage.Errorf("only senkei run, sim, hunt and system check simulate Go programs: choose --runtime local")
 }
 
-func virtualAvailable(context.Context) error { return overlay.CheckHost() }
+func virtualAvailable(ctx context.Context) error {
+	if simcontainer.IsNeeded() {
+		return simcontainer.Available(ctx)
+	}
+	return nil
+}
 
 // CanSimulate reports whether this machine can simulate the Go programs of s.
 func CanSimulate(ctx context.Context, s systems.System) bool {

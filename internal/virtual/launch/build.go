@@ -123,7 +123,7 @@ func (b *Build) build(ctx context.Context, root string, sys systems.System, bug 
 			return err
 		}
 	}
-	targets = append(targets, overlay.Target{Dir: root, Package: "./internal/virtual/driver", Output: b.driver()})
+	targets = append(targets, overlay.Target{Dir: root, Package: driverPackage, Output: b.driver()})
 	hash := sha256.New()
 	for _, t := range targets {
 		if err := buildCached(ctx, t); err != nil {
@@ -135,6 +135,15 @@ func (b *Build) build(ctx context.Context, root string, sys systems.System, bug 
 	}
 	b.ID = hex.EncodeToString(hash.Sum(nil)[:8])
 	return nil
+}
+
+// driverPackage is the main package of the driver, in the root of Senkei's source.
+const driverPackage = "./internal/virtual/driver"
+
+// Packages returns all that [NewBuild] builds for sys: its own main packages, and then the driver. root is the root of
+// Senkei's source.
+func Packages(sys systems.System, root string) []declared.Package {
+	return append(packagesOf(sys, root), declared.Package{Process: "the simulation's driver", Dir: root, Path: driverPackage})
 }
 
 // packagesOf returns the main packages of sys. root is the root of Senkei's source.

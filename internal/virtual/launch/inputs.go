@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"cmp"
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
@@ -27,6 +28,16 @@ type inputs struct {
 	certificates []*x509.Certificate
 	// These are entries of the temporary folders, such as /tmp/certs for the path /tmp/certs/ca.pem.
 	existing []string
+	// These are all files and folders that the settings name, and that exist.
+	paths []string
+}
+
+// InputFiles returns the real files and folders that the settings of sys name, for a cluster of its usual size.
+func InputFiles(sys systems.System) []string {
+	if sys.Description == nil {
+		return nil
+	}
+	return findInputs(sys, harness.Test{Nodes: sys.Nodes(cmp.Or(sys.Description.Nodes, 3))}).paths
 }
 
 // inputsOf returns the inputs of t. It searches once for each size of cluster, so all seeds get the same.
@@ -120,8 +131,12 @@ func (in *inputs) searchText(text []byte, references int) {
 func (in *inputs) searchPath(path string, references int) {
 	in.noteIfTemporary(path)
 	info, err := os.Stat(path)
+	if err != nil {
+		return
+	}
+
+	in.paths = append(in.paths, path)
 	switch {
-	case err != nil:
 	case info.IsDir():
 		entries, _ := os.ReadDir(path)
 		for _, e := range entries {

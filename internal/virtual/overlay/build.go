@@ -74,6 +74,9 @@ var Architectures = []string{"amd64", "arm64"}
 
 // CheckHost returns a *[Refusal] unless this machine can simulate Go programs.
 func CheckHost() error {
+	if isPortable {
+		return refuse("this senkei was built with the tag portable, and cannot simulate a Go program")
+	}
 	if runtime.GOOS != "linux" || !slices.Contains(Architectures, runtime.GOARCH) {
 		return refuse("simulating a Go program needs Linux on x86-64 or arm64, and this is %s/%s", runtime.GOOS, runtime.GOARCH)
 	}

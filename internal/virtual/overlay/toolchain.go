@@ -37,6 +37,12 @@ func findGo(ctx context.Context, dir string) (installation, error) {
 	return found, found.checkVersion()
 }
 
+// CheckGo returns a *[Refusal] unless the toolchain that builds the module in dir can be simulated.
+func CheckGo(ctx context.Context, dir string) error {
+	_, err := findGo(ctx, dir)
+	return err
+}
+
 // releases names the supported releases, as in "Go 1.26 or 1.27".
 func releases() string {
 	var numbers []string

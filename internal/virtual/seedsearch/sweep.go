@@ -46,8 +46,11 @@ func (w *Sweep) Validate(ctx context.Context, sys systems.System) error {
 		return err
 	}
 	w.Setup.Skip = setup.Skip
-	_, err := setup.Plan(ctx, sys)
-	return err
+	plan, err := setup.Plan(ctx, sys)
+	if err != nil {
+		return err
+	}
+	return plan.Runtime.CheckReady(ctx, sys)
 }
 
 // SeedRun is the run that stands for one seed of a sweep.

@@ -1,0 +1,55 @@
+package main
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"senkei/internal/virtual/simcontainer"
+)
+
+// This file goes on with a command in a container, if it simulates Go programs and this machine cannot. See package
+// simcontainer.
+
+// outputFlags lists the flags with which a command that simulates writes a file. The container may write nothing else
+// but runs.
+var outputFlags = []string{"cover", "junit", "save"}
+
+// needsContainer reports whether a command has ended with err only to be run again by [continueInContainer].
+func needsContainer(err error) bool { return errors.As(err, new(*simcontainer.NeededError)) }
+
+// continueInContainer runs the command line in a container if cmd has asked for that by its error, and returns the
+// outcome in the form of a command's error. Otherwise it returns that error.
+func continueInContainer(cmd *cobra.Command, args []string, outcome error) error {
+	needed, ok := errors.AsType[*simcontainer.NeededError](outcome)
+	if !ok {
+		return outcome
+	}
+
+	results, _ := findFlag(cmd, args, "results")
+	debuggedNode, _ := findFlag(cmd, args, "debug")
+	command := simcontainer.Command{
+		Args: args, System: needed.System, Version: version, Results: results, Debugs: debuggedNode != "",
+
+		// The container's senkei escapes and wraps its own output.
+		Stdin: cmd.InOrStdin(), Stdout: withoutEscaping(cmd.OutOrStdout()), Stderr: withoutEscaping(cmd.ErrOrStderr()),
+		Progress: func(line string) { printLine(cmd.ErrOrStderr(), "%s", line) },
+	}
+	for _, name := range outputFlags {
+		if path, _ := findFlag(cmd, args, name); path != "" {
+			command.Outputs = append(command.Outputs, path)
+		}
+	}
+
+	container, err := simcontainer.Start(cmd.Context(), command)
+	if err != nil {
+		return err
+	}
+	defer forwardSignals(container.Signal)()
+
+	code, err := container.Wait(cmd.Context())
+	if err != nil {
+		return err
+	}
+	return exitWith(code)
+}

@@ -1,0 +1,42 @@
+// Package checkout finds the folders around a user's files.
+package checkout
+
+import (
+	"os"
+	"path/filepath"
+)
+
+// Folders returns dir and the folders above it, up to the root of its repository, or else of its Go module.
+func Folders(dir string) []string {
+	all := Ancestors(dir)
+	for _, marker := range []string{".git", "go.mod"} {
+		for i, folder := range all {
+			if _, err := os.Stat(filepath.Join(folder, marker)); err == nil {
+				return all[:i+1]
+			}
+		}
+	}
+	return all[:1]
+}
+
+// Root returns the last of the [Folders] of dir.
+func Root(dir string) string {
+	folders := Folders(dir)
+	return folders[len(folders)-1]
+}
+
+// Ancestors returns dir and the folders above it, the nearest first.
+func Ancestors(dir string) []string {
+	all := []string{dir}
+	for filepath.Dir(dir) != dir {
+		dir = filepath.Dir(dir)
+		all = append(all, dir)
+	}
+	return all
+}
+
+// Contains reports whether path is the folder, or lies below it. It follows no links.
+func Contains(folder, path string) bool {
+	rest, err := filepath.Rel(folder, path)
+	return err == nil && filepath.IsLocal(rest)
+}
