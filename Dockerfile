@@ -32,7 +32,8 @@ FROM ${GO_IMAGE} AS go
 ARG GOMODCACHE=/senkei-cache/modules
 # A fresh volume inherits the mode of its folder, so any user can keep the caches in one.
 RUN mkdir -p -m 1777 /senkei-cache "$GOMODCACHE"
-ENV HOME=/senkei-cache XDG_CACHE_HOME=/senkei-cache GOCACHE=/senkei-cache/go-build GOMODCACHE=${GOMODCACHE}
+ENV HOME=/senkei-cache XDG_CACHE_HOME=/senkei-cache XDG_CONFIG_HOME=/senkei-cache/config
+ENV GOCACHE=/senkei-cache/go-build GOMODCACHE=${GOMODCACHE}
 ARG BIN=bin
 COPY ${BIN}/senkei /usr/local/bin/senkei
 USER 65534:65534
