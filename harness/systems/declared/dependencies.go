@@ -84,3 +84,16 @@ func (d *Description) Beside(name string) ([]byte, error) {
 	}
 	return text, err
 }
+
+// ClientFiles returns the paths of the files that were read for the clients: certificates, their key, and .proto files
+// with their imports.
+func (d *Description) ClientFiles() []string {
+	paths := d.CertificateFiles()
+	if tls := d.Clients.TLS; tls != nil && tls.Key.text != "" {
+		paths = append(paths, d.path(tls.Key.text))
+	}
+	if d.grpc != nil {
+		paths = append(paths, d.grpc.paths...)
+	}
+	return paths
+}

@@ -227,7 +227,7 @@ func (o *Options) CheckNodeCount(sys systems.System) error {
 	if len(sys.Roles().Nodes()) > 0 || o.namesNodes() {
 		return nil
 	}
-	return usage.CheckRange("--nodes", o.NodeCount, 1, 9)
+	return usage.CheckRange("--nodes", o.NodeCount, 1, systems.NodesMax)
 }
 
 // namesNodes reports whether o.Nodes has a name for each node.

@@ -129,6 +129,9 @@ func (s System) HasNodes() bool {
 // nodes. It returns nil if all nodes are alike and form one quorum.
 func (s System) Roles() cluster.Roles { return cluster.DeclaredRoles(s.Unconfigured("")) }
 
+// NodesMax is the size of the largest cluster that a user can ask for by number.
+const NodesMax = 9
+
 // Nodes returns the node names that the system declares. If it declares none, the result is [cluster.NodeNames].
 func (s System) Nodes(count int) []history.NodeID {
 	if named := s.Roles().Nodes(); len(named) > 0 {

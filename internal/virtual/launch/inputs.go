@@ -32,12 +32,19 @@ type inputs struct {
 	paths []string
 }
 
-// InputFiles returns the real files and folders that the settings of sys name, for a cluster of its usual size.
+// InputFiles returns the real files and folders that the description of sys names, for a cluster of any size.
 func InputFiles(sys systems.System) []string {
 	if sys.Description == nil {
 		return nil
 	}
-	return findInputs(sys, harness.Test{Nodes: sys.Nodes(cmp.Or(sys.Description.Nodes, 3))}).paths
+
+	// The largest cluster has the files of all nodes, but a template may work only for the usual size.
+	paths := sys.Description.ClientFiles()
+	for _, count := range []int{cmp.Or(sys.Description.Nodes, 3), systems.NodesMax} {
+		paths = append(paths, findInputs(sys, harness.Test{Nodes: sys.Nodes(count)}).paths...)
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths)
 }
 
 // inputsOf returns the inputs of t. It searches once for each size of cluster, so all seeds get the same.
