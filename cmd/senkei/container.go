@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
@@ -14,6 +15,9 @@ import (
 // outputFlags lists the flags with which a command that simulates writes a file. The container may write nothing else
 // but runs.
 var outputFlags = []string{"cover", "junit", "save"}
+
+// usesContainer is set once this process may have a container to remove.
+var usesContainer atomic.Bool
 
 // needsContainer reports whether a command has ended with err only to be run again by [continueInContainer].
 func needsContainer(err error) bool { return errors.As(err, new(*simcontainer.NeededError)) }
@@ -41,6 +45,7 @@ func continueInContainer(cmd *cobra.Command, args []string, outcome error) error
 		}
 	}
 
+	usesContainer.Store(true)
 	container, err := simcontainer.Start(cmd.Context(), command)
 	if err != nil {
 		return err

@@ -120,8 +120,9 @@ func awaitSecondRequest(signals <-chan os.Signal, first os.Signal) os.Signal {
 // because it is blocked in code that ignores the context. It first waits until no nodes, faults or child processes are
 // left to clean up, and then gives the command another exitGrace to stop.
 func exitIfStuck(args []string, first os.Signal) {
-	// A worker, which is a child process that runs a share of the seeds or bugs, need not wait at all.
-	if slices.Contains(args, "--worker") {
+	// A worker, which is a child process that runs a share of the seeds or bugs, need not wait at all. But its
+	// container would outlive it.
+	if slices.Contains(args, "--worker") && !usesContainer.Load() {
 		output.Abandon()
 		os.Exit(exitUnknown) // the parent process reports the interruption
 	}

@@ -41,8 +41,9 @@ type Container struct {
 
 	id       string
 	attached types.HijackedResponse
-	stdout   *outputWriter
-	stderr   *outputWriter
+	stdout   outputWriter
+	stderr   outputWriter
+	writeErr error // of the first write to either that failed
 }
 
 func (c *Container) start(ctx context.Context, command Command, config *container.Config, host *container.HostConfig) error {
@@ -74,8 +75,8 @@ func (c *Container) start(ctx context.Context, command Command, config *containe
 		return err
 	}
 
-	c.stdout = &outputWriter{to: command.Stdout, container: c}
-	c.stderr = &outputWriter{to: command.Stderr, container: c}
+	c.stdout = outputWriter{to: command.Stdout, container: c}
+	c.stderr = outputWriter{to: command.Stderr, container: c}
 	if command.Debugs {
 		// Nobody can wait for this goroutine, because a read from a terminal cannot be cancelled. The process ends soon
 		// after the container.
@@ -117,7 +118,7 @@ func (c *Container) Wait(ctx context.Context) (exitCode int, err error) {
 		return 0, cmp.Or(ctx.Err(), fmt.Errorf("read the output of the simulation's container: %w", err))
 	}
 	exitCode, err = c.exitCode(waiting)
-	return exitCode, cmp.Or(c.stdout.err, c.stderr.err, err)
+	return exitCode, cmp.Or(c.writeErr, err)
 }
 
 func (c *Container) copyOutput(ctx context.Context) error {
@@ -172,19 +173,20 @@ func (c *Container) remove(ctx context.Context) error {
 }
 
 // outputWriter passes on one stream of the container's output. After a failed write, it interrupts the command, and
-// discards the rest, so that the command does not block while it cleans up.
+// discards the rest of both streams. So the command does not block while it cleans up, and does not report a request to
+// stop that the user never made.
 type outputWriter struct {
 	to        io.Writer
 	container *Container
-	err       error
 }
 
-func (w *outputWriter) Write(p []byte) (int, error) {
-	if w.err != nil {
+func (w outputWriter) Write(p []byte) (int, error) {
+	c := w.container
+	if c.writeErr != nil {
 		return len(p), nil
 	}
-	if _, w.err = w.to.Write(p); w.err != nil {
-		_ = w.container.Signal(syscall.SIGTERM) // the container may have ended
+	if _, c.writeErr = w.to.Write(p); c.writeErr != nil {
+		_ = c.Signal(syscall.SIGTERM) // the container may have ended
 	}
 	return len(p), nil
 }
