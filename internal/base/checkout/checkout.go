@@ -4,14 +4,18 @@ package checkout
 import (
 	"os"
 	"path/filepath"
+	"slices"
 )
+
+// markers lists the entries that make a folder the root of a checkout, in order of precedence.
+var markers = []string{".git", "go.mod"}
 
 // Folders returns dir and the folders above it, up to the root of its repository, or else of its Go module.
 func Folders(dir string) []string {
 	all := Ancestors(dir)
-	for _, marker := range []string{".git", "go.mod"} {
+	for _, marker := range markers {
 		for i, folder := range all {
-			if _, err := os.Stat(filepath.Join(folder, marker)); err == nil {
+			if hasEntry(folder, marker) {
 				return all[:i+1]
 			}
 		}
@@ -23,6 +27,16 @@ func Folders(dir string) []string {
 func Root(dir string) string {
 	folders := Folders(dir)
 	return folders[len(folders)-1]
+}
+
+// IsRoot reports whether dir is the root of a repository or of a Go module.
+func IsRoot(dir string) bool {
+	return slices.ContainsFunc(markers, func(marker string) bool { return hasEntry(dir, marker) })
+}
+
+func hasEntry(dir, name string) bool {
+	_, err := os.Stat(filepath.Join(dir, name))
+	return err == nil
 }
 
 // Ancestors returns dir and the folders above it, the nearest first.

@@ -8,9 +8,11 @@ import (
 	"go/build"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"senkei/harness/systems/declared"
+	"senkei/internal/base/checkout"
 	"senkei/internal/base/gocmd"
 	"senkei/internal/base/usage"
 	"senkei/internal/virtual/overlay"
@@ -45,19 +47,55 @@ func readGoSettings(ctx context.Context, dir string) (goSettings, error) {
 	return settings, json.Unmarshal(text, &settings)
 }
 
-// downloadModules puts the modules that p needs on Linux into the host's module cache.
-func downloadModules(ctx context.Context, p declared.Package, arch string) error {
+// downloadPackages puts the modules that p needs on Linux into the host's module cache. It returns the folders of p's
+// packages, except for those of the standard library.
+func downloadPackages(ctx context.Context, p declared.Package, arch string) (folders []string, _ error) {
 	// A package without a folder could not be downloaded. The build in the container explains all other errors better.
-	const missing = "{{if and .Error (not .Dir)}}{{.Error}}\n{{end}}"
+	const format = "{{if .Standard}}{{else if .Dir}}" + folderLabel + "{{.Dir}}\n{{else if .Error}}{{.Error}}\n{{end}}"
 	tags := "-tags=" + strings.Join(gocmd.Tags(ctx, p.Dir, p.Tags), ",")
-	problems, err := runGo(ctx, p.Dir, linuxEnvironment(arch), "list", "-e", "-deps", "-buildvcs=false", tags, "-f", missing, p.Path)
-	if err == nil && len(problems) > 0 {
-		err = errors.New(gocmd.Complaints(string(problems)))
+	list, err := runGo(ctx, p.Dir, linuxEnvironment(arch), "list", "-e", "-deps", "-buildvcs=false", tags, "-f", format, p.Path)
+
+	var problems strings.Builder
+	for line := range strings.Lines(string(list)) {
+		if folder, isFolder := strings.CutPrefix(line, folderLabel); isFolder {
+			folders = append(folders, strings.TrimSuffix(folder, "\n"))
+		} else {
+			problems.WriteString(line)
+		}
+	}
+	if problems.Len() > 0 {
+		err = errors.New(gocmd.Complaints(problems.String()))
 	}
 	if err != nil {
-		return fmt.Errorf("find the packages of %s: %w", p.Process, err)
+		return nil, fmt.Errorf("find the packages of %s: %w", p.Process, err)
 	}
-	return nil
+	return folders, nil
+}
+
+// folderLabel tells the folders in the output of "go list" from its errors.
+const folderLabel = "folder\t"
+
+// linkedSources returns those folders of packages, and those files in them, that may lie outside their module because
+// a symbolic link leads to them.
+func linkedSources(folders []string, moduleCache string) []string {
+	var paths []string
+	for _, folder := range folders {
+		if checkout.Contains(moduleCache, folder) {
+			continue
+		}
+		if realPath(folder) != folder {
+			paths = append(paths, folder)
+		}
+
+		entries, _ := os.ReadDir(folder) // the build reports a folder that it cannot read
+		for _, entry := range entries {
+			isSource := slices.Contains([]string{".go", ".s", ".h", ".syso"}, filepath.Ext(entry.Name()))
+			if isSource && entry.Type() == os.ModeSymlink {
+				paths = append(paths, filepath.Join(folder, entry.Name()))
+			}
+		}
+	}
+	return paths
 }
 
 // localModules returns the folders, outside the module cache, that a build in dir reads: its module or all modules of

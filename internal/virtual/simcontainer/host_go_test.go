@@ -50,10 +50,29 @@ func TestAModuleThatTheHostCannotDownloadIsNamed(t *testing.T) {
 	store := declared.Package{Process: "server", Dir: root, Path: "."}
 
 	write("main.go", "package main\nimport \"C\"\n")
-	require.NoError(t, downloadModules(t.Context(), store, "arm64"), "the build explains cgo")
+	_, err := downloadPackages(t.Context(), store, "arm64")
+	require.NoError(t, err, "the build explains cgo")
 
 	write("main_linux.go", "package main\nimport _ \"example.com/private\"\n")
-	require.ErrorContains(t, downloadModules(t.Context(), store, "arm64"), "example.com/private")
+	_, err = downloadPackages(t.Context(), store, "arm64")
+	require.ErrorContains(t, err, "example.com/private")
+}
+
+func TestSourcesBehindALinkAreMounted(t *testing.T) {
+	root := makeTree(t, "kv/main.go -> ../shared/main.go", "kv/wal -> ../shared/wal", "kv/notes -> ../shared", "shared/wal/")
+	for name, text := range map[string]string{
+		"kv/go.mod":         "module kv\ngo 1.26\n",
+		"shared/main.go":    "package main\nimport _ \"kv/wal\"\n",
+		"shared/wal/wal.go": "package wal\n",
+	} {
+		require.NoError(t, os.WriteFile(filepath.Join(root, name), []byte(text), 0o644))
+	}
+	t.Chdir(filepath.Join(root, "kv"))
+
+	folders, err := downloadPackages(t.Context(), declared.Package{Dir: filepath.Join(root, "kv"), Path: "."}, "arm64")
+	require.NoError(t, err)
+	paths := hostPaths{read: append(linkedSources(folders, ""), ".")}
+	require.Equal(t, []string{"ro kv", "ro shared/main.go", "ro shared/wal"}, plan(t, root, paths))
 }
 
 func TestTheBaseImageHasTheHostsGo(t *testing.T) {

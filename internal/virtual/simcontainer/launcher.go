@@ -39,11 +39,6 @@ const (
 	probePath = "/senkei-probe"
 )
 
-// ownPaths lists the paths that the container needs for itself.
-var ownPaths = []string{
-	"/dev", "/proc", "/sys", "/usr/bin", "/usr/lib", "/usr/local/go", senkeiPath, delvePath, cacheDir, proxyDir, probePath,
-}
-
 // launcher holds what is known of the host and the daemon while a container is prepared.
 type launcher struct {
 	Command
@@ -148,12 +143,9 @@ func (l *launcher) mounts(ctx context.Context) ([]mount.Mount, error) {
 	if err != nil {
 		return nil, err
 	}
-	binds, err := planBinds(paths, append(slices.Clip(ownPaths), l.settings.GOMODCACHE))
+	binds, err := planBinds(paths)
 	if err != nil {
 		return nil, err
-	}
-	if workDir := realPath("."); !slices.ContainsFunc(binds, func(b bind) bool { return checkout.Contains(b.target, workDir) }) {
-		return nil, unmountableError(workDir)
 	}
 
 	binds = append(binds, bind{source: realPath(l.settings.downloads()), target: proxyDir})
@@ -187,26 +179,36 @@ func bindMount(b bind) mount.Mount {
 
 // paths returns the files that the command uses, and has the host download the modules that it needs.
 func (l *launcher) paths(ctx context.Context) (hostPaths, error) {
-	paths := hostPaths{outputs: l.Outputs}
+	paths := hostPaths{outputs: l.Outputs, moduleCache: l.settings.GOMODCACHE}
 	if l.Results != "" {
 		if err := os.MkdirAll(l.Results, 0o755); err != nil {
-			return paths, err
+			return paths, usage.Errorf("the simulation's container needs a folder for runs: %w; name another with --results", err)
 		}
 		paths.written = append(paths.written, l.Results)
 	}
 
+	// An output replaces the target of a link, so the container must see the link itself.
+	for _, output := range l.Outputs {
+		if isLink(output) {
+			paths.read = append(paths.read, filepath.Dir(output))
+		}
+	}
+
 	// A replay looks for the store's files in the whole checkout, and a run records the checkout's commit.
-	paths.read = append(paths.read, checkout.Root(realPath(".")), l.source)
+	paths.read = append(paths.read, ".", checkout.Root(realPath(".")), l.source)
 	paths.read = append(paths.read, launch.InputFiles(l.System)...)
 	if description := declared.OriginOf(l.System.Unconfigured(harness.Virtual)).Source; isFile(description) {
-		paths.read = append(paths.read, filepath.Dir(description), checkout.Root(filepath.Dir(realPath(description))))
+		paths.read = append(paths.read, description, filepath.Dir(description), checkout.Root(filepath.Dir(realPath(description))))
 	}
 
 	var listed []string
 	for _, p := range l.packages() {
-		if err := downloadModules(ctx, p, l.arch); err != nil {
+		folders, err := downloadPackages(ctx, p, l.arch)
+		if err != nil {
 			return paths, err
 		}
+		paths.read = append(paths.read, linkedSources(folders, l.settings.GOMODCACHE)...)
+
 		if p.Dir == l.source || slices.Contains(listed, p.Dir) {
 			continue
 		}

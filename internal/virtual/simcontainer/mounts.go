@@ -27,11 +27,26 @@ import (
 //	/Users/kim/kv/test             writable, because an output is written beside its place and then renamed
 //	/Users/kim/kv/test/kv_test.go  read-only again, like all that this folder holds already
 
+// ownPaths lists the paths that the container needs for itself.
+var ownPaths = []string{
+	"/bin", "/dev", "/etc/hostname", "/lib", "/proc", "/sbin", "/sys", "/usr/bin", "/usr/lib", "/usr/sbin", "/usr/local/go",
+	senkeiPath, delvePath, cacheDir, proxyDir, probePath,
+}
+
 // hostPaths lists the files and folders that a command uses. They may be relative, and lead through symbolic links.
 type hostPaths struct {
 	read    []string // those that do not exist are left out
 	written []string // folders, which must exist
 	outputs []string // files, whose folders must exist
+
+	// moduleCache is where the container has a volume, on top of any bind. It may be empty.
+	moduleCache string
+}
+
+// isOwn reports whether a bind at path would hide files of the container itself.
+func (p hostPaths) isOwn(path string) bool {
+	overlaps := func(own string) bool { return checkout.Contains(path, own) || checkout.Contains(own, path) }
+	return slices.ContainsFunc(ownPaths, overlaps) || checkout.Contains(p.moduleCache, path)
 }
 
 // A bind makes a file or folder of the host appear in the container.
@@ -43,49 +58,80 @@ type bind struct {
 // mountTable maps the targets of binds to the binds.
 type mountTable map[string]bind
 
-// planBinds returns the binds that give a container the paths, parents first. No bind hides one of the container's own
-// paths, which own lists, or lies in one.
-func planBinds(paths hostPaths, own []string) ([]bind, error) {
-	table := mountTable{}
-	isOwn := func(path string) bool {
-		return slices.ContainsFunc(own, func(o string) bool { return checkout.Contains(path, o) || checkout.Contains(o, path) })
+// planBinds returns the binds that give a container the paths, parents first. The working directory must be among those
+// to read.
+func planBinds(paths hostPaths) ([]bind, error) {
+	if err := paths.checkStreams(); err != nil {
+		return nil, err
 	}
 
-	// Parents come first, so that their binds serve what lies in them. The container needs its /tmp to be writable.
+	// A store whose settings name /tmp wants a place to write, which the container has too.
+	paths.read = slices.DeleteFunc(slices.Clone(paths.read), func(path string) bool { return filepath.Clean(path) == "/tmp" })
+
+	// Parents come first, so that their binds serve what lies in them.
+	table := mountTable{}
 	for _, path := range realPaths(paths.read) {
-		if _, isMounted := table.covering(path); !isMounted && !isOwn(path) && path != "/tmp" {
+		if _, isMounted := table.covering(path); !isMounted && !paths.isOwn(path) {
 			table[path] = bind{source: path, target: path}
 		}
 	}
+	if _, isMounted := table.covering(realPath(".")); !isMounted {
+		return nil, unmountableError(realPath("."))
+	}
 
 	for _, folder := range realPaths(paths.written) {
-		if isOwn(folder) {
+		if paths.isOwn(folder) {
 			return nil, unmountableError(folder)
 		}
 		table[folder] = bind{source: folder, target: folder, isWritable: true}
 	}
 
-	var outputs []string
-	for _, path := range paths.outputs {
-		outputs = append(outputs, realPath(path))
-	}
-	for _, output := range outputs {
+	for _, output := range paths.outputFiles() {
 		folder := filepath.Dir(output)
-		if checkout.Contains("/dev", folder) { // such as /dev/stdout, which the container has too
-			continue
-		}
-		if isOwn(folder) {
+		if paths.isOwn(folder) {
 			return nil, unmountableError(folder)
 		}
-		if err := table.allowNewFiles(folder, outputs); err != nil {
+		if err := table.allowNewFiles(folder, paths); err != nil {
 			return nil, err
 		}
 	}
 
 	for _, path := range slices.Concat(paths.read, paths.written, paths.outputs) {
-		table.addSpelling(path, isOwn)
+		table.addSpelling(path, paths.isOwn)
 	}
 	return slices.SortedFunc(maps.Values(table), func(a, b bind) int { return cmp.Compare(a.target, b.target) }), nil
+}
+
+// sharedDevices lists the devices that mean the same in the container.
+var sharedDevices = []string{"/dev/null", "/dev/stdout", "/dev/stderr", "/dev/fd/1", "/dev/fd/2"}
+
+// checkStreams refuses pipes and the standard input. The container would get an empty or another one, and the host may
+// have drained it already.
+func (p hostPaths) checkStreams() error {
+	for _, path := range slices.Concat(p.read, p.outputs) {
+		info, err := os.Stat(path)
+		if err != nil || slices.Contains(sharedDevices, path) {
+			continue
+		}
+
+		isDescriptor := path == "/dev/stdin" || filepath.Dir(path) == "/dev/fd"
+		isDeviceOutput := info.Mode()&os.ModeDevice != 0 && slices.Contains(p.outputs, path)
+		if isDescriptor || isDeviceOutput || info.Mode()&os.ModeNamedPipe != 0 {
+			return usage.Errorf("the simulation runs in a container, which cannot reach %s; name a regular file", path)
+		}
+	}
+	return nil
+}
+
+// outputFiles returns the real paths of those outputs that are no devices.
+func (p hostPaths) outputFiles() []string {
+	var files []string
+	for _, path := range p.outputs {
+		if !slices.Contains(sharedDevices, path) {
+			files = append(files, realPath(path))
+		}
+	}
+	return files
 }
 
 func unmountableError(folder string) error {
@@ -102,8 +148,11 @@ func (t mountTable) covering(path string) (_ bind, found bool) {
 	return bind{}, false
 }
 
-// allowNewFiles makes a folder writable. If it was read-only, all its present entries stay so, except for the outputs.
-func (t mountTable) allowNewFiles(folder string, outputs []string) error {
+// allowNewFiles makes a folder writable. If it was read-only, its present entries stay so, except for the outputs.
+//
+// Outside a checkout, that holds only for the entries that the command uses. A Mac asks its user before it lets Docker
+// mount some folders of the home, and refuses others.
+func (t mountTable) allowNewFiles(folder string, paths hostPaths) error {
 	outer, isMounted := t.covering(folder)
 	if outer.isWritable {
 		return nil
@@ -113,6 +162,14 @@ func (t mountTable) allowNewFiles(folder string, outputs []string) error {
 		return fmt.Errorf("the folder of an output: %w", err)
 	}
 
+	outputs := paths.outputFiles()
+	read := realPaths(paths.read)
+	isInCheckout := checkout.IsRoot(checkout.Root(folder))
+	needsProtection := func(path string) bool {
+		isUsed := slices.ContainsFunc(read, func(file string) bool { return checkout.Contains(path, file) })
+		return isMounted && (isInCheckout || isUsed) && !paths.isOwn(path)
+	}
+
 	t[folder] = bind{source: folder, target: folder, isWritable: true}
 	for _, entry := range entries {
 		path := filepath.Join(folder, entry.Name())
@@ -120,7 +177,7 @@ func (t mountTable) allowNewFiles(folder string, outputs []string) error {
 		switch {
 		case slices.Contains(outputs, path):
 			delete(t, path) // a mount point cannot be replaced
-		case isMounted && !hasBind && (entry.IsDir() || entry.Type().IsRegular()):
+		case !hasBind && (entry.IsDir() || entry.Type().IsRegular()) && needsProtection(path):
 			t[path] = bind{source: path, target: path}
 		}
 	}
@@ -134,9 +191,9 @@ func (t mountTable) addSpelling(path string, isOwn func(string) bool) {
 		path = filepath.Join(realPath("."), path)
 	}
 
-	// An output needs the bind of its folder.
+	// An output needs the bind of its folder. The folder of a link says nothing about its target.
 	path = filepath.Clean(path)
-	if _, hasBind := t[realPath(path)]; !hasBind && !isFolder(path) {
+	if _, hasBind := t[realPath(path)]; !hasBind && !isFolder(path) && !isLink(path) {
 		path = filepath.Dir(path)
 	}
 	real := realPath(path)
@@ -191,4 +248,9 @@ func realPath(path string) string {
 func isFolder(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.IsDir()
+}
+
+func isLink(path string) bool {
+	_, err := os.Readlink(path)
+	return err == nil
 }

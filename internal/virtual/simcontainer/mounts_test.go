@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
 )
 
 // makeTree creates files in a new folder, and returns its real path. A name that ends in a slash is a folder, and one
@@ -34,7 +35,7 @@ func makeTree(t *testing.T, entries ...string) string {
 // plan returns the binds for the paths as lines such as "rw kv/store", or "ro link/kv = real/kv". They are relative to
 // root.
 func plan(t *testing.T, root string, paths hostPaths) []string {
-	binds, err := planBinds(paths, ownPaths)
+	binds, err := planBinds(paths)
 	require.NoError(t, err)
 
 	var lines []string
@@ -103,12 +104,60 @@ func TestTheLatestRunOfAnotherFolderIsWritable(t *testing.T) {
 }
 
 func TestNoBindHidesTheContainersOwnFiles(t *testing.T) {
-	binds, err := planBinds(hostPaths{read: []string{"/", "/usr", "/dev/null", "/usr/bin/env"}}, ownPaths)
-	require.NoError(t, err)
-	require.Empty(t, binds)
+	root := makeTree(t, "kv/")
+	t.Chdir(filepath.Join(root, "kv"))
 
-	_, err = planBinds(hostPaths{written: []string{"/usr"}}, ownPaths)
+	read := []string{".", "/", "/usr", "/dev/null", "/usr/bin/env", "/bin", "/sbin", "/etc", "/tmp", "/tmp/"}
+	require.Equal(t, []string{"ro kv"}, plan(t, root, hostPaths{read: read}))
+
+	_, err := planBinds(hostPaths{read: []string{"."}, written: []string{"/usr"}})
 	require.ErrorContains(t, err, "has its own /usr")
+
+	_, err = planBinds(hostPaths{read: []string{"."}, moduleCache: root})
+	require.ErrorContains(t, err, "has its own "+filepath.Join(root, "kv"))
+}
+
+func TestACommandWorksInTheHome(t *testing.T) {
+	root := makeTree(t, "home/src/kv/go.mod", "home/Desktop/", "home/go/pkg/mod/", "home/store/")
+	t.Chdir(filepath.Join(root, "home"))
+
+	paths := hostPaths{read: []string{".", "src/kv"}, written: []string{"store"}, moduleCache: root + "/home/go/pkg/mod"}
+	require.Equal(t, []string{"ro home", "rw home/store"}, plan(t, root, paths))
+
+	paths.outputs = []string{"junit.xml"}
+	require.Equal(t, []string{"rw home", "ro home/src", "rw home/store"}, plan(t, root, paths))
+}
+
+func TestTheModuleCacheMayLieInTheModule(t *testing.T) {
+	root := makeTree(t, "kv/go.mod", "kv/.modules/")
+	t.Chdir(filepath.Join(root, "kv"))
+
+	paths := hostPaths{read: []string{"."}, outputs: []string{"junit.xml"}, moduleCache: root + "/kv/.modules"}
+	require.Equal(t, []string{"rw kv", "ro kv/go.mod"}, plan(t, root, paths))
+}
+
+func TestALinkToAFileOfTheModuleWorks(t *testing.T) {
+	root := makeTree(t, "kv/known.txt", "known.txt -> kv/known.txt")
+	t.Chdir(filepath.Join(root, "kv"))
+
+	paths := hostPaths{read: []string{".", "../known.txt"}}
+	require.Equal(t, []string{"ro known.txt = kv/known.txt", "ro kv"}, plan(t, root, paths))
+}
+
+func TestAPipeIsRefusedWithARemedy(t *testing.T) {
+	t.Chdir(makeTree(t))
+	require.NoError(t, unix.Mkfifo("pipe", 0o600))
+
+	for _, path := range []string{"pipe", "/dev/stdin", "/dev/fd/0"} {
+		_, err := planBinds(hostPaths{read: []string{".", path}})
+		require.ErrorContains(t, err, "cannot reach "+path+"; name a regular file")
+
+		_, err = planBinds(hostPaths{read: []string{"."}, outputs: []string{path}})
+		require.ErrorContains(t, err, "cannot reach "+path)
+	}
+
+	_, err := planBinds(hostPaths{read: []string{".", "/dev/stderr", "/dev/urandom"}, outputs: []string{"/dev/stdout", "/dev/null"}})
+	require.NoError(t, err)
 }
 
 func TestAnyValueOfAFlagMayBeAPath(t *testing.T) {
