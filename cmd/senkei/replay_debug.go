@@ -49,7 +49,7 @@ func (f *replayFlags) replayInDebugger(cmd *cobra.Command, run *recording.Record
 			return session.Attach(ctx, pid)
 		}
 		digest, err := build.Debug(cmd.Context(), recorded.Spec, stop, attach)
-		if err == nil && !f.printCourse(recorded, digest) {
+		if err == nil && !f.printCourse(s, digest) {
 			printLine(f.out, "That is expected if you killed the node, or changed a variable.")
 		}
 		return err

@@ -100,16 +100,22 @@ func (f *replayFlags) replaySeeds(cmd *cobra.Command, run *recording.Recording) 
 		if err != nil {
 			return err
 		}
-		return f.prove(cmd, run, trial, limits)
+		return f.prove(cmd, s, trial, limits)
 	})
 }
 
-func (f *replayFlags) prove(cmd *cobra.Command, run *recording.Recording, trial *proof.Trial, limits proof.Limits) error {
+func (f *replayFlags) prove(cmd *cobra.Command, s *replay.Session, trial *proof.Trial, limits proof.Limits) error {
+	run := s.Recording
 	result, err := f.runTrial(cmd, run, trial, limits)
 	if err != nil {
 		return err
 	}
+
 	verdict := result.Verdict()
+	if verdict.Status == checker.Valid && s.OtherMachine != "" {
+		result.Warnings = append(result.Warnings, fmt.Sprintf("The failure may depend on the machine: %s. "+
+			"So these passes prove a fix only if the failures before were counted on one like this.", s.OtherMachine))
+	}
 	if err := f.printTrial(cmd, f.proofText(cmd, run, result), result); err != nil {
 		return err
 	}

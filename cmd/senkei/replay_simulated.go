@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"senkei/internal/run/experiment"
 	"senkei/internal/run/replay"
 )
 
@@ -25,7 +24,7 @@ func (f *replayFlags) replaySimulated(cmd *cobra.Command, s *replay.Session) err
 		return err
 	}
 
-	isExact := f.printCourse(recorded, again.Digest)
+	isExact := f.printCourse(s, again.Digest)
 	hasStoppedFailing := !recorded.Result.Signature.IsZero() && again.Result.Signature.IsZero()
 	if hasStoppedFailing && !isExact {
 		again.Result.Notes = append(again.Result.Notes, provesNothing(cmd, string(recorded.Dir)))
@@ -34,13 +33,17 @@ func (f *replayFlags) replaySimulated(cmd *cobra.Command, s *replay.Session) err
 }
 
 // printCourse says whether a replay with the given digest was the same as the recorded run.
-func (f *replayFlags) printCourse(recorded *experiment.Run, digest string) (isExact bool) {
+func (f *replayFlags) printCourse(s *replay.Session, digest string) (isExact bool) {
+	recorded := s.Recorded
 	switch recorded.Digest {
 	case "": // the recorded run was interrupted
 	case digest:
 		printLine(f.out, "The run repeated exactly: digest %s", digest)
 	default:
 		printLine(f.out, "The run took another course: digest %s, recorded was %s", digest, recorded.Digest)
+		if s.OtherMachine != "" {
+			printLine(f.out, "The machine may be the cause: %s.", s.OtherMachine)
+		}
 	}
 	return digest == recorded.Digest
 }

@@ -144,6 +144,10 @@ func (f *replayFlags) whySimulated(cmd *cobra.Command, s *replay.Session) error 
 		printLine(f.out, "The run took another course, but failed alike. What follows is about %s", run.Dir)
 	}
 	switch {
+	case errors.Is(err, why.ErrGone) && s.OtherMachine != "":
+		return f.printNoDiagnosis(cmd, run, fmt.Sprintf("the run takes another course here, without this failure. "+
+			"The machine may be the cause: %s. Look for the failure on this one with: %s --seeds",
+			s.OtherMachine, cmdline.Senkei("replay", run.Dir)))
 	case errors.Is(err, why.ErrGone):
 		return f.printNoDiagnosis(cmd, run, "the run now takes another course, without this failure. That proves no fix. "+
 			fmt.Sprintf("Go back to the sources that failed, or look for it again with: %s --seeds", cmdline.Senkei("replay", run.Dir)))

@@ -7,6 +7,7 @@ package replay
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"time"
@@ -48,6 +49,9 @@ type Session struct {
 
 	// Simulator is the loop's runner, if the recording is of the kind Simulated.
 	Simulator *simrunner.Runner
+	// OtherMachine is the result of [launch.Record.Difference] for a simulated run. Unless it is empty, the run may take
+	// another course although nothing else has changed.
+	OtherMachine string
 
 	options   Options
 	system    systems.System
@@ -109,7 +113,13 @@ func (s *Session) openSimulated(ctx context.Context) (err error) {
 	if s.Simulator, err = simrunner.New(ctx, s.system, r.Test, options); err != nil {
 		return err
 	}
-	if record.Build != "" && record.Build != s.Simulator.BuildID() {
+
+	// Builds for two architectures always differ, so that says nothing about the store.
+	s.OtherMachine = record.Difference(launch.ThisMachine())
+	switch {
+	case s.OtherMachine != "":
+		s.options.Aside(fmt.Sprintf("Even the same store may take another course here: %s.", s.OtherMachine))
+	case record.Build != "" && record.Build != s.Simulator.BuildID():
 		s.options.Aside("The store, Senkei or Go has changed since this run, so it may take another course.")
 	}
 

@@ -32,6 +32,8 @@ import (
 type Record struct {
 	Job   job.Job `json:"job"`
 	Build string  `json:"build"` // see Build.ID
+	// Machine is zero in the records of earlier releases; see [Record.Difference].
+	Machine Machine `json:"machine,omitzero"`
 	// Digest is a hash of the history and of every byte that was sent. It is empty if the run was interrupted.
 	Digest string `json:"digest"`
 	// CPU is the CPU time of the nodes and the driver, in nanoseconds.
@@ -113,7 +115,7 @@ func (b *Build) record(ctx context.Context, t harness.Test, j job.Job, outcome d
 	case err != nil:
 		return Record{}, err
 	}
-	record := Record{Job: j, Build: b.ID, CPU: outcome.cpu, Cover: b.Coverage != nil}
+	record := Record{Job: j, Build: b.ID, Machine: ThisMachine(), CPU: outcome.cpu, Cover: b.Coverage != nil}
 	if ctx.Err() == nil {
 		if record.Digest, err = digest(outcome.Digest, dir); err != nil {
 			return Record{}, err
