@@ -47,13 +47,13 @@ export RAPID_SEED ?= 1
 export SCHEDULE
 
 .PHONY: FORCE help test-linearizable hunt demo test-power sim build install package image image-farm image-go clean test \
-	test-all test-race test-toolchains lint api-check release-check test-faults test-images test-crashes test-generated test-maelstrom test-kubernetes \
+	test-all test-race test-toolchains test-arm64 lint api-check release-check test-faults test-images test-crashes test-generated test-maelstrom test-kubernetes \
 	bugs course play exercises explore bench bench-node bench-failover bench-memory bench-checker bench-history \
 	bench-isolation bench-sim bench-bugs
 
 help:
 	@awk -F ':.*## ' '/^##@ / {print "\n" substr($$0, 5)} /^##  / {printf "%21s%s\n", "", substr($$0, 6)} \
-		/^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+		/^[a-z0-9-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 ##@ Test a cluster
 
@@ -144,6 +144,10 @@ test-toolchains: ## the simulation's suites on each other Go release that it sup
 		GOTOOLCHAIN=$$toolchain GOGC=400 go test -vet=off -p 1 -timeout 30m -count=$(COUNT) -run 'TestCases|TestScenarios' \
 			./internal/virtual/conformance ./internal/virtual/world || exit 1; \
 	done
+
+KERNELS ?= arm64 arm64-16k
+test-arm64: ## the simulation on Debian's kernels for Arm, in an emulator (KERNELS="arm64 arm64-16k")
+	for kernel in $(KERNELS); do internal/dev/arm64/boot.sh $$kernel internal/dev/arm64/check.sh || exit 1; done
 
 STATICCHECK = -modfile=internal/dev/tools/go.mod staticcheck
 # The simulation's test programs, which ./... leaves out.
