@@ -72,7 +72,7 @@ func (l *launcher) ensureImage(ctx context.Context) (string, error) {
 	l.Progress(fmt.Sprintf("This machine simulates Go programs in a Linux container. Making its image from %s, "+
 		"which may take a few minutes.", baseName))
 	if err := l.buildImage(ctx, source, baseName, ref); err != nil {
-		return "", fmt.Errorf("make image %s: %w", ref, err)
+		return "", fmt.Errorf("make image %s: %w", ref, cmp.Or(ctx.Err(), err)) // a cancelled request quotes its long URL
 	}
 	return ref, dockerapi.DropOldImages(ctx, l.docker, name, ref)
 }
