@@ -56,6 +56,10 @@ type launcher struct {
 // If the daemon or the base image is missing, or the daemon cannot see the user's files, Start returns a usage error
 // with the remedy.
 func Start(ctx context.Context, c Command) (_ *Container, err error) {
+	if err := checkStreams(c.Args, c.Outputs); err != nil {
+		return nil, err
+	}
+
 	l := &launcher{Command: c}
 	if l.docker, err = dockerapi.Connect(); err != nil {
 		return nil, usage.Wrap(err)

@@ -61,10 +61,6 @@ type mountTable map[string]bind
 // planBinds returns the binds that give a container the paths, parents first. The working directory must be among those
 // to read.
 func planBinds(paths hostPaths) ([]bind, error) {
-	if err := paths.checkStreams(); err != nil {
-		return nil, err
-	}
-
 	// A store whose settings name /tmp wants a place to write, which the container has too.
 	paths.read = slices.DeleteFunc(slices.Clone(paths.read), func(path string) bool { return filepath.Clean(path) == "/tmp" })
 
@@ -103,19 +99,21 @@ func planBinds(paths hostPaths) ([]bind, error) {
 }
 
 // sharedDevices lists the devices that mean the same in the container.
-var sharedDevices = []string{"/dev/null", "/dev/stdout", "/dev/stderr", "/dev/fd/1", "/dev/fd/2"}
+var sharedDevices = []string{
+	"/dev/null", "/dev/stdout", "/dev/stderr", "/dev/fd/1", "/dev/fd/2", "/proc/self/fd/1", "/proc/self/fd/2",
+}
 
-// checkStreams refuses pipes and the standard input. The container would get an empty or another one, and the host may
-// have drained it already.
-func (p hostPaths) checkStreams() error {
-	for _, path := range slices.Concat(p.read, p.outputs) {
+// checkStreams refuses a command line that names a pipe or the standard input. The container would get an empty or
+// another one, and the host may have drained it already.
+func checkStreams(args, outputs []string) error {
+	for _, path := range possiblePaths(args) {
 		info, err := os.Stat(path)
 		if err != nil || slices.Contains(sharedDevices, path) {
 			continue
 		}
 
 		isDescriptor := path == "/dev/stdin" || filepath.Dir(path) == "/dev/fd"
-		isDeviceOutput := info.Mode()&os.ModeDevice != 0 && slices.Contains(p.outputs, path)
+		isDeviceOutput := info.Mode()&os.ModeDevice != 0 && slices.Contains(outputs, path)
 		if isDescriptor || isDeviceOutput || info.Mode()&os.ModeNamedPipe != 0 {
 			return usage.Errorf("the simulation runs in a container, which cannot reach %s; name a regular file", path)
 		}

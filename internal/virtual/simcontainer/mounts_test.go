@@ -149,15 +149,12 @@ func TestAPipeIsRefusedWithARemedy(t *testing.T) {
 	require.NoError(t, unix.Mkfifo("pipe", 0o600))
 
 	for _, path := range []string{"pipe", "/dev/stdin", "/dev/fd/0"} {
-		_, err := planBinds(hostPaths{read: []string{".", path}})
-		require.ErrorContains(t, err, "cannot reach "+path+"; name a regular file")
-
-		_, err = planBinds(hostPaths{read: []string{"."}, outputs: []string{path}})
-		require.ErrorContains(t, err, "cannot reach "+path)
+		require.ErrorContains(t, checkStreams([]string{"--schedule=" + path}, nil), "cannot reach "+path+"; name a regular file")
 	}
+	require.ErrorContains(t, checkStreams([]string{"--junit", "/dev/zero"}, []string{"/dev/zero"}), "cannot reach")
 
-	_, err := planBinds(hostPaths{read: []string{".", "/dev/stderr", "/dev/urandom"}, outputs: []string{"/dev/stdout", "/dev/null"}})
-	require.NoError(t, err)
+	args := []string{"--set=log=/proc/self/fd/1", "--set=random=/dev/urandom", "--junit=/dev/stdout", "--cover=/dev/null"}
+	require.NoError(t, checkStreams(args, []string{"/dev/stdout", "/dev/null"}))
 }
 
 func TestAnyValueOfAFlagMayBeAPath(t *testing.T) {
