@@ -189,10 +189,16 @@ func (f *runFlags) junitName() string {
 	return name
 }
 
-// junitCase returns a test case for the verdict of "senkei sim", with report and the warnings as its details.
+// junitCase returns a test case for the verdict of "senkei sim", with report as its details.
 func (f *simFlags) junitCase(t *tally.Tally, report string) junit.Case {
 	name := fmt.Sprintf("%s, profile %s", f.Workload, nemesis.SceneName(f.Profile))
-	c := t.Case(cmp.Or(f.userNode.command, f.System, systems.Reference), name, report)
-	c.Details = append(c.Details, t.WarningLines()...)
-	return c
+	return t.Case(cmp.Or(f.userNode.command, f.System, systems.Reference), name, report)
+}
+
+// recordSweep reports the test cases of a sweep with the verdict v. The case for the whole sweep has all of v, so that
+// it names what was not tested.
+func (f *simFlags) recordSweep(ctx context.Context, t *tally.Tally, groups []tally.Group, v *verdictText) {
+	whole := f.junitCase(t, v.String())
+	whole.Warnings = v.warnings()
+	recordJUnit(ctx, tally.GroupCases(t, groups, whole, explainGroup)...)
 }

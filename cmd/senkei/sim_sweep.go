@@ -13,7 +13,6 @@ import (
 	"senkei/harness/cluster/sim"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/sweep"
-	"senkei/internal/batch/tally"
 	"senkei/internal/run/binaries"
 	"senkei/node/marks"
 )
@@ -80,7 +79,6 @@ func (f *simFlags) reportSweep(cmd *cobra.Command, t *sweep.Totals, failure erro
 	}
 
 	groups, designRuns := f.config().Groups(t)
-	recordJUnit(ctx, tally.GroupCases(&t.Tally, groups, f.junitCase(&t.Tally, t.Tally.Verdict().Summary), explainGroup)...)
 	if len(groups) > 0 && groups[0].Example.Dir != "" {
 		f.markLatest(cmd, harness.Dir(groups[0].Example.Dir))
 	}
@@ -110,6 +108,7 @@ func (f *simFlags) reportSweep(cmd *cobra.Command, t *sweep.Totals, failure erro
 			"or leave them out with --rules safety,liveness.")
 	}
 	v.addWarnings(&t.Tally)
+	f.recordSweep(ctx, &t.Tally, groups, v)
 	v.print(out, isVerbose(cmd))
 	return cmp.Or(failure, finishTally(cmd, &t.Tally, groups, f.virtual.Skip))
 }

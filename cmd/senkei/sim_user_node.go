@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"syscall"
 	"time"
 
@@ -139,7 +140,6 @@ func (f *simFlags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
 	if len(groups) > 0 {
 		summary = fmt.Sprintf("%d runs of the profile %s: %s", runs, f.Profile, totals.Tally.Total())
 	}
-	recordJUnit(ctx, tally.GroupCases(&totals.Tally, groups, f.junitCase(&totals.Tally, summary), explainGroup)...)
 
 	v := newTallyText(&totals.Tally, summary)
 	if runs < totals.Planned && ctx.Err() == nil {
@@ -151,6 +151,7 @@ func (f *simFlags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
 	}
 	v.listGroups(&totals.Tally, groups)
 	v.addWarnings(&totals.Tally)
+	f.recordSweep(ctx, &totals.Tally, groups, v)
 	v.print(textOutput(cmd), isVerbose(cmd))
 	return finishTally(cmd, &totals.Tally, groups, nil)
 }
@@ -172,7 +173,7 @@ func (f *simFlags) reportUserNodeFailure(
 	bySeed := s.SeedCommand(failed.Seed).String()
 	testCase := f.junitCase(all, trial.Tell(failed, failure.Shrunk))
 	testCase.Message = testCase.Details[0]
-	testCase.Details = append(testCase.Details, "Reproduce: "+bySeed)
+	testCase.Details = slices.Concat(testCase.Details, all.WarningLines(), []string{"Reproduce: " + bySeed})
 	recordJUnit(ctx, testCase)
 
 	v := userNodeFailureText(all.Verdict().Status, failed, failure.Shrunk)

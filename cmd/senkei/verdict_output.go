@@ -130,10 +130,10 @@ func (v *verdictText) String() string {
 	return strings.TrimSpace(text.String())
 }
 
-// warnings returns the lines of [verdictText.String] that are warnings.
+// warnings returns the lines of [verdictText.String] that are warnings, or say what was left out.
 func (v *verdictText) warnings() (lines []string) {
 	for _, p := range v.paragraphs {
-		if p.rank == rankWarning {
+		if p.rank == rankWarning || p.rank == rankList {
 			lines = append(lines, p.text)
 		}
 	}

@@ -133,7 +133,10 @@ func TestAFailureCanBeKnownOrSkipped(t *testing.T) {
 	known := "--known=" + writeTempFile(t, strings.Join(entries, "")+"mended\n")
 	require.Regexp(t, `(?s)across a power cut.*not seen this time: mended.*ONLY KNOWN FAILURES`, s.run(0, append(sweep, known)...))
 	require.Contains(t, s.run(1, append(sweep, known, "--set=defect=forget", "--profile=kill-all-twice")...), "across a kill")
-	require.Contains(t, s.run(0, append(sweep, "--profile=crashes", "--skip=power")...), "not tested: power")
+	junit := filepath.Join(t.TempDir(), "sim.xml")
+	require.Contains(t, s.run(0, append(sweep, "--profile=crashes", "--skip=power", "--junit", junit)...), "not tested: power")
+	_, summary, _ := senkei("view", "--markdown", junit)
+	require.Regexp(t, `\*\*VALID: .*\*\*\n\nLeft out by --skip, and not tested: power`, summary)
 	require.Contains(t, s.run(254, append(sweep, "--skip=powr")...), "Did you mean power?")
 }
 
