@@ -81,6 +81,7 @@ type fakeHunt struct {
 	lacks  []cluster.Capability // of the machine
 	// hasRealOffers gives the fake the capabilities that this machine has for the store.
 	hasRealOffers bool
+	canSimulate   bool
 	// interruptAfter, if set, is when the user presses Ctrl-C.
 	interruptAfter time.Duration
 
@@ -168,6 +169,7 @@ func (f *fakeHunt) prepare(ctx context.Context, t *testing.T) (*Hunt, error) {
 	plan, err := h.chooseRuntime(ctx)
 	require.NoError(t, err)
 	h.offers = f.offers(h.System)
+	h.canSimulate = f.canSimulate
 	if f.hasRealOffers {
 		h.offers = plan.Runtime.Offers(h.System)
 	}

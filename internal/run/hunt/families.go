@@ -60,6 +60,9 @@ func (h *Hunt) warnOfImpossibleFamilies() {
 		switch {
 		case impossible >= 0:
 			text := fmt.Sprintf("%s is impossible here, and was not tested (%s).", f.name, h.attacks[impossible].Reason)
+			if f == powerCuts && h.canSimulate {
+				text += " A simulation can cut the power: hunt with --runtime sim."
+			}
 			h.tally.AddWarning(tally.Warning{Text: text})
 		case isListed && !slices.Contains(h.Setup.Skip, f.ownKind): // the user skipped it without naming it
 			h.tally.AddWarning(tally.Warning{Text: "--skip also leaves out every attack with " + f.name + "."})

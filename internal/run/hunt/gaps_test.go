@@ -34,6 +34,11 @@ func TestAnImpossibleFamilyIsAWarning(t *testing.T) {
 	require.Equal(t, checker.Valid, o.Status)
 	require.Len(t, o.Warnings, 1)
 	require.Regexp(t, `^Warning: a power cut is impossible here, and was not tested \(.*the fake cannot.*\)\.$`, o.Warnings[0])
+
+	f = newFakeHunt(t, behaves)
+	f.lacks = []cluster.Capability{cluster.CanCutPower}
+	f.canSimulate = true
+	require.Contains(t, f.run(t).Warnings[0], "A simulation can cut the power: hunt with --runtime sim.")
 }
 
 func TestAFamilyThatIsSkippedWithAnotherIsAWarning(t *testing.T) {

@@ -61,6 +61,8 @@ type Hunt struct {
 	Progress func(line string)
 
 	offers cluster.Offers // of the runtime
+	// canSimulate is set if the hunt is on real nodes, and this machine could simulate the store's power cuts.
+	canSimulate bool
 	// isCrashStop is set if the store promises only [harness.CrashStop].
 	isCrashStop bool
 	attacks     []*Attack
@@ -146,6 +148,7 @@ func (h *Hunt) Run(ctx context.Context) (Outcome, error) {
 		return Outcome{}, err
 	}
 	h.offers = plan.Runtime.Offers(h.System)
+	h.canSimulate = !h.IsSimulated() && len(h.Setup.Binaries) == 0 && runtimes.CanSimulate(ctx, h.System)
 	if err := h.listAttacks(plan.Test); err != nil {
 		return Outcome{}, err
 	}
