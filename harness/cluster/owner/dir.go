@@ -129,7 +129,7 @@ func Dirs() ([]Dir, error) {
 	var all []Dir
 	for _, path := range paths {
 		text, err := os.ReadFile(filepath.Join(path, ownerFile))
-		if err != nil {
+		if err != nil || !mayList(path) {
 			continue // not a run directory, or another user's
 		}
 		if id, run, ok := strings.Cut(string(text), " "); ok && isVisible(id) && hasOriginalName(path, run) {
@@ -137,4 +137,10 @@ func Dirs() ([]Dir, error) {
 		}
 	}
 	return all, err
+}
+
+// mayList reports whether this user may list a directory. For that of a run, only its owner and root may.
+func mayList(path string) bool {
+	dir, err := os.Open(path)
+	return err == nil && dir.Close() == nil
 }
