@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"os"
@@ -20,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
+	"senkei/harness/cluster/owner"
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/testscope"
 	"senkei/internal/dev/testlevel"
@@ -221,6 +223,14 @@ func TestAUserSimulatesInAnUnprivilegedContainer(t *testing.T) {
 		require.Contains(t, output, "Sources:   "+u.module)
 	})
 
+	step("standard error stays apart from the JSON", func(t *testing.T) {
+		cmd, progress := u.command("replay", run, "--json")
+		cmd.Stdout = nil
+		result, _ := cmd.Output()
+		require.True(t, json.Valid(result), "%s", result)
+		require.Contains(t, progress.String(), "The run repeated exactly")
+	})
+
 	step("the scenario is saved in the module", func(t *testing.T) {
 		require.Contains(t, u.run(0, "replay", run, "--save=lost-write.yaml"), "Saved.")
 		require.Empty(t, u.shell(`find "$1" ! -uid "$2"`, u.module, fmt.Sprint(containerUserID)))
@@ -244,7 +254,13 @@ func TestAUserSimulatesInAnUnprivilegedContainer(t *testing.T) {
 
 	step("heal removes the container of a killed senkei", func(t *testing.T) {
 		cmd, _ := u.startSweep()
-		require.Contains(t, u.run(0, "heal"), "still running")
+		rootsRun, err := owner.TempDir("of-root")
+		require.NoError(t, err)
+		defer rootsRun.Remove()
+
+		spared := u.run(0, "heal")
+		require.Contains(t, spared, "still running")
+		require.NotContains(t, spared, rootsRun.Run, "the user could not remove its folder")
 		require.Len(t, u.containers(), 1)
 
 		require.NoError(t, cmd.Process.Kill())

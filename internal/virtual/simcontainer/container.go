@@ -60,6 +60,9 @@ func (c *Container) start(ctx context.Context, command Command, config *containe
 	if c.terminal != nil {
 		config.Tty = true
 		host.ConsoleSize = c.terminal.size()
+	} else if isSameFile(command.Stdout, command.Stderr) {
+		// The daemon would reorder the lines of two streams, and might put a line of progress after the verdict.
+		config.Entrypoint = []string{"/bin/sh", "-c", `exec "$0" "$@" 2>&1`, senkeiPath}
 	}
 	created, err := c.docker.ContainerCreate(ctx, config, host, nil, nil, "senkei-"+c.dir.Run)
 	if err != nil {
@@ -86,6 +89,16 @@ func (c *Container) start(ctx context.Context, command Command, config *containe
 		}()
 	}
 	return nil
+}
+
+// isSameFile reports whether both writers lead to one file or pipe, as after "2>&1".
+func isSameFile(a, b io.Writer) bool {
+	stat := func(w io.Writer) os.FileInfo {
+		file, _ := w.(*os.File)
+		info, _ := file.Stat() // an error leaves it nil, which is the same as no file
+		return info
+	}
+	return os.SameFile(stat(a), stat(b))
 }
 
 // Signal sends a signal to the senkei in the container.

@@ -7,7 +7,7 @@
 //
 // The container runs as the user, without a network or any added privilege. The host's go command downloads the modules, with the
 // user's credentials, and the container takes them from the host's cache (host_go.go). image.go makes its image,
-// mounts.go decides what it sees of the host, and container.go runs it.
+// paths.go and mounts.go decide what it sees of the host, and container.go runs it.
 package simcontainer
 
 import (
