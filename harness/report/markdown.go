@@ -145,7 +145,7 @@ func (r Report) reproduction() string {
 		out.WriteString("\nThe run builds Go code, so work in a checkout of the store's source, at the commit that was tested.\n")
 	}
 	if isSimulated {
-		out.WriteString("\nThe simulation needs Linux on x86-64 or arm64, and Go 1.26.\n")
+		out.WriteString("\nThe simulation needs Go 1.26, and Linux or Docker.\n")
 	}
 	if r.Replay == "" { // a shrunk run can be repeated only from its directory
 		return out.String()

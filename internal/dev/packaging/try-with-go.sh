@@ -27,7 +27,7 @@ mkdir "$work/module"
 	cp "$checkout/go.sum" . # spares the questions to the checksum database
 	go mod init install
 	go mod edit -require=senkei@v0.0.0 -replace=senkei=git.invalid/senkei.git@main
-	CGO_ENABLED=0 go install -mod=mod senkei/cmd/senkei
+	GOWORK=off CGO_ENABLED=0 go install -mod=mod senkei/cmd/senkei
 )
 rm -rf "$work/module" "$work/senkei.git"
 
