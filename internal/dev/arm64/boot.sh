@@ -6,7 +6,7 @@
 # KERNEL is a flavour of Debian's, such as arm64 or arm64-16k. The script starts in the root of this checkout, which it can
 # only read. It has BusyBox, Go, senkei and the simulation's test executables in its PATH.
 #
-# This needs Debian or a system with its archive keys, qemu-system-arm and cpio, but not root. It installs nothing.
+# This needs Debian or a system with its archive keys, qemu-system-arm and cpio, and installs nothing.
 set -eu
 kernel=$1
 script=$(realpath "$2")
