@@ -78,7 +78,9 @@ func TestAnInterruptedWorkerRemovesItsContainer(t *testing.T) {
 	var message string
 	go func() {
 		defer close(noticed)
-		for lines := bufio.NewScanner(stderr); message == "" && lines.Scan(); {
+
+		// A slow machine first reports its progress.
+		for lines := bufio.NewScanner(stderr); !strings.HasPrefix(message, "senkei:") && lines.Scan(); {
 			message = lines.Text()
 		}
 	}()
