@@ -46,7 +46,7 @@ var mayReadText = map[string]string{
 	"harness/systems/declared/validate_rules.go: checkRules":  "NATS",
 	"internal/base/gostack/gostack.go":                        "Go's tracebacks",
 	"internal/virtual/why/stuck.go: describeWait":             "Go's tracebacks",
-	"internal/virtual/overlay/build.go: output":               "the go command",
+	"internal/base/gocmd/gocmd.go: Output":                    "the go command",
 	"internal/base/gocmd/cgo.go: hasFailed":                   "the go command",
 	"internal/base/gocmd/complaints.go: Complaints":           "the go command",
 	"internal/compose/composefile/load.go: Fire":              "compose-go",

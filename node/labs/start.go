@@ -16,6 +16,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"senkei/internal/base/checkout"
 )
 
 // workFile is the name of a working copy's metadata file. It records the lab, and the source tree that was
@@ -37,7 +39,7 @@ func (l Lab) Start(root, dir string) (Work, error) {
 	if held, err := os.ReadDir(dir); err == nil && len(held) > 0 {
 		return Work{}, fmt.Errorf("%s holds something already: name a new folder", dir)
 	}
-	if below, err := filepath.Rel(root, dir); err == nil && filepath.IsLocal(below) {
+	if checkout.Contains(root, dir) {
 		return Work{}, fmt.Errorf("%s lies in the source tree %s: name a folder outside", dir, root)
 	}
 	if err := copyTree(root, dir); err != nil {

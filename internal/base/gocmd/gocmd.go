@@ -4,7 +4,10 @@ package gocmd
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os/exec"
+	"strings"
+	"syscall"
 )
 
 // ErrNotInstalled is the error of a [Command] on a machine without Go.
@@ -29,4 +32,21 @@ func Command(ctx context.Context, dir string, args ...string) *exec.Cmd {
 		cmd.Env = append(cmd.Env, ownSettings()...)
 	}
 	return cmd
+}
+
+// Output runs a [Command], and returns its standard output. The error includes the command's [Complaints], and wraps
+// [syscall.ENOSPC] if the disk is full.
+func Output(cmd *exec.Cmd) ([]byte, error) {
+	var complaints strings.Builder
+	cmd.Stderr = &complaints
+
+	text, err := cmd.Output()
+	if err == nil {
+		return text, nil
+	}
+
+	if strings.Contains(complaints.String(), syscall.ENOSPC.Error()) {
+		err = syscall.ENOSPC
+	}
+	return text, fmt.Errorf("go %s: %w\n%s", cmd.Args[1], err, Complaints(complaints.String()))
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
+	"senkei/internal/base/checkout"
 	"senkei/internal/compose/services"
 )
 
@@ -44,12 +45,6 @@ var systemFolders = []string{
 // harmlessSystemFiles lists the system files that a service may mount. Compose files often mount them, and they hold no
 // secrets.
 var harmlessSystemFiles = []string{"/etc/localtime", "/etc/timezone"}
-
-// isWithin reports whether path is folder or lies below it.
-func isWithin(path, folder string) bool {
-	relative, err := filepath.Rel(folder, path)
-	return err == nil && (relative == "." || filepath.IsLocal(relative))
-}
 
 // resolve returns an absolute path without symbolic links. The last elements of the path need not exist.
 func resolve(path string) string {
@@ -85,8 +80,8 @@ func (c *converter) danger(source string) string {
 	// exposes reports whether mounting this path would reveal all or part of a protected folder. The
 	// project's own files are exempt, even if the project lies inside a protected folder, as in /usr/src/app.
 	exposes := func(protected string) bool {
-		isOwn := isWithin(real, project) && !isWithin(protected, project)
-		return isWithin(protected, real) || isWithin(real, protected) && !isOwn
+		isOwn := checkout.Contains(project, real) && !checkout.Contains(project, protected)
+		return checkout.Contains(real, protected) || checkout.Contains(protected, real) && !isOwn
 	}
 	if slices.ContainsFunc(systemFolders, exposes) {
 		return "a system path"
@@ -94,7 +89,7 @@ func (c *converter) danger(source string) string {
 	// Refuse the home folder and ~/.docker, because they may contain sockets, for example in ~/.docker/run. A
 	// container can connect to a socket even through a read-only mount.
 	if home, err := os.UserHomeDir(); err == nil {
-		if isWithin(resolve(home), real) || exposes(resolve(filepath.Join(home, ".docker"))) {
+		if checkout.Contains(real, resolve(home)) || exposes(resolve(filepath.Join(home, ".docker"))) {
 			return "your home folder or Docker's part of it"
 		}
 	}
@@ -164,7 +159,7 @@ func (c *converter) findCopies() {
 // copyContaining returns the entry of c.out.Copies that is or contains path, or "" if there is none.
 func (c *converter) copyContaining(path string) string {
 	for _, copied := range c.out.Copies {
-		if isWithin(path, copied) {
+		if checkout.Contains(copied, path) {
 			return copied
 		}
 	}
@@ -277,7 +272,7 @@ func (c *converter) addInnerMounts(s *services.Service) {
 		}
 		folder := resolve(outer.Source)
 		for _, source := range slices.Concat(c.out.Copies, c.mountPoints) {
-			if source == folder || !isWithin(source, folder) {
+			if source == folder || !checkout.Contains(folder, source) {
 				continue
 			}
 			m := services.Mount{Kind: services.Bind, Source: source, ReadOnly: true}

@@ -7,7 +7,6 @@
 package overlay
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"embed"
@@ -107,7 +106,7 @@ func Build(ctx context.Context, t Target) error {
 		return err
 	}
 	cmd.Args = slices.Concat(cmd.Args, []string{"-buildmode=exe", "-o", executable}, t.Flags, []string{t.Package})
-	_, err = output(cmd)
+	_, err = gocmd.Output(cmd)
 	if err == nil {
 		return nil
 	}
@@ -219,18 +218,4 @@ func writeOverlay(dir string, files, more map[string]string) (string, error) {
 	}
 	index := filepath.Join(dir, "overlay.json")
 	return index, os.WriteFile(index, text, 0o644)
-}
-
-// output runs a go command, and returns its standard output. The error includes its complaints.
-func output(cmd *exec.Cmd) ([]byte, error) {
-	var complaints bytes.Buffer
-	cmd.Stderr = &complaints
-	text, err := cmd.Output()
-	if err != nil {
-		if strings.Contains(complaints.String(), syscall.ENOSPC.Error()) {
-			err = syscall.ENOSPC
-		}
-		return text, fmt.Errorf("go %s: %w\n%s", cmd.Args[1], err, gocmd.Complaints(complaints.String()))
-	}
-	return text, nil
 }

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"go/version"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
+	"senkei/internal/base/checkout"
 	"senkei/internal/base/gocmd"
 )
 
@@ -24,7 +24,7 @@ type installation struct{ GOROOT, GOMODCACHE, GOVERSION, GOMOD string }
 
 func findGo(ctx context.Context, dir string) (installation, error) {
 	var found installation
-	text, err := output(gocmd.Command(ctx, dir, "env", "-json", "GOROOT", "GOMODCACHE", "GOVERSION", "GOMOD"))
+	text, err := gocmd.Output(gocmd.Command(ctx, dir, "env", "-json", "GOROOT", "GOMODCACHE", "GOVERSION", "GOMOD"))
 	if errors.Is(err, gocmd.ErrNotInstalled) {
 		return found, refuse("simulating a Go program needs the go command, which is not in PATH; install %s", releases())
 	}
@@ -99,6 +99,5 @@ func (in installation) remedy() string {
 
 // isDownloaded reports whether the toolchain is in the module cache, where the go command allows no overlay.
 func (in installation) isDownloaded() bool {
-	relative, err := filepath.Rel(in.GOMODCACHE, in.GOROOT)
-	return err == nil && filepath.IsLocal(relative)
+	return checkout.Contains(in.GOMODCACHE, in.GOROOT)
 }

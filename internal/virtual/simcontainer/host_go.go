@@ -1,6 +1,7 @@
 package simcontainer
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -173,17 +174,12 @@ func linuxEnvironment(arch string) []string { return []string{"GOOS=linux", "GOA
 
 // runGo runs a go command with further environment variables, and returns its standard output.
 func runGo(ctx context.Context, dir string, env []string, args ...string) ([]byte, error) {
-	var complaints strings.Builder
 	cmd := gocmd.Command(ctx, dir, args...)
 	cmd.Env = append(cmd.Env, env...)
-	cmd.Stderr = &complaints
 
-	text, err := cmd.Output()
-	switch {
-	case ctx.Err() != nil:
-		return nil, ctx.Err()
-	case err != nil:
-		return nil, fmt.Errorf("go %s: %w\n%s", args[0], err, gocmd.Complaints(complaints.String()))
+	text, err := gocmd.Output(cmd)
+	if err := cmp.Or(ctx.Err(), err); err != nil {
+		return nil, err
 	}
 	return text, nil
 }

@@ -5,9 +5,9 @@
 // the check of its runtime returns a [NeededError]. The caller passes the command line to [Start], and takes the
 // container's output and exit code for its own. So no command knows of the container.
 //
-// The container runs as the user, without a network or any added privilege. The host's go command downloads the modules, with the
-// user's credentials, and the container takes them from the host's cache (host_go.go). image.go makes its image,
-// paths.go and mounts.go decide what it sees of the host, and container.go runs it.
+// The container runs as the user, without a network or any added privilege. The host's go command downloads the
+// modules, with the user's credentials, and the container takes them from the host's cache (host_go.go). image.go makes
+// its image, paths.go and mounts.go decide what it sees of the host, and container.go runs it.
 package simcontainer
 
 import (
