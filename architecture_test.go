@@ -70,9 +70,12 @@ var layers = []layer{
 		packages: []string{"senkeitest/", "simtest"},
 	},
 	{
-		name:     "runtime",
-		purpose:  "starts real nodes, and talks to real stores",
-		packages: []string{"harness/cluster/", "harness/systems/", "harness/agent/", "harness/compose", "internal/compose/"},
+		name:    "runtime",
+		purpose: "starts real nodes, and talks to real stores",
+		packages: []string{
+			"harness/cluster/", "harness/systems/", "harness/agent/", "harness/compose", "internal/compose/",
+			"internal/base/loopback",
+		},
 	},
 	{
 		name:    "campaign",

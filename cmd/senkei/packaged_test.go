@@ -23,6 +23,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/agent"
+	"senkei/internal/dev/testport"
 	"senkei/internal/run/binaries"
 )
 
@@ -144,7 +145,7 @@ func TestPackagedSenkeiBuildsForeignNodeImage(t *testing.T) {
 
 // requireServes starts an executable as a cluster of one node, and waits until it returns a value that it was given.
 func requireServes(t *testing.T, path string) {
-	peer, client := unusedAddress(t), unusedAddress(t)
+	peer, client := testport.Reserve(t), testport.Reserve(t)
 	node := exec.Command(path, "--id", "n1", "--peers", "n1="+peer, "--client-listen", client, "--data", t.TempDir())
 	require.NoError(t, node.Start())
 	defer func() {
@@ -166,11 +167,4 @@ func requireServes(t *testing.T, path string) {
 		send(t, http.MethodPut, "hello")
 		require.Contains(t, send(t, http.MethodGet, ""), "hello")
 	}, time.Minute, 50*time.Millisecond)
-}
-
-func unusedAddress(t *testing.T) string {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer listener.Close()
-	return listener.Addr().String()
 }

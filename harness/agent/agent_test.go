@@ -18,6 +18,7 @@ import (
 
 	"senkei/golden"
 	"senkei/harness/cluster"
+	"senkei/internal/dev/testport"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -215,7 +216,7 @@ func TestClientRedialsClosedIdleConnection(t *testing.T) {
 
 func TestTheAgentReportsWhetherAPortAcceptsConnections(t *testing.T) {
 	agent := start(t, &fakeKernel{})
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := net.Listen("tcp", testport.Reserve(t))
 	require.NoError(t, err)
 	port := l.Addr().(*net.TCPAddr).Port
 	require.NoError(t, agent.Listens(t.Context(), port))

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/internal/dev/testport"
 )
 
 func TestRelayForwardsConnections(t *testing.T) {
@@ -26,9 +28,8 @@ func TestRelayForwardsConnections(t *testing.T) {
 	t.Cleanup(server.Close)
 	here, err := relay.Listen(strings.TrimPrefix(server.URL, "http://"))
 	require.NoError(t, err)
-	closed := httptest.NewServer(nil)
-	closed.Close()
-	nobody, err := relay.Listen(closed.Listener.Addr().String())
+	closed := testport.Reserve(t)
+	nobody, err := relay.Listen(closed)
 	require.NoError(t, err)
 
 	client := &http.Client{Transport: &http.Transport{}}
@@ -43,7 +44,7 @@ func TestRelayForwardsConnections(t *testing.T) {
 	}
 	_, err = client.Get("http://" + nobody)
 	require.Error(t, err)
-	_, err = relay.Dial(t.Context(), closed.Listener.Addr().String())
+	_, err = relay.Dial(t.Context(), closed)
 	require.ErrorIs(t, err, syscall.ECONNREFUSED)
 	require.NoError(t, relay.Close())
 	require.NoError(t, <-served)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -15,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/history"
+	"senkei/internal/dev/testport"
 	"senkei/machine"
 )
 
@@ -73,10 +73,7 @@ func (ec *echo) Step(_ time.Duration, e machine.Event) (a machine.Answer) {
 func startPair(t *testing.T, dir string) (urls [2]string, end func()) {
 	o := Options{Members: []string{"n1", "n2"}, Addresses: map[string]string{}}
 	for _, id := range o.Members {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		require.NoError(t, err)
-		o.Addresses[id] = l.Addr().String()
-		require.NoError(t, l.Close())
+		o.Addresses[id] = testport.Reserve(t)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 2)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/internal/dev/testport"
 	"senkei/node/limits"
 	"senkei/node/raft"
 	"senkei/node/replica"
@@ -197,12 +198,10 @@ func TestClosedIdleConnectionIsReplaced(t *testing.T) {
 }
 
 func TestARefusedConnectionIsDefinite(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	listener.Close()
+	address := testport.Reserve(t)
 	for name, operate := range clientCalls {
 		t.Run(name, func(t *testing.T) {
-			_, err := operate(t.Context(), NewClient(listener.Addr().String(), Options{}))
+			_, err := operate(t.Context(), NewClient(address, Options{}))
 			require.Equal(t, Unsent, code(t, err))
 			require.True(t, Definite(err))
 			require.ErrorIs(t, err, syscall.ECONNREFUSED)

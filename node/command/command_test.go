@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"senkei/internal/dev/testport"
 	"senkei/node/api"
 	"senkei/node/raft"
 )
@@ -112,7 +113,7 @@ func TestVersionAndHelpAreNoErrors(t *testing.T) {
 
 func TestANodeServesStopsCleanlyAndFindsItsDataAgain(t *testing.T) {
 	args := []string{
-		"--id", "n1", "--peers", "n1=127.0.0.1:1", "--peer-listen", "127.0.0.1:0", "--client-listen", freeAddr(t),
+		"--id", "n1", "--peers", "n1=127.0.0.1:1", "--peer-listen", "127.0.0.1:0", "--client-listen", testport.Reserve(t),
 		"--data", filepath.Join(t.TempDir(), "n1"), "--election-timeout", "50ms", "--heartbeat", "10ms",
 	}
 	client := api.NewClient(args[7], api.Options{Retries: 100})
@@ -187,11 +188,4 @@ func start(t *testing.T, args []string) (log *bytes.Buffer, stop func() int) {
 			return -1
 		}
 	}
-}
-
-func freeAddr(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer l.Close()
-	return l.Addr().String()
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/internal/dev/testport"
 	"senkei/node/certtest"
 )
 
@@ -72,7 +73,7 @@ func TestClientCertificateIsRequired(t *testing.T) {
 	a := certtest.New(t)
 	a.SignNode("n1")
 	a.SignNode("client")
-	addr := freeAddr(t)
+	addr := testport.Reserve(t)
 	_, stop := start(t, []string{
 		"--id", "n1", "--peers", "n1=127.0.0.1:1", "--peer-listen", "127.0.0.1:0", "--client-listen", addr, "--data", t.TempDir(),
 		"--election-timeout", "50ms", "--heartbeat", "10ms",

@@ -5,7 +5,6 @@ package processes
 import (
 	"bytes"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/dev/testport"
 	"senkei/node/api"
 	"senkei/node/raft"
 )
@@ -36,25 +36,12 @@ type node struct {
 // newNode creates a node without starting it. Its data directory is under dir.
 func newNode(t *testing.T, id raft.ID, dir string) *node {
 	testlevel.Slow(t, testlevel.Process)
-	addrs := freeAddrs(t, 2)
 	n := &node{
-		t: t, id: id, peer: addrs[0], client: addrs[1],
+		t: t, id: id, peer: testport.Reserve(t), client: testport.Reserve(t),
 		data: filepath.Join(dir, string(id)), log: filepath.Join(dir, string(id)+".log"),
 	}
 	t.Cleanup(n.kill)
 	return n
-}
-
-// freeAddrs returns addresses that were free a moment ago.
-func freeAddrs(t *testing.T, count int) []string {
-	var addrs []string
-	for range count {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		require.NoError(t, err)
-		defer l.Close() // keep all open until the end, so that the ports differ
-		addrs = append(addrs, l.Addr().String())
-	}
-	return addrs
 }
 
 // start starts the process. The kernel kills it when the tests die, however that happens.

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"senkei/internal/dev/testport"
 	"senkei/node/api"
 	"senkei/node/raft"
 	"senkei/node/replica"
@@ -55,7 +56,7 @@ func (c *cluster) start(storages ...storage.Store) *cluster {
 	t := c.t
 	var listeners [][2]net.Listener
 	for i, s := range storages {
-		pair := [2]net.Listener{listen(t, "127.0.0.1:0"), listen(t, "127.0.0.1:0")}
+		pair := [2]net.Listener{listen(t, testport.Reserve(t)), listen(t, testport.Reserve(t))}
 		listeners = append(listeners, pair)
 		c.nodes = append(c.nodes, &node{
 			id: raft.ID(fmt.Sprintf("n%d", i+1)), storage: s,

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"senkei/internal/dev/testport"
 	"senkei/node/limits"
 	"senkei/node/raft"
 )
@@ -52,7 +53,7 @@ func (b *safeBuffer) String() string {
 }
 
 func reserve(t *testing.T) net.Listener {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", testport.Reserve(t))
 	require.NoError(t, err)
 	return listener
 }

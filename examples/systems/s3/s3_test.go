@@ -6,7 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"log"
-	"net"
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -18,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/dev/testport"
 	"senkei/internal/dev/testprogram"
 )
 
@@ -112,10 +112,7 @@ func startGateways(t *testing.T, flags ...string) string {
 	folder := t.TempDir()
 	var addresses []string
 	for range 3 {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		require.NoError(t, err)
-		address := l.Addr().String()
-		require.NoError(t, l.Close())
+		address := testport.Reserve(t)
 		args := append([]string{"--quiet", "--port=" + address, "posix"}, flags...)
 		gateway := exec.CommandContext(t.Context(), "versitygw", append(args, folder)...)
 		gateway.Env = []string{"ROOT_ACCESS_KEY=" + accessKey, "ROOT_SECRET_KEY=" + secretKey}

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/internal/loopback"
 	"senkei/harness/cluster/live"
 	"senkei/history"
+	"senkei/internal/base/loopback"
 )
 
 // This file connects clients to the nodes. Each port of a node has a gate on 127.0.0.1 (see gate.go). The gate dials

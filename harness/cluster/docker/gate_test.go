@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/agent"
-	"senkei/harness/cluster/internal/loopback"
+	"senkei/internal/base/loopback"
 )
 
 // gatedServer is a server behind a gate. It reads each connection to its end, and then sends the same bytes back.

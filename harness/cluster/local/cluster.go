@@ -12,10 +12,10 @@ import (
 	"sync"
 
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/internal/loopback"
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"
 	"senkei/history"
+	"senkei/internal/base/loopback"
 	"senkei/internal/base/nodedata"
 )
 

@@ -10,13 +10,11 @@ import (
 
 	"senkei/golden"
 	"senkei/harness/cluster"
+	"senkei/internal/dev/testport"
 )
 
 func TestSlowStartIsReportedOnce(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	address := l.Addr().String()
-	require.NoError(t, l.Close())
+	address := testport.Reserve(t)
 	at := cluster.Node{ID: "n1", Ports: cluster.Ports{"client": address}}
 	described := read(t, strings.Replace(fakeStoreDescription, "leader:", "ready: [{tcp: client}]\nleader:", 1))
 
@@ -33,7 +31,7 @@ func TestSlowStartIsReportedOnce(t *testing.T) {
 
 	sys = New(described, Options{Waits: func(text string) { t.Error(text) }}).(leaderSystem)
 	sys.readiness.delay = 0
-	l, err = net.Listen("tcp", address)
+	l, err := net.Listen("tcp", address)
 	require.NoError(t, err)
 	require.NoError(t, sys.Ready(t.Context(), at))
 	require.NoError(t, l.Close())

@@ -13,21 +13,14 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/dev/testport"
 )
 
 // redisServer starts a real Redis server on a free port.
 func redisServer(t *testing.T) cluster.Node {
-	address := freeAddress(t)
+	address := testport.Reserve(t)
 	startRedis(t, address)
 	return cluster.Node{ID: "n1", Ports: cluster.Ports{"redis": address}}
-}
-
-// freeAddress returns an address on which nothing listens.
-func freeAddress(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	require.NoError(t, l.Close())
-	return l.Addr().String()
 }
 
 // startRedis starts a server and waits until it answers. It returns a function that kills the server.
@@ -120,7 +113,7 @@ func TestOperationsInRedisProtocolAgainstARealServer(t *testing.T) {
 }
 
 func TestRedisReconnectsAfterRestart(t *testing.T) {
-	address := freeAddress(t)
+	address := testport.Reserve(t)
 	kill := startRedis(t, address)
 	l := &redisConn{address: address}
 	defer l.close()
@@ -140,7 +133,7 @@ func TestRedisReconnectsAfterRestart(t *testing.T) {
 }
 
 func TestRedisPassword(t *testing.T) {
-	address := freeAddress(t)
+	address := testport.Reserve(t)
 	startRedis(t, address, "--requirepass", "open sesame")
 	for _, row := range []struct{ user, password, want string }{
 		{"", "open sesame", "PONG"}, {"default", "open sesame", "PONG"}, {"", "", "NOAUTH Authentication required."},

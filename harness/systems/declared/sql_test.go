@@ -5,7 +5,6 @@ package declared
 import (
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"os/user"
@@ -24,6 +23,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/dev/testport"
 )
 
 // postgresServer starts a real PostgreSQL server from the built-in description, as an unprivileged user.
@@ -36,10 +36,7 @@ func postgresServer(t *testing.T) (cluster.System, cluster.Node) {
 	d, err := Read(text, "postgresql.yaml", "/")
 	require.NoError(t, err)
 	sys := New(d, Options{Processes: true})
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	at := cluster.Node{ID: "n1", Ports: cluster.Ports{"sql": l.Addr().String()}}
-	require.NoError(t, l.Close())
+	at := cluster.Node{ID: "n1", Ports: cluster.Ports{"sql": testport.Reserve(t)}}
 	dir, err := os.MkdirTemp("", "senkei-sql-")
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })

@@ -9,6 +9,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/dev/testport"
 )
 
 // mysqlGreeting is the initial handshake packet of a MySQL server.
@@ -17,7 +18,7 @@ const mysqlGreeting = "\x45\x00\x00\x00\x0a5\x00\x01\x00\x00\x0012345678\x00\x00
 
 // silentServer greets each client, reads its request and hangs up without an answer.
 func silentServer(t *testing.T, greeting string) net.Listener {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := net.Listen("tcp", testport.Reserve(t))
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = l.Close() }) // it may be closed
 	go func() {

@@ -12,6 +12,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/dev/testport"
 	"senkei/node/api"
 	"senkei/node/kv"
 	"senkei/node/raft"
@@ -155,9 +156,7 @@ func TestClientsReadByLeaseWhereNodesOfferIt(t *testing.T) {
 }
 
 func TestANodeThatIsDownHadNoEffect(t *testing.T) {
-	server := httptest.NewServer(nil)
-	addr := server.Listener.Addr().String()
-	server.Close()
+	addr := testport.Reserve(t)
 	c := System{}.Open(nodeAt(addr), history.OnRegister)
 	defer c.Close()
 	_, err := c.Invoke(t.Context(), history.Input{F: history.Write, Key: "x", Value: "1"})

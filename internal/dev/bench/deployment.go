@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/loopback"
 )
 
 const (
@@ -27,7 +27,8 @@ const (
 // node, failover and memory commands all measure deployments.
 type deployment struct {
 	system
-	nodes []*process
+	nodes    []*process
+	reserved []loopback.Port
 }
 
 // process is one node and its addresses. Its output goes to a log file next to its data directory.
@@ -39,23 +40,28 @@ type process struct {
 
 // startCluster starts n nodes with their data directories in dir, and waits until the cluster is healthy.
 func startCluster(ctx context.Context, s system, n int, dir string) (*deployment, error) {
-	addrs, err := freeAddrs(2 * n)
-	if err != nil {
-		return nil, err
-	}
 	c := &deployment{system: s}
 	var ids []history.NodeID
 	peers := map[history.NodeID]cluster.Ports{}
 	for i := range n {
+		reserved, err := loopback.ReserveEach([]cluster.Port{{Name: peerPort}, {Name: clientPort}})
+		if err != nil {
+			c.close()
+			return nil, err
+		}
+		c.reserved = append(c.reserved, reserved...)
+
 		id := history.NodeID(fmt.Sprintf("n%d", i+1))
 		ids = append(ids, id)
-		peers[id] = cluster.Ports{peerPort: addrs[2*i], clientPort: addrs[2*i+1]}
+		peers[id] = cluster.Ports{peerPort: reserved[0].String(), clientPort: reserved[1].String()}
 	}
 	for _, id := range ids {
 		c.nodes = append(c.nodes, &process{Endpoint: cluster.Endpoint{
 			ID: id, Nodes: ids, Listen: peers[id], Peers: peers, DataDir: filepath.Join(dir, s.Name()+"-"+string(id)),
 		}})
 	}
+
+	var err error
 	for i := 0; i < n && err == nil; i++ {
 		err = c.launch(i)
 	}
@@ -67,20 +73,6 @@ func startCluster(ctx context.Context, s system, n int, dir string) (*deployment
 		return nil, err
 	}
 	return c, nil
-}
-
-// freeAddrs returns n distinct loopback addresses that were free a moment ago.
-func freeAddrs(n int) ([]string, error) {
-	var addrs []string
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, fmt.Errorf("find a free port: %w", err)
-		}
-		defer l.Close() // only on return, so that no port is assigned twice
-		addrs = append(addrs, l.Addr().String())
-	}
-	return addrs, nil
 }
 
 // launch starts the process of node i, which must not be running. The kernel kills the node if the benchmark dies for
@@ -125,11 +117,14 @@ func (p *process) kill() {
 	<-p.exited
 }
 
-// close kills all nodes. The caller removes their data.
+// close kills all nodes and releases their ports. The caller removes their data.
 func (d *deployment) close() {
 	for _, n := range d.nodes {
 		n.kill()
 	}
+
+	loopback.Release(d.reserved)
+	d.reserved = nil
 }
 
 // addrs returns the client addresses of all nodes. The list starts with the node at index "first", and wraps
