@@ -3,6 +3,7 @@ package declared
 import (
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -15,6 +16,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/dev/testport"
 )
 
 const secretDescription = `system: guarded
@@ -35,7 +37,7 @@ objects:
 
 func TestSecretsReachTheServerAndNoMessage(t *testing.T) {
 	t.Setenv("TEST_TOKEN", "hunter2/hunter2")
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer hunter2/hunter2" {
 			return
 		}
@@ -43,6 +45,14 @@ func TestSecretsReachTheServerAndNoMessage(t *testing.T) {
 		// The second copy straddles the place where messages are truncated.
 		_, _ = io.WriteString(w, r.Header.Get("Authorization")+strings.Repeat(" ", 162)+r.Header.Get("Authorization"))
 	}))
+
+	// The last requests must be refused, so the port must outlast the server.
+	listener, err := net.Listen("tcp", testport.Reserve(t))
+	require.NoError(t, err)
+	require.NoError(t, server.Listener.Close())
+	server.Listener = listener
+	server.Start()
+
 	at := clientAt(server.Listener.Addr().String())
 	d := read(t, secretDescription)
 	require.NoError(t, d.CheckSecrets())
