@@ -189,18 +189,8 @@ func (r recipe) tag(files archiveDigest) string {
 // buildImage builds the recipe's Dockerfile with the daemon's classic builder, which lacks
 // BuildKit's features.
 func buildImage(ctx context.Context, cli *client.Client, r recipe, ref string) error {
-	err := dockerapi.Stream(r.writeFiles, func(context io.Reader) (io.ReadCloser, error) {
-		answer, err := cli.ImageBuild(ctx, context, build.ImageBuildOptions{
-			Tags:        []string{ref},
-			Labels:      map[string]string{dockerapi.ImageLabel: ref},
-			Dockerfile:  r.dockerfile,
-			Target:      r.target,
-			BuildArgs:   r.args,
-			Remove:      true,
-			ForceRemove: true,
-		})
-		return answer.Body, err
-	})
+	options := build.ImageBuildOptions{Dockerfile: r.dockerfile, Target: r.target, BuildArgs: r.args}
+	err := dockerapi.BuildImage(ctx, cli, ref, r.writeFiles, options)
 	if err != nil {
 		err = unavailableImagef(
 			"%w; if the Dockerfile needs another builder, build the image yourself and name it as `image`", err)

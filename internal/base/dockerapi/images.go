@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"path"
 	"slices"
 	"strings"
 
 	cerrdefs "github.com/containerd/errdefs"
+	"github.com/docker/docker/api/types/build"
 	"github.com/docker/docker/api/types/filters"
 	"github.com/docker/docker/api/types/image"
 	"github.com/docker/docker/client"
@@ -16,7 +18,7 @@ import (
 	"senkei/internal/base/testscope"
 )
 
-// This file names the images that Senkei makes, and removes old ones.
+// This file names and builds the images that Senkei makes, and removes old ones.
 
 const (
 	// MaxOldImages is the number of older images with the same name that are kept when a new image is made.
@@ -34,6 +36,22 @@ func ScopedImageName(name string) string {
 		return testImagePrefix + scope + "/" + path.Base(name)
 	}
 	return name
+}
+
+// BuildImage builds the image ref with the daemon's classic builder, from the tar archive that write produces. It sets
+// the tag and the label by which [DropOldImages] knows the image, and leaves no intermediate container behind.
+func BuildImage(
+	ctx context.Context, cli *client.Client, ref string, write func(io.Writer) error, options build.ImageBuildOptions,
+) error {
+	options.Tags = []string{ref}
+	options.Labels = map[string]string{ImageLabel: ref}
+	options.Remove = true
+	options.ForceRemove = true
+
+	return Stream(write, func(archive io.Reader) (io.ReadCloser, error) {
+		answer, err := cli.ImageBuild(ctx, archive, options)
+		return answer.Body, err
+	})
 }
 
 // DropOldImages removes outdated images that have the given name; see staleImages. It skips images that are

@@ -98,15 +98,9 @@ func (l *launcher) buildImage(ctx context.Context, source, base, ref string) err
 		return errors.Join(archive.AddFS(files), archive.Close())
 	}
 
-	return dockerapi.Stream(write, func(context io.Reader) (io.ReadCloser, error) {
-		answer, err := l.docker.ImageBuild(ctx, context, build.ImageBuildOptions{
-			Tags:        []string{ref},
-			Labels:      map[string]string{dockerapi.ImageLabel: ref},
-			BuildArgs:   map[string]*string{"GOMODCACHE": &l.settings.GOMODCACHE},
-			NetworkMode: "none",
-			ForceRemove: true,
-		})
-		return answer.Body, err
+	return dockerapi.BuildImage(ctx, l.docker, ref, write, build.ImageBuildOptions{
+		BuildArgs:   map[string]*string{"GOMODCACHE": &l.settings.GOMODCACHE},
+		NetworkMode: "none",
 	})
 }
 
