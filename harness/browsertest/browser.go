@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	goruntime "runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -22,6 +23,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/dev/testprogram"
 )
 
 // Start starts a browser that all pages of the test share. It skips the test if no browser is installed.
@@ -40,6 +42,13 @@ func Start(t *testing.T) context.Context {
 	options := append(chromedp.DefaultExecAllocatorOptions[:],
 		chromedp.ExecPath(path), chromedp.NoSandbox, chromedp.WindowSize(1400,
 			1000), chromedp.Flag("force-prefers-reduced-motion", true))
+
+	// Other tests change the machine's networks, for which Chromium would abort its requests.
+	if goruntime.GOOS == "linux" {
+		launcher := testprogram.Build(t, "senkei/internal/dev/nonetlink")
+		options = append(options, chromedp.ExecPath(launcher), chromedp.Env("NONETLINK_PROGRAM="+path))
+	}
+
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute) // a busy machine draws slowly
 	t.Cleanup(cancel)
 	ctx, stop := chromedp.NewExecAllocator(ctx, options...)
