@@ -35,8 +35,9 @@ func TestABusyProcessNamesItsFunction(t *testing.T) {
 		t.Skip("this machine lets no process trace its children")
 	}
 
+	// A preempted goroutine may move to another thread, and runningThreads could then see each thread while it sleeps.
 	process := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.timeout=1m")
-	process.Env = append(os.Environ(), spinVariable+"=1")
+	process.Env = append(os.Environ(), spinVariable+"=1", "GODEBUG=asyncpreemptoff=1")
 	stdout, err := process.StdoutPipe()
 	require.NoError(t, err)
 	require.NoError(t, process.Start())
