@@ -109,6 +109,7 @@ type Port struct {
 	Inputs      [4096]byte              // the real files that TempDirs do not hide, one on each line
 	Syscalls    [len(SyscallNames)]bool // those that the process has made
 
+	Traps   Traps
 	Course  Course
 	In, Out Queue
 	Stacks  [8 << 20]byte
@@ -138,13 +139,14 @@ type Op uint32
 
 // Messages to a process.
 const (
-	Reply  Op = iota // Args: the result, an errno, and for a disk call a ticket; see DiskOpen
-	Data             // bytes arrive on a stream
-	State            // Args: what has happened to a socket, such as Ready, and for Failed the errno
-	Signal           // Args: the signal
-	Stall            // Args: one in how many goroutines freeze as they wake, and functions at their locks; 0 for none
-	Dump             // asks for Dumped
-	Input            // bytes for the standard input of a client program
+	Reply   Op = iota // Args: the result, an errno, and for a disk call a ticket; see DiskOpen
+	Data              // bytes arrive on a stream
+	State             // Args: what has happened to a socket, such as Ready, and for Failed the errno
+	Signal            // Args: the signal
+	Stall             // Args: one in how many goroutines freeze as they wake, and functions at their locks; 0 for none
+	Dump              // asks for Dumped
+	Input             // bytes for the standard input of a client program
+	Release           // the goroutines that traps hold repeat their call Trapped
 )
 
 // The events of a State message. All but Ready concern TCP.
@@ -189,6 +191,7 @@ const (
 	SendTo      // an empty address means the peer
 	ReceiveFrom // Args: the most bytes, and the flags; the reply joins sender and bytes; the result is the whole size
 	ModifiedAt  // Args: an inode; the result is the time of its latest Modified, or Epoch
+	Trapped     // Args: the Traps whose functions are on the stack, as a set of bits; the result is 1 if the goroutine must wait
 )
 
 // Calls that come before a change to a file. The data is a path, or for a rename two, each ending in a zero byte.
@@ -252,9 +255,9 @@ func SplitAddress(data []byte) (address, rest []byte) {
 	return data[1:end], data[end:]
 }
 
-// IsLocal reports whether op concerns only the host's log, its files or a trace, so that no other process will react.
+// IsLocal reports whether op concerns only the host's log, its files, its traps or a trace, so that no other process will react.
 func (op Op) IsLocal() bool {
-	return op == Log || op == Modified || op == ModifiedAt || op >= DiskOpen
+	return op == Log || op == Modified || op == ModifiedAt || op == Trapped || op >= DiskOpen
 }
 
 // Message is the header of a message. Its data follows it in the queue.

@@ -108,6 +108,14 @@ var changes = []change{
 		{"runtime/chan.go", "func chansend(c *hchan, ep unsafe.Pointer, block bool, callerpc uintptr) bool {", "@ SimTracePass()"},
 		{"runtime/chan.go", "\nfunc closechan(c *hchan) {", "@ SimTracePass()"},
 	}},
+	// Locks and system calls check the traps in the code that they have from other changes.
+	{"traps", "A fault can wait for a function that takes no lock and makes no system call.", []edit{
+		{proc, "\nfunc newproc(fn *funcval) {", "@ SimCheckTraps();"},
+		{"runtime/chan.go", "func chansend(c *hchan, ep unsafe.Pointer, block bool, callerpc uintptr) bool {", "@ SimCheckTraps();"},
+		{"runtime/chan.go", "func chanrecv(c *hchan, ep unsafe.Pointer, block bool) (selected, received bool) {", "@ SimCheckTraps()"},
+		{"runtime/chan.go", "\nfunc closechan(c *hchan) {", "@ SimCheckTraps();"},
+		{"runtime/select.go", "nsends, nrecvs int, block bool) (int, bool) {", "@ SimCheckTraps()"},
+	}},
 	// An RWMutex begins with the Mutex of its writers, so its readers and writers report the same address.
 	{"holders", "No stack shows who holds the lock that others wait for.", []edit{
 		{"sync/mutex.go", "\tm.mu.Lock()\n", "@\truntime.SimTraceLocked(uintptr(unsafe.Pointer(m)))\n"},

@@ -35,6 +35,8 @@ type Host struct {
 	modified    map[int64]int64 // by inode: the wall clock's reading when the file was last written
 	hasSymlinks bool            // see abi.Port
 
+	traps hostTraps
+
 	networkStack
 
 	log      []LogLine

@@ -47,6 +47,7 @@ func (p *Process) post(l letter) {
 // prepare fills the port for a turn at the world's time.
 func (p *Process) prepare(horizon time.Duration) {
 	p.publishDisk()
+	p.publishTraps()
 	port, clock := p.port, p.host.clock
 	p.now = max(p.now, p.host.world.now)
 	port.Now, port.Wall = max(port.Now, clock.monotonic(p.now)), clock.wall(p.now)
@@ -167,6 +168,8 @@ func (p *Process) handle(m abi.Message, data []byte, isCall bool) reply {
 		p.setModified(m.Args[0], m.Args[1])
 	case m.Op == abi.ModifiedAt:
 		return reply{result: p.modifiedAt(m.Args[0])}
+	case m.Op == abi.Trapped:
+		return p.handleTrapped(uint32(m.Args[0]))
 	case m.Op == abi.Unsupported:
 		p.reportUnsupported(string(data))
 	case m.Op >= abi.Resumes:

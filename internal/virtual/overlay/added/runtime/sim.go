@@ -310,6 +310,7 @@ func SimSetYield(oneIn uint64) { sim.yieldOneIn = oneIn }
 
 // SimBeforeLock sometimes lets another goroutine go first.
 func SimBeforeLock(lock uintptr) {
+	SimCheckTraps()
 	if sim.lockStallOneIn != 0 && simIsProgram() && simIsStalledLock() {
 		mcall(simFreezeRunning)
 	}

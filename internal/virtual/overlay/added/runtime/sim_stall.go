@@ -26,12 +26,16 @@ func SimStall(wakeOneIn, lockOneIn uint64) {
 func SimFrozen() int { return sim.frozen }
 
 func simFreeze(gp *g) {
+	simTraceFreeze(gp)
+	simFrozen[sim.frozen].set(gp)
+	sim.frozen++
+}
+
+func simTraceFreeze(gp *g) {
 	if SimCourse.Trace {
 		gp.simThawTraced = true
 		simTrace(abi.Freezes, gp)
 	}
-	simFrozen[sim.frozen].set(gp)
-	sim.frozen++
 }
 
 // simFreezeRunning is the argument of mcall that freezes the caller.

@@ -32,6 +32,7 @@ func init() {
 	simBell = simMapShared[abi.Bell](abi.BellFD)
 	simAttach(abi.Coordinator{Port: simMapShared[abi.Port](abi.PortFD), Exchange: simAwaitTurn, WorldFD: abi.WorldFD})
 	runtime.SimLog = simLog
+	runtime.SimTraps, runtime.SimAskTraps = &simPort.Traps, simAskTraps
 	runtime.SimBecomeNode()
 	simPID = simPort.PID
 	Umask(0o022)
@@ -116,6 +117,8 @@ func simReceive(m abi.Message, data []byte) {
 		runtime.SimSignal(uint32(m.Args[0]))
 	case abi.Stall:
 		runtime.SimStall(uint64(m.Args[0]), uint64(m.Args[1]))
+	case abi.Release:
+		runtime.SimReleaseTrapped()
 	case abi.Dump:
 		n := runtime.Stack(simPort.Stacks[:m.Args[0]], true)
 		simPost(abi.Message{Op: abi.Dumped, Args: [3]int64{int64(n), int64(runtime.SimFrozen())}}, nil)
@@ -152,6 +155,11 @@ func simAwaitReply() (abi.Message, []byte) {
 	reply, data, _ := simPort.In.Get(0)
 	simPort.In.Len = 0
 	return reply, data
+}
+
+func simAskTraps(traps uint32) (isHeld bool) {
+	reply, _ := simCall(abi.Message{Op: abi.Trapped, Args: [3]int64{int64(traps)}}, nil)
+	return reply.Args[0] == 1
 }
 
 // simLog must not allocate, because the runtime calls it as it crashes.

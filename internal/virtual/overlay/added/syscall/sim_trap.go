@@ -112,6 +112,7 @@ const (
 
 func (t *simTrap) run() (int, Errno) {
 	if simIsNode {
+		runtime.SimCheckTraps()
 		if t.number >= uintptr(len(abi.SyscallNames)) || abi.SyscallNames[t.number] == "" {
 			return 0, ENOSYS
 		}
