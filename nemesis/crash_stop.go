@@ -125,6 +125,7 @@ func (f *scheduleFile) checkCrashStop(s Schedule) {
 		}
 
 		v.Leader = otherNodes(v.leaderNodes(), v.Crashed)[0]
+		v.Trigger = v.Leader
 		bound, err := BindCrashStop(step.Fault, v)
 		if err == nil {
 			v.Crashed = append(v.Crashed, HitBy(bound)...)

@@ -72,7 +72,8 @@ func (d *draft) adjustKind() {
 		d.kind = healWord
 		d.heals = true
 	case d.kind == "stall":
-		d.fail(d.node, "stall stops single goroutines: add `one-in: 10`, or write `fault: pause` for the whole node")
+		d.fail(d.node, "stall stops single goroutines: add `one-in: 10` or `function: NAME`, or write `fault: pause` "+
+			"for the whole node")
 		d.kind = "pause"
 	}
 }
@@ -231,6 +232,9 @@ func (d *draft) checkOffered(kind Kind) {
 
 // checkFault reports the reasons why the run cannot inject d.Fault.
 func (d *draft) checkFault() {
+	if err := d.checkTrigger(); err != nil {
+		d.fail(d.node, "%w", err)
+	}
 	d.checkPossible(d.Step)
 	if d.wipes && d.stopsProcess() {
 		d.checkPossible(Step{Fault: d.file.wipe(d.targets)})
@@ -313,6 +317,8 @@ func (d *draft) readHealing() {
 	case d.broken && !d.heals:
 	case !d.heals && d.has("targets"):
 		d.fail(d.node, "a step without a fault has no targets: omit them, or add a field such as `fault: kill`")
+	case d.targets.Spec == Trigger:
+		d.fail(d.node, "a heal step has no trigger: name its targets, or write step-1 for the targets of that step")
 	case d.heals && !isTimed:
 		d.fail(d.node, "a heal step cannot wait for events: replace `after` by a time, such as `at: %s`", d.previousEnd()+runTail)
 	case d.has("expect") && d.open:

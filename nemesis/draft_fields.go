@@ -240,7 +240,7 @@ func (d *draft) addField(f field, unknownKind bool) {
 // interpret returns Senkei's name and value for a field. The name is empty if the step can have no such field.
 func (d *draft) interpret(f field) (string, any) {
 	accepted := slices.Concat(d.parameters(), timingFields,
-		[]string{"targets", "count", "led", "guess", "begun", "stagger", "order"})
+		[]string{"targets", "count", "led", "guess", "begun", "triggered", "stagger", "order"})
 	if d.kind == "disk" {
 		accepted = append(accepted, "methods")
 	}

@@ -125,7 +125,15 @@ func (d *draft) readStart() {
 		return
 	}
 	for _, item := range listOf(f.value) {
-		d.After = append(d.After, Event(cmp.Or(choiceOf("after", textOf(item)), textOf(item))))
+		event := Event(cmp.Or(choiceOf("after", textOf(item)), textOf(item)))
+		if fields, isMapping := item.(yaml.MapSlice); isMapping {
+			var err error
+			if event, err = readTriggerEvent(fields); err != nil {
+				d.fail(f.key, "%w", err)
+				event = Logged(".") // a stand-in, so that the step is not blamed for lacking a trigger too
+			}
+		}
+		d.After = append(d.After, event)
 	}
 	if err := d.After.check(); err != nil {
 		d.fail(f.key, "%w", err)

@@ -81,7 +81,7 @@ func (d *draft) turnTargets() ([]string, error) {
 	}
 	_, repeats := d.round.Spec.referencedStep()
 	spares := len(d.round.Spec.sparedSteps()) > 0
-	if d.heals || d.round.IsZero() || repeats || spares {
+	if d.heals || d.round.IsZero() || d.round.Spec == Trigger || repeats || spares {
 		return nil, errors.New("these nodes cannot take turns here: write `all`, or a list such as `[n1, n2]`")
 	}
 

@@ -11,11 +11,13 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
-// Event is a trigger that a step waits for before it begins. It has one of three forms:
+// Event is a trigger that a step waits for before it begins. It has one of these forms:
 //
 //   - one of the constants below, such as "new-leader";
 //   - a stage of an earlier step, such as "step 2 ends" (see OfStep);
-//   - a delay, such as "200ms".
+//   - a delay, such as "200ms";
+//   - a log line, such as "log sending snapshot" (see Logged);
+//   - a function, such as "function Compact" or "function Compact count 3" (see InFunction).
 type Event string
 
 const (
@@ -70,9 +72,16 @@ func (e Event) check() error {
 	if d, timed := e.Pause(); timed {
 		return checkTime("after", d)
 	}
+	if e.HasTrigger() {
+		if err := e.checkTrigger(); err != nil {
+			return fmt.Errorf("after: %w", err)
+		}
+		return nil
+	}
 	if !slices.Contains(events, e) && e.Step() == 0 {
 		return fmt.Errorf("after: unknown word %.40q; choose one of %s, a time such as 200ms, "+
-			"or an event of an earlier step, such as step 1 holds (or begins, ends, is over)", e, joinNames(events))
+			"{log: TEXT}, {function: NAME}, or an event of an earlier step, such as step 1 holds (or begins, ends, is over)",
+			e, joinNames(events))
 	}
 	return nil
 }
@@ -96,19 +105,44 @@ func (all Events) check() error {
 	return nil
 }
 
-// MarshalYAML writes a single event as a plain string, and several events as a list.
+// MarshalYAML writes a single event by itself, and several events as a list.
 func (all Events) MarshalYAML() (any, error) {
 	if len(all) == 1 {
-		return string(all[0]), nil
+		return all[0].yamlValue(), nil
 	}
-	return []Event(all), nil
+	values := make([]any, len(all))
+	for i, e := range all {
+		values[i] = e.yamlValue()
+	}
+	return values, nil
 }
 
 // UnmarshalYAML reads a single event or a list of events.
 func (all *Events) UnmarshalYAML(n ast.Node) error {
-	if _, ok := n.(*ast.SequenceNode); ok {
-		return yaml.NodeToValue(n, (*[]Event)(all))
+	items := []ast.Node{n}
+	if list, ok := n.(*ast.SequenceNode); ok {
+		items = list.Values
 	}
-	*all = make(Events, 1)
-	return yaml.NodeToValue(n, &(*all)[0])
+
+	*all = make(Events, len(items))
+	for i, item := range items {
+		var err error
+		if (*all)[i], err = readEvent(item); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func readEvent(n ast.Node) (e Event, err error) {
+	if _, ok := n.(ast.MapNode); !ok {
+		err = yaml.NodeToValue(n, &e)
+		return e, err
+	}
+
+	var fields yaml.MapSlice
+	if err := yaml.NodeToValue(n, &fields); err != nil {
+		return "", err
+	}
+	return readTriggerEvent(fields)
 }

@@ -69,6 +69,9 @@ type Damage struct {
 	// Momentary is set if the fault is over when Inject returns, as a restart is. There is then nothing to
 	// heal, and the step's duration is 0.
 	Momentary bool
+
+	// stalledFunction is the function to which the stall in Stalled is confined, if there is one.
+	stalledFunction string
 }
 
 // isEmpty reports whether d lists no nodes, clocks, disks or links at all.
@@ -88,6 +91,8 @@ type View struct {
 	// An optional function that returns the nodes targeted by the given step of the schedule, or nothing if
 	// that step has not begun. Steps are numbered from 1 in time order. Bind uses it to resolve [SameAs].
 	Hit func(step int) []history.NodeID
+	// Trigger is the node for the Spec [Trigger]. It is empty if the step has none.
+	Trigger history.NodeID
 }
 
 // excluding returns a copy of v in which more nodes are off limits as targets. For example, a clock fault must

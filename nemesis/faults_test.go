@@ -52,11 +52,12 @@ func TestFaultsActThroughTheCapabilitiesOfTheCluster(t *testing.T) {
 			Damage{Nodes: []history.NodeID{"n1", "n3"}},
 		},
 		{
-			Stall{two, 10, true}, "stall: n1, n3, at the locks of one function in 10", "stall locks 10 [n1 n3]", "stall 0 [n1 n3]",
+			Stall{Targets: two, OneIn: 10, Locks: true}, "stall: n1, n3, at the locks of one function in 10",
+			"stall locks 10 [n1 n3]", "stall 0 [n1 n3]",
 			Damage{Stalled: []history.NodeID{"n1", "n3"}},
 		},
 		{
-			Stall{two, 10, false}, "stall: n1, n3, one goroutine in 10", "stall 10 [n1 n3]", "stall 0 [n1 n3]",
+			Stall{Targets: two, OneIn: 10}, "stall: n1, n3, one goroutine in 10", "stall 10 [n1 n3]", "stall 0 [n1 n3]",
 			Damage{Stalled: []history.NodeID{"n1", "n3"}},
 		},
 		{
@@ -386,7 +387,7 @@ func faultOn(kind string, n history.NodeID) Fault {
 	case "cpu":
 		return CPU{targets, 20}
 	case "stall":
-		return Stall{targets, 10, false}
+		return Stall{Targets: targets, OneIn: 10}
 	case "memory":
 		return Memory{targets, 16}
 	case "reset":

@@ -282,7 +282,7 @@ var (
 			return CPU{anyTargets.Draw(t, kind), rapid.IntRange(1, cpuMax).Draw(t, "percent")}
 		case "stall":
 			oneIn := rapid.IntRange(stallOneInMin, stallOneInMax).Draw(t, "one-in")
-			return Stall{anyTargets.Draw(t, kind), oneIn, rapid.Bool().Draw(t, "locks")}
+			return Stall{Targets: anyTargets.Draw(t, kind), OneIn: oneIn, Locks: rapid.Bool().Draw(t, "locks")}
 		case "memory":
 			return Memory{anyTargets.Draw(t, kind), rapid.IntRange(memoryMin, memoryMax).Draw(t, "mib")}
 		case "reset":

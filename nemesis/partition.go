@@ -173,7 +173,7 @@ func (f Partition) bind(v View) (Partition, error) {
 			f.Targets = Targets{}
 		}
 	case Isolate, OneWay:
-		if _, same := f.Targets.Spec.referencedStep(); same {
+		if _, same := f.Targets.Spec.referencedStep(); same || f.Targets.Spec == Trigger {
 			v.Held = nil // a stopped or paused node can still be partitioned
 		}
 		f.Targets, err = f.Targets.Bind(v)

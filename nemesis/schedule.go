@@ -32,8 +32,8 @@ func (s Schedule) Sorted() Schedule {
 	return slices.SortedStableFunc(slices.Values(s), func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 }
 
-// The Offered method checks that the cluster can inject every fault in s. It returns an error for the first
-// unsupported fault.
+// The Offered method checks that the cluster can inject every fault in s, and see the events that they wait for.
+// It returns an error for the first step that is not supported.
 func (s Schedule) Offered(offers cluster.Offers) error {
 	for _, step := range s {
 		if step.Fault == nil {
@@ -41,6 +41,14 @@ func (s Schedule) Offered(offers cluster.Offers) error {
 		}
 		if err := offers.Lacks(step.Fault.Needs()...); err != nil {
 			return fmt.Errorf("%s: %w", step.Fault, err)
+		}
+		for _, e := range step.After {
+			if !e.HasTrigger() {
+				continue
+			}
+			if err := offers.Lacks(e.capability()); err != nil {
+				return fmt.Errorf("after %s: %w", e, err)
+			}
 		}
 	}
 	return nil
@@ -257,6 +265,9 @@ func (t Table) step(n ast.Node) (Step, error) {
 	step, err := k.read(n)
 	if err != nil {
 		return Step{}, withPosition(err, n, k.Example)
+	}
+	if err := step.checkTrigger(); err != nil {
+		return Step{}, withPosition(err, n, "")
 	}
 	return step, nil
 }

@@ -56,6 +56,22 @@ func customSchema(t reflect.Type) map[string]any {
 			"anyOf": []any{
 				map[string]any{"enum": events}, schema.Time(),
 				map[string]any{"type": "string", "pattern": stepEventPattern.String()},
+				map[string]any{
+					"type": "object", "additionalProperties": false, "required": []string{"log"},
+					"properties": map[string]any{
+						"log": map[string]any{"type": "string", "description": "a regular expression for a line that a node logs"},
+					},
+				},
+				map[string]any{
+					"type": "object", "additionalProperties": false, "required": []string{"function"},
+					"properties": map[string]any{
+						"function": map[string]any{"type": "string", "description": "a function of a simulated Go program"},
+						"count": map[string]any{
+							"type": "integer", "minimum": 1, "maximum": operationsMax,
+							"description": "the operation in the function to wait for",
+						},
+					},
+				},
 			},
 		}
 		return map[string]any{"anyOf": []any{event, map[string]any{"type": "array", "items": event}}}

@@ -1,7 +1,9 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"senkei/harness/cluster"
@@ -13,10 +15,13 @@ import (
 type Stall struct {
 	Targets Targets `yaml:"targets" json:"targets"`
 	// OneIn sets how many goroutines stop: whenever one wakes up, it stops with a chance of 1 in OneIn.
-	OneIn int `yaml:"one-in" json:"one_in"`
+	OneIn int `yaml:"one-in,omitempty" json:"one_in,omitempty"`
 	// Locks makes OneIn choose among functions instead. A goroutine stops before it takes a lock in one of those. Code
 	// that seldom runs is then hit as often as a busy loop.
 	Locks bool `yaml:"locks,omitempty" json:"locks,omitempty"`
+	// Function, in place of OneIn, stops every goroutine that makes an operation in the named function; see
+	// [cluster.Trapper].
+	Function string `yaml:"function,omitempty" json:"function,omitempty"`
 }
 
 const stallOneInMin, stallOneInMax = 2, 10_000
@@ -29,6 +34,8 @@ var stallKind = Describe[Stall](Kind{
 		{"one-in", "a goroutine that wakes up stops with a chance of one in this number",
 			fmt.Sprint(stallOneInMin, " to ", stallOneInMax)},
 		{"locks", "choose among functions instead, and stop every goroutine that is about to take a lock in them", "true or false"},
+		{"function", "in place of one-in: stop every goroutine at its next lock, channel, go statement or system call " +
+			"in this function", "a name such as applySnapshot or store.Compact"},
 	},
 	Draw: func(d *Draws) Fault {
 		f := Stall{Targets: leader, OneIn: stallOneInMin + d.Rand.IntN(4<<d.Rand.IntN(6))}
@@ -44,24 +51,39 @@ func (Stall) Kind() string { return "stall" }
 
 // String returns for instance "stall: n1, one goroutine in 10".
 func (f Stall) String() string {
+	if f.Function != "" {
+		return fmt.Sprintf("stall: %s, in %s", f.Targets, f.Function)
+	}
 	if f.Locks {
 		return fmt.Sprintf("stall: %s, at the locks of one function in %d", f.Targets, f.OneIn)
 	}
 	return fmt.Sprintf("stall: %s, one goroutine in %d", f.Targets, f.OneIn)
 }
 
-// Bind implements [Fault].
+// Bind implements [Fault]. A node can have one random stall at a time, and one in each function.
 func (f Stall) Bind(v View) (Fault, error) {
-	return bindTargets(&f, &f.Targets, Targets.Bind, v.excluding(func(d Damage) []history.NodeID { return d.Stalled }))
+	stalledAlike := func(d Damage) []history.NodeID {
+		if d.stalledFunction != f.Function {
+			return nil
+		}
+		return d.Stalled
+	}
+	return bindTargets(&f, &f.Targets, Targets.Bind, v.excluding(stalledAlike))
 }
 
 // Needs implements [Fault].
-func (Stall) Needs() []cluster.Capability {
+func (f Stall) Needs() []cluster.Capability {
+	if f.Function != "" {
+		return []cluster.Capability{cluster.CanTrap}
+	}
 	return []cluster.Capability{cluster.CanStall, cluster.CanInspect}
 }
 
 // Inject begins to stop goroutines.
 func (f Stall) Inject(ctx context.Context, c cluster.Cluster) error {
+	if f.Function != "" {
+		return f.applyToFunction(ctx, c, f.String(), cluster.Trapper.StallFunction)
+	}
 	if !f.Locks {
 		return f.apply(ctx, c, f.String(), f.OneIn)
 	}
@@ -72,7 +94,19 @@ func (f Stall) Inject(ctx context.Context, c cluster.Cluster) error {
 
 // Heal lets the stopped goroutines go on.
 func (f Stall) Heal(ctx context.Context, c cluster.Cluster) error {
+	if f.Function != "" {
+		return f.applyToFunction(ctx, c, "heal "+f.String(), cluster.Trapper.ResumeFunction)
+	}
 	return f.apply(ctx, c, "heal "+f.String(), 0)
+}
+
+func (f Stall) applyToFunction(
+	ctx context.Context, c cluster.Cluster, what string,
+	act func(cluster.Trapper, context.Context, string, ...history.NodeID) error,
+) error {
+	return Hit(ctx, c, what, func(trapper cluster.Trapper, ctx context.Context, nodes ...history.NodeID) error {
+		return act(trapper, ctx, f.Function, nodes...)
+	}, f.Targets)
 }
 
 func (f Stall) apply(ctx context.Context, c cluster.Cluster, what string, oneIn int) error {
@@ -83,6 +117,9 @@ func (f Stall) apply(ctx context.Context, c cluster.Cluster, what string, oneIn 
 
 // Probe checks that the targets' goroutines are subject to stalls, or no longer are.
 func (f Stall) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+	if f.Function != "" {
+		return f.probeFunction(c, want)
+	}
 	return inspectAll(ctx, c, f.Targets.Names, func(state cluster.Condition) (string, bool) {
 		if state.StallOneIn == 0 {
 			return "stalls no goroutine", want == Healed
@@ -94,11 +131,30 @@ func (f Stall) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (strin
 	}, want.choose("stalls", "none"))
 }
 
+func (f Stall) probeFunction(c cluster.Cluster, want Wanted) (string, error) {
+	trapper, err := cluster.As[cluster.Trapper](c)
+	if err != nil {
+		return "", err
+	}
+	return probeAll(f.Targets.Names, want.choose("stalls", "none"), func(n history.NodeID) (string, bool, error) {
+		if inForce, _ := trapper.FunctionStall(n, f.Function); inForce {
+			return fmt.Sprintf("%s stalls goroutines in %s", n, f.Function), want == InForce, nil
+		}
+		return fmt.Sprintf("%s stalls no goroutine in %s", n, f.Function), want == Healed, nil
+	})
+}
+
 // Damage implements [Fault]. Other faults may still hit the targets.
-func (f Stall) Damage() Damage { return Damage{Stalled: f.Targets.Names} }
+func (f Stall) Damage() Damage { return Damage{Stalled: f.Targets.Names, stalledFunction: f.Function} }
 
 // Check implements [Fault].
 func (f Stall) Check() error {
+	if f.Function != "" && (f.OneIn != 0 || f.Locks) {
+		return errors.New("function: it stops every goroutine in that function: omit `one-in` and `locks`")
+	}
+	if f.Function != "" {
+		return cmp.Or(checkFunctionName(f.Function), f.Targets.Check())
+	}
 	if f.OneIn < stallOneInMin || f.OneIn > stallOneInMax {
 		return fmt.Errorf("one-in: %d is not %d to %d", f.OneIn, stallOneInMin, stallOneInMax)
 	}

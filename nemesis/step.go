@@ -65,6 +65,9 @@ type Step struct {
 	// that a run writes afterwards. For example, a kill that starts at 3s and takes effect at 3.2s is recorded
 	// with Begun=3s and At=3.2s.
 	Begun time.Duration
+	// Triggered tells a reader of a run's record which log line or function the fault followed, as in "while n2 was in
+	// Compact". It has no effect on a run.
+	Triggered string
 	// Onset is how long the injection took in the run that is being replayed. If it is quicker this time, the fault
 	// lasts longer by the difference, so that it does not end before its recorded time. Only a replay sets Onset, and
 	// schedule files do not store it.
@@ -230,6 +233,8 @@ type timing struct {
 	Led      history.NodeID `yaml:"led,omitempty"`
 	Guess    history.NodeID `yaml:"guess,omitempty"`
 	Begun    string         `yaml:"begun,omitempty"`
+
+	Triggered quotedText `yaml:"triggered,omitempty"`
 }
 
 func timingOf(s Step) timing {
@@ -238,6 +243,7 @@ func timingOf(s Step) timing {
 		t.At = s.At.String()
 		t.FixedEnd = s.FixedEnd
 	}
+	t.Triggered = quotedText(s.Triggered)
 	if s.Begun > 0 {
 		t.Begun = s.Begun.String()
 	}
@@ -254,6 +260,7 @@ func (t timing) read() (s Step, err error) {
 	s.Times = t.Times
 	s.FixedEnd = t.FixedEnd
 	s.Led, s.Guess, s.Load = t.Led, t.Guess, t.Load
+	s.Triggered = string(t.Triggered)
 	if err := checkOneOf("load", t.Load, loads); err != nil {
 		return s, err
 	}

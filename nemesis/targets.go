@@ -55,7 +55,7 @@ const (
 )
 
 // AnySpec lists every keyword that can select a fault's targets, such as "leader" and "minority". References to
-// the targets of an earlier step, such as "step-2", are valid too, but are not listed.
+// the targets of an earlier step, such as "step-2", and [Trigger] are valid too, but are not listed.
 var AnySpec = []Spec{
 	One, Some, MinorityThird, Minority, Majority, MajorityOrMore,
 	Leader, Follower, Followers, FollowersButOne, LeaderAndFollower, All,
@@ -188,7 +188,7 @@ func (t Targets) Check() error {
 		return checkNames(t.Names)
 	case len(t.Names) > 0:
 		return fmt.Errorf("targets are both %q and names", t.Spec)
-	case !slices.Contains(AnySpec, spec):
+	case t.Spec != Trigger && !slices.Contains(AnySpec, spec):
 		_, repeats := t.Spec.referencedStep()
 		spares := len(t.Spec.sparedSteps()) > 0
 		count, _ := spec.count()
@@ -243,6 +243,12 @@ func (t Targets) choose(v View) ([]history.NodeID, error) {
 			v.Held = append(v.Held, Damage{Nodes: hit})
 		}
 		return Targets{Spec: Follower}.choose(v)
+	}
+	if t.Spec == Trigger {
+		if v.Trigger == "" {
+			return nil, errors.New("no node has triggered the step")
+		}
+		return requireFree(v, []history.NodeID{v.Trigger})
 	}
 	if t.Spec == "" {
 		return requireFree(v, t.Names)

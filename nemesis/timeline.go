@@ -343,6 +343,7 @@ func (f *scheduleFile) sampleDamage(fault Fault, held []Damage) (all []Damage, e
 	const samplesPerLeader = 3
 	v := View{Nodes: f.Nodes, Roles: f.Roles, Held: held, Rand: rand.New(rand.NewPCG(0, 0))}
 	for _, v.Leader = range slices.Repeat(v.leaderNodes(), samplesPerLeader) {
+		v.Trigger = v.Leader
 		var bound Fault
 		if bound, err = fault.Bind(v); err == nil {
 			all = append(all, bound.Damage())

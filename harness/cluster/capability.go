@@ -46,14 +46,16 @@ const (
 	CanSwapDisks     Capability = "other disks"      // DiskSwapper
 	CanCrashAtCalls  Capability = "crash points"     // Crasher
 	CanStall         Capability = "goroutine stalls" // Staller
+	CanTrap          Capability = "function traps"   // Trapper
 
-	CanTestLinks      Capability = "link test"  // LinkTester
-	CanTestDisks      Capability = "disk test"  // DiskTester
-	CanInspect        Capability = "inspect"    // Inspector
-	CanTellStatus     Capability = "status"     // Observer
-	CanCopyLogs       Capability = "logs"       // Logger
-	CanDetach         Capability = "detach"     // Detacher
-	CanTellInvariants Capability = "invariants" // InvariantReporter
+	CanTestLinks      Capability = "link test"   // LinkTester
+	CanTestDisks      Capability = "disk test"   // DiskTester
+	CanInspect        Capability = "inspect"     // Inspector
+	CanTellStatus     Capability = "status"      // Observer
+	CanCopyLogs       Capability = "logs"        // Logger
+	CanWatchLogs      Capability = "log watches" // LogWatcher
+	CanDetach         Capability = "detach"      // Detacher
+	CanTellInvariants Capability = "invariants"  // InvariantReporter
 )
 
 // Offers says which capabilities a runtime provides for one system. A capability is offered if it maps to

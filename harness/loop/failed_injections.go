@@ -56,10 +56,10 @@ func (inj *Injector) finishFailedInjection(s *step, part nemesis.Fault, saw stri
 func (inj *Injector) recordPartial(s *step, part nemesis.Fault, now time.Duration) error {
 	inj.partial = append(inj.partial, now)
 	inj.applied = append(inj.applied, nemesis.Step{
-		At: now, Fault: part, Load: s.Load, Led: s.Led, Guess: s.Guess, Begun: s.Begun,
+		At: now, Fault: part, Load: s.Load, Led: s.Led, Guess: s.Guess, Begun: s.Begun, Triggered: s.Triggered,
 	})
 
-	if err := inj.recordInForce(s.id, part, now); err != nil {
+	if err := inj.recordInForce(s, part, now); err != nil {
 		return err
 	}
 	return inj.recorder.Heal(s.id, part.Kind(), part.String(), part, nil, now)

@@ -178,7 +178,7 @@ func (inj *Injector) finishScene(now time.Duration) bool {
 	}
 	for _, s := range inj.steps {
 		if s.Scene != "" && s.stage == waiting {
-			s.stage = finished // its trigger event did not occur
+			s.reset(finished) // its trigger event did not occur
 		}
 	}
 	inj.dropFinished()

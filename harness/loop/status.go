@@ -28,7 +28,9 @@ func (inj *Injector) Applied() nemesis.Schedule {
 func (inj *Injector) Attempted() nemesis.Schedule { return inj.attempted }
 
 func (s *step) inForceUntil(now time.Duration) nemesis.Step {
-	applied := nemesis.Step{At: s.from, Fault: s.fault, Load: s.Load, Led: s.Led, Guess: s.Guess, Begun: s.Begun}
+	applied := nemesis.Step{
+		At: s.from, Fault: s.fault, Load: s.Load, Led: s.Led, Guess: s.Guess, Begun: s.Begun, Triggered: s.Triggered,
+	}
 	if !s.fault.Damage().Momentary {
 		applied.For = now - s.from
 	}

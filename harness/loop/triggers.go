@@ -100,7 +100,8 @@ func (s *step) reset(to stage) {
 	s.stage = to
 	s.fault = nil
 	s.healErr, s.healDeadline = nil, 0
-	s.retry = false
+	s.retry, s.interrupted = false, false
+	s.closeWatch()
 }
 
 // recordFailure records a failed injection. If this is the step's first failure and it is a timeout, the step gets one
@@ -121,6 +122,9 @@ func (s *step) scheduleRetry(now time.Duration) {
 func (s *step) reasonNotBegun() error {
 	if len(s.awaited) == 0 {
 		return cmp.Or(s.bindErr, s.injectErr, errEnded)
+	}
+	if s.awaited[0].HasTrigger() {
+		return reasonNotTriggered(s.awaited[0])
 	}
 	advice := ""
 	if s.awaited[0] == nemesis.NewLeader {

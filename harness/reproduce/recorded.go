@@ -104,6 +104,7 @@ func newRecorded(t harness.Test, h history.History, applied nemesis.Schedule, co
 		// A recorded At is when the fault was confirmed. Injecting it then would make each replay of a replay later.
 		step.At = step.Start()
 		step.Begun = 0
+		step.Triggered = "" // a replay goes by the time
 		r.Faults = append(r.Faults, step)
 	}
 	return r

@@ -20,6 +20,7 @@ func Offers(sys cluster.System, disks bool) cluster.Offers {
 		cluster.CanTerminate, cluster.CanSlow)
 	o[cluster.CanCutKinds] = errors.New("only simulated links know the kinds of a node's messages")
 	o[cluster.CanStall] = errors.New("only a simulation can stop single goroutines: choose --runtime sim")
+	o[cluster.CanTrap] = errors.New("only a simulation sees the functions of a program: choose --runtime sim")
 	o[cluster.CanUpgrade] = errors.New("only one version of its binaries is known: name another with " +
 		"--upgrade NAME=PATH")
 	for _, l := range cluster.SampleLaunches(sys) {

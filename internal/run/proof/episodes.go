@@ -60,9 +60,10 @@ func newCourse(spec experiment.Spec, spans []history.Span, applied nemesis.Sched
 		c.episodes[n].steps = append(c.episodes[n].steps, i)
 		c.episodes[n].end = max(c.episodes[n].end, span.End)
 
-		// A scene aims its own faults, and a step that repeats hits another role each time.
+		// A scene aims its own faults, and so may a step with a trigger. A step that repeats hits another role each time.
 		record := slices.IndexFunc(applied, func(s nemesis.Step) bool { return s.Fault != nil && s.At == span.Certain().Start })
-		if record >= 0 && step.Scene == "" && !step.Again(1) {
+		aimsItself := step.Scene != "" || slices.ContainsFunc(step.After, nemesis.Event.HasTrigger)
+		if record >= 0 && !aimsItself && !step.Again(1) {
 			c.aimed[i].Fault = aim(step.Fault, roleOf(span.Targets, applied[record].Led, len(spec.Test.Nodes)))
 		}
 	}

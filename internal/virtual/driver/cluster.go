@@ -38,6 +38,7 @@ var _ interface {
 	cluster.Terminator
 	cluster.Staller
 	cluster.LockStaller
+	cluster.Trapper
 	cluster.Inspector
 	cluster.Network
 	cluster.Shaper
@@ -46,6 +47,7 @@ var _ interface {
 	cluster.Clocks
 	cluster.ClockReader
 	cluster.Logger
+	cluster.LogWatcher
 	cluster.FileReader
 	live.Machines
 	live.Silencer

@@ -39,6 +39,8 @@ type node struct {
 	stallLocks bool                // see cluster.LockStaller
 	mayExit    bool                // see live.Machines.Excuse
 	crashes    []cluster.ExitError // the exits that Senkei neither caused nor allowed
+
+	functionStalls []functionStall // see cluster.Trapper
 }
 
 // program is one program of a node.

@@ -45,6 +45,10 @@ type Build struct {
 
 	commitOnce sync.Once
 	commit     string // see systems.Commit
+
+	symbolsOnce sync.Once
+	symbols     []string // see readStoreFunctions
+	symbolsErr  error
 }
 
 func (b *Build) driver() string   { return filepath.Join(b.dir.Path, "driver") }

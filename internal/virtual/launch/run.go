@@ -137,6 +137,9 @@ func (b *Build) newJob(spec experiment.Spec) (job.Job, error) {
 	j.Probe = spec.Probe
 
 	if t.Runtime == harness.Virtual {
+		if err := b.checkFunctions(spec.Faults.Functions()); err != nil {
+			return job.Job{}, err
+		}
 		in := b.inputsOf(t)
 		j.Date = startDate(b.system, in.certificates)
 		j.Inputs = in.existing

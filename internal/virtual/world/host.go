@@ -42,6 +42,8 @@ type Host struct {
 	log      []LogLine
 	unending []byte // the start of a line
 	logBytes int    // the memory that those two take
+
+	logWatches []*LogWatch
 }
 
 // LogLine is a line that a process wrote to its standard output or standard error, without the newline.
@@ -121,6 +123,7 @@ func (h *Host) endLine(at time.Duration) {
 	h.log = append(h.log, LogLine{at, string(h.unending)})
 	h.logBytes += int(unsafe.Sizeof(LogLine{}))
 	h.unending = h.unending[:0]
+	h.notifyLogWatches(h.log[len(h.log)-1])
 }
 
 // hostAt returns the host that ip means on h, or nil if there is none.

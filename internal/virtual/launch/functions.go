@@ -1,0 +1,128 @@
+package launch
+
+import (
+	"cmp"
+	"debug/elf"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"senkei/harness/spelling"
+	"senkei/harness/systems/declared"
+	"senkei/internal/base/usage"
+	"senkei/internal/virtual/abi"
+)
+
+// This file refuses a schedule that names a function which the store does not have.
+
+// nearNamesMax is how many similar names the refusal lists.
+const nearNamesMax = 5
+
+// checkFunctions returns a usage error for the first name that stands for no function of the nodes' programs.
+func (b *Build) checkFunctions(names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	b.symbolsOnce.Do(func() { b.symbols, b.symbolsErr = readStoreFunctions(b.programs()) })
+	if b.symbolsErr != nil {
+		return fmt.Errorf("list the store's functions: %w", b.symbolsErr)
+	}
+
+	for _, name := range names {
+		if err := checkFunction(name, b.symbols); err != nil {
+			return usage.Wrap(err)
+		}
+	}
+	return nil
+}
+
+func checkFunction(name string, symbols []string) error {
+	if slices.ContainsFunc(symbols, func(symbol string) bool { return abi.NamesFunction(name, symbol) }) {
+		return nil
+	}
+
+	advice := "write a name as stack traces show it, such as Compact, store.Compact or mvcc.(*store).Compact"
+	if near := nearFunctions(name, symbols); len(near) > 0 {
+		advice = "the nearest are " + strings.Join(near, ", ")
+	}
+	return fmt.Errorf("the schedule names the function %s, which no program of the store has: %s", name, advice)
+}
+
+// nearFunctions returns the functions whose own names, without package and receiver, are most like that of name.
+func nearFunctions(name string, symbols []string) []string {
+	ownName := func(symbol string) string { return symbol[strings.LastIndexByte(symbol, '.')+1:] }
+	var candidates []string
+	for _, symbol := range symbols {
+		candidates = append(candidates, ownName(symbol))
+	}
+
+	// Nearest takes the first name that begins with the wrong one, so the shortest must come first.
+	slices.SortFunc(candidates, func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) })
+	nearest := spelling.Nearest(ownName(name), slices.Compact(candidates))
+
+	var near []string
+	for _, symbol := range symbols {
+		if nearest != "" && strings.EqualFold(ownName(symbol), nearest) {
+			beforeTypeArguments, _, _ := strings.Cut(symbol, "[")
+			near = append(near, symbol[strings.LastIndexByte(beforeTypeArguments, '/')+1:])
+		}
+	}
+	slices.Sort(near)
+	near = slices.Compact(near)
+	return near[:min(len(near), nearNamesMax)]
+}
+
+// readStoreFunctions returns the functions in which a trap can spring, for all programs in dir that nodes run.
+func readStoreFunctions(dir string) ([]string, error) {
+	programs, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+
+	var all []string
+	for _, p := range programs {
+		if p.Name() == declared.ClientProgram {
+			continue
+		}
+		symbols, err := readFunctionNames(filepath.Join(dir, p.Name()))
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", p.Name(), err)
+		}
+		all = append(all, symbols...)
+	}
+	return slices.DeleteFunc(all, func(symbol string) bool { return strings.HasPrefix(symbol, "runtime.") }), nil
+}
+
+// readFunctionNames returns the symbols of all functions of a Go executable. Unlike debug/gosym, it includes those that
+// exist only as inlined code.
+func readFunctionNames(path string) ([]string, error) {
+	file, err := elf.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+
+	section := file.Section(".gopclntab")
+	if section == nil {
+		return nil, errors.New("it has no table of functions")
+	}
+	table, err := section.Data()
+	if err != nil {
+		return nil, err
+	}
+
+	// This is the start of the runtime's pcHeader. The names come first after it, and each ends with a zero byte.
+	var header struct {
+		_                [32]byte
+		Names, NextTable uint64
+	}
+	_, err = binary.Decode(table, file.ByteOrder, &header)
+	if err != nil || header.Names > header.NextTable || header.NextTable > uint64(len(table)) {
+		return nil, errors.New("its table of functions has an unknown format")
+	}
+	return strings.FieldsFunc(string(table[header.Names:header.NextTable]), func(r rune) bool { return r == 0 }), nil
+}
