@@ -108,6 +108,7 @@ func (f *simFlags) runVirtualSweep(cmd *cobra.Command) error {
 	}
 	defer s.Close()
 	loop.Runner = s
+	sys = s.System()
 
 	if f.worker >= 0 {
 		out := json.NewEncoder(cmd.OutOrStdout())

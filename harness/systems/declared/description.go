@@ -80,6 +80,8 @@ type Process struct {
 	Env        Ordered[Text] `yaml:"env" doc:"its environment, as templates"`
 	Files      Ordered[Text] `yaml:"files" doc:"files in the data directory, written before the first start only, as templates"`
 	StopSignal Word          `yaml:"stop-signal" doc:"the signal that the terminate fault sends; if absent, the image's STOPSIGNAL or SIGTERM" words:"SIGTERM SIGINT SIGQUIT SIGHUP SIGUSR1 SIGUSR2"`
+
+	Version *ProcessVersion `yaml:"version" doc:"how to learn its version, and the settings that only some versions have"`
 }
 
 // Question is the template of a request, together with the rules that classify the response. Exactly one of

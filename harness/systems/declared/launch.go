@@ -16,6 +16,8 @@ import (
 type Options struct {
 	// Binaries maps process names to executables that override the description's image or binary.
 	Binaries map[string]string
+	// Versions maps process names to their versions, such as "3.7.1". See [Description.VersionArgs] for those that matter.
+	Versions map[string]string
 	// Processes asks for the nodes to run as local processes instead of in containers. It matters only if the
 	// store's YAML offers both a local binary and a container image.
 	Processes bool
@@ -46,12 +48,12 @@ func (d *Description) launch(e cluster.Endpoint, o Options) (cluster.Launch, err
 		e = d.sampleEndpoint() // no nodes are given, so only the settings that all nodes share matter
 	}
 	e, l.OwnEntries = d.withOwnEntries(e)
-	s := d.standing(e)
 	var err error
 	if l.Files, err = d.tls.nodeFiles(e); err != nil {
 		return l, err
 	}
 	for _, p := range d.Processes {
+		s := d.standing(e).forProcess(p, o.Versions)
 		process, err := d.process(p.Name.text, &p.Value, s, o)
 		if err != nil {
 			return l, withPosition(err, p.Name.position)

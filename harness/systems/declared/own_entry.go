@@ -37,6 +37,8 @@ func (d *Description) portUsage(e cluster.Endpoint) *portUsage {
 	s := d.standing(e)
 	s.usage = &portUsage{}
 	for _, p := range d.Processes {
+		s := s.forProcess(p, nil)
+
 		// The launch itself reports any error.
 		_, _ = fillAll(slices.Concat(p.Value.ImageArgs, p.Value.Args), s)
 		_, _ = fillPairs(slices.Concat(p.Value.Env, p.Value.Files), s)

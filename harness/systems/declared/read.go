@@ -104,7 +104,10 @@ func decodeTree(body ast.Node, vars variables, d *Description) error {
 	if err != nil {
 		return err
 	}
-	return yaml.NodeToValue(body, d, yaml.Strict())
+	if err := yaml.NodeToValue(body, d, yaml.Strict()); err != nil {
+		return err
+	}
+	return d.bindVersions(vars)
 }
 
 // explainLimit words an error of [yamlread.Parse] for a description.

@@ -21,6 +21,8 @@ type standing struct {
 	folder string
 	roles  cluster.Roles
 	usage  *portUsage // nil unless the templates are only being tried
+
+	version *string // of the process; "" if it is unknown, and nil if the description does not ask for it
 }
 
 func (s standing) ID() string      { return string(s.e.ID) }

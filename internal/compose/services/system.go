@@ -232,6 +232,9 @@ func (s System) Services() *Layout { return s.Layout }
 // Unwrap returns the system that provides the clients.
 func (s System) Unwrap() cluster.System { return s.System }
 
+// VersionWarnings hides those of the wrapped system. They are about its processes, which the services replace.
+func (System) VersionWarnings() []string { return nil }
+
 // Roles implements cluster.RoleView.
 func (s System) Roles() cluster.Roles { return s.Layout.Roles }
 

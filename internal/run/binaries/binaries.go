@@ -38,6 +38,8 @@ var SelfPath string
 //   - senkei-node, if sys is Senkei's own node;
 //   - the Go packages of the processes that have no other executable. Find adds these to sys.Executables.
 //
+// It also adds the versions of the processes, unless sys has them.
+//
 // If bug is not empty, the node is built with that bug. A simulation needs no executables.
 func Find(ctx context.Context, bug, runtime string, sys *systems.System) (b Set, err error) {
 	on := Host
@@ -56,9 +58,13 @@ func Find(ctx context.Context, bug, runtime string, sys *systems.System) (b Set,
 		err = b.buildPackages(ctx, sys.PackagesToBuild(runtime), sys, on)
 	}
 	if err != nil {
-		err = errors.Join(err, b.Remove())
+		return b, errors.Join(err, b.Remove())
 	}
-	return b, err
+
+	if sys.Executables.Versions == nil {
+		sys.Executables.Versions = findVersions(ctx, *sys, runtime)
+	}
+	return b, nil
 }
 
 // provide returns the path of an executable for a Senkei command, such as senkei-node, on the given platform. It

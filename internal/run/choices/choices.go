@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"senkei/harness"
-	"senkei/harness/systems/declared"
 	"senkei/internal/run/runsetup"
+	"senkei/internal/run/systems"
 )
 
 // Choice is a setting that a seed has moved away from its default.
@@ -77,17 +77,24 @@ func choose[T comparable](rng *rand.Rand, t *harness.Test, flag string, setting 
 	record(t, Choice{flag, fmt.Sprint(value)})
 }
 
-// DrawSettings chooses values for those variables of d that have choices, and that t does not set. The default is as
-// likely as each choice. d may be nil.
-func DrawSettings(rng *rand.Rand, t *harness.Test, d *declared.Description) {
+// DrawSettings chooses values for those variables of sys that have choices, and that t does not set. The default is as
+// likely as each choice. It also takes the place of a choice that the store's version lacks.
+func DrawSettings(rng *rand.Rand, t *harness.Test, sys systems.System) {
+	d := sys.Description
 	if d == nil {
 		return
 	}
 	for _, c := range d.Choices {
-		prefix := c.Name.String() + "="
-		isSet := slices.ContainsFunc(t.Set, func(pair string) bool { return strings.HasPrefix(pair, prefix) })
-		if i := rng.IntN(len(c.Value) + 1); i < len(c.Value) && !isSet {
-			RepeatSettings(t, Choice{setFlag, prefix + c.Value[i].String()})
+		// Draw in any case, so that a seed makes the same other choices on every version.
+		i := rng.IntN(len(c.Value) + 1)
+		if i == len(c.Value) {
+			continue
+		}
+
+		name, value := c.Name.String(), c.Value[i].String()
+		isSet := slices.ContainsFunc(t.Set, func(pair string) bool { return strings.HasPrefix(pair, name+"=") })
+		if !isSet && !d.Lacks(name, value, sys.Executables.Versions) {
+			RepeatSettings(t, Choice{setFlag, name + "=" + value})
 		}
 	}
 }

@@ -2,6 +2,7 @@ package choices
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,6 +11,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/systems/declared"
 	"senkei/internal/run/runsetup"
+	"senkei/internal/run/systems"
 )
 
 // drawAll returns the choices of many seeds. It checks that those of each can be taken back.
@@ -24,7 +26,7 @@ func drawAll(t *testing.T, given harness.Test, longValues bool) string {
 		if !longValues {
 			test = WithoutLongValues(test)
 		}
-		DrawSettings(rng, &test, d)
+		DrawSettings(rng, &test, systems.FromDescription(d, declared.Options{}))
 		all = append(all, test.Chosen...)
 
 		test = Without(test, Of(test)...)
@@ -45,4 +47,23 @@ func TestSeedsVaryEverySetting(t *testing.T) {
 func TestSeedsLeaveGivenSettingsAlone(t *testing.T) {
 	chosen := drawAll(t, harness.Test{OpsPerKey: 77, Reads: 0.3, Set: []string{"a=9"}}, false)
 	require.Regexp(t, `^(--set=b=4 ?)+$`, chosen)
+}
+
+func TestSeedsDrawNoSettingThatTheVersionLacks(t *testing.T) {
+	sys, err := systems.Find("etcd")
+	require.NoError(t, err)
+	draw := func(version string) (all []string) {
+		sys.Executables.Versions = map[string]string{"etcd": version}
+		for seed := range uint64(20) {
+			var test harness.Test
+			DrawSettings(rand.New(rand.NewPCG(seed, 0)), &test, sys)
+			all = append(all, test.Set...)
+		}
+		return all
+	}
+
+	newer := draw("3.5.14")
+	require.Contains(t, newer, "catchup_entries=1")
+	others := slices.DeleteFunc(newer, func(pair string) bool { return strings.HasPrefix(pair, "catchup_entries=") })
+	require.Equal(t, others, draw("3.5.13"))
 }

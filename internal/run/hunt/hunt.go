@@ -182,11 +182,16 @@ func (h *Hunt) chooseRuntime(ctx context.Context) (*runsetup.Plan, error) {
 	return plan, plan.Runtime.CheckReady(ctx, h.System)
 }
 
-// openRunner builds the store.
+// openRunner builds the store, and adds its versions to h.System.
 func (h *Hunt) openRunner(ctx context.Context, runtime runtimes.Runtime) (experiment.Runner, error) {
 	options := experiment.Options{Store: h.Store, Version: h.Setup.Version, Judge: h.Judge, Progress: h.Progress}
 	if h.IsSimulated() {
-		return simrunner.New(ctx, h.System, h.Setup.Test, simrunner.Options{Options: options, ReviewsKeptRuns: true})
+		runner, err := simrunner.New(ctx, h.System, h.Setup.Test, simrunner.Options{Options: options, ReviewsKeptRuns: true})
+		if err != nil {
+			return nil, err
+		}
+		h.System = runner.System()
+		return runner, nil
 	}
 
 	// Runs on real nodes are judged when the loop hands them over; see liveHunt.judge.
@@ -195,6 +200,7 @@ func (h *Hunt) openRunner(ctx context.Context, runtime runtimes.Runtime) (experi
 	if err != nil {
 		return nil, err
 	}
+	h.System.Executables.Versions = launcher.System.Executables.Versions
 	return &liverunner.Runner{Launcher: launcher, Options: options}, nil
 }
 

@@ -104,8 +104,9 @@ func (h *liveHunt) chooseSettings(t *harness.Test, attacks []*Attack) {
 	first := attacks[0]
 	isKnownToStart := h.hasServed() && first.Nodes == h.Setup.NodeCount
 	isLaterStage := first.turn() > int(lockWorkload)
-	if isKnownToStart && isLaterStage && !h.System.IsRunning() {
-		choices.DrawSettings(rand.New(rand.NewPCG(t.Seed, 4)), t, h.System.Description)
+	startsProcesses := !h.System.IsRunning() && h.System.Layout == nil // other nodes do not get the description's settings
+	if isKnownToStart && isLaterStage && startsProcesses {
+		choices.DrawSettings(rand.New(rand.NewPCG(t.Seed, 4)), t, h.System)
 	}
 }
 

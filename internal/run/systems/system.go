@@ -37,6 +37,9 @@ type Executables struct {
 	Programs map[string]string
 	// Upgrades are second versions of executables. A restart fault with "version: new" switches a node to them.
 	Upgrades map[string]string
+	// Versions holds the versions with which the processes first start, if their description asks for them. It is nil
+	// until the executables have been found or built.
+	Versions map[string]string
 	// If Pack is true, the store's binaries on this machine are packed into the containers and run there. By
 	// default, containers run the store's Docker image.
 	Pack bool

@@ -89,6 +89,7 @@ func run(
 	if err != nil {
 		return job.Outcome{}, err
 	}
+	sys.Executables.Versions = j.Versions
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

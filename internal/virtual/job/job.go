@@ -26,6 +26,8 @@ type Job struct {
 	Date time.Time `json:"date,omitzero"`
 	// Inputs lists the entries of the real temporary folders that the nodes can read.
 	Inputs []string `json:"inputs,omitempty"`
+	// Versions holds the versions of the processes whose description asks for them, by their names.
+	Versions map[string]string `json:"versions,omitempty"`
 	// Probe, if set, makes the run an experiment. Such a run is never stored.
 	Probe *trace.Probe `json:"probe,omitempty"`
 	// Debug, if set, stops the run for a debugger. Such a run is never stored either.

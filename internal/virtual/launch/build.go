@@ -34,6 +34,8 @@ type Build struct {
 	ID string
 	// Coverage adds up all runs of a build from [NewCoverBuild]. It is nil for other builds.
 	Coverage *coverage.Profile
+	// Versions is [systems.Executables.Versions] for these executables.
+	Versions map[string]string
 
 	system  systems.System
 	dir     owner.Dir // for the executables, which a file system in memory may refuse to run
@@ -86,7 +88,20 @@ func newBuild(ctx context.Context, sys systems.System, bug string, flags []strin
 		}
 		return nil, errors.Join(err, b.Close())
 	}
+	b.Versions = b.moduleVersions()
 	return b, nil
+}
+
+// moduleVersions returns [Build.Versions]. The executables cannot be asked, because they run only in a simulation.
+func (b *Build) moduleVersions() map[string]string {
+	if b.system.Description == nil {
+		return nil
+	}
+	versions := map[string]string{}
+	for process := range b.system.Description.VersionArgs() {
+		versions[process] = binaries.ModuleVersion(filepath.Join(b.programs(), process))
+	}
+	return versions
 }
 
 // buildName is the name of a build's temporary directory; see [owner.TempDir].

@@ -143,6 +143,7 @@ func (b *Build) newJob(spec experiment.Spec) (job.Job, error) {
 		in := b.inputsOf(t)
 		j.Date = startDate(b.system, in.certificates)
 		j.Inputs = in.existing
+		j.Versions = b.Versions
 	}
 	if err == nil && systems.IsDescriptionFile(t.System) {
 		j.Test.System, err = filepath.Abs(t.System)

@@ -74,7 +74,7 @@ func (s *sweeper) runSeed(ctx context.Context, seed *SeedRun) (*experiment.Run, 
 	if workload, _ := usage.FindWorkload(setup.Workload); workload.Object == history.OnRegister {
 		choices.DrawWorkload(rng, &setup.Test)
 	}
-	choices.DrawSettings(rng, &setup.Test, s.system.Description)
+	choices.DrawSettings(rng, &setup.Test, s.system)
 
 	if setup.ValueBytes != s.Setup.ValueBytes {
 		failed, warning, err := s.probeValues(ctx, setup)

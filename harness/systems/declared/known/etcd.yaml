@@ -1,4 +1,4 @@
-# etcd 3.6 over its JSON gateway. Keys and values go in base64; values are stored as JSON text.
+# etcd 3.4 and later, over its JSON gateway. Keys and values go in base64; values are stored as JSON text.
 # An error of etcd may come after a proposal that is carried out later, so nearly all are info.
 system: etcd
 about: etcd's key-value store, over the JSON gateway of its v3 API
@@ -18,7 +18,9 @@ vars:
   commit_interval: ""
   commit_batch: ""
   pre_vote: ""
-  spelling: "3.5"  # of two settings that 3.7 has renamed; 3.6 takes either, but not both
+  level: warn  # of the log
+  version: ""  # if Senkei cannot tell it
+  spelling: ""  # 3.5 or 3.7, for two settings that 3.7 has renamed; empty follows the version
 choices:
   snapshot_count: [5, 20, 100]
   catchup_entries: [1, 10, 100]
@@ -26,7 +28,6 @@ choices:
   commit_interval: [10ms, 1s]
   commit_batch: [2]
   pre_vote: ["false"]
-  spelling: ["3.7"]
 nodes: 3
 ports: {client: "{{.Vars.port}}", peer: "{{.Vars.peer_port}}"}
 processes:
@@ -35,6 +36,11 @@ processes:
     image-args: [/usr/local/bin/etcd]
     binary: etcd
     package: go.etcd.io/etcd/server/v3  # for a simulation, in the version that the current directory's module requires
+    version:
+      args: [--version]
+      var: version
+      since: {catchup_entries: 3.5.14, compaction_batch: "3.4", spelling=3.7: "3.6"}
+      before: {spelling=3.5: "3.7"}
     args:
       - --name={{.ID}}
       - --data-dir={{.Data}}/etcd
@@ -45,13 +51,18 @@ processes:
       - --initial-cluster={{range $i, $n := .Nodes}}{{if $i}},{{end}}{{$n}}=http://{{$.Addr "peer" $n}}{{end}}
       - --initial-cluster-state=new
       - --logger=zap
-      - --log-level=warn
+      - --log-level={{.Vars.level}}
     env:  # not flags, because a version that lacks one of these only warns
       ETCD_SNAPSHOT_COUNT: "{{.Vars.snapshot_count}}"
-      ETCD_EXPERIMENTAL_SNAPSHOT_CATCHUP_ENTRIES: '{{if eq .Vars.spelling "3.5"}}{{.Vars.catchup_entries}}{{end}}'
-      ETCD_EXPERIMENTAL_COMPACTION_BATCH_LIMIT: '{{if eq .Vars.spelling "3.5"}}{{.Vars.compaction_batch}}{{end}}'
-      ETCD_SNAPSHOT_CATCHUP_ENTRIES: '{{if eq .Vars.spelling "3.7"}}{{.Vars.catchup_entries}}{{end}}'
-      ETCD_COMPACTION_BATCH_LIMIT: '{{if eq .Vars.spelling "3.7"}}{{.Vars.compaction_batch}}{{end}}'
+      # 3.6 takes either spelling, but refuses to start with both.
+      ETCD_EXPERIMENTAL_SNAPSHOT_CATCHUP_ENTRIES: >-
+        {{if or (eq .Vars.spelling "3.5") (and (ne .Vars.spelling "3.7") (not (.Since "3.7")))}}{{.Vars.catchup_entries}}{{end}}
+      ETCD_EXPERIMENTAL_COMPACTION_BATCH_LIMIT: >-
+        {{if or (eq .Vars.spelling "3.5") (and (ne .Vars.spelling "3.7") (not (.Since "3.7")))}}{{.Vars.compaction_batch}}{{end}}
+      ETCD_SNAPSHOT_CATCHUP_ENTRIES: >-
+        {{if or (eq .Vars.spelling "3.7") (and (ne .Vars.spelling "3.5") (.Since "3.7"))}}{{.Vars.catchup_entries}}{{end}}
+      ETCD_COMPACTION_BATCH_LIMIT: >-
+        {{if or (eq .Vars.spelling "3.7") (and (ne .Vars.spelling "3.5") (.Since "3.7"))}}{{.Vars.compaction_batch}}{{end}}
       ETCD_BACKEND_BATCH_INTERVAL: "{{.Vars.commit_interval}}"
       ETCD_BACKEND_BATCH_LIMIT: "{{.Vars.commit_batch}}"
       ETCD_STRICT_RECONFIG_CHECK: "false"  # or members could change only after five seconds without a fault
@@ -118,7 +129,10 @@ maintenance:
     steps:
       - http: POST /v3/cluster/member/add
         body: '{"peerURLs": ["unix://senkei-learner:0"], "isLearner": true}'
-        answers: [{status: 200, is: next, take: {id: member.ID}}]
+        answers: [{status: 200, is: next}, {match: already exist, is: next}]  # an interrupted request leaves it behind
+      - http: POST /v3/cluster/member/list
+        body: "{}"
+        answers: [{status: 200, match: '"ID": *"(\d+)"[^}]*senkei-learner', is: next, take: {id: match.1}}]
       - http: POST /v3/cluster/member/remove
         body: '{"ID": "{{.Taken.id}}"}'
   auth:

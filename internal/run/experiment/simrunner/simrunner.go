@@ -62,8 +62,12 @@ func New(ctx context.Context, sys systems.System, t harness.Test, o Options) (*R
 
 // Of returns a runner on a build of sys. Closing the runner closes the build.
 func Of(sys systems.System, build *launch.Build, o Options) *Runner {
+	sys.Executables.Versions = build.Versions
 	return &Runner{Options: o, system: sys, build: build, crossChecker: newCrossChecker()}
 }
+
+// System returns the store, with the versions that were built.
+func (s *Runner) System() systems.System { return s.system }
 
 // Close implements [experiment.Runner].
 func (s *Runner) Close() error { return errors.Join(s.crossChecker.real.remove(), s.build.Close()) }

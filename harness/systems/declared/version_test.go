@@ -1,0 +1,92 @@
+package declared
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/harness/cluster"
+)
+
+// etcdAt returns the known description of etcd, for a process of the given version.
+func etcdAt(t *testing.T, version string, set map[string]string) *System {
+	d, err := ReadKnown("etcd", set)
+	require.NoError(t, err)
+	return New(d, Options{Versions: map[string]string{"etcd": version}}).(leaderSystem).System
+}
+
+func TestEtcdGetsOneSpellingOfItsSettings(t *testing.T) {
+	const (
+		old     = "ETCD_EXPERIMENTAL_SNAPSHOT_CATCHUP_ENTRIES=77 ETCD_EXPERIMENTAL_COMPACTION_BATCH_LIMIT=77"
+		renamed = "ETCD_SNAPSHOT_CATCHUP_ENTRIES=77 ETCD_COMPACTION_BATCH_LIMIT=77"
+	)
+	for _, row := range []struct{ found, given, spelling, want string }{
+		{found: "3.4.23", want: old},
+		{found: "v3.6.6", want: old},
+		{found: "v3.7.0-alpha.0", want: renamed},
+		{found: "3.10.1", want: renamed},
+		{found: "latest", want: old},
+		{found: "", given: "3.7", want: renamed},
+		{found: "3.7.5", given: "3.5.20", want: old},
+		{found: "3.7.5", spelling: "3.5", want: old},
+		{found: "3.6.6", spelling: "3.7", want: renamed},
+	} {
+		set := map[string]string{"catchup_entries": "77", "compaction_batch": "77", "version": row.given, "spelling": row.spelling}
+		var got []string
+		for _, pair := range etcdAt(t, row.found, set).Launch(cluster.Endpoint{}).Processes[0].Env {
+			if strings.HasSuffix(pair, "=77") {
+				got = append(got, pair)
+			}
+		}
+		require.Equal(t, row.want, strings.Join(got, " "), "%+v", row)
+	}
+}
+
+func TestASettingThatTheVersionLacksGetsAWarning(t *testing.T) {
+	for _, row := range []struct{ version, name, value, want string }{
+		{"v3.5.13", "catchup_entries", "1",
+			"etcd 3.5.13 does not support the setting catchup_entries, which needs version 3.5.14 or later."},
+		{"3.5.14", "catchup_entries", "1", ""},
+		{"3.5", "catchup_entries", "1", ""},
+		{"3.5.13", "catchup_entries", "", ""},
+		{"3.5.13", "snapshot_count", "5", ""},
+		{"3.7.5", "spelling", "3.5", "etcd 3.7.5 does not support the setting spelling=3.5, which needs a version before 3.7."},
+		{"3.5.20", "spelling", "3.7", "etcd 3.5.20 does not support the setting spelling=3.7, which needs version 3.6 or later."},
+		{"3.6.6", "spelling", "3.5", ""},
+		{"3.6.6", "spelling", "3.7", ""},
+		{"", "snapshot_count", "5", ""},
+		{"", "catchup_entries", "1", "etcd may have ignored the setting catchup_entries, which needs version 3.5.14 or later. " +
+			"Senkei cannot tell its version: name it with --set version=VERSION."},
+	} {
+		sys := etcdAt(t, row.version, map[string]string{row.name: row.value})
+		require.Equal(t, row.want, strings.Join(sys.VersionWarnings(), "\n"), "%+v", row)
+
+		isLacking := row.want != "" && row.version != ""
+		require.Equal(t, isLacking, sys.d.Lacks(row.name, row.value, sys.o.Versions), "%+v", row)
+	}
+}
+
+func TestABorrowedProcessKeepsItsVersionAndItsVariables(t *testing.T) {
+	d := read(t, "like: etcd\nroles: {store: {like: etcd, vars: {catchup_entries: 1}}}")
+	sys := New(d, Options{Versions: map[string]string{"etcd": "3.4.23"}}).(leaderSystem)
+	require.Equal(t, map[string][]string{"etcd": {"--version"}}, d.VersionArgs())
+	require.Len(t, sys.VersionWarnings(), 1)
+
+	require.Empty(t, read(t, "like: etcd\nprocesses: {mine: {binary: sh}}").VersionArgs())
+}
+
+func TestMistakesAboutVersionsAreExplained(t *testing.T) {
+	for fields, want := range map[string]string{
+		`version: {since: {b: 1}}`:                 "b is no variable",
+		`version: {before: {b=1: 1}}`:              "b is no variable",
+		`version: {var: b}`:                        "b is no variable",
+		`version: {var: a}`:                        `the variable a is "new", which is not a version`,
+		`version: {since: {a: soon}}`:              `"soon" is not a version`,
+		`version: {}, args: ['{{.Since "soon"}}']`: `"soon" is not a version`,
+		`args: ['{{.Since "2"}}']`:                 "needs the field version",
+	} {
+		_, err := Read([]byte("like: etcd\nvars: {a: new}\nprocesses: {kv: {binary: sh, "+fields+"}}"), "kv.yaml", ".")
+		require.ErrorContains(t, err, want, fields)
+	}
+}
