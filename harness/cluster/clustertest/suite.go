@@ -3,8 +3,10 @@ package clustertest
 import (
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -61,6 +63,7 @@ func Run(t *testing.T, s Subject) {
 			{"a cut survives restarts", slices.Concat(cutting, killing), (*fixture).testCutOverRestart},
 			{"an action completes with its result", nil, (*fixture).testAct},
 			{"a log spans restarts", append(killing, cluster.CanCopyLogs), (*fixture).testLog},
+			{"a watch sees only later lines", append(killing, cluster.CanWatchLogs), (*fixture).testLogWatch},
 		} {
 			// The tests share the cluster. A failed test may leave faults behind, so stop at the first failure.
 			ok := t.Run(test.name, func(t *testing.T) {
@@ -307,4 +310,25 @@ func (f *fixture) testLog() {
 		return strings.HasPrefix(after, before) && strings.Count(after, "starts") == strings.Count(before, "starts")+1
 	})
 	f.NotContains(read("n2"), "n3 ")
+}
+
+func (f *fixture) testLogWatch() {
+	// Every node has logged this line before.
+	watch, err := capability[cluster.LogWatcher](f).WatchLogs(regexp.MustCompile(`^n\d .* starts$`))
+	f.must(err)
+	defer watch.Close()
+
+	var node history.NodeID
+	var waiting sync.WaitGroup
+	waiting.Go(func() { node, err = watch.Wait(f.ctx) })
+	killErr := f.killer().Kill(f.ctx, "n2")
+	if restartErr := errors.Join(killErr, f.killer().Restart(f.ctx, "n2")); restartErr != nil {
+		watch.Close()
+		waiting.Wait()
+		f.must(restartErr)
+	}
+
+	waiting.Wait()
+	f.must(err)
+	f.Equal(history.NodeID("n2"), node)
 }

@@ -36,7 +36,7 @@ func (c *Cluster) signal(ctx context.Context, p *program, signal string) error {
 	if !s.Running {
 		return fmt.Errorf("it does not run, its exit code was %d", s.ExitCode)
 	}
-	p.down.Store(true)
+	p.expectExit()
 	if err := c.cli.ContainerKill(ctx, p.container, signal); err != nil {
 		return err
 	}
@@ -74,6 +74,9 @@ func (c *Cluster) restart(ctx context.Context, p *program) error {
 	if _, err := c.state(ctx, p); err != nil {
 		return err
 	}
+
+	p.starting.Lock()
+	defer p.starting.Unlock()
 	// The container may already be running, in which case ContainerStart does nothing.
 	if err := c.cli.ContainerStart(ctx, p.container, container.StartOptions{}); err != nil {
 		return err

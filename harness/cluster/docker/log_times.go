@@ -14,7 +14,12 @@ import (
 
 // LogTimes calls note for each message in the output of [Cluster.Log], with the offset of its end and the daemon's time.
 func (c *Cluster) LogTimes(ctx context.Context, id history.NodeID, note func(size int64, at time.Time)) error {
-	w := &stampWriter{note: note}
+	var size int64
+	w := stampWriter(func(text []byte, at time.Time) error {
+		size += int64(len(text))
+		note(size, at)
+		return nil
+	})
 	for _, p := range c.nodes[id].programs {
 		for _, name := range p.containers() {
 			log, err := c.cli.ContainerLogs(ctx, name, container.LogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true})
@@ -30,19 +35,17 @@ func (c *Cluster) LogTimes(ctx context.Context, id history.NodeID, note func(siz
 	return nil
 }
 
-// stampWriter takes one message, led by its timestamp, with each call.
-type stampWriter struct {
-	note func(size int64, at time.Time)
-	size int64
-}
+// stampWriter takes one message, led by its timestamp, with each call of Write, and gets the two parts.
+type stampWriter func(text []byte, at time.Time) error
 
-func (w *stampWriter) Write(message []byte) (int, error) {
+func (w stampWriter) Write(message []byte) (int, error) {
 	stamp, text, _ := bytes.Cut(message, []byte(" "))
 	at, err := time.Parse(time.RFC3339Nano, string(stamp))
 	if err != nil {
 		return 0, err
 	}
-	w.size += int64(len(text))
-	w.note(w.size, at)
+	if err := w(text, at); err != nil {
+		return 0, err
+	}
 	return len(message), nil
 }

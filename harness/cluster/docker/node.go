@@ -49,8 +49,17 @@ type program struct {
 	down          atomic.Bool // known to be stopped
 	mayExit       atomic.Bool // may exit on its own
 	memoryLimited atomic.Bool // under a memory limit, so an OOM kill is expected
+	starting      sync.Mutex  // held from the request to start the container until "down" is cleared
 	mu            sync.Mutex
 	crashes       []cluster.ExitError // the unexpected exits, without their Node
+}
+
+// expectExit notes that Senkei is about to stop the program. A log line can trigger that before the daemon has confirmed
+// the program's start, so it waits for that start. Otherwise the exit would later pass for a crash.
+func (p *program) expectExit() {
+	p.starting.Lock()
+	defer p.starting.Unlock()
+	p.down.Store(true)
 }
 
 // each calls the given function for every program of the node, concurrently.

@@ -37,7 +37,7 @@ func (c *Cluster) terminate(ctx context.Context, p *program) error {
 	if !s.Running {
 		return fmt.Errorf("it does not run, its exit code was %d", s.ExitCode)
 	}
-	p.down.Store(true)
+	p.expectExit()
 	return c.cli.ContainerStop(ctx, p.container, container.StopOptions{Timeout: new(int(live.StopGrace.Seconds()))})
 }
 

@@ -17,7 +17,7 @@ import (
 func Offers(sys cluster.System, disks bool) cluster.Offers {
 	o := cluster.Offer(cluster.CanKill, cluster.CanPause, cluster.CanCutLinks, cluster.CanTestLinks, cluster.CanInspect,
 		cluster.CanDelay, cluster.CanLimit, cluster.CanFlap, cluster.CanReset, cluster.CanCopyLogs, cluster.CanDetach,
-		cluster.CanTerminate, cluster.CanSlow)
+		cluster.CanTerminate, cluster.CanSlow, cluster.CanWatchLogs)
 	o[cluster.CanCutKinds] = errors.New("only simulated links know the kinds of a node's messages")
 	o[cluster.CanStall] = errors.New("only a simulation can stop single goroutines: choose --runtime sim")
 	o[cluster.CanTrap] = errors.New("only a simulation sees the functions of a program: choose --runtime sim")

@@ -14,7 +14,7 @@ func Offers(sys cluster.System, disks bool) cluster.Offers {
 	o := live.Offers(sys, false)
 	for _, can := range []cluster.Capability{
 		cluster.CanStall, cluster.CanSetClocks, cluster.CanReadClocks, cluster.CanCutClients, cluster.CanReadFiles,
-		cluster.CanTrap, cluster.CanWatchLogs,
+		cluster.CanTrap,
 	} {
 		o[can] = nil
 	}

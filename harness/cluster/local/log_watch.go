@@ -1,0 +1,57 @@
+package local
+
+import (
+	"context"
+	"io"
+	"os"
+	"regexp"
+	"time"
+
+	"senkei/harness/cluster"
+	"senkei/harness/cluster/live"
+)
+
+// logPollInterval is how often a watch reads the end of a log file.
+const logPollInterval = 2 * time.Millisecond
+
+// WatchLogs implements [cluster.LogWatcher]. All incarnations of a program append to one file, so it follows that file.
+func (c *Cluster) WatchLogs(pattern *regexp.Regexp) (cluster.Watch, error) {
+	watch := live.NewWatch()
+	for _, id := range c.Nodes() {
+		for _, p := range c.nodes[id].programs {
+			info, err := os.Stat(p.log)
+			if err != nil {
+				return nil, err
+			}
+			tail := &fileTail{path: p.log, offset: info.Size()}
+			watch.Add(id, live.AwaitLine(pattern, logPollInterval, tail.copyNew), nil)
+		}
+	}
+	return watch, nil
+}
+
+// fileTail is a position in a file that grows.
+type fileTail struct {
+	path   string
+	offset int64
+}
+
+func (t *fileTail) copyNew(_ context.Context, w io.Writer) error {
+	info, err := os.Stat(t.path)
+	if err != nil || info.Size() == t.offset {
+		return err
+	}
+	if info.Size() < t.offset { // the program has truncated its output
+		t.offset = 0
+	}
+
+	file, err := os.Open(t.path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+
+	copied, err := io.Copy(w, io.NewSectionReader(file, t.offset, info.Size()-t.offset))
+	t.offset += copied
+	return err
+}
