@@ -56,10 +56,11 @@ var introductions = map[string]introduction{
 	"sim": {
 		examples: []example{
 			{"senkei sim mystore.yaml", "your Go store, unchanged, on 100 seeds"},
+			{"senkei sim kv.yaml --schedule s.yaml --budget 10m", "one schedule, many seeds"},
 			{"senkei sim --seeds 1-10000 --fail-fast", "the reference node"},
 			{"senkei sim --node ./mynode --profile elect", "a node of your own, in any language"},
 		},
-		flags: "seeds fail-fast workload jobs",
+		flags: "seeds budget fail-fast schedule workload jobs",
 		page:  "simulate",
 	},
 	"replay": {

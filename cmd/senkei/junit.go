@@ -191,7 +191,7 @@ func (f *runFlags) junitName() string {
 
 // junitCase returns a test case for the verdict of "senkei sim", with report as its details.
 func (f *simFlags) junitCase(t *tally.Tally, report string) junit.Case {
-	name := fmt.Sprintf("%s, profile %s", f.Workload, nemesis.SceneName(f.Profile))
+	name := f.Workload + ", " + f.faultSource()
 	return t.Case(cmp.Or(f.userNode.command, f.System, systems.Reference), name, report)
 }
 

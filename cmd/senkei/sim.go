@@ -3,9 +3,12 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"io"
+	"os"
 	"runtime"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -42,6 +45,9 @@ type simFlags struct {
 	userNode    userNodeFlags
 	virtual     runsetup.Options // the further settings of --system
 	virtualArgs []string         // the same as flags, for a replay command
+
+	budget   time.Duration          // 0 is no limit
+	schedule *runsetup.ScheduleText // of state machines; see loadSchedule
 }
 
 func simCommand() *cobra.Command {
@@ -64,7 +70,11 @@ With --corpus DIR the campaign learns. Half of the seeds then change a plan from
 move, add or remove faults near its end. At the end the campaign adds up to 10 plans that led to
 rare situations, which are new coverage marks, or two marks close together. The folder holds at most
 100 plans. The same seeds and folder give the same runs, whatever --jobs is, so run other seeds next.
-With --bug or --fail-fast no plans are added.
+With --bug or --fail-fast no plans are added, nor if --budget ends the campaign.
+
+With --budget no seed begins after that time, which starts after the build. Without --seeds, the
+seeds then go on from 1 until it is over. With --schedule every seed plays the faults of that file,
+and still chooses the rest. Without SYSTEM, that rest comes from the profile, by default standard.
 
 A failed run is kept, with the command that replays it. Rules have numbers; see
 "senkei help reference-simulator". Breaking a safety or liveness rule, such as I8, is harm. A design
@@ -76,26 +86,7 @@ unknown.`,
 			if f.System != "" {
 				return f.runVirtualSweep(cmd)
 			}
-			seeds, err := parseSeeds(f.Seeds)
-			if err := cmp.Or(err, refuseFlags(cmd.Flags(), "needs a system, as in `senkei sim mystore.yaml`", "set", "node-arg", "time", "rate", "skip", "cover", "disk")); err != nil {
-				return err
-			}
-			if _, _, err := f.resolve(); err != nil {
-				return err
-			}
-			if err := usage.CheckRange("--jobs", f.jobs, 1, 256); err != nil {
-				return err
-			}
-			if _, err := f.config().ReadCorpus(); err != nil {
-				return err
-			}
-			if f.userNode.command != "" {
-				return f.runUserNode(cmd, seeds)
-			}
-			if f.worker >= 0 {
-				return f.config().Work(cmd.Context(), cmd.OutOrStdout(), seeds, f.worker, f.jobs)
-			}
-			return f.runSweep(cmd, seeds)
+			return f.runStateMachines(cmd)
 		},
 	}
 	flags := cmd.Flags()
@@ -104,6 +95,9 @@ unknown.`,
 	flags.StringVar(&f.Seeds, "seeds", "1-1000",
 		"the `RANGE` of seeds to run, such as 7 or 1-10000; with --node, the default stops after a minute; "+
 			"with SYSTEM, it is "+defaultVirtualSeeds)
+	flags.DurationVar(&f.budget, "budget", 0, "begin no seed after this time; without --seeds, run seeds until then")
+	flags.StringVar(&f.virtual.ScheduleFile, "schedule", "",
+		"a YAML `FILE` that says which fault happens when; each seed plays it, instead of drawing faults")
 	flags.IntVar(&f.jobs, "jobs", runtime.NumCPU(), "how many processes share the work")
 	flags.BoolVar(&f.stopAtFirst, "fail-fast", false, "stop at the first seed that fails")
 	flags.StringVar(&f.corpus, "corpus", "",
@@ -113,6 +107,69 @@ unknown.`,
 	flags.IntVar(&f.keepMax, "keep", defaultKeep, "how many failed seeds each process keeps, besides one of each distinct failure")
 	_ = flags.MarkHidden("worker") // fails only for an undefined flag
 	return cmd
+}
+
+// runStateMachines implements the command without SYSTEM.
+func (f *simFlags) runStateMachines(cmd *cobra.Command) error {
+	seeds, err := f.seedRange(cmd)
+	if err := cmp.Or(err, refuseFlags(cmd.Flags(), "needs a system, as in `senkei sim mystore.yaml`",
+		"set", "node-arg", "time", "rate", "skip", "cover", "disk")); err != nil {
+		return err
+	}
+	if err := f.loadSchedule(cmd); err != nil {
+		return err
+	}
+	profile, w, err := f.resolve()
+	if err != nil {
+		return err
+	}
+	if err := usage.CheckRange("--jobs", f.jobs, 1, 256); err != nil {
+		return err
+	}
+	if _, err := f.config().ReadCorpus(); err != nil {
+		return err
+	}
+	if f.worker >= 0 && f.userNode.command == "" {
+		return f.config().Work(cmd.Context(), cmd.OutOrStdout(), seeds, f.worker, f.jobs)
+	}
+
+	notes, scheduled, err := f.config().CheckSchedule(seeds.First, profile, w)
+	if err != nil {
+		return err
+	}
+	printNotes(cmd.ErrOrStderr(), notes)
+
+	if f.userNode.command != "" {
+		return f.runUserNode(cmd, seeds, scheduled)
+	}
+	return f.runSweep(cmd, seeds, scheduled)
+}
+
+// loadSchedule sets f.schedule, if --schedule was given.
+func (f *simFlags) loadSchedule(cmd *cobra.Command) (err error) {
+	path := f.virtual.ScheduleFile
+	if path == "" {
+		return nil
+	}
+	if f.corpus != "" {
+		return usage.Errorf("--corpus changes the faults of its plans, which --schedule fixes: leave out one of them")
+	}
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() && f.userNode.command == "" {
+		return usage.Errorf("--schedule %s: each worker process reads it, so name a regular file", path)
+	}
+
+	if !cmd.Flags().Changed("profile") {
+		f.Profile = sweep.ScheduleProfile
+	}
+	f.schedule, err = f.virtual.LoadSchedule()
+	return err
+}
+
+// printNotes prints the notes on how a schedule was read, which are escaped already.
+func printNotes(out io.Writer, notes []string) {
+	for _, note := range notes {
+		fmt.Fprintln(out, note)
+	}
 }
 
 // addCommonFlags adds the flags that sim, "replay" and shrink share.
@@ -161,6 +218,20 @@ func (f *simFlags) resolve() (simulation.Profile, workloads.Workload, error) {
 // seedsMax bounds the size of a seed range.
 const seedsMax = 100_000_000
 
+// seedRange validates --seeds and --budget, and returns the seeds. A budget alone leaves their number open.
+func (f *simFlags) seedRange(cmd *cobra.Command) (sweep.Range, error) {
+	if !cmd.Flags().Changed("budget") {
+		return parseSeeds(f.Seeds)
+	}
+	if err := usage.CheckRange("--budget", f.budget, time.Second, checkTimeMax); err != nil {
+		return sweep.Range{}, err
+	}
+	if !cmd.Flags().Changed("seeds") {
+		return sweep.Range{First: 1, Last: seedsMax, IsOpen: true}, nil
+	}
+	return parseSeeds(f.Seeds)
+}
+
 func parseSeeds(text string) (sweep.Range, error) {
 	first, last, ok := harness.ParseSeeds(text)
 	if !ok || last-first >= seedsMax {
@@ -195,7 +266,7 @@ func (f *simFlags) config() sweep.Config {
 	return sweep.Config{
 		Simulation: f.Simulation, Options: f.options(), NodeCommand: f.userNode.command,
 		Store: f.store, KeepMax: f.keepMax, Corpus: f.corpus, StopAtFirst: f.stopAtFirst, Version: version,
-		Known: f.known, NodeCount: f.userNode.nodes, SystemArgs: f.virtualArgs,
+		Known: f.known, NodeCount: f.userNode.nodes, SystemArgs: f.virtualArgs, Schedule: f.schedule, Budget: f.budget,
 	}
 }
 

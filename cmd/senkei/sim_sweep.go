@@ -14,44 +14,85 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/sweep"
 	"senkei/internal/run/binaries"
+	"senkei/nemesis"
 	"senkei/node/marks"
 )
 
 // This file implements "senkei sim" for the reference node, and prints the result of any sweep. A sweep is one
 // simulation for each seed in a range. Package sweep runs the seeds, and adds up their results.
 
-// runSweep runs a seed sweep across worker processes and prints the results.
-func (f *simFlags) runSweep(cmd *cobra.Command, all sweep.Range) error {
+// runSweep runs a seed sweep across worker processes and prints the results. For scheduled, see [sweep.Totals].
+func (f *simFlags) runSweep(cmd *cobra.Command, all sweep.Range, scheduled []string) error {
 	path, remove, err := binaries.SelfWithBug(cmd.Context(), f.Bug)
 	if err != nil {
 		return err
 	}
 	defer remove()
 	errs := cmd.ErrOrStderr()
-	fmt.Fprintf(errs, "Senkei: seeds %d to %d of the profile %s, workload %s, %s\n",
-		all.First, all.Last, f.Profile, f.Workload, textfmt.Count(f.jobs, "job"))
-	t, stop := f.followSweep(errs, all, 0)
+	fmt.Fprintf(errs, "Senkei: %s of %s, workload %s, %s\n",
+		f.describeSeeds(all), f.describeFaults(), f.Workload, textfmt.Count(f.jobs, "job"))
+	t, stop := f.followSweep(errs, all)
+	t.Scheduled = scheduled
 	err = f.config().RunWorkers(cmd.Context(), t, path, commandLine(cmd), f.jobs)
 	stop()
-	return f.reportSweep(cmd, t, err)
+	return f.reportSweep(cmd, t, all, err)
 }
 
-// followSweep returns the totals of a new sweep, and shows their progress until stop is called. limit is the
-// time after which no seed starts, or 0.
-func (f *simFlags) followSweep(errs io.Writer, all sweep.Range, limit time.Duration) (_ *sweep.Totals, stop func()) {
+// describeSeeds returns a phrase such as "seeds 1 to 100", for the line that announces a sweep.
+func (f *simFlags) describeSeeds(all sweep.Range) string {
+	switch {
+	case all.IsOpen:
+		return fmt.Sprintf("seeds from %d on, as many as %v allow,", all.First, f.budget)
+	case f.budget > 0:
+		return fmt.Sprintf("seeds %d to %d, as many as %v allow,", all.First, all.Last, f.budget)
+	}
+	return fmt.Sprintf("seeds %d to %d", all.First, all.Last)
+}
+
+// describeFaults returns a phrase such as "the profile mixed".
+func (f *simFlags) describeFaults() string { return "the " + f.faultSource() }
+
+// faultSource returns a phrase such as "profile mixed" or "schedule faults.yaml".
+func (f *simFlags) faultSource() string {
+	if path := f.virtual.ScheduleFile; path != "" {
+		return "schedule " + textfmt.Escape(path)
+	}
+	return "profile " + nemesis.SceneName(f.Profile)
+}
+
+// addSkippedSeeds says how to go on with the seeds for which the budget had no time.
+func (v *verdictText) addSkippedSeeds(t *sweep.Totals, all sweep.Range) {
+	switch {
+	case t.Skipped == 0:
+	case all.IsOpen:
+		v.add(rankFigure, "To go on with other seeds, add --seeds %d-%d", t.Skipped, all.Last)
+	default:
+		v.add(rankEssential, "Time ran out after seed %d. To run more, choose them: --seeds %d-%d", t.Skipped-1, t.Skipped, all.Last)
+	}
+}
+
+// followSweep returns the totals of a new sweep, and shows their progress until stop is called.
+func (f *simFlags) followSweep(errs io.Writer, all sweep.Range) (_ *sweep.Totals, stop func()) {
 	t := f.config().NewTotals(all)
-	return t, newStatusLine(errs).follow(10*time.Second, func(ended bool) string { return sweepProgressText(t, limit, ended) })
+	return t, newStatusLine(errs).follow(10*time.Second, func(ended bool) string { return sweepProgressText(t, f.budget, ended) })
 }
 
 const barWidth = 20 // so that the line fits 60 columns
 
-// sweepProgressText formats the progress line of a sweep.
+// sweepProgressText formats the progress line of a sweep. limit is the time after which no seed starts, or 0.
 func sweepProgressText(t *sweep.Totals, limit time.Duration, ended bool) string {
 	runs, failures, cpu := t.Progress()
-	filled := barWidth * runs / max(1, t.Planned)
-	bar := strings.Repeat("=", filled) + strings.Repeat(" ", barWidth-filled)
-	text := fmt.Sprintf("[%s] %d of %d, %d failed", bar, runs, t.Planned, failures)
 	elapsed := time.Since(t.Began)
+
+	filled := barWidth * runs / max(1, t.Planned)
+	count := fmt.Sprintf("%d of %d", runs, t.Planned)
+	if t.IsOpen {
+		filled = int(barWidth * min(elapsed, limit) / limit)
+		count = textfmt.Count(runs, "run")
+	}
+	bar := strings.Repeat("=", filled) + strings.Repeat(" ", barWidth-filled)
+
+	text := fmt.Sprintf("[%s] %s, %d failed", bar, count, failures)
 	if !ended {
 		left := textfmt.EstimateTimeLeft(elapsed, float64(runs), float64(t.Planned))
 		if limit > 0 && (left == 0 || left > limit-elapsed) {
@@ -70,7 +111,7 @@ func sweepProgressText(t *sweep.Totals, limit time.Duration, ended bool) string 
 // an error. If all seeds ran, the same seeds, flags and code give the same text.
 //
 // With --corpus, reportSweep has a side effect; see [sweep.Config.ExtendCorpus].
-func (f *simFlags) reportSweep(cmd *cobra.Command, t *sweep.Totals, failure error) error {
+func (f *simFlags) reportSweep(cmd *cobra.Command, t *sweep.Totals, all sweep.Range, failure error) error {
 	ctx, out := cmd.Context(), textOutput(cmd)
 	failure = t.Finish(ctx, failure)
 	runs := t.Tally.Total().Runs
@@ -89,11 +130,12 @@ func (f *simFlags) reportSweep(cmd *cobra.Command, t *sweep.Totals, failure erro
 	if runs == 0 {
 		outcomes = "none finished"
 	}
-	v := newTallyText(&t.Tally, fmt.Sprintf("%s of the profile %s: %s", textfmt.Count(runs, "run"), f.Profile, outcomes))
+	v := newTallyText(&t.Tally, fmt.Sprintf("%s of %s: %s", textfmt.Count(runs, "run"), f.describeFaults(), outcomes))
 	if ctx.Err() != nil && !t.IsComplete() {
 		v.add(rankEssential, "The runs that were under way are neither counted nor kept, even if a node had failed in them.")
 	}
 	f.addTotals(v, t)
+	v.addSkippedSeeds(t, all)
 	if f.System == "" && len(groups) == 0 && t.IsComplete() {
 		v.addCoverage(t.Marks.Missing())
 	}

@@ -8,7 +8,6 @@ import (
 	"io"
 	"slices"
 	"syscall"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -98,8 +97,9 @@ func (f *simFlags) withNodeFlags(c cmdline.Command) cmdline.Command {
 	return f.config().WithNodeFlags(c)
 }
 
-// runUserNode runs the seeds on the user's own nodes, and reports the first seed that fails.
-func (f *simFlags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
+// runUserNode runs the seeds on the user's own nodes, and reports the first seed that fails. For scheduled, see
+// [sweep.Totals].
+func (f *simFlags) runUserNode(cmd *cobra.Command, all sweep.Range, scheduled []string) error {
 	if f.Bug != "" || f.corpus != "" {
 		return usage.Errorf("--bug and --corpus work only with the reference node: leave out --node")
 	}
@@ -108,6 +108,9 @@ func (f *simFlags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
 		return err
 	}
 	defer f.userNode.close()
+	if !cmd.Flags().Changed("seeds") {
+		f.budget = cmp.Or(f.budget, sweep.UserNodeSweepTime)
+	}
 
 	ctx, errs := cmd.Context(), cmd.ErrOrStderr()
 	f.userNode.host.Slow = func(notice string) { printLine(errs, "%s", notice) }
@@ -117,16 +120,11 @@ func (f *simFlags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
 		return err
 	}
 
-	var limit time.Duration
-	asMany := ""
-	if !cmd.Flags().Changed("seeds") {
-		limit = sweep.UserNodeSweepTime
-		asMany = fmt.Sprintf(", as many as %v allow", limit)
-	}
-	fmt.Fprintf(errs, "Senkei: seeds %d to %d%s, of the profile %s, workload %s, on nodes that run %s\n",
-		all.First, all.Last, asMany, f.Profile, f.Workload, f.userNode.command)
-	totals, stop := f.followSweep(errs, all, limit)
-	failed := s.Run(ctx, totals, limit)
+	fmt.Fprintf(errs, "Senkei: %s of %s, workload %s, on nodes that run %s\n",
+		f.describeSeeds(all), f.describeFaults(), f.Workload, f.userNode.command)
+	totals, stop := f.followSweep(errs, all)
+	totals.Scheduled = scheduled
+	failed := s.Run(ctx, totals)
 	stop()
 
 	groups, _ := f.config().Groups(totals)
@@ -136,16 +134,13 @@ func (f *simFlags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
 	}
 
 	runs := totals.Tally.Total().Runs
-	summary := fmt.Sprintf("%d runs of the profile %s without a finding: %s", runs, f.Profile, trial.Did(totals.Counts))
+	summary := fmt.Sprintf("%d runs of %s without a finding: %s", runs, f.describeFaults(), trial.Did(totals.Counts))
 	if len(groups) > 0 {
-		summary = fmt.Sprintf("%d runs of the profile %s: %s", runs, f.Profile, totals.Tally.Total())
+		summary = fmt.Sprintf("%d runs of %s: %s", runs, f.describeFaults(), totals.Tally.Total())
 	}
 
 	v := newTallyText(&totals.Tally, summary)
-	if runs < totals.Planned && ctx.Err() == nil {
-		v.add(rankEssential, "Time ran out after seed %d. To run more, choose them: --seeds %d-%d",
-			all.First+uint64(runs)-1, all.First+uint64(runs), all.Last)
-	}
+	v.addSkippedSeeds(totals, all)
 	if v.status == checker.Valid {
 		v.addScope(profile, s.Unchecked())
 	}

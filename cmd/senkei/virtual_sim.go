@@ -44,16 +44,18 @@ func (f *simFlags) addVirtualFlags(cmd *cobra.Command) {
 	flags.Float64Var(&f.virtual.Rate, "rate", 0, "with SYSTEM, the operations per second; 0 leaves it to the seed")
 }
 
-// planVirtualSweep validates the flags, and returns the store and its sweep.
-func (f *simFlags) planVirtualSweep(cmd *cobra.Command) (systems.System, seedsearch.Sweep, error) {
+// planVirtualSweep validates the flags, and returns the store and its sweep. It prints the notes on a schedule.
+func (f *simFlags) planVirtualSweep(cmd *cobra.Command, seeds sweep.Range) (systems.System, seedsearch.Sweep, error) {
 	flags, setup := cmd.Flags(), f.virtual
-	if !flags.Changed("seeds") {
-		f.Seeds = defaultVirtualSeeds
-	}
-	if !flags.Changed("profile") {
+	hasSchedule := setup.ScheduleFile != ""
+	var err error
+	switch {
+	case hasSchedule:
+		f.Profile = ""
+		err = refuseFlags(flags, "draws the faults, which --schedule fixes: leave out one of them", "profile")
+	case !flags.Changed("profile"):
 		f.Profile = nemesis.MixedProfile
 	}
-	seeds, err := parseSeeds(f.Seeds)
 	if err := cmp.Or(err, usage.CheckRange("--jobs", f.jobs, 1, 256), f.limits.validate(), f.validateCover(),
 		refuseFlags(flags, "does not apply to a system of Go programs", "node", "corpus", "blind", "rules")); err != nil {
 		return systems.System{}, seedsearch.Sweep{}, err
@@ -65,19 +67,24 @@ func (f *simFlags) planVirtualSweep(cmd *cobra.Command) (systems.System, seedsea
 	setup.OpTimeout = harness.Duration(defaultOpTimeout)
 	sys, err := setup.ResolveSystem(cmd.Context())
 	if err == nil {
-		err = setup.ApplyDefaults(sys, runsetup.Explicit{NodeCount: f.userNode.nodes > 0, Nemesis: true, Rate: true})
+		explicit := runsetup.Explicit{NodeCount: f.userNode.nodes > 0, Nemesis: true, Rate: true, Time: setup.Time != 0}
+		err = setup.ApplyDefaults(sys, explicit)
 	}
 	if err != nil {
 		return sys, seedsearch.Sweep{}, err
 	}
 	w := seedsearch.Sweep{
-		Setup: setup, Resizable: f.userNode.nodes <= 0 && sys.IsResizable(),
-		Command: storeCommandLine(cmd, "run"), First: seeds.First, Last: seeds.Last,
+		Setup: setup, First: seeds.First, Last: seeds.Last,
+		Resizable: f.userNode.nodes <= 0 && sys.IsResizable() && !hasSchedule, // it was written for the described cluster
+		Command:   storeCommandLine(cmd, "run").Args(givenFlags(cmd, "--schedule")...),
 	}
 	if !flags.Changed("workload") {
 		w.OtherWorkloads = seedsearch.FurtherWorkloads(sys)
 	}
-	err = w.Validate(cmd.Context(), sys)
+	notes, err := w.Validate(cmd.Context(), sys)
+	if err == nil && f.worker < 0 {
+		printNotes(cmd.ErrOrStderr(), notes)
+	}
 	f.virtual.Skip = w.Setup.Skip
 	return sys, w, err
 }
@@ -86,11 +93,18 @@ func (f *simFlags) planVirtualSweep(cmd *cobra.Command) (systems.System, seedsea
 // each result as JSON.
 func (f *simFlags) runVirtualSweep(cmd *cobra.Command) error {
 	ctx, errs := cmd.Context(), cmd.ErrOrStderr()
-	sys, w, err := f.planVirtualSweep(cmd)
+	if !cmd.Flags().Changed("seeds") {
+		f.Seeds = defaultVirtualSeeds
+	}
+	seeds, err := f.seedRange(cmd)
 	if err != nil {
 		return err
 	}
-	f.virtualArgs = givenFlags(cmd, "--set", "--node-arg", "--time", "--rate", "--nodes", "--skip")
+	sys, w, err := f.planVirtualSweep(cmd, seeds)
+	if err != nil {
+		return err
+	}
+	f.virtualArgs = givenFlags(cmd, "--set", "--node-arg", "--time", "--rate", "--nodes", "--skip", "--schedule")
 	if f.Workload == workloads.Register().Name { // f.Args leaves it out
 		f.virtualArgs = append(f.virtualArgs, givenFlags(cmd, "--workload")...)
 	}
@@ -109,24 +123,30 @@ func (f *simFlags) runVirtualSweep(cmd *cobra.Command) error {
 	defer s.Close()
 	loop.Runner = s
 	sys = s.System()
+	if f.budget > 0 {
+		loop.Deadline = time.Now().Add(f.budget)
+	}
 
 	if f.worker >= 0 {
 		out := json.NewEncoder(cmd.OutOrStdout())
 		return f.config().WorkVirtual(ctx, loop, sys, w, func(r sweep.SeedResult) error { return out.Encode(r) })
 	}
 	names := strings.Join(append([]string{f.Workload}, w.OtherWorkloads...), " or ")
-	fmt.Fprintf(errs, "Senkei: seeds %d to %d of %s, profile %s, workload %s, %s\n",
-		w.First, w.Last, sys.Name, f.Profile, names, textfmt.Count(f.jobs, "job"))
-	t, stop := f.followSweep(errs, sweep.Range{First: w.First, Last: w.Last}, 0)
+	fmt.Fprintf(errs, "Senkei: %s of %s, %s, workload %s, %s\n",
+		f.describeSeeds(seeds), sys.Name, f.faultSource(), names, textfmt.Count(f.jobs, "job"))
+	t, stop := f.followSweep(errs, seeds)
 	err = f.config().WorkVirtual(ctx, loop, sys, w, func(r sweep.SeedResult) error {
 		t.Add(r)
 		return nil
 	})
 	stop()
+	if !loop.HasTimeFor(0) && err == nil {
+		t.NoteDeadline(seeds.First)
+	}
 	if options.Cover && t.Tally.Total().Runs > 0 {
 		err = cmp.Or(err, f.reportCoverage(cmd, s.Coverage()))
 	}
-	return f.reportSweep(cmd, t, err)
+	return f.reportSweep(cmd, t, seeds, err)
 }
 
 // goSystems is [systems.Choices] without the stores that are not written in Go.

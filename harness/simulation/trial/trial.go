@@ -28,6 +28,8 @@ type Trial struct {
 	Ran         func()               // called after each run, never concurrently; may be nil
 	// Tolerate, if set, is called after Ran for a run that failed. The trial goes on if it returns true.
 	Tolerate func(seed uint64, o simulation.Outcome) bool
+	// Adapt, if set, changes each plan that a profile has generated. It is called concurrently.
+	Adapt func(*simulation.Plan) error
 
 	coverage *coverage // collected by the latest Run
 }
@@ -70,7 +72,11 @@ func (f Failed) Text() string {
 
 // Plan generates the plan for a seed.
 func (t *Trial) Plan(seed uint64) (simulation.Plan, error) {
-	return simulation.MakePlan(seed, t.Profiles[seed%uint64(len(t.Profiles))], t.Workload)
+	p, err := simulation.MakePlan(seed, t.Profiles[seed%uint64(len(t.Profiles))], t.Workload)
+	if err == nil && t.Adapt != nil {
+		err = t.Adapt(&p)
+	}
+	return p, err
 }
 
 // Run runs the trial's seeds. It returns the counts summed over all runs, and the failure with the lowest

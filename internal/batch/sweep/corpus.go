@@ -53,6 +53,9 @@ func (c Config) source() (simulation.Corpus, simulation.Source, error) {
 	corpus, err := c.ReadCorpus()
 	return corpus, corpus.Among(func(seed uint64) (simulation.Plan, workloads.Workload, error) {
 		p, err := simulation.MakePlan(seed, profile, w)
+		if err == nil {
+			_, err = c.applySchedule(&p)
+		}
 		return p, w, err
 	}), err
 }

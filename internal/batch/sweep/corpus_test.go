@@ -9,7 +9,7 @@ import (
 
 func TestAnIncompleteSweepLeavesItsCorpusAlone(t *testing.T) {
 	c := Config{Corpus: filepath.Join(t.TempDir(), "corpus")}
-	totals := c.NewTotals(Range{1, 2})
+	totals := c.NewTotals(Range{First: 1, Last: 2})
 	totals.Add(SeedResult{Seed: 1})
 
 	growth, err := c.ExtendCorpus(totals)

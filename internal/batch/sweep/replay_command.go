@@ -33,6 +33,22 @@ func (c Config) WithNodeFlags(command cmdline.Command) cmdline.Command {
 	return command
 }
 
+// seedCommand returns the sweep of state machines that has only the given seed.
+func (c Config) seedCommand(seed uint64) cmdline.Command {
+	command := cmdline.Senkei("sim").Flag("seeds", seed).Flag("profile", c.Profile).Flag("workload", c.Workload)
+	command = c.WithNodeFlags(command)
+	if c.Blind {
+		command = command.Flag("blind", true)
+	}
+	if c.Bug != "" {
+		command = command.Flag("bug", c.Bug)
+	}
+	if c.Schedule != nil {
+		command = command.Flag("schedule", c.Schedule.Path)
+	}
+	return command
+}
+
 // Groups is [Totals.Groups], with the commands that replay the examples.
 func (c Config) Groups(t *Totals) (groups []tally.Group, designRuns int) {
 	groups, designRuns = t.Groups()
@@ -52,13 +68,16 @@ func (c Config) replayInstructions(seed uint64, dir string) string {
 		return ReplayCommand(fmt.Sprint(seed), c.Simulation).Args(c.SystemArgs...).String()
 	}
 
-	if c.Corpus == "" {
+	if c.Corpus == "" && c.Schedule == nil {
 		return c.WithNodeFlags(ReplayCommand(fmt.Sprint(seed), c.Simulation)).String()
 	}
 
-	// The seed may have mutated a plan of the corpus, and the corpus can change. So only the saved plan repeats the run.
+	// The plan depends on a corpus or a schedule, which can change. So the saved plan is the safest way to repeat the run.
 	if isSaved {
 		return ReplayCommand(filepath.Join(dir, "failure.json"), campaign.Simulation{}).String()
+	}
+	if c.Schedule != nil {
+		return c.seedCommand(seed).String()
 	}
 	return "the same seeds with a larger --keep, and " + c.Corpus + " as it was"
 }

@@ -10,11 +10,16 @@
 package sweep
 
 import (
+	"time"
+
 	"senkei/harness/campaign"
 	"senkei/harness/cluster/sim"
 	"senkei/harness/simulation"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/usage"
 	"senkei/internal/check/signature"
+	"senkei/internal/run/runsetup"
+	"senkei/nemesis"
 )
 
 // Config holds the settings that all runs of a sweep share. Its Profile and Workload fields must hold known
@@ -32,6 +37,11 @@ type Config struct {
 	StopAtFirst bool
 	Known       signature.Known
 	Version     string // Senkei's version, which saved runs record
+
+	// Schedule, if not nil, replaces the faults of each plan of state machines.
+	Schedule *runsetup.ScheduleText
+	// Budget is the time after which no seed begins, or 0 if there is no limit.
+	Budget time.Duration
 }
 
 // CheckRules returns a usage error if a simulation is to check some rules, and also to be blind.
@@ -42,17 +52,25 @@ func CheckRules(blind bool, rules sim.RuleClass) error {
 	return nil
 }
 
-// FindProfile returns the profile with the given name. Its error is a usage error.
+// FindProfile returns the profile of state machines with the given name. Its error is a usage error.
 func FindProfile(name string) (simulation.Profile, error) {
 	profile, err := simulation.FindProfile(name)
-	if err != nil {
-		return profile, usage.Errorf("--profile: %w", err)
+	if err == nil {
+		return profile, nil
 	}
-	return profile, nil
+	if _, isScene := nemesis.Kinds().FindScene(name); isScene {
+		return profile, usage.Errorf("--profile: %q is a scene, which needs a system, as in `%s`",
+			name, cmdline.Senkei("sim", "node").Flag("profile", name))
+	}
+	return profile, usage.Errorf("--profile: %w", err)
 }
 
 // Range is a range of seeds, both ends included.
-type Range struct{ First, Last uint64 }
+type Range struct {
+	First, Last uint64
+	// IsOpen is set if the user chose no seeds, but a budget. Last is then out of reach.
+	IsOpen bool
+}
 
 // Count returns the number of seeds.
 func (r Range) Count() int { return int(r.Last-r.First) + 1 }

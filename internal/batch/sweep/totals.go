@@ -13,6 +13,7 @@ import (
 
 	"senkei/harness/cluster/sim"
 	"senkei/harness/simulation"
+	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/seedloop"
 	"senkei/internal/batch/tally"
 	"senkei/internal/batch/worker"
@@ -27,6 +28,11 @@ type Totals struct {
 	Planned     int    // number of seeds
 	OnViolation func() // called for each run that found one; may be nil
 
+	IsOpen    bool     // see [Range.IsOpen]
+	Scheduled []string // the kinds of fault in the schedule of state machines, if there is one
+	// Skipped is the lowest seed that the budget kept from running, or 0 if there is none.
+	Skipped uint64
+
 	mu        sync.Mutex
 	Tally     tally.Tally // of a single series, with the name ""
 	notPassed []SeedResult
@@ -39,7 +45,7 @@ type Totals struct {
 
 // NewTotals returns the totals of a sweep over the given seeds that begins now.
 func (c Config) NewTotals(all Range) *Totals {
-	t := &Totals{Began: time.Now(), Planned: all.Count()}
+	t := &Totals{Began: time.Now(), Planned: all.Count(), IsOpen: all.IsOpen}
 	t.Tally.Known = c.Known
 	return t
 }
@@ -87,6 +93,9 @@ func (t *Totals) Add(result SeedResult) {
 	if result.Ended != nil {
 		t.CPU += result.Ended.CPU
 		t.Marks.Add(result.Ended.Marks)
+		if seed := result.Ended.Skipped; seed != 0 {
+			t.Skipped = min(cmp.Or(t.Skipped, seed), seed)
+		}
 		return
 	}
 	outcome := t.Tally.AddRun(result.run(), result.Notes...)
@@ -125,12 +134,23 @@ func (t *Totals) Progress() (runs, violations int, cpu time.Duration) {
 // IsComplete reports whether every planned seed has run.
 func (t *Totals) IsComplete() bool { return t.Tally.Total().Runs == t.Planned }
 
+// NoteDeadline sets t.Skipped for a sweep whose budget is used up, and which has begun the seeds from first on in order.
+func (t *Totals) NoteDeadline(first uint64) {
+	if runs := t.Tally.Total().Runs; runs < t.Planned {
+		t.Skipped = first + uint64(runs)
+	}
+}
+
 // Finish records how the sweep ended: by an interrupt of ctx, with err, or normally. It returns the error that the
 // command should fail with; see [tally.Tally.Abort].
 func (t *Totals) Finish(ctx context.Context, err error) error {
-	if runs := t.Tally.Total().Runs; ctx.Err() != nil && runs < t.Planned {
+	switch runs := t.Tally.Total().Runs; {
+	case ctx.Err() != nil && t.IsOpen:
+		t.Tally.AddGap("interrupted after %s", textfmt.Count(runs, "run"))
+	case ctx.Err() != nil && runs < t.Planned:
 		t.Tally.AddGap("interrupted after %d of %d runs", runs, t.Planned)
 	}
+	t.noteMissedFaults()
 	if t.Counts.Operations > 0 && t.Counts.OK == 0 {
 		t.Tally.AddGap("no operation was ever carried out. Does the node reply to requests?")
 	}

@@ -19,8 +19,8 @@ import (
 // becomes of a failure.
 
 const (
-	// UserNodeSweepTime is how long a sweep keeps starting seeds, unless the user has chosen them. It is a time and not
-	// a number, because a user's program may take a second per seed.
+	// UserNodeSweepTime is how long a sweep keeps starting seeds, unless the user has chosen them or a budget. It is a
+	// time and not a number, because a user's program may take a second per seed.
 	UserNodeSweepTime = time.Minute
 	// UserNodeShrinkTime bounds the time spent on shrinking a failure.
 	UserNodeShrinkTime = 30 * time.Second
@@ -59,6 +59,10 @@ func (c Config) NewUserNodeSweep(
 	return &UserNodeSweep{config: c, program: program, trial: trial.Trial{
 		Options: c.Options, Workload: w, Profiles: []simulation.Profile{profile},
 		First: all.First, Last: all.Last, Jobs: jobs,
+		Adapt: func(p *simulation.Plan) error {
+			_, err := c.applySchedule(p)
+			return err
+		},
 	}}
 }
 
@@ -77,9 +81,8 @@ func (s *UserNodeSweep) Start(ctx context.Context) error {
 // Close detaches the sweep from the context of Start.
 func (s *UserNodeSweep) Close() { s.cancelKill() }
 
-// Run runs the seeds, and adds them to t. No seed starts after the time limit, unless that is 0. It returns the lowest
-// seed that failed in a new way, or nil.
-func (s *UserNodeSweep) Run(ctx context.Context, t *Totals, limit time.Duration) *trial.Failed {
+// Run runs the seeds, and adds them to t. It returns the lowest seed that failed in a new way, or nil.
+func (s *UserNodeSweep) Run(ctx context.Context, t *Totals) *trial.Failed {
 	// Runs that end after an interrupt have lost their program, so they count neither as passed nor as failed.
 	s.trial.Ran = func() {
 		if ctx.Err() == nil {
@@ -97,9 +100,9 @@ func (s *UserNodeSweep) Run(ctx context.Context, t *Totals, limit time.Duration)
 	}
 
 	limited := ctx
-	if limit > 0 {
+	if s.config.Budget > 0 {
 		var cancel context.CancelFunc
-		limited, cancel = context.WithTimeout(ctx, limit)
+		limited, cancel = context.WithTimeout(ctx, s.config.Budget)
 		defer cancel()
 	}
 	counts, failed := s.trial.Run(limited)
@@ -114,6 +117,9 @@ func (s *UserNodeSweep) Run(ctx context.Context, t *Totals, limit time.Duration)
 	switch {
 	case failed == nil:
 		t.Counts = counts
+		if ctx.Err() == nil {
+			t.NoteDeadline(s.trial.First)
+		}
 		_ = t.Finish(ctx, nil) // it returns only the error that it is given
 	case failed.Err == nil:
 		result := SeedResult{Seed: failed.Seed, Class: failed.Class(), Text: failed.Text()}
@@ -198,11 +204,5 @@ func (s *UserNodeSweep) Keep(ctx context.Context, f UserNodeFailure) (harness.Di
 
 // SeedCommand returns the command that runs one seed of the sweep again.
 func (s *UserNodeSweep) SeedCommand(seed uint64) cmdline.Command {
-	c := s.config
-	command := cmdline.Senkei("sim").Flag("seeds", seed).Flag("profile", c.Profile).Flag("workload", c.Workload)
-	command = c.WithNodeFlags(command)
-	if c.Blind {
-		command = command.Flag("blind", true)
-	}
-	return command
+	return s.config.seedCommand(seed)
 }

@@ -39,13 +39,13 @@ func runUserNode(
 ) (*UserNodeSweep, *Totals, *trial.Failed) {
 	c := Config{Known: known}
 	c.Options.Node = func(machine.Start) machine.Node { return node }
-	all := Range{1, 3}
+	all := Range{First: 1, Last: 3}
 	s := c.NewUserNodeSweep(p, simulation.Profiles()[0].ForOwn(3), workloads.Register(), all, 1)
 	require.NoError(t, s.Start(ctx))
 	t.Cleanup(s.Close)
 
 	totals := c.NewTotals(all)
-	return s, totals, s.Run(ctx, totals, 0)
+	return s, totals, s.Run(ctx, totals)
 }
 
 func TestASweepOnAUserNodeEndsAtItsFirstFailure(t *testing.T) {

@@ -86,6 +86,8 @@ func NewSeedResult(seed uint64, o simulation.Outcome) SeedResult {
 type WorkerTotals struct {
 	Marks *marks.Counts `json:"marks"`
 	CPU   time.Duration `json:"cpu"` // processor time that the process used, in nanoseconds
+	// Skipped is the first of its seeds that the budget kept the worker from running, or 0. It runs its first seed in any case.
+	Skipped uint64 `json:"skipped,omitempty"`
 }
 
 // Work is the main function of a worker process. It runs this worker's share of the sweep's seeds, and writes
@@ -106,6 +108,8 @@ func (c Config) Work(ctx context.Context, out io.Writer, all Range, index, jobs 
 	var coverage marks.Counts
 	var examples tally.Examples
 	saved := 0
+	began := time.Now()
+	var skipped uint64
 	report := func(run *seedloop.Run) error {
 		if run.Err != nil {
 			return run.Err
@@ -132,6 +136,10 @@ func (c Config) Work(ctx context.Context, out io.Writer, all Range, index, jobs 
 		if c.stopsAt(result) {
 			return seedloop.ErrStop
 		}
+		if hasMore := all.Last-run.Seed >= uint64(jobs); hasMore && c.Budget > 0 && time.Since(began) >= c.Budget {
+			skipped = run.Seed + uint64(jobs)
+			return seedloop.ErrStop
+		}
 		return nil
 	}
 	runner := seedloop.Runner{
@@ -149,5 +157,5 @@ func (c Config) Work(ctx context.Context, out io.Writer, all Range, index, jobs 
 	if err := runner.Run(context.WithoutCancel(ctx)); err != nil {
 		return err
 	}
-	return encoder.Encode(SeedResult{Ended: &WorkerTotals{Marks: &coverage, CPU: processes.Used()}})
+	return encoder.Encode(SeedResult{Ended: &WorkerTotals{Marks: &coverage, CPU: processes.Used(), Skipped: skipped}})
 }

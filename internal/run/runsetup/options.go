@@ -57,7 +57,7 @@ type Options struct {
 
 	// timeFollowsSchedule lets a run grow to fit its schedule, because the user gave no --time.
 	timeFollowsSchedule bool
-	schedule            scheduleFile // ScheduleFile, once it has been read
+	schedule            *ScheduleText // ScheduleFile, once it has been read
 }
 
 // ResolveSystem returns the store under test, as chosen by --system, --set, --compose, --binary, --upgrade and

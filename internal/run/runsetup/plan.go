@@ -185,14 +185,25 @@ func (o *Options) planFaults(
 		return s, nil, nil
 	}
 
-	if o.schedule.path != o.ScheduleFile {
-		if o.schedule, err = loadSchedule(o.ScheduleFile); err != nil {
-			return nil, nil, err
-		}
+	file, err := o.LoadSchedule()
+	if err != nil {
+		return nil, nil, err
 	}
-	s, notes, err = o.schedule.parse(t, kinds, offers, o.timeFollowsSchedule)
+	s, notes, err = file.Parse(t, kinds, offers, o.timeFollowsSchedule)
 	o.Time = t.Time
 	return s, notes, err
+}
+
+// LoadSchedule returns the text of o.ScheduleFile, or nil if that is empty. Neither o nor its later copies read the file
+// again.
+func (o *Options) LoadSchedule() (_ *ScheduleText, err error) {
+	if o.ScheduleFile == "" {
+		return nil, nil
+	}
+	if o.schedule == nil || o.schedule.Path != o.ScheduleFile {
+		o.schedule, err = loadSchedule(o.ScheduleFile)
+	}
+	return o.schedule, err
 }
 
 // ReadScheduleFile reads the file given with --schedule, and sets t.Nemesis to the fault kinds in that file. It also
@@ -204,34 +215,34 @@ func ReadScheduleFile(
 	if err != nil {
 		return nil, nil, err
 	}
-	return file.parse(t, kinds, offers, false)
+	return file.Parse(t, kinds, offers, false)
 }
 
-// scheduleFile holds the text of a schedule. It may be parsed several times, but a pipe can be read only once.
-type scheduleFile struct {
-	path string
+// ScheduleText holds the text of a schedule. It may be parsed several times, but a pipe can be read only once.
+type ScheduleText struct {
+	Path string
 	text []byte
 }
 
 // scheduleBytesRead bounds the reading of a schedule. It exceeds the length that package nemesis refuses.
 const scheduleBytesRead = 2 << 20
 
-func loadSchedule(path string) (scheduleFile, error) {
+func loadSchedule(path string) (*ScheduleText, error) {
 	file, err := os.Open(filepath.Clean(path))
 	if err != nil {
-		return scheduleFile{}, usage.Errorf("--schedule: %w", err)
+		return nil, usage.Errorf("--schedule: %w", err)
 	}
 	defer file.Close()
 
 	text, err := io.ReadAll(io.LimitReader(file, scheduleBytesRead))
 	if err != nil {
-		return scheduleFile{}, usage.Errorf("--schedule %s: %w", path, err)
+		return nil, usage.Errorf("--schedule %s: %w", path, err)
 	}
-	return scheduleFile{path, text}, nil
+	return &ScheduleText{path, text}, nil
 }
 
-// parse implements ReadScheduleFile. If mayExtend is set, it raises t.Time to fit the schedule.
-func (f scheduleFile) parse(
+// Parse is [ReadScheduleFile] for a file that has been loaded. If mayExtend is set, it raises t.Time to fit the schedule.
+func (f *ScheduleText) Parse(
 	t *harness.Test, kinds nemesis.Table, offers cluster.Offers, mayExtend bool,
 ) (nemesis.Schedule, []string, error) {
 	possible := func(step nemesis.Step) error {
@@ -256,13 +267,13 @@ func (f scheduleFile) parse(
 		s, notes, err = run.ReadScheduleWithNotes(bytes.NewReader(f.text), possible)
 	}
 	if err != nil {
-		return nil, nil, usage.Errorf("--schedule %s: %w", f.path, err)
+		return nil, nil, usage.Errorf("--schedule %s: %w", f.Path, err)
 	}
 
 	t.Nemesis = s.Kinds()
 	t.Dialect = nemesis.LatestDialect
 	for i, note := range notes {
-		notes[i] = textfmt.Escape(filepath.Base(f.path) + ": " + note)
+		notes[i] = textfmt.Escape(filepath.Base(f.Path) + ": " + note)
 	}
 	return s, notes, nil
 }

@@ -158,7 +158,7 @@ func (s *sweeper) playProbe(
 ) (*experiment.Run, valueFacts, error) {
 	setup := s.Setup
 	setup.Time = harness.Duration(experiment.ControlTime)
-	setup.Profile = ""
+	setup.Profile, setup.ScheduleFile = "", ""
 	setup.Nemesis = nil
 	setup.Seed, setup.Rate, setup.OpsPerKey = probeSeed, rates[0], probeOpsPerKey
 	setup.Workload, setup.ValueBytes = kind.workload, kind.bytes

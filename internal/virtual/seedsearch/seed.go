@@ -242,7 +242,11 @@ func repeatCommand(command cmdline.Command, t harness.Test) cmdline.Command {
 	if len(t.Skip) > 0 {
 		command = command.Flag("skip", strings.Join(t.Skip, ","))
 	}
-	return command.Flag("runtime", t.Runtime).Flag("profile", nemesis.SceneName(t.Profile)).Flag("workload", t.Workload).
+	command = command.Flag("runtime", t.Runtime)
+	if t.Profile != "" { // otherwise the command names a schedule
+		command = command.Flag("profile", nemesis.SceneName(t.Profile))
+	}
+	return command.Flag("workload", t.Workload).
 		Flag("nodes", len(t.Nodes)).Flag("rate", t.Rate).Flag("time", time.Duration(t.Time)).Flag("seed", t.Seed)
 }
 

@@ -28,7 +28,7 @@ type Sweep struct {
 	Resizable bool
 	// OtherWorkloads share some of the seeds; see drawWorkload.
 	OtherWorkloads []string
-	// Command is the "senkei run" command line that names the store. A run's replay command extends it.
+	// Command is the "senkei run" command line that names the store, and any schedule. A run's replay command extends it.
 	Command cmdline.Command
 	// The seeds are First+Offset, First+Offset+Stride and so on, up to Last. A Stride of 0 means 1. After the
 	// largest seed comes 0.
@@ -38,19 +38,24 @@ type Sweep struct {
 	Openings []string
 }
 
-// Validate finds mistakes in the settings, without a build. It resolves the names in Setup.Skip.
-func (w *Sweep) Validate(ctx context.Context, sys systems.System) error {
+// Validate finds mistakes in the settings, without a build. It resolves the names in Setup.Skip. It loads the schedule, if
+// there is one, and returns the notes on how that was read.
+func (w *Sweep) Validate(ctx context.Context, sys systems.System) (notes []string, _ error) {
+	if _, err := w.Setup.LoadSchedule(); err != nil {
+		return nil, err
+	}
+
 	setup := w.Setup
 	setup.Time = cmp.Or(setup.Time, harness.Duration(lengths[0]))
 	if err := setup.Check(sys); err != nil {
-		return err
+		return nil, err
 	}
 	w.Setup.Skip = setup.Skip
 	plan, err := setup.Plan(ctx, sys)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return plan.Runtime.CheckReady(ctx, sys)
+	return plan.Notes, plan.Runtime.CheckReady(ctx, sys)
 }
 
 // SeedRun is the run that stands for one seed of a sweep.
