@@ -98,7 +98,7 @@ func TestThePlayerInTheBrowser(t *testing.T) {
 		{"finds a stale read and tells of it", findsAStaleRead},
 		{"opens a failure that senkei sim found and shrank", opensAFailure},
 		{"says what a history promises that one drags into another", checksEditedHistory},
-		{"draws every frame, and is fast at full speed", isFast},
+		{"draws every frame, and advances it by the chosen speed", keepsTime},
 		{"leads through the tour", leadsThroughTheTour},
 		{"shows the logs beside the picture", showsLogsBeside},
 		{"fits a phone", fitsAPhone},
@@ -214,24 +214,50 @@ func checksEditedHistory(t *testing.T, p *tab) {
 		"process 3")
 }
 
-// isFast measures the simulation's speed. Its threshold is far below the speed of an idle machine.
-func isFast(t *testing.T, p *tab) {
+// fakeClock replaces the browser's clock and its animation frames. Real time then passes only in playFrame(ms), which
+// plays the frame that was requested, so many milliseconds after the last. It returns the virtual milliseconds that the
+// frame has drawn. Each call that advances the simulation takes 2 ms.
+const fakeClock = `(() => {
+	let now = Math.ceil(performance.now()), requested = [];
+	performance.now = () => now;
+	window.requestAnimationFrame = (callback) => requested.push(callback);
+
+	const run = player.calls.run;
+	player.calls.run = (until) => { now += 2; return run(until); };
+
+	const drawn = () => Math.round(1000 * parseFloat(document.getElementById("clock").textContent));
+	let lastFrame = now;
+	window.playFrame = (ms) => {
+		const before = drawn();
+		now = lastFrame += ms;
+		for (const callback of requested.splice(0)) callback(now);
+		return drawn() - before;
+	};
+})()`
+
+func keepsTime(t *testing.T, p *tab) {
 	p.runs(anyLeader)
-	for speed, atLeast := range map[string]struct{ frames, rate float64 }{"1": {2, 0.3}, "Infinity": {1, 3}} {
-		p.Do(chromedp.Evaluate[chromedp.Void](fmt.Sprintf(`(() => {
+	p.Do(chromedp.Evaluate[chromedp.Void](fakeClock))
+	playFrame := func(speed string, after int) int {
+		return eval[int](p, fmt.Sprintf(`(() => {
 			const s = document.getElementById("speed");
 			s.value = %q;
 			s.dispatchEvent(new Event("change"));
-			document.getElementById("run").click();
-			player.fps = 0;
-		})()`, speed)))
-		p.Until("player.fps > 0")
-		p.Do(chromedp.Evaluate[chromedp.Void](`document.getElementById("run").click()`))
-		fps, rate := eval[float64](p, "player.fps"), eval[float64](p, "player.rate")
-		t.Logf("at speed %s: %.0f frames a second, %.1f times real time", speed, fps, rate)
-		require.Greater(t, fps, atLeast.frames)
-		require.Greater(t, rate, atLeast.rate)
+			return playFrame(%d);
+		})()`, speed, after))
 	}
+	toggle := chromedp.Evaluate[chromedp.Void](`document.getElementById("run").click()`)
+
+	p.Do(toggle)
+	require.Equal(t, 20, playFrame("1", 20))
+	require.Equal(t, 30, playFrame("1", 30))
+	require.Equal(t, 2, playFrame("0.1", 20))
+	require.Equal(t, 400, playFrame("20", 20))
+	require.Equal(t, 100, playFrame("1", 5000), "time does not leap after the tab was hidden")
+	require.Equal(t, 600, playFrame("Infinity", 20), "six slices of 100 ms begin within the frame's 11 ms")
+
+	p.Do(toggle)
+	require.Zero(t, playFrame("1", 20))
 }
 
 func leadsThroughTheTour(t *testing.T, p *tab) {

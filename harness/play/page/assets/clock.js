@@ -3,7 +3,7 @@
 // Speeds are virtual seconds in a second; Infinity is as fast as the machine can.
 const SPEEDS = [[0.02, "1/50"], [0.05, "1/20"], [0.1, "1/10"], [0.25, "1/4"], [0.5, "1/2"], [1, "real time"], [5, "5 ×"], [20, "20 ×"], [Infinity, "full"]];
 
-const clock = { speed: 0.1, last: 0, frames: 0, since: 0, sinceVirtual: 0 };
+const clock = { speed: 0.1, last: 0 };
 
 // frameMS is how long a frame may take at full speed, sliceUS in what steps time goes then.
 const frameMS = 11, sliceUS = 100e3, longestUS = 3600e6;
@@ -34,7 +34,6 @@ function tick(ms) {
     else app.calls.run(app.frame.now + passed * 1000 * clock.speed);
   });
   look();
-  measure(ms);
   if (!advanced || app.frame.over || app.frame.now >= longestUS) pause();
   if (app.running) requestAnimationFrame(tick);
 }
@@ -46,19 +45,10 @@ function runFor(ms) {
   while (performance.now() < until) app.calls.run(now += sliceUS);
 }
 
-// measure counts frames and virtual time of the last second.
-function measure(ms) {
-  clock.frames++;
-  if (ms - clock.since < 1000) return;
-  app.fps = clock.frames * 1000 / (ms - clock.since);
-  app.rate = (app.frame.now - clock.sinceVirtual) / 1000 / (ms - clock.since);
-  Object.assign(clock, { frames: 0, since: ms, sinceVirtual: app.frame.now });
-}
-
 function run() {
   if (app.running || !app.calls) return;
   app.running = true;
-  Object.assign(clock, { last: performance.now(), since: performance.now(), frames: 0, sinceVirtual: app.frame.now });
+  clock.last = performance.now();
   requestAnimationFrame(tick);
 }
 

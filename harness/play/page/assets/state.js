@@ -9,8 +9,6 @@ const app = {
   told: "", // the trouble that time was stopped for
   chosen: "n1",
   running: false,
-  fps: 0, // frames drawn in the last second
-  rate: 0, // virtual seconds that passed in the last second
 };
 
 const byID = (id) => document.getElementById(id);
