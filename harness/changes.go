@@ -8,6 +8,7 @@ import (
 	"senkei/harness/internal/promise"
 	"senkei/history"
 	"senkei/internal/check/changes"
+	"senkei/nemesis"
 )
 
 // changeLog checks the lasting watches of a run, and its revisions if the store promises that they never fall.
@@ -24,7 +25,20 @@ func changeLog(r Recorded) (checker.Property, error) {
 	// kind of read, so it may be stale if reads may.
 	log.ReadRevisions = log.Watched
 	log.DeleteRevisions = r.Test.DeleteRevisions && !r.Test.guarantees().MayLag()
+	log.Atomic = r.Test.AtomicWatches
+	log.KnowsCompactions, log.Compactions = r.Test.knowsCompactions(), r.Test.Compactions
 	return asProperty(promisedLog{log, r.Test})
+}
+
+// compactRequest is the name of the maintenance request to which [Test.CompactsOnRequest] refers.
+const compactRequest = "compact"
+
+// knowsCompactions reports whether t.Compactions lists everything that can have compacted the store.
+func (t Test) knowsCompactions() bool {
+	mayCompact := func(d nemesis.Definition) bool { return !d.Maintenance || d.Name == compactRequest && !d.Momentary }
+	isOursAlone := t.Runtime != endpoints && len(t.Compose) == 0
+	isComplete := !t.Ended.IsZero()
+	return t.CompactsOnRequest && isOursAlone && isComplete && !slices.ContainsFunc(t.Defined, mayCompact)
 }
 
 // withoutAnswerChecks returns p without the checks of what reads and deletes say about revisions, if p has them. A
@@ -35,7 +49,7 @@ func withoutAnswerChecks(p checker.Property) checker.Property {
 	if !ok {
 		return p
 	}
-	log.ReadRevisions, log.DeleteRevisions = false, false
+	log.ReadRevisions, log.DeleteRevisions, log.KnowsCompactions = false, false, false
 	return checker.Scanned{Scanner: log}
 }
 
@@ -61,7 +75,8 @@ func (p promisedLog) Scan(keys iter.Seq2[string, []history.Op], faults []history
 }
 
 // withoutWatches hides the results of lasting watches from a check. Such a result may have arrived long before its
-// operation began, so it does not show that a node serves, or even runs.
+// operation began, so it does not show that a node serves, or even runs. Batches and range reads are hidden too,
+// because they share the watches' key, and a healthy node refuses to read a future revision.
 func withoutWatches(build RunProperty) RunProperty {
 	return func(r Recorded) (checker.Property, error) {
 		p, err := build(r)
@@ -77,7 +92,7 @@ type watchFilter struct{ checker.Scanner }
 func (f watchFilter) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
 	return f.Scanner.Scan(func(yield func(string, []history.Op) bool) {
 		for key, ops := range keys {
-			if ops[0].In.F != history.Follow && !yield(key, ops) { // the prefix of a watch is no key of its own
+			if !ops[0].In.F.SpansKeys() && !yield(key, ops) { // the prefix of a watch is no key of its own
 				return
 			}
 		}

@@ -95,7 +95,7 @@ func (j *runJudge) askPorcupine(
 			return false
 		}
 		ops, err := lookup(key)
-		return err == nil && !slices.ContainsFunc(ops, func(op history.Op) bool { return op.In.F != history.Follow })
+		return err == nil && !slices.ContainsFunc(ops, func(op history.Op) bool { return !op.In.F.SpansKeys() })
 	}
 
 	opinion := &SecondOpinion{}

@@ -37,6 +37,7 @@ func (t Test) Settings() Test {
 	t.Recovery = recovery.Record{}
 	t.Played = nil
 	t.Unanswered = nil
+	t.Compactions = nil
 	t.DiskCalls = nil
 	t.DisksUnused = nil
 	t.OrderTrial = nil

@@ -54,6 +54,11 @@ type Test struct {
 	StoreWideRevisions bool `json:"store_wide_revisions,omitempty"`
 	// DeleteRevisions is set if every delete that finds its key returns a revision.
 	DeleteRevisions bool `json:"delete_revisions,omitempty"`
+	// AtomicWatches promises that a lasting watch delivers all changes of a revision at once.
+	AtomicWatches bool `json:"atomic_watches,omitempty"`
+	// CompactsOnRequest promises that only the maintenance request "compact" discards old revisions, and only those
+	// that the store had reached when the request ended.
+	CompactsOnRequest bool `json:"compacts_on_request,omitempty"`
 	// Direct is set if each operation contacts only one node: the one named in the history.
 	Direct bool `json:"direct,omitempty"`
 	// AsksLeader is set if clients send every operation to the leader.
@@ -61,6 +66,8 @@ type Test struct {
 	Runtime    string `json:"runtime"`
 	Bug        string `json:"bug,omitempty"` // deliberately injected bug
 	Workload   string `json:"workload"`
+	// With lists those of the workload's Extras that the system supports.
+	With []history.Func `json:"with,omitempty"`
 	// The kinds of operation that were left out of the workload because the system does not support them.
 	Without []history.Func   `json:"without,omitempty"`
 	Nemesis []string         `json:"nemesis"`           // fault kinds; each must be applied at least once
@@ -204,6 +211,8 @@ type Test struct {
 	Played []string `json:"played,omitempty"`
 	// Unanswered lists the kinds of maintenance request that the store got, but never answered. They do not count as tested.
 	Unanswered []string `json:"unanswered,omitempty"`
+	// Compactions holds the time of each request "compact", also if it failed. It is set only with CompactsOnRequest.
+	Compactions []history.Period `json:"compactions,omitempty"`
 	// DiskCalls counts the nodes' disk calls after the first success, if the nodes had Senkei's disks.
 	DiskCalls []cluster.DiskCallCount `json:"disk_calls,omitempty"`
 	// DisksUnused lists the kinds of fault that hit none of the store's data. Each has an entry in Problems.
@@ -293,6 +302,7 @@ func (t Test) options() workloads.Options {
 	return workloads.Options{
 		Clients: t.Clients, Nodes: len(t.clientNodes()), Keys: t.Keys, OpsPerKey: t.OpsPerKey, Rate: t.Rate,
 		Skew: t.Skew, Reads: t.Reads, ValueBytes: t.ValueBytes, TxnLength: t.TxnLength, Without: t.Without,
+		With: t.With,
 	}
 }
 

@@ -73,8 +73,8 @@ func (v Value) isUnansweredTransaction() bool {
 }
 
 // locateResult finds the result of the ok event e, and moves it to where parseResult expects it. That is
-// e.Result for Append, Poll, Watch and Follow, and e.Value for all other functions. It returns an error if it can't
-// tell which field holds the result.
+// e.Result for Append, Poll, Watch, Follow and Range, and e.Value for all other functions. It returns an error if it
+// can't tell which field holds the result.
 func (a *Assembler) locateResult(e *Event, in *Input) error {
 	if a.signature.separateResult {
 		onlyResultIsList := a.signature.result == formList && a.signature.request != formList

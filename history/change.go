@@ -45,15 +45,20 @@ func Changes(of ...Change) Value {
 }
 
 // Changes is the inverse of the function [Changes]. A malformed element is yielded with the revision 0.
+//
+// The result of [Follow] may also hold progress notifications, such as [7]. Changes skips them.
 func (v Value) Changes() iter.Seq[Change] {
 	return func(yield func(Change) bool) {
 		for item := range v.Elements() {
-			if !yield(parseChange(item)) {
+			if !isNotification(item) && !yield(parseChange(item)) {
 				return
 			}
 		}
 	}
 }
+
+// isNotification reports whether v is a list of one whole number.
+func isNotification(v Value) bool { return len(v) > len("[]") && v[0] == '[' && IsWhole(v[1:len(v)-1]) }
 
 func parseChange(v Value) Change {
 	parts := slices.Collect(v.Elements())

@@ -189,7 +189,7 @@ func TestDecodeErrorsGiveLineAndRemedy(t *testing.T) {
 		{"no f", `{"process":3,"type":"invoke"}`,
 			`line 1: "f" is missing; write what was done, such as read, write or cas`},
 		{"unknown f", `{"process":3,"type":"invoke","f":"dance","value":1}`,
-			`line 1: f "dance" is unknown; pass --map dance=FUNCTION, with one of acquire, add, append, cas, delete, dequeue, drain, enqueue, follow, generate, poll, pop, push, read, release, transfer, txn, watch, write`},
+			`line 1: f "dance" is unknown; pass --map dance=FUNCTION, with one of acquire, add, append, batch, cas, delete, dequeue, drain, enqueue, follow, generate, poll, pop, push, range, read, release, transfer, txn, watch, write`},
 		{"index out of range", `{"index":-2,"process":3,"type":"invoke","f":"read"}`,
 			"line 1: index -2 is not between 0 and 2^53; number the lines from 0"},
 		{"index that does not rise", `{"index":7,` + write[1:] + `{"index":7,"process":3,"type":"ok","f":"write"}`,

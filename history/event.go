@@ -31,7 +31,7 @@ type Event struct {
 	Key     string   // see KeyOf; empty for none
 	// Value normally holds the operation's argument, which is [expected, new] for a compare-and-set. In the ok
 	// event of an operation that returns something, such as a read, it holds the result instead. The exceptions
-	// are Append, Poll, Watch and Follow, whose results go in the Result field.
+	// are Append, Poll, Watch, Follow and Range, whose results go in the Result field.
 	Value          Value
 	Observed       Value  // the value that a refused cas found
 	Result         Value  // a result that is separate from Value, such as an append's offset

@@ -29,13 +29,19 @@ const (
 	Poll    Func = "poll"    // the entries of a log from an offset on
 	Watch   Func = "watch"   // the changes after a revision, each as [revision, value]; see Versions
 	Follow  Func = "follow"  // the next changes that a lasting watch delivers; see Cursor and Changes
+	Batch   Func = "batch"   // writes and deletes of several keys, at one revision
+	Range   Func = "range"   // the keys with a prefix as they were at a revision, in the form of Changes
 
 	Generate Func = "generate" // a unique ID
 	Transfer Func = "transfer" // an amount from one account of a bank to another
 )
 
-// Looks reports whether f is a read-only function: Read, Poll, Watch or Follow.
-func (f Func) Looks() bool { return f == Read || f == Poll || f == Watch || f == Follow }
+// Looks reports whether f is a read-only function: Read, Poll, Watch, Follow or Range.
+func (f Func) Looks() bool { return f == Read || f == Poll || f == Watch || f == Follow || f == Range }
+
+// SpansKeys reports whether f is Follow, Batch or Range. The key of such an operation names no object. It is a prefix of
+// all the keys that the operation touches.
+func (f Func) SpansKeys() bool { return f == Follow || f == Batch || f == Range }
 
 // Tells means "returns a result". It reports whether a successful operation of this kind must have a result,
 // even if that is null. It is true for a read. It is false for a write, which returns nothing, and for an
@@ -86,6 +92,8 @@ var signatures = map[Func]signature{
 	Poll:    {request: formScalar, result: formList, separateResult: true, resultRequired: true},
 	Watch:   {request: formScalar, result: formList, separateResult: true, resultRequired: true},
 	Follow:  {request: formList, result: formList, separateResult: true, resultRequired: true},
+	Batch:   {request: formList},
+	Range:   {request: formList, result: formAny, separateResult: true, resultRequired: true},
 
 	Generate: {result: formAny, resultRequired: true},
 	Transfer: {request: formAny},

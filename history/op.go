@@ -31,6 +31,8 @@ type Input struct {
 	//   - the first offset, for Poll;
 	//   - the revision after which to begin, for Watch;
 	//   - the Cursor, for Follow;
+	//   - a list of [key, value] pairs, with null for a delete, for Batch;
+	//   - [prefix, revision], with 0 for the newest revision, for Range;
 	//   - the token or owner, for Acquire and Release;
 	//   - the Movement, for Transfer;
 	//   - the operations, for Txn (see Transaction).
@@ -51,6 +53,7 @@ func (in Input) ReadOnly() bool {
 type Output struct {
 	// The meaning of Value depends on the operation's function:
 	//   - Read, Dequeue, Drain, Pop, Poll, Watch, Follow and Generate: the data that was returned.
+	//   - Range: the latest change of each key that existed, or the string "compacted".
 	//   - Append: the new entry's offset, or Absent if the store returned none.
 	//   - Acquire: the lock's token, or Absent if the store returned none.
 	//   - Txn: the transaction's operations, with the results of the reads filled in.
@@ -59,7 +62,7 @@ type Output struct {
 	Swapped bool // whether CAS stored its value
 	// Revision is the key's revision after the operation, or 0 if the store reported none. It
 	// increases with every change. For Follow, it is the oldest revision that the store can still deliver, and is
-	// set only if the store has compacted the wanted ones.
+	// set only if the store has compacted the wanted ones. For a Range of the newest revision, it is that revision.
 	Revision uint64
 }
 

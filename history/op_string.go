@@ -2,6 +2,7 @@ package history
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"senkei/internal/base/textfmt"
@@ -19,6 +20,8 @@ func (f Func) Noun() string {
 		return "transaction"
 	case Follow:
 		return "watch"
+	case Range:
+		return "range read"
 	case Generate:
 		return "request for a name"
 	default:
@@ -49,6 +52,10 @@ func (in Input) describe(value Value) string {
 	case Follow:
 		c := value.Cursor()
 		return fmt.Sprintf("%s %d after revision %d", text, c.Watch, c.After)
+	case Batch:
+		return text + " " + value.String()
+	case Range:
+		return text + describeRange(value)
 	case Transfer:
 		if t, err := ParseTransfer(value); err == nil {
 			return fmt.Sprintf("%s of %d from %s to %s%s", text, t.Amount, t.From, t.To, in.keyPhrase(" in "))
@@ -69,6 +76,19 @@ func (in Input) keyPhrase(preposition string) string {
 		return preposition + "key " + in.Key
 	}
 	return preposition + ShowKey(in.Key)
+}
+
+// describeRange formats the argument of a range read, as in " of k3* at revision 7".
+func describeRange(v Value) string {
+	parts := slices.Collect(v.Elements())
+	if len(parts) != 2 {
+		return " " + v.String()
+	}
+	text := " of " + ShowKey(KeyOf(parts[0])) + "*"
+	if parts[1] == "0" {
+		return text
+	}
+	return text + " at revision " + parts[1].String()
 }
 
 // describeTransaction formats a transaction, such as "[r x = 3, append y 4]". Long ones are truncated.
@@ -92,7 +112,7 @@ func (o Op) String() string {
 	}
 	text := o.In.describe(o.Done()) + o.describeToken()
 	switch o.In.F {
-	case Read, Dequeue, Drain, Pop, Poll, Watch, Follow, Generate:
+	case Read, Dequeue, Drain, Pop, Poll, Watch, Follow, Range, Generate:
 		return text + " = " + o.Out.Value.String()
 	case Append:
 		if IsWhole(o.Out.Value) {
@@ -202,7 +222,7 @@ func (o Op) Claim() string {
 		return subject + " failed"
 	}
 	switch in.F {
-	case Read, Dequeue, Drain, Pop, Poll, Watch, Follow, Generate:
+	case Read, Dequeue, Drain, Pop, Poll, Watch, Follow, Range, Generate:
 		return subject + " returned " + o.Out.Value.String()
 	case Append:
 		if IsWhole(o.Out.Value) {

@@ -92,7 +92,7 @@ func (f *finalReads) Done(op history.Op) {
 func keysOf(requests []history.Input) []string {
 	var keys []string
 	for _, in := range requests {
-		if in.F == history.Follow { // its key is only a prefix
+		if in.F.SpansKeys() { // its key is only a prefix
 			continue
 		}
 		if in.F != history.Txn {

@@ -9,18 +9,23 @@ import (
 )
 
 // LastingWatch is like [Delete], but each node also serves watches of all keys, which stay open while it lags. They
-// start at past, current and future revisions, and resume after errors; see [history.Cursor].
+// start at past, current and future revisions, and resume after errors; see [history.Cursor]. If the store supports
+// them, batches and range reads take the place of some other operations.
 //
-// The workload's Property covers only the registers. The watches are checked by one of harness.RunProperties.
+// The workload's Property covers only the registers. The rest is checked by one of harness.RunProperties.
 func LastingWatch() Workload {
 	w := Delete()
 	w.Name = "lasting-watch"
 	w.Summary = "the same, with watches of all keys that stay open on each node, and must deliver every change in order"
 	w.Functions = append(w.Functions, history.Follow)
+	w.Extras = []history.Func{history.Batch, history.Range}
 	w.Property = changes.Registers{Watched: true}
 	w.Phases = func(o Options) Phases {
 		return deletePhases(o, func(g Generator) Generator {
-			return &watchers{Generator: g, openMax: max(1, o.Clients/4), first: map[history.NodeID]int{}}
+			return &watchers{
+				Generator: g, openMax: max(1, o.Clients/4), first: map[history.NodeID]int{},
+				extras: multiKeyRequests{options: o},
+			}
 		})
 	}
 	return w
@@ -47,6 +52,7 @@ type watchers struct {
 	watches   []lastingWatch         // by Cursor.Watch
 	first     map[history.NodeID]int // the index of each node's first watch
 	revisions []uint64               // of the latest acknowledged changes, ascending
+	extras    multiKeyRequests
 
 	// The watches must leave most clients and most requests to the other generator.
 	open, openMax int
@@ -67,7 +73,11 @@ func (g *watchers) Next(v View) Next {
 		}
 	}
 	g.requestsOwed--
-	return g.Generator.Next(v)
+	next := g.Generator.Next(v)
+	if next.Status == Ready && len(g.revisions) > 0 {
+		next.Input = g.extras.substitute(v.Rand, next.Input, g.revisions)
+	}
+	return next
 }
 
 // follow returns the next operation of a random watch on c's node, if that is due.

@@ -47,3 +47,27 @@ func TestLastingWatchesStartEverywhereAndResume(t *testing.T) {
 	}
 	require.Len(t, seen, 5)
 }
+
+func TestBatchesAndRangeReadsReplaceSomeWritesAndReads(t *testing.T) {
+	count := func(with ...history.Func) map[history.Func]int {
+		g := LastingWatch().Phases(Options{Clients: 1, Nodes: 1, Keys: 1, OpsPerKey: 3, With: with}).Main
+		v := View{Free: []Client{{Node: "n1"}}, Rand: rand.New(rand.NewPCG(1, 1))}
+		counts := map[history.Func]int{}
+		for revision := range uint64(10_000) {
+			in := g.Next(v).Input
+			counts[in.F]++
+			op := history.Op{In: in, Outcome: history.OK}
+			if !in.F.Looks() {
+				op.Out.Revision = revision + 1
+			}
+			g.Done(op)
+		}
+		return counts
+	}
+
+	plain, full := count(), count(history.Batch, history.Range)
+	require.Zero(t, plain[history.Batch]+plain[history.Range]+count(history.Batch)[history.Range])
+	require.InDelta(t, 600, full[history.Batch], 150)
+	require.InDelta(t, 1100, full[history.Range], 200)
+	require.InEpsilon(t, plain[history.Delete], full[history.Delete], 0.1)
+}

@@ -32,7 +32,11 @@ type Options struct {
 	// The kinds of operation that the store does not support, such as history.CAS. A workload leaves these out
 	// if it can do without them (see Workload.Spares). It still issues an operation that it cannot do without.
 	Without []history.Func
+	// With lists those of Workload.Extras that the store supports.
+	With []history.Func
 }
+
+func (o Options) has(f history.Func) bool { return slices.Contains(o.With, f) }
 
 func (o Options) lacks(f history.Func) bool { return slices.Contains(o.Without, f) }
 

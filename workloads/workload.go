@@ -21,6 +21,8 @@ type Workload struct {
 	// support them (see Options.Without). For example, the Register workload can do without compare-and-set, by
 	// using a plain write instead.
 	Spares []history.Func
+	// Extras lists further operations, which the workload issues only if Options.With names them.
+	Extras []history.Func
 	// Property is the condition that the history must satisfy, such as linearizability. If it implements
 	// checker.Keyed, it is checked key by key while the run is in progress.
 	Property checker.Property

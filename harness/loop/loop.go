@@ -255,7 +255,7 @@ func (l *Loop) complete(c cluster.Completion) error {
 		l.completed(op)
 	}
 	for _, t := range l.tasks {
-		if w, ok := t.(opObserver); ok && op.In.F != history.Follow {
+		if w, ok := t.(opObserver); ok && !op.In.F.SpansKeys() {
 			w.observe(op)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"senkei/harness/cluster"
+	"senkei/history"
 	"senkei/nemesis"
 )
 
@@ -12,6 +13,13 @@ import (
 type maintenanceAnswers struct {
 	answered []string
 	ignored  []string // a request got no answer, and no other fault explains that
+
+	ended []endedRequest // whatever their results
+}
+
+type endedRequest struct {
+	kind string
+	history.Period
 }
 
 // noteAnswer records the result of injecting s, if it is a maintenance request. It returns the failure that is left. A
@@ -20,6 +28,9 @@ func (inj *Injector) noteAnswer(s *step, failure error) error {
 	if _, isRequest := s.fault.(nemesis.Maintenance); !isRequest {
 		return failure
 	}
+
+	period := history.Period{From: s.Begun, To: inj.cluster.Now()}
+	inj.answers.ended = append(inj.answers.ended, endedRequest{s.fault.Kind(), period})
 
 	switch {
 	case failure == nil:
@@ -32,6 +43,24 @@ func (inj *Injector) noteAnswer(s *step, failure error) error {
 		s.unanswered = true
 	}
 	return nil
+}
+
+// Requests returns when each maintenance request of a kind began and ended. Unlike the history's faults, it includes
+// those that failed, because they may have taken effect all the same. One that is still open never ends.
+func (inj *Injector) Requests(kind string) (periods []history.Period) {
+	ended := slices.Clone(inj.answers.ended)
+	for _, s := range inj.attempted {
+		if s.Fault.Kind() != kind {
+			continue
+		}
+		period := history.Period{From: s.At, To: never}
+		if i := slices.IndexFunc(ended, func(r endedRequest) bool { return r.kind == kind && r.From == s.At }); i >= 0 {
+			period = ended[i].Period
+			ended = slices.Delete(ended, i, i+1)
+		}
+		periods = append(periods, period)
+	}
+	return periods
 }
 
 // stopsNodes reports whether the step's fault may be keeping a node from answering.

@@ -103,9 +103,22 @@ func (s *steering) Next(v workloads.View) workloads.Next {
 	s.open[next.Client.Process] = steeredRequest{slot: next.Client.Slot}
 	mustRead := s.unread[next.Input.Key] || s.injector.getsOnlyReads(next.Client.Node, v.Now)
 	if s.canRead && mustRead && !next.Input.F.Looks() {
-		next.Input = history.Input{F: history.Read, Key: next.Input.Key}
+		next.Input = s.readInPlaceOf(next.Input)
 	}
 	return next
+}
+
+// readInPlaceOf returns a read of the key of an update. A batch has no single key, so it becomes a read of one that has
+// changed. It stays if there is none yet.
+func (s *steering) readInPlaceOf(update history.Input) history.Input {
+	switch {
+	case !update.F.SpansKeys():
+		return history.Input{F: history.Read, Key: update.Key}
+	case len(s.changed) > 0:
+		return history.Input{F: history.Read, Key: s.changed[len(s.changed)-1]}
+	default:
+		return update
+	}
 }
 
 // nextAtStoresPace asks the wrapped generator, whose clock runs fast in a surge or a flood, and slowly while the store
@@ -230,7 +243,7 @@ func (s *steering) Done(op history.Op) {
 	if op.Outcome == history.OK {
 		s.maySkip = s.isPaced && s.isBursting(op.End)
 	}
-	if op.Changed() {
+	if op.Changed() && !op.In.F.SpansKeys() {
 		s.noteChange(op, request.slot)
 	}
 	if !request.extra {

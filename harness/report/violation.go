@@ -11,6 +11,7 @@ import (
 	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/changes"
 	"senkei/internal/check/violation"
 )
 
@@ -301,7 +302,7 @@ func (v *viewBuilder) resultLabel(op history.Op) string {
 
 	text := v.selectionLabel(op)
 	hasOtherKey := func(other history.Op) bool { return other.In.Key != op.In.Key && other.In.Key != "" }
-	if op.In.Key != "" && slices.ContainsFunc(v.ops, hasOtherKey) {
+	if op.In.Key != "" && !op.In.F.SpansKeys() && slices.ContainsFunc(v.ops, hasOtherKey) {
 		text = clip(history.ShowKey(op.In.Key), nameRunes) + ": " + text
 	}
 	namesRevision := func(sentence string) bool { return strings.Contains(sentence, "revision") }
@@ -319,14 +320,18 @@ func followLabel(op history.Op) string {
 		return text
 	}
 
-	var changes []string
-	for c := range op.Out.Value.Changes() {
-		changes = append(changes, fmt.Sprintf("%d: %s = %s", c.Revision, history.ShowKey(c.Key), c.Value))
+	var events []string
+	for e := range changes.Events(op.Out.Value) {
+		if e.IsProgress {
+			events = append(events, fmt.Sprintf("progress to %d", e.Revision))
+		} else {
+			events = append(events, fmt.Sprintf("%d: %s = %s", e.Revision, history.ShowKey(e.Key), e.Value))
+		}
 	}
 	if op.Out.Revision != 0 {
-		changes = append(changes, fmt.Sprintf("oldest revision %d", op.Out.Revision))
+		events = append(events, fmt.Sprintf("oldest revision %d", op.Out.Revision))
 	}
-	return text + " → " + clip(cmp.Or(strings.Join(changes, ", "), "no change"), valueRunes)
+	return text + " → " + clip(cmp.Or(strings.Join(events, ", "), "no change"), valueRunes)
 }
 
 // selectionLabel is like the function label. But if the core shows only some elements of op's result, it describes the

@@ -196,7 +196,7 @@ func TestDecodeErrorsGiveLineAndRemedy(t *testing.T) {
 		`{:process 0, :type :invoke, :f :write, :value #{1 1.0}}`: "line 1: the value #{1 1.0}: a set with 1 twice; correct it",
 		`{:process 0, :type 7}`:                                   "line 1: :type is 7; write a keyword or a string",
 		`{:process 0, :type :invoke}`:                             `line 1: "f" is missing; write what was done, such as read, write or cas`,
-		`{:process 0, :type :invoke, :f :dance, :value 1}`:        `line 1: f "dance" is unknown; pass --map dance=FUNCTION, with one of acquire, add, append, cas, delete, dequeue, drain, enqueue, follow, generate, poll, pop, push, read, release, transfer, txn, watch, write`,
+		`{:process 0, :type :invoke, :f :dance, :value 1}`:        `line 1: f "dance" is unknown; pass --map dance=FUNCTION, with one of acquire, add, append, batch, cas, delete, dequeue, drain, enqueue, follow, generate, poll, pop, push, range, read, release, transfer, txn, watch, write`,
 		`{:process 0, :type :invoke, :f :write, :value [1 2]}`:    "line 1: the value [1 2] may be a key and a value, as jepsen.independent writes them, or one value; in the first case pass --keyed",
 		`{:process 0, :type :invoke, :f :read, :value [1 nil]}
 		 {:process 1, :type :invoke, :f :read, :value nil}`: "line 2: the value nil is not a pair of a key and a value, but the values of other operations are; write [key value] everywhere or nowhere",

@@ -41,6 +41,10 @@ func drawInput(t *rapid.T) history.Input {
 	switch in.F {
 	case history.Follow:
 		in.Value = history.Cursor{After: rapid.Uint64Max(9).Draw(t, "after")}.Value()
+	case history.Batch:
+		in.Value = history.List(history.List(`"k1"`, values.Draw(t, "value")), history.List(`"k2"`, history.Absent))
+	case history.Range:
+		in.Value = history.List(`"k1"`, history.Int(rapid.Int64Range(0, 9).Draw(t, "revision")))
 	case history.Read, history.Delete, history.Dequeue, history.Drain, history.Pop, history.Generate:
 	case history.CAS:
 		in.Value, in.Expect = values.Draw(t, "value"), Maybe.Draw(t, "expect")
@@ -82,7 +86,7 @@ func drawOutput(t *rapid.T, in history.Input) history.Output {
 		}
 	case history.Read:
 		out.Value = rapid.OneOf(Maybe, Lists).Draw(t, "found")
-	case history.Drain, history.Poll, history.Watch, history.Follow:
+	case history.Drain, history.Poll, history.Watch, history.Follow, history.Range:
 		out.Value = Lists.Draw(t, "found")
 	case history.Txn:
 		var ms []history.Micro

@@ -106,6 +106,10 @@ func NewBaseline(c Clients) *Baseline {
 
 // Add takes in a completed operation of the history.
 func (b *Baseline) Add(op history.Op) {
+	if op.In.F == history.Batch || op.In.F == history.Range { // the probe tests writes and reads in their place
+		return
+	}
+
 	b.nameClient(&op)
 	k := kindOf(op.In)
 	b.isDataGone = b.isDataGone || op.IsGone()

@@ -52,8 +52,10 @@ func hadEffect(op history.Op) bool {
 		return op.Out.Swapped
 	case history.Dequeue, history.Pop:
 		return op.Out.Value != history.Absent
-	case history.Watch, history.Follow:
+	case history.Watch:
 		return op.Out.Value != history.Absent && op.Out.Value != history.List()
+	case history.Follow:
+		return len(slices.Collect(op.Out.Value.Changes())) > 0
 	default:
 		return true
 	}

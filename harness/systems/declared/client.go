@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/check/changes"
 )
 
 // This file implements the client for a store that a user has described in YAML. For each operation, such as a
@@ -27,7 +29,7 @@ type Exchange struct {
 	Request string
 	Answer  string // the response, or the reason that none arrived
 	Rule    string // location of the matching rule; empty if none matched
-	Is      string // ok, absent, refused, fail, not-leader, info, gone or next
+	Is      string // ok, absent, refused, fail, not-leader, info, gone, compacted or next
 	Why     string // why the outcome is info although the server responded
 
 	response   *response // nil if none arrived, and for a client program
@@ -403,10 +405,13 @@ func (r *Rule) output(a response, in history.Input) (history.Output, error) {
 		if err := r.rejectWebPage(a); err != nil {
 			return history.Output{}, err
 		}
-		if in.F == history.Drain || in.F == history.Poll || in.F == history.Watch || in.F == history.Follow {
+		returnsList := []history.Func{history.Drain, history.Poll, history.Watch, history.Follow, history.Range}
+		if slices.Contains(returnsList, in.F) {
 			return history.Output{Value: history.List()}, nil
 		}
 		return history.Output{}, nil
+	case "compacted":
+		return history.Output{Value: changes.Compacted}, nil
 	case "ok", "refused":
 		if err := r.rejectApparentError(a); err != nil {
 			return history.Output{}, err

@@ -63,6 +63,8 @@ type Promise struct {
 	Crash       Word          `yaml:"crash" doc:"what survives the crash of a node. keeps-all (the default): every change that was acknowledged or read. keeps-acknowledged: a change may be rolled back until it is acknowledged, even if it was read. keeps-nothing: a node restarts empty, so data is lost only if all nodes are down at the same time. crash-stop: a node that crashed must never return, so Senkei kills only a minority and restarts no node; the others lose nothing" words:"keeps-all keeps-acknowledged keeps-nothing crash-stop"`
 	Available   Word          `yaml:"available" doc:"majority: a majority of the nodes accepts writes again within times.recover, however long the others are away" words:"majority"`
 	Revisions   Word          `yaml:"revisions" doc:"how the revisions of registers are ordered. per-key (the default): within each key. store-wide: each change gets a higher revision than any that the store has shown before" words:"per-key store-wide"`
+	Watches     Word          `yaml:"watches" doc:"how a lasting watch delivers a revision that changes several keys. ordered (the default): in any number of messages. atomic: in one" words:"ordered atomic"`
+	Compaction  Word          `yaml:"compaction" doc:"when the store discards old revisions. any-time (the default). on-request: only if the maintenance request compact asks for it, and only revisions that it had reached when that request ended" words:"any-time on-request"`
 	Isolation   Ordered[Word] `yaml:"isolation" doc:"the isolation settings that transactions can request, such as repeatable-read, each with the level that the store promises for it; the first is the default"`
 	Note        Word          `yaml:"note" doc:"one sentence: when the promise holds, and where the store says so"`
 }
@@ -110,6 +112,8 @@ type Stream struct {
 	Until     Ordered[Text] `yaml:"until" doc:"the values at these paths in the last item wanted, as templates; omitted in follow, whose stream stays open"`
 	Compacted Word          `yaml:"compacted" doc:"for follow: the path of the oldest revision that is left, in the JSON value which says that the wanted ones are compacted"`
 	Canceled  Word          `yaml:"canceled" doc:"for follow: the path that is true in the JSON value with which the store ends the watch, if it leaves the stream open"`
+	Progress  Word          `yaml:"progress" doc:"for follow: the path of the revision in a JSON value without items, which says that all changes up to that revision have been sent"`
+	Created   Word          `yaml:"created" doc:"for follow: the path that is true in the JSON value which confirms the watch; neither that value nor an earlier one counts as progress"`
 }
 
 // Rule classifies a response. It applies if all of its conditions hold.
@@ -120,7 +124,7 @@ type Rule struct {
 	Has      Word          `yaml:"has" doc:"a path that must be in the answer, and not null"`
 	Lacks    Word          `yaml:"lacks" doc:"a path that must not be in the answer, or be null"`
 	Where    Ordered[Text] `yaml:"where" doc:"the values required at these paths, as templates"`
-	Is       Word          `yaml:"is" doc:"ok: it happened. absent: it happened, and there was nothing. refused: the compare-and-set found another value. fail: it certainly had no effect. not-leader: the same, because only the leader serves; the client tries the next node. info: the outcome is unknown. gone: the healthy store says that the stored data no longer exists. next: go on with the next step" words:"ok absent refused fail not-leader info gone next" must:"yes"`
+	Is       Word          `yaml:"is" doc:"ok: it happened. absent: it happened, and there was nothing. refused: the compare-and-set found another value. fail: it certainly had no effect. not-leader: the same, because only the leader serves; the client tries the next node. info: the outcome is unknown. gone: the healthy store says that the stored data no longer exists. compacted: the store has discarded the revision that a range asked for. next: go on with the next step" words:"ok absent refused fail not-leader info gone compacted next" must:"yes"`
 	Value    Word          `yaml:"value" doc:"the path of the result: names and numbers joined by dots, * for every element, . for the whole answer, header:NAME for a response header"`
 	As       Word          `yaml:"as" doc:"how the value is encoded. json: the value itself. text: a string that holds the value as JSON. string: a string that is the value. base64: such a string in base64. any: JSON, and any other text is a string that nobody wrote" words:"json text string base64 any"`
 	Each     Text          `yaml:"each" doc:"a template that builds the JSON text of a value from the field at that path, or from each match if value has a *"`

@@ -15,6 +15,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/check/changes"
 )
 
 // This file handles the endpoints section, which describes a cluster that is already running and that Senkei does not
@@ -299,8 +300,13 @@ func (d *Description) checkKeysAreUsed() error {
 // values.
 func (o *Operation) sampleRequests(f, key string) []request {
 	in := history.Input{F: history.Func(f), Key: key, Value: "1", Expect: "2"}
-	if in.F == history.Txn {
+	switch in.F {
+	case history.Txn:
 		in = history.Input{F: in.F, Value: history.Transaction(readOf(key))}
+	case history.Batch:
+		in.Value = changes.Batch(changes.Update{Key: key + "1", Value: "1"}, changes.Update{Key: key + "2"})
+	case history.Range:
+		in.Value = changes.Query{Prefix: key, Revision: 1}.Value()
 	}
 	scope := newAsking("n1", in)
 	var all []request

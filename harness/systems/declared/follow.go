@@ -14,6 +14,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/check/changes"
 )
 
 // This file keeps the HTTP stream of a lasting watch open from one follow operation to the next. The streams belong to
@@ -94,10 +95,14 @@ func (c *client) follow(ctx context.Context, at cluster.Node, op *Operation, in 
 	c.watch = w
 	out, err := c.runSteps(ctx, at, op, in)
 	c.watch = nil
-	if w.oldest > 0 {
+	isCut := false
+	if err == nil {
+		out.Value, isCut = markMessages(out.Value, w.ends, c.s.d.Promise.Watches.text == "atomic")
+	}
+	if w.oldest > 0 && !isCut {
 		out.Revision = w.oldest
 	}
-	if err != nil || w.oldest > 0 || w.isCanceled || w.messages == nil {
+	if err != nil || isCut || w.oldest > 0 || w.isCanceled || w.messages == nil {
 		w.close()
 		return out, err
 	}
@@ -106,6 +111,48 @@ func (c *client) follow(ctx context.Context, at cluster.Node, op *Operation, in 
 	}
 	c.s.watches.swap(cursor.Watch, w).close() // a replay may overlap the operations of one watch
 	return out, nil
+}
+
+// messageEnd describes the end of one message of a stream.
+type messageEnd struct {
+	items    int    // the number of items in this answer so far
+	progress uint64 // the revision, if the message is a progress notification
+}
+
+// markMessages adds the progress notifications to the changes that the rules have made of an answer's items.
+//
+// A history does not record where messages end, but only where operations do. So if an atomic watch spreads a revision
+// over two messages, the result is cut after the first. The caller must then close the stream.
+func markMessages(list history.Value, ends []messageEnd, isAtomic bool) (_ history.Value, isCut bool) {
+	delivered := slices.Collect(changes.Events(list))
+	if len(ends) == 0 || ends[len(ends)-1].items != len(delivered) { // the rules do not make one change of each item
+		return list, false
+	}
+
+	var events []changes.Event
+	start := 0
+	for _, end := range ends {
+		continuesRevision := 0 < start && start < end.items && delivered[start].Revision == delivered[start-1].Revision
+		if isAtomic && continuesRevision && isFirstOfItsKey(delivered, start) {
+			return changes.EventList(events...), true
+		}
+		events, start = append(events, delivered[start:end.items]...), end.items
+		if end.progress > 0 {
+			events = append(events, changes.Progress(end.progress))
+		}
+	}
+	if len(events) == len(delivered) {
+		return list, false
+	}
+	return changes.EventList(events...), false
+}
+
+// isFirstOfItsKey reports whether events[i] is the first event of its key and revision. Otherwise it is a repetition,
+// which a cut would hide.
+func isFirstOfItsKey(events []changes.Event, i int) bool {
+	return !slices.ContainsFunc(events[:i], func(e changes.Event) bool {
+		return e.Revision == events[i].Revision && e.Key == events[i].Key
+	})
 }
 
 type watchPosition struct {
@@ -118,8 +165,10 @@ type watchPosition struct {
 type watchConn struct {
 	conn       *httpConn
 	position   watchPosition
-	oldest     uint64 // the store's oldest revision, once it has said that the wanted ones are compacted
-	isCanceled bool   // the store has ended the watch
+	oldest     uint64       // the store's oldest revision, once it has said that the wanted ones are compacted
+	isCanceled bool         // the store has ended the watch
+	isCreated  bool         // the store has confirmed the watch
+	ends       []messageEnd // of the messages in the latest answer
 
 	cancel   context.CancelFunc
 	messages chan json.RawMessage // nil until the stream is open; closed when its reader returns
@@ -131,6 +180,7 @@ func (w *watchConn) send(ctx context.Context, r request) (response, error) {
 		return w.open(ctx, r)
 	}
 	items := []any{}
+	w.ends = w.ends[:0]
 	for size := 0; size < maxResponseBytes/4 && w.oldest == 0 && !w.isCanceled; {
 		var message json.RawMessage
 		isOpen := true
@@ -158,8 +208,29 @@ func (w *watchConn) send(ctx context.Context, r request) (response, error) {
 		if w.isCanceled && w.oldest == 0 && len(items) == 0 {
 			return response{}, markNoEffect(fmt.Errorf("the store canceled the watch: %s", truncate(string(message))))
 		}
+
+		end := messageEnd{items: len(items)}
+		if len(more) == 0 {
+			end.progress = w.progressOf(doc, r.stream)
+		}
+		w.ends = append(w.ends, end)
+		if v, ok := lookupPath(doc, r.stream.created); ok && r.stream.created != "" {
+			w.isCreated = w.isCreated || formatValue(v) == "true"
+		}
 	}
 	return streamResponse(items), nil
+}
+
+// progressOf returns the revision that a message without items announces, or 0. The messages that begin and end a watch
+// often carry the store's revision too, but promise nothing.
+func (w *watchConn) progressOf(doc any, s *stream) uint64 {
+	isRunning := (w.isCreated || s.created == "") && !w.isCanceled && w.oldest == 0
+	v, ok := lookupPath(doc, s.progress)
+	if !ok || !isRunning || s.progress == "" {
+		return 0
+	}
+	revision, _ := strconv.ParseUint(formatValue(v), 10, 64)
+	return revision
 }
 
 // open sends the request. ctx bounds only the wait for the response to begin.

@@ -1,6 +1,8 @@
 package declared
 
 import (
+	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -98,4 +100,98 @@ func TestOwnRegistersInheritNoPromiseAboutRevisions(t *testing.T) {
 	require.Equal(t, "store-wide", read(t, "like: etcd").Promise.Revisions.text)
 	own := "like: etcd\nobjects: {register: {write: {http: PUT /, answers: [{status: 200, is: ok}]}}}"
 	require.Empty(t, read(t, own).Promise.Revisions.text)
+}
+
+func TestOtherProcessesOrMaintenanceInheritNoPromiseAboutCompaction(t *testing.T) {
+	require.Equal(t, "on-request", read(t, "like: etcd").Promise.Compaction.text)
+	for _, own := range []string{
+		"processes: {etcd: {binary: etcd}}", "endpoints: [127.0.0.1:2379]", "maintenance: {trim: {http: POST /}}",
+	} {
+		require.Empty(t, read(t, "like: etcd\n"+own).Promise.Compaction.text, own)
+	}
+}
+
+func TestStreamsShowProgressAndSplitRevisions(t *testing.T) {
+	const created = `{"created": true, "at": 9}`
+	for _, c := range []struct {
+		watches, messages string
+		want              history.Value
+	}{
+		{"ordered", `{"at": 8}` + created + `{"at": 3}{"at": 9, "events": [[4, "k", 1]]}{"at": 5}`, `[[3],[4,"k",1],[5]]`},
+		{"ordered", created + `{"at": 4}{"at": 9, "over": true, "oldest": 7}`, `[[4]]`},
+		{"ordered", created + `{"events": [[4, "ka", 1]]}{"events": [[4, "kb", 1]]}`, `[[4,"ka",1],[4,"kb",1]]`},
+		{"atomic", created + `{"events": [[4, "ka", 1]]}{"events": [[4, "kb", 1]]}`, `[[4,"ka",1]]`},
+		{"atomic", created + `{"events": [[4, "ka", 1]]}{"events": [[4, "ka", 1]]}`, `[[4,"ka",1],[4,"ka",1]]`},
+		{"atomic", created + `{"events": [[4, "ka", 1], [4, "kb", 1]]}{"events": [[5, "kb", 2]]}`, `[[4,"ka",1],[4,"kb",1],[5,"kb",2]]`},
+	} {
+		sys := New(read(t, `system: tiny
+promise: {consistency: none, watches: `+c.watches+`}
+ports: {client: 0}
+processes: {server: {binary: /bin/true}}
+objects:
+  register:
+    follow:
+      http: GET /
+      stream: {items: events, compacted: oldest, canceled: over, progress: at, created: created}
+      answers: [{status: 200, is: ok, value: .}]
+`), Options{}).(*System)
+
+		// The stream is open, and all its messages have arrived.
+		at := cluster.Node{ID: "n1", Ports: cluster.Ports{"client": "127.0.0.1:1"}}
+		w := &watchConn{position: watchPosition{at.Ports["client"], "k", 0}, messages: make(chan json.RawMessage, 10)}
+		for d := json.NewDecoder(strings.NewReader(c.messages)); d.More(); {
+			var message json.RawMessage
+			require.NoError(t, d.Decode(&message))
+			w.messages <- message
+		}
+		client := sys.Open(at, history.OnRegister)
+		sys.watches.swap(0, w)
+
+		out, err := client.Invoke(t.Context(), history.Input{F: history.Follow, Key: "k", Value: history.Cursor{}.Value()})
+		require.NoError(t, err)
+		require.Equal(t, c.want, out.Value, c.messages)
+	}
+}
+
+func TestBatchesAndRangesKeepToTheKeyPrefix(t *testing.T) {
+	asked := make(chan string, 1)
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		asked <- r.URL.RawQuery
+		if r.FormValue("at") == "1" {
+			w.WriteHeader(http.StatusGone)
+		}
+		fmt.Fprintf(w, `{"at": 9, "found": [[4, "%s1", 7]]}`, r.FormValue("prefix"))
+	}))
+	defer s.Close()
+	sys := New(read(t, `system: tiny
+promise: {consistency: none}
+ports: {client: 0}
+processes: {server: {binary: /bin/true}}
+objects:
+  register:
+    batch:
+      http: POST /?{{range .Changes}}{{.Key}}={{.Value}}&{{end}}
+      answers: [{status: 200, is: ok, revision: at}]
+    range:
+      http: GET /?prefix={{.Key}}&at={{.Value}}
+      answers: [{status: 200, is: ok, value: found}, {status: 410, is: compacted}]
+`), Options{OldData: true}).(*System)
+	client := sys.Open(cluster.Node{ID: "n1", Ports: cluster.Ports{"client": s.Listener.Addr().String()}}, history.OnRegister)
+	defer client.Close()
+
+	for _, c := range []struct {
+		f       history.Func
+		value   history.Value
+		request string
+		want    history.Output
+	}{
+		{history.Batch, `[["ka",7],["kb",null]]`, "*ka=7&*kb=&", history.Output{Revision: 9}},
+		{history.Range, `["kb",5]`, "prefix=*kb&at=5", history.Output{Value: `[[4,"kb1",7]]`}},
+		{history.Range, `["kb",1]`, "prefix=*kb&at=1", history.Output{Value: `"compacted"`}},
+	} {
+		out, err := client.Invoke(t.Context(), history.Input{F: c.f, Key: "k", Value: c.value})
+		require.NoError(t, err)
+		require.Equal(t, c.want, out)
+		require.Equal(t, c.request, strings.ReplaceAll(<-asked, sys.KeyPrefix(), "*"))
+	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/check/changes"
 )
 
 // A store may hold data of earlier runs and of other users, if it is already running or can reach the user's folders.
@@ -49,14 +50,8 @@ type prefixedClient struct {
 
 func (c prefixedClient) Invoke(ctx context.Context, in history.Input) (history.Output, error) {
 	in.Key = c.prefix + in.Key
-	if in.F == history.Follow {
-		out, err := c.Client.Invoke(ctx, in)
-		changes := slices.Collect(out.Value.Changes())
-		for i := range changes {
-			changes[i].Key = strings.TrimPrefix(changes[i].Key, c.prefix)
-		}
-		out.Value = history.Changes(changes...)
-		return out, err
+	if in.F.SpansKeys() {
+		return c.invokeOnSeveralKeys(ctx, in)
 	}
 	if in.F != history.Txn {
 		return c.Client.Invoke(ctx, in)
@@ -65,6 +60,32 @@ func (c prefixedClient) Invoke(ctx context.Context, in history.Input) (history.O
 	out, err := c.Client.Invoke(ctx, in)
 	if err == nil { // c.Client has verified that the result has the same prefixed keys as the request
 		out.Value = renameKeys(out.Value, func(key string) string { return strings.TrimPrefix(key, c.prefix) })
+	}
+	return out, err
+}
+
+// invokeOnSeveralKeys performs a follow, a batch or a range read, whose argument or result names further keys.
+func (c prefixedClient) invokeOnSeveralKeys(ctx context.Context, in history.Input) (history.Output, error) {
+	switch in.F {
+	case history.Batch:
+		updates := changes.ParseBatch(in.Value)
+		for i := range updates {
+			updates[i].Key = c.prefix + updates[i].Key
+		}
+		in.Value = changes.Batch(updates...)
+	case history.Range:
+		q, _ := changes.ParseQuery(in.Value)
+		q.Prefix = c.prefix + q.Prefix
+		in.Value = q.Value()
+	}
+
+	out, err := c.Client.Invoke(ctx, in)
+	if in.F == history.Follow || out.Value.IsList() {
+		events := slices.Collect(changes.Events(out.Value))
+		for i := range events {
+			events[i].Key = strings.TrimPrefix(events[i].Key, c.prefix)
+		}
+		out.Value = changes.EventList(events...)
 	}
 	return out, err
 }

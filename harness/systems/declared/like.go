@@ -128,7 +128,9 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 //
 //   - "system" and "about". If d omits "system", it is set to d's "like".
 //   - The note of the promise, if d sets any part of "promise".
-//   - The promise about revisions, if d has its own registers or a program, which may report other revisions.
+//   - The promises about revisions, watches and compaction, if d has its own registers or a program, which may report
+//     other revisions.
+//   - The promise about compaction, if d has its own maintenance, or does not start the base's processes.
 //   - "nodes", "ports", "processes", "ready", "quorum" and "endpoints", if d has roles.
 //   - "maintenance", if d has roles or endpoints. Nobody expects a test to compact a running cluster.
 //   - Maintenance with an undo, if d has "clients" or "ready". Only the base's rules know the answers while it lasts.
@@ -139,7 +141,7 @@ func (d *Description) inherit(base *Description) {
 		base.Promise.Note = Word{} // the base's note is about the base's promise, which d overrides
 	}
 	if _, own := d.Objects.get("register"); own || d.Program != nil {
-		base.Promise.Revisions = Word{}
+		base.Promise.Revisions, base.Promise.Watches, base.Promise.Compaction = Word{}, Word{}, Word{}
 	}
 	base.System, base.About = Word{}, Word{}
 	if len(d.Roles) > 0 {
@@ -158,6 +160,9 @@ func (d *Description) inherit(base *Description) {
 	base.Choices = slices.DeleteFunc(base.Choices, func(c Entry[[]Word]) bool {
 		return hasOtherProcesses || slices.Contains(d.Vars.names(), c.Name.text)
 	})
+	if hasOtherProcesses || len(d.Maintenance) > 0 {
+		base.Promise.Compaction = Word{}
+	}
 	fillUnset(&d.Promise, &base.Promise)
 	fillUnset(&d.Times, &base.Times)
 	fillUnset(&d.Clients, &base.Clients)

@@ -41,7 +41,7 @@ type maskedClient struct {
 func (c maskedClient) Invoke(ctx context.Context, in history.Input) (history.Output, error) {
 	c.s.values.exempt(in.Key + "\n" + string(in.Value) + "\n" + string(in.Expect))
 	out, err := c.Client.Invoke(ctx, in)
-	out.Value = c.s.values.mask(out.Value, !computesNumbers(c.object) && in.F != history.Follow)
+	out.Value = c.s.values.mask(out.Value, !computesNumbers(c.object) && !in.F.SpansKeys())
 	return out, c.s.d.redactError(err)
 }
 

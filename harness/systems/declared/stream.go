@@ -15,6 +15,8 @@ type stream struct {
 	until     [][2]string // (path, value) pairs that identify the last wanted item
 	compacted string      // see Stream.Compacted
 	canceled  string      // see Stream.Canceled
+	progress  string      // see Stream.Progress
+	created   string      // see Stream.Created
 }
 
 // isLasting reports whether s, which may be nil, stays open between operations.
@@ -26,7 +28,10 @@ func (s *Stream) fill(scope any) (*stream, error) {
 		return nil, nil
 	}
 	until, err := fillPairs(s.Until, scope)
-	return &stream{items: s.Items.text, until: until, compacted: s.Compacted.text, canceled: s.Canceled.text}, err
+	return &stream{
+		items: s.Items.text, until: until, compacted: s.Compacted.text, canceled: s.Canceled.text,
+		progress: s.Progress.text, created: s.Created.text,
+	}, err
 }
 
 // read collects the items of a streaming response. The response is a sequence of JSON messages, each of which

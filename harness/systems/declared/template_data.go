@@ -4,10 +4,12 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/check/changes"
 )
 
 // This file defines the data that templates can refer to, as in {{.ID}} or {{.Key}}. The exported fields and methods of
@@ -184,6 +186,8 @@ type asking struct {
 	Text   string            // same as Value, except that a JSON string is unquoted
 	Taken  map[string]string // values captured by earlier steps
 
+	Changes []change // of a batch
+
 	First  string // the first node; set only in the sections form and maintenance
 	Other  string // the node that a step of the form section with "for" is sent for
 	Target string // the node that a maintenance request is sent for
@@ -194,6 +198,9 @@ type asking struct {
 
 	session *session // gives Client and Serial; nil in a sample request
 }
+
+// change is one part of a batch. Its Value holds JSON text, and is empty for a delete.
+type change struct{ Key, Value, Text string }
 
 // Announced returns the host:port at which Node reaches the named port of another node.
 func (a asking) Announced(port, node string) (string, error) {
@@ -227,13 +234,29 @@ func newAsking(node history.NodeID, in history.Input) asking {
 		Key:    in.Key,
 		Value:  string(in.Value),
 		Expect: string(in.Expect),
-		Text:   string(in.Value),
+		Text:   unquoted(in.Value),
 		Taken:  map[string]string{},
 	}
-	if text, ok := in.Value.Text(); ok {
-		a.Text = text
+
+	switch in.F {
+	case history.Batch:
+		for _, u := range changes.ParseBatch(in.Value) {
+			a.Changes = append(a.Changes, change{u.Key, string(u.Value), unquoted(u.Value)})
+		}
+	case history.Range:
+		q, _ := changes.ParseQuery(in.Value)
+		revision := strconv.FormatUint(q.Revision, 10)
+		a.Key, a.Value, a.Text = q.Prefix, revision, revision
 	}
 	return a
+}
+
+// unquoted returns the string that v holds, or else the JSON text of v.
+func unquoted(v history.Value) string {
+	if text, ok := v.Text(); ok {
+		return text
+	}
+	return string(v)
 }
 
 // with returns a copy of the template data, extended by the values that earlier steps have captured.

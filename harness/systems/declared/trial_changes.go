@@ -3,6 +3,7 @@ package declared
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"senkei/checker"
@@ -10,7 +11,8 @@ import (
 	"senkei/internal/check/changes"
 )
 
-// checkChanges tries the lasting watch and the promise of store-wide revisions, if the description has either.
+// checkChanges tries the lasting watch and the promise of store-wide revisions, if the description has either. It also
+// tries batches and range reads.
 func (t *Trial) checkChanges(ctx context.Context) {
 	can := t.sys.Functions(history.OnRegister)
 	log := changes.Log{Rising: t.d.Promise.Revisions.text == "store-wide", Watched: slices.Contains(can, history.Follow)}
@@ -18,6 +20,8 @@ func (t *Trial) checkChanges(ctx context.Context) {
 		return
 	}
 	log.DeleteRevisions = t.d.DeletesReturnRevisions()
+	log.ReadRevisions = slices.Contains(can, history.Range)
+	log.Atomic = t.d.Promise.Watches.text == "atomic"
 	client, record := t.sys.Open(t.at, history.OnRegister), history.NewBuilder()
 	defer client.Close()
 	do := func(in history.Input) (history.Output, error) {
@@ -29,17 +33,27 @@ func (t *Trial) checkChanges(ctx context.Context) {
 		return out, err
 	}
 	const prefix = "changes"
+	batch := func(a, b history.Value) history.Input {
+		updates := []changes.Update{{Key: prefix + "_a", Value: a}, {Key: prefix + "_b", Value: b}}
+		return history.Input{F: history.Batch, Key: prefix, Value: changes.Batch(updates...)}
+	}
 	var cursor history.Cursor
 	var newest uint64
 	for _, in := range []history.Input{
 		{F: history.Write, Key: prefix + "1", Value: "1"}, {F: history.Write, Key: prefix + "2", Value: "2"},
 		{F: history.Delete, Key: prefix + "1"}, {F: history.Delete, Key: prefix + "3"},
+		batch("4", "5"), batch(history.Absent, "6"),
 		{F: history.Write, Key: prefix + "1", Value: "3"},
 	} {
 		if !slices.Contains(can, in.F) {
 			continue
 		}
 		out, err := do(in)
+		if in.F == history.Batch && (err != nil || out.Revision == 0) {
+			t.reportProblem("register batch does not succeed with a revision on a healthy node: %v",
+				cmp.Or(err, errors.New("add revision to its rules")))
+			return
+		}
 		if err != nil {
 			return // the scripts report that
 		}
@@ -49,6 +63,18 @@ func (t *Trial) checkChanges(ctx context.Context) {
 		}
 		cursor.After, newest = cmp.Or(cursor.After, out.Revision), out.Revision
 	}
+
+	for _, revision := range []uint64{0, cursor.After, newest} {
+		if !slices.Contains(can, history.Range) {
+			break
+		}
+		q := changes.Query{Prefix: prefix, Revision: revision}
+		if _, err := do(history.Input{F: history.Range, Key: prefix, Value: q.Value()}); err != nil {
+			t.reportProblem("register range does not succeed on a healthy node: %v", err)
+			return
+		}
+	}
+
 	var err error
 	isOver := func() bool {
 		var out history.Output
@@ -63,10 +89,22 @@ func (t *Trial) checkChanges(ctx context.Context) {
 	case err != nil:
 		t.reportProblem("register follow does not succeed on a healthy node: %v", err)
 	case v.Status == checker.Invalid:
-		t.reportProblem("register: %s Each change needs its revision, and a delete of an absent key none", v.Reason)
+		t.reportProblem("register: %s %s", v.Reason, adviseOnChanges(v.Kind))
 	case v.Status == checker.Unknown:
 		t.reportProblem("register follow: %s", v.Reason)
 	case timedOut:
 		t.reportProblem("register follow: revision %d did not arrive within %v", newest, healthyTimeout)
+	}
+}
+
+// adviseOnChanges names the mistake in a description that most often causes a violation of the given kind.
+func adviseOnChanges(kind checker.Kind) string {
+	switch kind {
+	case changes.ProgressEarly:
+		return "If the value that confirms the watch has a revision too, add stream.created"
+	case changes.RangeWrong:
+		return "A range reads the keys that begin with .Key at revision .Value, and gives the revision of each one's last change"
+	default:
+		return "Each change needs its revision, and a delete of an absent key none"
 	}
 }

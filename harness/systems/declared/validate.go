@@ -248,6 +248,7 @@ func (d *Description) checkQuestion(q *Question, taken map[string]string) error 
 		}
 	}
 	scope := newAsking("n1", history.Input{F: history.CAS, Key: "k", Value: "1", Expect: "2"}).with(taken)
+	scope.Changes = []change{{Key: "k1", Value: "1"}, {Key: "k2"}}
 	scope.ports = d.samplePorts("10.0.0.1:1000")
 	scope.launch = d.sampleEndpoint()
 	scope.First, scope.Other = string(scope.launch.ID), string(scope.launch.ID)

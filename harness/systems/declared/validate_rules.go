@@ -65,6 +65,10 @@ func (r *Rule) checkClassification(f Word, hasNextStep bool) error {
 		if r.Value.text == "" {
 			return r.Is.errorf("a refused cas returns the value that it found: add value, or write fail")
 		}
+	case "compacted":
+		if history.Func(f.text) != history.Range {
+			return r.Is.errorf("only the answer to a range can be compacted: write fail, if %s surely had no effect then", f)
+		}
 	case "ok":
 		if history.Func(f.text).Tells() && r.Value.text == "" {
 			return r.Is.errorf("%s returns a result: add value with its path, or write absent", f)
@@ -263,6 +267,10 @@ func (d *Description) checkStream(s *Stream) error {
 		return s.Canceled.errorf("canceled is for a stream that stays open: omit it, or until")
 	case !s.isLasting() && s.Compacted.text != "":
 		return s.Compacted.errorf("compacted is for a stream that stays open: omit it, or until")
+	case !s.isLasting() && s.Progress.text != "":
+		return s.Progress.errorf("progress is for a stream that stays open: omit it, or until")
+	case s.Progress.text == "" && s.Created.text != "":
+		return s.Created.errorf("created only says which values are no progress: omit it, or add progress")
 	}
 	return nil
 }

@@ -29,7 +29,7 @@ func (s *scan) checkReads() {
 		if read.In.F != history.Read || read.Out.Value == history.Absent {
 			continue
 		}
-		writes := s.updates[update{read.In.Key, read.Out.Value}]
+		writes := s.updates[Update{read.In.Key, read.Out.Value}]
 		if writes == nil || writes.total > 1 || writes.unused > 0 {
 			continue // the value's revision is not known
 		}
@@ -56,7 +56,7 @@ func (s *scan) checkDeletes(ops []history.Op) {
 	lastEnd := -1
 	for _, op := range ops {
 		switch {
-		case op.Outcome == history.Failed || op.Looked():
+		case op.Outcome == history.Failed || op.Looked() || op.In.F.SpansKeys():
 		case op.In.F == history.Delete && op.Outcome == history.OK && op.Out.Revision == 0:
 			misses = append(misses, op)
 		case op.In.Value == history.Absent:

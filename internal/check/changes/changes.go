@@ -5,6 +5,7 @@
 // and a watch may lag for any time, so a missing event shows only once a later one has arrived.
 //
 // One revision may change several keys, each of them once. Transactions, group commits and expiring leases do that.
+// So do batches, and a range read shows the state that the entries up to its revision have left.
 package changes
 
 import (
@@ -32,6 +33,11 @@ const (
 	watchWrongKey  checker.Kind = "watch-wrong-key"
 	readMisdated   checker.Kind = "read-misdated"
 	deleteMissed   checker.Kind = "delete-missed"
+	ProgressEarly  checker.Kind = "progress-early"
+	watchSplit     checker.Kind = "watch-split"
+	RangeWrong     checker.Kind = "range-wrong"
+	rangeFuture    checker.Kind = "range-future"
+	notCompacted   checker.Kind = "not-compacted"
 )
 
 var summaries = map[checker.Kind]string{
@@ -45,6 +51,11 @@ var summaries = map[checker.Kind]string{
 	watchWrongKey:  "a watch delivered a change under the wrong key",
 	readMisdated:   "a read returned the wrong revision",
 	deleteMissed:   "a delete did not find a key that was there",
+	ProgressEarly:  "a watch announced progress too early",
+	watchSplit:     "a watch delivered only part of a revision",
+	RangeWrong:     "a range read does not match its revision",
+	rangeFuture:    "a range read was served at a future revision",
+	notCompacted:   "the store discarded a revision that nobody had compacted",
 }
 
 // Log is the [checker.Scanner] for revisions and lasting watches.
@@ -54,9 +65,16 @@ type Log struct {
 	// Watched makes the verdict Unknown unless some watch delivered a change.
 	Watched bool
 	// ReadRevisions demands that a read returns a revision at which its key held the value read, if it returns any.
+	// It also demands that a range read returns the state at its revision.
 	ReadRevisions bool
 	// DeleteRevisions demands that a delete returns a revision if it finds its key. Updates must then be linearizable.
 	DeleteRevisions bool
+	// Atomic demands that one operation of a watch delivers all changes of a revision, or none.
+	Atomic bool
+	// KnowsCompactions demands that one of the Compactions explains each answer "compacted". A compaction discards only
+	// revisions that the store had reached by the end of its period.
+	KnowsCompactions bool
+	Compactions      []history.Period
 }
 
 func (Log) Name() string { return "revisions" }
@@ -64,8 +82,8 @@ func (Log) Name() string { return "revisions" }
 // Scan reports the first violation of each kind, so that one bug does not hide another.
 func (l Log) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
 	s := scan{
-		keys: map[string]bool{}, updates: map[update]*attempts{}, entries: map[uint64][]entry{},
-		positions: map[uint64]*position{},
+		keys: map[string]bool{}, updates: map[Update]*attempts{}, entries: map[uint64][]entry{},
+		positions: map[uint64]*position{}, hiddenDeletes: map[string]int{}, Log: l,
 	}
 	for _, ops := range keys {
 		for _, op := range ops {
@@ -80,6 +98,7 @@ func (l Log) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) c
 	for i := range s.results {
 		s.addEntries(&s.results[i])
 	}
+	s.buildTimelines(s.placeBatches())
 	s.revisions = slices.Sorted(maps.Keys(s.entries))
 	for i := range s.results {
 		if op := &s.results[i]; op.In.F == history.Follow {
@@ -89,8 +108,15 @@ func (l Log) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) c
 
 	// If the sequence contradicts itself, answers that contradict it are no further bug.
 	isConsistent := len(s.findings) == 0
+	if isConsistent {
+		s.checkCompleteness()
+	}
 	if isConsistent && l.ReadRevisions {
 		s.checkReads()
+		s.checkRanges()
+	}
+	if isConsistent && l.KnowsCompactions {
+		s.checkCompactions()
 	}
 	if isConsistent && l.DeleteRevisions {
 		for _, ops := range keys {
@@ -104,7 +130,7 @@ func (l Log) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) c
 	case s.malformed != nil:
 		return checker.Verdict{
 			Property: l.Name(), Kind: checker.NotUnderstood, Summary: checker.NothingProved,
-			Reason: s.malformed.Claim() + ", which is not a list of [revision, key, value]",
+			Reason: s.malformed.Claim() + ", " + describeForm(s.malformed.In.F),
 		}
 	case l.Watched && !s.delivered:
 		return checker.Verdict{
@@ -113,6 +139,18 @@ func (l Log) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) c
 		}
 	}
 	return checker.Verdict{Property: l.Name(), Status: checker.Valid}
+}
+
+// describeForm returns a clause that says what a malformed operation lacks.
+func describeForm(f history.Func) string {
+	switch f {
+	case history.Batch:
+		return "but a batch needs a list of [key, value], with each key once"
+	case history.Range:
+		return `but a range read needs [prefix, revision], and returns a list of [revision, key, value] or "compacted"`
+	default:
+		return "which is not a list of [revision, key, value]"
+	}
 }
 
 func byCompletion(a, b history.Op) int { return cmp.Compare(a.Complete, b.Complete) }
@@ -138,12 +176,6 @@ func (l Log) verdicts(findings []finding, faults []history.Span) (all []checker.
 	return all
 }
 
-// update is a change without its revision.
-type update struct {
-	key   string
-	value history.Value
-}
-
 // attempts counts the requests that may have made one update. Only deletes repeat in the built-in workloads.
 type attempts struct {
 	firstInvoke int
@@ -156,18 +188,36 @@ type attempts struct {
 type entry struct {
 	history.Change
 	witness *history.Op
+	// batch is set if the witness revealed another change of this batch, and so only implies this one.
+	batch *history.Op
 }
 
 // String returns a clause that says what the witness revealed.
 func (e entry) String() string {
-	if e.witness.In.F != history.Follow {
-		return fmt.Sprintf("%s's %s%s got revision %d", e.witness.Who(), e.witness.In, e.witness.On(), e.Revision)
-	}
 	in := history.Input{F: history.Write, Key: e.Key, Value: e.Value}
 	if e.Value == history.Absent {
 		in.F = history.Delete
 	}
-	return fmt.Sprintf("%s delivered a %s at revision %d", watchName(e.witness), in, e.Revision)
+
+	switch {
+	case e.batch != nil:
+		return fmt.Sprintf("%s has a %s, and %s showed that batch at revision %d",
+			name(e.batch), in, name(e.witness), e.Revision)
+	case e.witness.In.F == history.Follow:
+		return fmt.Sprintf("%s delivered a %s at revision %d", name(e.witness), in, e.Revision)
+	case e.witness.In.F == history.Range:
+		return fmt.Sprintf("%s showed a %s at revision %d", name(e.witness), in, e.Revision)
+	default:
+		return fmt.Sprintf("%s got revision %d", name(e.witness), e.Revision)
+	}
+}
+
+// name returns a noun phrase for op.
+func name(op *history.Op) string {
+	if op.In.F == history.Follow {
+		return watchName(op)
+	}
+	return fmt.Sprintf("%s's %s%s", op.Who(), op.In, op.On())
 }
 
 func watchName(op *history.Op) string {
@@ -176,46 +226,84 @@ func watchName(op *history.Op) string {
 
 // scan holds the state of one call of [Log.Scan].
 type scan struct {
+	Log
+
 	keys      map[string]bool // those of the history; a watch may also deliver changes of others
-	updates   map[update]*attempts
-	results   []history.Op         // the operations that show a revision, by completion
+	updates   map[Update]*attempts
+	results   []history.Op         // the operations that show a revision, and all watches and range reads, by completion
 	entries   map[uint64][]entry   // by revision; each has another key
 	revisions []uint64             // the keys of entries, ascending
 	positions map[uint64]*position // by watch
 	delivered bool                 // some watch has delivered a change of one of the keys
-	malformed *history.Op          // a watch whose result could not be read
+	malformed *history.Op          // an operation that could not be read
 	findings  []finding            // the earliest violation of each kind so far
+
+	batches []history.Op // those that may have taken effect
+	// timelines holds the entries of each key in ascending order. It adds the deletes of batches that may have found
+	// their key absent, and which a watch therefore need not deliver.
+	timelines map[string][]entry
+	// hiddenDeletes holds, by key, the earliest invocation of a delete that may be missing from the timeline.
+	hiddenDeletes map[string]int
+	floors        []entry // see [scan.lowestAfter]
 }
 
 func (s *scan) collect(op history.Op) {
-	if op.In.F != history.Follow { // its key is a prefix
-		s.keys[op.In.Key] = true
-	}
-	if op.Outcome != history.Failed && !op.Looked() {
-		u := update{op.In.Key, op.In.Value}
-		if s.updates[u] == nil {
-			s.updates[u] = &attempts{firstInvoke: op.Invoke}
-		}
-		s.updates[u].total++
-		s.updates[u].unused++
-	}
-	isMalformed := func(c history.Change) bool { return c.Revision == 0 }
+	mayHaveChanged := op.Outcome != history.Failed && !op.Looked()
 	switch {
-	case op.Outcome != history.OK:
-	case slices.ContainsFunc(changesOf(&op), isMalformed):
+	case op.In.F == history.Batch:
+		s.collectBatch(op)
+	case !op.In.F.SpansKeys():
+		s.keys[op.In.Key] = true
+		if mayHaveChanged {
+			s.addAttempt(Update{op.In.Key, op.In.Value}, op.Invoke)
+		}
+		foundNothing := op.Outcome == history.OK && s.DeleteRevisions
+		if mayHaveChanged && op.In.Value == history.Absent && op.Out.Revision == 0 && !foundNothing {
+			s.hideDelete(op.In.Key, op.Invoke)
+		}
+	}
+
+	switch {
+	case isMalformed(&op):
 		s.malformed = &op
-	case newestRevision(&op) > 0:
+	case op.Outcome != history.OK:
+	case op.In.F == history.Follow, op.In.F == history.Range, op.Out.Revision > 0:
 		s.results = append(s.results, op)
 	}
 }
 
+func (s *scan) addAttempt(u Update, invoke int) {
+	if s.updates[u] == nil {
+		s.updates[u] = &attempts{firstInvoke: invoke}
+	}
+	s.updates[u].firstInvoke = min(s.updates[u].firstInvoke, invoke)
+	s.updates[u].total++
+	s.updates[u].unused++
+}
+
+// isMalformed reports whether the argument or the result of op lacks the form of its function.
+func isMalformed(op *history.Op) bool {
+	switch {
+	case op.In.F == history.Batch:
+		return len(ParseBatch(op.In.Value)) == 0
+	case op.Outcome != history.OK:
+		return false
+	case op.In.F == history.Range:
+		_, isQuery := ParseQuery(op.In.Value)
+		if !isQuery || !op.Out.Value.IsList() && op.Out.Value != Compacted {
+			return true
+		}
+	}
+	return slices.ContainsFunc(changesOf(op), func(c history.Change) bool { return c.Revision == 0 })
+}
+
 // changesOf returns the changes that a successful operation reveals. A read reveals none, because in some stores its
-// revision is not that of its key.
+// revision is not that of its key. [scan.placeBatches] takes care of batches.
 func changesOf(op *history.Op) []history.Change {
 	switch {
-	case op.In.F == history.Follow:
+	case op.In.F == history.Follow, op.In.F == history.Range:
 		return slices.Collect(op.Out.Value.Changes())
-	case op.Changed() && op.Out.Revision > 0:
+	case op.In.F != history.Batch && op.Changed() && op.Out.Revision > 0:
 		return []history.Change{{Revision: op.Out.Revision, Key: op.In.Key, Value: op.In.Value}}
 	}
 	return nil
@@ -223,7 +311,7 @@ func changesOf(op *history.Op) []history.Change {
 
 // newestRevision returns the highest revision that op shows the store to have reached, or 0.
 func newestRevision(op *history.Op) (newest uint64) {
-	if op.In.F != history.Follow {
+	if op.In.F != history.Follow && op.In.F != history.Range {
 		return op.Out.Revision
 	}
 	for c := range op.Out.Value.Changes() {
@@ -253,7 +341,7 @@ func (s *scan) checkRising() {
 	var peaks []entry // each result that raised the highest revision
 	for i := range s.results {
 		op := &s.results[i]
-		seen := entry{history.Change{Revision: newestRevision(op)}, op}
+		seen := entry{Change: history.Change{Revision: newestRevision(op)}, witness: op}
 		n, _ := slices.BinarySearchFunc(peaks, op.Invoke, func(e entry, at int) int { return cmp.Compare(e.witness.Complete, at) })
 		if op.Changed() && n > 0 && seen.Revision <= peaks[n-1].Revision {
 			peak := peaks[n-1]
@@ -267,38 +355,45 @@ func (s *scan) checkRising() {
 	}
 }
 
-// addEntries records the changes that op reveals. Each must agree with the known entries, and have a request of its own.
+// addEntries records the changes that op reveals.
 func (s *scan) addEntries(op *history.Op) {
 	for _, c := range changesOf(op) {
-		if !s.keys[c.Key] {
-			continue
+		if s.keys[c.Key] {
+			s.addEntry(entry{Change: c, witness: op})
 		}
+	}
+}
 
-		e, requests := entry{c, op}, s.updates[update{c.Key, c.Value}]
-		requestedAt := op.Invoke
-		if op.In.F == history.Follow && requests != nil {
-			requestedAt = requests.firstInvoke
+// addEntry records a change. It must agree with the known entries, and have a request of its own.
+func (s *scan) addEntry(e entry) {
+	op, requests := e.witness, s.updates[Update{e.Key, e.Value}]
+	requestedAt := op.Invoke
+	if op.In.F.Looks() && requests != nil {
+		requestedAt = requests.firstInvoke
+	}
+
+	// A change cannot join a revision that was complete before its request began.
+	known := s.entries[e.Revision]
+	isKnown := slices.ContainsFunc(known, func(k entry) bool { return k.Change == e.Change })
+	rival := slices.IndexFunc(known, func(k entry) bool {
+		return k.Change != e.Change && (k.Key == e.Key || k.witness.Complete < requestedAt)
+	})
+
+	switch {
+	case rival >= 0:
+		s.report(revisionShared, op, known[rival].witness, "%s, but %s", e, known[rival])
+	case isKnown:
+	case requests == nil || requests.firstInvoke > op.Complete:
+		kind := watchInvented
+		if op.In.F == history.Range {
+			kind = RangeWrong
 		}
-
-		// A change cannot join a revision that was complete before its request began.
-		known := s.entries[c.Revision]
-		isKnown := slices.ContainsFunc(known, func(k entry) bool { return k.Change == c })
-		rival := slices.IndexFunc(known, func(k entry) bool {
-			return k.Change != c && (k.Key == c.Key || k.witness.Complete < requestedAt)
-		})
-
-		switch {
-		case rival >= 0:
-			s.report(revisionShared, op, known[rival].witness, "%s, but %s", e, known[rival])
-		case isKnown:
-		case requests == nil || requests.firstInvoke > op.Complete:
-			s.report(watchInvented, op, op, "%s, but no request can have made that change", e)
-		case requests.unused == 0:
-			s.report(changeRepeated, op, requests.latest.witness, "%s, but %s, and no other request can have made that change",
-				e, requests.latest)
-		default:
-			requests.unused--
-			requests.latest, s.entries[c.Revision] = e, append(known, e)
-		}
+		s.report(kind, op, op, "%s, but no request can have made that change", e)
+	case requests.unused == 0:
+		s.report(changeRepeated, op, requests.latest.witness, "%s, but %s, and no other request can have made that change",
+			e, requests.latest)
+	default:
+		requests.unused--
+		requests.latest, s.entries[e.Revision] = e, append(known, e)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // Registers is the linearizability of registers that clients also delete. It uses the key-value model, but is a type of
 // its own because that model also serves texts, to which the weaker promises about registers do not apply.
 type Registers struct {
-	// Watched admits lasting watches, and ignores them. They span keys, so [Log] must check them.
+	// Watched admits lasting watches, batches and range reads, and ignores them. They span keys, so [Log] must check them.
 	Watched bool
 }
 
@@ -29,7 +29,7 @@ func (r Registers) Model() string {
 }
 
 func (r Registers) Admit(in history.Input) error {
-	if r.Watched && in.F == history.Follow {
+	if r.Watched && in.F.SpansKeys() {
 		return nil
 	}
 	return specs.KV.Admit(in)
@@ -41,7 +41,7 @@ func (r Registers) Check(ctx context.Context, h history.History, lim checker.Lim
 
 func (r Registers) CheckKey(ctx context.Context, key string, h history.History, lim checker.Limits) checker.Verdict {
 	if r.Watched {
-		h.Ops = slices.DeleteFunc(slices.Clone(h.Ops), func(op history.Op) bool { return op.In.F == history.Follow })
+		h.Ops = slices.DeleteFunc(slices.Clone(h.Ops), func(op history.Op) bool { return op.In.F.SpansKeys() })
 	}
 	return specs.KV.Property.CheckKey(ctx, key, h, lim)
 }

@@ -28,7 +28,7 @@ func (s *scan) checkWatch(op *history.Op) {
 	}
 
 	for c := range op.Out.Value.Changes() {
-		e := entry{c, op}
+		e := entry{Change: c, witness: op}
 		_, isRepeated := at.events[c.Key]
 		switch {
 		case c.Revision > at.revision:
@@ -53,16 +53,23 @@ func (s *scan) checkWatch(op *history.Op) {
 
 // checkGap verifies that no watched key changed between two revisions that op delivered one after the other.
 func (s *scan) checkGap(op *history.Op, last, next uint64) {
-	i, _ := slices.BinarySearch(s.revisions, last+1)
-	for ; i < len(s.revisions) && s.revisions[i] < next; i++ {
-		for _, skipped := range s.entries[s.revisions[i]] {
-			if strings.HasPrefix(skipped.Key, op.In.Key) {
-				s.report(watchSkipped, op, skipped.witness, "%s delivered revision %d as the next after revision %d, but %s",
-					watchName(op), next, last, skipped)
-				return
+	if skipped, found := s.findEntry(op.In.Key, last, next-1); found {
+		s.report(watchSkipped, op, skipped.witness, "%s delivered revision %d as the next after revision %d, but %s",
+			watchName(op), next, last, skipped)
+	}
+}
+
+// findEntry returns the first entry of a key with the given prefix whose revision is above after, and at most until.
+func (s *scan) findEntry(prefix string, after, until uint64) (_ entry, found bool) {
+	i, _ := slices.BinarySearch(s.revisions, after+1)
+	for ; i < len(s.revisions) && s.revisions[i] <= until; i++ {
+		for _, e := range s.entries[s.revisions[i]] {
+			if strings.HasPrefix(e.Key, prefix) {
+				return e, true
 			}
 		}
 	}
+	return entry{}, false
 }
 
 // checkRevisionIsComplete verifies that op delivered an event for each watched key that changed at its position.

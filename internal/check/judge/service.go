@@ -121,11 +121,11 @@ func (s *service) requestsSince(start time.Duration) (sum tally) {
 	return sum
 }
 
-// mayBeRefusal reports whether op failed in a way that is normal for a healthy store, as when a lock is taken
-// or a queue is empty. Such a failure shows neither service nor a lack of it.
+// mayBeRefusal reports whether op failed in a way that is normal for a healthy store, as when a lock is taken,
+// a queue is empty or a revision lies in the future. Such a failure shows neither service nor a lack of it.
 func mayBeRefusal(op *history.Op) bool {
 	switch op.In.F {
-	case history.CAS, history.Acquire, history.Release, history.Dequeue, history.Pop, history.Transfer:
+	case history.CAS, history.Acquire, history.Release, history.Dequeue, history.Pop, history.Transfer, history.Range:
 		return op.Outcome == history.Failed
 	default:
 		return false

@@ -33,7 +33,7 @@ func Found(op *history.Op) (all []history.Value) {
 				all = appendParts(all, m.Value)
 			}
 		}
-	case op.In.F == history.Follow: // its values belong to other keys
+	case op.In.F.SpansKeys(): // its values belong to other keys
 	case op.In.F == history.Watch:
 		for v := range op.Out.Value.Versions() {
 			all = append(all, v.Value)

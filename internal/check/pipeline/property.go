@@ -185,7 +185,7 @@ func admit(m specs.Spec, op *history.Op) error {
 func suggestModels(h *judge.History) string {
 	fit, hasWatches := specs.All(), false
 	for _, ops := range h.ByKey() {
-		hasWatches = hasWatches || slices.ContainsFunc(ops, func(op history.Op) bool { return op.In.F == history.Follow })
+		hasWatches = hasWatches || slices.ContainsFunc(ops, func(op history.Op) bool { return op.In.F.SpansKeys() })
 		fit = slices.DeleteFunc(fit, func(m specs.Spec) bool { return !m.Knows(history.History{Ops: ops}) })
 	}
 	if len(fit) == 0 && hasWatches {

@@ -26,7 +26,7 @@ func (p plan) planWatched() (plan, error) {
 	p.spec, p.Property = specs.KV, changes.Registers{Watched: true}
 	p.Read.Operations = true
 	p.Read.Admit = func(op *history.Op) error {
-		if op.In.F == history.Follow {
+		if op.In.F.SpansKeys() {
 			return nil
 		}
 		return admit(specs.KV, op)
@@ -38,7 +38,7 @@ func (p plan) planWatched() (plan, error) {
 // revisions need not rise in real time, and its deletes need not have any.
 func withWatches(ctx context.Context, h *judge.History, registers checker.Verdict, lim checker.Limits) checker.Verdict {
 	if registers.Status == checker.Invalid {
-		return registers
+		return changes.ExcuseBatchKeys(registers, h.ByKey())
 	}
 
 	watches := h.Check(ctx, checker.Scanned{Scanner: changes.Log{Watched: true, ReadRevisions: true}}, lim)

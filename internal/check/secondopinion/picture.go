@@ -63,7 +63,8 @@ func Prefix(ops []history.Op, core *checker.Core) []history.Op {
 	return prefix
 }
 
-// withoutWatches returns a copy of ops without the lasting watches, which span keys and have a check of their own.
+// withoutWatches returns a copy of ops without lasting watches and the other operations that span keys, which have a
+// check of their own.
 func withoutWatches(ops []history.Op) []history.Op {
-	return slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool { return op.In.F == history.Follow })
+	return slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool { return op.In.F.SpansKeys() })
 }

@@ -39,6 +39,11 @@ var wordsByKind = map[checker.Kind]words{
 	"watch-wrong-key": {"revisions", "a watch delivered a change under the wrong key"},
 	"read-misdated":   {"revisions", "a read returned the wrong revision"},
 	"delete-missed":   {"revisions", "a delete did not find a key that was there"},
+	"progress-early":  {"revisions", "a watch announced progress too early"},
+	"watch-split":     {"revisions", "a watch delivered only part of a revision"},
+	"range-wrong":     {"revisions", "a range read does not match its revision"},
+	"range-future":    {"revisions", "a range read was served at a future revision"},
+	"not-compacted":   {"revisions", "the store discarded a revision that nobody had compacted"},
 
 	// Convergence.
 	"unexplained-sum":     {"eventual counter", "a read returned a sum that no adds explain"},

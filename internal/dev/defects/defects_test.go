@@ -1,6 +1,8 @@
 package defects
 
 import (
+	"context"
+	"errors"
 	"reflect"
 	"slices"
 	"strings"
@@ -12,8 +14,11 @@ import (
 	"senkei/checker"
 	"senkei/checker/isolation"
 	"senkei/harness"
+	"senkei/harness/cluster"
 	"senkei/harness/systems/declared"
 	"senkei/history"
+	"senkei/internal/check/changes"
+	"senkei/nemesis"
 	"senkei/workloads"
 )
 
@@ -38,7 +43,11 @@ var promises = []promise{
 	{"keeps-nothing", harness.Test{Promised: "linearizable", Crash: harness.KeepsNothing}},
 	{"crash-stop", harness.Test{Promised: "linearizable", Crash: harness.CrashStop}},
 	{"store-wide", harness.Test{Promised: "linearizable", StoreWideRevisions: true}},
+	{"atomic", harness.Test{Promised: "linearizable", AtomicWatches: true, With: extras}},
+	{"on-request", harness.Test{Promised: "linearizable", CompactsOnRequest: true, With: extras}},
 }
+
+var extras = workloads.LastingWatch().Extras
 
 // levels holds the further columns of the workloads with transactions.
 var levels = []isolation.Level{
@@ -67,63 +76,83 @@ type row struct {
 
 // The marks stand in groups, as the columns do:
 //
-//	linearizable, none, stale | sequential, causal, eventual | keeps-acknowledged, keeps-nothing, crash-stop | store-wide
+//	linearizable, none, stale | sequential, causal, eventual | keeps-acknowledged, keeps-nothing, crash-stop |
+//	store-wide, atomic, on-request
 //	pl-2, read committed, read atomic, causal | plain, session and strong snapshot isolation | the same of serializability
 //
 // Each run kills one node, which excuses nothing. Under crash-stop, it stays down.
 var table = []row{
-	{None, every, "... ... ... .", ".... ... ..."},
+	{None, every, "... ... ... ...", ".... ... ..."},
 
 	// No promise lets a store lose acknowledged writes, invent values or stop for good.
-	{KeepsNothing, every, "xxx xxx xxx x", "xxxx xxx xxx"},
-	{Wiped, every, "xxx xxx xxx x", "xxxx xxx xxx"},
-	{LosesOne, every, "xxx xxx xxx x", "xxxx xxx xxx"},
-	{StopsServing, every, "xxx xxx xxx x", "xxxx xxx xxx"},
-	{Garbles, "lock unique-ids", "... ... ... .", ""}, // a lock returns no value, and any ID will do
-	{Garbles, every, "xxx xxx xxx x", "xxxx xxx xxx"},
-	{MixesKeys, neverReading, "... ... ... .", ""},
-	{MixesKeys, every, "xxx xxx xxx x", "xxxx xxx xxx"},
+	{KeepsNothing, every, "xxx xxx xxx xxx", "xxxx xxx xxx"},
+	{Wiped, every, "xxx xxx xxx xxx", "xxxx xxx xxx"},
+	{LosesOne, every, "xxx xxx xxx xxx", "xxxx xxx xxx"},
+	{StopsServing, every, "xxx xxx xxx xxx", "xxxx xxx xxx"},
+	{Garbles, "lock unique-ids", "... ... ... ...", ""}, // a lock returns no value, and any ID will do
+	{Garbles, every, "xxx xxx xxx xxx", "xxxx xxx xxx"},
+	{MixesKeys, neverReading, "... ... ... ...", ""},
+	{MixesKeys, every, "xxx xxx xxx xxx", "xxxx xxx xxx"},
 
 	// A client misses its own writes.
-	{ReadsStale, neverReading, "... ... ... .", ""},
-	{ReadsStale, every, "xx. xx. xxx x", "..xx .xx .xx"},
+	{ReadsStale, neverReading, "... ... ... ...", ""},
+	{ReadsStale, every, "xx. xx. xxx xxx", "..xx .xx .xx"},
 
 	// A client misses only the writes of others, unless it changes nodes.
-	{Lags, neverReading, "... ... ... .", ""},
-	{Lags, "session", "xx. xx. xxx x", ""},
-	{Lags, every, "xx. ... xxx x", ".... ..x ..x"},
+	{Lags, neverReading, "... ... ... ...", ""},
+	{Lags, "session", "xx. xx. xxx xxx", ""},
+	{Lags, every, "xx. ... xxx xxx", ".... ..x ..x"},
 
 	// Some changes are idempotent. A second revision is not, but the replicas agree on it.
-	{AppliesTwice, "register session delete set lock fenced-lock lease unique-ids " + txnRegisters, "... ... ... .", ".... ... ..."},
-	{AppliesTwice, versioned, "xxx xx. xxx x", ""},
-	{AppliesTwice, every, "xxx xxx xxx x", "xxxx xxx xxx"},
+	{AppliesTwice, "register session delete set lock fenced-lock lease unique-ids " + txnRegisters, "... ... ... ...", ".... ... ..."},
+	{AppliesTwice, versioned, "xxx xx. xxx xxx", ""},
+	{AppliesTwice, every, "xxx xxx xxx xxx", "xxxx xxx xxx"},
 
 	// A delete is a write like any other.
-	{Resurrects, "delete lasting-watch", "xxx xxx xxx x", ""},
-	{Resurrects, every, "... ... ... .", ".... ... ..."},
+	{Resurrects, "delete lasting-watch", "xxx xxx xxx xxx", ""},
+	{Resurrects, every, "... ... ... ...", ".... ... ..."},
 
 	// A lasting watch needs one sequence of revisions, whatever the store promises.
-	{CountsPerKey, "lasting-watch", "xxx xxx xxx x", ""},
-	{CountsPerKey, registers, "... ... ... x", ""},
-	{CountsPerKey, every, "... ... ... .", ".... ... ..."},
-	{HidesDeletes, "lasting-watch", "xxx xxx xxx x", ""},
-	{HidesDeletes, every, "... ... ... .", ".... ... ..."},
-	{Rewinds, "lasting-watch", "xxx xxx xxx x", ""},
-	{Rewinds, every, "... ... ... .", ".... ... ..."},
+	{CountsPerKey, "lasting-watch", "xxx xxx xxx xxx", ""},
+	{CountsPerKey, registers, "... ... ... x..", ""},
+	{CountsPerKey, every, "... ... ... ...", ".... ... ..."},
+	{HidesDeletes, "lasting-watch", "xxx xxx xxx xxx", ""},
+	{HidesDeletes, every, "... ... ... ...", ".... ... ..."},
+	{Rewinds, "lasting-watch", "xxx xxx xxx xxx", ""},
+	{Rewinds, every, "... ... ... ...", ".... ... ..."},
+
+	// A store that has progress notifications, batches or range reads owes their meaning, whatever else it promises.
+	{AnnouncesEarly, "lasting-watch", "xxx xxx xxx xxx", ""},
+	{AnnouncesEarly, every, "... ... ... ...", ".... ... ..."},
+	{TearsBatches, "lasting-watch", "xxx xxx xxx xxx", ""},
+	{TearsBatches, every, "... ... ... ...", ".... ... ..."},
+	{ReadsNewest, "lasting-watch", "xxx xxx xxx xxx", ""},
+	{ReadsNewest, every, "... ... ... ...", ".... ... ..."},
+	{ServesFuture, "lasting-watch", "xxx xxx xxx xxx", ""},
+	{ServesFuture, every, "... ... ... ...", ".... ... ..."},
+
+	// These two are harmless unless the store has promised otherwise.
+	{SplitsRevisions, "lasting-watch", "... ... ... .x.", ""},
+	{SplitsRevisions, every, "... ... ... ...", ".... ... ..."},
+	{CompactsItself, "lasting-watch", "... ... ... ..x", ""},
+	{CompactsItself, every, "... ... ... ...", ".... ... ..."},
 
 	// Causal consistency needs no communication. Plain writes can be put in order afterwards, so a session's reads are
 	// merely stale. Every isolation level needs one order of the appends to a list.
-	{SplitsForGood, "session", "xx. xxx xxx x", ""},
-	{SplitsForGood, txnRegisters, "xxx x.x xxx x", ".... xxx xxx"},
-	{SplitsForGood, every, "xxx x.x xxx x", "xxxx xxx xxx"},
-	{SplitsMerges, "session", "xx. xx. xxx x", ""},
-	{SplitsMerges, "log", "xxx x.x xxx x", ""}, // an offset is given twice
-	{SplitsMerges, txnRegisters, "xxx x.. xxx x", ".... xxx xxx"},
-	{SplitsMerges, every, "xxx x.. xxx x", "xxxx xxx xxx"},
+	{SplitsForGood, "session", "xx. xxx xxx xxx", ""},
+	{SplitsForGood, txnRegisters, "xxx x.x xxx xxx", ".... xxx xxx"},
+	{SplitsForGood, every, "xxx x.x xxx xxx", "xxxx xxx xxx"},
+	{SplitsMerges, "session", "xx. xx. xxx xxx", ""},
+	{SplitsMerges, "log", "xxx x.x xxx xxx", ""}, // an offset is given twice
+	{SplitsMerges, txnRegisters, "xxx x.. xxx xxx", ".... xxx xxx"},
+	{SplitsMerges, every, "xxx x.. xxx xxx", "xxxx xxx xxx"},
 }
 
 // narrowDefects change nothing in most workloads. Those runs would only repeat the row of None.
-var narrowDefects = []Defect{Resurrects, CountsPerKey, HidesDeletes, Rewinds}
+var narrowDefects = append([]Defect{Resurrects, CountsPerKey, HidesDeletes, Rewinds}, extraDefects...)
+
+// extraDefects show only in batches and range reads, or together with them.
+var extraDefects = []Defect{AnnouncesEarly, TearsBatches, ReadsNewest, ServesFuture, SplitsRevisions, CompactsItself}
 
 // cell is one entry of the table.
 type cell struct {
@@ -163,8 +192,8 @@ func sample[T any](columns []T, n int) []T {
 
 func TestEveryPromiseHasAColumn(t *testing.T) {
 	require.Equal(t, isolation.Levels, levels)
-	names := []string{"fresh", "keeps-all", "per-key"} // the defaults
-	names = append(names, "majority")                  // no promise about data
+	names := []string{"fresh", "keeps-all", "per-key", "ordered", "any-time"} // the defaults
+	names = append(names, "majority")                                         // no promise about data
 	for _, p := range promises {
 		names = append(names, p.name)
 	}
@@ -208,6 +237,12 @@ func TestDefects(t *testing.T) {
 				if d == Lags && c.test.Crash == harness.CrashStop {
 					c.test.Rate = 100 // two survivors catch up more often than three nodes
 				}
+				if slices.Contains(extraDefects, d) {
+					c.test.With, c.test.Rate = extras, 100
+				}
+				if d == ServesFuture {
+					c.test.Rate = 400 // without store-wide revisions, a key in the range must change in time
+				}
 				planned++
 				t.Run(string(d)+"/"+w.Name+"/"+c.name, func(t *testing.T) {
 					played++ // unless -run leaves it out
@@ -246,5 +281,42 @@ func TestWeakPromisesDemandNothingOfACrashedNode(t *testing.T) {
 				requireFits(t, d, d != None, newCluster(NewStore(d)).run(t, test, w, kill(time.Second, "n2")).Checks)
 			}
 		}
+	}
+}
+
+func TestBatchesAndRangeReadsKeepEveryPromise(t *testing.T) {
+	for _, p := range promises {
+		p.test.With, p.test.Rate = extras, 100
+		got := newCluster(NewStore(None)).run(t, p.test, workloads.LastingWatch(), kill(time.Second, "n2")).Checks
+		requireFits(t, None, false, got)
+	}
+}
+
+// Maintain refuses the request, as a store may that carries it out all the same.
+func (c *virtualCluster) Maintain(context.Context, ...cluster.MaintenanceRequest) error {
+	return errors.New("the proposal timed out")
+}
+
+func TestAFailedRequestMayHaveCompacted(t *testing.T) {
+	compact := nemesis.Kinds().With(nemesis.Definition{Name: "compact", Momentary: true, Maintenance: true})
+	schedule, err := nemesis.ReadSchedule(strings.NewReader("- {at: 1s, fault: compact, targets: [n1]}"), compact)
+	require.NoError(t, err)
+
+	// Until the request, the store serves all revisions. After it, either those from then on, or only the newest.
+	for _, keepsCompacting := range []bool{false, true} {
+		store, oldest := NewStore(None), uint64(0)
+		c := newCluster(store)
+		c.serve = func(r Request) (history.Output, error) {
+			if r.At > time.Second && (oldest == 0 || keepsCompacting) {
+				oldest = store.newestKnown(r)
+			}
+			if q, _ := changes.ParseQuery(r.Value); r.F == history.Range && q.Revision > 0 && q.Revision < oldest {
+				return history.Output{Value: changes.Compacted}, nil
+			}
+			return store.Do(r)
+		}
+		test := harness.Test{Promised: "linearizable", StoreWideRevisions: true, CompactsOnRequest: true, With: extras, Rate: 300}
+		got := c.run(t, test, workloads.LastingWatch(), schedule).Checks
+		require.Equal(t, keepsCompacting, got.Status == checker.Invalid, got.Reason)
 	}
 }

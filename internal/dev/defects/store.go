@@ -40,6 +40,13 @@ const (
 	CountsPerKey Defect = "counts-per-key" // each key has its own sequence of revisions
 	HidesDeletes Defect = "hides-deletes"  // lasting watches deliver only writes
 	Rewinds      Defect = "rewinds"        // lasting watches deliver old changes again after some time
+
+	AnnouncesEarly  Defect = "announces-early"  // a progress notification overtakes the changes that it covers
+	TearsBatches    Defect = "tears-batches"    // each key of a batch gets a revision of its own
+	SplitsRevisions Defect = "splits-revisions" // lasting watches stop in the middle of a revision
+	ReadsNewest     Defect = "reads-newest"     // range reads ignore their revision
+	ServesFuture    Defect = "serves-future"    // range reads take a future revision for the newest
+	CompactsItself  Defect = "compacts-itself"  // range reads find every earlier revision compacted
 )
 
 // Times since the store's first request.
@@ -71,7 +78,8 @@ type Store struct {
 	revision uint64                           // the latest that was given to a request
 	struck   bool                             // a defect that strikes once has done so
 
-	hasDeleted bool
+	hasDeleted        bool
+	announcesProgress bool // set by the first range read, so that the plain workload gets plain watches
 }
 
 // NewStore returns an empty store.
@@ -100,6 +108,14 @@ func (s *Store) Do(r Request) (history.Output, error) {
 	if !r.ReadOnly() {
 		s.caughtUp[r.Node] = r.At
 	}
+	switch r.F {
+	case history.Batch:
+		return s.batch(r), nil
+	case history.Range:
+		s.announcesProgress = true
+		return s.readRange(r)
+	}
+
 	objects := map[string]*object{}
 	if r.F != history.Txn {
 		out, err := s.step(r, r.ReadOnly(), objects)
@@ -165,7 +181,7 @@ func (s *Store) follow(r Request) history.Output {
 	slices.SortFunc(all, func(a, b history.Change) int {
 		return cmp.Or(cmp.Compare(a.Revision, b.Revision), cmp.Compare(a.Key, b.Key))
 	})
-	return history.Output{Value: history.Changes(all...)}
+	return history.Output{Value: s.deliver(r, all)}
 }
 
 // replay returns the state of r's key as r's node knows it.

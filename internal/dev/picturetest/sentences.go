@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"senkei/history"
+	"senkei/internal/check/changes"
 )
 
 // This file checks the sentences of an explanation against the history.
@@ -24,7 +25,7 @@ type mention struct {
 const valuePattern = `(nothing|-?\d+\b|"[^"…]*"|\[[^\[\]…]*\])`
 
 var mentionPattern = regexp.MustCompile(`(?i)((?:client|process|final reader) \w+)'s (?:final |last )?` +
-	`(compare-and-set|request for a name|[a-z]+)` +
+	`(compare-and-set|request for a name|range read|[a-z]+)` +
 	`((?: (?:of|to|from|in|after revision|offset|with token|naming) (?:key )?(?:nothing|[a-z]*-?\d+\b|"[^"]*"))*)` +
 	`(?: on (n\d+))?(?: at ([\d.]+ s))?(?:, [\d.]+ \S+ later,|, later,)?` +
 	`(?: (?:was|had been) (acknowledged|never acknowledged)| (failed|showed it)|` +
@@ -73,6 +74,10 @@ func (m mention) fits(op history.Op) bool {
 	}
 
 	arguments := words(op.In.Key + " " + op.In.Value.String() + " " + op.In.Expect.String() + " " + op.Out.Value.String())
+	if op.In.F == history.Range {
+		q, _ := changes.ParseQuery(op.In.Value)
+		arguments = append(arguments, words(q.Prefix)...)
+	}
 	for _, word := range words(m.arguments) {
 		if strings.ContainsAny(word, "0123456789") && !slices.Contains(arguments, word) {
 			return false

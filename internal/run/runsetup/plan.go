@@ -81,6 +81,7 @@ func (o *Options) plan(ctx context.Context, sys systems.System, on machine) (*Pl
 			t.Without = append(slices.Clip(t.Without), f)
 		}
 	}
+	t.With = sys.SupportedExtras(w)
 	if err := resolveIsolation(&t, sys, w); err != nil {
 		return nil, err
 	}
@@ -142,6 +143,8 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 		t.MajorityServes = t.MajorityServes || d.MajorityServes()
 		t.StoreWideRevisions = t.StoreWideRevisions || d.Promise.Revisions.String() == "store-wide"
 		t.DeleteRevisions = d.DeletesReturnRevisions()
+		t.AtomicWatches = t.AtomicWatches || d.Promise.Watches.String() == "atomic"
+		t.CompactsOnRequest = t.CompactsOnRequest || d.Promise.Compaction.String() == "on-request"
 	}
 	if len(sys.Roles().Nodes()) > 0 || !o.namesNodes() {
 		t.Nodes = sys.Nodes(o.NodeCount)

@@ -179,6 +179,17 @@ func (s System) MissingOptionalFuncs(w workloads.Workload) []history.Func {
 	return all
 }
 
+// SupportedExtras returns those of w.Extras that the system supports.
+func (s System) SupportedExtras(w workloads.Workload) (extras []history.Func) {
+	can := s.Unconfigured("").Functions(w.Object)
+	for _, f := range w.Extras {
+		if slices.Contains(can, f) {
+			extras = append(extras, f)
+		}
+	}
+	return extras
+}
+
 // CheckSupports returns a usage error if the workload requires a kind of operation that the system does not
 // support.
 func (s System) CheckSupports(w workloads.Workload) error {

@@ -1,0 +1,125 @@
+package changes
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+	"senkei/golden"
+	"senkei/history"
+)
+
+func batch(updates history.Value, revision uint64) history.Op {
+	in := history.Input{F: history.Batch, Key: "k", Value: updates}
+	return history.Op{In: in, Out: history.Output{Revision: revision}, Outcome: history.OK}
+}
+
+func rangeAt(prefix string, revision uint64, found history.Value) history.Op {
+	in := history.Input{F: history.Range, Key: "k", Value: Query{prefix, revision}.Value()}
+	return history.Op{In: in, Out: history.Output{Value: found}, Outcome: history.OK}
+}
+
+func withRevision(revision uint64, op history.Op) history.Op {
+	op.Out.Revision = revision
+	return op
+}
+
+// fullLog demands everything. It knows of one compaction, between the second and the third change of [inTurn].
+var fullLog = Log{
+	Rising: true, ReadRevisions: true, DeleteRevisions: true, Atomic: true, KnowsCompactions: true,
+	Compactions: []history.Period{{From: 1100 * time.Millisecond, To: 1200 * time.Millisecond}},
+}
+
+var (
+	bothKeys     = batch(`[["ka",3],["kb",3]]`, 7)
+	movesKey     = batch(`[["ka",null],["kb",4]]`, 8)
+	unknownBatch = ending(history.Unknown, batch(`[["ka",3],["kb",3]]`, 0))
+)
+
+func TestLegalBatchesRangesAndNotificationsAreValid(t *testing.T) {
+	for name, h := range map[string]history.History{
+		"progress follows the changes":  inTurn(follow(1, `[[2,"k1",1],[3],[4,"k1",null],[4],[5]]`), follow(4, `[[6,"k2",2],[6]]`)),
+		"progress lags":                 inTurn(follow(4, `[[6,"k2",2],[2]]`), follow(99, `[[6]]`)),
+		"progress passes other keys":    inTurn(put("x", "3", 7), follow(6, `[[7]]`)),
+		"a batch arrives whole":         inTurn(bothKeys, movesKey, follow(6, `[[7,"kb",3],[7,"ka",3],[8,"ka",null],[8,"kb",4]]`)),
+		"a batch deletes an absent key": inTurn(movesKey, follow(6, `[[8,"kb",4]]`), rangeAt("k", 8, `[[6,"k2",2],[8,"kb",4]]`)),
+		"an unknown batch is missing":   inTurn(unknownBatch, put("k3", "5", 9), follow(6, `[[9,"k3",5]]`), rangeAt("ka", 9, `[]`)),
+		"an unknown batch deleted first": inTurn(bothKeys, ending(history.Unknown, movesKey),
+			batch(`[["ka",null],["kc",5]]`, 9), follow(8, `[[9,"kc",5]]`)),
+
+		"ranges show the past":         inTurn(rangeAt("k", 3, `[[2,"k1",1]]`), rangeAt("k", 5, `[]`), rangeAt("k2", 6, `[[6,"k2",2]]`)),
+		"the newest range is stale":    inTurn(withRevision(3, rangeAt("k", 0, `[[2,"k1",1]]`))),
+		"a range names no revision":    inTurn(bothKeys, movesKey, rangeAt("k", 0, `[[6,"k2",2],[8,"kb",4]]`), rangeAt("k", 0, `[]`)),
+		"an unknown delete took a key": inTurn(ending(history.Unknown, put("k2", "", 0)), rangeAt("k", 7, `[]`)),
+
+		"a compaction explains it":        inTurn(rangeAt("k", 3, Compacted), withRevision(4, follow(1, `[]`))),
+		"it was compacted before the run": inTurn(rangeAt("k", 1, Compacted)),
+	} {
+		v := fullLog.Scan(h.ByKey(), nil)
+		require.Equal(t, checker.Valid, v.Status, "%s: %s", name, v.Reason)
+	}
+}
+
+func TestViolationsOfBatchesRangesAndNotificationsAreNamed(t *testing.T) {
+	for i, c := range []struct {
+		want checker.Kind
+		h    history.History
+	}{
+		{ProgressEarly, inTurn(follow(2, `[[6]]`))},
+		{ProgressEarly, inTurn(follow(6, `[[7],[7,"kx",1]]`))},
+		{ProgressEarly, inTurn(bothKeys, follow(6, `[[7,"ka",3],[7]]`))},
+		{watchSkipped, inTurn(follow(2, `[[4],[6,"k2",2]]`))},
+
+		{watchSplit, inTurn(bothKeys, follow(6, `[[7,"ka",3]]`), follow(7, `[[7,"kb",3]]`))},
+		{watchSplit, inTurn(unknownBatch, follow(6, `[[7,"ka",3]]`))},
+		{watchSplit, inTurn(bothKeys, movesKey, follow(7, `[[8,"kb",4]]`))},
+		{watchSkipped, inTurn(bothKeys, put("k3", "5", 9), follow(6, `[[9,"k3",5]]`))},
+		{changeRepeated, inTurn(unknownBatch, rangeAt("k", 0, `[[6,"k2",2],[7,"ka",3],[8,"kb",3]]`))},
+		{watchInvented, inTurn(ending(history.Failed, bothKeys), follow(6, `[[7,"ka",3]]`))},
+		{revisionFell, inTurn(batch(`[["ka",3]]`, 5))},
+
+		{RangeWrong, inTurn(rangeAt("k", 3, `[[2,"k1",1],[6,"k2",2]]`))},
+		{RangeWrong, inTurn(rangeAt("k1", 4, `[[2,"k1",1]]`))},
+		{RangeWrong, inTurn(put("k2", "", 0), put("k2", "", 7), rangeAt("k1", 3, `[]`))},
+		{RangeWrong, inTurn(rangeAt("k2", 6, `[[5,"k2",9]]`))},
+		{RangeWrong, inTurn(unknownBatch, rangeAt("k", 0, `[[6,"k2",2],[7,"ka",3]]`))},
+		{RangeWrong, inTurn(bothKeys, movesKey, rangeAt("k", 0, `[[6,"k2",2],[7,"ka",3],[8,"kb",4]]`))},
+		{rangeFuture, inTurn(rangeAt("k2", 7, `[[6,"k2",2]]`), put("k3", "3", 7))},
+
+		{notCompacted, inTurn(rangeAt("k", 6, Compacted))},
+		{notCompacted, inTurn(withRevision(7, follow(1, `[]`)))},
+	} {
+		log := fullLog
+		log.DeleteRevisions = false
+		v := log.Scan(c.h.ByKey(), nil)
+		require.Equal(t, checker.Invalid, v.Status, "case %d", i)
+		require.Equal(t, c.want, v.Kind, "case %d: %s", i, v.Reason)
+		golden.Says(t, v.Reason)
+	}
+}
+
+func TestOnlyPromisesForbidSplitsAndCompactions(t *testing.T) {
+	h := inTurn(bothKeys, follow(6, `[[7,"ka",3]]`), follow(7, `[[7,"kb",3]]`), rangeAt("k", 6, Compacted))
+	require.Equal(t, checker.Valid, strictLog.Scan(h.ByKey(), nil).Status)
+}
+
+func TestALaterCompactionExplainsNothing(t *testing.T) {
+	h := inTurn(rangeAt("k", 3, Compacted))
+	log := Log{KnowsCompactions: true, Compactions: []history.Period{{From: 4 * time.Second, To: 5 * time.Second}}}
+	v := log.Scan(h.ByKey(), nil)
+	require.Equal(t, notCompacted, v.Kind)
+	golden.Says(t, v.Reason)
+
+	log.Compactions[0].From = 3 * time.Second
+	require.Equal(t, checker.Valid, log.Scan(h.ByKey(), nil).Status)
+}
+
+func TestMalformedBatchesAndRangesProveNothing(t *testing.T) {
+	for _, op := range []history.Op{
+		batch(`[]`, 7), batch(`[["ka",1],["ka",2]]`, 7), batch(`[[1,2]]`, 7), rangeAt("k", 6, `7`), rangeAt("k", 6, `[[6,"k2"]]`),
+	} {
+		require.Equal(t, checker.NotUnderstood, fullLog.Scan(inTurn(op).ByKey(), nil).Kind, "%v", op)
+	}
+}
