@@ -6,6 +6,8 @@ promise:
   # A member answers a read once the leader has heard from a majority since (ReadIndex).
   consistency: linearizable
   revisions: store-wide
+  watches: atomic
+  compaction: on-request  # remove this if you turn on automatic compaction
   available: majority
   note: reads are linearizable unless a request asks for serializable ones (etcd's own API guarantees)
 # An empty setting keeps etcd's default.
@@ -18,9 +20,11 @@ vars:
   commit_interval: ""
   commit_batch: ""
   pre_vote: ""
+  progress_interval: 250ms  # of an idle watch's notifications; etcd's default is 10 minutes
+  progress_request: "false"  # each new watch also asks for a notification at once
   level: warn  # of the log
   version: ""  # if Senkei cannot tell it
-  spelling: ""  # 3.5 or 3.7, for two settings that 3.7 has renamed; empty follows the version
+  spelling: ""  # 3.5 or 3.7, for the settings that 3.7 has renamed; empty follows the version
 choices:
   snapshot_count: [5, 20, 100]
   catchup_entries: [1, 10, 100]
@@ -28,6 +32,7 @@ choices:
   commit_interval: [10ms, 1s]
   commit_batch: [2]
   pre_vote: ["false"]
+  progress_request: ["true"]
 nodes: 3
 ports: {client: "{{.Vars.port}}", peer: "{{.Vars.peer_port}}"}
 processes:
@@ -63,6 +68,11 @@ processes:
         {{if or (eq .Vars.spelling "3.7") (and (ne .Vars.spelling "3.5") (.Since "3.7"))}}{{.Vars.catchup_entries}}{{end}}
       ETCD_COMPACTION_BATCH_LIMIT: >-
         {{if or (eq .Vars.spelling "3.7") (and (ne .Vars.spelling "3.5") (.Since "3.7"))}}{{.Vars.compaction_batch}}{{end}}
+      ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL: >-
+        {{if or (eq .Vars.spelling "3.5") (and (ne .Vars.spelling "3.7") (not (.Since "3.7")))}}{{.Vars.progress_interval}}{{end}}
+      ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL: >-
+        {{if or (eq .Vars.spelling "3.7") (and (ne .Vars.spelling "3.5") (.Since "3.7"))}}{{.Vars.progress_interval}}{{end}}
+      ETCD_AUTO_COMPACTION_RETENTION: "0"  # off, whatever Senkei's own environment says
       ETCD_BACKEND_BATCH_INTERVAL: "{{.Vars.commit_interval}}"
       ETCD_BACKEND_BATCH_LIMIT: "{{.Vars.commit_batch}}"
       ETCD_STRICT_RECONFIG_CHECK: "false"  # or members could change only after five seconds without a fault
@@ -200,12 +210,39 @@ objects:
       answers:
         - {status: 200, has: deleted, is: ok, revision: header.revision}
         - {status: 200, has: header.revision, is: absent}  # the key was not there, and the revision is another change's
+    batch:
+      http: POST /v3/kv/txn
+      body: >-
+        {"success": [{{range $i, $c := .Changes}}{{if $i}}, {{end}}
+        {{- if .Value}}{"request_put": {"key": "{{base64 .Key}}", "value": "{{base64 .Value}}"}}
+        {{- else}}{"request_delete_range": {"key": "{{base64 .Key}}"}}{{end}}{{end}}]}
+      answers: [{status: 200, where: {succeeded: "true"}, is: ok, revision: header.revision}]
+    range:
+      http: POST /v3/kv/range
+      body: '{"key": "{{base64 .Key}}", "range_end": "{{base64 (print .Key "~")}}", "revision": "{{.Value}}"}'
+      answers:
+        - status: 200
+          has: kvs
+          is: ok
+          value: kvs.*
+          each: '[{{.mod_revision}},{{json (unbase64 .key)}},{{unbase64 .value}}]'
+          revision: header.revision
+        - {status: 200, has: header, is: absent}  # no key had this prefix
+        - {status: 400, match: required revision has been compacted, is: compacted}
+        - {status: 400, match: required revision is a future revision, is: fail}  # nothing was read
     follow:
-      # Every key with this prefix; "~" comes after the digits. Only the event of a delete names its type.
+      # Every key with this prefix; "~" comes after digits and letters. Only the event of a delete names its type.
+      # The gateway takes each JSON value of the body for one request on the watch's stream.
       http: POST /v3/watch
       body: >-
-        {"create_request": {"key": "{{base64 .Key}}", "range_end": "{{base64 (print .Key "~")}}", "start_revision": "{{sum .Value "1"}}"}}
-      stream: {items: result.events, compacted: result.compact_revision, canceled: result.canceled}
+        {"create_request": {"key": "{{base64 .Key}}", "range_end": "{{base64 (print .Key "~")}}", "start_revision": "{{sum .Value "1"}}",
+        "progress_notify": true}}{{if eq .Vars.progress_request "true"}} {"progress_request": {}}{{end}}
+      stream:
+        items: result.events
+        compacted: result.compact_revision
+        canceled: result.canceled
+        progress: result.header.revision
+        created: result.created
       answers:
         - status: 200
           is: ok
