@@ -193,6 +193,9 @@ func faultLines(faults nemesis.Schedule) (lines []string) {
 			count++
 		}
 		line := fmt.Sprintf("  %v: %s", step.At.Round(time.Millisecond), step.Fault)
+		if step.Triggered != "" {
+			line += ", " + step.Triggered
+		}
 		switch {
 		case count > 1:
 			last := rest[count-1]

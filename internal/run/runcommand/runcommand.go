@@ -131,6 +131,9 @@ func (r *Prepared) Execute(ctx context.Context, store string, f Frontend) (harne
 	defer launcher.Close()
 	var simulation *simrunner.Runner
 	if launcher.Virtual != nil {
+		if err := launcher.Virtual.CheckFunctions(r.Spec().Faults); err != nil { // before the run gets a folder
+			return "", harness.Result{}, err
+		}
 		simulation = r.newReviewer(launcher, store, f)
 		defer simulation.Close()
 	}

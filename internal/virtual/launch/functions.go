@@ -15,6 +15,7 @@ import (
 	"senkei/harness/systems/declared"
 	"senkei/internal/base/usage"
 	"senkei/internal/virtual/abi"
+	"senkei/nemesis"
 )
 
 // This file refuses a schedule that names a function which the store does not have.
@@ -22,8 +23,10 @@ import (
 // nearNamesMax is how many similar names the refusal lists.
 const nearNamesMax = 5
 
-// checkFunctions returns a usage error for the first name that stands for no function of the nodes' programs.
-func (b *Build) checkFunctions(names []string) error {
+// CheckFunctions returns a usage error if the schedule names a function that none of the nodes' programs has. Every run
+// begins with this check.
+func (b *Build) CheckFunctions(s nemesis.Schedule) error {
+	names := s.Functions()
 	if len(names) == 0 {
 		return nil
 	}
@@ -63,14 +66,28 @@ func nearFunctions(name string, symbols []string) []string {
 	// Nearest takes the first name that begins with the wrong one, so the shortest must come first.
 	slices.SortFunc(candidates, func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) })
 	nearest := spelling.Nearest(ownName(name), slices.Compact(candidates))
+	if nearest == "" {
+		return nil
+	}
 
-	var near []string
+	// If the package and receiver fit some of these functions, the others are of no interest.
+	qualifier := strings.TrimSuffix(name, ownName(name))
+	var near, qualified []string
 	for _, symbol := range symbols {
-		if nearest != "" && strings.EqualFold(ownName(symbol), nearest) {
-			beforeTypeArguments, _, _ := strings.Cut(symbol, "[")
-			near = append(near, symbol[strings.LastIndexByte(beforeTypeArguments, '/')+1:])
+		if !strings.EqualFold(ownName(symbol), nearest) {
+			continue
+		}
+		beforeTypeArguments, _, _ := strings.Cut(symbol, "[")
+		short := symbol[strings.LastIndexByte(beforeTypeArguments, '/')+1:]
+		near = append(near, short)
+		if abi.NamesFunction(qualifier+ownName(symbol), symbol) {
+			qualified = append(qualified, short)
 		}
 	}
+	if len(qualified) > 0 {
+		near = qualified
+	}
+
 	slices.Sort(near)
 	near = slices.Compact(near)
 	return near[:min(len(near), nearNamesMax)]

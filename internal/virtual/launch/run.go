@@ -137,7 +137,7 @@ func (b *Build) newJob(spec experiment.Spec) (job.Job, error) {
 	j.Probe = spec.Probe
 
 	if t.Runtime == harness.Virtual {
-		if err := b.checkFunctions(spec.Faults.Functions()); err != nil {
+		if err := b.CheckFunctions(spec.Faults); err != nil {
 			return job.Job{}, err
 		}
 		in := b.inputsOf(t)

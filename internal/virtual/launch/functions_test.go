@@ -1,0 +1,22 @@
+package launch
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestAnUnknownFunctionGetsNearNames(t *testing.T) {
+	symbols := []string{
+		"example.com/kv/api.(*server).Compact", "example.com/kv/mvcc.(*store).Compact", "example.com/kv/mvcc.compactAll",
+	}
+	require.NoError(t, checkFunction("store.Compact", symbols))
+
+	for name, want := range map[string]string{
+		"store.compakt": "the nearest are mvcc.(*store).Compact",
+		"disk.Compact":  "the nearest are api.(*server).Compact, mvcc.(*store).Compact",
+		"Defragment":    "as stack traces show it",
+	} {
+		require.ErrorContains(t, checkFunction(name, symbols), want)
+	}
+}
