@@ -80,7 +80,7 @@ type Parameter struct {
 func TargetsParameter(of ...Spec) Parameter {
 	return Parameter{
 		"targets", "the nodes that are hit",
-		"a list such as [n1, n2], or " + joinNames(of) + ", or step-1 for the targets of that step",
+		"a list such as [n1, n2], or " + joinNames(of) + ", trigger, or step-1 for the targets of that step",
 	}
 }
 

@@ -151,6 +151,14 @@ func TestAWatchIsOpenFromItsWaitUntilItsFault(t *testing.T) {
 			want:      []string{"0s watch", "100ms close", "1.1s kill n2", "3.1s restart n2"},
 			triggered: "after n2 reached f",
 		},
+		"a scene can wait for a function": {
+			steps: nemesis.Schedule{{
+				Scene: "a scene", At: time.Second, After: nemesis.Events{"1s", function}, For: time.Second,
+				Fault: nemesis.Kill{Targets: trigger},
+			}},
+			want:      []string{"1s watch", "1.1s kill n2", "1.1s close", "2.1s restart n2"},
+			triggered: "while n2 was in f",
+		},
 		"each event has its own watch": {
 			steps:     nemesis.Schedule{killAfter(function, line)},
 			want:      []string{"0s watch", "100ms close", "100ms watch", "200ms close", "200ms kill n2", "2.2s restart n2"},
