@@ -21,6 +21,7 @@ import (
 type bugBench struct {
 	senkei, module, dir, page string
 	budget                    time.Duration
+	firstSeeds                []uint
 }
 
 func bugsCommand(opts *options) *cobra.Command {
@@ -29,7 +30,23 @@ func bugsCommand(opts *options) *cobra.Command {
 		Use:   "bugs [PROJECT or NUMBER]...",
 		Short: "CPU time until senkei sim finds fixed bugs of etcd, NATS, hashicorp/raft and Badger",
 		RunE: func(cmd *cobra.Command, names []string) error {
-			result, err := b.run(cmd.Context(), names)
+			bugs, err := selectBugs(names)
+			if err != nil {
+				return err
+			}
+			if err := b.prepare(); err != nil {
+				return err
+			}
+
+			if len(b.firstSeeds) > 0 {
+				result, err := b.searchRanges(cmd.Context(), bugs)
+				if err != nil {
+					return err
+				}
+				return opts.show(result)
+			}
+
+			result, err := b.searchBothVersions(cmd.Context(), bugs)
 			if err != nil {
 				return err
 			}
@@ -46,7 +63,9 @@ func bugsCommand(opts *options) *cobra.Command {
 	set.StringVar(&b.dir, "dir", filepath.Join(cmp.Or(cache, os.TempDir()), "senkei-bench-bugs"),
 		"the directory for modules, results and runs; remove it to measure anew")
 	set.StringVar(&b.page, "page", "docs/performance.md", "the page whose table is replaced, unless bugs are named")
-	set.DurationVar(&b.budget, "budget", 10*time.Minute, "the CPU time for each version")
+	set.DurationVar(&b.budget, "budget", 10*time.Minute, "the CPU time for each search")
+	set.UintSliceVar(&b.firstSeeds, "from", nil,
+		"search only the affected versions, once from each of these seeds, and print the geometric mean of the times")
 	return cmd
 }
 
@@ -86,25 +105,31 @@ type bugOutcome struct {
 
 type bugsResult []bugRow
 
-func (b *bugBench) run(ctx context.Context, names []string) (result bugsResult, err error) {
-	bugs, err := selectBugs(names)
-	if err != nil {
-		return nil, err
-	}
+// prepare checks the flags, and makes their paths absolute.
+func (b *bugBench) prepare() (err error) {
 	if b.budget <= 0 {
-		return nil, errors.New("--budget: give a positive time, such as 10m")
+		return errors.New("--budget: give a positive time, such as 10m")
+	}
+	if slices.Contains(b.firstSeeds, 0) {
+		return errors.New("--from: seeds begin at 1")
 	}
 	for _, path := range []*string{&b.senkei, &b.dir} {
 		if *path, err = filepath.Abs(*path); err != nil {
-			return nil, err
+			return err
 		}
 	}
+	return nil
+}
+
+// searchBothVersions searches the affected version of each bug from seed 1. If it finds the bug, it searches the fixed
+// version too.
+func (b *bugBench) searchBothVersions(ctx context.Context, bugs []fixedBug) (result bugsResult, err error) {
 	for _, bug := range bugs {
-		row := bugRow{Bug: fmt.Sprintf("%s #%s: %s", bug.project.name, bug.number, bug.title)}
+		row := bugRow{Bug: bug.String()}
 		row.Fixed.Version = bug.fixed
-		row.Affected, err = b.search(ctx, bug, bug.affected)
+		row.Affected, err = b.search(ctx, bug, bug.affected, 1)
 		if err == nil && row.Affected.Found != nil {
-			row.Fixed, err = b.search(ctx, bug, bug.fixed)
+			row.Fixed, err = b.search(ctx, bug, bug.fixed, 1)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", row.Bug, err)

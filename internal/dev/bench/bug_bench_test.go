@@ -52,7 +52,7 @@ func TestASearchGoesPastOtherFailuresAndIsSaved(t *testing.T) {
 
 	bugs, err := selectBugs([]string{"badger"})
 	require.NoError(t, err)
-	outcome, err := b.search(t.Context(), bugs[0], "4.1.0")
+	outcome, err := b.search(t.Context(), bugs[0], "4.1.0", 1)
 	require.NoError(t, err)
 	require.EqualValues(t, 3, outcome.Found.Seed)
 	require.DirExists(t, outcome.Found.Dir)
@@ -75,4 +75,21 @@ func TestOnlyTheTableOfBugsIsReplaced(t *testing.T) {
 | c | 2: not in 60 s | 3: not tried |
 | **found in the affected version only** | **1 of 3** | |
 `+after, string(text))
+}
+
+func TestASearchThatFoundNothingMakesTheMeanALowerBound(t *testing.T) {
+	foundAfter := func(d time.Duration) bugOutcome { return bugOutcome{Found: &sighting{CPU: d}, Searched: time.Hour} }
+	result := rangesResult{FirstSeeds: []uint{1001, 2001}, Rows: []rangesRow{
+		{"a", []bugOutcome{foundAfter(2 * time.Second), foundAfter(8 * time.Second)}},
+		{"b", []bugOutcome{foundAfter(16 * time.Second), {Searched: 256 * time.Second}}},
+	}}
+
+	var table strings.Builder
+	result.print(&table)
+	require.Equal(t, `| bug | from seed 1001 | from seed 2001 | geometric mean |
+|---|---|---|---|
+| a | 2 s | 8 s | 4 s |
+| b | 16 s | over 256 s | over 64 s |
+| **all** | | | **over 16 s** |
+`, table.String())
 }

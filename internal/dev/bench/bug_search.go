@@ -23,7 +23,7 @@ import (
 // bugSearch is the progress of the search in one version of a project, which serves all its bugs. It is saved after
 // each seed.
 type bugSearch struct {
-	Seeds    uint64               `json:"seeds"` // those from 1 to this are done
+	Seeds    uint64               `json:"seeds"` // those from the first to this are done
 	CPU      time.Duration        `json:"cpu"`
 	Found    map[string]*sighting `json:"found"`    // by the bug's number
 	Failures map[string]*sighting `json:"failures"` // by signature, whether or not a bug explains it
@@ -51,15 +51,19 @@ type seedResult struct {
 func (s *bugSearch) stateFile() string { return filepath.Join(s.dir, "search.json") }
 func (s *bugSearch) moduleDir() string { return filepath.Join(s.dir, "module") }
 
-// search continues the search in a version until it has found the bug or spent the budget.
-func (b *bugBench) search(ctx context.Context, bug fixedBug, version string) (bugOutcome, error) {
+// search continues the search that began at firstSeed in a version, until it has found the bug or spent the budget.
+func (b *bugBench) search(ctx context.Context, bug fixedBug, version string, firstSeed uint64) (bugOutcome, error) {
 	if bug.signature == "" {
 		return bugOutcome{Version: version}, nil
 	}
 	s := &bugSearch{
-		Found: map[string]*sighting{}, Failures: map[string]*sighting{},
+		Seeds: firstSeed - 1, Found: map[string]*sighting{}, Failures: map[string]*sighting{},
 		project: bug.project, dir: filepath.Join(b.dir, path.Base(bug.project.name)+"-"+version),
 	}
+	if firstSeed > 1 {
+		s.dir += fmt.Sprint("-from-", firstSeed)
+	}
+
 	saved, err := os.ReadFile(s.stateFile())
 	if err == nil {
 		err = json.Unmarshal(saved, s)
@@ -129,7 +133,7 @@ func (b *bugBench) runSeeds(ctx context.Context, s *bugSearch, isDone func() boo
 	const seedsMax = 1_000_000
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	seeds := fmt.Sprintf("--seeds=%d-%d", s.Seeds+1, seedsMax)
+	seeds := fmt.Sprintf("--seeds=%d-%d", s.Seeds+1, s.Seeds+seedsMax)
 	cmd := s.command(ctx, append(b.simCommand(s), seeds, fmt.Sprint("--keep=", seedsMax)))
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 
@@ -128,6 +129,10 @@ var fixedBugs = []fixedBug{
 		project: badgerProject, number: "1847", title: "`Sync` skips the log", affected: "4.1.0", fixed: "4.2.0",
 		signature: `missing writes, across a power cut`,
 	},
+}
+
+func (b fixedBug) String() string {
+	return fmt.Sprintf("%s #%s: %s", b.project.name, b.number, b.title)
 }
 
 // explains reports whether a run with these failures and this evidence shows the bug.
