@@ -65,8 +65,15 @@ func (s *damagedStore) run(t *testing.T, runtime string) (Dir, Result) {
 
 // runWithAKill returns the result of a run as if on the named runtime, in which n1 is down from 2 s to 3 s.
 func runWithAKill(t *testing.T, s cluster.Runtime, nodes []history.NodeID, runtime string, clients int) (Dir, Result) {
+	return runWithKeysOf(t, s, nodes, runtime, clients, 30)
+}
+
+// runWithKeysOf is like runWithAKill, with so many operations on each key.
+func runWithKeysOf(
+	t *testing.T, s cluster.Runtime, nodes []history.NodeID, runtime string, clients, opsPerKey int,
+) (Dir, Result) {
 	test := Test{
-		Runtime: runtime, Nodes: nodes, Clients: clients, Keys: 1, OpsPerKey: 30, Rate: 60, Seed: 1,
+		Runtime: runtime, Nodes: nodes, Clients: clients, Keys: 1, OpsPerKey: opsPerKey, Rate: 60, Seed: 1,
 		Time: Duration(4 * time.Second), Recover: Duration(20 * time.Second),
 	}
 	parts := Parts{
@@ -216,6 +223,52 @@ func TestAGapSaysWhenTheProbeLastReadItsKey(t *testing.T) {
 	require.Equal(t, "invalid", r.Verdict, r.Reason)
 	require.Contains(t, r.Reason, "on k2")
 	require.Contains(t, r.Reason, "The last one succeeded at 13.")
+}
+
+// A run of 4 s has 240 operations, and so 40 keys of six operations.
+const shortKeyOps, shortKeys = 6, 40
+
+func TestTheProbeOfShortLivedKeysReadsAllAndUpdatesFew(t *testing.T) {
+	s := damagedStore{fake: newFake()}
+	dir, r := runWithKeysOf(t, &s, s.Nodes(), Virtual, 3, shortKeyOps)
+	require.Equal(t, "valid", r.Verdict, r.Reason)
+
+	probe, err := history.ReadFile(dir.files().Probe())
+	require.NoError(t, err)
+	readers, isUpdated := map[string]map[history.NodeID]bool{}, map[string]bool{}
+	for _, op := range probe.Ops {
+		if readers[op.In.Key] == nil {
+			readers[op.In.Key] = map[history.NodeID]bool{}
+		}
+		if op.In.ReadOnly() {
+			readers[op.In.Key][op.Node] = true
+		} else {
+			isUpdated[op.In.Key] = true
+		}
+	}
+
+	updated := 0
+	for i := 1; i < shortKeys; i++ {
+		key := "k" + strconv.Itoa(i)
+		require.Len(t, readers[key], len(s.Nodes()), key)
+		if isUpdated[key] {
+			updated++
+		}
+	}
+	require.GreaterOrEqual(t, updated, 10)
+	require.Less(t, updated, shortKeys/2)
+}
+
+func TestTheProbeRepeatsAFailedUpdateOfAnyShortLivedKey(t *testing.T) {
+	// Before the last key breaks for good, passing failures make more keys suspect than get the full script.
+	const broken = "k38"
+	s := damagedStore{fake: newFake(), fails: func(since time.Duration, _ history.NodeID, in history.Input) bool {
+		return !in.ReadOnly() && (since < 700*time.Millisecond || in.Key == broken)
+	}}
+
+	_, r := runWithKeysOf(t, &s, s.Nodes(), Virtual, 3, shortKeyOps)
+	require.NotEqual(t, "valid", r.Verdict)
+	require.Contains(t, r.Reason, broken)
 }
 
 func TestAHealthyRunOnARealClockEndsSoonAfterItsSoak(t *testing.T) {

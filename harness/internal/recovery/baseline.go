@@ -36,6 +36,7 @@ type Baseline struct {
 	watches map[uint64]*watch     // by history.Cursor.Watch
 	sharing sharing
 
+	operations               int // of the history
 	keyNumbers, valueNumbers numbers
 	reliability              reliability
 	// restrictions is set when a probe begins.
@@ -111,6 +112,7 @@ func (b *Baseline) Add(op history.Op) {
 	}
 
 	b.nameClient(&op)
+	b.operations++
 	k := kindOf(op.In)
 	b.isDataGone = b.isDataGone || op.IsGone()
 	if hadEffect(op) {

@@ -13,11 +13,17 @@ import (
 // healthy run.
 const oldKeysTime = 2 * time.Second
 
+// The full script of a register has ten steps or more, so a workload with short-lived keys would be outweighed by its
+// probe. Therefore only fullKeysMin registers get that script, or one for every opsPerFullKey operations of the workload if
+// that is more. The others get [Baseline.briefKeySteps].
+const fullKeysMin, opsPerFullKey = 10, 100
+
 // Probe is a generator that demands again what a [Baseline] has seen the store do. It has three stages:
 //
 //  1. If necessary, surveys find out whether all nodes serve, or only the leader.
 //  2. On new keys, each kind of operation has an effect through each node that owes it.
-//  3. Each lasting watch delivers a new change, and each kind of operation has an effect on the workload's keys.
+//  3. Each lasting watch delivers a new change, and each kind of operation has an effect on the workload's keys. If those
+//     are very many, most are only read, and get the updates again that have failed on them.
 //
 // A stage begins only once the one before is complete, so that one failure is not reported for every key.
 //
@@ -31,6 +37,7 @@ type Probe struct {
 
 	oldKeys      []string      // those whose scripts have not begun
 	oldKeysUntil time.Duration // when they are given up, on a real clock
+	fullKeysLeft int           // how many more of them get the full script
 
 	updater      int // the position in Clients.Nodes of a node that has stored something
 	hasStored    bool
@@ -96,6 +103,7 @@ func (p *Probe) beginNodes(time.Duration) {
 func (p *Probe) beginWatchesAndOldKeys(now time.Duration) {
 	b := p.baseline
 	p.oldKeys, p.oldKeysUntil = b.keysBySuspicion(), now+oldKeysTime
+	p.fullKeysLeft = max(fullKeysMin, b.operations/opsPerFullKey)
 
 	write, follow := b.stepsOf(kind(history.Write)), b.stepsOf(kind(history.Follow))
 	for _, id := range slices.Sorted(maps.Keys(b.watches)) {
@@ -117,7 +125,14 @@ func (p *Probe) beginOldKey() {
 	if b.sharing.updates.isShared {
 		via = len(p.oldKeys) % len(b.clients.Nodes) // so that all nodes have their turn
 	}
-	steps := b.oldKeySteps(key, b.clients.Nodes[via])
+
+	var steps []step
+	if p.fullKeysLeft > 0 || !b.canProbeBriefly() {
+		p.fullKeysLeft--
+		steps = b.oldKeySteps(key, b.clients.Nodes[via])
+	} else {
+		steps = b.briefKeySteps(key)
+	}
 	p.begin(&script{steps: steps, oldKey: key, via: via, mayBeHeld: b.keys[key].holders > 0})
 }
 

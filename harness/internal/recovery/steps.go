@@ -145,16 +145,44 @@ func (b *Baseline) oldKeySteps(key string, n history.NodeID) []step {
 		updaters = []history.NodeID{n}
 	}
 
-	steps := b.readsThrough(key, all...)
-	if !b.keys[key].isWritten {
-		steps = b.emptyReadsThrough(key, all...)
-	}
+	steps := b.oldKeyReads(key)
 	if b.restrictions.limitsKeys {
 		return steps
 	}
 
 	for _, updater := range updaters {
 		steps = append(steps, b.updatesThrough(updater, key, all...)...)
+	}
+	return steps
+}
+
+// oldKeyReads returns the steps that read one of the workload's keys through every node.
+func (b *Baseline) oldKeyReads(key string) []step {
+	if !b.keys[key].isWritten {
+		return b.emptyReadsThrough(key, b.clients.Nodes...)
+	}
+	return b.readsThrough(key, b.clients.Nodes...)
+}
+
+// canProbeBriefly reports whether [Baseline.briefKeySteps] suit the store. Its keys must be registers that take further
+// writes. Its reads must not lag, because only an update tells a node that lags from one that is stuck.
+func (b *Baseline) canProbeBriefly() bool {
+	isPlainRegister := b.kinds[kind(history.Write)] != nil && b.kinds[kind(history.Watch)] == nil
+	return isPlainRegister && !b.restrictions.limitsKeys && b.clients.Lag == 0
+}
+
+// briefKeySteps is like oldKeySteps, but demands only those updates that have left a failure on the key.
+func (b *Baseline) briefKeySteps(key string) []step {
+	steps := b.oldKeyReads(key)
+	for _, f := range b.keys[key].failures {
+		kinds := []kind{f.kind}
+		switch {
+		case f.kind.isReadOnly():
+			continue
+		case f.kind.is(history.CAS): // it needs a value that the script knows
+			kinds = []kind{kind(history.Write), f.kind}
+		}
+		steps = append(steps, b.pinOnKey(f.node, key, b.stepsOf(kinds...))...)
 	}
 	return steps
 }
