@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"math/rand/v2"
@@ -26,6 +27,7 @@ type sluggishStore struct {
 	log                 string         // of every node, which only the runtime keeps
 	onlyServer          history.NodeID // if set, the other nodes refuse all requests
 	rate                float64        // of its clients; see Test.Rate
+	opsPerKey           int            // 0 means 100
 }
 
 func (s *sluggishStore) Start(context.Context, cluster.System, history.Object, []history.NodeID) (cluster.Cluster, error) {
@@ -52,8 +54,8 @@ func (s *sluggishStore) Log(_ context.Context, _ history.NodeID, w io.Writer) er
 
 func runSluggish(t *testing.T, s *sluggishStore, lasts time.Duration, schedule nemesis.Schedule) (Test, Result, history.History) {
 	test := Test{
-		Name: "sluggish", Workload: "register", Nodes: s.Nodes(), Clients: 6, Keys: 1, OpsPerKey: 100, Time: Duration(lasts),
-		Seed: 1, Nemesis: schedule.Kinds(), Rate: s.rate, FailFast: s.failFast,
+		Name: "sluggish", Workload: "register", Nodes: s.Nodes(), Clients: 6, Keys: 1, OpsPerKey: cmp.Or(s.opsPerKey, 100),
+		Time: Duration(lasts), Seed: 1, Nemesis: schedule.Kinds(), Rate: s.rate, FailFast: s.failFast,
 	}
 	dir, err := NewDir(t.TempDir(), test.Name, time.Now())
 	require.NoError(t, err)
@@ -162,6 +164,33 @@ func testKeysAreReadFirst(t *testing.T, s *sluggishStore) {
 	require.Greater(t, len(written), 3)
 	for key := range written {
 		require.Equal(t, history.Read, first[key], key)
+	}
+}
+
+func TestPacedClientsRereadOnlyTheKeysSinceThePreviousRestart(t *testing.T) {
+	killAll := nemesis.Step{
+		At: 4 * time.Second, For: 100 * time.Millisecond, Every: 4 * time.Second, Times: 2,
+		Fault: nemesis.Kill{Targets: nemesis.Targets{Spec: nemesis.All}},
+	}
+	s := &sluggishStore{fake: newFake(), rate: 60, opsPerKey: 6}
+	test, _, h := runSluggish(t, s, 10*time.Second, nemesis.Schedule{killAll})
+	first, second := h.Faults[0], h.Faults[1]
+
+	lastChange, isReread := map[string]time.Duration{}, map[string]bool{}
+	for _, op := range h.Ops {
+		switch {
+		case op.Changed() && op.End < second.Start:
+			lastChange[op.In.Key] = op.End
+		case op.In.F == history.Read && op.Start > second.End && op.Start < time.Duration(test.Time):
+			isReread[op.In.Key] = true
+		}
+	}
+
+	require.Greater(t, len(lastChange), 50)
+	for key, at := range lastChange {
+		if isNew := at > first.End; isNew || at < first.Start-time.Second {
+			require.Equal(t, isNew, isReread[key], key)
+		}
 	}
 }
 

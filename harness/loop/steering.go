@@ -26,6 +26,9 @@ const (
 	surgeTime = 400 * time.Millisecond
 	// oldKeysMax is how many of the latest keys are read again after a recovery.
 	oldKeysMax = 200
+	// Paced clients send so few requests that those reads would outnumber them. So they read only the keys that have
+	// changed since the previous recovery, and the latest pacedOldKeysMin.
+	pacedOldKeysMin = 10
 	// oldKeyRetriesMax is how often a read of such a key is repeated if it gets no answer.
 	oldKeyRetriesMax = 3
 	// Clients that do not wait for answers can keep a store from working off its backlog for ever. So if it has not
@@ -52,6 +55,7 @@ type steering struct {
 
 	open    map[history.Process]steeredRequest
 	changed []string        // the latest keys with an acknowledged change, oldest first
+	isNew   map[string]bool // those of them that have changed since the latest recovery began
 	resting map[string]int  // by key: the slot of the client that is silent under nemesis.IdleSessions
 	unread  map[string]bool // keys that no client has read since the latest recovery began
 	// oldKeys are the keys to read as soon as the store answers reads again, whether or not the workload still
@@ -81,6 +85,7 @@ func (l *Loop) Steer(g workloads.Generator, w workloads.Workload, inj *Injector,
 		canBurst: w.Object == history.OnRegister && l.starter == nil,
 		isPaced:  l.clients.overlap > 0,
 		open:     map[history.Process]steeredRequest{}, resting: map[string]int{}, unread: map[string]bool{},
+		isNew: map[string]bool{},
 	}
 }
 
@@ -179,11 +184,24 @@ func (s *steering) followFaults(now time.Duration) {
 	}
 	if s.canRead && s.injector.recoveryBegan > s.recoveredAt {
 		s.recoveredAt, s.answeredBy, s.retries = s.injector.recoveryBegan, "", map[string]int{}
-		s.oldKeys = slices.Clone(s.changed)
+		s.oldKeys = s.keysToReread()
+		clear(s.isNew)
 		for _, key := range s.changed {
 			s.unread[key] = true
 		}
 	}
+}
+
+// keysToReread returns the keys to read after a recovery that has just begun, oldest first.
+func (s *steering) keysToReread() (keys []string) {
+	for i, key := range s.changed {
+		isRecent := s.isNew[key] || len(s.changed)-i <= pacedOldKeysMin
+		isOverdue := slices.Contains(s.oldKeys, key) // the previous recovery was interrupted before its read
+		if !s.isPaced || isRecent || isOverdue {
+			keys = append(keys, key)
+		}
+	}
+	return keys
 }
 
 func (s *steering) isResting(c workloads.Client) bool {
@@ -257,8 +275,10 @@ func (s *steering) noteChange(op history.Op, slot int) {
 	if !slices.Contains(s.changed, key) {
 		s.changed = append(s.changed, key)
 	}
+	s.isNew[key] = true
 	if len(s.changed) > oldKeysMax {
 		delete(s.unread, s.changed[0])
+		delete(s.isNew, s.changed[0])
 		s.changed = s.changed[1:]
 	}
 	_, hasResting := s.resting[key]
