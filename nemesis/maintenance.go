@@ -153,9 +153,12 @@ func duringCatchUp(k Kind) scene {
 			if request.definition.Targets != Leader {
 				request.Targets = same
 			}
+
+			// A store with low thresholds sends a snapshot even without a burst, which costs as much as several plays.
+			load := []Load{"", Burst}[d.Rand.IntN(2)]
 			return Schedule{
 				// A partition would not do: the connections outlive it, and then deliver all that they have queued.
-				{After: Events{startDelay}, For: max(d.drawLongHold(), d.absence), Load: Burst,
+				{After: Events{startDelay}, For: max(d.drawLongHold(), d.absence), Load: load,
 					Fault: Reset{Route{Targets: follower}}},
 				{After: Events{OfStep(firstStep, Ends)}, For: d.drawLongHold() + time.Second,
 					Fault: Disk{Targets: same, Trouble: cluster.DiskSlow, Delay: d.Milliseconds(50, 200)}},

@@ -52,6 +52,16 @@ func TestSeedsMixMaintenanceWithFaults(t *testing.T) {
 	}
 }
 
+func TestASeedPlaysTheScenesOfSeveralRequests(t *testing.T) {
+	mixesRequests := func(s Schedule) bool {
+		plays := func(scene string) bool {
+			return slices.ContainsFunc(s, func(step Step) bool { return step.Scene == scene })
+		}
+		return plays("compact and a kill") && plays("evict and a kill")
+	}
+	require.True(t, slices.ContainsFunc(mixedSchedules(t, maintainedProfile()), mixesRequests))
+}
+
 func TestAnAbsentFollowerReturnsBeforeARequestIsUndone(t *testing.T) {
 	s, err := Script(rand.New(rand.NewPCG(1, 3)), maintainedProfile(), "evict during an absence")
 	require.NoError(t, err)

@@ -67,7 +67,7 @@ type theme struct {
 	slowDiskPercent int
 }
 
-// drawTheme chooses among random faults, the protocol, crash points, recoveries, stalls and one maintenance request.
+// drawTheme chooses among random faults, the protocol, crash points, recoveries, stalls and maintenance requests.
 func drawTheme(d *Draws, p Profile) theme {
 	random := theme{nil, 15}
 	protocol := theme{protocolScenes, 15}
@@ -85,9 +85,21 @@ func drawTheme(d *Draws, p Profile) theme {
 		themes = append(themes, stall, stall)
 	}
 	if requests := p.maintenanceKinds(); len(requests) > 0 && d.Rand.IntN(3) == 0 {
-		return theme{scenesOf(requests[d.Rand.IntN(len(requests))]), 0} // these scenes slow a disk by themselves
+		return theme{drawMaintenanceScenes(d, requests), 0} // these scenes slow a disk by themselves
 	}
 	return themes[d.Rand.IntN(len(themes))]
+}
+
+// drawMaintenanceScenes returns the scenes of up to requestsMax of the requests.
+//
+// Whether such a scene can show a bug depends mostly on the settings of the run, such as how soon the store takes a
+// snapshot. So one play under each of three settings is worth more than three plays under one.
+func drawMaintenanceScenes(d *Draws, requests Table) (scenes []scene) {
+	const requestsMax = 3
+	for _, i := range d.Rand.Perm(len(requests))[:min(len(requests), requestsMax)] {
+		scenes = append(scenes, scenesOf(requests[i])...)
+	}
+	return scenes
 }
 
 // drawWaves draws faults that overlap at random. They come in waves, with a lull after each. Without lulls, a dense

@@ -48,7 +48,7 @@ const ValueBytesMax = 4096
 // The values that a seed draws from. The first of each list is the default.
 var (
 	// Most keys live briefly, because a lost write shows only if it was the last of its key.
-	opsPerKey  = []int{runsetup.DefaultOpsPerKey, 6, 6, 12, 12, 50}
+	opsPerKey  = []int{runsetup.DefaultOpsPerKey, 6, 12, 12, 50, 50}
 	readShares = []float64{0, 0, 0, 0.1, 0.1, 0.9}
 	valueBytes = []int{0, 0, 0, 0, 0, 100, 700, ValueBytesMax}
 )

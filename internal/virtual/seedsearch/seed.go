@@ -50,6 +50,9 @@ const singleNodeOneIn = 6
 // lastingOutageOneIn says how many seeds there are for each one that is long enough to outlast the time to recover.
 const lastingOutageOneIn = 10
 
+// lastingOutageRate is the rate of such a seed. Most of its time is a wait without further faults.
+const lastingOutageRate = 5
+
 // runSeed draws the open settings of the sweep from a seed, and carries out the run. It adds to seed.Untested.
 //
 // The order of the draws decides the run of each seed, and so must not change.
@@ -85,6 +88,12 @@ func (s *sweeper) runSeed(ctx context.Context, seed *SeedRun) (*experiment.Run, 
 			setup.Test = choices.WithoutLongValues(setup.Test)
 			seed.Untested = append(seed.Untested, warning)
 		}
+	}
+
+	// The longest values cost several times as much as numbers, and fill logs and pages soon enough.
+	mayShorten := s.Setup.Time == 0 && rate != lastingOutageRate
+	if setup.ValueBytes == choices.ValueBytesMax && mayShorten {
+		setup.Time = harness.Duration(lengths[0])
 	}
 
 	if isAlone {
@@ -186,7 +195,7 @@ func (s *sweeper) drawLoad(rng *rand.Rand, setup runsetup.Options) (rate float64
 	d := s.system.Description
 	hasOutages := setup.Profile == nemesis.MixedProfile && d != nil && d.MajorityServes()
 	if hasOutages && rng.IntN(lastingOutageOneIn) == 0 {
-		return rates[0], nemesis.OutageRunTime(cmp.Or(time.Duration(setup.Recover), time.Minute))
+		return lastingOutageRate, nemesis.OutageRunTime(cmp.Or(time.Duration(setup.Recover), time.Minute))
 	}
 	return rate, max(lengths[0], min(length, time.Duration(opsMax/rate)*time.Second))
 }
@@ -195,7 +204,7 @@ func (s *sweeper) drawLoad(rng *rand.Rand, setup runsetup.Options) (rate float64
 // the lowest rate: the clients do not wait for answers, so a slow store never works off its backlog.
 func (s *sweeper) runAtBearableRate(ctx context.Context, seed *SeedRun, setup runsetup.Options) (*experiment.Run, error) {
 	r, err := s.runSetup(ctx, setup)
-	mayLowerRate := s.Setup.Rate == 0 && setup.Rate != rates[0]
+	mayLowerRate := s.Setup.Rate == 0 && setup.Rate > rates[0]
 	if err != nil || !mayLowerRate {
 		return r, err
 	}

@@ -3,6 +3,7 @@ package seedsearch
 import (
 	"errors"
 	"math"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -255,4 +256,21 @@ func TestTheCommandOfASeedHasItsChoices(t *testing.T) {
 		}
 	}
 	require.Positive(t, chosen)
+}
+
+func TestASeedWithALastingOutageHasLittleLoad(t *testing.T) {
+	w, _ := newSweep(t, 1, 1)
+	etcd, err := systems.Find("etcd")
+	require.NoError(t, err)
+	s := &sweeper{Sweep: w, system: etcd}
+
+	outages := 0
+	for seed := range uint64(100) {
+		rate, length := s.drawLoad(rand.New(rand.NewPCG(seed, 4)), w.Setup)
+		if length > slices.Max(lengths) {
+			outages++
+			require.Less(t, rate, slices.Min(rates))
+		}
+	}
+	require.Positive(t, outages)
 }

@@ -26,8 +26,8 @@ vars:
   version: ""  # if Senkei cannot tell it
   spelling: ""  # 3.5 or 3.7, for the settings that 3.7 has renamed; empty follows the version
 choices:
-  snapshot_count: [5, 20, 100]
-  catchup_entries: [1, 10, 100]
+  snapshot_count: [3, 5, 10, 20, 100]
+  catchup_entries: [1, 2, 5, 10, 100]
   compaction_batch: [1, 2]
   commit_interval: [10ms, 1s]
   commit_batch: [2]
