@@ -239,13 +239,6 @@ const (
 	Unlocks                           // likewise
 	OpensFile                         // the data is the path of a file to read, as in a disk call
 	ChangesFile                       // a copy of a disk call, on any disk, with that call's Op as its Ticket
-	Census                            // the data is a function on the stack; Args: its operations in this period, and its periods so far
-)
-
-// A process reports a call site in each CensusPeriod in which it runs, until it has been in more than CensusPeriodsMax.
-const (
-	CensusPeriod     = 500e6
-	CensusPeriodsMax = 8
 )
 
 // JoinAddress returns the data of a message that begins with an address, which may be empty.

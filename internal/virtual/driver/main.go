@@ -122,7 +122,6 @@ func run(
 	if j.Probe != nil {
 		outcome.Trace = c.world.Trace()
 	}
-	outcome.Trace.RareCalls = c.world.RareCalls(time.Duration(j.Test.Time))
 	outcome.Data = nodedata.Dirs{}
 	for id, n := range c.nodes {
 		outcome.Data[id] = n.host.Dir()

@@ -111,7 +111,6 @@ var changes = []change{
 	// Locks and system calls check the traps in the code that they have from other changes.
 	{"traps", "A fault can wait for a function that takes no lock and makes no system call.", []edit{
 		{proc, "\nfunc newproc(fn *funcval) {", "@ SimCheckTraps();"},
-		{proc, "\tclose(main_init_done)\n", "@\tsimTakesCensus = sim.isNode\n"},
 		{"runtime/chan.go", "func chansend(c *hchan, ep unsafe.Pointer, block bool, callerpc uintptr) bool {", "@ SimCheckTraps();"},
 		{"runtime/chan.go", "func chanrecv(c *hchan, ep unsafe.Pointer, block bool) (selected, received bool) {", "@ SimCheckTraps()"},
 		{"runtime/chan.go", "\nfunc closechan(c *hchan) {", "@ SimCheckTraps();"},

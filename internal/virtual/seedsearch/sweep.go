@@ -66,8 +66,6 @@ type SeedRun struct {
 	// Untested holds a warning on each setting that the seed drew, and had to give up, and on the seeds that the
 	// sweep gave up after this run.
 	Untested []string
-
-	aimed *experiment.Spec // set if the run repeats the seed, with a fault in a rare function
 }
 
 // startsTried is how many seeds a sweep tries before it gives up on a cluster that does not start.
@@ -86,23 +84,13 @@ func (w Sweep) Run(ctx context.Context, loop *experiment.Loop, sys systems.Syste
 
 	err := experiment.Play(ctx, loop, experiment.Series[*SeedRun]{
 		Next: s.nextSeed,
-		Play: func(ctx context.Context, seed *SeedRun) (*experiment.Run, error) {
-			if seed.aimed != nil {
-				return s.run(ctx, *seed.aimed)
-			}
-			return s.runSeed(ctx, seed)
-		},
+		Play: s.runSeed,
 		Owed: max(len(w.Openings), startsTried),
 		Done: func(seed *SeedRun, run *experiment.Run, err error) error {
 			if err != nil {
 				return fmt.Errorf("seed %d: %w", seed.Seed, err)
 			}
 			seed.Run = run
-			if seed.aimed == nil && run.StartErr == nil && len(run.Result.Failures) == 0 {
-				if spec, ok := s.learner.aimAtRareCall(run); ok {
-					s.aimed = append(s.aimed, &SeedRun{Seed: seed.Seed, aimed: &spec})
-				}
-			}
 			return s.finishSeed(ctx, seed, report)
 		},
 	})
@@ -126,18 +114,11 @@ type sweeper struct {
 	held       []*SeedRun
 
 	service serviceWatch
-	learner learner
-	aimed   []*SeedRun // have yet to begin
 
 	valueProbes sync.Map // by valueKind: a func() (*valueProbe, error); see probeValues
 }
 
 func (s *sweeper) nextSeed() (*SeedRun, bool) {
-	if len(s.aimed) > 0 {
-		seed := s.aimed[0]
-		s.aimed = s.aimed[1:]
-		return seed, true
-	}
 	if !s.hasSeeds {
 		return nil, false
 	}

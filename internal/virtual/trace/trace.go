@@ -49,16 +49,6 @@ type Trace struct {
 	Visits []Visit // in the order of their beginnings
 	Waits  []Event // each Stop that no Resume followed
 	Holds  []Event // each Pass that took a lock which was never released
-
-	// RareCalls needs no probe.
-	RareCalls []RareCall `json:",omitempty"`
-}
-
-// RareCall is a call of one of the store's functions that seldom ran.
-type RareCall struct {
-	Function, Node string
-	At             time.Duration
-	Operations     int // roughly how many it made, as a trap counts them
 }
 
 // Visit sums up the events of one process that have the same stack, until none has come for [VisitGap].

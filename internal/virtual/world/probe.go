@@ -203,8 +203,6 @@ func (p *Process) handleTrace(m abi.Message, data []byte) {
 		p.traceFile(m, data)
 	case abi.OpensFile:
 		p.traceOpen(data)
-	case abi.Census:
-		p.handleCensus(m, data)
 	case abi.Locked:
 		p.noteLocked(m.Args[0], m.Args[1])
 	case abi.Unlocks:

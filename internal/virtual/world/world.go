@@ -76,8 +76,6 @@ type World struct {
 	branchAt time.Duration   // Probe.BranchAt on the world's clock; 0 until the run's clock has started
 	unread   map[flow]uint64 // the step of the first traced write that a node has not read yet
 
-	census map[string]*censusEntry // by function
-
 	digest *xxhash.Digest
 	err    error
 	failed chan struct{}
@@ -101,7 +99,6 @@ func New(config Config) (*World, error) {
 		config: config, seeds: rand.New(rand.NewPCG(config.Seed, 0)), links: map[[2]*Host]*link{},
 		verified: map[string]bool{}, digest: xxhash.New(), failed: make(chan struct{}),
 		trace: trace.Trace{Stacks: []string{""}}, unread: map[flow]uint64{}, round: round{end: never},
-		census: map[string]*censusEntry{},
 	}
 	if config.SharedLocalhost {
 		w.portOwners = map[protocolPort]*Host{}

@@ -31,9 +31,6 @@ var simTrapSites [1 << 12]struct {
 // SimCheckTraps comes before each operation by which a goroutine can affect another, or the outside world. It returns once
 // no trap holds the caller.
 func SimCheckTraps() {
-	if simTakesCensus {
-		simCountCallers()
-	}
 	if SimTraps.Set != 0 {
 		simWaitInTraps()
 	}
