@@ -147,6 +147,8 @@ func duringCatchUp(k Kind) scene {
 		request:  k.Name(),
 		kinds:    []string{"reset", "disk", "kill"},
 		nodesMin: 3,
+
+		furtherSteps: 2, // of restartOthers
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			same := Targets{Spec: SameAs(firstStep)}
 			request := k.Draw(d).(Maintenance)
@@ -154,17 +156,24 @@ func duringCatchUp(k Kind) scene {
 				request.Targets = same
 			}
 
-			// A store with low thresholds sends a snapshot even without a burst, which costs as much as several plays.
-			load := []Load{"", Burst}[d.Rand.IntN(2)]
-			return Schedule{
+			s := Schedule{
 				// A partition would not do: the connections outlive it, and then deliver all that they have queued.
-				{After: Events{startDelay}, For: max(d.drawLongHold(), d.absence), Load: load,
-					Fault: Reset{Route{Targets: follower}}},
+				{After: Events{startDelay}, For: max(d.drawLongHold(), d.absence), Fault: Reset{Route{Targets: follower}}},
 				{After: Events{OfStep(firstStep, Ends)}, For: d.drawLongHold() + time.Second,
 					Fault: Disk{Targets: same, Trouble: cluster.DiskSlow, Delay: d.Milliseconds(50, 200)}},
 				{After: Events{OfStep(firstStep+1, Holds), d.drawAnyDelay(1000)}, Fault: request},
 				{After: Events{OfStep(firstStep+1, Over), d.drawAnyDelay(500)}, For: d.drawShortHold(), Fault: Kill{same}},
 			}
+
+			// The follower needs a snapshot only if the others have dropped the entries that it lacks. A store with low
+			// thresholds does that by itself. Any other takes a restart, or a burst, which costs as much as several plays.
+			switch d.Rand.IntN(4) {
+			case 0:
+				s[0].Load = Burst
+			case 1, 2:
+				s = append(s, restartOthers(d, firstStep, s[0].For)...)
+			}
+			return s
 		},
 	}
 }
@@ -184,6 +193,39 @@ func duringAbsence(k Kind) scene {
 		return append(steps, Step{After: Events{OfStep(firstStep, Holds)}, For: hold, Fault: request})
 	}
 	return s
+}
+
+// withOtherRequests returns the scene of one request, in which each of the others goes out at the same moment with a
+// chance of one half. One play then tests several requests, and lets them race with each other. Requests with an undo
+// take no part, because they occupy their targets.
+func (s scene) withOtherRequests(others Table) scene {
+	ownSteps := s.steps
+	s.furtherSteps += len(others) - 1
+	s.steps = func(d *Draws, startDelay Event, firstStep int) Schedule {
+		steps := ownSteps(d, startDelay, firstStep)
+		own := steps[slices.IndexFunc(steps, func(step Step) bool { return step.Fault.Kind() == s.request })]
+		if !own.IsMomentary() {
+			return steps
+		}
+
+		for _, k := range others {
+			if k.Name() != s.request && k.zero.Damage().Momentary && d.Rand.IntN(2) == 0 {
+				steps = append(steps, alongside(own, k.Draw(d).(Maintenance)))
+			}
+		}
+		return steps
+	}
+	return s
+}
+
+// alongside returns a step that sends a request at the same moment as the step of another. If that one aims at the
+// target of a fault, so does the new request, unless it is for the leader.
+func alongside(step Step, request Maintenance) Step {
+	aim := step.Fault.(Maintenance).Targets
+	if _, followsFault := aim.Spec.referencedStep(); followsFault && request.definition.Targets != Leader {
+		request.Targets = aim
+	}
+	return Step{After: slices.Clone(step.After), Fault: request}
 }
 
 // MaintenanceScenes returns the names of the scenes that mix the maintenance requests among p.Kinds with faults.

@@ -114,3 +114,44 @@ func TestOnlyAStoreThatPromisesItMustServeWithoutAMinority(t *testing.T) {
 		}
 	}
 }
+
+func TestOnePlaySendsSeveralRequestsAtOnce(t *testing.T) {
+	p := maintainedProfile()
+	p.Kinds = p.Kinds.With(Definition{Name: "flush", Maintenance: true, Momentary: true})
+
+	var alone, together int
+	for _, s := range mixedSchedules(t, p) {
+		plays := map[time.Duration][]Step{}
+		for _, step := range s {
+			if _, isRequest := step.Fault.(Maintenance); isRequest && step.Scene == "compact during a catch-up" {
+				plays[step.At] = append(plays[step.At], step)
+			}
+		}
+
+		for _, requests := range plays {
+			if len(requests) == 1 {
+				alone++
+				continue
+			}
+			together++
+			require.Len(t, requests, 2, "evict has an undo, and takes no part")
+			require.Equal(t, "flush", requests[1].Fault.Kind())
+			require.Equal(t, requests[0].After, requests[1].After)
+			require.Equal(t, targetsOf(requests[0].Fault), targetsOf(requests[1].Fault))
+		}
+	}
+	require.Positive(t, alone)
+	require.Positive(t, together)
+}
+
+func TestTheLeaderRestartsBeforeSomeCatchUps(t *testing.T) {
+	killsLeader := func(step Step) bool { return step.Fault.Kind() == "kill" && targetsOf(step.Fault).Spec == Leader }
+
+	seen := map[bool]bool{}
+	for seed := range uint64(20) {
+		s, err := Script(rand.New(rand.NewPCG(seed, 3)), maintainedProfile(), "compact during a catch-up")
+		require.NoError(t, err)
+		seen[slices.ContainsFunc(s, killsLeader)] = true
+	}
+	require.Len(t, seen, 2)
+}

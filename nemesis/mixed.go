@@ -76,7 +76,7 @@ func drawTheme(d *Draws, p Profile) theme {
 	themes := []theme{random, random, protocol, crashes, recovery}
 	if len(p.Nodes) > 1 && p.knowsLeader() { // most scenes of the protocol aim at a leader
 		stalledLeader := theme{[]scene{stalledLeaderScene}, 15}
-		themes = append(themes, random, protocol, stalledLeader)
+		themes = append(themes, protocol, protocol, stalledLeader)
 	} else {
 		themes = append(themes, crashes)
 	}
@@ -96,8 +96,15 @@ func drawTheme(d *Draws, p Profile) theme {
 // snapshot. So one play under each of three settings is worth more than three plays under one.
 func drawMaintenanceScenes(d *Draws, requests Table) (scenes []scene) {
 	const requestsMax = 3
+	var chosen Table
 	for _, i := range d.Rand.Perm(len(requests))[:min(len(requests), requestsMax)] {
-		scenes = append(scenes, scenesOf(requests[i])...)
+		chosen = append(chosen, requests[i])
+	}
+
+	for _, k := range chosen {
+		for _, s := range scenesOf(k) {
+			scenes = append(scenes, s.withOtherRequests(chosen))
+		}
 	}
 	return scenes
 }

@@ -114,11 +114,17 @@ var forgottenFollowerScene = scene{
 	nodesMin: 3,
 	steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 		absent := d.drawFailoverHold()
-		late := Events{OfStep(firstStep, Holds), Event((absent - 500*time.Millisecond).String())}
-		return Schedule{
-			{After: Events{startDelay, Write}, For: absent, Fault: Reset{Route{Targets: follower}}},
-			{After: late, For: d.drawShortHold(), Fault: Kill{Targets{Spec: FollowerBut(firstStep)}}},
-			{After: late, For: d.drawShortHold(), Fault: Kill{leader}},
-		}
+		absence := Step{After: Events{startDelay, Write}, For: absent, Fault: Reset{Route{Targets: follower}}}
+		return append(Schedule{absence}, restartOthers(d, firstStep, absent)...)
 	},
+}
+
+// restartOthers returns two steps that restart the leader and another follower, shortly before an absent follower
+// returns. The step with the number absence keeps that one away for the given time.
+func restartOthers(d *Draws, absence int, absent time.Duration) Schedule {
+	late := Events{OfStep(absence, Holds), Event((absent - 500*time.Millisecond).String())}
+	return Schedule{
+		{After: late, For: d.drawShortHold(), Fault: Kill{Targets{Spec: FollowerBut(absence)}}},
+		{After: late, For: d.drawShortHold(), Fault: Kill{leader}},
+	}
 }

@@ -28,8 +28,10 @@ type scene struct {
 	needsStatus bool
 	// restarts is set if the scene makes sense only if killed nodes return. Any other scene kills at most the leader, once.
 	restarts bool
+	// furtherSteps is the number of steps that the scene may have beyond sceneStepsMax.
+	furtherSteps int
 
-	// steps generates the sequence of faults, as at most sceneStepsMax schedule steps.
+	// steps generates the sequence of faults, as at most sceneStepsMax+furtherSteps schedule steps.
 	//
 	// Every step must be triggered through its After field. The first step's After must begin with startDelay, a
 	// pause such as "200ms". Each later step must wait for an earlier step.
@@ -50,7 +52,7 @@ func (s scene) storedName() string { return cmp.Or(s.id, s.name) }
 const sceneTime = 3500 * time.Millisecond
 
 // sceneStepsMax is the largest number of schedule steps that one scripted sequence of faults (a scene) may
-// have.
+// have, unless it declares further ones.
 const sceneStepsMax = 4
 
 // lacks returns the reason why the scene cannot be played on the cluster that p describes, or nil if it can.
@@ -98,18 +100,20 @@ func (s scene) lacks(p Profile) error {
 func (m Mix) planScenes(rng *rand.Rand, p Profile, background Schedule) (Schedule, error) {
 	var possible []scene
 	var why error
+	stepsPerScene := sceneStepsMax
 	for _, s := range m.scenes {
 		if err := s.lacks(p); err != nil {
 			why = cmp.Or(why, err)
 		} else {
 			possible = append(possible, s)
+			stepsPerScene = max(stepsPerScene, sceneStepsMax+s.furtherSteps)
 		}
 	}
 	if len(possible) == 0 {
 		return nil, fmt.Errorf("profile %s is not possible here: %w", SceneName(m.Name), why)
 	}
 	d := p.sceneDraws(rng)
-	mean := p.meanSpacing(sceneTime, sceneStepsMax)
+	mean := p.meanSpacing(sceneTime, stepsPerScene)
 	s := background
 	for i, at := 0, p.warmUp(); at < p.Duration-sceneTime/3 || i == 0; i++ {
 		next := i

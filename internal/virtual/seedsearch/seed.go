@@ -31,12 +31,17 @@ import (
 // high ones fill logs and queues.
 var rates = append(slices.Repeat([]float64{20}, 15), 50, 50, 50, 100, 200)
 
-// lengths are the virtual times that a seed draws from. Some violations, such as a replica that never catches up, show
-// only when a run ends, and short runs have more ends. Long ones have long logs.
-var lengths = []time.Duration{15 * time.Second, 15 * time.Second, 30 * time.Second, time.Minute}
+// lengths are the virtual times that a seed draws from. Most runs are long, because a run's start and its final checks
+// cost as much as 20 s of faults. But some violations, such as a replica that never catches up, show only when a run
+// ends, and short runs have more ends.
+var lengths = []time.Duration{15 * time.Second, 30 * time.Second, time.Minute, time.Minute, time.Minute}
+
+// longValuesLengthMax bounds a run with the longest values. Those cost several times as much as numbers, and fill logs
+// and pages soon enough.
+const longValuesLengthMax = 20 * time.Second
 
 // opsMax shortens the runs with high rates, which would otherwise take most of the time. None gets less than lengths[0].
-const opsMax = 1500
+const opsMax = 3000
 
 // An opening is cheap, but leaves even a slow store the time to recover from its scene.
 const (
@@ -90,10 +95,9 @@ func (s *sweeper) runSeed(ctx context.Context, seed *SeedRun) (*experiment.Run, 
 		}
 	}
 
-	// The longest values cost several times as much as numbers, and fill logs and pages soon enough.
 	mayShorten := s.Setup.Time == 0 && rate != lastingOutageRate
 	if setup.ValueBytes == choices.ValueBytesMax && mayShorten {
-		setup.Time = harness.Duration(lengths[0])
+		setup.Time = min(setup.Time, harness.Duration(longValuesLengthMax))
 	}
 
 	if isAlone {
