@@ -107,7 +107,8 @@ func NewBaseline(c Clients) *Baseline {
 
 // Add takes in a completed operation of the history.
 func (b *Baseline) Add(op history.Op) {
-	if op.In.F == history.Batch || op.In.F == history.Range { // the probe tests writes and reads in their place
+	if op.In.F == history.Batch || op.In.F == history.Range {
+		b.addMultiKey(op)
 		return
 	}
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"senkei/history"
+	"senkei/internal/check/changes"
 )
 
 // kind is a kind of operation. It is the operation's function, except that read-only transactions are a kind of their
@@ -39,7 +40,9 @@ func (k kind) stores() bool { return slices.Contains(storingKinds, k) }
 
 func (k kind) isWatch() bool { return k.is(history.Watch) || k.is(history.Follow) }
 
-func (k kind) isReadOnly() bool { return k.isWatch() || slices.Contains(readingKinds, k) }
+func (k kind) isReadOnly() bool {
+	return k.isWatch() || k.is(history.Range) || slices.Contains(readingKinds, k)
+}
 
 // hadEffect reports whether op succeeded, and did the work of its kind: a compare-and-set swapped, a dequeue returned
 // an element, and a watch delivered a change.
@@ -55,7 +58,14 @@ func hadEffect(op history.Op) bool {
 	case history.Watch:
 		return op.Out.Value != history.Absent && op.Out.Value != history.List()
 	case history.Follow:
-		return len(slices.Collect(op.Out.Value.Changes())) > 0
+		for range op.Out.Value.Changes() {
+			return true
+		}
+		return false
+	case history.Batch:
+		return len(changes.ParseBatch(op.In.Value)) > 0
+	case history.Range:
+		return op.Out.Value != changes.Compacted
 	default:
 		return true
 	}

@@ -18,11 +18,12 @@ const oldKeysTime = 2 * time.Second
 // that is more. The others get [Baseline.briefKeySteps].
 const fullKeysMin, opsPerFullKey = 10, 100
 
-// Probe is a generator that demands again what a [Baseline] has seen the store do. It has three stages:
+// Probe is a generator that demands again what a [Baseline] has seen the store do. It has four stages:
 //
 //  1. If necessary, surveys find out whether all nodes serve, or only the leader.
 //  2. On new keys, each kind of operation has an effect through each node that owes it.
-//  3. Each lasting watch delivers a new change, and each kind of operation has an effect on the workload's keys. If those
+//  3. If some of the workload's keys seemed full, an update finds out whether they are.
+//  4. Each lasting watch delivers a new change, and each kind of operation has an effect on the workload's keys. If those
 //     are very many, most are only read, and get the updates again that have failed on them.
 //
 // A stage begins only once the one before is complete, so that one failure is not reported for every key.
@@ -60,7 +61,7 @@ func (b *Baseline) NewProbe(now time.Duration) *Probe {
 		// The run proves nothing. One more update tells whether the faults or the requests are to blame.
 		p.begin(&script{steps: []step{{kind: kindOf(b.failedUpdate)}}})
 	default:
-		p.stages = []func(time.Duration){p.beginSurveys, p.beginNodes, p.beginWatchesAndOldKeys}
+		p.stages = []func(time.Duration){p.beginSurveys, p.beginNodes, p.beginFullKeys, p.beginWatchesAndOldKeys}
 	}
 	return p
 }
@@ -75,15 +76,8 @@ func (p *Probe) beginNodes(time.Duration) {
 	b := p.baseline
 	p.hasStored = false // a store may accept the survey's updates, and no more
 
-	isPinned := func(s step) bool { return s.node != "" }
-	for i, n := range b.clients.Nodes {
-		if steps := b.newKeySteps(n); slices.ContainsFunc(steps, isPinned) {
-			p.begin(&script{steps: steps, via: i})
-		}
-	}
-	if len(p.scripts) == 0 {
-		p.begin(&script{steps: b.newKeySteps("")})
-	}
+	p.beginThroughEachNode(b.newKeySteps)
+	p.beginThroughEachNode(b.multiKeySteps)
 
 	// The workload leaves locks held. Whether their refusals can be judged depends on whether they can be freed.
 	lock := b.stepsOf(kind(history.Acquire), kind(history.Release))
@@ -97,6 +91,38 @@ func (p *Probe) beginNodes(time.Duration) {
 		for _, n := range b.clients.Nodes {
 			p.begin(&script{steps: []step{{kind: k, node: n, needsOnlyAnswer: true}}})
 		}
+	}
+}
+
+// beginThroughEachNode begins a script for each node that owes one of its steps. If none does, any node may serve them.
+func (p *Probe) beginThroughEachNode(stepsThrough func(history.NodeID) []step) {
+	isPinned := func(s step) bool { return s.node != "" }
+
+	before := len(p.scripts)
+	for i, n := range p.baseline.clients.Nodes {
+		if steps := stepsThrough(n); slices.ContainsFunc(steps, isPinned) {
+			p.begin(&script{steps: steps, via: i})
+		}
+	}
+	if len(p.scripts) == before {
+		p.begin(&script{steps: stepsThrough("")})
+	}
+}
+
+// beginFullKeys tries one update on a few of the keys that seemed full. An election that happens to fail the last updates
+// of a key looks the same in the history, and must not exempt all old keys from updates.
+func (p *Probe) beginFullKeys(time.Duration) {
+	b := p.baseline
+	updates := b.stepsOf(storingKinds...)
+	if len(updates) == 0 || updates[0].kind.is(history.Acquire) { // a lock holds nothing that could fill it
+		return
+	}
+	update := step{kind: updates[0].kind, mayBeFull: true}
+
+	keys := b.keysThatSeemFull()
+	for _, key := range keys[:min(len(keys), b.clients.Count)] {
+		// The reads come first, because the update could repair the key.
+		p.begin(&script{steps: append(b.oldKeyReads(key), update), oldKey: key, via: p.updater})
 	}
 }
 

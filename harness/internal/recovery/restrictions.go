@@ -13,7 +13,8 @@ import (
 type restrictions struct {
 	// placesKeys is set if each key lives on only some of the nodes, and the others refuse it.
 	placesKeys bool
-	// limitsKeys is set if a key can be full, and then takes no further update.
+	// limitsKeys is set if a key can be full, and then takes no further update. The history only suggests that, and the
+	// probe confirms it; see [Probe.beginFullKeys].
 	limitsKeys bool
 }
 
@@ -65,7 +66,6 @@ func (b *Baseline) findRestrictions() (r restrictions) {
 	hasReads := len(b.stepsOf(readingKinds...)) > 0
 	for _, name := range b.order {
 		a := b.keys[name].accesses
-		r.limitsKeys = r.limitsKeys || a.failedUpdates >= FailuresMin
 
 		// The final reads ask every node for every key, so a node that merely stumbled has served the key since.
 		for _, failed := range a.failedEarly {
@@ -77,6 +77,16 @@ func (b *Baseline) findRestrictions() (r restrictions) {
 		}
 	}
 	return r
+}
+
+// keysThatSeemFull returns the keys that stopped taking updates before the first fault, and never took another.
+func (b *Baseline) keysThatSeemFull() (keys []string) {
+	for _, name := range b.order {
+		if b.keys[name].accesses.failedUpdates >= FailuresMin {
+			keys = append(keys, name)
+		}
+	}
+	return keys
 }
 
 func (b *Baseline) servesAnyKey(n history.NodeID) bool {

@@ -90,6 +90,10 @@ func (s *script) request(b *Baseline) history.Input {
 	switch in.F {
 	case history.Txn:
 		return b.newTransaction(sample, s.key)
+	case history.Batch:
+		return b.newBatch(sample, s.key)
+	case history.Range:
+		return newRangeRead(sample, s.key)
 	case history.CAS:
 		in.Expect, in.Value = s.value, b.newValue(sample.Value)
 	case history.Release:
@@ -108,7 +112,7 @@ func (s *script) request(b *Baseline) history.Input {
 
 // newKey returns a key that the run has not used, in the form of the key of sample.
 func (b *Baseline) newKey(sample history.Input) string {
-	key := partsOf(sample)[0].Key
+	key := sampleKey(sample)
 	if renumbered, ok := b.keyNumbers.renumber(key); ok {
 		return renumbered
 	}
@@ -148,6 +152,9 @@ func (s *script) complete(b *Baseline, op history.Op) (progressed bool) {
 	case current.needsOnlyAnswer && !b.sharing.timedOut(op):
 		s.at++
 	case current.mayFail && op.Outcome != history.OK:
+		s.at++
+	case current.mayBeFull:
+		b.restrictions.limitsKeys = b.restrictions.limitsKeys || !hadEffect(op)
 		s.at++
 	case current.isForced:
 		b.canFreeLocks = op.Outcome == history.OK

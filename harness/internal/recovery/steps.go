@@ -20,6 +20,8 @@ type step struct {
 	needsNewValue bool
 	// mayFail is set for the read of a key without a value, if the store may take that for an error.
 	mayFail bool
+	// mayBeFull is set for the update of a key that seemed full. If it has no effect, the store limits its keys.
+	mayBeFull bool
 	// isForced is set for a release by another client than the holder. The store may refuse it.
 	isForced bool
 

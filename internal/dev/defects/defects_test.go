@@ -3,6 +3,7 @@ package defects
 import (
 	"context"
 	"errors"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -318,5 +319,55 @@ func TestAFailedRequestMayHaveCompacted(t *testing.T) {
 		test := harness.Test{Promised: "linearizable", StoreWideRevisions: true, CompactsOnRequest: true, With: extras, Rate: 300}
 		got := c.run(t, test, workloads.LastingWatch(), schedule).Checks
 		require.Equal(t, keepsCompacting, got.Status == checker.Invalid, got.Reason)
+	}
+}
+
+func TestBatchesAndRangeReadsMustWorkAgainAfterTheFaults(t *testing.T) {
+	const crash = RunTime - 500*time.Millisecond
+	for _, f := range extras {
+		for _, with := range [][]history.Func{extras, {f}} {
+			for _, until := range []time.Duration{RunTime + time.Second, time.Hour} {
+				t.Run(fmt.Sprintf("%s of %s fails until %v", f, with, until), func(t *testing.T) {
+					t.Parallel()
+					s := NewStore(None)
+					c := newCluster(s)
+					c.serve = func(r Request) (history.Output, error) {
+						if r.F == f && r.Node == "n2" && crash < r.At && r.At < until {
+							return history.Output{}, errUnreachable
+						}
+						return s.Do(r)
+					}
+
+					got := c.run(t, harness.Test{With: with, Rate: 200}, workloads.LastingWatch(), kill(crash, "n2")).Checks
+					if until < time.Hour {
+						require.Equal(t, checker.Valid, got.Status, got.Reason)
+						return
+					}
+					require.NotEqual(t, checker.Valid, got.Status)
+					require.Contains(t, got.Reason, fmt.Sprintf("No %s through n2 had an effect", f))
+				})
+			}
+		}
+	}
+}
+
+// An election may fail the last few updates of a key. That looks like a key that is full, and so like a store whose
+// old keys need not take updates.
+func TestAnEarlyOutageDoesNotExcuseOldKeys(t *testing.T) {
+	const crash = RunTime - 500*time.Millisecond
+	for _, isBroken := range []bool{false, true} {
+		s := NewStore(None)
+		c := newCluster(s)
+		c.serve = func(r Request) (history.Output, error) {
+			isElection := r.Key == "k2" && len(s.changes["k2"]) >= 6 && r.At < crash
+			isDamaged := r.Key == "k1" && r.At > crash && isBroken
+			if (isElection || isDamaged) && !r.ReadOnly() {
+				return history.Output{}, errUnreachable
+			}
+			return s.Do(r)
+		}
+
+		got := c.run(t, harness.Test{Rate: 100, OpsPerKey: 50}, workloads.Set(), kill(crash, "n2")).Checks
+		require.Equal(t, isBroken, got.Status != checker.Valid, got.Reason)
 	}
 }
