@@ -105,9 +105,7 @@ func (g *watchers) follow(v View, c Client) Next {
 
 // drawStart chooses where a watch starts. Distances come from the revisions seen, since a store may count in any unit.
 func (g *watchers) drawStart(rng *rand.Rand, kind int) (after uint64, lifetime time.Duration) {
-	last := len(g.revisions) - 1
-	back := rng.IntN(2 << rng.IntN(lookBackBits))
-	newest, past := g.revisions[last], g.revisions[max(0, last-back)]
+	newest, past := drawPast(rng, g.revisions, lookBackBits)
 	lifetime = watchTimeMax >> rng.IntN(4)
 	switch kind {
 	case currentWatch:
@@ -117,6 +115,14 @@ func (g *watchers) drawStart(rng *rand.Rand, kind int) (after uint64, lifetime t
 	default:
 		return past, followPause
 	}
+}
+
+// drawPast returns the newest of the ascending revisions, and one that is fewer than 1<<bits changes older. Short
+// distances are the more likely.
+func drawPast(rng *rand.Rand, revisions []uint64, bits int) (newest, past uint64) {
+	last := len(revisions) - 1
+	back := rng.IntN(2 << rng.IntN(bits))
+	return revisions[last], revisions[max(0, last-back)]
 }
 
 func (g *watchers) Done(op history.Op) {

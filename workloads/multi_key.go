@@ -67,9 +67,7 @@ func (m *multiKeyRequests) drawBatch(rng *rand.Rand, v history.Value) history.Va
 
 // drawRevision chooses the revision of a range read: the newest (0), an earlier one, or one that may lie in the future.
 func drawRevision(rng *rand.Rand, revisions []uint64) uint64 {
-	last := len(revisions) - 1
-	back := rng.IntN(2 << rng.IntN(rangeLookBackBits))
-	newest, past := revisions[last], revisions[max(0, last-back)]
+	newest, past := drawPast(rng, revisions, rangeLookBackBits)
 	switch rng.IntN(6) {
 	case 0, 1:
 		return 0
