@@ -99,9 +99,7 @@ func playCell(t *testing.T, senkei string, c command, f failure) {
 	require.NoError(t, err)
 	cmd.Dir = writeProject(t, c, f)
 	cmd.Env = append(cmd.Environ(), "SENKEI_SOURCE="+source)
-	if f.code == diskFull {
-		cmd.Env = append(cmd.Env, "TMPDIR="+mountSmallDisk(t, c), "GOTMPDIR="+t.TempDir())
-	}
+	cmd.Env = append(cmd.Env, "TMPDIR="+mountDisk(t, c, f), "GOTMPDIR="+t.TempDir())
 	out, _ := cmd.CombinedOutput()
 	code := cmd.ProcessState.ExitCode()
 	if c.name == "storetest" {
@@ -167,16 +165,25 @@ func writeProject(t *testing.T, c command, f failure) string {
 	return dir
 }
 
-// mountSmallDisk returns a folder that has room for the executables of c, and for little more.
-func mountSmallDisk(t *testing.T, c command) string {
-	size := "size=48m"
-	if c.simulated {
-		size = "size=128m"
+// mountDisk returns a folder in memory for the nodes' data. On the machine's own disk, the writes of other tests can hold
+// up a sync for most of a run, and the correct store then hardly serves. For the row of a full disk, the folder has room
+// for the executables of c, and for little more.
+func mountDisk(t *testing.T, c command, f failure) string {
+	var options string
+	switch {
+	case f.code == diskFull && c.simulated:
+		options = "size=128m"
+	case f.code == diskFull:
+		options = "size=48m"
 	}
+
 	dir := t.TempDir()
-	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, size); err != nil {
+	err := unix.Mount("tmpfs", dir, "tmpfs", 0, options)
+	switch {
+	case err == nil:
+		t.Cleanup(func() { require.NoError(t, unix.Unmount(dir, unix.MNT_DETACH)) })
+	case f.code == diskFull:
 		t.Skipf("no small disk can be mounted here: %v", err)
 	}
-	t.Cleanup(func() { require.NoError(t, unix.Unmount(dir, unix.MNT_DETACH)) })
 	return dir
 }
