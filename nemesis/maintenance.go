@@ -151,10 +151,7 @@ func duringCatchUp(k Kind) scene {
 		furtherSteps: 2, // of restartOthers
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			same := Targets{Spec: SameAs(firstStep)}
-			request := k.Draw(d).(Maintenance)
-			if request.definition.Targets != Leader {
-				request.Targets = same
-			}
+			request := k.Draw(d).(Maintenance).aimedAt(same)
 
 			s := Schedule{
 				// A partition would not do: the connections outlive it, and then deliver all that they have queued.
@@ -219,13 +216,21 @@ func (s scene) withOtherRequests(others Table) scene {
 }
 
 // alongside returns a step that sends a request at the same moment as the step of another. If that one aims at the
-// target of a fault, so does the new request, unless it is for the leader.
+// target of a fault, so does the new request.
 func alongside(step Step, request Maintenance) Step {
 	aim := step.Fault.(Maintenance).Targets
-	if _, followsFault := aim.Spec.referencedStep(); followsFault && request.definition.Targets != Leader {
-		request.Targets = aim
+	if _, followsFault := aim.Spec.referencedStep(); followsFault {
+		request = request.aimedAt(aim)
 	}
 	return Step{After: slices.Clone(step.After), Fault: request}
+}
+
+// aimedAt returns the request with other targets. A request that only the leader can serve keeps its own.
+func (f Maintenance) aimedAt(targets Targets) Maintenance {
+	if f.definition.Targets != Leader {
+		f.Targets = targets
+	}
+	return f
 }
 
 // MaintenanceScenes returns the names of the scenes that mix the maintenance requests among p.Kinds with faults.

@@ -155,3 +155,15 @@ func TestTheLeaderRestartsBeforeSomeCatchUps(t *testing.T) {
 	}
 	require.Len(t, seen, 2)
 }
+
+func TestAMaintenanceSceneHasNoMoreStepsThanItDeclares(t *testing.T) {
+	p := maintainedProfile()
+	p.Kinds = p.Kinds.With(Definition{Name: "flush", Maintenance: true, Momentary: true})
+
+	for seed := range uint64(50) {
+		d := p.sceneDraws(rand.New(rand.NewPCG(seed, 3)))
+		for _, s := range drawMaintenanceScenes(d, p.maintenanceKinds()) {
+			require.LessOrEqual(t, len(s.appendTo(nil, d, time.Second)), sceneStepsMax+s.furtherSteps, s.name)
+		}
+	}
+}
