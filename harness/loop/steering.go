@@ -32,7 +32,8 @@ const (
 	// oldKeyRetriesMax is how often a read of such a key is repeated if it gets no answer.
 	oldKeyRetriesMax = 3
 	// Clients that do not wait for answers can keep a store from working off its backlog for ever. So if it has not
-	// served within reliefDelay after a scene, they slow down by reliefFactor until it does.
+	// served within reliefDelay after a scene, they slow down by reliefFactor while it owes them an answer. Otherwise they
+	// keep their pace, because it takes a request to learn that the store serves again.
 	reliefDelay, reliefFactor = 2 * time.Second, 20
 )
 
@@ -151,7 +152,7 @@ func (s *steering) speedAt(now time.Duration) float64 {
 	switch {
 	case !s.isPaced:
 		return 1
-	case s.injector.hasNotServedFor(reliefDelay):
+	case len(s.open) > 0 && s.injector.hasNotServedFor(reliefDelay):
 		return 1.0 / reliefFactor
 	case s.injector.anyStep(surges):
 		return s.surge
