@@ -23,6 +23,7 @@ type sluggishStore struct {
 	*fake
 	until, afterRestart time.Duration
 	exitsAt             time.Duration // when every node exits for good; 0 means never
+	hasBacklog          bool          // while it refuses requests, it takes a second to do so
 	failFast            bool
 	log                 string         // of every node, which only the runtime keeps
 	onlyServer          history.NodeID // if set, the other nodes refuse all requests
@@ -44,6 +45,12 @@ func (s *sluggishStore) Invoke(p history.Process, n history.NodeID, in history.I
 		_ = s.Kill(context.Background(), s.Nodes()...)
 	}
 	s.dead = s.now < s.until || s.onlyServer != "" && n != s.onlyServer
+	if s.hasBacklog {
+		s.tired = 0
+		if s.dead {
+			s.tired = s.now
+		}
+	}
 	s.fake.Invoke(p, n, in)
 }
 
@@ -102,7 +109,7 @@ func TestASceneWaitsUntilTheStoreServesAgain(t *testing.T) {
 }
 
 func TestPacedClientsSlowDownWhileTheStoreStrugglesToRecover(t *testing.T) {
-	s := &sluggishStore{fake: newFake(), afterRestart: 20 * time.Second, rate: 200}
+	s := &sluggishStore{fake: newFake(), afterRestart: 20 * time.Second, hasBacklog: true, rate: 200}
 	_, _, h := runSluggish(t, s, time.Hour, playScenes(t, "kill-majority", "kill-majority"))
 	rate := func(from, to time.Duration) float64 {
 		n := 0
@@ -115,6 +122,18 @@ func TestPacedClientsSlowDownWhileTheStoreStrugglesToRecover(t *testing.T) {
 	}
 	require.InDelta(t, 10, rate(5*time.Second, 15*time.Second), 3)
 	require.InDelta(t, 200, rate(22*time.Second, 27*time.Second), 30, "no backlog of requests follows")
+}
+
+// Slowed clients could be silent for longer than the store has to recover, and the store would get the blame.
+func TestPacedClientsSoonNoticeThatTheStoreHasRecovered(t *testing.T) {
+	s := &sluggishStore{fake: newFake(), afterRestart: 20 * time.Second, rate: 5}
+	_, _, h := runSluggish(t, s, time.Hour, playScenes(t, "kill-majority", "kill-majority"))
+
+	var previous time.Duration
+	for _, op := range h.Ops {
+		require.Less(t, op.Start-previous, 3*time.Second, "the silence before %v", op)
+		previous = op.Start
+	}
 }
 
 func TestNoFurtherSceneRevivesAStoreThatStoppedServing(t *testing.T) {
