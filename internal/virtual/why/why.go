@@ -1,10 +1,10 @@
 // Package why leads from a simulated failure to the store's code, for "senkei why".
 //
 // One traced replay gives most of the evidence: who answered the clients (replies.go, programs.go, routes.go,
-// handlers.go, writes.go), who passed on a write (replication.go), who wrote or removed data (files.go) or never wrote it
-// (unsaved.go), whose datagrams were lost (drops.go), how a node came back (restarts.go), which rules of an election are
-// in doubt (consensus.go), what ran before a node died (deaths.go), where a cluster that never recovers waits (stuck.go),
-// and which rare code ran (rare.go).
+// handlers.go, writes.go), who passed on a write (replication.go), who wrote lost data (losses.go), removed it
+// (removals.go) or never wrote it (unsaved.go), which work a kill interrupted (interruptions.go), whose datagrams were
+// lost (drops.go), how a node came back (restarts.go), which rules of an election are in doubt (consensus.go), what ran
+// before a node died (deaths.go), where a cluster that never recovers waits (stuck.go), and which rare code ran (rare.go).
 //
 // Then it repeats the run up to some step, and lets it go on at random and without new faults. Such continuations show at
 // which step the failure became certain (bisect.go), and so which goroutines decided it (goroutines.go). All evidence goes
