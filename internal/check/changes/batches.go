@@ -108,9 +108,9 @@ func (s *scan) buildTimelines(deletes []entry) {
 
 func compareRevision(e entry, revision uint64) int { return cmp.Compare(e.Revision, revision) }
 
-// ExcuseBatchKeys returns v, a violation of [Registers], unless a batch has changed a key on which there are other
-// operations too. That check ignores batches, so the verdict is then Unknown. The workloads keep such keys apart, but a
-// user's file need not.
+// ExcuseBatchKeys returns v, a verdict of [Registers], unless a batch has changed a key on which there are other
+// operations too. That check ignores batches, so it may err either way, and the verdict is then Unknown. The workloads
+// keep such keys apart, but a user's file need not.
 func ExcuseBatchKeys(v checker.Verdict, keys iter.Seq2[string, []history.Op]) checker.Verdict {
 	isRegister := map[string]bool{}
 	var updates []Update

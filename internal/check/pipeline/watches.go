@@ -26,6 +26,10 @@ func (p plan) planWatched() (plan, error) {
 	p.spec, p.Property = specs.KV, changes.Registers{Watched: true}
 	p.Read.Operations = true
 	p.Read.Admit = func(op *history.Op) error {
+		// Nobody knows what a malformed batch has changed, so any answer after it could look wrong.
+		if op.In.F == history.Batch && len(changes.ParseBatch(op.In.Value)) == 0 {
+			return usagef("operation %d, %s: a batch needs a list of [key, value], with each key once and as a string", op.ID, op)
+		}
 		if op.In.F.SpansKeys() {
 			return nil
 		}
@@ -37,8 +41,9 @@ func (p plan) planWatched() (plan, error) {
 // withWatches adds the check of lasting watches to the verdict on the registers. A file carries no promise, so its
 // revisions need not rise in real time, and its deletes need not have any.
 func withWatches(ctx context.Context, h *judge.History, registers checker.Verdict, lim checker.Limits) checker.Verdict {
+	registers = changes.ExcuseBatchKeys(registers, h.ByKey())
 	if registers.Status == checker.Invalid {
-		return changes.ExcuseBatchKeys(registers, h.ByKey())
+		return registers
 	}
 
 	watches := h.Check(ctx, checker.Scanned{Scanner: changes.Log{Watched: true, ReadRevisions: true}}, lim)
