@@ -45,10 +45,18 @@ func (s *scan) checkRange(op *history.Op, q Query, keys []string) {
 
 	shown := map[string]history.Change{}
 	for c := range op.Out.Value.Changes() {
-		shown[c.Key] = c
-		if c.Revision > high && s.keys[c.Key] {
-			s.report(RangeWrong, op, op, "%s, which is after the revision %d that it read", entry{Change: c, witness: op}, high)
+		e := entry{Change: c, witness: op}
+		earlier, isRepeated := shown[c.Key]
+		switch {
+		case !s.keys[c.Key]:
+		case !strings.HasPrefix(c.Key, q.Prefix):
+			s.report(RangeWrong, op, op, "%s, but that key is outside its range", e)
+		case isRepeated && earlier != c:
+			s.report(RangeWrong, op, op, "%s, but also the same key at revision %d", e, earlier.Revision)
+		case c.Revision > high:
+			s.report(RangeWrong, op, op, "%s, which is after the revision %d that it read", e, high)
 		}
+		shown[c.Key] = c
 	}
 
 	for _, key := range keys {

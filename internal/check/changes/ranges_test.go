@@ -100,6 +100,16 @@ func TestViolationsOfBatchesRangesAndNotificationsAreNamed(t *testing.T) {
 	}
 }
 
+func TestARangeReadReturnsOnlyItsOwnKeysAndEachOnce(t *testing.T) {
+	for _, h := range []history.History{
+		inTurn(put("k2", "3", 7), rangeAt("k2", 7, `[[6,"k2",2],[7,"k2",3]]`)),
+		inTurn(put("k2", "3", 7), rangeAt("k2", 7, `[[7,"k2",3],[6,"k2",2]]`)),
+		inTurn(rangeAt("k1", 6, `[[6,"k2",2]]`)),
+	} {
+		require.Equal(t, RangeWrong, fullLog.Scan(h.ByKey(), nil).Kind, "%v", h.Ops[len(h.Ops)-1])
+	}
+}
+
 func TestOnlyPromisesForbidSplitsAndCompactions(t *testing.T) {
 	h := inTurn(bothKeys, follow(6, `[[7,"ka",3]]`), follow(7, `[[7,"kb",3]]`), rangeAt("k", 6, Compacted))
 	require.Equal(t, checker.Valid, strictLog.Scan(h.ByKey(), nil).Status)
