@@ -176,7 +176,7 @@ func Args(flags *pflag.FlagSet) []string {
 		}
 		for _, value := range values {
 			word := "--" + flag.Name
-			if value != flag.NoOptDefVal {
+			if value == "" || value != flag.NoOptDefVal {
 				word += "=" + value
 			}
 			words = append(words, word)
