@@ -53,6 +53,18 @@ func TestAScheduleWhoseFaultNeverHappensProvesNothing(t *testing.T) {
 	require.Contains(t, stdout, "no run had the schedule's kill")
 }
 
+func TestASweepWarnsOfAStepThatWaitsInVain(t *testing.T) {
+	schedule := writeTempFile(t, "- {at: 1s, for: 1s, fault: kill}\n- {after: [1h], for: 1s, fault: kill}\n")
+	code, stdout, stderr := senkei("sim", "--schedule", schedule, "--seeds=1-2", "--jobs=1", "--results", t.TempDir())
+	require.Zero(t, code, stdout+stderr)
+	require.Contains(t, stdout, "The runs skipped 2 steps")
+}
+
+func TestAnEmptyFlagReachesTheWorkersEmpty(t *testing.T) {
+	code, stdout, stderr := senkei("sim", "--schedule", "", "--seeds=1", "--profile=calm", "--jobs=1", "--results", t.TempDir())
+	require.Zero(t, code, stdout+stderr)
+}
+
 func TestAUserNodeFailsUnderAScheduleAndAgainInItsReplay(t *testing.T) {
 	needsPython(t)
 	source, err := os.ReadFile("../../examples/python/first.py")
@@ -82,6 +94,7 @@ func TestBadFocusIsRefused(t *testing.T) {
 		"expect.yaml":  "- {at: 1s, for: 5s, fault: kill, targets: leader, expect: {recovers-within: 3s}}",
 		"clock.yaml":   "- {at: 1s, fault: clock, jump: 5s}",
 		"replace.yaml": "- {at: 1s, fault: replace}",
+		"log.yaml":     "- {after: {log: ready}, for: 1s, fault: kill}",
 	} {
 		require.NoError(t, os.WriteFile(name, []byte(text), 0o644))
 	}
@@ -92,7 +105,7 @@ func TestBadFocusIsRefused(t *testing.T) {
 		"--schedule load.yaml", "--schedule expect.yaml", "--schedule clock.yaml", "--schedule replace.yaml",
 		"--node cat --schedule replace.yaml", "--schedule kill.yaml --corpus plans", "--profile isolate-all",
 		"node --schedule kill.yaml --profile mixed", "node --schedule kill.yaml --skip power", "node --schedule kill.yaml",
-		"node --schedule load.yaml --time 1s",
+		"node --schedule load.yaml --time 1s", "--schedule log.yaml",
 	} {
 		l.senkei(exitUsage, append([]string{"sim"}, strings.Fields(args)...)...)
 	}

@@ -62,6 +62,12 @@ func TestAStepChangesNothingBeforeItWaits(t *testing.T) {
 	}
 }
 
+func TestASweepNamesALogLineThatNeverCame(t *testing.T) {
+	schedule := writeTempFile(t, "- {at: 1s, for: 1s, fault: kill}\n- {after: {log: no such line}, for: 1s, fault: kill}\n")
+	out := newSimulator(t).run(0, "sim", guideStore, "--schedule", schedule, "--seeds=2-3", "--time=6s", "--jobs=1")
+	require.Contains(t, out, "In 2 runs: Skipped step 2")
+}
+
 func TestAnUnknownFunctionIsRefused(t *testing.T) {
 	out := newSimulator(t).runSchedule(254, "{after: {function: store.handelPut}, for: 1s, fault: kill, targets: trigger}")
 	require.Contains(t, out, "the nearest are main.(*store).handlePut")

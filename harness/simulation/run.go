@@ -85,6 +85,8 @@ type Counts struct {
 	Leaders    int            `json:"leaders"`
 	Faults     map[string]int `json:"faults"`   // planned faults that took effect, by kind
 	GivenUp    int            `json:"given_up"` // faults that could not be injected
+	// Untriggered counts the steps that wait for events, and whose fault never took effect.
+	Untriggered int `json:"untriggered,omitempty"`
 	// Unsettled counts the runs that did not recover, but were not required to. Raft does not guarantee
 	// recovery after disks are lost during a membership change.
 	Unsettled int `json:"unsettled,omitempty"`
@@ -98,6 +100,7 @@ func (c *Counts) Add(other Counts) {
 	c.Leaders += other.Leaders
 	c.Unsettled += other.Unsettled
 	c.GivenUp += other.GivenUp
+	c.Untriggered += other.Untriggered
 	if c.Faults == nil {
 		c.Faults = map[string]int{}
 	}
@@ -354,6 +357,17 @@ func (r *runner) check(h history.History) checker.Verdict {
 	return r.workload.Property.Check(ctx, h, r.limits)
 }
 
+// countUntriggered returns [Counts.Untriggered]. The ID of a fault is the number of its step.
+func countUntriggered(steps Faults, applied []history.Span) (count int) {
+	for i, step := range steps {
+		tookEffect := slices.ContainsFunc(applied, func(s history.Span) bool { return s.ID == i+1 })
+		if len(step.After) > 0 && !tookEffect {
+			count++
+		}
+	}
+	return count
+}
+
 // buildOutcome checks the history and assembles the run's Outcome. stuck describes the liveness failure,
 // and is empty if there was none.
 func (r *runner) buildOutcome(stuck string) Outcome {
@@ -364,6 +378,7 @@ func (r *runner) buildOutcome(stuck string) Outcome {
 	o.Counts.Operations, o.Counts.OK = r.loop.Counts().Total(), r.loop.Counts().OK
 	o.Counts.Events, o.Counts.GivenUp = r.world.Events(), r.recorder.givenUp
 	o.Counts.Leaders = len(o.History.Leaders)
+	o.Counts.Untriggered = countUntriggered(r.plan.Faults, o.History.Faults)
 	o.Counts.Faults = map[string]int{}
 	for _, s := range o.History.Faults {
 		if s.ID < firstUnplannedFault {

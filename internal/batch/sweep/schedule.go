@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"senkei/harness"
+	"senkei/harness/cluster"
 	"senkei/harness/cluster/sim"
 	"senkei/harness/simulation"
 	"senkei/internal/base/textfmt"
@@ -45,6 +46,11 @@ func (c Config) applySchedule(p *simulation.Plan) (notes []string, _ error) {
 	offers := sim.Offers()
 	if c.NodeCommand != "" {
 		offers = sim.OwnOffers(p.Changes)
+	}
+
+	// The runtime's own advice names a flag of "senkei run".
+	for _, capability := range []cluster.Capability{cluster.CanWatchLogs, cluster.CanTrap, cluster.CanStall} {
+		offers[capability] = errors.New("that needs a Go store, as in `senkei sim node`")
 	}
 
 	t := harness.Test{Runtime: harness.Simulated, Seed: p.Seed, Nodes: p.Nodes, Time: harness.Duration(p.Safety)}
@@ -103,7 +109,8 @@ func checkStep(step nemesis.Step) error {
 	return nil
 }
 
-// noteMissedFaults records a gap if no run had some of the Scheduled kinds of fault, as when a step waits in vain.
+// noteMissedFaults records a gap if no run had some of the Scheduled kinds of fault, as when a step waits in vain. It
+// warns of the other faults that did not happen.
 func (t *Totals) noteMissedFaults() {
 	if len(t.Scheduled) == 0 || t.Tally.Total().Runs == 0 {
 		return
@@ -115,6 +122,10 @@ func (t *Totals) noteMissedFaults() {
 	}
 	if t.Counts.GivenUp > 0 {
 		text := fmt.Sprintf("%s of the schedule could not be injected.", textfmt.Count(t.Counts.GivenUp, "fault"))
+		t.Tally.AddWarning(tally.WarningOfNote(text, 0))
+	}
+	if t.Counts.Untriggered > 0 {
+		text := fmt.Sprintf("The runs skipped %s that waited for events.", textfmt.Count(t.Counts.Untriggered, "step"))
 		t.Tally.AddWarning(tally.WarningOfNote(text, 0))
 	}
 }

@@ -28,6 +28,12 @@ func (c Config) WorkVirtual(
 		if result.Class != "" && result.Class != ClassStarved && examples.Admit(c.Known, result.Failures, c.KeepMax) {
 			result, saveErr = saveVirtual(ctx, loop.Runner, r)
 		}
+		if w.Setup.ScheduleFile != "" { // a profile draws more faults than a run can take
+			for _, step := range r.Result.Missed {
+				result.Notes = append(result.Notes, "Skipped "+step)
+			}
+		}
+
 		// The run counts even if it could not be saved.
 		if err := cmp.Or(add(result), saveErr); err != nil {
 			return err
