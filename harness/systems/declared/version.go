@@ -175,10 +175,13 @@ func (v *ProcessVersion) warnings(process, found string) (all []string) {
 	text := v.resolve(found)
 	version := parseVersion(text)
 
-	for _, limit := range slices.Concat(v.Since, v.Before) {
-		name, value, isOneValue := strings.Cut(limit.Name.text, "=")
-		if isOneValue && v.vars[name] != value {
-			continue
+	limits := slices.Concat(v.Since, v.Before)
+	for _, limit := range limits {
+		// If the variable's value has a limit of its own, the warning is about that value.
+		name, _, _ := strings.Cut(limit.Name.text, "=")
+		setting := name + "=" + v.vars[name]
+		if !slices.Contains(limits.names(), setting) {
+			setting = name
 		}
 
 		var warning string
@@ -186,14 +189,14 @@ func (v *ProcessVersion) warnings(process, found string) (all []string) {
 		case versions == "":
 		case version == nil:
 			warning = fmt.Sprintf("%s may have ignored the setting %s, which needs %s. Senkei cannot tell its version",
-				process, limit.Name, versions)
+				process, setting, versions)
 			if v.Var.text != "" {
 				warning += fmt.Sprintf(": name it with --set %s=VERSION", v.Var)
 			}
 			warning += "."
 		case !isMet:
 			warning = fmt.Sprintf("%s %s does not support the setting %s, which needs %s.",
-				process, strings.TrimPrefix(text, "v"), limit.Name, versions)
+				process, strings.TrimPrefix(text, "v"), setting, versions)
 		}
 		if warning != "" && !slices.Contains(all, warning) {
 			all = append(all, warning)

@@ -67,6 +67,13 @@ func TestASettingThatTheVersionLacksGetsAWarning(t *testing.T) {
 	}
 }
 
+func TestAValueWithItsOwnLimitGetsOneWarning(t *testing.T) {
+	d := read(t, "like: etcd\nvars: {a: 9}\nprocesses: {kv: {binary: sh, version: {since: {a: 1}, before: {a=9: 2}}}}")
+	sys := New(d, Options{Versions: map[string]string{"kv": "2.0"}}).(leaderSystem)
+	want := "kv 2.0 does not support the setting a=9, which needs version 1 or later and a version before 2."
+	require.Equal(t, []string{want}, sys.VersionWarnings())
+}
+
 func TestABorrowedProcessKeepsItsVersionAndItsVariables(t *testing.T) {
 	d := read(t, "like: etcd\nroles: {store: {like: etcd, vars: {catchup_entries: 1}}}")
 	sys := New(d, Options{Versions: map[string]string{"etcd": "3.4.23"}}).(leaderSystem)
