@@ -293,6 +293,11 @@ func isMalformed(op *history.Op) bool {
 		if !isQuery || !op.Out.Value.IsList() && op.Out.Value != Compacted {
 			return true
 		}
+		for e := range Events(op.Out.Value) {
+			if e.IsProgress { // only a watch has notifications
+				return true
+			}
+		}
 	}
 	return slices.ContainsFunc(changesOf(op), func(c history.Change) bool { return c.Revision == 0 })
 }

@@ -129,6 +129,7 @@ func TestALaterCompactionExplainsNothing(t *testing.T) {
 func TestMalformedBatchesAndRangesProveNothing(t *testing.T) {
 	for _, op := range []history.Op{
 		batch(`[]`, 7), batch(`[["ka",1],["ka",2]]`, 7), batch(`[[1,2]]`, 7), rangeAt("k", 6, `7`), rangeAt("k", 6, `[[6,"k2"]]`),
+		rangeAt("k", 6, `[[6]]`),
 	} {
 		require.Equal(t, checker.NotUnderstood, fullLog.Scan(inTurn(op).ByKey(), nil).Kind, "%v", op)
 	}
