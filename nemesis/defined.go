@@ -126,13 +126,16 @@ func (d Definition) fault(t Targets) Fault {
 	return Defined{t, d}
 }
 
-// definitionOf returns the Definition that f comes from, if any.
+// definitionOf returns the Definition that f comes from, if any. It sees through a fault that wraps another, as those of
+// a replay do.
 func definitionOf(f Fault) (Definition, bool) {
 	switch f := f.(type) {
 	case Defined:
 		return f.definition, true
 	case Maintenance:
 		return f.definition, true
+	case interface{ Unwrap() Fault }:
+		return definitionOf(f.Unwrap())
 	}
 	return Definition{}, false
 }

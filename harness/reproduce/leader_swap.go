@@ -106,6 +106,9 @@ type swappedFault struct {
 	swap           *leaderSwap
 }
 
+// Unwrap returns the recorded fault, so that [nemesis.Schedule.Definitions] finds its definition.
+func (f swappedFault) Unwrap() nemesis.Fault { return f.Fault }
+
 // Bind chooses the nodes that the fault hits in the replay. Say that n1 led the recorded run, but n3 leads now.
 // Then a fault that hit n1 now hits n3, and vice versa. Any other target stays the same. Bind saves this pair
 // of nodes in f.swap, so that later client operations are redirected in the same way.

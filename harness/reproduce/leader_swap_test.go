@@ -1,6 +1,7 @@
 package reproduce
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -75,4 +76,15 @@ func TestReplayAimsNoFaultAtANodeThatCrashedForGood(t *testing.T) {
 	bound, err = faults[1].Fault.Bind(view)
 	require.NoError(t, err)
 	require.Equal(t, []history.NodeID{"n2"}, nemesis.HitBy(bound))
+}
+
+func TestReplayKeepsTheDefinitionsOfItsFaults(t *testing.T) {
+	defined := []nemesis.Definition{{Name: "compact", Momentary: true, Maintenance: true}, {Name: "reboot", Effect: nemesis.Crashes}}
+	recorded, err := nemesis.ReadSchedule(strings.NewReader(
+		"- {at: 1s, for: 0s, led: n1, fault: compact, targets: [n1]}\n- {at: 2s, for: 1s, led: n1, fault: reboot, targets: [n2]}\n",
+	), nemesis.Kinds().With(defined...))
+	require.NoError(t, err)
+
+	_, faults := Recorded{Faults: recorded}.Again(workloads.Register())
+	require.Equal(t, defined, faults.Definitions())
 }
