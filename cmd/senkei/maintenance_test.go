@@ -72,6 +72,15 @@ func TestUnansweredMaintenanceIsNotTakenForTested(t *testing.T) {
 	require.Empty(t, result.Faults)
 }
 
+func TestARequestThatAPowerCutInterruptsCountsAsTested(t *testing.T) {
+	// The node is back, and the clients have stopped, before the request's answer counts as lost.
+	schedule := writeTempFile(t, "- {at: 2s, fault: compact}\n"+
+		"- {after: {function: store.compact}, for: 300ms, fault: power, targets: trigger}\n")
+	out := newSimulator(t).run(0, "run", goStoreWith(t, compaction), "--runtime=sim", "--schedule", schedule, "--time=4s", "--seed=1")
+	require.NotContains(t, out, "no such request")
+	require.Contains(t, out, "1 compact")
+}
+
 func TestACrashPointCanTerminateARecoveringNode(t *testing.T) {
 	s := newSimulator(t)
 	schedule := writeTempFile(t, "- {at: 1s, for: 100ms, fault: crash, targets: all, call: sync, down: 100ms, terminate: true}\n")

@@ -27,10 +27,16 @@ func (a Availability) hits(s *serviceStats) []checker.Hit {
 	var all []checker.Hit
 	opened, over := s.opened.cumulative(), s.closed.cumulative()
 	for _, step := range a.Applied {
+		// A store works on a maintenance request from the moment that it is sent. Its answer may come seconds later.
+		from := step.At
+		if _, isRequest := step.Fault.(nemesis.Maintenance); isRequest {
+			from = step.Start()
+		}
+
 		// The verdict may become Unknown if we report a fault during which no operation ran. On a busy machine,
 		// that can happen merely because a fault took effect after the clients had stopped. If an earlier fault
 		// of the same kind has been counted, we can do without the late one, so leave it out.
-		isLate := a.ClientsEnd > 0 && step.At >= a.ClientsEnd
+		isLate := a.ClientsEnd > 0 && from >= a.ClientsEnd
 		if isLate && slices.ContainsFunc(all, func(h checker.Hit) bool { return h.Kind == step.Fault.Kind() }) {
 			continue
 		}
@@ -45,7 +51,7 @@ func (a Availability) hits(s *serviceStats) []checker.Hit {
 		if step.IsMomentary() {
 			lasts = max(lasts, aftermath)
 		}
-		all[i].Operations += opened(step.At+lasts+bucketWidth) - over(step.At)
+		all[i].Operations += opened(step.At+lasts+bucketWidth) - over(from)
 	}
 	return all
 }
@@ -55,10 +61,14 @@ func (a Availability) hits(s *serviceStats) []checker.Hit {
 func describeUntested(hits []checker.Hit) []string {
 	var all []string
 	for _, h := range hits {
-		if h.Operations == 0 {
-			all = append(all, fmt.Sprintf("no operation ran while the %s fault hit the %s",
-				h.Kind, cmp.Or(h.Role, "nodes")))
+		if h.Operations > 0 {
+			continue
 		}
+		targets := "the " + cmp.Or(h.Role, "nodes")
+		if h.Role == "all" {
+			targets = "all nodes"
+		}
+		all = append(all, fmt.Sprintf("no operation ran while the %s fault hit %s", h.Kind, targets))
 	}
 	return all
 }

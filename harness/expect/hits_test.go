@@ -76,3 +76,15 @@ func TestAFaultOnLinksHitsTheirEnds(t *testing.T) {
 		require.Equal(t, c.role == "followers", a.leaderSpared(), c.fault)
 	}
 }
+
+func TestOperationsMeetARequestThatIsStillUnanswered(t *testing.T) {
+	kinds := nemesis.Kinds().With(nemesis.Definition{Name: "compact", Momentary: true, Maintenance: true})
+	applied, err := nemesis.ReadSchedule(strings.NewReader("- {at: 8s, for: 0s, begun: 3s, fault: compact, targets: [n1]}"), kinds)
+	require.NoError(t, err)
+
+	a := Availability{Applied: applied, Nodes: []history.NodeID{"n1"}, Periods: []Period{{To: time.Minute}}}
+	for start, want := range map[time.Duration]int{2 * time.Second: 0, 4 * time.Second: 1} {
+		h := history.History{Ops: []history.Op{{Outcome: history.OK, Start: start, End: start + time.Millisecond}}}
+		require.Equal(t, want, a.hits(a.collectStats(h.ByKey()))[0].Operations, start)
+	}
+}

@@ -164,7 +164,8 @@ func TestHitsAreCountedByRole(t *testing.T) {
 		givenUp.In.F, givenUp.Complete = history.Read, history.Never
 		v = scan(p, history.History{Ops: []history.Op{givenUp, write(3.5, 3.6, history.OK)}})
 		require.Equal(t, checker.Unknown, v.Status)
-		require.Equal(t, fmt.Sprintf("no operation ran while the %s fault hit the %s", c.fault.Kind(), c.role), v.Reason)
+		targets := strings.Replace("the "+c.role, "the all", "all nodes", 1)
+		require.Equal(t, fmt.Sprintf("no operation ran while the %s fault hit %s", c.fault.Kind(), targets), v.Reason)
 	}
 }
 

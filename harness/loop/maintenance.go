@@ -37,7 +37,7 @@ func (inj *Injector) noteAnswer(s *step, failure error) error {
 		inj.answers.answered = append(inj.answers.answered, s.fault.Kind())
 	case !errors.Is(failure, cluster.ErrUnanswered):
 		return failure
-	case !inj.anyStep(func(other *step) bool { return other != s && other.stopsNodes() }):
+	case !inj.stoppedNodesDuring(s):
 		// Scenes aim crashes into requests. Without one, the store is the cause.
 		inj.answers.ignored = append(inj.answers.ignored, s.fault.Kind())
 		s.unanswered = true
@@ -63,8 +63,16 @@ func (inj *Injector) Requests(kind string) (periods []history.Period) {
 	return periods
 }
 
-// stopsNodes reports whether the step's fault may be keeping a node from answering.
-func (s *step) stopsNodes() bool { return s.fault != nil && len(s.fault.Damage().Nodes) > 0 }
+// stoppedNodesDuring reports whether another fault may have kept a node from answering the request of s. That fault may be
+// over by now, because a node that has lost its power resets no connection.
+func (inj *Injector) stoppedNodesDuring(s *step) bool {
+	stopsNodes := func(f nemesis.Fault) bool { return f != nil && len(f.Damage().Nodes) > 0 }
+
+	isUnderWay := inj.anyStep(func(other *step) bool { return other != s && stopsNodes(other.fault) })
+	return isUnderWay || slices.ContainsFunc(inj.applied, func(ended nemesis.Step) bool {
+		return stopsNodes(ended.Fault) && ended.At+ended.For >= s.Begun
+	})
+}
 
 // Unanswered returns the kinds of maintenance request that the store never answered, although it got one while all its
 // nodes were running.
