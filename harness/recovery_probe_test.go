@@ -228,35 +228,47 @@ func TestAGapSaysWhenTheProbeLastReadItsKey(t *testing.T) {
 // A run of 4 s has 240 operations, and so 40 keys of six operations.
 const shortKeyOps, shortKeys = 6, 40
 
-func TestTheProbeOfShortLivedKeysReadsAllAndUpdatesFew(t *testing.T) {
+func TestTheProbeOfShortLivedKeysReadsAllAndSwapsFew(t *testing.T) {
 	s := damagedStore{fake: newFake()}
 	dir, r := runWithKeysOf(t, &s, s.Nodes(), Virtual, 3, shortKeyOps)
 	require.Equal(t, "valid", r.Verdict, r.Reason)
 
 	probe, err := history.ReadFile(dir.files().Probe())
 	require.NoError(t, err)
-	readers, isUpdated := map[string]map[history.NodeID]bool{}, map[string]bool{}
+	readers, isSwapped := map[string]map[history.NodeID]bool{}, map[string]bool{}
 	for _, op := range probe.Ops {
 		if readers[op.In.Key] == nil {
 			readers[op.In.Key] = map[history.NodeID]bool{}
 		}
 		if op.In.ReadOnly() {
 			readers[op.In.Key][op.Node] = true
-		} else {
-			isUpdated[op.In.Key] = true
+		} else if op.In.F == history.CAS {
+			isSwapped[op.In.Key] = true
 		}
 	}
 
-	updated := 0
+	swapped := 0
 	for i := 1; i < shortKeys; i++ {
 		key := "k" + strconv.Itoa(i)
 		require.Len(t, readers[key], len(s.Nodes()), key)
-		if isUpdated[key] {
-			updated++
+		if isSwapped[key] {
+			swapped++
 		}
 	}
-	require.GreaterOrEqual(t, updated, 10)
-	require.Less(t, updated, shortKeys/2)
+	require.GreaterOrEqual(t, swapped, 10)
+	require.Less(t, swapped, shortKeys/2)
+}
+
+func TestTheProbeWritesEveryShortLivedKey(t *testing.T) {
+	// The workload has left this key before the kill, so only the probe can find that it takes no more updates.
+	const broken = "k18"
+	s := damagedStore{fake: newFake(), fails: func(_ time.Duration, _ history.NodeID, in history.Input) bool {
+		return !in.ReadOnly() && in.Key == broken
+	}}
+
+	_, r := runWithKeysOf(t, &s, s.Nodes(), Virtual, 3, shortKeyOps)
+	require.NotEqual(t, "valid", r.Verdict)
+	require.Contains(t, r.Reason, broken)
 }
 
 func TestTheProbeRepeatsAFailedUpdateOfAnyShortLivedKey(t *testing.T) {

@@ -24,7 +24,7 @@ const fullKeysMin, opsPerFullKey = 10, 100
 //  2. On new keys, each kind of operation has an effect through each node that owes it.
 //  3. If some of the workload's keys seemed full, an update finds out whether they are.
 //  4. Each lasting watch delivers a new change, and each kind of operation has an effect on the workload's keys. If those
-//     are very many, most are only read, and get the updates again that have failed on them.
+//     are very many, most are read, and get only a write, or the updates again that have failed on them.
 //
 // A stage begins only once the one before is complete, so that one failure is not reported for every key.
 //
@@ -157,7 +157,7 @@ func (p *Probe) beginOldKey() {
 		p.fullKeysLeft--
 		steps = b.oldKeySteps(key, b.clients.Nodes[via])
 	} else {
-		steps = b.briefKeySteps(key)
+		steps = b.briefKeySteps(key, b.clients.Nodes[via])
 	}
 	p.begin(&script{steps: steps, oldKey: key, via: via, mayBeHeld: b.keys[key].holders > 0})
 }

@@ -173,9 +173,10 @@ func (b *Baseline) canProbeBriefly() bool {
 	return isPlainRegister && !b.restrictions.limitsKeys && b.clients.Lag == 0
 }
 
-// briefKeySteps is like oldKeySteps, but demands only those updates that have left a failure on the key.
-func (b *Baseline) briefKeySteps(key string) []step {
-	steps := b.oldKeyReads(key)
+// briefKeySteps is like oldKeySteps, but demands only those updates that have left a failure on the key. If none has, it
+// demands one write through node n, because a fault may damage a key that the workload has left.
+func (b *Baseline) briefKeySteps(key string, n history.NodeID) []step {
+	var updates []step
 	for _, f := range b.keys[key].failures {
 		kinds := []kind{f.kind}
 		switch {
@@ -184,7 +185,10 @@ func (b *Baseline) briefKeySteps(key string) []step {
 		case f.kind.is(history.CAS): // it needs a value that the script knows
 			kinds = []kind{kind(history.Write), f.kind}
 		}
-		steps = append(steps, b.pinOnKey(f.node, key, b.stepsOf(kinds...))...)
+		updates = append(updates, b.pinOnKey(f.node, key, b.stepsOf(kinds...))...)
 	}
-	return steps
+	if len(updates) == 0 {
+		updates = b.pinOnKey(n, key, b.stepsOf(kind(history.Write)))
+	}
+	return append(b.oldKeyReads(key), updates...)
 }
