@@ -19,15 +19,14 @@ func Delete() Workload {
 		Functions: []history.Func{history.Read, history.Write, history.CAS, history.Delete},
 		Spares:    []history.Func{history.CAS},
 		Property:  changes.Registers{},
-		Phases:    func(o Options) Phases { return deletePhases(o, func(g Generator) Generator { return g }) },
+		Phases:    deletePhases,
 	}
 }
 
-// deletePhases returns the phases of [Delete]. It applies wrap to the main phase before that is paced.
-func deletePhases(o Options, wrap func(Generator) Generator) Phases {
+func deletePhases(o Options) Phases {
 	r := newRegister(o)
 	phases := r.withFinalPhase(o, history.Input{F: history.Read})
-	phases.Main = Timed(wrap(&deleter{register: r}), o)
+	phases.Main = Timed(&deleter{register: r}, o)
 	return phases
 }
 

@@ -16,19 +16,28 @@ import (
 func LastingWatch() Workload {
 	w := Delete()
 	w.Name = "lasting-watch"
-	w.Summary = "the same, with watches of all keys that stay open on each node, and must deliver every change in order"
+	w.Summary = "the same, with watches of all keys that stay open on each node, and must deliver every change in order; " +
+		"also batches and range reads, if the store has them"
 	w.Functions = append(w.Functions, history.Follow)
 	w.Extras = []history.Func{history.Batch, history.Range}
 	w.Property = changes.Registers{Watched: true}
-	w.Phases = func(o Options) Phases {
-		return deletePhases(o, func(g Generator) Generator {
-			return &watchers{
-				Generator: g, openMax: max(1, o.Clients/4), first: map[history.NodeID]int{},
-				extras: multiKeyRequests{options: o},
-			}
-		})
-	}
+	w.Phases = lastingWatchPhases
 	return w
+}
+
+func lastingWatchPhases(o Options) Phases {
+	r := newRegister(o)
+	g := &watchers{
+		Generator: &deleter{register: r}, openMax: max(1, o.Clients/4), first: map[history.NodeID]int{},
+		extras: multiKeyRequests{options: o},
+	}
+
+	return Phases{
+		Main:       Timed(g, o),
+		Final:      func() Generator { return g.extras.finalReads(r.keys(), g.extras.groups) },
+		FinalAfter: func(issued []history.Input) Generator { return g.extras.finalReads(keysOf(issued), groupsOf(issued)) },
+		Retired:    r.isRetired,
+	}
 }
 
 // Each node has one watch of each kind.

@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -70,4 +71,28 @@ func TestBatchesAndRangeReadsReplaceSomeWritesAndReads(t *testing.T) {
 	require.InDelta(t, 600, full[history.Batch], 150)
 	require.InDelta(t, 1100, full[history.Range], 200)
 	require.InEpsilon(t, plain[history.Delete], full[history.Delete], 0.1)
+}
+
+func TestAReplayEndsWithTheSameRangeReads(t *testing.T) {
+	phases := LastingWatch().Phases(Options{Clients: 1, Nodes: 1, Keys: 1, OpsPerKey: 50, With: LastingWatch().Extras})
+	v := View{Free: []Client{{Node: "n1"}}, Rand: rand.New(rand.NewPCG(1, 1))}
+	issue := func(g Generator, limit uint64) (issued []history.Input) {
+		for revision := range limit {
+			next := g.Next(v)
+			if next.Status != Ready {
+				break
+			}
+			issued = append(issued, next.Input)
+			g.Done(history.Op{In: next.Input, Outcome: history.OK, Out: history.Output{Revision: revision + 1}})
+		}
+		return issued
+	}
+	rangeReads := func(g Generator) []history.Input {
+		return slices.DeleteFunc(issue(g, 1000), func(in history.Input) bool { return in.F != history.Range })
+	}
+
+	issued := issue(phases.Main, 1000)
+	want := rangeReads(phases.Final())
+	require.Greater(t, len(want), 2)
+	require.ElementsMatch(t, want, rangeReads(phases.FinalAfter(issued)))
 }

@@ -3,6 +3,8 @@ package workloads
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
+	"strings"
 
 	"senkei/history"
 	"senkei/internal/check/changes"
@@ -24,7 +26,8 @@ const (
 // deletes as they are. It draws no random number for a store that supports neither.
 type multiKeyRequests struct {
 	options Options
-	batches int // so far
+	batches int      // so far
+	groups  []string // the prefix of each group of keys that batches have used, oldest first
 }
 
 // substitute returns in, or a request to send in its place. revisions holds those of the latest acknowledged changes in
@@ -36,7 +39,7 @@ func (m *multiKeyRequests) substitute(rng *rand.Rand, in history.Input, revision
 		return history.Input{F: history.Batch, Key: keyPrefix, Value: m.drawBatch(rng, in.Value)}
 	case in.F == history.Read && m.options.has(history.Range) && rng.IntN(rangeOneIn) == 0:
 		q := changes.Query{Prefix: in.Key, Revision: drawRevision(rng, revisions)}
-		if m.batches > 0 && rng.IntN(2) == 0 {
+		if len(m.groups) > 0 && rng.IntN(2) == 0 {
 			q.Prefix = m.group()
 		}
 		return history.Input{F: history.Range, Key: keyPrefix, Value: q.Value()}
@@ -46,14 +49,16 @@ func (m *multiKeyRequests) substitute(rng *rand.Rand, in history.Input, revision
 }
 
 // group returns the prefix of the latest batch's keys.
-func (m *multiKeyRequests) group() string {
-	return fmt.Sprintf("%sb%d_", keyPrefix, (m.batches-1)/batchesPerGroup+1)
-}
+func (m *multiKeyRequests) group() string { return m.groups[len(m.groups)-1] }
 
 // drawBatch returns a batch of two or three keys. At least one gets the unique value v, which tells the batch's revision
 // even if its answer is lost.
 func (m *multiKeyRequests) drawBatch(rng *rand.Rand, v history.Value) history.Value {
+	if m.batches%batchesPerGroup == 0 {
+		m.groups = append(m.groups, fmt.Sprintf("%sb%d_", keyPrefix, len(m.groups)+1))
+	}
 	m.batches++
+
 	updates := make([]changes.Update, 2+rng.IntN(2))
 	order, written := rng.Perm(groupKeys), rng.IntN(len(updates))
 	for i := range updates {
@@ -63,6 +68,35 @@ func (m *multiKeyRequests) drawBatch(rng *rand.Rand, v history.Value) history.Va
 		}
 	}
 	return changes.Batch(updates...)
+}
+
+// finalReads returns the final phase, which reads each register, and each group of keys at the newest revision.
+func (m *multiKeyRequests) finalReads(registers, groups []string) Generator {
+	var reads []history.Input
+	for _, key := range registers {
+		reads = append(reads, history.Input{F: history.Read, Key: key})
+	}
+	if m.options.has(history.Range) {
+		for _, prefix := range groups {
+			reads = append(reads, history.Input{F: history.Range, Key: keyPrefix, Value: changes.Query{Prefix: prefix}.Value()})
+		}
+	}
+	return finalInputs(reads)
+}
+
+// groupsOf returns the prefix of each group of keys that the batches among the requests touch, sorted.
+func groupsOf(requests []history.Input) []string {
+	var groups []string
+	for _, in := range requests {
+		if in.F != history.Batch {
+			continue
+		}
+		for _, u := range changes.ParseBatch(in.Value) {
+			groups = append(groups, strings.TrimRight(u.Key, "0123456789"))
+		}
+	}
+	slices.Sort(groups)
+	return slices.Compact(groups)
 }
 
 // drawRevision chooses the revision of a range read: the newest (0), an earlier one, or one that may lie in the future.

@@ -351,6 +351,24 @@ func TestBatchesAndRangeReadsMustWorkAgainAfterTheFaults(t *testing.T) {
 	}
 }
 
+func TestTheKeysOfEarlyBatchesMustOutlastTheFaults(t *testing.T) {
+	const crash = RunTime - 500*time.Millisecond
+	s := NewStore(None)
+	c := newCluster(s)
+	c.serve = func(r Request) (history.Output, error) {
+		// The watches still deliver the changes of these keys, so only a range read can miss them.
+		out, err := s.Do(r)
+		if q, _ := changes.ParseQuery(r.Value); r.F == history.Range && r.At > crash && strings.HasSuffix(q.Prefix, "b1_") {
+			out.Value = history.Changes()
+		}
+		return out, err
+	}
+
+	got := c.run(t, harness.Test{With: extras, Rate: 300}, workloads.LastingWatch(), kill(crash, "n2")).Checks
+	require.Equal(t, checker.Invalid, got.Status)
+	require.Contains(t, got.Reason, "did not find kb1_")
+}
+
 // An election may fail the last few updates of a key. That looks like a key that is full, and so like a store whose
 // old keys need not take updates.
 func TestAnEarlyOutageDoesNotExcuseOldKeys(t *testing.T) {
