@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -124,11 +127,11 @@ func (d *draft) readStart() {
 		}
 		return
 	}
-	for _, item := range listOf(f.value) {
+	for i, item := range listOf(f.value) {
 		event := Event(cmp.Or(choiceOf("after", textOf(item)), textOf(item)))
 		if fields, isMapping := item.(yaml.MapSlice); isMapping {
 			var err error
-			if event, err = readTriggerEvent(fields); err != nil {
+			if event, err = d.drawTriggerEvent(fields, i); err != nil {
 				d.fail(f.key, "%w", err)
 				event = Logged(".") // a stand-in, so that the step is not blamed for lacking a trigger too
 			}
@@ -146,6 +149,30 @@ func (d *draft) readStart() {
 		d.After = append(Events{Event(d.At.String())}, d.After...)
 		d.At = 0
 	}
+}
+
+// drawTriggerEvent is [readTriggerEvent] for the step's i-th event, whose count may be a range such as 1-20.
+func (d *draft) drawTriggerEvent(fields yaml.MapSlice, i int) (Event, error) {
+	fields = slices.Clone(fields)
+	for j, f := range fields {
+		ends := rangePattern.FindStringSubmatch(onlyWord(f.Value))
+		if f.Key != "count" || ends == nil {
+			continue
+		}
+
+		low, lowErr := strconv.Atoi(ends[1])
+		high, highErr := strconv.Atoi(ends[2])
+		if lowErr != nil || highErr != nil || low < 1 || high < low || high > operationsMax {
+			return "", fmt.Errorf("after: count: write a range within 1 to %d with the smaller number first, such as 1-20",
+				operationsMax)
+		}
+
+		// Each event has a random source of its own, so that its count is independent of the step's other draws.
+		rng := rand.New(rand.NewPCG(d.file.Seed, uint64(d.number)+uint64(i+1)<<32))
+		fields[j].Value = low + rng.IntN(high-low+1)
+		d.hasCountRange = true
+	}
+	return readTriggerEvent(fields)
 }
 
 // previousEnd returns the end of the previous step, or its start if it has no duration.

@@ -15,6 +15,8 @@ type variation struct {
 	// The widths of the step's ranges. The step holds the latest At, the longest For and the shortest Every, so that
 	// its checks hold for every seed.
 	atSpread, forSpread, everySpread time.Duration
+	// hasCountRange is set if the seed has drawn the operation of a function that the step waits for.
+	hasCountRange bool
 
 	choices []*draft      // each repetition plays one of these
 	turns   []*draft      // each repetition plays all of these, one for each target
@@ -24,7 +26,7 @@ type variation struct {
 }
 
 func (v variation) isRandom() bool {
-	return v.atSpread+v.forSpread+v.everySpread > 0 || len(v.choices) > 0
+	return v.atSpread+v.forSpread+v.everySpread > 0 || v.hasCountRange || len(v.choices) > 0
 }
 
 func (v variation) varies() bool { return v.isRandom() || len(v.turns) > 0 }

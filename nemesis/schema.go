@@ -67,8 +67,8 @@ func customSchema(t reflect.Type) map[string]any {
 					"properties": map[string]any{
 						"function": map[string]any{"type": "string", "description": "a function of a simulated Go program"},
 						"count": map[string]any{
-							"type": "integer", "minimum": 1, "maximum": operationsMax,
-							"description": "the operation in the function to wait for",
+							"type": []string{"integer", "string"}, "minimum": 1, "maximum": operationsMax, "pattern": `^\d+-\d+$`,
+							"description": "the operation in the function to wait for, or a range such as 1-20",
 						},
 					},
 				},

@@ -400,7 +400,7 @@ func (s Step) isRepeatedBy(next Step, every time.Duration) bool {
 // triggeredStep returns the plain step for a draft that waits for events.
 func (d *draft) triggeredStep() Step {
 	if d.isRandom() && d.Times > 1 {
-		d.fail(d.node, "a step that waits for events draws its duration and its fault only once: write a step for each time")
+		d.fail(d.node, "a step that waits for events draws its count, its duration and its fault only once: write a step for each time")
 	}
 	rng := d.dice()
 	d = d.drawVariants(rng)[0]

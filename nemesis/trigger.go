@@ -115,7 +115,7 @@ func checkFunctionName(name string) error {
 	case len(name) > functionBytesMax:
 		return fmt.Errorf("function: the name has more than %d bytes: omit its beginning", functionBytesMax)
 	case !strings.ContainsFunc(name, unicode.IsLetter), strings.Contains(name, " "), !isPrintable(name):
-		return fmt.Errorf("function: %.80q is not the name of a function: write one such as Compact or store.Compact", name)
+		return fmt.Errorf("function: %.80q is not the name of a function: write one such as store.Compact", name)
 	}
 	return nil
 }
@@ -195,7 +195,7 @@ func readTriggerEvent(fields yaml.MapSlice) (Event, error) {
 	return InFunction(name, count), nil
 }
 
-const triggerEventAdvice = `write one such as {log: "sending snapshot"} or {function: Compact, count: 3}`
+const triggerEventAdvice = `write one such as {log: "sending snapshot"} or {function: store.Compact, count: 3}`
 
 // yamlValue returns the value that stands for e in a schedule file.
 func (e Event) yamlValue() any {
