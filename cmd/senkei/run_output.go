@@ -121,7 +121,8 @@ func (v *verdictText) addUntried(cmd *cobra.Command, t harness.Test) {
 		return
 	}
 	if t.Runtime == harness.Virtual {
-		command := cmdline.Senkei("sim").Flag("system", t.System).Args(givenFlags(cmd, "--set", "--node-arg", "--bug", "--skip", "--disk")...)
+		shared := givenFlags(cmd, "--set", "--node-arg", "--bug", "--skip", "--disk", "--workload", "--profile", "--schedule")
+		command := cmdline.Senkei("sim").Flag("system", t.System).Args(shared...)
 		v.addCode(rankExplanation, "This was one seed. To try a hundred", command.String())
 		return
 	}

@@ -32,6 +32,7 @@ func TestFaultsFollowFunctionsAndLogLines(t *testing.T) {
 	)
 	require.Contains(t, out, "check the pattern against the nodes' logs")
 	require.Contains(t, out, "no target reached the function")
+	require.Contains(t, out, "The name get stands for")
 
 	var triggers []string
 	for _, found := range regexp.MustCompile(`triggered: "(.*?)"`).FindAllStringSubmatch(s.read(s.latest(), "schedule.yaml"), -1) {
@@ -60,6 +61,12 @@ func TestAStepChangesNothingBeforeItWaits(t *testing.T) {
 		require.Greater(t, len(before), len(plain)/2)
 		require.True(t, strings.HasPrefix(plain, before), event)
 	}
+}
+
+func TestTheHintToASweepKeepsTheSchedule(t *testing.T) {
+	schedule := writeTempFile(t, "- {at: 1s, for: 200ms, fault: kill}\n")
+	out := newSimulator(t).run(0, "run", guideStore, "--runtime=sim", "--seed=1", "--time=6s", "--schedule", schedule, "--verbose")
+	require.Regexp(t, "To try a hundred: +senkei sim .* --schedule=", out)
 }
 
 func TestASweepNamesALogLineThatNeverCame(t *testing.T) {

@@ -192,7 +192,12 @@ func (inj *Injector) recordPartialMiss(s *step, part nemesis.Fault, why error) {
 	if part != nil {
 		what += fmt.Sprintf(", except for a brief %s of %s", part.Kind(), nemesis.Targets{Names: nemesis.HitBy(part)})
 	}
-	inj.missed = append(inj.missed, fmt.Sprintf("step %d at %v, %s: %s", s.writtenNumber(), s.At, what, reason))
+
+	which := fmt.Sprint("step ", s.writtenNumber())
+	if hasTime := len(s.After) == 0 || s.Scene != ""; hasTime {
+		which += fmt.Sprint(" at ", s.At)
+	}
+	inj.missed = append(inj.missed, fmt.Sprintf("%s, %s: %s", which, what, reason))
 }
 
 // writtenNumber returns the number by which the user knows the step.

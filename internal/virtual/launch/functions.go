@@ -8,19 +8,21 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
 	"senkei/harness/spelling"
 	"senkei/harness/systems/declared"
+	"senkei/internal/base/textfmt"
 	"senkei/internal/base/usage"
 	"senkei/internal/virtual/abi"
 	"senkei/nemesis"
 )
 
-// This file refuses a schedule that names a function which the store does not have.
+// This file refuses a schedule that names a function which the store does not have, and warns of ambiguous names.
 
-// nearNamesMax is how many similar names the refusal lists.
+// nearNamesMax is how many names a refusal or a warning lists.
 const nearNamesMax = 5
 
 // CheckFunctions returns a usage error if the schedule names a function that none of the nodes' programs has. Every run
@@ -48,7 +50,7 @@ func checkFunction(name string, symbols []string) error {
 		return nil
 	}
 
-	advice := "write a name as stack traces show it, such as Compact, store.Compact or mvcc.(*store).Compact"
+	advice := "write a name as stack traces show it, such as store.Compact or mvcc.(*store).Compact"
 	if near := nearFunctions(name, symbols); len(near) > 0 {
 		advice = "the nearest are " + strings.Join(near, ", ")
 	}
@@ -77,8 +79,7 @@ func nearFunctions(name string, symbols []string) []string {
 		if !strings.EqualFold(ownName(symbol), nearest) {
 			continue
 		}
-		beforeTypeArguments, _, _ := strings.Cut(symbol, "[")
-		short := symbol[strings.LastIndexByte(beforeTypeArguments, '/')+1:]
+		short := withoutImportPath(symbol)
 		near = append(near, short)
 		if abi.NamesFunction(qualifier+ownName(symbol), symbol) {
 			qualified = append(qualified, short)
@@ -91,6 +92,49 @@ func nearFunctions(name string, symbols []string) []string {
 	slices.Sort(near)
 	near = slices.Compact(near)
 	return near[:min(len(near), nearNamesMax)]
+}
+
+// withoutImportPath returns a symbol from its package's last element on, as in "mvcc.(*store).Compact".
+func withoutImportPath(symbol string) string {
+	beforeTypeArguments, _, _ := strings.Cut(symbol, "[")
+	return symbol[strings.LastIndexByte(beforeTypeArguments, '/')+1:]
+}
+
+// ambiguityWarnings returns a warning for each name in the schedule that stands for several functions. It must follow
+// [Build.CheckFunctions].
+func (b *Build) ambiguityWarnings(s nemesis.Schedule) (warnings []string) {
+	for _, name := range s.Functions() {
+		if warning := ambiguityWarning(name, b.symbols); warning != "" {
+			warnings = append(warnings, warning)
+		}
+	}
+	return warnings
+}
+
+// ignoredInNames matches the parts of a symbol that [abi.NamesFunction] does not compare.
+var ignoredInNames = regexp.MustCompile(`\[.*\]|[(*)]`)
+
+// ambiguityWarning returns a warning if name stands for several functions, and otherwise "". A run reports only the name
+// that the user wrote, so a fault in a request's handler would pass for one in the storage code of the same name.
+func ambiguityWarning(name string, symbols []string) string {
+	var functions []string
+	for _, symbol := range symbols {
+		if abi.NamesFunction(name, symbol) {
+			functions = append(functions, ignoredInNames.ReplaceAllString(symbol, ""))
+		}
+	}
+	slices.Sort(functions)
+	functions = slices.Compact(functions)
+	if len(functions) < 2 {
+		return ""
+	}
+
+	var examples []string
+	for _, f := range functions[:min(len(functions), nearNamesMax)] {
+		examples = append(examples, withoutImportPath(f))
+	}
+	return fmt.Sprintf("The name %s stands for %d functions, such as %s, and the faults took whichever came first. "+
+		"To choose one, add its receiver or its package.", name, len(functions), textfmt.Enumerate(examples))
 }
 
 // readStoreFunctions returns the functions in which a trap can spring, for all programs in dir that nodes run.

@@ -20,3 +20,15 @@ func TestAnUnknownFunctionGetsNearNames(t *testing.T) {
 		require.ErrorContains(t, checkFunction(name, symbols), want)
 	}
 }
+
+func TestANameOfSeveralFunctionsGetsAWarning(t *testing.T) {
+	symbols := []string{
+		"example.com/kv/api.(*server).Compact", "example.com/kv/api.server.Compact", "example.com/kv/mvcc.(*store[...]).Compact",
+		"example.com/kv/mvcc.(*store[go.shape.int]).Compact",
+	}
+	require.Contains(t, ambiguityWarning("Compact", symbols), "2 functions, such as api.server.Compact and mvcc.store.Compact")
+
+	// The compiler's wrappers and instances of one function are no others.
+	require.Empty(t, ambiguityWarning("server.Compact", symbols))
+	require.Empty(t, ambiguityWarning("store.Compact", symbols))
+}

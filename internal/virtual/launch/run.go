@@ -140,6 +140,8 @@ func (b *Build) newJob(spec experiment.Spec) (job.Job, error) {
 		if err := b.CheckFunctions(spec.Faults); err != nil {
 			return job.Job{}, err
 		}
+		j.Test.Notes = b.ambiguityWarnings(spec.Faults)
+
 		in := b.inputsOf(t)
 		j.Date = startDate(b.system, in.certificates)
 		j.Inputs = in.existing
