@@ -157,7 +157,7 @@ func showWord(ctx context.Context, out io.Writer, s systems.System, word string)
 		if near := spelling.Nearest(word, append(kinds.Names(), scenes...)); slices.Contains(scenes, near) {
 			return usage.Errorf("%w; did you mean the scene %s?", err, near)
 		}
-		return usage.Errorf("%w; `senkei faults` also lists the scenes", err)
+		return usage.Errorf("%w; `senkei faults` also lists the scenes, and with --system a store's own faults", err)
 	}
 	if name != word {
 		fmt.Fprintf(out, "%s means `fault: %s`.\n", word, strings.Join(append([]string{name}, fields...), ", "))

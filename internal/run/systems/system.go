@@ -196,7 +196,7 @@ func (s System) CheckSupports(w workloads.Workload) error {
 	can := append(s.Unconfigured("").Functions(w.Object), s.MissingOptionalFuncs(w)...)
 	for _, f := range w.Functions {
 		if !slices.Contains(can, f) {
-			return usage.Errorf("--workload %s: %s cannot %s a %s; senkei systems lists what each store can do",
+			return usage.Errorf("--workload %s: %s lacks the operation %s of a %s; senkei systems lists what each store can do",
 				w.Name, s.Name, f, w.Object)
 		}
 	}
