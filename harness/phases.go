@@ -141,6 +141,9 @@ func delayed(s nemesis.Schedule, by time.Duration) nemesis.Schedule {
 		if len(step.After) == 0 {
 			s[i].At += by
 		}
+		if step.BeginBefore > 0 {
+			s[i].BeginBefore += by
+		}
 	}
 	return s
 }

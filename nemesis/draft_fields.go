@@ -68,6 +68,10 @@ func (d *draft) translate() {
 		return
 	}
 	named, written := d.findFaultField(d.readFields(d.node))
+	if named.key == nil && len(written) == 1 && slices.Contains(sleepFields, written[0].name) {
+		d.refuseSleep(written[0])
+		return
+	}
 	words, written := d.readFaultWords(named, written)
 	if len(words) > 1 {
 		d.readChoices(named, words, written)

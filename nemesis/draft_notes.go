@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"senkei/harness/cluster"
+	"senkei/history"
 )
 
 // This file writes the notes that tell the author of a schedule how its steps were read.
@@ -90,7 +91,19 @@ func (d *draft) remarkOnWords() {
 	if d.fields["targets"].name == "mode" && d.takes("links") && !d.has("direction") && !d.has("shape") {
 		d.remark("both directions suffer, whereas Chaos Mesh's default is `direction: out`")
 	}
+	if partition, ok := d.Fault.(Partition); ok && partition.Shape == Halves {
+		d.remarkOnUngrouped(partition.Groups)
+	}
 	d.remarkOnMinority()
+}
+
+// remarkOnUngrouped names the nodes that a partition's groups leave out. In Blockade, they form one more group.
+func (d *draft) remarkOnUngrouped(groups [][]history.NodeID) {
+	rest := otherNodes(d.file.Nodes, slices.Concat(groups...))
+	if len(groups) > 0 && len(rest) > 0 {
+		d.remark(fmt.Sprintf("no group has %s, whose links all stay up: end `groups` with `rest` for one more group",
+			joinNames(rest)))
+	}
 }
 
 // remarkOnMinority says that the size of a minority varies. In Jepsen, it is always the largest one.

@@ -350,6 +350,7 @@ func (d *draft) readOverlap() {
 		})
 	})
 	sortLinks(links)
+	d.remarkOnUngrouped(groups)
 	d.set("links", slices.Compact(links))
 	delete(d.fields, "groups")
 	delete(d.fields, "shape")

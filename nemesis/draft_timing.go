@@ -115,7 +115,7 @@ func (d *draft) readStart() {
 	case d.number == 1:
 		return
 	default:
-		d.At = d.previousEnd() + time.Second // the next step's correction builds on it
+		d.At = d.proposedStart() // the next step's correction builds on it
 		d.fail(d.node, "the start is missing: add a time since the run began, such as `at: %s`", d.At)
 		return
 	}
@@ -185,6 +185,22 @@ func (d *draft) previousEnd() time.Duration {
 	return at + previous.For
 }
 
+// proposedStart returns the time that a correction proposes for a step without a start.
+func (d *draft) proposedStart() time.Duration {
+	if previous := d.file.drafts[d.number-2]; previous.sleeps {
+		return d.previousEnd()
+	}
+	return d.previousEnd() + time.Second
+}
+
+// refuseSleep reports a step such as {sleep: 2s}. It keeps the step's times for the correction of the next step.
+func (d *draft) refuseSleep(f field) {
+	d.sleeps = true
+	d.At = d.previousEnd()
+	d.For, _ = readLooseTime(f.text(), "s") // the step is refused anyway
+	d.reject(f, fmt.Errorf("each step has its own start: omit this one, and give the next one `at: %s`", d.end()))
+}
+
 // readUntil applies the field "until", which ends the repetitions if there are any, and otherwise the fault.
 func (d *draft) readUntil(until time.Duration) {
 	f, ok := d.fields["until"]
@@ -196,7 +212,7 @@ func (d *draft) readUntil(until time.Duration) {
 		d.reject(f, fmt.Errorf("%s is not after the start at %s: write a later time", until, d.At))
 	case d.Every > 0 && d.Times == 0:
 		d.Times = int((until-d.At-1)/d.Every) + 1
-		d.until = until
+		d.BeginBefore = until
 	case d.has("for") || d.Every > 0:
 		d.reject(f, errors.New("`for` or `times` already says when the step ends: omit one"))
 	case d.atSpread > 0:
@@ -206,6 +222,22 @@ func (d *draft) readUntil(until time.Duration) {
 		d.FixedEnd = true
 		d.open = false
 	}
+}
+
+// deadline returns [Step.BeginBefore] for one of the plain steps of d.
+func (d *draft) deadline(s Step) time.Duration {
+	// A clock jumps back by a step of its own, which would not notice that the jump was skipped.
+	jumpsBack := isClockJump(s.Fault) && s.For > 0
+	if d.BeginBefore == 0 || jumpsBack || d.file.isFirstDialect() {
+		return 0
+	}
+
+	// A round that begins in time gets the time for its other turns.
+	var round time.Duration
+	for _, v := range d.variants() {
+		round = max(round, time.Duration(len(v.turns)-1)*v.stagger)
+	}
+	return min(d.BeginBefore+round, timeMax)
 }
 
 func (d *draft) checkRepetition() {

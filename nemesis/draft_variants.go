@@ -61,8 +61,8 @@ func (d *draft) drawVariants(rng *rand.Rand) []*draft {
 // latestStart returns the latest time at which the step's last occurrence may begin.
 func (d *draft) latestStart() time.Duration {
 	at := d.lastStart() + time.Duration(max(d.Times-1, 0))*d.everySpread
-	if d.until > 0 {
-		at = min(at, d.until-planRounding)
+	if d.BeginBefore > 0 {
+		at = min(at, d.BeginBefore-planRounding)
 	}
 	return at + time.Duration(max(len(d.turns)-1, 0))*d.stagger
 }

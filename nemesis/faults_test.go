@@ -349,22 +349,8 @@ func percentage(kind string, on Route, percent int) Fault {
 func faultOn(kind string, n history.NodeID) Fault {
 	targets := Targets{Names: []history.NodeID{n}}
 	switch kind {
-	case "kill":
-		return Kill{targets}
-	case "pause":
-		return Pause{targets}
-	case "partition":
-		return Partition{Shape: Isolate, Targets: targets}
-	case "member":
-		return Member{targets}
 	case "transfer":
 		return Transfer{To: n}
-	case "power":
-		return Power{targets}
-	case "crash":
-		return Crash{Targets: targets}
-	case "replace":
-		return Replace{targets}
 	case "clock":
 		return Clock{Targets: targets, Rate: 80}
 	case "disk":
@@ -380,25 +366,18 @@ func faultOn(kind string, n history.NodeID) Fault {
 		return Bandwidth{Route{Targets: targets}, 1000}
 	case "loss", "duplicate", "reorder", "corrupt":
 		return percentage(kind, Route{Targets: targets}, 10)
-	case "terminate":
-		return Terminate{targets}
-	case "restart":
-		return Restart{Targets: targets}
-	case "cpu":
-		return CPU{targets, 20}
-	case "stall":
-		return Stall{Targets: targets, OneIn: 10}
-	case "memory":
-		return Memory{targets, 16}
-	case "reset":
-		return Reset{Route{Targets: targets}}
-	case "flap":
-		return Flap{Route{Targets: targets}, Duration(200 * time.Millisecond)}
-	case "clients":
-		return Clients{Targets: targets}
-	default:
-		panic("no kind " + kind)
 	}
+
+	// Any other kind, such as a new one, has the parameters of its example.
+	k, err := Kinds().Named(kind)
+	if err != nil {
+		panic(err)
+	}
+	examples, err := k.Steps()
+	if err != nil {
+		panic(err)
+	}
+	return withTargets(examples[0].Fault, targets)
 }
 
 func TestTrafficNamesItsLinks(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 // schedule that was accepted gets another meaning, or is refused.
 //
 // Dialect 1 lacks the corrections of other tools' words, lets a packet fault wait for the one that holds its links,
-// and lets no turn of a rolling step wait for the previous one.
+// lets no turn of a rolling step wait for the previous one, and lets late repetitions begin after "until".
 const LatestDialect = 2
 
 // ReadSchedule reads a handwritten schedule for a run with p's Kinds, Nodes, Roles, Offers and Duration. It accepts
@@ -109,10 +109,10 @@ type draft struct {
 	kind    string
 	fields  map[string]field // by Senkei's name for the field
 	implied []string         // fields that the step's words imply, such as "trouble: full"
-	until   time.Duration    // no repetition begins from then on; 0 for no limit
 	wipes   bool             // the targets come back without their data
 	targets Targets
 	heals   bool     // it is a heal step
+	sleeps  bool     // it only lets time pass, which is a mistake
 	healed  []string // the kinds that a heal step ends; empty for all
 
 	exact  bool // the function ReadSchedule accepts the step as it is written

@@ -129,6 +129,7 @@ var mistakenSchedules = []string{
 	"at: 2s, fault: kill, targets: n1; at: 2s, fault: heal",
 	"at: 5s, fault: kill; fault: pause; fault: heal",
 	"at: 70s, for: 2s, fault: kill; at: 80s, for: 2s, fault: kill",
+	"for: 3s, fault: partition; sleep: 2s; for: 3s, fault: kill",
 }
 
 func TestLooseStepsBecomePlainOnes(t *testing.T) {
@@ -272,5 +273,32 @@ func TestAnyAcceptedScheduleCanBeWrittenAndReadBack(t *testing.T) {
 			s[i].Written = 0 // files do not store it
 		}
 		require.Equal(t, s, back, picked)
+	}
+}
+
+func TestAScheduleMayHaveAName(t *testing.T) {
+	s, err := minuteOnFiveNodes().ReadSchedule(strings.NewReader("name: mine\nsteps: [{at: 1s, fault: kill}]"), nil)
+	require.NoError(t, err)
+	require.Len(t, s, 1)
+}
+
+func TestASettingBesideTheStepsGetsACorrection(t *testing.T) {
+	_, err := minuteOnFiveNodes().ReadSchedule(strings.NewReader("name: mine\nduration: 20\nsteps: []"), nil)
+	require.ErrorContains(t, err, `line 2, column 1: "duration"`)
+	require.ErrorContains(t, err, "--time")
+}
+
+func TestNodesOutsideAllGroupsGetANote(t *testing.T) {
+	for fields, want := range map[string]string{
+		"groups: [[n1], [n2]]":                        "no group has n3, n4, n5",
+		"groups: [[n1, n2], [n2, n3]]":                "no group has n4, n5",
+		"groups: [[n1], [n2], rest]":                  "",
+		"groups: [[n1, n2], [n4, n5]], shape: bridge": "",
+		"between: [n1, n2]":                           "",
+	} {
+		_, notes, err := readWithNotes(minuteOnFiveNodes(), "at: 1s, for: 1s, fault: partition, "+fields)
+		require.NoError(t, err)
+		require.Equal(t, want != "", len(notes) > 0, fields)
+		require.Contains(t, strings.Join(notes, ""), want)
 	}
 }

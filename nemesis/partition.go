@@ -91,7 +91,7 @@ var partitionKind = Describe[Partition](Kind{
 			TargetsParameter(One, Minority, Majority, Leader).Range},
 		{"direction", "direction of a one-way cut: the targets are not heard, or hear nothing", joinNames(directions)},
 		{"groups", "the groups of nodes that halves and bridge keep apart; default two random ones",
-			"two or more lists of nodes"},
+			"two or more lists of nodes; a node in none keeps all its links"},
 		{"links", "the links to cut, for the shape links, or for ring instead of random ones",
 			"a list such as [n1>n2, n2>n1]"},
 		{"messages", "the kinds of messages that are lost; default all",

@@ -172,7 +172,7 @@ func (t Table) readText(r io.Reader) (string, error) {
 
 var tabIndent = regexp.MustCompile(`(?m)^ *\t`)
 
-// parseList returns the YAML of each step. The list may stand under a single key, such as "steps".
+// parseList returns the YAML of each step. The list may stand under a key, such as "steps".
 func (t Table) parseList(text string) ([]ast.Node, error) {
 	file, err := yamlread.Parse(text, scheduleLimits)
 	if exceeded, ok := errors.AsType[*yamlread.LimitError](err); ok {
@@ -187,11 +187,9 @@ func (t Table) parseList(text string) ([]ast.Node, error) {
 	if len(file.Docs) != 1 {
 		return nil, fmt.Errorf("it holds %d YAML documents: put all steps into one list", len(file.Docs))
 	}
-	body := file.Docs[0].Body
-	if top, ok := body.(*ast.MappingNode); ok && len(top.Values) == 1 {
-		if only := top.Values[0]; slices.Contains(listFields, only.Key.GetToken().Value) {
-			body = only.Value
-		}
+	body, err := unwrapList(file.Docs[0].Body)
+	if err != nil {
+		return nil, err
 	}
 	list, ok := body.(*ast.SequenceNode)
 	if !ok {
@@ -202,6 +200,29 @@ func (t Table) parseList(text string) ([]ast.Node, error) {
 		return nil, fmt.Errorf("%d steps are more than the %d that a schedule may have", len(list.Values), stepsMax)
 	}
 	return list.Values, nil
+}
+
+// unwrapList returns the value of a field such as "steps", or else body itself. Only remarks may stand beside that field.
+func unwrapList(body ast.Node) (ast.Node, error) {
+	top, ok := body.(*ast.MappingNode)
+	if !ok {
+		return body, nil
+	}
+	list := slices.IndexFunc(top.Values, func(f *ast.MappingValueNode) bool {
+		return slices.Contains(listFields, f.Key.GetToken().Value) && f.Value.Type() == ast.SequenceType
+	})
+	if list < 0 {
+		return body, nil
+	}
+
+	for i, f := range top.Values {
+		name := f.Key.GetToken().Value
+		if i != list && !slices.Contains(remarkFields, name) {
+			err := fmt.Errorf("%.40q cannot stand beside the steps: omit it, and set up the run with flags, such as --time 20s", name)
+			return nil, withPosition(err, f.Key, "")
+		}
+	}
+	return top.Values[list].Value, nil
 }
 
 func (t Table) parse(text string, checks ...func(Step) error) (Schedule, error) {

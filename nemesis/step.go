@@ -38,6 +38,8 @@ type Step struct {
 	// have occurred again.
 	Times int
 	Every time.Duration
+	// BeginBefore is the time from which late repetitions are skipped, counted like At. 0 means no limit.
+	BeginBefore time.Duration
 
 	// Scene is the name of the built-in fault scenario (see [Scenes]) that the step belongs to, or "" for a step
 	// that stands alone. Consecutive scenario steps with the same At form a unit. The harness runs such a unit
@@ -229,6 +231,7 @@ type timing struct {
 	FixedEnd bool           `yaml:"fixed-end,omitempty"`
 	Times    int            `yaml:"times,omitempty"`
 	Every    string         `yaml:"every,omitempty"`
+	Before   string         `yaml:"begin-before,omitempty"`
 	Load     Load           `yaml:"load,omitempty"`
 	Led      history.NodeID `yaml:"led,omitempty"`
 	Guess    history.NodeID `yaml:"guess,omitempty"`
@@ -249,6 +252,9 @@ func timingOf(s Step) timing {
 	}
 	if s.Every > 0 {
 		t.Every = s.Every.String()
+	}
+	if s.BeginBefore > 0 {
+		t.Before = s.BeginBefore.String()
 	}
 	return t
 }
@@ -277,6 +283,9 @@ func (t timing) read() (s Step, err error) {
 	}
 	if err == nil && t.Begun != "" {
 		s.Begun, err = readTime("begun", t.Begun)
+	}
+	if err == nil && t.Before != "" {
+		s.BeginBefore, err = readTime("begin-before", t.Before)
 	}
 	if err != nil {
 		return s, err

@@ -80,5 +80,8 @@ func (s Step) Earlier(by time.Duration) Step {
 		s.After = slices.Concat(Events{Event((s.At - by).String())}, s.After[1:])
 	}
 	s.At -= by
+	if s.BeginBefore > by {
+		s.BeginBefore -= by
+	}
 	return s
 }

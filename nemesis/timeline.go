@@ -61,6 +61,7 @@ func (f *scheduleFile) resolve() Schedule {
 			if o := folded.first; o != nil {
 				step = turns.add(o, step, number)
 			}
+			step.BeginBefore = d.deadline(step)
 			if sequel, ok := d.sequel(step, number); ok {
 				sequel.Written = d.number
 				s = append(s, sequel)
@@ -92,7 +93,7 @@ func (f *scheduleFile) unroll() []*occurrence {
 		}
 		rng := d.dice()
 		at -= drawUpTo(rng, d.atSpread)
-		for turn := 0; at < min(f.Duration, cmp.Or(d.until, timeMax)) && (turn == 0 || d.Again(turn)); turn++ {
+		for turn := 0; at < min(f.Duration, cmp.Or(d.BeginBefore, timeMax)) && (turn == 0 || d.Again(turn)); turn++ {
 			if len(all) >= occurrencesMax {
 				d.fail(d.node, "the schedule has more than %d faults: repeat them less often", occurrencesMax)
 				return nil
@@ -438,6 +439,9 @@ func (d *draft) sequel(s Step, number int) (Step, bool) {
 		next.Fault = Clock{Targets: same, Jump: -s.Fault.(Clock).Jump}
 	case d.wipes && d.stopsProcess():
 		next.Fault = d.file.wipe(same)
+		if s.BeginBefore > 0 {
+			next.BeginBefore = min(s.BeginBefore+s.For, timeMax)
+		}
 	default:
 		return Step{}, false
 	}

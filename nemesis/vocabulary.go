@@ -193,6 +193,7 @@ var (
 	listFields    = []string{"steps", "schedule", "faults", "nemesis"} // hold the steps, at the top of a file
 	faultFields   = []string{"fault", "action", "nemesis", "f", "type", "kind", "do", "op", "faults", "one-of", "choose"}
 	remarkFields  = []string{"name", "comment", "description", "note", "label"}
+	sleepFields   = []string{"sleep", "wait"}                                               // other tools' steps that only let time pass
 	variantFields = []string{"mode", "type", "kind", "strategy", "style", "value", "error"} // the value tells the field
 
 	// These list the faults of "fault: random".

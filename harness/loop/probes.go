@@ -192,12 +192,16 @@ func (inj *Injector) recordPartialMiss(s *step, part nemesis.Fault, why error) {
 	if part != nil {
 		what += fmt.Sprintf(", except for a brief %s of %s", part.Kind(), nemesis.Targets{Names: nemesis.HitBy(part)})
 	}
+	inj.missed = append(inj.missed, fmt.Sprintf("%s, %s: %s", s.label(), what, reason))
+}
 
-	which := fmt.Sprint("step ", s.writtenNumber())
+// label names the step in a warning, as in "step 2 at 3s".
+func (s *step) label() string {
+	label := fmt.Sprint("step ", s.writtenNumber())
 	if hasTime := len(s.After) == 0 || s.Scene != ""; hasTime {
-		which += fmt.Sprint(" at ", s.At)
+		label += fmt.Sprint(" at ", s.At)
 	}
-	inj.missed = append(inj.missed, fmt.Sprintf("%s, %s: %s", which, what, reason))
+	return label
 }
 
 // writtenNumber returns the number by which the user knows the step.

@@ -126,6 +126,9 @@ func (s *step) reasonNotBegun() error {
 	if s.awaited[0].HasTrigger() {
 		return reasonNotTriggered(s.awaited[0])
 	}
+	if s.Written > 0 { // its event has the number of a step that is not in the user's file
+		return errors.New("it waited for an earlier part of the same step, which was skipped or ran out of time")
+	}
 	advice := ""
 	if s.awaited[0] == nemesis.NewLeader {
 		advice = "; an earlier step must cause an election, such as `{at: 1s, for: 2s, fault: kill, targets: leader}`"

@@ -189,8 +189,8 @@ const functionAdvice = "a function is seen only when it, or one that it calls, t
 // reasonNotTriggered explains that an event with a trigger did not occur.
 func reasonNotTriggered(e nemesis.Event) error {
 	if _, isLog := e.Log(); isLog {
-		return fmt.Errorf("it waited for %s, which no node wrote meanwhile; check the pattern against the nodes' logs, "+
-			"and the store's log level", describeEvent(e))
+		return fmt.Errorf("it waited for %s, which no node wrote meanwhile; earlier lines, such as those of the cluster's "+
+			"start, do not count. If the nodes' logs have no such line, check the pattern and the store's log level", describeEvent(e))
 	}
 	return fmt.Errorf("it waited for %s, which no node reached meanwhile; %s", describeEvent(e), functionAdvice)
 }
