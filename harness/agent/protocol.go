@@ -34,10 +34,13 @@ type Rules struct {
 	// The addresses to cut off. The agent drops packets that come from an address in Cut, and packets that
 	// go to an address in Mute.
 	//
-	// Two kinds of packet always pass: those of the agent's control port, and TCP acknowledgements without
-	// data.
+	// Two kinds of packet pass: those of the agent's control port, and TCP acknowledgements without data, which
+	// the opposite direction needs.
 	Cut  []netip.Addr `json:"cut,omitempty"`
 	Mute []netip.Addr `json:"mute,omitempty"`
+	// BothWays lists the addresses of Cut and Mute whose opposite direction is cut too, here or by another agent.
+	// Their acknowledgements are dropped as well, and with them TCP's keep-alives.
+	BothWays []netip.Addr `json:"both_ways,omitempty"`
 	// Shaped says, by source address, how to degrade incoming traffic, for example by delaying or losing
 	// packets.
 	Shaped map[netip.Addr]cluster.Traffic `json:"shaped,omitempty"`
@@ -100,7 +103,7 @@ func decodeRules(r io.Reader) (Rules, error) {
 
 // normalize returns r in normal form: lists sorted and deduplicated, and empty fields nil.
 func (r Rules) normalize() Rules {
-	r.Cut, r.Mute = sortedSet(r.Cut), sortedSet(r.Mute)
+	r.Cut, r.Mute, r.BothWays = sortedSet(r.Cut), sortedSet(r.Mute), sortedSet(r.BothWays)
 	if len(r.Shaped) == 0 {
 		r.Shaped = nil
 	}

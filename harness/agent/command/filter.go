@@ -23,16 +23,16 @@ import (
 //	input:   to the agent's control port    accept
 //	         during a power cut             see powerRules
 //	         a copy made by the shaper      accept, so that it is not shaped again
-//	         from a peer in Rules.Cut       jump to cut
+//	         from a peer in Rules.Cut       jump to cut, or drop if it is in Rules.BothWays
 //	         from a peer in Rules.Shaped    queue for the shaper, or reject with a TCP reset
 //	output:  from the agent's control port  accept
 //	         during a power cut             see powerRules
-//	         to a peer in Rules.Mute        jump to cut
+//	         to a peer in Rules.Mute        jump to cut, or drop if it is in Rules.BothWays
 //	cut:     a TCP ACK without data         accept
 //	         anything else                  drop
 //
-// A cut link still carries ACKs without data. TCP stalls without its ACKs, so dropping them would cut the
-// opposite direction too.
+// A link that is cut one way still carries ACKs without data. TCP stalls without its ACKs, so dropping them would
+// cut the opposite direction too.
 type kernel struct {
 	conn   *nftables.Conn
 	table  *nftables.Table

@@ -72,6 +72,15 @@ func TestOnlyARuleForExactlyOneSourceCounts(t *testing.T) {
 	}
 }
 
+func TestALinkThatIsCutBothWaysDropsEveryPacket(t *testing.T) {
+	peers := []netip.Addr{peer}
+	chains := ruleset(agent.Rules{Cut: peers, Mute: peers, BothWays: peers}, agent.Port)
+
+	drop := &expr.Verdict{Kind: expr.VerdictDrop}
+	require.Contains(t, chains[1], append(matchSource(peer), drop))
+	require.Contains(t, chains[2], append(matchDestination(peer), drop))
+}
+
 func TestAnAgentWithoutATokenDoesNotStart(t *testing.T) {
 	require.ErrorContains(t, run(context.Background(), ""), agent.TokenEnv+" is not set")
 }

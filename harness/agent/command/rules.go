@@ -43,7 +43,7 @@ func ruleset(r agent.Rules, controlPort uint16) [3][][]expr.Any {
 	// Links between nodes are cut on the receiver's side. A drop on the sender's side would make sendto fail
 	// with EPERM, whereas a real network drops silently. Only packets to clients are cut in the output chain.
 	for _, p := range r.Cut {
-		input = append(input, append(matchSource(p), &expr.Verdict{Kind: expr.VerdictJump, Chain: cutChain}))
+		input = append(input, append(matchSource(p), cutVerdict(r, p)))
 	}
 	for _, p := range slices.SortedFunc(maps.Keys(r.Shaped), netip.Addr.Compare) {
 		if r.Shaped[p].Reset {
@@ -54,9 +54,17 @@ func ruleset(r agent.Rules, controlPort uint16) [3][][]expr.Any {
 	}
 	output := append([][]expr.Any{acceptPort(0, controlPort)}, powerOutput...)
 	for _, p := range r.Mute {
-		output = append(output, append(matchDestination(p), &expr.Verdict{Kind: expr.VerdictJump, Chain: cutChain}))
+		output = append(output, append(matchDestination(p), cutVerdict(r, p)))
 	}
 	return [3][][]expr.Any{cutRules(), input, output}
+}
+
+// cutVerdict returns the verdict on the packets of a peer that is cut off.
+func cutVerdict(r agent.Rules, peer netip.Addr) *expr.Verdict {
+	if slices.Contains(r.BothWays, peer) {
+		return &expr.Verdict{Kind: expr.VerdictDrop}
+	}
+	return &expr.Verdict{Kind: expr.VerdictJump, Chain: cutChain}
 }
 
 // resetRules returns two rules that reset TCP connections with the peer. The first lets the peer's resets

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"time"
@@ -55,7 +56,7 @@ func (c *Cluster) Unshape(ctx context.Context, links []cluster.Link) error {
 // updateRules changes the network faults on the given links.
 //
 // A link's faults are stored in the rules of the receiving node. For each link, updateRules passes those
-// rules and the sender's ID to the change callback. It then sends each receiving node's complete rules to
+// rules and the sender's ID to the change callback. It then sends each affected node's complete rules to
 // that node's agent. If sending fails, the change stays recorded, and the agent gets it with the next update.
 func (c *Cluster) updateRules(
 	ctx context.Context, verb string, links []cluster.Link, change func(r *rules, from history.NodeID),
@@ -65,14 +66,19 @@ func (c *Cluster) updateRules(
 	}
 	c.rulesMu.Lock()
 	defer c.rulesMu.Unlock()
-	var receivers []history.NodeID
+
+	affected := map[history.NodeID]bool{}
 	for _, l := range links {
 		change(&c.nodes[l.To].rules, l.From)
-		if !slices.Contains(receivers, l.To) {
-			receivers = append(receivers, l.To)
+		affected[l.To] = true
+
+		// The sender's agent must know whether its own cut is one of both ways.
+		if c.nodes[l.From].rules.cut[l.To] {
+			affected[l.From] = true
 		}
 	}
-	return live.Each(verb+" the links to", receivers, c.nodes, func(n *node) error {
+
+	return live.Each(verb+" the links to", slices.Sorted(maps.Keys(affected)), c.nodes, func(n *node) error {
 		return n.agent.Apply(ctx, c.agentRules(n))
 	})
 }
@@ -101,15 +107,22 @@ func (c *Cluster) agentRules(n *node) agent.Rules {
 	r := agent.Rules{Shaped: map[netip.Addr]cluster.Traffic{}, Power: n.rules.power}
 	for from := range n.rules.cut {
 		r.Cut = append(r.Cut, c.nodes[from].ip)
+		if c.nodes[from].rules.cut[n.id] {
+			r.BothWays = append(r.BothWays, c.nodes[from].ip)
+		}
 	}
 	for from, t := range n.rules.shaped {
 		r.Shaped[c.nodes[from].ip] = t
 	}
+
 	if n.rules.clientLoss.Requests {
 		r.Cut = append(r.Cut, n.clients)
 	}
 	if n.rules.clientLoss.Answers {
 		r.Mute = append(r.Mute, n.clients)
+	}
+	if n.rules.clientLoss.Requests && n.rules.clientLoss.Answers {
+		r.BothWays = append(r.BothWays, n.clients)
 	}
 	return r
 }

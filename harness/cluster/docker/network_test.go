@@ -1,0 +1,56 @@
+package docker
+
+import (
+	"net/http/httptest"
+	"net/netip"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/harness/agent"
+	"senkei/harness/cluster"
+	"senkei/harness/cluster/clustertest"
+	"senkei/history"
+)
+
+// fakeKernel holds the rules that an agent was last given.
+type fakeKernel struct{ agent.Rules }
+
+func (k *fakeKernel) Check() error { return nil }
+
+func (k *fakeKernel) Apply(r agent.Rules) error {
+	k.Rules = r
+	return nil
+}
+
+// serveAgent gives the node an address, and an agent in this process.
+func serveAgent(t *testing.T, n *node, ip string) *fakeKernel {
+	kernel := &fakeKernel{}
+	server := httptest.NewServer(agent.Handler("token", kernel, nil))
+	t.Cleanup(server.Close)
+
+	n.ip, n.clients = netip.MustParseAddr(ip), netip.MustParseAddr("192.0.2.100")
+	n.agent = agent.Client{Addr: server.Listener.Addr().String(), Token: "token", HTTP: server.Client()}
+	return kernel
+}
+
+func TestAgentsKnowWhichLinksAreCutBothWays(t *testing.T) {
+	ctx := t.Context()
+	c := newCluster(nil, clustertest.System(t), history.OnRegister, Options{}, two)
+	n1, n2 := serveAgent(t, c.nodes["n1"], "192.0.2.1"), serveAgent(t, c.nodes["n2"], "192.0.2.2")
+	forward, backward := []cluster.Link{{From: "n1", To: "n2"}}, []cluster.Link{{From: "n2", To: "n1"}}
+
+	require.NoError(t, c.Cut(ctx, forward))
+	require.Empty(t, n2.BothWays)
+
+	require.NoError(t, c.Cut(ctx, backward))
+	require.Equal(t, []netip.Addr{c.nodes["n2"].ip}, n1.BothWays)
+	require.Equal(t, []netip.Addr{c.nodes["n1"].ip}, n2.BothWays)
+
+	require.NoError(t, c.Mend(ctx, forward))
+	require.Equal(t, agent.Rules{Cut: []netip.Addr{c.nodes["n2"].ip}}, n1.Rules)
+	require.Zero(t, n2.Rules)
+
+	require.NoError(t, c.LoseClients(ctx, cluster.ClientLoss{Requests: true, Answers: true}, "n2"))
+	require.Equal(t, []netip.Addr{c.nodes["n2"].clients}, n2.BothWays)
+}
