@@ -81,7 +81,7 @@ func Parse(text string, limits Limits) (*ast.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := checkAliases(file, len(text)); err != nil {
+	if err := bindAliases(file, len(text)); err != nil {
 		return nil, err
 	}
 	return file, nil
@@ -98,7 +98,8 @@ func Check(text string, limits Limits) error {
 }
 
 // Unmarshal is [yaml.UnmarshalWithOptions] within the default limits. Unlike [Parse], it keeps the library's reading of
-// colons, on which stored checksums depend.
+// colons, on which stored checksums depend. It also keeps its reading of repeated anchors, so use it only for text that
+// Senkei has written or checked.
 func Unmarshal(text []byte, into any, options ...yaml.DecodeOption) error {
 	if _, err := Parse(string(text), Limits{}); err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
 )
 
@@ -24,24 +25,25 @@ func TestACostlyTextIsRefused(t *testing.T) {
 		limits Limits
 		want   Excess
 	}{
-		"a long text":          {"a: 12345", Limits{Bytes: 7}, TooLong},
-		"brackets":             {"a: " + strings.Repeat("[", 1000), Limits{}, TooDeep},
-		"brackets after ends":  {strings.Repeat("]", 1000) + strings.Repeat("[", 1000), Limits{}, TooDeep},
-		"dashes":               {strings.Repeat("- ", 1000) + "a", Limits{}, TooDeep},
-		"explicit keys":        {strings.Repeat("? ", 1000) + "a", Limits{}, TooDeep},
-		"keys on one line":     {strings.Repeat("a: ", 1000), Limits{}, TooDeep},
-		"keys in brackets":     {"[" + strings.Repeat("a: ", 1000) + "]", Limits{}, TooDeep},
-		"tags":                 {strings.Repeat("!a\n", 1000), Limits{}, TooDeep},
-		"fields":               {lines(3000, "a%[1]d: 1"), Limits{}, TooManyFields},
-		"fields with lists":    {lines(3000, "a%[1]d:\n- 1"), Limits{}, TooManyFields},
-		"an anchor":            {"a: &b 1", Limits{Plain: true}, NotPlain},
-		"aliases of aliases":   {"a-1: &a-1 x\n" + lines(30, "a%[1]d: &a%[1]d [*a%[2]d, *a%[2]d]"), Limits{}, TooComplex},
-		"merges of merges":     {"a-1: &a-1 {}\n" + lines(30, "a%[1]d: &a%[1]d {<<: [*a%[2]d, *a%[2]d]}"), Limits{}, TooComplex},
-		"aliases of long text": {"- &a " + strings.Repeat("x", 10_000) + "\n" + lines(1000, "- *a"), Limits{}, TooComplex},
-		"a long key":           {strings.Repeat("k", 50_000) + ": [" + strings.Repeat("1,", 5000) + "]", Limits{}, TooComplex},
-		"documents":            {lines(2000, "---\na"), Limits{}, TooComplex},
-		"keys without colons":  {"{" + strings.Repeat("a,", 40_000) + "}", Limits{}, TooComplex},
-		"omitted values":       {lines(40_000, "-"), Limits{}, TooComplex},
+		"a long text":           {"a: 12345", Limits{Bytes: 7}, TooLong},
+		"brackets":              {"a: " + strings.Repeat("[", 1000), Limits{}, TooDeep},
+		"brackets after ends":   {strings.Repeat("]", 1000) + strings.Repeat("[", 1000), Limits{}, TooDeep},
+		"dashes":                {strings.Repeat("- ", 1000) + "a", Limits{}, TooDeep},
+		"explicit keys":         {strings.Repeat("? ", 1000) + "a", Limits{}, TooDeep},
+		"keys on one line":      {strings.Repeat("a: ", 1000), Limits{}, TooDeep},
+		"keys in brackets":      {"[" + strings.Repeat("a: ", 1000) + "]", Limits{}, TooDeep},
+		"tags":                  {strings.Repeat("!a\n", 1000), Limits{}, TooDeep},
+		"fields":                {lines(3000, "a%[1]d: 1"), Limits{}, TooManyFields},
+		"fields with lists":     {lines(3000, "a%[1]d:\n- 1"), Limits{}, TooManyFields},
+		"an anchor":             {"a: &b 1", Limits{Plain: true}, NotPlain},
+		"aliases of aliases":    {"a-1: &a-1 x\n" + lines(30, "a%[1]d: &a%[1]d [*a%[2]d, *a%[2]d]"), Limits{}, TooComplex},
+		"one anchor many times": {"- &a x\n" + lines(30, "- &b [*a, *a]\n- &a [*b, *b]"), Limits{}, TooComplex},
+		"merges of merges":      {"a-1: &a-1 {}\n" + lines(30, "a%[1]d: &a%[1]d {<<: [*a%[2]d, *a%[2]d]}"), Limits{}, TooComplex},
+		"aliases of long text":  {"- &a " + strings.Repeat("x", 10_000) + "\n" + lines(1000, "- *a"), Limits{}, TooComplex},
+		"a long key":            {strings.Repeat("k", 50_000) + ": [" + strings.Repeat("1,", 5000) + "]", Limits{}, TooComplex},
+		"documents":             {lines(2000, "---\na"), Limits{}, TooComplex},
+		"keys without colons":   {"{" + strings.Repeat("a,", 40_000) + "}", Limits{}, TooComplex},
+		"omitted values":        {lines(40_000, "-"), Limits{}, TooComplex},
 	} {
 		exceeded, ok := errors.AsType[*LimitError](Check(c.text, c.limits))
 		require.True(t, ok, name)
@@ -49,11 +51,23 @@ func TestACostlyTextIsRefused(t *testing.T) {
 	}
 }
 
-func TestAnAliasNeedsOneEarlierAnchor(t *testing.T) {
-	for _, text := range []string{"&a [*a]", "[*a, &a 1]", "[&a 1, *a, &a 2]"} {
+func TestAnAliasNeedsAnEarlierAnchor(t *testing.T) {
+	for _, text := range []string{"&a [*a]", "[*a, &a 1]"} {
 		_, err := Parse(text, Limits{})
 		require.ErrorContains(t, err, "anchor &a", text)
 	}
+}
+
+func TestAnAliasMeansTheLatestDefinitionBeforeIt(t *testing.T) {
+	file, err := Parse("{a: &x [1], b: *x, c: &x [2], d: &x-1 [3], e: *x, f: *x-1}", Limits{})
+	require.NoError(t, err)
+
+	// The library decodes a struct in the order of its fields, and not in that of the text.
+	var got struct {
+		F, E, D, C, B, A []int
+	}
+	require.NoError(t, yaml.NodeToValue(file.Docs[0].Body, &got))
+	require.Equal(t, [][]int{{1}, {2}, {3}}, [][]int{got.B, got.E, got.F})
 }
 
 func TestAnOrdinaryTextIsRead(t *testing.T) {
