@@ -1,6 +1,7 @@
 package declared
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 
@@ -17,45 +18,65 @@ var (
 
 var variableUse = regexp.MustCompile(`\.Vars\.(\w+)`)
 
+// usedVariables returns the names of the variables in a tree that is not decoded yet. The tree may be nil.
+func usedVariables(tree ast.Node) (names []string) {
+	if tree == nil {
+		return nil
+	}
+	for _, use := range variableUse.FindAllStringSubmatch(tree.String(), -1) {
+		names = append(names, use[1])
+	}
+	return names
+}
+
 // fixedVariables maps each variable that a fixed field uses to that field. The trees must not be decoded yet, and may be
 // nil.
 func fixedVariables(trees ...ast.Node) map[string]string {
 	fixed := map[string]string{}
-	noteUses := func(mapping ast.Node, fields []string) {
+	noteUses := func(mapping ast.Node, owner string, fields []string) {
 		for _, field := range fields {
-			if n := fieldNode(mapping, field); n != nil {
-				for _, use := range variableUse.FindAllStringSubmatch(n.String(), -1) {
-					fixed[use[1]] = field
-				}
+			for _, name := range usedVariables(fieldNode(mapping, field)) {
+				fixed[name] = owner + field
 			}
 		}
 	}
 
 	for _, tree := range trees {
-		noteUses(tree, fixedFields)
+		noteUses(tree, "", fixedFields)
 		processes := slices.Clone(rowsOf(fieldNode(tree, "processes")))
 		for _, role := range rowsOf(fieldNode(tree, "roles")) {
-			noteUses(role.Value, fixedRoleFields)
+			noteUses(role.Value, "a role's ", fixedRoleFields)
 			processes = append(processes, rowsOf(fieldNode(role.Value, "processes"))...)
 		}
 		for _, process := range processes {
-			noteUses(process.Value, fixedProcessFields)
+			noteUses(process.Value, "a process's ", fixedProcessFields)
 		}
 	}
 	return fixed
 }
 
-func (d *Description) checkChoices(vars variables, fixed map[string]string) error {
+// settleChoices validates the choices. It drops, with a warning, those for a fixed field of a role or process, because
+// released descriptions may have them.
+func (d *Description) settleChoices(vars variables, fixed map[string]string) error {
+	var drawn Ordered[[]Word]
 	for _, c := range d.Choices {
+		field := fixed[c.Name.text]
 		switch _, isVariable := vars[c.Name.text]; {
 		case !isVariable:
 			return c.Name.errorf("choices: %s is no variable: give it a default under vars", c.Name)
 		case len(c.Value) == 0:
 			return c.Name.errorf("choices: %s has no values: list some, such as [10, 100]", c.Name)
-		case fixed[c.Name.text] != "":
-			return c.Name.errorf("choices: %s is used in %s, which is the same for all seeds: use --set",
-				c.Name, fixed[c.Name.text])
+		case slices.Contains(fixedFields, field):
+			return c.Name.errorf("choices: %s is used in %s, which is the same for all seeds: use --set", c.Name, field)
+		case field != "":
+			warning := fmt.Sprintf("No seed draws the choices of %s. It is used in %s, which is the same for all seeds: use --set.",
+				c.Name, field)
+			d.ignoredSettings = append(d.ignoredSettings, warning)
+		default:
+			drawn = append(drawn, c)
 		}
 	}
+
+	d.Choices = drawn
 	return nil
 }

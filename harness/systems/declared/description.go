@@ -46,9 +46,11 @@ type Description struct {
 	overrides map[string]string // see Origin.Set
 
 	secrets secrets
-	date    time.Time // Times.Date
-	tls     tlsSetup
-	grpc    *grpcSchemas
+	// ignoredSettings has a warning for each variable or choice that has no effect.
+	ignoredSettings []string
+	date            time.Time // Times.Date
+	tls             tlsSetup
+	grpc            *grpcSchemas
 
 	// A cluster's nodes may have different roles. The forRole method makes a copy of the description for one
 	// role, and sets these fields to the role's name and nodes. They are empty in the original.

@@ -90,6 +90,7 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 			return err
 		}
 	}
+	defaults := maps.Clone(vars)
 	maps.Copy(vars, own)
 	if err := vars.override(set); err != nil {
 		return err
@@ -98,13 +99,14 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 		return err
 	}
 	fixed := fixedVariables(body, baseBody)
+	used := usedVariables(body) // decoding replaces them
 	if err := decodeTree(body, vars, d); err != nil {
 		return err
 	}
 	if baseBody == nil {
-		return d.checkChoices(vars, fixed)
+		return d.settleChoices(vars, fixed)
 	}
-	base, err := decodeKnown(like, baseBody, vars)
+	base, err := decodeKnown(like, baseBody, d.variablesForBase(vars, defaults, used))
 	if err != nil {
 		return err
 	}
@@ -115,7 +117,7 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 		base.Choices = nil
 	}
 	d.inherit(base)
-	return d.checkChoices(vars, fixed)
+	return d.settleChoices(vars, fixed)
 }
 
 // inherit fills in the fields that d omits with those of the base.

@@ -118,15 +118,22 @@ func TestMistakesInMaintenanceAndChoicesAreExplained(t *testing.T) {
 	}
 }
 
-func TestChoicesCannotChangeTheBuild(t *testing.T) {
+func TestAChoiceThatWouldChangeTheBuildIsNotDrawn(t *testing.T) {
 	for text, field := range map[string]string{
 		"processes: {kv: {package: './{{.Vars.a}}'}}":                           "package",
 		"processes: {kv: {package: ., tags: ['{{.Vars.a}}']}}":                  "tags",
 		"roles: {data: {processes: {kv: {package: ., tags: ['{{.Vars.a}}']}}}}": "tags",
 		"roles: {data: {count: '{{.Vars.a}}'}}":                                 "count",
 	} {
-		_, err := Read([]byte("system: kv\nvars: {a: 1}\nchoices: {a: [3]}\n"+text), "kv.yaml", ".")
-		require.ErrorContains(t, err, "a is used in "+field+", which is the same for all seeds", text)
+		body, err := parseTree([]byte("system: kv\nvars: {a: 1, b: 1}\nchoices: {a: [3], b: [3]}\n" + text))
+		require.NoError(t, err)
+		var d Description
+		require.NoError(t, decodeWithBase(body, nil, &d), text)
+		require.Equal(t, []string{"b"}, d.Choices.names())
+
+		warnings := (&System{d: &d}).VersionWarnings()
+		require.Len(t, warnings, 1)
+		require.Contains(t, warnings[0], field+", which is the same for all seeds")
 	}
 }
 

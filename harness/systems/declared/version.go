@@ -161,8 +161,10 @@ func (d *Description) Lacks(name, value string, versions map[string]string) bool
 	})
 }
 
-// VersionWarnings returns a sentence for each setting that a process ignores, or may ignore, because of its version.
+// VersionWarnings returns a sentence for each setting that a process ignores, or may ignore, because of its version. It
+// includes the settings that no version would get, and that are accepted only for the sake of older descriptions.
 func (s *System) VersionWarnings() (warnings []string) {
+	warnings = slices.Clone(s.d.ignoredSettings)
 	for _, p := range s.d.versionedProcesses() {
 		warnings = append(warnings, p.Value.Version.warnings(p.Name.text, s.o.Versions[p.Name.text])...)
 	}

@@ -97,3 +97,25 @@ func TestMistakesAboutVersionsAreExplained(t *testing.T) {
 		require.ErrorContains(t, err, want, fields)
 	}
 }
+
+func TestAUsersVariableMayHaveTheNameOfOneThatEtcdGotLater(t *testing.T) {
+	for _, name := range []string{"version", "level", "progress_interval"} {
+		text := "like: etcd\nvars: {" + name + ": mine}\n"
+		d := read(t, text+"about: '{{.Vars."+name+"}}'")
+		require.Equal(t, "mine", d.About.text)
+
+		s := New(d, Options{}).(leaderSystem).System
+		require.Equal(t, etcdAt(t, "", nil).Launch(cluster.Endpoint{}), s.Launch(cluster.Endpoint{}))
+		require.Empty(t, s.VersionWarnings())
+
+		// A variable that the file does not use was probably meant for etcd.
+		require.Len(t, New(read(t, text), Options{}).(leaderSystem).VersionWarnings(), 1)
+	}
+}
+
+func TestAValueThatEtcdUnderstandsReachesIt(t *testing.T) {
+	d := read(t, "like: etcd\nvars: {level: debug, version: '3.7', progress_interval: 1s}\nabout: '{{.Vars.level}}'")
+	process := New(d, Options{}).Launch(cluster.Endpoint{}).Processes[0]
+	require.Contains(t, process.Args, "--log-level=debug")
+	require.Contains(t, process.Env, "ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL=1s")
+}
