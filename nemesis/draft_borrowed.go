@@ -13,7 +13,8 @@ import (
 )
 
 // This file handles the phrases of other tools that a word-by-word translation would get wrong. Each phrase gets the
-// meaning that it has in its tool, or is refused if Senkei has no such fault or the phrase has two meanings.
+// meaning that it has in its tool. If Senkei has no such fault or the phrase has two meanings, it keeps the reading of the
+// first dialect, on which users' files may rely, and gets a remark. It is refused if nobody can have meant that reading.
 
 // correctBorrowed corrects d.fields, which were translated from the written fields.
 func (d *draft) correctBorrowed(written []field) {
@@ -22,7 +23,7 @@ func (d *draft) correctBorrowed(written []field) {
 		return
 	}
 
-	d.checkTargetChoice()
+	d.remarkOnTargetChoice()
 	switch d.kind {
 	case "clock":
 		d.correctClock(written)
@@ -32,7 +33,7 @@ func (d *draft) correctBorrowed(written []field) {
 		d.checkCPUShare(written)
 	case "clients":
 		if d.has("count") {
-			d.refuse("count", errors.New(clientsAdvice))
+			d.checkClientCount()
 		}
 	}
 	if slices.Contains(packetKinds, d.kind) {
@@ -51,8 +52,18 @@ func (d *draft) refuse(name string, err error) {
 const clientsAdvice = "the fault `clients` cuts the clients off from the nodes in `targets`, such as `leader` or " +
 	"`2-nodes`, and adds none; for more clients, pass --clients"
 
-// checkTargetChoice refuses Jepsen's [primaries, one], which lists targets to choose from.
-func (d *draft) checkTargetChoice() {
+// checkClientCount handles a count that may be meant for clients, but counts nodes or repetitions.
+func (d *draft) checkClientCount() {
+	count, _ := readCount(d.fields["count"].text()) // [draft.readCountField] reports a malformed one
+	if count > len(d.file.Nodes) && !d.has("every") {
+		d.refuse("count", errors.New(clientsAdvice))
+		return
+	}
+	d.remark(clientsAdvice)
+}
+
+// remarkOnTargetChoice explains Jepsen's [primaries, one], which lists targets to choose from.
+func (d *draft) remarkOnTargetChoice() {
 	words := wordsOf(d.fields["targets"].value)
 	if len(words) != 2 {
 		return
@@ -61,8 +72,7 @@ func (d *draft) checkTargetChoice() {
 		words[i] = normalize(words[i])
 	}
 	if slices.Contains(words, "primaries") && slices.Contains(words, "one") {
-		d.refuse("targets", errors.New("in Jepsen this list is a choice, but here it would hit both at once: "+
-			"write a step for `leader` and one for `one`, or `leader-and-follower` for both"))
+		d.remark("in Jepsen this list is a choice: for that, write a step for `leader` and one for `one`")
 	}
 }
 
@@ -92,11 +102,13 @@ func (d *draft) correctClock(written []field) {
 		rate.value = fmt.Sprint(100+number, "%")
 		d.fields["rate"] = rate
 		d.remark("a rate with a sign is added to the true speed")
+	case isSigned && number > 0:
+		d.remark("a sign counts only with a percentage: write a difference such as +10%")
 	case isSigned:
 		d.refuse("rate", fmt.Errorf("%s is unclear: write a difference such as +10%%, or a speed such as 1.1x", rate.text()))
 	case isDrift && rate.name == "rate":
 		if speed, err := readClockRate(rate.text(), rate.name); err == nil && speed < driftRateMin {
-			d.refuse("rate", fmt.Errorf("%s may be the clock's error or its speed: write `rate: +%d%%` or `speed: %[2]d%%`",
+			d.remark(fmt.Sprintf("%s may be the clock's error or its speed: write `rate: +%d%%` or `speed: %[2]d%%`",
 				rate.text(), speed))
 		}
 	}
@@ -132,11 +144,11 @@ func (d *draft) correctSource() {
 	}
 }
 
-// checkCPUShare refuses the amounts of a CPU fault that have several meanings, or that leave the node too much.
+// checkCPUShare explains the amounts of a CPU fault that have several meanings, and refuses those that leave the node too much.
 func (d *draft) checkCPUShare(written []field) {
 	share := d.fields["percent"]
 	if number, unit, ok := splitUnit(share.text()); ok && share.name == "limit" && unit == "" && number >= 1 && number < 10 {
-		d.refuse("percent", fmt.Errorf("%s counts processors in Kubernetes and Docker: write a share of one processor, "+
+		d.remark(fmt.Sprintf("%s counts processors in Kubernetes and Docker: write a share of one processor, "+
 			"such as 50%%", share.text()))
 	}
 
@@ -147,32 +159,28 @@ func (d *draft) checkCPUShare(written []field) {
 	load, err := readPercent(written[i].text(), "fraction")
 	switch {
 	case err != nil: // already reported, or a load of the clients
-		return
 	case written[i].text() == "1":
-		err = errors.New("1 is 1% in Chaos Mesh, and a whole processor elsewhere: write a load from 10% to 100%")
+		d.remark("1 is 1% in Chaos Mesh, and a whole processor elsewhere: write a load from 10% to 100%")
 	case 100-load > cpuMax:
-		err = fmt.Errorf("%d%% would hardly slow the node: write a load from %d%% to 100%%", load, 100-cpuMax)
+		d.reject(written[i], fmt.Errorf("%d%% would hardly slow the node: write a load from %d%% to 100%%", load, 100-cpuMax))
+		delete(d.fields, "percent")
 	default:
 		d.remark("Senkei starts no competing work, but leaves the node the rest of one processor")
-		return
 	}
-	d.reject(written[i], err)
-	delete(d.fields, "percent")
 }
 
-// checkPacketUnits refuses the amounts that tc and Chaos Mesh count in other units than Senkei would.
+// checkPacketUnits handles the amounts that tc and Chaos Mesh count in other units than Senkei would.
 func (d *draft) checkPacketUnits() {
-	if gap := d.fields["stagger"]; gap.name == "gap" && !hasTimeUnit(gap.text()) {
+	reorders := d.kind == "reorder" || d.has("reorder")
+	if gap := d.fields["stagger"]; reorders && gap.name == "gap" && !hasTimeUnit(gap.text()) {
 		d.refuse("stagger", errors.New("netem's gap counts packets, but Senkei picks packets at random: keep only the "+
 			"percentage, or write `stagger: 5s` to hit the nodes in turn"))
 	}
 
 	bandwidth := d.fields["kbps"]
-	switch number, unit, _ := splitUnit(bandwidth.text()); {
+	switch _, unit, _ := splitUnit(bandwidth.text()); {
 	case bandwidth.name == "kbps": // Senkei's own field
-	case unit == "kbps":
-		d.refuse("kbps", ambiguousBandwidthError(number, unit))
-	case unit == "Kbps", unit == "Mbps", unit == "Gbps":
+	case unit == "kbps", unit == "Kbps", unit == "Mbps", unit == "Gbps":
 		d.remark(unit + " counts bits here, and bytes in tc and Chaos Mesh")
 	}
 }
@@ -200,17 +208,17 @@ var troubledCalls = map[cluster.DiskTrouble]cluster.DiskCall{
 	cluster.DiskStalled: cluster.CallWrite, cluster.DiskFailing: cluster.CallWrite, cluster.DiskFull: cluster.CallWrite,
 }
 
-// checkDiskCalls refuses the field f if the step's trouble affects none of the calls that it names.
-func (d *draft) checkDiskCalls(f field, calls []cluster.DiskCall) {
+// remarkOnDiskCalls says so if the step's trouble does not affect all the calls that the field f names.
+func (d *draft) remarkOnDiskCalls(f field, calls []cluster.DiskCall) {
 	trouble := d.trouble()
 	troubled, actsOnCalls := troubledCalls[trouble]
 	switch {
 	case trouble == "", d.file.isFirstDialect():
 	case !actsOnCalls:
-		d.reject(f, fmt.Errorf("a disk that is %s has wrong data, and no call fails: omit this field", trouble))
+		d.remark(fmt.Sprintf("a disk that is %s has wrong data, and no call fails: omit `%s`", trouble, f.name))
 	case !slices.Contains(calls, troubled):
-		d.reject(f, fmt.Errorf("a disk that is %s affects %ss, not %ss: omit this field, or write `fault: %s`",
-			trouble, troubled, calls[0], nearestDiskFault(trouble)))
+		d.remark(fmt.Sprintf("a disk that is %s affects %ss, not %ss: omit `%s`, or write `fault: %s`",
+			trouble, troubled, calls[0], f.name, nearestDiskFault(trouble)))
 	case slices.ContainsFunc(calls, func(c cluster.DiskCall) bool { return c != troubled }) && trouble != cluster.DiskSlow:
 		d.remark(fmt.Sprintf("the fault acts on %ss", troubled))
 	}

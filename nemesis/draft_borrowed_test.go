@@ -90,6 +90,17 @@ func TestTheFirstDialectKeepsItsReadings(t *testing.T) {
 	said.Equal(t, "first_dialect")
 }
 
+func TestWhatTheFirstDialectAcceptsIsStillAccepted(t *testing.T) {
+	first := minuteOnFiveNodes()
+	first.Dialect = 1
+	for _, steps := range borrowedSchedules {
+		if _, err := readSteps(first, steps); err == nil {
+			_, err = readSteps(minuteOnFiveNodes(), steps)
+			require.NoError(t, err, steps)
+		}
+	}
+}
+
 func TestSenkeisOwnWordsNeedNoNote(t *testing.T) {
 	_, notes, err := readWithNotes(minuteOnFiveNodes(), "at: 2, fault: kill, target: n1; at: 4s, fault: heal; "+
 		"at: 5s, duration: 2s, fault: loss, loss: 5%, from: n1, to: n2; at: 9s, for: 1s, fault: pause, targets: leader")

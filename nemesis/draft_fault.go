@@ -99,7 +99,7 @@ func (d *draft) readDiskCalls() {
 	case d.trouble() == cluster.DiskFailing && !slices.Contains(calls, cluster.CallWrite):
 		d.set("trouble", cluster.DiskUnsyncable)
 	default:
-		d.checkDiskCalls(f, calls)
+		d.remarkOnDiskCalls(f, calls)
 	}
 }
 

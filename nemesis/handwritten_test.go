@@ -113,7 +113,7 @@ var mistakenSchedules = []string{
 	"after: write, fault: restart, targets: followers, stagger: 1s",
 	"at: 2s, fault: kill, targets: followers; at: 4s, fault: start, targets: followers, stagger: 1s",
 	"at: 2s, for: 2s, fault: pause, targets: 5-followers",
-	"at: 2s, for: 2s, fault: clients, count: 3",
+	"at: 2s, for: 2s, fault: clients, count: 30",
 	"at: 2s, for: 2s, fault: clients, targets: 20",
 	"at: 2s, for: 2s, fault: clients, rate: 500",
 	"at: 2s, for: 2s, fault: loss, percent: 2.5, targets: all, times: 1.5",

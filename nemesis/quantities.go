@@ -140,7 +140,7 @@ func readBandwidth(text, field string) (int, error) {
 	return int(math.Round(number * factor)), nil
 }
 
-// ambiguousBandwidthError returns the error for the unit "kbps" or "mbps".
+// ambiguousBandwidthError returns the error for a unit such as "mbps".
 func ambiguousBandwidthError(number float64, unit string) error {
 	bytes := map[string]string{"kbps": "kB/s", "mbps": "MB/s"}[unit]
 	return fmt.Errorf("%s counts bytes in tc and Chaos Mesh, and bits elsewhere: write %v%cbit or %[2]v%[4]s",
