@@ -20,8 +20,17 @@ import (
 	"senkei/nemesis"
 )
 
+// releasesWithScenarios have stored a scenario and a list of known failures.
+var releasesWithScenarios = []string{"079ccbc7", "ac84d271"}
+
 func TestAReleasedScenarioMeansTheSame(t *testing.T) {
-	unpackRelease(t, archiveOf("079ccbc7"))
+	for _, release := range releasesWithScenarios {
+		t.Run(release, func(t *testing.T) { requireSameScenario(t, release) })
+	}
+}
+
+func requireSameScenario(t *testing.T, release string) {
+	unpackRelease(t, archiveOf(release))
 	r, err := recording.Open("scenario.yaml", runsetup.Options{}) // this verifies its checksum
 	require.NoError(t, err)
 
@@ -57,10 +66,17 @@ func TestAReleasedDiagnosisReachesTheReport(t *testing.T) {
 }
 
 func TestReleasedKnownFailuresCoverTheSameRuns(t *testing.T) {
+	for _, release := range releasesWithScenarios {
+		t.Run(release, func(t *testing.T) { requireSameCoverage(t, release) })
+	}
+}
+
+// requireSameCoverage checks the list of known failures of one release, its author.
+func requireSameCoverage(t *testing.T, author string) {
 	archives, err := filepath.Abs(archiveOf("."))
 	require.NoError(t, err)
 	archives = filepath.Dir(archives)
-	unpackRelease(t, archiveOf("079ccbc7"))
+	unpackRelease(t, archiveOf(author))
 
 	// The comment of each entry names a release and its run.
 	entries := map[string]string{}

@@ -44,6 +44,7 @@ var releasedRuns = map[string]map[string]int{
 	},
 	"29bf01fb": {"runs/hunted": 1, "runs/scenes": 0, "runs/simulated-lost": 1, "runs/simulated-valid": 0},
 	"079ccbc7": {"runs/explained": 1},
+	"ac84d271": {"runs/scenes": 0, "runs/triggered": 0, "runs/simulated-lost": 1},
 }
 
 func TestReleasedRunsKeepTheirResults(t *testing.T) {
@@ -96,6 +97,7 @@ func TestReleasedFailuresAreReplayed(t *testing.T) {
 		{"29bf01fb", ".", "replay runs/simulated-lost", "INVALID", needsBuild},
 		{"29bf01fb", ".", "run --replay runs/hunted --tries 1", "came back", needsBuild},
 		{"079ccbc7", ".", "replay scenario.yaml --seeds 3", "10 of 10 failed before, 3 of 3 now", needsBuild},
+		{"ac84d271", ".", "replay runs/simulated-lost", "INVALID", needsBuild},
 	} {
 		t.Run(c.release+" "+c.command, func(t *testing.T) {
 			c.needs(t)

@@ -30,3 +30,24 @@ func TestANodeOpensWhatTheFirstReleaseStored(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, page.Items, 7)
 }
+
+// TestAReleasedClusterWithAJoinedNodeStartsAgain starts three nodes on the data directories of commit ac84d271. n1 and n2
+// founded the cluster, and n3 joined through a snapshot. After one more put, to the key "late", all were killed.
+func TestAReleasedClusterWithAJoinedNodeStartsAgain(t *testing.T) {
+	c := newCluster(t, 3) // --peers replaces the stored addresses
+	require.NoError(t, os.CopyFS(c.dir, os.DirFS("../../internal/dev/released/ac84d271/joined-cluster")))
+	c.start()
+	c.awaitVoters(c.nodes...)
+
+	// Without n1, a majority needs the joined node.
+	joined := c.node("n3")
+	c.lead(joined)
+	c.node("n1").kill()
+
+	client := joined.open(writerRetries)
+	for key, want := range map[string]string{"k0": "v35", "k5": "v40", "count": "5", "lock": "me", "late": "joined"} {
+		reply, err := client.Get(t.Context(), key)
+		require.NoError(t, err, joined.logs())
+		require.Equal(t, want, string(reply.Value), key)
+	}
+}
