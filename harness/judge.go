@@ -146,6 +146,11 @@ func (j *runJudge) check(
 		unknown.Property = "disk space"
 		return checker.Merge("run", unknown), unknown, nil
 	}
+	if t.RuntimeFailure != "" {
+		unknown := unproved("%v: %s", ErrRuntimeFailed, t.RuntimeFailure)
+		unknown.Property = healthProperty
+		return checker.Merge("run", unknown), unknown, nil
+	}
 	h.Evidence.MayHardlyServe, h.Evidence.StartUp = t.Runtime == Simulated, time.Duration(t.StartUp)
 	for _, d := range t.Recovery.Downtimes {
 		h.Evidence.Restarts = append(h.Evidence.Restarts, history.Span{Start: d.From, End: d.To})

@@ -49,6 +49,7 @@ func (t Test) Settings() Test {
 
 	// These say what went wrong.
 	t.FullDisk = ""
+	t.RuntimeFailure = ""
 	t.Problems = nil
 	t.Interrupted = false
 	t.Unsupported = ""

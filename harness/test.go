@@ -205,6 +205,8 @@ type Test struct {
 	// FullDisk says how it showed that this machine's disk was full under the nodes. If it is set, the verdict is
 	// unknown, whatever the history shows.
 	FullDisk string `json:"full_disk,omitempty"`
+	// RuntimeFailure says which of Senkei's own parts broke during the run. It too makes the verdict unknown.
+	RuntimeFailure string `json:"runtime_failure,omitempty"`
 	// Plays says which steps of the planned schedule belong to which scene.
 	Plays []facts.Play `json:"plays,omitempty"`
 	// Played lists the scenes that were played to their end, with every fault in force.

@@ -190,6 +190,9 @@ func (r *Relay) Listen(to string) (string, error) {
 	return port.Addr().String(), nil
 }
 
+// HasEnded reports whether the stream has ended or the relay was closed. No dial can succeed after that.
+func (r *Relay) HasEnded() bool { return r.session.IsClosed() }
+
 // Close shuts down the relay and every connection that runs through it.
 func (r *Relay) Close() error {
 	r.cancel()

@@ -54,6 +54,9 @@ type Cluster struct {
 	relay     *agent.Relay // nil until startRelay is called
 	hasBridge bool         // the containers can be dialled directly; otherwise clients go through the relay
 
+	failure        atomic.Pointer[error] // see RuntimeFailure
+	isDisconnected atomic.Bool           // the relay was closed on purpose
+
 	dir   owner.Dir  // directory that holds the fault-injecting disks
 	disks live.Disks // nil if the nodes use ordinary volumes
 
@@ -97,8 +100,7 @@ func (c *Cluster) Nodes() []history.NodeID { return slices.Clone(c.order) }
 // Close ends all operations and removes the containers, network and volumes.
 //
 // It returns an error for each node that exited unexpectedly, with the exit code and the last log line. It
-// also returns an error if a node's net container has stopped. That container enforces the node's network
-// faults (see net_container.go), so the faults were no longer in effect.
+// also returns any [Cluster.RuntimeFailure].
 func (c *Cluster) Close() error {
 	c.closeOnce.Do(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), removeTimeout)
@@ -140,9 +142,8 @@ func (c *Cluster) stop(ctx context.Context) error {
 			}
 			failed = append(failed, err)
 		}
-		failed = append(failed, c.checkNetContainer(ctx, n))
 	}
-	return errors.Join(append(failed, c.checkRelay(ctx), c.releaseHelpers(ctx))...)
+	return errors.Join(append(failed, c.checkOwnContainers(ctx), c.releaseHelpers(ctx))...)
 }
 
 // cleanUpFailedStart removes the resources of a failed start. It uses a fresh context, so that the cleanup also works
@@ -160,6 +161,7 @@ func (c *Cluster) release(ctx context.Context) error {
 
 // closeConnections closes the connections to the agents, the relay, the nodes and the daemon.
 func (c *Cluster) closeConnections() error {
+	c.isDisconnected.Store(true)
 	c.http.CloseIdleConnections()
 	var err error
 	if c.relay != nil {

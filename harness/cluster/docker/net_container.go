@@ -3,17 +3,18 @@ package docker
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
 	"net/netip"
 	"slices"
 	"strconv"
+	"sync"
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/network"
 	"github.com/docker/go-connections/nat"
-	"golang.org/x/sync/errgroup"
 
 	"senkei/harness/agent"
 	"senkei/harness/cluster"
@@ -50,21 +51,22 @@ func (c *Cluster) startNets(ctx context.Context, image string, progress func(str
 	}
 
 	var relayIP netip.Addr
-	var group errgroup.Group
-	group.Go(func() error { return live.SideBySide(others, start) })
-	group.Go(func() (err error) {
-		if relayIP, err = c.startRelay(ctx, image); err != nil {
-			return fmt.Errorf("start a relay to the nodes: %w", err)
-		}
-		return nil
-	})
-	if err := group.Wait(); err != nil {
-		return err
+	var relayErr error
+	var starting sync.WaitGroup
+	starting.Go(func() { relayIP, relayErr = c.startRelay(ctx, image) })
+	err := live.SideBySide(others, start)
+	starting.Wait()
+	if relayErr != nil {
+		err = errors.Join(err, fmt.Errorf("start a relay to the nodes: %w", relayErr))
 	}
 
-	err := live.Each("net container of", c.order, c.nodes, func(n *node) error {
-		return live.Poll(ctx, stateTimeout, statePollInterval, n.agent.Holds)
-	})
+	if err == nil {
+		err = live.Each("net container of", c.order, c.nodes, func(n *node) error { return c.awaitAgent(ctx, n) })
+	}
+	if err != nil && ctx.Err() == nil {
+		return fmt.Errorf("%w\nSenkei's own containers need NET_ADMIN, and a kernel with nftables. If this daemon cannot "+
+			"run them, choose --runtime local", err)
+	}
 	if err != nil {
 		return err
 	}
@@ -76,6 +78,19 @@ func (c *Cluster) startNets(ctx context.Context, image string, progress func(str
 		}
 	}
 	return c.openGates()
+}
+
+// awaitAgent waits until the node's agent answers. It gives up at once if the agent or the relay has stopped.
+func (c *Cluster) awaitAgent(ctx context.Context, n *node) error {
+	return live.Poll(ctx, stateTimeout, statePollInterval, func(ctx context.Context) error {
+		if _, err := c.inspectNet(ctx, n); err != nil {
+			return err
+		}
+		if c.relay.HasEnded() {
+			return live.Final{Err: c.RuntimeFailure()}
+		}
+		return n.agent.Holds(ctx)
+	})
 }
 
 // startNet creates and starts the node's net container, which owns the node's network namespace and runs the
@@ -128,13 +143,15 @@ func (c *Cluster) startNet(ctx context.Context, n *node, image, token string) er
 // recordAddresses stores the IP addresses of node n and of its gateway. They come from the container that owns the
 // node's network namespace, and stay fixed while that container runs.
 func (c *Cluster) recordAddresses(ctx context.Context, n *node) error {
-	info, err := c.cli.ContainerInspect(ctx, n.net)
+	info, err := c.inspectNet(ctx, n)
 	if err != nil {
 		return err
 	}
+	n.netStarted = info.State.StartedAt
+
 	endpoint := info.NetworkSettings.Networks[c.networkName()]
-	if !info.State.Running || endpoint == nil {
-		return fmt.Errorf("it is not running: exit code %d %s", info.State.ExitCode, info.State.Error)
+	if endpoint == nil {
+		return errors.New("it is not in the run's network")
 	}
 	n.ip, err = netip.ParseAddr(endpoint.IPAddress)
 	if err != nil {

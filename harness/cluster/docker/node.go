@@ -38,7 +38,8 @@ type node struct {
 	described   []cluster.Port // as the system or the compose file asks for them
 	portNumbers map[string]int // container port numbers by name
 
-	rules rules
+	netStarted string // when the net container started, in the daemon's words
+	rules      rules
 }
 
 // A program is one command of a node, such as its database server. It runs in its own container.
@@ -100,19 +101,6 @@ func (c *Cluster) state(ctx context.Context, p *program) (*container.State, erro
 // port's gate would prove nothing, because an open gate accepts a connection before it tries to reach the container.
 func (c *Cluster) listens(n *node) func(ctx context.Context, port string) error {
 	return func(ctx context.Context, port string) error { return n.agent.Listens(ctx, n.portNumbers[port]) }
-}
-
-// checkNetContainer returns an error if the node's net container has stopped.
-func (c *Cluster) checkNetContainer(ctx context.Context, n *node) error {
-	info, err := c.cli.ContainerInspect(ctx, n.net)
-	if err != nil {
-		return fmt.Errorf("inspect the net container of %s: %w", n.id, err)
-	}
-	if !info.State.Running {
-		return fmt.Errorf("the net container of %s stopped with exit code %d, which undid its cuts",
-			n.id, info.State.ExitCode)
-	}
-	return nil
 }
 
 // describeExit describes the program's exit, including its last log line. It also returns the start of that line.

@@ -144,12 +144,9 @@ func cgroupLimits(id string, pid int) (cluster.Limits, error) {
 // The node's network namespace belongs to its net container, so the string holds that container's ID, start
 // time and IP address. It is an error if the container has stopped.
 func (c *Cluster) networkIdentity(ctx context.Context, n *node) (string, error) {
-	info, err := c.cli.ContainerInspect(ctx, n.net)
+	info, err := c.inspectNet(ctx, n)
 	if err != nil {
 		return "", err
-	}
-	if !info.State.Running {
-		return "", errors.New("its net container does not run")
 	}
 	place := fmt.Sprintf("%.12s since %s", info.ID, info.State.StartedAt)
 	if joined := info.NetworkSettings.Networks[c.networkName()]; joined != nil && joined.EndpointID != "" {

@@ -3,7 +3,6 @@ package docker
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/netip"
@@ -72,18 +71,6 @@ func (c *Cluster) startRelay(ctx context.Context, image string) (at netip.Addr, 
 }
 
 func (c *Cluster) relayName() string { return c.networkName() + ".relay" }
-
-// checkRelay returns an error if the relay has stopped.
-func (c *Cluster) checkRelay(ctx context.Context) error {
-	info, err := c.cli.ContainerInspect(ctx, c.relayName())
-	if err != nil {
-		return fmt.Errorf("inspect the relay: %w", err)
-	}
-	if !info.State.Running {
-		return fmt.Errorf("the relay to the nodes stopped with exit code %d", info.State.ExitCode)
-	}
-	return nil
-}
 
 // stdio is the standard input and output of a container.
 type stdio struct {

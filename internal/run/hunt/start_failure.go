@@ -36,11 +36,12 @@ const (
 func (h *liveHunt) blameStart(r *run) startFailure {
 	lacksDiskSpace := errors.Is(r.err, harness.ErrDiskFull) || errors.Is(r.err, syscall.ENOSPC)
 	lacksImage := errors.Is(r.err, userimage.ErrUnavailable)
+	lacksRuntime := errors.Is(r.err, harness.ErrRuntimeFailed)
 
 	switch {
 	case r.stopped:
 		return interruption
-	case lacksDiskSpace || lacksImage: // no variant of the cluster can do without them
+	case lacksDiskSpace || lacksImage || lacksRuntime: // no variant of the cluster can do without them
 		return badSetup
 	case r.standing == trusted && !h.hasServed():
 		return badSetup

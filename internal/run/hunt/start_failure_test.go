@@ -53,8 +53,8 @@ func TestAClusterThatHasStartedBeforeHasNoExcuseAlone(t *testing.T) {
 	require.Equal(t, checker.Unknown, o.Status)
 }
 
-func TestNoVariantIsBlamedForAFullDiskOrAMissingImage(t *testing.T) {
-	for _, cause := range []error{harness.ErrDiskFull, userimage.ErrUnavailable} {
+func TestNoVariantIsBlamedForTheMachine(t *testing.T) {
+	for _, cause := range []error{harness.ErrDiskFull, userimage.ErrUnavailable, harness.ErrRuntimeFailed} {
 		f := newFakeHunt(t, func(r *fakeRun) { r.startErr = cause })
 		_, err := f.tryToRun(t)
 		require.ErrorIs(t, err, cause)

@@ -2,6 +2,7 @@ package runsetup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"time"
@@ -87,7 +88,7 @@ func (l *Launcher) Run(ctx context.Context, spec experiment.Spec, dir harness.Di
 	err = harness.Run(ctx, t, parts, dir)
 	observer.Finished(stopCounting())
 
-	if err != nil && hasHistory {
+	if err != nil && hasHistory && !errors.Is(err, harness.ErrRuntimeFailed) {
 		return fmt.Errorf("%w\nThe history so far is in %s; to judge it, run `%s`", err, dir, cmdline.Senkei("check", dir))
 	}
 	return err

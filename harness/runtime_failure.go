@@ -1,0 +1,54 @@
+package harness
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"senkei/harness/cluster"
+)
+
+// ErrRuntimeFailed means that [Run] ended early because a part of the runtime broke, such as the relay to Docker's
+// containers. The nodes may have seemed silent only for that reason.
+var ErrRuntimeFailed = errors.New("a part of Senkei failed, which says nothing about the store")
+
+// A fallibleRuntime is a cluster that has parts of its own beside the nodes.
+type fallibleRuntime interface {
+	// RuntimeFailure returns the first failure of such a part, or nil. It does not block, and also works after Close.
+	RuntimeFailure() error
+}
+
+// runtimeWatcher is a loop.Task that ends the run when its runtime fails.
+type runtimeWatcher struct{ runtime fallibleRuntime }
+
+func (w runtimeWatcher) Due(now time.Duration) (time.Duration, error) {
+	if w.runtime.RuntimeFailure() != nil {
+		return 0, ErrRuntimeFailed
+	}
+	return now + inspectInterval, nil
+}
+
+// recordRuntimeFailure sets Test.RuntimeFailure after the cluster's release. It takes the error with which the phases
+// ended, and returns that of the run.
+func (r *run) recordRuntimeFailure(phasesErr error) error {
+	runtime, err := cluster.As[fallibleRuntime](r.cluster)
+	if err != nil {
+		return phasesErr
+	}
+	cause := runtime.RuntimeFailure()
+	if cause == nil {
+		return phasesErr
+	}
+	if errors.Is(phasesErr, ErrRuntimeFailed) {
+		phasesErr = nil
+	}
+
+	// A broken runtime explains silence, but no wrong answer.
+	if r.progress.violations > 0 {
+		r.noteProblem("the run was ended because a part of Senkei failed")
+		return phasesErr
+	}
+
+	r.test.RuntimeFailure = cause.Error()
+	return errors.Join(phasesErr, fmt.Errorf("%w: %w", ErrRuntimeFailed, cause))
+}

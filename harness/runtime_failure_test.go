@@ -1,0 +1,46 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+	"senkei/harness/cluster"
+	"senkei/history"
+	"senkei/workloads"
+)
+
+// breakingFake is a fake whose runtime fails after two seconds.
+type breakingFake struct{ *fake }
+
+func (f breakingFake) Start(context.Context, cluster.System, history.Object, []history.NodeID) (cluster.Cluster, error) {
+	return f, nil
+}
+
+func (f breakingFake) RuntimeFailure() error {
+	if f.Now() < 2*time.Second {
+		return nil
+	}
+	return errors.New("the relay has stopped")
+}
+
+func TestARuntimeFailureEndsTheRunWithoutBlamingTheStore(t *testing.T) {
+	f, w := breakingFake{newFake()}, workloads.Register()
+	test := Test{Name: "broken", Nodes: f.Nodes(), Clients: 6, Keys: 1, OpsPerKey: 100, Rate: 50, Time: Duration(time.Minute)}
+	dir, err := NewDir(t.TempDir(), test.Name, time.Now())
+	require.NoError(t, err)
+
+	err = Run(t.Context(), test, Parts{Runtime: f, Workload: w}, dir)
+	require.ErrorIs(t, err, ErrRuntimeFailed)
+	require.ErrorContains(t, err, "the relay has stopped")
+	require.Less(t, f.Now(), 3*time.Second)
+
+	r, err := Judge(t.Context(), dir, w, RunProperties(), checker.Limits{})
+	require.NoError(t, err)
+	require.Equal(t, "unknown", r.Verdict)
+	require.Contains(t, r.Reason, "the relay has stopped")
+}
