@@ -3,12 +3,17 @@ package docker
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
+	"strings"
 	"sync"
 
+	cerrdefs "github.com/containerd/errdefs"
+	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/volume"
 	"github.com/docker/docker/client"
 
+	"senkei/harness/cluster"
 	"senkei/harness/cluster/owner"
 	"senkei/internal/base/dockerapi"
 )
@@ -37,6 +42,62 @@ func checkSharesFiles(ctx context.Context, cli *client.Client) error {
 
 // sharedFiles caches the result of checkSharesFiles for the lifetime of the process.
 var sharedFiles = sync.OnceValue(func() error { return dockerapi.WithDaemon(context.Background(), checkSharesFiles) })
+
+// lacksByHost caches the results of probeLacks by the daemon's address.
+var lacksByHost sync.Map
+
+// daemonLacks returns the capabilities that the daemon lacks, each with the reason. It returns none for a daemon that does
+// not answer, which [Available] reports.
+func daemonLacks() (lacks cluster.Offers) {
+	_ = dockerapi.WithDaemon(context.Background(), func(ctx context.Context, cli *client.Client) error {
+		cached, isKnown := lacksByHost.Load(cli.DaemonHost())
+		if !isKnown {
+			cached, _ = lacksByHost.LoadOrStore(cli.DaemonHost(), probeLacks(ctx, cli))
+		}
+		lacks = cached.(cluster.Offers)
+		return nil
+	})
+	return lacks
+}
+
+// probeLacks asks the daemon whether it can pause containers, and limit their resources.
+func probeLacks(ctx context.Context, cli *client.Client) cluster.Offers {
+	info, err := dockerapi.ReadInfo(ctx, cli)
+	if err != nil {
+		return nil
+	}
+
+	// Docker names no driver if it has no cgroups. Podman names one anyway.
+	canDelegate := info.CgroupDriver == "systemd" && info.CgroupVersion != "1"
+	if info.CgroupDriver == "none" || (info.IsRootless() && !canDelegate) {
+		why := errors.New("the Docker daemon has no cgroups, for which a rootless one needs cgroup v2 and systemd")
+		orLocal := fmt.Errorf("%w: choose --runtime local", why)
+		return cluster.Offers{cluster.CanPause: orLocal, cluster.CanSlow: orLocal, cluster.CanLimitMemory: why}
+	}
+
+	if !canUpdate(ctx, cli) {
+		why := errors.New("the Docker daemon cannot change a container's limits; Podman can since version 5.1")
+		return cluster.Offers{cluster.CanSlow: why, cluster.CanLimitMemory: why}
+	}
+
+	// Docker discards a limit that these fields deny. Podman does not go by them.
+	lacks := cluster.Offers{}
+	if !info.CPUCfsQuota && !info.IsPodman() {
+		lacks[cluster.CanSlow] = errors.New("the Docker daemon lacks the cgroup controller cpu")
+	}
+	if !info.MemoryLimit && !info.IsPodman() {
+		lacks[cluster.CanLimitMemory] = errors.New("the Docker daemon lacks the cgroup controller memory")
+	}
+	return lacks
+}
+
+// canUpdate reports whether the daemon knows the request "update". It asks about a container that does not exist. The
+// status is 404 in either case, but only a daemon that knows the request names the container.
+func canUpdate(ctx context.Context, cli *client.Client) bool {
+	const absent = "senkei.no-such-container"
+	_, err := cli.ContainerUpdate(ctx, absent, container.UpdateConfig{})
+	return !cerrdefs.IsNotFound(err) || strings.Contains(err.Error(), absent)
+}
 
 // Architecture returns the processor architecture of the daemon's containers, as a GOARCH value such as "arm64".
 func Architecture(ctx context.Context) (name string, err error) {

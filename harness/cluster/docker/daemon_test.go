@@ -6,11 +6,13 @@ import (
 	"encoding/pem"
 	"fmt"
 	"io/fs"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -18,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/golden"
+	"senkei/harness/cluster"
 	"senkei/internal/base/dockerapi"
 )
 
@@ -152,5 +155,34 @@ func TestDisksAreNotOfferedWhereTheDaemonDoesNotSeeThem(t *testing.T) {
 			require.ErrorContains(t, err, want)
 		}
 		require.True(t, removed.Load())
+	}
+}
+
+func TestFaultsThatTheDaemonLacksAreKnown(t *testing.T) {
+	limits := []cluster.Capability{cluster.CanSlow, cluster.CanLimitMemory}
+	all := append(slices.Clone(limits), cluster.CanPause)
+	for name, daemon := range map[string]struct {
+		info        string
+		lacksUpdate bool
+		want        []cluster.Capability
+	}{
+		"Docker":                      {info: `{"CgroupDriver":"cgroupfs","CpuCfsQuota":true,"MemoryLimit":true}`},
+		"Docker without cgroups":      {info: `{"CgroupDriver":"none"}`, want: all},
+		"Docker without a controller": {info: `{"CgroupDriver":"systemd","MemoryLimit":true}`, want: limits[:1]},
+		"old Podman":                  {info: `{"Rootless":false}`, lacksUpdate: true, want: limits},
+		"rootless Podman":             {info: `{"Rootless":true,"CgroupDriver":"systemd","CgroupVersion":"2"}`},
+		"rootless Podman, cgroup v1":  {info: `{"Rootless":true,"CgroupDriver":"systemd","CgroupVersion":"1"}`, want: all},
+	} {
+		cli := connect(t, func(w http.ResponseWriter, r *http.Request) {
+			switch {
+			case strings.HasSuffix(r.URL.Path, "/info"):
+				fmt.Fprint(w, daemon.info)
+			case daemon.lacksUpdate:
+				http.NotFound(w, r)
+			default:
+				http.Error(w, "no such container: "+r.URL.Path, http.StatusNotFound)
+			}
+		})
+		require.ElementsMatch(t, daemon.want, slices.Collect(maps.Keys(probeLacks(t.Context(), cli))), name)
 	}
 }

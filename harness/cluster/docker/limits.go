@@ -71,13 +71,12 @@ func configuredLimits(r container.Resources) cluster.Limits {
 
 // restartWithLimit kills the program, sets its memory limit, and starts it again. It is for a program that
 // already uses more memory than the new limit allows. The kernel refuses to set such a limit while the
-// program runs.
+// program runs. The program is started again even if the limit is still refused.
 func (c *Cluster) restartWithLimit(ctx context.Context, p *program, update container.UpdateConfig) error {
 	if err := c.signal(ctx, p, "SIGKILL"); err != nil {
 		return err
 	}
-	if _, err := c.cli.ContainerUpdate(ctx, p.container, update); err != nil {
-		return err
-	}
-	return c.restart(ctx, p)
+
+	_, err := c.cli.ContainerUpdate(ctx, p.container, update)
+	return errors.Join(err, c.restart(ctx, p))
 }

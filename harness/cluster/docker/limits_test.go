@@ -1,6 +1,10 @@
 package docker
 
 import (
+	"fmt"
+	"net/http"
+	"path"
+	"sync/atomic"
 	"testing"
 
 	"github.com/docker/docker/api/types/container"
@@ -13,4 +17,22 @@ func TestLiftedLimitsAreReportedAsNone(t *testing.T) {
 	require.Zero(t, configuredLimits(container.Resources{CPUQuota: -1, Memory: unlimited}))
 	require.Equal(t, cluster.Limits{CPU: 20, Memory: 16},
 		configuredLimits(container.Resources{CPUQuota: cpuPeriod / 5, Memory: 16 * mebibyte}))
+}
+
+func TestAProgramRunsAgainIfItsLimitIsRefused(t *testing.T) {
+	var isDead atomic.Bool
+	c := &Cluster{cli: connect(t, func(w http.ResponseWriter, r *http.Request) {
+		switch request := path.Base(r.URL.Path); request {
+		case "kill", "start":
+			isDead.Store(request == "kill")
+		case "update":
+			http.Error(w, "refused", http.StatusInternalServerError)
+		default:
+			fmt.Fprintf(w, `{"State":{"Running":%t}}`, !isDead.Load())
+		}
+	})}
+
+	err := c.restartWithLimit(t.Context(), &program{container: "n1"}, container.UpdateConfig{})
+	require.ErrorContains(t, err, "refused")
+	require.False(t, isDead.Load())
 }

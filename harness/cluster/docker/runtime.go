@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"sync"
 	"time"
@@ -66,6 +67,7 @@ func (r *Runtime) Offers(sys cluster.System) cluster.Offers {
 	} {
 		o[can] = nil
 	}
+	maps.Copy(o, daemonLacks())
 	if cluster.SharesLocalhost(sys) {
 		o[cluster.CanStart] = fmt.Errorf("the nodes of %s have a port each, and find each other at localhost, which "+
 			"containers do not share: choose --runtime sim or local", sys.Name())

@@ -57,7 +57,9 @@ type Options struct {
 
 	// timeFollowsSchedule lets a run grow to fit its schedule, because the user gave no --time.
 	timeFollowsSchedule bool
-	schedule            *ScheduleText // ScheduleFile, once it has been read
+	// hasDefaultNemesis is set if the user gave no --nemesis.
+	hasDefaultNemesis bool
+	schedule          *ScheduleText // ScheduleFile, once it has been read
 }
 
 // ResolveSystem returns the store under test, as chosen by --system, --set, --compose, --binary, --upgrade and
@@ -125,6 +127,7 @@ func (o *Options) ApplyDefaults(sys systems.System, explicit Explicit) error {
 	if o.Runtime == harness.Virtual && !explicit.Rate {
 		o.Rate = virtualRate
 	}
+	o.hasDefaultNemesis = !explicit.Nemesis
 	switch {
 	case explicit.Nemesis:
 	case o.Runtime == harness.Virtual && o.Profile == "" && o.ScheduleFile == "":

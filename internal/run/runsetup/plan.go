@@ -37,7 +37,7 @@ type Plan struct {
 	Runtime  runtimes.Runtime
 	// RuntimeReason tells the user why that runtime was chosen.
 	RuntimeReason string
-	// Notes tell the user how the steps of the --schedule file were read.
+	// Notes tell the user how the steps of the --schedule file were read, or which default faults are left out.
 	Notes []string
 }
 
@@ -175,6 +175,7 @@ func (o *Options) planFaults(
 	t *harness.Test, kinds nemesis.Table, offers cluster.Offers,
 ) (s nemesis.Schedule, notes []string, err error) {
 	if o.ScheduleFile == "" {
+		notes = o.omitMissingPauses(t, offers)
 		s, err := harness.Plan(*t, kinds, offers)
 		if err != nil {
 			if t.Profile != "" {
@@ -185,7 +186,7 @@ func (o *Options) planFaults(
 		if t.Profile != "" || len(t.Skip) > 0 || t.Crash == harness.CrashStop {
 			t.Nemesis = s.Kinds()
 		}
-		return s, nil, nil
+		return s, notes, nil
 	}
 
 	file, err := o.LoadSchedule()
@@ -195,6 +196,19 @@ func (o *Options) planFaults(
 	s, notes, err = file.Parse(t, kinds, offers, o.timeFollowsSchedule)
 	o.Time = t.Time
 	return s, notes, err
+}
+
+// omitMissingPauses takes pauses out of the default faults if the runtime lacks them, and returns a note that says so.
+// Every runtime that starts nodes can kill and partition them.
+func (o *Options) omitMissingPauses(t *harness.Test, offers cluster.Offers) (notes []string) {
+	isDefault := t.Profile == nemesis.DefaultMix || (t.Profile == "" && o.hasDefaultNemesis)
+	why := offers.Lacks(cluster.CanPause)
+	if !isDefault || why == nil || !slices.Contains(t.Nemesis, "pause") {
+		return nil
+	}
+
+	t.Nemesis = slices.DeleteFunc(slices.Clone(t.Nemesis), func(kind string) bool { return kind == "pause" })
+	return []string{"This run goes without pauses, because " + why.Error()}
 }
 
 // LoadSchedule returns the text of o.ScheduleFile, or nil if that is empty. Neither o nor its later copies read the file

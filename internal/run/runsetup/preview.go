@@ -62,7 +62,11 @@ func (m machine) offers(rt runtimes.Runtime, sys systems.System) (cluster.Offers
 		return nil, err
 	}
 	ofReference := rt.Offers(reference)
-	for _, can := range slices.Concat(live.DiskCapabilities, []cluster.Capability{cluster.CanSetClocks, cluster.CanReadClocks}) {
+	ofMachine := slices.Concat(live.DiskCapabilities, []cluster.Capability{cluster.CanSetClocks, cluster.CanReadClocks})
+	if rt.Name == "docker" {
+		ofMachine = append(ofMachine, cluster.CanPause, cluster.CanSlow, cluster.CanLimitMemory)
+	}
+	for _, can := range ofMachine {
 		if ofReference[can] != nil {
 			offers[can] = nil
 		}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/mount"
-	"github.com/docker/docker/api/types/system"
 	"github.com/docker/docker/client"
 
 	"senkei/harness"
@@ -42,7 +41,7 @@ const (
 type launcher struct {
 	Command
 	docker   *client.Client
-	daemon   system.Info
+	daemon   dockerapi.Info
 	arch     string // the GOARCH of containers
 	settings goSettings
 	source   string    // the root of Senkei's source, from which the container builds the driver
@@ -105,7 +104,7 @@ func (l *launcher) start(ctx context.Context, c *Container) error {
 
 // inspect asks the daemon and the host's Go.
 func (l *launcher) inspect(ctx context.Context) (err error) {
-	if l.daemon, err = l.docker.Info(ctx); err != nil {
+	if l.daemon, err = dockerapi.ReadInfo(ctx, l.docker); err != nil {
 		return dockerapi.ExplainError(err)
 	}
 	version, err := l.docker.ServerVersion(ctx)
@@ -207,7 +206,7 @@ func (l *launcher) config(image string, mounts []mount.Mount) (*container.Config
 	// The user must own what the container writes. A rootless daemon maps its containers' root to the user, and one
 	// that remaps users would map the user to a stranger.
 	switch {
-	case slices.Contains(l.daemon.SecurityOptions, "name=rootless"):
+	case l.daemon.IsRootless():
 		config.User = "0:0"
 		host.GroupAdd = nil
 	case slices.Contains(l.daemon.SecurityOptions, "name=userns"):
