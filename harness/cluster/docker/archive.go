@@ -44,7 +44,11 @@ type imageConfig struct {
 // loadImage assembles an image from the recipe r, and loads it into the daemon under the tag ref. The image
 // has a single layer. The files argument is that layer's hash and size, as returned by r.digest.
 func loadImage(ctx context.Context, cli *client.Client, r recipe, files archiveDigest, ref string) error {
-	config := imageConfig{Created: time.Now().UTC(), Architecture: architecture(r.files[r.entry]), OS: "linux"}
+	// The time is part of the image's ID. If it were exact, simultaneous runs would each load an image of their own, and
+	// all but one would stay behind without a tag. The hour is enough to tell which images are old.
+	created := time.Now().UTC().Truncate(time.Hour)
+
+	config := imageConfig{Created: created, Architecture: architecture(r.files[r.entry]), OS: "linux"}
 	config.Config.Entrypoint, config.Config.Env = []string{r.entry}, r.env
 	config.Config.Labels = map[string]string{dockerapi.ImageLabel: ref}
 	config.RootFS.Type = "layers"

@@ -96,7 +96,9 @@ func (c *Cluster) createNetwork(ctx context.Context) error {
 			c.networkName(), err, c.layout.Project.Subnet)
 	}
 	if err != nil {
-		return fmt.Errorf("create network %s: %w", c.networkName(), err)
+		// Daemons agree on neither a status nor a text for an exhausted address pool.
+		return fmt.Errorf("create network %s: %w; if the daemon has no subnet left, `senkei heal` removes the networks "+
+			"of ended runs, and `docker network prune` all unused ones", c.networkName(), err)
 	}
 	c.hasBridge = hasBridge(created.ID)
 	return nil
