@@ -1,11 +1,24 @@
-# The images of one node, of its agent, of senkei itself for the pods of a campaign, and of senkei with Go. `make build`
-# must have put the static binaries into bin/. Only the last needs another image. `senkei run` needs none of them.
-# ON is how the names of those for Linux end where this is another system, such as -linux-arm64 on a Mac.
+# `docker build .` compiles the reference node in Go's image, and makes an image that runs it.
+#
+# The targets agent, node, senkei (for the pods of a campaign) and go take the static binaries that `make build` has put
+# into bin/. Of these targets, only go needs another image. `senkei run` needs none of them.
+# ON is the suffix of the binaries for Linux where this is another system, such as -linux-arm64 on a Mac.
 ARG GO_IMAGE=golang:1.26
+
+# The classic builder runs every stage before its target, even without bin/. So it gets placeholders, which the binaries
+# replace. BuildKit, which sets BUILDPLATFORM, skips unused stages and can report a missing binary.
+FROM scratch AS prebuilt
+ARG BUILDPLATFORM
+WORKDIR /bin${BUILDPLATFORM:+-unused}
+COPY Dockerfile senkei
+COPY Dockerfile senkei-agent
+COPY Dockerfile senkei-node
+# A pattern may match nothing, as long as another source exists.
+COPY Dockerfile bi[n] /bin/
 
 FROM scratch AS agent
 ARG ON
-COPY bin/senkei-agent${ON} /senkei-agent
+COPY --from=prebuilt bin/senkei-agent${ON} /senkei-agent
 ENTRYPOINT ["/senkei-agent"]
 
 FROM scratch AS empty
@@ -13,7 +26,7 @@ WORKDIR /data
 
 FROM scratch AS node
 ARG ON
-COPY bin/senkei-node${ON} /senkei-node
+COPY --from=prebuilt bin/senkei-node${ON} /senkei-node
 # A fresh volume on /data inherits its owner from here.
 COPY --from=empty --chown=65534:65534 /data /data
 USER 65534:65534
@@ -22,12 +35,12 @@ ENTRYPOINT ["/senkei-node"]
 FROM scratch AS senkei
 # That with bugs is there where a campaign needs it. On other systems than Linux, BIN is bin/linux.
 ARG BIN=bin
-COPY ${BIN}/senkei ${BIN}/senkei-node ${BIN}/senkei-with-bugs* /
+COPY --from=prebuilt ${BIN}/senkei ${BIN}/senkei-node ${BIN}/senkei-with-bugs* /
 USER 65534:65534
 ENTRYPOINT ["/senkei"]
 
 # Senkei with Go, in which `senkei sim` needs neither root nor any privilege. A senkei on a Mac makes this image by
-# itself, from the lines below. The stage comes last, so that the classic builder needs no GO_IMAGE for the others.
+# itself, from the lines below. The stage follows the other targets, so that they need no GO_IMAGE.
 FROM ${GO_IMAGE} AS go
 ARG GOMODCACHE=/senkei-cache/modules
 # A fresh volume inherits the mode of its folder, so any user can keep the caches in one.
@@ -35,6 +48,21 @@ RUN mkdir -p -m 1777 /senkei-cache "$GOMODCACHE"
 ENV HOME=/senkei-cache XDG_CACHE_HOME=/senkei-cache XDG_CONFIG_HOME=/senkei-cache/config
 ENV GOCACHE=/senkei-cache/go-build GOMODCACHE=${GOMODCACHE}
 ARG BIN=bin
-COPY ${BIN}/senkei /usr/local/bin/senkei
+COPY --from=prebuilt ${BIN}/senkei /usr/local/bin/senkei
 USER 65534:65534
 ENTRYPOINT ["/usr/local/bin/senkei"]
+
+FROM ${GO_IMAGE} AS compiled
+ARG GOPROXY
+WORKDIR /source
+COPY . .
+RUN CGO_ENABLED=0 go build -trimpath -ldflags='-s -w' -o /senkei-node ./cmd/senkei-node
+
+# The default target. Without arguments, it runs a cluster of one node.
+FROM scratch
+COPY --from=compiled /senkei-node /senkei-node
+COPY --from=empty --chown=65534:65534 /data /data
+USER 65534:65534
+EXPOSE 8080
+ENTRYPOINT ["/senkei-node"]
+CMD ["--id=n1", "--peers=n1=127.0.0.1:7000", "--client-listen=0.0.0.0:8080", "--advertise=127.0.0.1:8080", "--data=/data"]

@@ -1,11 +1,17 @@
 # Senkei. `make` alone lists the targets.
 
+# Since 1.21, Go fetches the release that go.mod names, or says why it cannot. An older Go only fails to parse the file.
+OLD_GO := $(shell go version | grep -Eow 'go1\.(1?[0-9]|20)')
+ifneq ($(and $(OLD_GO),$(filter-out help clean,$(MAKECMDGOALS))),)
+$(error $(OLD_GO) is too old: Senkei needs Go $(shell sed -n 's/^go //p' go.mod) or later)
+endif
+
 NODES    ?= 5
 CLIENTS  ?= 10
 TIME     ?= 60s
 NEMESIS  ?=
 SCHEDULE ?=
-WORKLOAD ?= register
+WORKLOAD ?=
 RUNTIME  ?= auto
 SEED     ?=
 BUG      ?=
@@ -46,6 +52,18 @@ export RAPID_SEED ?= 1
 # The shell reads the path from the environment, so that it needs no quoting.
 export SCHEDULE
 
+# Warn of each variable on the command line that makes no difference to a dry run of the goals. A dry run does execute
+# recipe lines that call $(MAKE), so such a line must do nothing else. Tools read FOR_TOOLS from their environment.
+FOR_TOOLS := GO% CGO_% DOCKER_% SENKEI_% RAPID_% XDG_% MAKE% %_PROXY %_proxy CC HOME KUBECONFIG NO_COLOR PATH SHELL TMPDIR TZ
+IS_GIVEN   = $(and $(findstring command line,$(origin $1)),$(value $1))
+GIVEN     := $(filter-out $(FOR_TOOLS),$(foreach name,$(.VARIABLES),$(if $(call IS_GIVEN,$(name)),$(name))))
+DRY_RUN    = $(shell MAKEFLAGS= MAKELEVEL=1 $(MAKE) -n $(MAKECMDGOALS) $(addsuffix =1,$(GIVEN)) $1 2>&1 </dev/null | cksum | tr ' ' -)
+ifeq ($(and $(GIVEN),$(MAKELEVEL)),0)
+WITH_ALL := $(call DRY_RUN,)
+IGNORED  := $(foreach name,$(sort $(GIVEN)),$(if $(filter $(WITH_ALL),$(call DRY_RUN,$(name)=)),$(name)))
+$(foreach name,$(IGNORED),$(warning warning: $(name) has no effect on this command; see `make help`))
+endif
+
 .PHONY: FORCE help test-linearizable hunt demo test-power sim build install package image image-farm image-go clean test \
 	test-all test-race test-toolchains test-arm64 lint api-check release-check test-faults test-images test-crashes test-generated test-maelstrom test-kubernetes \
 	bugs course play exercises explore bench bench-node bench-failover bench-memory bench-checker bench-history \
@@ -59,7 +77,7 @@ help:
 
 test-linearizable: build ## run a cluster under faults, and check its history
 ##   Variables: SCHEDULE=FILE or NEMESIS=KINDS; TIME NODES CLIENTS WORKLOAD RUNTIME SEED BUG
-	bin/senkei run --runtime $(RUNTIME) --nodes $(NODES) --clients $(CLIENTS) --workload $(WORKLOAD) \
+	bin/senkei run --runtime $(RUNTIME) --nodes $(NODES) --clients $(CLIENTS) $(if $(WORKLOAD),--workload $(WORKLOAD)) \
 		$(if $(and $(SCHEDULE),$(filter file,$(origin TIME))),,--time $(TIME)) \
 		$(if $(SCHEDULE),--schedule "$$SCHEDULE",$(if $(NEMESIS),--nemesis $(NEMESIS))) $(if $(SEED),--seed $(SEED)) $(if $(BUG),--bug $(BUG))
 

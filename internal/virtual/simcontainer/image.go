@@ -27,7 +27,7 @@ import (
 
 const (
 	imageName = "senkei/go"
-	// imageStage begins the last stage of Senkei's Dockerfile, which defines the image.
+	// imageStage begins the stage of Senkei's Dockerfile that defines the image.
 	imageStage = "FROM ${GO_IMAGE} AS go\n"
 
 	// The Dockerfile creates these paths.
@@ -87,10 +87,8 @@ func (l *launcher) buildImage(ctx context.Context, source, base, ref string) err
 		return err
 	}
 
-	// The classic builder would also build all earlier stages, which need other executables.
-	_, stage, _ := strings.Cut(string(dockerfile), imageStage)
 	files := fstest.MapFS{
-		"Dockerfile": {Data: []byte("FROM " + base + "\n" + stage), Mode: 0o644},
+		"Dockerfile": {Data: []byte(extractStage(string(dockerfile), base)), Mode: 0o644},
 		"bin/senkei": {Data: executable, Mode: 0o755},
 	}
 	write := func(w io.Writer) error {
@@ -102,6 +100,14 @@ func (l *launcher) buildImage(ctx context.Context, source, base, ref string) err
 		BuildArgs:   map[string]*string{"GOMODCACHE": &l.settings.GOMODCACHE},
 		NetworkMode: "none",
 	})
+}
+
+// extractStage returns a Dockerfile of imageStage alone, which starts from base and copies from the build context. The
+// classic builder would otherwise build all earlier stages, and leave their images behind.
+func extractStage(dockerfile, base string) string {
+	_, stage, _ := strings.Cut(dockerfile, imageStage)
+	stage, _, _ = strings.Cut(stage, "\nFROM ")
+	return "FROM " + base + "\n" + strings.ReplaceAll(stage, "--from=prebuilt ", "")
 }
 
 // linuxSenkei returns the contents of a senkei for the container. A package for another system brings one along.
