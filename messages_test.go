@@ -40,6 +40,7 @@ var mayReadText = map[string]string{
 	"internal/base/redact/redact.go: Error":       "masks secrets",
 
 	// These read what other programs wrote.
+	"harness/cluster/docker/daemon.go: canUpdate":             "the Docker daemon",
 	"harness/systems/declared/template.go: templateErrorText": "text/template",
 	"harness/systems/declared/transaction.go: runRedisTxn":    "Redis",
 	"harness/systems/declared/unclear.go: isProtocolError":    "net/http",
