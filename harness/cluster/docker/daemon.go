@@ -40,27 +40,35 @@ func checkSharesFiles(ctx context.Context, cli *client.Client) error {
 	return errors.Join(err, cli.VolumeRemove(ctx, created.Name, false))
 }
 
-// sharedFiles caches the result of checkSharesFiles for the lifetime of the process.
-var sharedFiles = sync.OnceValue(func() error { return dockerapi.WithDaemon(context.Background(), checkSharesFiles) })
+var (
+	sharedFiles = oncePerDaemon(checkSharesFiles)
+	daemonLacks = oncePerDaemon(probeLacks)
+)
 
-// lacksByHost caches the results of probeLacks by the daemon's address.
-var lacksByHost sync.Map
+// oncePerDaemon returns a function that asks the current daemon a question, and caches the answer by the daemon's
+// address. That function fails only if it cannot tell which daemon is meant.
+func oncePerDaemon[T any](ask func(context.Context, *client.Client) T) func() (T, error) {
+	var mu sync.Mutex
+	answers := map[string]T{}
 
-// daemonLacks returns the capabilities that the daemon lacks, each with the reason. It returns none for a daemon that does
-// not answer, which [Available] reports.
-func daemonLacks() (lacks cluster.Offers) {
-	_ = dockerapi.WithDaemon(context.Background(), func(ctx context.Context, cli *client.Client) error {
-		cached, isKnown := lacksByHost.Load(cli.DaemonHost())
-		if !isKnown {
-			cached, _ = lacksByHost.LoadOrStore(cli.DaemonHost(), probeLacks(ctx, cli))
-		}
-		lacks = cached.(cluster.Offers)
-		return nil
-	})
-	return lacks
+	return func() (answer T, err error) {
+		mu.Lock()
+		defer mu.Unlock()
+
+		err = dockerapi.WithDaemon(context.Background(), func(ctx context.Context, cli *client.Client) error {
+			host := cli.DaemonHost()
+			if _, isKnown := answers[host]; !isKnown {
+				answers[host] = ask(ctx, cli)
+			}
+			answer = answers[host]
+			return nil
+		})
+		return answer, err
+	}
 }
 
-// probeLacks asks the daemon whether it can pause containers, and limit their resources.
+// probeLacks asks the daemon whether it can pause containers, and limit their resources. It returns the missing
+// capabilities with their reasons, or none if the daemon does not answer.
 func probeLacks(ctx context.Context, cli *client.Client) cluster.Offers {
 	info, err := dockerapi.ReadInfo(ctx, cli)
 	if err != nil {

@@ -67,7 +67,8 @@ func (r *Runtime) Offers(sys cluster.System) cluster.Offers {
 	} {
 		o[can] = nil
 	}
-	maps.Copy(o, daemonLacks())
+	lacks, _ := daemonLacks() // Available reports a daemon that cannot be found
+	maps.Copy(o, lacks)
 	if cluster.SharesLocalhost(sys) {
 		o[cluster.CanStart] = fmt.Errorf("the nodes of %s have a port each, and find each other at localhost, which "+
 			"containers do not share: choose --runtime sim or local", sys.Name())
@@ -78,7 +79,7 @@ func (r *Runtime) Offers(sys cluster.System) cluster.Offers {
 	}
 	for _, can := range live.DiskCapabilities {
 		if o[can] == nil {
-			o[can] = cmp.Or(checkDataFolder(sys), sharedFiles())
+			o[can] = cmp.Or(checkDataFolder(sys), cmp.Or(sharedFiles()))
 		}
 	}
 	return o
