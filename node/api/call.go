@@ -43,7 +43,7 @@ func doCall[T any](ctx context.Context, c *Client, call call) (T, error) {
 	inDoubt := false // whether an earlier attempt may have taken effect
 	wait := retryWaitMin
 	for n := 0; ; n++ {
-		reply, failure := attempt[T](ctx, c, call)
+		reply, failure := attemptWithFallback[T](ctx, c, call)
 		if failure != nil {
 			// Report a definite failure only if neither this attempt nor an earlier one can have taken effect.
 			// noEffect covers this attempt, and inDoubt covers the earlier ones.

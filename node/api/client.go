@@ -47,8 +47,8 @@ type Options struct {
 }
 
 // Client talks to one node, one request at a time; concurrent calls wait for each other. Unless
-// Options.Retries is set, an operation is sent exactly once. Every error is an *Error: CodeOf returns its
-// cause, and Definite reports whether the operation is known to have had no effect.
+// Options.Retries or a [Fallback] is set, an operation is sent exactly once. Every error is an *Error: CodeOf
+// returns its cause, and Definite reports whether the operation is known to have had no effect.
 type Client struct {
 	home    string // host:port of the node that was passed to NewClient
 	options Options
@@ -58,6 +58,8 @@ type Client struct {
 	addr    string // where requests go: home, or a leader that a failed response named
 	conn    *conn  // nil if no connection is open
 	buffer  []byte // reused for encoding requests
+
+	fallback *Fallback // may be nil
 }
 
 // NewClient returns a client for the node at addr (host:port). It does not connect yet.

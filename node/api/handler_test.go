@@ -324,7 +324,7 @@ var someMembers = raft.NewConfiguration(raft.Server{ID: "n1", Addr: "h:1"}, raft
 func TestStatusHealthAndMetricsAreServed(t *testing.T) {
 	store := &fakeStore{status: replica.Status{
 		ID: "n1", Role: raft.Follower, Term: 3, Leader: "n2",
-		Commit: 10, Applied: 9, FirstIndex: 4, LastIndex: 11, StateHash: 0xab, Open: 2, Lease: true,
+		Commit: 10, Applied: 9, FirstIndex: 4, LastIndex: 11, LastTerm: 2, StateHash: 0xab, Open: 2, Lease: true,
 		Configuration: someMembers, ConfigurationIndex: 6, SnapshotsSent: 1, SnapshotsInstalled: 2,
 		Peers: []raft.PeerStatus{{
 			ID: "n2", Learner: true, State: "probe", Match: 3, Next: 4,
@@ -332,7 +332,7 @@ func TestStatusHealthAndMetricsAreServed(t *testing.T) {
 		}},
 	}}
 	require.JSONEq(t, `{"id":"n1","role":"follower","term":3,"leader":"n2","leader_address":"10.0.0.2:8080",
-		"commit":10,"applied":9,"first_index":4,"last_index":11,"state_hash":"00000000000000ab","open":2,"lease":true,
+		"commit":10,"applied":9,"first_index":4,"last_index":11,"last_term":2,"state_hash":"00000000000000ab","open":2,"lease":true,
 		"configuration":[{"id":"n1","address":"h:1","voter":true},{"id":"n2","address":"","voter":false}],"configuration_index":6,
 		"snapshots_sent":1,"snapshots_installed":2,"peers":[{"id":"n2","learner":true,"state":"probe","match":3,"next":4,
 		"inflight_entries":5,"inflight_bytes":6,"heard_ms":7,"refusal":"the disk of n2"}]}`,

@@ -20,6 +20,7 @@ type Status struct {
 	Applied       uint64  `json:"applied"`
 	FirstIndex    uint64  `json:"first_index"` // earlier log entries are compacted
 	LastIndex     uint64  `json:"last_index"`
+	LastTerm      uint64  `json:"last_term"`  // of the entry at LastIndex
 	StateHash     string  `json:"state_hash"` // at index Applied; hex, because JSON numbers lose bits
 	Open          int     `json:"open"`       // requests not yet answered
 	Lease         bool    `json:"lease"`      // this node leads and holds a read lease
@@ -66,7 +67,7 @@ func (h *Handler) serveStatus(w http.ResponseWriter) {
 	writeJSON(w, Status{
 		ID: s.ID, Role: s.Role.String(), Term: s.Term,
 		Leader: s.Leader, LeaderAddress: h.address(s.Leader),
-		Commit: s.Commit, Applied: s.Applied, FirstIndex: s.FirstIndex, LastIndex: s.LastIndex,
+		Commit: s.Commit, Applied: s.Applied, FirstIndex: s.FirstIndex, LastIndex: s.LastIndex, LastTerm: s.LastTerm,
 		StateHash: fmt.Sprintf("%016x", s.StateHash), Open: s.Open, Lease: s.Lease,
 		Configuration: toMembers(s.Configuration), ConfigurationIndex: s.ConfigurationIndex,
 		SnapshotsSent: s.SnapshotsSent, SnapshotsInstalled: s.SnapshotsInstalled, Peers: peers,

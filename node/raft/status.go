@@ -45,6 +45,9 @@ func (r *Raft) Stable() uint64 { return r.log.stable }
 // LastIndex returns the index of the last entry of the log.
 func (r *Raft) LastIndex() uint64 { return r.log.lastIndex() }
 
+// LastTerm returns the term of the last entry of the log.
+func (r *Raft) LastTerm() uint64 { return r.log.lastTerm() }
+
 // Configuration returns the configuration in force and its log index.
 func (r *Raft) Configuration() (Configuration, uint64) {
 	c := r.log.configs.latest()

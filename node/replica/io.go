@@ -247,6 +247,7 @@ type Status struct {
 	Commit    uint64
 	Applied   uint64
 	LastIndex uint64
+	LastTerm  uint64 // of the entry at LastIndex
 	StateHash uint64 // a hash of the key-value state as of the index Applied
 	Open      int    // requests not yet answered
 
