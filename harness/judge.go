@@ -247,11 +247,14 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 	if r.Porcupine = j.result.Porcupine; r.Porcupine != nil {
 		j.summarize(r.Porcupine, r.Checks.Status)
 	}
-	r.Observed, r.Missed = t.Observed, t.Missed
+	r.Observed, r.Missed, r.Situations = t.Observed, t.Missed, t.Situations
 	for _, kind := range t.Unanswered { // so that neither a summary nor the proof of a fix takes it for tested
 		delete(r.Faults, kind)
 	}
 	r.Notes = slices.Concat(r.Notes, t.problemNotes(r.Checks), t.Notes)
+	if r.Checks.Status == checker.Valid {
+		r.Notes = append(r.Notes, t.Untested...)
+	}
 	r.Notes = append(r.Notes, t.descriptionHint(r.Checks, h.Faults)...)
 	r.Notes = append(r.Notes, j.crashStopHint(r.Checks, h.Faults)...)
 	r.Notes = append(r.Notes, t.peerListHint(r.Checks)...)

@@ -250,7 +250,7 @@ func partitionsHeld(kinds nemesis.Table) RunProperty {
 		}
 		return asProperty(expect.Crossed{
 			Applied: applied, Nodes: r.Test.Nodes, Object: r.Workload.Object, Helpers: r.Test.Helpers,
-			InContainers: r.Test.Runtime == "docker",
+			InContainers: r.Test.Runtime == "docker", Repeated: r.Test.Repeated,
 		})
 	}
 }

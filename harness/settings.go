@@ -36,6 +36,9 @@ func (t Test) Settings() Test {
 	t.Exited = false
 	t.Recovery = recovery.Record{}
 	t.Played = nil
+	t.Situations = nil
+	t.Untested = nil
+	t.Repeated = nil
 	t.Unanswered = nil
 	t.Compactions = nil
 	t.DiskCalls = nil

@@ -10,6 +10,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/expect"
 	"senkei/harness/internal/recovery"
+	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/check/facts"
 	"senkei/nemesis"
@@ -59,7 +60,8 @@ type Test struct {
 	// CompactsOnRequest promises that only the maintenance request "compact" discards old revisions, and only those
 	// that the store had reached when the request ended.
 	CompactsOnRequest bool `json:"compacts_on_request,omitempty"`
-	// Direct is set if each operation contacts only one node: the one named in the history.
+	// Direct is set if each operation contacts only one node: the one named in the history. Repeated lists
+	// the exceptions.
 	Direct bool `json:"direct,omitempty"`
 	// AsksLeader is set if clients send every operation to the leader.
 	AsksLeader bool   `json:"asks_leader,omitempty"`
@@ -211,6 +213,13 @@ type Test struct {
 	Plays []facts.Play `json:"plays,omitempty"`
 	// Played lists the scenes that were played to their end, with every fault in force.
 	Played []string `json:"played,omitempty"`
+	// Situations says which of the situations that Raft has rules for were seen. It is empty if the run looked for none.
+	Situations []report.Situation `json:"situations,omitempty"`
+	// Untested holds the warnings for a valid run that did not get to all that it was meant to test.
+	Untested []string `json:"untested,omitempty"`
+	// Repeated holds the start times, in nanoseconds, of the operations that a client repeated at a second node. The
+	// history names that node.
+	Repeated []time.Duration `json:"repeated,omitempty"`
 	// Unanswered lists the kinds of maintenance request that the store got, but never answered. They do not count as tested.
 	Unanswered []string `json:"unanswered,omitempty"`
 	// Compactions holds the time of each request "compact", also if it failed. It is set only with CompactsOnRequest.

@@ -59,7 +59,7 @@ func (d *draft) setDefault(name string, value any) {
 	}
 }
 
-var timingFields = []string{"at", "for", "until", "every", "times", "after", "load", "expect"}
+var timingFields = []string{"at", "for", "until", "every", "times", "after", "ends-after", "load", "expect"}
 
 // translate reads a step that is not in Senkei's exact form.
 func (d *draft) translate() {

@@ -46,6 +46,7 @@ func (d *draft) readTiming() {
 		}
 	}
 	d.readStart()
+	d.readEnding()
 	d.open = !d.has("for")
 	if len(d.file.mistakes) == mistakes {
 		d.readUntil(until)
@@ -148,6 +149,46 @@ func (d *draft) readStart() {
 	case d.At > 0: // the step waits from that time on
 		d.After = append(Events{Event(d.At.String())}, d.After...)
 		d.At = 0
+	}
+}
+
+// readEnding reads the events that end the fault early.
+func (d *draft) readEnding() {
+	f, ok := d.fields["ends-after"]
+	if !ok {
+		return
+	}
+	for _, item := range listOf(f.value) {
+		d.EndsAfter = append(d.EndsAfter, Event(cmp.Or(choiceOf("after", textOf(item)), textOf(item))))
+	}
+	if err := d.EndsAfter.checkEnding(); err != nil {
+		d.fail(f.key, "%w", err)
+	}
+	if !d.has("for") {
+		d.reject(f, errors.New("these events may never come: add a limit, such as `for: 10s`"))
+	}
+}
+
+// checkEnding reports the events of ends-after that have no meaning for this step.
+func (d *draft) checkEnding() {
+	for _, e := range d.EndsAfter {
+		if n := e.Step(); n > len(d.file.drafts) || n == d.number {
+			d.fail(d.node, "ends-after: step %d is no other step: name one that is, counting from 1", n)
+		}
+		if e == Takeover && d.Fault != nil && targetsOf(d.Fault).IsZero() {
+			d.fail(d.node, "ends-after: a takeover is one from the fault's targets: name them, such as `targets: leader`")
+		}
+	}
+}
+
+// checkLoad reports a load for whose effect an expectation could blame the store.
+func (d *draft) checkLoad() {
+	if d.Load != LateReads && d.Load != StrandedWrites {
+		return
+	}
+	if slices.ContainsFunc(d.file.drafts, func(other *draft) bool { return len(other.Expect) > 0 }) {
+		d.fail(d.node, "load: %s holds back writes, so the store could miss an expectation through no fault of its own: "+
+			"omit the load, or each `expect`", d.Load)
 	}
 }
 

@@ -137,7 +137,7 @@ func (h *turnHistory) add(o *occurrence, s Step, number int) Step {
 		return s
 	}
 	if targetsOf(s.Fault).Spec == Follower && len(earlier) > 0 {
-		s.Fault = withTargets(s.Fault, Targets{Spec: followerButAll(earlier)})
+		s.Fault = withTargets(s.Fault, Targets{Spec: Follower.but(earlier...)})
 	}
 
 	// The first turn of a round waits too, because the round before may have taken longer than planned.

@@ -25,6 +25,12 @@ type Draws struct {
 	cycles  map[string][]int // the numbers left in each of Turn's decks, by name
 	power   *bool            // see cutsPower; nil until it is drawn
 
+	// takeoverLimit is how long a scene waits for a [Takeover]. It is 0 if there can be none, or none can be seen.
+	takeoverLimit time.Duration
+
+	// isBrisk asks for short pauses, because many scenes are to fit into one minute.
+	isBrisk bool
+
 	// canHave reports whether the cluster can have a built-in kind of fault. It is set only for scenes.
 	canHave func(kind string) bool
 }

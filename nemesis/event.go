@@ -29,13 +29,23 @@ const (
 	Uncommitted Event = "uncommitted"
 	// CaughtUp occurs when a node that was unreachable or lagging is seen to have all committed entries.
 	CaughtUp Event = "caught-up"
+	// Rejoined occurs whenever all nodes are seen to follow one leader, apart from those that have crashed for good.
+	Rejoined Event = "rejoined"
+	// Compacted occurs whenever the leader is seen to have discarded entries that an absent node lacks.
+	Compacted Event = "compacted"
+	// Takeover occurs when the store goes on without the targets of a step: none of them is the latest leader, and
+	// another node has acknowledged an update since the fault came into force. It is valid only in Step.EndsAfter.
+	Takeover Event = "takeover"
 )
 
-var events = []Event{NewLeader, Write, Uncommitted, CaughtUp}
+var (
+	startEvents = []Event{NewLeader, Write, Uncommitted, CaughtUp, Rejoined, Compacted}
+	events      = append(slices.Clone(startEvents), Takeover)
+)
 
 // OfNodes reports whether e is a change in the state of the nodes, which Senkei can detect only by polling
-// their status. That is true of NewLeader, Uncommitted and CaughtUp.
-func (e Event) OfNodes() bool { return e == NewLeader || e == Uncommitted || e == CaughtUp }
+// their status. That is true of all the constants above except Write.
+func (e Event) OfNodes() bool { return e != Write && slices.Contains(events, e) }
 
 // Moment is a stage in the life cycle of a step's fault. A later step can wait for it; see OfStep.
 type Moment string
@@ -45,12 +55,16 @@ const (
 	Holds  Moment = "holds"   // the fault is confirmed to be in force
 	Ends   Moment = "ends"    // healing starts
 	Over   Moment = "is over" // healing has finished
+
+	// Expires is the moment at which the fault is due for healing. The healing waits until the faults that begin at
+	// this moment are in force, so that one fault follows another without a gap.
+	Expires Moment = "expires"
 )
 
 // OfStep returns the event that occurs when the given step reaches stage m. Steps are numbered from 1.
 func OfStep(number int, m Moment) Event { return Event(fmt.Sprintf("step %d %s", number, m)) }
 
-var stepEventPattern = regexp.MustCompile(`^step ([1-9][0-9]{0,4}) (begins|holds|ends|is over)$`)
+var stepEventPattern = regexp.MustCompile(`^step ([1-9][0-9]{0,4}) (begins|holds|expires|ends|is over)$`)
 
 // Step returns the step number in an event such as "step 2 ends". It returns 0 if e does not refer to a step.
 func (e Event) Step() int {
@@ -80,8 +94,8 @@ func (e Event) check() error {
 	}
 	if !slices.Contains(events, e) && e.Step() == 0 {
 		return fmt.Errorf("after: unknown word %.40q; choose one of %s, a time such as 200ms, "+
-			"{log: TEXT}, {function: NAME}, or an event of an earlier step, such as step 1 holds (or begins, ends, is over)",
-			e, joinNames(events))
+			"{log: TEXT}, {function: NAME}, or an event of an earlier step, such as step 1 holds (or begins, expires, ends, is over)",
+			e, joinNames(startEvents))
 	}
 	return nil
 }
@@ -98,8 +112,25 @@ func (all Events) check() error {
 		return fmt.Errorf("after: %d events are not 1 to %d", len(all), eventsMax)
 	}
 	for _, e := range all {
+		if e == Takeover {
+			return fmt.Errorf("after: %s can only end a fault; to wait for an election, write %s", e, NewLeader)
+		}
 		if err := e.check(); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// checkEnding is like check, for the events that end a fault.
+func (all Events) checkEnding() error {
+	if len(all) > eventsMax {
+		return fmt.Errorf("ends-after: %d events are more than %d", len(all), eventsMax)
+	}
+	for _, e := range all {
+		if e.HasTrigger() || e.check() != nil {
+			return fmt.Errorf("ends-after: %.40q cannot end a fault; choose one of %s, a time such as 200ms, "+
+				"or an event of another step, such as step 2 holds", e, joinNames(events))
 		}
 	}
 	return nil

@@ -207,6 +207,8 @@ func (f *scheduleFile) checkReferences(s Schedule) {
 		if err := s[:i].checkDependencies(d.Step); err != nil {
 			d.fail(d.node, "%w", err)
 		}
+		d.checkEnding()
+		d.checkLoad()
 		n, refers := d.targets.Spec.referencedStep()
 		if refers && !d.exact && (n > len(f.drafts) || n == d.number || s[n-1].Fault == nil) {
 			d.fail(d.node, "targets: step %d is no other fault: name a step that is one, counting from 1", n)

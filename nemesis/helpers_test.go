@@ -345,7 +345,7 @@ func anyStep(t *rapid.T, before Schedule) Step {
 	}
 	if rapid.Bool().Draw(t, "waits") {
 		s.At, s.Every = 0, 0
-		possible := append(slices.Clone(events), "200ms")
+		possible := append(slices.Clone(startEvents), "200ms")
 		for i, earlier := range before {
 			if earlier.Fault != nil {
 				possible = append(possible, OfStep(i+1, Holds), OfStep(i+1, Over))

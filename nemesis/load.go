@@ -10,6 +10,13 @@ const (
 	// ReadsOnly sends the fault's targets only reads, while the other nodes get writes too. Shortly before the
 	// fault, all clients stop writing, so that the targets have no write in progress.
 	ReadsOnly Load = "reads"
+	// LateReads is like [ReadsOnly], but the targets get no request at all until the [Takeover]. So the first read that a
+	// deposed leader gets is one that it can only answer wrongly, and no earlier one has warned it.
+	LateReads Load = "late-reads"
+	// StrandedWrites sends the targets a [Burst], while the other nodes get reads and a single write. A leader among the
+	// targets is thus left with the longest log. Writes stay sparse for a while after the fault, so that this log is
+	// repaired entry by entry, and not replaced by a snapshot.
+	StrandedWrites Load = "stranded-writes"
 	// Burst makes each client send several requests at once.
 	Burst Load = "burst"
 	// Flood is a [Burst] for which clients with a fixed rate also send as fast as the store answers.
@@ -19,4 +26,4 @@ const (
 	IdleSessions Load = "idle"
 )
 
-var loads = []Load{ReadsOnly, Burst, Flood, IdleSessions}
+var loads = []Load{ReadsOnly, LateReads, StrandedWrites, Burst, Flood, IdleSessions}

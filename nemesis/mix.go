@@ -23,6 +23,7 @@ type Mix struct {
 	// then ignored.
 	scenes []scene
 	// ordered makes the first round of scenes follow the order of the list, so that a short run gets the first ones.
+	// The scenes also follow each other more closely.
 	ordered bool
 	// isOwnKind is set if the mix has one kind of fault, which comes from a Definition.
 	isOwnKind bool
@@ -32,8 +33,9 @@ type Mix struct {
 const DefaultMix = "default"
 
 var defaultScenes = []string{
-	"isolate-leader-reads", "kill-all-twice", "kill-pause-partition", "pause-leader-reads",
-	"kill-follower-twice", "kill-leader-hold-locks", "isolate-leader-long", "pause-follower-burst",
+	"pause-leader-reads", "kill-all-twice", "isolate-leader-kill-next", "delay-all-kill-leader",
+	"kill-all-after-conflict", "kill-follower-twice", "pause-follower-burst", "depose-leaders",
+	"isolate-leader-reads", "kill-pause-partition", "kill-leader-hold-locks",
 }
 
 // Mixes returns the built-in mixes of faults, such as "partitions" and "crashes". Each one is a recipe for
@@ -53,7 +55,7 @@ func Mixes() []Mix {
 			interval: time.Second, hold: 2 * time.Second, overlap: 60},
 		{Name: "adaptive", Summary: "faults at moments of the protocol: entries not yet committed, " +
 			"a change just acknowledged, members changing", scenes: protocolScenes},
-		{Name: DefaultMix, Summary: "the scenes that find most, among those that need only kills, pauses and partitions",
+		{Name: DefaultMix, Summary: "the situations that Raft has rules for, by kills, pauses, partitions and delays",
 			scenes: Table(nil).scenesNamed(defaultScenes), ordered: true},
 		{Name: MixedProfile, Summary: "for many simulated runs: each seed has either scenes, or a few kinds of fault " +
 			"that overlap"},

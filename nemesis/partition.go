@@ -70,6 +70,9 @@ type Partition struct {
 	// Messages lists the kinds of messages to drop. It uses the names that the system under test gives them, such as
 	// "Append". If Messages is empty, all traffic is dropped.
 	Messages []string `yaml:"messages,omitempty" json:"messages,omitempty"`
+	// Replace ends all other partitions as soon as this one is in force. Links that it shares with them stay cut
+	// throughout; see [Stacked]. Partitions with Messages take no part in this.
+	Replace bool `yaml:"replace,omitempty" json:"replace,omitempty"`
 
 	// The nodes that are not targets. Bind sets this field if Shape is Isolate or OneWay.
 	rest []history.NodeID
@@ -96,6 +99,7 @@ var partitionKind = Describe[Partition](Kind{
 			"a list such as [n1>n2, n2>n1]"},
 		{"messages", "the kinds of messages that are lost; default all",
 			"a list such as [Append, Vote], as the system names them"},
+		{"replace", "take the place of the partitions in force, without a gap", "true"},
 	},
 	NodesMin: 2,
 	TooFew:   "a single node cannot be partitioned",
@@ -142,16 +146,31 @@ func (f *Partition) setDefaults() {
 }
 
 // Bind decides which links the partition will cut. For example, it turns "isolate the leader" into "isolate n2",
-// or picks the two sides of a split at random. It fails if another fault has already cut one of the links.
+// or picks the two sides of a split at random. It fails if another fault has already cut one of the links, unless
+// f replaces that fault.
 func (f Partition) Bind(v View) (Fault, error) {
 	b, err := f.bind(v)
 	if err == nil {
-		err = v.checkLinksFree(b.cutLinks(), "cut", func(d Damage) []cluster.Link { return d.Links })
+		err = v.checkLinksFree(b.cutLinks(), "cut", func(d Damage) []cluster.Link {
+			if f.Replace && d.Whole {
+				return nil
+			}
+			return d.Links
+		})
 	}
 	if err != nil {
 		b = f
 	}
 	return Bound(b, err)
+}
+
+// Replaces reports whether the other fault ends once f is in force.
+func (f Partition) Replaces(other Fault) bool { return f.Replace && cutsWhole(other) }
+
+// cutsWhole reports whether f is a partition that drops all messages.
+func cutsWhole(f Fault) bool {
+	p, ok := f.(Partition)
+	return ok && len(p.Messages) == 0
 }
 
 func (f Partition) bind(v View) (Partition, error) {
@@ -317,6 +336,8 @@ func (f Partition) Check() error {
 		return fmt.Errorf("shape %s takes no groups", f.Shape)
 	case f.Shape != Ring && f.Shape != Listed && len(f.Links) > 0:
 		return fmt.Errorf("shape %s takes no links", f.Shape)
+	case f.Replace && len(f.Messages) > 0:
+		return errors.New("replace: a partition of some messages cannot replace another; omit one of the two fields")
 	case f.Shape == Listed && len(f.Links) == 0 && !targeted:
 		return errors.New("shape links takes links, such as [n1>n2]")
 	}

@@ -31,7 +31,7 @@ func (s Spec) needsLeader() bool {
 	if _, group := s.count(); group == countedFollowers {
 		return true
 	}
-	return slices.Contains([]Spec{Leader, Follower, Followers, FollowersButOne, LeaderAndFollower}, s)
+	return slices.Contains([]Spec{Leader, Follower, Followers, FollowersButOne, LeaderAndFollower, LeaderInMinority}, s)
 }
 
 // roleError means that a fault can never work with this cluster's roles. For example, the fault asks for

@@ -114,6 +114,9 @@ func (m Mix) planScenes(rng *rand.Rand, p Profile, background Schedule) (Schedul
 	}
 	d := p.sceneDraws(rng)
 	mean := p.meanSpacing(sceneTime, stepsPerScene)
+	if m.ordered {
+		d.isBrisk, mean = true, p.meanSpacing(sceneTime/2, stepsPerScene)
+	}
 	s := background
 	for i, at := 0, p.warmUp(); at < p.Duration-sceneTime/3 || i == 0; i++ {
 		next := i
@@ -156,14 +159,30 @@ func (p Profile) sceneDraws(rng *rand.Rand) *Draws {
 	voters := p.view().voters()
 	return &Draws{
 		Rand: rng, Nodes: len(voters), voters: voters, candidates: p.view().leaderNodes(), hold: p.Hold,
-		absence: p.Absence, cycles: map[string][]int{}, canHave: p.has,
+		absence: p.Absence, cycles: map[string][]int{}, canHave: p.has, takeoverLimit: p.takeoverLimit(),
 	}
+}
+
+// takeoverLimit returns the value for Draws.takeoverLimit. No single fault may take more than a quarter of the run.
+func (p Profile) takeoverLimit() time.Duration {
+	// After a crash for good, the survivors may be too few to elect a leader while one of them is away.
+	if !p.knowsLeader() || len(p.view().voters()) < 3 || p.CrashStop {
+		return 0
+	}
+	limit := max(takeoverLimit, 3*p.Hold)
+	if p.Duration > 0 {
+		limit = min(limit, p.Duration/4)
+	}
+	return limit.Truncate(planRounding)
 }
 
 // appendTo draws the scene's steps, and appends them to the schedule. The scene does not begin before the time "at".
 func (s scene) appendTo(schedule Schedule, d *Draws, at time.Duration) Schedule {
 	// Start the scene after a random delay, so that it does not always find the cluster in the same state.
 	startDelay := d.drawDelay(0, 500)
+	if d.isBrisk {
+		startDelay = d.drawDelay(0, 50)
+	}
 	for i, step := range s.steps(d, startDelay, len(schedule)+1) {
 		step.At, step.Scene = at, s.storedName()
 		// A schedule file cannot give a step both a start time and triggers. So express the start time as one

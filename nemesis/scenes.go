@@ -27,22 +27,6 @@ func twice(f Fault) func(*Draws, Event, int) Schedule {
 	}
 }
 
-// Crown returns two steps that make the follower that step "hit" targeted the leader, because damage to a follower
-// shows only then. The first of them waits for "after", and will be step number "next" of its schedule.
-//
-// Suppose that n1 leads and n2 is to. n3 is cut off, so that only n1 and n2 get the next entries. Then n1 is killed,
-// and n3 returns. Of the two that are left, only n2 has the latest entries, so it must win the election.
-func Crown(hit, next int, after ...Event) Schedule {
-	return Schedule{
-		{After: after, For: crownLag + 300*time.Millisecond,
-			Fault: Partition{Shape: Isolate, Targets: Targets{Spec: FollowerBut(hit)}}},
-		{After: Events{OfStep(next, Holds), Event(crownLag.String())}, For: crownElection, Fault: Kill{leader}},
-	}
-}
-
-// crownLag is how long the other follower misses entries in [Crown], and crownElection how long the leader is down.
-const crownLag, crownElection = 400 * time.Millisecond, 2500 * time.Millisecond
-
 // protocolScenes lists the scenes that aim at moments of a replication protocol. The profile "adaptive" plays them all,
 // and so does a hunt. Changing the list changes the schedules of "adaptive" and "mixed".
 var protocolScenes = []scene{
@@ -200,33 +184,17 @@ var protocolScenes = []scene{
 	{
 		name:    "isolate-leader-kill-next",
 		id:      "leftovers",
-		summary: "an old leader returns with entries that no other node has, and the new leader dies",
+		summary: "the leader is cut off in a minority, and returns with the longest log as the new leader dies",
 		kinds:   []string{"partition", "kill"},
-		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
-			return Schedule{
-				{After: Events{startDelay, Write}, For: d.drawLongHold(),
-					Fault: Partition{Shape: Isolate, Targets: leader}},
-				{After: Events{OfStep(firstStep, Over), d.drawDelay(0, 100)}, For: d.drawLongHold(),
-					Fault: Kill{leader}},
-			}
-		},
+		steps:   killAfterStranding,
 	},
 	{
-		name:    "delay-all-kill-leader",
-		id:      "rivals",
-		summary: "the leader dies while messages are so late that several campaign",
-		kinds:   []string{"delay", "kill"},
-		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
-			dead := d.drawLongHold()
-			return Schedule{
-				{After: Events{startDelay}, For: dead + 2*time.Second,
-					Fault: Delay{
-						Route: Route{Targets: Targets{Spec: All}}, Delay: d.Milliseconds(30, 90),
-						Jitter: d.Milliseconds(10, 30),
-					}},
-				{After: Events{OfStep(firstStep, Holds), d.drawDelay(0, 500)}, For: dead, Fault: Kill{leader}},
-			}
-		},
+		name:         "delay-all-kill-leader",
+		id:           "rivals",
+		summary:      "leaders are cut off and killed while messages are so late that several nodes campaign",
+		kinds:        []string{"delay", "kill"},
+		steps:        electOverSlowLinks,
+		furtherSteps: 1,
 	},
 	{
 		name:     "restart-one-kill-leader",
@@ -263,41 +231,24 @@ var protocolScenes = []scene{
 		id:      "hermit",
 		summary: "the leader is cut off and gets only reads, while the others get writes",
 		kinds:   []string{"partition"},
-		steps: func(d *Draws, startDelay Event, _ int) Schedule {
-			return Schedule{
-				{After: Events{startDelay, Write, quiesce}, For: d.drawFailoverHold(), Load: ReadsOnly,
-					Fault: Partition{Shape: Isolate, Targets: leader}},
-			}
-		},
+		steps:   readFromIsolatedLeader,
 	},
 	{
 		name:    "pause-leader-reads",
 		id:      "napper",
 		summary: "the leader is paused while the others move on, and wakes up cut off, to a queue of reads",
 		kinds:   []string{"pause", "partition"},
-		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
-			asleep := d.drawFailoverHold()
-			return Schedule{
-				{After: Events{startDelay, Write, quiesce}, For: asleep, Load: ReadsOnly, Fault: Pause{leader}},
-				{After: Events{OfStep(firstStep, Holds)}, For: asleep + 500*time.Millisecond, Load: ReadsOnly,
-					Fault: Partition{Shape: Isolate, Targets: Targets{Spec: SameAs(firstStep)}}},
-			}
-		},
+		steps:   readFromPausedLeader,
 	},
 	{
-		name:     "kill-follower-twice",
-		id:       "straggler",
-		summary:  "a follower misses enough to need a snapshot, and is killed again while it catches up",
-		kinds:    []string{"kill", "partition"},
-		restarts: true,
-		nodesMin: 3,
-		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
-			return append(Schedule{
-				{After: Events{startDelay}, For: d.drawFailoverHold(), Load: Burst, Fault: Kill{follower}},
-				{After: Events{OfStep(firstStep, Over), d.drawDelay(0, 300)}, For: d.drawShortHold(),
-					Fault: Kill{Targets{Spec: SameAs(firstStep)}}},
-			}, Crown(firstStep, firstStep+2, OfStep(firstStep+1, Over), d.drawDelay(500, 1000))...)
-		},
+		name:         "kill-follower-twice",
+		id:           "straggler",
+		summary:      "a follower needs a snapshot, is killed again while it catches up, and is then made to lead",
+		kinds:        []string{"kill", "partition"},
+		restarts:     true,
+		nodesMin:     3,
+		furtherSteps: 1,
+		steps:        catchUpFromSnapshot,
 	},
 	{
 		name:    "isolate-leader-long",
@@ -325,16 +276,13 @@ var protocolScenes = []scene{
 		},
 	},
 	{
-		name:     "pause-follower-burst",
-		id:       "stampede",
-		summary:  "a burst of load meets a paused follower, which is then made to lead",
-		kinds:    []string{"pause", "partition", "kill"},
-		nodesMin: 3,
-		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
-			return append(Schedule{
-				{After: Events{startDelay}, For: d.drawLongHold(), Load: Burst, Fault: Pause{follower}},
-			}, Crown(firstStep, firstStep+1, OfStep(firstStep, Over), d.drawDelay(0, 300))...)
-		},
+		name:         "pause-follower-burst",
+		id:           "stampede",
+		summary:      "a follower is paused in a burst, and again while it catches up, and is then made to lead",
+		kinds:        []string{"pause", "partition"},
+		nodesMin:     3,
+		furtherSteps: 1,
+		steps:        catchUpFromLog,
 	},
 	{
 		name:    "kill-leader-hold-locks",
@@ -350,7 +298,7 @@ var protocolScenes = []scene{
 	// A node that rebuilds its state wrongly does no harm as a follower. Suppose that n1 leads:
 	//
 	//  1. n2 restarts.
-	//  2. n3 is cut off meanwhile, so only n1 and n2 get the next entries.
+	//  2. n3 is cut off, so only n1 and n2 get the next entries.
 	//  3. n1 is cut off as n3 returns. n2 has the longer log, so it must win, and clients see its state.
 	//  4. n2 is cut off, and clients see the state of a node that never restarted again.
 	{
@@ -361,11 +309,11 @@ var protocolScenes = []scene{
 		restarts: true,
 		nodesMin: 3,
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
-			isolate := func(t Targets) Fault { return Partition{Shape: Isolate, Targets: t} }
 			return Schedule{
 				{After: Events{startDelay, Write}, For: d.drawShortHold() + 200*time.Millisecond, Fault: Kill{follower}},
-				{After: Events{OfStep(firstStep, Holds)}, For: 2 * time.Second, Fault: isolate(follower)},
-				{After: Events{OfStep(firstStep+1, Ends)}, For: d.drawFailoverHold(), Fault: isolate(leader)},
+				{After: Events{OfStep(firstStep, Over)}, For: 2 * time.Second, Fault: isolate(Targets{Spec: half.but(firstStep)})},
+				{After: Events{OfStep(firstStep+1, Expires)}, For: d.drawFailoverHold(),
+					Fault: isolateInstead(Targets{Spec: All.but(firstStep, firstStep+1)})},
 				{After: Events{OfStep(firstStep+2, Over), d.drawDelay(300, 600)}, For: d.drawLongHold() + time.Second,
 					Fault: isolate(Targets{Spec: SameAs(firstStep)})},
 			}
@@ -375,14 +323,14 @@ var protocolScenes = []scene{
 		name:     "delay-follower-burst",
 		id:       "backlog",
 		summary:  "under a burst of load, messages to a follower come very late, and overtake each other",
-		kinds:    []string{"delay", "partition", "kill"},
+		kinds:    []string{"delay", "partition"},
 		nodesMin: 3,
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			late := d.Milliseconds(300, 900)
 			return append(Schedule{
 				{After: Events{startDelay}, For: d.drawFailoverHold(), Load: Burst,
 					Fault: Delay{Route: Route{Targets: follower, Direction: In}, Delay: late, Jitter: late}},
-			}, Crown(firstStep, firstStep+1, OfStep(firstStep, Over), d.drawDelay(500, 1000))...)
+			}, d.crown(firstStep, firstStep+1, OfStep(firstStep, Over), d.drawDelay(500, 1000))...)
 		},
 	},
 	{
@@ -406,5 +354,20 @@ var protocolScenes = []scene{
 				Fault: drawPartition(d),
 			})
 		},
+	},
+	{
+		name:     "depose-leaders",
+		summary:  "one leader after another is cut off, in one direction or both, just until it has been replaced",
+		kinds:    []string{"partition"},
+		nodesMin: 3,
+		steps:    deposeLeaders,
+	},
+	{
+		name:     "kill-all-after-conflict",
+		summary:  "all nodes are killed just after a new leader has overwritten the entries of an old one",
+		kinds:    []string{"partition", "kill"},
+		restarts: true,
+		nodesMin: 3,
+		steps:    restartAfterConflict,
 	},
 }

@@ -14,7 +14,8 @@ import (
 func TestTheDefaultPlaysItsScenesInOrderWithoutALeaderOrDisks(t *testing.T) {
 	mix, err := FindMix(DefaultMix)
 	require.NoError(t, err)
-	offers := cluster.Offer(cluster.CanKill, cluster.CanPause, cluster.CanInspect, cluster.CanCutLinks, cluster.CanTestLinks)
+	offers := cluster.Offer(cluster.CanKill, cluster.CanPause, cluster.CanInspect, cluster.CanCutLinks, cluster.CanTestLinks,
+		cluster.CanDelay)
 	s, err := mix.Plan(rand.New(rand.NewPCG(1, 3)), Profile{Nodes: nodes(3), Kinds: Kinds(), Offers: offers, Duration: time.Minute})
 	require.NoError(t, err)
 	var names []string
@@ -33,7 +34,7 @@ func TestEverySceneBindsOnEachClusterThatItAccepts(t *testing.T) {
 				require.Less(t, size, 3, "%s: %v", scene.Name, err)
 				continue
 			}
-			require.LessOrEqual(t, len(s), sceneStepsMax)
+			require.LessOrEqual(t, len(s), sceneStepsMax+scene.scenes[0].furtherSteps)
 			require.Equal(t, formatSchedule(t, s), formatSchedule(t, reread(t, s)))
 			_, err = s[0].Fault.Bind(View{Nodes: p.Nodes, Leader: p.Nodes[0], Rand: rand.New(rand.NewPCG(1, 1))})
 			require.NoError(t, err, "%s on %d nodes", scene.Name, size)

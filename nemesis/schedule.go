@@ -90,7 +90,7 @@ func (s Step) NeedsLeader(roles cluster.Roles) bool {
 		return false
 	}
 	_, err := s.Fault.Bind(View{Nodes: roles.Nodes(), Roles: roles, Rand: rand.New(rand.NewPCG(0, 0))})
-	return errors.Is(err, ErrNoLeader) || slices.ContainsFunc(s.After, Event.OfNodes)
+	return errors.Is(err, ErrNoLeader) || s.NeedsStatus()
 }
 
 // The Before method checks that the step makes sense in a run that ends at the time "end". It returns an error

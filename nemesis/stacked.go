@@ -18,10 +18,14 @@ type routed interface {
 }
 
 // Stacked returns the fault to inject, probe or heal in place of the bound fault f, while the others are in force. If
-// none of them shapes a link of f, that is f itself. Otherwise, Inject adds f to their effects, and Heal leaves theirs.
+// none of them shapes or cuts a link of f, that is f itself. Otherwise, Inject adds f to their effects, and Heal leaves
+// theirs.
 //
 // The caller must not inject or heal one of the others meanwhile.
 func Stacked(f Fault, others []Fault) Fault {
+	if cutsWhole(f) {
+		return stackPartition(f.(Partition), others)
+	}
 	own, ok := f.(routed)
 	if !ok {
 		return f
@@ -30,18 +34,14 @@ func Stacked(f Fault, others []Fault) Fault {
 	s := stacked{Fault: f, own: own.route()}
 	isShared := false
 	for _, link := range own.route().boundLinks {
-		var below cluster.Traffic
-		for _, other := range others {
-			if r, ok := other.(routed); ok && slices.Contains(r.route().boundLinks, link) {
-				below = addTraffic(below, r.route().shaping)
-				isShared = true
-			}
-		}
+		below, isShaped := trafficOn(link, others)
+		isCut := isCutBy(others, link)
+		isShared = isShared || isShaped || isCut
 
-		i := slices.IndexFunc(s.groups, func(g linkGroup) bool { return g.below == below })
+		i := slices.IndexFunc(s.groups, func(g linkGroup) bool { return g.below == below && g.isCut == isCut })
 		if i < 0 {
 			i = len(s.groups)
-			s.groups = append(s.groups, linkGroup{below: below})
+			s.groups = append(s.groups, linkGroup{below: below, isCut: isCut})
 		}
 		s.groups[i].links = append(s.groups[i].links, link)
 	}
@@ -49,6 +49,20 @@ func Stacked(f Fault, others []Fault) Fault {
 		return f
 	}
 	return s
+}
+
+// trafficOn returns the sum of the packet faults on a link, and whether there is any.
+func trafficOn(link cluster.Link, faults []Fault) (sum cluster.Traffic, isShaped bool) {
+	for _, f := range faults {
+		if r, ok := f.(routed); ok && slices.Contains(r.route().boundLinks, link) {
+			sum, isShaped = addTraffic(sum, r.route().shaping), true
+		}
+	}
+	return sum, isShaped
+}
+
+func isCutBy(faults []Fault, link cluster.Link) bool {
+	return slices.ContainsFunc(faults, func(f Fault) bool { return cutsWhole(f) && slices.Contains(f.Damage().Links, link) })
 }
 
 // stacked is a packet fault of which some links have other faults too.
@@ -62,6 +76,7 @@ type stacked struct {
 type linkGroup struct {
 	links []cluster.Link
 	below cluster.Traffic // the sum of the other faults; zero if there are none
+	isCut bool            // a partition drops all packets, so that no probe can see any other effect
 }
 
 // addTraffic returns the effect on a packet that passes through both a and b.
@@ -141,6 +156,9 @@ func (s stacked) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (str
 	}
 	var checks []check
 	for _, g := range s.groups {
+		if g.isCut {
+			continue
+		}
 		sum := addTraffic(g.below, s.own.shaping)
 		present, absent := sum, cluster.Traffic{}
 		if want == Healed {

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,6 +24,9 @@ type Step struct {
 	At    time.Duration
 	After Events
 	For   time.Duration // time from the fault's injection until it is healed; 0 to 24 h
+	// EndsAfter ends the fault early, once these events have occurred in order while it was in force. For is then only
+	// a limit.
+	EndsAfter Events
 	// FixedEnd makes For count from the step's planned start, so that a slow injection does not postpone the healing.
 	// It has no effect on a step that waits for events.
 	FixedEnd bool
@@ -85,6 +89,11 @@ type Step struct {
 // Start returns the time at which a recorded step's injection started. That is s.Begun if it is set, and s.At
 // otherwise.
 func (s Step) Start() time.Duration { return cmp.Or(s.Begun, s.At) }
+
+// NeedsStatus reports whether the step begins or ends with an event that only the nodes' status shows.
+func (s Step) NeedsStatus() bool {
+	return slices.ContainsFunc(s.After, Event.OfNodes) || slices.ContainsFunc(s.EndsAfter, Event.OfNodes)
+}
 
 func (s Step) end() time.Duration { return s.At + s.For }
 
@@ -225,17 +234,18 @@ func (s Step) format() (string, error) {
 // timing holds a step's start, duration and repetition, as written in the file. Users' schedules and stored runs
 // contain these YAML names, so the names must not change; see docs/compatibility.md.
 type timing struct {
-	At       string         `yaml:"at,omitempty"`
-	After    Events         `yaml:"after,omitempty"`
-	For      string         `yaml:"for"`
-	FixedEnd bool           `yaml:"fixed-end,omitempty"`
-	Times    int            `yaml:"times,omitempty"`
-	Every    string         `yaml:"every,omitempty"`
-	Before   string         `yaml:"begin-before,omitempty"`
-	Load     Load           `yaml:"load,omitempty"`
-	Led      history.NodeID `yaml:"led,omitempty"`
-	Guess    history.NodeID `yaml:"guess,omitempty"`
-	Begun    string         `yaml:"begun,omitempty"`
+	At        string         `yaml:"at,omitempty"`
+	After     Events         `yaml:"after,omitempty"`
+	For       string         `yaml:"for"`
+	EndsAfter Events         `yaml:"ends-after,omitempty"`
+	FixedEnd  bool           `yaml:"fixed-end,omitempty"`
+	Times     int            `yaml:"times,omitempty"`
+	Every     string         `yaml:"every,omitempty"`
+	Before    string         `yaml:"begin-before,omitempty"`
+	Load      Load           `yaml:"load,omitempty"`
+	Led       history.NodeID `yaml:"led,omitempty"`
+	Guess     history.NodeID `yaml:"guess,omitempty"`
+	Begun     string         `yaml:"begun,omitempty"`
 
 	Triggered quotedText `yaml:"triggered,omitempty"`
 }
@@ -246,6 +256,7 @@ func timingOf(s Step) timing {
 		t.At = s.At.String()
 		t.FixedEnd = s.FixedEnd
 	}
+	t.EndsAfter = s.EndsAfter
 	t.Triggered = quotedText(s.Triggered)
 	if s.Begun > 0 {
 		t.Begun = s.Begun.String()
@@ -262,12 +273,12 @@ func timingOf(s Step) timing {
 // read parses and validates t. It returns a Step that has its timing, but no fault or
 // expectations yet.
 func (t timing) read() (s Step, err error) {
-	s.After = t.After
+	s.After, s.EndsAfter = t.After, t.EndsAfter
 	s.Times = t.Times
 	s.FixedEnd = t.FixedEnd
 	s.Led, s.Guess, s.Load = t.Led, t.Guess, t.Load
 	s.Triggered = string(t.Triggered)
-	if err := checkOneOf("load", t.Load, loads); err != nil {
+	if err := cmp.Or(checkOneOf("load", t.Load, loads), t.EndsAfter.checkEnding()); err != nil {
 		return s, err
 	}
 	switch {

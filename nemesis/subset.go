@@ -18,22 +18,36 @@ func (s Schedule) Subset(keep func(index int) bool) Schedule {
 			numbers[i+1] = len(kept)
 		}
 	}
+
+	// A fault may end with a later step. Without that step, it lasts until its limit.
+	for i, step := range kept {
+		kept[i].EndsAfter, _ = step.EndsAfter.renumbered(numbers)
+	}
 	return kept
 }
 
-// renumbered returns s with its references to other steps translated. It returns false if numbers lacks one of them.
-func (s Step) renumbered(numbers map[int]int) (Step, bool) {
-	s.After = slices.Clone(s.After)
-	for i, e := range s.After {
+// renumbered is like [Step.renumbered], for the steps that the events refer to. It returns nil if it fails.
+func (all Events) renumbered(numbers map[int]int) (Events, bool) {
+	all = slices.Clone(all)
+	for i, e := range all {
 		if e.Step() == 0 {
 			continue
 		}
 		number, ok := numbers[e.Step()]
 		if !ok {
-			return s, false
+			return nil, false
 		}
 		moment := strings.TrimPrefix(string(e), string(OfStep(e.Step(), "")))
-		s.After[i] = OfStep(number, Moment(moment))
+		all[i] = OfStep(number, Moment(moment))
+	}
+	return all, true
+}
+
+// renumbered returns s with the references of its start and its targets translated. It returns false if numbers lacks
+// one of them.
+func (s Step) renumbered(numbers map[int]int) (_ Step, ok bool) {
+	if s.After, ok = s.After.renumbered(numbers); !ok {
+		return s, false
 	}
 	if s.Fault == nil {
 		return s, true
@@ -71,7 +85,7 @@ func (s Spec) renumbered(numbers map[int]int) (Spec, bool) {
 		}
 		spared[i] = number
 	}
-	return followerButAll(spared), true
+	return s.beforeBut().but(spared...), true
 }
 
 // Earlier returns s with its start moved forward by the given time, which must be at most s.At.

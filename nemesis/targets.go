@@ -52,66 +52,21 @@ const (
 	FollowersButOne Spec = "followers-but-one"
 	// LeaderAndFollower are the leader and one other node.
 	LeaderAndFollower Spec = "leader-and-follower"
+	// LeaderInMinority is the largest minority that includes the leader. Among fewer than five nodes, that is the
+	// leader alone.
+	LeaderInMinority Spec = "leader-in-minority"
 )
 
 // AnySpec lists every keyword that can select a fault's targets, such as "leader" and "minority". References to
 // the targets of an earlier step, such as "step-2", and [Trigger] are valid too, but are not listed.
 var AnySpec = []Spec{
 	One, Some, MinorityThird, Minority, Majority, MajorityOrMore,
-	Leader, Follower, Followers, FollowersButOne, LeaderAndFollower, All,
+	Leader, Follower, Followers, FollowersButOne, LeaderAndFollower, LeaderInMinority, All,
 }
 
 // exceedsHalf reports whether s always means more than half of the nodes.
 func (s Spec) exceedsHalf() bool {
 	return s == Majority || s == MajorityOrMore || s == All
-}
-
-// stepSpecPrefix is the prefix of a Spec that reuses the targets of an earlier step. For example, "step-2"
-// selects the nodes that step 2 hit.
-const stepSpecPrefix = "step-"
-
-// SameAs returns the Spec for the nodes that the given step targeted. Steps are numbered from 1 in time order.
-func SameAs(step int) Spec { return Spec(fmt.Sprint(stepSpecPrefix, step)) }
-
-// bystanderSpecPrefix is the prefix of a Spec such as "follower-but-step-2".
-const bystanderSpecPrefix = "follower-but-"
-
-// FollowerBut returns the Spec for one follower that the given step did not target.
-func FollowerBut(step int) Spec { return followerButAll([]int{step}) }
-
-// followerButAll returns the Spec for one follower that none of the steps targeted, such as "follower-but-step-1-and-4".
-func followerButAll(steps []int) Spec {
-	numbers := make([]string, len(steps))
-	for i, step := range steps {
-		numbers[i] = strconv.Itoa(step)
-	}
-	return Spec(bystanderSpecPrefix + stepSpecPrefix + strings.Join(numbers, "-and-"))
-}
-
-// sparedSteps returns the steps of a Spec from followerButAll, or nil for any other Spec.
-func (s Spec) sparedSteps() []int {
-	numbers, ok := strings.CutPrefix(string(s), bystanderSpecPrefix+stepSpecPrefix)
-	if !ok {
-		return nil
-	}
-
-	var steps []int
-	for number := range strings.SplitSeq(numbers, "-and-") {
-		step, err := strconv.Atoi(number)
-		if err != nil || step < 1 {
-			return nil
-		}
-		steps = append(steps, step)
-	}
-	return steps
-}
-
-// referencedStep parses a Spec such as "step-2", which means "the nodes that step 2 of the schedule hit", and
-// returns the step's number. It returns false for any other Spec.
-func (s Spec) referencedStep() (int, bool) {
-	text, ok := strings.CutPrefix(string(s), stepSpecPrefix)
-	step, err := strconv.Atoi(text)
-	return step, ok && err == nil && step > 0
 }
 
 // The groups from which a Spec such as "2-nodes" picks a number of nodes.
@@ -242,7 +197,15 @@ func (t Targets) choose(v View) ([]history.NodeID, error) {
 			}
 			v.Held = append(v.Held, Damage{Nodes: hit})
 		}
-		return Targets{Spec: Follower}.choose(v)
+		switch t.Spec.beforeBut() {
+		case All:
+			v.Nodes = v.leaderNodes()
+			return All.draw(v)
+		case half:
+			return Targets{Spec: countedSpec(max(len(v.leaderNodes())/2, 1), countedFollowers)}.choose(v)
+		default:
+			return Targets{Spec: Follower}.choose(v)
+		}
 	}
 	if t.Spec == Trigger {
 		if v.Trigger == "" {
@@ -271,6 +234,14 @@ func (t Targets) choose(v View) ([]history.NodeID, error) {
 			return nil, err
 		}
 		return requireFree(v, append(follower, v.Leader))
+	case LeaderInMinority:
+		var followers []history.NodeID
+		if count := maxMinority(len(v.Nodes)) - 1; count > 0 {
+			if followers, err = countedSpec(count, countedFollowers).draw(v); err != nil {
+				return nil, err
+			}
+		}
+		return requireFree(v, append(followers, v.Leader))
 	default:
 		return spec.draw(v)
 	}

@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"cmp"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -311,6 +312,11 @@ func (o *occurrence) checkOverlap(a *occurrence) {
 	case !earlier.open && (d.file.drafts[d.number-1].isRandom() || d.file.drafts[earlier.number-1].isRandom()):
 	case !d.file.excludes(a.fault(), o.fault()):
 	case earlier.open && earlier.Every > 0: // reported as a missing duration
+	case earlier.open && a.at < o.at && cutsWhole(earlier.Fault) && cutsWhole(d.Fault):
+		replacement := d.Fault.(Partition)
+		replacement.Replace = true
+		d.Fault = replacement
+		d.remark(fmt.Sprintf("it replaces the partition of line %d, and any other, without a gap", earlier.line()))
 	case earlier.open && a.at < o.at:
 		d.fail(d.node, "%q of line %d still holds the same nodes or links at %s: give that step `for: %s`",
 			earlier.Fault, earlier.line(), o.at, o.at-a.at)
@@ -319,6 +325,9 @@ func (o *occurrence) checkOverlap(a *occurrence) {
 		advice := "begin at " + a.end.String() + " or later"
 		if earlier.open || earlier.Again(1) || d.Again(1) {
 			advice = "give them separate times with `at`, `for` and `times`"
+		}
+		if a.at < o.at && cutsWhole(earlier.Fault) && cutsWhole(d.Fault) {
+			advice += ", or add `replace: true`"
 		}
 		d.fail(d.node, "%q of line %d holds the same nodes or links at %s: %s", earlier.Fault, earlier.line(), o.at, advice)
 	}
@@ -372,6 +381,7 @@ func (d *draft) fold(all []*occurrence) []foldedStep {
 		}
 		step := Step{
 			At: o.at, For: o.end - o.at, FixedEnd: o.healed || d.FixedEnd, Load: d.Load, Fault: o.fault(), Expect: d.Expect,
+			EndsAfter: d.EndsAfter,
 		}
 		if len(steps) > 0 && !o.draft.dependsOnTurns() && steps[len(steps)-1].isRepeatedBy(step, d.Every) {
 			last := &steps[len(steps)-1]

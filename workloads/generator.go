@@ -76,4 +76,7 @@ type Next struct {
 	Client Client        // set if Status is Ready; one of View.Free, possibly with a different Node
 	Input  history.Input // set if Status is Ready
 	At     time.Duration // set if Status is Pending
+	// Fallback, if set, is a second node at which the client may repeat the operation, provided that the store applies a
+	// repeated command only once.
+	Fallback history.NodeID
 }

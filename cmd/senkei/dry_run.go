@@ -100,11 +100,7 @@ func playOrder(s nemesis.Schedule) []int {
 func describeStepStart(s nemesis.Step) string {
 	text := fmt.Sprint("at ", s.At)
 	if len(s.After) > 0 {
-		var events []string
-		for _, e := range s.After {
-			events = append(events, string(e))
-		}
-		text = "after " + strings.Join(events, " + ")
+		text = "after " + describeEventSequence(s.After)
 	}
 	if s.Every > 0 && s.Times != 1 {
 		text += fmt.Sprint(", every ", s.Every)
@@ -115,10 +111,29 @@ func describeStepStart(s nemesis.Step) string {
 	return text
 }
 
+// describeEventSequence returns for instance "takeover + 8 × write + 200ms".
+func describeEventSequence(events nemesis.Events) string {
+	var texts []string
+	for len(events) > 0 {
+		count := 1
+		for count < len(events) && events[count] == events[0] {
+			count++
+		}
+		text := string(events[0])
+		if count > 1 {
+			text = fmt.Sprint(count, " × ", text)
+		}
+		texts, events = append(texts, text), events[count:]
+	}
+	return strings.Join(texts, " + ")
+}
+
 func describeStepLength(s nemesis.Step, end time.Duration) string {
 	switch {
 	case s.For == 0:
 		return "-"
+	case len(s.EndsAfter) > 0:
+		return fmt.Sprint("up to ", s.For)
 	case s.Scene == "" && s.At+s.For >= end:
 		return "to the end"
 	}
@@ -130,6 +145,12 @@ func describeStep(s nemesis.Step) string {
 	var parts []string
 	if s.Fault != nil {
 		parts = append(parts, s.Fault.String())
+	}
+	if partition, ok := s.Fault.(nemesis.Partition); ok && partition.Replace {
+		parts = append(parts, "ends earlier partitions")
+	}
+	if len(s.EndsAfter) > 0 {
+		parts = append(parts, "ends-after: "+describeEventSequence(s.EndsAfter))
 	}
 	if s.Load != "" {
 		parts = append(parts, fmt.Sprint("load: ", s.Load))

@@ -13,7 +13,8 @@ import (
 )
 
 // The README's commands run real nodes, so their verdicts vary. The tests here judge recorded runs of real nodes instead,
-// and print them as "senkei run" does. testdata/demo is a run of "senkei demo" with only a few of its operations.
+// and print them as "senkei run" does. testdata/demo is a run of "senkei demo" with only a few of its operations, and
+// testdata/valid a short run with one kill.
 
 // readmeVerdicts returns the lines of each verdict in the README, by its command. It undoes the terminal's wrapping.
 func readmeVerdicts(t *testing.T) map[string][]string {
@@ -52,6 +53,7 @@ var shapeMasks = []struct {
 	{regexp.MustCompile(`\b[kn]\d+(, [kn]\d+)*`), "NAMES"},
 	{regexp.MustCompile(`[\d.]+ [mµ]?s\b`), "TIME"},
 	{regexp.MustCompile(`\d+(,\d{3})*`), "N"},
+	{regexp.MustCompile(`; N installed snapshots?`), ""},
 	{regexp.MustCompile(`changes\b`), "change"},
 	{regexp.MustCompile(`keys are`), "keys is"},
 	{regexp.MustCompile(`both keys`), "all N keys"},
@@ -82,11 +84,13 @@ func verdictOfRun(t *testing.T, dir harness.Dir) []string {
 
 func TestTheReadmeShowsTheShapeOfRealVerdicts(t *testing.T) {
 	shown := readmeVerdicts(t)
-	demo, err := filepath.Abs("testdata/demo")
+	testdata, err := filepath.Abs("testdata")
 	require.NoError(t, err)
-	unpackRelease(t, archiveOf("29bf01fb"))
-	require.NoError(t, os.CopyFS("runs/demo", os.DirFS(demo)))
-	valid := verdictOfRun(t, "runs/scenes")
+	t.Chdir(t.TempDir())
+	for _, run := range []string{"demo", "valid"} {
+		require.NoError(t, os.CopyFS("runs/"+run, os.DirFS(filepath.Join(testdata, run))))
+	}
+	valid := verdictOfRun(t, "runs/valid")
 	printed := map[string][]string{
 		"make test-linearizable":                             valid,
 		"make test-linearizable SCHEDULE=mine.yaml TIME=20s": valid,

@@ -14,6 +14,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/violation"
@@ -120,6 +121,9 @@ func (c checkResult) addCounts(v *verdictText, namesFault bool) {
 	if len(c.Faults) == 0 {
 		text += describeEvents(c.Result)
 	}
+	if count := report.CountSituations(c.Situations); count != "" {
+		text += "; saw " + count
+	}
 	if c.Reading != "" {
 		text += "; " + c.Reading
 	}
@@ -133,6 +137,9 @@ func (c checkResult) addCounts(v *verdictText, namesFault bool) {
 	}
 	if len(c.Faults) > 0 {
 		v.add(importance, "Faults: %s%s", formatFaultCounts(c.Faults), describeEvents(c.Result))
+	}
+	for _, s := range c.Situations {
+		v.add(rankVerbose, "  %s: %s", s.Summary, s.Outcome())
 	}
 }
 

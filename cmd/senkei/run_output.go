@@ -131,5 +131,9 @@ func (v *verdictText) addUntried(cmd *cobra.Command, t harness.Test) {
 		command = command.Flag("runtime", t.Runtime)
 	}
 	v.add(rankVerbose, "Not tried: %s.", textfmt.Enumerate(runresult.Untried(t)))
-	v.addCode(rankExplanation, "Try more", command.String())
+	more := command.String()
+	if t.System == systems.Reference && t.Bug == "" {
+		more += "  # or: make sim"
+	}
+	v.addCode(rankExplanation, "Try more", more)
 }

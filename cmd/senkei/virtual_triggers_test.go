@@ -30,7 +30,7 @@ func TestFaultsFollowFunctionsAndLogLines(t *testing.T) {
 		"{after: {log: no such line}, for: 200ms, fault: pause, targets: trigger}",
 		"{at: 5s, for: 200ms, fault: stall, targets: all, function: main.open}",
 	)
-	require.Contains(t, out, "check the pattern against the nodes' logs")
+	require.Contains(t, out, "check the pattern and the store's log level")
 	require.Contains(t, out, "no target reached the function")
 	require.Contains(t, out, "The name get stands for")
 

@@ -348,6 +348,11 @@ type Status struct {
 	Last    uint64 `json:"last"`    // the last index of the log
 	State   string `json:"state"`   // digest of the stored data; equal for equal contents
 
+	// A system reports either all of these three fields, or none. First is positive if it does.
+	First     uint64 `json:"first,omitempty"`     // the first index of the log; earlier entries are compacted
+	LastTerm  uint64 `json:"last_term,omitempty"` // the term of the entry at Last
+	Candidate bool   `json:"candidate,omitempty"` // the node asks for votes in Term
+
 	// Configuration is the index of the log entry that set the current membership. Members lists the voters
 	// and non-voters in that entry.
 	Configuration uint64   `json:"configuration"`

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"time"
 
 	"senkei/checker"
 	"senkei/harness/cluster"
@@ -24,6 +25,8 @@ type Crossed struct {
 	Applied nemesis.Schedule // the faults as they were actually applied
 	Nodes   []history.NodeID
 	Object  history.Object // the data type of the keys; registers if empty
+	// Repeated holds the start times of the operations that were sent to two nodes, perhaps one on each side.
+	Repeated []time.Duration
 
 	// These fields choose the advice.
 	InContainers bool
@@ -36,17 +39,21 @@ func (Crossed) Name() string { return "effective partitions" }
 // directly or through other nodes.
 type partition struct {
 	nemesis.Step
-	reaches map[cluster.Link]bool
+	reaches  map[cluster.Link]bool
+	repeated map[time.Duration]bool // see Crossed.Repeated
 }
 
 // Scan looks for a read that returned a value written on the other side of a partition. If it finds one, the
 // partition leaked and tested nothing, so the verdict is Unknown. Otherwise it is Valid.
 func (c Crossed) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) checker.Verdict {
+	repeated := map[time.Duration]bool{}
+	mark(repeated, c.Repeated)
+
 	var cuts []partition
 	for _, step := range c.Applied {
 		step.Fault = rebind(step.Fault, c.Nodes)
 		if d := step.Fault.Damage(); d.Whole && len(d.Links) > 0 {
-			cuts = append(cuts, partition{step, reaches(c.Nodes, d.Links)})
+			cuts = append(cuts, partition{step, reaches(c.Nodes, d.Links), repeated})
 		}
 	}
 	v := checker.Verdict{Property: c.Name(), Status: checker.Valid}

@@ -44,6 +44,9 @@ func TestCrossedPartitionIsUnknown(t *testing.T) {
 		c := Crossed{Nodes: []history.NodeID{"n1", "n2", "n3"}, Applied: nemesis.Schedule{{At: 3 * time.Second, For: 10 * time.Second, Fault: test.fault}}}
 		v := scan(c, history.History{Ops: test.ops})
 		require.Equal(t, test.want, v.Status, "%s: %s", test.says, v.Reason)
+
+		c.Repeated = []time.Duration{test.ops[0].Start}
+		require.Equal(t, checker.Valid, scan(c, history.History{Ops: test.ops}).Status, "%s, but sent to both sides", test.says)
 	}
 	all := reaches([]history.NodeID{"n1", "n2", "n3"}, []cluster.Link{{From: "n1", To: "n2"}})
 	require.True(t, all[cluster.Link{From: "n1", To: "n2"}], "over n3")

@@ -28,14 +28,14 @@ func (p partition) crossing(o history.Object, ops []history.Op) (write, read *hi
 	}
 }
 
-// succeededDuring reports whether op succeeded while the partition was in force.
+// succeededDuring reports whether op succeeded, on a single node, while the partition was in force.
 func (p partition) succeededDuring(op *history.Op) bool {
-	return op.Outcome == history.OK && p.At <= op.End && op.End <= p.At+p.For
+	return op.Outcome == history.OK && p.At <= op.End && op.End <= p.At+p.For && !p.repeated[op.Start]
 }
 
 // hides reports whether the partition keeps node n from learning of the write.
 func (p partition) hides(write *history.Op, n history.NodeID) bool {
-	return write.Start > p.At && !p.reaches[cluster.Link{From: write.Node, To: n}]
+	return write.Start > p.At && !p.repeated[write.Start] && !p.reaches[cluster.Link{From: write.Node, To: n}]
 }
 
 // crossingValue finds a result that holds a value, or an element, which was written on the other side.

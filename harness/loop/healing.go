@@ -30,9 +30,13 @@ func (inj *Injector) heal(s *step, now time.Duration) error {
 		if len(s.fault.Damage().Nodes) > 0 {
 			inj.recoveryBegan = now
 		}
+		if s.Load == nemesis.StrandedWrites {
+			inj.repairedAt = now + repairTime
+		}
 	}
 	s.stage, s.at = healing, never
 	s.interrupted = false
+	inj.reportFaults()
 	inj.countReshaping(s)
 	inj.act("heal", s, healAndConfirm(inj.stacked(s)), func(saw string, failure error) error {
 		return inj.finishHealing(s, saw, failure)

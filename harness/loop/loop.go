@@ -27,6 +27,7 @@ type Loop struct {
 	tasks     []Task
 	counts    Counts
 	starter   cluster.ClientStarter // nil if clients start instantly
+	repeater  cluster.Repeater      // nil unless clients can repeat commands
 
 	redirect  func(history.Process, history.NodeID) // may be nil
 	completed func(history.Op)                      // may be nil
@@ -70,7 +71,7 @@ func (c *Counts) Add(o history.Outcome) {
 // New returns a loop that has no clients yet; call Enlist to add them. The loop passes rng to its generators
 // as their source of randomness.
 func New(c cluster.Cluster, r Recorder, rng *rand.Rand, tasks ...Task) *Loop {
-	return &Loop{cluster: c, recorder: r, rand: rng, tasks: tasks}
+	return &Loop{cluster: c, recorder: r, rand: rng, tasks: tasks, repeater: cluster.RepeaterOf(c)}
 }
 
 // Enlist replaces the current clients with n new ones. It panics if an operation is open. The new process
@@ -200,6 +201,9 @@ func (l *Loop) issue(now, until time.Duration) (time.Duration, error) {
 				return 0, err
 			}
 			l.clients.startOperation(client.Slot)
+			if next.Fallback != "" && l.repeater != nil {
+				l.repeater.SetFallback(client.Process, next.Fallback)
+			}
 			l.cluster.Invoke(client.Process, client.Node, next.Input)
 		}
 	}

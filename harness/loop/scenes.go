@@ -32,6 +32,8 @@ type sceneScheduler struct {
 
 	tried map[string]bool // the fault kinds whose injection was attempted
 
+	isPreferred func(scene string, plays int) bool // see Injector.PreferScenes; may be nil
+
 	current    *scene // the current scene; nil before the first
 	began      time.Duration
 	lastActive time.Duration // the last time that a fault of the current scene was active or due
@@ -105,12 +107,17 @@ func (s *sceneStats) expectedNovelty() float64 {
 
 // choose removes the next scene (a short fault scenario) from ss.pending, and returns it.
 //
-// Scenes that have never run come first. After that, the scenes share the time in proportion to their
-// expectedNovelty. So a scene that is twice as likely to show something new gets twice the time.
+// The scenes of [Injector.PreferScenes] come first, and then those that have never run. After that, the scenes share
+// the time in proportion to their expectedNovelty. So a scene that is twice as likely to show something new gets twice
+// the time.
 func (ss *sceneScheduler) choose() *scene {
 	// Pick the scene that is furthest behind on its share of the time.
 	best, least := 0, 0.0
 	for i, s := range ss.pending {
+		if ss.hasPrecedence(s.name) {
+			best = i
+			break
+		}
 		had := 0.0
 		if e := ss.played[s.name]; e != nil {
 			had = e.took.Seconds() / e.expectedNovelty()
@@ -122,6 +129,20 @@ func (ss *sceneScheduler) choose() *scene {
 	chosen := ss.pending[best]
 	ss.pending = slices.Delete(ss.pending, best, best+1)
 	return chosen
+}
+
+func (ss *sceneScheduler) hasPrecedence(name string) bool {
+	plays := 0
+	if stats := ss.played[name]; stats != nil {
+		plays = stats.plays
+	}
+	return ss.isPreferred != nil && ss.isPreferred(name, plays)
+}
+
+// PreferScenes makes the injector play those scenes first for which isPreferred returns true, given their number of
+// plays so far.
+func (inj *Injector) PreferScenes(isPreferred func(scene string, plays int) bool) {
+	inj.scenes.isPreferred = isPreferred
 }
 
 // beginScene starts the next scene (a short fault scenario) if one is due. It returns the time at which it
@@ -174,6 +195,15 @@ func (inj *Injector) finishScene(now time.Duration) bool {
 	// most triggerTimeout for it, and then drop the steps.
 	waits := inj.anyStep(func(s *step) bool { return s.Scene != "" && s.stage == waiting })
 	if waits && now < a.lastActive+triggerTimeout {
+		return false
+	}
+
+	// A node that does not rejoin gets the store's whole time to recover, because a further fault could hide its failure.
+	if inj.anyStep(func(s *step) bool { return s.Scene != "" && len(s.awaited) > 0 && s.awaited[0] == nemesis.Rejoined }) {
+		if now >= a.lastActive+inj.service.recoveryTime {
+			inj.notify(nemesis.Rejoined, now)
+			a.lastActive = now
+		}
 		return false
 	}
 	for _, s := range inj.steps {

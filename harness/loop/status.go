@@ -14,13 +14,28 @@ import (
 
 // Applied returns the faults that have been in force so far, with their actual times.
 func (inj *Injector) Applied() nemesis.Schedule {
-	s, now := slices.Clone(inj.applied), inj.cluster.Now()
+	return slices.Concat(inj.applied, inj.faultsInForce()).Sorted()
+}
+
+func (inj *Injector) faultsInForce() (s nemesis.Schedule) {
+	now := inj.cluster.Now()
 	for _, active := range slices.Concat(inj.crashStop.lasting, inj.steps) {
 		if active.stage == inForce {
 			s = append(s, active.inForceUntil(now))
 		}
 	}
-	return s.Sorted()
+	return s
+}
+
+// OnFaults sets a callback that gets all faults in force, whenever one has come into force or begins to be healed.
+func (inj *Injector) OnFaults(note func(inForce nemesis.Schedule, now time.Duration)) {
+	inj.onFaults = note
+}
+
+func (inj *Injector) reportFaults() {
+	if inj.onFaults != nil {
+		inj.onFaults(inj.faultsInForce(), inj.cluster.Now())
+	}
 }
 
 // Attempted returns every fault whose injection began, without durations. Unlike [Injector.Applied], it includes the

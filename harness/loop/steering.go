@@ -16,14 +16,14 @@ import (
 // majority. So the steering replaces some writes with reads of the same key, which every keyed workload allows.
 
 const (
-	// quiesceTime is how long before a fault the step's load takes effect.
-	quiesceTime = 350 * time.Millisecond
 	// burstMax bounds the open operations of a burst. The cost of a check grows quickly with their number. Each client
 	// gets an equal share, so that a node that hangs cannot take them all.
 	burstMax = 40
 	// surgeTime is how long paced clients speed up, once a fault with a burst is in force. A leader that is cut off
 	// then takes the requests into its log before it steps down.
 	surgeTime = 400 * time.Millisecond
+	// cutTime is about how long it takes to cut all links of a partition.
+	cutTime = 100 * time.Millisecond
 	// oldKeysMax is how many of the latest keys are read again after a recovery.
 	oldKeysMax = 200
 	// Paced clients send so few requests that those reads would outnumber them. So they read only the keys that have
@@ -47,6 +47,9 @@ type steering struct {
 	canBurst bool
 	isPaced  bool    // the clients do not wait for answers
 	surge    float64 // see Loop.Steer
+
+	updatedAt   time.Duration            // when the latest update was issued
+	hasRepeated map[history.Process]bool // those whose latest operation succeeded at another node
 
 	// The wrapped generator has a clock of its own. It read "clock" at the time askedAt, and has run at "speed" since.
 	clock, askedAt time.Duration
@@ -86,7 +89,7 @@ func (l *Loop) Steer(g workloads.Generator, w workloads.Workload, inj *Injector,
 		canBurst: w.Object == history.OnRegister && l.starter == nil,
 		isPaced:  l.clients.overlap > 0,
 		open:     map[history.Process]steeredRequest{}, resting: map[string]int{}, unread: map[string]bool{},
-		isNew: map[string]bool{},
+		isNew: map[string]bool{}, hasRepeated: map[history.Process]bool{},
 	}
 }
 
@@ -96,8 +99,20 @@ func (s *steering) Next(v workloads.View) workloads.Next {
 	if len(s.resting) > 0 {
 		v.Free = slices.DeleteFunc(slices.Clone(v.Free), s.isResting)
 	}
+	if s.injector.hasLoad(nemesis.LateReads, v.Now) || s.injector.hasLoad(nemesis.StrandedWrites, v.Now) {
+		isHeldBack := func(c workloads.Client) bool { return s.injector.admission(c.Node, v.Now) == noRequests }
+		v.Free = slices.DeleteFunc(slices.Clone(v.Free), isHeldBack)
+
+		// Paced clients would make up for this time all at once, so their clock stops. That of other clients must not,
+		// because it ends their back-off, which begins on the run's clock.
+		if s.isPaced && len(v.Free) == 0 {
+			s.askedAt = v.Now
+			return workloads.Next{Status: workloads.Pending}
+		}
+	}
 	if s.isBursting(v.Now) {
-		v.Free = slices.DeleteFunc(slices.Clone(v.Free), s.hasUsedItsShare)
+		share := s.burstShare(v.Now)
+		v.Free = slices.DeleteFunc(slices.Clone(v.Free), func(c workloads.Client) bool { return s.openRequests(c) >= share })
 	}
 	if next, ok := s.readOldKey(v); ok {
 		return next
@@ -107,11 +122,45 @@ func (s *steering) Next(v workloads.View) workloads.Next {
 		return next
 	}
 	s.open[next.Client.Process] = steeredRequest{slot: next.Client.Slot}
-	mustRead := s.unread[next.Input.Key] || s.injector.getsOnlyReads(next.Client.Node, v.Now)
-	if s.canRead && mustRead && !next.Input.F.Looks() {
+	switch {
+	case next.Input.F.Looks():
+	case s.canRead && s.mustRead(next, v.Now):
 		next.Input = s.readInPlaceOf(next.Input)
+	default:
+		s.updatedAt = v.Now
+		next.Fallback = s.drawFallback(next.Client, v)
 	}
 	return next
+}
+
+// mustRead reports whether an update has to give way to a read.
+func (s *steering) mustRead(update workloads.Next, now time.Duration) bool {
+	admission := s.injector.admission(update.Client.Node, now)
+	if s.unread[update.Input.Key] || admission >= onlyReads {
+		return true
+	}
+	return admission == fewWrites && now < s.updatedAt+fewWritesInterval
+}
+
+// drawFallback lets every second update, at random, be repeated at another node if its own is slow to answer. The other
+// updates wait, so that late answers are tested too.
+func (s *steering) drawFallback(c workloads.Client, v workloads.View) history.NodeID {
+	// A repetition would take a stranded write to the other side.
+	if s.loop.repeater == nil || s.injector.hasLoad(nemesis.StrandedWrites, v.Now) {
+		return ""
+	}
+	// A client that has just had to repeat an update does so again. Its later updates then overtake the first copy.
+	if !s.hasRepeated[c.Process] && v.Rand.IntN(2) == 0 {
+		return ""
+	}
+
+	others := slices.DeleteFunc(slices.Clone(s.loop.cluster.Nodes()), func(n history.NodeID) bool {
+		return n == c.Node || s.injector.admission(n, v.Now) >= onlyReads
+	})
+	if len(others) == 0 {
+		return ""
+	}
+	return others[v.Rand.IntN(len(others))]
 }
 
 // readInPlaceOf returns a read of the key of an update. A batch has no single key, so it becomes a read of one that has
@@ -148,7 +197,7 @@ func (s *steering) nextAtStoresPace(v workloads.View) workloads.Next {
 }
 
 func (s *steering) speedAt(now time.Duration) float64 {
-	surges := func(st *step) bool { return st.Load == nemesis.Burst && st.stage == inForce && now < st.from+surgeTime }
+	surges := func(st *step) bool { return st.hasBurst() && st.stage == inForce && now < st.from+surgeTime }
 	switch {
 	case !s.isPaced:
 		return 1
@@ -169,7 +218,7 @@ func (s *steering) isBursting(now time.Duration) bool {
 	if s.injector.hasLoad(nemesis.Flood, now) {
 		return true
 	}
-	return !s.isPaced && s.injector.hasLoad(nemesis.Burst, now)
+	return !s.isPaced && s.injector.anyStep(func(st *step) bool { return st.hasBurst() && st.isLoaded(now) })
 }
 
 // followFaults brings the steering up to date with the injector.
@@ -214,15 +263,29 @@ func (s *steering) isResting(c workloads.Client) bool {
 	return false
 }
 
-// hasUsedItsShare reports whether c has as many open requests as a burst allows one client.
-func (s *steering) hasUsedItsShare(c workloads.Client) bool {
+// burstShare returns how many open requests a burst allows one client.
+func (s *steering) burstShare(now time.Duration) int {
+	share := burstMax / len(s.loop.clients.bySlot)
+
+	// The links of a partition are not cut at the same instant, so the first writes that get stuck may still reach a node
+	// on the other side. Half of the stranded writes therefore come a moment later.
+	isBeingCut := func(st *step) bool {
+		return st.Load == nemesis.StrandedWrites && st.isLoaded(now) && (st.stage == waiting || now < st.Begun+cutTime)
+	}
+	if s.injector.anyStep(isBeingCut) {
+		share /= 2
+	}
+	return max(share, 1)
+}
+
+func (s *steering) openRequests(c workloads.Client) int {
 	open := 0
 	for _, request := range s.open {
 		if request.slot == c.Slot {
 			open++
 		}
 	}
-	return open >= max(burstMax/len(s.loop.clients.bySlot), 1)
+	return open
 }
 
 // readOldKey returns a read of the newest of s.oldKeys, if the store answers reads and a client is free. The first read
@@ -249,6 +312,11 @@ func (s *steering) readOldKey(v workloads.View) (_ workloads.Next, ok bool) {
 func (s *steering) Done(op history.Op) {
 	request := s.open[op.Process]
 	delete(s.open, op.Process)
+	delete(s.hasRepeated, op.Process)
+	if op.Outcome == history.OK && op.Node != s.loop.clients.bySlot[request.slot].Node {
+		s.hasRepeated[op.Process] = true
+	}
+
 	// An answer that was not understood counts too, or a mistake in a description would stop all writes.
 	answered := op.Outcome == history.OK || cluster.Marked(op, cluster.ErrMayServe)
 	if op.In.F == history.Read && answered && op.Start >= s.recoveredAt {
@@ -287,33 +355,4 @@ func (s *steering) noteChange(op history.Op, slot int) {
 	if !hasResting && leavesMost && op.In.F != history.Release && s.injector.hasLoad(nemesis.IdleSessions, op.End) {
 		s.resting[key] = slot
 	}
-}
-
-// isLoaded reports whether the step's load is in effect. That lasts from shortly before its fault until the healing.
-func (s *step) isLoaded(now time.Duration) bool {
-	if s.stage == waiting {
-		return s.at != never && s.at-quiesceTime <= now
-	}
-	return s.stage <= inForce
-}
-
-// hasLoad reports whether the given load is in effect.
-func (inj *Injector) hasLoad(load nemesis.Load, now time.Duration) bool {
-	return inj.anyStep(func(s *step) bool { return s.Load == load && s.isLoaded(now) })
-}
-
-// getsOnlyReads reports whether nemesis.ReadsOnly applies to node n. Until the fault is in force, it applies to all
-// nodes, because any of them may forward a write to a target.
-func (inj *Injector) getsOnlyReads(n history.NodeID, now time.Duration) bool {
-	return inj.anyStep(func(s *step) bool {
-		if s.Load != nemesis.ReadsOnly || !s.isLoaded(now) {
-			return false
-		}
-		if s.stage != inForce || slices.Contains(inj.hits[s.id], n) {
-			return true
-		}
-		// A node may also send its clients on to the leader. So wait until a target no longer leads, but leave
-		// the writes half of the time in any case.
-		return slices.Contains(inj.hits[s.id], inj.leader()) && now < s.from+s.For/2
-	})
 }

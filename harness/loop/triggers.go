@@ -49,23 +49,33 @@ const followInterval = 10 * time.Millisecond
 // so that a target such as "all" includes the nodes of that fault.
 func (s *step) follows(other *step) bool {
 	underWay := other.stage > waiting && other.stage <= healing
+	if s.replaces(other) { // the other one waits instead
+		return false
+	}
 	return underWay && other.hasFixedEnd() && len(s.After) == 0 && other.plannedStart()+other.For == s.plannedStart()
 }
 
 // updateDueTime sets s.at to the time at which the step should start. If the step still has to wait for an
 // event, that time is not known yet, and s.at is set to never.
 func (s *step) updateDueTime() {
-	// s.awaited is a sequence of events and delays, such as "a new leader, then 100 ms". Remove the delays from
-	// its front and add them up, until we reach an event or the end of the sequence.
-	for ; len(s.awaited) > 0; s.awaited = s.awaited[1:] {
-		pause, timed := s.awaited[0].Pause()
-		if !timed {
-			s.at = never
-			return
-		}
-		s.waitStart += pause
-	}
+	s.awaited, s.waitStart = skipDelays(s.awaited, s.waitStart)
 	s.at = s.waitStart
+	if len(s.awaited) > 0 {
+		s.at = never
+	}
+}
+
+// skipDelays removes the delays from the front of a sequence such as "100 ms, a new leader, 200 ms". It returns the rest,
+// and the time at which those delays have passed if they begin at start.
+func skipDelays(events nemesis.Events, start time.Duration) (nemesis.Events, time.Duration) {
+	for ; len(events) > 0; events = events[1:] {
+		pause, timed := events[0].Pause()
+		if !timed {
+			break
+		}
+		start += pause
+	}
+	return events, start
 }
 
 // Happened notifies the steps that wait for e. Steps that become due start at the next call of Due.
@@ -73,7 +83,13 @@ func (inj *Injector) Happened(e nemesis.Event, now time.Duration) {
 	if e.Step() == 0 && e != nemesis.Write {
 		inj.recordBehaviour(string(e), "")
 	}
+	inj.notify(e, now)
+}
+
+// notify is like [Injector.Happened], but does not count e as a behaviour of the store.
+func (inj *Injector) notify(e nemesis.Event, now time.Duration) {
 	for _, s := range inj.steps {
+		s.advanceEnding(e, now)
 		waitsForEvent := s.stage == waiting && len(s.awaited) > 0
 		if waitsForEvent && s.awaited[0] == e && now >= s.waitStart {
 			s.awaited, s.waitStart = s.awaited[1:], now
@@ -148,4 +164,6 @@ func (inj *Injector) observe(op history.Op) {
 	if op.Changed() {
 		inj.Happened(nemesis.Write, op.End)
 	}
+	inj.watchForTakeover(op)
+	inj.watchStrandedWrites(op)
 }

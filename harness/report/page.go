@@ -84,6 +84,7 @@ type page struct {
 	Leaders      []leaderRow
 	LeadNote     string
 	Expected     []verdictRow
+	Situations   []Situation
 	Availability *availability
 	Verdicts     []verdictRow
 	Replay       string
@@ -197,6 +198,7 @@ func newPage(r Report) *page {
 		Errors:       sum.reasons.rows(),
 		Verdicts:     verdictRows(r.Verdict, 0, nil),
 		Expected:     expectedRows(r.Expectations),
+		Situations:   r.Situations,
 		Why:          newWhyView(r),
 		Availability: newAvailability(r),
 		Replay:       clip(r.Replay, commandRunes),

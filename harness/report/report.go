@@ -63,7 +63,9 @@ type Report struct {
 	Consistency *consistency.Judgement
 	// Expectations holds the verdicts on the expectations that the fault schedule states. Each has a Reason.
 	Expectations []checker.Verdict
-	History      history.History
+	// Situations says what the run has tested. It may be empty.
+	Situations []Situation
+	History    history.History
 	// If History.Ops is only a sample, set All to iterate over every operation of the run, grouped by key.
 	// Otherwise leave it nil. The page draws History.Ops, but takes its counts and latencies from All.
 	//

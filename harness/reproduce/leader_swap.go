@@ -121,6 +121,11 @@ func (f swappedFault) Bind(v nemesis.View) (nemesis.Fault, error) {
 		}
 		f.swap.follow(f.originalLeader, v)
 	}
+
+	// A scene may have cut off a node that it had paused. A partition that names such a node would wait for it instead.
+	if _, isPartition := f.Fault.(nemesis.Partition); isPartition {
+		v.Held = slices.DeleteFunc(slices.Clone(v.Held), func(d nemesis.Damage) bool { return len(d.Links) == 0 })
+	}
 	return nemesis.Renamed(f.Fault, f.swap.apply).Bind(v)
 }
 
@@ -135,5 +140,6 @@ type swappedGenerator struct {
 func (g swappedGenerator) Next(v workloads.View) workloads.Next {
 	next := g.Generator.Next(v)
 	next.Client.Node = g.swap.apply(next.Client.Node)
+	next.Fallback = g.swap.apply(next.Fallback)
 	return next
 }

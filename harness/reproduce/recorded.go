@@ -82,11 +82,14 @@ func newRecorded(t harness.Test, h history.History, applied nemesis.Schedule, co
 			}
 		}
 	}
+	homes := t.Roles.For(t.Nodes).ClientNodes()
 	for _, op := range h.Ops {
 		if op.Start < end {
-			r.Operations = append(r.Operations, simulation.Operation{
-				At: op.Start, Client: client(op), Node: op.Node, Input: op.In,
-			})
+			again := simulation.Operation{At: op.Start, Client: client(op), Node: op.Node, Input: op.In}
+			if slices.Contains(t.Repeated, op.Start) { // the history names only the second node
+				again.Node, again.Fallback = homes[again.Client%len(homes)], op.Node
+			}
+			r.Operations = append(r.Operations, again)
 		} else if !slices.Contains(r.Final, op.In) {
 			r.Final = append(r.Final, op.In)
 		}

@@ -50,7 +50,9 @@ func (g *planGenerator) Next(v workloads.View) workloads.Next {
 			g.waiting[c.Slot] = queue[1:]
 			g.open++
 			c.Node = cmp.Or(queue[0].Node, c.Node)
-			return workloads.Next{Status: workloads.Ready, Client: c, Input: g.withActualToken(c.Slot, queue[0].Input)}
+			return workloads.Next{
+				Status: workloads.Ready, Client: c, Input: g.withActualToken(c.Slot, queue[0].Input), Fallback: queue[0].Fallback,
+			}
 		}
 	}
 	switch {

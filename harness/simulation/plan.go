@@ -88,6 +88,8 @@ type Operation struct {
 	// Node is the node to which the operation is sent. If it is empty, the operation goes to the client's
 	// usual node.
 	Node history.NodeID `json:"node,omitempty"`
+	// Fallback is the node at which a real client may repeat the operation, if any.
+	Fallback history.NodeID `json:"fallback,omitempty"`
 	history.Input
 }
 

@@ -34,8 +34,9 @@ type Shell struct {
 	running sync.WaitGroup // workers and actions
 
 	completions chan queuedCompletion
-	timer       *time.Timer                 // reused by Await
-	workers     map[history.Process]*worker // accessed only by Invoke and Await
+	timer       *time.Timer                      // reused by Await
+	workers     map[history.Process]*worker      // accessed only by Invoke and Await
+	fallbacks   map[history.Process]cluster.Node // see SetFallback
 	idleClients clientPool
 	exchanges   exchange.List // see LastExchanges
 	holds       holdLog
@@ -73,6 +74,7 @@ func New(sys cluster.System, object history.Object, addrs map[history.NodeID]Add
 		ctx: ctx, cancel: cancel,
 		completions: make(chan queuedCompletion, maxQueuedCompletions), timer: timer,
 		workers:     map[history.Process]*worker{},
+		fallbacks:   map[history.Process]cluster.Node{},
 		idleClients: clientPool{byID: map[history.NodeID][]cluster.Client{}},
 	}
 }
@@ -97,8 +99,18 @@ func (s *Shell) Invoke(p history.Process, n history.NodeID, in history.Input) {
 		panic(fmt.Sprintf("live: process %d invokes on %s while an operation of it is open", p, n))
 	}
 	w.open = true
-	w.requests <- request{at, in}
+	w.requests <- request{at, in, s.fallbacks[p]}
+	delete(s.fallbacks, p)
 }
+
+// CanRepeat implements [cluster.Repeater].
+func (s *Shell) CanRepeat() bool {
+	_, err := cluster.SystemAs[cluster.Deduplicator](s.sys)
+	return err == nil
+}
+
+// SetFallback implements [cluster.Repeater]. It ignores a node that the cluster does not have.
+func (s *Shell) SetFallback(p history.Process, n history.NodeID) { s.fallbacks[p], _ = s.node(n) }
 
 // Act runs the action in its own goroutine. The action's context ends when Close is called or the action's timeout
 // expires. If the action panics, the panic is passed on: Await panics instead of returning the action's completion.

@@ -23,8 +23,17 @@ type worker struct {
 
 // A request tells a worker which operation to perform, and on which node.
 type request struct {
-	at cluster.Node
-	in history.Input
+	at       cluster.Node
+	in       history.Input
+	fallback cluster.Node // zero unless the operation may be repeated there
+}
+
+// sendThrough performs the operation with a client of its node.
+func (r request) sendThrough(ctx context.Context, client cluster.Client) (history.Output, error) {
+	if repeating, ok := client.(cluster.RepeatingClient); ok && r.fallback.ID != "" {
+		return repeating.InvokeOrRepeat(ctx, r.in, r.fallback)
+	}
+	return client.Invoke(ctx, r.in)
 }
 
 // run is the worker's main loop. It performs the operations that Shell.Invoke sends it, until the Shell is
@@ -46,7 +55,7 @@ func (w *worker) run(s *Shell, first cluster.Node) {
 			if clients[r.at.ID] == nil {
 				clients[r.at.ID] = s.sys.Open(r.at, s.object)
 			}
-			s.complete(w.do(s, clients[r.at.ID], r.in))
+			s.complete(w.do(s, clients[r.at.ID], r))
 		case <-s.ctx.Done():
 			return
 		}
@@ -55,20 +64,20 @@ func (w *worker) run(s *Shell, first cluster.Node) {
 
 // The method "do" performs one operation. It waits for the client to start up before it starts the
 // operation's timeout, so that a slow start-up does not count against the operation.
-func (w *worker) do(s *Shell, client cluster.Client, in history.Input) queuedCompletion {
+func (w *worker) do(s *Shell, client cluster.Client, r request) queuedCompletion {
 	if err := cluster.StartClient(s.ctx, client); err != nil {
 		return queuedCompletion{Completion: cluster.Completion{
 			Process: w.process,
 			Err:     fmt.Errorf("%w: %w: %w", cluster.ErrNotAsked, err, cluster.ErrNoEffect),
 		}}
 	}
-	ctx, cancel := context.WithTimeout(s.ctx, operationTimeout(s.opTimeout, w.process, in.F))
+	ctx, cancel := context.WithTimeout(s.ctx, operationTimeout(s.opTimeout, w.process, r.in.F))
 	defer cancel()
 	ctx = context.WithValue(ctx, processKey{}, w.process)
 	var exchanges exchange.List
 	ctx = exchange.NewContext(ctx, &exchanges)
 	var asked history.NodeID
-	out, err := client.Invoke(cluster.WatchRedirect(ctx, &asked), in)
+	out, err := r.sendThrough(cluster.WatchRedirect(ctx, &asked), client)
 	return queuedCompletion{
 		Completion: cluster.Completion{Process: w.process, Output: out, Node: asked, Err: err},
 		exchanges:  exchanges,

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"senkei/harness/cluster"
 	"senkei/harness/systems/reference"
@@ -128,6 +129,28 @@ func (c *client) Invoke(ctx context.Context, in history.Input) (history.Output, 
 		}
 		step = *next
 	}
+}
+
+// DeduplicatesCommands implements [cluster.Deduplicator]. The node recognizes a command by its session and number.
+func (System) DeduplicatesCommands() {}
+
+// patienceShare is the part of an operation's timeout after which a client turns to its fallback, as a divisor.
+const patienceShare = 8
+
+// InvokeOrRepeat implements [cluster.RepeatingClient].
+func (c *client) InvokeOrRepeat(ctx context.Context, in history.Input, at cluster.Node) (history.Output, error) {
+	fallback := api.Fallback{Addr: at.Ports[clientPort], After: time.Second}
+	if deadline, ok := ctx.Deadline(); ok {
+		fallback.After = time.Until(deadline) / patienceShare
+	}
+	c.api.SetFallback(&fallback)
+	defer c.api.SetFallback(nil)
+
+	out, err := c.Invoke(ctx, in)
+	if fallback.Used {
+		cluster.NoteRedirect(ctx, at.ID)
+	}
+	return out, err
 }
 
 // Close stops the open watch and closes the connections.

@@ -93,6 +93,8 @@ var order = [stageCount]stageRules{
 	}},
 	protocolScenes: {wait: 2, scenes: []scene{
 		{name: "isolate-leader-kill-next"},
+		{name: "kill-all-after-conflict"},
+		{name: "depose-leaders"},
 		{name: "pause-isolate-leader", family: pauses},
 		{name: "drop-acks-kill-leader"},
 		{name: "delay-all-kill-leader"},

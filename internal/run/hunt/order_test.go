@@ -63,7 +63,7 @@ func TestACorrectStoreMustSurviveEveryAttack(t *testing.T) {
 
 func TestEverySceneHasATitleThatFindsIt(t *testing.T) {
 	for _, a := range newHunt(t).attacks {
-		require.NotEqual(t, a.Name, a.Title())
+		require.Contains(t, a.Title(), "-", "a title has several words, unlike the ID of an older scene")
 		mix, err := nemesis.FindMix(a.Title())
 		require.NoError(t, err)
 		require.Equal(t, a.Name, mix.Name)

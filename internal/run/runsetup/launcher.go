@@ -26,7 +26,6 @@ type Launcher struct {
 	Binaries binaries.Set
 	Virtual  *launch.Build // takes the place of Binaries on the runtime harness.Virtual
 
-	nodeArgs  []string
 	isolation string
 }
 
@@ -44,7 +43,7 @@ func (o *Options) NewLauncher(ctx context.Context, sys systems.System, rt runtim
 	if err != nil {
 		return nil, err
 	}
-	return &Launcher{System: sys, Runtime: rt, Binaries: bins, nodeArgs: o.NodeArgs, isolation: o.Isolation}, nil
+	return &Launcher{System: sys, Runtime: rt, Binaries: bins, isolation: o.Isolation}, nil
 }
 
 // Close removes the executables that were built for the launcher.
@@ -116,7 +115,7 @@ func (l *Launcher) assemble(spec experiment.Spec, dir harness.Dir, observer expe
 		return harness.Parts{}, err
 	}
 	parts.System = sys.New(systems.Options{
-		Runtime: l.Runtime.Name, NodeBinary: l.Binaries.Node, NodeArgs: l.nodeArgs, Isolation: l.isolation,
+		Runtime: l.Runtime.Name, NodeBinary: l.Binaries.Node, NodeArgs: t.NodeArgs, Isolation: l.isolation,
 		ClientLog: filepath.Join(string(dir), "clients.log"), Progress: observer.Startup,
 	})
 

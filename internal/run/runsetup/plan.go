@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"senkei/harness"
@@ -132,6 +133,9 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 		t.Name += "-" + o.Bug
 	}
 	t.Direct = t.Direct || sys.IsReference()
+	if sys.IsReference() && t.Profile == nemesis.DefaultMix && runtime != harness.Simulated {
+		t.NodeArgs = withShortLog(t.NodeArgs)
+	}
 	if d := sys.Description; d != nil {
 		t.Described = true
 		t.Promise = cmp.Or(t.Promise, d.Sentence())
@@ -156,6 +160,16 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 		t.Roles = roles.For(t.Nodes)
 	}
 	return t
+}
+
+// withShortLog adds a small snapshot margin to the reference node's flags, unless they have one. By itself, the node keeps
+// so many entries that no follower would need a snapshot within a minute.
+func withShortLog(args []string) []string {
+	const flag = "--snapshot-margin"
+	if slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, flag) }) {
+		return args
+	}
+	return append(slices.Clip(args), flag+"=100")
 }
 
 // helperServices returns the names of the project's services that are not among the nodes.

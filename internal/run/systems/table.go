@@ -44,7 +44,7 @@ func referenceSystem() System {
 		Name: Reference, Summary: "Senkei's own replicated store, with any of its known bugs; linearizable",
 		isReference: true,
 		build: func(_ Executables, o Options) cluster.System {
-			return node.System{Path: o.NodeBinary, Args: o.NodeArgs, CompareReplicas: o.Runtime == virtual}
+			return node.System{Path: o.NodeBinary, Args: o.NodeArgs, CompareReplicas: true}
 		},
 	}
 }

@@ -1,0 +1,1 @@
+- {at: 2.143981832s, for: 1.281491261s, led: n1, begun: 2.050162311s, fault: kill, targets: [n1]}

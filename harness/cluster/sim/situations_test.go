@@ -1,0 +1,98 @@
+package sim_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/harness"
+	"senkei/harness/cluster/sim"
+	"senkei/harness/systems/node"
+	"senkei/history"
+	"senkei/nemesis"
+	"senkei/node/replica"
+	"senkei/workloads"
+)
+
+// playProfile runs a profile as on real nodes, with steered clients, but on state machines. It returns the valid result.
+func playProfile(t *testing.T, profile string, nodes int, length, electionTimeout time.Duration) harness.Result {
+	test := harness.Test{
+		Name: "scenes", System: "node", Direct: true, Runtime: harness.Virtual, Workload: "register", Profile: profile,
+		Clients: 2 * nodes, Keys: 2, OpsPerKey: 400, Time: harness.Duration(length), OpTimeout: harness.Duration(2 * time.Second),
+		Seed: 1,
+	}
+	for i := range nodes {
+		test.Nodes = append(test.Nodes, history.NodeID(fmt.Sprint("n", i+1)))
+	}
+	schedule, err := harness.Plan(test, nemesis.Kinds(), sim.Offers())
+	require.NoError(t, err)
+	test.Nemesis = schedule.Kinds()
+
+	const hop = 8 * time.Millisecond
+	runtime := sim.Runtime{Options: sim.Options{
+		Seed: 1, Blind: true, Tick: 10 * time.Millisecond,
+		Replica: replica.Config{
+			ElectionTimeout: electionTimeout, HeartbeatInterval: 50 * time.Millisecond, RequestTimeout: time.Second,
+			SnapshotMargin: 100,
+		},
+		Network: sim.Network{DelayMin: hop, DelayMax: hop}, // no jitter, so messages keep their order as over TCP
+		Disk:    sim.Disk{SyncMin: hop, SyncMax: 2 * hop},
+		Clients: sim.Clients{OpTimeout: 2 * time.Second, Sessions: true, DelayMin: hop, DelayMax: hop},
+	}}
+	dir, err := harness.NewDir(t.TempDir(), test.Name, time.Now())
+	require.NoError(t, err)
+	parts := harness.Parts{Runtime: runtime, System: node.System{}, Workload: workloads.Register(), Schedule: schedule}
+	require.NoError(t, harness.Run(t.Context(), test, parts, dir))
+
+	options := harness.JudgeOptions{Properties: harness.RunProperties(), VerdictOnly: true}
+	result, err := harness.JudgeWith(t.Context(), dir, parts.Workload, options)
+	require.NoError(t, err)
+	require.Equal(t, "valid", result.Verdict, result.Reason)
+	require.Empty(t, result.Missed)
+	return result
+}
+
+func seenSituations(r harness.Result) (names []string) {
+	for _, s := range r.Situations {
+		if s.Seen {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
+
+func TestTheDefaultMinuteSeesEveryPossibleSituation(t *testing.T) {
+	// These clients repeat nothing, and a minority of three nodes has no room for a follower.
+	for nodes, want := range map[int]int{1: 0, 2: 0, 3: 8, 5: 9, 7: 9} {
+		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
+			r := playProfile(t, nemesis.DefaultMix, nodes, time.Minute, 250*time.Millisecond)
+			require.Empty(t, r.Warnings())
+			require.Len(t, seenSituations(r), want)
+		})
+	}
+}
+
+func TestAFollowerOfAnEvenClusterIsMadeToLead(t *testing.T) {
+	r := playProfile(t, nemesis.DefaultMix, 4, time.Minute, 250*time.Millisecond)
+	require.Subset(t, seenSituations(r), []string{"log-catch-up", "snapshot-catch-up"})
+}
+
+func TestScenesWaitForASlowElection(t *testing.T) {
+	r := playProfile(t, nemesis.DefaultMix, 5, time.Minute, 6*time.Second)
+	require.Subset(t, seenSituations(r), []string{"deposed-leader-read", "leader-in-minority"})
+	require.Contains(t, fmt.Sprint(r.Warnings()), "a follower catches up from the log", "there was no time for that")
+}
+
+func TestAKindOfFaultThatNeverHappenedIsAWarning(t *testing.T) {
+	r := playProfile(t, nemesis.DefaultMix, 5, 12*time.Second, 2*time.Second)
+	require.Len(t, r.Warnings(), 1)
+	require.Regexp(t, `^The run had no .*delay fault\. It finished . of . scenes`, r.Warnings()[0])
+}
+
+func TestASituationIsNotSeenWithoutItsFaults(t *testing.T) {
+	r := playProfile(t, "isolate-leader-reads", 5, 10*time.Second, 250*time.Millisecond)
+	require.Contains(t, seenSituations(r), "deposed-leader-read")
+	require.Subset(t, []string{"deposed-leader-read", "new-leader-read", "rival-candidates"}, seenSituations(r))
+}
