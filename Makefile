@@ -67,7 +67,7 @@ endif
 .PHONY: FORCE help test-linearizable hunt demo test-power sim build install package image image-farm image-go clean test \
 	test-all test-race test-toolchains test-arm64 lint api-check release-check test-faults test-images test-crashes test-generated test-maelstrom test-kubernetes \
 	bugs course play exercises explore bench bench-node bench-failover bench-memory bench-checker bench-history \
-	bench-isolation bench-sim bench-bugs
+	bench-isolation bench-sim bench-bugs bench-power
 
 help:
 	@awk -F ':.*## ' '/^##@ / {print "\n" substr($$0, 5)} /^##  / {printf "%21s%s\n", "", substr($$0, 6)} \
@@ -276,6 +276,9 @@ bench-sim: build bin/senkei-bench ## measure simulated Go stores beside local pr
 
 bench-bugs: build bin/senkei-bench ## look for fixed bugs of other Go stores, for hours (BENCH=flags)
 	bin/senkei-bench bugs $(BENCH)
+
+bench-power: build ## count the bugs that the main test finds on Docker, beside random halves, for 90 minutes (BENCH=flags)
+	go run ./internal/dev/power $(BENCH)
 
 bin/senkei-bench: FORCE
 	$(ALOUD) $@ go build -C internal/dev/bench -o "$(CURDIR)/$@" .
