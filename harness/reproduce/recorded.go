@@ -82,11 +82,16 @@ func newRecorded(t harness.Test, h history.History, applied nemesis.Schedule, co
 			}
 		}
 	}
+
 	homes := t.Roles.For(t.Nodes).ClientNodes()
+	isRepeated := make(map[time.Duration]bool, len(t.Repeated))
+	for _, start := range t.Repeated {
+		isRepeated[start] = true
+	}
 	for _, op := range h.Ops {
 		if op.Start < end {
 			again := simulation.Operation{At: op.Start, Client: client(op), Node: op.Node, Input: op.In}
-			if slices.Contains(t.Repeated, op.Start) { // the history names only the second node
+			if isRepeated[op.Start] { // the history names only the second node
 				again.Node, again.Fallback = homes[again.Client%len(homes)], op.Node
 			}
 			r.Operations = append(r.Operations, again)
@@ -94,6 +99,7 @@ func newRecorded(t harness.Test, h history.History, applied nemesis.Schedule, co
 			r.Final = append(r.Final, op.In)
 		}
 	}
+
 	if t.FailFast {
 		// The stop may have cut a later fault so short that it meets no operation, and no replay could be valid.
 		applied = slices.DeleteFunc(applied, func(s nemesis.Step) bool { return s.Start() > r.Violation.At })
