@@ -67,14 +67,15 @@ type scene struct {
 
 // order lists the stages. Crash points, maintenance and a description's own faults join theirs once they are known.
 var order = [stageCount]stageRules{
-	// One attack of each family comes first, beginning with the shortest and harshest. The partitions follow each other
-	// without a restart, which could cure a deposed leader. Only the burst needs many requests, and a simple store that
-	// falls behind elects no new leader in time.
+	// The opening has an attack of each family, beginning with the shortest and harshest. The partitions follow each other
+	// without a restart, which could cure a deposed leader. But one comes just before them: the pauses depose leaders too,
+	// and if that has left all followers unable to campaign, nobody challenges the last leader. Only the burst needs many
+	// requests, and a simple store that falls behind elects no new leader in time.
 	opening: {wait: 8, rateMax: 80, triesEachNode: true, scenes: []scene{
 		{name: "power-cut-all-twice", family: powerCuts, needsDisks: true, twice: true},
 		{name: "pause-leader-reads", family: pauses, hingesOnLeader: true},
-		{name: "kill-all-twice", family: kills},
 		{name: "pause-follower-burst", family: pauses},
+		{name: "kill-all-twice", family: kills},
 		{name: "isolate-leader-reads", family: partitions, hingesOnLeader: true},
 		{name: "isolate-all", family: partitions},
 	}},

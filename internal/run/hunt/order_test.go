@@ -19,7 +19,7 @@ import (
 
 // openings are the scenes of a hunt's first run.
 var openings = []string{
-	"power-cut-all-twice", "pause-leader-reads", "kill-all-twice", "pause-follower-burst", "isolate-leader-reads", "isolate-all",
+	"power-cut-all-twice", "pause-leader-reads", "pause-follower-burst", "kill-all-twice", "isolate-leader-reads", "isolate-all",
 }
 
 func names(attacks []*Attack) (all []string) {
@@ -86,7 +86,7 @@ func TestEveryAttackHasANameThatIsAProfile(t *testing.T) {
 
 func TestEveryAttackIsTriedBeforeOneThatNeedsNoLuckIsRepeated(t *testing.T) {
 	h := newHunt(t)
-	require.Equal(t, []string{"aftershock", "napper", "relapse", "stampede", "hermit", "diaspora"}, names(h.nextAttacks()))
+	require.Equal(t, []string{"aftershock", "napper", "stampede", "relapse", "hermit", "diaspora"}, names(h.nextAttacks()))
 	for slices.ContainsFunc(h.attacks, (*Attack).isUntried) {
 		for _, a := range h.nextAttacks() {
 			a.beginTry().becomeCounted()
