@@ -45,8 +45,9 @@ type imageConfig struct {
 // has a single layer. The files argument is that layer's hash and size, as returned by r.digest.
 func loadImage(ctx context.Context, cli *client.Client, r recipe, files archiveDigest, ref string) error {
 	// The time is part of the image's ID. If it were exact, simultaneous runs would each load an image of their own, and
-	// all but one would stay behind without a tag. The hour is enough to tell which images are old.
-	created := time.Now().UTC().Truncate(time.Hour)
+	// all but one would stay behind without a tag. If it were much coarser, another run could not tell this image from
+	// the old ones that it removes.
+	created := time.Now().UTC().Truncate(time.Minute)
 
 	config := imageConfig{Created: created, Architecture: architecture(r.files[r.entry]), OS: "linux"}
 	config.Config.Entrypoint, config.Config.Env = []string{r.entry}, r.env

@@ -31,5 +31,11 @@ func (c *Cluster) pinImage(ctx context.Context, ref string) (id string, _ error)
 	if err != nil {
 		return "", err
 	}
+
+	// A container protects its image only once it has been created. The creation succeeds even if the image is removed
+	// halfway through.
+	if _, err := c.cli.ImageInspect(ctx, pin.Image); err != nil {
+		return "", err
+	}
 	return pin.Image, nil
 }
