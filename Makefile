@@ -277,7 +277,7 @@ bench-sim: build bin/senkei-bench ## measure simulated Go stores beside local pr
 bench-bugs: build bin/senkei-bench ## look for fixed bugs of other Go stores, for hours (BENCH=flags)
 	bin/senkei-bench bugs $(BENCH)
 
-bench-power: build ## count the bugs that the main test finds on Docker, beside random halves, for 90 minutes (BENCH=flags)
+bench-power: build ## count the bugs that the main test finds on Docker, beside random halves, for over an hour (BENCH=flags)
 	go run ./internal/dev/power $(BENCH)
 
 bin/senkei-bench: FORCE

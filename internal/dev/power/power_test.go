@@ -14,9 +14,9 @@ func TestEveryListedBugStillApplies(t *testing.T) {
 		t.Skip("git applies the patches")
 	}
 	t.Chdir("../../..")
-	bugs, err := findBugs([]string{"textbook", "catalogue"})
+	bugs, err := findBugs([]string{"textbook", "catalogue", "exam"})
 	require.NoError(t, err)
-	require.Len(t, bugs, 45)
+	require.Len(t, bugs, 65)
 
 	for _, b := range bugs {
 		out, err := exec.Command("git", "apply", "--unidiff-zero", "--check", b.patch).CombinedOutput()
