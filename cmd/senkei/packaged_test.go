@@ -90,12 +90,14 @@ func (d *foreignDaemon) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		d.image, _ = io.ReadAll(r.Body)
 	case is("/images/json"), is("/containers/json"), is("/networks"):
 		fmt.Fprint(w, `[]`)
+	case is("/images/pinned/json"):
+		fmt.Fprint(w, `{}`)
 	case strings.Contains(r.URL.Path, "/images/"):
 		http.Error(w, `{"message":"no such image"}`, http.StatusNotFound)
 	case is("/volumes/create"):
 		http.Error(w, `{"message":"the mock ends here"}`, http.StatusInternalServerError)
 	case is("/containers/net/json"):
-		fmt.Fprintf(w, `{"State":{"Running":true},"NetworkSettings":{
+		fmt.Fprintf(w, `{"Image":"pinned","State":{"Running":true},"NetworkSettings":{
 			"Networks":{%q:{"IPAddress":%q,"Gateway":"127.0.0.1"}}}}`, d.network, d.ip)
 	default:
 		fmt.Fprint(w, `{"Id":"net"}`)
