@@ -40,6 +40,9 @@ func TestAStalledNodeIsNamedWithItsLog(t *testing.T) {
 	testlevel.Slow(t, testlevel.Process)
 	r := newTrial(t, workload.Broadcast, "stall", "n0")
 	r.test.Clients = 3 // their final reads time out side by side
+
+	// The node stalls at its tenth request, which a busy machine may not send within a second.
+	r.test.Time = harness.Duration(4 * time.Second)
 	require.NoError(t, r.run())
 	result, err := Judge(t.Context(), r.dir, harness.JudgeOptions{})
 	require.NoError(t, err)
