@@ -33,24 +33,31 @@ func copyComposeProject(t *testing.T, project string) (in func(name string) stri
 func TestComposeServicesAreTested(t *testing.T) {
 	in := copyComposeProject(t, "testdata/compose")
 
-	// run kills the leader, which db_2 and db_1 both identify by host name, in a variant of the
-	// compose file.
-	run := func(t *testing.T, override string) (code int, output string) {
+	// run tests a variant of the compose file.
+	run := func(t *testing.T, override string, flags ...string) (code int, output string) {
 		require.NoError(t, os.WriteFile(in("override.yaml"), []byte(override), 0o644))
 
-		// A busy Docker daemon may take the rest of the run to restart the leader. So the store must have served
-		// enough before the kill, or the verdict would be that it hardly served.
-		schedule := "[{after: [write, 1500ms], for: 500ms, fault: kill, targets: leader}]"
-		require.NoError(t, os.WriteFile(in("schedule.yaml"), []byte(schedule), 0o644))
-
-		code, stdout, stderr := senkei("run", "--system", in("system.yaml"), "--store", in("runs"),
-			"--compose", in("compose.yaml"), "--compose", in("override.yaml"), "--schedule", in("schedule.yaml"),
-			"--time", "5s", "--rate", "200", "--reads", "0.9", "--keys", "8", "--ops-per-key", "10000", "--verbose")
+		args := []string{
+			"run", "--system", in("system.yaml"), "--store", in("runs"),
+			"--compose", in("compose.yaml"), "--compose", in("override.yaml"),
+			"--keys", "8", "--ops-per-key", "10000", "--op-timeout", "30s",
+		}
+		code, stdout, stderr := senkei(append(args, flags...)...)
 		return code, stdout + stderr
 	}
 
+	// The leader is the node that db_2 and db_1 both identify by host name. A busy Docker daemon may take the rest of
+	// the run to restart it. So the store must have served enough before the kill, or the verdict would be that it
+	// hardly served.
+	schedule := "[{after: [write, 3s], for: 500ms, fault: kill, targets: leader}]"
+	require.NoError(t, os.WriteFile(in("schedule.yaml"), []byte(schedule), 0o644))
+	killLeader := []string{"--schedule", in("schedule.yaml"), "--time", "7s", "--rate", "200", "--reads", "0.9", "--verbose"}
+
+	// Jobs matter only while the services start, so their tests need not depend on how soon a node is restarted.
+	noFaults := []string{"--nemesis", "none", "--time", "2s"}
+
 	t.Run("a correct store is valid, and the user's files stay", func(t *testing.T) {
-		code, output := run(t, "services: {}")
+		code, output := run(t, "services: {}", killLeader...)
 		require.Equal(t, 0, code, output)
 		require.Contains(t, output, "Nodes: db_1:8000, db_2:8000 (a guess")
 		require.Contains(t, output, "Faults that hit the leader: 1 kill")
@@ -60,16 +67,16 @@ func TestComposeServicesAreTested(t *testing.T) {
 		require.Equal(t, "first", string(seed))
 	})
 	t.Run("data in memory is lost", func(t *testing.T) {
-		code, output := run(t, "services: {db_1: {volumes: [{type: tmpfs, target: /data}]}}")
+		code, output := run(t, "services: {db_1: {volumes: [{type: tmpfs, target: /data}]}}", killLeader...)
 		require.Equal(t, 1, code, output)
 	})
 	t.Run("a failed job is named with its log", func(t *testing.T) {
-		_, output := run(t, "services: {init: {command: [fail]}}")
+		_, output := run(t, "services: {init: {command: [fail]}}", noFaults...)
 		require.Contains(t, output, "db_1 depends on init, but that exited with code 1")
 		require.Contains(t, output, "this job fails")
 	})
 	t.Run("a failed job that nothing waits for is named, and its log is kept", func(t *testing.T) {
-		code, output := run(t, "services: {late: {build: ., command: [fail], depends_on: [db_2]}}")
+		code, output := run(t, "services: {late: {build: ., command: [fail], depends_on: [db_2]}}", noFaults...)
 		require.Equal(t, 0, code, output)
 		require.Regexp(t, "late exited with code 1.*this job fails", output)
 		log, err := os.ReadFile(in("runs/latest/nodes/late.log"))
@@ -89,11 +96,11 @@ services:
     command: [/server, prepare]
     volumes: ["filled:/filled"]
     depends_on: {job: {condition: service_completed_successfully}}
-volumes: {filled: {}}`)
+volumes: {filled: {}}`, noFaults...)
 		require.Equal(t, 0, code, output)
 	})
 	t.Run("a missing image is named", func(t *testing.T) {
-		code, output := run(t, "services: {extra: {image: senkei-test/absent}}")
+		code, output := run(t, "services: {extra: {image: senkei-test/absent}}", noFaults...)
 		require.Equal(t, exitUsage, code, output)
 		require.Contains(t, output, "docker pull senkei-test/absent")
 	})

@@ -9,7 +9,7 @@ services:
     hostname: first
     ports: ["8000:8000"]
     volumes: ["shared:/shared:ro", ./conf/store.conf:/etc/store/store.conf, ./data:/data]
-    healthcheck: {test: [CMD, /server, health], interval: 200ms, retries: 300}
+    healthcheck: {test: [CMD, /server, health], interval: 1s, retries: 60}
     depends_on: {init: {condition: service_completed_successfully}}
   db_2:
     build: .
