@@ -25,42 +25,34 @@ type portfolio struct {
 	limits checker.Limits
 }
 
-// These constants control how the search engines take turns. They were tuned on a benchmark of 293 histories,
-// each of up to 10,000 operations.
+// These constants control how the search engines take turns. They are tuned for histories of up to 10,000
+// operations.
 const (
-	// turnSteps is the length of an engine's turn, in model steps. A turn takes a few milliseconds.
-	//
-	// The exact value matters little. With turns 8 times longer or shorter, the cost of checking a benchmark
-	// history changes by a factor of 1.4 at most.
+	// turnSteps is the length of an engine's turn, in model steps. A turn takes a few milliseconds. The exact
+	// value matters little.
 	turnSteps = 1 << 13
 	// firstTurnSteps is how many steps a search engine runs at first before the next engine gets its turn.
 	// Turns start short, and then double up to turnSteps, because the answer often comes early.
-	//
-	// With full-length turns from the start, 15 of the 293 benchmark histories would take up to 3.8 times as
-	// many steps.
 	firstTurnSteps = turnSteps / 8
 	// soloExtraSteps sets how long the depth-first search runs alone, before any other search is started. It
 	// runs alone for one step per operation plus soloExtraSteps, all multiplied by weightDepth. That is enough
 	// to finish a history that needs hardly any backtracking.
 	//
-	// The value is a compromise. Lowering it to 0 makes ten benchmark histories up to 2.7 times as costly.
-	// Raising it to 20,000 saves a quarter on some histories, but makes others 3.8 times as costly.
+	// The value is a compromise. A lower one starts the other searches for histories that do not need them,
+	// and a higher one delays them for histories that do.
 	soloExtraSteps = 500
 	// frontierDelayRounds delays the start of the breadth-first search (search.Frontier), until the searches
 	// that are already running have had this many turns each. That gives a head start to relax.NewWindows,
 	// which finds many violations cheaply by looking at only a few operations.
-	//
-	// Without this delay, two of the 293 benchmark histories take twice as many steps. A delay of ten does no
-	// better or worse than three.
+	// The exact length of the delay matters little.
 	frontierDelayRounds = 3
 )
 
 // These weights set each engine's share of time and memory. The depth-first search gets the largest share,
 // because it is nearly always the first to answer.
 //
-// The weights were tuned on a benchmark of 293 histories, and moving them either way hurts. With equal
-// shares, 54 histories take up to 2.9 times as many steps. With an even larger share for the depth-first
-// search (14 to 1), three histories slow down by a similar factor.
+// The weights are a compromise. Equal shares slow down the many histories that the depth-first search decides,
+// and a still larger share for it slows down the few that need another engine.
 const (
 	weightDepth    = 6
 	weightWindows  = 1

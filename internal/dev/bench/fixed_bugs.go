@@ -69,42 +69,52 @@ const (
 
 var fixedBugs = []fixedBug{
 	{
+		// The only member acknowledges a write before it syncs its log, and then loses its power.
 		project: etcdProject, number: "14370", title: "a single member loses a write", affected: "3.5.0", fixed: "3.5.5",
 		signature: `missing writes, across`, unless: severalNodes,
 	},
 	{
+		// A deposed leader repeats a ReadIndex request, gets late answers, and serves a stale read.
 		project: etcdProject, number: "20418", title: "a stale read", affected: "3.6.4", fixed: "3.6.9",
 		signature: `stale read`, evidence: []string{`ReadIndex response took too long, retrying`, `fault: (pause|stall|delay)\b`},
 	},
 	{
+		// A member is killed inside Apply, before its transaction. After the restart, it lacks a write.
 		project: etcdProject, number: "13766", title: "a crash skips an entry", affected: "3.5.2", fixed: "3.5.3",
 		signature: revisionsDiffer, evidence: []string{crashed, severalNodes}, unless: defragmented + "|" + otherDivergence,
 	},
 	{
+		// A member is killed after a defragmentation, and its revision is then ahead of the others'.
 		project: etcdProject, number: "14685", title: "a crash in a defragmentation repeats entries", affected: "3.5.5", fixed: "3.5.6",
 		signature: revisionsDiffer, evidence: []string{crashed, defragmented, severalNodes}, unless: otherDivergence,
 	},
 	{
+		// After a compaction at a delete and a kill, a member reuses revisions.
 		project: etcdProject, number: "17780", title: "a crash in a compaction lowers the revision", affected: "3.5.13", fixed: "3.5.14",
 		signature: revisionsDiffer, evidence: []string{compactedTooFar},
 	},
 	{
+		// Among compactions, a watch that starts at the revision of a delete skips that delete.
 		project: etcdProject, number: "18089", title: "a watch drops a compacted delete", affected: "3.5.15", fixed: "3.5.16",
 		signature: `a watch skipped a change.*'s delete of`, evidence: []string{compacted},
 	},
 	{
+		// A member is cut off while the others restart. Its open watch then delivers an older revision.
 		project: etcdProject, number: "15271", title: "a watch goes back after a snapshot", affected: "3.5.7", fixed: "3.5.8",
 		signature: `a watch went back`,
 	},
 	{
+		// A member defragments while it catches up. After a kill, its database is older than its snapshot, and it panics.
 		project: etcdProject, number: "20271", title: "a defragmentation overwrites a snapshot", affected: "3.6.4", fixed: "3.6.5",
 		signature: `^node: |` + revisionsDiffer, evidence: []string{defragmented}, unless: otherDivergence,
 	},
 	{
+		// A member misses a new permission. It alone denies that user's write, so its revision stays behind.
 		project: etcdProject, number: "14571", title: "a member forgets permissions", affected: "3.5.5", fixed: "3.5.6",
 		signature: revisionsDiffer, evidence: []string{permissionDenied},
 	},
 	{
+		// A killed server returns and leads the metadata group, and the stream is gone.
 		project: natsProject, number: "6888", title: "kills delete the stream", affected: "2.10.22", fixed: "2.10.23",
 		signature: `data gone`, evidence: []string{crashed}, unless: lostPower + "|" + stoppedInRecovery,
 	},
@@ -126,6 +136,7 @@ var fixedBugs = []fixedBug{
 	},
 	{project: raftProject, number: "581", title: "writes make a transfer fail", affected: "1.6.0", fixed: "1.6.1"},
 	{
+		// Writes that Sync has confirmed are missing after a power cut.
 		project: badgerProject, number: "1847", title: "`Sync` skips the log", affected: "4.1.0", fixed: "4.2.0",
 		signature: `missing writes, across a power cut`,
 	},
