@@ -43,8 +43,8 @@ type Peer struct {
 	InflightBytes   int     `json:"inflight_bytes"`
 	HeardMS         int64   `json:"heard_ms"` // milliseconds since the peer's last reply
 	// Refusal is the error message that the peer sent when it refused a connection from the leader, if any. A
-	// peer sends such a message only when its check for lost disk data fails, for example because its own disk
-	// or the leader's was wiped.
+	// peer sends such a message if it belongs to another cluster, or if its own disk or the leader's has lost
+	// data.
 	Refusal string `json:"refusal,omitempty"`
 }
 

@@ -94,11 +94,11 @@ func TestTheNamesOfDisksOutliveTheProcess(t *testing.T) {
 	first := openDisks(t, dir)
 	require.NotEqual(t, first.Own, openDisks(t, t.TempDir()).Own)
 	require.Equal(t, first.Own, openDisks(t, dir).Own)
-	require.NoError(t, first.recordPeer("n2", "two"))
-	require.NoError(t, first.recordPeer("n3", "three"))
+	require.NoError(t, first.adopt("n1", identityOf("b", "n2=two")))
+	require.NoError(t, first.adopt("n1", identityOf("a", "n1=other n2=new n3=three")))
+	require.NoError(t, first.adopt("n1", identityOf("c", "n3=three")))
 	for _, d := range []*Disks{first, openDisks(t, dir)} {
-		require.ErrorContains(t, d.recordPeer("n2", "new"), `server "n2" comes back with another disk`)
-		require.NoError(t, d.recordPeer("n2", "two"))
+		require.Equal(t, "a", d.ClusterID)
 		require.Equal(t, first.Own, d.Own)
 		require.Equal(t, map[raft.ID]string{"n2": "two", "n3": "three"}, d.Others)
 	}
@@ -121,10 +121,10 @@ func TestFailedDiskNameWriteIsRetried(t *testing.T) {
 	dir := t.TempDir()
 	d, next := openDisks(t, dir), filepath.Join(dir, disksFile+".next")
 	require.NoError(t, os.Symlink(os.DevNull, next))
-	require.Error(t, d.recordPeer("n2", "two"))
+	require.Error(t, d.adopt("n1", identityOf("", "n2=two")))
 	require.Equal(t, d.Own, openDisks(t, dir).Own)
 	require.NoError(t, os.Remove(next))
-	require.NoError(t, d.recordPeer("n2", "two"))
+	require.NoError(t, d.adopt("n1", identityOf("", "n2=two")))
 	require.Equal(t, "two", openDisks(t, dir).Others["n2"])
 }
 
@@ -134,7 +134,7 @@ func withDisks(v *virtualCluster) *Server {
 	disks.Own = "mine"
 	v.adjust = func(cfg *Config) { cfg.Disks = disks }
 	s := v.idle("n1")
-	s.status.Store(&replica.Status{Term: 5, LastIndex: 10})
+	s.status.Store(&replica.Status{Term: 5, LastIndex: 10, Configuration: voters("n1", "n2", "n3")})
 	return s
 }
 
@@ -148,7 +148,6 @@ func TestHandshakeDetectsDataLoss(t *testing.T) {
 	}{
 		"by a stranger":                     {told: transport.Memory{}},
 		"its own disk":                      {told: transport.Memory{Yours: "mine"}},
-		"another disk":                      {told: transport.Memory{Yours: "old", Term: 5, Acknowledged: 11}, forgot: "it had another disk before"},
 		"its last entry":                    {told: transport.Memory{Term: 5, Acknowledged: 10}},
 		"more by an earlier leader":         {told: transport.Memory{Term: 4, Acknowledged: 11}},
 		"nothing by a later leader":         {told: transport.Memory{Term: 6}},
@@ -200,7 +199,7 @@ func TestConcurrentDataLossReportsStopServerOnce(t *testing.T) {
 func TestShutdownUnblocksHandshakes(t *testing.T) {
 	for _, lost := range []*error{nil, &errDisk} {
 		runVirtual(t, 1, func(t *testing.T, v *virtualCluster) {
-			s := &Server{cfg: Config{Disks: &Disks{}}, generations: make(chan replica.Knows, 1), ended: make(chan struct{})}
+			s := &Server{cfg: Config{Disks: openDisks(t, t.TempDir())}, generations: make(chan replica.Knows, 1), ended: make(chan struct{})}
 			s.status.Store(&replica.Status{})
 			time.AfterFunc(time.Millisecond, func() { s.dataLossErr.Store(lost); close(s.ended) })
 			began := time.Now()
@@ -220,16 +219,25 @@ func TestHandshakeCarriesPerPeerMemory(t *testing.T) {
 		s := withDisks(v)
 		require.NoError(t, s.checkHandshake("n2", transport.Memory{Own: "two"}))
 		require.NoError(t, s.checkHandshake("n2", transport.Memory{}), "an older version does not name its disk")
-		s.status.Store(&replica.Status{Term: 5, Commit: 9, Peers: []raft.PeerStatus{{ID: "n2", Match: 7, Next: 9}, {ID: "n3", Match: 8, Next: 10}}})
-		require.Equal(t, transport.Memory{Own: "mine", Yours: "two", Term: 5, Acknowledged: 7, Commands: commands}, s.handshakeFor("n2"))
-		require.Equal(t, transport.Memory{Own: "mine", Commands: commands}, s.handshakeFor("n4"))
+		s.status.Store(&replica.Status{
+			Term: 5, Commit: 9, Configuration: voters("n1", "n2", "n3"),
+			Peers: []raft.PeerStatus{{ID: "n2", Match: 7, Next: 9}, {ID: "n3", Match: 8, Next: 10}},
+		})
+
+		want := transport.Memory{
+			Own: "mine", Commands: commands, ClusterID: s.cfg.Disks.ClusterID, Disks: `{"n1":"mine","n2":"two"}`, Unlisted: true,
+		}
+		require.Equal(t, want, s.handshakeFor("n4"))
+		want.Yours, want.Term, want.Acknowledged, want.Unlisted = "two", 5, 7, false
+		require.Equal(t, want, s.handshakeFor("n2"))
 	})
 }
 
 func TestServerLingersToReportDataLoss(t *testing.T) {
 	runVirtual(t, 1, func(t *testing.T, v *virtualCluster) {
 		v.adjust = func(cfg *Config) { cfg.Disks = openDisks(t, t.TempDir()) }
-		s := v.startAll()[0]
+		v.names = append(v.names, "n2", "n3")
+		s := v.start("n1", newVirtualDisk())
 		dial := func(id raft.ID, yours string) *transport.Transport {
 			peer, _ := v.startBareTransport(transport.Config{ID: id, Peers: map[raft.ID]string{"n1": "n1"}, Remember: func(raft.ID) transport.Memory {
 				return transport.Memory{Own: "theirs", Yours: yours}

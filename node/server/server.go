@@ -38,7 +38,7 @@ type Config struct {
 	Token     string // the secret that clients must present; empty means no authentication
 	Advertise string // the host:port to which other nodes redirect clients
 	Storage   storage.Store
-	Disks     *Disks       // nil disables the detection of lost disks
+	Disks     *Disks       // nil disables the detection of lost disks and of other clusters
 	Log       *slog.Logger // nil discards the log
 	Trace     io.Writer    // if not nil, receives a JSON line for each state change
 }
@@ -61,6 +61,7 @@ type Server struct {
 	generations chan replica.Knows    // each peer's newest command format, from its handshake
 	dataLoss    chan error            // tells the loop that this server has lost data and must stop
 	dataLossErr atomic.Pointer[error] // the error sent on dataLoss, kept to refuse peers that dial later
+	admitMu     sync.Mutex            // serializes Server.admit
 	ended       chan struct{}         // closed when the loop has stopped
 
 	// Only the loop's goroutine uses the fields below.
@@ -94,6 +95,9 @@ func New(cfg Config) (*Server, error) {
 func (s *Server) start() error {
 	found, err := s.load()
 	if err != nil {
+		return err
+	}
+	if err := s.loadIdentity(found.Base.Configuration); err != nil {
 		return err
 	}
 	s.replica, err = replica.New(s.cfg.Replica, found, s.now())
@@ -135,6 +139,23 @@ func (s *Server) load() (replica.Disk, error) {
 	}
 	founding := replica.Founding(s.cfg.Bootstrap)
 	return founding, s.cfg.Storage.Bootstrap(founding)
+}
+
+// loadIdentity checks that the directory is this server's. If the directory has no cluster ID, loadIdentity derives one
+// from the oldest configuration on the disk. A server that has yet to join gets the ID from its first peer.
+func (s *Server) loadIdentity(oldest raft.Configuration) error {
+	disks, own := s.cfg.Disks, s.cfg.Replica.ID
+	if disks == nil {
+		return nil
+	}
+	if err := disks.checkOwner(own); err != nil {
+		return err
+	}
+
+	if disks.ClusterID != "" || len(oldest.Servers) == 0 {
+		return nil
+	}
+	return disks.adopt(own, identity{clusterID: deriveClusterID(s.cfg.Cluster, oldest)})
 }
 
 // Run serves clients and peers until ctx ends, and then stops cleanly and returns nil. It returns early with
@@ -219,6 +240,6 @@ func (s *Server) Status() (replica.Status, bool) {
 func (s *Server) ClientAddr(id raft.ID) string { return s.peers.ClientAddr(id) }
 
 // Refusal returns the reason that the given peer gave for refusing this node's connections, or "" if it gave none.
-// A peer gives a reason when the handshake shows that one of the two nodes has lost data from its disk (see
-// data_loss.go).
+// A peer gives a reason when the handshake shows that the two nodes belong to different clusters, or that one of them
+// has lost data from its disk (see handshake.go).
 func (s *Server) Refusal(id raft.ID) string { return s.peers.Refusal(id) }

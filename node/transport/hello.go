@@ -3,6 +3,7 @@ package transport
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/fxamacker/cbor/v2"
@@ -54,6 +55,13 @@ type Memory struct {
 	// sender can read all earlier formats too. Older servers leave the field 0. The values are those of
 	// kv.Generation.
 	Commands uint64 `cbor:"5,keyasint,omitempty"`
+	// ClusterID identifies the cluster that the sender's disk belongs to. Older servers leave it empty.
+	ClusterID string `cbor:"6,keyasint,omitempty"`
+	// Disks is a JSON object with the disk name of each server that the sender knows. It is not a CBOR map, because
+	// older servers refuse a handshake with a map of more than 16 pairs. They leave the field empty.
+	Disks string `cbor:"7,keyasint,omitempty"`
+	// Unlisted means that the receiver is not in the sender's configuration.
+	Unlisted bool `cbor:"8,keyasint,omitempty"`
 }
 
 // encodeHello encodes a handshake with the current protocol and version. It fails if decodeHello would
@@ -87,6 +95,7 @@ func decodeHello(data []byte) (hello, error) {
 		{"an address for clients", len(h.ClientAddr), limits.AddressBytesMax},
 		{"an address for servers", len(h.PeerAddr), limits.AddressBytesMax},
 		{"a cluster's name", len(h.Cluster), limits.IDBytesMax},
+		{"a cluster's ID", len(h.Memory.ClusterID), limits.IDBytesMax},
 		{"a disk's name", len(h.Memory.Own), limits.IDBytesMax},
 		{"a disk's name", len(h.Memory.Yours), limits.IDBytesMax},
 	} {
@@ -109,7 +118,9 @@ func (h hello) check(own raft.ID, cluster string) error {
 		return fmt.Errorf("server %q speaks version %d of the protocol instead of %d", h.From, h.Version,
 			protocolVersion)
 	case h.Cluster != cluster:
-		return fmt.Errorf("server %q belongs to the cluster %q, but this is one of %q", h.From, h.Cluster, cluster)
+		return fmt.Errorf("server %q belongs to the cluster %q, but this is one of %q: "+
+			"give all servers of a cluster the same --cluster, and check the addresses in --peers and --join",
+			h.From, h.Cluster, cluster)
 	case h.To != own:
 		return fmt.Errorf("server %q looks for server %q, but this is %q", h.From, h.To, own)
 	case h.From == raft.None:
@@ -138,17 +149,24 @@ var helloDecoding = func() cbor.DecMode {
 	return mode
 }()
 
-// The refusals type remembers why the transport last refused a connection. A refused peer keeps dialling, so
-// the transport logs a reason only when it changes.
+// The refusals type remembers why the transport has recently refused connections. Refused peers keep dialling, so
+// the transport logs each reason only once.
 type refusals struct {
-	mu   sync.Mutex
-	last string
+	mu     sync.Mutex
+	recent []string // oldest first; one for each server of the largest cluster
 }
 
-func (r *refusals) isNew(reason string) bool {
+// add records a reason, and reports whether it is new.
+func (r *refusals) add(reason string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	isNew := reason != r.last
-	r.last = reason
-	return isNew
+
+	if slices.Contains(r.recent, reason) {
+		return false
+	}
+	if len(r.recent) == limits.ServersMax {
+		r.recent = r.recent[1:]
+	}
+	r.recent = append(r.recent, reason)
+	return true
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"senkei/node/limits"
+	"senkei/node/raft"
 )
 
 // This file is the receiving side of the transport. It accepts connections, verifies their handshake (hello.go) and
@@ -50,15 +51,20 @@ func (t *Transport) accept(ctx context.Context) {
 				t.serve(ctx, conn)
 			})
 		default:
-			t.refuse(conn, errTooManyConnections)
+			t.refuse(conn, raft.None, errTooManyConnections)
 		}
 	}
 }
 
-// refuse closes a connection and logs the reason. It logs nothing if the previous refusal had the same reason.
-func (t *Transport) refuse(conn net.Conn, reason error) {
-	if t.refusals.isNew(reason.Error()) {
+// refuse closes a connection and logs the reason. It logs nothing if a recent refusal had the same reason. "from" is
+// the server that dialled, if it is known.
+func (t *Transport) refuse(conn net.Conn, from raft.ID, reason error) {
+	if t.refusals.add(reason.Error()) {
 		t.cfg.Logger.Warn("refused a connection", "remote", conn.RemoteAddr().String(), "err", reason)
+
+		// A wiped server learns of its loss from our handshake. It should do so before it can elect a leader
+		// together with other wiped servers.
+		t.skipBackoff(from)
 	}
 	_ = conn.Close() // nothing was written
 }
@@ -81,7 +87,7 @@ func (t *Transport) serve(ctx context.Context, conn net.Conn) {
 		err = t.receive(h, conn, r)
 	}
 	if err != nil && ctx.Err() == nil {
-		t.refuse(conn, err)
+		t.refuse(conn, h.From, err)
 	}
 }
 

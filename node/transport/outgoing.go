@@ -60,7 +60,9 @@ func (t *Transport) keepConnected(ctx context.Context, p *peer, r route) {
 		}
 		var refused refusedError
 		if errors.As(err, &refused) {
-			p.refusal.Store(string(refused))
+			// A new reason is worth reporting even in the middle of an outage, because it has the remedy.
+			previous := p.refusal.Swap(string(refused))
+			logged = logged && previous == string(refused)
 		}
 		if settled {
 			backoff, logged = minBackoff, false
@@ -72,8 +74,25 @@ func (t *Transport) keepConnected(ctx context.Context, p *peer, r route) {
 			logger.Warn("no connection to peer", "err", err)
 			logged = true
 		}
-		sleep(ctx, backoff/2+rand.N(backoff/2))
+		select {
+		case <-time.After(backoff/2 + rand.N(backoff/2)):
+		case <-p.redial:
+		case <-ctx.Done():
+		}
 		backoff = min(2*backoff, maxBackoff)
+	}
+}
+
+// skipBackoff makes the next dial of a peer happen without delay.
+func (t *Transport) skipBackoff(id raft.ID) {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+
+	if p, known := t.peers[id]; known {
+		select {
+		case p.redial <- struct{}{}:
+		default:
+		}
 	}
 }
 

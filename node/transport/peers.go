@@ -16,8 +16,9 @@ import (
 // Guests are needed because servers accept messages from outside their configuration (thesis §4.1). For example, a new
 // server has no configuration yet, so its leader is a guest at first.
 type peer struct {
-	id    raft.ID
-	queue queue
+	id     raft.ID
+	queue  queue
+	redial chan struct{} // ends the wait between two dials; see Transport.skipBackoff
 
 	sent, received, dropped atomic.Uint64
 	refusal                 atomic.Value // a string; see Transport.Refusal
@@ -44,7 +45,7 @@ type route struct {
 func newPeer(id raft.ID) *peer {
 	ended := make(chan struct{})
 	close(ended)
-	return &peer{id: id, queue: newQueue(), disconnect: func() {}, ended: ended}
+	return &peer{id: id, queue: newQueue(), redial: make(chan struct{}, 1), disconnect: func() {}, ended: ended}
 }
 
 // SetPeers replaces the set of members and their addresses (host:port). This server's own entry is

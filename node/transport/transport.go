@@ -170,7 +170,7 @@ func (t *Transport) ClientAddr(id raft.ID) string {
 // "" if the peer gave none, or if a connection has been established since.
 //
 // A peer gives a reason only when its Config.Remind callback returns an error. In package server, that
-// happens if either server has lost disk data.
+// happens if the servers' disks belong to different clusters, or if either has lost data.
 func (t *Transport) Refusal(id raft.ID) string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()

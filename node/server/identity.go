@@ -1,0 +1,185 @@
+package server
+
+import (
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"sync"
+
+	"senkei/node/limits"
+	"senkei/node/raft"
+)
+
+// This file stores the identity of a data directory: the ID of its cluster, and the names of that cluster's disks.
+// Servers compare their identities in handshake.go.
+
+// Disks holds the name of each server's disk, including our own. Each data directory gets a random name, so a
+// changed name reveals a wiped or replaced disk. The names are saved in a file next to the server's storage.
+//
+// A server must open the data directories of earlier releases, so the JSON names must not change.
+type Disks struct {
+	mu     sync.Mutex
+	path   string
+	Own    string             `json:"own"`
+	Others map[raft.ID]string `json:"others"`
+	// ClusterID identifies the cluster that the directory belongs to. It is empty until the server founds or joins
+	// a cluster.
+	ClusterID string `json:"cluster_id,omitempty"`
+}
+
+// disksFile is the file's name within the data directory.
+const disksFile = "disks.json"
+
+// OpenDisks loads the disk names from dir. For a new disk it generates and stores a random name.
+func OpenDisks(dir string) (*Disks, error) {
+	d := &Disks{path: filepath.Join(dir, disksFile), Others: map[raft.ID]string{}}
+	text, err := os.ReadFile(d.path)
+	switch {
+	case errors.Is(err, os.ErrNotExist):
+		d.Own = rand.Text()
+		err = d.write()
+	case err == nil:
+		err = json.Unmarshal(text, d)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the names of disks: %w", err)
+	}
+	return d, nil
+}
+
+// write replaces the file atomically and durably.
+func (d *Disks) write() error {
+	text, err := json.Marshal(d)
+	if err != nil {
+		return err
+	}
+	next := d.path + ".next"
+	file, err := os.Create(next)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(text)
+	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	if err := os.Rename(next, d.path); err != nil {
+		return err
+	}
+	if runtime.GOOS == "windows" { // Windows cannot sync a directory
+		return nil
+	}
+	dir, err := os.Open(filepath.Dir(d.path))
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
+}
+
+// identity is a copy of a directory's identity, either our own or a peer's.
+type identity struct {
+	clusterID string
+	disks     map[raft.ID]string // the name of each server's disk, including the directory's own
+}
+
+// identity returns the identity of the directory, which belongs to the server "own".
+func (d *Disks) identity(own raft.ID) identity {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	disks := map[raft.ID]string{own: d.Own}
+	maps.Copy(disks, d.Others)
+	return identity{clusterID: d.ClusterID, disks: disks}
+}
+
+// checkOwner returns an error if the directory was written by another server than "own".
+func (d *Disks) checkOwner(own raft.ID) error {
+	if d.Others[own] == "" {
+		return nil
+	}
+	return fmt.Errorf("the directory %s belongs to another server, which knew %q as its peer: "+
+		"start each server with its own --id and --data", filepath.Dir(d.path), own)
+}
+
+// adopt durably adds the identity of a server of the same cluster to our own. A disk's name, once known, is never
+// replaced. If adopt fails, it has changed nothing, so that the next handshake tries again.
+func (d *Disks) adopt(own raft.ID, peer identity) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	next := Disks{path: d.path, Own: d.Own, Others: map[raft.ID]string{}, ClusterID: d.ClusterID}
+	maps.Copy(next.Others, peer.disks)
+	maps.Copy(next.Others, d.Others)
+	delete(next.Others, own)
+
+	// The directories of an upgraded cluster may have derived different IDs (see deriveClusterID). They agree on
+	// the smallest.
+	if peer.clusterID != "" && (d.ClusterID == "" || peer.clusterID < d.ClusterID) {
+		next.ClusterID = peer.clusterID
+	}
+
+	if next.ClusterID == d.ClusterID && len(next.Others) == len(d.Others) {
+		return nil
+	}
+	if err := next.write(); err != nil {
+		return fmt.Errorf("store the directory's identity: %w", err)
+	}
+	d.Others, d.ClusterID = next.Others, next.ClusterID
+	return nil
+}
+
+// deriveClusterID returns the ID of the cluster with the given name and founders, so that the founders agree on it
+// before they have met. It ignores addresses, because each server may reach the others by its own route.
+//
+// A directory of an earlier release has no ID, and may have compacted the founders away. It uses the oldest
+// configuration that it still has.
+func deriveClusterID(name string, founders raft.Configuration) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s", name, founders))
+	return fmt.Sprintf("%x", sum[:8])
+}
+
+// compareDisks looks at the servers that both identities know. It reports whether the identities agree on the disk of
+// any of them, and whether they disagree on any.
+func (a identity) compareDisks(b identity) (agree, disagree bool) {
+	for id, disk := range a.disks {
+		agree = agree || disk == b.disks[id]
+		disagree = disagree || a.disagreesOn(id, b)
+	}
+	return agree, disagree
+}
+
+// disagreesOn reports whether the two identities know different disks of a server.
+func (a identity) disagreesOn(id raft.ID, b identity) bool {
+	return a.disks[id] != "" && b.disks[id] != "" && a.disks[id] != b.disks[id]
+}
+
+// encodeDisks encodes the disks' names for a handshake. A cluster may have had more servers than fit, so the
+// current members take precedence.
+func (a identity) encodeDisks(members raft.Configuration) string {
+	var ids []raft.ID
+	for _, s := range members.Servers {
+		ids = append(ids, s.ID)
+	}
+	ids = append(ids, slices.Sorted(maps.Keys(a.disks))...)
+
+	var encoded []byte
+	included := map[raft.ID]string{}
+	for _, id := range ids {
+		if a.disks[id] == "" {
+			continue
+		}
+		included[id] = a.disks[id]
+		longer, _ := json.Marshal(included) // strings always encode
+		if len(longer) > limits.HelloBytesMax/2 {
+			break
+		}
+		encoded = longer
+	}
+	return string(encoded)
+}
